@@ -94,6 +94,7 @@ var scenes = map[string]func(w *world){
 // after another one was delivered.
 func (w *world) dies(policy job.Policy) {
 	w.run(0, "", completes)
+	time.Sleep(2 * time.Minute) // both ticks below are due
 	var others sync.WaitGroup
 	w.run(time.Minute, policy, func(ctx context.Context, run *singleton.Run) error {
 		w.must(run.Checkpoint(ctx, "page 2"))

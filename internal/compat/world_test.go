@@ -89,6 +89,7 @@ func (w *world) items(table string) []json.RawMessage {
 
 // run runs a tick of the job, so long after the first, as Lambda does.
 func (w *world) run(after time.Duration, policy job.Policy, work singleton.Work) singleton.Result {
+	time.Sleep(time.Until(w.due.Add(after))) // a tick cannot run before it is due
 	spec := report
 	spec.Policy = policy
 	ctx, cancel := context.WithTimeout(lambdacontext.NewContext(w.Context(), &lambdacontext.LambdaContext{AwsRequestID: "6f1c7a52-0f0e-4c5a-9d0f-3f0a1c2b4d5e"}), spec.Timeout)
