@@ -31,7 +31,7 @@ up: ## play with the jobs on a page of your own, until Ctrl-C (SPEED=1: as in pr
 .PHONY: functions-local
 functions-local: ## build every function for this machine, and the careless one of the demo
 	@for job in $(JOBS); do $(FUNCTION) -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
-	@$(FUNCTION) -o dist/local/careless/bootstrap ./internal/scenario/careless
+	@$(FUNCTION) -o dist/local/careless/bootstrap ./internal/dev/scenario/careless
 
 # Many tests wait, so twice as many packages as there are processors are tested at a time.
 # `make lint` vets the code.
@@ -48,7 +48,7 @@ test-random: ## the simulations and the random tests of the guarantees, with ROU
 # What runs in goroutines of its own. A simulated world is one goroutine at a time, and what a
 # test builds is not watched: both cost minutes under the detector, and `make test` has them.
 WATCHED := . ./events/bus ./lockkit ./lockkit/dynamotest ./lockkit/fence ./lockkit/locktest ./lockkit/singleton \
-	$(addprefix ./internal/,check endpoint lambda operator playground playground/board playground/cloud playground/state runapi runtimeapi wrapper)
+	$(addprefix ./internal/,ops/check ops/operator dev/endpoint dev/lambda dev/playground dev/playground/board dev/playground/cloud dev/playground/state deployed/runapi deployed/runtimeapi deployed/wrapper)
 .PHONY: test-race
 test-race: ## the tests of what runs concurrently, with the race detector; wants a C compiler
 	go test -race -skip '^TestSimulation$$|^TestGuaranteeNoMoment|^TestADeadLockIsTakenOver|^TestUnexpectedAttributesAreReadSafely$$|^TestPoliciesCost' $(ARGS) $(WATCHED)
@@ -74,7 +74,7 @@ constructs-version: ## have infra/go.mod ask for the newest commit of this branc
 
 .PHONY: test-browser
 test-browser: ## the playground's page in a real Chromium, which is installed where it is absent (root, Debian); pictures go to build/screens
-	.ci/with-chromium go test -tags browser -count=1 -timeout 10m $(ARGS) ./internal/playground
+	.ci/with-chromium go test -tags browser -count=1 -timeout 10m $(ARGS) ./internal/dev/playground
 
 DELVE := .cache/delve-1.27.2/dlv
 $(DELVE):
@@ -82,7 +82,7 @@ $(DELVE):
 
 .PHONY: test-debugger
 test-debugger: $(DELVE) ## a job that delve holds, and one that SIGSTOP does; Linux only, installs delve into .cache
-	DLV=$(abspath $(DELVE)) go test -tags debugger -count=1 -timeout 5m -run '^TestDebugger' $(ARGS) ./internal/playground
+	DLV=$(abspath $(DELVE)) go test -tags debugger -count=1 -timeout 5m -run '^TestDebugger' $(ARGS) ./internal/dev/playground
 
 .PHONY: test-runtimes
 test-runtimes: ## functions in Python, Node.js and Java behind the wrapper; their runtime clients are installed into .cache, in minutes (npm, Debian)
@@ -119,7 +119,7 @@ functions: ## build every function for Lambda (ARCH=amd64 for x86_64)
 layer: ## build the layer that makes a function in another language a job: dist/layer/{arm64,amd64}, and a zip of each
 	@umask 022; for arch in arm64 amd64; do \
 		GOOS=linux GOARCH=$$arch $(FUNCTION) -o dist/layer/$$arch/solotick ./cmd/solotick-wrapper && \
-		go run ./internal/pack dist/layer/$$arch.zip dist/layer/$$arch/solotick || exit 1; \
+		go run ./internal/repo/pack dist/layer/$$arch.zip dist/layer/$$arch/solotick || exit 1; \
 	done
 
 # The template's observer runs on arm64, whatever the function does.
@@ -127,7 +127,7 @@ layer: ## build the layer that makes a function in another language a job: dist/
 template: layer ## make what turns a function into a job without the CDK: dist/template, with a CloudFormation template; needs Node
 	@umask 022; mkdir -p dist/template && cp dist/layer/arm64.zip dist/template/layer-arm64.zip && cp dist/layer/amd64.zip dist/template/layer-amd64.zip
 	@GOOS=linux GOARCH=arm64 $(FUNCTION) -o dist/template/observer/bootstrap ./cmd/observer
-	@go run ./internal/pack dist/template/observer.zip dist/template/observer/bootstrap && rm -r dist/template/observer
+	@go run ./internal/repo/pack dist/template/observer.zip dist/template/observer/bootstrap && rm -r dist/template/observer
 	@$(QUIET_NODE) go -C infra run ./template "$(CURDIR)/dist/template/solotick.template.json"
 	@ls -l dist/template
 
@@ -183,7 +183,7 @@ e2e-cdk: node_modules ## bootstrap, deploy, change and destroy by the CDK's comm
 
 .PHONY: test-starter
 test-starter: ## the README's way from nothing to a deployed job, with solotick from a clone and from a module proxy, on the same emulator; wants Node
-	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 15m -v $(ARGS) ./internal/starter
+	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 15m -v $(ARGS) ./internal/dev/starter
 
 # In parallel, because these tests mostly wait. What does not depend on the endpoint
 # runs once. The history of a lock that broke a promise is kept in build.
@@ -212,7 +212,7 @@ soak: ## kill, freeze and cut off contending processes at random, with a verdict
 
 .PHONY: bench
 bench: ## measure against the performance goals; minutes, on a quiet machine (ARGS=-test.run=ClientCost for a part)
-	@go test -c -tags bench -o dist/bench.test ./internal/bench && .ci/with-runtimes dist/bench.test -test.timeout 15m $(ARGS)
+	@go test -c -tags bench -o dist/bench.test ./internal/repo/bench && .ci/with-runtimes dist/bench.test -test.timeout 15m $(ARGS)
 
 .PHONY: bench-saved
 bench-saved: ## measure from saving a job's file to its new program, with 1 and with 20 jobs; minutes, on a quiet machine
@@ -220,11 +220,11 @@ bench-saved: ## measure from saving a job's file to its new program, with 1 and 
 
 .PHONY: mutants
 mutants: ## plant known bugs one by one; the simulation must find each
-	go test -tags mutants -count=1 -timeout 0 -v $(ARGS) ./internal/mutants
+	go test -tags mutants -count=1 -timeout 0 -v $(ARGS) ./internal/repo/mutants
 
 .PHONY: compat
 compat: ## what earlier releases promised still holds; minutes when the CDK is compiled for the first time
-	go test -tags compat -count=1 -timeout 20m $(ARGS) ./internal/compat
+	go test -tags compat -count=1 -timeout 20m $(ARGS) ./internal/repo/compat
 
 .PHONY: docs
 docs: ## write docs/commands.md from what the commands say of themselves
@@ -255,9 +255,9 @@ PYTHON_LINT := .cache/python-lint/bin/python3 -m
 .PHONY: lint-languages
 lint-languages: node_modules .cache/python-lint/installed ## linters and type checkers on JavaScript and Python; needs Node and Python
 	node_modules/.bin/eslint $$(git ls-files '*.js' '*.mjs')
-	node_modules/.bin/tsc --project internal/playground/page
+	node_modules/.bin/tsc --project internal/dev/playground/page
 	node_modules/.bin/tsc --project functions/orders-export
-	node_modules/.bin/tsc --project internal/project/node
+	node_modules/.bin/tsc --project internal/dev/project/node
 	$(PYTHON_LINT) ruff check $$(git ls-files '*.py')
 	$(PYTHON_LINT) mypy --strict functions/mail-digest
 	MYPYPATH=.ci/ministack $(PYTHON_LINT) mypy -p corrected

@@ -6,7 +6,7 @@ const globals = (...names) => Object.fromEntries(names.map((name) => [name, "rea
 export default [
   js.configs.recommended,
   {
-    files: ["internal/playground/page/static/*.js"],
+    files: ["internal/dev/playground/page/static/*.js"],
     languageOptions: { globals: globals("document", "performance", "fetch", "EventSource", "IntersectionObserver", "ResizeObserver", "HTMLElement", "Element", "addEventListener", "history", "location", "matchMedia", "requestAnimationFrame", "setTimeout", "clearTimeout") },
   },
   { files: ["**/*.mjs"], languageOptions: { globals: globals("console", "fetch", "process", "setTimeout", "URL") } },

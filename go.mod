@@ -14,7 +14,7 @@ require (
 	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.20.9
 	github.com/aws/aws-sdk-go-v2/service/cloudwatch v1.76.0
 	github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs v1.92.0
-	github.com/aws/aws-sdk-go-v2/service/dynamodb v1.68.0 // not later, for the sake of cold starts: see internal/arch
+	github.com/aws/aws-sdk-go-v2/service/dynamodb v1.68.0 // not later, for the sake of cold starts: see internal/repo/arch
 	github.com/aws/aws-sdk-go-v2/service/eventbridge v1.48.7 // likewise
 	github.com/aws/aws-sdk-go-v2/service/iam v1.68.0
 	github.com/aws/aws-sdk-go-v2/service/lambda v1.114.3

@@ -19,7 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick"
-	"github.com/solotick/solotick/internal/lambda"
+	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	local "github.com/solotick/solotick/internal/lambda"
+	local "github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

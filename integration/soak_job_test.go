@@ -16,7 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	local "github.com/solotick/solotick/internal/lambda"
+	local "github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/smithy-go/middleware"
 
-	"github.com/solotick/solotick/internal/attribute"
+	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
 // TryAcquire tries once and never waits. A held lock is a [HeldError]. It takes

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/solotick/solotick/internal/jobtime"
+	"github.com/solotick/solotick/internal/deployed/jobtime"
 )
 
 // moment is one reading of a process's two clocks. Trust in a lease is

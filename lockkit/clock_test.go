@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/standstill"
+	"github.com/solotick/solotick/internal/deployed/standstill"
 	"github.com/solotick/solotick/lockkit"
 )
 

@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"time"
 
-	"github.com/solotick/solotick/internal/jobtime"
+	"github.com/solotick/solotick/internal/deployed/jobtime"
 )
 
 // Clock is the seam of a process's time as the simulation fills it.

@@ -10,8 +10,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/attribute"
-	"github.com/solotick/solotick/internal/jobtime"
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/deployed/jobtime"
 )
 
 // Lease is a held lock. It renews itself every third of its duration until it

@@ -10,7 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/attribute"
+	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
 // Renew renews the lease now, before a step that must not start on a short one.

@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/httpclient"
+	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
 
 // readTimeout is how long a single read may take where no lease sets a shorter

@@ -12,7 +12,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/attribute"
+	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
 // The shortest and the longest lease. Milliseconds count, anything finer is an

@@ -19,7 +19,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 	"github.com/aws/smithy-go/transport/http"
 
-	"github.com/solotick/solotick/internal/httpclient"
+	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
 
 // ErrUnknownOutcome says that a transaction had no answer in time: it may have

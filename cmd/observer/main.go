@@ -21,8 +21,8 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/internal/overdue"
-	"github.com/solotick/solotick/internal/wiring"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/solotick/solotick/internal/check"
 	"github.com/solotick/solotick/internal/check/permission"
-	"github.com/solotick/solotick/internal/operator/show"
+	"github.com/solotick/solotick/internal/ops/check"
+	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
 func newCheck(t *target) *cobra.Command {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/check"
+	"github.com/solotick/solotick/internal/ops/check"
 )
 
 // The account of the tests plays what a playground does: what that refuses is not tried, and the

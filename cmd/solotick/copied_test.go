@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/operator"
+	"github.com/solotick/solotick/internal/ops/operator"
 )
 
 // The spaces of Japanese and French keyboards, what joins Persian words and emoji, and

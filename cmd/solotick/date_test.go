@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/operator/show"
+	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
 // A time of day may be one of yesterday, and who typed it may not have meant that.

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/solotick/solotick/internal/operator/when"
-	"github.com/solotick/solotick/internal/textfile"
+	"github.com/solotick/solotick/internal/toolkit/textfile"
+	"github.com/solotick/solotick/internal/toolkit/when"
 )
 
 // timeFlag defines a flag for a time. It refuses an empty value, which a variable that is not

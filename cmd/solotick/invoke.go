@@ -12,10 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/solotick/solotick/internal/invoke"
-	"github.com/solotick/solotick/internal/operator"
-	"github.com/solotick/solotick/internal/operator/show"
-	"github.com/solotick/solotick/internal/playground"
+	"github.com/solotick/solotick/internal/dev/invoke"
+	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

@@ -15,10 +15,10 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/solotick/solotick/internal/operator"
-	"github.com/solotick/solotick/internal/operator/show"
-	"github.com/solotick/solotick/internal/project"
-	"github.com/solotick/solotick/internal/wrapper"
+	"github.com/solotick/solotick/internal/deployed/wrapper"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
 func main() {

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/mod/modfile"
 
-	"github.com/solotick/solotick/internal/project"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/dev/starter"
 	"github.com/solotick/solotick/internal/shell"
-	"github.com/solotick/solotick/internal/starter"
 	"github.com/solotick/solotick/internal/version"
 )
 

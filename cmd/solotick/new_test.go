@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/starter"
+	"github.com/solotick/solotick/internal/dev/starter"
 )
 
 // What a program that was built in a checkout writes needs a module that no go.mod can name,

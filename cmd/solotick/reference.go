@@ -11,11 +11,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/cobra/doc"
 
-	"github.com/solotick/solotick/internal/check"
-	"github.com/solotick/solotick/internal/operator"
-	"github.com/solotick/solotick/internal/operator/show"
-	"github.com/solotick/solotick/internal/operator/why"
-	"github.com/solotick/solotick/internal/playground"
+	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/internal/ops/check"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/ops/why"
+	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
 // newReference writes the commands' help as documents. It is hidden because only packagers

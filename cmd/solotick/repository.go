@@ -14,11 +14,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/solotick/solotick/internal/endpoint"
-	"github.com/solotick/solotick/internal/operator"
-	"github.com/solotick/solotick/internal/playground"
-	"github.com/solotick/solotick/internal/playground/cloud"
-	"github.com/solotick/solotick/internal/project"
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/internal/dev/playground/cloud"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/shell"
 )
 

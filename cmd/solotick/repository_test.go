@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/project"
+	"github.com/solotick/solotick/internal/dev/project"
 )
 
 // Shells complete a path without ./ before it. A job may have a path for its name.

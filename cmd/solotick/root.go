@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/solotick/solotick/internal/operator/show"
+	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
 const about = `solotick runs scheduled jobs one at a time, once per tick. These commands tell

@@ -12,11 +12,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/solotick/solotick/internal/endpoint"
-	"github.com/solotick/solotick/internal/playground"
-	"github.com/solotick/solotick/internal/playground/state"
-	"github.com/solotick/solotick/internal/project"
-	"github.com/solotick/solotick/internal/scenario"
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/internal/dev/playground/state"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/dev/scenario"
 )
 
 const aboutUp = `solotick up runs the jobs of a repository on this machine until Ctrl-C: their

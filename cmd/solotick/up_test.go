@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/playground"
+	"github.com/solotick/solotick/internal/dev/playground"
 )
 
 // Each checkout has tables of its own, and those of another DynamoDB are never ours.

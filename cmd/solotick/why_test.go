@@ -7,8 +7,8 @@ import (
 
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
-	"github.com/solotick/solotick/internal/operator"
-	"github.com/solotick/solotick/internal/operator/show"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
 // What lies before the first run that is known was covered by nobody that is known.

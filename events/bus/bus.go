@@ -36,7 +36,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/wait"
+	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
 // MaxTime bounds one call to Publish, whatever its ctx allows.

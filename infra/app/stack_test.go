@@ -14,7 +14,7 @@ import (
 
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/infra/app"
-	"github.com/solotick/solotick/internal/project/schema"
+	"github.com/solotick/solotick/internal/dev/project/schema"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

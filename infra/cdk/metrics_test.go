@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/infra/cdk"
-	"github.com/solotick/solotick/internal/logfilter"
+	"github.com/solotick/solotick/internal/ops/logfilter"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

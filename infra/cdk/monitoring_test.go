@@ -12,7 +12,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/infra/cdk"
-	"github.com/solotick/solotick/internal/logfilter"
+	"github.com/solotick/solotick/internal/ops/logfilter"
 )
 
 func TestEveryAlarmSaysWhatToDo(t *testing.T) {

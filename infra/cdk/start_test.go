@@ -11,8 +11,8 @@ import (
 
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/infra/cdk"
-	"github.com/solotick/solotick/internal/lambda"
-	"github.com/solotick/solotick/internal/logfilter"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/ops/logfilter"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 

@@ -25,8 +25,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/solotick/solotick/functions"
-	"github.com/solotick/solotick/internal/check"
 	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/ops/check"
 )
 
 // checker runs `solotick check` with a role that has the permissions which the command says

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/lambda"
-	"github.com/solotick/solotick/internal/wrapper/wrappertest"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/wrappertest"
 )
 
 // language is how a managed runtime starts a handler, and what it says of an error.
@@ -75,7 +75,7 @@ func build(folder string) error {
 			raises:  "TypeError", stack: "app.mjs:", notLoaded: "Runtime.ImportModuleError",
 		},
 	}
-	standIn, err := filepath.Abs("../../internal/project/node/client.mjs")
+	standIn, err := filepath.Abs("../../internal/dev/project/node/client.mjs")
 	if err != nil {
 		return err
 	}

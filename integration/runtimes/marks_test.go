@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/lambda"
-	"github.com/solotick/solotick/internal/wrapper/wrappertest"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/wrappertest"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/solotick/solotick/internal/dynamojson"
+	"github.com/solotick/solotick/internal/deployed/dynamojson"
 )
 
 // binder fills the aliases and values of one request into its expressions and

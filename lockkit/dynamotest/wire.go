@@ -8,7 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/dynamojson"
+	"github.com/solotick/solotick/internal/deployed/dynamojson"
 )
 
 // wireValue is an attribute value as it stands in a request's JSON.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/solotick/solotick/internal/standstill"
+	"github.com/solotick/solotick/internal/deployed/standstill"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 

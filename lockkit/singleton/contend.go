@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/standstill"
+	"github.com/solotick/solotick/internal/deployed/standstill"
 	"github.com/solotick/solotick/lockkit"
 )
 

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/solotick/solotick/internal/attribute"
+	"github.com/solotick/solotick/internal/deployed/attribute"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )

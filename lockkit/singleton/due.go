@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/wait"
+	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
 // Whether a tick is due.

@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/standstill"
+	"github.com/solotick/solotick/internal/deployed/standstill"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )

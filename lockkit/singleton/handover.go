@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/attribute"
-	"github.com/solotick/solotick/internal/wait"
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )

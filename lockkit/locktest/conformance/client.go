@@ -8,7 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/httpclient"
+	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
 
 // withPlainBodies returns the same client without a defect of the SDK's that would be held

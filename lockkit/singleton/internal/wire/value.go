@@ -8,7 +8,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
-	"github.com/solotick/solotick/internal/attribute"
+	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
 // Truncate shortens text to n bytes on a rune border, and replaces what is not UTF-8,

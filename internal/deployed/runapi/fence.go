@@ -1,0 +1,178 @@
+package runapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/deployed/dynamojson"
+)
+
+// unfenceable is what no transaction can do, so that it is refused unless its name is in
+// [Config.Unfenced]: parameters, writes to another Region, and operations.
+const unfenceable = `ReturnValues Expected AttributeUpdates ConditionalOperator UpdateExpression Region
+	ExecuteStatement BatchExecuteStatement ExecuteTransaction
+	CreateBackup CreateGlobalTable CreateTable DeleteBackup DeleteResourcePolicy DeleteTable
+	DisableKinesisStreamingDestination EnableKinesisStreamingDestination ExportTableToPointInTime
+	ImportTable PutResourcePolicy RestoreTableFromBackup RestoreTableToPointInTime TagResource
+	UntagResource UpdateContinuousBackups UpdateContributorInsights UpdateGlobalTable
+	UpdateGlobalTableSettings UpdateKinesisStreamingDestination UpdateTable
+	UpdateTableReplicaAutoScaling UpdateTimeToLive`
+
+// notFenced is a write that cannot be fenced. why says what to use; name is in [unfenceable].
+func notFenced(name, why string) *fault {
+	f := refusal("NotFenced", fmt.Sprintf("solotick: %s; or let it be written without the lock's protection: %s=dynamodb,%s", why, FenceVariable, name))
+	f.unfenced = name
+	return f
+}
+
+// dynamoDB answers a request for DynamoDB: a write under the lock, anything else as
+// DynamoDB does.
+//
+//nolint:contextcheck // a write belongs to its run, and not to its connection
+func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation string, body []byte) error {
+	switch {
+	case operation == "":
+		return refusal("UnknownOperationException", "this is DynamoDB for AWS SDKs; what the run is for is at /run behind it")
+	case operation == "DescribeEndpoints":
+		return refusal("UnknownOperationException", "there is no other endpoint: clients that found one would write without the lock")
+	case reads(operation, body):
+		return s.upstream.forward(w, r, body)
+	}
+	run, leave := s.acquireRun()
+	defer leave()
+	if run == nil {
+		return errNoRun
+	}
+	answer, err := s.write(r, run, operation, body)
+	if err == nil {
+		write(w, http.StatusOK, answer)
+		return nil
+	}
+	if f, is := errors.AsType[*fault](err); !is || !slices.Contains(s.cfg.Unfenced, f.unfenced) {
+		return err
+	}
+	// A program that stood still is found out at least here.
+	if err := run.run.Write(run.ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	defer context.AfterFunc(run.ctx, cancel)() // the run's end waits for it
+	return s.upstream.forward(w, r.WithContext(ctx), body)
+}
+
+// reads reports whether a request changes nothing.
+func reads(operation string, body []byte) bool {
+	for _, begin := range []string{"Get", "BatchGet", "TransactGet", "Query", "Scan", "Search", "Describe", "List"} {
+		if strings.HasPrefix(operation, begin) {
+			return true
+		}
+	}
+	type statement struct{ Statement string }
+	var in struct {
+		statement
+		Statements, TransactStatements []statement
+	}
+	if !slices.Contains([]string{"ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction"}, operation) || json.Unmarshal(body, &in) != nil {
+		return false
+	}
+	all := slices.Concat(in.Statements, in.TransactStatements)
+	if in.Statement != "" {
+		all = append(all, in.statement)
+	}
+	return len(all) > 0 && !slices.ContainsFunc(all, func(s statement) bool {
+		words := strings.Fields(s.Statement)
+		return len(words) == 0 || !strings.EqualFold(words[0], "SELECT")
+	})
+}
+
+// write does a write in a transaction with the held check.
+//
+//nolint:contextcheck // as in dynamoDB
+func (s *Server) write(r *http.Request, run *activeRun, operation string, body []byte) (answer any, err error) {
+	if region := s.otherRegion(r); region != "" {
+		return nil, notFenced("Region", fmt.Sprintf("this %s is for Region %s and the lock is in %s, which no transaction spans: write it with a fencing token", operation, region, s.upstream.Region))
+	}
+	// A write whose sender has given up need not be tried any longer.
+	ctx, cancel := context.WithCancel(run.ctx)
+	defer cancel()
+	defer context.AfterFunc(r.Context(), cancel)()
+	switch operation {
+	case "TransactWriteItems":
+		return struct{}{}, run.transact(operation, "", body)
+	case "BatchWriteItem":
+		return run.batch(ctx, body)
+	case "PutItem", "UpdateItem", "DeleteItem":
+		return struct{}{}, run.single(ctx, operation, body)
+	case "ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction":
+		return nil, notFenced(operation, "a PartiQL statement that writes cannot be fenced: use PutItem, UpdateItem, DeleteItem or TransactWriteItems")
+	default:
+		return nil, notFenced(operation, operation+" cannot be fenced: no transaction has it")
+	}
+}
+
+// singleWrite is a PutItem, an UpdateItem or a DeleteItem.
+type singleWrite struct {
+	action
+	ignored
+
+	ReturnValues types.ReturnValue
+	// From before there were expressions.
+	Expected, AttributeUpdates, ConditionalOperator json.RawMessage
+}
+
+// single is a fenced write of one item.
+func (s *activeRun) single(ctx context.Context, operation string, body []byte) error {
+	var in singleWrite
+	if err := decode(body, &in); err != nil {
+		return err
+	}
+	var t transactItem
+	switch operation {
+	case "PutItem":
+		t.Put = &in.action
+	case "UpdateItem":
+		t.Update = &in.action
+	default:
+		t.Delete = &in.action
+	}
+	switch {
+	case in.ReturnValues != "" && in.ReturnValues != types.ReturnValueNone:
+		return notFenced("ReturnValues", fmt.Sprintf("%s with ReturnValues=%s cannot be fenced, because no transaction returns values: leave ReturnValues out and read the item", operation, in.ReturnValues))
+	case in.Expected != nil:
+		return notFenced("Expected", operation+" with Expected cannot be fenced: use ConditionExpression")
+	case in.AttributeUpdates != nil:
+		return notFenced("AttributeUpdates", operation+" with AttributeUpdates cannot be fenced: use UpdateExpression")
+	case in.ConditionalOperator != nil:
+		return notFenced("ConditionalOperator", operation+" with ConditionalOperator cannot be fenced: use ConditionExpression")
+	case t.Update != nil && in.UpdateExpression == nil:
+		return notFenced("UpdateExpression", "UpdateItem without an UpdateExpression cannot be fenced: set an attribute with one, or use PutItem")
+	}
+	item, err := t.sdk()
+	if err != nil {
+		return err
+	}
+	return singleError(s.run.Write(ctx, item))
+}
+
+// singleError turns the error of a transaction into that of the writes without one.
+func singleError(err error) error {
+	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
+	if !ok || errors.Is(err, errLost) {
+		return err
+	}
+	for _, r := range cancelled.CancellationReasons[min(1, len(cancelled.CancellationReasons)):] { // the first is the lock's
+		if code := aws.ToString(r.Code); code != "" && code != "None" {
+			return &fault{Type: strings.TrimSuffix(code, "Error") + "Exception", Text: aws.ToString(r.Message), Item: dynamojson.FromSDK(r.Item)}
+		}
+	}
+	return err
+}

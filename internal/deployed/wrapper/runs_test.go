@@ -1,0 +1,305 @@
+//go:build unix
+
+package wrapper_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/wrapper"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/wrappertest"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// job is that of the functions here.
+const job = `{"name": "mail-digest", "lease": "1s"}`
+
+func function(t *testing.T, runtime string, env map[string]string, timeout time.Duration, changes ...func(*lambda.Function)) *wrappertest.Function {
+	t.Helper()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]string{"SOLOTICK_SPEC": job}
+	maps.Copy(all, env)
+	setup := lambda.Function{Bootstrap: self, Args: []string{"wrapper", self, runtime}, Env: all, Timeout: timeout}
+	for _, change := range changes {
+		change(&setup)
+	}
+	return wrappertest.New(t, setup)
+}
+
+func ofKind(kind lambda.EventKind) func(lambda.Event) bool {
+	return func(e lambda.Event) bool { return e.Kind == kind }
+}
+
+func tick(minute int, do string) string { return wrappertest.Tick(minute, do, "") }
+
+func TestAnUnchangedHandlerRunsOncePerTick(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	event := wrappertest.Tick(1, "", `"report":   "<daily>", "source": "crm"`)
+	first := f.Answered(event, singleton.Completed)
+	var got returned
+	if err := json.Unmarshal(first.Response, &got); err != nil {
+		t.Fatal(err)
+	}
+	if got.Event != event || got.ID != first.RequestID || !strings.HasSuffix(got.ARN, ":function:function") || got.Left > 58*time.Second || got.Left < 50*time.Second {
+		t.Errorf("the handler got %+v", got)
+	}
+	if !first.Marked || first.Job != "mail-digest" || first.Source != "schedule" || !first.Tick.Equal(time.Date(2026, 12, 1, 2, 1, 0, 0, time.UTC)) {
+		t.Errorf("%+v", first.Result)
+	}
+	f.Answered(event, singleton.Duplicate)
+	f.Answered(tick(0, ""), singleton.Superseded)
+	second := f.Answered(tick(2, ""), singleton.Completed)
+	was := got
+	if err := json.Unmarshal(second.Response, &got); err != nil || got.Seen != 2 || got.PID != was.PID {
+		t.Errorf("what is not run has reached the handler: %+v, %v", got, err)
+	}
+	if f.Answered(tick(3, "nothing"), singleton.Completed); strings.Count(f.Printed(), `"message":"run ended"`) != 5 {
+		t.Errorf("not one line for each run:\n%s", f.Printed())
+	}
+}
+
+func TestAFailureKeepsItsTypeAndStack(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	told := f.Failed(tick(1, "fail"), "CustomerError", `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: CustomerError: no such customer`)
+	if !strings.Contains(string(told.Payload), `"stackTrace":[{"path":"app.go","line":7,"label":"find"}]`) {
+		t.Errorf("%s", told.Payload)
+	}
+	f.Answered(tick(1, ""), singleton.Completed)
+	if started := len(f.Seen(lambda.EventStarting)); started != 1 {
+		t.Errorf("%d environments", started)
+	}
+}
+
+func TestARuntimeThatExits(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	f.Failed(tick(1, "exit"), "Runtime.ExitError", `: failed: the runtime exited: exit status 9`)
+	if exited := f.Await("its end", ofKind(lambda.EventExited)); exited.Reason != "exit status 9" {
+		t.Errorf("%+v", exited)
+	}
+	if a := f.Answered(tick(1, ""), singleton.Completed); a.Takeover != nil {
+		t.Errorf("its lock was not released: %+v", a)
+	}
+}
+
+func TestTheTimeIsUp(t *testing.T) {
+	f := function(t, "runtime", nil, 6*time.Second)
+	f.Failed(tick(1, "start others and sleep"), "OutcomeError", "s: singleton: the time for the work is over; raise its timeout, or do less")
+	noneLeft(t, f)
+	if a := f.Answered(tick(1, ""), singleton.Completed); a.Takeover != nil {
+		t.Errorf("its lock was not released: %+v", a)
+	}
+}
+
+var started = regexp.MustCompile(`started (\d+)`)
+
+// noneLeft checks that what the function has started is gone.
+func noneLeft(t *testing.T, f *wrappertest.Function) {
+	t.Helper()
+	found := started.FindAllStringSubmatch(f.Printed(), -1)
+	if len(found) == 0 {
+		t.Fatalf("it has started nothing:\n%s", f.Printed())
+	}
+	for _, one := range found {
+		var pid int
+		if _, err := fmt.Sscan(one[1], &pid); err != nil {
+			t.Fatal(err)
+		}
+		if syscall.Kill(pid, 0) == nil {
+			t.Errorf("process %d is left", pid)
+		}
+	}
+}
+
+func TestALostLeaseEndsTheRuntimeBeforeTheNextRun(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	lost := make(chan lambda.Result)
+	go func() { lost <- f.Invoke(tick(1, "start others and sleep")) }()
+	first := f.Await("the first run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "started") })
+	f.Cut(first.Environment)
+	if a := f.Answered(tick(1, ""), singleton.Completed); a.Takeover == nil || a.Takeover.RequestID != first.RequestID {
+		t.Errorf("%+v", a)
+	}
+	noneLeft(t, f)
+	if told := <-lost; told.FunctionError != "OutcomeError" || !strings.Contains(told.ErrorMessage, ": lost: ") {
+		t.Errorf("%s", told.Payload)
+	}
+}
+
+func TestAKilledWrapperTakesTheRuntimeWithIt(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	done := make(chan lambda.Result)
+	go func() { done <- f.Invoke(tick(1, "sleep")) }()
+	at := f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "at work") })
+	if err := syscall.Kill(at.PID, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	if told := <-done; told.FunctionError != lambda.ErrorExit {
+		t.Errorf("%s", told.Payload)
+	}
+}
+
+func TestTheRuntimeIsToldThatTheEnvironmentEnds(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	done := make(chan lambda.Result)
+	go func() { done <- f.Invoke(tick(1, "sleep")) }()
+	at := f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "at work") })
+	if err := syscall.Kill(at.PID, syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	if told := <-done; !strings.Contains(told.ErrorMessage, "the runtime exited: exit status 4") || !strings.Contains(f.Printed(), "cleaned up") {
+		t.Errorf("%s\n%s", told.Payload, f.Printed())
+	}
+}
+
+// A second wrapper is started first, and gets this one as a part of its command line.
+func TestAnotherWrapper(t *testing.T) {
+	other := filepath.Join(t.TempDir(), "other")
+	if err := os.WriteFile(other, []byte("#!/bin/sh\necho \"other: $*\"\nexec \"$@\"\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	f := function(t, "runtime", map[string]string{wrapper.Other: other}, time.Minute)
+	f.Answered(tick(1, ""), singleton.Completed)
+	if said := f.Printed(); strings.Count(said, "other: ") != 1 || !strings.Contains(said, " wrapper ") {
+		t.Errorf("printed:\n%s", said)
+	}
+	f = function(t, "runtime", map[string]string{wrapper.Other: "/nowhere"}, time.Minute)
+	f.Failed(tick(1, ""), lambda.ErrorExit, "exit status 127")
+	if said := f.Printed(); !strings.Contains(said, `SOLOTICK_WRAPPER is "/nowhere", which cannot be started`) {
+		t.Errorf("printed:\n%s", said)
+	}
+}
+
+// An operator who stops a run gets an environment that ends, and no error.
+func TestAStoppedRun(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	done := make(chan lambda.Result)
+	go func() { done <- f.Invoke(tick(1, "sleep")) }()
+	f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "at work") })
+	locks, err := lockkit.New(f.DB.Client(), wrappertest.Table)
+	if err != nil {
+		t.Fatal(err)
+	}
+	controls := control.New(locks)
+	state, err := controls.Look(t.Context(), "mail-digest")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := controls.Stop(t.Context(), "mail-digest", state.Token, "me"); err != nil {
+		t.Fatal(err)
+	}
+	if told := <-done; told.FunctionError != "" || !strings.Contains(string(told.Payload), `"outcome":"stopped"`) {
+		t.Errorf("%s: %s", told.FunctionError, told.Payload)
+	}
+	f.Answered(tick(2, ""), singleton.Completed)
+	if started := len(f.Seen(lambda.EventStarting)); started != 2 {
+		t.Errorf("%d environments", started)
+	}
+}
+
+// A newer tick ends the process of the older one's run, under the policy for that.
+func TestASupersededRun(t *testing.T) {
+	f := function(t, "runtime", map[string]string{"SOLOTICK_SPEC": `{"name": "mail-digest", "lease": "1s", "policy": "supersede"}`}, time.Minute)
+	done := make(chan lambda.Result)
+	go func() { done <- f.Invoke(tick(1, "start others and sleep")) }()
+	f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "started") })
+	f.Answered(tick(2, ""), singleton.Completed)
+	noneLeft(t, f)
+	if told := <-done; told.FunctionError != "" || !strings.Contains(string(told.Payload), `"outcome":"stopped"`) {
+		t.Errorf("%s: %s", told.FunctionError, told.Payload)
+	}
+}
+
+func TestALongResponseIsLeftOut(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	if a := f.Answered(tick(1, "long"), singleton.Completed); a.Response != nil || !strings.Contains(a.Warning, "the function returned 200002 bytes") {
+		t.Errorf("%+v, response %.10s", a.Result, a.Response)
+	}
+}
+
+func TestAnInitErrorOfTheRuntimeIsLambdas(t *testing.T) {
+	f := function(t, "broken runtime", nil, time.Minute)
+	f.Failed(tick(1, ""), "KeyError", "KeyError: 'ORDERS'")
+	if exited := f.Await("its end", ofKind(lambda.EventExited)); exited.Reason != "exit status 3" {
+		t.Errorf("%+v", exited)
+	}
+}
+
+func TestAnEventThatIsNoTick(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	for event, want := range map[string]string{
+		`{"report": "daily"}`: "fields of the function's own may stand beside the tick's",
+		`{"Records": []}`:     "take this function off that source",
+		`[1]`:                 "expected a JSON object",
+		`{"report": "daily", "tick": 1764554400}`:                          "seconds or milliseconds",
+		`{"tick": "2026-12-01T02:00:00Z", "tick": "2026-12-01T03:00:00Z"}`: "more than once",
+	} {
+		f.Failed(event, "InputError", want)
+	}
+	if strings.Contains(f.Printed(), "at work") {
+		t.Errorf("the handler has run:\n%s", f.Printed())
+	}
+}
+
+// A function may read its tick without asking whether there is one.
+func TestEachEventHasATick(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute)
+	const ofRule = `"source": "aws.events", "detail-type": "Scheduled Event", "time": "2026-12-01T03:00:00Z", "id": "x"}`
+	// In the order of their ticks: a later tick supersedes an earlier one.
+	for _, c := range []struct{ event, want string }{
+		{`{}`, `{"tick":null}`},
+		{` { "report": "daily", "force": false}`, `{"tick":null, "report": "daily", "force": false}`},
+		{`{"tick": "2026-12-01T02:00:00Z"}`, `{"tick": "2026-12-01T02:00:00Z"}`},
+		{`{` + ofRule, `{"tick":"2026-12-01T03:00:00Z",` + ofRule},
+	} {
+		var got returned
+		if a := f.Answered(c.event, singleton.Completed); json.Unmarshal(a.Response, &got) != nil || got.Event != c.want {
+			t.Errorf("%s: the function got %s\nexpected %s", c.event, got.Event, c.want)
+		}
+	}
+}
+
+func TestWhatIsWrongIsAnInitErrorWithItsName(t *testing.T) {
+	for name, c := range map[string]struct {
+		env  map[string]string
+		want []string
+	}{
+		"no job":       {map[string]string{"SOLOTICK_SPEC": ""}, []string{"SOLOTICK_SPEC is not set: expected the job, such as"}},
+		"another form": {map[string]string{"SOLOTICK_SPEC": `{"lease": "half"}`, "SOLOTICK_LOCK_TABLE": "a b"}, []string{`lease is "half", expected a duration such as "30s"`, `SOLOTICK_LOCK_TABLE is "a b"`}},
+		"numbers":      {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "lease": "30s", "timeout": "20s"}`}, []string{`SOLOTICK_SPEC is "{\"name\"`, "raise Timeout to"}},
+		"queue":        {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "policy": "queue"}`}, []string{`the policy "queue"`, `choose "wait"`}},
+		"fence":        {map[string]string{"SOLOTICK_FENCE": "s3"}, []string{`SOLOTICK_FENCE is "s3" (it does not begin with "dynamodb"): expected`}},
+		"endpoints":    {map[string]string{"AWS_ENDPOINT_URL": "localhost"}, []string{`AWS_ENDPOINT_URL is "localhost"`, "http://127.0.0.1:8000"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := function(t, "runtime", c.env, time.Minute)
+			f.Failed(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
+			for _, want := range c.want {
+				if !strings.Contains(f.Printed(), want) {
+					t.Errorf("nothing says %s:\n%s", want, f.Printed())
+				}
+			}
+		})
+	}
+}
+
+func TestAFunctionWithSeveralInvocationsAtOnceCannotStart(t *testing.T) {
+	f := function(t, "runtime", nil, time.Minute, func(f *lambda.Function) { f.MaxConcurrency = 10 })
+	f.Failed(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
+	if want := `AWS_LAMBDA_MAX_CONCURRENCY is "10": expected 1`; !strings.Contains(f.Printed(), want) {
+		t.Errorf("nothing says %s:\n%s", want, f.Printed())
+	}
+}

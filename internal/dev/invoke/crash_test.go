@@ -1,0 +1,90 @@
+package invoke
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/deployed/dynamojson"
+	"github.com/solotick/solotick/internal/dev/playground"
+)
+
+// write is the work of a function that counts, and notes when it did. One kind of it counts twice
+// when it is run twice.
+func write(ctx context.Context, client *dynamodb.Client, table, kind string) error {
+	sku := map[string]types.AttributeValue{"sku": &types.AttributeValueMemberS{Value: "a"}}
+	expression := "SET amount = :n"
+	if kind == "add" {
+		expression = "ADD amount :n"
+	}
+	_, err := client.UpdateItem(ctx, &dynamodb.UpdateItemInput{
+		TableName: &table, Key: sku, UpdateExpression: &expression,
+		ExpressionAttributeValues: map[string]types.AttributeValue{":n": &types.AttributeValueMemberN{Value: "7"}},
+	})
+	if err != nil {
+		return err
+	}
+	_, err = client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &table, Item: map[string]types.AttributeValue{
+		"sku": &types.AttributeValueMemberS{Value: "last"}, "at": &types.AttributeValueMemberS{Value: time.Now().Format(time.RFC3339Nano)},
+	}})
+	return err
+}
+
+// Each write is a crash, and a job that is not to be repeated is found where it is wrong.
+func TestCrashesFindAJobThatMustNotBeRepeated(t *testing.T) {
+	const first, second = "killed after write 1 of 2, UpdateItem in stock: the next run left ", "killed after write 2 of 2, PutItem in stock: the next run left "
+	const twice = `something else than without the crash: stock has {"amount":{"N":"14"},"sku":{"S":"a"}}, stock lacks {"amount":{"N":"7"},"sku":{"S":"a"}}`
+	const should = "what it should"
+	for kind, want := range map[string][]string{
+		"set": {first + should, second + should},
+		"add": {first + twice, second + twice},
+	} {
+		repository := acme(t)
+		repository.Functions[0].Env["WRITES"] = kind
+		var log, answer bytes.Buffer
+		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Answer: &answer})
+		expected := strings.Join(append([]string{"at of stock is not compared: each run writes another one"}, want...), "\n") + "\n"
+		if err != nil || ok != (kind == "set") || answer.String() != expected {
+			t.Errorf("%s: %v, %v, it said\n%sexpected\n%s", kind, ok, err, &answer, expected)
+		}
+	}
+}
+
+func TestWhatCannotBeCrashedIsSaid(t *testing.T) {
+	for event, want := range map[string]string{`{}`: "the run writes to no table", `{"fail":true}`: "the run does not complete, also where nothing disturbs it"} {
+		var log, answer bytes.Buffer
+		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: acme(t)}, Event: event, Log: &log, Answer: &answer})
+		if ok || err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%s: %v, %v", event, ok, err)
+		}
+	}
+}
+
+// Equal items count as often as they are there, since they may differ in what is not compared.
+func TestTheDifferenceOfTables(t *testing.T) {
+	item := func(id, at string) dynamojson.Item {
+		return dynamojson.Item{"id": {S: aws.String(id)}, "at": {S: aws.String(at)}}
+	}
+	two := contents{"stock": {item("a", "1"), item("b", "2")}}
+	for _, c := range []struct {
+		got  contents
+		but  []attribute
+		want string
+	}{
+		{contents{"stock": {item("b", "2"), item("a", "1")}}, nil, ""},
+		{contents{"stock": {item("a", "3"), item("b", "2")}}, []attribute{{"stock", "at"}}, ""},
+		{contents{"stock": {item("a", "1"), item("b", "2"), item("b", "3")}}, []attribute{{"stock", "at"}}, `stock has {"id":{"S":"b"}}`},
+		{contents{"orders": {item("a", "1")}}, []attribute{{"stock", "at"}}, `orders has {"at":{"S":"1"},"id":{"S":"a"}}, stock lacks {"id":{"S":"a"}}, stock lacks {"id":{"S":"b"}}`},
+		{contents{"orders": {item("a", "1"), item("b", "1"), item("c", "1"), item("d", "1")}}, nil, "2 more"},
+	} {
+		if got := difference(two, c.got, c.but); got != c.want && (c.want != "2 more" || !strings.HasSuffix(got, ", 2 more")) {
+			t.Errorf("%v: got %s\nexpected %s", c.got, got, c.want)
+		}
+	}
+}

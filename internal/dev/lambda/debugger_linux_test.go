@@ -1,0 +1,144 @@
+package lambda_test
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/dev/lambda"
+)
+
+// debugger is a process that is attached to another one and holds it.
+type debugger struct {
+	letGo io.Closer // the process runs, and the debugger stays
+}
+
+func attach(t *testing.T, pid int) debugger {
+	t.Helper()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), self, strconv.Itoa(pid))
+	cmd.Env, cmd.Stderr = append(os.Environ(), role+"=debugger"), os.Stderr
+	in, err := cmd.StdinPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait() // it was killed
+	})
+	return debugger{in}
+}
+
+// debug is what the process does.
+func debug() {
+	runtime.LockOSThread() // the thread is the debugger
+	check := func(err error) {
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "debugger:", err)
+			os.Exit(1)
+		}
+	}
+	tasks, err := os.ReadDir(filepath.Join("/proc", os.Args[1], "task"))
+	check(err)
+	var threads []int
+	for _, task := range tasks {
+		thread, err := strconv.Atoi(task.Name())
+		check(err)
+		check(syscall.PtraceAttach(thread))
+		_, err = syscall.Wait4(thread, nil, syscall.WALL, nil)
+		check(err)
+		threads = append(threads, thread)
+	}
+	_, err = io.ReadAll(os.Stdin)
+	check(err)
+	for _, thread := range threads {
+		check(syscall.PtraceCont(thread, 0))
+	}
+	for {
+		var status syscall.WaitStatus
+		thread, err := syscall.Wait4(-1, &status, syscall.WALL, nil)
+		check(err)
+		if status.Stopped() {
+			check(syscall.PtraceCont(thread, int(status.StopSignal())))
+		}
+	}
+}
+
+func TestADebuggerHoldsTheTimeout(t *testing.T) {
+	const timeout = 5 * time.Second // enough for a debugger to start on a busy machine
+	record := filepath.Join(t.TempDir(), "standstill")
+	r := newRig(t, lambda.Options{})
+	r.create(func(f *lambda.Function) { f.Timeout, f.Standstill = timeout, record })
+	began := time.Now()
+	result := r.background(command{Do: "sleep", Millis: 300})
+	d := attach(t, r.environment(lambda.StateBusy).PID)
+	eventually(t, "the standstill", func() bool { return r.Held("f") })
+	if text, err := os.ReadFile(record); err != nil || !strings.HasPrefix(string(text), "0 1") {
+		t.Errorf("one that goes on is written as %q, %v", text, err)
+	}
+	time.Sleep(timeout + time.Second)
+	if err := d.letGo.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if got := <-result; got.FunctionError != "" || time.Since(began) < timeout {
+		t.Errorf("after %s: %s %s", time.Since(began), got.FunctionError, got.ErrorMessage)
+	}
+	eventually(t, "the end of the standstill", func() bool { return len(r.of(lambda.EventLetGo)) > 0 })
+	if text, err := os.ReadFile(record); err != nil || r.Held("f") || !strings.HasSuffix(string(text), " 0\n") {
+		t.Errorf("one that is over is written as %q, %v", text, err)
+	}
+	if held := len(r.of(lambda.EventHeld)); held != 1 {
+		t.Errorf("told %d times", held)
+	}
+}
+
+func TestAStoppedProcessIsNotHeld(t *testing.T) {
+	r := newRig(t, lambda.Options{})
+	r.create(func(f *lambda.Function) {
+		f.Timeout, f.Standstill = time.Second, filepath.Join(t.TempDir(), "standstill")
+	})
+	result := r.background(command{Do: "sleep", Millis: 60000})
+	pid := r.environment(lambda.StateBusy).PID
+	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	stopped(t, pid)
+	if got := <-result; got.FunctionError != lambda.ErrorTimeout || len(r.of(lambda.EventHeld)) != 0 {
+		t.Errorf("%+v, held %d times", got, len(r.of(lambda.EventHeld)))
+	}
+}
+
+func TestTheInvocationAwaitsADebugger(t *testing.T) {
+	r := newRig(t, lambda.Options{InitTimeout: 2 * time.Second})
+	r.create(func(f *lambda.Function) {
+		f.AwaitDebugger, f.Standstill = true, filepath.Join(t.TempDir(), "standstill")
+	})
+	result := r.background(command{Do: "sleep"})
+	eventually(t, "a process that awaits a debugger", func() bool { return len(r.of(lambda.EventAwaits)) == 1 })
+	time.Sleep(2 * time.Second) // the time for the start does not count
+	d := attach(t, r.of(lambda.EventAwaits)[0].PID)
+	eventually(t, "the standstill", func() bool { return r.Held("f") })
+	if len(r.of(lambda.EventInvocation)) != 0 {
+		t.Error("the invocation did not wait until the debugger let the process run")
+	}
+	if err := d.letGo.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if got := <-result; got.FunctionError != "" {
+		t.Errorf("%+v", got)
+	}
+}

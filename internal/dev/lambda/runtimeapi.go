@@ -1,0 +1,270 @@
+package lambda
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/runtimeapi"
+)
+
+const (
+	// maxResponse is the service's own limit in bytes, with its own slack.
+	maxResponse = MaxPayload + 100
+	// drainLimit bounds the wait for log lines before an answer is taken; it is
+	// reached only if the observer lags that much.
+	drainLimit = 10 * time.Second
+)
+
+// runtimeAPI is the Runtime API of one environment.
+type runtimeAPI struct {
+	service *Service
+	e       *environment
+	logs    *logPipe
+	server  *http.Server
+	routes  http.ServeMux
+	calls   sync.WaitGroup
+}
+
+func newRuntimeAPI(s *Service, e *environment) *runtimeAPI {
+	a := &runtimeAPI{service: s, e: e}
+	a.routes.HandleFunc("GET "+runtimeapi.Prefix+"invocation/next", a.next)
+	a.routes.HandleFunc("POST "+runtimeapi.Prefix+"invocation/{id}/response", a.answer)
+	a.routes.HandleFunc("POST "+runtimeapi.Prefix+"invocation/{id}/error", a.answer)
+	a.routes.HandleFunc("POST "+runtimeapi.Prefix+"init/error", a.initError)
+	a.server = &http.Server{
+		Handler:           a,
+		ReadHeaderTimeout: time.Minute,
+		ErrorLog:          slog.NewLogLogger(slog.DiscardHandler, slog.LevelError),
+	}
+	return a
+}
+
+// serve returns after close.
+func (a *runtimeAPI) serve(listener net.Listener) {
+	if err := a.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		_ = a.server.Close() // the process finds its connections closed and exits
+	}
+}
+
+// close ends the connections and waits for the calls; the environment is gone.
+func (a *runtimeAPI) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), leftovers)
+	defer cancel()
+	if a.server.Shutdown(ctx) != nil {
+		_ = a.server.Close()
+	}
+	a.calls.Wait()
+}
+
+// ServeHTTP serves a call unless the environment is gone.
+func (a *runtimeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	a.service.mu.Lock()
+	select {
+	case <-a.e.gone:
+		a.service.mu.Unlock()
+		runtimeapi.Reply(w, wrongState("the environment has ended"))
+		return
+	default:
+		a.calls.Add(1)
+		defer a.calls.Done()
+		a.service.mu.Unlock()
+	}
+	a.routes.ServeHTTP(w, r)
+}
+
+func wrongState(message string) *runtimeapi.Refusal {
+	return runtimeapi.NewRefusal(http.StatusForbidden, "InvalidStateTransition", message)
+}
+
+func wrongRequestID(format, id string) *runtimeapi.Refusal {
+	return runtimeapi.NewRefusal(http.StatusBadRequest, "InvalidRequestID", fmt.Sprintf(format, id))
+}
+
+// next answers with an invocation once there is one.
+func (a *runtimeAPI) next(w http.ResponseWriter, r *http.Request) {
+	a.logs.drain(drainLimit)
+	request, err := a.service.requestNext(a.e)
+	if err != nil {
+		runtimeapi.Reply(w, err)
+		return
+	}
+	select {
+	case inv, ok := <-request:
+		if !ok {
+			runtimeapi.Reply(w, wrongState("another request for the next invocation came later"))
+			return
+		}
+		header := w.Header()
+		header.Set("Content-Type", "application/json")
+		header.Set("Lambda-Runtime-Aws-Request-Id", inv.id)
+		header.Set("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(inv.deadline.UnixMilli(), 10))
+		header.Set("Lambda-Runtime-Invoked-Function-Arn", a.e.fn.arn)
+		header.Set("Lambda-Runtime-Trace-Id", inv.traceID)
+		_, _ = w.Write(inv.payload) // a process that is gone by now is noticed by its exit or timeout
+	case <-r.Context().Done():
+		a.service.withdraw(a.e, request)
+	case <-a.e.gone:
+	}
+}
+
+// answer takes the response or the error of an invocation.
+func (a *runtimeAPI) answer(w http.ResponseWriter, r *http.Request) {
+	id := r.PathValue("id")
+	a.service.mu.Lock()
+	_, wrong := a.e.expects(id)
+	a.service.mu.Unlock()
+	if wrong != nil {
+		runtimeapi.Reply(w, wrong) // at once, before a large body
+		return
+	}
+	if result, size, ok := readResult(w, r); ok {
+		a.logs.drain(drainLimit)
+		runtimeapi.Reply(w, a.service.takeResult(a.e, id, result, size > maxResponse))
+	}
+}
+
+// initError takes the report of an init that failed.
+func (a *runtimeAPI) initError(w http.ResponseWriter, r *http.Request) {
+	if result, _, ok := readResult(w, r); ok {
+		a.logs.drain(drainLimit)
+		runtimeapi.Reply(w, a.service.takeInitError(a.e, result))
+	}
+}
+
+// readResult reads an answer, and its size. It refuses a call whose body breaks off.
+func readResult(w http.ResponseWriter, r *http.Request) (result Result, size int64, ok bool) {
+	// One byte more than is allowed is enough to tell: a function may send without an end.
+	r.Body, r.ContentLength = io.NopCloser(io.LimitReader(r.Body, maxResponse+1)), min(r.ContentLength, maxResponse+1)
+	answer, wrong := runtimeapi.ReadAnswer(r, maxResponse)
+	if wrong != nil {
+		runtimeapi.Reply(w, wrong)
+		return Result{}, 0, false
+	}
+	if answer.Failure != nil {
+		return reported(answer.Failure), int64(len(answer.Failure.Report)), true
+	}
+	return Result{Payload: answer.Response}, answer.Size, true
+}
+
+// The steps behind the calls. Each takes the service's lock for one step between states; the
+// waiting is left to the call.
+
+// requestNext notes a request for the next invocation. It ends the init, or an invocation
+// whose handler has returned. The channel delivers the next one. It is closed when there are
+// more requests than the process takes invocations: then a later one has replaced it.
+func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Refusal) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var running, returned []*invocation
+	for _, inv := range e.invocations {
+		switch {
+		case inv.started.IsZero():
+		case inv.answered:
+			returned = append(returned, inv)
+		default:
+			running = append(running, inv)
+		}
+	}
+	most := e.config.MaxConcurrency
+	switch {
+	case len(running) >= most:
+		return nil, wrongState("invocation " + running[0].id + " was not answered yet")
+	case e.initFailed:
+		return nil, wrongState("the init has failed")
+	case e.killed != "":
+		return nil, wrongState("the process was killed: " + e.killed)
+	}
+	if len(running)+len(e.requests) >= most {
+		close(e.requests[0])
+		e.requests = e.requests[1:]
+	}
+	request := make(chan *invocation, 1)
+	e.requests = append(e.requests, request)
+	e.handlers = max(e.handlers, len(running)+len(e.requests))
+	first := !e.initialised
+	if e.initialised = true; first {
+		s.emit(e, nil, Event{Kind: EventInitDone})
+	}
+	// Each handler asks for the next invocation when it has returned.
+	for _, inv := range returned[:max(0, len(running)+len(returned)+len(e.requests)-most)] {
+		s.release(e, inv)
+	}
+	switch {
+	case len(e.invocations) == 0:
+		s.suspend(e)
+	case first && e.awaitsDebugger():
+		s.emit(e, nil, Event{Kind: EventAwaits})
+	default:
+		s.dispatch(e)
+	}
+	return request, nil
+}
+
+// withdraw forgets a request whose connection broke off.
+func (s *Service) withdraw(e *environment, request chan *invocation) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e.requests = slices.DeleteFunc(e.requests, func(other chan *invocation) bool { return other == request })
+}
+
+// expects returns the invocation if an answer to it is taken now.
+func (e *environment) expects(id string) (*invocation, *runtimeapi.Refusal) {
+	for _, inv := range e.invocations {
+		switch {
+		case inv.id != id || inv.started.IsZero():
+		case inv.leftRunning:
+			return nil, runtimeapi.NewRefusal(http.StatusGone, "InvokeTimeout", fmt.Sprintf("invocation %q has timed out", id))
+		case inv.answered:
+			return nil, wrongRequestID("invocation %q is over", id)
+		default:
+			return inv, nil
+		}
+	}
+	return nil, wrongRequestID("invocation %q is not running here", id)
+}
+
+// takeResult fixes the result of a running invocation.
+func (s *Service) takeResult(e *environment, id string, result Result, tooLarge bool) *runtimeapi.Refusal {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	inv, err := e.expects(id)
+	if err != nil {
+		return err
+	}
+	if tooLarge {
+		message := fmt.Sprintf("Exceeded maximum allowed payload size (%d bytes).", maxResponse)
+		result = failure(inv, ErrorResponseSize, message)
+		err = runtimeapi.NewRefusal(http.StatusRequestEntityTooLarge, "RequestEntityTooLarge", message)
+	}
+	s.finish(e, inv, result)
+	if e.config.MaxConcurrency > 1 { // else the caller waits until the environment is at rest
+		s.release(e, inv)
+	}
+	return err
+}
+
+// takeInitError ends the init with the function's own error. The process is
+// expected to exit, and is killed if it does not.
+func (s *Service) takeInitError(e *environment, result Result) *runtimeapi.Refusal {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if e.initialised || e.initFailed {
+		return wrongState("the init is over")
+	}
+	s.fail(e, func(*invocation) Result { return result })
+	e.initFailed = true
+	if end := e.fn.now().Add(exitTime); end.Before(e.initEnds) {
+		e.initEnds = end
+		wake(e.changed)
+	}
+	return nil
+}

@@ -1,0 +1,241 @@
+package lambda
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/internal/dev/logline"
+)
+
+const (
+	// exitTime is how long a process that reported a failed init may take to exit.
+	exitTime = time.Second
+	// leftovers is how long output and connections may outlive their process,
+	// held open by a descendant that left the process group.
+	leftovers = time.Second
+)
+
+// supervise runs an environment from the start of its process to its end.
+func (s *Service) supervise(e *environment) {
+	var tasks sync.WaitGroup
+	defer tasks.Wait()
+
+	// Not the context of whoever came first: the environment serves others later.
+	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp4", "127.0.0.1:0")
+	if err != nil {
+		s.unstarted(e, errorSandbox, err)
+		return
+	}
+	api := newRuntimeAPI(s, e)
+	defer api.close()
+	logs, err := newLogPipe()
+	if err != nil {
+		_ = listener.Close()
+		s.unstarted(e, errorSandbox, err)
+		return
+	}
+	defer logs.close()
+	api.logs = logs
+	tasks.Go(func() { api.serve(listener) })
+
+	env, err := e.config.environ(e.id, s.options.Region, e.logStream, listener.Addr().String())
+	if err != nil {
+		logs.closeWriter()
+		s.unstarted(e, errorSandbox, err)
+		return
+	}
+	process, err := startProcess(s.forker, e.config, env, logs.writer)
+	logs.closeWriter()
+	if err != nil {
+		s.unstarted(e, ErrorEntrypoint, err)
+		return
+	}
+	exited := make(chan string, 1)
+	tasks.Go(func() { exited <- process.wait() })
+	reading := make(chan struct{})
+	tasks.Go(func() {
+		defer close(reading)
+		s.readLogs(e, logs)
+	})
+	s.running(e, process)
+	status := s.watch(e, process, exited)
+	killStrays(e.logStream)
+	s.exited(e)
+	logs.end(leftovers)
+	<-reading
+	s.ended(e, status)
+}
+
+// running makes the process known, to a kill that came before it too.
+func (s *Service) running(e *environment, process *process) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e.process = process
+	if e.killed != "" {
+		process.kill()
+	}
+}
+
+// watch kills the process at its deadlines and returns how it ended.
+func (s *Service) watch(e *environment, process *process, exited <-chan string) string {
+	timer := time.NewTimer(time.Hour)
+	defer timer.Stop()
+	for {
+		again := s.checkDebugger(e, process)
+		timer.Reset(min(again, s.checkDeadlines(e)))
+		select {
+		case status := <-exited:
+			return status
+		case <-timer.C:
+		case <-e.changed:
+		}
+	}
+}
+
+// checkDeadlines ends what is over its time and returns the time until the next check.
+func (s *Service) checkDeadlines(e *environment) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now, next := e.fn.now(), time.Hour
+	switch {
+	case e.killed != "":
+	case e.initialised:
+		for _, inv := range slices.Clone(e.invocations) {
+			switch left := inv.ends.Sub(now); {
+			case inv.ends.IsZero() || inv.leftRunning:
+			case left > 0:
+				next = min(next, left)
+			default:
+				s.timeOut(e, inv)
+			}
+		}
+	case e.initEnds.After(now):
+		next = e.initEnds.Sub(now)
+	case e.initFailed: // it has reported the error and did not exit
+		s.kill(e, ReasonInitError)
+	default:
+		s.fail(e, func(inv *invocation) Result {
+			return failure(inv, ErrorTimeout, fmt.Sprintf("Init timed out after %.2f seconds", s.options.InitTimeout.Seconds()))
+		})
+		s.kill(e, ReasonInitTimeout)
+	}
+	return next
+}
+
+// timeOut ends an invocation at its timeout, and its process unless that is left running.
+func (s *Service) timeOut(e *environment, inv *invocation) {
+	s.finish(e, inv, failure(inv, ErrorTimeout, fmt.Sprintf("Task timed out after %.2f seconds", e.config.Timeout.Seconds())))
+	switch several := e.config.MaxConcurrency > 1; {
+	case !several && (!e.config.LeaveRunning || inv.started.IsZero()):
+		s.kill(e, ReasonTimeout)
+	case inv.started.IsZero(): // no handler has asked for it
+		s.release(e, inv)
+	default:
+		s.emit(e, inv, Event{Kind: EventLeft})
+		inv.leftRunning = true
+		s.conclude(inv)
+	}
+}
+
+// exited keeps invocations off an environment that is about to go.
+func (s *Service) exited(e *environment) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e.exited = true
+	s.letGo(e)
+}
+
+// unstarted is the end of an environment whose process never ran.
+func (s *Service) unstarted(e *environment, kind string, err error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.fail(e, func(inv *invocation) Result { return failure(inv, kind, err.Error()) })
+	s.remove(e)
+}
+
+// ended is the end of an environment whose process is gone.
+func (s *Service) ended(e *environment, status string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.emit(e, nil, Event{Kind: EventExited, Reason: status})
+	message := "Runtime exited with error: " + status
+	if status == "exit status 0" {
+		message = "Runtime exited without providing a reason"
+	}
+	s.fail(e, func(inv *invocation) Result { return failure(inv, ErrorExit, message) })
+	s.remove(e)
+}
+
+// remove takes the environment out of its function; s.mu is held.
+func (s *Service) remove(e *environment) {
+	e.fn.environments = slices.DeleteFunc(e.fn.environments, func(other *environment) bool { return other == e })
+	close(e.gone)
+	for _, inv := range slices.Clone(e.invocations) {
+		s.release(e, inv)
+	}
+	s.wakeQueue()
+}
+
+// maxLine is where log lines are cut, in bytes.
+const maxLine = 64 << 10
+
+// maxTail is what a Result has of the log, in bytes.
+const maxTail = 4 << 10
+
+// readLogs passes a process's output on, line by line, until it ends.
+func (s *Service) readLogs(e *environment, output io.Reader) {
+	reader := bufio.NewReaderSize(output, maxLine)
+	for {
+		line, err := reader.ReadSlice('\n')
+		truncated := errors.Is(err, bufio.ErrBufferFull)
+		if len(line) > 0 {
+			s.logLine(e, bytes.TrimRight(line, "\r\n"), truncated)
+		}
+		for errors.Is(err, bufio.ErrBufferFull) { // the rest of an overlong line
+			_, err = reader.ReadSlice('\n')
+		}
+		if err != nil {
+			return
+		}
+	}
+}
+
+func (s *Service) logLine(e *environment, line []byte, truncated bool) {
+	s.mu.Lock()
+	request := e.requestOf(string(line))
+	for _, inv := range e.invocations {
+		if inv.id == request && !inv.answered {
+			inv.log = append(append(inv.log, line...), '\n')
+			inv.log = inv.log[max(0, len(inv.log)-maxTail):]
+		}
+	}
+	event := Event{
+		Kind: EventLog, Function: e.fn.Name, Environment: e.id, PID: e.pid(),
+		RequestID: request, Line: string(line), Truncated: truncated,
+	}
+	s.mu.Unlock()
+	s.events.putLine(event)
+}
+
+// requestOf is the id of the invocation that a line belongs to. Among several it is the one
+// that the line itself names, as runtimes log on managed instances; "": it names none.
+func (e *environment) requestOf(line string) string {
+	if e.config.MaxConcurrency == 1 {
+		return e.lastRequest
+	}
+	if l, _ := logline.Read(line); l.RequestID != "" {
+		return l.RequestID
+	}
+	if len(e.invocations) == 1 {
+		return e.invocations[0].id
+	}
+	return ""
+}

@@ -1,0 +1,69 @@
+package lambda_test
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/dev/lambda"
+)
+
+func TestAnUpdatedFunctionStartsAnew(t *testing.T) {
+	r := newRig(t, lambda.Options{})
+	r.create()
+	former := r.ask(command{}).PID
+	working := r.background(command{Do: "sleep", Millis: 300})
+	r.environment(lambda.StateBusy)
+	f := testFunction(t)
+	f.Env["VERSION"], f.Timeout = "two", 100*time.Millisecond
+	if err := r.Update(f); err != nil {
+		t.Fatal(err)
+	}
+	next := r.ask(command{Do: "describe"})
+	if next.PID == former || next.Calls != 1 || !slices.Contains(next.Env, "VERSION=two") {
+		t.Errorf("process %d after %d, call %d, %v: expected a new one", next.PID, former, next.Calls, next.Env)
+	}
+	if result := <-working; result.FunctionError != "" {
+		t.Errorf("the run at work ended with %s", result.ErrorMessage)
+	}
+	if again := r.ask(command{}); again.PID != next.PID {
+		t.Errorf("process %d, expected %d, which is warm", again.PID, next.PID)
+	}
+	if result := r.do(command{Do: "sleep", Millis: 60_000}); result.FunctionError != lambda.ErrorTimeout {
+		t.Errorf("the new timeout does not count: %+v", result)
+	}
+	f.Name = "g"
+	if err := r.Update(f); !errors.Is(err, lambda.ErrUnknownFunction) {
+		t.Error(err)
+	}
+}
+
+// A run at work ends as it began, and is the last; the name may be taken again.
+func TestADeletedFunction(t *testing.T) {
+	r := newRig(t, lambda.Options{})
+	r.create(func(f *lambda.Function) { f.Retries, f.MaxEnvironments = 2, 2 })
+	r.ask(command{})
+	working := r.background(command{Do: "sleep", Millis: 300})
+	r.environment(lambda.StateBusy)
+	r.send(command{Do: "fail"}, 1) // and waits for its retry
+	eventually(t, "a retry", func() bool { return len(r.of(lambda.EventRetry)) == 1 })
+	if err := r.Delete("f"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.Invoke(t.Context(), "f", nil); !errors.Is(err, lambda.ErrUnknownFunction) {
+		t.Error(err)
+	}
+	if err := r.Delete("f"); !errors.Is(err, lambda.ErrUnknownFunction) {
+		t.Error(err)
+	}
+	if result := <-working; result.FunctionError != "" {
+		t.Errorf("the run at work ended with %s", result.ErrorMessage)
+	}
+	r.idle() // nothing is tried again
+	eventually(t, "the end of its processes", func() bool { return len(r.Environments("f")) == 0 })
+	r.create()
+	if again := r.ask(command{}); again.Calls != 1 {
+		t.Errorf("a process of the former answers, call %d", again.Calls)
+	}
+}

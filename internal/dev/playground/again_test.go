@@ -1,0 +1,141 @@
+package playground
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/dev/playground/page"
+)
+
+// Who asks for a run again wants the work to happen, and not to hear that it is done. What
+// it logged is in a file, by the name of the run.
+func TestARunOfADoneTickWorksAgain(t *testing.T) {
+	o := acme(t)
+	o.Logs = filepath.Join(t.TempDir(), "logs")
+	p, ctx := opened(t, o)
+	due := time.Now().Truncate(time.Second)
+	if _, err := p.Deliver(spec.Name, due, 1); err != nil {
+		t.Fatal(err)
+	}
+	first, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.do(ctx, page.Action{Do: "again", Run: first.ID}); err != nil {
+		t.Fatal(err)
+	}
+	second, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 && r.ID != first.ID })
+	if err != nil || second.Outcome != "completed" || second.Tick != due.UnixMilli() || !second.HasMark("wrote") {
+		t.Errorf("%+v, %v", second, err)
+	}
+	path := p.Board.Since(0).Jobs[0].Log
+	text, err := os.ReadFile(path)
+	if err != nil || filepath.Base(path) != "acme-stock.log" {
+		t.Fatalf("%s: %v", path, err)
+	}
+	for _, want := range []string{first.Name + ` START {"attempt":"1",`, first.Name + ` {"time`, first.Name + " END completed after ", second.Name + ` START {"force":true,"tick":`} {
+		if !strings.Contains(string(text), "Z "+want) {
+			t.Errorf("no line has %s:\n%s", want, text)
+		}
+	}
+	if err := p.do(ctx, page.Action{Do: "again", Run: 77}); err == nil || !strings.Contains(err.Error(), "run 77 is no longer known") {
+		t.Error(err)
+	}
+}
+
+// A run that is looked into again is for the time that it was for, and not for all that was ever
+// due. One that only found its tick done has none, and is for the time since the due time before.
+func TestARunIsRepeatedForItsOwnInterval(t *testing.T) {
+	o := acme(t)
+	o.Functions[0].Spec.Schedule, o.Off = "rate(5 minutes)", []string{"all"}
+	p, ctx := opened(t, o)
+	last := int64(0)
+	next := func(began error) board.Run {
+		t.Helper()
+		if began != nil {
+			t.Fatal(began)
+		}
+		run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID > last && r.Ended != 0 && r.Result != nil })
+		if err != nil {
+			t.Fatal(err)
+		}
+		last = run.ID
+		return run
+	}
+	deliver := func(tick time.Time) board.Run {
+		_, err := p.Deliver(spec.Name, tick, 1)
+		return next(err)
+	}
+	due := time.Now().Truncate(time.Second)
+	deliver(due.Add(-time.Hour))
+	for _, c := range []struct {
+		run   board.Run
+		since time.Time
+	}{
+		{deliver(due), due.Add(-time.Hour)},
+		{deliver(due), due.Add(-5 * time.Minute)}, // a duplicate
+	} {
+		again := next(p.do(ctx, page.Action{Do: "again", Run: c.run.ID}))
+		if again.Outcome != "completed" || !again.Result.Since.Equal(c.since) {
+			t.Errorf("%s is repeated from %s, expected from %s", c.run.Outcome, again.Result.Since, c.since)
+		}
+	}
+}
+
+// What somebody delivers by hand tells nothing of when a rate is due.
+func TestATickThatIsAskedForIsNotTheSchedules(t *testing.T) {
+	p, ctx := opened(t, acme(t))
+	last := int64(0)
+	for _, c := range []struct {
+		want    events.Kind
+		deliver func() error
+	}{
+		{events.KindSchedule, func() error { _, err := p.Deliver(spec.Name, time.Now().Truncate(time.Second), 1); return err }},
+		{events.KindManual, func() error { return p.do(ctx, page.Action{Do: "deliver", Job: spec.Name}) }},
+	} {
+		if err := c.deliver(); err != nil {
+			t.Fatal(err)
+		}
+		run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID > last && r.Ended != 0 })
+		if err != nil {
+			t.Fatal(err)
+		}
+		event, _, err := p.Board.Event(run.ID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if tick, err := events.Decode(event, time.Now()); err != nil || tick.Source != c.want {
+			t.Errorf("%s: %v, expected a tick of kind %s", event, err, c.want)
+		}
+		last = run.ID
+	}
+}
+
+func TestADateIsPlayedAgain(t *testing.T) {
+	p, ctx := opened(t, monthly(t, "never"))
+	if err := p.do(ctx, page.Action{Do: "next", Job: invoices.Name}); err != nil {
+		t.Fatal(err)
+	}
+	first, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 })
+	if err != nil {
+		t.Fatal(err)
+	}
+	for { // the run has ended a moment before what is played
+		if err = p.do(ctx, page.Action{Do: "again", Run: first.ID}); err == nil || !strings.Contains(err.Error(), "played already") {
+			break
+		}
+		time.Sleep(time.Millisecond)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	second, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 && r.ID != first.ID })
+	if err != nil || first.Outcome != "completed" || second.Outcome != "completed" || !second.Played || second.Tick != first.Tick || len(written(ctx, t, p)) != 1 {
+		t.Errorf("%+v, %+v, %v", first, second, err)
+	}
+}

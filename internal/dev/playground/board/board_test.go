@@ -1,0 +1,344 @@
+package board
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// fixture is a board with one job, and a clock of its own.
+type fixture struct {
+	*Board
+	at    time.Time
+	dates bool // the processes are for played dates
+}
+
+func newFixture() *fixture {
+	return &fixture{Board: New([]project.Function{{Spec: job.Spec{Name: "job", Lease: 5 * time.Second}}}, 1), at: time.UnixMilli(1_000_000)}
+}
+
+// see tells of an event of process n, a second after the one before.
+func (s *fixture) see(n int, kind lambda.EventKind, change func(*lambda.Event)) {
+	s.at = s.at.Add(time.Second)
+	e := lambda.Event{Time: s.at, Kind: kind, Function: "job", Environment: fmt.Sprintf("job-%d", n), PID: 40 + n, RequestID: fmt.Sprintf("r%d", n), Attempt: 1}
+	if change != nil {
+		change(&e)
+	}
+	s.ObserveLambda(e, fmt.Sprintf("2026/12/01/[$LATEST]%d", n), s.dates)
+}
+
+func (s *fixture) say(n int, line string) {
+	s.see(n, lambda.EventLog, func(e *lambda.Event) { e.Line = fmt.Sprintf(line, n) })
+}
+
+// begin has process n take the lock with token 100 + n.
+func (s *fixture) begin(n int) {
+	s.see(n, lambda.EventStarting, nil)
+	s.see(n, lambda.EventInvocation, func(e *lambda.Event) {
+		e.Payload = fmt.Appendf(nil, `{"tick":%q,"execution_id":"x","attempt":"1"}`, s.at.UTC().Format(time.RFC3339))
+	})
+	s.at = s.at.Add(time.Second)
+	s.SetLock(s.held(n))
+}
+
+// held is what the lock's item says while process n has it.
+func (s *fixture) held(n int) control.State {
+	return control.State{Job: "job", Exists: true, Owner: "x", Holder: fmt.Sprintf("2026/12/01/[$LATEST]%d", n), Token: int64(100 + n), Lease: 5 * time.Second, Renewed: s.at}
+}
+
+// order is a write of an order in a transaction.
+func (s *fixture) order(caller, request string) endpoint.Call {
+	return endpoint.Call{Sent: s.at, At: s.at, Caller: caller, Operation: "TransactWriteItems", Writes: []endpoint.Item{{Table: "orders", Key: "a"}}, Request: request}
+}
+
+func (s *fixture) run(t *testing.T, n int) Run {
+	t.Helper()
+	for _, r := range s.Since(0).Runs {
+		if r.Environment == fmt.Sprintf("job-%d", n) {
+			return r
+		}
+	}
+	t.Fatalf("no run of process %d", n)
+	return Run{}
+}
+
+func TestARunIsFollowedToItsEnd(t *testing.T) {
+	s := newFixture()
+	s.begin(1)
+	caller := endpoint.CallerOf("2026/12/01/[$LATEST]1")
+	for range 3 { // copies of one request
+		s.ObserveRequest(s.order(caller, "x"))
+	}
+	s.ObserveRequest(s.order("a stranger", "z"))
+	s.say(1, `{"message":"run ended","requestId":"r%d","outcome":"completed","token":101}`)
+	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	r := s.run(t, 1)
+	if r.Began >= r.Invoked || r.Invoked >= r.Acquired || r.Acquired >= r.Ended || r.Token != 101 || r.Outcome != "completed" || len(r.Marks) != 1 || !r.HasMark("wrote") {
+		t.Errorf("%+v", r)
+	}
+	s.ObserveRequest(s.order(caller, "y"))
+	view := s.Since(0)
+	if view.Counts != (Counts{Runs: 1, Writes: 2}) || view.TourJob != "job" || view.Jobs[0].Last.Outcome != "completed" || view.Jobs[0].Missed != nil {
+		t.Errorf("%+v, %+v", view.Counts, view.Jobs[0])
+	}
+}
+
+// A stale write is one that a newer token is in the way of. The refusal of a
+// transaction that only came too late for its own renewal is none.
+func TestOnlyAStaleWriteCountsAsRefused(t *testing.T) {
+	s := newFixture()
+	s.begin(1)
+	refused := s.order(endpoint.CallerOf("2026/12/01/[$LATEST]1"), "x")
+	refused.Refused, refused.Stale = "TransactionCanceledException", true
+	s.ObserveRequest(refused)
+	if s.run(t, 1).HasMark("refused") {
+		t.Error("refused while it has the newest token")
+	}
+	s.begin(2)
+	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	s.see(1, lambda.EventInvocation, nil) // the write is still that of the run before
+	s.ObserveRequest(refused)
+	view := s.Since(0)
+	if !s.run(t, 1).HasMark("refused") || s.run(t, 2).HasMark("refused") || view.Counts.Refused != 1 || view.Counts.Writes != 0 {
+		t.Errorf("%+v", view)
+	}
+	if last := view.Lines[len(view.Lines)-1]; last.Kind != "refused" || !strings.Contains(last.Text, "the table REFUSED the write of a: its token 101") {
+		t.Errorf("%+v", last)
+	}
+}
+
+func TestAProcessThatDiesIsShownWithWhatFollows(t *testing.T) {
+	s := newFixture()
+	s.begin(1)
+	s.see(1, lambda.EventFrozen, func(e *lambda.Event) { e.Reason = lambda.ReasonByHand })
+	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{FunctionError: lambda.ErrorExit} })
+	s.see(1, lambda.EventExited, nil)
+	r, env := s.run(t, 1), s.Since(0).Environments[0]
+	if r.Outcome != "killed" || !strings.Contains(r.Why, "until its lease is over") || len(r.Spans) != 1 || r.Spans[0].To != r.Ended {
+		t.Errorf("%+v", r)
+	}
+	if env.Gone == 0 || env.Busy || env.Frozen {
+		t.Errorf("%+v", env)
+	}
+	if s.Since(0).Jobs[0].Missed.Outcome != "killed" {
+		t.Error("the job does not say what became of its last tick")
+	}
+}
+
+func TestWhatFollowsOnAFailureIsSaid(t *testing.T) {
+	s := newFixture()
+	for kind, want := range map[lambda.EventKind]string{lambda.EventRetry: "again in 1m0s", lambda.EventDeadLetter: "in the dead letters"} {
+		s.see(1, kind, func(e *lambda.Event) { e.Environment, e.Delay = "", time.Minute })
+		if lines := s.Since(0).Lines; !strings.Contains(lines[len(lines)-1].Text, want) {
+			t.Errorf("%s: %+v", kind, lines)
+		}
+	}
+}
+
+func TestAProcessThatDoesNotStartIsNoKilledRun(t *testing.T) {
+	for log, want := range map[string]string{
+		"":                       "Runtime exited with error: exit status 3, and it said nothing",
+		"starting\nno table X\n": "Runtime exited with error: exit status 3, and it said at last: no table X",
+		`{"errorMessage": "Runtime exited with error: exit status 3"}`: "Runtime exited with error: exit status 3",
+	} {
+		s := newFixture()
+		s.see(1, lambda.EventStarting, nil)
+		s.see(1, lambda.EventEnded, func(e *lambda.Event) {
+			e.Result = &lambda.Result{FunctionError: lambda.ErrorExit, ErrorMessage: "RequestId: r1 Error: Runtime exited with error: exit status 3", Log: []byte(log)}
+		})
+		if r := s.run(t, 1); r.Outcome != NotStarted || r.Why != want {
+			t.Errorf("%+v", r)
+		}
+	}
+	s := newFixture()
+	s.see(1, lambda.EventStarting, nil)
+	s.see(1, lambda.EventEnded, func(e *lambda.Event) { // as Python's runtime does
+		e.Result = &lambda.Result{FunctionError: "KeyError", ErrorMessage: "KeyError: 'ORDERS'", Log: []byte(`{"errorMessage": "'ORDERS'"}`)}
+	})
+	if r := s.run(t, 1); r.Outcome != NotStarted || r.Why != "KeyError: 'ORDERS'" {
+		t.Errorf("one that told why: %+v", r)
+	}
+}
+
+// On a loaded machine the lock tells of a run before the local Lambda does.
+func TestALockThatWasSeenBeforeItsRunIsTheRuns(t *testing.T) {
+	s := newFixture()
+	s.begin(1)
+	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	started := s.at.Add(1500 * time.Millisecond)
+	state := s.held(1)
+	state.Token, state.Run = 105, &control.Record{Started: started}
+	s.SetLock(state)
+	s.see(1, lambda.EventInvocation, nil) // at a second after the last
+	runs := s.Since(0).Runs
+	if r := runs[len(runs)-1]; r.Token != 105 || r.Acquired != ms(started) || runs[0].Token != 101 {
+		t.Errorf("%+v", runs)
+	}
+	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	s.see(1, lambda.EventInvocation, nil) // the lock is still that of the run before
+	runs = s.Since(0).Runs
+	if r := runs[len(runs)-1]; r.Token != 0 {
+		t.Errorf("%+v", r)
+	}
+}
+
+func TestTheHolderIsWhoTheLockSays(t *testing.T) {
+	s := newFixture()
+	s.begin(1)
+	state := s.held(1)
+	state.Renewed = s.at.Add(2 * time.Second)
+	s.SetLock(state)
+	h := s.Since(0).Jobs[0].Holder
+	if h == nil || h.Environment != "job-1" || h.Until != ms(state.Renewed.Add(5*time.Second)) || !s.run(t, 1).HasMark("renewed") {
+		t.Errorf("%+v", h)
+	}
+	if s.run(t, 1).TookOver != 0 {
+		t.Error("a takeover from nobody")
+	}
+	s.begin(2)
+	s.SetLock(control.State{Job: "job", Exists: true, Owner: "y", Holder: "2026/12/01/[$LATEST]2", Token: 102, Lease: 5 * time.Second, Renewed: s.at, Prev: &control.Record{}})
+	if s.run(t, 2).TookOver != 101 {
+		t.Errorf("a takeover from token %d", s.run(t, 2).TookOver)
+	}
+	state.Token, state.Holder = 102, "2026/12/01/[$LATEST]2"
+	older := state
+	older.Token, older.Owner = 100, ""
+	s.SetLock(older)
+	if s.Since(0).Jobs[0].Holder == nil {
+		t.Error("an older look took the holder away")
+	}
+	state.Owner = ""
+	s.SetLock(state)
+	if s.Since(0).Jobs[0].Holder != nil {
+		t.Error("the lock is free, and has a holder")
+	}
+}
+
+// Whoever asks gets what has changed, and nothing grows with the number of runs.
+func TestTheBoardStaysSmall(t *testing.T) {
+	s := newFixture()
+	ends := func(n int) {
+		s.say(n, `{"message":"run ended","requestId":"r%d","outcome":"completed"}`)
+		s.see(n, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	}
+	for n := range 2 * maxRuns { // each in a process of its own
+		s.begin(n)
+		ends(n)
+		s.see(n, lambda.EventExited, nil)
+	}
+	s.begin(2 * maxRuns)
+	for range 2 * maxRuns { // all in this one
+		ends(2 * maxRuns)
+		s.see(2*maxRuns, lambda.EventInvocation, nil)
+	}
+	for range 2 * maxMarks {
+		s.AddSent(fmt.Sprintf("job-%d", 2*maxRuns), "a write")
+	}
+	all := s.Since(0)
+	if n := len(all.Runs[len(all.Runs)-1].Marks); n != maxMarks {
+		t.Errorf("%d marks of a run", n)
+	}
+	if len(all.Runs) != maxRuns || len(all.Lines) != maxLines || len(all.Environments) > 60 {
+		t.Errorf("%d runs, %d lines, %d environments", len(all.Runs), len(all.Lines), len(all.Environments))
+	}
+	s.Say("job", "you", "hello")
+	if news := s.Since(all.Revision); len(news.Runs) != 0 || len(news.Lines) != 1 || news.Lines[0].Text != "hello" {
+		t.Errorf("%+v", news)
+	}
+}
+
+// A process that lost its lock and is warm may begin a run while the lock's item still has
+// what the run before has left there.
+func TestARunHasNothingOfTheOneBefore(t *testing.T) {
+	s := newFixture()
+	s.begin(1)
+	former := s.held(1)
+	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	s.see(1, lambda.EventInvocation, func(e *lambda.Event) { e.RequestID = "r2" })
+	s.SetLock(former)
+	runs := s.Since(0).Runs
+	if last := runs[len(runs)-1]; len(runs) != 2 || last.Token != 0 || last.Acquired != 0 {
+		t.Errorf("%+v", last)
+	}
+	s.at = s.at.Add(time.Second)
+	next := s.held(1)
+	next.Token++
+	s.SetLock(next)
+	runs = s.Since(0).Runs
+	if last := runs[len(runs)-1]; last.Token != next.Token || last.Acquired != ms(next.Renewed) {
+		t.Errorf("%+v", last)
+	}
+}
+
+// What was handed out does not change any more: the page's stream writes it meanwhile.
+func TestAViewIsOnesOwn(t *testing.T) {
+	s := newFixture()
+	s.at = s.at.Add(time.Hour)
+	s.SetLock(s.held(1)) // seen before anything was told of the process
+	s.at = s.at.Add(-time.Hour)
+	s.see(1, lambda.EventStarting, nil)
+	seen := *s.Since(0).Jobs[0].Holder
+	before := s.Since(0).Jobs[0].Holder
+	s.see(1, lambda.EventInvocation, nil)
+	if *before != seen || s.Since(0).Jobs[0].Holder.Environment != "job-1" {
+		t.Errorf("the holder became %+v", before)
+	}
+}
+
+// A job that is no longer there stays on the board while its last run is at work.
+func TestTheBoardFollowsTheJobs(t *testing.T) {
+	a, b, c := job.Spec{Name: "a"}, job.Spec{Name: "b"}, job.Spec{Name: "c", Lease: time.Minute}
+	board := New([]project.Function{{Spec: a}, {Spec: b}}, 1)
+	names := func() string {
+		var all []string
+		for _, j := range board.Since(0).Jobs {
+			all = append(all, j.Name)
+		}
+		return strings.Join(all, " ")
+	}
+	board.ObserveLambda(lambda.Event{Kind: lambda.EventStarting, Function: "a", Environment: "a-1", Time: time.Now()}, "stream", false)
+	board.SetJobs([]project.Function{{Spec: c}})
+	if names() != "c a" || board.Since(0).Jobs[0].Lease != 60_000 {
+		t.Errorf("the board shows %s", names())
+	}
+	for _, kind := range []lambda.EventKind{lambda.EventInvocation, lambda.EventEnded, lambda.EventExited} {
+		board.ObserveLambda(lambda.Event{Kind: kind, Function: "a", Environment: "a-1", Time: time.Now(), Result: &lambda.Result{}}, "", false)
+	}
+	if names() != "c" {
+		t.Errorf("after its last run the board shows %s", names())
+	}
+	board.SetNext("a", time.Now()) // as somebody says who does not know yet
+	board.ObserveRequest(endpoint.Call{Caller: endpoint.CallerOf("stream"), Stale: true, Refused: "x", Sent: time.Now()})
+}
+
+// A run of a date that is played says so wherever its tick is shown.
+func TestAPlayedRunIsNotTakenForOneOfTheSchedule(t *testing.T) {
+	s := newFixture()
+	s.dates = true
+	s.see(1, lambda.EventStarting, nil)
+	s.see(1, lambda.EventInvocation, func(e *lambda.Event) {
+		e.Payload = []byte(`{"tick":"2031-05-01T02:00:00Z","execution_id":"x","attempt":"1"}`)
+	})
+	s.say(1, `{"message":"run ended","requestId":"r%d","outcome":"completed"}`)
+	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	view := s.Since(0)
+	if r := view.Runs[0]; !r.Played || r.Tick != time.Date(2031, 5, 1, 2, 0, 0, 0, time.UTC).UnixMilli() {
+		t.Errorf("%+v", r)
+	}
+	if e := view.Environments[0]; !e.Played || e.Number != "1 (dates)" {
+		t.Errorf("%+v", e)
+	}
+	if why := view.Jobs[0].Last.Why; !strings.HasPrefix(why, "It was played for 2031-05-01 02:00 UTC") {
+		t.Errorf("the page says: %s", why)
+	}
+	if text := view.Lines[0].Text; !strings.HasPrefix(text, "played: the tick of 2031-05-01 02:00 UTC") {
+		t.Errorf("the log says: %s", text)
+	}
+}

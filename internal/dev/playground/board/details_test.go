@@ -1,0 +1,166 @@
+package board
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+func (s *fixture) details(t *testing.T, n, after int) Details {
+	t.Helper()
+	told, known := s.Details(s.run(t, n).ID, after)
+	if !known {
+		t.Fatalf("the run of process %d is unknown", n)
+	}
+	return told
+}
+
+func TestARunOpensToItsEventItsLinesAndItsError(t *testing.T) {
+	s := newFixture()
+	s.begin(1)
+	s.say(1, `{"msg":"counting","level":"WARN","shop":"north","request_id":"r%d"}`)
+	s.begin(2)
+	s.say(2, "somebody else's %d")
+	ended, err := json.Marshal(map[string]any{
+		"msg": "run ended", "request_id": "r1", "outcome": "failed", "error": "the work panicked: no luck",
+		"stack": "goroutine 7 [running]:\nruntime/debug.Stack()\n\t/go/stack.go:26\npanic({0x1, 0x2})\n\t/go/panic.go:785\nmain.count()\n\t/acme/main.go:7",
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.see(1, lambda.EventLog, func(e *lambda.Event) { e.Line = string(ended) })
+	s.see(1, lambda.EventEnded, func(e *lambda.Event) {
+		e.Result = &lambda.Result{FunctionError: "errorString", ErrorMessage: "no luck"}
+	})
+	s.say(1, `2026/12/20 10:36:41 {"errorMessage":"no luck","errorType":"errorString %d"}`)
+	s.say(1, "a last word %d")
+
+	told := s.details(t, 1, 0)
+	if len(told.Lines) != 4 || told.Lines[0].Level != "WARN" || told.Lines[0].Text != "counting shop=north" || told.Lines[2].Text != "(the error, as Lambda was told it)" || told.Lines[3].Text != "a last word 1" {
+		t.Errorf("%+v", told.Lines)
+	}
+	if want := (Failure{"", "the work panicked: no luck", "main.count()\n\t/acme/main.go:7"}); told.Failure == nil || *told.Failure != want {
+		t.Errorf("%+v", told.Failure)
+	}
+	if !strings.Contains(told.Event, `"execution_id":"x"`) || told.Newest || told.Run.Name != "r1" {
+		t.Errorf("%+v", told)
+	}
+	if event, run, err := s.Event(told.Run.ID); err != nil || string(event) != told.Event || run.Job != "job" {
+		t.Errorf("%s, %+v, %v", event, run, err)
+	}
+	if news := s.details(t, 1, 3); len(news.Lines) != 1 || news.Lines[0].Number != 4 {
+		t.Errorf("%+v", news.Lines)
+	}
+}
+
+// What the runtimes of other languages report is shown as their users know it.
+func TestAStackIsThatOfTheFunction(t *testing.T) {
+	for name, c := range map[string]struct{ report, stack string }{
+		"Python": {`{"errorMessage":"x","errorType":"KeyError","stackTrace":["  File \"main.py\", line 7, in handler\n    return a[b]\n"]}`, "File \"main.py\", line 7, in handler\n    return a[b]"},
+		"Node":   {`{"errorMessage":"x","errorType":"KeyError","trace":["TypeError: x","    at handler (/var/task/index.js:7:3)"]}`, "TypeError: x\n    at handler (/var/task/index.js:7:3)"},
+		"Go":     {`{"errorMessage":"x","errorType":"KeyError","stackTrace":[{"path":"acme/main.go","line":7,"label":"count"}]}`, "count\n\tacme/main.go:7"},
+		"none":   {`no JSON`, ""},
+	} {
+		f := failureOf(nil, &lambda.Result{FunctionError: "KeyError", ErrorMessage: "x", Payload: []byte(c.report)})
+		if f == nil || *f != (Failure{"KeyError", "x", c.stack}) {
+			t.Errorf("%s: %+v", name, f)
+		}
+	}
+}
+
+// A program may know nothing of solotick, and its run ends all the same.
+func TestARunWithoutAResultIsWhatLambdaSaysOfIt(t *testing.T) {
+	for outcome, result := range map[string]lambda.Result{
+		Returned:    {},
+		"failed":    {FunctionError: "KeyError", ErrorMessage: "no luck"},
+		Exited:      {FunctionError: lambda.ErrorExit, ErrorMessage: "RequestId: r1 Error: Runtime exited with error: exit status 2"},
+		Killed:      {FunctionError: lambda.ErrorExit, ErrorMessage: "RequestId: r1 Error: Runtime exited with error: signal: killed"},
+		"timed out": {FunctionError: lambda.ErrorTimeout, ErrorMessage: "RequestId: r1 Error: Task timed out after 3.00 seconds"},
+	} {
+		s := newFixture()
+		s.begin(1)
+		s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &result })
+		told := s.details(t, 1, 0)
+		if told.Run.Outcome != outcome || (told.Failure == nil) != (outcome == Returned) || (s.Since(0).Jobs[0].Missed == nil) != (outcome == Returned) {
+			t.Errorf("%s: %+v, %+v", outcome, told.Run, told.Failure)
+		}
+		if told.Failure != nil && strings.Contains(told.Failure.Message, "RequestId") {
+			t.Errorf("the error is %q", told.Failure.Message)
+		}
+	}
+}
+
+// What runs log does not fill the memory, and what is no longer there is said.
+func TestTheNewestDetailsAreKept(t *testing.T) {
+	s := newFixture()
+	const runs = 30
+	for n := range runs {
+		s.begin(n)
+		for range 20 {
+			s.see(n, lambda.EventLog, func(e *lambda.Event) { e.Line = strings.Repeat("x", 10<<10) })
+		}
+		s.see(n, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	}
+	size, forgotten := 0, 0
+	for _, r := range s.runs {
+		size += r.details.size()
+		if r.details.dropped {
+			forgotten++
+		}
+	}
+	if size > maxDetails+300<<10 || forgotten == 0 || forgotten > runs*2/3 {
+		t.Errorf("%d bytes, %d of %d details are dropped", size, forgotten, runs)
+	}
+	if !s.details(t, 0, 0).Dropped || s.details(t, runs-1, 0).Dropped {
+		t.Error("the newest is forgotten, or the first is not")
+	}
+	if _, _, err := s.Event(s.run(t, 0).ID); err == nil || !strings.Contains(err.Error(), "no longer kept") {
+		t.Error(err)
+	}
+}
+
+// A job that runs once a day keeps its last runs beside one that runs each second.
+func TestARareRunStaysBesideManyOthers(t *testing.T) {
+	s := newFixture()
+	s.jobs = append(s.jobs, &Job{Name: "rare"})
+	for n := range 2 * maxRuns {
+		function := "job"
+		if n < 3 {
+			function = "rare"
+		}
+		for _, kind := range []lambda.EventKind{lambda.EventStarting, lambda.EventEnded} {
+			s.see(n, kind, func(e *lambda.Event) { e.Function, e.Result = function, &lambda.Result{} })
+		}
+	}
+	rare := 0
+	for _, r := range s.Since(0).Runs {
+		if r.Job == "rare" {
+			rare++
+		}
+	}
+	if rare != 3 || len(s.runs) != maxRuns {
+		t.Error(fmt.Sprint(rare, " rare runs of ", len(s.runs)))
+	}
+}
+
+// The page knows no outcome by itself, so each needs a kind and a sign here.
+func TestHowOutcomesLook(t *testing.T) {
+	for kind, outcomes := range map[string][]string{
+		"done":   {string(singleton.Completed), Returned},
+		"failed": {string(singleton.Failed), string(singleton.Lost), string(singleton.OutOfTime), string(singleton.Blocked), Killed, TimedOut, Exited, NotStarted},
+		"other": {
+			string(singleton.Skipped), string(singleton.Queued), string(singleton.Duplicate), string(singleton.Superseded), string(singleton.Paused),
+			string(singleton.Expired), string(singleton.Stopped), "new",
+		},
+	} {
+		for _, outcome := range outcomes {
+			if look := lookOf(outcome); look.Kind != kind || look.Sign == "" || look.Text == "" || strings.Contains(look.Text, "_") {
+				t.Errorf("%s: %+v, expected the kind %s", outcome, look, kind)
+			}
+		}
+	}
+}

@@ -1,0 +1,234 @@
+package board
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/logline"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// ObserveLambda takes an event of the local Lambda, with the name of the job in the place of
+// its function. logStream is that of the environment, for the start of one, and dates reports
+// whether its runs are for played dates. It returns the run that the event belongs to,
+// without its marks; the zero value: none.
+func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of Run) {
+	b.change(func() {
+		p := b.process(e.Environment)
+		if e.Kind == lambda.EventStarting {
+			p = &process{Environment: Environment{ID: e.Environment, Job: e.Function, Number: NumberOf(e.Environment), Played: dates}, logStream: logStream, caller: endpoint.CallerOf(logStream)}
+			if dates {
+				p.Number += " (dates)"
+			}
+			b.processes = append(b.processes, p)
+			b.beginRun(p, e)
+		}
+		switch {
+		case p != nil:
+			p.PID = max(p.PID, e.PID)
+			b.observeProcess(p, e)
+		case e.Kind == lambda.EventRetry:
+			b.say(e.Time, e.Function, "", "", fmt.Sprintf("Lambda will deliver the tick again in %s", e.Delay.Round(100*time.Millisecond)))
+		case e.Kind == lambda.EventDeadLetter:
+			b.say(e.Time, e.Function, "", "trouble", "Lambda gave the delivery up after its last retry: it is in the dead letters")
+		}
+		if run := b.runOf(e); run != nil {
+			of = *run
+			of.Spans, of.Marks = nil, nil // which change later
+		}
+	})
+	return of
+}
+
+// runOf is the run that an event of a process belongs to, or nil.
+func (b *Board) runOf(e lambda.Event) *Run {
+	return b.lastRun(func(r *Run) bool { return r.Environment == e.Environment && r.Request == e.RequestID })
+}
+
+func (b *Board) observeProcess(p *process, e lambda.Event) {
+	say := func(kind, text string) { b.say(e.Time, p.Job, p.ID, kind, text) }
+	switch e.Kind {
+	case lambda.EventInvocation:
+		b.observeInvocation(p, e)
+	case lambda.EventLog:
+		b.observeLog(p, e)
+	case lambda.EventEnded:
+		if p.run != nil {
+			b.endRun(p, e)
+		}
+	case lambda.EventKilled:
+		if e.Reason == lambda.ReasonByHand {
+			say("you", "kill -9")
+		} else if e.Reason != lambda.ReasonClosed && e.Reason != lambda.ReasonRenewed {
+			say("trouble", "killed by Lambda: "+e.Reason)
+		}
+	case lambda.EventFrozen:
+		if e.Reason == lambda.ReasonByHand {
+			p.Frozen = true
+			b.beginSpan(p, "frozen", e.Time)
+			say("you", "frozen (SIGSTOP)")
+		}
+	case lambda.EventThawed:
+		if e.Reason == lambda.ReasonByHand {
+			p.Frozen = false
+			b.endSpan(p.run, "frozen", e.Time)
+			say("you", "thawed (SIGCONT)")
+		}
+	case lambda.EventHeld:
+		p.Held = true
+		b.beginSpan(p, "debugged", e.Time)
+		say("", strings.TrimSpace("a debugger holds it: the job's time stands still "+e.Reason))
+	case lambda.EventLetGo:
+		p.Held = false
+		b.endSpan(p.run, "debugged", e.Time)
+	case lambda.EventInitFailed:
+		say("trouble", "the process did not start: "+e.Reason)
+	case lambda.EventExited:
+		p.Gone, p.Busy, p.Frozen = ms(e.Time), false, false
+	default: // not shown
+	}
+}
+
+// beginRun adds a run, of a process that is about to start or one that is warm.
+func (b *Board) beginRun(p *process, e lambda.Event) {
+	b.runID++
+	p.Busy = true
+	p.run = &Run{
+		ID: b.runID, Name: e.RequestID[:min(len(e.RequestID), 8)], Job: p.Job, Environment: p.ID, Attempt: e.Attempt, Began: ms(e.Time),
+		Spans: []Span{}, Marks: []Mark{}, Request: e.RequestID, Caller: p.caller, details: &details{}, Played: p.Played,
+	}
+	if e.Attempt > 1 {
+		p.run.Name += fmt.Sprint("-", e.Attempt)
+	}
+	if p.Cut {
+		b.beginSpan(p, "cut", e.Time)
+	}
+	b.touch(p.run)
+	b.runs = append(b.runs, p.run)
+	b.dropOldDetails(p.Job)
+	b.dropOld(e.Time)
+}
+
+func (b *Board) observeInvocation(p *process, e lambda.Event) {
+	if p.run == nil {
+		b.beginRun(p, e)
+	}
+	b.touch(p.run)
+	p.run.Invoked, p.run.Handed, p.run.details.event = ms(e.Time), e.Time, e.Payload
+	if j := b.job(p.Job); j != nil && j.Holder != nil && j.Holder.Label == p.logStream && j.Holder.Since >= p.run.Invoked {
+		holder := *j.Holder // the lock's item was read before this event came
+		holder.Environment = p.ID
+		j.Holder = &holder
+		b.setAcquired(p.run, j.Token, time.UnixMilli(holder.Since))
+	}
+	now := e.Time
+	if p.Played {
+		now = now.AddDate(200, 0, 0) // a tick in the future is accepted
+	}
+	tick, err := events.Decode(e.Payload, now)
+	if err != nil {
+		return // the function will report it
+	}
+	p.run.Tick = ms(tick.Time)
+	verb, what := "delivered", "an event without a tick"
+	if e.Attempt > 1 {
+		verb = "delivered again by Lambda's retry"
+	}
+	if !tick.Time.IsZero() {
+		what = "the tick of " + clock(p.run.Tick)
+	}
+	if p.Played {
+		verb, what = "played", "the tick of "+b.dueTime(p.run)
+	}
+	b.say(e.Time, p.Job, p.ID, "", verb+": "+what)
+}
+
+func (b *Board) observeLog(p *process, e lambda.Event) {
+	if run := b.runOf(e); run != nil { // which may have ended
+		run.details.log.Add(e.Time, e.Line, e.Truncated)
+	}
+	kind := ""
+	l, _ := logline.Read(e.Line)
+	if l.Result != nil && p.run != nil && l.RequestID == p.run.Request {
+		b.setResult(p.run, l.Result, e.Time)
+		if l.Result.Outcome == singleton.Completed {
+			kind = "done"
+		}
+	}
+	if text := logline.Summary(e.Line); text != "" {
+		b.say(e.Time, p.Job, p.ID, kind, text)
+	}
+}
+
+// setResult takes the result that a run has logged.
+func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
+	b.touch(r)
+	r.Result = result
+	setOutcome(r, string(result.Outcome), b.explain(result))
+	if result.Token != 0 { // a short run may have ended before its lock was read
+		b.setAcquired(r, result.Token, at.Add(-time.Duration(result.WorkedMS)*time.Millisecond))
+	}
+	if result.Takeover != nil {
+		r.TookOver = result.Takeover.Token
+	}
+}
+
+func (b *Board) endRun(p *process, e lambda.Event) {
+	r := p.run
+	b.touch(r)
+	r.details.failure = failureOf(r.Result, e.Result)
+	if r.Outcome == "" { // it has logged no result
+		outcome, why := r.outcomeOf(e.Result)
+		setOutcome(r, outcome, why)
+		switch r.Outcome {
+		case NotStarted: // shown already
+		case Returned:
+			b.say(e.Time, p.Job, p.ID, "done", "returned, without a result of solotick's")
+		case string(singleton.Failed):
+			b.say(e.Time, p.Job, p.ID, "trouble", "failed: "+r.Why)
+		default:
+			b.say(e.Time, p.Job, p.ID, "trouble", "ended without a result: "+r.Outcome)
+		}
+	}
+	r.Ended = ms(e.Time)
+	for _, kind := range []string{"frozen", "cut", "debugged"} {
+		b.endSpan(r, kind, e.Time)
+	}
+	p.run, p.Busy = nil, false
+	b.view.Counts.Runs++
+	if j := b.job(p.Job); j != nil {
+		j.Last = &Ended{Run: r.ID, Tick: r.Tick, At: r.Ended, Outcome: r.Outcome, Why: r.Why, Look: r.Look}
+		if r.Played {
+			j.Last.Why = strings.TrimSpace("It was played for " + b.dueTime(r) + ". " + r.Why)
+		}
+		j.Missed = j.Last
+		if r.Done() {
+			j.Missed = nil
+		}
+		b.dropIfRemoved(j)
+	}
+}
+
+func (b *Board) beginSpan(p *process, kind string, at time.Time) {
+	if p.run != nil {
+		b.touch(p.run)
+		p.run.Spans = append(p.run.Spans, Span{Kind: kind, From: ms(at)})
+	}
+}
+
+// endSpan ends the spans of a kind; r may be nil.
+func (b *Board) endSpan(r *Run, kind string, at time.Time) {
+	if r == nil {
+		return
+	}
+	for i := range r.Spans {
+		if r.Spans[i].Kind == kind && r.Spans[i].To == 0 {
+			b.touch(r)
+			r.Spans[i].To = ms(at)
+		}
+	}
+}

@@ -1,0 +1,210 @@
+//go:build browser
+
+package playground
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/chromedp/cdproto/emulation"
+	"github.com/chromedp/cdproto/log"
+	"github.com/chromedp/cdproto/network"
+	"github.com/chromedp/cdproto/page"
+	"github.com/chromedp/cdproto/runtime"
+	"github.com/chromedp/chromedp"
+
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/project"
+)
+
+// patience is far above what any step takes, so that a loaded machine is only slow.
+const patience = 40 * time.Second
+
+// running plays this repository's jobs for a test, as `make up` does, and returns the URL.
+func running(t *testing.T, speed float64) string {
+	t.Helper()
+	repository, err := project.Load(t.Context(), project.Options{
+		Packages: []string{"../../../functions/..."}, Schemas: []string{"../../../functions/orders/tables.json"}, EnvFiles: []string{"../../../functions/shop/local.env"}, Lease: 5 * time.Second,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = repository.Close() })
+	out, in := io.Pipe()
+	o := Options{
+		Project: *repository, Listen: "127.0.0.1:0", Speed: speed, Out: in,
+		Network: endpoint.Network{Slow: 400 * time.Millisecond, Page: 5}, With: "go run ../../../functions/shop",
+	}
+	ctx, stop := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() {
+		err := Run(ctx, o)
+		in.CloseWithError(errors.Join(err, io.EOF))
+		ended <- err
+	}()
+	t.Cleanup(func() {
+		stop()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	})
+	said := make([]byte, 200)
+	n, err := out.Read(said)
+	if err != nil {
+		t.Fatal(err)
+	}
+	go io.Copy(io.Discard, out) // ends with Run
+	_, url, _ := strings.Cut(string(said[:n]), "http://")
+	url, _, _ = strings.Cut(url, "\n")
+	return "http://" + url
+}
+
+// tab is a page in a real browser. It notes what no page of ours may do.
+type tab struct {
+	*testing.T
+	ctx context.Context
+
+	mu     sync.Mutex
+	faults []string
+}
+
+// open starts a browser with a window of its own. CHROMIUM names one that is not on
+// the PATH under a usual name.
+func open(t *testing.T) *tab {
+	t.Helper()
+	browser := os.Getenv("CHROMIUM")
+	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
+		if path, err := exec.LookPath(name); err == nil && browser == "" {
+			browser = path
+		}
+	}
+	if browser == "" {
+		t.Fatal("no Chromium on the PATH: install Debian's package chromium, or set CHROMIUM to the path of one")
+	}
+	options := append(chromedp.DefaultExecAllocatorOptions[:],
+		chromedp.ExecPath(browser), chromedp.DisableGPU, chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
+	if os.Geteuid() == 0 { // where Chromium does not start otherwise
+		options = append(options, chromedp.NoSandbox)
+	}
+	started, end := chromedp.NewExecAllocator(t.Context(), options...)
+	t.Cleanup(end)
+	ctx, closeTab := chromedp.NewContext(started)
+	t.Cleanup(closeTab)
+	p := &tab{T: t, ctx: ctx}
+	chromedp.ListenTarget(ctx, p.watch)
+	if err := chromedp.Run(ctx, log.Enable(), network.Enable()); err != nil {
+		t.Fatal(err)
+	}
+	p.look(1440, 900, "light")
+	return p
+}
+
+// watch notes errors in the console, and requests that leave this machine.
+func (p *tab) watch(event any) {
+	fault := ""
+	switch e := event.(type) {
+	case *log.EventEntryAdded:
+		if e.Entry.Level == log.LevelError {
+			fault = "the console says: " + e.Entry.Text + " " + e.Entry.URL
+		}
+	case *runtime.EventExceptionThrown:
+		fault = "an exception: " + e.ExceptionDetails.Text
+	case *network.EventRequestWillBeSent:
+		if url := e.Request.URL; !strings.HasPrefix(url, "data:") && !strings.HasPrefix(url, "http://127.0.0.1:") && !strings.HasPrefix(url, "http://localhost:") {
+			fault = "a request to " + url
+		}
+	}
+	if fault != "" {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.faults = append(p.faults, fault)
+	}
+}
+
+// clean fails for what was noted since the last call.
+func (p *tab) clean() {
+	p.Helper()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, fault := range p.faults {
+		p.Error(fault)
+	}
+	p.faults = nil
+}
+
+func (p *tab) do(steps ...chromedp.Action) {
+	p.Helper()
+	ctx, cancel := context.WithTimeout(p.ctx, patience)
+	defer cancel()
+	if err := chromedp.Run(ctx, steps...); err != nil {
+		p.shoot("failed.png")
+		p.Fatal(err)
+	}
+}
+
+func (p *tab) click(selector string) {
+	p.Helper()
+	p.until(`document.querySelector('` + selector + `')?.checkVisibility({ visibilityProperty: true })`)
+	p.do(chromedp.Click(selector, chromedp.ByQuery))
+}
+
+// until waits for an expression to be true in the page.
+func (p *tab) until(expression string) {
+	p.Helper()
+	for end := time.Now().Add(patience); !evaluate[bool](p, "Boolean("+expression+")"); time.Sleep(20 * time.Millisecond) {
+		if time.Now().After(end) {
+			p.shoot("failed.png")
+			p.Fatalf("waited %s for %s", patience, expression)
+		}
+	}
+}
+
+func evaluate[T any](p *tab, expression string) T {
+	p.Helper()
+	var value T
+	if err := chromedp.Run(p.ctx, chromedp.Evaluate(expression, &value)); err != nil {
+		p.Fatalf("%s: %v", expression, err)
+	}
+	return value
+}
+
+// look sets the size of the window and the colours that the user prefers.
+func (p *tab) look(width, height int64, colours string, options ...chromedp.EmulateViewportOption) {
+	p.Helper()
+	p.do(chromedp.EmulateViewport(width, height, options...),
+		emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: colours}}))
+}
+
+// livesIn sets the reader's time zone.
+func (p *tab) livesIn(zone string) {
+	p.Helper()
+	p.do(emulation.SetTimezoneOverride(zone))
+}
+
+// screens is where pictures of the page are kept.
+const screens = "../../../build/screens"
+
+// shoot keeps a picture of what is seen, in a file whose name says the format.
+func (p *tab) shoot(name string) {
+	p.Helper()
+	format := page.CaptureScreenshotFormat(strings.TrimPrefix(filepath.Ext(name), "."))
+	var shot []byte
+	err := chromedp.Run(p.ctx, chromedp.ActionFunc(func(ctx context.Context) (err error) {
+		shot, err = page.CaptureScreenshot().WithFormat(format).Do(ctx)
+		return err
+	}))
+	if err == nil {
+		err = errors.Join(os.MkdirAll(screens, 0o755), os.WriteFile(filepath.Join(screens, name), shot, 0o644))
+	}
+	if err != nil {
+		p.Error(err)
+	}
+}

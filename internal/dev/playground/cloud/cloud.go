@@ -1,0 +1,227 @@
+// Package cloud answers what AWS clients ask on this machine besides DynamoDB: PutEvents of
+// EventBridge, the reads of the Parameter Store, Invoke of Lambda, GetSchedule of EventBridge
+// Scheduler, and the SQS queues with the local Lambda's dead letters, which are read and purged. It supports the requests that
+// solotick's own functions and commands send. Any other request is refused with the name of its
+// service, or passed on to an account that the user has named. Signatures are not checked.
+package cloud
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Functions are what is behind Invoke and the dead-letter queues, such as a
+// [lambda.Service].
+type Functions interface {
+	Invoke(ctx context.Context, function string, payload []byte) (lambda.Result, error)
+	DeadLetters(function string) []lambda.DeadLetter
+}
+
+// Account is the small part of an AWS account that is supported. Its exported fields do
+// not change once it serves. It is safe for concurrent use.
+type Account struct {
+	Lambda   Functions
+	Stack    string                   // the name that --stack takes
+	Manifest func() manifest.Manifest // of the stack, as it is now
+	// Rule is called with each event of the bus, as EventBridge delivers it.
+	Rule func(event []byte)
+	// Profile is the account that gets the requests for other services; nil: they are refused.
+	Profile *Profile
+
+	mu     sync.Mutex
+	hidden map[string]time.Time // until when somebody reads a message, by its receipt handle
+	purged map[string]time.Time // when a queue was, by its URL
+}
+
+const invokePrefix = "/2015-03-31/functions/"
+
+// Serves reports whether a request is one of an AWS client's.
+func Serves(r *http.Request) bool {
+	return r.Header.Get("X-Amz-Target") != "" || strings.HasPrefix(r.URL.Path, invokePrefix) || strings.HasPrefix(r.URL.Path, schedulePrefix) || signatureOf(r).service != ""
+}
+
+// maxBody is above every limit of the services, in bytes.
+const maxBody = 16 << 20
+
+// ServeHTTP answers a request that [Serves] knows.
+func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
+	if _, long := errors.AsType[*http.MaxBytesError](err); long {
+		answer(w, http.StatusRequestEntityTooLarge, newError("RequestEntityTooLargeException", "the request has more than %d bytes, which no service takes", maxBody))
+		return
+	}
+	if err != nil {
+		return // the sender is gone
+	}
+	if a.isForProfile(r, body) {
+		a.Profile.forward(w, r, body)
+		return
+	}
+	if strings.HasPrefix(r.URL.Path, invokePrefix) && strings.HasSuffix(r.URL.Path, "/invocations") {
+		a.invoke(w, r, body)
+		return
+	}
+	if name, is := strings.CutPrefix(r.URL.Path, schedulePrefix); is && r.Method == http.MethodGet {
+		a.getSchedule(w, name)
+		return
+	}
+	operations := map[string]func([]byte) (any, error){
+		"AWSEvents.PutEvents":                    operation(a.putEvents),
+		"AmazonSSM.GetParametersByPath":          operation(a.getParameters),
+		"AmazonSQS.ReceiveMessage":               operation(a.receiveMessage),
+		"AmazonSQS.ChangeMessageVisibilityBatch": operation(a.changeVisibility),
+		"AmazonSQS.GetQueueAttributes":           operation(a.getQueueAttributes),
+		"AmazonSQS.PurgeQueue":                   operation(a.purgeQueue),
+	}
+	target := r.Header.Get("X-Amz-Target")
+	run, known := operations[target]
+	if !known {
+		refuse(w, r, cmp.Or(target, signatureOf(r).service))
+		return
+	}
+	out, err := run(body)
+	if refused, is := errors.AsType[*apiError](err); is {
+		answer(w, http.StatusBadRequest, refused)
+		return
+	}
+	if err != nil {
+		answer(w, http.StatusInternalServerError, newError("InternalFailure", "%v", err))
+		return
+	}
+	answer(w, http.StatusOK, out)
+}
+
+// apiError is an error in AWS's JSON protocols.
+type apiError struct {
+	Type    string `json:"__type"`
+	Message string `json:"message"`
+}
+
+func (e *apiError) Error() string { return e.Type + ": " + e.Message }
+
+func newError(code, format string, args ...any) error {
+	return &apiError{Type: code, Message: fmt.Sprintf(format, args...)}
+}
+
+func answer(w http.ResponseWriter, status int, body any) {
+	w.Header().Set("Content-Type", "application/x-amz-json-1.1")
+	if e, is := body.(*apiError); is {
+		w.Header().Set("X-Amzn-Errortype", e.Type)
+	}
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(body) // fails if the client is gone
+}
+
+// operation reads the parameters of one before it runs.
+func operation[In any](run func(In) (any, error)) func([]byte) (any, error) {
+	return func(body []byte) (any, error) {
+		var in In
+		if err := json.Unmarshal(body, &in); err != nil {
+			return nil, newError("SerializationException", "the request is no JSON of this operation: %v", err)
+		}
+		return run(in)
+	}
+}
+
+// getParameters returns one parameter a page, so that clients must read several pages.
+func (a *Account) getParameters(in struct{ Path, NextToken string }) (any, error) {
+	all, err := a.Manifest().Parameters(a.Stack)
+	if err != nil {
+		return nil, err
+	}
+	at, _ := strconv.Atoi(in.NextToken) // none: the first
+	if at < 0 || at >= len(all) {
+		return nil, newError("InvalidNextToken", "there is no page %q", in.NextToken)
+	}
+	out := map[string]any{}
+	if p := all[at]; strings.HasPrefix(p.Name, strings.TrimSuffix(in.Path, "/")+"/") {
+		out["Parameters"] = []any{map[string]any{"Name": p.Name, "Type": "String", "Value": p.Value, "Version": 1}}
+	}
+	if at+1 < len(all) {
+		out["NextToken"] = strconv.Itoa(at + 1)
+	}
+	return out, nil
+}
+
+type putEventsInput struct {
+	Entries []struct {
+		Source, DetailType, Detail string
+		EventBusName               string
+		Time                       json.Number // seconds
+	}
+}
+
+// putEvents passes the events for the bus to the rule.
+func (a *Account) putEvents(in putEventsInput) (any, error) {
+	failed, entries := 0, []map[string]string{}
+	for _, e := range in.Entries {
+		at := time.Now()
+		if seconds, err := e.Time.Float64(); err == nil {
+			at = time.UnixMilli(int64(seconds * 1000))
+		}
+		id := rand.Text()
+		event, err := json.Marshal(map[string]any{
+			"version": "0", "id": id, "source": e.Source, "detail-type": e.DetailType, "detail": json.RawMessage(e.Detail),
+			"account": "000000000000", "region": "us-east-1", "time": at.UTC().Format(time.RFC3339), "resources": []string{},
+		})
+		if err != nil { // the detail is no JSON
+			failed++
+			entries = append(entries, map[string]string{"ErrorCode": "MalformedDetail", "ErrorMessage": "Detail is malformed."})
+			continue
+		}
+		entries = append(entries, map[string]string{"EventId": id})
+		if e.EventBusName == a.Manifest().Bus {
+			a.Rule(event)
+		}
+	}
+	return map[string]any{"FailedEntryCount": failed, "Entries": entries}, nil
+}
+
+// invoke runs a function and waits for its answer, as solotick's commands do.
+func (a *Account) invoke(w http.ResponseWriter, r *http.Request, payload []byte) {
+	function, _ := strings.CutSuffix(strings.TrimPrefix(r.URL.Path, invokePrefix), "/invocations")
+	var result lambda.Result
+	var err error
+	if kind := r.Header.Get("X-Amz-Invocation-Type"); kind != "" && kind != "RequestResponse" {
+		err = fmt.Errorf("%w: the playground waits for a function that is invoked, so the type cannot be %s", lambda.ErrInvalid, kind)
+	} else {
+		result, err = a.Lambda.Invoke(r.Context(), function, payload)
+	}
+	if err != nil {
+		status, code := http.StatusInternalServerError, "ServiceException"
+		switch {
+		case errors.Is(err, lambda.ErrUnknownFunction):
+			status, code = http.StatusNotFound, "ResourceNotFoundException"
+		case errors.Is(err, lambda.ErrThrottled):
+			status, code = http.StatusTooManyRequests, "TooManyRequestsException"
+		case errors.Is(err, lambda.ErrInvalid):
+			status, code = http.StatusBadRequest, "InvalidRequestContentException"
+		}
+		answer(w, status, newError(code, "%v", err))
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("X-Amz-Executed-Version", "$LATEST")
+	w.Header().Set("X-Amzn-Requestid", result.RequestID)
+	if r.Header.Get("X-Amz-Log-Type") == "Tail" {
+		w.Header().Set("X-Amz-Log-Result", base64.StdEncoding.EncodeToString(result.Log))
+	}
+	if result.FunctionError != "" {
+		w.Header().Set("X-Amz-Function-Error", "Unhandled")
+	}
+	_, _ = w.Write(result.Payload) // fails if the client is gone
+}

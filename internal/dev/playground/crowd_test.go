@@ -1,0 +1,216 @@
+//go:build browser
+
+package playground
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/solotick/solotick/functions"
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/dev/playground/page"
+	"github.com/solotick/solotick/internal/dev/project"
+)
+
+// What the page keeps does not grow with the runs that it has shown.
+func TestAThousandRunsLeaveThePageSmall(t *testing.T) {
+	var jobs []project.Function
+	for _, spec := range functions.Jobs() {
+		jobs = append(jobs, project.Function{Spec: spec})
+	}
+	b := board.New(jobs, 1)
+	server, err := endpoint.Serve(t.Context(), "127.0.0.1:0", page.Handler(b, nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close(t.Context())
+	defer b.End()
+	p := open(t)
+	p.do(chromedp.Navigate(server.URL))
+	p.until(`document.querySelectorAll(".job").length === 3`)
+
+	job := functions.OrderSweeper.Name
+	runs := func(from, to int) {
+		for n := from; n < to; n++ {
+			e := lambda.Event{Function: job, Environment: fmt.Sprintf("%s-%d", job, n%4+1), RequestID: fmt.Sprint(n), Attempt: 1}
+			tell := func(kind lambda.EventKind) {
+				e.Kind, e.Time = kind, time.Now()
+				b.ObserveLambda(e, fmt.Sprintf("log]%d", n%4), false)
+			}
+			if n < 4 {
+				tell(lambda.EventStarting)
+			}
+			e.Payload = []byte("{}")
+			tell(lambda.EventInvocation)
+			for _, line := range []string{`{"message":"sweep started","requestId":"%d","token":7}`, `{"message":"page counted","requestId":"%d"}`, `{"message":"run ended","requestId":"%d","outcome":"completed"}`} {
+				e.Line = fmt.Sprintf(line, n)
+				tell(lambda.EventLog)
+			}
+			e.Result = &lambda.Result{}
+			tell(lambda.EventEnded)
+			time.Sleep(time.Millisecond) // the page sees them come, not all at once
+		}
+	}
+	shown := func(total int) int {
+		b.Say(job, "", fmt.Sprint("after ", total))
+		p.until(fmt.Sprintf(`document.querySelector("#lines li").textContent.includes("after %d")`, total))
+		return evaluate[int](p, `document.querySelectorAll("*").length`)
+	}
+	runs(0, 500)
+	few := shown(500)
+	runs(500, 2000)
+	if many := shown(2000); many > few+few/10 {
+		t.Errorf("%d elements after 500 runs and %d after 2000", few, many)
+	}
+	p.clean()
+}
+
+// message is what the server's stream tells the page, and part an object in it.
+type (
+	message map[string]any
+	part    = map[string]any
+)
+
+// script is a server of the page that says what a test wants it to say.
+type script struct {
+	*httptest.Server
+	says chan message
+}
+
+func newScript(t *testing.T) script {
+	t.Helper()
+	s := script{says: make(chan message)}
+	mux := http.NewServeMux()
+	mux.Handle("GET /", http.FileServerFS(os.DirFS("page/static")))
+	mux.HandleFunc("GET /watch", func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "text/event-stream")
+		for {
+			select {
+			case m := <-s.says:
+				for _, list := range []string{"environments", "runs", "lines"} {
+					if m[list] == nil {
+						m[list] = []part{}
+					}
+				}
+				if m["counts"] == nil {
+					m["counts"] = part{}
+				}
+				m["now"], m["speed"] = time.Now().UnixMilli(), 1
+				text, err := json.Marshal(m)
+				if err != nil {
+					t.Error(err)
+				}
+				fmt.Fprintf(w, "data: %s\n\n", text)
+				if http.NewResponseController(w).Flush() != nil {
+					return
+				}
+			case <-r.Context().Done():
+				return
+			}
+		}
+	})
+	s.Server = httptest.NewServer(mux)
+	t.Cleanup(func() {
+		s.CloseClientConnections()
+		s.Close()
+	})
+	return s
+}
+
+// crowd is so many jobs, which are all free.
+func crowd(n int) []part {
+	var jobs []part
+	for i := range n {
+		jobs = append(jobs, part{"name": fmt.Sprint("job-", i), "about": "", "schedule": "rate(1 hour)", "next": time.Now().Add(time.Hour).UnixMilli(), "lease": 5000})
+	}
+	return jobs
+}
+
+// notesFrames has the page note which jobs were drawn in each frame: their track moves.
+const notesFrames = `window.drawn = [], new MutationObserver((changes) => {
+	const tracks = changes.filter(({ target }) => target.className === "track");
+	if (tracks.length) drawn.push(new Set(tracks.map(({ target }) => target.closest(".job").id)));
+}).observe(document.getElementById("jobs"), { subtree: true, attributes: true, attributeFilter: ["style"] }), ""`
+
+// However many jobs a repository has, a frame draws those on the screen and one more.
+func TestAFrameDrawsTheJobsOnTheScreen(t *testing.T) {
+	const n = 30
+	s, p := newScript(t), open(t)
+	p.do(chromedp.Navigate(s.URL))
+	jobs := crowd(n)
+	s.says <- message{"jobs": jobs}
+	// Jobs are lower until they are drawn first, and more of them are on the screen.
+	p.until(`document.querySelector(".job.seen") && document.querySelectorAll(".job.seen").length === [...document.querySelectorAll(".job")].filter((job) => job.getBoundingClientRect().top < innerHeight).length`)
+	evaluate[string](p, notesFrames)
+	p.until(`new Set(drawn.flatMap((jobs) => [...jobs])).size === 30`) // each of the others has its turn
+	onScreen := evaluate[int](p, `[...document.querySelectorAll(".job")].filter((job) => job.getBoundingClientRect().top < innerHeight).length`)
+	most := evaluate[int](p, `Math.max(...drawn.map(({ size }) => size))`)
+	if onScreen < 2 || onScreen > n/3 || most > onScreen+1 {
+		t.Errorf("%d jobs are on the screen, and a frame draws %d of %d", onScreen, most, n)
+	}
+
+	jobs[n-1]["token"] = 77
+	s.says <- message{"jobs": jobs, "lines": []part{{"at": 1, "job": "job-29", "text": "has news"}}}
+	p.until(`document.querySelector("#lines li")`)
+	evaluate[string](p, `document.getElementById("job-29").scrollIntoView(), ""`)
+	p.until(`document.querySelector("#job-29.seen")`)
+	if token := evaluate[string](p, `document.querySelector("#job-29 dd").textContent`); token != "77" {
+		t.Errorf("a job comes into sight with the token %s", token)
+	}
+	// What comes into sight is drawn at once, between two frames: they count once the page stands still.
+	p.until(`(last => last.length === 20 && last.every((jobs) => jobs.has("job-29")) && !last.every((jobs) => jobs.has("job-0")))(drawn.slice(-20))`)
+	p.clean()
+}
+
+// What the page shows is what the server knows, whosever jobs they are.
+func TestThePageKnowsNoJobsOfItsOwn(t *testing.T) {
+	s, p := newScript(t), open(t)
+	p.livesIn("UTC")
+	p.do(chromedp.Navigate(s.URL))
+	p.click("#prove")
+	says := func(m message, want map[string]string) {
+		t.Helper()
+		line := fmt.Sprint("line ", time.Now().UnixNano())
+		m["lines"] = []part{{"at": 1, "job": "", "text": line}}
+		s.says <- m
+		p.until(fmt.Sprintf(`document.querySelector("#lines li")?.textContent.includes(%q)`, line))
+		for selector, text := range want {
+			p.until(fmt.Sprintf(`(document.querySelector(%q)?.checkVisibility() ? document.querySelector(%[1]q).innerText : "").trim() === %q`, selector, text))
+		}
+	}
+	jobs := crowd(3)
+	// An older server leaves out what is new.
+	says(message{"jobs": jobs}, map[string]string{"#notes": "", "#broken": "", "#tour": "", "#writes": "0", "#job-1 .unplayed": "", "#job-1 .headline": "The lock is free", "#job-1 .last": "No run has ended yet"})
+	const trouble = "its schedule is off"
+	jobs[0]["next"], jobs[0]["timeZone"] = time.Date(2027, 1, 1, 1, 0, 7, 0, time.UTC).UnixMilli(), "Europe/Berlin"
+	jobs[2]["next"] = 0
+	jobs[1]["trouble"] = trouble
+	says(message{
+		"jobs": jobs[:2], "notes": []string{"No template was found."}, "tourJob": "job-0", "counts": part{"runs": 5, "writes": 4, "refused": 3, "events": 2},
+	}, map[string]string{
+		"#notes": "No template was found.", "#tour": "Show me", "#runs": "5", "#writes": "4", "#refused": "3", "#events": "2",
+		"#job-0 .when": "Next at 2027-01-01 02:00 CET (01:00 UTC)", "#job-1 .when": "Runs when you deliver a tick: " + trouble, "#job-2": "",
+	})
+	if title := evaluate[string](p, `document.querySelector("#job-0 h2").title`); title != "rate(1 hour) in Europe/Berlin" {
+		t.Errorf("the schedule is %q", title)
+	}
+	if text := evaluate[string](p, `document.body.innerText`); strings.Contains(text, "order") {
+		t.Errorf("the page speaks of orders: %s", text)
+	}
+	p.shoot("trouble.png")
+	jobs[1]["trouble"] = ""
+	says(message{"jobs": jobs, "broken": "sync.go:7: undefined: x"}, map[string]string{
+		"#notes": "", "#broken pre": "sync.go:7: undefined: x", "#job-1 .unplayed": "", "#job-2 .when": "rate(1 hour)",
+	})
+	p.clean()
+}

@@ -1,0 +1,338 @@
+package playground
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/dev/playground/cloud"
+	"github.com/solotick/solotick/internal/dev/playground/page"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// invoices is a job of every month. Its function is this test binary too.
+var invoices = job.Spec{
+	Name: "acme.invoices", Schedule: "cron(0 2 1 * ? *)", TimeZone: "Europe/Berlin",
+	Lease: time.Second, Timeout: time.Minute, MaxAge: time.Hour, CatchUp: 40 * 24 * time.Hour,
+}
+
+// startInvoices writes an invoice for each interval, and none for the month that a variable
+// names.
+func startInvoices() {
+	db, table, fails := solotick.DynamoDB(), solotick.Table("INVOICE_TABLE", "with the invoices"), solotick.Text("FAILS", "a month")
+	solotick.Start(invoices, func(ctx context.Context, run *solotick.Run) error {
+		switch month := run.Tick.Format("2006-01"); {
+		case month == fails:
+			return errors.New("no paper")
+		case month+" in two runs" == fails && run.Cursor == "":
+			if err := run.Checkpoint(ctx, "half"); err != nil {
+				return err
+			}
+			return run.Yield()
+		}
+		text := func(t time.Time) types.AttributeValue {
+			return &types.AttributeValueMemberS{Value: t.Format(time.RFC3339)}
+		}
+		_, err := db.PutItem(ctx, &dynamodb.PutItemInput{TableName: &table, Item: map[string]types.AttributeValue{
+			"tick": text(run.Tick), "since": text(run.Since), "token": &types.AttributeValueMemberN{Value: fmt.Sprint(run.Token())},
+		}})
+		return err
+	})
+}
+
+// monthly is a repository with that job.
+func monthly(t *testing.T, fails string) Options {
+	t.Helper()
+	o := acme(t)
+	o.Functions[0].Spec, o.Functions[0].Env = invoices.WithDefaults(), map[string]string{"INVOICE_TABLE": "invoices", "FAILS": fails}
+	o.Tables[0].TableName = aws.String("invoices")
+	o.Tables[0].AttributeDefinitions[0].AttributeName, o.Tables[0].KeySchema[0].AttributeName = aws.String("tick"), aws.String("tick")
+	return o
+}
+
+// written are the intervals of the invoices, in order.
+func written(ctx context.Context, t *testing.T, p *Playground) []string {
+	t.Helper()
+	out, err := p.Client.Scan(ctx, &dynamodb.ScanInput{TableName: aws.String("invoices")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []string
+	for _, item := range out.Items {
+		all = append(all, item["since"].(*types.AttributeValueMemberS).Value+" to "+item["tick"].(*types.AttributeValueMemberS).Value)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// held keeps the next invoice of a process on its way, and waits until it is.
+func held(ctx context.Context, t *testing.T, p *Playground, begin func() error) (release func()) {
+	t.Helper()
+	hold := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Operation == "PutItem" && c.Caller != endpoint.Runner })
+	t.Cleanup(hold.Release)
+	if err := begin(); err != nil {
+		t.Fatal(err)
+	}
+	if !isWithin(ctx, hold.Arrived, time.Minute) {
+		t.Fatal("no run has got to its invoice")
+	}
+	return hold.Release
+}
+
+// A year of a monthly job is seen in seconds, with the intervals that it will have.
+func TestAYearOfAMonthlyJobIsPlayed(t *testing.T) {
+	p, ctx := opened(t, monthly(t, "never"))
+	for _, year := range []int{time.Now().Year() - 1, time.Now().Year() + 1} {
+		t.Run(fmt.Sprint(year), func(t *testing.T) {
+			before := written(ctx, t, p)
+			if err := p.PlayDates(ctx, invoices.Name, Dates{fmt.Sprint(year, "-01-01"), fmt.Sprint(year, "-12-31")}, Progress{}); err != nil {
+				t.Fatal(err)
+			}
+			var want []string
+			berlin, err := time.LoadLocation(invoices.TimeZone)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for month := range 12 {
+				due := func(month int) string {
+					return time.Date(year, time.January+time.Month(month), 1, 2, 0, 0, 0, berlin).UTC().Format(time.RFC3339)
+				}
+				want = append(want, due(month-1)+" to "+due(month))
+			}
+			if got := written(ctx, t, p)[len(before):]; !slices.Equal(got, want) {
+				t.Errorf("played was\n%s\nexpected\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+			}
+		})
+	}
+	state, err := p.LockState(ctx, invoices.Name)
+	if err != nil || !state.Tick.IsZero() || state.Held() || state.Prev != nil {
+		t.Errorf("the schedule's lock remembers %+v, %v", state, err)
+	}
+	if entries, err := p.history.List(ctx, invoices.Name, history.Query{}); err != nil || len(entries) != 0 {
+		t.Errorf("the history has %d entries, %v", len(entries), err)
+	}
+}
+
+func TestDatesStopAtTheRunThatFails(t *testing.T) {
+	p, ctx := opened(t, monthly(t, "2025-03"))
+	err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{})
+	if stopped, is := errors.AsType[*StoppedError](err); !is || stopped.At != "2025-03-01 02:00 CET (01:00 UTC)" || !strings.Contains(err.Error(), "(failed): no paper. To go on") {
+		t.Error(err)
+	}
+	if all := written(ctx, t, p); len(all) != 2 {
+		t.Errorf("written was %s", all)
+	}
+}
+
+// A long run that leaves the rest to the next try gets that at once.
+func TestADateIsPlayedToItsEnd(t *testing.T) {
+	o := monthly(t, "2025-02 in two runs")
+	o.Functions[0].Spec.Retries = 1
+	p, ctx := opened(t, o)
+	runs := 0
+	err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-03-01"}, Progress{Ended: func(lambda.Result) { runs++ }})
+	if all := written(ctx, t, p); err != nil || runs != 4 || len(all) != 3 || all[1] != "2025-01-01T01:00:00Z to 2025-02-01T01:00:00Z" {
+		t.Errorf("%d runs, %s, %v", runs, all, err)
+	}
+}
+
+// No two runs of a job work on its tables, whatever date they are for, and their tokens rise
+// all the same: what is fenced takes the writes of each.
+func TestARunOfTheScheduleAndAPlayedOneAreNeverAtWorkTogether(t *testing.T) {
+	p, ctx := opened(t, monthly(t, "never"))
+	var playing sync.WaitGroup
+	defer playing.Wait()
+	release := held(ctx, t, p, func() error {
+		playing.Go(func() {
+			if err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-02-01"}, Progress{}); err != nil {
+				t.Error(err)
+			}
+		})
+		return nil
+	})
+	if _, err := p.Deliver(invoices.Name, time.Now(), 1); err != nil {
+		t.Fatal(err)
+	}
+	if run, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Played && r.Ended != 0 }); err != nil || run.Outcome != "skipped" {
+		t.Errorf("beside a played run another one ended as %s, %v", run.Outcome, err)
+	}
+	if holder := p.Board.Since(0).Jobs[0].Holder; holder == nil || !strings.HasPrefix(holder.Environment, "acme-invoices-dates-") {
+		t.Errorf("the page names the holder %+v", holder)
+	}
+	release()
+	playing.Wait()
+	if _, err := p.Deliver(invoices.Name, time.Now(), 1); err != nil {
+		t.Fatal(err)
+	}
+	last, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Played && r.Outcome == "completed" })
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, r := range p.Board.Since(0).Runs {
+		if r.Played && (r.Token == 0 || r.Token >= last.Token) {
+			t.Errorf("a played run had the token %d, and the next one of the schedule %d", r.Token, last.Token)
+		}
+	}
+}
+
+// What the page asks for begins at once, and ends when it is asked to.
+func TestDatesArePlayedFromThePage(t *testing.T) {
+	p, ctx := opened(t, monthly(t, "never"))
+	year := page.Action{Do: "dates", Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"}
+	release := held(ctx, t, p, func() error { return p.do(ctx, year) })
+	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), "played already") {
+		t.Errorf("played twice at a time: %v", err)
+	}
+	if err := p.do(ctx, page.Action{Do: "stop", Job: invoices.Name}); err != nil {
+		t.Error(err)
+	}
+	release()
+	if !p.job(invoices.Name).dates.awaitIdle(ctx) {
+		t.Fatal("it did not end")
+	}
+	if all := written(ctx, t, p); len(all) != 1 {
+		t.Errorf("written was %s", all)
+	}
+	first, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 })
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := p.do(ctx, page.Action{Do: "again", Run: first.ID}); err != nil {
+		t.Fatal(err)
+	}
+	if run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID > first.ID && r.Ended != 0 }); err != nil || !run.Played || run.Outcome != "completed" || run.Tick != first.Tick {
+		t.Errorf("run again was %+v, %v", run, err)
+	}
+	p.job(invoices.Name).dates.awaitIdle(ctx)
+	year.To = "2024-12-31"
+	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), "--to is 2024-12-31") {
+		t.Error(err)
+	}
+	for n := range 2 { // the next one is another each time
+		if err := p.do(ctx, page.Action{Do: "next", Job: invoices.Name}); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := p.Board.Await(ctx, func(r board.Run) bool {
+			return r.Outcome == "completed" && r.Ended != 0 && r.Tick > time.Now().AddDate(0, n, 0).UnixMilli()
+		}); err != nil {
+			t.Fatal(err)
+		}
+		p.job(invoices.Name).dates.awaitIdle(ctx)
+	}
+}
+
+// The run that is at work ends as it began, and then it is said why no other one follows.
+func TestDatesOfAJobThatIsDeletedStop(t *testing.T) {
+	p, ctx := opened(t, monthly(t, "never"))
+	release := held(ctx, t, p, func() error {
+		return p.do(ctx, page.Action{Do: "dates", Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"})
+	})
+	p.applyChange(ctx, project.Change{})
+	release()
+	if !p.job(invoices.Name).dates.awaitIdle(ctx) {
+		t.Fatal("it did not end")
+	}
+	run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 })
+	if err != nil || run.Outcome != "completed" {
+		t.Errorf("%+v, %v", run, err)
+	}
+	if err := p.do(ctx, page.Action{Do: "again", Run: run.ID}); err == nil || !strings.Contains(err.Error(), "job acme.invoices is no longer there") {
+		t.Errorf("played again: %v", err)
+	}
+	for v := p.Board.Since(0); !slices.ContainsFunc(v.Lines, func(l board.Line) bool {
+		return strings.HasPrefix(l.Text, "stopped at the tick of 2025-02-01 02:00 CET (01:00 UTC): the job is no longer there")
+	}); v = p.Board.Since(0) {
+		if err := p.Board.Wait(ctx, v.Revision); err != nil {
+			t.Fatal(err, v.Lines)
+		}
+	}
+}
+
+// A real account would get the mails of a year within a minute.
+func TestDatesReachNoAccount(t *testing.T) {
+	o := monthly(t, "never")
+	account := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the account got %s", r.URL) }))
+	defer account.Close()
+	o.Profile = cloud.NewProfile("dev", aws.Config{Region: "eu-central-1", BaseEndpoint: &account.URL})
+	p, ctx := opened(t, o)
+	played := map[string]error{"by a command": p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{})}
+	for _, do := range []string{"next", "dates"} {
+		played[do] = p.do(ctx, page.Action{Do: do, Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"})
+	}
+	for how, err := range played {
+		if !errors.Is(err, ErrDatesReachAccount) {
+			t.Errorf("%s: %v", how, err)
+		}
+	}
+}
+
+func TestAPausedJobIsNotPlayed(t *testing.T) {
+	p, ctx := opened(t, monthly(t, "never"))
+	if err := p.pause(ctx, invoices.Name); err != nil {
+		t.Fatal(err)
+	}
+	if err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{}); err == nil || !strings.Contains(err.Error(), "the job is paused: resume it first") {
+		t.Error(err)
+	}
+}
+
+func TestDaysAreThoseOfTheJobsZone(t *testing.T) {
+	for _, test := range []struct {
+		schedule, zone, from, to string
+		n                        int
+		first, err               string
+	}{
+		{"cron(0 2 1 * ? *)", "Europe/Berlin", "2026-01-01", "2026-12-31", 12, "2026-01-01T01:00:00Z", ""},
+		{"cron(0 0 * * ? *)", "Asia/Tokyo", "2026-01-01", "2026-01-01", 1, "2025-12-31T15:00:00Z", ""},
+		{"rate(1 hour)", "Europe/Berlin", "2026-03-29", "2026-03-29", 23, "2026-03-28T23:00:00Z", ""},
+		{"rate(1 hour)", "Europe/Berlin", "2026-10-25", "2026-10-25", 25, "2026-10-24T22:00:00Z", ""},
+		{"rate(1 hour)", "America/Havana", "2026-03-08", "2026-03-08", 23, "2026-03-08T05:00:00Z", ""}, // it has no midnight
+		{"rate(1 minute)", "", "2026-01-01", "2026-01-07", 7 * 24 * 60, "2026-01-01T00:00:00Z", ""},
+		{"rate(1 minute)", "", "2026-01-01", "2035-12-31", 0, "", "more than 10080 times from 2026-01-01 to 2035-12-31: play fewer at once, such as those to 2026-01-07 23:59 UTC"},
+		{"cron(0 2 1 * ? *)", "", "2026-01-02", "2026-01-31", 0, "", "is not due from 2026-01-02 to 2026-01-31"},
+		{"", "", "2026-01-02", "2026-01-31", 0, "", "has no schedule"},
+	} {
+		ticks, err := Dates{test.from, test.to}.ticks(job.Spec{Name: "job", Schedule: test.schedule, TimeZone: test.zone})
+		if test.err != "" {
+			if err == nil || !strings.Contains(err.Error(), test.err) {
+				t.Errorf("%+v: %v", test, err)
+			}
+			continue
+		}
+		if err != nil || len(ticks) != test.n || ticks[0].Format(time.RFC3339) != test.first {
+			t.Errorf("%+v: %d from %s, %v", test, len(ticks), ticks[:min(len(ticks), 1)], err)
+		}
+	}
+}
+
+func TestDatesThatAreNone(t *testing.T) {
+	for _, test := range []struct{ from, to, err string }{
+		{"2026-01-01 09:00", "2026-02-01 02:00", ""},
+		{"", "2026-01-01", "expected --from and --to"},
+		{"2026-01-01", "", "expected --from and --to"},
+		{"2026-01-01", "2026-02-30", `--to: "2026-02-30" is no time`},
+		{"1969-12-30", "2026-01-01", "from 1969-12-30 to 2026-01-01: schedules know the years 1970 to 2199"},
+		{"2026-01-02", "2026-01-01", "--to is 2026-01-01"},
+	} {
+		if _, err := (Dates{test.from, test.to}).ticks(invoices); (err == nil) != (test.err == "") || err != nil && !strings.Contains(err.Error(), test.err) {
+			t.Errorf("%+v: %v", test, err)
+		}
+	}
+}

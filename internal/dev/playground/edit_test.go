@@ -1,0 +1,178 @@
+//go:build browser
+
+package playground
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+)
+
+// reminder is a job as somebody writes it in a repository of his own.
+const reminder = `// Command reminder writes to the customers whose invoices have fallen due.
+package main
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+func main() {
+	solotick.Start(job.Spec{Name: "reminder", Schedule: "rate(1 hour)", TimeZone: "Asia/Kolkata"}, remind)
+}
+
+func remind(ctx context.Context, run *solotick.Run) error {
+	slog.InfoContext(ctx, "the first text")
+	return nil
+}
+`
+
+// repository is a module of its own, outside of this one, and the command to play it with.
+type repository struct {
+	*testing.T
+	folder, command string
+}
+
+func newRepository(t *testing.T) repository {
+	t.Helper()
+	r := repository{t, t.TempDir(), filepath.Join(t.TempDir(), "solotick")}
+	checkout, err := filepath.Abs("../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	sums, err := os.ReadFile(filepath.Join(checkout, "go.sum"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.save("go.sum", string(sums))
+	r.save("go.mod", fmt.Sprintf("module example.com/acme\n\ngo 1.26\n\nrequire github.com/solotick/solotick v0.0.0\n\nreplace github.com/solotick/solotick => %s\n", checkout))
+	r.save("reminder/main.go", reminder)
+	r.run("go", "mod", "tidy")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", r.command, "./cmd/solotick")
+	build.Dir = checkout
+	if said, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, said)
+	}
+	return r
+}
+
+func (r repository) save(name, text string) {
+	r.Helper()
+	path := filepath.Join(r.folder, name)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+		r.Fatal(err)
+	}
+}
+
+func (r repository) run(name string, args ...string) {
+	r.Helper()
+	cmd := exec.CommandContext(r.Context(), name, args...)
+	cmd.Dir = r.folder
+	if said, err := cmd.CombinedOutput(); err != nil {
+		r.Fatalf("%s %s: %v: %s", name, args, err, said)
+	}
+}
+
+// up starts `solotick up` and returns the page's address, and what stops it.
+func (r repository) up(listen string) (url string, stop func()) {
+	r.Helper()
+	cmd := exec.CommandContext(r.Context(), r.command, "up", "--listen", listen)
+	cmd.Dir, cmd.Stderr = r.folder, r.Output()
+	cmd.Env = append(os.Environ(), "AWS_EC2_METADATA_DISABLED=true", "XDG_CACHE_HOME="+filepath.Join(r.folder, ".cache"), "GOCACHE="+goCache(r.T))
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		r.Fatal(err)
+	}
+	lines := bufio.NewScanner(out)
+	for url == "" && lines.Scan() {
+		if _, after, found := strings.Cut(lines.Text(), "http://"); found {
+			url = "http://" + strings.Fields(after)[0]
+		}
+	}
+	if url == "" {
+		r.Fatal("it says no address")
+	}
+	read := make(chan struct{})
+	go func() {
+		defer close(read)
+		_, _ = io.Copy(r.Output(), out)
+	}()
+	stopped := false
+	stop = func() {
+		if stopped {
+			return
+		}
+		stopped = true
+		_ = cmd.Process.Signal(syscall.SIGINT)
+		<-read
+		_ = cmd.Wait()
+	}
+	r.Cleanup(stop)
+	return url, stop
+}
+
+// goCache is where Go keeps what it has compiled, wherever the cache of a user is.
+func goCache(t *testing.T) string {
+	t.Helper()
+	said, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.TrimSpace(string(said))
+}
+
+// The page stays open all the time, as on the second screen of somebody who writes a job.
+func TestAJobIsWrittenBesideItsPage(t *testing.T) {
+	r, p := newRepository(t), open(t)
+	url, stop := r.up("127.0.0.1:0")
+	p.do(chromedp.Navigate(url))
+	p.click("#reminder .last")
+	said := func(text string) string {
+		return fmt.Sprintf(`[...document.querySelectorAll("#run .said li")].some((line) => line.textContent.includes(%q))`, text)
+	}
+	p.until(said("the first text"))
+
+	r.save("reminder/main.go", strings.Replace(reminder, "the first text", "the second text", 1))
+	p.until(`[...document.querySelectorAll("#lines li")].some((line) => line.textContent.includes("built again"))`)
+	p.click("#reminder [data-do=deliver]")
+	p.until(said("the second text"))
+	if evaluate[bool](p, said("the first text")) {
+		t.Error("the run has the lines of another one")
+	}
+
+	r.save("reminder/main.go", strings.Replace(reminder, "return nil", "return undefinedName", 1))
+	p.until(`!document.getElementById("broken").hidden && document.querySelector("#broken pre").textContent.includes("undefined: undefinedName")`)
+	before := evaluate[string](p, `document.querySelector("#run .facts").textContent`)
+	p.click("#reminder [data-do=deliver]")
+	p.until(fmt.Sprintf(`document.querySelector("#run .facts").textContent && document.querySelector("#run .facts").textContent !== %q && %s`, before, said("the second text")))
+	p.shoot("broken.png")
+
+	r.save("reminder/main.go", strings.Replace(reminder, "the first text", "mended", 1))
+	p.until(`document.getElementById("broken").hidden`)
+	p.click("#reminder [data-do=deliver]")
+	p.until(said("mended"))
+	p.clean()
+
+	stop()
+	p.until(`document.querySelector(".lost")`)
+	if again, _ := r.up(strings.TrimPrefix(url, "http://")); again != url {
+		t.Fatalf("it is at %s, and was at %s", again, url)
+	}
+	p.until(`!document.querySelector(".lost")`)
+	p.until(said("mended")) // in the first run of this time
+}

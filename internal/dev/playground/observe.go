@@ -1,0 +1,163 @@
+package playground
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/dev/playground/runlog"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// observeLambda is the observer of the local Lambda.
+func (p *Playground) observeLambda(e lambda.Event) {
+	stream := ""
+	switch e.Kind {
+	case lambda.EventStarting:
+		stream = p.logStream(e.Environment)
+	case lambda.EventInitDone:
+		if p.saved != nil {
+			if err := p.saved.AddProcess(e.PID, p.logStream(e.Environment)); err != nil {
+				p.Board.Say("", "trouble", "a process is not noted for the next time: "+err.Error())
+			}
+		}
+	case lambda.EventExited:
+		p.held.release(fault{e.Environment, frozen}, fault{e.Environment, cutOff})
+	default:
+	}
+	j := p.job(p.jobs().jobOf[e.Function])
+	dates := e.Function == j.dates.function
+	e.Function = j.Spec.Name
+	run := p.Board.ObserveLambda(e, stream, dates)
+	p.log(j.function, e, run)
+	if e.Kind == lambda.EventEnded && !dates && !p.Board.IsOnTour(run.Job) { // the page tells of those
+		p.observeEnd(run, e.Result.FunctionError != "")
+	}
+	if p.options.OnLambdaEvent != nil {
+		p.options.OnLambdaEvent(e)
+	}
+}
+
+// openLogs opens the files for the jobs' log lines, before anything runs.
+func (p *Playground) openLogs() (err error) {
+	if p.options.Logs == "" {
+		return nil
+	}
+	if p.logs, err = runlog.Open(p.options.Logs); err != nil {
+		return err
+	}
+	for _, j := range p.jobs().current {
+		p.showLogFile(j)
+	}
+	return nil
+}
+
+func (p *Playground) showLogFile(j *deployedJob) {
+	if p.logs != nil {
+		p.Board.SetLogFile(j.Spec.Name, p.logs.Path(j.function))
+	}
+}
+
+// log writes the event, the log lines and the end of a run to the log file of its function.
+func (p *Playground) log(function string, e lambda.Event, run board.Run) {
+	var text string
+	switch e.Kind {
+	case lambda.EventInvocation:
+		text = "START " + string(e.Payload)
+	case lambda.EventLog:
+		text = e.Line
+	case lambda.EventEnded:
+		text = fmt.Sprintf("END %s after %s", run.Outcome, time.Duration(run.Ended-run.Began)*time.Millisecond)
+		if run.Why != "" {
+			text += ": " + run.Why
+		}
+	default: // not part of a run
+		return
+	}
+	if p.logs == nil || p.logsFailed {
+		return
+	}
+	if err := p.logs.Write(function, run.Name, e.Time, text); err != nil {
+		p.logsFailed = true // for all functions, so that it is reported once
+		p.Board.AddNote("The log files end here: " + err.Error())
+	}
+}
+
+// observeRequest is the observer of the endpoint. It returns before the sender has its answer,
+// so a lock that was written is shown by then.
+func (p *Playground) observeRequest(c endpoint.Call) {
+	if c.Caller == endpoint.Runner {
+		return
+	}
+	if j := p.job(c.Lock); j != nil && !j.removed {
+		p.showLock(context.Background(), c.Lock)
+	}
+	p.Board.ObserveRequest(c)
+	if p.options.OnRequest != nil {
+		p.options.OnRequest(c)
+	}
+}
+
+// LockState reads the item of a job's lock.
+func (p *Playground) LockState(ctx context.Context, job string) (control.State, error) {
+	return p.controls.Look(ctx, job)
+}
+
+func (p *Playground) showLock(ctx context.Context, job string) {
+	state, err := p.LockState(ctx, job)
+	if err == nil {
+		state, err = p.dates.resolveHolder(ctx, state)
+	}
+	if err == nil { // else it is read again soon
+		p.Board.SetLock(state)
+	}
+}
+
+// watchLocks reads every lock each second, until ctx ends: a program that is not of this
+// playground may have written it.
+func (p *Playground) watchLocks(ctx context.Context) {
+	for wait.For(ctx, time.Second) {
+		for _, j := range p.jobs().current {
+			p.showLock(ctx, j.Spec.Name)
+		}
+	}
+}
+
+// addToHistory stores an event of the bus, as the observer of a stack does.
+func (p *Playground) addToHistory(event []byte) {
+	e, err := events.DecodeOutbound(event)
+	if err == nil {
+		_, err = p.history.Put(context.Background(), e)
+	}
+	if err != nil {
+		p.Board.Say("", "trouble", "an event is not in the history: "+err.Error())
+		return
+	}
+	p.Board.CountHistory()
+}
+
+// retention is how long the history keeps an entry: for the ticks of a week, and not of
+// months, because they are in memory.
+func (p *Playground) retention() time.Duration {
+	return time.Duration(7 * 24 * float64(time.Hour) / max(p.options.Speed, 1))
+}
+
+// expireItems deletes expired items of the tables in memory each minute, until ctx ends, and
+// keeps their file small. Another DynamoDB expires items itself.
+func (p *Playground) expireItems(ctx context.Context) {
+	for wait.For(ctx, time.Minute) {
+		if db := p.Endpoint.Memory(); db != nil {
+			db.Expire(time.Now())
+		}
+		if p.saved != nil {
+			if err := p.saved.Compact(); err != nil {
+				p.Board.Say("", "trouble", "the tables are not kept for the next time: "+err.Error())
+			}
+		}
+	}
+}

@@ -1,0 +1,155 @@
+//go:build browser
+
+package playground
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+	"github.com/chromedp/chromedp/kb"
+
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/dev/playground/page"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// told is a page whose board is told by a test what happens.
+type told struct {
+	*board.Board
+	url   string
+	asked chan page.Action
+}
+
+func newTold(t *testing.T, jobs ...string) told {
+	t.Helper()
+	var all []project.Function
+	for _, name := range jobs {
+		all = append(all, project.Function{Spec: job.Spec{Name: name, Schedule: "rate(1 minute)"}})
+	}
+	b := told{Board: board.New(all, 1), asked: make(chan page.Action, 10)}
+	server, err := endpoint.Serve(t.Context(), "127.0.0.1:0", page.Handler(b.Board, func(_ context.Context, a page.Action) error {
+		b.asked <- a
+		if a.Do == "next" {
+			return errors.New("next is not known here")
+		}
+		return nil
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		b.End()
+		if err := server.Close(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	b.url = server.URL
+	return b
+}
+
+// run is one of a job, in a process of its own.
+func (b told) run(job string, n int) (tell func(lambda.EventKind, lambda.Event)) {
+	return func(kind lambda.EventKind, e lambda.Event) {
+		e.Kind, e.Time, e.Function, e.Environment = kind, time.Now(), job, fmt.Sprint(job, "-", n)
+		e.RequestID, e.Attempt = fmt.Sprintf("%08d-0000", n), 1
+		b.ObserveLambda(e, fmt.Sprint("log]", n), false)
+	}
+}
+
+func TestARunOpensOnThePage(t *testing.T) {
+	b, p := newTold(t, "daily", "other"), open(t)
+	p.livesIn("Europe/Berlin")
+	b.SetLogFile("daily", "/cache/it's here/daily.log")
+	p.do(chromedp.Navigate(b.url))
+	tell := b.run("daily", 1)
+	tell(lambda.EventStarting, lambda.Event{})
+	tell(lambda.EventInvocation, lambda.Event{Payload: []byte(`{"tick":"2026-12-01T02:00:00Z"}`)})
+	tell(lambda.EventLog, lambda.Event{Line: `{"msg":"<img src=x onerror=alert(1)>","level":"WARN","shop":"north"}`})
+
+	p.do(chromedp.Focus("#daily .last", chromedp.ByQuery), chromedp.KeyEvent(kb.Enter))
+	p.until(`document.querySelector("#run .said")?.textContent.includes("WARN <img src=x onerror=alert(1)> shop=north")`)
+	p.until(`document.activeElement.id === "run-title"`)
+	tell(lambda.EventLog, lambda.Event{Line: "it goes on"}) // while it is read
+	p.until(`document.querySelector("#run .said li:nth-child(2)")?.textContent.includes("it goes on")`)
+
+	tell(lambda.EventEnded, lambda.Event{Result: &lambda.Result{
+		FunctionError: "KeyError", ErrorMessage: "no shop is called north", Payload: []byte(`{"stackTrace":["  File \"main.py\", line 7, in handler\n    return shops[name]\n"]}`),
+	}})
+	p.until(`document.querySelector("#run .end").textContent.startsWith("✕ failed after")`)
+	for selector, want := range map[string]string{
+		"#run .message": "KeyError: no shop is called north", "#run .fault pre": "line 7, in handler\n    return shops[name]",
+		"#run .facts": "tick of 2026-12-01 02:00 UTC (03:00 CET) · run 00000001", "#run details pre": `"tick": "2026-12-01T02:00:00Z"`,
+		"#run .where": `grep 00000001 '/cache/it'\''s here/daily.log'`, "#failed": "✕ daily", "#daily .why": "no shop is called north",
+	} {
+		p.until(fmt.Sprintf(`document.querySelector(%q).textContent.includes(%q)`, selector, want))
+	}
+	p.shoot("run.png")
+
+	p.click("#run [data-do=again]")
+	if a := <-b.asked; a.Do != "again" || a.Run != 1 {
+		t.Errorf("asked was %+v", a)
+	}
+	next := b.run("daily", 2)
+	next(lambda.EventStarting, lambda.Event{})
+	p.until(`document.querySelector("#run .facts").textContent.includes("run 00000002")`) // the newest is followed
+	next(lambda.EventEnded, lambda.Event{Result: &lambda.Result{FunctionError: lambda.ErrorExit, ErrorMessage: "RequestId: x Error: Runtime exited with error: exit status 3"}})
+	p.until(`document.querySelector("#run .end").textContent.startsWith("✕ not started")`)
+	p.until(`document.querySelector("#run .nothing").textContent === "It logged nothing."`)
+	p.click("#run .others li:nth-child(3) a")
+	p.until(`document.querySelector("#run .message").textContent.startsWith("KeyError")`)
+	p.do(chromedp.Reload()) // the address knows what was opened
+	p.until(`document.querySelector("#run .message")?.textContent.startsWith("KeyError")`)
+	p.do(chromedp.Focus("#run .said", chromedp.ByQuery), chromedp.KeyEvent(kb.Escape))
+	p.until(`document.getElementById("run").hidden`)
+	p.clean()
+}
+
+// A run that logs without end is read all the same, and what is missing is said.
+func TestManyLinesAreShownInPart(t *testing.T) {
+	b, p := newTold(t, "daily"), open(t)
+	p.do(chromedp.Navigate(b.url + "/#run/daily"))
+	tell := b.run("daily", 1)
+	tell(lambda.EventStarting, lambda.Event{})
+	tell(lambda.EventInvocation, lambda.Event{Payload: []byte("{}")})
+	const lines = 5000
+	for n := 1; n <= lines; n++ {
+		if n == lines/2 {
+			p.until(`document.querySelector("#run .said li")`) // so that some have come before
+		}
+		tell(lambda.EventLog, lambda.Event{Line: fmt.Sprint("line ", n)})
+	}
+	p.until(fmt.Sprintf(`document.querySelector("#run .said li:last-child")?.textContent.endsWith("line %d")`, lines))
+	p.until(`document.querySelector("#run .gap")?.textContent === "4000 lines are left out here"`)
+	order := evaluate[string](p, `(() => {
+		const all = [...document.querySelectorAll("#run .said li")], gap = all.findIndex(({ className }) => className === "gap");
+		return [all.length, gap, all[gap - 1].dataset.number, all[gap + 1].dataset.number].join(" ");
+	})()`)
+	if order != "1001 100 100 4101" {
+		t.Errorf("lines, the place of the gap, the lines around it: %s", order)
+	}
+	p.clean()
+}
+
+func TestDatesAreAskedForByTheirDays(t *testing.T) {
+	b, p := newTold(t, "monthly"), open(t)
+	p.do(chromedp.Navigate(b.url))
+	p.click("#monthly [data-do=next]")
+	if a := <-b.asked; a != (page.Action{Do: "next", Job: "monthly"}) {
+		t.Errorf("asked was %+v", a)
+	}
+	p.until(`document.getElementById("trouble").textContent.includes("next is not known here")`)
+	p.click("#monthly .dates summary")
+	evaluate[string](p, `document.querySelectorAll("#monthly input").forEach((field, i) => { field.value = ["2026-01-01", "2026-12-31"][i]; }), ""`)
+	p.click("#monthly [data-do=dates]")
+	if a := <-b.asked; a != (page.Action{Do: "dates", Job: "monthly", From: "2026-01-01", To: "2026-12-31"}) {
+		t.Errorf("asked was %+v", a)
+	}
+	p.shoot("dates.png")
+}

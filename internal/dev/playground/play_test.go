@@ -1,0 +1,167 @@
+package playground
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// spec is a job whose function is this test binary.
+var spec = job.Spec{Name: "acme.stock", Schedule: "rate(1 minute)", Lease: time.Second, Timeout: time.Minute, Retries: 1}
+
+// TestMain makes the test binary the function, in the place of a test.
+func TestMain(m *testing.M) {
+	if folder := os.Getenv(playgroundFolder); folder != "" {
+		os.Exit(playWriters(folder))
+	}
+	if os.Getenv("AWS_LAMBDA_RUNTIME_API") == "" {
+		os.Exit(m.Run())
+	}
+	if os.Getenv("ACKNOWLEDGED") != "" {
+		startWriter()
+	}
+	if os.Getenv("INVOICE_TABLE") != "" {
+		startInvoices()
+	}
+	db, stock := solotick.DynamoDB(), solotick.Table("STOCK_TABLE", "with the stock")
+	solotick.Start(spec, func(ctx context.Context, run *solotick.Run) error {
+		if _, err := db.Scan(ctx, &dynamodb.ScanInput{TableName: &stock}); err != nil {
+			return err
+		}
+		for i := range 3 {
+			err := run.Write(ctx, types.TransactWriteItem{Update: &types.Update{
+				TableName: &stock, Key: map[string]types.AttributeValue{"sku": &types.AttributeValueMemberS{Value: fmt.Sprint("item-", i)}},
+				UpdateExpression: aws.String("REMOVE nothing"),
+			}})
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// acme is a repository with that job and its table.
+func acme(t *testing.T) Options {
+	t.Helper()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var o Options
+	o.Listen, o.Speed, o.Out = "127.0.0.1:0", 1, t.Output()
+	o.Functions = []project.Function{{Spec: spec.WithDefaults(), Bootstrap: self, Env: map[string]string{"STOCK_TABLE": "stock"}}}
+	o.Tables = []dynamodb.CreateTableInput{{
+		TableName: aws.String("stock"), BillingMode: types.BillingModePayPerRequest,
+		AttributeDefinitions: []types.AttributeDefinition{{AttributeName: aws.String("sku"), AttributeType: types.ScalarAttributeTypeS}},
+		KeySchema:            []types.KeySchemaElement{{AttributeName: aws.String("sku"), KeyType: types.KeyTypeHash}},
+	}}
+	return o
+}
+
+func opened(t *testing.T, o Options) (*Playground, context.Context) {
+	t.Helper()
+	p, ctx, err := Open(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := p.Close(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	ctx, cancel := context.WithTimeout(ctx, time.Minute) // far above what anything takes
+	t.Cleanup(cancel)
+	return p, ctx
+}
+
+func TestATickIsRunAndRemembered(t *testing.T) {
+	p, ctx := opened(t, acme(t))
+	due := time.Now().Truncate(time.Second)
+	if _, err := p.Deliver(spec.Name, due, 1); err != nil {
+		t.Fatal(err)
+	}
+	run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 })
+	if err != nil || run.Outcome != "completed" || run.Tick != due.UnixMilli() || run.Token == 0 || !run.HasMark("wrote") {
+		t.Fatalf("%+v, %v", run, err)
+	}
+	view := p.Board.Since(0)
+	if view.Counts.Writes != 3 || view.TourJob != spec.Name || view.Jobs[0].Done != due.UnixMilli() {
+		t.Errorf("%+v, tour of %q, done %d", view.Counts, view.TourJob, view.Jobs[0].Done)
+	}
+	if entries, err := p.history.List(ctx, spec.Name, history.Query{}); err != nil || len(entries) != 1 {
+		t.Errorf("%d entries, %v", len(entries), err)
+	}
+}
+
+// The tour shows what a late write meets, with any job that writes by its run.
+func TestTheTourGetsToItsEnd(t *testing.T) {
+	p, ctx := opened(t, acme(t))
+	at := -1
+	if err := p.runTour(ctx, spec.Name, func(step int) { at = step }); err != nil || at != len(tourSteps) {
+		t.Fatalf("it ended at step %d of %d: %v", at, len(tourSteps), err)
+	}
+	if n := p.Board.Since(0).Counts.Refused; n != 1 {
+		t.Errorf("%d stale writes were refused", n)
+	}
+}
+
+func TestACompanionStartsBeforeTheJobsAndEndsWithThem(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "said")
+	o := acme(t)
+	o.With = "echo $STOCK_TABLE $AWS_ENDPOINT_URL $AWS_PROFILE >" + file + "; sleep 300 & wait"
+	t.Setenv("AWS_PROFILE", "production")
+	ctx, stop := context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() { ended <- Run(ctx, o) }()
+	var said []byte
+	for begin := time.Now(); len(said) == 0 && time.Since(begin) < time.Minute; time.Sleep(10 * time.Millisecond) {
+		said, _ = os.ReadFile(file)
+	}
+	stop()
+	if err := <-ended; err != nil {
+		t.Error(err)
+	}
+	if !strings.HasPrefix(string(said), "stock http://127.0.0.1:") || strings.Contains(string(said), "production") {
+		t.Errorf("it found %s", said)
+	}
+}
+
+// A test of the whole finds the jobs as they are played, and decides how it ends.
+func TestACommandEndsThePlayground(t *testing.T) {
+	o := acme(t)
+	o.Off = []string{"all"}
+	var said, told strings.Builder
+	o.Out = &told
+	o.Command = Command{Args: []string{"/bin/sh", "-c", "echo $STOCK_TABLE $SOLOTICK_STACK $AWS_REGION $AWS_DEFAULT_REGION $AWS_ENDPOINT_URL; exit 7"}, Out: &said, Err: t.Output()}
+	err := Run(t.Context(), o)
+	if ended, is := errors.AsType[*ExitError](err); !is || ended.Code != 7 || !strings.HasPrefix(said.String(), "stock local us-east-1 us-east-1 http://127.0.0.1:") {
+		t.Errorf("%v, it said %s", err, &said)
+	}
+	if !strings.Contains(told.String(), "acme.stock runs when you deliver a tick: its schedule is off") {
+		t.Errorf("told was %s", &told)
+	}
+	o.Command.Args = []string{"true"}
+	if err := Run(t.Context(), o); err != nil {
+		t.Error(err)
+	}
+	o.Off = []string{"stok"}
+	if err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), `--off is "stok": expected all, or one of acme.stock`) {
+		t.Error(err)
+	}
+}

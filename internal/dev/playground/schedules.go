@@ -1,0 +1,193 @@
+package playground
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// checkOff refuses an unknown job, unless jobs are left out because of an error: it may be
+// one of those.
+func (o Options) checkOff() error {
+	if len(o.Problems) > 0 {
+		return nil
+	}
+	var names []string
+	for _, f := range o.Functions {
+		names = append(names, f.Spec.Name)
+	}
+	for _, name := range o.Off {
+		if name != "all" && !slices.Contains(names, name) {
+			return fmt.Errorf("--off is %q: expected all, or one of %s", name, strings.Join(names, ", "))
+		}
+	}
+	return nil
+}
+
+// unscheduled says why a job runs only when somebody delivers a tick; "": its schedule is
+// played.
+func (o Options) unscheduled(spec job.Spec) string {
+	switch {
+	case o.Profile != nil:
+		return "it reaches a real account"
+	case spec.Schedule == "":
+		return "it has no schedule"
+	case slices.Contains(o.Off, "all") || slices.Contains(o.Off, spec.Name):
+		return "its schedule is off"
+	}
+	if _, _, err := parseSchedule(spec); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+// parseSchedule returns when a job is due, and in which zone.
+func parseSchedule(spec job.Spec) (schedule.Schedule, *time.Location, error) {
+	if spec.Schedule == "" {
+		return schedule.Schedule{}, nil, fmt.Errorf("%s has no schedule, so there are no dates of it to play: deliver single ticks", spec.Name)
+	}
+	times, err := schedule.Parse(spec.Schedule, spec.TimeZone)
+	if err != nil {
+		return times, nil, err
+	}
+	zone, err := time.LoadLocation(spec.TimeZone)
+	return times, zone, err
+}
+
+// startSchedule plays a job's schedule until ctx ends, or until it is started again. With
+// runNow the first tick comes at once, so that there is something to see.
+func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bool) {
+	p.stopSchedule(spec.Name)
+	why := p.options.unscheduled(spec)
+	p.Board.SetUnscheduled(spec.Name, why)
+	if why != "" {
+		p.print(Message{Event: "schedule", Job: spec.Name, Text: "runs when you deliver a tick: " + why})
+		return
+	}
+	times, zone, _ := parseSchedule(spec) // checked above
+	p.printSchedule(spec, times, zone, runNow)
+	ctx, p.schedules[spec.Name] = context.WithCancel(ctx)
+	p.started.Go(func() {
+		begin := time.Now()
+		if runNow {
+			p.deliverDue(spec.Name, begin)
+		}
+		ticker{times, begin, p.options.Speed, wallClock}.run(ctx,
+			func(fires time.Time) { p.Board.SetNext(spec.Name, fires) },
+			func(due time.Time) {
+				if p.job(spec.Name).dates.awaitIdle(ctx) && !p.Board.IsOnTour(spec.Name) && !p.isDebugged(spec.Name) { // a tour delivers its own
+					p.deliverDue(spec.Name, due)
+				}
+			})
+		if ctx.Err() == nil {
+			p.Board.SetUnscheduled(spec.Name, "it is never due again")
+		}
+	})
+}
+
+func (p *Playground) printSchedule(spec job.Spec, times schedule.Schedule, zone *time.Location, runNow bool) {
+	text := "runs"
+	if runNow {
+		text = "runs now, and then"
+	}
+	switch next := nextTick(times, time.Now()); {
+	case next.IsZero():
+		text += " never again, by " + spec.Schedule
+	case p.options.Speed > 1:
+		text += fmt.Sprintf(" %g times as often as %s", p.options.Speed, spec.Schedule)
+	default:
+		text += " at " + show.Moment(next.Truncate(time.Minute), zone)
+	}
+	p.print(Message{Event: "schedule", Job: spec.Name, Text: text})
+	for _, w := range schedule.Warnings(spec, time.Now()) {
+		p.printNote(fmt.Sprintf("  %s: %s", spec.Name, w))
+	}
+}
+
+// stopSchedule stops the schedule of a job, if it is played.
+func (p *Playground) stopSchedule(job string) {
+	if stop := p.schedules[job]; stop != nil {
+		stop()
+		delete(p.schedules, job)
+		p.Board.SetNext(job, time.Time{})
+	}
+}
+
+// isDebugged reports whether a debugger holds a job. No tick is delivered then: each of them
+// would wait for the lock.
+func (p *Playground) isDebugged(job string) bool {
+	held := p.Lambda.Held(p.job(job).function)
+	if held {
+		p.Board.Say(job, "", "no tick is delivered while a debugger holds the job: the next one covers what was due")
+	}
+	return held
+}
+
+// deliverDue delivers a tick of the schedule. With a higher speed it is due now: the schedule
+// is soon ahead of the clock, and a run accepts no tick in the future.
+func (p *Playground) deliverDue(job string, due time.Time) {
+	due = due.Truncate(time.Second) // as EventBridge has them
+	if p.options.Speed > 1 {
+		due = time.Now()
+	}
+	if _, err := p.Deliver(job, due, 1); err != nil {
+		p.Board.Say(job, "trouble", err.Error())
+	}
+}
+
+// ticker fires at the times of a schedule from a moment on, at a speed.
+type ticker struct {
+	times schedule.Schedule
+	begin time.Time
+	speed float64
+	now   func() time.Time
+}
+
+// wallClock has no monotonic time, which stands still while the machine sleeps.
+func wallClock() time.Time { return time.Now().Round(0) }
+
+// run calls fire with each tick when it is due, until ctx ends or none is left. Of the ticks
+// during a sleep of the machine it fires only the newest: a run covers all that its job has
+// missed. next is called with the time of the next tick, and with the zero time at the end.
+func (t ticker) run(ctx context.Context, next, fire func(time.Time)) {
+	for due := nextTick(t.times, t.begin); !due.IsZero(); due = nextTick(t.times, due) {
+		fires := t.begin.Add(time.Duration(float64(due.Sub(t.begin)) / t.speed))
+		next(fires)
+		if !t.waitUntil(ctx, fires) {
+			return
+		}
+		elapsed := float64(t.now().Sub(t.begin.Round(0))) * t.speed
+		if newest := t.times.From(due).Last(t.begin.Round(0).Add(time.Duration(elapsed))); newest.After(due) {
+			due = newest
+		}
+		fire(due)
+	}
+	next(time.Time{})
+}
+
+// waitUntil reports false if ctx ended before that time. It looks at the clock each second,
+// to notice a sleep of the machine.
+func (t ticker) waitUntil(ctx context.Context, at time.Time) bool {
+	for {
+		left := at.Round(0).Sub(t.now())
+		if left <= 0 {
+			return ctx.Err() == nil
+		}
+		if !wait.For(ctx, min(left, time.Second)) {
+			return false
+		}
+	}
+}
+
+// nextTick returns the tick after one. Those of a rate are counted from the first, as
+// Scheduler does it: the second one comes a whole interval later.
+func nextTick(times schedule.Schedule, tick time.Time) time.Time {
+	return times.From(tick).Next(tick)
+}

@@ -1,0 +1,223 @@
+package playground
+
+import (
+	"encoding/json"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/dev/project/schema"
+)
+
+// shelf is a repository without jobs, whose tables are kept.
+func shelf(folder string, tables ...dynamodb.CreateTableInput) Options {
+	o := Options{Listen: "127.0.0.1:0", State: folder}
+	o.Tables = tables
+	return o
+}
+
+func skus(t *testing.T, p *Playground, table string) string {
+	t.Helper()
+	out, err := p.Client.Scan(t.Context(), &dynamodb.ScanInput{TableName: &table})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []string
+	for _, item := range out.Items {
+		all = append(all, item["sku"].(*types.AttributeValueMemberS).Value)
+	}
+	slices.Sort(all)
+	return strings.Join(all, " ")
+}
+
+func items(skus ...string) (all []json.RawMessage) {
+	for _, sku := range skus {
+		all = append(all, json.RawMessage(`{"sku":{"S":"`+sku+`"},"at":{"N":"12345678901234567890123"}}`))
+	}
+	return all
+}
+
+// The tables are what the repository says today, with what was in them.
+func TestTablesThatAreDefinedAnew(t *testing.T) {
+	folder := t.TempDir()
+	// play opens a playground, checks what its stock has and what it says first, and writes.
+	play := func(o Options, want string, says ...string) {
+		t.Helper()
+		p, _, err := Open(t.Context(), o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := skus(t, p, "stock"); got != want {
+			t.Errorf("the stock has %q, expected %q", got, want)
+		}
+		notes := p.Board.Since(0).Notes
+		if len(notes) != len(says) {
+			t.Errorf("it says %q", notes)
+		}
+		for i, text := range says[:min(len(notes), len(says))] {
+			if !strings.Contains(notes[i], text) {
+				t.Errorf("it says %q, expected %q", notes[i], text)
+			}
+		}
+		if _, err := p.Client.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: aws.String("stock"), Item: map[string]types.AttributeValue{
+			"sku": &types.AttributeValueMemberS{Value: "written"}, "at": &types.AttributeValueMemberN{Value: "7"}, "by": &types.AttributeValueMemberBOOL{Value: true},
+		}}); err != nil && !strings.Contains(err.Error(), "Type mismatch for Index Key by") {
+			t.Error(err)
+		}
+		if err := p.Close(t.Context()); err != nil {
+			t.Error(err)
+		}
+	}
+	const goesOn = "The tables go on from the last time"
+	o := shelf(folder, tableOf("stock", "sku"))
+	o.Items = schema.Items{"stock": items("a", "b")}
+	play(o, "a b")
+	play(o, "a b written", goesOn)
+
+	o.Items = schema.Items{"stock": items("c")}
+	play(o, "a b written", goesOn, "--items has other items now than stock began with: `solotick up --fresh` begins with them")
+	o.Fresh = true
+	play(o, "c")
+	o.Fresh = false
+
+	index := func(attribute string, kind types.ScalarAttributeType) {
+		in := tableOf("stock", "sku")
+		in.AttributeDefinitions = append(in.AttributeDefinitions, types.AttributeDefinition{AttributeName: &attribute, AttributeType: kind})
+		in.GlobalSecondaryIndexes = []types.GlobalSecondaryIndex{{
+			IndexName: aws.String("other"), Projection: &types.Projection{ProjectionType: types.ProjectionTypeAll},
+			KeySchema: []types.KeySchemaElement{{AttributeName: &attribute, KeyType: types.KeyTypeHash}},
+		}}
+		o.Tables = []dynamodb.CreateTableInput{in}
+	}
+	index("at", "N")
+	play(o, "c written", goesOn)
+	index("by", "S")
+	folderBefore := copied(t, folder)
+	play(o, "c", goesOn, "Table stock has other indexes than before, and 1 of its 2 items are left out")
+
+	o = shelf(folderBefore, tableOf("stock", "sku"), tableOf("orders", "sku"))
+	o.Tables[0].KeySchema = append(o.Tables[0].KeySchema, types.KeySchemaElement{AttributeName: aws.String("at"), KeyType: types.KeyTypeRange})
+	o.Tables[0].AttributeDefinitions = append(o.Tables[0].AttributeDefinitions, types.AttributeDefinition{AttributeName: aws.String("at"), AttributeType: "N"})
+	o.Items = schema.Items{"stock": items("d"), "orders": items("o")}
+	play(o, "d", goesOn, "Table stock has another key than before, so it begins anew: sku (S) and at (N), and not sku (S).")
+
+	o = shelf(folderBefore)
+	play(o, "d written", goesOn, "No schema has orders and stock any more. What was there stays until `solotick up --fresh`.")
+	play(o, "d written", goesOn)
+}
+
+func copied(t *testing.T, folder string) string {
+	t.Helper()
+	to := filepath.Join(t.TempDir(), "copy")
+	if err := os.CopyFS(to, os.DirFS(folder)); err != nil {
+		t.Fatal(err)
+	}
+	return to
+}
+
+// A table that is new while the jobs run begins as one that is new at the start.
+func TestANewTableHasItsItemsAtOnce(t *testing.T) {
+	folder := t.TempDir()
+	table := func(name string) dynamodb.CreateTableInput {
+		return dynamodb.CreateTableInput{
+			TableName: &name, BillingMode: types.BillingModePayPerRequest,
+			AttributeDefinitions: []types.AttributeDefinition{{AttributeName: aws.String("sku"), AttributeType: types.ScalarAttributeTypeS}},
+			KeySchema:            []types.KeySchemaElement{{AttributeName: aws.String("sku"), KeyType: types.KeyTypeHash}},
+		}
+	}
+	p, _, err := Open(t.Context(), shelf(folder, table("stock")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	change := project.Change{Tables: []dynamodb.CreateTableInput{table("orders")}, Items: schema.Items{"orders": items("A1", "B1")}}
+	if err := p.addTables(t.Context(), change.Tables, change.Items); err != nil {
+		t.Error(err)
+	}
+	if got := skus(t, p, "orders"); got != "A1 B1" {
+		t.Errorf("the new table has %q", got)
+	}
+	if err := p.Close(t.Context()); err != nil {
+		t.Error(err)
+	}
+	o := shelf(folder, table("stock"), table("orders"))
+	o.Items = change.Items
+	if p, _, err = Open(t.Context(), o); err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close(t.Context())
+	if notes := p.Board.Since(0).Notes; len(notes) != 1 || skus(t, p, "orders") != "A1 B1" {
+		t.Errorf("the next time it has %q, and the notes are %q", skus(t, p, "orders"), notes)
+	}
+}
+
+// What was made at an endpoint of the user's is deleted there, whenever it was made.
+func TestANewTableIsNotLeftAtAnEndpoint(t *testing.T) {
+	at, _, err := Open(t.Context(), shelf(""))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer at.Close(t.Context())
+	o := shelf("")
+	o.Endpoint = at.URL
+	p, _, err := Open(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	table := dynamodb.CreateTableInput{
+		TableName: aws.String("orders"), BillingMode: types.BillingModePayPerRequest,
+		AttributeDefinitions: []types.AttributeDefinition{{AttributeName: aws.String("sku"), AttributeType: types.ScalarAttributeTypeS}},
+		KeySchema:            []types.KeySchemaElement{{AttributeName: aws.String("sku"), KeyType: types.KeyTypeHash}},
+	}
+	if err := p.addTables(t.Context(), []dynamodb.CreateTableInput{table}, nil); err != nil || skus(t, at, "orders") != "" {
+		t.Errorf("it is not made: %v", err)
+	}
+	if err := p.Close(t.Context()); err != nil {
+		t.Error(err)
+	}
+	if left, err := at.Client.ListTables(t.Context(), &dynamodb.ListTablesInput{}); err != nil || slices.Contains(left.TableNames, "orders") {
+		t.Errorf("left are %v, %v", left.TableNames, err)
+	}
+}
+
+// A second playground of a repository leaves the tables of the first alone, and both have
+// an address.
+func TestTwoPlaygroundsOfOneRepository(t *testing.T) {
+	o := shelf(t.TempDir(), tableOf("stock", "sku"))
+	o.Listen, o.Root = "", filepath.Join(t.TempDir(), "acme")
+	o.Items = schema.Items{"stock": items("a")}
+	first, _ := opened(t, o)
+	if own := "http://" + ownAddress(o.Root, 0); first.URL != own || first.Board.Since(0).Name != "acme" {
+		t.Errorf("%s of %q, expected %s", first.URL, first.Board.Since(0).Name, own)
+	}
+	if _, err := first.Client.DeleteItem(t.Context(), &dynamodb.DeleteItemInput{TableName: aws.String("stock"), Key: map[string]types.AttributeValue{"sku": &types.AttributeValueMemberS{Value: "a"}}}); err != nil {
+		t.Fatal(err)
+	}
+	second, _ := opened(t, o)
+	notes := strings.Join(second.Board.Since(0).Notes, "\n")
+	if skus(t, second, "stock") != "a" || skus(t, first, "stock") != "" || second.URL == first.URL ||
+		!strings.Contains(notes, "the solotick up at "+first.URL+" has the tables") || !strings.Contains(notes, "is taken, so the page is at "+second.server.URL[7:]) {
+		t.Errorf("%s has %q and says %s", second.URL, skus(t, second, "stock"), notes)
+	}
+}
+
+func TestAddressesOfRepositories(t *testing.T) {
+	seen := map[string]bool{}
+	for _, root := range []string{"/src/acme", "/src/acme-fix", "/src/other"} {
+		address := ownAddress(root, 0)
+		if address != ownAddress(root, 0) || seen[address] {
+			t.Errorf("%s has %s", root, address)
+		}
+		seen[address] = true
+		if _, port, err := net.SplitHostPort(address); err != nil || len(port) != 5 || port[0] != '2' {
+			t.Errorf("%s has %s", root, address)
+		}
+	}
+}

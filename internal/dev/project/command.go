@@ -1,0 +1,327 @@
+package project
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mattn/go-shellwords"
+
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/dev/project/schema"
+	"github.com/solotick/solotick/internal/toolkit/textfile"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Runtime is what runs a function that is written in another language than Go.
+type Runtime struct {
+	Language string   // as people write it, such as Python
+	Command  []string // starts the language's runtime client, by its path; the last word is the handler
+	Folder   string   // with the function's files
+	Fence    string   // the value of SOLOTICK_FENCE; "": the function's writes go their own way
+	// Event is what the function finds in each event beside the tick; nil: nothing.
+	Event map[string]any
+}
+
+// Input returns the event of a tick as the function gets it.
+func (f Function) Input(tick []byte) ([]byte, error) {
+	if f.Runtime == nil {
+		return tick, nil
+	}
+	return manifest.Job{Event: f.Runtime.Event}.Input(tick)
+}
+
+// WrapperCommand is the first argument by which a [Options.Wrapper] knows that the others
+// are a Runtime's command.
+const WrapperCommand = "wrapper"
+
+// The clients that AWS has made for its own runtimes, and what installs them.
+const (
+	pythonClient = "awslambdaric"
+	nodeClient   = "aws-lambda-ric"
+)
+
+var installs = map[string]string{
+	pythonClient: "pip install " + pythonClient,
+	"node":       "install Node.js 20 or newer",
+}
+
+// nodeStandIn does what the client for Node.js does, which few have: it is compiled for minutes.
+//
+//go:embed node/client.mjs
+var nodeStandIn []byte
+
+// languages are known by how their programs, and Lambda's runtimes, begin.
+var languages = []struct {
+	prefix, name string
+	client       []string // starts the handler that follows; nil: it is not the same everywhere
+}{
+	{"python", "Python", []string{"python3", "-m", pythonClient}},
+	{"node", "Node.js", []string{nodeClient}},
+	{nodeClient, "Node.js", nil},
+	{"java", "Java", nil},
+	{"ruby", "Ruby", nil},
+	{"dotnet", ".NET", nil},
+}
+
+// languageOf is that of a program or of one of Lambda's runtimes, such as python3.12, with what
+// starts a handler of it. An unknown one is named as it is.
+func languageOf(name string) (language string, client []string) {
+	for _, l := range languages {
+		if strings.HasPrefix(name, l.prefix) {
+			return l.name, l.client
+		}
+	}
+	return name, nil
+}
+
+// command is a job in another language than Go: what starts the language's runtime client,
+// with the handler as its last word.
+type command struct {
+	spec    job.Spec
+	words   []string // nil: it is not known, and unknown says why
+	unknown string
+	folder  string // with the function's files
+	fence   string // the value of SOLOTICK_FENCE
+	event   map[string]any
+}
+
+const wantCommand = "expected NAME=COMMAND or FILE=COMMAND, such as functions/digest/job.json=python3 -m awslambdaric app.handler"
+
+// parseCommand reads what was typed behind --command. In the place of the job's name may stand
+// the file with its numbers, in whose folder the function is then.
+func parseCommand(text string) (c command, err error) {
+	of, line, _ := strings.Cut(text, "=")
+	if of = strings.TrimSpace(of); of == "" || strings.TrimSpace(line) == "" {
+		return c, fmt.Errorf("--command is %q: %s", text, wantCommand)
+	}
+	if c.words, err = shellwords.Parse(line); err != nil || len(c.words) == 0 {
+		return c, fmt.Errorf("--command has %q, whose quotes do not end, or which is more than one command: %s", line, wantCommand)
+	}
+	c.spec.Name = of
+	if filepath.Ext(of) == ".json" {
+		if c.spec, err = readSpec(of); err != nil {
+			return c, fmt.Errorf("--command: %w", err)
+		}
+		if c.spec.Name == "" {
+			return c, fmt.Errorf("%s has no name: add one, such as %q", of, filepath.Base(filepath.Dir(of)))
+		}
+	}
+	c.folder, err = filepath.Abs(filepath.Dir(of))
+	return c, err
+}
+
+// readSpec reads the file with a job's numbers.
+func readSpec(path string) (spec job.Spec, err error) {
+	err = readFile(path, func(text []byte) (err error) {
+		if err := json.Unmarshal(text, new(any)); err != nil {
+			return fmt.Errorf("it is no JSON, %w", textfile.JSONFault(string(text), err))
+		}
+		spec, err = describe.DecodeSpec(spec, string(text))
+		return err
+	})
+	return spec, err
+}
+
+// readCommands reads those that were typed, and then the others of the templates. What a template knows of a job counts where the job itself does not say it.
+func (in *input) readCommands(typed []string) error {
+	var faults []error
+	all := map[string]command{}
+	for _, text := range typed {
+		c, err := parseCommand(text)
+		if _, twice := all[c.spec.Name]; twice && err == nil {
+			err = fmt.Errorf("--command has the job %s twice: leave one out, or give it another name", c.spec.Name)
+		}
+		faults = append(faults, err)
+		all[c.spec.Name] = c
+	}
+	for name, j := range in.schema.Jobs {
+		c, is := all[name]
+		if !is && j.Wrapped == nil {
+			continue
+		}
+		if !is {
+			c = deployedCommand(name, j)
+		}
+		c.spec.Schedule, c.spec.TimeZone = cmp.Or(c.spec.Schedule, j.Schedule), cmp.Or(c.spec.TimeZone, j.TimeZone)
+		c.spec.Timeout, c.spec.MemoryMB = cmp.Or(c.spec.Timeout, j.Timeout), cmp.Or(c.spec.MemoryMB, j.MemoryMB)
+		if j.Wrapped != nil {
+			c.fence, c.event = j.Wrapped.Fence, j.Event
+		}
+		all[name] = c
+	}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		in.commands = append(in.commands, all[name])
+	}
+	return errors.Join(faults...)
+}
+
+// deployedCommand is the command that Lambda has for a function of a template.
+func deployedCommand(name string, j schema.Job) command {
+	c := command{spec: j.Spec, folder: j.Wrapped.Code}
+	c.spec.Name = name
+	_, client := languageOf(j.Wrapped.Runtime)
+	switch {
+	case j.Wrapped.Schedules > 1:
+		c.unknown = fmt.Sprintf("it has %d schedules, and a job has one", j.Wrapped.Schedules)
+	case j.Wrapped.Code == "":
+		c.unknown = "its template names no folder with its code"
+	case client == nil || j.Wrapped.Handler == "":
+		c.unknown = fmt.Sprintf("solotick does not know what starts %s here", cmp.Or(j.Wrapped.Runtime, "its runtime"))
+	default:
+		c.words = append(slices.Clone(client), j.Wrapped.Handler)
+	}
+	return c
+}
+
+// commands makes programs of the commands among the packages that the user has named, or of
+// all. A note says why one is left out.
+func (l *loader) commands(ctx context.Context) (all []program) {
+	for _, c := range l.input.commands {
+		if len(l.Packages) > 0 && !slices.ContainsFunc(l.Packages, func(pattern string) bool { return matchesFolder(pattern, c.folder) }) {
+			continue
+		}
+		p := program{name: c.spec.Name, dir: c.folder, built: l.Wrapper, files: snapshot{}}
+		p.files.addFunction(c.folder)
+		if l.Only == "" || l.Only == c.spec.Name { // the others need not be able to run
+			var err error
+			if p.runtime, err = l.findRuntime(ctx, c); err != nil {
+				p.note = fmt.Sprintf("%s is left out: %v", c.spec.Name, err)
+			}
+		}
+		if p.note == "" {
+			p.description = &describe.Program{Version: describe.Version, Job: c.spec}
+		}
+		all = append(all, p)
+	}
+	return all
+}
+
+// matchesFolder reports whether a folder is among the packages of a pattern.
+func matchesFolder(pattern, folder string) bool {
+	root, below := strings.CutSuffix(pattern, "...")
+	root, err := filepath.Abs(root)
+	return err == nil && (root == folder || below && strings.HasPrefix(folder, strings.TrimSuffix(root, "/")+"/"))
+}
+
+// wantsPackages reports whether the job may also be a program of the module. It leaves out of
+// the packages the folders that have a command and no Go file.
+func (l *loader) wantsPackages(commands []program) bool {
+	if slices.ContainsFunc(commands, func(p program) bool { return p.name == l.Only }) {
+		return false
+	}
+	if len(l.Packages) == 0 {
+		here, err := os.Getwd()
+		return err == nil && moduleRoot(here) != ""
+	}
+	l.goPackages = slices.DeleteFunc(slices.Clone(l.Packages), func(pattern string) bool {
+		return slices.ContainsFunc(commands, func(p program) bool {
+			programs, _ := filepath.Glob(filepath.Join(p.dir, "*.go")) // a folder with a strange name may have none
+			return !strings.HasSuffix(pattern, "...") && matchesFolder(pattern, p.dir) && programs == nil
+		})
+	})
+	return len(l.goPackages) > 0
+}
+
+// findRuntime finds what a command needs on this machine. The error says what to install.
+func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
+	if c.words == nil {
+		return nil, fmt.Errorf("%s: name it by --command '%s=COMMAND'", c.unknown, c.spec.Name)
+	}
+	if !exists(c.folder) {
+		return nil, fmt.Errorf("there is no folder %s, which had its files", c.folder)
+	}
+	name := c.words[0]
+	program, err := findProgram(name, c.folder)
+	if err != nil && name == nodeClient {
+		name = "node"
+		if program, err = findProgram(name, c.folder); err == nil {
+			client, err := l.keep("client.mjs", nodeStandIn)
+			if err != nil {
+				return nil, err
+			}
+			c.words = slices.Insert(slices.Clone(c.words), 1, client)
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("there is no program %s: %s", name, cmp.Or(installs[name], "install it, or name another one by --command"))
+	}
+	words := withInterpreter(program, c.folder)
+	if slices.Contains(c.words, pythonClient) && !l.hasPythonClient(ctx, words) {
+		return nil, fmt.Errorf("%s has no module %s: %s", name, pythonClient, installs[pythonClient])
+	}
+	language, _ := languageOf(filepath.Base(name))
+	return &Runtime{Language: language, Command: append(words, c.words[1:]...), Folder: c.folder, Fence: c.fence, Event: c.event}, nil
+}
+
+// hasPythonClient reports whether a Python has the runtime client, and remembers it if so.
+func (l *loader) hasPythonClient(ctx context.Context, python []string) bool {
+	key := strings.Join(python, " ")
+	if l.pythons[key] {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	if exec.CommandContext(ctx, python[0], slices.Concat(python[1:], []string{"-c", "import " + pythonClient})...).Run() != nil {
+		return false
+	}
+	if l.pythons == nil {
+		l.pythons = map[string]bool{}
+	}
+	l.pythons[key] = true
+	return true
+}
+
+// findProgram finds a program as people do who work in a folder: by its path from there, among
+// what is installed for the project, or as the shell does.
+func findProgram(name, folder string) (string, error) {
+	if strings.Contains(name, "/") {
+		if !filepath.IsAbs(name) {
+			name = filepath.Join(folder, name)
+		}
+		return exec.LookPath(name)
+	}
+	for at, before := folder, ""; at != before; at, before = filepath.Dir(at), at {
+		for _, installed := range []string{"node_modules/.bin", ".venv/bin"} {
+			if path, err := exec.LookPath(filepath.Join(at, installed, name)); err == nil {
+				return path, nil
+			}
+		}
+	}
+	path, err := exec.LookPath(name)
+	if err != nil {
+		return "", err
+	}
+	return filepath.Abs(path)
+}
+
+// withInterpreter is a program behind its interpreter, if that is looked for in the PATH:
+// Lambda's has only the system's.
+func withInterpreter(program, folder string) []string {
+	file, err := os.Open(program)
+	if err != nil {
+		return []string{program}
+	}
+	defer file.Close()
+	begin := make([]byte, 128)
+	n, _ := file.Read(begin) // an empty one fails when it is started
+	first, _, _ := bytes.Cut(begin[:n], []byte("\n"))
+	if name, is := bytes.CutPrefix(first, []byte("#!/usr/bin/env ")); is {
+		if interpreter, err := findProgram(string(bytes.TrimSpace(name)), folder); err == nil {
+			return []string{interpreter, program}
+		}
+	}
+	return []string{program}
+}

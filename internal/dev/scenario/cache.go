@@ -1,0 +1,233 @@
+package scenario
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/lockkit/fence"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// setUpCache is about cache-refresh, a job that writes to a service outside of DynamoDB, where
+// only the fencing token protects it.
+func setUpCache(s *scenario) {
+	s.variables = map[string]string{"SOLOTICK_CACHE_SOURCE": s.documents.source, "SOLOTICK_CACHE_TARGET": s.documents.target}
+	publish := func(version int) action {
+		return func(context.Context) error {
+			s.documents.publish(version)
+			s.say("the source has document %s", document(version))
+			return nil
+		}
+	}
+	s.steps = []step{
+		{"a document that is new, and then unchanged", []action{publish(1), s.runNormally(1), s.runNormally(2)}},
+		{"a run is frozen with a document on its way, taken over, and the document arrives", []action{
+			publish(2), s.freeze(3, "document "+document(2), func() *endpoint.Hold { return s.documents.hold(document(2)) }),
+			publish(3), s.takeOver(4), s.finish(3),
+		}},
+		{"the next tick, and Lambda's retry of the run that was lost", []action{
+			publish(4), s.runNormally(5), s.retry(3, singleton.Superseded, false),
+		}},
+	}
+	s.collect = func(_ context.Context, common jobResult) (result, error) {
+		return cacheResult{jobResult: common, puts: s.puts.all(), published: s.documents.published()}, nil
+	}
+}
+
+// cacheResult is what the verdict on cache-refresh is based on.
+type cacheResult struct {
+	jobResult
+	puts      []put
+	published string
+}
+
+func (r cacheResult) checks() (always, complete []check) {
+	return []check{r.checkPuts}, []check{r.checkRefusal, r.checkCurrent}
+}
+
+// checkPuts: no document replaces one of a newer run, and none is put twice.
+func (r cacheResult) checkPuts(fail failFunc) {
+	var before put
+	seen := map[string]bool{}
+	for _, p := range r.putsThat(false) {
+		if r.runOf(p.Token) == "" {
+			fail("document %s was put by token %d, which no run had", p.Document, p.Token)
+		}
+		if p.Token < before.Token {
+			fail("document %s was put by %s after %s had put %s: a stale document over a newer one", p.Document, r.tokenName(p.Token), r.tokenName(before.Token), before.Document)
+		}
+		if seen[p.Document] {
+			fail("document %s was put again, which the target had already", p.Document)
+		}
+		before, seen[p.Document] = p, true
+	}
+}
+
+// checkRefusal: the lost holder tried to put its document, and the target refused it.
+func (r cacheResult) checkRefusal(fail failFunc) {
+	refused := r.putsThat(true)
+	if len(refused) == 0 {
+		fail("no stale put was refused, although a holder woke up after its takeover")
+	}
+	for _, p := range refused {
+		if !slices.ContainsFunc(r.runs, func(of run) bool { return of.Token == p.Token && of.Outcome == string(singleton.Lost) }) {
+			fail("document %s of %s was refused, whose run was not lost", p.Document, r.tokenName(p.Token))
+		}
+	}
+}
+
+// checkCurrent: the target has the source's document.
+func (r cacheResult) checkCurrent(fail failFunc) {
+	last := "(none)"
+	if accepted := r.putsThat(false); len(accepted) > 0 {
+		last = accepted[len(accepted)-1].Document
+	}
+	if last != r.published {
+		fail("the target has document %s, and the source has %s", last, r.published)
+	}
+}
+
+// putsThat returns the puts that were refused, or those that were accepted.
+func (r cacheResult) putsThat(refused bool) []put {
+	return slices.DeleteFunc(slices.Clone(r.puts), func(p put) bool { return p.Refused != refused })
+}
+
+func (r cacheResult) summary(t *timeline) {
+	for _, p := range r.putsThat(true) {
+		t.printf("  a stale put was refused by the target: document %s by %s at %.2fs\n", p.Document, r.tokenName(p.Token), t.seconds(p.At.UnixMilli()))
+	}
+	var names []string
+	for _, p := range r.putsThat(false) {
+		names = append(names, p.Document)
+	}
+	t.printf("  documents that the target took: %s; the source has %s\n", strings.Join(names, ", "), r.published)
+}
+
+// documentServer has the services of cache-refresh: a source with a document, and a target that
+// accepts it from the holder of the newest token. It is safe for concurrent use.
+type documentServer struct {
+	*endpoint.Server
+	source, target string // URLs
+	observe        func(put)
+
+	mu      sync.Mutex
+	version int                                 // of the source's document
+	stored  string                              // the target's document
+	held    map[string]func() (answered func()) // wait until a document may arrive
+}
+
+// put is a document that was sent to the target.
+type put struct {
+	At       time.Time `json:"at"`
+	Token    int64     `json:"token"`
+	Document string    `json:"document"`
+	Refused  bool      `json:"refused,omitempty"` // with status 412
+}
+
+// serveDocuments starts both services. The target checks the tokens, unless ignoreTokens is
+// set, and reports each put to observe.
+func serveDocuments(ctx context.Context, ignoreTokens bool, observe func(put)) (*documentServer, error) {
+	s := &documentServer{held: map[string]func() func(){}, observe: observe}
+	var target http.Handler = http.HandlerFunc(s.serveTarget)
+	if !ignoreTokens {
+		target = fence.Handler(&fence.MemoryStore{}, target)
+	}
+	services := http.NewServeMux()
+	services.HandleFunc("/source", s.serveSource)
+	services.Handle("/target", s.holdPuts(target))
+	var err error
+	if s.Server, err = endpoint.Serve(ctx, "127.0.0.1:0", services); err != nil {
+		return nil, fmt.Errorf("the source and the target of the documents: %w", err)
+	}
+	s.source, s.target = s.URL+"/source", s.URL+"/target"
+	return s, nil
+}
+
+// document is the text of a version, and its ETag.
+func document(version int) string { return fmt.Sprintf(`"v%d"`, version) }
+
+// publish makes a version the source's document.
+func (s *documentServer) publish(version int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.version = version
+}
+
+func (s *documentServer) published() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return document(s.version)
+}
+
+func (s *documentServer) serveSource(w http.ResponseWriter, r *http.Request) {
+	current := s.published()
+	w.Header().Set("ETag", current)
+	http.ServeContent(w, r, "", time.Time{}, strings.NewReader(current))
+}
+
+// hold keeps the next put of a document back on its way to the target, as
+// [endpoint.Endpoint.Hold] does with a request to DynamoDB.
+func (s *documentServer) hold(document string) *endpoint.Hold {
+	released, release := context.WithCancel(context.Background())
+	hold := &endpoint.Hold{Arrived: make(chan struct{}), Answered: make(chan struct{}), Release: release}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.held[document] = func() func() {
+		close(hold.Arrived)
+		<-released.Done()
+		return func() { close(hold.Answered) }
+	}
+	return hold
+}
+
+// holdPuts reads a put as a whole before it is held back or passed on: its sender may be
+// frozen at any time.
+func (s *documentServer) holdPuts(target http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, err := io.Copy(io.Discard, r.Body); err != nil {
+			return // the sender is gone
+		}
+		document := r.Header.Get("ETag") // only a put has it
+		s.mu.Lock()
+		wait := s.held[document]
+		delete(s.held, document)
+		s.mu.Unlock()
+		if wait != nil {
+			defer wait()()
+		}
+		answer := endpoint.NewAnswer(w)
+		target.ServeHTTP(answer, r)
+		if document != "" && answer.Status == http.StatusPreconditionFailed {
+			s.observe(putIn(r, true))
+		}
+	})
+}
+
+// serveTarget stores the last document that was put.
+func (s *documentServer) serveTarget(w http.ResponseWriter, r *http.Request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case r.Method == http.MethodPut:
+		s.stored = r.Header.Get("ETag")
+		s.observe(putIn(r, false))
+		w.WriteHeader(http.StatusNoContent)
+	case s.stored == "":
+		w.WriteHeader(http.StatusNotFound)
+	default:
+		w.Header().Set("ETag", s.stored)
+	}
+}
+
+func putIn(r *http.Request, refused bool) put {
+	token, _ := strconv.ParseInt(r.Header.Get(fence.Header), 10, 64) // 0: there is none
+	return put{At: time.Now(), Token: token, Document: r.Header.Get("ETag"), Refused: refused}
+}

@@ -1,0 +1,214 @@
+package scenario
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/functions/orders"
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// reportScenario is about nightly-report, a job that reads several pages and commits its
+// result at the end.
+type reportScenario struct {
+	*scenario
+	sales []sale
+}
+
+// sale is an order for the reports. No two sets of sales have the same sum, so a report's
+// total tells which orders are in it.
+type sale struct {
+	id    string
+	at    time.Time
+	total int64
+}
+
+func setUpReport(of *scenario) {
+	s := &reportScenario{scenario: of}
+	s.variables = map[string]string{"SOLOTICK_ORDERS_TABLE": s.tables.sales, "SOLOTICK_REPORTS_TABLE": s.tables.reports}
+	s.steps = []step{
+		{"two normal ticks", []action{s.sell(1, 3), s.runNormally(1), s.sell(2, 3), s.runNormally(2)}},
+		{"kill -9 between two pages, and Lambda's retry", []action{
+			s.sell(3, 2*pageSize+2), s.killBetweenPages(3), s.retry(3, singleton.Completed, true),
+		}},
+		{"kill -9 between two pages, the next tick, and Lambda's retry", []action{
+			s.sell(4, 2*pageSize+2), s.sell(5, 3), s.killBetweenPages(4), s.takeOver(5), s.retry(4, singleton.Superseded, false),
+		}},
+	}
+	s.collect = s.collectReports
+}
+
+// killBetweenPages kills a run that has stored a page and requests the next one.
+func (s *reportScenario) killBetweenPages(tick int) action {
+	stores := func(c endpoint.Call) bool { return c.Operation == "TransactWriteItems" && c.Lock == s.spec.Name }
+	return s.kill(tick, "the request for the second page", s.holdRequest(queryAfter(stores)))
+}
+
+// sell adds orders that belong into the report of a tick.
+func (s *reportScenario) sell(tick, n int) action {
+	return func(ctx context.Context) error {
+		for i := range n {
+			order := sale{
+				id: fmt.Sprintf("sale-%d%c", tick, 'a'+i), total: 1 << len(s.sales),
+				at: s.ticks[tick-1].Add(-orders.SettleTime - time.Duration(i)*10*time.Second),
+			}
+			if err := s.putOrder(ctx, s.tables.sales, order.id, order.at, order.total); err != nil {
+				return err
+			}
+			s.sales = append(s.sales, order)
+		}
+		s.say("placed %d orders for the report of T%d", n, tick)
+		return nil
+	}
+}
+
+// reportResult is what the verdict on nightly-report is based on.
+type reportResult struct {
+	jobResult
+	sales   []sale
+	reports []orders.Report // by their ends
+	counted map[int64]counted
+}
+
+// counted is how many orders were counted when a run began, and when it stored its last page,
+// as it has logged it.
+type counted struct{ before, stored int64 }
+
+// readCounted reads the log of the job's runs, by their tokens.
+func readCounted(events []lambda.Event) map[int64]counted {
+	all := map[int64]counted{}
+	for _, e := range events {
+		var l struct {
+			Message       string
+			Token, Orders int64
+		}
+		if e.Kind != lambda.EventLog || json.Unmarshal([]byte(e.Line), &l) != nil {
+			continue
+		}
+		switch c := all[l.Token]; l.Message {
+		case "report started":
+			all[l.Token] = counted{before: l.Orders, stored: l.Orders}
+		case "page counted":
+			c.stored = l.Orders
+			all[l.Token] = c
+		}
+	}
+	return all
+}
+
+func (s *reportScenario) collectReports(ctx context.Context, common jobResult) (result, error) {
+	r := reportResult{jobResult: common, sales: s.sales, counted: readCounted(s.events.all())}
+	err := s.scan(ctx, s.tables.reports, func(item map[string]types.AttributeValue) error {
+		report, err := orders.ReadReport(item)
+		r.reports = append(r.reports, report)
+		return err
+	})
+	slices.SortFunc(r.reports, func(a, b orders.Report) int { return a.UpTo.Compare(b.UpTo) })
+	return r, err
+}
+
+func (r reportResult) checks() (always, complete []check) {
+	return []check{r.checkReports}, []check{r.checkAllReported, r.checkContinued}
+}
+
+// checkReports: a report has the orders of its interval, each once, and was written by a
+// known run; the next one begins where it ends.
+func (r reportResult) checkReports(fail failFunc) {
+	for i, report := range r.reports {
+		var n, total int64
+		for _, s := range r.sales {
+			if s.belongsTo(report) {
+				n, total = n+1, total+s.total
+			}
+		}
+		if report.Orders != n || report.Total != total {
+			fail("the report of %s says %d orders of %d cents, and there are %d of %d", clock(report.Tick), report.Orders, report.Total, n, total)
+		}
+		if r.runOf(report.Token) == "" {
+			fail("the report of %s was written by token %d, which no run had", clock(report.Tick), report.Token)
+		}
+		if i > 0 && !report.After.Equal(r.reports[i-1].UpTo) {
+			fail("the report of %s begins after %s, and the one before ends at %s", clock(report.Tick), clock(report.After), clock(r.reports[i-1].UpTo))
+		}
+	}
+}
+
+func (s sale) belongsTo(r orders.Report) bool { return s.at.After(r.After) && !s.at.After(r.UpTo) }
+
+// checkAllReported: each completed tick has its report, and each order is in exactly one.
+func (r reportResult) checkAllReported(fail failFunc) {
+	for _, of := range r.runs {
+		if of.Outcome == string(singleton.Completed) && !slices.ContainsFunc(r.reports, func(report orders.Report) bool { return report.Tick.UnixMilli() == of.Tick }) {
+			fail("%s was completed and has no report", of.name)
+		}
+	}
+	for _, s := range r.sales {
+		if n := r.reportsOf(s); n != 1 {
+			fail("%s is in %d reports", s.id, n)
+		}
+	}
+}
+
+func (r reportResult) reportsOf(s sale) (n int) {
+	for _, report := range r.reports {
+		if s.belongsTo(report) {
+			n++
+		}
+	}
+	return n
+}
+
+// checkContinued: the run after a killed one continued from what that had stored.
+func (r reportResult) checkContinued(fail failFunc) {
+	for _, victim := range r.killed() {
+		successor, found := r.successor(victim)
+		stored, resumed := r.counted[victim.Token].stored, r.counted[successor.Token].before
+		switch {
+		case stored == 0:
+			fail("%s was killed before it had stored a page", victim.name)
+		case !found:
+			fail("%s was killed, and no run took over from it", victim.name)
+		case resumed != stored:
+			fail("%s was killed when it had stored the sums of %d orders, and %s went on behind %d", victim.name, stored, successor.name, resumed)
+		}
+	}
+}
+
+func (r reportResult) killed() []run {
+	return slices.DeleteFunc(slices.Clone(r.runs), func(of run) bool { return of.Outcome != board.Killed })
+}
+
+func (r reportResult) successor(victim run) (run, bool) {
+	for _, of := range r.runs {
+		if of.Result != nil && of.Result.Takeover != nil && of.Result.Takeover.Token == victim.Token {
+			return of, true
+		}
+	}
+	return run{}, false
+}
+
+func (r reportResult) summary(t *timeline) {
+	for _, victim := range r.killed() {
+		if next, found := r.successor(victim); found {
+			t.printf("  %s was killed between two pages, with %d orders counted; %s went on behind them\n", victim.name, r.counted[victim.Token].stored, next.name)
+		}
+	}
+	once, sum := 0, int64(0)
+	for _, s := range r.sales {
+		if r.reportsOf(s) == 1 {
+			once++
+		}
+	}
+	for _, report := range r.reports {
+		sum += report.Orders
+	}
+	t.printf("  orders to report: %d, in exactly one report: %d; %d reports count %d\n", len(r.sales), once, len(r.reports), sum)
+}

@@ -1,0 +1,85 @@
+package scenario
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/solotick/solotick/functions/orders"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// goodReports is a small result of nightly-report: T1 is killed with two orders
+// counted, and T2 continues from there.
+func goodReports() reportResult {
+	victim := ran(1, board.Killed)
+	victim.Result = nil
+	return reportResult{
+		jobResult: jobResult{
+			job: "job", lock: control.State{Tick: tick(2)}, runs: []run{victim, ran(2, singleton.Completed).from(victim)},
+			expected: []expectation{
+				{what: "the victim", deliveries: []delivery{{"T1", 1}}, outcomes: []string{board.Killed}},
+				{what: "the successor", deliveries: []delivery{{"T2", 1}}, outcomes: []string{"completed"}, takeover: true},
+			},
+		},
+		sales: []sale{{"a", tick(1), 1}, {"b", tick(1), 2}, {"c", tick(2), 4}},
+		reports: []orders.Report{
+			{Tick: tick(0), After: tick(-1), UpTo: tick(0), Token: 101},
+			{Tick: tick(2), After: tick(0), UpTo: tick(2), Orders: 3, Total: 7, Token: 102},
+		},
+		counted: map[int64]counted{101: {0, 2}, 102: {2, 2}},
+	}
+}
+
+func TestGoodReportsPassAllChecks(t *testing.T) {
+	report, ok := printed(goodReports())
+	for _, want := range []string{"T1 was killed between two pages, with 2 orders counted; T2 went on behind them", "orders to report: 3, in exactly one report: 3; 2 reports count 3"} {
+		if !ok || !strings.Contains(report, want) {
+			t.Errorf("%q is missing in:\n%s", want, report)
+		}
+	}
+}
+
+func TestWrongReportsAreFound(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(e *reportResult)
+		want   string
+	}{
+		"a page counted twice": {func(e *reportResult) { e.reports[1].Orders, e.reports[1].Total = 5, 10 }, "the report of 11:10:00 says 5 orders of 10 cents, and there are 3 of 7"},
+		"a page left out":      {func(e *reportResult) { e.reports[1].Orders, e.reports[1].Total = 1, 4 }, "says 1 orders of 4 cents, and there are 3 of 7"},
+		"another's order":      {func(e *reportResult) { e.reports[1].Total = 8 }, "3 orders of 8 cents"},
+		"a gap": {func(e *reportResult) {
+			e.reports[1] = orders.Report{Tick: tick(2), After: tick(1), UpTo: tick(2), Orders: 1, Total: 4, Token: 102}
+		}, "begins after 11:05:00, and the one before ends at 11:00:00"},
+		"no report":      {func(e *reportResult) { e.reports = e.reports[:1] }, "T2 was completed and has no report"},
+		"in no report":   {func(e *reportResult) { e.sales = append(e.sales, sale{"d", tick(3), 8}) }, "d is in 0 reports"},
+		"nobody's":       {func(e *reportResult) { e.reports[1].Token = 777 }, "was written by token 777, which no run had"},
+		"begun anew":     {func(e *reportResult) { e.counted[102] = counted{} }, "T1 was killed when it had stored the sums of 2 orders, and T2 went on behind 0"},
+		"killed early":   {func(e *reportResult) { delete(e.counted, 101) }, "T1 was killed before it had stored a page"},
+		"nobody went on": {func(e *reportResult) { e.runs[1].Result.Takeover.Token = 5 }, "T1 was killed, and no run took over from it"},
+	} {
+		e := goodReports()
+		test.change(&e)
+		if report, ok := printed(e); ok || !strings.Contains(report, test.want) {
+			t.Errorf("%s: %q is missing in:\n%s", name, test.want, report)
+		}
+	}
+}
+
+func TestWhatARunHasCountedIsInItsLog(t *testing.T) {
+	var events []lambda.Event
+	for _, line := range []string{
+		`{"message":"report started","requestId":"r","token":7,"orders":4}`,
+		`{"message":"page counted","requestId":"r","token":7,"orders":8}`,
+		`{"message":"sweep started","requestId":"r","token":8}`,
+		`not JSON`,
+	} {
+		events = append(events, lambda.Event{Kind: lambda.EventLog, Line: line})
+	}
+	if got := readCounted(events); !maps.Equal(got, map[int64]counted{7: {4, 8}}) {
+		t.Errorf("%+v", got)
+	}
+}

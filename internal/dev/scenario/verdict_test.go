@@ -1,0 +1,204 @@
+package scenario
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/functions/orders"
+	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/logline"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+var noon = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
+
+func at(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.Second) }
+
+func tick(n int) time.Time { return noon.Add(-time.Hour).Add(time.Duration(n) * 5 * time.Minute) }
+
+// ran is the run of tick n under token 100 + n, in a process of its own.
+func ran(n int, outcome singleton.Outcome) run {
+	name := map[int]string{1: "T1", 2: "T2"}[n]
+	return run{name: name, Run: board.Run{
+		Job: "job", Environment: "job-" + name, Caller: name, Request: name, Attempt: 1, Tick: tick(n).UnixMilli(),
+		Token: int64(100 + n), Handed: at(n), Began: at(n).UnixMilli(), Ended: at(10 + n).UnixMilli(),
+		Outcome: string(outcome), Result: &logline.Result{Result: singleton.Result{Outcome: outcome}},
+	}}
+}
+
+// from has a run take the lock over.
+func (r run) from(victim run) run {
+	r.Result.Takeover = &singleton.Takeover{Token: victim.Token, Tick: time.UnixMilli(victim.Tick)}
+	return r
+}
+
+func order(status string, history ...orders.Change) orders.Order {
+	return orders.Order{Status: status, History: history}
+}
+
+func change(token int64, at time.Time) orders.Change {
+	return orders.Change{Status: orders.Closed, Token: token, At: at}
+}
+
+// goodOrders is a small result of order-sweeper: T1 is frozen at order b and lost, T2 takes over
+// and closes b and c, T1's retry is superseded.
+func goodOrders() sweeperResult {
+	lost := ran(1, singleton.Lost)
+	lost.Marks = []board.Mark{{Kind: "refused", At: at(10).UnixMilli(), Text: "b"}}
+	retry := ran(1, singleton.Superseded)
+	retry.name, retry.Attempt, retry.Token, retry.Handed = "T1'", 2, 0, at(30)
+	return sweeperResult{
+		placed: []placedOrder{{"a", true}, {"b", true}, {"c", true}, {"young", false}},
+		orders: map[string]orders.Order{
+			"a":     order("closed", change(101, at(1))),
+			"b":     order("closed", change(102, at(8))),
+			"c":     order("closed", change(102, at(9))),
+			"young": order("placed"),
+		},
+		jobResult: jobResult{
+			job: "job", lock: control.State{Tick: tick(2)},
+			runs: []run{lost, ran(2, singleton.Completed).from(lost), retry},
+			calls: []endpoint.Call{
+				{Sent: at(1), Caller: "T1", OnLock: true},
+				{Sent: at(9), Caller: "T1"},
+				{Sent: at(31), Caller: "T1", OnLock: true},
+				{Sent: at(40), Caller: "a stranger", OnLock: true},
+			},
+			expected: []expectation{
+				{what: "the frozen run", deliveries: []delivery{{"T1", 1}}, outcomes: []string{"lost"}},
+				{what: "the successor", deliveries: []delivery{{"T2", 1}}, outcomes: []string{"completed"}, takeover: true},
+				{what: "the retry", deliveries: []delivery{{"T1", 2}}, outcomes: []string{"superseded"}, requests: 1},
+			},
+		},
+	}
+}
+
+func printed(e result) (text string, ok bool) {
+	var out bytes.Buffer
+	line := newTimeline(&out, nil)
+	line.printCosts([]result{e})
+	ok = line.printVerdict([]result{e})
+	return out.String(), ok
+}
+
+func TestAGoodHistoryPassesAllChecks(t *testing.T) {
+	report, ok := printed(goodOrders())
+	if !ok || !strings.HasSuffix(report, "\nverdict: ok\n") {
+		t.Errorf("got:\n%s", report)
+	}
+	for _, want := range []string{"b by token 101 (T1) at", "orders that were due: 3, closed exactly once: 3", "1 more that belong to no run"} {
+		if !strings.Contains(report, want) {
+			t.Errorf("%q is missing in:\n%s", want, report)
+		}
+	}
+}
+
+// Each makes one thing wrong, which the verdict must name.
+func TestWrongOrdersAreFound(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(e *sweeperResult)
+		want   []string
+	}{
+		"closed twice, the second time by the stale holder": {
+			func(e *sweeperResult) { e.orders["b"] = order("closed", change(102, at(8)), change(101, at(12))) },
+			[]string{
+				"b was closed 2 times: by token 102 (T2), then by token 101 (T1), a stale holder",
+				"b was written by token 101 (T1) after token 102 (T2) had closed c: a write of a stale holder",
+			},
+		},
+		"closed twice by one run": {
+			func(e *sweeperResult) { e.orders["b"] = order("closed", change(102, at(8)), change(102, at(8))) },
+			[]string{"b was closed 2 times: by token 102 (T2), then by token 102 (T2)"},
+		},
+		"closed once, by the stale holder": {
+			func(e *sweeperResult) { e.orders["c"] = order("closed", change(101, at(12))) },
+			[]string{"c was written by token 101 (T1) after token 102 (T2) had closed b: a write of a stale holder"},
+		},
+		"closed by a token that nobody had": {
+			func(e *sweeperResult) { e.orders["c"] = order("closed", change(777, at(9))) },
+			[]string{"c was closed by token 777, which no run had"},
+		},
+		"left open": {
+			func(e *sweeperResult) { e.orders["c"] = order("placed") },
+			[]string{"c was due and was never closed; it is placed"},
+		},
+		"vanished":        {func(e *sweeperResult) { delete(e.orders, "c") }, []string{"c is not in the table any more"}},
+		"reopened":        {func(e *sweeperResult) { e.orders["c"] = order("placed", change(102, at(9))) }, []string{"c was closed and is placed again"}},
+		"closed too soon": {func(e *sweeperResult) { e.orders["young"] = order("closed", change(102, at(9))) }, []string{"young was not due and is closed: by token 102 (T2)"}},
+		"wrong tick": {
+			func(e *sweeperResult) { e.lock.Tick = tick(1) },
+			[]string{"the lock's item says that tick 11:05:00 was completed last, and the newest completed run is of 11:10:00"},
+		},
+		"no tick":         {func(e *sweeperResult) { e.lock.Tick = time.Time{} }, []string{"that tick (none) was completed last"}},
+		"still held":      {func(e *sweeperResult) { e.lock.Exists, e.lock.Owner = true, "x" }, []string{"the lock is still held"}},
+		"nothing refused": {func(e *sweeperResult) { e.runs[0].Marks = nil }, []string{"no stale write was refused"}},
+		"other outcome":   {func(e *sweeperResult) { e.runs[0].Outcome = "failed" }, []string{"the frozen run (T1): ended failed, expected lost"}},
+		"killed": {
+			func(e *sweeperResult) { e.runs[1].Result, e.runs[1].Outcome = nil, board.Killed },
+			[]string{"the successor (T2): ended killed, expected completed", "reports no takeover"},
+		},
+		"not delivered": {
+			func(e *sweeperResult) { e.runs = e.runs[:2] },
+			[]string{"the retry (not delivered): ended without a delivery, expected superseded"},
+		},
+		"delivered too often": {
+			func(e *sweeperResult) {
+				more := e.runs[2]
+				more.Attempt, more.name = 3, "T1''"
+				e.runs = append(e.runs, more)
+			},
+			[]string{"T1'' was delivered once more than expected (attempt 3) and ended superseded"},
+		},
+		"too many requests": {
+			func(e *sweeperResult) {
+				e.calls = append(e.calls, endpoint.Call{Sent: at(32), Caller: "T1", OnLock: true})
+			},
+			[]string{"the retry (T1'): 2 requests for the lock, expected 1"},
+		},
+		"no takeover":   {func(e *sweeperResult) { e.runs[1].Result.Takeover = nil }, []string{"the successor (T2): the result reports no takeover"}},
+		"a failed step": {func(e *sweeperResult) { e.failed = errors.New("step x: waited 1m0s") }, []string{"step x: waited 1m0s"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := goodOrders()
+			test.change(&e)
+			report, ok := printed(e)
+			if ok || !strings.HasSuffix(report, "\nverdict: FAILED\n") {
+				t.Errorf("the report does not end in a failed verdict:\n%s", report)
+			}
+			for _, want := range test.want {
+				if !strings.Contains(report, want) {
+					t.Errorf("%q is missing in:\n%s", want, report)
+				}
+			}
+		})
+	}
+}
+
+func TestEitherOfTwoDeliveriesMayWin(t *testing.T) {
+	for _, order := range [][]string{{"completed", "duplicate"}, {"duplicate", "completed"}, {"completed", "completed"}} {
+		e := goodOrders()
+		e.runs[0].Outcome, e.runs[1].Outcome = order[0], order[1]
+		e.expected = []expectation{{what: "a pair", deliveries: []delivery{{"T1", 1}, {"T2", 1}}, outcomes: []string{"completed", "duplicate"}}}
+		failures := 0
+		e.checkOutcomes(func(string, ...any) { failures++ })
+		if want := slices.Contains(order, "duplicate"); want != (failures == 0) {
+			t.Errorf("%v: %d failures", order, failures)
+		}
+	}
+}
+
+// One process runs T1 and then its retry.
+func TestARequestBelongsToTheRunThatItsSenderHadBegun(t *testing.T) {
+	e := goodOrders()
+	for i, want := range []cost{{lock: 1, other: 1}, {}, {lock: 1}} {
+		if got := e.costOf(e.runs[i]); got != want {
+			t.Errorf("%s: %+v, expected %+v", e.runs[i].name, got, want)
+		}
+	}
+}

@@ -1,0 +1,209 @@
+package starter
+
+import (
+	"encoding/json"
+	"errors"
+	"go/format"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/mod/modfile"
+)
+
+// folder makes one with these files.
+func folder(t *testing.T, files map[string]string) string {
+	t.Helper()
+	root := t.TempDir()
+	for name, text := range files {
+		path := filepath.Join(root, filepath.FromSlash(name))
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return root
+}
+
+// read returns all files below a folder, and its empty folders.
+func read(t *testing.T, root string) map[string]string {
+	t.Helper()
+	files := map[string]string{}
+	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
+		if err != nil || path == root {
+			return err
+		}
+		name, err := filepath.Rel(root, path)
+		if d.IsDir() {
+			entries, err := os.ReadDir(path)
+			if len(entries) == 0 {
+				files[name+"/"] = ""
+			}
+			return err
+		}
+		text, readErr := os.ReadFile(path)
+		files[filepath.ToSlash(name)] = string(text)
+		return errors.Join(err, readErr)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}
+
+// What the files do is shown by TestTheWayOfTheReadme.
+func TestANewRepository(t *testing.T) {
+	root := t.TempDir()
+	made, err := New(root, "invoice-reminder", "v0.9.0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if made.Folder != "invoice-reminder" || !made.Requires || !made.Deploy || made.Edits != nil {
+		t.Errorf("made %+v", made)
+	}
+	files := read(t, filepath.Join(root, made.Folder))
+	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, made.Files) || len(got) != 9 {
+		t.Errorf("there is %q, and it says %q", got, made.Files)
+	}
+	for name, text := range files {
+		switch {
+		case strings.HasSuffix(name, ".go"):
+			if formatted, err := format.Source([]byte(text)); err != nil || string(formatted) != text {
+				t.Errorf("%s is not formatted: %v", name, err)
+			}
+		case strings.HasSuffix(name, "go.mod"):
+			if _, err := modfile.Parse(name, []byte(text), nil); err != nil || !strings.Contains(text, " v0.9.0\n") {
+				t.Errorf("%s, %v:\n%s", name, err, text)
+			}
+		}
+	}
+	if !strings.Contains(files["functions/invoice-reminder/main.go"], "solotick.Start(jobs.InvoiceReminder, work)") {
+		t.Errorf("the function is\n%s", files["functions/invoice-reminder/main.go"])
+	}
+	if _, err := New(root, "invoice-reminder", "v0.9.0"); err == nil || !strings.Contains(err.Error(), "is there and has files") {
+		t.Errorf("the second time it says %v", err)
+	}
+}
+
+// The CDK's command line has to read what its library writes, so both have one place here.
+func TestTheCommandLineOfTheCDKIsOurs(t *testing.T) {
+	text, err := os.ReadFile("../../../package.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var ours struct{ DevDependencies map[string]string }
+	if err := json.Unmarshal(text, &ours); err != nil {
+		t.Fatal(err)
+	}
+	files, err := data{Name: "letters"}.files()
+	if want := "aws-cdk@" + ours.DevDependencies["aws-cdk"] + " "; err != nil || !strings.Contains(files["Makefile"], want) {
+		t.Errorf("the Makefile does not run %s: %v", want, err)
+	}
+}
+
+func TestAJobForARepositoryThatExists(t *testing.T) {
+	const mod = "module example.com/shop\n\ngo 1.26.0\n\nrequire github.com/solotick/solotick v0.9.0\n"
+	own, err := data{Name: "letters"}.files()
+	if err != nil {
+		t.Fatal(err)
+	}
+	job := []string{"functions/letters/main.go", "functions/letters/main_test.go", "jobs/letters.go"}
+	app := []string{"infra/cdk.json", "infra/go.mod", "infra/main.go"}
+	for name, c := range map[string]struct {
+		has   map[string]string
+		files []string
+		left  map[string]string
+	}{
+		"one that new has made": {
+			has:   map[string]string{"go.mod": mod, "jobs/invoices.go": "package jobs\n", "infra/main.go": "package main\n", "Makefile": own["Makefile"], ".gitignore": own[".gitignore"]},
+			files: job, left: map[string]string{"infra/main.go": "jobs.Letters"},
+		},
+		"one with a CDK app of its own": {has: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, left: map[string]string{"your CDK app": "jobs.Letters"}},
+		"one that nothing deploys": {
+			has:   map[string]string{"go.mod": "module example.com/shop\n", "Makefile": "test:\n\tgo test ./...\n", ".gitignore": "/dist/\n"},
+			files: slices.Concat(job, app), left: map[string]string{"go.mod": "ask for solotick", "Makefile": "functions:\n", ".gitignore": "add what you need of this:\n/infra/cdk.out/"},
+		},
+	} {
+		root := folder(t, c.has)
+		made, err := New(root, "letters", "v0.9.0")
+		if err != nil {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		slices.Sort(c.files)
+		if made.Folder != "" || !slices.Equal(made.Files, c.files) {
+			t.Errorf("%s: made %+v, expected %q", name, made, c.files)
+		}
+		for _, l := range made.Edits {
+			if want, is := c.left[l.Path]; !is || !strings.Contains(l.Add, want) {
+				t.Errorf("%s: %s was left with %q", name, l.Path, l.Add)
+			}
+		}
+		if len(made.Edits) != len(c.left) {
+			t.Errorf("%s: left %+v", name, made.Edits)
+		}
+		files := read(t, root)
+		for path, text := range c.has {
+			if files[path] != text {
+				t.Errorf("%s: %s has changed to\n%s", name, path, files[path])
+			}
+		}
+		if !strings.Contains(files["functions/letters/main.go"], `"example.com/shop/jobs"`) {
+			t.Errorf("%s: the function does not import the repository's jobs", name)
+		}
+	}
+}
+
+// A module's versions begin as its path ends.
+func TestTheAppAsksForAModuleOfALaterMajorVersion(t *testing.T) {
+	for path, want := range map[string]string{"example.com/shop": "v0.0.0-", "example.com/shop/v2": "v2.0.0-", "gopkg.in/shop.v3": "v3.0.0-"} {
+		root := folder(t, map[string]string{"go.mod": "module " + path + "\n"})
+		if _, err := New(root, "letters", "v0.9.0"); err != nil {
+			t.Fatal(err)
+		}
+		mod := read(t, root)["infra/go.mod"]
+		if _, err := modfile.Parse("go.mod", []byte(mod), nil); err != nil || !strings.Contains(mod, "\t"+path+" "+want) {
+			t.Errorf("%s, %v:\n%s", path, err, mod)
+		}
+	}
+}
+
+// Whatever is refused leaves nothing behind.
+func TestWhatCannotBeAJob(t *testing.T) {
+	mod := map[string]string{"go.mod": "module example.com/shop\n"}
+	with := func(name, text string) map[string]string {
+		all := maps.Clone(mod)
+		all[name] = text
+		return all
+	}
+	for _, c := range []struct {
+		name, want string
+		has        map[string]string
+	}{
+		{"", "Name is empty", nil},
+		{"invoice_reminder", "letters, digits and hyphens", nil},
+		{"../up", "letters, digits and hyphens", nil},
+		{"9to5", "a letter and then", nil},
+		{strings.Repeat("a", 129), "up to 128", nil},
+		{"vendor", "such as vendor-job", nil},
+		{"letters", "functions/letters is there already", with("functions/letters/main.py", "")},
+		{"letters", "jobs/letters.go is there already", with("jobs/letters.go", "")},
+		{"letters", "has a Letters already", with("jobs/jobs.go", "package jobs\n\nvar (\n\tA, Letters int\n)\n")},
+		{"letters", "has a Letters already", with("jobs/jobs.go", "package jobs\n\nfunc Letters() {}\n")},
+		{"letters", "has the package main", with("jobs/main.go", "package main\n")},
+		{"letters", "expected 'package'", with("jobs/jobs.go", "what")},
+		{"letters", "not a directory", with("jobs", "a file")}, // behind the function's files
+	} {
+		root := folder(t, c.has)
+		before := read(t, root)
+		if made, err := New(root, c.name, "v0.9.0"); err == nil || made != nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%q: %+v, %v, expected %s", c.name, made, err, c.want)
+		}
+		if after := read(t, root); !maps.Equal(before, after) {
+			t.Errorf("%q: left %v", c.name, after)
+		}
+	}
+}

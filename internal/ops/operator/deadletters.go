@@ -1,0 +1,207 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/ops/why"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+const (
+	// A queue keeps its messages for 14 days: 20,160 of a job that is due every minute.
+	maxLetters = 25_000
+	maxReading = 30 * time.Second
+	hidden     = 45 * time.Second // visibility timeout, in case they are not put back
+	batch      = 10               // the most that SQS takes and gives at a time
+	readers    = 10               // at a time, of a queue that has more than one batch
+)
+
+// deadLetters are what was read of a dead-letter queue.
+type deadLetters struct {
+	letters []why.Letter
+	more    bool // that were not read
+	fault   error
+	empty   string // the command line that empties it
+}
+
+// deadLetters reads a job's dead-letter queues and leaves them as they are. SQS hides a
+// message from others while somebody reads it, so each is put back at once.
+func (c *Client) deadLetters(ctx context.Context, j manifest.Job) []deadLetters {
+	queues := make([]deadLetters, 2)
+	var wait sync.WaitGroup
+	for i, of := range []struct {
+		url    string
+		decode func(types.Message) why.Letter
+	}{{j.Failed, failedLetter}, {j.Undelivered, undeliveredLetter}} {
+		if of.url == "" {
+			continue
+		}
+		wait.Go(func() {
+			q := deadLetters{empty: c.aws.command("sqs", "purge-queue", "--queue-url", of.url)}
+			more, err := c.readQueue(ctx, of.url, func(m types.Message) { q.letters = append(q.letters, of.decode(m)) })
+			q.more, q.fault = more, c.aws.explain(err, "sqs:ReceiveMessage", "the dead-letter queue "+of.url)
+			queues[i] = q
+		})
+	}
+	wait.Wait()
+	return queues
+}
+
+// addTo adds what lies in the queue to the facts about a tick.
+func (q deadLetters) addTo(f *why.Facts) {
+	if q.fault != nil {
+		f.Unread = append(f.Unread, q.fault.Error())
+	}
+	if len(q.letters) == 0 {
+		return
+	}
+	if q.more {
+		f.Unread = append(f.Unread, fmt.Sprintf("all but %d of the messages in a dead-letter queue", len(q.letters)))
+	}
+	if i := slices.IndexFunc(q.letters, func(l why.Letter) bool { return l.Tick.Equal(f.Tick) }); i >= 0 && !f.Tick.IsZero() {
+		f.Letter = &q.letters[i]
+	}
+	newest := slices.MaxFunc(q.letters, func(a, b why.Letter) int { return a.Tick.Compare(b.Tick) })
+	f.Queues = append(f.Queues, why.Queue{Ticks: len(q.letters), More: q.more, Newest: newest.Tick, Error: newest.Error, Empty: q.empty})
+}
+
+// readQueue calls each with every message of a queue, one at a time, and then shows them to
+// others again. It reports whether there may be more.
+func (c *Client) readQueue(ctx context.Context, url string, each func(types.Message)) (more bool, err error) {
+	client := sqs.NewFromConfig(c.aws.Config)
+	reading, cancel := context.WithTimeout(ctx, maxReading)
+	defer cancel()
+	var mu sync.Mutex
+	receipts := map[string]*string{} // by message: one may come twice
+	receive := func() (found bool, err error) {
+		out, err := client.ReceiveMessage(reading, &sqs.ReceiveMessageInput{
+			QueueUrl: &url, MaxNumberOfMessages: batch, VisibilityTimeout: int32(hidden / time.Second),
+			WaitTimeSeconds:       1, // asks all of the queue's servers, and not a few of them
+			MessageAttributeNames: []string{"All"},
+		})
+		if err != nil {
+			return false, err
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		for _, m := range out.Messages {
+			if _, known := receipts[aws.ToString(m.MessageId)]; !known {
+				found = true
+				each(m)
+			}
+			receipts[aws.ToString(m.MessageId)] = m.ReceiptHandle
+		}
+		more = more || len(receipts) >= maxLetters
+		return found && !more, nil
+	}
+	found, err := receive()
+	if err == nil && found {
+		err = parallel(readers, func() error {
+			for {
+				if found, err := receive(); err != nil || !found {
+					return err
+				}
+			}
+		})
+	}
+	putBack(context.WithoutCancel(ctx), client, url, slices.Collect(maps.Values(receipts)))
+	if err != nil && reading.Err() != nil && ctx.Err() == nil && len(receipts) > 0 {
+		return true, nil // it takes too long
+	}
+	return more, err
+}
+
+// parallel runs a function several times at once and returns one of its errors.
+func parallel(n int, do func() error) error {
+	faults := make(chan error, n)
+	for range n {
+		go func() { faults <- do() }()
+	}
+	var err error
+	for range n {
+		err = cmp.Or(<-faults, err)
+	}
+	return err
+}
+
+// putBack shows messages to others again. Where that fails they come back by
+// themselves.
+func putBack(ctx context.Context, client *sqs.Client, url string, receipts []*string) {
+	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	defer cancel()
+	batches := make(chan []*string, len(receipts)/batch+1)
+	for some := range slices.Chunk(receipts, batch) {
+		batches <- some
+	}
+	close(batches)
+	_ = parallel(min(readers, len(batches)), func() error {
+		for some := range batches {
+			in := &sqs.ChangeMessageVisibilityBatchInput{QueueUrl: &url}
+			for i, receipt := range some {
+				in.Entries = append(in.Entries, types.ChangeMessageVisibilityBatchRequestEntry{Id: aws.String(strconv.Itoa(i)), ReceiptHandle: receipt})
+			}
+			if _, err := client.ChangeMessageVisibilityBatch(ctx, in); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// failedLetter reads what Lambda sends about an event that failed at every try.
+func failedLetter(m types.Message) why.Letter {
+	var record struct {
+		Timestamp      time.Time
+		RequestContext struct {
+			RequestID              string `json:"requestId"`
+			Condition              string
+			ApproximateInvokeCount int
+		}
+		RequestPayload  json.RawMessage
+		ResponsePayload struct{ ErrorMessage string }
+	}
+	if err := json.Unmarshal([]byte(aws.ToString(m.Body)), &record); err != nil {
+		return why.Letter{Error: fmt.Sprintf("a message that nobody can read: %v", err)}
+	}
+	request := record.RequestContext
+	_, fault := outcomeOf(record.ResponsePayload.ErrorMessage)
+	tick := tickOf(record.RequestPayload)
+	return why.Letter{
+		Tick: tick.Time, Scheduled: !tick.Manual(), Condition: request.Condition, Tries: request.ApproximateInvokeCount,
+		Error: fault, RequestID: request.RequestID, At: record.Timestamp,
+	}
+}
+
+// undeliveredLetter reads what Scheduler sends about a tick that it could not hand
+// to Lambda: the input, and the rest as attributes.
+func undeliveredLetter(m types.Message) why.Letter {
+	attribute := func(name string) string { return aws.ToString(m.MessageAttributes[name].StringValue) }
+	retries, _ := strconv.Atoi(attribute("RETRY_ATTEMPTS")) // 0 where it does not say
+	tick, err := time.Parse(time.RFC3339, attribute("SCHEDULED_TIME"))
+	if err != nil {
+		tick = tickOf([]byte(aws.ToString(m.Body))).Time
+	}
+	return why.Letter{
+		Tick: tick, Undelivered: true, Scheduled: true, Condition: attribute("EXHAUSTED_RETRY_CONDITION"), Tries: retries + 1,
+		Error: cmp.Or(attribute("ERROR_MESSAGE"), attribute("ERROR_CODE")),
+	}
+}
+
+// tickOf reads a function's input; zero for one that is no tick.
+func tickOf(input []byte) events.Tick {
+	tick, _ := events.Decode(input, time.Now()) // with an error it is zero
+	return tick
+}

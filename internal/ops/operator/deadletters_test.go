@@ -1,0 +1,47 @@
+package operator
+
+import (
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"github.com/solotick/solotick/internal/ops/why"
+)
+
+// The messages are as Lambda and Scheduler send them.
+func TestDeadLettersAreRead(t *testing.T) {
+	text := func(s string) types.MessageAttributeValue {
+		return types.MessageAttributeValue{StringValue: aws.String(s)}
+	}
+	for name, c := range map[string]struct {
+		decode func(types.Message) why.Letter
+		of     types.Message
+		want   why.Letter
+	}{
+		"failed": {
+			failedLetter,
+			types.Message{Body: aws.String(`{"version":"1.0","timestamp":"2026-12-17T01:04:00Z","requestContext":{"requestId":"r","functionArn":"a","condition":"RetriesExhausted","approximateInvokeCount":3},"requestPayload":{"tick":"2026-12-17T01:00:00Z","execution_id":"x","attempt":"1"},"responseContext":{"statusCode":200,"functionError":"Unhandled"},"responsePayload":{"errorMessage":"singleton: job \"report\" tick 2026-12-17T01:00:00Z: failed: disk full","errorType":"OutcomeError"}}`)},
+			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Condition: "RetriesExhausted", Tries: 3, Error: "disk full", RequestID: "r", At: at(t, "2026-12-17T01:04:00Z")},
+		},
+		"undelivered": {
+			undeliveredLetter,
+			types.Message{Body: aws.String(`{}`), MessageAttributes: map[string]types.MessageAttributeValue{
+				"ERROR_CODE": text("AccessDenied"), "ERROR_MESSAGE": text("not authorized"), "RETRY_ATTEMPTS": text("2"), "SCHEDULED_TIME": text("2026-12-17T01:00:00Z"),
+			}},
+			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Undelivered: true, Tries: 3, Error: "not authorized"},
+		},
+		"undelivered, by its input": {
+			undeliveredLetter,
+			types.Message{Body: aws.String(`{"tick":"2026-12-17T01:00:00Z","execution_id":"x","attempt":"1"}`), MessageAttributes: map[string]types.MessageAttributeValue{"ERROR_CODE": text("Throttled")}},
+			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Undelivered: true, Tries: 1, Error: "Throttled"},
+		},
+	} {
+		if got := c.decode(c.of); got != c.want {
+			t.Errorf("%s: got %+v, expected %+v", name, got, c.want)
+		}
+	}
+	if got := failedLetter(types.Message{Body: aws.String("no JSON")}); !got.Tick.IsZero() || got.Error == "" {
+		t.Errorf("somebody else's message: %+v", got)
+	}
+}

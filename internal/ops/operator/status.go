@@ -1,0 +1,307 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Status is what a job does, for programs: field names stay.
+type Status struct {
+	Job     string         `json:"job" doc:"name"`
+	State   string         `json:"state" doc:"idle, running, silent, dead, held (by a client that does not say when it renews), paused, new or broken"`
+	Holder  string         `json:"holder,omitempty" doc:"label of who holds the lock"`
+	Token   int64          `json:"token,omitempty" doc:"the newest fencing token"`
+	Since   time.Time      `json:"since,omitzero" doc:"when the holder's run began"`
+	Renewed time.Time      `json:"renewed,omitzero" doc:"the holder's last sign of life"`
+	LeaseMS int64          `json:"lease_ms,omitempty" doc:"how long its lease is, in milliseconds"`
+	Runs    time.Time      `json:"runs_tick,omitzero" doc:"the tick that is run"`
+	Done    time.Time      `json:"done_tick,omitzero" doc:"the last completed tick"`
+	Gap     *control.Gap   `json:"gap,omitempty" doc:"from and to of the newest time that no run covers; from is absent where a run found no completed tick"`
+	Waits   time.Time      `json:"queued_tick,omitzero" doc:"waits for the holder"`
+	Last    string         `json:"last_outcome,omitempty" doc:"of the run before"`
+	Error   string         `json:"last_error,omitempty" doc:"of the run before"`
+	Next    time.Time      `json:"next,omitzero" doc:"the next due time"`
+	Overdue bool           `json:"overdue" doc:"a tick was due, and no run has completed it in the time that it may take"`
+	Letters *int           `json:"dead_letters,omitempty" doc:"how many ticks lie in the dead-letter queues; absent: not known"`
+	Paused  *control.Pause `json:"paused,omitempty" doc:"id, by, why, at and until of the pause"`
+	Faults  []string       `json:"faults,omitempty" doc:"of the lock's item"`
+	Near    []string       `json:"near,omitzero" doc:"with --table, where no lock has that name: those with a similar name; else absent"`
+
+	Language string `json:"language,omitempty" doc:"of the function, such as Python; absent for a Go program"`
+	Disabled bool   `json:"schedule_disabled,omitempty" doc:"the stack deploys its schedule so that it does not fire"`
+
+	zone *time.Location
+	now  time.Time
+}
+
+// died is the last outcome of a run that never said how it ended.
+const died = "died"
+
+// Status returns what the jobs do now, in their order, and what could not be read
+// of it. The error is one that concerns all.
+func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []string, error) {
+	all := make([]Status, len(jobs))
+	failed, uncounted, notDue := make([]error, len(jobs)), make([]error, len(jobs)), make([]error, len(jobs))
+	var wait sync.WaitGroup
+	for i, j := range jobs {
+		wait.Go(func() {
+			state, err := c.Look(ctx, j.Spec.Name)
+			var due dueTimes
+			if err == nil {
+				due, notDue[i] = c.dueTimes(ctx, j, state)
+				notDue[i] = errors.Join(notDue[i], due.unknown)
+			}
+			now := c.Now()
+			all[i] = statusOf(j, state, due, now)
+			if all[i].State == "running" && c.hasAnswered(ctx, state) {
+				all[i].State = "dead"
+			}
+			if broken, is := errors.AsType[*lockkit.NotALockError](err); is {
+				all[i].State, all[i].Faults = "broken", []string{broken.Error()}
+			} else if failed[i] = err; err == nil {
+				all[i].Overdue = c.overdue(ctx, j, state, due, now)
+			}
+			if c.stack != "" {
+				all[i].Letters, uncounted[i] = c.countDeadLetters(ctx, j)
+			}
+		})
+	}
+	wait.Wait()
+	if err := cmp.Or(ctx.Err(), firstError(failed)); err != nil {
+		return nil, nil, err
+	}
+	if c.stack == "" && slices.ContainsFunc(all, func(s Status) bool { return s.State == "new" }) {
+		names := c.lockNames(ctx)
+		for i := range all {
+			if all[i].State == "new" {
+				all[i].Near = similarTo(all[i].Job, names)
+			}
+		}
+	}
+	var missing []string // the first of each kind: the others lack the same
+	if err := firstError(uncounted); err != nil {
+		missing = append(missing, "dead letters are not counted: "+err.Error())
+	}
+	if err := firstError(notDue); err != nil {
+		missing = append(missing, "not every next due time is known: "+err.Error())
+	}
+	return all, missing, nil
+}
+
+func firstError(all []error) error { return cmp.Or(all...) }
+
+// statusOf turns an item into a status.
+func statusOf(j manifest.Job, s control.State, due dueTimes, now time.Time) Status {
+	st := Status{
+		Job: j.Spec.Name, Language: j.Language, State: "idle", Token: s.Token, Done: s.Tick, Next: due.next(now), Disabled: j.Disabled, Faults: s.Faults, Gap: s.Gap,
+		zone: Zone(j), now: now,
+	}
+	if s.Pending.After(s.Tick) {
+		st.Waits = s.Pending
+	}
+	if s.Prev != nil {
+		st.Last, st.Error = cmp.Or(s.Prev.Outcome, died), s.Prev.Err
+	}
+	switch {
+	case s.Held():
+		st.State = map[show.Health]string{show.Live: "running", show.Late: "silent", show.Expired: "dead", show.Unknown: "held"}[show.HealthOf(s, now)]
+		st.Holder, st.Renewed, st.LeaseMS = s.Holder, s.Renewed, s.Lease.Milliseconds()
+		if s.Run != nil {
+			st.Since, st.Runs = s.Run.Started, s.Run.Tick
+		}
+	case s.Rests:
+		st.State = "paused"
+	case !s.Exists:
+		st.State = "new"
+	}
+	if s.Rests {
+		st.Paused = s.Paused
+	}
+	return st
+}
+
+// countDeadLetters returns how many ticks lie in a job's dead-letter queues.
+func (c *Client) countDeadLetters(ctx context.Context, j manifest.Job) (*int, error) {
+	client := sqs.NewFromConfig(c.aws.Config)
+	n := 0
+	for _, url := range []string{j.Failed, j.Undelivered} {
+		if url == "" {
+			continue
+		}
+		const name = types.QueueAttributeNameApproximateNumberOfMessages
+		out, err := client.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []types.QueueAttributeName{name}})
+		if err != nil {
+			return nil, c.aws.explain(err, "sqs:GetQueueAttributes", "the dead-letter queue "+url)
+		}
+		some, err := strconv.Atoi(out.Attributes[string(name)])
+		if err != nil {
+			return nil, fmt.Errorf("the queue %s does not say how many messages it has", url)
+		}
+		n += some
+	}
+	return &n, nil
+}
+
+// PrintStatus shows several jobs as a table, and one with all that is known of it.
+func PrintStatus(s show.Screen, all []Status) {
+	if len(all) == 1 {
+		all[0].print(s)
+		return
+	}
+	mixed := slices.ContainsFunc(all, func(j Status) bool { return j.Language != "" })
+	head := []string{"JOB", "LAST DONE", "NEXT", "DEAD LETTERS", "NOW"}
+	if mixed {
+		head = slices.Insert(head, 1, "LANGUAGE")
+	}
+	var rows [][]show.Cell
+	for _, j := range all {
+		next := "-"
+		switch {
+		case j.Disabled:
+			next = "disabled"
+		case !j.Next.IsZero():
+			next = "in " + show.Between(j.now, j.Next, 0)
+		}
+		row := []show.Cell{{Text: j.Job}, j.done(show.Ago(j.now, j.Done)), {Text: next}, j.deadLetters("-"), j.summary()}
+		if mixed {
+			row = slices.Insert(row, 1, show.Cell{Text: cmp.Or(j.Language, "Go")})
+		}
+		rows = append(rows, row)
+	}
+	s.Table(head, rows)
+}
+
+func (j Status) print(s show.Screen) {
+	var names []string
+	var cells []show.Cell
+	add := func(name string, c show.Cell) { names, cells = append(names, name), append(cells, c) }
+	at := func(t time.Time) show.Cell {
+		if t.IsZero() {
+			return show.Cell{}
+		}
+		return show.Cell{Text: show.Moment(t, j.zone)}
+	}
+	positive := func(n int64, text string) show.Cell {
+		if n <= 0 {
+			return show.Cell{}
+		}
+		return show.Cell{Text: text}
+	}
+	last := j.Last
+	if j.Error != "" {
+		last += ": " + j.Error
+	}
+	add("job", show.Cell{Text: j.Job})
+	add("language", show.Cell{Text: j.Language})
+	add("now", j.doing())
+	add("runs the tick of", at(j.Runs))
+	add("holds the lock since", at(j.Since))
+	add("renewed", at(j.Renewed))
+	add("lease", positive(j.LeaseMS, show.Span(time.Duration(j.LeaseMS)*time.Millisecond)))
+	add("token", positive(j.Token, strconv.FormatInt(j.Token, 10))) // else there is no lock yet
+	add("last done", j.done(at(j.Done).Text))
+	add("run before", show.Cell{Text: last, Highlight: j.Error != ""})
+	add("not covered", show.Cell{Text: j.uncovered(), Highlight: true})
+	add("waits", at(j.Waits))
+	next := at(j.Next)
+	if j.Disabled {
+		next = show.Cell{Text: "its schedule is deployed disabled"}
+	}
+	add("next", next)
+	add("dead letters", j.deadLetters(""))
+	add("broken", show.Cell{Text: strings.Join(j.Faults, "; "), Highlight: true})
+	s.List(names, cells)
+}
+
+func (j Status) done(when string) show.Cell {
+	if j.Overdue {
+		when += ", overdue"
+	}
+	return show.Cell{Text: when, Highlight: j.Overdue}
+}
+
+func (j Status) deadLetters(unknown string) show.Cell {
+	if j.Letters == nil {
+		return show.Cell{Text: unknown}
+	}
+	return show.Cell{Text: strconv.Itoa(*j.Letters), Highlight: *j.Letters > 0}
+}
+
+// uncovered names the newest gap, with the second, because its end is what a forced run
+// is given that is to cover it.
+func (j Status) uncovered() string {
+	if j.Gap == nil || j.Gap.From.IsZero() {
+		return "" // where a first run begins is no gap
+	}
+	in := func(t time.Time) string { return t.In(j.zone).Format(time.RFC3339) }
+	return fmt.Sprintf("%s to %s; `%s` covers it", in(j.Gap.From), in(j.Gap.To), shell.Line("run", j.Job, "--force", "--tick", in(j.Gap.To)))
+}
+
+// summary is what the job does, and how its last run ended if that did not complete: a job that
+// fails at every run is idle in between.
+func (j Status) summary() show.Cell {
+	c := j.doing()
+	if j.Last == "" || j.Last == string(singleton.Completed) {
+		return c
+	}
+	run, became := "last run", died
+	if j.held() {
+		run = "run before"
+	}
+	if j.Last != died {
+		became, _ = show.In(j.zone).Outcome(singleton.Result{Outcome: singleton.Outcome(j.Last)})
+	}
+	return show.Cell{Text: c.Text + "; " + run + " " + became, Highlight: true}
+}
+
+// held reports whether somebody holds the lock, also one that says neither who it is nor when
+// it renews.
+func (j Status) held() bool { return j.Holder != "" || !j.Renewed.IsZero() || j.State == "held" }
+
+// doing says in a few words what the job does, and who holds it since when.
+func (j Status) doing() show.Cell {
+	var parts []string
+	switch {
+	case j.held():
+		text := j.State + ": " + show.Label(j.Holder)
+		if !j.Since.IsZero() {
+			text += " for " + show.Between(j.Since, j.now, 0)
+		}
+		if j.State == "silent" || j.State == "dead" {
+			text += ", last heard of " + show.Ago(j.now, j.Renewed)
+		}
+		parts = append(parts, text)
+	case len(j.Near) > 0:
+		parts = append(parts, "no lock has this name", "similar names: "+strings.Join(j.Near, ", "))
+	case j.Near != nil:
+		parts = append(parts, "no lock has this name")
+	case j.State != "paused":
+		parts = append(parts, cmp.Or(map[string]string{"new": "has never run", "broken": "its lock is broken"}[j.State], j.State))
+	}
+	if p := j.Paused; p != nil {
+		text := fmt.Sprintf("paused by %s: %s", p.By, p.Why)
+		if !p.Until.IsZero() {
+			text += ", until " + show.Moment(p.Until.Truncate(time.Minute), j.zone)
+		}
+		parts = append(parts, text)
+	}
+	highlight := j.Paused != nil || j.Near != nil || slices.Contains([]string{"dead", "silent", "broken"}, j.State)
+	return show.Cell{Text: strings.Join(parts, "; "), Highlight: highlight}
+}

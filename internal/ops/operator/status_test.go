@@ -1,0 +1,38 @@
+package operator
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Whoever looks at all jobs sees there which one fails, also on a narrow terminal.
+func TestTheOverviewTellsHowTheLastRunEnded(t *testing.T) {
+	now := at(t, "2026-12-17T01:00:00Z")
+	held := control.State{Exists: true, Owner: "o", Holder: "s", Lease: time.Minute, Renewed: now}
+	var all []Status
+	add := func(name string, s control.State, outcome string) {
+		s.Prev = &control.Record{Outcome: outcome, Err: "disk full"}
+		all = append(all, statusOf(manifest.Job{Spec: job.Spec{Name: name}}, s, dueTimes{}, now))
+	}
+	add("report", control.State{Exists: true}, "completed")
+	add("billing", control.State{Exists: true}, "failed")
+	add("archive", held, "")
+	var out strings.Builder
+	PrintStatus(show.Screen{To: &out, Width: 72}, all)
+	want := []string{
+		"JOB      LAST DONE  NEXT  DEAD LETTERS  NOW",
+		"report   never      -     -             idle",
+		"billing  never      -     -             idle; last run failed",
+		`archive  never      -     -             running: "s"; run before died`,
+	}
+	if got := strings.Split(strings.TrimSpace(out.String()), "\n"); !slices.Equal(got, want) {
+		t.Errorf("got\n%s", &out)
+	}
+}

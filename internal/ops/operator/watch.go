@@ -1,0 +1,112 @@
+package operator
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Change is something that happened to a job while it was watched, for programs:
+// field names stay.
+type Change struct {
+	At   time.Time `json:"at" doc:"when it was seen"`
+	Job  string    `json:"job" doc:"name"`
+	Text string    `json:"text" doc:"what happened"`
+}
+
+// look is what was seen of a lock.
+type look struct {
+	control.State
+	health show.Health
+}
+
+// Watch looks at the jobs again and again until ctx ends, and reports each change. A
+// failure is reported as well, once, and does not end it.
+func (c *Client) Watch(ctx context.Context, jobs []manifest.Job, every time.Duration, report func(Change)) {
+	seen := make([]*look, len(jobs)) // nil: not yet
+	failed := make([]string, len(jobs))
+	timer := time.NewTicker(every)
+	defer timer.Stop()
+	for {
+		for i, j := range jobs {
+			state, err := c.Look(ctx, j.Spec.Name)
+			if ctx.Err() != nil {
+				return
+			}
+			at := time.Now()
+			if err != nil {
+				if failed[i] != err.Error() {
+					report(Change{at, j.Spec.Name, err.Error()})
+				}
+				failed[i] = err.Error()
+				continue
+			}
+			failed[i] = ""
+			now := look{state, show.HealthOf(state, c.Now())}
+			if seen[i] != nil {
+				for _, text := range changes(*seen[i], now, Zone(j)) {
+					report(Change{at, j.Spec.Name, text})
+				}
+			}
+			seen[i] = &now
+		}
+		select {
+		case <-timer.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// changes says what happened between two looks at an item, in the order in which it
+// must have.
+func changes(before, now look, zone *time.Location) []string {
+	var texts []string
+	say := func(format string, args ...any) { texts = append(texts, fmt.Sprintf(format, args...)) }
+	words := show.In(zone)
+	newHolder := now.Owner != before.Owner
+	if r := now.Prev; r != nil && before.Held() && r.Owner == before.Owner && newHolder {
+		switch {
+		case r.Ended.IsZero():
+			say("the run with token %d died", before.Token)
+		case r.Err != "":
+			say("the run with token %d ended: %s: %s", before.Token, r.Outcome, r.Err)
+		default:
+			say("the run with token %d ended: %s", before.Token, r.Outcome)
+		}
+	} else if before.Held() && newHolder {
+		say("the holder with token %d is gone", before.Token)
+	}
+	if now.Tick.After(before.Tick) {
+		say("the tick of %s is completed", words.Tick(now.Tick))
+	}
+	switch {
+	case now.Held() && newHolder:
+		tick := ""
+		if now.Run != nil && !now.Run.Tick.IsZero() {
+			tick = "the tick of " + words.Tick(now.Run.Tick) + ": "
+		}
+		say("%s%s holds the lock", tick, words.Holder(now.State))
+	case now.Held() && now.health != before.health && now.health == show.Late:
+		say("the holder is silent since %s", words.Tick(now.Renewed))
+	case now.Held() && now.health != before.health && now.health == show.Expired:
+		say("the holder seems dead, and is silent for its whole lease")
+	}
+	if now.Pending.After(before.Pending) {
+		say("the tick of %s waits for the holder", words.Tick(now.Pending))
+	}
+	switch {
+	case now.Rests && !before.Rests && now.Paused != nil:
+		say("paused %s", words.Pause(*now.Paused))
+	case !now.Rests && before.Rests:
+		say("not paused any more")
+	}
+	if now.Stop != nil && now.Stop.Token == now.Token && (before.Stop == nil || before.Stop.Token != now.Token) {
+		say("the run is asked to stop")
+	}
+	return texts
+}

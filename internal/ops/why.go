@@ -1,0 +1,223 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/ops/why"
+	"github.com/solotick/solotick/internal/toolkit/when"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Why tells why a job did not run at a time; "" is the last time it was due. typed
+// makes the command lines that the answer suggests. What is optional and cannot be
+// read is a note in the answer.
+func (c *Client) Why(ctx context.Context, name, at string, typed func(args ...string) string) (why.Answer, error) {
+	j, err := c.Job(name)
+	if err != nil {
+		return why.Answer{}, err
+	}
+	f := c.facts(j, typed)
+	var asked time.Time
+	if at != "" && !when.IsNow(at) { // which is the last time it was due
+		if asked, err = c.Tick(ctx, j, at); err != nil {
+			return why.Answer{}, fmt.Errorf("--at: %w", err)
+		}
+	}
+	var queues []deadLetters
+	var wait sync.WaitGroup
+	wait.Go(func() { queues = c.deadLetters(ctx, j) })
+	state, err := c.Look(ctx, name)
+	f.State, f.Now = state, c.Now() // what is on the item is judged by when it was read
+	wait.Wait()
+	if no, is := errors.AsType[*lockkit.NotALockError](err); is {
+		f.Broken = &why.Broken{Why: no.Why, Show: c.showItem(name)}
+	} else if err != nil {
+		return why.Answer{}, err
+	}
+	if err := c.findTick(ctx, &f, j, asked, queues); err != nil {
+		return why.Answer{}, err
+	}
+	for _, q := range queues {
+		q.addTo(&f)
+		f.Dead = f.Dead || q.has(f.State.Run)
+	}
+	f.Dead = f.Dead || c.hasAnswered(ctx, state)
+	if err := c.findRuns(ctx, &f); err != nil {
+		f.Unread = append(f.Unread, c.explainHistory(err).Error())
+	}
+	answer := why.Decide(f)
+	if f.Broken == nil {
+		if answer.Near = c.Similar(ctx, state); answer.Near != nil {
+			answer.Notes = append(answer.Notes, c.NoLock(answer.Near))
+		}
+	}
+	return answer, nil
+}
+
+// facts are what the stack says of a job.
+func (c *Client) facts(j manifest.Job, typed func(args ...string) string) why.Facts {
+	f := why.Facts{Zone: Zone(j), Spec: j.Spec, Deployed: j.Function != "", Disabled: j.Disabled, Logs: j.Logs, Typed: typed}
+	if j.Schedule != "" {
+		f.Schedule = c.aws.command("scheduler", "get-schedule", "--name", j.Schedule)
+	}
+	if j.Function != "" {
+		f.Start = c.aws.command("lambda", "delete-function-concurrency", "--function-name", j.Function)
+	}
+	return f
+}
+
+// has reports whether the event that a run was for lies in the queue. That comes after its last
+// try; the tick alone tells less, for somebody may have run it again since.
+func (q deadLetters) has(r *control.Record) bool {
+	return r != nil && r.RequestID != "" && slices.ContainsFunc(q.letters, func(l why.Letter) bool { return l.RequestID == r.RequestID })
+}
+
+// showItem is the command line that shows the item of a job's lock.
+func (c *Client) showItem(name string) string {
+	key, err := c.locks.Key(name)
+	if err != nil {
+		return ""
+	}
+	parts := map[string]map[string]string{}
+	for attr, v := range key {
+		text, _ := attribute.Text(v)
+		parts[attr] = map[string]string{"S": text}
+	}
+	text, _ := json.Marshal(parts) // strings only
+	return c.aws.command("dynamodb", "get-item", "--table-name", c.manifest.Table.Name, "--key", string(text))
+}
+
+// findTick sets the due time in question.
+func (c *Client) findTick(ctx context.Context, f *why.Facts, j manifest.Job, asked time.Time, queues []deadLetters) error {
+	if j.Spec.Schedule == "" {
+		f.Tick = asked
+		if asked.IsZero() {
+			f.Tick = c.lastTick(ctx, f.State, queues...)
+		}
+		return nil
+	}
+	due, err := c.dueTimes(ctx, j, f.State, queues...)
+	if err != nil {
+		return err
+	}
+	f.NextTick, f.NextSince = due.next(f.Now), due.nextSince(j, f.State, f.Now)
+	found := due.at(asked.In(f.Zone), f.Now)
+	if asked.IsZero() && found.tick.IsZero() { // its schedule has delivered none yet
+		found.tick = c.lastTick(ctx, f.State, queues...)
+	}
+	if !asked.IsZero() && !found.tick.Equal(asked) {
+		// The nearest tick of a rate is not meant where somebody has run one by hand.
+		tick := c.recordedTick(ctx, f.State, asked)
+		if tick.Equal(asked) || !tick.IsZero() && (found.tick.Before(asked) || found.tick.After(endOfTyped(asked))) {
+			found = dueTime{tick: tick}
+		}
+	}
+	f.Tick, f.Due, f.Before, f.Next = found.tick, found.due, found.before, found.next
+	return nil
+}
+
+// lastTick returns the tick of the last run that is on record, by whomever it was asked for; zero
+// if that had none.
+func (c *Client) lastTick(ctx context.Context, s control.State, queues ...deadLetters) time.Time {
+	tick := c.newestTick(ctx, s, queues...)
+	if last := cmp.Or(s.Run, s.Prev); last != nil && last.Tick.IsZero() && last.Started.After(tick) {
+		return time.Time{}
+	}
+	return tick
+}
+
+// recordedTick returns a tick on record that somebody can mean by a time: that very one, or
+// the newest of the minute or the second.
+func (c *Client) recordedTick(ctx context.Context, s control.State, asked time.Time) (tick time.Time) {
+	end := endOfTyped(asked)
+	for _, t := range c.recordedTicks(ctx, s, history.Query{From: asked, To: end}) {
+		if t.Equal(asked) {
+			return t
+		}
+		if t.After(tick) && t.After(asked) && !t.After(end) {
+			tick = t
+		}
+	}
+	return tick
+}
+
+// newestTick returns the newest tick that is on record: on the item, in the history, or in
+// the queues, where alone a function is known that does not start.
+func (c *Client) newestTick(ctx context.Context, s control.State, queues ...deadLetters) time.Time {
+	return slices.MaxFunc(append(c.recordedTicks(ctx, s, history.Query{Limit: 20}, queues...), s.Tick), time.Time.Compare)
+}
+
+// recordedTicks returns the ticks of runs that are on record. A run that was refused left
+// nothing on the item. Where the history cannot be read, findRuns says so.
+func (c *Client) recordedTicks(ctx context.Context, s control.State, q history.Query, queues ...deadLetters) []time.Time {
+	var ticks []time.Time
+	for _, r := range []*control.Record{s.Run, s.Prev} {
+		if r != nil {
+			ticks = append(ticks, r.Tick)
+		}
+	}
+	for _, queue := range queues {
+		for _, l := range queue.letters {
+			ticks = append(ticks, l.Tick)
+		}
+	}
+	if c.history != nil {
+		entries, _ := c.history.List(ctx, s.Job, q)
+		for _, e := range entries {
+			ticks = append(ticks, e.Detail.About().Tick)
+		}
+	}
+	return ticks
+}
+
+// maxSince bounds what is read of the time after a tick.
+const maxSince = 1000
+
+// findRuns reads what the history knows of the tick, and adds what is on the item.
+func (c *Client) findRuns(ctx context.Context, f *why.Facts) (err error) {
+	if f.Tick.IsZero() {
+		if last := cmp.Or(f.State.Run, f.State.Prev); c.history != nil && last != nil && last.Tick.IsZero() { // by hand, for it had none
+			h := events.Header{Job: f.Spec.Name, Token: f.State.Token, RequestID: last.RequestID}
+			f.ByHand, err = c.askedFor(ctx, events.RunStarted{Header: h, Began: last.Started, TickSource: events.KindManual})
+		}
+		return err
+	}
+	defer func() {
+		f.Remember(f.State.Run)
+		f.Remember(f.State.Prev)
+	}()
+	if c.history == nil {
+		return nil
+	}
+	runs, err := c.history.List(ctx, f.Spec.Name, history.Query{From: f.Tick, To: f.Tick})
+	if err != nil {
+		return err
+	}
+	for _, e := range runs {
+		switch e.Detail.(type) {
+		case events.RunStarted, events.RunEnded:
+			f.Runs = append(f.Runs, e.Detail)
+		}
+	}
+	f.SortRuns()
+	if f.ByHand, err = c.askedFor(ctx, f.Runs...); err != nil || !f.State.Tick.After(f.Tick) {
+		return err
+	}
+	since, err := c.history.List(ctx, f.Spec.Name, history.Query{From: f.Tick, Limit: maxSince, OldestFirst: true})
+	for _, e := range since {
+		f.Since = append(f.Since, e.Detail)
+	}
+	return err
+}

@@ -1,0 +1,42 @@
+package why_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/solotick/solotick/internal/ops/why"
+)
+
+// The reference lists the codes for programs, and a tag can only repeat them.
+func TestTheReferenceHasEachReason(t *testing.T) {
+	file, err := parser.ParseFile(token.NewFileSet(), "why.go", nil, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var reasons []string
+	ast.Inspect(file, func(n ast.Node) bool {
+		if c, is := n.(*ast.ValueSpec); is && len(c.Values) == 1 {
+			if of, is := c.Type.(*ast.Ident); is && of.Name == "Reason" {
+				code, err := strconv.Unquote(c.Values[0].(*ast.BasicLit).Value)
+				if err != nil {
+					t.Fatal(err)
+				}
+				reasons = append(reasons, code)
+			}
+		}
+		return true
+	})
+	field, _ := reflect.TypeFor[why.Answer]().FieldByName("Reason")
+	listed := strings.Split(strings.TrimPrefix(field.Tag.Get("doc"), "a code: "), ", ")
+	slices.Sort(reasons)
+	slices.Sort(listed)
+	if len(reasons) == 0 || !slices.Equal(reasons, listed) {
+		t.Errorf("the reference lists %v, and the reasons are %v", listed, reasons)
+	}
+}

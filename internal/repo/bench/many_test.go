@@ -1,0 +1,270 @@
+//go:build bench
+
+package bench
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/repo/bench/handlers/raw"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// TestManyLeases renews 10,000 leases in one process, in real time, against an
+// endpoint that answers after 10 ms.
+func TestManyLeases(t *testing.T) {
+	const (
+		many  = 10_000
+		lease = 20 * time.Second
+		hold  = 2 * lease
+	)
+	w := &writeGaps{Client: clientOf(&stubEndpoint{wait: 10 * time.Millisecond}), last: map[string]time.Time{}, worst: map[string]time.Duration{}}
+	locks, err := lockkit.New(w, lockTable)
+	if err != nil {
+		t.Fatal(err)
+	}
+	late := timerDelay()
+	held := make([]*lockkit.Lease, many)
+	inParallel(100, many, func(i int) {
+		l, err := locks.Acquire(t.Context(), fmt.Sprintf("many-%d", i), lease)
+		if err != nil {
+			t.Error(err)
+		}
+		held[i] = l
+	})
+	if t.Failed() {
+		return
+	}
+	acquired, busy := late(), cpu()
+	time.Sleep(hold)
+	busy = cpu() - busy
+	lost := 0
+	for _, l := range held {
+		if l.Err() != nil {
+			lost++
+		}
+	}
+	worst := ratio(w.worstGap(), lease)
+	report(t, row{
+		10, fmt.Sprintf("%d leases of %s in one process, for %s", many, lease, hold), "0 lost, worst gap ≤ 0.50 lease",
+		fmt.Sprintf("%d lost, worst gap %.3f lease, %.2f cores busy", lost, worst, ratio(busy, hold)), check(lost == 0 && worst <= 0.5),
+	})
+	report(t, row{
+		10, "  control: how late a bare timer of this process fired", "",
+		fmt.Sprintf("%.3f lease (%.3f while acquiring)", ratio(late(), lease), ratio(acquired, lease)), control,
+	})
+	inParallel(100, many, func(i int) {
+		if err := held[i].Release(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// timerDelay restarts a timer of 10 ms again and again. worst returns the longest delay with
+// which it fired: other load on the machine delays renewals as much.
+func timerDelay() (worst func() time.Duration) {
+	const every = 10 * time.Millisecond
+	var latest atomic.Int64
+	var timer *time.Timer
+	due := time.Now().Add(every)
+	var mu sync.Mutex
+	mu.Lock()
+	defer mu.Unlock()
+	timer = time.AfterFunc(every, func() {
+		mu.Lock()
+		defer mu.Unlock()
+		now := time.Now()
+		latest.Store(max(latest.Load(), int64(now.Sub(due))))
+		due = now.Add(every)
+		timer.Reset(every)
+	})
+	return func() time.Duration { return time.Duration(latest.Load()) }
+}
+
+// writeGaps records the longest time between successful writes of each lock.
+type writeGaps struct {
+	*dynamodb.Client
+	mu    sync.Mutex
+	last  map[string]time.Time
+	worst map[string]time.Duration
+}
+
+func (w *writeGaps) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, opts ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
+	sent := time.Now()
+	out, err := w.Client.UpdateItem(ctx, in, opts...)
+	if pk, ok := in.Key["pk"].(*types.AttributeValueMemberS); ok && err == nil {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		if last, ok := w.last[pk.Value]; ok {
+			w.worst[pk.Value] = max(w.worst[pk.Value], sent.Sub(last))
+		}
+		w.last[pk.Value] = sent
+	}
+	return out, err
+}
+
+// worstGap is the longest between two writes of one lock, those under way until
+// now included.
+func (w *writeGaps) worstGap() time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var worst time.Duration
+	for lock, last := range w.last {
+		worst = max(worst, w.worst[lock], time.Since(last))
+	}
+	return worst
+}
+
+// inParallel calls f for 0 to n-1, so many at a time.
+func inParallel(atOnce, n int, f func(int)) {
+	var wg sync.WaitGroup
+	for first := range atOnce {
+		wg.Go(func() {
+			for i := first; i < n; i += atOnce {
+				f(i)
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// TestCostOfManyLeases compares what 10,000 leases cost that one process holds with
+// what the SDK costs that renews as many. On virtual time all are renewed at one
+// moment, each on a goroutine of its own, and so are the others; nothing is renewed
+// meanwhile. The leases may cost less: they grow their goroutine's stack in one step,
+// which a plain call of the SDK does not.
+func TestCostOfManyLeases(t *testing.T) {
+	const (
+		many   = 10_000
+		lease  = 30 * time.Second
+		rounds = 30
+	)
+	checkSameRequests(t)
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
+	synctest.Test(t, func(t *testing.T) {
+		endpoint := &stubEndpoint{}
+		client := clientOf(endpoint)
+		locks, err := lockkit.New(client, lockTable)
+		if err != nil {
+			t.Fatal(err)
+		}
+		type sdkLock struct {
+			raw.Lock
+			raw.Held
+		}
+		held, sdk := make([]*lockkit.Lease, many), make([]sdkLock, many)
+		for i := range held {
+			name := fmt.Sprintf("many-%d", i)
+			sdk[i].Lock = raw.Lock{Client: client, Table: lockTable, Name: name, Lease: lease}
+			if sdk[i].Held, err = sdk[i].Acquire(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			if held[i], err = locks.Acquire(t.Context(), name, lease); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(lease/3 + time.Second) // so that each round has the renewals of one moment
+		synctest.Wait()
+		renew := func(context.Context) error {
+			time.Sleep(lease / 3)
+			synctest.Wait()
+			return nil
+		}
+		renewSDK := func(ctx context.Context) error {
+			var all sync.WaitGroup
+			for i := range sdk {
+				all.Go(func() {
+					if err := sdk[i].Renew(ctx, &sdk[i].Held); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			all.Wait()
+			return nil
+		}
+		runs := []cycle{renew, renewSDK, renewSDK}
+		var samples [3][]usage
+		for i := range rounds {
+			for j := range runs {
+				k := (i + j) % len(runs)
+				sent := endpoint.requests.Load()
+				s := measure(t, 1, runs[k])
+				s.cpu = s.cpu * many / time.Duration(endpoint.requests.Load()-sent) // a renewal may fall into the next round
+				samples[k] = append(samples[k], s)
+			}
+		}
+		cpu := func(s usage) float64 { return float64(s.cpu) }
+		ratio := compare(samples[0], samples[1], cpu)
+		report(t, row{
+			15, fmt.Sprintf("CPU of %d leases held by one process, against the SDK's renewals of as many", many), "≤ 1.05",
+			fmt.Sprintf("%.3f (of %.0f µs a renewal)", ratio, medianOf(samples[1], cpu)/many/1e3), check(ratio <= 1.05),
+		})
+		report(t, row{15, "  control: the SDK against itself", "", fmt.Sprintf("%.3f", compare(samples[2], samples[1], cpu)), control})
+		for _, l := range held {
+			if err := l.Release(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}
+
+// TestIdleLease weighs leases that are held and wait for their next renewal, and
+// whose owners have asked for the loss signal. Everything that belongs to them
+// counts, the client's share included; the locks' names are the caller's.
+func TestIdleLease(t *testing.T) {
+	const many = 10_000
+	locks, err := lockkit.New(clientOf(&stubEndpoint{}), lockTable)
+	if err != nil {
+		t.Fatal(err)
+	}
+	names := make([]string, many)
+	for i := range names {
+		names[i] = fmt.Sprintf("idle-%d", i)
+	}
+	held, signals := make([]*lockkit.Lease, many), make([]<-chan struct{}, many)
+	hold := func(name string) *lockkit.Lease {
+		l, err := locks.Acquire(t.Context(), name, lockkit.MaxLease)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return l
+	}
+	if err := hold("warm").Release(t.Context()); err != nil { // what the SDK keeps for all
+		t.Fatal(err)
+	}
+	heap, goroutines := inUse()
+	for i, name := range names {
+		held[i] = hold(name)
+		signals[i] = held[i].Done()
+	}
+	more, running := inUse()
+	each := float64(more-heap) / many
+	report(t, row{
+		9, fmt.Sprintf("a held, idle lease with loss signal, of %d", many), "≤ 1024 B heap, 0 goroutines",
+		fmt.Sprintf("%.0f B heap, %d goroutines in all", each, running-goroutines), check(each <= 1024 && running == goroutines),
+	})
+	for _, l := range held {
+		if err := l.Release(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	runtime.KeepAlive(signals)
+}
+
+// inUse is the live heap and the goroutines of this process.
+func inUse() (heap int64, goroutines int) {
+	runtime.GC()
+	runtime.GC() // what the first one only queued for clearing
+	var m runtime.MemStats
+	runtime.ReadMemStats(&m)
+	return int64(m.HeapAlloc), runtime.NumGoroutine()
+}

@@ -1,0 +1,165 @@
+//go:build mutants
+
+package mutants
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+var worlds = flag.Int("worlds", 10000, "how many worlds a mutant may survive before it counts as missed")
+
+func TestMutants(t *testing.T) {
+	root, err := filepath.Abs(filepath.Join("..", "..", ".."))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tests := range []string{"./lockkit", "./lockkit/singleton"} {
+		t.Run(path.Base(tests), func(t *testing.T) {
+			if r := (simulation{root: root, tests: tests}).run(t, 100); r.err != nil || r.invariant != "" {
+				t.Fatalf("without any mutant the simulation must pass: %s%v\n%s", r.invariant, r.err, r.output())
+			}
+			for _, m := range mutants() {
+				if m.tests() != tests {
+					continue
+				}
+				t.Run(m.name, func(t *testing.T) {
+					t.Parallel()
+					changed, err := m.apply(root)
+					if err != nil {
+						t.Fatal(err)
+					}
+					r := simulation{root: root, tests: tests, changed: changed}.run(t, *worlds)
+					took := fmt.Sprintf("%s to build, %s to run", r.built.Round(time.Second), r.ran.Round(time.Second))
+					switch {
+					case r.err != nil:
+						t.Fatalf("%v\n%s", r.err, r.output())
+					case r.invariant == "":
+						t.Fatalf("survived %d worlds, %s", *worlds, took)
+					case r.passed == "": // rapid does not count those before one like that
+						t.Logf("caught by %q in a world that goes in several ways, %s", r.invariant, took)
+					default:
+						t.Logf("caught by %q after %s worlds, %s", r.invariant, r.passed, took)
+					}
+				})
+			}
+		})
+	}
+}
+
+// tests is the package whose simulation must find the bug: that of the file.
+func (m mutant) tests() string {
+	return "./" + path.Dir("lockkit/"+m.edits[0].file)
+}
+
+// simulation is that of a package, run against changed code.
+type simulation struct {
+	root    string            // of the module
+	tests   string            // the package
+	changed map[string]string // the text of each changed file, by its path below the root
+}
+
+// result is how a run of the simulation ended.
+type result struct {
+	invariant  string // the invariant that failed, "" for none
+	passed     string // worlds that passed before; "" where that is not known
+	err        error  // it did not run to an end at all
+	text       []byte
+	built, ran time.Duration
+}
+
+// output is the last part of what the run printed.
+func (r result) output() []byte { return r.text[max(0, len(r.text)-2000):] }
+
+var (
+	brokenInvariant = regexp.MustCompile(`broken: ([^)\n]+)`)
+	passedWorlds    = regexp.MustCompile(`(?:after|OK, passed) (\d+) tests`)
+)
+
+// run builds the simulation, and plays up to so
+// many worlds: it stops at the first that breaks an invariant. Most mutants fall
+// within seconds, so that it is built quickly rather than well. A world is played on
+// one processor, since hardly two of its goroutines ever run at a time.
+func (s simulation) run(t *testing.T, worlds int) (r result) {
+	t.Helper()
+	ctx, dir := t.Context(), t.TempDir()
+	overlay, err := s.overlay(dir)
+	if err != nil {
+		return result{err: err}
+	}
+	program := filepath.Join(dir, "simulation.test")
+	r.text, r.built, err = command(ctx, s.root, "go", "test", "-c", "-o", program, "-overlay", overlay,
+		"-vet=off", "-gcflags=./lockkit/...=-l", "-ldflags=-s -w", s.tests)
+	if err != nil {
+		r.err = fmt.Errorf("the simulation was not built: %w", err)
+		return r
+	}
+	r.text, r.ran, err = command(ctx, filepath.Join(s.root, s.tests), program, "-test.run=^TestSimulation$", "-test.timeout=30m",
+		"-rapid.checks="+strconv.Itoa(worlds), "-rapid.nofailfile", "-rapid.shrinktime=0s")
+	if m := brokenInvariant.FindSubmatch(r.text); m != nil {
+		r.invariant = string(m[1])
+	}
+	if m := passedWorlds.FindSubmatch(r.text); m != nil {
+		r.passed = string(m[1])
+	}
+	if err != nil && r.invariant == "" {
+		r.err = fmt.Errorf("the simulation did not run to its end: %w", err)
+	}
+	return r
+}
+
+// command runs a program on one processor and returns what it printed, and how long
+// it took.
+func command(ctx context.Context, dir, name string, args ...string) ([]byte, time.Duration, error) {
+	began := time.Now()
+	cmd := exec.CommandContext(ctx, name, args...)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // memory is cheaper here than time
+	text, err := cmd.CombinedOutput()
+	return text, time.Since(began), err
+}
+
+// overlay writes the changed files and the file that tells the go command to
+// read them instead. It leaves out the package's other tests, which take longer to
+// compile than everything else together.
+func (s simulation) overlay(dir string) (string, error) {
+	replace := map[string]string{}
+	tests, err := filepath.Glob(filepath.Join(s.root, s.tests, "*_test.go"))
+	if err != nil {
+		return "", err
+	}
+	for _, path := range tests {
+		if !isSimulationFile(filepath.Base(path)) {
+			replace[path] = ""
+		}
+	}
+	for file, text := range s.changed {
+		path := filepath.Join(dir, filepath.Base(file))
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			return "", err
+		}
+		replace[filepath.Join(s.root, file)] = path
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return "", err
+	}
+	path := filepath.Join(dir, "overlay.json")
+	return path, os.WriteFile(path, text, 0o600)
+}
+
+// isSimulationFile reports whether a file of tests belongs to the simulation, or has what
+// all tests of its package share.
+func isSimulationFile(file string) bool {
+	return strings.HasPrefix(file, "sim_") || file == "world_test.go" || file == "export_test.go"
+}

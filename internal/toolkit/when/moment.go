@@ -1,0 +1,205 @@
+package when
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+// moment is the parsed form of a text without brackets.
+type moment struct {
+	days     []time.Time // readings of a date, each as its beginning in UTC, to calculate with
+	relative *int        // days from today
+	weekday  *time.Weekday
+	clock    *time.Duration // since midnight, as a clock on the wall shows it
+	zones    []string       // as they were typed
+	// A date with the name of its month.
+	month   time.Month
+	numbers []int
+}
+
+// dateOf is the day of a time, as in a moment.
+func dateOf(t time.Time) time.Time {
+	y, m, d := t.Date()
+	return time.Date(y, m, d, 0, 0, 0, 0, time.UTC)
+}
+
+var (
+	dateForm   = regexp.MustCompile(`^(?:[0-9]{4}[-/][0-9]{1,2}[-/][0-9]{1,2}|[0-9]{1,2}[./-][0-9]{1,2}[./-][0-9]{4})$`)
+	clockForm  = regexp.MustCompile(`^([0-9]{1,2})(?::([0-9]{2})(?::([0-9]{2})(?:[.,]([0-9]{1,9}))?)?)?([ap]m)?(z|[+-][0-9]{1,2}(?::?[0-9]{2})?)?$`)
+	numberForm = regexp.MustCompile(`^([0-9]{1,4})(?:st|nd|rd|th)?$`)
+)
+
+// parseMoment parses a moment word by word.
+func parseMoment(text string) (*moment, error) {
+	m := &moment{}
+	for _, word := range strings.FieldsFunc(text, isSeparator) {
+		if err := m.add(word); err != nil {
+			return nil, err
+		}
+	}
+	if m.month != 0 || m.numbers != nil {
+		return m, m.setDate()
+	}
+	if m.days == nil && m.relative == nil && m.weekday == nil && m.clock == nil && m.zones == nil {
+		return nil, errors.New("it is empty")
+	}
+	return m, nil
+}
+
+// isSeparator reports whether a rune is a comma or any space: Japanese and French keyboards
+// type other ones.
+func isSeparator(r rune) bool { return r == ',' || unicode.IsSpace(r) }
+
+// add reads one more word.
+func (m *moment) add(word string) error {
+	lower := strings.ToLower(word)
+	if lower == "at" || lower == "on" {
+		return nil
+	}
+	if days, is := map[string]int{"yesterday": -1, "today": 0, "tomorrow": 1}[lower]; is {
+		return setOnce(&m.relative, days, "two days")
+	}
+	if of, is := map[string]time.Duration{"midnight": 0, "noon": 12 * time.Hour}[lower]; is {
+		return setOnce(&m.clock, of, "two times of day")
+	}
+	if found := numberForm.FindStringSubmatch(lower); found != nil {
+		n, err := strconv.Atoi(found[1])
+		m.numbers = append(m.numbers, n)
+		return err
+	}
+	if found := clockForm.FindStringSubmatch(lower); found != nil {
+		of, err := clock(found)
+		if err != nil {
+			return err
+		}
+		if found[6] != "" {
+			m.zones = append(m.zones, found[6])
+		}
+		return setOnce(&m.clock, of, "two times of day")
+	}
+	if days, err := dates(lower); days != nil || err != nil {
+		if m.days != nil {
+			return errors.New("it has two dates")
+		}
+		m.days = days
+		return err
+	}
+	if d, is := named(lower, time.Sunday, time.Saturday); is {
+		return setOnce(&m.weekday, d, "two weekdays")
+	}
+	if n, is := named(lower, time.January, time.December); is && m.month == 0 {
+		m.month = n
+		return nil
+	}
+	m.zones = append(m.zones, word)
+	return nil
+}
+
+func setOnce[T any](to **T, value T, twice string) error {
+	if *to != nil {
+		return errors.New("it has " + twice)
+	}
+	*to = &value
+	return nil
+}
+
+// clock returns the time of day from a match of clockForm.
+func clock(found []string) (time.Duration, error) {
+	var of [3]int
+	for i, digits := range found[1:4] {
+		of[i], _ = strconv.Atoi(digits) // there are digits, or nothing, which is 0
+	}
+	switch half := found[5]; {
+	case half != "" && (of[0] < 1 || of[0] > 12):
+		return 0, fmt.Errorf("there is no %d%s", of[0], half)
+	case half == "" && found[2] == "":
+		return 0, fmt.Errorf("%d has no minutes", of[0])
+	case half != "":
+		of[0] %= 12
+		if half == "pm" {
+			of[0] += 12
+		}
+	}
+	if of[0] > 23 || of[1] > 59 || of[2] > 59 {
+		return 0, errors.New("a day ends at 23:59:59")
+	}
+	fraction, _ := strconv.Atoi((found[4] + "000000000")[:9]) // as above
+	return time.Duration(of[0])*time.Hour + time.Duration(of[1])*time.Minute + time.Duration(of[2])*time.Second + time.Duration(fraction), nil
+}
+
+// dates returns the readings of a date in digits; none for what is no date.
+func dates(word string) (all []time.Time, err error) {
+	if !dateForm.MatchString(word) {
+		return nil, nil
+	}
+	forms := []string{"2006-1-2", "2-1-2006"}
+	if !strings.Contains(word, ".") {
+		forms = append(forms, "1-2-2006") // American
+	}
+	for _, form := range forms {
+		d, err := time.Parse(form, strings.NewReplacer("/", "-", ".", "-").Replace(word))
+		if err == nil && !slices.ContainsFunc(all, d.Equal) {
+			all = append(all, d)
+		}
+	}
+	if all == nil {
+		return nil, errNoSuchDay
+	}
+	return all, nil
+}
+
+var errNoSuchDay = errors.New("the calendar has no such day")
+
+// setDate sets the day from the name of a month and two numbers.
+func (m *moment) setDate() error {
+	switch {
+	case m.month == 0 && m.zones != nil:
+		return fmt.Errorf("nothing is called %s", show.Quote(m.zones[0]))
+	case m.month == 0 && len(m.numbers) == 1:
+		n := m.numbers[0]
+		return fmt.Errorf("%d alone can be %s%dh or %dd", n, clockOf(n), n, n)
+	case m.month == 0 || len(m.numbers) != 2 || m.days != nil || m.relative != nil:
+		return errors.New("a date in words is written 17 Dec 2026")
+	}
+	day, year := min(m.numbers[0], m.numbers[1]), max(m.numbers[0], m.numbers[1])
+	d := time.Date(year, m.month, day, 0, 0, 0, 0, time.UTC)
+	if d.Day() != day || year < 1000 {
+		return errNoSuchDay
+	}
+	m.days = []time.Time{d}
+	return nil
+}
+
+// clockOf is what a number can be as a time of day, 900 too, with a comma behind.
+func clockOf(n int) string {
+	hour, minute := n, 0
+	if n >= 100 {
+		hour, minute = n/100, n%100
+	}
+	if hour > 23 || minute > 59 {
+		return ""
+	}
+	return fmt.Sprintf("%d:%02d, ", hour, minute)
+}
+
+// named finds a weekday or a month by its name, or by three letters of it or more.
+func named[T interface {
+	~int
+	String() string
+}](word string, first, last T) (T, bool) {
+	word = strings.TrimSuffix(word, ".")
+	for n := first; n <= last && len(word) >= 3; n++ {
+		if strings.HasPrefix(strings.ToLower(n.String()), word) {
+			return n, true
+		}
+	}
+	return 0, false
+}

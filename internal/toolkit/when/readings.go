@@ -1,0 +1,279 @@
+package when
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+// readings returns what a moment may mean, the earliest first, and an error instead of none.
+func (o Options) readings(text string, m *moment) ([]Time, error) {
+	names, about := m.zones, o.Now // what a zone's letters stand for may change
+	if names == nil {
+		names = []string{""}
+	}
+	if m.days != nil {
+		about = m.days[0]
+	}
+	var all []Time
+	for i, name := range names {
+		zones, err := o.zones(name, about)
+		var here []Time
+		for _, z := range zones {
+			var some []Time
+			some, err = o.readingsIn(z, m)
+			here = append(here, some...)
+		}
+		if here == nil {
+			return nil, o.notATime(text, err)
+		}
+		if i > 0 { // as in 01:00:00 +0000 UTC
+			here = common(all, here)
+		}
+		all = here
+	}
+	if len(all) == 0 {
+		return nil, o.notATime(text, errors.New("its zones differ"))
+	}
+	slices.SortFunc(all, func(a, b Time) int { return a.First.Compare(b.First) })
+	return slices.CompactFunc(all, same), nil
+}
+
+func same(a, b Time) bool { return a.First.Equal(b.First) && a.Last.Equal(b.Last) }
+
+// common returns the times that are in both lists.
+func common(times, others []Time) []Time {
+	return slices.DeleteFunc(slices.Clone(times), func(t Time) bool {
+		return !slices.ContainsFunc(others, func(o Time) bool { return same(t, o) })
+	})
+}
+
+// readingsIn returns what a moment may mean in a zone. Without any the error says why.
+func (o Options) readingsIn(z zone, m *moment) ([]Time, error) {
+	days, err := o.days(z, m)
+	if err != nil {
+		return nil, err
+	}
+	if days == nil {
+		return o.nearest(z, *m.clock)
+	}
+	var all []Time
+	for _, d := range days {
+		if m.clock == nil {
+			all = append(all, Time{First: z.startOfDay(d), Last: z.startOfDay(d.AddDate(0, 0, 1)).Add(-time.Millisecond), Day: true})
+			continue
+		}
+		for _, t := range z.instants(d, *m.clock) {
+			all = append(all, Time{First: t, Last: t})
+		}
+	}
+	if all == nil {
+		return nil, z.skipped(days[0])
+	}
+	return all, nil
+}
+
+// skipped is the error for a time that the clocks of a zone do not show.
+func (z zone) skipped(d time.Time) error {
+	if z.name != "" {
+		return fmt.Errorf("%s has no %s on %s", z, z.name, d.Format(time.DateOnly))
+	}
+	return fmt.Errorf("the clocks of %s skip it on %s", z, d.Format(time.DateOnly))
+}
+
+// days are the readings of the day; nil for a clock alone.
+func (o Options) days(z zone, m *moment) ([]time.Time, error) {
+	today := dateOf(o.Now.In(z.Location))
+	days := m.days
+	switch {
+	case m.relative != nil && days != nil:
+		return nil, errors.New("it has two days")
+	case m.relative != nil:
+		days = []time.Time{today.AddDate(0, 0, *m.relative)}
+	case days == nil && m.weekday == nil && m.clock == nil:
+		return nil, errors.New("it has no day and no time of day")
+	case days == nil && m.weekday == nil:
+		return nil, nil
+	case days == nil: // the nearest, and on that very weekday nobody knows
+		step := -1
+		if o.Ahead {
+			step = 1
+		}
+		for n := range 8 {
+			days = append(days, today.AddDate(0, 0, step*n))
+		}
+	}
+	if m.weekday == nil {
+		return days, nil
+	}
+	right := slices.DeleteFunc(slices.Clone(days), func(d time.Time) bool { return d.Weekday() != *m.weekday })
+	if len(right) == 0 {
+		return nil, errors.New(days[0].Format("2006-01-02 is a Monday"))
+	}
+	return right, nil
+}
+
+// nearest finds a time of day from now on, in one direction.
+func (o Options) nearest(z zone, clock time.Duration) ([]Time, error) {
+	var found []Time
+	if o.Ahead {
+		found = z.search(clock, o.Now, 1, o.Now.Before)
+	} else {
+		found = z.search(clock, o.Now, -1, func(t time.Time) bool { return !t.After(o.Now) })
+	}
+	if found == nil {
+		return nil, z.skipped(dateOf(o.Now.In(z.Location)))
+	}
+	if o.Since.IsZero() || found[0].First.Sub(o.Since) >= day {
+		return found, nil
+	}
+	before := z.search(clock, o.Since, -1, o.Since.After)
+	after := z.search(clock, o.Since, 1, func(t time.Time) bool { return !t.Before(o.Since) })
+	switch {
+	case before != nil && after != nil && o.reversed(z, before[0].First, after[0].First):
+		return before, nil
+	case after != nil && found[0].First.Before(o.Since):
+		return after, nil
+	}
+	return found, nil
+}
+
+// search finds a time of day a day at a time: on one of them the clocks may have skipped it.
+func (z zone) search(clock time.Duration, from time.Time, step int, fits func(time.Time) bool) (found []Time) {
+	for n := 0; n < 3 && found == nil; n++ {
+		for _, t := range z.instants(dateOf(from.In(z.Location)).AddDate(0, 0, n*step), clock) {
+			if fits(t) {
+				found = append(found, Time{First: t, Last: t})
+			}
+		}
+	}
+	return found
+}
+
+// reversed reports whether a range was typed with its end first, by when its end was last before
+// its begin and is next after it. Nobody means nearly a day by 21:48 to 21:44. From 18:00 to
+// 08:00 is a night, but as long as that 08:00 is still to come rather the day before it,
+// reversed. Midnight is the end of a day.
+func (o Options) reversed(z zone, before, after time.Time) bool {
+	if !dateOf(before.Add(-1).In(z.Location)).Equal(dateOf(o.Since.In(z.Location))) {
+		return false
+	}
+	limit := time.Hour
+	if after.After(o.Now) {
+		limit = day / 2
+	}
+	return o.Since.Sub(before) < limit
+}
+
+// abbreviations are what the letters of zones stand for, in minutes east of UTC, for those that
+// neither the job's zone nor this machine's uses. Some stand for several.
+var abbreviations = map[string][]int{
+	"WET": {0}, "WEST": {60}, "CET": {60}, "CEST": {120}, "EET": {120}, "EEST": {180}, "MSK": {180}, "SAST": {120},
+	"BST": {60, 360}, "IST": {330, 120, 60}, "PKT": {300}, "SGT": {480}, "HKT": {480}, "JST": {540}, "KST": {540},
+	"AWST": {480}, "ACST": {570}, "ACDT": {630}, "AEST": {600}, "AEDT": {660}, "NZST": {720}, "NZDT": {780},
+	"EST": {-300}, "EDT": {-240}, "CST": {-360, 480, -300}, "CDT": {-300, -240}, "MST": {-420}, "MDT": {-360},
+	"PST": {-480, 480}, "PDT": {-420}, "AKST": {-540}, "AKDT": {-480}, "HST": {-600},
+}
+
+var (
+	offsetForm = regexp.MustCompile(`^(?:utc|gmt)?([+-])([0-9]{1,2})(?::?([0-9]{2}))?$`)
+	initials   = regexp.MustCompile(`(?:^|[/_])[a-z]`)
+)
+
+// zone is where a text is read.
+type zone struct {
+	*time.Location
+	name string // the letters that its times must have; "": any
+}
+
+// zones returns what the name of a zone may stand for at about a time; "" is the text's own.
+func (o Options) zones(name string, about time.Time) ([]zone, error) {
+	switch strings.ToLower(name) {
+	case "":
+		return []zone{{o.Zone, ""}}, nil
+	case "z", "utc", "gmt":
+		return []zone{{time.UTC, ""}}, nil
+	case "local":
+		return []zone{{time.Local, ""}}, nil
+	}
+	if found := offsetForm.FindStringSubmatch(strings.ToLower(name)); found != nil {
+		hours, _ := strconv.Atoi(found[2])         // it has digits only
+		minutes, _ := strconv.Atoi("0" + found[3]) // as above, or nothing
+		if hours > 14 || minutes > 59 {
+			return nil, fmt.Errorf("no zone is %s from UTC", name)
+		}
+		east := hours*60 + minutes
+		if found[1] == "-" {
+			east = -east
+		}
+		return []zone{{fixedZone(east), ""}}, nil
+	}
+	upper := strings.ToUpper(name)
+	var all []zone
+	for _, l := range []*time.Location{o.Zone, time.Local} {
+		if hasAbbreviation(l, upper, about) && !slices.ContainsFunc(all, func(z zone) bool { return z.String() == l.String() }) {
+			all = append(all, zone{l, upper})
+		}
+	}
+	if all == nil {
+		for _, east := range abbreviations[upper] {
+			all = append(all, zone{fixedZone(east), ""})
+		}
+	}
+	if all != nil {
+		return all, nil
+	}
+	titleCase := initials.ReplaceAllStringFunc(strings.ToLower(name), strings.ToUpper) // Europe/Berlin for europe/berlin
+	for _, spelt := range []string{name, titleCase} {
+		if l, err := time.LoadLocation(spelt); err == nil {
+			return []zone{{l, ""}}, nil
+		}
+	}
+	return nil, fmt.Errorf("nothing is called %s, no time zone either", show.Quote(name))
+}
+
+func fixedZone(minutesEast int) *time.Location { return time.FixedZone("", minutesEast*60) }
+
+// hasAbbreviation reports whether the clocks of a zone have these letters in the year around a time.
+func hasAbbreviation(l *time.Location, letters string, about time.Time) bool {
+	for _, months := range []int{0, -6, 6} {
+		if name, _ := about.AddDate(0, months, 0).In(l).Zone(); strings.ToUpper(name) == letters {
+			return true
+		}
+	}
+	return false
+}
+
+// instants returns when a clock on the wall shows a time: never, where the clocks are set
+// forward, and twice where they are set back.
+func (z zone) instants(d time.Time, clock time.Duration) []time.Time {
+	wall := d.Add(clock)
+	var all []time.Time
+	for _, around := range []time.Duration{-26 * time.Hour, 26 * time.Hour} { // no zone is further from UTC, with a change between
+		_, east := wall.Add(around).In(z.Location).Zone()
+		t := wall.Add(-time.Duration(east) * time.Second).In(z.Location)
+		name, is := t.Zone()
+		if is == east && (z.name == "" || strings.ToUpper(name) == z.name) && !slices.ContainsFunc(all, t.Equal) {
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+// startOfDay is when a day begins, which is not at midnight where the clocks skip that.
+func (z zone) startOfDay(d time.Time) time.Time {
+	t := time.Date(d.Year(), d.Month(), d.Day(), 0, 0, 0, 0, z.Location)
+	if !dateOf(t).Equal(d) {
+		_, t = t.ZoneBounds()
+	}
+	if twice := z.instants(d, 0); len(twice) > 1 {
+		t = twice[0]
+	}
+	return t
+}

@@ -1,0 +1,282 @@
+package when
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+func load(tb testing.TB, name string) *time.Location {
+	tb.Helper()
+	zone, err := time.LoadLocation(name)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return zone
+}
+
+// machine sets this machine's own zone.
+func machine(tb testing.TB, name string) {
+	tb.Helper()
+	before := time.Local
+	time.Local = load(tb, name)
+	tb.Cleanup(func() { time.Local = before })
+}
+
+func at(tb testing.TB, text string) time.Time {
+	tb.Helper()
+	v, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return v
+}
+
+// It is 07:00:30 on a Thursday in Berlin, 23:00:30 of the day before in San Francisco.
+const now = "2026-12-17T06:00:30Z"
+
+func TestTimesAsPeopleTypeThem(t *testing.T) {
+	machine(t, "America/Los_Angeles")
+	f := Options{Now: at(t, now), Zone: load(t, "Europe/Berlin")}
+	for text, want := range map[string]string{
+		"2026-12-01T01:30:05Z":                    "2026-12-01T01:30:05Z",
+		"2026-12-01T01:30:05.25Z":                 "2026-12-01T01:30:05.25Z",
+		"2026-12-01T01:30Z":                       "2026-12-01T01:30:00Z",
+		"2026-12-01t01:30z":                       "2026-12-01T01:30:00Z",
+		"2026-12-01T01:30+05:30":                  "2026-11-30T20:00:00Z",
+		"2026-12-01T01:30:00+0530":                "2026-11-30T20:00:00Z",
+		"2026-12-01 01:30 -08":                    "2026-12-01T09:30:00Z",
+		"2026-12-01 01:30":                        "2026-12-01T00:30:00Z",
+		"2026/12/1 1:30":                          "2026-12-01T00:30:00Z",
+		"01:30 on 1.12.2026":                      "2026-12-01T00:30:00Z",
+		"17/11/2026 02:00":                        "2026-11-17T01:00:00Z",
+		"11/17/2026 02:00":                        "2026-11-17T01:00:00Z",
+		"1 Dec 2026, 01:30":                       "2026-12-01T00:30:00Z",
+		"December 1st, 2026 1:30am":               "2026-12-01T00:30:00Z",
+		"Tue Dec  1 01:30:00 UTC 2026":            "2026-12-01T01:30:00Z", // date
+		"Thursday 17 December, 2026 01:00:00 UTC": "2026-12-17T01:00:00Z", // an alarm's mail
+		"December 17, 2026, 02:00 (UTC+01:00)":    "2026-12-17T01:00:00Z", // the console of AWS
+		"2026-12-17 01:00:00 +0000 UTC":           "2026-12-17T01:00:00Z", // Go
+
+		"02:00": "2026-12-17T01:00:00Z", "07:00": "2026-12-17T06:00:00Z", "07:01": "2026-12-16T06:01:00Z", "9:00": "2026-12-16T08:00:00Z",
+		"2am": "2026-12-17T01:00:00Z", "2:30 p.m.": "2026-12-16T13:30:00Z", "12am": "2026-12-16T23:00:00Z", "12 PM": "2026-12-16T11:00:00Z",
+		"noon": "2026-12-16T11:00:00Z", "midnight": "2026-12-16T23:00:00Z",
+		"02:00 UTC": "2026-12-17T02:00:00Z", "02:00Z": "2026-12-17T02:00:00Z", "02:00 America/New_York": "2026-12-16T07:00:00Z", "02:00 asia/tokyo": "2026-12-16T17:00:00Z",
+		"02:00 CET": "2026-12-17T01:00:00Z", "02:00 PST": "2026-12-16T10:00:00Z", "02:00 local": "2026-12-16T10:00:00Z", "02:00 JST": "2026-12-16T17:00:00Z",
+		"yesterday 09:00": "2026-12-16T08:00:00Z", "at 9am yesterday": "2026-12-16T08:00:00Z", "yesterday\u300009:00": "2026-12-16T08:00:00Z",
+		"YESTERDAY 09:00 UTC": "2026-12-16T09:00:00Z", "today 09:00": "2026-12-17T08:00:00Z", "tomorrow 09:00": "2026-12-18T08:00:00Z",
+		"wednesday 09:00": "2026-12-16T08:00:00Z", "Fri 09:00": "2026-12-11T08:00:00Z",
+
+		"now": "2026-12-17T06:00:00Z", "2h ago": "2026-12-17T04:00:00Z", "2h": "2026-12-17T04:00:00Z", "-2h": "2026-12-17T04:00:00Z",
+		"1d": "2026-12-16T06:00:00Z", "2 hours": "2026-12-17T04:00:00Z", "1h 30m": "2026-12-17T04:30:00Z", "1h30m": "2026-12-17T04:30:00Z",
+		"90s ago": "2026-12-17T05:59:00Z", "an hour ago": "2026-12-17T05:00:00Z", "1 day, 2 hours and 3 minutes ago": "2026-12-16T03:57:00Z",
+		"２０２６－１２－０１　０１：３０": "2026-12-01T00:30:00Z", "2026\u201112\u201101 01:30": "2026-12-01T00:30:00Z", "2026–12–01 01:30 −08:00": "2026-12-01T09:30:00Z", "２h ago": "2026-12-17T04:00:00Z",
+		"in 2h": "2026-12-17T08:00:30Z", "2\u00a0h": "2026-12-17T04:00:00Z",
+	} {
+		got, err := Parse(text, f)
+		if err != nil || !got.First.Equal(at(t, want)) || !got.Last.Equal(got.First) || got.Day {
+			t.Errorf("%s: got %s to %s, %v, expected %s", text, got.First.UTC().Format(time.RFC3339Nano), got.Last.UTC(), err, want)
+		}
+	}
+}
+
+func TestATimeOfDayIsTheNearestSuch(t *testing.T) {
+	for _, c := range []struct {
+		text, now, past, future string
+	}{
+		{"02:00", "2026-12-17T06:00:00Z", "2026-12-17T01:00:00Z", "2026-12-18T01:00:00Z"},
+		{"02:00", "2026-12-17T00:30:00Z", "2026-12-16T01:00:00Z", "2026-12-17T01:00:00Z"},
+		{"02:00", "2026-12-17T01:00:00Z", "2026-12-17T01:00:00Z", "2026-12-18T01:00:00Z"},
+		{"23:59:30", "2026-12-17T06:00:00Z", "2026-12-16T22:59:30Z", "2026-12-17T22:59:30Z"},
+		{"02:30", "2026-03-29T06:00:00Z", "2026-03-28T01:30:00Z", "2026-03-30T00:30:00Z"}, // the clocks skip it that day
+		{"2026-12-10 02:00", "2026-12-17T06:00:00Z", "2026-12-10T01:00:00Z", "2026-12-10T01:00:00Z"},
+		{"2026-12-10T02:00", "2026-12-17T06:00:00Z", "2026-12-10T01:00:00Z", "2026-12-10T01:00:00Z"},
+		{"2026-12-10T02:00:00Z", "2026-12-17T06:00:00Z", "2026-12-10T02:00:00Z", "2026-12-10T02:00:00Z"},
+	} {
+		past, err := Parse(c.text, Options{Now: at(t, c.now), Zone: load(t, "Europe/Berlin")})
+		if err != nil || !past.First.Equal(at(t, c.past)) {
+			t.Errorf("the last %s at %s: %s, %v, expected %s", c.text, c.now, past.First.UTC(), err, c.past)
+		}
+		future, err := Parse(c.text, Options{Now: at(t, c.now), Zone: load(t, "Europe/Berlin"), Ahead: true})
+		if err != nil || !future.First.Equal(at(t, c.future)) {
+			t.Errorf("the next %s at %s: %s, %v, expected %s", c.text, c.now, future.First.UTC(), err, c.future)
+		}
+	}
+}
+
+func TestATimeThatIsNoneIsToldWithItsZone(t *testing.T) {
+	for zone, want := range map[*time.Location]string{time.Local: "(in this machine's time zone)", load(t, "Europe/Berlin"): "(in Europe/Berlin)"} {
+		if _, err := Parse("soon", Options{Now: time.Now(), Zone: zone}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", zone, err)
+		}
+	}
+}
+
+func TestWhatIsStillToCome(t *testing.T) {
+	f := Options{Now: at(t, now), Zone: load(t, "Europe/Berlin"), Ahead: true}
+	for text, want := range map[string]string{
+		"09:00": "2026-12-17T08:00:00Z", "07:00": "2026-12-18T06:00:00Z", "2h": "2026-12-17T08:00:30Z", "1d": "2026-12-18T06:00:30Z",
+		"tomorrow 09:00": "2026-12-18T08:00:00Z", "tomorrow": "2026-12-17T23:00:00Z", "friday 09:00": "2026-12-18T08:00:00Z", "2027-01-01": "2026-12-31T23:00:00Z",
+		"2h ago": "2026-12-17T04:00:00Z",
+	} {
+		if got, err := Parse(text, f); err != nil || !got.First.Equal(at(t, want)) {
+			t.Errorf("%s: got %s, %v, expected %s", text, got.First.UTC(), err, want)
+		}
+	}
+}
+
+func TestADayIsTheWholeOfIt(t *testing.T) {
+	f := Options{Now: at(t, now), Zone: load(t, "Europe/Berlin")}
+	for text, want := range map[string][2]string{
+		"yesterday":                    {"2026-12-15T23:00:00Z", "2026-12-16T22:59:59.999Z"},
+		"2026-10-25":                   {"2026-10-24T22:00:00Z", "2026-10-25T22:59:59.999Z"}, // 25 hours
+		"2026-12-01 UTC":               {"2026-12-01T00:00:00Z", "2026-12-01T23:59:59.999Z"},
+		"monday":                       {"2026-12-13T23:00:00Z", "2026-12-14T22:59:59.999Z"},
+		"2018-11-04 America/Sao_Paulo": {"2018-11-04T03:00:00Z", "2018-11-05T01:59:59.999Z"}, // it began at 01:00
+	} {
+		if got, err := Parse(text, f); err != nil || !got.Day || !got.First.Equal(at(t, want[0])) || !got.Last.Equal(at(t, want[1])) {
+			t.Errorf("%s: got %s to %s, %v, expected %s", text, got.First.UTC(), got.Last.UTC(), err, want)
+		}
+	}
+}
+
+func TestTheEndOfARangeLiesAfterItsBegin(t *testing.T) {
+	for _, c := range []struct{ since, text, now, want string }{
+		{"2026-12-17T05:50:00Z", "05:55", now, "2026-12-17T05:55:00Z"},
+		{"2026-12-17T05:50:00Z", "05:50", now, "2026-12-17T05:50:00Z"},
+		{"2026-12-17T05:50:00Z", "06:30", now, "2026-12-17T06:30:00Z"},
+		{"2026-12-17T05:50:00Z", "20:00", now, "2026-12-17T20:00:00Z"},
+		{"2026-12-17T05:50:00Z", "midnight", now, "2026-12-18T00:00:00Z"},
+		{"2026-12-10T05:50:00Z", "05:40", now, "2026-12-17T05:40:00Z"},
+		// Across midnight, before it, between it and the end, and after both.
+		{"2026-12-16T23:50:00Z", "00:10", "2026-12-16T23:55:00Z", "2026-12-17T00:10:00Z"},
+		{"2026-12-16T23:50:00Z", "00:10", "2026-12-17T00:05:00Z", "2026-12-17T00:10:00Z"},
+		{"2026-12-16T23:50:00Z", "00:10", now, "2026-12-17T00:10:00Z"},
+		// Reversed: the caller sees that it lies before the begin.
+		{"2026-12-17T05:50:00Z", "05:40", now, "2026-12-17T05:40:00Z"},
+		{"2026-12-16T23:50:00Z", "23:40", "2026-12-17T00:05:00Z", "2026-12-16T23:40:00Z"},
+		{"2026-12-18T09:00:00Z", "08:00", now, "2026-12-18T08:00:00Z"},
+		{"2026-12-16T06:05:00Z", "05:55", now, "2026-12-16T05:55:00Z"},
+		// A night, and the same typed before it is over.
+		{"2026-12-16T16:00:00Z", "06:00", now, "2026-12-17T06:00:00Z"},
+		{"2026-12-16T16:00:00Z", "06:00", "2026-12-16T17:00:00Z", "2026-12-16T06:00:00Z"},
+	} {
+		got, err := Parse(c.text, Options{Now: at(t, c.now), Zone: time.UTC, Since: at(t, c.since)})
+		if err != nil || !got.First.Equal(at(t, c.want)) {
+			t.Errorf("from %s to %s at %s: got %s, %v, expected %s", c.since, c.text, c.now, got.First.UTC(), err, c.want)
+		}
+	}
+}
+
+func TestWhatHasSeveralMeaningsShowsThem(t *testing.T) {
+	machine(t, "America/Chicago")
+	for _, c := range []struct{ text, zone, want string }{
+		{"01/02/2026", "Europe/Berlin", "2026-01-02 or 2026-02-01"},
+		{"01/02/2026 02:00", "Europe/Berlin", "2026-01-02T02:00+01:00 or 2026-02-01T02:00+01:00"},
+		{"2026-10-25 02:30", "Europe/Berlin", "2026-10-25T02:30+02:00 or 2026-10-25T02:30+01:00"},
+		{"02:00 IST", "Europe/Berlin", "2026-12-17T02:00+05:30 or 2026-12-17T02:00+02:00 or 2026-12-17T02:00+01:00"},
+		{"02:00 CST", "Asia/Shanghai", "2026-12-16T02:00-06:00 or 2026-12-17T02:00+08:00"},
+		{"thursday 02:00", "Europe/Berlin", "2026-12-10T02:00+01:00 or 2026-12-17T02:00+01:00"},
+	} {
+		_, err := Parse(c.text, Options{Now: at(t, now), Zone: load(t, c.zone)})
+		if want := `"` + c.text + `" can mean ` + c.want + ": write the one that you mean"; err == nil || err.Error() != want {
+			t.Errorf("%s: got %v", c.text, err)
+		}
+	}
+}
+
+func TestWhatIsNoTimeIsToldWhy(t *testing.T) {
+	f := Options{Now: at(t, now), Zone: load(t, "Europe/Berlin")}
+	for text, want := range map[string]string{
+		"": "is empty", "  ": "is empty", "25:00": "a day ends at 23:59:59", "2026-13-01 02:00": "no such day", "30 Feb 2026": "no such day", "2": "2 alone can be 2:00, 2h or 2d", "0930": "930 alone can be 9:30, 930h or 930d", "90": "90 alone can be 90h or 90d",
+		"1M": "m for minutes", "2 months": "no fixed length", "2 parsecs": `"parsecs"`, "monday 2026-12-17": "2026-12-17 is a Thursday",
+		"2026-03-29 02:30": "the clocks of Europe/Berlin skip it on 2026-03-29", "2026-07-01 02:00 CET": "Europe/Berlin has no CET on 2026-07-01",
+		"02:00 XYZ": `nothing is called "XYZ"`, "someday": `nothing is called "someday"`, "UTC": "no day and no time of day", "13pm": "there is no 13pm",
+		"02:00 03:00": "two times of day", "yesterday 2026-12-01": "two days", "2026-12-17 02:00 CET (02:00 UTC)": "is another time", "never": `"never"`,
+		"300y": "no fixed length", "400000d ago": "292 years", "noon\x1b[2J": `\x1b[2J`, "02:00 +15:00": "from UTC", "02:00 ../../etc/passwd": "nothing is called",
+	} {
+		got, err := Parse(text, f)
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\x1b") {
+			t.Errorf("%q: got %s, %v, expected %s", text, got.First, err, want)
+		}
+	}
+}
+
+// Whatever solotick prints of a time can be typed, wherever it is read.
+func TestWhatIsPrintedCanBeTyped(t *testing.T) {
+	zones := []string{"UTC", "Europe/Berlin", "America/New_York", "Asia/Kolkata", "Asia/Shanghai", "Australia/Lord_Howe", "America/Sao_Paulo", "Europe/Dublin", "Asia/Kathmandu", "Pacific/Apia", "Africa/Casablanca", "Pacific/Guam"}
+	before := time.Local
+	defer func() { time.Local = before }()
+	rapid.Check(t, func(r *rapid.T) {
+		zone := load(t, rapid.SampledFrom(zones).Draw(r, "zone"))
+		time.Local = load(t, rapid.SampledFrom(zones).Draw(r, "machine"))
+		moment := time.Unix(rapid.Int64Range(1_700_000_000, 2_000_000_000).Draw(r, "seconds"), 0)
+		if rapid.Bool().Draw(r, "minute") {
+			moment = moment.Truncate(time.Minute)
+		}
+		f := Options{Now: moment.Add(time.Duration(rapid.Int64Range(0, 1e6).Draw(r, "later")) * time.Second), Zone: zone, Ahead: rapid.Bool().Draw(r, "ahead")}
+		for _, text := range []string{show.Moment(moment, zone), moment.In(zone).Format(time.RFC3339), moment.UTC().Format(time.RFC3339Nano), moment.UTC().String()} {
+			if got, err := Parse(text, f); err != nil || !got.First.Equal(moment) {
+				r.Fatalf("%s: got %s, %v, expected %s", text, got.First.In(zone), err, moment.In(zone))
+			}
+		}
+		length := time.Duration(rapid.Int64Range(0, 1e7).Draw(r, "length")) * time.Second
+		text := show.Span(length)
+		if got, err := Length(text); err != nil || show.Span(got) != text {
+			r.Fatalf("%s: got %s, %v", text, got, err)
+		}
+		if got, err := Length(length.String()); err != nil || got != length {
+			r.Fatalf("%s: got %s, %v", length, got, err)
+		}
+	})
+}
+
+// An age that was shown means what was that old, also when it is typed a moment later.
+func TestAnAgeLeadsBackToItsTime(t *testing.T) {
+	rapid.Check(t, func(r *rapid.T) {
+		tick := time.UnixMilli(rapid.Int64Range(1_700_000_000_000, 2_000_000_000_000).Draw(r, "tick"))
+		age := time.Duration(rapid.Int64Range(1000, 1e9).Draw(r, "age")) * time.Millisecond
+		later := time.Duration(rapid.Int64Range(0, 20_000).Draw(r, "later")) * time.Millisecond
+		text := show.Ago(tick.Add(age), tick)
+		got, err := Parse(text, Options{Now: tick.Add(age + later), Zone: time.UTC})
+		if err != nil {
+			r.Fatalf("%s: %v", text, err)
+		}
+		shown := time.Second // to which the age is
+		if age >= time.Hour {
+			shown = time.Minute
+		}
+		if age >= 24*time.Hour {
+			shown = time.Hour
+		}
+		if from, to := got.First.Sub(tick), got.First.Add(got.Within).Sub(tick); to <= 0 || from > later+shown {
+			r.Fatalf("%s means what lies %s to %s after the tick", text, from, to)
+		}
+	})
+}
+
+// A reading that an error shows has one meaning.
+func FuzzParse(f *testing.F) {
+	for _, text := range []string{"2026-12-17 02:00 CET (01:00 UTC)", "yesterday 9:30 pm", "1h 30m ago", "01/02/2026 02:00 IST", "Thu Dec 17 01:00:00 UTC 2026", "in 2 days", "((", "9" + strings.Repeat("0", 400) + "d"} {
+		f.Add(text, int64(1_766_000_000), false)
+	}
+	zone := load(f, "Europe/Berlin")
+	f.Fuzz(func(t *testing.T, text string, unix int64, ahead bool) {
+		how := Options{Now: time.Unix(unix%4_000_000_000, 0), Zone: zone, Ahead: ahead}
+		got, err := Parse(text, how)
+		if err == nil && (got.First.IsZero() || got.Last.Before(got.First)) {
+			t.Errorf("%q: %s to %s", text, got.First, got.Last)
+		}
+		if open, is := err.(*AmbiguousError); is { //nolint:errorlint // it is never wrapped
+			for _, one := range open.Times {
+				if again, err := Parse(one.String(), how); err != nil || !again.First.Equal(one.First) {
+					t.Errorf("%q: its reading %s is %s, %v", text, one, again.First, err)
+				}
+			}
+		}
+	})
+}
