@@ -7,8 +7,8 @@ LINT := go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 # The race detector needs a C compiler that Go can use.
 RACE := $(shell CGO_ENABLED=1 go env CC >/dev/null 2>&1 && command -v $$(go env CC) >/dev/null 2>&1 && echo -race)
 
-# How a function is built: static, without paths and build ids, so that the
-# same source gives the same bytes wherever it is built.
+# Builds for Lambda are static and reproducible. Local builds use Go's default flags,
+# so that they share the build cache with `go build` and `go test`.
 FUNCTION := CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags lambda.norpc -ldflags='-s -w -buildid='
 JOBS := $(filter-out shop,$(notdir $(patsubst %/main.go,%,$(wildcard functions/*/main.go))))
 
@@ -18,20 +18,20 @@ help: ## list the targets
 
 .PHONY: demo
 demo: functions-local ## watch real function processes run a scheduled job alone (ARGS=--without-fencing: see it go wrong)
-	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o dist/solotick ./cmd/solotick # the functions' flags: what both need is compiled once
+	@go build -o dist/solotick ./cmd/solotick
 	@dist/solotick up --scenario --functions dist/local $(ARGS)
 
 # With a short lease, a slow network and small pages there is something to see.
 SPEED ?= 30
 .PHONY: up
 up: ## play with the jobs on a page of your own, until Ctrl-C (SPEED=1: as in production; ARGS=--listen=127.0.0.1:0: on a free port)
-	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o dist/solotick ./cmd/solotick
+	@go build -o dist/solotick ./cmd/solotick
 	@dist/solotick up --speed $(SPEED) --lease 5s --slow 400ms --page 5 --listen 127.0.0.1:7070 $(ARGS)
 
 .PHONY: functions-local
 functions-local: ## build every function for this machine, and the careless one of the demo
-	@for job in $(JOBS); do $(FUNCTION) -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
-	@$(FUNCTION) -o dist/local/careless/bootstrap ./internal/dev/scenario/careless
+	@for job in $(JOBS); do go build -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
+	@go build -o dist/local/careless/bootstrap ./internal/dev/scenario/careless
 
 # Many tests wait, so twice as many packages as there are processors are tested at a time.
 # `make lint` vets the code.
@@ -101,7 +101,7 @@ test-postgres: ## the SQL guards on a real PostgreSQL, which is installed where 
 invoke: export EVENT := $(EVENT)
 invoke: ## run a job's function once (JOB=order-sweeper EVENT=rule, or JSON, or a file); STAGE=dev: the deployed one
 	@test -f 'functions/$(JOB)/main.go' || { echo "JOB is '$(JOB)': expected one of $(JOBS), such as: make invoke JOB=$(firstword $(JOBS))"; exit 2; }
-	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o dist/solotick ./cmd/solotick
+	@go build -o dist/solotick ./cmd/solotick
 ifeq ($(filter-out file undefined,$(origin STAGE)),)
 	@dist/solotick invoke $(JOB) $(ARGS) "$$EVENT"
 else
@@ -174,7 +174,7 @@ destroy: node_modules ## remove the dev stack
 
 .PHONY: e2e
 e2e: node_modules ## deploy the stack to an emulator of AWS and see it work; installs that and the runtimes' clients into .cache, which needs Python
-	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o dist/solotick ./cmd/solotick
+	@go build -o dist/solotick ./cmd/solotick
 	AUTH=true .ci/with-runtimes .ci/with-ministack go -C infra test -tags e2e -count=1 -v $(ARGS) ./e2e
 
 .PHONY: e2e-cdk
