@@ -71,14 +71,24 @@ func (e *pausedError) Error() string {
 // only when runs begin again. What is no pause at all refuses too: the path
 // leads nowhere then, and the comparison is false.
 func requireNotPaused(add *lockkit.Addition, now time.Time) {
-	const notPaused = "attribute_not_exists(#paused) OR #paused.#until <= :now"
-	if add.Condition == "" {
-		add.Condition = notPaused
-	} else { // DynamoDB takes no parentheses that are not needed
-		add.Condition = "(" + add.Condition + ") AND (" + notPaused + ")"
-	}
+	addCondition(add, "attribute_not_exists(#paused) OR #paused.#until <= :now")
 	add.Names["#paused"], add.Names["#until"] = lockkit.AttrPaused, wire.KeyUntil
 	add.Values[":now"] = attribute.Number(now.UnixMilli())
+}
+
+// requireNotStopped makes a write fail if the holder of token was asked to stop.
+func requireNotStopped(add *lockkit.Addition, token int64) {
+	addCondition(add, "attribute_not_exists(#stop.#token) OR #stop.#token <> :token")
+	add.Names["#stop"], add.Names["#token"] = lockkit.AttrStop, wire.KeyToken
+	add.Values[":token"] = attribute.Number(token)
+}
+
+// addCondition joins a condition to a write with AND. DynamoDB rejects redundant parentheses.
+func addCondition(add *lockkit.Addition, condition string) {
+	if add.Condition != "" {
+		condition = "(" + add.Condition + ") AND (" + condition + ")"
+	}
+	add.Condition = condition
 }
 
 // checkPaused is the judgement of an item by requireNotPaused's condition.

@@ -85,7 +85,7 @@
 //     of a crashed run (TestGuaranteeSkipAtOnceWatchesWhatMayBeARetry).
 //   - A paused job does not run (TestGuaranteePausedJobDoesNotRun): the acquire's
 //     own condition refuses it, for people's invokes too.
-//   - The work's ctx of a run that is asked to stop ends at its next renewal. The run does
+//   - The work's ctx of a run that is asked to stop ends at its next heartbeat or Checkpoint. The run does
 //     not complete its tick (TestGuaranteeStopEndsTheWork), and writes nothing more by Commit
 //     or Checkpoint (TestGuaranteeStoppedRunCompletesNothing). Other runs go on
 //     (TestStopForAnotherTokenIsNoStop).

@@ -72,7 +72,7 @@ func (e *runExtension) Add(w lockkit.Write) lockkit.Addition {
 	case lockkit.VerbAcquire:
 		return e.addToAcquire(w)
 	case lockkit.VerbTransact:
-		return e.transactions.add()
+		return e.transactions.add(w.Token)
 	case lockkit.VerbRenew:
 		return e.addToRenewal(w)
 	case lockkit.VerbRelease:

@@ -175,9 +175,7 @@ func (e *runExtension) addToRenewal(w lockkit.Write) lockkit.Addition {
 	if !e.interval.tick.IsZero() {
 		e.completeTick(&add)
 	}
-	add.Condition = "attribute_not_exists(#stop.#token) OR #stop.#token <> :token"
-	add.Names["#stop"], add.Names["#token"] = lockkit.AttrStop, wire.KeyToken
-	add.Values[":token"] = attribute.Number(w.Token)
+	requireNotStopped(&add, w.Token)
 	requireNotPaused(&add, w.Sent)
 	return add
 }

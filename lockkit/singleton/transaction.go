@@ -197,16 +197,20 @@ func (t *transactions) end(tx *transaction, err error) {
 
 // add is what the call under way adds to the renewal that is the first action of its
 // transaction. The extension's mutex is held, as it is for explainRefusal, wasApplied and see.
-func (t *transactions) add() lockkit.Addition {
-	tx := t.call
-	if tx == nil {
-		return lockkit.Addition{}
+func (t *transactions) add(token int64) lockkit.Addition {
+	add, tx, covers := newAddition(), t.call, &t.ext.interval
+	// A successful transaction postpones the heartbeat and returns no item. Only a failed
+	// condition shows a stop request to a run that sends transactions frequently.
+	if !t.committing() && (tx != nil || t.ext.stop == nil) {
+		requireNotStopped(&add, token)
+	}
+	if tx == nil { // the handler called Lease.Transact directly
+		return add
 	}
 	tx.sent = true
-	add, covers := newAddition(), &t.ext.interval
 	// A request that was cancelled may still arrive once more, late, be it of this
 	// call or of one before that failed. Only one of them is ever applied.
-	add.Condition = "attribute_not_exists(#step) OR #step <= :known"
+	addCondition(&add, "attribute_not_exists(#step) OR #step <= :known")
 	add.Values[":known"] = attribute.Number(t.known)
 	set(&add, lockkit.AttrStep, attribute.Number(tx.step))
 	switch {
@@ -218,7 +222,7 @@ func (t *transactions) add() lockkit.Addition {
 				older += " OR #tick = :invalid"
 				add.Values[":invalid"] = invalid
 			}
-			add.Condition = "(" + add.Condition + ") AND (" + older + ")"
+			addCondition(&add, older)
 		}
 		t.ext.completeTick(&add)
 	case covers.ownsCursor:
@@ -253,6 +257,8 @@ func (t *transactions) explainRefusal(item lockkit.Item) error {
 		return fmt.Errorf("attribute %s of the lock's item is %d, and this run's own count is %d: somebody else has changed it", lockkit.AttrStep, step, tx.step)
 	case step > t.known:
 		return errAppliedLate
+	case t.ext.stop != nil:
+		return fmt.Errorf("%w %s", ErrStopped, t.ext.stop)
 	}
 	if tx.commit && !covers.tick.IsZero() && !covers.rerun {
 		done, err := doneTick(item)
