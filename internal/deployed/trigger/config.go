@@ -1,0 +1,160 @@
+// Package trigger has the rules for an adopted function: one that runs behind the wrapper and
+// keeps its own triggers, events and responses. The rules decide which events take which lock,
+// and with which lease. They do no I/O, so tools can predict what a deployed wrapper will do.
+//
+// A function is adopted unless SOLOTICK_SPEC names a job, as the template and the construct do.
+package trigger
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+const (
+	// InputsVariable lists the constant inputs that take a lock, as a JSON array.
+	InputsVariable = "SOLOTICK_INPUTS"
+	// NameVariable replaces the function's ARN in lock names.
+	NameVariable = "SOLOTICK_LOCK_NAME"
+	// DefaultResource is the name of the lock table and the event bus if no table is configured.
+	DefaultResource = "solotick"
+
+	// initAllowance is the part of the smallest timeout that is left for initialization, which
+	// Lambda repeats inside the invocation that follows a crash.
+	initAllowance = 2 * time.Second
+)
+
+// Config is the wrapper's configuration. The zero value is an adopted function with no variables.
+type Config struct {
+	// Settings is the content of SOLOTICK_SPEC, without defaults.
+	Settings job.Spec
+	// Name is the value of [NameVariable].
+	Name string
+
+	inputs []any
+}
+
+// Load reads and validates a function's environment variables.
+func Load(getenv func(string) string) (Config, error) {
+	c := Config{Name: getenv(NameVariable)}
+	var err error
+	if text := getenv(describe.Spec); text != "" {
+		if c.Settings, err = describe.ReadSpec(job.Spec{}, text); err != nil {
+			return c, err
+		}
+		if err := c.validateSettings(); err != nil {
+			return c, fmt.Errorf("%s is %q: %w", describe.Spec, text, err)
+		}
+	}
+	inputs := getenv(InputsVariable)
+	if !c.Adopted() && (inputs != "" || c.Name != "") {
+		return c, fmt.Errorf("%s and %s cannot be used if %s has a name: remove the name to keep the function's own triggers", InputsVariable, NameVariable, describe.Spec)
+	}
+	if c.Name != "" {
+		if err := (job.Spec{Name: c.Name}).Validate(); err != nil {
+			return c, fmt.Errorf("invalid %s: %w", NameVariable, err)
+		}
+	}
+	if inputs != "" {
+		value, _ := decode([]byte(inputs))
+		var ok bool
+		if c.inputs, ok = value.([]any); !ok {
+			return c, fmt.Errorf(`invalid %s %q: must be a JSON array of inputs, such as [{"report": "daily"}]`, InputsVariable, inputs)
+		}
+	}
+	return c, nil
+}
+
+func (c Config) validateSettings() error {
+	s := c.Settings
+	if s.Policy == job.Queue {
+		return errors.New(`the policy "queue" is not supported, because a queued tick has no event: choose "wait"`)
+	}
+	if c.Adopted() {
+		s.Name, s.Timeout = "function", 0 // each invocation supplies both
+	}
+	return s.Validate()
+}
+
+// Adopted reports whether the function keeps its own triggers. If not, every event is a run of
+// the job in Settings, and the other methods do not apply.
+func (c Config) Adopted() bool { return c.Settings.Name == "" }
+
+// Skips reports whether the user chose a policy that drops ticks without an error.
+func (c Config) Skips() bool { return cmp.Or(c.Settings.Policy, job.Wait) != job.Wait }
+
+// LockName returns FUNCTION[#alias/ALIAS][#TRIGGER] for an invoked ARN and an [Event.Trigger].
+// FUNCTION is Name or the unqualified ARN. Versions share a lock, so that it survives a deploy.
+func (c Config) LockName(invokedARN, trigger string) string {
+	const unqualified = 7 // arn:partition:lambda:region:account:function:name
+	parts := strings.Split(invokedARN, ":")
+	name := cmp.Or(c.Name, strings.Join(parts[:min(len(parts), unqualified)], ":"))
+	if len(parts) > unqualified {
+		if q := parts[unqualified]; !strings.HasPrefix(q, "$") && strings.Trim(q, "0123456789") != "" {
+			name += "#alias/" + q
+		}
+	}
+	if trigger != "" {
+		name += "#" + trigger
+	}
+	return name
+}
+
+// TimeoutError reports a function timeout that is too short for the lock.
+type TimeoutError struct{ Timeout, Min time.Duration }
+
+// Error names the smallest timeout that works.
+func (e *TimeoutError) Error() string {
+	if e.Min > job.MaxTimeout {
+		return fmt.Sprintf("the settings in %s need a timeout of %s, but Lambda allows %s: shorten the lease or the work time", describe.Spec, e.Min, job.MaxTimeout)
+	}
+	return fmt.Sprintf("a timeout of %s is too short to take over and release the lock: set the function's timeout to at least %d seconds", e.Timeout, e.Min/time.Second)
+}
+
+// MinTimeout returns the smallest safe function timeout: 6 seconds with the default settings.
+func (c Config) MinTimeout() time.Duration {
+	timeout := job.MinTimeout
+	for !fits(c.derive(timeout)) {
+		timeout += time.Second
+	}
+	return timeout + initAllowance
+}
+
+// Spec returns the settings of a lock for a function's configured timeout. It returns a
+// [TimeoutError] if the timeout is below [Config.MinTimeout].
+func (c Config) Spec(lock string, timeout time.Duration) (job.Spec, error) {
+	if least := c.MinTimeout(); timeout < least {
+		return job.Spec{}, &TimeoutError{Timeout: timeout, Min: least}
+	}
+	return c.SpecWithin(lock, timeout)
+}
+
+// SpecWithin is like [Config.Spec], but takes the time that an invocation has left. Lambda does
+// not tell a function its timeout, and initialization may have used part of it.
+func (c Config) SpecWithin(lock string, left time.Duration) (job.Spec, error) {
+	s := c.derive(min(left.Round(time.Second), job.MaxTimeout))
+	if !fits(s) {
+		return job.Spec{}, &TimeoutError{Timeout: s.Timeout, Min: c.MinTimeout()}
+	}
+	s.Name = lock
+	return s, nil
+}
+
+// derive fills in the settings that the user omitted.
+func (c Config) derive(timeout time.Duration) job.Spec {
+	s := c.Settings
+	s.Timeout = timeout
+	s.Policy = cmp.Or(s.Policy, job.Wait)
+	s.Lease = cmp.Or(s.Lease, min(max((timeout/3).Truncate(time.Second), job.MinLease), job.DefaultLease))
+	s.Reserve = cmp.Or(s.Reserve, min(max((timeout/15).Truncate(time.Millisecond), time.Second), job.DefaultReserve))
+	// Failing a tick before it starts is safer than killing a handler that waited too long.
+	s.WorkTime = cmp.Or(s.WorkTime, max(min(timeout/2, timeout-s.Overhead()).Truncate(time.Second), job.MinWork))
+	return s
+}
+
+func fits(s job.Spec) bool { return s.Overhead()+s.WorkTime <= s.Timeout }

@@ -1,0 +1,182 @@
+package trigger
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+)
+
+// Guarantee is what the wrapper ensures for an event.
+type Guarantee string
+
+// The guarantees, from weakest to strongest.
+const (
+	Unlocked    Guarantee = "unlocked"      // the event passes through without the lock or the fence
+	OneAtATime  Guarantee = "one at a time" // runs do not overlap, but a repeated event runs again
+	OncePerTick Guarantee = "once per tick" // in addition, a completed tick does not run again
+)
+
+// Event is a classified invocation payload.
+type Event struct {
+	Guarantee Guarantee
+	// Trigger identifies the sender: "rule/NAME", "schedule/GROUP/NAME" or "input/HASH". It is
+	// empty for an event that has only a tick.
+	Trigger string
+	// Tick is zero unless Guarantee is OncePerTick.
+	Tick events.Tick
+}
+
+// keyword starts a placeholder that EventBridge Scheduler replaces in each delivery.
+const keyword = "<aws.scheduler."
+
+// Classify decides how the wrapper handles a payload, as delivered to the function. Key order
+// and white space do not matter. A payload that it does not recognize is [Unlocked].
+func (c Config) Classify(payload []byte) Event {
+	// EventBridge cannot send more, and decoding a large batch would cost the function memory.
+	const maxScheduled = 1 << 20
+	if len(payload) > maxScheduled {
+		return Event{Guarantee: Unlocked}
+	}
+	value, ok := decode(payload)
+	if !ok {
+		return Event{Guarantee: Unlocked}
+	}
+	fields, _ := value.(map[string]any)
+	event := classifyFields(maps.Clone(fields))
+	for _, input := range c.inputs {
+		// A time in a constant input is not a tick: every later delivery would be a duplicate.
+		if matches(input, value) && (event.Guarantee == Unlocked || bytes.Equal(encode(input), encode(value))) {
+			return Event{Guarantee: OneAtATime, Trigger: inputName(encode(input))}
+		}
+	}
+	return event
+}
+
+// classifyFields removes the fields that describe the delivery. The remaining fields describe
+// the work, so events that differ in them are not duplicates and get different locks.
+func classifyFields(fields map[string]any) Event {
+	event := Event{Guarantee: OncePerTick}
+	var due string
+	if source := fields["source"]; fields["detail-type"] == "Scheduled Event" && (source == "aws.events" || source == "aws.scheduler") {
+		due, _ = fields["time"].(string)
+		event.Trigger, event.Tick = takeEnvelope(fields)
+	} else if due, _ = fields["tick"].(string); parseTime(due).IsZero() {
+		return Event{Guarantee: Unlocked}
+	} else {
+		event.Tick = takeTick(fields)
+	}
+	if event.Tick.Time = parseTime(due); event.Tick.Time.IsZero() { // such as the console's sample event
+		return Event{Guarantee: OneAtATime, Trigger: event.Trigger}
+	}
+	if len(fields) > 0 {
+		input := inputName(bytes.ReplaceAll(encode(fields), []byte(due), nil))
+		event.Trigger = strings.TrimPrefix(event.Trigger+"/"+input, "/")
+	}
+	return event
+}
+
+// takeEnvelope consumes the event of a rule or schedule that has no input.
+func takeEnvelope(fields map[string]any) (trigger string, tick events.Tick) {
+	tick.Source = events.KindRule
+	if fields["source"] == "aws.scheduler" {
+		tick.Source = events.KindSchedule
+	}
+	tick.ID, _ = fields["id"].(string)
+	if resources, _ := fields["resources"].([]any); len(resources) > 0 {
+		arn, _ := resources[0].(string)
+		trigger = arn[strings.LastIndexByte(arn, ':')+1:]
+	}
+	for _, name := range []string{"version", "id", "detail-type", "source", "account", "time", "region", "resources"} {
+		delete(fields, name)
+	}
+	if detail := string(encode(fields["detail"])); detail == `{}` || detail == `"{}"` { // Scheduler sends a string
+		delete(fields, "detail")
+	}
+	return trigger, takeForce(fields, tick)
+}
+
+// takeTick consumes the fields of [events.ScheduleInput] or of a manual run.
+func takeTick(fields map[string]any) events.Tick {
+	delete(fields, "tick")
+	tick := events.Tick{Source: events.KindSchedule}
+	if tick.ID, _ = fields["execution_id"].(string); tick.ID == "" {
+		return takeForce(fields, tick)
+	}
+	delete(fields, "execution_id")
+	attempt, _ := fields["attempt"].(string)
+	if n, err := strconv.Atoi(attempt); err == nil && n > 0 {
+		tick.Attempt = n
+		delete(fields, "attempt")
+	}
+	return tick
+}
+
+// takeForce consumes the fields that request a rerun.
+func takeForce(fields map[string]any, tick events.Tick) events.Tick {
+	if force, _ := fields["force"].(bool); !force {
+		return tick
+	}
+	delete(fields, "force")
+	since, _ := fields["since"].(string)
+	tick = events.Tick{Source: events.KindManual, Force: true, Since: parseTime(since)}
+	if !tick.Since.IsZero() {
+		delete(fields, "since")
+	}
+	return tick
+}
+
+// parseTime returns the zero time unless text is an RFC 3339 time after the Unix epoch.
+func parseTime(text string) time.Time {
+	t, err := time.Parse(time.RFC3339, text)
+	if err != nil || t.UnixMilli() <= 0 {
+		return time.Time{}
+	}
+	return t.UTC().Truncate(time.Millisecond)
+}
+
+// matches compares a declared input with a delivered value. Scheduler's keywords match any text.
+func matches(input, value any) bool {
+	switch input := input.(type) {
+	case map[string]any:
+		object, ok := value.(map[string]any)
+		return ok && maps.EqualFunc(input, object, matches)
+	case []any:
+		list, ok := value.([]any)
+		return ok && slices.EqualFunc(input, list, matches)
+	case string:
+		if text, ok := value.(string); ok && strings.Contains(input, keyword) {
+			literals := regexp.MustCompile(regexp.QuoteMeta(keyword)+`[a-z-]+>`).Split(input, -1)
+			for i, literal := range literals {
+				literals[i] = regexp.QuoteMeta(literal)
+			}
+			matched, err := regexp.MatchString("^"+strings.Join(literals, ".+")+"$", text)
+			return err == nil && matched
+		}
+	}
+	return input == value
+}
+
+// decode parses one JSON value without rounding its numbers.
+func decode(data []byte) (value any, ok bool) {
+	d := json.NewDecoder(bytes.NewReader(data))
+	d.UseNumber()
+	ok = json.Valid(data) && d.Decode(&value) == nil
+	return value, ok
+}
+
+// encode returns the canonical form of a decoded value. Stored lock names depend on it.
+func encode(value any) []byte {
+	data, _ := json.Marshal(value) //nolint:errchkjson // the value was decoded from JSON
+	return data
+}
+
+func inputName(canonical []byte) string { return fmt.Sprintf("input/%.8x", sha256.Sum256(canonical)) }
