@@ -33,10 +33,11 @@ const (
 	AttrRun     = "run"     // M, record of the run that holds the lock
 	AttrPrev    = "prev"    // M, record of the run before
 	AttrTick    = "tick"    // N, Unix ms, the last completed tick
+	AttrStart   = "t0"      // N, Unix ms, the start of the first interval; ignored once a tick is completed
 	AttrGap     = "gap"     // N, the newest time that no run of the job covers: two Unix times in seconds, ten digits each
 	AttrPending = "pending" // N, Unix ms, a tick that waits for the holder
 	AttrStep    = "step"    // N, counts the transactions of a job
-	AttrCursor  = "cursor"  // M {tick N, data S}, where a long job goes on
+	AttrCursor  = "cursor"  // M {tick N, data S, since N, gap N}, where a started interval resumes
 	AttrStop    = "stop"    // M {token N, tick N}, asks one holder to stop
 	AttrPaused  = "paused"  // M {id, by, at, why, until}, refuses every run
 )
@@ -53,7 +54,7 @@ const (
 func reserved() []string {
 	return []string{
 		AttrType, AttrOwner, AttrVersion, AttrFence, AttrLease, AttrHolder, AttrAt, AttrUntil,
-		AttrRun, AttrPrev, AttrTick, AttrGap, AttrPending, AttrStep, AttrCursor, AttrStop, AttrPaused,
+		AttrRun, AttrPrev, AttrTick, AttrStart, AttrGap, AttrPending, AttrStep, AttrCursor, AttrStop, AttrPaused,
 	}
 }
 

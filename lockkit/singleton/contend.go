@@ -9,6 +9,7 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/standstill"
 	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
 // errWatched is the cause of a wait that went past the holder's whole lease and
@@ -27,6 +28,7 @@ type contender struct {
 	timeout *standstill.Timer       // of the wait; nil for a patient policy, and until the lock is seen as held
 	lease   time.Duration           // of the first holder that was seen; 0: none was
 	seen    time.Time               // when it was
+	item    lockkit.Item            // as last observed
 }
 
 // contend acquires the job's lock, or returns the outcome that kept it from that. A tick that
@@ -57,6 +59,7 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 		return lease, "", nil
 	case isDone:
 		inv.res.DoneTick = done.done
+		inv.warnIfShared(done.item)
 		return nil, done.outcome(), nil
 	case isPaused:
 		inv.res.Paused = new(Pause(paused.pause))
@@ -73,6 +76,7 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 		case outcome.Err():
 			return nil, outcome, fmt.Errorf("%w: %w", why, err)
 		case outcome != "":
+			inv.warnIfShared(c.item)
 			return nil, outcome, nil
 		}
 	}
@@ -97,8 +101,19 @@ func (c *contender) onHeld(ctx context.Context, s lockkit.Sighting) (giveUp bool
 	// Since when it holds is noted too, where its record tells: whoever asks later why the
 	// tick was not run finds the records of later runs on the item.
 	run, _ := holderRun(s)
+	c.item = s.Item
 	c.res.setHolder(s.Holder, run.Started)
 	return !early && c.policy.onHeld(ctx, s) // what was seen before the wait is old
+}
+
+// warnIfShared warns a run that did not get its tick if another function completed the
+// job's last run. Two stages that share a table and a job name take each other's ticks.
+func (inv *invocation) warnIfShared(item lockkit.Item) {
+	prev, _ := wire.ReadRecord(item[lockkit.AttrPrev])
+	if own := inv.ext.request.function; own != "" && prev.Function != "" && prev.Function != own {
+		inv.res.warn(fmt.Sprintf("another function, %q, completed tick %s of this job in table %q: if %q belongs to a separate deployment, give it a different job name or lock table",
+			prev.Function, prev.Tick.Format(time.RFC3339Nano), inv.locks.Table(), own))
+	}
 }
 
 // pollEarly returns how soon to look at the holder again; 0: at its next renewal, as lockkit

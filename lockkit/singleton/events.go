@@ -44,6 +44,7 @@ type outbox struct {
 
 	began   time.Time // the run
 	runID   string
+	started string // the last run ID whose start was published
 	unsent  []events.Detail
 	sending sync.WaitGroup // calls beside the work
 	stops   []context.CancelCauseFunc
@@ -69,10 +70,13 @@ func (o *outbox) publishStarted(ctx context.Context, r *Result) {
 	}
 	details := o.unsent
 	o.unsent = nil
-	details = append(details, events.RunStarted{
-		Header: o.header(r, time.Now()), Began: o.began, TickSource: r.Source, Attempt: r.Attempt, Forced: r.Forced,
-		Since: r.Since, RunsTick: r.RunsTick, Queued: r.Queued, LogStream: o.logStream,
-	})
+	if o.started != o.runID { // a run starts once, even if it finishes a backlog first
+		o.started = o.runID
+		details = append(details, events.RunStarted{
+			Header: o.header(r, time.Now()), Began: o.began, TickSource: r.Source, Attempt: r.Attempt, Forced: r.Forced,
+			Since: r.Since, RunsTick: r.RunsTick, Queued: r.Queued, LogStream: o.logStream,
+		})
+	}
 	ctx, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	o.stops = append(o.stops, stop)
 	o.sending.Go(func() {
@@ -118,6 +122,18 @@ func (o *outbox) runEnded(r *Result) {
 	}
 	o.unsent = append(o.unsent, d)
 	o.runID = newRunID(now) // of the next tick under the same lease
+}
+
+// backlogEnded makes the events of a completed backlog. They get a separate run ID, because
+// the delivered tick's run has not ended.
+func (o *outbox) backlogEnded(r *Result) {
+	if o == nil {
+		return
+	}
+	delivered := o.runID
+	o.runID = newRunID(o.began)
+	o.runEnded(r)
+	o.runID = delivered
 }
 
 // newRunID returns an id that sorts behind those of the runs that began before, so

@@ -40,8 +40,9 @@ type runExtension struct {
 	// is another's.
 	doneSince time.Time
 
-	expired  time.Time // the newest tick that waited and was too old when its turn came
-	handover *handover // the renewal under way from one tick to the next
+	expired  time.Time    // the newest tick that waited and was too old when its turn came
+	handover *handover    // the renewal under way from one tick to the next
+	rejected lockkit.Item // the item whose stop or pause rejected a handover
 }
 
 // ending is what the release is to write.
@@ -156,6 +157,7 @@ func (e *runExtension) addToAcquire(w lockkit.Write) lockkit.Addition {
 	add.Names["#prev"] = lockkit.AttrPrev
 	add.Values[":none"] = &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{}}
 	remove(&add, lockkit.AttrStop) // it was addressed to a holder who is gone
+	e.proposeStart(&add)
 	if e.once() {
 		newest, err := newestTick(e.tick, w.Seen, e.spec, e.clock, e.began)
 		if err != nil { // explainRefusedAcquire has said so, or will
@@ -186,7 +188,7 @@ func (e *runExtension) explainRefusedAcquire(item lockkit.Item) error {
 			return err
 		}
 		if !done.IsZero() && !done.Before(newest) {
-			return &doneError{tick: e.tick.Time, done: done}
+			return &doneError{tick: e.tick.Time, done: done, item: item}
 		}
 	}
 	return checkPaused(item, time.Now())
@@ -215,11 +217,14 @@ func (e *runExtension) addToRelease(w lockkit.Write) lockkit.Addition {
 	add := newAddition()
 	remove(&add, lockkit.AttrRun)
 	if e.ending.restores {
+		e.withdrawStart(&add)
 		return add
 	}
 	set(&add, lockkit.AttrPrev, e.endedRecord(w.Owner).Value())
 	if e.completes() {
 		e.completeTick(&add)
+	} else if e.ending.outcome != Completed {
+		e.settleStart(&add)
 	}
 	if e.ending.takesNext {
 		e.requireNonePending(&add)
@@ -244,6 +249,9 @@ func (e *runExtension) workingRecord(r wire.Record) types.AttributeValue {
 func (e *runExtension) endedRecord(owner string) wire.Record {
 	r := e.record(owner)
 	r.Tick, r.Ended, r.Outcome, r.Err = e.ranTick(), e.ending.at, string(e.ending.outcome), e.ending.err
+	if e.ending.outcome == Completed && !r.Tick.IsZero() {
+		r.Function = e.request.function
+	}
 	return r
 }
 
@@ -278,6 +286,7 @@ func (e *runExtension) completeTick(add *lockkit.Addition) {
 	if c.ownsCursor {
 		remove(add, lockkit.AttrCursor)
 	}
+	remove(add, lockkit.AttrStart)
 	switch {
 	case c.gap != nil:
 		set(add, lockkit.AttrGap, wire.Gap(*c.gap).Value())

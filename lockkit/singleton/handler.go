@@ -1,11 +1,13 @@
 package singleton
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync/atomic"
 	"time"
 	"unicode/utf8"
@@ -113,8 +115,8 @@ func newRunner(locks *lockkit.LockTable, spec job.Spec, work Work, opts []Option
 	return r, nil
 }
 
-// invocation is one call of the handler. Under the policy Queue it may run several
-// ticks, one after the other: the fields are then those of the newest.
+// invocation is one call of the handler. It may run several ticks in sequence, in which case
+// the fields describe the current one.
 type invocation struct {
 	*runner
 	tick   events.Tick
@@ -183,12 +185,18 @@ func (r *runner) newInvocation(ctx context.Context, tick events.Tick, began time
 }
 
 // runTick runs the work for one tick under the lease, releases that, and tells the result.
-// next says that another tick, which waited for this run, is to be run under the same lease.
+// next says that another tick follows under the same lease.
 func (inv *invocation) runTick(ctx context.Context, lease *lockkit.Lease) (_ Result, next bool, _ error) {
 	working, stop := inv.workContext(ctx, lease)
 	defer stop()
 	w := inv.runWork(ctx, working, lease)
 	outcome, next, err := inv.release(ctx, w)
+	if inv.reportBacklog(ctx, outcome, err) {
+		if next {
+			return inv.res, true, nil
+		}
+		outcome, err = inv.notStarted(w)
+	}
 	res, err := inv.finish(ctx, outcome, err, w.stack)
 	inv.reportExpired(ctx)
 	if w.panicked {
@@ -198,14 +206,16 @@ func (inv *invocation) runTick(ctx context.Context, lease *lockkit.Lease) (_ Res
 }
 
 // request names the Lambda invocation; outside Lambda it is the zero value.
-type request struct{ id, logStream string }
+type request struct{ id, logStream, function string }
 
 func requestFrom(ctx context.Context) request {
 	lc, ok := lambdacontext.FromContext(ctx)
 	if !ok {
 		return request{}
 	}
-	return request{id: lc.AwsRequestID, logStream: lambdacontext.LogStreamName}
+	_, qualified, _ := strings.Cut(lc.InvokedFunctionArn, ":function:")
+	function, _, _ := strings.Cut(qualified, ":") // versions and aliases are the same function
+	return request{id: lc.AwsRequestID, logStream: lambdacontext.LogStreamName, function: cmp.Or(function, lambdacontext.FunctionName)}
 }
 
 // label is the holder label that operators see on the lock. Where the process has several

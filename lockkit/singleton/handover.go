@@ -11,6 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // Under the policy Queue a run that has completed its tick runs the one that waits
@@ -18,7 +19,8 @@ import (
 // waits, so that none is left behind between a look and the release; then a
 // renewal completes the finished tick and makes the waiting one the run's own, and
 // the work is called again under the same lease. What would keep the next run's
-// acquire from the tick keeps that renewal from it.
+// acquire from the tick keeps that renewal from it. The same renewal leads from an older
+// interval to the delivered tick under every policy; see backlog.go.
 
 // handover is the renewal from one tick to the next under one lease.
 type handover struct {
@@ -45,9 +47,20 @@ func (e *pendingError) Error() string {
 	return fmt.Sprintf("singleton: tick %s waits to be run before the lock is released", e.tick.Format(time.RFC3339Nano))
 }
 
+// mayRunNext reports whether another tick may follow the current one under the same lease.
+func (inv *invocation) mayRunNext() bool {
+	return inv.spec.Policy == job.Queue || inv.ext.interval.backlog
+}
+
 // releaseOrTakeNext sends the release, and makes a tick that waits for this run its own
 // instead. left says why what waits on the item cannot be run and was left there.
 func (inv *invocation) releaseOrTakeNext(ctx context.Context, lease *lockkit.Lease) (next bool, left, err error) {
+	if inv.ext.interval.backlog && inv.ext.ending.takesNext {
+		if inv.takeNext(ctx, lease, inv.tick.Time) {
+			return true, nil, nil
+		}
+		inv.ext.leavePending()
+	}
 	for {
 		err = inv.retryRelease(ctx, lease)
 		pending, refused := errors.AsType[*pendingError](err)
@@ -94,6 +107,9 @@ func (inv *invocation) takeNext(ctx context.Context, lease *lockkit.Lease, next 
 // beginNextTick makes the invocation that of the tick that it has taken on.
 func (inv *invocation) beginNextTick() {
 	inv.tick = inv.ext.beginNextTick()
+	if inv.ext.interval.backlog {
+		return // reportBacklog has prepared the result
+	}
 	inv.requestsBefore = inv.requests.Load()
 	inv.res = Result{
 		Job: inv.res.Job, Tick: inv.tick.Time, Source: inv.tick.Source, Token: inv.res.Token, RequestID: inv.res.RequestID, Queued: true,
@@ -190,16 +206,21 @@ func mayNotBegin(w lockkit.Write, item lockkit.Item) bool {
 func (e *runExtension) explainRefusedRenewal(w lockkit.Write, item lockkit.Item) error {
 	e.confirmHandover(w, item)
 	if e.handover != nil && e.handover.item == nil && mayNotBegin(w, item) {
+		e.rejected = item
 		return &pendingError{}
 	}
 	return nil
 }
 
-// confirmHandover notes a renewal that turns out to have carried the handover: the record
-// on the item is of the next tick. Another's renewal may have come before it.
+// confirmHandover detects that a renewal carried the handover. It checks both records,
+// because during a backlog the running record names the next tick from the start.
 func (e *runExtension) confirmHandover(w lockkit.Write, item lockkit.Item) {
-	run, ok := wire.ReadRecord(item[lockkit.AttrRun])
-	if e.handover != nil && ok && run.Owner == w.Owner && run.Tick.Equal(e.handover.next) {
+	if e.handover == nil {
+		return
+	}
+	run, _ := wire.ReadRecord(item[lockkit.AttrRun])
+	prev, _ := wire.ReadRecord(item[lockkit.AttrPrev])
+	if run.Owner == w.Owner && run.Tick.Equal(e.handover.next) && prev.Owner == w.Owner && prev.Tick.Equal(e.ranTick()) {
 		e.handover.item = item
 	}
 }
@@ -212,7 +233,9 @@ func (e *runExtension) beginNextTick() events.Tick {
 	e.found, e.started, e.began = h.item, h.started, h.started
 	e.handover, e.ending, e.expired = nil, ending{}, time.Time{}
 	e.transactions.commitSent = false // a stop is for the next tick now
-	e.tick = events.Tick{Time: h.next, Source: e.tick.Source}
+	if !e.interval.backlog {
+		e.tick = events.Tick{Time: h.next, Source: e.tick.Source}
+	}
 	return e.tick
 }
 

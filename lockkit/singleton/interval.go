@@ -18,7 +18,7 @@ import (
 // Gap is a time that no run covers: the last completed tick lies further back
 // than the CatchUp that the job's spec sets.
 type Gap struct {
-	From time.Time `json:"from"` // the last completed tick
+	From time.Time `json:"from"` // the last completed tick, or the start of the first interval
 	To   time.Time `json:"to"`   // where the run's interval begins
 }
 
@@ -26,69 +26,130 @@ func (g *Gap) attr() slog.Attr {
 	return slog.Group("gap", slog.Time("from", g.From), slog.Time("to", g.To))
 }
 
-// interval is what a run is to cover, and what it may leave on the item.
+// interval is the time (since, tick] that a run covers, and what it may change on the item.
 type interval struct {
-	tick, since time.Time // zero: no tick; since may be unknown
-	first       bool      // no last completed tick was found
+	tick, since time.Time // both are zero without a tick; a zero since has no lower bound
+	first       bool      // no tick is completed yet
 	gap         *Gap
 	cursor      wire.Cursor
-	rerun       bool // forced, of a tick that is done
-	ownsCursor  bool // the run may change the item's cursor
+	rerun       bool      // a forced run of a completed tick
+	ownsCursor  bool      // the run may change the item's cursor
+	backlog     bool      // a started interval that ends before the delivered tick, which runs next
+	discards    time.Time // the tick of a forced rerun whose cursor this run replaces
 }
 
-// planInterval works out a run's interval from the item that its acquire found, for a run
-// that began at the given time by its own clock. The spec has its defaults.
+// planInterval derives a run's interval from the item that its acquire found. began is the
+// start of the run by its own clock. The spec has its defaults.
 func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, by *clock, began time.Time) (interval, error) {
 	if tick.Time.IsZero() {
 		return interval{}, nil
 	}
 	done, err := doneTick(item)
-	if err != nil && !tick.Force { // which replaces it
+	if err != nil && !tick.Force { // a forced run replaces the invalid tick
 		return interval{}, err
 	}
 	found, err := wire.ReadCursor(item)
 	if err != nil {
 		return interval{}, fmt.Errorf("singleton: %w", err)
 	}
-	unfinished := found.Data != "" && found.Tick.After(done)
-	c := interval{tick: tick.Time, ownsCursor: true}
-	if tick.Force && !done.Before(tick.Time) {
-		c.rerun, c.ownsCursor = true, !unfinished
-		if found.Tick.Equal(tick.Time) {
-			c.cursor = found
-		}
-		// What the tick covered when it was run first is not known here any more.
-		if c.since = tick.Since; c.since.IsZero() && spec.ExpectedInterval > 0 {
-			c.since = tick.Time.Add(-spec.ExpectedInterval)
-		}
-		return c, nil
+	if found.Data == "" {
+		found = wire.Cursor{}
 	}
-	if c.tick, err = newestTick(tick, item, spec, by, began); err != nil {
+	if tick.Force && !done.Before(tick.Time) {
+		return rerunInterval(tick, done, found, spec), nil
+	}
+	newest, err := newestTick(tick, item, spec, by, began)
+	if err != nil {
 		return interval{}, err
 	}
-	if unfinished {
-		if err := checkAhead(lockkit.AttrCursor, found.Tick, by.now(), "correct its tick, or remove the attribute to forget how far the job had come"); err != nil {
-			return interval{}, err
+	if !found.Tick.After(done) {
+		c, err := newInterval(newest, done, item, spec)
+		c.discards = found.Tick
+		return c, err
+	}
+
+	// A cursor is valid only in its own interval. In a wider one, a job that pages in key
+	// order would skip the additional rows that sort before the cursor.
+	if err := checkAhead(lockkit.AttrCursor, found.Tick, by.now(), "correct its tick, or remove the attribute to forget how far the job had come"); err != nil {
+		return interval{}, err
+	}
+	c, err := newInterval(found.Tick, done, item, spec)
+	if err != nil {
+		return interval{}, err
+	}
+	c.resume(found)
+	c.backlog = c.tick.Before(tick.Time)
+	return c, nil
+}
+
+// newInterval returns the interval from the last completed tick to tick, limited by CatchUp.
+func newInterval(tick, done time.Time, item lockkit.Item, spec job.Spec) (interval, error) {
+	c := interval{tick: tick, since: done, first: done.IsZero(), ownsCursor: true}
+	if c.first {
+		stored, err := wire.Start(item)
+		if err != nil {
+			return interval{}, fmt.Errorf("singleton: %w", err)
 		}
-		c.cursor = found
-		// A newer tick was begun: its pages are written, so it is that interval
-		// that must be finished, and it covers this tick as well.
-		if found.Tick.After(c.tick) {
-			c.tick = found.Tick
+		c.since = firstStart(tick, spec)
+		if !stored.IsZero() && stored.Before(c.since) {
+			c.since = stored
 		}
 	}
-	c.since = done
-	if done.IsZero() {
-		c.first = true
-		if back := cmp.Or(spec.CatchUp, 3*spec.ExpectedInterval); back > 0 {
-			c.since = c.tick.Add(-back)
-		}
-		return c, nil
-	}
-	if first := c.tick.Add(-spec.CatchUp); spec.CatchUp > 0 && done.Before(first) {
-		c.since, c.gap = first, &Gap{From: done, To: first}
+	if limit := lookBack(tick, spec.CatchUp); c.since.Before(limit) {
+		c.since, c.gap = limit, &Gap{From: c.since, To: limit}
 	}
 	return c, nil
+}
+
+// rerunInterval returns the interval of a forced run of a completed tick. The tick's
+// original interval is no longer known.
+func rerunInterval(tick events.Tick, done time.Time, found wire.Cursor, spec job.Spec) interval {
+	c := interval{tick: tick.Time, since: tick.Since.Truncate(time.Millisecond), rerun: true, ownsCursor: !found.Tick.After(done)}
+	sameSince := c.since.IsZero() || !found.HasSince || found.Since.Equal(c.since)
+	if c.since.IsZero() {
+		c.since = lookBack(tick.Time, spec.ExpectedInterval)
+	}
+	switch {
+	case found.Tick.Equal(tick.Time) && sameSince:
+		c.resume(found)
+	case c.ownsCursor:
+		c.discards = found.Tick
+	}
+	return c
+}
+
+// firstStart returns where a job's first interval starts if tick is its first tick.
+func firstStart(tick time.Time, spec job.Spec) time.Time {
+	return lookBack(tick, cmp.Or(spec.CatchUp, 3*spec.ExpectedInterval))
+}
+
+// lookBack returns the time d before tick, in the item's precision, or zero if d is not set.
+func lookBack(tick time.Time, d time.Duration) time.Time {
+	if d <= 0 || tick.IsZero() {
+		return time.Time{}
+	}
+	return tick.Add(-d).Truncate(time.Millisecond)
+}
+
+// resume adopts a cursor and the bounds stored with it, even if the spec has changed since.
+func (c *interval) resume(cursor wire.Cursor) {
+	c.cursor = cursor
+	if !cursor.HasSince {
+		return
+	}
+	c.since, c.gap = cursor.Since, nil
+	if !cursor.GapFrom.IsZero() {
+		c.gap = &Gap{From: cursor.GapFrom, To: cursor.Since}
+	}
+}
+
+// cursorAt returns the cursor that a checkpoint stores.
+func (c *interval) cursorAt(data string) wire.Cursor {
+	cursor := wire.Cursor{Tick: c.tick, Data: data, HasSince: true, Since: c.since}
+	if c.gap != nil {
+		cursor.GapFrom = c.gap.From
+	}
+	return cursor
 }
 
 // newestTick is the tick that a run covers: its own, or under the policy Queue a newer one
@@ -114,7 +175,10 @@ func doneTick(item lockkit.Item) (time.Time, error) {
 }
 
 // doneError refuses a tick that is not newer than the last completed one.
-type doneError struct{ tick, done time.Time }
+type doneError struct {
+	tick, done time.Time
+	item       lockkit.Item // the item that rejected the acquire, if any
+}
 
 func (e *doneError) Error() string {
 	return fmt.Sprintf("singleton: tick %s is not newer than the last completed one, %s", e.tick.Format(time.RFC3339Nano), e.done.Format(time.RFC3339Nano))

@@ -8,7 +8,6 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // release gives the lock back and, for a run that completed without a Commit,
@@ -40,7 +39,7 @@ func (inv *invocation) planEnding(w workResult) ending {
 	}
 	// A run that has completed its tick looks for one that waits, if there is time for
 	// another. Its transactions are closed then: they would count for the next tick.
-	end.takesNext = inv.spec.Policy == job.Queue && w.outcome == Completed && !w.panicked && inv.budget.fitsWork(time.Now()) && w.run.transactions.close()
+	end.takesNext = inv.mayRunNext() && w.outcome == Completed && !w.panicked && inv.budget.fitsWork(time.Now()) && w.run.transactions.close()
 	return end
 }
 

@@ -81,7 +81,7 @@ func (e *OutcomeError) Unwrap() error { return e.Err }
 type Result struct {
 	Job      string      `json:"job"`
 	Tick     time.Time   `json:"tick,omitzero"`         // the due time; absent for a manual run without one
-	RunsTick time.Time   `json:"runs_tick,omitzero"`    // the tick that was run, if another: a newer one that was begun before, or waited on the item (Queue)
+	RunsTick time.Time   `json:"runs_tick,omitzero"`    // the tick that was run, if another: the tick of a stored cursor, or a newer one that waited on the item (Queue)
 	Since    time.Time   `json:"since,omitzero"`        // where the run's interval began
 	Gap      *Gap        `json:"gap,omitempty"`         // a time that this run did not cover, and no other will
 	First    bool        `json:"first,omitempty"`       // no last completed tick was found: no run before this one is known, and its interval begins at Since
@@ -89,8 +89,11 @@ type Result struct {
 	Attempt  int         `json:"attempt,omitempty"`     // Scheduler's count of deliveries, where it counts
 	Forced   bool        `json:"forced,omitempty"`      // a done tick was to be run again
 	Queued   bool        `json:"queued,omitempty"`      // the tick had waited for the run before it, and ran under the same lease, or was too old then
-	Outcome  Outcome     `json:"outcome,omitempty"`     // how it ended
-	Marked   bool        `json:"marked"`                // the lock's item is known to say that this run completed its tick
+	// Discards is the tick of an unfinished forced rerun. This run's first checkpoint or
+	// its completion discards that rerun's cursor.
+	Discards time.Time `json:"discards_rerun,omitzero"`
+	Outcome  Outcome   `json:"outcome,omitempty"` // how it ended
+	Marked   bool      `json:"marked"`            // the lock's item is known to say that this run completed its tick
 	// Committed: the tick was completed by [Run.Commit], or the items of a run
 	// without a tick were written by it. Error is then what came after.
 	Committed bool      `json:"committed,omitempty"`
@@ -133,10 +136,18 @@ type Takeover struct {
 
 // setInterval notes what the run covers.
 func (r *Result) setInterval(c interval) {
-	r.Since, r.Gap, r.First = c.since, c.gap, c.first
+	r.Since, r.Gap, r.First, r.Discards = c.since, c.gap, c.first, c.discards
 	if !c.tick.Equal(r.Tick) {
 		r.RunsTick = c.tick
 	}
+}
+
+// warn appends a warning.
+func (r *Result) warn(text string) {
+	if r.Warning != "" {
+		r.Warning += "; "
+	}
+	r.Warning += text
 }
 
 // setHolder notes who else holds the lock, and since when, where that is known.
@@ -153,6 +164,9 @@ func (inv *invocation) finish(ctx context.Context, outcome Outcome, err error, s
 	res.Requests = int(inv.requests.Load() - inv.requestsBefore)
 	if err != nil {
 		res.Error = errorText(err)
+	}
+	if !res.Discards.IsZero() {
+		res.warn(fmt.Sprintf("the forced rerun of tick %s is unfinished, and this run discards its cursor when it checkpoints or completes: forcing that tick again repeats its pages", res.Discards.Format(time.RFC3339Nano)))
 	}
 	res.Warning = wire.Truncate(res.Warning, maxError)
 	res.log(ctx, inv.logger, stack)
@@ -198,6 +212,7 @@ func (r *Result) log(ctx context.Context, logger *slog.Logger, stack string) {
 	a.number("attempt", int64(r.Attempt))
 	a.flag("forced", r.Forced)
 	a.flag("queued", r.Queued)
+	a.time("discards_rerun", r.Discards)
 	a.text("outcome", string(r.Outcome))
 	a.add(slog.Bool("marked", r.Marked))
 	a.flag("committed", r.Committed)

@@ -226,7 +226,7 @@ func (t *transactions) add(token int64) lockkit.Addition {
 		}
 		t.ext.completeTick(&add)
 	case covers.ownsCursor:
-		set(&add, lockkit.AttrCursor, wire.Cursor{Tick: covers.tick, Data: tx.cursor}.Value())
+		set(&add, lockkit.AttrCursor, covers.cursorAt(tx.cursor).Value())
 	}
 	return add
 }

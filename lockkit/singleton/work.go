@@ -18,8 +18,10 @@ import (
 // stop, when the reserve before the deadline begins, or when the caller's does;
 // [context.Cause] tells which. It must return soon after that, and must not leave
 // goroutines behind that write: the lock is released when it returns. Returning
-// nil completes the tick, unless ctx had ended by then. Under the policy Queue it
-// may then be called again in the same invocation, with the tick that waited.
+// nil completes the tick, unless ctx had ended by then.
+//
+// One invocation may call it more than once: first to finish an older tick that left a
+// cursor, then for the delivered tick, and under the policy Queue for ticks that waited.
 type Work func(ctx context.Context, run *Run) error
 
 // workResult is how a work ended.
@@ -50,8 +52,12 @@ func (inv *invocation) runWork(ctx, working context.Context, lease *lockkit.Leas
 	r := workResult{run: inv.newRun(lease, covers), err: err}
 	if err == nil {
 		began := time.Now()
-		if !inv.clock.waitUntilDue(working, covers.tick) {
-			r.err = inv.notDue(covers.tick)
+		due := covers.tick
+		if covers.backlog {
+			due = inv.tick.Time
+		}
+		if !inv.clock.waitUntilDue(working, due) {
+			r.err = inv.notDue(due)
 			return r
 		}
 		inv.res.WaitedMS += time.Since(began).Milliseconds()
@@ -130,6 +136,9 @@ func (inv *invocation) abandonWork(ctx context.Context, run *Run) {
 	if run.transactions.isCommitted() {
 		outcome = Completed
 		inv.res.setCommitted(run)
+	}
+	if inv.reportBacklog(ctx, outcome, cause) {
+		outcome = OutOfTime
 	}
 	_, err := inv.finish(ctx, outcome, cause, "")
 	if err == nil {

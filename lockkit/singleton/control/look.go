@@ -94,6 +94,7 @@ type Record struct {
 	Err       string    `json:"error,omitempty"`      // cut to 120 bytes
 	RequestID string    `json:"request_id,omitempty"` // of the Lambda invocation
 	LogStream string    `json:"log_stream,omitempty"`
+	Function  string    `json:"function,omitempty"` // the Lambda function, if the run completed a tick
 }
 
 // Gap is a time that no run of a job covers, in whole seconds: the ticks in (From, To].

@@ -17,6 +17,12 @@ func DoneTick(item lockkit.Item) (time.Time, error) {
 	return tick(item, lockkit.AttrTick, "to forget which ticks are done")
 }
 
+// Start reads the start of the job's first interval, or zero if none is stored.
+// It is meaningful only while no tick is completed.
+func Start(item lockkit.Item) (time.Time, error) {
+	return tick(item, lockkit.AttrStart, "to derive the first interval from the next tick")
+}
+
 // PendingTick reads the tick that waits for the holder; zero when there is none.
 // It may be one that is done, where whoever completed it did not come to remove
 // it: callers compare it with the last completed tick, or with one that is newer.
@@ -59,43 +65,6 @@ func NextStep(item lockkit.Item) (int64, error) {
 		return 0, fmt.Errorf("attribute %s of the lock's item is %d, which cannot be raised: remove it while no run works", lockkit.AttrStep, n)
 	}
 	return n + 1, nil
-}
-
-// Keys of a cursor on the item.
-const (
-	keyCursorTick = "tick" // N, Unix ms
-	keyCursorData = "data" // S
-)
-
-// Cursor is where an interval that was begun is to be continued. The zero value
-// is none.
-type Cursor struct {
-	Tick time.Time // of the run that left it
-	Data string
-}
-
-// Value encodes the cursor.
-func (c Cursor) Value() types.AttributeValue {
-	return &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{
-		keyCursorTick: attribute.Number(c.Tick.UnixMilli()), keyCursorData: attribute.String(c.Data),
-	}}
-}
-
-// ReadCursor reads the item's cursor. One that cannot be read is an error:
-// beginning anew would write its pages again.
-func ReadCursor(item lockkit.Item) (Cursor, error) {
-	v, there := item[lockkit.AttrCursor]
-	if !there {
-		return Cursor{}, nil
-	}
-	if m, ok := v.(*types.AttributeValueMemberM); ok {
-		tick := readTime(m.Value[keyCursorTick])
-		data, hasData := m.Value[keyCursorData].(*types.AttributeValueMemberS)
-		if !tick.IsZero() && hasData {
-			return Cursor{Tick: tick, Data: data.Value}, nil
-		}
-	}
-	return Cursor{}, fmt.Errorf("attribute %s of the lock's item is no cursor, expected a map of the number %s, in Unix milliseconds, and the string %s: correct it, or remove it to begin the tick anew", lockkit.AttrCursor, keyCursorTick, keyCursorData)
 }
 
 // Gap is a time that no run of a job covers, in whole seconds. The zero value is none.

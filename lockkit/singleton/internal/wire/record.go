@@ -26,6 +26,7 @@ const (
 	keyError     = "x"     // S, at most maxError bytes
 	keyRequestID = "q"     // S
 	keyLogStream = "l"     // S
+	keyFunction  = "f"     // S; only for a run that completed a tick
 )
 
 // Bounds in DynamoDB's bytes, the attribute's name included. The acquire that
@@ -52,6 +53,7 @@ type Record struct {
 	Err       string    // cut to 120 bytes
 	RequestID string
 	LogStream string // "" also where it had no room
+	Function  string // the Lambda function that completed the tick; "" if unknown or too long
 }
 
 // Value encodes the record within its bound. The name of the log stream is what
@@ -101,6 +103,10 @@ func (r Record) value(queues bool) types.AttributeValue {
 	if mapSize(m) > bound {
 		delete(m, keyLogStream)
 	}
+	putText(keyFunction, strings.ToValidUTF8(r.Function, ""))
+	if mapSize(m) > bound {
+		delete(m, keyFunction)
+	}
 	return &types.AttributeValueMemberM{Value: m}
 }
 
@@ -115,6 +121,7 @@ func ReadRecord(v types.AttributeValue) (r Record, ok bool) {
 	r = Record{
 		Owner: owner, Tick: readTime(m.Value[KeyRunTick]), Started: readTime(m.Value[keyStarted]), Ended: readTime(m.Value[keyEnded]),
 		Outcome: text(m.Value[KeyOutcome]), Err: text(m.Value[keyError]), RequestID: text(m.Value[keyRequestID]), LogStream: text(m.Value[keyLogStream]),
+		Function: text(m.Value[keyFunction]),
 	}
 	return r, r.Owner != ""
 }

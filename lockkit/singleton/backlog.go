@@ -1,0 +1,71 @@
+package singleton
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+)
+
+// A backlog is a started interval that ends before the delivered tick. The invocation
+// finishes it first and then hands the lease over to the delivered tick (handover.go).
+//
+// If the backlog does not complete, its outcome is the delivery's outcome, with RunsTick
+// set. If it completes, it is reported under its own tick, so that no log line or event
+// calls the delivered tick completed before that tick has run.
+
+// reportBacklog reports a completed backlog and resets the result for the delivered tick.
+// For any other interval or outcome it does nothing and returns false.
+func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, err error) bool {
+	if !inv.ext.interval.backlog || outcome != Completed {
+		return false
+	}
+	r, requests := inv.res, inv.requests.Load()
+	inv.res = Result{
+		Job: r.Job, Tick: r.Tick, Source: r.Source, Attempt: r.Attempt, Forced: r.Forced, Queued: r.Queued,
+		Token: r.Token, WaitedMS: r.WaitedMS, Takeover: r.Takeover, RequestID: r.RequestID,
+	}
+	older := Result{
+		Job: r.Job, Tick: r.RunsTick, Since: r.Since, Gap: r.Gap, First: r.First, Source: r.Source, Outcome: Completed,
+		Marked: r.Marked, Committed: r.Committed, Token: r.Token, WorkedMS: r.WorkedMS, Counts: r.Counts,
+		Requests: int(requests - inv.requestsBefore), RequestID: r.RequestID, Warning: wire.Truncate(r.Warning, maxError),
+	}
+	if err != nil {
+		older.Error = errorText(err)
+	}
+	inv.requestsBefore = requests
+	older.log(ctx, inv.logger, "")
+	inv.outbox.backlogEnded(&older)
+	return true
+}
+
+// notStarted returns the outcome of a delivered tick that could not start after its backlog.
+func (inv *invocation) notStarted(w workResult) (Outcome, error) {
+	inv.ext.mu.Lock()
+	item := inv.ext.rejected
+	inv.ext.mu.Unlock()
+	if stop, err := wire.ReadStop(item[lockkit.AttrStop]); err == nil && stop.Token == inv.res.Token {
+		inv.res.Stopped = &Stop{By: stop.By, Tick: stop.Tick}
+		return Stopped, nil
+	}
+	pauseErr := checkPaused(item, time.Now())
+	if paused, ok := errors.AsType[*pausedError](pauseErr); ok {
+		inv.res.Paused = new(Pause(paused.pause))
+		return Paused, nil
+	}
+	outcome, cause := OutOfTime, ErrOutOfTime
+	switch ended, ok := errors.AsType[*lockkit.EndedError](leaseErr(w.run.lease)); {
+	case w.panicked:
+		outcome, cause = Failed, w.err
+	case pauseErr != nil:
+		outcome, cause = Blocked, pauseErr
+	case ok && ended.Reason != lockkit.ReasonReleased:
+		outcome, cause = Lost, ended
+	case inv.budget.fitsWork(time.Now()):
+		cause = errors.New("DynamoDB did not confirm the lease renewal in time")
+	}
+	return outcome, fmt.Errorf("not started after finishing the older tick %s: %w", w.run.Tick.Format(time.RFC3339Nano), cause)
+}

@@ -1,0 +1,83 @@
+package wire
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// Keys of a cursor on the item.
+const (
+	keyCursorTick  = "tick"  // N, Unix ms
+	keyCursorData  = "data"  // S
+	keyCursorSince = "since" // N, Unix ms, which may be the zero time; optional
+	keyCursorGap   = "gap"   // N, Unix ms; optional
+)
+
+// Cursor is a position in the interval (Since, Tick]. The zero value means no cursor.
+type Cursor struct {
+	Tick time.Time
+	Data string
+
+	// HasSince distinguishes a zero Since from a missing one. Earlier releases did
+	// not store Since. The run that resumes such a cursor derives it from Tick.
+	HasSince bool
+	Since    time.Time
+	// GapFrom is set if CatchUp excluded the time from GapFrom to Since.
+	GapFrom time.Time
+}
+
+// Value encodes the cursor.
+func (c Cursor) Value() types.AttributeValue {
+	m := lockkit.Item{keyCursorTick: attribute.Number(c.Tick.UnixMilli()), keyCursorData: attribute.String(c.Data)}
+	if c.HasSince {
+		m[keyCursorSince] = attribute.Number(c.Since.UnixMilli())
+		if !c.GapFrom.IsZero() {
+			m[keyCursorGap] = attribute.Number(c.GapFrom.UnixMilli())
+		}
+	}
+	return &types.AttributeValueMemberM{Value: m}
+}
+
+// ReadCursor reads the item's cursor. An invalid cursor is an error, because
+// restarting the interval would repeat its pages.
+func ReadCursor(item lockkit.Item) (Cursor, error) {
+	v, ok := item[lockkit.AttrCursor]
+	if !ok {
+		return Cursor{}, nil
+	}
+	m, ok := v.(*types.AttributeValueMemberM)
+	if !ok {
+		return Cursor{}, invalidCursor("its value", v, "a map")
+	}
+	c := Cursor{Tick: readTime(m.Value[keyCursorTick])}
+	if c.Tick.IsZero() {
+		return Cursor{}, invalidCursor(keyCursorTick, m.Value[keyCursorTick], expectedTime)
+	}
+	data, ok := m.Value[keyCursorData].(*types.AttributeValueMemberS)
+	if !ok {
+		return Cursor{}, invalidCursor(keyCursorData, m.Value[keyCursorData], "a string")
+	}
+	c.Data = data.Value
+	if v, ok := m.Value[keyCursorSince]; ok {
+		c.HasSince, c.Since = true, readTime(v)
+		if ms, err := attribute.Integer(v); err != nil || ms != c.Since.UnixMilli() || c.Since.After(c.Tick) {
+			return Cursor{}, invalidCursor(keyCursorSince, v, "Unix milliseconds up to the cursor's tick")
+		}
+	}
+	if v, ok := m.Value[keyCursorGap]; ok {
+		if c.GapFrom = readTime(v); c.GapFrom.IsZero() || c.GapFrom.After(c.Since) {
+			return Cursor{}, invalidCursor(keyCursorGap, v, "Unix milliseconds up to the cursor's since")
+		}
+	}
+	return c, nil
+}
+
+func invalidCursor(field string, got types.AttributeValue, want string) error {
+	return fmt.Errorf("attribute %s of the lock's item is invalid: %s is %s, expected %s: correct it, or remove it to restart the interval and repeat its pages",
+		lockkit.AttrCursor, field, attribute.Describe(got), want)
+}
