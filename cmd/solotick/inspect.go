@@ -10,6 +10,7 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/internal/toolkit/when"
 )
 
 func newWhy(t *target) *cobra.Command {
@@ -151,7 +152,7 @@ one).`,
 				return err
 			}
 			q, zone := history.Query{Limit: limit}, operator.Zone(jobs[0])
-			if q.From, q.To, err = operator.Range(from, to, zone, time.Now()); err != nil {
+			if q.From, q.To, err = when.Range(from, to, zone, time.Now()); err != nil {
 				return err
 			}
 			entries := client.History(cmd.Context(), args[0], q)

@@ -14,8 +14,8 @@ import (
 
 	"github.com/solotick/solotick/internal/dev/invoke"
 	"github.com/solotick/solotick/internal/dev/playground"
-	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/internal/toolkit/when"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -151,8 +151,8 @@ func checkDates(cmd *cobra.Command, dates *playground.Dates, args []string) erro
 		return playground.ErrDatesReachAccount
 	}
 	// Until the job's zone is known, only the forms can be checked.
-	first, _, err := operator.Range(dates.From, "", time.Local, time.Now())
-	_, _, toErr := operator.Range("", dates.To, time.Local, time.Now())
+	first, _, err := when.Range(dates.From, "", time.Local, time.Now())
+	_, _, toErr := when.Range("", dates.To, time.Local, time.Now())
 	if err = errors.Join(err, toErr); err == nil && dates.To == "" && first.After(time.Now()) {
 		err = fmt.Errorf("--from is %s, which is still to come: say with --to where it ends", dates.From)
 	}

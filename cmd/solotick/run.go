@@ -11,6 +11,7 @@ import (
 
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/internal/toolkit/when"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
@@ -98,7 +99,7 @@ func ticks(cmd *cobra.Command, client *operator.Client, j manifest.Job, tick, fr
 		return []time.Time{at}, err
 	}
 	zone := operator.Zone(j)
-	first, last, err := operator.Range(from, to, zone, time.Now())
+	first, last, err := when.Range(from, to, zone, time.Now())
 	if err != nil {
 		return nil, err
 	}

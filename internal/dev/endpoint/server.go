@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"sync"
 	"time"
+
+	"github.com/solotick/solotick/internal/toolkit/local"
 )
 
 // Server is an HTTP server on a loopback address.
@@ -40,16 +42,10 @@ func CheckAddress(address string) error {
 	if err != nil {
 		return fmt.Errorf("--listen is %q: expected an address and a port of this machine, such as 127.0.0.1:0", address)
 	}
-	if !IsLoopback(host) {
+	if !local.IsLoopback(host) {
 		return fmt.Errorf("--listen is %q: there is no access control, so only loopback is allowed, such as 127.0.0.1:0", address)
 	}
 	return nil
-}
-
-// IsLoopback reports whether a host without a port is this machine's loopback.
-func IsLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // Close ends the server. Requests under way have a second to be answered.

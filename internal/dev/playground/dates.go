@@ -9,15 +9,15 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/board"
-	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/internal/toolkit/when"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // Dates are a range of time, both ends included, whose ticks are played: run one after
-// another, as if each were due now. The ends are as people type times; see [operator.Range].
+// another, as if each were due now. The ends are as people type times; see [when.Range].
 type Dates struct{ From, To string }
 
 // maxDates is how many ticks can be played at once: a year of a job that is due each hour,
@@ -37,7 +37,7 @@ func (d Dates) ticks(spec job.Spec) ([]time.Time, error) {
 	if err != nil {
 		return nil, err
 	}
-	first, last, err := operator.Range(d.From, d.To, zone, time.Now())
+	first, last, err := when.Range(d.From, d.To, zone, time.Now())
 	switch {
 	case err != nil:
 		return nil, err

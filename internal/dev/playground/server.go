@@ -19,6 +19,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
 	"github.com/solotick/solotick/internal/dev/playground/page"
 	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/internal/toolkit/local"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -92,7 +93,7 @@ func isLoopback(host string) bool {
 	if err != nil {
 		name = strings.Trim(host, "[]")
 	}
-	return endpoint.IsLoopback(name)
+	return local.IsLoopback(name)
 }
 
 // do carries out an action of the page on the real processes.

@@ -19,7 +19,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/dev/flock"
+	"github.com/solotick/solotick/internal/toolkit/local"
 	"github.com/solotick/solotick/internal/version"
 )
 
@@ -143,7 +143,7 @@ func (l *loader) lockDir(name, root string) error {
 		if err != nil {
 			return fmt.Errorf(noFolder, err)
 		}
-		free, err := flock.Try(lock)
+		free, err := local.TryLock(lock)
 		if free {
 			l.dir, l.lock = dir, lock
 			return nil

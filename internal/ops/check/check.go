@@ -23,7 +23,7 @@ import (
 
 	"github.com/aws/smithy-go"
 
-	"github.com/solotick/solotick/internal/dev/playground/cloud"
+	"github.com/solotick/solotick/internal/toolkit/local"
 )
 
 // Check is a promise and how it is tried.
@@ -131,7 +131,7 @@ func isDenied(err error) bool {
 // isPlayground reports whether a playground was asked for something that it does not play.
 func isPlayground(err error) bool {
 	api, ok := errors.AsType[smithy.APIError](err)
-	return ok && api.ErrorCode() == cloud.NotPlayed
+	return ok && api.ErrorCode() == local.NotEmulated
 }
 
 // isMissing reports whether a service says that something does not exist.

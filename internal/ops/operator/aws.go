@@ -25,8 +25,8 @@ import (
 	"github.com/aws/smithy-go/logging"
 	"github.com/aws/smithy-go/middleware"
 
-	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/toolkit/local"
 )
 
 // Access says how AWS is reached, or what stands in for it. What is empty comes
@@ -69,7 +69,7 @@ func (a Access) connect(ctx context.Context) (connection, error) {
 		}
 	}
 	address, err := url.Parse(a.Endpoint)
-	local := err == nil && endpoint.IsLoopback(address.Hostname())
+	local := err == nil && local.IsLoopback(address.Hostname())
 	options := []func(*config.LoadOptions) error{
 		config.WithRegion(a.Region), config.WithSharedConfigProfile(a.Profile), config.WithAppID("solotick"),
 		config.WithLogger(logging.Nop{}), // what matters is in the errors

@@ -263,28 +263,6 @@ func (c *Client) dueSince(ctx context.Context, j manifest.Job, minute, now time.
 	return minute
 }
 
-// Range reads the beginning and the end of a range of time, both included; "" is zero. The
-// end may be a day, as a whole.
-func Range(from, to string, zone *time.Location, now time.Time) (first, last time.Time, err error) {
-	read := func(flag, text string, since time.Time) (t when.Time, err error) {
-		if text != "" {
-			if t, err = when.Parse(text, when.Options{Now: now, Zone: zone, Since: since}); err != nil {
-				err = fmt.Errorf("%s: %w", flag, err)
-			}
-		}
-		return t, err
-	}
-	begin, err := read("--from", from, time.Time{})
-	if err != nil {
-		return first, last, err
-	}
-	end, err := read("--to", to, begin.First)
-	if err == nil && !end.Last.IsZero() && end.Last.Before(begin.First) {
-		err = fmt.Errorf("--to is %s, before --from, which is %s: exchange them", show.Moment(end.Last, zone), show.Moment(begin.First, zone))
-	}
-	return begin.First, end.Last, err
-}
-
 // Until reads a time that is still to come.
 func Until(text string, zone *time.Location, now time.Time) (time.Time, error) {
 	t, err := when.Parse(text, when.Options{Now: now, Zone: zone, Ahead: true})

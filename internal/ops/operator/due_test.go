@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"strings"
 	"testing"
 	"time"
 
@@ -76,18 +75,5 @@ func TestARangeHasBothItsEnds(t *testing.T) {
 	}
 	if _, err := ticksBetween(s, at(t, "2020-12-01T02:00:00Z"), at(t, "2026-12-03T02:00:00Z")); err == nil {
 		t.Error("more than MaxTicks are accepted")
-	}
-}
-
-func TestAReversedRangeIsRefused(t *testing.T) {
-	now := at(t, "2026-12-20T21:53:00Z")
-	for _, c := range [][2]string{{"21:48", "21:44"}, {"2026-12-20 21:48", "21:44"}, {"5m", "21:44"}, {"21:55", "21:51"}, {"2026-12-20", "2026-12-19"}} {
-		if _, _, err := Range(c[0], c[1], time.UTC, now); err == nil || !strings.Contains(err.Error(), "before --from") || !strings.Contains(err.Error(), "exchange them") {
-			t.Errorf("from %s to %s: %v", c[0], c[1], err)
-		}
-	}
-	first, last, err := Range("23:50", "00:10", time.UTC, now)
-	if err != nil || !first.Equal(at(t, "2026-12-19T23:50:00Z")) || !last.Equal(at(t, "2026-12-20T00:10:00Z")) {
-		t.Errorf("across midnight: %s to %s, %v", first, last, err)
 	}
 }

@@ -23,6 +23,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/smithy-go/encoding/cbor"
 
+	"github.com/solotick/solotick/internal/toolkit/local"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
@@ -59,14 +60,14 @@ func (p *Profile) String() string {
 	return fmt.Sprintf("DynamoDB, EventBridge and Lambda are played here. All other AWS services are %s, in %s, by your profile %s.", at, p.Config.Region, p.Name)
 }
 
-// local are the services whose requests are never passed on.
-var local = map[string]bool{"dynamodb": true, "dax": true, "events": true, "lambda": true}
+// emulated are the services whose requests are never passed on.
+var emulated = map[string]bool{"dynamodb": true, "dax": true, "events": true, "lambda": true}
 
 // isForProfile reports whether a request is passed on to the account: it is from a function,
 // and for nothing that is local.
 func (a *Account) isForProfile(r *http.Request, body []byte) bool {
 	signed := signatureOf(r)
-	if a.Profile == nil || local[signed.service] || subtle.ConstantTimeCompare([]byte(signed.key), []byte(a.Profile.Key)) != 1 {
+	if a.Profile == nil || emulated[signed.service] || subtle.ConstantTimeCompare([]byte(signed.key), []byte(a.Profile.Key)) != 1 {
 		return false
 	}
 	var in struct {
@@ -182,12 +183,9 @@ var variables = map[string]string{
 	"secretsmanager": "SECRETS_MANAGER", "states": "SFN", "email": "SES", "monitoring": "CLOUDWATCH", "logs": "CLOUDWATCH_LOGS",
 }
 
-// NotPlayed is the code of the error that a request for a service which is not supported gets.
-const NotPlayed = "NotPlayedHere"
-
 // refuse answers a request for a service that is not supported, in the protocol of its client.
 func refuse(w http.ResponseWriter, r *http.Request, what string) {
-	const code, protocol, binary = NotPlayed, "Smithy-Protocol", "rpc-v2-cbor"
+	const code, protocol, binary = local.NotEmulated, "Smithy-Protocol", "rpc-v2-cbor"
 	service := signatureOf(r).service
 	message := fmt.Sprintf("solotick plays no %s on this machine: say where one answers, such as --env AWS_ENDPOINT_URL_%s=http://127.0.0.1:9000",
 		what, cmp.Or(variables[service], strings.ToUpper(service), "SERVICE"))

@@ -35,8 +35,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/dev/flock"
 	"github.com/solotick/solotick/internal/toolkit/group"
+	"github.com/solotick/solotick/internal/toolkit/local"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
@@ -118,7 +118,7 @@ func Open(folder string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 			err = errors.Join(err, lock.Close())
 		}
 	}()
-	free, err := flock.Try(lock)
+	free, err := local.TryLock(lock)
 	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", lock.Name(), err)
 	}

@@ -1,7 +1,6 @@
 //go:build !linux && !darwin
 
-// Package flock locks files between processes, where functions can run.
-package flock
+package local
 
 import (
 	"errors"
@@ -10,7 +9,7 @@ import (
 	"runtime"
 )
 
-// Try refuses.
-func Try(*os.File) (free bool, err error) {
+// TryLock is not supported on this system.
+func TryLock(*os.File) (free bool, err error) {
 	return false, fmt.Errorf("functions run here on linux and darwin and not on %s: %w", runtime.GOOS, errors.ErrUnsupported)
 }
