@@ -38,6 +38,7 @@ functions-local: ## build every function for this machine, and the careless one 
 .PHONY: test
 test: ## all tests that need nothing but Go (ARGS is passed to go test)
 	go test -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(ARGS) ./...
+	go -C integration test -vet=off $(ARGS) ./...
 
 # What is rare shows in more worlds than `make test` has the time for.
 ROUNDS ?= 5
@@ -52,6 +53,7 @@ WATCHED := . ./events/bus ./lockkit ./lockkit/dynamotest ./lockkit/fence ./lockk
 .PHONY: test-race
 test-race: ## the tests of what runs concurrently, with the race detector; wants a C compiler
 	go test -race -skip '^TestSimulation$$|^TestGuaranteeNoMoment|^TestADeadLockIsTakenOver|^TestUnexpectedAttributesAreReadSafely$$|^TestPoliciesCost' $(ARGS) $(WATCHED)
+	go -C integration test -race $(ARGS) ./sqlfence
 
 # The CDK warns of a Node that is no longer supported, on each start.
 QUIET_NODE := JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]')
@@ -74,7 +76,7 @@ constructs-version: ## have infra/go.mod ask for the newest commit of this branc
 
 .PHONY: test-browser
 test-browser: ## the playground's page in a real Chromium, which is installed where it is absent (root, Debian); pictures go to build/screens
-	.ci/with-chromium go test -tags browser -count=1 -timeout 10m $(ARGS) ./internal/dev/playground
+	.ci/with-chromium go -C integration test -tags browser -count=1 -timeout 10m $(ARGS) ./browser
 
 DELVE := .cache/delve-1.27.2/dlv
 $(DELVE):
@@ -86,7 +88,7 @@ test-debugger: $(DELVE) ## a job that delve holds, and one that SIGSTOP does; Li
 
 .PHONY: test-runtimes
 test-runtimes: ## functions in Python, Node.js and Java behind the wrapper; their runtime clients are installed into .cache, in minutes (npm, Debian)
-	.ci/with-runtimes go test -tags runtimes -count=1 -parallel 16 $(ARGS) ./integration/runtimes
+	.ci/with-runtimes go -C integration test -tags runtimes -count=1 -parallel 16 $(ARGS) ./runtimes
 
 .PHONY: picture
 picture: ## take the README's picture of the playground again
@@ -95,7 +97,7 @@ picture: ## take the README's picture of the playground again
 
 .PHONY: test-postgres
 test-postgres: ## the SQL guards on a real PostgreSQL, which is installed where it is absent (root, Debian)
-	.ci/with-postgres go test $(RACE) -tags postgres -run '^TestPostgres' -count=1 ./lockkit/fence $(ARGS)
+	.ci/with-postgres go -C integration test $(RACE) -tags postgres -run '^TestPostgres' -count=1 ./sqlfence $(ARGS)
 
 .PHONY: invoke
 invoke: export EVENT := $(EVENT)
@@ -187,8 +189,8 @@ test-starter: ## the README's way from nothing to a deployed job, with solotick 
 
 # In parallel, because these tests mostly wait. What does not depend on the endpoint
 # runs once. The history of a lock that broke a promise is kept in build.
-KEEP := -artifacts -outputdir build
-INTEGRATION := go test -tags integration -count=1 -timeout 5m -parallel 8 $(KEEP) $(ARGS) ./integration
+KEEP := -artifacts -outputdir '$(CURDIR)/build'
+INTEGRATION := go -C integration test -tags integration -count=1 -timeout 5m -parallel 8 $(KEEP) $(ARGS) .
 .PHONY: integration
 integration: ## real processes, sockets and time, on three DynamoDBs: in memory, dynoxide and ministack, which are installed where absent (Rust, Python)
 	@mkdir -p build
@@ -208,7 +210,7 @@ MINUTES ?= 5
 .PHONY: soak
 soak: ## kill, freeze and cut off contending processes at random, with a verdict (MINUTES=5, SEED=n, DYNAMODB_ENDPOINT)
 	@mkdir -p build
-	go test -tags integration -count=1 -timeout 0 -v $(KEEP) -run '^TestSoak' ./integration -soak $(MINUTES)m -seed $(or $(SEED),0)
+	go -C integration test -tags integration -count=1 -timeout 0 -v $(KEEP) -run '^TestSoak' . -soak $(MINUTES)m -seed $(or $(SEED),0)
 
 .PHONY: bench
 bench: ## measure against the performance goals; minutes, on a quiet machine (ARGS=-test.run=ClientCost for a part)
@@ -216,7 +218,7 @@ bench: ## measure against the performance goals; minutes, on a quiet machine (AR
 
 .PHONY: bench-saved
 bench-saved: ## measure from saving a job's file to its new program, with 1 and with 20 jobs; minutes, on a quiet machine
-	go test -tags integration -run '^$$' -bench SavedChange -benchtime 10x -timeout 20m ./integration
+	go -C integration test -tags integration -run '^$$' -bench SavedChange -benchtime 10x -timeout 20m .
 
 .PHONY: mutants
 mutants: ## plant known bugs one by one; the simulation must find each
@@ -234,15 +236,18 @@ docs: ## write docs/commands.md from what the commands say of themselves
 lint: ## what CI checks besides the tests
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$unformatted" ]; then echo "run gofmt on: $$unformatted"; exit 1; fi
 	go mod tidy -diff
+	cd integration && go mod tidy -diff
 	cd infra && go mod tidy -diff
 	$(MAKE) vet-systems
-	$(LINT) run --build-tags integration,runtimes,bench,postgres,browser,debugger,compat,starter,mutants ./...
+	$(LINT) run --build-tags bench,debugger,compat,starter,mutants ./...
+	cd integration && $(LINT) run --config ../.golangci.yml --build-tags integration,runtimes,postgres,browser ./...
 	cd infra && $(LINT) run --config ../.golangci.yml --build-tags e2e,e2e_cdk ./...
 
 # Nobody has tried macOS. On Windows the program names the line that starts it in WSL.
 .PHONY: vet-systems
 vet-systems: ## vet for macOS, and build the command for Windows
 	GOOS=darwin go vet ./...
+	GOOS=darwin go -C integration vet ./...
 	GOOS=windows go build -o /dev/null ./cmd/solotick
 
 .cache/python-lint/installed: .ci/python-lint.txt

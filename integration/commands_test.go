@@ -15,7 +15,7 @@ import (
 func TestCommandsOnATable(t *testing.T) {
 	url := endpoint(t)
 	table, program := newTable(t, url), filepath.Join(t.TempDir(), "solotick")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, "../cmd/solotick").CombinedOutput(); err != nil {
+	if out, err := exec.CommandContext(t.Context(), "go", "-C", "..", "build", "-o", program, "./cmd/solotick").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
 	for _, c := range []struct{ args, says string }{

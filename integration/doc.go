@@ -7,7 +7,7 @@
 // They run against the in-memory DynamoDB of dynamotest, behind a socket of its own,
 // or against another implementation:
 //
-//	.ci/with-dynoxide go test -tags integration ./integration
+//	.ci/with-dynoxide go -C integration test -tags integration .
 //
 // DYNAMODB_ENDPOINT is where that one is, and DYNAMODB_IMPLEMENTATION its name,
 // where it is known to differ from the service. See docs/testing.md.

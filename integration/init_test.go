@@ -25,9 +25,9 @@ func TestInitWithoutAnInvocationLeavesNoTrace(t *testing.T) {
 	// Not parallel: a build takes all processors from tests that hold short leases.
 	dir := t.TempDir()
 	// The flags of the Makefile, so that what it builds is compiled once.
-	args := []string{"build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags=-s -w -buildid=", "-o", dir + "/", "../cmd/observer"}
+	args := []string{"-C", "..", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags=-s -w -buildid=", "-o", dir + "/", "./cmd/observer"}
 	for _, spec := range functions.Jobs() {
-		args = append(args, "../functions/"+spec.Name)
+		args = append(args, "./functions/"+spec.Name)
 	}
 	build := exec.CommandContext(t.Context(), "go", args...)
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")

@@ -83,9 +83,9 @@ func TestModuleLeavesAProgramItsVersions(t *testing.T) {
 		"GOPROXY=file://" + served + ",file://" + filepath.Join(cache, "cache", "download") + "," + proxy,
 		"GONOSUMDB=" + itself, "GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw", "GOWORK=off",
 	}
-	const imports = "package main\n\nimport (\n\t_ \"github.com/google/uuid\"\n\t_ \"github.com/jackc/pgx/v5\"\n\t_ \"github.com/spf13/cobra\"\n)\n\nfunc main() {}\n"
+	const imports = "package main\n\nimport (\n\t_ \"github.com/google/uuid\"\n\t_ \"github.com/jackc/pgx/v5\"\n\t_ \"github.com/lib/pq\"\n\t_ \"github.com/spf13/cobra\"\n)\n\nfunc main() {}\n"
 	write("main.go", imports)
-	write("go.mod", "module example.com/acme\n\ngo 1.26.0\n\nrequire (\n\tgithub.com/google/uuid v1.6.0\n\tgithub.com/jackc/pgx/v5 v5.7.6\n\tgithub.com/spf13/cobra v1.10.1\n)\n")
+	write("go.mod", "module example.com/acme\n\ngo 1.26.0\n\nrequire (\n\tgithub.com/google/uuid v1.3.0\n\tgithub.com/lib/pq v1.10.0\n\tgithub.com/jackc/pgx/v5 v5.7.6\n\tgithub.com/spf13/cobra v1.10.2\n)\n")
 	goCommand(t, dir, env, "mod", "tidy")
 	before, err := os.ReadFile(filepath.Join(dir, "go.mod"))
 	if err != nil {

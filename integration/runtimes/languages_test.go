@@ -60,7 +60,7 @@ func run(m *testing.M) int {
 // build builds our programs, and finds the languages in the variables of .ci/with-runtimes.
 func build(folder string) error {
 	built.command, built.wrapper = filepath.Join(folder, "solotick"), filepath.Join(folder, "solotick-wrapper")
-	if err := succeed(exec.CommandContext(context.Background(), "go", "build", "-o", folder, "../../cmd/solotick", "../../cmd/solotick-wrapper")); err != nil {
+	if err := succeed(exec.CommandContext(context.Background(), "go", "-C", "../..", "build", "-o", folder, "./cmd/solotick", "./cmd/solotick-wrapper")); err != nil {
 		return err
 	}
 	built.languages = map[string]language{

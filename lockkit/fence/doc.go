@@ -25,7 +25,8 @@
 //   - A refusal is a [StaleError] that names resource, token and the highest
 //     token where it is known, and what a condition of the caller's own refused is
 //     none (TestGuaranteeRefusalsAreStale).
-//   - Tokens are exact up to the largest int64 (TestGuaranteeTokensAreExact).
+//   - Tokens are exact up to the largest int64 (TestGuaranteeTokensAreExact,
+//     TestGuaranteeSQLTokensAreExact).
 //   - In SQL, what is not a token changes no row that is there
 //     (TestGuaranteeSQLRefusesWhatIsNoToken).
 //   - Over HTTP, what is not a token is refused before anything happens

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/repo/fencetest"
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
@@ -25,7 +26,7 @@ func requests() *rapid.Generator[[]request] {
 		return time.Duration(rapid.IntRange(0, 20).Draw(t, name)) * time.Millisecond
 	}
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) request {
-		return request{token: tokens().Draw(t, "token"), at: ms(t, "at"), duration: ms(t, "duration")}
+		return request{token: fencetest.Tokens().Draw(t, "token"), at: ms(t, "at"), duration: ms(t, "duration")}
 	}), 1, 12)
 }
 
@@ -34,19 +35,19 @@ func requests() *rapid.Generator[[]request] {
 func serve(t *testing.T, plan []request) (faults []string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		l := &ledger{}
+		l := &fencetest.Ledger{}
 		left := int64(0)
 		var store fence.MemoryStore
 		put := fence.Handler(&store, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-			l.begin()
-			token := tokenOf(r)
+			l.Begin()
+			token := fencetest.TokenOf(r)
 			before := left
 			time.Sleep(durationOf(r))
 			if left != before {
-				l.fault("the resource changed from %d to %d under the write of %d", before, left, token)
+				l.Fault("the resource changed from %d to %d under the write of %d", before, left, token)
 			}
 			left = token
-			l.land(token)
+			l.Land(token)
 		}))
 		var sent []int64
 		var all sync.WaitGroup
@@ -61,17 +62,17 @@ func serve(t *testing.T, plan []request) (faults []string) {
 				switch w.Code {
 				case http.StatusOK:
 				case http.StatusPreconditionFailed:
-					l.refuse(p.token)
+					l.Refuse(p.token)
 				default:
-					l.fault("status %d for token %d: %s", w.Code, p.token, w.Body)
+					l.Fault("status %d for token %d: %s", w.Code, p.token, w.Body)
 				}
 			})
 		}
 		all.Wait()
 		if highest := store.Highest("/cache/a"); highest != left {
-			l.fault("the store's highest is %d, the resource shows %d", highest, left)
+			l.Fault("the store's highest is %d, the resource shows %d", highest, left)
 		}
-		faults = l.check(sent, left)
+		faults = l.Check(sent, left)
 	})
 	return faults
 }

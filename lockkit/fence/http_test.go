@@ -20,14 +20,6 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-func tokenOf(r *http.Request) int64 {
-	token, err := strconv.ParseInt(r.Header.Get(fence.Header), 10, 64)
-	if err != nil {
-		panic(err)
-	}
-	return token
-}
-
 // durationOf reads the body of a test's request: how long its effect takes.
 func durationOf(r *http.Request) time.Duration {
 	text, err := io.ReadAll(r.Body)

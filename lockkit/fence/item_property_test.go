@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/repo/fencetest"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/fence"
 )
@@ -88,7 +89,7 @@ func TestGuaranteeItemKeepsTheHighest(t *testing.T) {
 		return time.Duration(rapid.IntRange(0, 40).Draw(t, name)) * time.Millisecond
 	}
 	plans := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) itemWrite {
-		return itemWrite{token: tokens().Draw(t, "token"), at: ms(t, "at"), way: rapid.IntRange(0, 3).Draw(t, "way")}
+		return itemWrite{token: fencetest.Tokens().Draw(t, "token"), at: ms(t, "at"), way: rapid.IntRange(0, 3).Draw(t, "way")}
 	}), 1, 12)
 	kinds := []dynamotest.FaultKind{dynamotest.FaultDropAnswer, dynamotest.FaultFailBefore, dynamotest.FaultLate}
 	faults := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) dynamotest.Fault {
@@ -99,7 +100,7 @@ func TestGuaranteeItemKeepsTheHighest(t *testing.T) {
 	}), 0, 4)
 	rapid.Check(t, func(rt *rapid.T) {
 		plan, disturb := plans.Draw(rt, "plan"), faults.Draw(rt, "faults")
-		var l ledger
+		var l fencetest.Ledger
 		synctest.Test(t, func(t *testing.T) {
 			db, client := newTable(t)
 			for _, f := range disturb {
@@ -114,18 +115,18 @@ func TestGuaranteeItemKeepsTheHighest(t *testing.T) {
 					stale, isStale := errors.AsType[*fence.StaleError](err)
 					switch {
 					case fault != "":
-						l.fault("%s", fault)
+						l.Fault("%s", fault)
 					case err == nil && mark < w.token:
-						l.fault("token %d landed, and the mark is %d", w.token, mark)
+						l.Fault("token %d landed, and the mark is %d", w.token, mark)
 					case isStale && (stale.Token != w.token || stale.Highest <= w.token || mark < stale.Highest):
-						l.fault("%v, and the mark is %d", stale, mark)
+						l.Fault("%v, and the mark is %d", stale, mark)
 					}
 				})
 			}
 			for highest, i := int64(0), 0; i < 100; i++ { // late requests arrive within 80 ms
 				mark, fault := shown(db)
 				if fault != "" || mark < highest {
-					l.fault("the mark went from %d to %d %s", highest, mark, fault)
+					l.Fault("the mark went from %d to %d %s", highest, mark, fault)
 				}
 				highest = mark
 				time.Sleep(time.Millisecond)
@@ -136,10 +137,10 @@ func TestGuaranteeItemKeepsTheHighest(t *testing.T) {
 				top = max(top, w.token)
 			}
 			if mark, _ := shown(db); len(disturb) == 0 && mark != top {
-				l.fault("the mark is %d in the end, expected %d", mark, top)
+				l.Fault("the mark is %d in the end, expected %d", mark, top)
 			}
 		})
-		for _, fault := range l.faults {
+		for _, fault := range l.Faults {
 			rt.Error(fault)
 		}
 	})

@@ -10,6 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/repo/fencetest"
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
@@ -65,7 +66,7 @@ func putFenced(o *object, content func(token int64) string, token int64, pause t
 // playObject lets writers of different tokens loose on one object.
 func playObject(t *testing.T, plan []request, content func(int64) string) []string {
 	t.Helper()
-	l := &ledger{}
+	l := &fencetest.Ledger{}
 	var sent []int64
 	var o object
 	synctest.Test(t, func(*testing.T) {
@@ -75,14 +76,14 @@ func playObject(t *testing.T, plan []request, content func(int64) string) []stri
 			all.Go(func() {
 				time.Sleep(p.at)
 				if err := putFenced(&o, content, p.token, p.duration); err != nil {
-					l.refuse(p.token)
+					l.Refuse(p.token)
 				}
 			})
 		}
 		all.Wait()
 	})
-	l.landed = o.landed
-	return l.check(sent, o.token)
+	l.Landed = o.landed
+	return l.Check(sent, o.token)
 }
 
 // The recipe holds if the content names the token.

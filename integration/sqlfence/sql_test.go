@@ -1,4 +1,4 @@
-package fence_test
+package sqlfence_test
 
 import (
 	"context"
@@ -17,6 +17,7 @@ import (
 	_ "modernc.org/sqlite" // the driver, in pure Go
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/repo/fencetest"
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
@@ -229,7 +230,7 @@ func servesHTTP(t *testing.T, db *database) {
 			t.Error(err)
 			return
 		}
-		if err := land(r.Context(), tx, id, tokenOf(r)); err != nil {
+		if err := land(r.Context(), tx, id, fencetest.TokenOf(r)); err != nil {
 			t.Error(err)
 		}
 		if status == 0 {
@@ -368,38 +369,38 @@ func keepsTheHighest(t *testing.T, db *database) {
 	}
 	rapid.Check(t, func(rt *rapid.T) {
 		way := ways[rapid.IntRange(0, len(ways)-1).Draw(rt, "way")]
-		sent := rapid.SliceOfN(tokens(), 1, 8).Draw(rt, "tokens")
+		sent := rapid.SliceOfN(fencetest.Tokens(), 1, 8).Draw(rt, "tokens")
 		id := row()
 		if way.needsRow {
 			if _, err := db.ExecContext(t.Context(), "INSERT INTO orders (id, status) VALUES ($1, 'placed')", id); err != nil {
 				rt.Fatal(err)
 			}
 		}
-		l := &ledger{}
+		l := &fencetest.Ledger{}
 		var all sync.WaitGroup
 		for _, token := range sent {
 			all.Go(func() {
 				err := way.write(t.Context(), id, token)
 				switch stale, ok := errors.AsType[*fence.StaleError](err); {
 				case ok && (stale.Token != token || stale.Highest <= token):
-					l.fault("%v", err)
+					l.Fault("%v", err)
 				case ok:
-					l.refuse(token)
+					l.Refuse(token)
 				case err != nil:
-					l.fault("token %d: %v", token, err)
+					l.Fault("token %d: %v", token, err)
 				}
 			})
 		}
 		all.Wait()
 		var err error
-		if l.landed, err = db.landings(t.Context(), id); err != nil {
+		if l.Landed, err = db.landings(t.Context(), id); err != nil {
 			rt.Fatal(err)
 		}
 		var left int64
 		if err := db.QueryRowContext(t.Context(), way.mark, id).Scan(&left); err != nil {
 			rt.Fatal(err)
 		}
-		for _, fault := range l.check(sent, left) {
+		for _, fault := range l.Check(sent, left) {
 			rt.Error(fault)
 		}
 	})

@@ -1,6 +1,7 @@
 //go:build browser
 
-package playground
+// Package browser tests the local web UI in Chromium. Run it with `make test-browser`.
+package browser
 
 import (
 	"context"
@@ -22,6 +23,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/solotick/solotick/internal/dev/endpoint"
+	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/internal/dev/project"
 )
 
@@ -31,22 +33,23 @@ const patience = 40 * time.Second
 // running plays this repository's jobs for a test, as `make up` does, and returns the URL.
 func running(t *testing.T, speed float64) string {
 	t.Helper()
+	t.Chdir("../..") // the sample jobs are in the root module
 	repository, err := project.Load(t.Context(), project.Options{
-		Packages: []string{"../../../functions/..."}, Schemas: []string{"../../../functions/orders/tables.json"}, EnvFiles: []string{"../../../functions/shop/local.env"}, Lease: 5 * time.Second,
+		Packages: []string{"./functions/..."}, Schemas: []string{"./functions/orders/tables.json"}, EnvFiles: []string{"./functions/shop/local.env"}, Lease: 5 * time.Second,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = repository.Close() })
 	out, in := io.Pipe()
-	o := Options{
+	o := playground.Options{
 		Project: *repository, Listen: "127.0.0.1:0", Speed: speed, Out: in,
-		Network: endpoint.Network{Slow: 400 * time.Millisecond, Page: 5}, With: "go run ../../../functions/shop",
+		Network: endpoint.Network{Slow: 400 * time.Millisecond, Page: 5}, With: "go run ./functions/shop",
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
-		err := Run(ctx, o)
+		err := playground.Run(ctx, o)
 		in.CloseWithError(errors.Join(err, io.EOF))
 		ended <- err
 	}()
@@ -189,8 +192,8 @@ func (p *tab) livesIn(zone string) {
 	p.do(emulation.SetTimezoneOverride(zone))
 }
 
-// screens is where pictures of the page are kept.
-const screens = "../../../build/screens"
+// screens is the directory for screenshots. It is absolute because tests change directory.
+var screens, _ = filepath.Abs("../../build/screens")
 
 // shoot keeps a picture of what is seen, in a file whose name says the format.
 func (p *tab) shoot(name string) {

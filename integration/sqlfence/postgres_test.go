@@ -1,6 +1,6 @@
 //go:build postgres
 
-package fence_test
+package sqlfence_test
 
 import (
 	"context"

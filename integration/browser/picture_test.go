@@ -1,6 +1,6 @@
 //go:build browser
 
-package playground
+package browser
 
 import (
 	"testing"

@@ -1,6 +1,6 @@
 //go:build browser
 
-package playground
+package browser
 
 import (
 	"bufio"
@@ -48,7 +48,7 @@ type repository struct {
 func newRepository(t *testing.T) repository {
 	t.Helper()
 	r := repository{t, t.TempDir(), filepath.Join(t.TempDir(), "solotick")}
-	checkout, err := filepath.Abs("../../..")
+	checkout, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,6 @@
 //go:build browser
 
-package playground
+package browser
 
 import (
 	"encoding/json"
@@ -91,7 +91,7 @@ func newScript(t *testing.T) script {
 	t.Helper()
 	s := script{says: make(chan message)}
 	mux := http.NewServeMux()
-	mux.Handle("GET /", http.FileServerFS(os.DirFS("page/static")))
+	mux.Handle("GET /", http.FileServerFS(os.DirFS("../../internal/dev/playground/page/static")))
 	mux.HandleFunc("GET /watch", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		for {

@@ -1,0 +1,62 @@
+//go:build browser
+
+package browser
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+var monthly = job.Spec{
+	Name: "acme.invoices", Schedule: "cron(0 2 1 * ? *)", TimeZone: "Europe/Berlin",
+	Lease: time.Second, Timeout: time.Minute, MaxAge: time.Hour, CatchUp: 40 * 24 * time.Hour,
+}
+
+// TestMain runs the monthly job if the test binary is started as a Lambda function.
+func TestMain(m *testing.M) {
+	if os.Getenv("AWS_LAMBDA_RUNTIME_API") == "" {
+		os.Exit(m.Run())
+	}
+	solotick.Start(monthly, func(context.Context, *solotick.Run) error { return nil })
+}
+
+// Somebody who looks at a monthly job sees a year of it, and what was played is not taken for
+// what the schedule has done.
+func TestAYearIsPlayedFromThePage(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	o := playground.Options{Listen: "127.0.0.1:0", Speed: 1, Out: t.Output()}
+	o.Functions = []project.Function{{Spec: monthly.WithDefaults(), Bootstrap: self}}
+	played, _, err := playground.Open(t.Context(), o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := played.Close(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	p := open(t)
+	p.do(chromedp.Navigate(played.URL))
+	p.click(".job .dates summary")
+	year := time.Now().Year() + 1
+	evaluate[string](p, fmt.Sprintf(`document.querySelectorAll(".job input").forEach((field, i) => { field.value = ["%d-01-01", "%[1]d-12-31"][i]; }), ""`, year))
+	p.click(".job [data-do=dates]")
+	p.until(fmt.Sprintf(`document.querySelector(".job").textContent.includes("It was played for %d-12-01 02:00 CET")`, year))
+	p.until(`document.querySelector(".job .lanes").textContent.includes("1 (dates)")`)
+	p.until(`document.getElementById("lines").textContent.includes("12 ticks from")`)
+	p.shoot("played.png")
+	p.clean()
+}

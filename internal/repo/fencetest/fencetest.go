@@ -1,0 +1,128 @@
+// Package fencetest has the checks shared by the tests of lockkit/fence and its SQL tests,
+// which are in the integration module.
+package fencetest
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"strconv"
+	"sync"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/solotick/solotick/lockkit/fence"
+)
+
+// Tokens that a float64 cannot distinguish from their neighbors.
+const (
+	Exact    = int64(9007199254740993)
+	Greatest = int64(math.MaxInt64)
+)
+
+// Ledger records the writes that landed on one resource, in the order in which
+// they did, and finds what a guard must not let through.
+type Ledger struct {
+	mu      sync.Mutex
+	open    int
+	Landed  []int64
+	refused []int64
+	Faults  []string
+}
+
+// Begin records the start of an effect that needs exclusive access to the resource.
+func (l *Ledger) Begin() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open++; l.open > 1 {
+		l.Faults = append(l.Faults, fmt.Sprintf("%d effects at once", l.open))
+	}
+}
+
+// Land records the end of an effect.
+func (l *Ledger) Land(token int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.open--
+	l.Landed = append(l.Landed, token)
+}
+
+// Refuse records a rejected write.
+func (l *Ledger) Refuse(token int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.refused = append(l.refused, token)
+}
+
+// Fault records a violation.
+func (l *Ledger) Fault(format string, args ...any) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.Faults = append(l.Faults, fmt.Sprintf(format, args...))
+}
+
+// Check compares what happened with what was sent. left is the token that the
+// resource shows in the end.
+func (l *Ledger) Check(sent []int64, left int64) []string {
+	faults := l.Faults
+	highest := int64(0)
+	for _, token := range l.Landed {
+		if token < highest {
+			faults = append(faults, fmt.Sprintf("a write of token %d landed after one of %d: %v", token, highest, l.Landed))
+		}
+		highest = max(highest, token)
+	}
+	top := int64(0)
+	for _, token := range sent {
+		top = max(top, token)
+	}
+	if left != top {
+		faults = append(faults, fmt.Sprintf("the resource shows token %d in the end, expected %d", left, top))
+	}
+	for _, token := range l.refused {
+		if token == top {
+			faults = append(faults, fmt.Sprintf("a write of the highest token %d was refused", token))
+		}
+	}
+	if n := len(l.Landed) + len(l.refused); n != len(sent) {
+		faults = append(faults, fmt.Sprintf("%d writes were answered of %d", n, len(sent)))
+	}
+	return faults
+}
+
+// Tokens draws tokens of a few holders: neighbours, so that a guard that loses
+// digits confuses them.
+func Tokens() *rapid.Generator[int64] {
+	return rapid.SampledFrom([]int64{1, 2, 3, Exact - 1, Exact, Exact + 1, Greatest - 1, Greatest})
+}
+
+// CheckExact checks that each kind of guarded write distinguishes adjacent tokens of any size.
+func CheckExact(t *testing.T, kinds map[string]func(id string, token int64) error) {
+	t.Helper()
+	for kind, write := range kinds {
+		for _, token := range []int64{2, 1<<31 + 1, Exact, Exact + 2, 1<<62 + 1, Greatest} {
+			id := fmt.Sprint(kind, "-", token)
+			if err := write(id, token); err != nil {
+				t.Errorf("%s: token %d: %v", kind, token, err)
+			}
+			err := write(id, token-1)
+			if stale, ok := errors.AsType[*fence.StaleError](err); !ok || *stale != (fence.StaleError{Resource: id, Token: token - 1, Highest: token}) {
+				t.Errorf("%s: token %d after %d: %v", kind, token-1, token, err)
+			}
+			if err := write(id, token); err != nil {
+				t.Errorf("%s: token %d again: %v", kind, token, err)
+			}
+		}
+	}
+}
+
+// TokenOf returns the fencing token of a request. It panics if the header is invalid.
+func TokenOf(r *http.Request) int64 {
+	token, err := strconv.ParseInt(r.Header.Get(fence.Header), 10, 64)
+	if err != nil {
+		panic(err)
+	}
+	return token
+}
