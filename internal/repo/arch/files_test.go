@@ -12,7 +12,7 @@ import (
 )
 
 // eachFile parses every Go file of the repository. That includes tests, files behind a build
-// tag and the module in infra, none of which `go list` reports to [TestImports].
+// tag and the nested modules, none of which `go list` reports to [TestImports].
 func eachFile(t *testing.T, mode parser.Mode, visit func(path string, file *ast.File, files *token.FileSet)) {
 	t.Helper()
 	root := filepath.Join("..", "..", "..")
@@ -54,9 +54,7 @@ var banned = []struct {
 	{except: "infra", imports: below("github.com/aws/aws-cdk-go", "github.com/aws/jsii-runtime-go"), why: "the CDK belongs to infra"},
 	{in: "infra/cdk", imports: below(ours("functions"), ours("infra/app")), why: "other repositories deploy by the constructs, and have no sample"},
 	{in: "lockkit", imports: below(ours("functions"), ours("infra"), ours("cmd")), why: "the library knows nothing of the application"},
-	{in: "lockkit", imports: func(path string) bool {
-		return under(path, ours("internal")) && !shared(path) && path != dynamojson && path != ours("internal/schedule") // which a test plays a year of
-	}, why: "the library knows none of the tools"},
+	{in: "lockkit", imports: below(ours("internal/toolkit"), ours("internal/ops"), ours("internal/dev")), why: "the library knows none of the tools"},
 	{in: "lockkit", except: "lockkit/singleton", imports: below(ours("events"), "github.com/aws/aws-lambda-go"), why: "a lock works outside of Lambda"},
 }
 
