@@ -18,6 +18,9 @@
 //   - variables.json has the names of environment variables. Here the code is searched for
 //     them: that it still does the same with one is for other tests.
 //
+// The directory is named after the release's tag or commit. The infra/cdk package of that
+// commit must compile against the current root module.
+//
 // More of everything is no break, and texts for people may change. The module's Go version
 // and those of its dependencies are no part of the promise.
 //
