@@ -9,14 +9,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 )
 
-// String makes a string. Neither it nor Number is inlined: a program has a hundred calls.
-//
-//go:noinline
+// String makes a string.
 func String(s string) types.AttributeValue { return &types.AttributeValueMemberS{Value: s} }
 
 // Number makes a whole number; its digits are exact.
-//
-//go:noinline
 func Number(n int64) types.AttributeValue {
 	return &types.AttributeValueMemberN{Value: strconv.FormatInt(n, 10)}
 }

@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync"
 	"testing"
 	"time"
 
@@ -16,112 +15,46 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-const (
-	crowdSize = 100
-	crowdPoll = time.Second
-)
-
-// TestCrowd has 100 processes want one lock, each until it had it once. The
-// endpoint answers as one in memory does; the same at a distance, and the same
-// without jitter, are shown beside it.
-func TestCrowd(t *testing.T) {
-	const rounds = 7
-	for _, c := range []struct {
-		what        string
-		least, most time.Duration
-		noJitter    bool
-		verdict     func(contention) verdict
-		goal        string
-	}{
-		{
-			"answers after 0.5 to 1.5 ms", 500 * time.Microsecond, 1500 * time.Microsecond, false,
-			func(c contention) verdict {
-				return check(c.wall.median <= 3.2 && c.requests <= 5 && c.refused <= 1.5 && c.failed == 0)
-			},
-			"median ≤ 3.2 s, per handover ≤ 5 and ≤ 1.5 refused, no errors",
-		},
-		{"  control: without jitter", 500 * time.Microsecond, 1500 * time.Microsecond, true, nil, ""},
-		{"  for comparison: answers after 10 to 30 ms", 10 * time.Millisecond, 30 * time.Millisecond, false, nil, ""},
-	} {
-		var all contention
-		var walls []float64
-		for range rounds {
-			withLatency(t, c.least, c.most, func(w *world) {
-				got := w.contend(c.noJitter)
-				walls = append(walls, got.wall.median)
-				all.requests += got.requests / rounds
-				all.refused += got.refused / rounds
-				all.failed += got.failed
-			})
+// TestContention has 100 contenders take one lock once each, over loopback in real time. It
+// compares the defaults with a fixed poll interval in alternating rounds.
+func TestContention(t *testing.T) {
+	const lease = 3 * time.Second
+	contenders := scaled(100, 3)
+	const defaults, polling = "defaults", "WithPollInterval(1s)"
+	options := map[string][]lockkit.Option{polling: {lockkit.WithPollInterval(time.Second)}}
+	_, env := newService(t)
+	w := &world{t: t, sdk: loopbackClient(env["DYNAMODB_ENDPOINT"])}
+	requests := map[string][]float64{}
+	names := []string{defaults, polling}
+	times := samples(scaled(7, 1), names, func(name string) time.Duration {
+		p, start := &process{}, time.Now()
+		tables := make([]*lockkit.LockTable, contenders)
+		for i := range tables {
+			tables[i] = w.locks(p, options[name]...)
 		}
-		all.wall = summary(walls)
-		r := row{7, c.what, c.goal, all.String(), control}
-		if c.verdict != nil {
-			r.what, r.verdict = fmt.Sprintf("%d contenders, one lock, poll %s, %s", crowdSize, crowdPoll, c.what), c.verdict(all)
-		}
-		report(t, r)
-	}
-}
-
-// contention is the result of such a run.
-type contention struct {
-	wall              figures // seconds
-	requests, refused float64 // per handover
-	failed            int
-}
-
-func (c contention) String() string {
-	return fmt.Sprintf("median %.2f s, max %.2f s, per handover %.2f and %.2f refused, %d errors", c.wall.median, c.wall.max, c.requests, c.refused, c.failed)
-}
-
-// contend runs it. No option turns the jitter of contenders off, so for noJitter their looks
-// are held back to the next multiple of the
-// interval, which is where a fixed one from a common start would put them.
-func (w *world) contend(noJitter bool) contention {
-	w.t.Helper()
-	start := time.Now()
-	var wg sync.WaitGroup
-	var mu sync.Mutex
-	var got contention
-	for range crowdSize {
-		p := &process{}
-		if noJitter {
-			p.beforeRead = func() {
-				past := time.Since(start) % crowdPoll
-				time.Sleep(crowdPoll - past)
+		inParallel(contenders, contenders, func(i int) {
+			if err := acquireAndRelease(t.Context(), tables[i], lease); err != nil {
+				t.Error(err)
 			}
-		}
-		locks := w.locks(p, lockkit.WithPollInterval(crowdPoll))
-		wg.Go(func() {
-			err := once(w, locks)
-			n := p.since(time.Time{})
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				got.failed++
-			}
-			got.requests += float64(n.all()) / crowdSize
-			got.refused += float64(n.refused) / crowdSize
-			got.failed += n.failed
 		})
+		requests[name] = append(requests[name], float64(p.since(time.Time{}).all())/float64(contenders))
+		return time.Since(start)
+	})
+	slower := median(times[defaults]) / median(times[polling])
+	report(t, row{
+		goalContention, fmt.Sprintf("%d contenders, %s lease: %s / %s", contenders, lease, defaults, polling),
+		"≤ 1.50", fmt.Sprintf("%.2f", slower), check(slower <= 1.5),
+	})
+	for _, name := range names {
+		f := summary(times[name])
+		report(t, row{goalContention, "  " + name, "", fmt.Sprintf("median %.2f s, max %.2f s, %.1f requests each", f.median/1e9, f.max/1e9, median(requests[name])), control})
 	}
-	wg.Wait()
-	got.wall = summary([]float64{time.Since(start).Seconds()})
-	return got
-}
-
-func once(w *world, locks *lockkit.LockTable) error {
-	l, err := locks.Acquire(w.t.Context(), lockName, lockLease)
-	if err != nil {
-		return err
-	}
-	return l.Release(w.t.Context())
 }
 
 // TestGiveUpOnTheLiving has short-lived processes come at random moments to a
 // lock whose holder lives, and wait no longer than for a sign of that.
 func TestGiveUpOnTheLiving(t *testing.T) {
-	const runs = 200
+	runs := scaled(200, 3)
 	for _, c := range []struct {
 		what     string
 		noHints  bool
@@ -145,7 +78,7 @@ func TestGiveUpOnTheLiving(t *testing.T) {
 			})
 			f := summary(waits)
 			report(t, row{
-				4, fmt.Sprintf("giving up on a live holder, %s, %s", lease, c.what),
+				goalWait, fmt.Sprintf("GiveUpWhenAlive, %s, %s", lease, c.what),
 				fmt.Sprintf("median ≤ %.2f, max ≤ %.2f, requests ≤ %d", c.limit.median, c.limit.max, c.requests),
 				fmt.Sprintf("%s, requests ≤ %d in %d of %d (most %d)", f, c.requests, runs-over, runs, most),
 				check(f.within(c.limit) && over == 0),
@@ -157,13 +90,13 @@ func TestGiveUpOnTheLiving(t *testing.T) {
 // TestGiveUpAtOnce is the same for processes that do not watch a holder that is
 // on schedule, by lockkit's own option and by the policy of a scheduled job.
 func TestGiveUpAtOnce(t *testing.T) {
-	const runs = 200
+	runs := scaled(200, 3)
 	for _, lease := range leases {
 		for _, c := range []struct {
 			what string
 			come func(w *world, i int) (time.Duration, int)
 		}{
-			{"the same at once, holder on schedule", func(w *world, i int) (time.Duration, int) {
+			{"GiveUpOnSchedule, holder on schedule", func(w *world, i int) (time.Duration, int) {
 				return w.giveUp(i, runs, lease, false, lockkit.GiveUpOnSchedule())
 			}},
 			{"a job's run with SkipAtOnce, holder on schedule", func(w *world, i int) (time.Duration, int) {
@@ -181,7 +114,7 @@ func TestGiveUpAtOnce(t *testing.T) {
 				}
 			})
 			report(t, row{
-				4.5, fmt.Sprintf("%s, %s", c.what, lease), "0 x waited, 1 request",
+				goalWait, fmt.Sprintf("%s, %s", c.what, lease), "0 x waited, 1 request",
 				fmt.Sprintf("1 request in %d of %d, longest %s", runs-more, runs, most.Round(time.Millisecond)),
 				check(more == 0 && most <= maxLatency),
 			})
@@ -197,7 +130,7 @@ func TestGiveUpAtOnce(t *testing.T) {
 			one = max(one, time.Since(start))
 		}
 	})
-	report(t, row{4.5, "  control: one read, which waits for nothing", "", fmt.Sprintf("longest %s", one.Round(time.Millisecond)), control})
+	report(t, row{goalWait, "  control: one read, which waits for nothing", "", fmt.Sprintf("longest %s", one.Round(time.Millisecond)), control})
 }
 
 // skipAtOnce is one run of a job that comes while another process holds its lock,

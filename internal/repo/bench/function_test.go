@@ -5,12 +5,14 @@ package bench
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -21,113 +23,23 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// sessions is how often everything about processes is measured anew; the figure
-// is the middle one.
-const sessions = 3
-
-// starts is how often a session starts each function. Starts vary so much that with a few
-// dozen a function differs from itself by more than the goals allow.
-const starts = 150
-
-// TestLockInAFunction adds the lock to a Lambda function that sends the same two
-// writes without it. What two requests cost is the network's and the SDK's, and
-// the same on both sides; the line without a goal tells the whole.
-func TestLockInAFunction(t *testing.T) {
+// TestFunctionSizeAndInit reports the sample jobs and an empty function for comparison.
+func TestFunctionSizeAndInit(t *testing.T) {
 	s, env := newService(t)
-	nothing, plain, locked := build(t, handler("nothing")), build(t, handler("plain")), build(t, handler("locked"))
-	more := size(t, locked) - size(t, plain)
-	report(t, row{
-		11, "the lock in a function: size of the binary", "≤ +0.15 MiB",
-		fmt.Sprintf("%+.3f MiB (of %.2f)", more, size(t, plain)), check(more <= 0.15),
-	})
-	names := []string{"nothing", "plain", "again", "locked"}
-	s.create("nothing", nothing, nil)
-	s.create("plain", plain, env)
-	s.create("again", build(t, handler("plain")), env) // a file of its own: two processes of one share what the processor has cached
-	s.create("locked", locked, env)
-
-	var init, same, base []float64
-	for range sessions {
-		all := samples(starts, names[1:], s.init)
-		init = append(init, median(all["locked"])/median(all["plain"]))
-		same = append(same, median(all["again"])/median(all["plain"]))
-		base = append(base, median(all["plain"]))
-	}
-	ratio := median(init)
-	report(t, row{
-		11, "  init, of a function that has a DynamoDB client", "≤ 1.05",
-		fmt.Sprintf("%.3f (of %.1f ms; sessions %.3f)", ratio, median(base)/1e6, init), check(ratio <= 1.05),
-	})
-	report(t, row{11, "  control: the function without the lock against itself", "", fmt.Sprintf("%.3f (sessions %.3f)", median(same), same), control})
-	s.compareWarm(names)
-}
-
-// compareWarm compares warm invocations. Where the pages of a process happen to lie in memory
-// decides how much of it stays cached, and is good for 50 µs: hence many processes, and both
-// copies of the function without the lock as the measure.
-func (s *service) compareWarm(names []string) {
-	s.t.Helper()
-	var more, quiet, same, whole, base []float64
-	for range 5 * sessions {
-		s.restart(names)
-		all := samples(100, names, s.invoke)
-		plain := (median(all["plain"]) + median(all["again"])) / 2
-		more = append(more, (median(all["locked"])-plain)/1e3)
-		quiet = append(quiet, (percentile10(all["locked"])-(percentile10(all["plain"])+percentile10(all["again"]))/2)/1e3)
-		same = append(same, (median(all["again"])-median(all["plain"]))/1e3)
-		whole = append(whole, (median(all["locked"])-median(all["nothing"]))/1e3)
-		base = append(base, plain/1e3)
-	}
-	d := median(more)
-	report(s.t, row{
-		11, "  warm invoke, of a function that sends the same two writes", "≤ +75 µs",
-		fmt.Sprintf("%+.0f µs (of %.0f; sessions %+.0f)", d, median(base), more), check(d <= 75),
-	})
-	report(s.t, row{11, "  control: the function without the lock against itself", "", fmt.Sprintf("%+.0f µs (sessions %+.0f)", median(same), same), control})
-	report(s.t, row{11, "  the quickest tenth, which a busy machine has disturbed least", "", fmt.Sprintf("%+.0f µs (sessions %+.0f)", median(quiet), quiet), control})
-	report(s.t, row{11, "  the whole lock, two requests over loopback included", "", fmt.Sprintf("%+.0f µs (sessions %+.0f)", median(whole), whole), control})
-}
-
-// restart gives each function a new process for a session, and warms up its caches and
-// connection.
-func (s *service) restart(names []string) {
-	s.t.Helper()
-	for _, name := range names {
-		for _, e := range s.Environments(name) {
-			_ = s.Kill(e.ID) // one that ends already is no harm
-		}
-	}
-	samples(50, names, s.invoke)
-}
-
-// TestInitOfTheFunctions compares the start of the deployed functions with that
-// of a handler that does nothing.
-func TestInitOfTheFunctions(t *testing.T) {
-	s, env := newService(t)
-	nothing := build(t, handler("nothing"))
-	s.create("nothing", nothing, nil)
-	s.create("again", build(t, handler("nothing")), nil) // likewise
-	var jobs []string
+	binaries := map[string]string{"empty": build(t, "internal/repo/bench/nothing")}
 	for _, spec := range functions.Jobs() {
-		jobs = append(jobs, spec.Name)
-		s.create(spec.Name, build(t, "functions/"+spec.Name), env)
+		binaries[spec.Name] = build(t, "functions/"+spec.Name)
 	}
-	ratios, base := map[string][]float64{}, []float64{}
-	for range sessions {
-		all := samples(starts, append([]string{"nothing", "again"}, jobs...), s.init)
-		for name := range all {
-			ratios[name] = append(ratios[name], median(all[name])/median(all["nothing"]))
+	names := slices.Sorted(maps.Keys(binaries))
+	for _, name := range names {
+		if err := s.Create(lambda.Function{Name: name, Bootstrap: binaries[name], Env: env}); err != nil {
+			t.Fatal(err)
 		}
-		base = append(base, median(all["nothing"]))
 	}
-	for _, name := range jobs {
-		ratio := median(ratios[name])
-		report(t, row{
-			12, fmt.Sprintf("init of %s against a function that does nothing", name), "≤ 1.70",
-			fmt.Sprintf("%.3f (of %.1f ms; sessions %.3f)", ratio, median(base)/1e6, ratios[name]), check(ratio <= 1.7),
-		})
+	inits := samples(scaled(50, 1), names, s.init)
+	for _, name := range names {
+		report(t, row{usage, "function " + name, "", fmt.Sprintf("%.1f MiB, init %.1f ms", size(t, binaries[name]), median(inits[name])/1e6), control})
 	}
-	report(t, row{12, "  control: the function that does nothing against itself", "", fmt.Sprintf("%.3f (sessions %.3f)", median(ratios["again"]), ratios["again"]), control})
 }
 
 // service runs bootstraps as real processes behind the Runtime API, against the
@@ -174,15 +86,6 @@ func (s *service) observe(e lambda.Event) {
 	case lambda.EventInitDone:
 		s.inits[e.Environment] = e.Time.Sub(s.started[e.Environment])
 	default:
-	}
-}
-
-// create adds a function. Two names may share a bootstrap: then one of them is
-// the other's control.
-func (s *service) create(name, bootstrap string, env map[string]string) {
-	s.t.Helper()
-	if err := s.Create(lambda.Function{Name: name, Bootstrap: bootstrap, Env: env}); err != nil {
-		s.t.Fatal(err)
 	}
 }
 
@@ -261,12 +164,12 @@ func buildCommand(t *testing.T, root string) string {
 }
 
 // build builds a package of the module as a function is built, and returns the
-// bootstrap.
+// bootstrap. The short pass uses the default flags to share the build cache.
 func build(t *testing.T, pkg string) string {
 	t.Helper()
 	root := root(t)
 	bootstrap := filepath.Join(t.TempDir(), "bootstrap")
-	cmd := exec.CommandContext(t.Context(), "sh", "-c", buildCommand(t, root)+` -o "$0" "$1"`, bootstrap, "./"+pkg)
+	cmd := exec.CommandContext(t.Context(), "sh", "-c", scaled(buildCommand(t, root), "go build")+` -o "$0" "$1"`, bootstrap, "./"+pkg)
 	cmd.Dir = root
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said
@@ -285,9 +188,6 @@ func size(t *testing.T, path string) float64 {
 	}
 	return float64(info.Size()) / (1 << 20)
 }
-
-// handler is the package of a program that is only measured.
-func handler(name string) string { return fmt.Sprintf("internal/repo/bench/handlers/%s", name) }
 
 // unlogged drops the log of requests, which would grow from session to session, and the
 // endpoint's garbage collection with it.

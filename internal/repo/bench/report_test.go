@@ -14,9 +14,29 @@ import (
 	"time"
 )
 
+// The names of the goals. Resource usage is only reported.
+const (
+	goalRequests   = "requests"
+	goalTakeover   = "takeover"
+	goalWait       = "billed wait"
+	goalContention = "contention"
+	goalLeases     = "many leases"
+	goalDeadLocks  = "dead locks"
+	goalWrapper    = "wrapper"
+	usage          = "usage"
+)
+
+// scaled returns full, or short if the -short flag is set.
+func scaled[T any](full, short T) T {
+	if testing.Short() {
+		return short
+	}
+	return full
+}
+
 // row is one line of the table. A goal holds when all its rows do.
 type row struct {
-	goal     float64 // as numbered in the table; 4.5 is 4b
+	goal     string
 	what     string
 	want     string
 	measured string
@@ -51,15 +71,7 @@ func report(t *testing.T, r row) {
 	table.Lock()
 	defer table.Unlock()
 	table.rows = append(table.rows, r)
-	fmt.Fprintf(os.Stderr, "%s %s: %s\n", r.number(), strings.TrimSpace(r.what), r.measured)
-}
-
-// number is a goal's number as people write it.
-func (r row) number() string {
-	if r.goal == 4.5 {
-		return "4b"
-	}
-	return fmt.Sprint(r.goal)
+	fmt.Fprintf(os.Stderr, "%s %s: %s\n", r.goal, strings.TrimSpace(r.what), r.measured)
 }
 
 // printTable writes the table, and how many goals hold on its last line.
@@ -70,16 +82,16 @@ func printTable(rows []row) {
 	for _, r := range rows {
 		what, want, measured = max(what, len(r.what)), max(want, len([]rune(r.want))), max(measured, len([]rune(r.measured)))
 	}
-	failed, goals := map[float64]bool{}, map[float64]bool{}
+	failed, goals := map[string]bool{}, map[string]bool{}
 	for i, r := range rows {
-		number, says := r.number(), map[verdict]string{holds: "holds", missed: "MISSED", control: ""}[r.verdict]
+		says := map[verdict]string{holds: "holds", missed: "MISSED", control: ""}[r.verdict]
 		if i == 0 {
-			number, says = "#", ""
-		} else {
+			says = ""
+		} else if r.verdict != control {
 			goals[r.goal] = true
 			failed[r.goal] = failed[r.goal] || r.verdict == missed
 		}
-		line := fmt.Sprintf("%-3s %-*s  %-*s  %-*s  %s", number, what, r.what, want, r.want, measured, r.measured, says)
+		line := fmt.Sprintf("%-11s %-*s  %-*s  %-*s  %s", r.goal, what, r.what, want, r.want, measured, r.measured, says)
 		fmt.Println(strings.TrimRight(line, " "))
 	}
 	hold := 0
@@ -97,7 +109,9 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	code := m.Run()
 	fmt.Printf("seed %d\n", *seed)
-	printTable(table.rows)
+	if !testing.Short() {
+		printTable(table.rows)
+	}
 	if code != 0 {
 		fmt.Println("INCOMPLETE: a measurement failed, so goals may be missing from the table and from that count: see FAIL above")
 	}
@@ -117,21 +131,12 @@ func median(x []float64) float64 {
 	return x[len(x)/2]
 }
 
-// percentile10 is the 10th percentile.
-func percentile10(x []float64) float64 {
-	x = slices.Sorted(slices.Values(x))
-	return x[len(x)/10]
-}
-
 func (f figures) String() string { return fmt.Sprintf("median %.3f, max %.3f", f.median, f.max) }
 
 // within reports whether the figures, as they are printed, are in the limit.
 func (f figures) within(limit figures) bool {
 	return f.median <= limit.median && f.max <= limit.max
 }
-
-// worst combines the figures of several leases: the largest of each.
-func (f figures) worst(g figures) figures { return figures{max(f.median, g.median), max(f.max, g.max)} }
 
 // ratio is a duration as a multiple of another.
 func ratio(a, b time.Duration) float64 { return float64(a) / float64(b) }

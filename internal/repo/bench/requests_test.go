@@ -29,7 +29,7 @@ func TestRequests(t *testing.T) {
 		released := p.since(time.Time{})
 		ok := acquired == counts{writes: 1} && renewed == counts{writes: 2} && released == counts{writes: 3}
 		report(t, row{
-			1, "requests: free acquire / renewal / release", "1 / 1 / 1",
+			goalRequests, "requests: free acquire / renewal / release", "1 / 1 / 1",
 			fmt.Sprintf("%d / %d / %d", acquired.all(), renewed.all()-acquired.all(), released.all()-renewed.all()), check(ok),
 		})
 	})
@@ -46,7 +46,7 @@ func TestRenewals(t *testing.T) {
 			n := p.since(time.Time{})
 			w.release(l)
 			report(t, row{
-				6, fmt.Sprintf("renewals per lease, %s, over %d leases", lease, many), "3",
+				goalRequests, fmt.Sprintf("renewals per lease, %s, over %d leases", lease, many), "3",
 				fmt.Sprintf("%.3f", float64(n.writes-1)/many), check(n == counts{writes: 1 + 3*many}),
 			})
 		})
@@ -70,10 +70,10 @@ func TestTick(t *testing.T) {
 		}
 		paused := w.run(locks, due.Add(time.Second), singleton.Paused)
 		report(t, row{
-			13, "requests of a tick in all: run / duplicate / paused", "2 / 1 / 1",
+			goalRequests, "requests of a tick in all: run / duplicate / paused", "2 / 1 / 1",
 			fmt.Sprintf("%d / %d / %d", second, again, paused), check(second == 2 && again == 1 && paused == 1),
 		})
-		report(t, row{13, "  the first tick of all, which makes the lock's item", "", fmt.Sprint(first), control})
+		report(t, row{goalRequests, "  the first tick of all, which makes the lock's item", "", fmt.Sprint(first), control})
 	})
 }
 

@@ -8,9 +8,9 @@ import (
 	"io"
 	"net/http"
 	"strconv"
-	"sync/atomic"
 	"time"
 
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
@@ -21,8 +21,7 @@ import (
 // lock, and every other write succeeds. Whatever is measured against it is the
 // client's.
 type stubEndpoint struct {
-	wait     time.Duration // before each answer
-	requests atomic.Int64
+	wait time.Duration // before each answer
 }
 
 // The two answers, with the checksum that the SDK compares: without one that fits
@@ -49,7 +48,6 @@ func newAnswer(body string) answer {
 
 // Do answers without a socket, so that no kernel is measured either.
 func (c *stubEndpoint) Do(req *http.Request) (*http.Response, error) {
-	c.requests.Add(1)
 	body, err := io.ReadAll(req.Body)
 	if err != nil {
 		return nil, err
@@ -76,4 +74,9 @@ func clientOf(endpoint dynamodb.HTTPClient) *dynamodb.Client {
 		Credentials: credentials.NewStaticCredentialsProvider("bench", "bench", ""),
 		HTTPClient:  endpoint,
 	})
+}
+
+// loopbackClient returns an SDK client for a local server.
+func loopbackClient(url string) *dynamodb.Client {
+	return dynamodb.New(clientOf(awshttp.NewBuildableClient()).Options(), func(o *dynamodb.Options) { o.BaseEndpoint = &url })
 }

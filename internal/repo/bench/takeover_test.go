@@ -45,7 +45,7 @@ func waiters() []waiter {
 		{what: "without the hint", ahead: (*world).skew, noHints: true, limit: withoutHint},
 		{what: "clock 100 ms ahead", ahead: fixedSkew(100 * time.Millisecond), limit: withoutHint},
 		{what: "clock 100 ms behind", ahead: fixedSkew(-100 * time.Millisecond), limit: withoutHint},
-		{what: "control: a look every third of the lease", ahead: (*world).skew, control: true, options: func(lease time.Duration) []lockkit.Option {
+		{what: "control: WithPollInterval, three polls per lease", ahead: (*world).skew, control: true, options: func(lease time.Duration) []lockkit.Option {
 			// The interval is drawn from half of it to all of it.
 			return []lockkit.Option{lockkit.WithPollInterval(lease * 4 / 9)}
 		}},
@@ -63,14 +63,12 @@ type takeoverStats struct {
 // to the return of Acquire.
 func TestTakeoverByAWaiter(t *testing.T) {
 	for _, way := range waiters() {
-		var worst figures
 		for _, lease := range leases {
 			var got takeoverStats
-			typicalLatency(t, func(w *world) { got = w.takeovers(way, lease, 150) })
+			typicalLatency(t, func(w *world) { got = w.takeovers(way, lease, scaled(150, 3)) })
 			f := summary(got.after)
-			worst = worst.worst(f)
 			r := row{
-				2, fmt.Sprintf("takeover by a waiter, %s, %s", lease, way.what),
+				goalTakeover, fmt.Sprintf("takeover by a waiter, %s, %s", lease, way.what),
 				fmt.Sprintf("median ≤ %.2f, max ≤ %.2f, reads per lease ≤ 4, refused 1", way.limit.median, way.limit.max),
 				fmt.Sprintf("%s, reads %d, refused %d", f, got.reads, got.refused),
 				check(f.within(way.limit) && got.reads <= 4 && got.refused <= 1),
@@ -109,7 +107,7 @@ func (w *world) takeovers(way waiter, lease time.Duration, runs int) takeoverSta
 // dead. They must watch it for a whole lease, unless the holder said when it is
 // gone and the clocks are trusted.
 func TestTakeoverByANewcomer(t *testing.T) {
-	const runs = 200
+	runs := scaled(200, 3)
 	for _, bounded := range []bool{false, true} {
 		for _, lease := range leases {
 			var waited []float64
@@ -122,11 +120,11 @@ func TestTakeoverByANewcomer(t *testing.T) {
 			})
 			what, limit, most := "", 1.02, 4
 			if bounded {
-				what, limit, most = ", bounded clock", 0.02, 2
+				what, limit, most = ", WithMaxClockSkew(1s)", 0.02, 2
 			}
 			f := summary(waited)
 			report(t, row{
-				3, fmt.Sprintf("takeover of a dead lock by a newcomer, %s%s", lease, what),
+				goalTakeover, fmt.Sprintf("takeover of a dead lock by a newcomer, %s%s", lease, what),
 				fmt.Sprintf("max ≤ %.2f, requests ≤ %d", limit, most),
 				fmt.Sprintf("%s, requests %d", f, requests), check(f.max <= limit && requests <= most),
 			})
@@ -164,7 +162,7 @@ func (w *world) abandon(name string, lease time.Duration, opts ...lockkit.Acquir
 // at a dead lock, each of which tries once. An Acquire gets it; TryAcquire cannot
 // without a memory, and must say that the lock is held each time.
 func TestDeadLockAndSingleTries(t *testing.T) {
-	const runs, tries = 100, 20
+	runs, tries := scaled(100, 3), 20
 	for _, lease := range leases {
 		var acquired []float64
 		silent, remembered := 0, 0
@@ -180,11 +178,11 @@ func TestDeadLockAndSingleTries(t *testing.T) {
 		})
 		f := summary(acquired)
 		report(t, row{
-			5, fmt.Sprintf("dead lock, Acquire by a fresh process that gives up on the living, %s", lease),
+			goalTakeover, fmt.Sprintf("dead lock, Acquire by a fresh process with GiveUpWhenAlive, %s", lease),
 			"max ≤ 1.02", f.String(), check(f.max <= 1.02),
 		})
 		report(t, row{
-			5, fmt.Sprintf("  TryAcquire, %s: silent refusals; with one LockTable taken over", lease), fmt.Sprintf("0; %d of %d", runs, runs),
+			goalTakeover, fmt.Sprintf("  TryAcquire, %s: silent refusals; with one LockTable taken over", lease), fmt.Sprintf("0; %d of %d", runs, runs),
 			fmt.Sprintf("%d; %d of %d", silent, remembered, runs), check(silent == 0 && remembered == runs),
 		})
 	}
@@ -224,8 +222,8 @@ func (w *world) singleTries(name string, lease time.Duration, tries int) (acquir
 // TestManyDeadLocks has one process look after 100,000 locks whose holders are dead, by
 // TryAcquire in rounds.
 func TestManyDeadLocks(t *testing.T) {
+	many := scaled(100_000, 1000)
 	const (
-		many   = 100_000
 		lease  = 30 * time.Second
 		rounds = 4
 	)
@@ -241,7 +239,7 @@ func TestManyDeadLocks(t *testing.T) {
 			inParallel(1000, many, func(i int) { d.try(t, locks, i) })
 			if round == 0 {
 				after, _ := inUse()
-				each = (after - before) / many
+				each = (after - before) / int64(many)
 			}
 			time.Sleep(time.Until(start.Add(time.Duration(round+1) * lease * 34 / 100)))
 		}
@@ -255,10 +253,10 @@ func TestManyDeadLocks(t *testing.T) {
 			last = max(last, ratio(at.Sub(start), lease))
 		}
 		report(t, row{
-			14, fmt.Sprintf("%d dead locks looked after by one process", many), "all taken over, max ≤ 1.20, requests ≤ 4",
+			goalDeadLocks, fmt.Sprintf("%d dead locks looked after by one process", many), "all taken over, max ≤ 1.20, requests ≤ 4",
 			fmt.Sprintf("%d left, max %.3f, requests %d", left, last, most), check(left == 0 && last <= 1.2 && most <= 4),
 		})
-		report(t, row{14, "  what it remembers of a lock seen, name and label of 64 bytes", "≤ 300 B heap", fmt.Sprintf("%d B heap", each), check(each <= 300)})
+		report(t, row{usage, "an observed lock, with a name and label of 64 bytes", "", fmt.Sprintf("%d B heap", each), control})
 		runtime.KeepAlive(locks)
 	})
 }

@@ -98,8 +98,7 @@ type process struct {
 	ahead   time.Duration // its wall clock is ahead of the holder's by this
 	noHints bool          // it is never shown when the holder sent its newest write
 
-	dead       atomic.Bool // nothing that it sends arrives any more
-	beforeRead func()      // called before each read; nil: nothing
+	dead atomic.Bool // nothing that it sends arrives any more
 
 	mu    sync.Mutex
 	calls []call
@@ -142,9 +141,6 @@ func (p *process) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, 
 }
 
 func (p *process) GetItem(ctx context.Context, in *dynamodb.GetItemInput, opts ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
-	if p.beforeRead != nil {
-		p.beforeRead()
-	}
 	c := call{sent: time.Now(), read: true}
 	out, err := p.Client.GetItem(ctx, in, opts...)
 	if err == nil {

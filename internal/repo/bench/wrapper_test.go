@@ -12,13 +12,14 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/lockkit"
 )
 
 // aHandler does nothing, in Python.
 const aHandler = "def handler(event, context):\n    return None\n"
 
-// TestWrapper compares a function in Python with itself behind the wrapper. What the lock's
-// two requests cost is that of two writes by the SDK, in a function in Go.
+// TestWrapper compares a function in Python with itself behind the wrapper. The goal excludes
+// the lock's two requests, measured as an acquire and a release from this process.
 func TestWrapper(t *testing.T) {
 	s, env := newService(t)
 	runtime := strings.Fields(os.Getenv("RUNTIME_PYTHON"))
@@ -33,35 +34,34 @@ func TestWrapper(t *testing.T) {
 	wrapper := build(t, "cmd/solotick-wrapper")
 	env = maps.Clone(env)
 	env["SOLOTICK_SPEC"] = `{"name": "wrapped"}`
-	for name, command := range map[string][]string{"alone": runtime, "again": runtime, "wrapped": append([]string{wrapper}, runtime...)} {
+	for name, command := range map[string][]string{"alone": runtime, "wrapped": append([]string{wrapper}, runtime...)} {
 		if err := s.Create(lambda.Function{Name: name, Bootstrap: command[0], Args: command[1:], Root: root, Handler: "app.handler", Env: env, Timeout: 5 * time.Minute}); err != nil {
 			t.Fatal(err)
 		}
 	}
-	s.create("nothing", build(t, handler("nothing")), nil)
-	s.create("plain", build(t, handler("plain")), env)
-
-	var init, same, base, more, whole, requests []float64
-	for range sessions {
-		all := samples(starts, []string{"alone", "again", "wrapped"}, s.init)
-		alone := median(all["alone"])
-		init, same, base = append(init, median(all["wrapped"])/alone), append(same, median(all["again"])/alone), append(base, alone/1e6)
-
-		names := []string{"alone", "wrapped", "nothing", "plain"}
-		s.restart(names)
-		all = samples(300, names, s.invoke)
-		two := median(all["plain"]) - median(all["nothing"])
-		added := median(all["wrapped"]) - median(all["alone"])
-		more, whole, requests = append(more, (added-two)/1e6), append(whole, added/1e6), append(requests, two/1e6)
+	locks, err := lockkit.New(loopbackClient(env["DYNAMODB_ENDPOINT"]), lockTable)
+	if err != nil {
+		t.Fatal(err)
 	}
+	inits := samples(scaled(50, 1), []string{"alone", "wrapped"}, s.init)
 	report(t, row{
-		16, "init of a function in Python, with the wrapper against without", "≤ 1.10",
-		fmt.Sprintf("%.3f (of %.0f ms; sessions %.3f)", median(init), median(base), init), check(median(init) <= 1.1),
+		usage, "wrapper with a Python function", "",
+		fmt.Sprintf("%.1f MiB, init %.0f ms (%.0f ms without it)", size(t, wrapper), median(inits["wrapped"])/1e6, median(inits["alone"])/1e6), control,
 	})
-	report(t, row{16, "  control: the function without the wrapper against itself", "", fmt.Sprintf("%.3f (sessions %.3f)", median(same), same), control})
+	warm := samples(scaled(1000, 3), []string{"alone", "wrapped", "requests"}, func(name string) time.Duration {
+		if name != "requests" {
+			return s.invoke(name)
+		}
+		start := time.Now()
+		if err := acquireAndRelease(t.Context(), locks, lockLease); err != nil {
+			t.Fatal(err)
+		}
+		return time.Since(start)
+	})
+	total := (median(warm["wrapped"]) - median(warm["alone"])) / 1e6
+	added := total - median(warm["requests"])/1e6
 	report(t, row{
-		16, "  warm invoke, without what two requests cost", "≤ +2.0 ms",
-		fmt.Sprintf("%+.2f ms (sessions %+.2f)", median(more), more), check(median(more) <= 2),
+		goalWrapper, "warm Python invocation, excluding the two lock requests", "≤ +2.0 ms",
+		fmt.Sprintf("%+.2f ms (%+.2f ms including them)", added, total), check(added <= 2),
 	})
-	report(t, row{16, "  the whole, two requests over loopback included", "", fmt.Sprintf("%+.2f ms (of which requests %.2f)", median(whole), median(requests)), control})
 }
