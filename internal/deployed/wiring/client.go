@@ -3,26 +3,20 @@ package wiring
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/smithy-go"
 	"github.com/aws/smithy-go/middleware"
 
-	"github.com/solotick/solotick/events/bus"
 	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
-
-// The clients are made from Lambda's environment, without the SDK's config package.
-// That package finds profiles, SSO sessions and instance roles, none of which a
-// function has; without it the binary has 0.79 of the size and the cold start takes
-// 0.8 of the time, every time. This is the one place where less library serves the
-// user more. What it gives up: AWS_CA_BUNDLE, shared config files, and retry
-// settings from the environment.
 
 // Client makes the client for DynamoDB that the environment describes. It sends
 // nothing by itself, and where the environment lacks something that it needs, it
@@ -32,15 +26,56 @@ func Client() *dynamodb.Client { return client(os.LookupEnv) }
 
 func client(lookup func(string) (string, bool)) *dynamodb.Client {
 	var s settings
-	options := []func(*middleware.Stack) error{withoutHeaders}
-	if err := read(lookup, s.connection()); err != nil {
-		options = append(options, refusing(err))
+	var cfg aws.Config
+	err := read(lookup, s.connection())
+	if err == nil {
+		cfg, err = s.awsConfig()
 	}
-	return dynamodb.New(dynamodb.Options{
-		Region: s.region, Credentials: s.credentials(), BaseEndpoint: base(s.dynamoDB),
-		HTTPClient: httpclient.PlainBodies(awshttp.NewBuildableClient()), AppID: appID(s.logStream),
-		APIOptions: options,
+	if err != nil {
+		return dynamodb.New(dynamodb.Options{APIOptions: []func(*middleware.Stack) error{refusing(err)}})
+	}
+	return dynamodb.NewFromConfig(forEndpoint(cfg, s.dynamoDB), func(o *dynamodb.Options) {
+		o.BaseEndpoint, o.HTTPClient = base(s.dynamoDB), httpclient.PlainBodies(o.HTTPClient)
 	})
+}
+
+func (s *settings) eventBridgeClient(cfg aws.Config) *eventbridge.Client {
+	return eventbridge.NewFromConfig(forEndpoint(cfg, s.eventBridge), func(o *eventbridge.Options) {
+		o.BaseEndpoint, o.HTTPClient = base(s.eventBridge), httpclient.PlainBodies(o.HTTPClient)
+	})
+}
+
+// awsConfig loads the SDK's configuration with the validated Region and credentials. It uses
+// neither shared files nor the instance metadata service, so a local run cannot fall back to
+// a real account. Lambda replaces the process before its credentials expire.
+func (s *settings) awsConfig() (aws.Config, error) {
+	keys := credentials.NewStaticCredentialsProvider(s.keyID, s.secret, s.session)
+	cfg, err := config.LoadDefaultConfig(context.Background(),
+		config.WithRegion(s.region), config.WithCredentialsProvider(keys),
+		config.WithSharedConfigFiles([]string{}), config.WithSharedCredentialsFiles([]string{}),
+		config.WithDefaultsMode(aws.DefaultsModeLegacy), // "auto" queries the metadata service
+	)
+	if _, ok := errors.AsType[config.SharedConfigProfileNotExistError](err); ok {
+		// AWS_PROFILE is set, and LoadDefaultConfig has no option to ignore it.
+		var env config.EnvConfig
+		env, err = config.NewEnvConfig()
+		cfg = aws.Config{Region: s.region, Credentials: keys, ConfigSources: []any{env}, RetryMode: env.RetryMode, RetryMaxAttempts: env.RetryMaxAttempts}
+	}
+	if err != nil {
+		return aws.Config{}, fmt.Errorf("load AWS configuration: %w", err)
+	}
+	cfg.AppID, cfg.APIOptions = appID(s.logStream), append(cfg.APIOptions, withoutHeaders)
+	return cfg, nil
+}
+
+// forEndpoint lets a custom endpoint override the FIPS, dual-stack and endpoint discovery
+// settings. The SDK rejects a custom endpoint with FIPS or dual-stack, which would keep such
+// a function from running locally.
+func forEndpoint(cfg aws.Config, endpoint string) aws.Config {
+	if endpoint != "" {
+		cfg.ConfigSources = nil
+	}
+	return cfg
 }
 
 // refusing answers each request with an error, before anything tries again.
@@ -63,22 +98,6 @@ func withoutHeaders(stack *middleware.Stack) error {
 		}
 		return out, metadata, err
 	}), middleware.Before)
-}
-
-func (s *settings) eventBridgeClient() bus.Client {
-	return eventbridge.New(eventbridge.Options{
-		Region: s.region, Credentials: s.credentials(), BaseEndpoint: base(s.eventBridge),
-		HTTPClient: httpclient.PlainBodies(awshttp.NewBuildableClient()), AppID: appID(s.logStream),
-		APIOptions: []func(*middleware.Stack) error{withoutHeaders},
-	})
-}
-
-// credentials are those that the process was started with: Lambda replaces an
-// environment before they expire.
-func (s *settings) credentials() aws.CredentialsProvider {
-	return aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
-		return aws.Credentials{AccessKeyID: s.keyID, SecretAccessKey: s.secret, SessionToken: s.session, Source: "LambdaEnvironment"}, nil
-	})
 }
 
 func base(endpoint string) *string {

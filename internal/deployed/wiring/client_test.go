@@ -3,11 +3,17 @@ package wiring
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 
 	"github.com/solotick/solotick/events"
 )
@@ -41,5 +47,73 @@ func TestAnErrorHasNoSessionToken(t *testing.T) {
 	}
 	if sent < 2 {
 		t.Errorf("%d requests had a token to repeat", sent)
+	}
+}
+
+// recorder is an HTTP client that records a request without sending it.
+type recorder struct{ request *http.Request }
+
+func (r *recorder) Do(request *http.Request) (*http.Response, error) {
+	r.request = request
+	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: http.NoBody}, nil
+}
+
+func TestClientsUseSDKSettings(t *testing.T) {
+	const fips, dualStack = "AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT"
+	profiles := filepath.Join(t.TempDir(), "config")
+	const profile = "use_fips_endpoint=true\naws_access_key_id=PROFILE\naws_secret_access_key=profile\n"
+	if err := os.WriteFile(profiles, []byte("[default]\n"+profile+"[profile prod]\n"+profile), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for name, test := range map[string]struct {
+		env  map[string]string
+		host string
+	}{
+		"default profile is ignored": {map[string]string{}, "SERVICE.us-east-1.amazonaws.com"},
+		"named profile is ignored":   {map[string]string{"AWS_PROFILE": "prod"}, "SERVICE.us-east-1.amazonaws.com"},
+		"FIPS":                       {map[string]string{fips: "true"}, "SERVICE-fips.us-east-1.amazonaws.com"},
+		"FIPS with missing profile":  {map[string]string{fips: "true", "AWS_PROFILE": "missing"}, "SERVICE-fips.us-east-1.amazonaws.com"},
+		"dual-stack":                 {map[string]string{dualStack: "true"}, "SERVICE.us-east-1.api.aws"},
+		"custom endpoint overrides": {
+			map[string]string{fips: "true", dualStack: "true", "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "true", "AWS_ENDPOINT_URL": "http://127.0.0.1:8000"}, "127.0.0.1:8000",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			env := map[string]string{"AWS_REGION": "us-east-1", "AWS_CONFIG_FILE": profiles, "AWS_PROFILE": "", fips: "", dualStack: ""}
+			maps.Copy(env, test.env)
+			for name, value := range env {
+				t.Setenv(name, value)
+			}
+			var s settings
+			if err := read(environment(env), s.connection()); err != nil {
+				t.Fatal(err)
+			}
+			cfg, err := s.awsConfig()
+			if err != nil {
+				t.Fatal(err)
+			}
+			var table, bus recorder
+			if _, err := client(environment(env)).ListTables(t.Context(), nil, func(o *dynamodb.Options) { o.HTTPClient = &table }); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := s.eventBridgeClient(cfg).ListRules(t.Context(), nil, func(o *eventbridge.Options) { o.HTTPClient = &bus }); err != nil {
+				t.Fatal(err)
+			}
+			for service, r := range map[string]*http.Request{"dynamodb": table.request, "events": bus.request} {
+				if want := strings.ReplaceAll(test.host, "SERVICE", service); r.URL.Host != want {
+					t.Errorf("host = %s, want %s", r.URL.Host, want)
+				}
+				if signature := r.Header.Get("Authorization"); !strings.Contains(signature, "Credential=AKIDEXAMPLE/") {
+					t.Errorf("%s is not signed with the environment's key: %s", service, signature)
+				}
+			}
+		})
+	}
+}
+
+func TestLoadRejectsInvalidSDKSetting(t *testing.T) {
+	t.Setenv("AWS_USE_FIPS_ENDPOINT", "maybe")
+	if _, err := wired(nil); err == nil || !strings.Contains(err.Error(), "AWS_USE_FIPS_ENDPOINT=maybe") {
+		t.Errorf("got %v, want an error with the variable and its value", err)
 	}
 }

@@ -46,14 +46,17 @@ func load(lookup func(string) (string, bool), client *dynamodb.Client, own []Var
 		return nil, err
 	}
 	app := &App{PartitionKey: s.partitionKey, SortKey: s.sortKey, Logger: newRunLogger(os.Stdout, s.logLevel)}
-	var err error
+	cfg, err := s.awsConfig()
+	if err != nil {
+		return nil, err
+	}
 	if app.Locks, err = lockkit.New(client, s.lockTable, append(s.lockOptions(), locks...)...); err != nil {
 		return nil, fmt.Errorf("wiring: %w", err)
 	}
 	if s.eventBus == "" {
 		return app, nil
 	}
-	if app.Bus, err = bus.New(s.eventBus, s.eventBridgeClient); err != nil {
+	if app.Bus, err = bus.New(s.eventBus, func() bus.Client { return s.eventBridgeClient(cfg) }); err != nil {
 		return nil, fmt.Errorf("wiring: %w", err)
 	}
 	return app, nil
