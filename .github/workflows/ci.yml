@@ -1,0 +1,57 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 5 * * 1" # weekly, to catch new SDK releases and vulnerabilities
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  quick:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache-dependency-path: "**/go.sum"
+      - run: make test
+      - run: make vulnerabilities
+
+  full:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    # .ci/run needs Rust and root on Debian. It creates a network namespace and attaches a debugger.
+    container:
+      image: rust:1-bookworm
+      options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the compatibility tests build released commits
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - name: Install tools
+        run: |
+          git config --system --add safe.directory '*'
+          apt-get update
+          apt-get install --yes --no-install-recommends cmake default-jdk-headless maven procps python3-dev python3-venv
+      - run: bash .ci/run
