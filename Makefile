@@ -12,9 +12,20 @@ RACE := $(shell CGO_ENABLED=1 go env CC >/dev/null 2>&1 && command -v $$(go env 
 FUNCTION := CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags lambda.norpc -ldflags='-s -w -buildid='
 JOBS := $(filter-out shop,$(notdir $(patsubst %/main.go,%,$(wildcard functions/*/main.go))))
 
+DOC := \#\#
+TARGETS = $(shell sed -n 's/^\([a-z0-9-]*\):.*$(DOC) .*/\1/p' Makefile)
+EVERYDAY := demo install up test lint
+DEPLOYMENT := functions layer template synth diff deploy destroy
+CHECKS := test-% lint-% vet-% integration% e2e% bench% soak mutants compat vulnerabilities
+section = printf '\n%s\n' '$(1)'; for target in $(2); do printf '  %-27s %s\n' $$target "$$(sed -n "s/^$$target:.*$(DOC) //p" Makefile)"; done
+
 .PHONY: help
-help: ## list the targets
-	@sed -n 's/^\([a-z0-9-]*\):.*## /\1	/p' $(MAKEFILE_LIST)
+help:
+	@echo 'Usage: make TARGET [ARGS=...]'
+	@$(call section,Everyday,$(EVERYDAY))
+	@$(call section,Build and deploy,$(DEPLOYMENT))
+	@$(call section,Tests and benchmarks,$(sort $(filter $(CHECKS),$(TARGETS))))
+	@$(call section,Other,$(filter-out $(EVERYDAY) $(DEPLOYMENT) $(CHECKS),$(TARGETS)))
 
 .PHONY: demo
 demo: functions-local ## watch real function processes run a scheduled job alone (ARGS=--without-fencing: see it go wrong)
@@ -24,26 +35,26 @@ demo: functions-local ## watch real function processes run a scheduled job alone
 # With a short lease, a slow network and small pages there is something to see.
 SPEED ?= 30
 .PHONY: up
-up: ## play with the jobs on a page of your own, until Ctrl-C (SPEED=1: as in production; ARGS=--listen=127.0.0.1:0: on a free port)
+up: ## run the sample jobs with the web UI (SPEED=1 for real time)
 	@go build -o dist/solotick ./cmd/solotick
 	@dist/solotick up --speed $(SPEED) --lease 5s --slow 400ms --page 5 --listen 127.0.0.1:7070 $(ARGS)
 
 .PHONY: functions-local
-functions-local: ## build every function for this machine, and the careless one of the demo
+functions-local: ## build the sample and demo functions for local use
 	@for job in $(JOBS); do go build -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
 	@go build -o dist/local/careless/bootstrap ./internal/dev/scenario/careless
 
 # Many tests wait, so twice as many packages as there are processors are tested at a time.
 # `make lint` vets the code.
 .PHONY: test
-test: ## all tests that need nothing but Go (ARGS is passed to go test)
+test: ## run all tests that need only Go
 	go test -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(ARGS) ./...
 	go -C integration test -vet=off $(ARGS) ./...
 
 # What is rare shows in more worlds than `make test` has the time for.
 ROUNDS ?= 5
 .PHONY: test-random
-test-random: ## the simulations and the random tests of the guarantees, with ROUNDS=5 times as many worlds as in make test
+test-random: ## run the simulations and property tests with more cases (ROUNDS=5)
 	TEST_ROUNDS=$(ROUNDS) go test -vet=off -count=1 -run '^TestSimulation$$|^TestGuarantee' $(ARGS) ./lockkit ./lockkit/singleton
 
 # What runs in goroutines of its own. A simulated world is one goroutine at a time, and what a
@@ -51,31 +62,40 @@ test-random: ## the simulations and the random tests of the guarantees, with ROU
 WATCHED := . ./events/bus ./lockkit ./lockkit/dynamotest ./lockkit/fence ./lockkit/locktest ./lockkit/singleton \
 	$(addprefix ./internal/,ops/check ops/operator dev/endpoint dev/lambda dev/playground dev/playground/board dev/playground/cloud dev/playground/state deployed/runapi deployed/runtimeapi deployed/wrapper)
 .PHONY: test-race
-test-race: ## the tests of what runs concurrently, with the race detector; wants a C compiler
+test-race: ## run the concurrent tests with the race detector (needs a C compiler)
 	go test -race -skip '^TestSimulation$$|^TestGuaranteeNoMoment|^TestADeadLockIsTakenOver|^TestUnexpectedAttributesAreReadSafely$$|^TestPoliciesCost' $(ARGS) $(WATCHED)
 	go -C integration test -race $(ARGS) ./sqlfence
+
+# go.mod has the minimum versions, which `make test` uses. This target upgrades a copy.
+SDK := github.com/aws/aws-lambda-go github.com/aws/smithy-go github.com/aws/aws-sdk-go-v2 \
+	$(addprefix github.com/aws/aws-sdk-go-v2/,config credentials service/dynamodb service/eventbridge)
+.PHONY: test-latest-sdk
+test-latest-sdk: ## test the library with the latest AWS SDK
+	@mkdir -p build && cp go.mod build/latest.mod && cp go.sum build/latest.sum
+	go get -modfile=build/latest.mod $(SDK:%=%@latest)
+	go test -modfile=build/latest.mod -mod=mod -vet=off $(ARGS) . ./lockkit/... ./events/... ./internal/deployed/...
 
 # The CDK warns of a Node that is no longer supported, on each start.
 QUIET_NODE := JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]')
 
 .PHONY: test-infra
-test-infra: node_modules ## the tests of the CDK app, which need Node; minutes when the CDK is compiled for the first time
+test-infra: node_modules ## test the CDK constructs and app (needs Node)
 	cd infra && $(QUIET_NODE) go test $(ARGS) ./...
 
 # Elsewhere the replace in infra/go.mod does not count.
 .PHONY: test-constructs
-test-constructs: ## the constructs compile with the version of the root that they ask for, taken from this repository
+test-constructs: ## compile the constructs against the root version in infra/go.mod
 	@mkdir -p build && cp infra/go.sum build/constructs.sum
 	cd infra && go mod edit -dropreplace=github.com/solotick/solotick -print >../build/constructs.mod
 	cd infra && ../.ci/as-origin go build -mod=mod -modfile=../build/constructs.mod ./cdk
 
 COMMIT ?= HEAD
 .PHONY: constructs-version
-constructs-version: ## have infra/go.mod ask for the newest commit of this branch (COMMIT=main: of another one)
+constructs-version: ## set the root version in infra/go.mod (COMMIT=HEAD)
 	cd infra && go mod edit -require=$$(../.ci/as-origin go list -m github.com/solotick/solotick@$$(git rev-parse $(COMMIT)) | tr ' ' @) && go mod tidy
 
 .PHONY: test-browser
-test-browser: ## the playground's page in a real Chromium, which is installed where it is absent (root, Debian); pictures go to build/screens
+test-browser: ## test the web UI in Chromium; screenshots go to build/screens
 	.ci/with-chromium go -C integration test -tags browser -count=1 -timeout 10m $(ARGS) ./browser
 
 DELVE := .cache/delve-1.27.2/dlv
@@ -83,25 +103,25 @@ $(DELVE):
 	GOBIN=$(abspath $(@D)) go install github.com/go-delve/delve/cmd/dlv@v1.27.2
 
 .PHONY: test-debugger
-test-debugger: $(DELVE) ## a job that delve holds, and one that SIGSTOP does; Linux only, installs delve into .cache
+test-debugger: $(DELVE) ## test jobs paused by Delve and by SIGSTOP (Linux only)
 	DLV=$(abspath $(DELVE)) go test -tags debugger -count=1 -timeout 5m -run '^TestDebugger' $(ARGS) ./internal/dev/playground
 
 .PHONY: test-runtimes
-test-runtimes: ## functions in Python, Node.js and Java behind the wrapper; their runtime clients are installed into .cache, in minutes (npm, Debian)
+test-runtimes: ## test Python, Node.js and Java functions with the wrapper
 	.ci/with-runtimes go -C integration test -tags runtimes -count=1 -parallel 16 $(ARGS) ./runtimes
 
 .PHONY: picture
-picture: ## take the README's picture of the playground again
+picture: ## update the README's screenshot
 	$(MAKE) test-browser ARGS='-run TestPicture'
 	cp build/screens/playground-*.webp docs/
 
 .PHONY: test-postgres
-test-postgres: ## the SQL guards on a real PostgreSQL, which is installed where it is absent (root, Debian)
+test-postgres: ## test SQL fencing on PostgreSQL
 	.ci/with-postgres go -C integration test $(RACE) -tags postgres -run '^TestPostgres' -count=1 ./sqlfence $(ARGS)
 
 .PHONY: invoke
 invoke: export EVENT := $(EVENT)
-invoke: ## run a job's function once (JOB=order-sweeper EVENT=rule, or JSON, or a file); STAGE=dev: the deployed one
+invoke: ## run a job once (JOB=order-sweeper EVENT=rule|JSON|file; STAGE=dev if deployed)
 	@test -f 'functions/$(JOB)/main.go' || { echo "JOB is '$(JOB)': expected one of $(JOBS), such as: make invoke JOB=$(firstword $(JOBS))"; exit 2; }
 	@go build -o dist/solotick ./cmd/solotick
 ifeq ($(filter-out file undefined,$(origin STAGE)),)
@@ -118,7 +138,7 @@ functions: ## build every function for Lambda (ARCH=amd64 for x86_64)
 
 # Lambda unpacks a layer into /opt, where AWS_LAMBDA_EXEC_WRAPPER=/opt/solotick finds it.
 .PHONY: layer
-layer: ## build the layer that makes a function in another language a job: dist/layer/{arm64,amd64}, and a zip of each
+layer: ## build the wrapper layer into dist/layer
 	@umask 022; for arch in arm64 amd64; do \
 		GOOS=linux GOARCH=$$arch $(FUNCTION) -o dist/layer/$$arch/solotick ./cmd/solotick-wrapper && \
 		go run ./internal/repo/pack dist/layer/$$arch.zip dist/layer/$$arch/solotick || exit 1; \
@@ -126,7 +146,7 @@ layer: ## build the layer that makes a function in another language a job: dist/
 
 # The template's observer runs on arm64, whatever the function does.
 .PHONY: template
-template: layer ## make what turns a function into a job without the CDK: dist/template, with a CloudFormation template; needs Node
+template: layer ## build the CloudFormation template and its assets into dist/template (needs Node)
 	@umask 022; mkdir -p dist/template && cp dist/layer/arm64.zip dist/template/layer-arm64.zip && cp dist/layer/amd64.zip dist/template/layer-amd64.zip
 	@GOOS=linux GOARCH=arm64 $(FUNCTION) -o dist/template/observer/bootstrap ./cmd/observer
 	@go run ./internal/repo/pack dist/template/observer.zip dist/template/observer/bootstrap && rm -r dist/template/observer
@@ -145,7 +165,7 @@ node_modules: package.json package-lock.json
 	@touch node_modules
 
 .PHONY: synth
-synth: node_modules ## synthesise the stack into cdk.out, without network or account (STAGE=prod, ARCH=amd64)
+synth: node_modules ## synthesize the stack into cdk.out, offline (STAGE=prod, ARCH=amd64)
 	$(CDK) synth --quiet --no-lookups $(CHOICES) $(ARGS)
 	@echo 'The template is cdk.out/solotick-$(STAGE).template.json'
 
@@ -158,11 +178,11 @@ CFN_LINT := .cache/cfn-lint/bin/python3
 
 # W3005 is about a DependsOn that the CDK writes between a function and its role.
 .PHONY: lint-template
-lint-template: synth template .cache/cfn-lint/installed ## cfn-lint on the synthesised templates; installs it into .cache, which needs Python
+lint-template: synth template .cache/cfn-lint/installed ## run cfn-lint on the templates (needs Node and Python)
 	$(CFN_LINT) .cache/cfn-lint/bin/cfn-lint --ignore-checks W3005 -- cdk.out/*.template.json dist/template/*.template.json
 
 .PHONY: diff
-diff: node_modules ## what a deploy would change (STAGE=prod)
+diff: node_modules ## show what a deployment would change (STAGE=prod)
 	$(CDK) diff $(CHOICES) $(ARGS)
 
 .PHONY: deploy
@@ -175,16 +195,16 @@ destroy: node_modules ## remove the dev stack
 	$(CDK) destroy $(CHOICES) $(ARGS)
 
 .PHONY: e2e
-e2e: node_modules ## deploy the stack to an emulator of AWS and see it work; installs that and the runtimes' clients into .cache, which needs Python
+e2e: node_modules ## deploy the stack to an AWS emulator and test it (needs Node and Python)
 	@go build -o dist/solotick ./cmd/solotick
 	AUTH=true .ci/with-runtimes .ci/with-ministack go -C infra test -tags e2e -count=1 -v $(ARGS) ./e2e
 
 .PHONY: e2e-cdk
-e2e-cdk: node_modules ## bootstrap, deploy, change and destroy by the CDK's command line, on the same emulator; a minute or two
+e2e-cdk: node_modules ## bootstrap, deploy, update and destroy with the CDK CLI on the emulator
 	AUTH=true .ci/with-ministack go -C infra test -tags e2e_cdk -count=1 -v $(ARGS) ./e2e
 
 .PHONY: test-starter
-test-starter: ## the README's way from nothing to a deployed job, with solotick from a clone and from a module proxy, on the same emulator; wants Node
+test-starter: ## follow the README from installation to deployment on the emulator
 	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 15m -v $(ARGS) ./internal/dev/starter
 
 # In parallel, because these tests mostly wait. What does not depend on the endpoint
@@ -208,32 +228,36 @@ integration-dynamodb-local: ## the same on Amazon's DynamoDB Local, in Docker (n
 # is its own.
 MINUTES ?= 5
 .PHONY: soak
-soak: ## kill, freeze and cut off contending processes at random, with a verdict (MINUTES=5, SEED=n, DYNAMODB_ENDPOINT)
+soak: ## kill, freeze and disconnect contenders at random (MINUTES=5, SEED=n)
 	@mkdir -p build
 	go -C integration test -tags integration -count=1 -timeout 0 -v $(KEEP) -run '^TestSoak' . -soak $(MINUTES)m -seed $(or $(SEED),0)
 
 .PHONY: bench
-bench: ## measure against the performance goals; minutes, on a quiet machine (ARGS=-test.run=ClientCost for a part)
+bench: ## measure the performance goals on an idle machine (ARGS=-test.run=Contention for one)
 	@go test -c -tags bench -o dist/bench.test ./internal/repo/bench && .ci/with-runtimes dist/bench.test -test.timeout 15m $(ARGS)
 
+.PHONY: bench-short
+bench-short: ## check that the benchmarks run, without evaluating goals
+	.ci/with-runtimes go test -tags bench -short -count=1 $(ARGS) ./internal/repo/bench
+
 .PHONY: bench-saved
-bench-saved: ## measure from saving a job's file to its new program, with 1 and with 20 jobs; minutes, on a quiet machine
+bench-saved: ## measure the rebuild time after a source change
 	go -C integration test -tags integration -run '^$$' -bench SavedChange -benchtime 10x -timeout 20m .
 
 .PHONY: mutants
-mutants: ## plant known bugs one by one; the simulation must find each
+mutants: ## check that the simulation finds injected bugs
 	go test -tags mutants -count=1 -timeout 0 -v $(ARGS) ./internal/repo/mutants
 
 .PHONY: compat
-compat: ## what earlier releases promised still holds; minutes when the CDK is compiled for the first time
+compat: ## check compatibility with earlier releases
 	go test -tags compat -count=1 -timeout 20m $(ARGS) ./internal/repo/compat
 
 .PHONY: docs
-docs: ## write docs/commands.md from what the commands say of themselves
+docs: ## generate docs/commands.md
 	go run ./cmd/solotick reference >docs/commands.md.new && mv docs/commands.md.new docs/commands.md
 
 .PHONY: lint
-lint: ## what CI checks besides the tests
+lint: ## check formatting, go.mod files and Go code
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$unformatted" ]; then echo "run gofmt on: $$unformatted"; exit 1; fi
 	go mod tidy -diff
 	cd integration && go mod tidy -diff
@@ -258,7 +282,7 @@ vet-systems: ## vet for macOS, and build the command for Windows
 # The scripts in it name the folder of the clone that installed them, which may be gone.
 PYTHON_LINT := .cache/python-lint/bin/python3 -m
 .PHONY: lint-languages
-lint-languages: node_modules .cache/python-lint/installed ## linters and type checkers on JavaScript and Python; needs Node and Python
+lint-languages: node_modules .cache/python-lint/installed ## lint and type-check JavaScript and Python (needs Node and Python)
 	node_modules/.bin/eslint $$(git ls-files '*.js' '*.mjs')
 	node_modules/.bin/tsc --project internal/dev/playground/page
 	node_modules/.bin/tsc --project functions/orders-export
@@ -272,11 +296,11 @@ lint-languages: node_modules .cache/python-lint/installed ## linters and type ch
 VULNDB ?= https://vuln.go.dev
 VULNCHECK := go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB)
 .PHONY: vulnerabilities
-vulnerabilities: ## look for known vulnerabilities that this code reaches; wants the Go vulnerability database (VULNDB: a mirror)
+vulnerabilities: ## run govulncheck (VULNDB=URL for a mirror)
 	@$(VULNCHECK) -version | grep '^DB updated' || { echo 'not checked: no vulnerability database answers at $(VULNDB); name a mirror with VULNDB'; exit 1; }
 	$(VULNCHECK) ./...
 	$(VULNCHECK) -C infra ./...
 
 .PHONY: clean
-clean: ## remove what was built
+clean: ## remove build output
 	rm -rf dist build
