@@ -35,7 +35,7 @@ func TestCrashPoints(t *testing.T) {
 		s.shelf = &shelf{}
 		s.target = fence.Handler(&fence.MemoryStore{}, s.shelf)
 	}
-	report := singletontest.CrashEverywhere(t, functions.CacheRefresh, s.refresher, s.fresh, singletontest.Setup(open))
+	report := singletontest.CrashEverywhere(t, functions.CacheRefresh, s.refresher, s.fresh, singletontest.Setup(open), singletontest.CheckWithoutTick())
 	t.Log(report)
 	if len(report.Requests) != 5 {
 		t.Errorf("%v, want acquire, a question to the target, the pull, the put, release", report.Requests)

@@ -99,7 +99,7 @@ func TestCrashPoints(t *testing.T) {
 		}
 		return nil
 	}
-	t.Log(singletontest.CrashEverywhere(t, spec, program, check, sold(placed...), singletontest.Ticks(monday, tuesday)))
+	t.Log(singletontest.CrashEverywhere(t, spec, program, check, sold(placed...), singletontest.Ticks(monday, tuesday), singletontest.CheckWithoutTick()))
 }
 
 // seven are orders of three pages before the first tick, and two of one after it.

@@ -21,7 +21,7 @@ const (
 // TestCrashPoints disturbs the sweep at each request it makes: whatever happens
 // there, every order that was due is closed once, and no other.
 func TestCrashPoints(t *testing.T) {
-	t.Log(singletontest.CrashEverywhere(t, functions.OrderSweeper, sweeperOf, closedOnce, singletontest.Setup(placed)))
+	t.Log(singletontest.CrashEverywhere(t, functions.OrderSweeper, sweeperOf, closedOnce, singletontest.Setup(placed), singletontest.CheckWithoutTick()))
 }
 
 // sweeperOf is the sweeper as main wires it, with pages of three orders.

@@ -76,7 +76,7 @@ func TestGuaranteeLongJobGoesOnAtItsCursor(t *testing.T) {
 	})
 }
 
-func TestNextTickGetsTheCursorOfAnUnfinishedOne(t *testing.T) {
+func TestNextTickFinishesTheStartedIntervalFirst(t *testing.T) {
 	for name, end := range map[string]func(context.Context, *singleton.Run) error{
 		"yielded": yields,
 		"failed":  func(context.Context, *singleton.Run) error { return errBoom },
@@ -94,16 +94,7 @@ func TestNextTickGetsTheCursorOfAnUnfinishedOne(t *testing.T) {
 				if err == nil {
 					t.Fatalf("%+v", res)
 				}
-				var got singleton.Run
-				res, err = w.invoke(p, spec, w.scheduled(2*time.Minute), func(ctx context.Context, run *singleton.Run) error {
-					got.Tick, got.Since, got.Cursor, got.CursorTick = run.Tick, run.Since, run.Cursor, run.CursorTick
-					return pages(3, 2, yields)(ctx, run)
-				})
-				w.want(res, err, singleton.Completed)
-				if !got.Tick.Equal(w.due.Add(2*time.Minute)) || !got.Since.Equal(w.due) || got.Cursor != "2" || !got.CursorTick.Equal(w.due.Add(time.Minute)) {
-					t.Errorf("tick %v since %v cursor %q of %v", got.Tick, got.Since, got.Cursor, got.CursorTick)
-				}
-				w.wantPages(3)
+				w.wantCalls(spec, w.scheduled(2*time.Minute), "(0,1]2 (1,2]")
 			})
 		})
 	}

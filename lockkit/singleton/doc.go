@@ -221,7 +221,8 @@
 // lies further back than that is a gap, which no run covers. The log line, an event and
 // the lock's item have it, and `solotick status` shows the newest. A run that finds no
 // last completed tick, such as the first of a job, says so (first), and begins CatchUp
-// before its tick, or three times ExpectedInterval, or at the zero time.
+// before its tick, or three times ExpectedInterval, or at the zero time. That start is
+// stored, so failed runs do not move it (TestGuaranteeFirstIntervalKeepsItsStart).
 //
 // An interval may be long after an outage, or where runs last over several ticks. A job
 // that cannot do such a one in its time should go through it page by page with
@@ -242,14 +243,17 @@
 //
 // # Jobs longer than one invocation
 //
-// [Run.Checkpoint] stores a cursor with its tick, [Run.Yield] ends a run that has
-// no time for the next page. The next run of the job, be it Lambda's retry or the
-// next tick, gets the cursor and the tick it belongs to. If an older tick is
-// delivered after a newer one was begun, it is the newer one that is run to its
-// end, because its pages are written; the result names it as RunsTick. The write
-// that completes a tick removes the cursor; one that belongs to a tick that is
-// done is ignored. A forced run of a done tick goes on at its own cursor,
-// and keeps none while the cursor of a later tick is stored.
+// [Run.Checkpoint] stores a cursor with its interval, and [Run.Yield] ends a run that has
+// no time for the next page. The next delivery of a tick resumes exactly that interval
+// (TestGuaranteeStartedIntervalIsFixed). If the delivered tick is newer, the handler is
+// then called again for the remaining time, without a cursor. If less than WorkTime is
+// left for that call, the delivered tick ends as out_of_time.
+//
+// An older tick that completes this way has a separate log line and "run ended" event.
+// In all other cases the result names the cursor's tick as RunsTick, if it differs.
+//
+// A job has one cursor. A forced rerun of a completed tick stores none while a later tick
+// has one. A run of another interval discards a rerun's cursor, with a warning.
 //
 // # Goroutines
 //
@@ -280,7 +284,7 @@
 // Nothing is needed beyond the lock's item. A run adds to it: tick, the last
 // completed tick in Unix milliseconds; gap, the newest time that no run covers, as two
 // Unix times in seconds of ten digits each, or the second one alone where a run found no
-// completed tick; step, the count of the job's Commits and
+// completed tick; t0, the start of the first interval; step, the count of the job's Commits and
 // Checkpoints; cursor, where a long tick goes on; pending, a tick that waits under
 // the policy Queue; run, the record of the run that holds the lock; prev, that of
 // the one before, with its outcome and error. Operators add paused and stop. Both

@@ -17,20 +17,22 @@ import (
 // token, so that a late write is refused where the token is checked.
 type Run struct {
 	// Tick is when the job was due, in UTC; zero for a manual run without a tick.
-	// It is the delivered tick, or a newer one whose run was begun, has left a
-	// cursor and did not complete: then that interval is finished first; or, under
-	// the policy Queue, a newer one that waits on the lock's item.
+	// It is usually the delivered tick. If an unfinished run left a cursor, it is that
+	// run's tick, and a newer delivered tick follows in a second call. Under the policy
+	// Queue it may be a newer tick that waited on the lock's item.
 	Tick time.Time
 	// Since is where the run's interval begins: the work is for the time after
 	// Since up to and including Tick. It is the last completed tick, however long ago
 	// that was; Tick less CatchUp, if the spec sets that and it lies further back. If no
-	// tick is completed yet, it is Tick less CatchUp or three times ExpectedInterval, or
-	// zero without both. A forced run of a done tick gets what [events.Tick] says, or
+	// tick is completed yet, it is the first attempted tick minus CatchUp or three times
+	// ExpectedInterval, or zero without both. Only CatchUp moves it forward, and reports a gap.
+	//
+	// A forced run of a done tick gets what [events.Tick] says, or
 	// Tick less ExpectedInterval, or zero. It is zero for a run without a tick.
 	Since time.Time
-	// Cursor is what the last Checkpoint of a run that was not completed left, ""
-	// if there is none: go on from there. CursorTick is the tick of that run; it
-	// may be one before Tick, when a later tick goes on with what is left.
+	// Cursor is the position that the last Checkpoint of this interval stored, or "".
+	// A run that resumes a cursor has the same Since and Tick as the run that stored it.
+	// CursorTick equals Tick if there is a cursor, and is zero otherwise.
 	Cursor     string
 	CursorTick time.Time
 	// Attempt is Scheduler's count of deliveries of this tick, from 1; 0 where
@@ -122,8 +124,8 @@ func (r *Run) Commit(ctx context.Context, items ...types.TransactWriteItem) erro
 // failed may be corrected and called again, which is an error if a late copy of it was
 // applied meanwhile: return then, too.
 //
-// The next run of the job that is not completed before gets the cursor as
-// [Run.Cursor], with the tick it belongs to. Completing a tick removes it.
+// The first Checkpoint fixes the interval. If this run does not complete it, the next
+// run gets the same Since and Tick, with [Run.Cursor]. Completing the tick removes the cursor.
 //
 // The cursor is text of 1 byte up to the spec's MaxCursor, for this package
 // without a meaning; a longer one is an error before any request. It costs 2
@@ -144,7 +146,7 @@ func (r *Run) Checkpoint(ctx context.Context, cursor string, items ...types.Tran
 // is out_of_time, the tick is not completed, and the cursor of the last
 // Checkpoint stays. The job goes on with Lambda's next try of the same event,
 // after one and after two minutes, if its spec has Retries; after that with the
-// next tick, which gets the cursor.
+// next tick, which finishes this interval first.
 //
 // It sends nothing. A run that has called it completes nothing, also if the work
 // returns nil after all. A second call does the same as the first. After a

@@ -6,7 +6,16 @@ import "slices"
 // Commit promises and what a run tells. Their files are those of singleton, and it
 // is singleton's simulation that must find them.
 func jobMutants() []mutant {
-	return slices.Concat(tickMutants(), commitMutants(), toldMutants(), policyMutants())
+	return slices.Concat(tickMutants(), commitMutants(), toldMutants(), policyMutants(), rowMutants())
+}
+
+// rowMutants lose the user's data. TestEveryRowIsHandledOnce must find them.
+func rowMutants() []mutant {
+	return []mutant{
+		one("a later tick inherits the cursor", "singleton/interval.go", "	c.backlog = c.tick.Before(tick.Time)\n", "	if newest.After(c.tick) {\n		c.tick = newest\n	}\n"),
+		one("failures move the start of the first interval", "singleton/interval.go", "!stored.IsZero() && stored.Before(c.since)", "false"),
+		one("a resumed interval forgets its gap", "singleton/interval.go", "!cursor.GapFrom.IsZero()", "false"),
+	}
 }
 
 // policyMutants are bugs of what a run does that finds another one at work.
@@ -38,10 +47,10 @@ func tickMutants() []mutant {
 		one("a stop hits whoever holds the lock", "singleton/controls.go", "err != nil || stop.Token != w.Token || e.stop", "err != nil || e.stop"),
 		one("an acquire leaves the stop of the run before", "singleton/extension.go", "	remove(&add, lockkit.AttrStop) //", "	//"),
 		one("an acquire forgets the cursor", "singleton/extension.go", "	remove(&add, lockkit.AttrStop) //", "	remove(&add, lockkit.AttrStop)\n	remove(&add, lockkit.AttrCursor)\n	//"),
-		one("an interval begins after the last completed tick", "singleton/interval.go", "	c.since = done\n", "	c.since = done.Add(time.Minute)\n"),
-		one("an interval begins before the last completed tick", "singleton/interval.go", "	c.since = done\n", "	c.since = done.Add(-time.Minute)\n"),
-		one("a run does not get the cursor", "singleton/interval.go", "		c.cursor = found\n		// A newer tick was begun", "		// A newer tick was begun"),
-		one("a newer tick that was begun is left as it is", "singleton/interval.go", "found.Tick.After(c.tick)", "false && found.Tick.After(c.tick)"),
+		one("an interval begins after the last completed tick", "singleton/interval.go", "since: done,", "since: done.Add(time.Minute),"),
+		one("an interval begins before the last completed tick", "singleton/interval.go", "since: done,", "since: done.Add(-time.Minute),"),
+		one("a run does not get the cursor", "singleton/interval.go", "	c.cursor = cursor\n", ""),
+		one("a newer tick that was begun is left as it is", "singleton/interval.go", "	if !found.Tick.After(done) {", "	if !found.Tick.After(done) || found.Tick.After(newest) {"),
 		one("a run gives up on a dead holder too early", "singleton/contend.go", "clock.AfterFunc(c.lease+c.locks", "clock.AfterFunc(c.lease/2-c.spec.ContendMargin+c.locks"),
 		one("a run gives up on a holder at the first look", "singleton/policy.go", "	p.alive = p.alive || s.Alive\n", "	p.alive, s.Alive = true, true\n"),
 	}

@@ -12,6 +12,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -27,7 +28,7 @@ func TestMutants(t *testing.T) {
 	}
 	for _, tests := range []string{"./lockkit", "./lockkit/singleton"} {
 		t.Run(path.Base(tests), func(t *testing.T) {
-			if r := (simulation{root: root, tests: tests}).run(t, 100); r.err != nil || r.invariant != "" {
+			if r := (simulation{root: root, tests: tests, pattern: protocolTest + "|" + rowsTest}).run(t, 100); r.err != nil || r.invariant != "" {
 				t.Fatalf("without any mutant the simulation must pass: %s%v\n%s", r.invariant, r.err, r.output())
 			}
 			for _, m := range mutants() {
@@ -40,7 +41,7 @@ func TestMutants(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					r := simulation{root: root, tests: tests, changed: changed}.run(t, *worlds)
+					r := simulation{root: root, tests: tests, pattern: m.pattern(), changed: changed}.run(t, *worlds)
 					took := fmt.Sprintf("%s to build, %s to run", r.built.Round(time.Second), r.ran.Round(time.Second))
 					switch {
 					case r.err != nil:
@@ -63,10 +64,24 @@ func (m mutant) tests() string {
 	return "./" + path.Dir("lockkit/"+m.edits[0].file)
 }
 
+const (
+	protocolTest = "^TestSimulation$"
+	rowsTest     = "^TestEveryRowIsHandledOnce$"
+)
+
+// pattern selects the test that must find the bug.
+func (m mutant) pattern() string {
+	if slices.ContainsFunc(rowMutants(), func(r mutant) bool { return r.name == m.name }) {
+		return rowsTest
+	}
+	return protocolTest
+}
+
 // simulation is that of a package, run against changed code.
 type simulation struct {
 	root    string            // of the module
 	tests   string            // the package
+	pattern string            // selects its tests
 	changed map[string]string // the text of each changed file, by its path below the root
 }
 
@@ -105,7 +120,7 @@ func (s simulation) run(t *testing.T, worlds int) (r result) {
 		r.err = fmt.Errorf("the simulation was not built: %w", err)
 		return r
 	}
-	r.text, r.ran, err = command(ctx, filepath.Join(s.root, s.tests), program, "-test.run=^TestSimulation$", "-test.timeout=30m",
+	r.text, r.ran, err = command(ctx, filepath.Join(s.root, s.tests), program, "-test.run="+s.pattern, "-test.timeout=30m",
 		"-rapid.checks="+strconv.Itoa(worlds), "-rapid.nofailfile", "-rapid.shrinktime=0s")
 	if m := brokenInvariant.FindSubmatch(r.text); m != nil {
 		r.invariant = string(m[1])

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -31,10 +30,11 @@ import (
 // disturbs. No request is being answered meanwhile, so that it may look at what the
 // handler of a [Server] keeps, too. A world may end with one tick completed or with both, see
 // [World.Completed]; a job covers the time since the last completed tick, so both
-// must come to the same for what was due at the first.
+// must come to the same for what was due at the first. Use [BetweenTicks] to add rows for
+// the second tick.
 //
 // One more world has no disturbance: when its tick is done, a run without a tick comes.
-// It may fail, but must not panic or repeat an effect; see the package comment.
+// That run fails the test only if the job panics; see [CheckWithoutTick].
 //
 // Besides check it is wrong when what comes after the disturbance does not
 // complete, when a delivery of a tick that is done runs the work, or when a run
@@ -59,6 +59,22 @@ func CrashEverywhere(t *testing.T, spec job.Spec, program Program, check func(w 
 // has none. A time before 2000 is due at once.
 func Ticks(first, next time.Time) Option {
 	return func(s *settings) { s.first, s.next = first, next }
+}
+
+// BetweenTicks makes CrashEverywhere call add once in each world, after the first tick has
+// completed or crashed and before the next tick is delivered. Use it to add rows that arrive
+// in the meantime. due is halfway between the ticks, so it is in the next tick's interval.
+//
+// With this option every world completes both ticks before the check, which can therefore
+// expect all rows. To test paging, add keys that sort before and after the existing keys.
+func BetweenTicks(add func(w *World, due time.Time)) Option {
+	return func(s *settings) { s.between = add }
+}
+
+// CheckWithoutTick makes CrashEverywhere also call its check after the run without a tick,
+// if that run wrote anything. Use it if a manual run must not repeat an effect.
+func CheckWithoutTick() Option {
+	return func(s *settings) { s.checkWithoutTick = true }
 }
 
 const (
@@ -149,6 +165,9 @@ func (c *crash) world(t *testing.T, n int, d disturbance, after func(*scenario) 
 		got.deliveries = s.play()
 		got.requests = w.Requests()
 		got.point.Request, got.injected = w.clearFault()
+		if c.between != nil && len(s.faults) == 0 {
+			s.completeNext()
+		}
 		look := len(s.faults) > 0 || after(&s)
 		synctest.Wait()
 		if look {
@@ -178,6 +197,7 @@ type scenario struct {
 	d      disturbance
 	log    []string
 	faults []error
+	added  bool // the BetweenTicks function was called
 }
 
 func (s *scenario) fail(format string, args ...any) {
@@ -203,7 +223,7 @@ func (s *scenario) play() (deliveries int) {
 			s.ended(i, e)
 			if e.Result.Outcome == singleton.Expired {
 				due, target, attempt = s.next, s.next, 0 // nobody else will do it
-				limit = deliveries + 2*s.deliveries
+				limit = deliveries + s.deliveriesForBoth()
 			}
 		case <-i.process.halted:
 			if s.d.faultKind.freezes() {
@@ -216,7 +236,7 @@ func (s *scenario) play() (deliveries int) {
 			}
 			if s.d.next {
 				due, target, attempt = s.next, s.next, 0
-				limit = deliveries + 2*s.deliveries // it has what two ticks have
+				limit = deliveries + s.deliveriesForBoth()
 			}
 		}
 		if deliveries < limit {
@@ -232,6 +252,26 @@ func (s *scenario) play() (deliveries int) {
 		synctest.Wait() // for a work that its run did not wait for
 	}
 	return deliveries
+}
+
+// deliveriesForBoth is how many deliveries the two ticks may need together.
+func (s *scenario) deliveriesForBoth() int {
+	if s.between != nil { // the next tick may have more rows than the first
+		return s.deliveries + mostDeliveries
+	}
+	return 2 * s.deliveries
+}
+
+// completeNext delivers the next tick, without faults, until it is completed.
+func (s *scenario) completeNext() {
+	for attempt := 1; s.w.Completed(s.spec.Name).Before(s.next); attempt++ {
+		if attempt > mostDeliveries {
+			s.fail("tick %s is not completed after %d deliveries", s.next.Format(time.RFC3339), mostDeliveries)
+			return
+		}
+		i := s.deliver(s.next, attempt)
+		s.ended(i, <-i.ended)
+	}
 }
 
 // redeliver delivers the first tick once more, when it is done.
@@ -259,7 +299,7 @@ func (s *scenario) withoutTick() (look bool) {
 		s.fail("the work panicked where Tick and Since are zero: %v; let it go by the present time then, or return an error", e.Panic)
 	}
 	lock := Request{Operation: "UpdateItem", Target: s.name}
-	return slices.ContainsFunc(s.w.Requests()[before:], func(r Request) bool { return r != lock && r.writes() })
+	return s.checkWithoutTick && slices.ContainsFunc(s.w.Requests()[before:], func(r Request) bool { return r != lock && r.writes() })
 }
 
 // invocation is one delivery under way.
@@ -270,6 +310,12 @@ type invocation struct {
 }
 
 func (s *scenario) deliver(due time.Time, attempt int) invocation {
+	if s.between != nil && !s.added && due.Equal(s.next) {
+		halfway := s.first.Add(s.next.Sub(s.first) / 2)
+		time.Sleep(time.Until(halfway))
+		s.between(s.w, halfway)
+		s.added = true
+	}
 	tick := At(due)
 	tick.Attempt = attempt
 	p := s.w.Process()
@@ -294,97 +340,4 @@ func (s *scenario) ended(i invocation, e Ended) {
 	if e.Result.Outcome == singleton.Completed && e.Result.Marked && s.w.Completed(s.spec.Name).Before(i.tick.Time) {
 		s.fail("%s reported tick %s as completed and marked, and the lock's item does not call it completed", i.process.label, i.tick.Time.Format(time.RFC3339))
 	}
-}
-
-// Report says what CrashEverywhere tried.
-type Report struct {
-	Job      string
-	Requests []Request // what the deliveries send that nothing disturbs
-	Points   []Point   // each disturbed world, in the order in which they were tried
-	// WithoutTick is the world in which a run without a tick came after one that was done.
-	WithoutTick Point
-}
-
-// withoutTick names the world of Report.WithoutTick.
-const withoutTick = "a run without a tick, after one that is done"
-
-// Point is one disturbed request.
-type Point struct {
-	Number      int // which of the requests, from 1
-	Request     Request
-	Disturbance string
-	Story       []string // what each delivery said, in the order of their ends
-	Err         error    // what went wrong; nil: each effect is there exactly once
-
-	kind disturbance
-}
-
-// Wrong returns the points that went wrong, WithoutTick among them.
-func (r Report) Wrong() []Point {
-	var fail []Point
-	if r.WithoutTick.Err != nil {
-		fail = append(fail, r.WithoutTick)
-	}
-	for _, p := range r.Points {
-		if p.Err != nil {
-			fail = append(fail, p)
-		}
-	}
-	return fail
-}
-
-// String is a table: a line for each disturbance, with the number of requests that
-// it was tried at and the number of those worlds that ended right.
-func (r Report) String() string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %d requests undisturbed:", r.Job, len(r.Requests))
-	for i, q := range r.Requests {
-		fmt.Fprintf(&b, " %d %s", i+1, q)
-		if i < len(r.Requests)-1 {
-			b.WriteByte(',')
-		}
-	}
-	fmt.Fprintf(&b, "\n%-62s %6s %6s\n", "at each request", "points", "right")
-	points, right := 0, 0
-	line := func(name string, points, right int) { fmt.Fprintf(&b, "%-62s %6d %6d\n", name, points, right) }
-	for _, d := range disturbances() {
-		worldResult, ok := 0, 0
-		for _, p := range r.Points {
-			if p.kind != d {
-				continue
-			}
-			worldResult++
-			if p.Err == nil {
-				ok++
-			}
-		}
-		line(d.name, worldResult, ok)
-		points, right = points+worldResult, right+ok
-	}
-	rightWithoutTick := 0
-	if r.WithoutTick.Err == nil {
-		rightWithoutTick = 1
-	}
-	line(withoutTick, 1, rightWithoutTick)
-	line("all", points+1, right+rightWithoutTick)
-	return b.String()
-}
-
-// String tells the point's story.
-func (p Point) String() string {
-	var b strings.Builder
-	if p.Number == 0 {
-		b.WriteString(p.Disturbance)
-	} else {
-		fmt.Fprintf(&b, "request %d, %s: %s", p.Number, p.Request, p.Disturbance)
-	}
-	if p.Err == nil {
-		b.WriteString(": right")
-	} else {
-		fmt.Fprintf(&b, ": %s", strings.ReplaceAll(p.Err.Error(), "\n", "; "))
-	}
-	for _, log := range p.Story {
-		b.WriteString("\n\t" + log)
-	}
-	return b.String()
 }

@@ -179,6 +179,10 @@ func TestAWorkThatCannotDoWithoutATickIsFound(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := singletontest.Enumerate(t, spec, billing(test.write), sentOnce, singletontest.Setup(billsTable))
+			if panics := strings.HasPrefix(name, "panics"); err != nil || (len(r.Wrong()) > 0) != panics {
+				t.Errorf("by default only a panic fails the test: got %v, %v", r.Wrong(), err)
+			}
+			r, err = singletontest.Enumerate(t, spec, billing(test.write), sentOnce, singletontest.Setup(billsTable), singletontest.CheckWithoutTick())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -202,7 +206,7 @@ func TestARunWithoutATickThatWritesNothingIsRight(t *testing.T) {
 		}
 		return overwriting(ctx, client, run)
 	}
-	r, err := singletontest.Enumerate(t, spec, billing(reads), sentByTheNewest, singletontest.Setup(billsTable))
+	r, err := singletontest.Enumerate(t, spec, billing(reads), sentByTheNewest, singletontest.CheckWithoutTick(), singletontest.Setup(billsTable))
 	if err != nil || r.WithoutTick.Err != nil || !strings.HasSuffix(r.WithoutTick.String(), "no tick: completed") {
 		t.Errorf("%v, %s", err, r.WithoutTick)
 	}

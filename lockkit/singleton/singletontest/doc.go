@@ -31,7 +31,7 @@
 // An event {}, as a person sends it from the console, starts a run whose Tick and Since
 // are zero. CrashEverywhere makes one right after a tick that is done. The work may
 // return an error, as one does that is about the time between two ticks. It must not
-// panic, and if it writes anything, check must still find each effect once.
+// panic. Its writes are checked only with the option [CheckWithoutTick].
 //
 // # What it does not show
 //

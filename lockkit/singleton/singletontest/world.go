@@ -56,6 +56,8 @@ type settings struct {
 	setup                       func(w *World)
 	begin                       time.Time // of Test; zero: at once
 	first, next                 time.Time // of CrashEverywhere
+	between                     func(w *World, due time.Time)
+	checkWithoutTick            bool
 }
 
 // Option changes the world of a test.

@@ -1,0 +1,44 @@
+package wire_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"pgregory.net/rapid"
+
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+)
+
+func TestCursorRoundTrip(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		upTo := func(ms int64) time.Time { return time.UnixMilli(rapid.Int64Range(-1e12, ms).Draw(t, "ms")).UTC() }
+		fields := rapid.IntRange(0, 3).Draw(t, "optional fields")
+		want := wire.Cursor{Tick: upTo(1e13), Data: rapid.String().Draw(t, "data"), HasSince: fields > 0}
+		if fields > 1 {
+			want.Since = upTo(want.Tick.UnixMilli())
+		}
+		if fields > 2 {
+			want.GapFrom = upTo(want.Since.UnixMilli())
+		}
+		if got, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: want.Value()}); err != nil || got != want {
+			t.Fatalf("got %+v, %v, want %+v", got, err, want)
+		}
+	})
+}
+
+func FuzzReadCursor(f *testing.F) {
+	for _, seed := range [][3]string{{"3", "2", "1"}, {"3", "4", "1"}, {"3", "1", "2"}, {"3", "0.5", "0"}, {"3", "2", "1e99"}} {
+		f.Add(seed[0], seed[1], seed[2])
+	}
+	f.Fuzz(func(t *testing.T, tick, since, gap string) {
+		c, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: &types.AttributeValueMemberM{Value: lockkit.Item{
+			"data": &types.AttributeValueMemberS{Value: "x"}, "tick": &types.AttributeValueMemberN{Value: tick},
+			"since": &types.AttributeValueMemberN{Value: since}, "gap": &types.AttributeValueMemberN{Value: gap},
+		}}})
+		if err == nil && (c.GapFrom.IsZero() || c.GapFrom.After(c.Since) || c.Since.After(c.Tick)) {
+			t.Errorf("accepted %+v", c)
+		}
+	})
+}

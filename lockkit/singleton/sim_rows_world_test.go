@@ -1,0 +1,224 @@
+package singleton_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/lockkit/singleton/singletontest"
+)
+
+// rowsWorld runs one plan of TestEveryRowIsHandledOnce.
+type rowsWorld struct {
+	*singletontest.World
+	plan     rowsPlan
+	operator *control.Controls
+
+	mu      sync.Mutex
+	started bool
+	floor   time.Time // the job owes every row after it: the Since of its first attempt
+	gaps    []span    // all gaps that the lock item has shown
+	trace   []string
+	found   []violation
+}
+
+func (w *rowsWorld) simulate(world *singletontest.World) {
+	w.World, w.operator = world, control.New(world.Process().Locks())
+	w.CreateTable(effects, "pk", "")
+	var steps sync.WaitGroup
+	for _, s := range w.plan.steps {
+		steps.Go(func() {
+			time.Sleep(time.Until(s.at))
+			s.do(w, s)
+		})
+	}
+	steps.Wait()
+	last := rowsTick(rowsTicks + 3) // after every pause and fault
+	time.Sleep(time.Until(last))
+	w.deliver(singletontest.At(last), rowsFault{})
+	if done := w.Completed(w.plan.spec.Name); !done.Equal(last) {
+		w.broken(jobRecovers, "the last completed tick is %s, want %s", hour(done), hour(last))
+	}
+	w.collectGap()
+	w.checkRows()
+}
+
+func (w *rowsWorld) checkRows() {
+	for _, r := range w.plan.rows {
+		switch times := numberIn(w.DB.Item(effects, lockkit.Item{"pk": s(r.key)})["handled"]); {
+		case times > 1:
+			w.broken(rowOnce, "row %s, due at %s, was handled %d times", r.key, hour(r.due), times)
+		case times == 0 && r.due.After(w.floor) && !slices.ContainsFunc(w.gaps, r.in):
+			w.broken(rowHandled, "row %s, due at %s, was never handled; gaps: %v", r.key, hour(r.due), w.gaps)
+		}
+	}
+}
+
+// collectGap records the item's gap before a later one replaces it.
+func (w *rowsWorld) collectGap() {
+	stored := wire.ReadGap(w.Lock(w.plan.spec.Name))
+	gap, catchUp := span{stored.From, stored.To}, w.plan.spec.CatchUp
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if gap.from.IsZero() || slices.Contains(w.gaps, gap) { // without From it only marks the first interval
+		return
+	}
+	w.gaps = append(w.gaps, gap)
+	if catchUp == 0 || w.Completed(w.plan.spec.Name).Sub(gap.to) < catchUp {
+		w.found = append(w.found, violation{gapJustified, fmt.Sprintf("gap %v with CatchUp %s", gap, catchUp)})
+	}
+}
+
+// rowsFault is how one invocation misbehaves. The zero value is a fast, healthy invocation.
+type rowsFault struct {
+	pageTime time.Duration
+	kind     string
+	point    int // even: before a page is written; odd: after
+}
+
+func drawRowsFault(rng *rand.Rand) rowsFault {
+	return rowsFault{
+		pageTime: pick(rng, time.Second, 9*time.Second, 28*time.Second),
+		kind:     pick(rng, "", "", "error", "yield", "crash", "stall", "panic"),
+		point:    pick(rng, 0, 0, 1, 2, 3, 5),
+	}
+}
+
+func (f rowsFault) trigger(p *singletontest.Process, run *singleton.Run) error {
+	switch f.kind {
+	case "error":
+		return errBoom
+	case "yield":
+		return run.Yield()
+	case "crash":
+		p.Kill()
+	case "stall":
+		p.Freeze()
+		time.AfterFunc(80*time.Second, p.Thaw)
+	case "panic":
+		panic(errBoom)
+	}
+	return nil
+}
+
+// deliver invokes the job in a new process and waits until it responds or times out.
+func (w *rowsWorld) deliver(tick events.Tick, fault rowsFault) {
+	w.tracef("deliver %s, force %t, fault %v", hour(tick.Time), tick.Force, fault)
+	select {
+	case e := <-w.Process().Start(w.plan.spec, w.program(fault), tick):
+		w.tracef("delivery of %s: %s", hour(tick.Time), e)
+		if e.Result.Marked && w.Completed(w.plan.spec.Name).Before(tick.Time) {
+			w.broken(reportTrue, "tick %s is not completed, but its result is %+v", hour(tick.Time), e.Result)
+		}
+	case <-time.After(w.plan.spec.Timeout):
+	}
+}
+
+// program is the user's job. Its writes are not idempotent, so repeated pages show.
+func (w *rowsWorld) program(fault rowsFault) singletontest.Program {
+	return func(p *singletontest.Process) singleton.Work {
+		point := -1
+		reach := func(run *singleton.Run) error {
+			if point++; point == fault.point {
+				return fault.trigger(p, run)
+			}
+			return nil
+		}
+		return func(ctx context.Context, run *singleton.Run) error {
+			if run.Tick.IsZero() {
+				return run.Checkpoint(ctx, "~") // sorts after every row, and must not be stored
+			}
+			counter := w.begin(run)
+			for cursor, more := run.Cursor, true; more; {
+				if err := nap(ctx, fault.pageTime); err != nil {
+					return err
+				}
+				if err := reach(run); err != nil {
+					return err
+				}
+				var page []dataRow
+				if page, more = w.readPage(span{run.Since, run.Tick}, cursor); len(page) == 0 {
+					return nil
+				}
+				cursor = w.position(page[len(page)-1])
+				if err := w.writePage(ctx, run, page, counter, more); err != nil {
+					return err
+				}
+				if err := reach(run); err != nil {
+					return err
+				}
+			}
+			return nil
+		}
+	}
+}
+
+// begin records the start of a handler call and returns the counter that the call increments.
+func (w *rowsWorld) begin(run *singleton.Run) (counter string) {
+	w.tracef("handler: (%s, %s], cursor %q", hour(run.Since), hour(run.Tick), run.Cursor)
+	w.collectGap()
+	if !run.Tick.After(w.Completed(w.plan.spec.Name)) {
+		return "rerun"
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.started {
+		w.started, w.floor = true, run.Since
+	}
+	return "handled"
+}
+
+// position is a row's place in the job's paging order.
+func (w *rowsWorld) position(r dataRow) string {
+	if w.plan.keyOrder {
+		return r.key
+	}
+	return hour(r.due)
+}
+
+// readPage returns the next rows of an interval, among the rows that have arrived.
+func (w *rowsWorld) readPage(interval span, cursor string) (page []dataRow, more bool) {
+	const size = 3
+	page = slices.DeleteFunc(slices.Clone(w.plan.rows), func(r dataRow) bool {
+		return r.due.After(time.Now()) || !r.in(interval) || w.position(r) <= cursor
+	})
+	slices.SortFunc(page, func(a, b dataRow) int { return strings.Compare(w.position(a), w.position(b)) })
+	return page[:min(size, len(page))], len(page) > size
+}
+
+func (w *rowsWorld) writePage(ctx context.Context, run *singleton.Run, page []dataRow, counter string, more bool) error {
+	var items []types.TransactWriteItem
+	for _, r := range page {
+		items = append(items, types.TransactWriteItem{Update: &types.Update{
+			TableName: new(effects), Key: lockkit.Item{"pk": s(r.key)}, UpdateExpression: new("ADD " + counter + " :one"),
+			ExpressionAttributeValues: lockkit.Item{":one": n(1)},
+		}})
+	}
+	if w.plan.commits && !more {
+		return run.Commit(ctx, items...)
+	}
+	return run.Checkpoint(ctx, w.position(page[len(page)-1]), items...)
+}
+
+func (w *rowsWorld) tracef(format string, args ...any) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.trace = append(w.trace, hour(time.Now().UTC())+" "+fmt.Sprintf(format, args...))
+}
+
+func (w *rowsWorld) broken(of invariant, format string, args ...any) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.found = append(w.found, violation{of, fmt.Sprintf(format, args...)})
+}
