@@ -1,11 +1,13 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path"
 	"path/filepath"
+	"runtime"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,17 +19,17 @@ import (
 	"github.com/solotick/solotick/internal/version"
 )
 
-const aboutNew = `solotick new makes a repository with one job in a new folder of the job's name:
-its function and a test that crashes it at each of its requests, the CDK app
-that deploys it with its alarms, and a Makefile.
+const aboutNew = `solotick new creates a project in the directory NAME. The project contains one
+job, a crash test, a CDK app that deploys the job with alarms, and a Makefile.
+If solotick was built from a clone, the project's go.mod files use that clone.
 
-In the folder of a Go module it adds the job to that. It changes no file that is
-there, and says what to add to which.`
+In the root of a Go module, it adds the job to that module. It never modifies
+existing files; it prints the edits that they need.`
 
 func newNew(c console) *cobra.Command {
 	return &cobra.Command{
 		Use:     "new NAME",
-		Short:   "make a repository with a job, or add one to yours",
+		Short:   "create a project with a job, or add a job to your module",
 		Long:    aboutNew,
 		Example: "  solotick new letters && cd letters && solotick up",
 		Args: func(_ *cobra.Command, args []string) error {
@@ -45,87 +47,103 @@ func newNew(c console) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if module := modulePath(root); module == version.Module || strings.HasPrefix(module, version.Module+"/") {
+				return fmt.Errorf("%s is in solotick's own source tree: create the project elsewhere, for example with cd ~ && %s", here, shell.Line("solotick", "new", args[0]))
+			}
 			if jobs := project.JobsOf(root); jobs != "" {
-				return fmt.Errorf("this folder is in the module of a CDK app, and the jobs that it deploys are in that of %s: type %s first to add one there", jobs, shell.Line("cd", jobs))
+				return fmt.Errorf("this directory belongs to the CDK app for the jobs in %s: type %s first to add a job there", jobs, shell.Line("cd", jobs))
 			}
 			if root != here {
-				return fmt.Errorf("this folder is in the module of %s: type %s first to add a job to it, or go where no module is", root, shell.Line("cd", root))
+				return fmt.Errorf("this directory is inside the module in %s: type %s first to add a job to it, or leave the module to create a project", root, shell.Line("cd", root))
 			}
-			release := version.Own(version.Module)
-			made, err := starter.New(here, args[0], release)
+			source := starter.Source{Release: version.Own(version.Module)}
+			if source.Release == "" {
+				source.Checkout = checkout()
+			}
+			made, err := starter.New(here, args[0], source)
 			if err != nil {
 				return err
 			}
 			if made.Folder != "" && made.Requires {
 				tidy := exec.CommandContext(cmd.Context(), "go", "mod", "tidy")
-				tidy.Dir, tidy.Stderr = made.Folder, c.Err // what Go says shows that something goes on
+				tidy.Dir, tidy.Stderr = made.Folder, c.Err // shows download progress
 				if err := tidy.Run(); err != nil {
-					return fmt.Errorf("%s is written, and Go cannot get the modules that it asks for (%w): type cd %s && go mod tidy when it can", made.Folder, err, made.Folder)
+					return fmt.Errorf("created %s, but could not download its dependencies (%w): to retry, run cd %s && go mod tidy", made.Folder, err, made.Folder)
 				}
 			}
-			c.tell(made, release)
+			c.printCreated(made, source)
 			return nil
 		},
 	}
 }
 
-// tell says what is there and what to type.
-func (c console) tell(made *starter.Made, release string) {
-	fmt.Fprintln(c.Out, "Written:")
+// printCreated lists the new files and the next steps.
+func (c console) printCreated(made *starter.Made, source starter.Source) {
+	fmt.Fprintln(c.Out, "Created:")
 	for _, name := range made.Files {
 		fmt.Fprintln(c.Out, "  "+path.Join(made.Folder, name))
 	}
 	if len(made.Edits) > 0 {
-		fmt.Fprintln(c.Out, "Left as they are:")
+		fmt.Fprintln(c.Out, "Edit these files:")
 	}
 	for _, l := range made.Edits {
 		fmt.Fprintf(c.Out, "  %s: %s\n", l.Path, strings.ReplaceAll(l.Add, "\n", "\n    "))
 	}
-	fmt.Fprintln(c.Out, "Type next:")
-	lines := next(made, release)
+	fmt.Fprintln(c.Out, "Next steps:")
+	lines := nextSteps(made, source)
 	for _, line := range lines {
 		fmt.Fprintln(c.Out, "  "+line)
 	}
 	if strings.Contains(strings.Join(lines, " "), unknownCheckout) {
-		fmt.Fprintln(c.Out, "Write the folder of your clone of solotick in the place of "+unknownCheckout+".")
+		fmt.Fprintln(c.Out, "Replace "+unknownCheckout+" with the path of your solotick clone.")
 	}
 }
 
-// next are the commands that lead from what is written to a job that runs.
-func next(made *starter.Made, release string) (lines []string) {
+// nextSteps returns the commands that get the new job running.
+func nextSteps(made *starter.Made, source starter.Source) (lines []string) {
 	if made.Folder != "" {
 		lines = append(lines, "cd "+made.Folder)
 	}
-	from := checkout()
+	release, from := source.Release, cmp.Or(source.Checkout, unknownCheckout)
 	switch {
 	case made.Requires:
-	case release == "": // no go.mod can ask for a program that was built in a checkout
+	case release == "":
 		lines = append(lines, shell.Line("go", "mod", "edit", "-replace="+version.Module+"="+from))
 	default:
 		lines = append(lines, "go get "+version.Module+"@"+release)
 	}
-	if release == "" && made.Deploy {
+	if source == (starter.Source{}) && made.Deploy {
 		lines = append(lines, shell.Line("go", "-C", "infra", "mod", "edit", "-replace="+version.Module+"="+from, "-replace="+version.Constructs+"="+path.Join(from, "infra")))
 	}
-	if made.Folder == "" || release == "" { // else it was done
+	if made.Folder == "" || !made.Requires { // otherwise new has already run it
 		lines = append(lines, "go mod tidy")
 	}
 	return append(lines, "solotick up")
 }
 
-// unknownCheckout stands for the folder in which this program was built, if it was moved since.
+// unknownCheckout is the placeholder for a clone that cannot be found.
 const unknownCheckout = "CHECKOUT"
 
-// checkout is the folder in which this program was built, as far as it lies there.
+// checkout returns the clone that this binary was built from or is stored in, or "" if there
+// is none.
 func checkout() string {
-	program, err := os.Executable()
-	if err != nil {
-		return unknownCheckout
-	}
-	for dir := filepath.Dir(program); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if text, err := os.ReadFile(filepath.Join(dir, "go.mod")); err == nil && modfile.ModulePath(text) == version.Module {
-			return dir
+	_, source, _, _ := runtime.Caller(0) // relative if built with -trimpath
+	binary, _ := os.Executable()         // empty on error
+	for _, file := range []string{source, binary} {
+		for dir := filepath.Dir(file); filepath.IsAbs(dir) && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+			if modulePath(dir) == version.Module {
+				return dir
+			}
 		}
 	}
-	return unknownCheckout
+	return ""
+}
+
+// modulePath returns the path of the module rooted at dir, or "" if there is none.
+func modulePath(dir string) string {
+	text, err := os.ReadFile(filepath.Join(dir, "go.mod"))
+	if err != nil {
+		return ""
+	}
+	return modfile.ModulePath(text)
 }

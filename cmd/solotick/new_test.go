@@ -3,17 +3,49 @@ package main
 import (
 	"bytes"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/solotick/solotick/internal/dev/starter"
+	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/version"
 )
 
-// What a program that was built in a checkout writes needs a module that no go.mod can name,
-// so it says how to get that. The released one is in TestTheWayOfTheReadme.
-func TestNewSaysWhatToTypeNext(t *testing.T) {
+// fakeTidy replaces `go mod tidy`, which needs the network, with a command that creates an empty
+// go.sum. TestQuickStart runs the real command.
+func fakeTidy(t *testing.T) {
+	t.Helper()
+	tool, err := exec.LookPath("go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	bin := t.TempDir()
+	script := "#!/bin/sh\n[ \"$*\" != 'mod tidy' ] || exec touch go.sum\nexec " + shell.Line(tool) + " \"$@\"\n"
+	if err := os.WriteFile(filepath.Join(bin, "go"), []byte(script), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+}
+
+func TestNewRejectsOwnSourceTree(t *testing.T) {
+	for _, module := range []string{version.Module, version.Constructs} {
+		t.Chdir(t.TempDir())
+		if err := os.WriteFile("go.mod", []byte("module "+module+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var out bytes.Buffer
+		code := run(t.Context(), []string{"new", "letters"}, console{Getenv: os.Getenv, Out: &out, Err: &out})
+		if files, err := os.ReadDir("."); code != exitCannot || err != nil || len(files) != 1 {
+			t.Errorf("%s: exit code %d, files %v, %v\n%s", module, code, files, err, &out)
+		}
+	}
+}
+
+func TestNewUsesCloneThatBuiltIt(t *testing.T) {
+	fakeTidy(t)
 	parent := filepath.Join(t.TempDir(), "my jobs")
 	if err := os.Mkdir(parent, 0o755); err != nil {
 		t.Fatal(err)
@@ -23,7 +55,15 @@ func TestNewSaysWhatToTypeNext(t *testing.T) {
 	if code := run(t.Context(), []string{"new", "letters"}, console{Getenv: os.Getenv, Out: &stdout, Err: &stderr}); code != exitOK {
 		t.Fatalf("%d: %s", code, &stderr)
 	}
-	for _, want := range []string{"  letters/functions/letters/main.go\n", "  cd letters\n  go mod edit -replace=github.com/solotick/solotick=", "\n  go mod tidy\n  solotick up\n"} {
+	for _, file := range []string{"letters/go.mod", "letters/infra/go.mod"} {
+		if text, err := os.ReadFile(file); err != nil || checkout() == "" || !strings.Contains(string(text), checkout()) {
+			t.Errorf("%s does not use the clone %q: %v\n%s", file, checkout(), err, text)
+		}
+	}
+	if !exists("letters/go.sum") {
+		t.Error("go mod tidy did not run")
+	}
+	for _, want := range []string{"  letters/functions/letters/main.go\n", "  cd letters\n  solotick up\n"} {
 		if !strings.Contains(stdout.String(), want) {
 			t.Errorf("%q is missing in:\n%s", want, &stdout)
 		}
@@ -35,8 +75,8 @@ func TestNewSaysWhatToTypeNext(t *testing.T) {
 	}
 }
 
-// The CDK app of a repository is a module of its own, where a job would be lost.
-func TestNewAddsNoJobToTheModuleThatDeploysThem(t *testing.T) {
+func TestNewRejectsCDKModule(t *testing.T) {
+	fakeTidy(t)
 	parent := t.TempDir()
 	t.Chdir(parent)
 	typed := func(folder string, args ...string) (code int, said string) {
@@ -67,7 +107,7 @@ func TestNewAddsNoJobToTheModuleThatDeploysThem(t *testing.T) {
 	}
 }
 
-func TestWhatFollowsNew(t *testing.T) {
+func TestNextSteps(t *testing.T) {
 	for _, c := range []struct {
 		made    starter.Made
 		release string
@@ -77,8 +117,9 @@ func TestWhatFollowsNew(t *testing.T) {
 		{starter.Made{Requires: true}, "v0.9.0", []string{"go mod tidy", "solotick up"}},
 		{starter.Made{}, "v0.9.0", []string{"go get github.com/solotick/solotick@v0.9.0", "go mod tidy", "solotick up"}},
 		{starter.Made{Requires: true}, "", []string{"go mod tidy", "solotick up"}},
+		{starter.Made{Folder: "letters"}, "", []string{"cd letters", "go mod edit -replace=github.com/solotick/solotick=CHECKOUT", "go mod tidy", "solotick up"}},
 	} {
-		if got := next(&c.made, c.release); !slices.Equal(got, c.want) {
+		if got := nextSteps(&c.made, starter.Source{Release: c.release}); !slices.Equal(got, c.want) {
 			t.Errorf("%+v, %q: %q, expected %q", c.made, c.release, got, c.want)
 		}
 	}

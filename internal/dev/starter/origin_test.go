@@ -18,10 +18,10 @@ import (
 	"github.com/solotick/solotick/internal/version"
 )
 
-// modules are those of this repository, with their folders in it.
+// modules maps the published modules to their directories.
 var modules = map[string]string{version.Module: "", version.Constructs: "infra"}
 
-// published is a clone of this repository whose last commit is the working tree, as it is.
+// published returns a clone of this repository whose last commit is the current working tree.
 func published(t *testing.T) (clone, tree string) {
 	t.Helper()
 	root, err := filepath.Abs("../../..")
@@ -39,8 +39,8 @@ func published(t *testing.T) (clone, tree string) {
 	return clone, git("rev-parse", "--short=12", "HEAD^{tree}")
 }
 
-// fromGit is the environment in which a clone is the repository at GitHub, with a release of
-// its last commit.
+// fromGit tags a release in clone and returns variables that make Go fetch it instead of
+// GitHub.
 func fromGit(t *testing.T, clone, release string) []string {
 	t.Helper()
 	output(t, clone, nil, "git", "tag", release)
@@ -51,8 +51,8 @@ func fromGit(t *testing.T, clone, release string) []string {
 	}
 }
 
-// fromProxy is the environment in which a module proxy has a release of a clone's last
-// commit, as zips.
+// fromProxy publishes clone's last commit to a file proxy and returns variables that select
+// the proxy.
 func fromProxy(t *testing.T, clone, release string) []string {
 	t.Helper()
 	proxy := t.TempDir()
@@ -78,8 +78,7 @@ func fromProxy(t *testing.T, clone, release string) []string {
 	return []string{"GOPROXY=file://" + proxy + "," + usual, "GONOSUMDB=" + version.Module}
 }
 
-// forgetting returns what removes a release from the cache of modules, where nobody will ask
-// for it again.
+// forgetting returns a function that removes a release from the module cache.
 func forgetting(t *testing.T, release string) func() {
 	t.Helper()
 	cache := strings.TrimSpace(output(t, ".", nil, "go", "env", "GOMODCACHE"))
@@ -96,8 +95,8 @@ func forgetting(t *testing.T, release string) func() {
 	}
 }
 
-// output runs a command that has to succeed. What it says on standard error is shown when
-// it does not.
+// output runs a command and returns its standard output. It fails the test if the command
+// fails.
 func output(t *testing.T, folder string, env []string, name string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), name, args...)

@@ -5,6 +5,8 @@ package starter
 import (
 	"bufio"
 	"encoding/json"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,25 +17,26 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/solotick/solotick/internal/shell"
 )
 
-// typed are the lines of the first block of commands in a section of the README.
-func typed(t *testing.T, section string) []string {
+// readmeCommands returns the lines of the README block that follows <!-- commands: NAME -->.
+func readmeCommands(t *testing.T, name string) []string {
 	t.Helper()
 	text, err := os.ReadFile("../../../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rest, found := strings.Cut(string(text), "\n## "+section+"\n")
-	_, block, has := strings.Cut(rest, "\n```\n")
+	_, block, found := strings.Cut(string(text), "<!-- commands: "+name+" -->\n```sh\n")
 	block, _, ends := strings.Cut(block, "\n```\n")
-	if !found || !has || !ends {
-		t.Fatalf("the README has no commands in the section %q", section)
+	if !found || !ends {
+		t.Fatalf("the README has no command block %q", name)
 	}
 	return strings.Split(block, "\n")
 }
 
-// user is somebody at a shell who knows the README and has no clone.
+// user is a shell session with a private GOBIN and dummy AWS credentials.
 type user struct {
 	*testing.T
 	folder string
@@ -44,14 +47,15 @@ func newUser(t *testing.T, env []string) *user {
 	t.Helper()
 	bin := t.TempDir()
 	u := &user{T: t, folder: t.TempDir()}
-	others := regexp.MustCompile(`^(AWS_|DYNAMODB_|MAKE|MFLAGS|ARGS=)`) // the emulator's, and those of `make test-starter`
+	others := regexp.MustCompile(`^(AWS_|DYNAMODB_|GIT_CONFIG_|MAKE|MFLAGS|ARGS=)`) // set by the emulator and by make
 	u.env = slices.DeleteFunc(os.Environ(), others.MatchString)
 	u.env = append(u.env, "GOBIN="+bin, "PATH="+bin+":"+os.Getenv("PATH"), "GOFLAGS=-modcacherw", "CDK_DISABLE_CLI_TELEMETRY=true")
+	u.env = append(u.env, "AWS_ACCESS_KEY_ID=local", "AWS_SECRET_ACCESS_KEY=local", "AWS_EC2_METADATA_DISABLED=true", "CDK_NOTICES=false", "CDK_DISABLE_VERSION_CHECK=1")
 	u.env = append(u.env, env...)
 	return u
 }
 
-// types a line, and goes on in the folder to which it leads.
+// types runs a shell line and returns its output. A change of directory persists.
 func (u *user) types(line string) string {
 	u.Helper()
 	began := time.Now()
@@ -66,7 +70,7 @@ func (u *user) types(line string) string {
 	return said
 }
 
-// watches `solotick up` until a tick is completed, which the operator's commands tell.
+// watches runs `solotick up` until a tick completes.
 func (u *user) watches() {
 	u.Helper()
 	up := exec.CommandContext(u.Context(), "bash", "-c", "exec solotick up")
@@ -75,16 +79,21 @@ func (u *user) watches() {
 	if err != nil {
 		u.Fatal(err)
 	}
-	up.Cancel = func() error { return up.Process.Signal(os.Interrupt) } // it ends the functions then
+	up.Cancel = func() error { return up.Process.Signal(os.Interrupt) } // lets up stop its functions
 	if err := up.Start(); err != nil {
 		u.Fatal(err)
 	}
 	ended := sync.OnceValue(up.Wait)
-	u.Cleanup(func() { _ = ended() }) // after a fault
+	u.Cleanup(func() { _ = ended() }) // in case the test fails early
 	lines := bufio.NewScanner(said)
 	page := ""
 	for page == "" && lines.Scan() {
-		page, _ = strings.CutPrefix(lines.Text(), "ready: ")
+		if url, ready := strings.CutPrefix(lines.Text(), "ready: "); ready {
+			page = url
+		}
+	}
+	if page == "" {
+		u.Fatalf("solotick up exited before it was ready: %v", ended())
 	}
 	drained := make(chan struct{})
 	go func() {
@@ -103,7 +112,7 @@ func (u *user) watches() {
 	}
 }
 
-// asks the operator's questions, as soon as the history has a completed run.
+// asks waits for a completed run in the history, and then checks status and why.
 func (u *user) asks() {
 	u.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
@@ -120,11 +129,65 @@ func (u *user) asks() {
 	}
 }
 
-// The README's way from nothing to a deployed job, typed as it stands there by somebody who
-// has Go, Node and an account, and gets solotick as everybody does.
-func TestTheWayOfTheReadme(t *testing.T) {
+// subtest runs f in the same directory and environment. Use -skip to omit a slow subtest.
+func (u *user) subtest(name string, f func(*user)) {
+	u.Run(name, func(t *testing.T) { f(&user{T: t, folder: u.folder, env: slices.Clip(u.env)}) })
+}
+
+// follows runs a block of README commands and checks their output.
+func (u *user) follows(block string) {
+	u.Helper()
+	for _, line := range readmeCommands(u.T, block) {
+		command, _, _ := strings.Cut(line, " #")
+		switch command = strings.TrimSpace(command); command {
+		case "make demo":
+			u.subtest(command, func(u *user) {
+				if out := u.types(line); !strings.HasSuffix(out, "\nverdict: ok\n") || strings.Count(out, "\n") > 35 {
+					u.Error("want one screen that ends with verdict: ok")
+				}
+			})
+		case "make test":
+			u.subtest(command, func(u *user) {
+				u.env = append(u.env, "ARGS=-v") // CI looks for skipped tests in the log
+				u.types(line)
+			})
+		case "go test ./...":
+			if out := u.types(command + " -v"); !strings.Contains(out, "the process dies after it, the tick is delivered again") {
+				u.Error("the test does not crash the job")
+			}
+		case "solotick up":
+			u.watches()
+		default:
+			u.types(line)
+		}
+	}
+}
+
+// The README's commands work in a fresh clone, although the module cannot be downloaded.
+func TestQuickStart(t *testing.T) {
+	origin, _ := published(t)
+	u := newUser(t, nil)
+	u.types(shell.Line("git", "clone", "--quiet", origin) + " && cd solotick")
+	clone := u.folder
+	for _, block := range []string{"quick start", "install", "new project"} {
+		u.follows(block)
+	}
+	u.subtest("make synth", func(u *user) {
+		noAccount := httptest.NewServer(http.NotFoundHandler()) // the CDK looks up the default account
+		defer noAccount.Close()
+		u.env = append(u.env, "AWS_ENDPOINT_URL="+noAccount.URL, "AWS_REGION=us-east-1")
+		u.types("make synth ARGS='--quiet --no-notices'")
+		u.checksTemplate()
+	})
+	if changed := output(t, clone, nil, "git", "status", "--porcelain"); changed != "" {
+		t.Errorf("the commands modified the clone:\n%s", changed)
+	}
+}
+
+// A published release can be installed without a clone, and its new project deploys.
+func TestPublishedRelease(t *testing.T) {
 	clone, tree := published(t)
-	release := "v0.99.0-tree" + tree // one for both, so that Go compiles it once
+	release := "v0.99.0-tree" + tree // shared by both cases, so that Go compiles it once
 	for _, from := range []struct {
 		name string
 		env  func(t *testing.T, clone, release string) []string
@@ -135,31 +198,20 @@ func TestTheWayOfTheReadme(t *testing.T) {
 		t.Run(from.name, func(t *testing.T) {
 			t.Cleanup(forgetting(t, release))
 			u := newUser(t, from.env(t, clone, release))
-			for _, line := range typed(t, "Write a job") {
-				switch {
-				case strings.HasPrefix(line, "solotick up"):
-					u.watches()
-				case strings.HasPrefix(line, "go test"):
-					command, _, _ := strings.Cut(line, " #")
-					if said := u.types(command + " -v"); !strings.Contains(said, "the process dies after it, the tick is delivered again") {
-						t.Error("the test does not crash the job")
-					}
-				default:
-					u.types(line)
-				}
-			}
+			u.types("go install github.com/solotick/solotick/cmd/solotick@latest")
+			u.follows("new project")
 			if got := u.types("solotick version"); !strings.Contains(got, release) {
 				t.Errorf("expected %s", release)
 			}
 			if from.name == "from the repository" {
-				return // the way goes on in the same way
+				return // deployment is the same in both cases
 			}
 			u.deploys()
 		})
 	}
 }
 
-// deploys to the emulator, whose variables the test has.
+// deploys runs the README's deployment commands against the AWS emulator.
 func (u *user) deploys() {
 	u.Helper()
 	for _, v := range os.Environ() {
@@ -167,11 +219,19 @@ func (u *user) deploys() {
 			u.env = append(u.env, v)
 		}
 	}
-	// Its functions run on this machine, and nobody is there to approve of the roles.
+	// The emulator runs functions locally, and the test cannot answer approval prompts.
 	u.env = append(u.env, "MAKEFLAGS=ARCH="+runtime.GOARCH, "CDK_REQUIRE_APPROVAL=never", "SOLOTICK_STACK=letters")
-	for _, line := range typed(u.T, "Deploy it") {
-		u.types(line)
+	u.follows("deploy")
+	u.checksTemplate()
+	u.types("solotick run letters --tick now --yes")
+	u.asks()
+	if out := u.types("solotick check"); !strings.Contains(out, "held") { // a failed check sets the exit code
+		u.Error("no check passed")
 	}
+}
+
+func (u *user) checksTemplate() {
+	u.Helper()
 	text, err := os.ReadFile(filepath.Join(u.folder, "infra", "cdk.out", "letters.template.json"))
 	if err != nil {
 		u.Fatal(err)
@@ -192,10 +252,5 @@ func (u *user) deploys() {
 		if count[kind] != want {
 			u.Errorf("the template has %d of %s, expected %d", count[kind], kind, want)
 		}
-	}
-	u.types("solotick run letters --yes")
-	u.asks()
-	if said := u.types("solotick check"); !strings.Contains(said, "held") { // its exit code tells what is broken
-		u.Error("the check has held nothing")
 	}
 }

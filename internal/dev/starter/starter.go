@@ -1,6 +1,5 @@
-// Package starter writes what a user would have written himself for his first job: a
-// repository, or the files of a job in one that exists. It never changes a file that is
-// there.
+// Package starter generates a project with one job, or adds a job to an existing module. It
+// never modifies an existing file.
 package starter
 
 import (
@@ -26,29 +25,35 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Made is what was written.
-type Made struct {
-	Folder   string   // of a new repository; "": the current one has got a job
-	Files    []string // below the folder
-	Requires bool     // its go.mod requires solotick's module
-	Deploy   bool     // the CDK app is new
-	Edits    []Edit   // what is left to the user
+// Source specifies where a project gets solotick. If both fields are empty, the user must add
+// replace directives.
+type Source struct {
+	Release  string // a published version
+	Checkout string // the absolute path of a clone
 }
 
-// Edit is what the user has to add to a file that was there, and is as it was.
+// Made describes the generated files.
+type Made struct {
+	Folder   string   // the new project's directory; empty if the job was added to a module
+	Files    []string // relative to the project
+	Requires bool     // go.mod already specifies where to get solotick
+	Deploy   bool     // the CDK app is new
+	Edits    []Edit   // changes that the user must make
+}
+
+// Edit is an addition that the user must make to an existing file.
 type Edit struct {
 	Path string
 	Add  string // may have several lines
 }
 
-// New writes a repository with a job into a folder of the job's name, below one that is in
-// no module. In the folder of a module it adds the job to that. The release is the version of
-// solotick to ask for; "": there is none. When it fails, nothing is left of what it wrote.
-func New(folder, name, release string) (made *Made, err error) {
+// New creates a project in folder/name. If folder is the root of a module, New adds the job to
+// that module instead. On failure, it removes everything it created.
+func New(folder, name string, source Source) (made *Made, err error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
-	d := data{Name: name, Variable: variableOf(name), Module: name, Version: cmp.Or(release, replacedVersion(version.Module)), First: true}
+	d := data{Name: name, Variable: variableOf(name), Module: name, Version: cmp.Or(source.Release, replacedVersion(version.Module)), Checkout: source.Checkout, First: true}
 	mod, err := os.ReadFile(filepath.Join(folder, "go.mod"))
 	switch {
 	case err == nil:
@@ -58,7 +63,7 @@ func New(folder, name, release string) (made *Made, err error) {
 	}
 	to := filepath.Join(folder, name)
 	if entries, err := os.ReadDir(to); err == nil && len(entries) > 0 {
-		return nil, fmt.Errorf("the folder %s is there and has files: give the job another name, or type cd %s where it is a Go module", name, name)
+		return nil, fmt.Errorf("directory %s is not empty: choose another name, or run cd %s first if it is a Go module", name, name)
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -69,21 +74,20 @@ func New(folder, name, release string) (made *Made, err error) {
 	if err := write(to, files); err != nil {
 		return nil, err
 	}
-	return &Made{Folder: name, Files: slices.Sorted(maps.Keys(files)), Requires: release != "", Deploy: true}, nil
+	return &Made{Folder: name, Files: slices.Sorted(maps.Keys(files)), Requires: source != Source{}, Deploy: true}, nil
 }
 
-// addJob writes the files of a job into the folder of a module and, where nothing deploys
-// the repository yet, what deploys it.
+// addJob adds a job to the module in folder. It also adds a CDK app if the module has none.
 func addJob(folder string, mod []byte, d data) (*Made, error) {
 	d.Module = modfile.ModulePath(mod)
 	exists := func(name string) bool {
 		_, err := os.Lstat(filepath.Join(folder, filepath.FromSlash(name)))
 		return err == nil
 	}
-	function, numbers := "functions/"+d.Name, "jobs/"+d.Name+".go"
-	for _, name := range []string{function, numbers} {
+	function, settings := "functions/"+d.Name, "jobs/"+d.Name+".go"
+	for _, name := range []string{function, settings} {
 		if exists(name) {
-			return nil, fmt.Errorf("%s is there already: give the job another name", name)
+			return nil, fmt.Errorf("%s already exists: choose another job name", name)
 		}
 	}
 	hasJobs, err := checkJobsPackage(filepath.Join(folder, "jobs"), d.Variable)
@@ -98,7 +102,7 @@ func addJob(folder string, mod []byte, d data) (*Made, error) {
 	deployed := exists("infra") || exists("cdk.json")
 	made := &Made{Requires: strings.Contains(string(mod), version.Module), Deploy: !deployed}
 	if !made.Requires {
-		made.Edits = append(made.Edits, Edit{"go.mod", "have it ask for solotick, as below"})
+		made.Edits = append(made.Edits, Edit{"go.mod", "require solotick, using the commands below"})
 	}
 	if deployed {
 		app := "your CDK app"
@@ -116,12 +120,12 @@ func addJob(folder string, mod []byte, d data) (*Made, error) {
 				return nil, err
 			}
 			if missing != "" {
-				made.Edits = append(made.Edits, Edit{f.name, "add what you need of this:\n" + missing})
+				made.Edits = append(made.Edits, Edit{f.name, "add these lines as needed:\n" + missing})
 			}
 		}
 	}
 	maps.DeleteFunc(files, func(name, _ string) bool {
-		ofJob := name == numbers || strings.HasPrefix(name, function+"/")
+		ofJob := name == settings || strings.HasPrefix(name, function+"/")
 		return !ofJob && (deployed || exists(name))
 	})
 	made.Files = slices.Sorted(maps.Keys(files))
@@ -131,7 +135,7 @@ func addJob(folder string, mod []byte, d data) (*Made, error) {
 	return made, nil
 }
 
-// missingParts are the parts of a text that a file does not have.
+// missingParts splits text at separator and returns the parts that file does not contain.
 func missingParts(file, text, separator string) (string, error) {
 	has, err := os.ReadFile(file)
 	if err != nil {
@@ -141,9 +145,9 @@ func missingParts(file, text, separator string) (string, error) {
 	return strings.Join(parts, separator), nil
 }
 
-// write writes files that are not there, or none.
+// write creates all files or none. It fails if a file exists.
 func write(folder string, files map[string]string) (err error) {
-	var created []string // and their folders, each behind the one that it is in
+	var created []string // files and directories, parents first
 	defer func() {
 		if err != nil {
 			for _, path := range slices.Backward(created) {
@@ -171,7 +175,7 @@ func write(folder string, files map[string]string) (err error) {
 	return nil
 }
 
-// mkdir makes a folder and those above it, and returns which were not there.
+// mkdir is like [os.MkdirAll], but returns the directories that it created.
 func mkdir(folder string) (made []string, err error) {
 	if _, err := os.Stat(folder); err == nil {
 		return nil, nil
@@ -187,31 +191,34 @@ func mkdir(folder string) (made []string, err error) {
 	return append(made, folder), nil
 }
 
-// templates have .tmpl behind their names, so that none is a package or a module of this
-// repository.
+// The .tmpl suffix keeps Go from treating the templates as packages or modules.
 //
 //go:embed template
 var templates embed.FS
 
-// data is what the templates know.
+// data is the input of the templates.
 type data struct {
-	Name, Variable string // of the job, and of its numbers in package jobs
-	Module         string // path of the repository's
-	Version        string // of solotick's modules
-	First          bool   // there is no package jobs
+	Name, Variable string // the job's name, and the name of its Spec in package jobs
+	Module         string // the project's module path
+	Version        string // the required solotick version
+	Checkout       string // see Source
+	First          bool   // package jobs does not exist yet
 }
 
-// ModuleVersion is the version by which the CDK app asks for the repository's own module.
+// InCheckout returns the path of a directory in the clone, quoted for go.mod.
+func (d data) InCheckout(dir string) string { return modfile.AutoQuote(filepath.Join(d.Checkout, dir)) }
+
+// ModuleVersion returns the version of the project's module that the CDK app requires.
 func (d data) ModuleVersion() string { return replacedVersion(d.Module) }
 
-// replacedVersion is the version by which go.mod asks for a module that a replace has in a
-// folder. It begins as the end of the module's path says.
+// replacedVersion returns the placeholder version for a module that is replaced by a
+// directory. Its major version must match the module path.
 func replacedVersion(path string) string {
 	_, major, _ := module.SplitPathVersion(path)
 	return cmp.Or(module.PathMajorPrefix(major), "v0") + ".0.0-00010101000000-000000000000"
 }
 
-// files are what the templates say, by the names of the files that they become.
+// files renders the templates and returns their contents by path.
 func (d data) files() (map[string]string, error) {
 	all, err := template.ParseFS(templates, "template/*.tmpl")
 	if err != nil {
@@ -222,7 +229,7 @@ func (d data) files() (map[string]string, error) {
 		".gitignore":                            "gitignore",
 		"Makefile":                              "Makefile",
 		"go.mod":                                "go.mod",
-		"jobs/" + d.Name + ".go":                "numbers.go",
+		"jobs/" + d.Name + ".go":                "settings.go",
 		"functions/" + d.Name + "/main.go":      "function.go",
 		"functions/" + d.Name + "/main_test.go": "function_test.go",
 		"infra/go.mod":                          "infra.mod",
@@ -238,24 +245,24 @@ func (d data) files() (map[string]string, error) {
 	return files, nil
 }
 
-// maxName is what CloudFormation takes for the name of a stack.
+// maxName is CloudFormation's limit for stack names.
 const maxName = 128
 
 var validName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]*$`)
 
-// reservedNames mean something else to Go, as a folder or as a module.
+// reservedNames have a special meaning in Go as directory names or module paths.
 var reservedNames = []string{"all", "cmd", "internal", "main", "std", "testdata", "tool", "vendor", "work"}
 
-// checkName refuses a name by which there can be no job, or none of its files.
+// checkName verifies that name is valid for a job, a directory, a Go variable and a stack.
 func checkName(name string) error {
 	if err := (job.Spec{Name: name}).Validate(); err != nil {
 		return err
 	}
 	switch {
 	case !validName.MatchString(name), len(name) > maxName:
-		return fmt.Errorf("the name %q does not do for a folder, a Go variable and a stack of CloudFormation: expected a letter and then letters, digits and hyphens, up to %d in all, such as invoice-reminder", name, maxName)
+		return fmt.Errorf("invalid name %q: must start with a letter and contain up to %d letters, digits and hyphens, such as invoice-reminder", name, maxName)
 	case slices.Contains(reservedNames, name):
-		return fmt.Errorf("the name %q means something else to Go: give the job another one, such as %s-job", name, name)
+		return fmt.Errorf("name %q is reserved in Go: choose another name, such as %s-job", name, name)
 	}
 	return nil
 }
@@ -271,8 +278,8 @@ func variableOf(name string) string {
 	return b.String()
 }
 
-// checkJobsPackage looks whether a variable can be added to the package in the folder jobs, and
-// reports whether there is one.
+// checkJobsPackage verifies that variable can be added to the package in folder, and reports
+// whether the package exists.
 func checkJobsPackage(folder, variable string) (exists bool, err error) {
 	paths, err := filepath.Glob(filepath.Join(folder, "*.go"))
 	if err != nil {
@@ -288,10 +295,10 @@ func checkJobsPackage(folder, variable string) (exists bool, err error) {
 		}
 		exists = true
 		if file.Name.Name != "jobs" {
-			return false, fmt.Errorf("the folder jobs has the package %s, and is where the numbers of the job would be: rename it, or write the job by hand", file.Name.Name)
+			return false, fmt.Errorf("directory jobs contains package %s, but job settings belong in package jobs: rename the directory, or add the job manually", file.Name.Name)
 		}
 		if file.Scope.Lookup(variable) != nil {
-			return false, fmt.Errorf("%s has a %s already: give the job another name", path, variable)
+			return false, fmt.Errorf("%s already declares %s: choose another job name", path, variable)
 		}
 	}
 	return exists, nil

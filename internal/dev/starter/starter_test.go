@@ -13,9 +13,11 @@ import (
 	"testing"
 
 	"golang.org/x/mod/modfile"
+
+	"github.com/solotick/solotick/internal/version"
 )
 
-// folder makes one with these files.
+// folder returns a temporary directory that contains files.
 func folder(t *testing.T, files map[string]string) string {
 	t.Helper()
 	root := t.TempDir()
@@ -28,7 +30,7 @@ func folder(t *testing.T, files map[string]string) string {
 	return root
 }
 
-// read returns all files below a folder, and its empty folders.
+// read returns all files and empty directories under root.
 func read(t *testing.T, root string) map[string]string {
 	t.Helper()
 	files := map[string]string{}
@@ -54,10 +56,10 @@ func read(t *testing.T, root string) map[string]string {
 	return files
 }
 
-// What the files do is shown by TestTheWayOfTheReadme.
-func TestANewRepository(t *testing.T) {
+// TestQuickStart builds and runs the generated files.
+func TestNewCreatesProject(t *testing.T) {
 	root := t.TempDir()
-	made, err := New(root, "invoice-reminder", "v0.9.0")
+	made, err := New(root, "invoice-reminder", Source{Release: "v0.9.0"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,13 +85,37 @@ func TestANewRepository(t *testing.T) {
 	if !strings.Contains(files["functions/invoice-reminder/main.go"], "solotick.Start(jobs.InvoiceReminder, work)") {
 		t.Errorf("the function is\n%s", files["functions/invoice-reminder/main.go"])
 	}
-	if _, err := New(root, "invoice-reminder", "v0.9.0"); err == nil || !strings.Contains(err.Error(), "is there and has files") {
+	if _, err := New(root, "invoice-reminder", Source{Release: "v0.9.0"}); err == nil || !strings.Contains(err.Error(), "invoice-reminder is not empty") {
 		t.Errorf("the second time it says %v", err)
 	}
 }
 
-// The CDK's command line has to read what its library writes, so both have one place here.
-func TestTheCommandLineOfTheCDKIsOurs(t *testing.T) {
+func TestNewReplacesModulesWithCheckout(t *testing.T) {
+	const clone = `/home/me/my "src" (ü)/solotick`
+	root := t.TempDir()
+	if made, err := New(root, "letters", Source{Checkout: clone}); err != nil || !made.Requires {
+		t.Fatalf("%+v, %v", made, err)
+	}
+	for name, want := range map[string]map[string]string{
+		"letters/go.mod":       {version.Module: clone},
+		"letters/infra/go.mod": {version.Module: clone, version.Constructs: clone + "/infra", "letters": "../"},
+	} {
+		mod, err := modfile.Parse(name, []byte(read(t, root)[name]), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := map[string]string{}
+		for _, r := range mod.Replace {
+			got[r.Old.Path] = r.New.Path
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("%s replaces %q, want %q", name, got, want)
+		}
+	}
+}
+
+// The CDK CLI must be able to read the output of the CDK library that the constructs use.
+func TestMakefilePinsRepositoryCDKVersion(t *testing.T) {
 	text, err := os.ReadFile("../../../package.json")
 	if err != nil {
 		t.Fatal(err)
@@ -104,7 +130,7 @@ func TestTheCommandLineOfTheCDKIsOurs(t *testing.T) {
 	}
 }
 
-func TestAJobForARepositoryThatExists(t *testing.T) {
+func TestNewAddsJobToModule(t *testing.T) {
 	const mod = "module example.com/shop\n\ngo 1.26.0\n\nrequire github.com/solotick/solotick v0.9.0\n"
 	own, err := data{Name: "letters"}.files()
 	if err != nil {
@@ -124,11 +150,11 @@ func TestAJobForARepositoryThatExists(t *testing.T) {
 		"one with a CDK app of its own": {has: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, left: map[string]string{"your CDK app": "jobs.Letters"}},
 		"one that nothing deploys": {
 			has:   map[string]string{"go.mod": "module example.com/shop\n", "Makefile": "test:\n\tgo test ./...\n", ".gitignore": "/dist/\n"},
-			files: slices.Concat(job, app), left: map[string]string{"go.mod": "ask for solotick", "Makefile": "functions:\n", ".gitignore": "add what you need of this:\n/infra/cdk.out/"},
+			files: slices.Concat(job, app), left: map[string]string{"go.mod": "require solotick", "Makefile": "functions:\n", ".gitignore": ":\n/infra/cdk.out/"},
 		},
 	} {
 		root := folder(t, c.has)
-		made, err := New(root, "letters", "v0.9.0")
+		made, err := New(root, "letters", Source{Release: "v0.9.0"})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -157,11 +183,10 @@ func TestAJobForARepositoryThatExists(t *testing.T) {
 	}
 }
 
-// A module's versions begin as its path ends.
-func TestTheAppAsksForAModuleOfALaterMajorVersion(t *testing.T) {
+func TestNewMatchesModuleMajorVersion(t *testing.T) {
 	for path, want := range map[string]string{"example.com/shop": "v0.0.0-", "example.com/shop/v2": "v2.0.0-", "gopkg.in/shop.v3": "v3.0.0-"} {
 		root := folder(t, map[string]string{"go.mod": "module " + path + "\n"})
-		if _, err := New(root, "letters", "v0.9.0"); err != nil {
+		if _, err := New(root, "letters", Source{Release: "v0.9.0"}); err != nil {
 			t.Fatal(err)
 		}
 		mod := read(t, root)["infra/go.mod"]
@@ -171,8 +196,7 @@ func TestTheAppAsksForAModuleOfALaterMajorVersion(t *testing.T) {
 	}
 }
 
-// Whatever is refused leaves nothing behind.
-func TestWhatCannotBeAJob(t *testing.T) {
+func TestNewLeavesNothingOnError(t *testing.T) {
 	mod := map[string]string{"go.mod": "module example.com/shop\n"}
 	with := func(name, text string) map[string]string {
 		all := maps.Clone(mod)
@@ -186,20 +210,20 @@ func TestWhatCannotBeAJob(t *testing.T) {
 		{"", "Name is empty", nil},
 		{"invoice_reminder", "letters, digits and hyphens", nil},
 		{"../up", "letters, digits and hyphens", nil},
-		{"9to5", "a letter and then", nil},
+		{"9to5", "start with a letter", nil},
 		{strings.Repeat("a", 129), "up to 128", nil},
 		{"vendor", "such as vendor-job", nil},
-		{"letters", "functions/letters is there already", with("functions/letters/main.py", "")},
-		{"letters", "jobs/letters.go is there already", with("jobs/letters.go", "")},
-		{"letters", "has a Letters already", with("jobs/jobs.go", "package jobs\n\nvar (\n\tA, Letters int\n)\n")},
-		{"letters", "has a Letters already", with("jobs/jobs.go", "package jobs\n\nfunc Letters() {}\n")},
-		{"letters", "has the package main", with("jobs/main.go", "package main\n")},
+		{"letters", "functions/letters already exists", with("functions/letters/main.py", "")},
+		{"letters", "jobs/letters.go already exists", with("jobs/letters.go", "")},
+		{"letters", "declares Letters", with("jobs/jobs.go", "package jobs\n\nvar (\n\tA, Letters int\n)\n")},
+		{"letters", "declares Letters", with("jobs/jobs.go", "package jobs\n\nfunc Letters() {}\n")},
+		{"letters", "package main", with("jobs/main.go", "package main\n")},
 		{"letters", "expected 'package'", with("jobs/jobs.go", "what")},
-		{"letters", "not a directory", with("jobs", "a file")}, // behind the function's files
+		{"letters", "not a directory", with("jobs", "a file")}, // fails after the function's files are written
 	} {
 		root := folder(t, c.has)
 		before := read(t, root)
-		if made, err := New(root, c.name, "v0.9.0"); err == nil || made != nil || !strings.Contains(err.Error(), c.want) {
+		if made, err := New(root, c.name, Source{Release: "v0.9.0"}); err == nil || made != nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: %+v, %v, expected %s", c.name, made, err, c.want)
 		}
 		if after := read(t, root); !maps.Equal(before, after) {
