@@ -42,7 +42,7 @@ up: ## run the sample jobs with the web UI (SPEED=1 for real time)
 .PHONY: functions-local
 functions-local: ## build the sample and demo functions for local use
 	@for job in $(JOBS); do go build -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
-	@go build -o dist/local/careless/bootstrap ./internal/dev/scenario/careless
+	@go build -tags demo -o dist/local/careless/bootstrap ./internal/dev/scenario/careless
 
 # Many tests wait, so twice as many packages as there are processors are tested at a time.
 # `make lint` vets the code.

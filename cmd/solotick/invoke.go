@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,27 +20,31 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-const aboutInvoke = `solotick invoke runs a job's function once, on this machine, behind a local
-Lambda and with a DynamoDB of its own, in memory or at DYNAMODB_ENDPOINT. What
-the function says goes to standard error, and its answer to standard output.
+const aboutInvoke = `solotick invoke runs a job's function once in a local Lambda emulator. It uses
+an in-memory DynamoDB, or the one at DYNAMODB_ENDPOINT. The function's log goes
+to standard error, and its response goes to standard output.
 
-A word is the name of a job in this module; ./x or example.com/x is its package.
+Specify the job by name, or by package, such as ./x or example.com/x.
 ` + aboutRepository + `
 
-EVENT is JSON, the path of a file, or the name of a sample in events/testdata.
-The tick of a sample becomes the time when the job was due last, and without an
-EVENT the job gets what its schedule sent then.
+EVENT is JSON, a file path, or the name of a sample in events/testdata. The
+default is the event for the job's most recent tick. A sample's time is replaced
+with that tick.
 
-With --from and --to it gets what its schedule has between these times, also
-where they are still to come: one tick after another, with the intervals that
-they would have, until a run does not complete.
-With --crash it is run for each of its writes to a table, and killed right after
-that. The exit code is 1 where the run that takes over leaves other tables than
-one that nothing disturbs.
-With --debug the work begins when a debugger is attached to the process.
+--from and --to run every tick in a past or future date range, in order, and
+stop at the first tick that does not complete.
 
-With --stack on the command line it is the deployed function that gets the
-event, and the last 4 KB of its log are shown.`
+--crash repeats the tick once for each table write and kills the process after
+that write. The exit code is 1 if the tables after recovery differ from the
+tables after a run without a crash.
+
+--debug delays the handler until a debugger attaches to the process.
+
+To use your own lock table or event bus, set SOLOTICK_LOCK_* or
+SOLOTICK_EVENT_BUS with --env. --from and --crash ignore these variables.
+
+--stack on the command line invokes the deployed function instead and prints
+the last 4 KB of its log.`
 
 func newInvoke(t *target) *cobra.Command {
 	var timeout time.Duration
@@ -53,7 +58,7 @@ func newInvoke(t *target) *cobra.Command {
 		Example: "  solotick invoke invoice-reminder\n  solotick invoke ./functions/report '{\"tick\": \"2026-12-01T01:00:00Z\"}'\n  solotick invoke invoice-reminder --from 2026-01-01 --to 2026-12-31\n  solotick invoke invoice-reminder --crash",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) < 1 || len(args) > 2 {
-				return fmt.Errorf("expected a job and, perhaps, one event, got %d arguments: put JSON into single quotes", len(args))
+				return fmt.Errorf("expected a job and an optional event, got %d arguments: put JSON in single quotes", len(args))
 			}
 			return nil
 		},
@@ -71,6 +76,9 @@ func newInvoke(t *target) *cobra.Command {
 			if cmd.Flags().Changed("stack") {
 				return t.send(cmd, args[0], event)
 			}
+			if !crash && dates.From == "" {
+				r.project.Overrides = slices.Clone(r.project.Env) // before check adds the flags file
+			}
 			if err := errors.Join(supported(runtime.GOOS, os.Args), r.check(cmd)); err != nil {
 				return err
 			}
@@ -78,7 +86,7 @@ func newInvoke(t *target) *cobra.Command {
 				return fmt.Errorf("--timeout is %s: Lambda takes %s to %s", timeout, job.MinTimeout, job.MaxTimeout)
 			}
 			if r.project.Debug && !playground.CanDebug {
-				return fmt.Errorf("--debug waits for a debugger, which solotick sees on Linux only: leave it away, and attach to a process of `solotick up --debug`")
+				return errors.New("invoke --debug requires Linux: run `solotick up --debug` and attach to one of its processes instead")
 			}
 			if isPackage(args[0]) {
 				r.project.Packages = args[:1]
@@ -93,11 +101,11 @@ func newInvoke(t *target) *cobra.Command {
 				return errors.Join(fmt.Errorf("%s has %d jobs: name one of them", args[0], len(o.Functions)), o.Close())
 			}
 			if r := o.Functions[0].Runtime; r != nil && o.Debug {
-				return errors.Join(fmt.Errorf("--debug is for jobs in Go, and this one is in %s: leave it away, and use the debugger of the language", r.Language), o.Close())
+				return errors.Join(fmt.Errorf("--debug supports only Go, but this job uses %s: use that language's debugger", r.Language), o.Close())
 			}
 			o.AwaitDebugger = o.Debug
 			o.Functions[0].Spec.Timeout, o.Out = cmp.Or(timeout, o.Functions[0].Spec.Timeout), t.Err
-			options := invoke.Options{Options: o, Event: event, Log: t.Err, Answer: t.Out}
+			options := invoke.Options{Options: o, Event: event, Log: t.Err, Response: t.Out}
 			var ok bool
 			switch {
 			case crash:
@@ -111,32 +119,32 @@ func newInvoke(t *target) *cobra.Command {
 		},
 	}
 	r.bind(cmd)
-	lengthFlag(cmd.Flags(), &timeout, "timeout", 0, "`time` that the function has, in the place of the job's own")
-	timeFlag(cmd.Flags(), &dates.From, "from", "`time` from which on the job's ticks are run, such as 2026-01-01")
-	timeFlag(cmd.Flags(), &dates.To, "to", "`time` of the last tick, a day as a whole (default: today)")
-	cmd.Flags().BoolVar(&crash, "crash", false, "run it once for each of its writes, kill it right after that, and see whether the next run leaves the same")
+	lengthFlag(cmd.Flags(), &timeout, "timeout", 0, "function timeout, a `duration` that overrides the job's setting")
+	timeFlag(cmd.Flags(), &dates.From, "from", "start `time` of the range of ticks to run, such as 2026-01-01")
+	timeFlag(cmd.Flags(), &dates.To, "to", "end `time` of the range; a date includes the whole day (default: today)")
+	cmd.Flags().BoolVar(&crash, "crash", false, "kill the function after each table write and verify that the next run recovers")
 	return cmd
 }
 
-// checkCrash refuses what does not go with --crash: it runs the work many times, on new tables.
-// A takeover comes a lease after each crash, so it is a short one unless the user names it.
+// checkCrash rejects options that conflict with --crash. It also defaults to a short lease,
+// because every recovery waits for one.
 func (r *repository) checkCrash(cmd *cobra.Command, crash bool) error {
 	if !crash {
 		return nil
 	}
 	for _, other := range []string{"from", "to", "stack", "profile", "debug"} {
 		if cmd.Flags().Changed(other) {
-			return fmt.Errorf("--crash and --%s do not go together: leave one away", other)
+			return fmt.Errorf("--crash and --%s cannot be used together", other)
 		}
 	}
 	if r.Getenv("DYNAMODB_ENDPOINT") != "" {
-		return errors.New("--crash needs new tables for each run, and DYNAMODB_ENDPOINT names a DynamoDB that keeps them: unset it")
+		return errors.New("--crash needs new tables for each run: unset DYNAMODB_ENDPOINT")
 	}
 	r.project.Lease = cmp.Or(r.project.Lease, 3*time.Second)
 	return nil
 }
 
-// checkDates refuses dates that cannot be played, before anything is built.
+// checkDates validates the date range before anything is built.
 func checkDates(cmd *cobra.Command, dates *playground.Dates, args []string) error {
 	switch {
 	case dates.From == "" && dates.To == "":
@@ -144,23 +152,23 @@ func checkDates(cmd *cobra.Command, dates *playground.Dates, args []string) erro
 	case dates.From == "":
 		return errors.New("--to needs --from")
 	case len(args) > 1:
-		return fmt.Errorf("there are dates and an event, %s: leave one away", args[1])
+		return fmt.Errorf("--from cannot be used with an event (%s)", args[1])
 	case cmd.Flags().Changed("stack"):
-		return fmt.Errorf("dates are played on this machine only: `solotick run %s --from` is for what a deployed job has missed", args[0])
+		return fmt.Errorf("--from and --stack cannot be used together: to backfill a deployed job, use `solotick run %s --from`", args[0])
 	case cmd.Flags().Changed("profile"):
 		return playground.ErrDatesReachAccount
 	}
-	// Until the job's zone is known, only the forms can be checked.
+	// The job's time zone is not known yet, so only the syntax is checked.
 	first, _, err := when.Range(dates.From, "", time.Local, time.Now())
 	_, _, toErr := when.Range("", dates.To, time.Local, time.Now())
 	if err = errors.Join(err, toErr); err == nil && dates.To == "" && first.After(time.Now()) {
-		err = fmt.Errorf("--from is %s, which is still to come: say with --to where it ends", dates.From)
+		err = fmt.Errorf("--from %s is in the future, so --to is required", dates.From)
 	}
 	dates.To = cmp.Or(dates.To, "today")
 	return err
 }
 
-// send gives an event to a deployed function.
+// send invokes a deployed function.
 func (t *target) send(cmd *cobra.Command, job, event string) error {
 	client, jobs, err := t.jobs(cmd, []string{job})
 	if err != nil {

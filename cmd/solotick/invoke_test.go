@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -17,7 +18,7 @@ func TestInvokeGivesADeployedFunctionItsEvent(t *testing.T) {
 		t.Errorf("expected the answer alone on standard output: %s", w.out)
 	}
 	w.want(exitOK, deployed+" {}", `"tick_source":"manual"`, "input {}")
-	w.want(exitCannot, deployed+" {", "no JSON")
+	w.want(exitCannot, deployed+" {", "not valid JSON")
 	w.want(exitCannot, "--stack "+testStack+" invoke nobody", `no job "nobody"`)
 	w.Works("report", func(context.Context, *singleton.Run) error { return errors.New("disk full\u009b") })
 	w.want(exitFailed, deployed+" {}", `"errorMessage":`, `disk full\u009b`)
@@ -25,20 +26,19 @@ func TestInvokeGivesADeployedFunctionItsEvent(t *testing.T) {
 	w.want(exitCannot, "invoke report", "no Go module is here") // the stack of the environment is not meant
 }
 
-// What is wrong with flags is said before anything is built.
-func TestInvokeRefusesWhatCannotBePlayed(t *testing.T) {
+func TestInvokeValidatesFlagsBeforeBuilding(t *testing.T) {
 	w := newWorld(t)
 	t.Chdir(t.TempDir())
 	for command, want := range map[string]string{
 		"--to 2026-01-01":                   "--to needs --from",
 		"--from 2026-02-30":                 `"2026-02-30" is no time`,
 		"--from 2026-01-01 --to x":          `"x" is no time`,
-		"--from 2199-01-01":                 "still to come: say with --to where it ends",
-		"{} --from 2026-01-01":              "there are dates and an event, {}",
-		"--from 2026-01-01 --profile dev":   "dates are not played with --profile",
+		"--from 2199-01-01":                 "--from 2199-01-01",
+		"{} --from 2026-01-01":              "event ({})",
+		"--from 2026-01-01 --profile dev":   playground.ErrDatesReachAccount.Error(),
 		"--stack x --from 2026-01-01":       "`solotick run report --from`",
-		"--crash --from 2026-01-01":         "--crash and --from do not go together",
-		"--crash --stack x":                 "--crash and --stack do not go together",
+		"--crash --from 2026-01-01":         "--crash and --from",
+		"--crash --stack x":                 "--crash and --stack",
 		"--from 2026-01-01 --to 2199-01-01": "no Go module is here", // nothing is wrong with them
 	} {
 		w.want(exitCannot, "invoke report "+command, want)

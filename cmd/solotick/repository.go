@@ -17,6 +17,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
+	"github.com/solotick/solotick/internal/dev/playground/state"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/shell"
@@ -141,6 +142,9 @@ func (r *repository) load(ctx context.Context) (playground.Options, error) {
 		return playground.Options{}, err
 	}
 	o := playground.Options{Project: *p, Profile: account, Debug: r.project.Debug, Network: r.network, With: r.with, Endpoint: r.Getenv("DYNAMODB_ENDPOINT"), Out: r.Out}
+	if root, err := project.Root(); err == nil {
+		o.Tokens, _ = state.FolderOf(root) // empty if the user has no cache directory
+	}
 	if o.Endpoint != "" && len(r.project.Items) > 0 {
 		o.Notes = append(o.Notes, "--items does nothing here: the tables are those of DYNAMODB_ENDPOINT, with what is in them.")
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
 )
 
-// contents are the items of tables.
+// contents holds all items, by table name.
 type contents map[string][]dynamojson.Item
 
 func contentsOf(ctx context.Context, client *dynamodb.Client, tables []dynamodb.CreateTableInput) (contents, error) {
@@ -32,13 +32,13 @@ func contentsOf(ctx context.Context, client *dynamodb.Client, tables []dynamodb.
 	return all, nil
 }
 
-// attribute is one of all items of a table.
+// attribute identifies an attribute across all items of a table.
 type attribute struct{ table, name string }
 
 func (a attribute) String() string { return a.name + " of " + a.table }
 
-// changing are the attributes that have other values in b than in a: times and random numbers,
-// where two runs have done the same.
+// changing returns the attributes whose values differ between a and b. After two identical
+// runs, these are timestamps and random values.
 func changing(a, b contents) (all []attribute) {
 	known := map[attribute]bool{}
 	for _, tables := range []contents{a, b} {
@@ -59,7 +59,7 @@ func changing(a, b contents) (all []attribute) {
 	return all
 }
 
-// values are those of an attribute in all items, sorted.
+// values returns the attribute's value in every item, sorted.
 func (c contents) values(of attribute) (all []string) {
 	for _, item := range c[of.table] {
 		all = append(all, text(item[of.name]))
@@ -73,12 +73,11 @@ func text(value any) string {
 	return string(written)
 }
 
-// difference says what is in got and not in want, or the other way round, but for some
-// attributes; "": nothing.
-func difference(want, got contents, but []attribute) string {
+// difference describes the extra and missing items in got. It returns "" if there are none.
+func difference(want, got contents, ignored []attribute) string {
 	var found []string
 	for _, table := range slices.Sorted(maps.Keys(merged(want, got))) {
-		more, less := got.items(table, but), want.items(table, but)
+		more, less := got.items(table, ignored), want.items(table, ignored)
 		for item, n := range less {
 			both := min(n, more[item])
 			less[item], more[item] = n-both, more[item]-both
@@ -107,12 +106,12 @@ func merged(a, b contents) contents {
 	return all
 }
 
-// items are those of a table without some attributes, with how many there are of each.
-func (c contents) items(table string, but []attribute) map[string]int {
+// items counts a table's distinct items after removing the ignored attributes.
+func (c contents) items(table string, ignored []attribute) map[string]int {
 	all := map[string]int{}
 	for _, item := range c[table] {
 		item = maps.Clone(item)
-		maps.DeleteFunc(item, func(name string, _ *dynamojson.Value) bool { return slices.Contains(but, attribute{table, name}) })
+		maps.DeleteFunc(item, func(name string, _ *dynamojson.Value) bool { return slices.Contains(ignored, attribute{table, name}) })
 		all[text(item)]++
 	}
 	return all

@@ -13,36 +13,42 @@ import (
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// Crashes finds out whether a job can be trusted to be run again after a crash. It runs the
-// function on new tables for each of its writes, kills the process when the write is done and
-// before the function knows, and has the next run take over. That has to leave what a run leaves
-// that nothing disturbs. ok reports whether it always did.
+var (
+	errBaselineFailed = errors.New("the tick does not complete even without a crash")
+	errNoWrites       = errors.New("the job does not write to any table, so --crash has nothing to test")
+)
+
+// Crashes reports whether a job recovers correctly from a crash after each of its writes. Each
+// trial starts with new tables, kills the process before it receives the write's response, and
+// lets the next run take over. The tables must then match the result of a run without a crash.
 func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 	o.Log = playground.Shared(o.Log)
+	o.OnLambdaEvent = (&logPrinter{out: o.Log}).observe
 	input, err := o.input()
 	if err != nil {
 		return false, err
 	}
-	var undisturbed [2]world
+	var undisturbed [2]trial
 	for i := range undisturbed {
 		if undisturbed[i], err = o.crashAfter(ctx, 0, input); err != nil {
 			return false, err
 		}
 		if last := undisturbed[i].last; !completed(last) {
-			return false, errors.Join(errors.New("the run does not complete, also where nothing disturbs it"), o.answer(last))
+			return false, errors.Join(fmt.Errorf("%w (Retries is %d)", errBaselineFailed, o.Functions[0].Spec.Retries), o.printResponse(last))
 		}
 	}
 	writes := undisturbed[0].writes
 	if len(writes) == 0 {
-		return false, errors.New("the run writes to no table, so no crash in it can be seen there")
+		return false, errNoWrites
 	}
 	want, differing := undisturbed[0].tables, changing(undisturbed[0].tables, undisturbed[1].tables)
 	for _, of := range differing {
-		fmt.Fprintf(o.Answer, "%s is not compared: each run writes another one\n", of)
+		fmt.Fprintf(o.Response, "%s is not compared: its value changes with every run\n", of)
 	}
 	ok = true
 	for n := 1; n <= len(writes); n++ {
@@ -50,27 +56,27 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		became := "the next run left what it should"
+		verdict := "recovered"
 		if !completed(got.last) {
-			ok, became = false, "the next run did not complete: "+show.CleanJSON(bytes.TrimSpace(got.last.Payload))
+			ok, verdict = false, "the next run did not complete: "+show.CleanJSON(bytes.TrimSpace(got.last.Payload))
 		} else if wrong := difference(want, got.tables, differing); wrong != "" {
-			ok, became = false, "the next run left something else than without the crash: "+show.Clean(wrong)
+			ok, verdict = false, "wrong data after recovery: "+show.Clean(wrong)
 		}
-		fmt.Fprintf(o.Answer, "killed after write %d of %d, %s: %s\n", n, len(writes), writes[n-1], became)
+		fmt.Fprintf(o.Response, "killed after write %d of %d, %s: %s\n", n, len(writes), writes[n-1], verdict)
 	}
 	return ok, nil
 }
 
-// world is what became of a tick, on tables of its own.
-type world struct {
-	writes []string // what the first run wrote, in order
+// trial is the result of running one tick on new tables.
+type trial struct {
+	writes []string // writes before the crash, in order
 	last   lambda.Result
 	tables contents
 }
 
-// crashAfter has a tick run until it is done, and kills the first run's process after so many
-// writes to the user's tables; 0: never.
-func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w world, err error) {
+// crashAfter runs a tick and kills the process after write number kill to the user's tables.
+// If kill is 0, nothing is killed.
+func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w trial, err error) {
 	var mu sync.Mutex
 	var opened *playground.Playground
 	killed := false
@@ -89,22 +95,12 @@ func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w worl
 			killed = opened.Lambda.Kill(sender) == nil
 		}
 	}
-	_, err = o.play(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
+	_, err = o.withPlayground(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
 		mu.Lock()
 		opened = p
 		mu.Unlock()
-		spec := o.Functions[0].Spec
-		// A run may leave a dead one alone for as long as it may live.
-		for deadline := time.Now().Add(spec.Timeout + 3*spec.Lease); ; {
-			if w.last, err = p.Invoke(ctx, spec.Name, input); err != nil {
-				return false, err
-			}
-			mu.Lock()
-			again := kill > 0 && !completed(w.last) && time.Now().Before(deadline) && (w.last.FunctionError == "" || w.last.FunctionError == lambda.ErrorExit)
-			mu.Unlock()
-			if !again {
-				break
-			}
+		if w.last, err = o.finishTick(ctx, p, input, kill > 0); err != nil {
+			return false, err
 		}
 		w.tables, err = contentsOf(ctx, p.Client, o.Tables)
 		return true, err
@@ -112,10 +108,43 @@ func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w worl
 	return w, err
 }
 
-// completed reports whether a tick is done after an invocation. A function that is no job says
-// nothing of ticks.
+// finishTick invokes the function until the tick completes or cannot continue, and returns the
+// last result. Like Lambda, it follows a yield at most Retries times.
+func (o Options) finishTick(ctx context.Context, p *playground.Playground, input []byte, crashes bool) (lambda.Result, error) {
+	spec := o.Functions[0].Spec
+	retries := spec.Retries
+	if crashes {
+		retries++ // waiting for the takeover can cost the next run its time
+	}
+	// A run may skip the tick for as long as the killed holder could still be alive.
+	takeoverLimit := spec.Timeout + 3*spec.Lease
+	for deadline := time.Now().Add(takeoverLimit); ; {
+		result, err := p.Invoke(ctx, spec.Name, input)
+		if err != nil || completed(result) {
+			return result, err
+		}
+		run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Request == result.RequestID && r.Ended != 0 })
+		switch {
+		case err != nil:
+			return result, err
+		case run.Outcome == string(singleton.OutOfTime) && retries > 0:
+			retries--
+			deadline = time.Now().Add(takeoverLimit)
+		case !crashes, time.Now().After(deadline), result.FunctionError != "" && result.FunctionError != lambda.ErrorExit:
+			return result, nil
+		}
+	}
+}
+
+// completed reports whether an invocation left its tick complete. A response without an
+// outcome counts as complete.
 func completed(r lambda.Result) bool {
-	var said struct{ Outcome singleton.Outcome }
-	_ = json.Unmarshal(r.Payload, &said) // else it has no outcome
-	return r.FunctionError == "" && slices.Contains([]singleton.Outcome{"", singleton.Completed, singleton.Duplicate}, said.Outcome)
+	return r.FunctionError == "" && slices.Contains([]singleton.Outcome{"", singleton.Completed, singleton.Duplicate}, outcomeOf(r))
+}
+
+// outcomeOf returns the outcome in a response, or "" if the response has none.
+func outcomeOf(r lambda.Result) singleton.Outcome {
+	var response struct{ Outcome singleton.Outcome }
+	_ = json.Unmarshal(r.Payload, &response) // any payload is valid
+	return response.Outcome
 }

@@ -3,6 +3,7 @@ package invoke
 import (
 	"bytes"
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -15,8 +16,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground"
 )
 
-// write is the work of a function that counts, and notes when it did. One kind of it counts twice
-// when it is run twice.
+// write updates a counter and stores a timestamp. Kind "add" is not idempotent.
 func write(ctx context.Context, client *dynamodb.Client, table, kind string) error {
 	sku := map[string]types.AttributeValue{"sku": &types.AttributeValueMemberS{Value: "a"}}
 	expression := "SET amount = :n"
@@ -36,11 +36,10 @@ func write(ctx context.Context, client *dynamodb.Client, table, kind string) err
 	return err
 }
 
-// Each write is a crash, and a job that is not to be repeated is found where it is wrong.
-func TestCrashesFindAJobThatMustNotBeRepeated(t *testing.T) {
-	const first, second = "killed after write 1 of 2, UpdateItem in stock: the next run left ", "killed after write 2 of 2, PutItem in stock: the next run left "
-	const twice = `something else than without the crash: stock has {"amount":{"N":"14"},"sku":{"S":"a"}}, stock lacks {"amount":{"N":"7"},"sku":{"S":"a"}}`
-	const should = "what it should"
+func TestCrashesDetectsNonIdempotentWrite(t *testing.T) {
+	const first, second = "killed after write 1 of 2, UpdateItem in stock: ", "killed after write 2 of 2, PutItem in stock: "
+	const twice = `wrong data after recovery: stock has {"amount":{"N":"14"},"sku":{"S":"a"}}, stock lacks {"amount":{"N":"7"},"sku":{"S":"a"}}`
+	const should = "recovered"
 	for kind, want := range map[string][]string{
 		"set": {first + should, second + should},
 		"add": {first + twice, second + twice},
@@ -48,26 +47,26 @@ func TestCrashesFindAJobThatMustNotBeRepeated(t *testing.T) {
 		repository := acme(t)
 		repository.Functions[0].Env["WRITES"] = kind
 		var log, answer bytes.Buffer
-		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Answer: &answer})
-		expected := strings.Join(append([]string{"at of stock is not compared: each run writes another one"}, want...), "\n") + "\n"
+		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Response: &answer})
+		expected := strings.Join(append([]string{"at of stock is not compared: its value changes with every run"}, want...), "\n") + "\n"
 		if err != nil || ok != (kind == "set") || answer.String() != expected {
 			t.Errorf("%s: %v, %v, it said\n%sexpected\n%s", kind, ok, err, &answer, expected)
 		}
 	}
 }
 
-func TestWhatCannotBeCrashedIsSaid(t *testing.T) {
-	for event, want := range map[string]string{`{}`: "the run writes to no table", `{"fail":true}`: "the run does not complete, also where nothing disturbs it"} {
+func TestCrashesRejectsUntestableJob(t *testing.T) {
+	for event, want := range map[string]error{`{}`: errNoWrites, `{"fail":true}`: errBaselineFailed} {
 		var log, answer bytes.Buffer
-		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: acme(t)}, Event: event, Log: &log, Answer: &answer})
-		if ok || err == nil || !strings.HasPrefix(err.Error(), want) {
+		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: acme(t)}, Event: event, Log: &log, Response: &answer})
+		if ok || !errors.Is(err, want) {
 			t.Errorf("%s: %v, %v", event, ok, err)
 		}
 	}
 }
 
-// Equal items count as often as they are there, since they may differ in what is not compared.
-func TestTheDifferenceOfTables(t *testing.T) {
+// Duplicates count, because items may differ only in ignored attributes.
+func TestDifference(t *testing.T) {
 	item := func(id, at string) dynamojson.Item {
 		return dynamojson.Item{"id": {S: aws.String(id)}, "at": {S: aws.String(at)}}
 	}

@@ -17,19 +17,18 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// samples is the folder of the inputs that have names, in this project.
+// samples is the directory of named sample events, relative to the project.
 const samples = "events/testdata"
 
-// Input returns what a function is to be given: JSON as it is, that of the file with this
-// path, however an editor saved it, or a sample by its name, such as schedule. A sample of a tick is of a
-// day long ago, which no job would run any more, so it is given the time when the
-// job was due last. "" is what the job's schedule sent then, or the same tick by hand where
-// the job would not run it any more. What no function takes is refused before anything is
-// started.
+// Input returns the payload for event, which is JSON, a file path, or the name of a sample. A
+// sample's tick is replaced with due.
+//
+// An empty event yields the scheduled tick for due, or a manual tick if due is older than
+// maxAge. Input rejects payloads that Lambda would reject.
 func Input(event string, due time.Time, maxAge time.Duration) ([]byte, error) {
 	input, err := read(event, due, maxAge)
 	if err == nil && len(input) > lambda.MaxPayload {
-		return nil, fmt.Errorf("the event has %d bytes: Lambda takes %d at most; put what is large elsewhere, and its place into the event", len(input), lambda.MaxPayload)
+		return nil, fmt.Errorf("event of %d bytes exceeds Lambda's limit of %d: store large data elsewhere and pass a reference", len(input), lambda.MaxPayload)
 	}
 	return input, err
 }
@@ -50,7 +49,7 @@ func read(event string, due time.Time, maxAge time.Duration) ([]byte, error) {
 	}
 	file, err := textfile.Read(event)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("there is no event %q: expected JSON such as {}, the path of a file, or a sample%s", event, sampleNames())
+		return nil, fmt.Errorf("event %q not found: expected JSON such as {}, a file path, or a sample%s", event, sampleNames())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("the event: %w", err)
@@ -58,7 +57,7 @@ func read(event string, due time.Time, maxAge time.Duration) ([]byte, error) {
 	return fromText("the event file "+event, file)
 }
 
-// fromText checks JSON that was typed or read from a file, and trims it.
+// fromText validates and trims JSON.
 func fromText(of, text string) ([]byte, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
@@ -66,7 +65,7 @@ func fromText(of, text string) ([]byte, error) {
 	}
 	var value any
 	if err := json.Unmarshal([]byte(text), &value); err != nil {
-		return nil, fmt.Errorf("%s is no JSON, %w", of, textfile.JSONFault(text, err))
+		return nil, fmt.Errorf("%s is not valid JSON, %w", of, textfile.JSONFault(text, err))
 	}
 	return []byte(text), nil
 }
@@ -89,11 +88,11 @@ func dueAt(sample []byte, due time.Time) ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-// sampleNames lists the samples, where there are any.
+// sampleNames lists the samples for an error message.
 func sampleNames() string {
 	files, _ := filepath.Glob(filepath.Join(samples, "*.json")) // the pattern is a constant
 	if len(files) == 0 {
-		return ", which are in the project's folder " + samples
+		return " in " + samples
 	}
 	for i, f := range files {
 		files[i] = strings.TrimSuffix(filepath.Base(f), ".json")
@@ -101,9 +100,8 @@ func sampleNames() string {
 	return ": " + strings.Join(files, ", ")
 }
 
-// LastDue is when a job was due last. For a rate, whose phase only the service knows,
-// for a function without a schedule, and for a job that is still to be due for the first
-// time that is now, in whole seconds.
+// LastDue returns the job's most recent tick. It returns now, in whole seconds, if the job has
+// no schedule, has never been due, or uses a rate, whose phase only EventBridge knows.
 func LastDue(spec job.Spec, now time.Time) (time.Time, error) {
 	now = now.UTC().Truncate(time.Second)
 	if spec.Schedule == "" {

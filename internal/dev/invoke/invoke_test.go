@@ -27,16 +27,19 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// TestMain makes the test binary the bootstrap of a function, in place of a test.
+// TestMain lets the test binary act as a function's bootstrap.
 func TestMain(m *testing.M) {
 	if os.Getenv("AWS_LAMBDA_RUNTIME_API") == "" {
 		os.Exit(m.Run())
 	}
+	if mode := os.Getenv("JOB_MODE"); mode != "" {
+		startJob(mode)
+	}
 	lambda.Start(function)
 }
 
-// function answers with its input and what it finds around it, by a client made as AWS's
-// documentation does it.
+// function returns its input and details of its environment. It uses the SDK's default
+// configuration.
 func function(ctx context.Context, input json.RawMessage) (map[string]any, error) {
 	fmt.Println("the function says hello\x1b[2J")
 	if strings.Contains(string(input), cmp.Or(os.Getenv("FAILS"), "fail")) {
@@ -58,7 +61,7 @@ func function(ctx context.Context, input json.RawMessage) (map[string]any, error
 	return map[string]any{"input": input, "key": out.Table.KeySchema[0].AttributeName, "extra": os.Getenv("EXTRA"), "minutes": int(time.Until(deadline).Minutes())}, nil
 }
 
-// acme is a repository with that function and its table.
+// acme returns a project with the test function and its table.
 func acme(t *testing.T) (repository project.Project) {
 	t.Helper()
 	self, err := os.Executable()
@@ -77,7 +80,7 @@ func acme(t *testing.T) (repository project.Project) {
 	return repository
 }
 
-func TestLocalRunsTheFunctionOnceAmongItsTables(t *testing.T) {
+func TestLocalInvokesFunctionWithTables(t *testing.T) {
 	repository := acme(t)
 	for event, want := range map[string]struct {
 		ok     bool
@@ -87,15 +90,14 @@ func TestLocalRunsTheFunctionOnceAmongItsTables(t *testing.T) {
 		`{"fail":true}`:                   {false, `{"errorMessage":"out of luck","errorType":"errorString"}` + "\n"},
 	} {
 		var log, answer bytes.Buffer
-		ok, err := Local(t.Context(), Options{Options: playground.Options{Project: repository}, Event: event, Log: &log, Answer: &answer})
+		ok, err := Local(t.Context(), Options{Options: playground.Options{Project: repository}, Event: event, Log: &log, Response: &answer})
 		if err != nil || ok != want.ok || answer.String() != want.answer || !strings.HasPrefix(log.String(), `the function says hello\x1b[2J`+"\n") {
 			t.Errorf("%s: %v, %v, answer %s, log %s", event, ok, err, &answer, &log)
 		}
 	}
 }
 
-// A function of any kind gets each tick as its schedule would send it, until one fails.
-func TestDatesRunAFunctionForEachTick(t *testing.T) {
+func TestDatesRunsTicksUntilFailure(t *testing.T) {
 	repository := acme(t)
 	repository.Functions[0].Spec.Schedule, repository.Functions[0].Spec.Lease = "cron(0 2 1 * ? *)", time.Second
 	for fails, want := range map[string]struct {
@@ -107,7 +109,7 @@ func TestDatesRunAFunctionForEachTick(t *testing.T) {
 	} {
 		repository.Functions[0].Env["FAILS"] = fails
 		var log, answer bytes.Buffer
-		ok, err := Dates(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Answer: &answer}, playground.Dates{From: "2030-12-01", To: "2031-02-28"})
+		ok, err := Dates(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Response: &answer}, playground.Dates{From: "2030-12-01", To: "2031-02-28"})
 		if err != nil || ok != (fails == "never") || strings.Count(answer.String(), "\n") != want.answers || !strings.Contains(log.String(), want.said) {
 			t.Errorf("fails %s: %v, %v, answers %s, log %s", fails, ok, err, &answer, &log)
 		}
@@ -159,9 +161,9 @@ func TestInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	for event, want := range map[string]string{
-		large:      "the event has 17825800 bytes: Lambda takes 6291456 at most",
-		`{"tick"`:  "no JSON",
-		"schedul":  `no event "schedul": expected JSON such as {}, the path of a file, or a sample: manual-force, manual-tick, manual, rule, schedule`,
+		large:      "17825800 bytes exceeds Lambda's limit of 6291456",
+		`{"tick"`:  "not valid JSON",
+		"schedul":  `"schedul" not found: expected JSON such as {}, a file path, or a sample: manual-force, manual-tick, manual, rule, schedule`,
 		"internal": "is a directory",
 	} {
 		if input, err := Input(event, due, 0); err == nil || !strings.Contains(err.Error(), want) {
@@ -170,8 +172,7 @@ func TestInput(t *testing.T) {
 	}
 }
 
-// Notepad, PowerShell and editors with habits save the same event in other bytes.
-func TestAnEventFileMeansTheSameHoweverItIsSaved(t *testing.T) {
+func TestInputAcceptsCommonFileEncodings(t *testing.T) {
 	const event = "{\n  \"name\": \"夜間\"\n}"
 	wide := func(order binary.AppendByteOrder, text string) (raw []byte) {
 		for _, unit := range utf16.Encode([]rune(text)) {
@@ -196,7 +197,7 @@ func TestAnEventFileMeansTheSameHoweverItIsSaved(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"": "is empty: write {}", "\ufeff\r\n": "is empty: write {}", "{\n\"a\": 1,\n}": "is no JSON, line 3", "{\"a\": \"\xe4\"}": "line 1 is not UTF-8", "{} {}": "is no JSON, line 1",
+		"": "is empty: write {}", "\ufeff\r\n": "is empty: write {}", "{\n\"a\": 1,\n}": "is not valid JSON, line 3", "{\"a\": \"\xe4\"}": "line 1 is not UTF-8", "{} {}": "is not valid JSON, line 1",
 	} {
 		save([]byte(text))
 		if input, err := Input(path, time.Now(), 0); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), path) {

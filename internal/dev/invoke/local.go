@@ -1,5 +1,4 @@
-// Package invoke runs a function once with an input that somebody chose, and shows
-// what it logged and answered.
+// Package invoke runs a function locally and prints its log and response.
 package invoke
 
 import (
@@ -16,28 +15,29 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// Options say what to run on this machine, and how.
+// Options specify the function to run and where its output goes.
 type Options struct {
 	playground.Options           // with one function
 	Event              string    // see Input
-	Log                io.Writer // gets what the function says, line by line
-	Answer             io.Writer // gets its answer, or its error, as Lambda returns it
+	Log                io.Writer // receives the function's log
+	Response           io.Writer // receives the response or error payload
 }
 
-// Local runs a function's real program once behind the local Lambda, with the tables of
-// its repository, which are gone afterwards. It reports whether the function answered
-// without an error. An error says that it could not be run, or is the cause of ctx.
+// Local invokes the function once in the Lambda emulator, with temporary tables. It reports
+// whether the function succeeded. An error means that the function could not be run, or that
+// ctx was canceled.
 func Local(ctx context.Context, o Options) (ok bool, err error) {
 	input, err := o.input()
 	if err != nil {
 		return false, err
 	}
-	return o.play(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
+	o.OnLambdaEvent = (&logPrinter{out: o.Log, omitResponse: true}).observe
+	return o.withPlayground(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
 		result, err := p.Invoke(ctx, o.Functions[0].Spec.Name, input)
 		if err != nil {
 			return false, err
 		}
-		return result.FunctionError == "", o.answer(result)
+		return result.FunctionError == "", o.printResponse(result)
 	})
 }
 
@@ -55,26 +55,45 @@ func (o Options) input() ([]byte, error) {
 	return input, err
 }
 
-// Dates is [Local] for what the job's schedule has on some days, one run after another. It
-// stops at the first that does not complete, and says so.
+// Dates runs every tick in a date range, in order, and logs a summary. It stops at the first
+// tick that does not complete.
 func Dates(ctx context.Context, o Options, d playground.Dates) (ok bool, err error) {
 	o.Log = playground.Shared(o.Log)
-	return o.play(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
-		var unread error
+	o.OnLambdaEvent = (&logPrinter{out: o.Log, omitResponse: true}).observe
+	return o.withPlayground(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
+		var printErr error
+		var current, total, invocations int
+		var failed bool
 		err := p.PlayDates(ctx, o.Functions[0].Spec.Name, d, playground.Progress{
-			Begins: func(text string) { _, _ = fmt.Fprintln(o.Log, text) },
-			Ended:  func(result lambda.Result) { unread = errors.Join(unread, o.answer(result)) },
+			Begins: func(n, of int, tick string) {
+				current, total = n, of
+				fmt.Fprintf(o.Log, "%d of %d: %s\n", n, of, tick)
+			},
+			Ended: func(result lambda.Result) {
+				invocations++
+				failed = result.FunctionError != ""
+				printErr = errors.Join(printErr, o.printResponse(result))
+			},
 		})
-		if stopped, is := errors.AsType[*playground.StoppedError](err); is && ctx.Err() == nil {
-			_, _ = fmt.Fprintln(o.Log, stopped)
-			return false, unread
+		stopped, is := errors.AsType[*playground.StoppedError](err)
+		switch {
+		case err == nil:
+		case !is || ctx.Err() != nil:
+			return false, errors.Join(err, printErr)
+		default:
+			current--
+			if failed && errors.Is(err, playground.ErrIncomplete) {
+				stopped.Err = playground.ErrIncomplete // the response already shows the cause
+			}
+			fmt.Fprintln(o.Log, stopped)
 		}
-		return err == nil, errors.Join(err, unread)
+		fmt.Fprintf(o.Log, "ticks completed: %d of %d, invocations: %d\n", current, total, invocations)
+		return err == nil, printErr
 	})
 }
 
-// play opens a playground for as long as something is done in it.
-func (o Options) play(ctx context.Context, do func(context.Context, *playground.Playground) (ok bool, err error)) (ok bool, err error) {
+// withPlayground opens a playground, calls do, and closes the playground.
+func (o Options) withPlayground(ctx context.Context, do func(context.Context, *playground.Playground) (ok bool, err error)) (ok bool, err error) {
 	for _, note := range slices.Concat(o.Notes, o.Problems) {
 		fmt.Fprintln(o.Log, note)
 	}
@@ -83,18 +102,6 @@ func (o Options) play(ctx context.Context, do func(context.Context, *playground.
 	}
 	if o.DotEnvNote != "" {
 		fmt.Fprintln(o.Log, o.DotEnvNote)
-	}
-	o.OnLambdaEvent = func(e lambda.Event) {
-		var said string
-		switch e.Kind {
-		case lambda.EventLog:
-			said = show.Clean(e.Line)
-		case lambda.EventAwaits:
-			said = fmt.Sprintf("The work begins when a debugger is attached and lets it run: dlv attach %d, or attach your editor to process %d.", e.PID, e.PID)
-		default:
-			return
-		}
-		_, _ = fmt.Fprintln(o.Log, said) // a log that cannot be written does not spoil the answer
 	}
 	o.Listen = "127.0.0.1:0"
 	p, over, err := playground.Open(ctx, o.Options)
@@ -111,7 +118,7 @@ func (o Options) play(ctx context.Context, do func(context.Context, *playground.
 	return ok && err == nil, err
 }
 
-func (o Options) answer(result lambda.Result) error {
-	_, err := fmt.Fprintln(o.Answer, show.CleanJSON(bytes.TrimSpace(result.Payload)))
+func (o Options) printResponse(result lambda.Result) error {
+	_, err := fmt.Fprintln(o.Response, show.CleanJSON(bytes.TrimSpace(result.Payload)))
 	return err
 }

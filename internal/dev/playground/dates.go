@@ -116,10 +116,13 @@ type StoppedError struct {
 }
 
 func (e *StoppedError) Error() string {
-	return fmt.Sprintf("stopped at the tick of %s: %v. To go on, play from that time on", e.At, e.Err)
+	return fmt.Sprintf("stopped at the tick of %s: %v. To continue, start a new range at that tick", e.At, e.Err)
 }
 
 func (e *StoppedError) Unwrap() error { return e.Err }
+
+// ErrIncomplete is the cause of a [StoppedError] if a run ended without completing its tick.
+var ErrIncomplete = errors.New("its run did not complete")
 
 // Why the playing of dates stops between two runs.
 var (
@@ -133,8 +136,8 @@ func errBusy(job string) error {
 
 // Progress is called while dates are played; nil functions are not.
 type Progress struct {
-	Begins func(text string)   // with each tick, as people read it
-	Ended  func(lambda.Result) // with the result of each run
+	Begins func(n, total int, tick string) // before each tick; n starts at 1
+	Ended  func(lambda.Result)             // with the result of each run
 }
 
 // PlayDates runs a job for the ticks of its schedule on some dates, with the command of
@@ -169,7 +172,7 @@ func (p *Playground) playTicks(ctx context.Context, job string, ticks []time.Tim
 	for i, tick := range ticks {
 		at := show.Moment(tick, zone)
 		if progress.Begins != nil {
-			progress.Begins(fmt.Sprintf("%d of %d: %s", i+1, len(ticks), at))
+			progress.Begins(i+1, len(ticks), at)
 		}
 		if err := p.playTick(ctx, stoppable, job, before, tick, progress.Ended); err != nil {
 			return &StoppedError{At: at, Err: err}
@@ -190,7 +193,7 @@ func (p *Playground) playTick(ctx, stoppable context.Context, job string, before
 		case run.Outcome == string(singleton.Completed):
 			return nil
 		case run.Outcome != string(singleton.OutOfTime) || retries == p.job(job).Spec.Retries:
-			return fmt.Errorf("its run did not complete (%s): %s", run.Look.Text, run.Why)
+			return fmt.Errorf("%w (%s): %s", ErrIncomplete, run.Look.Text, run.Why)
 		}
 	}
 }

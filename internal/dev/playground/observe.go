@@ -111,6 +111,7 @@ func (p *Playground) LockState(ctx context.Context, job string) (control.State, 
 func (p *Playground) showLock(ctx context.Context, job string) {
 	state, err := p.LockState(ctx, job)
 	if err == nil {
+		p.recordToken(job, state.Token)
 		state, err = p.dates.resolveHolder(ctx, state)
 	}
 	if err == nil { // else it is read again soon

@@ -45,6 +45,8 @@ type Options struct {
 	// and Fresh ignores those that are there. "": nothing is saved.
 	State string
 	Fresh bool
+	// Tokens is the directory of the project's [state.Tokens]. If empty, tokens are not shared.
+	Tokens string
 	// Endpoint is the URL of another DynamoDB to use; "": one in memory. Tables that are
 	// missing there are made, and deleted at the end.
 	Endpoint string
@@ -99,6 +101,7 @@ type Playground struct {
 	controls *control.Controls
 	history  *history.Store
 	dates    dateLocks
+	tokens   sync.Map // the last observed token, by job
 	held     heldRequests
 	failures failures
 	news     chan Message  // for printNews

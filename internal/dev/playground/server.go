@@ -63,6 +63,7 @@ func (p *Playground) handler() http.Handler {
 	shown := page.Handler(p.Board, p.do)
 	route := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.Header.Get("X-Amz-Target"), "DynamoDB") {
+			p.adoptTokens(r)
 			p.Endpoint.ServeHTTP(w, r)
 			return
 		}

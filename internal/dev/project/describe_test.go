@@ -64,6 +64,17 @@ func TestAskedAProgramKnowsNoAccount(t *testing.T) {
 	}
 }
 
+func TestOverridesSelectLockTableButNotAccount(t *testing.T) {
+	typed := []string{"SOLOTICK_LOCK_TABLE=own", "SOLOTICK_LOCK_TTL_ATTRIBUTE=", "SOLOTICK_EVENT_BUS=mine", "AWS_PROFILE=production"}
+	in, err := Options{Env: append([]string{"SOLOTICK_LOCK_SORT_KEY=from-file"}, typed...), Overrides: typed}.readInput()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, cleared := in.env["SOLOTICK_LOCK_TTL_ATTRIBUTE"]; !cleared || len(in.env) != 3 || in.env["SOLOTICK_LOCK_TABLE"] != "own" || in.env["SOLOTICK_EVENT_BUS"] != "mine" {
+		t.Errorf("got %v", in.env)
+	}
+}
+
 func TestARequestToTheDeadEndpointFails(t *testing.T) {
 	endpoint, closeEndpoint, err := deadEndpoint(t.Context())
 	if err != nil {

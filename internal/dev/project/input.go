@@ -57,7 +57,10 @@ func (o Options) readInput() (*input, error) {
 		}
 	}
 	maps.Copy(in.env, given)
-	in.leaveOut(in.env, "Variables left out, because solotick sets them itself: ", reservedNames.MatchString)
+	in.leaveOut(in.env, "Variables left out, because solotick sets them itself: ", func(name string) bool {
+		overridden := lockSettings.MatchString(name) && slices.Contains(o.Overrides, name+"="+in.env[name])
+		return reservedNames.MatchString(name) && !overridden
+	})
 	for _, path := range o.Schemas {
 		faults = append(faults, readFile(path, func(text []byte) error { return in.addSchema(text, filepath.Dir(path)) }))
 	}
@@ -135,6 +138,9 @@ var reservedNames = regexp.MustCompile(`^(SOLOTICK_(LOCK_.*|EVENT_BUS|DESCRIBE|S
 	`REGION|DEFAULT_REGION|PROFILE|DEFAULT_PROFILE|CONFIG_FILE|SHARED_CREDENTIALS_FILE|` +
 	`ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN|ROLE_ARN|WEB_IDENTITY_TOKEN_FILE|CONTAINER_.*|` +
 	`EXECUTION_ENV|LAMBDA_(FUNCTION_.*|INITIALIZATION_TYPE|MAX_CONCURRENCY|LOG_GROUP_NAME|LOG_STREAM_NAME|RUNTIME_API)))$`)
+
+// lockSettings matches the reserved variables that [Options.Overrides] can set.
+var lockSettings = regexp.MustCompile(`^SOLOTICK_(LOCK_.*|EVENT_BUS)$`)
 
 // readVariables reads a file of variables, without those that Lambda does not take: another
 // tool may need them.

@@ -89,16 +89,18 @@ type Options struct {
 	Wrapper string
 	// Only is the name of the only job to load; the variables of others may be missing then.
 	Only     string
-	Schemas  []string      // files with tables, as package schema reads them
-	Items    []string      // files with what the tables begin with, likewise; the last one wins
-	Env      []string      // NAME=VALUE, each one variable, taken as it stands
-	EnvFiles []string      // files of variables, as package dotenv reads them; Env wins
-	DotEnv   string        // another one, which may be absent, and over which all others win; "": none
-	Lease    time.Duration // in the place of each job's own; 0: theirs
-	Flags    string        // the file that these options were read from, which [Project.Rebuild] tells of; "": none
-	Debug    bool          // build the programs for a debugger
-	Cache    string        // the folder to keep built programs in; "": solotick/programs in the user's cache
-	Log      io.Writer     // is told what takes time; may be nil
+	Schemas  []string // files with tables, as package schema reads them
+	Items    []string // files with what the tables begin with, likewise; the last one wins
+	Env      []string // NAME=VALUE, each one variable, taken as it stands
+	EnvFiles []string // files of variables, as package dotenv reads them; Env wins
+	// Overrides lists the entries of Env that may replace the local lock table and event bus.
+	Overrides []string
+	DotEnv    string        // another one, which may be absent, and over which all others win; "": none
+	Lease     time.Duration // in the place of each job's own; 0: theirs
+	Flags     string        // the file that these options were read from, which [Project.Rebuild] tells of; "": none
+	Debug     bool          // build the programs for a debugger
+	Cache     string        // the folder to keep built programs in; "": solotick/programs in the user's cache
+	Log       io.Writer     // is told what takes time; may be nil
 }
 
 // Load finds out what there is. It fails when the user's input is wrong or no function is

@@ -1,6 +1,6 @@
 // It is built as functions are, and otherwise not there: `solotick up` is to find no such job
 // in this repository.
-//go:build lambda.norpc
+//go:build demo
 
 // Command careless is a job that closes orders as one would do it without fencing: it looks
 // whether an order is still placed, and then writes. The scenario runs it in the place of

@@ -1,0 +1,72 @@
+package invoke
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/logline"
+	"github.com/solotick/solotick/internal/toolkit/show"
+)
+
+// logPrinter prints a function's log.
+type logPrinter struct {
+	out io.Writer
+	// omitResponse drops the last lines of an invocation if they only repeat its response.
+	// solotick logs each result, and the Lambda runtime logs each error again.
+	omitResponse bool
+	pending      []string // lines that may turn out to repeat the response
+}
+
+func (p *logPrinter) observe(e lambda.Event) {
+	switch e.Kind {
+	case lambda.EventLog:
+		line, _ := logline.Read(e.Line)
+		mayBeError := line.Result == nil && strings.Contains(e.Line, "errorMessage")
+		if !mayBeError {
+			p.flush(nil)
+		}
+		p.pending = append(p.pending, e.Line)
+		if !p.omitResponse || line.Result == nil && !mayBeError {
+			p.flush(nil)
+		}
+	case lambda.EventEnded:
+		p.flush(e.Result)
+	case lambda.EventExited:
+		p.flush(nil)
+	case lambda.EventAwaits:
+		fmt.Fprintf(p.out, "Waiting for a debugger: run dlv attach %d, or attach your editor to process %d, and then continue.\n", e.PID, e.PID)
+	default:
+	}
+}
+
+// flush prints the pending lines, except for what response repeats. The response may be nil.
+func (p *logPrinter) flush(response *lambda.Result) {
+	for _, raw := range p.pending {
+		line, _ := logline.Read(raw)
+		switch {
+		case response == nil || !repeats(raw, line, *response):
+			fmt.Fprintln(p.out, show.Clean(raw))
+		case line.Result != nil: // only the log has the stack of a panic
+			for frame := range strings.Lines(line.Result.Stack) {
+				fmt.Fprintln(p.out, show.Clean(strings.ReplaceAll(strings.TrimSuffix(frame, "\n"), "\t", "    ")))
+			}
+		}
+	}
+	p.pending = nil
+}
+
+func repeats(raw string, line logline.Line, response lambda.Result) bool {
+	switch result := line.Result; {
+	case response.FunctionError == "":
+		return result != nil && result.Outcome != "" && result.Outcome == outcomeOf(response)
+	case result != nil:
+		return result.Error != "" && strings.Contains(response.ErrorMessage, result.Error)
+	default:
+		payload := string(bytes.TrimSpace(response.Payload))
+		return payload != "" && strings.HasSuffix(cmp.Or(line.Message, raw), payload)
+	}
+}
