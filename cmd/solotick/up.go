@@ -77,7 +77,7 @@ func newUp(c console) *cobra.Command {
 				ok, err := scenario.Run(cmd.Context(), demo)
 				return verdict(cmd.Context(), ok, err)
 			}
-			for _, name := range []string{"without-fencing", "keep-logs"} {
+			for _, name := range []string{"without-fencing", "keep-logs", "trace"} {
 				if cmd.Flags().Changed(name) {
 					return fmt.Errorf("--%s is for the scenario: add --scenario", name)
 				}
@@ -130,6 +130,7 @@ func newUp(c console) *cobra.Command {
 	flags.BoolVar(&fresh, "fresh", false, "begin the tables anew, and not with what was there the last time")
 	flags.BoolVar(&play, "scenario", false, "play the scenario, check the result, and end")
 	flags.BoolVar(&demo.WithoutFencing, "without-fencing", false, "the scenario with a job that writes without the held check and a target that ignores tokens; it must end in a failed verdict")
+	flags.BoolVar(&demo.Trace, "trace", false, "with --scenario, print every event and each run's request counts")
 	flags.StringVar(&demo.KeepLogs, "keep-logs", "", "write every event and every request of the scenario to this `folder`, as JSON lines")
 	cmd.MarkFlagsMutuallyExclusive("scenario", "speed")
 	return cmd
@@ -137,7 +138,7 @@ func newUp(c console) *cobra.Command {
 
 // onlyForScenario refuses the flags of up that mean nothing to the scenario.
 func onlyForScenario(cmd *cobra.Command) (err error) {
-	own := []string{"scenario", "without-fencing", "keep-logs", "functions", "listen"}
+	own := []string{"scenario", "without-fencing", "keep-logs", "trace", "functions", "listen"}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		ofAll := cmd.InheritedFlags().Lookup(f.Name) != nil && f.Name != "profile" // such as --json
 		if err == nil && !ofAll && !slices.Contains(own, f.Name) {

@@ -16,8 +16,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// setUpCache is about cache-refresh, a job that writes to a service outside of DynamoDB, where
-// only the fencing token protects it.
+// setUpCache tests cache-refresh, which writes to an HTTP service that checks fencing tokens.
 func setUpCache(s *scenario) {
 	s.variables = map[string]string{"SOLOTICK_CACHE_SOURCE": s.documents.source, "SOLOTICK_CACHE_TARGET": s.documents.target}
 	publish := func(version int) action {
@@ -28,12 +27,12 @@ func setUpCache(s *scenario) {
 		}
 	}
 	s.steps = []step{
-		{"a document that is new, and then unchanged", []action{publish(1), s.runNormally(1), s.runNormally(2)}},
-		{"a run is frozen with a document on its way, taken over, and the document arrives", []action{
+		{"a new document, then no change", []action{publish(1), s.runNormally(1), s.runNormally(2)}},
+		{"freeze during an upload, takeover", []action{
 			publish(2), s.freeze(3, "document "+document(2), func() *endpoint.Hold { return s.documents.hold(document(2)) }),
 			publish(3), s.takeOver(4), s.finish(3),
 		}},
-		{"the next tick, and Lambda's retry of the run that was lost", []action{
+		{"next tick, Lambda retry of the lost run", []action{
 			publish(4), s.runNormally(5), s.retry(3, singleton.Superseded, false),
 		}},
 	}
@@ -42,7 +41,6 @@ func setUpCache(s *scenario) {
 	}
 }
 
-// cacheResult is what the verdict on cache-refresh is based on.
 type cacheResult struct {
 	jobResult
 	puts      []put
@@ -53,7 +51,7 @@ func (r cacheResult) checks() (always, complete []check) {
 	return []check{r.checkPuts}, []check{r.checkRefusal, r.checkCurrent}
 }
 
-// checkPuts: no document replaces one of a newer run, and none is put twice.
+// checkPuts verifies that no upload overwrites a newer run's document or is repeated.
 func (r cacheResult) checkPuts(fail failFunc) {
 	var before put
 	seen := map[string]bool{}
@@ -65,26 +63,26 @@ func (r cacheResult) checkPuts(fail failFunc) {
 			fail("document %s was put by %s after %s had put %s: a stale document over a newer one", p.Document, r.tokenName(p.Token), r.tokenName(before.Token), before.Document)
 		}
 		if seen[p.Document] {
-			fail("document %s was put again, which the target had already", p.Document)
+			fail("document %s was put again, although the target already had it", p.Document)
 		}
 		before, seen[p.Document] = p, true
 	}
 }
 
-// checkRefusal: the lost holder tried to put its document, and the target refused it.
+// checkRefusal verifies that the target rejected the stale holder's upload and no other.
 func (r cacheResult) checkRefusal(fail failFunc) {
 	refused := r.putsThat(true)
 	if len(refused) == 0 {
-		fail("no stale put was refused, although a holder woke up after its takeover")
+		fail("no stale put was rejected, although a holder resumed after a takeover")
 	}
 	for _, p := range refused {
 		if !slices.ContainsFunc(r.runs, func(of run) bool { return of.Token == p.Token && of.Outcome == string(singleton.Lost) }) {
-			fail("document %s of %s was refused, whose run was not lost", p.Document, r.tokenName(p.Token))
+			fail("document %s of %s was rejected, but that run did not lose its lease", p.Document, r.tokenName(p.Token))
 		}
 	}
 }
 
-// checkCurrent: the target has the source's document.
+// checkCurrent verifies that the target has the source's current document.
 func (r cacheResult) checkCurrent(fail failFunc) {
 	last := "(none)"
 	if accepted := r.putsThat(false); len(accepted) > 0 {
@@ -95,24 +93,24 @@ func (r cacheResult) checkCurrent(fail failFunc) {
 	}
 }
 
-// putsThat returns the puts that were refused, or those that were accepted.
+// putsThat returns either the rejected or the accepted puts.
 func (r cacheResult) putsThat(refused bool) []put {
 	return slices.DeleteFunc(slices.Clone(r.puts), func(p put) bool { return p.Refused != refused })
 }
 
 func (r cacheResult) summary(t *timeline) {
 	for _, p := range r.putsThat(true) {
-		t.printf("  a stale put was refused by the target: document %s by %s at %.2fs\n", p.Document, r.tokenName(p.Token), t.seconds(p.At.UnixMilli()))
+		t.printf("  => the HTTP target rejected the stale document %s (token %d)\n", p.Document, p.Token)
 	}
 	var names []string
 	for _, p := range r.putsThat(false) {
 		names = append(names, p.Document)
 	}
-	t.printf("  documents that the target took: %s; the source has %s\n", strings.Join(names, ", "), r.published)
+	t.printf("  => the target accepted %s; the source has %s\n", strings.Join(names, ", "), r.published)
 }
 
-// documentServer has the services of cache-refresh: a source with a document, and a target that
-// accepts it from the holder of the newest token. It is safe for concurrent use.
+// documentServer serves the source and the fenced target for cache-refresh. It is safe for
+// concurrent use.
 type documentServer struct {
 	*endpoint.Server
 	source, target string // URLs
@@ -145,7 +143,7 @@ func serveDocuments(ctx context.Context, ignoreTokens bool, observe func(put)) (
 	services.Handle("/target", s.holdPuts(target))
 	var err error
 	if s.Server, err = endpoint.Serve(ctx, "127.0.0.1:0", services); err != nil {
-		return nil, fmt.Errorf("the source and the target of the documents: %w", err)
+		return nil, fmt.Errorf("start the document server: %w", err)
 	}
 	s.source, s.target = s.URL+"/source", s.URL+"/target"
 	return s, nil
@@ -173,8 +171,7 @@ func (s *documentServer) serveSource(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, "", time.Time{}, strings.NewReader(current))
 }
 
-// hold keeps the next put of a document back on its way to the target, as
-// [endpoint.Endpoint.Hold] does with a request to DynamoDB.
+// hold delays the next put of a document, like [endpoint.Endpoint.Hold].
 func (s *documentServer) hold(document string) *endpoint.Hold {
 	released, release := context.WithCancel(context.Background())
 	hold := &endpoint.Hold{Arrived: make(chan struct{}), Answered: make(chan struct{}), Release: release}
@@ -188,7 +185,7 @@ func (s *documentServer) hold(document string) *endpoint.Hold {
 	return hold
 }
 
-// holdPuts reads a put as a whole before it is held back or passed on: its sender may be
+// holdPuts reads the whole body before holding or forwarding a put, because the sender may be
 // frozen at any time.
 func (s *documentServer) holdPuts(target http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -228,6 +225,6 @@ func (s *documentServer) serveTarget(w http.ResponseWriter, r *http.Request) {
 }
 
 func putIn(r *http.Request, refused bool) put {
-	token, _ := strconv.ParseInt(r.Header.Get(fence.Header), 10, 64) // 0: there is none
+	token, _ := strconv.ParseInt(r.Header.Get(fence.Header), 10, 64) // 0 if missing
 	return put{At: time.Now(), Token: token, Document: r.Header.Get("ETag"), Refused: refused}
 }

@@ -24,25 +24,25 @@ func goodPuts() cacheResult {
 	}
 }
 
-func TestGoodPutsPassAllChecks(t *testing.T) {
+func TestVerdictAcceptsCorrectPuts(t *testing.T) {
 	report, ok := printed(goodPuts())
-	for _, want := range []string{`a stale put was refused by the target: document "v1" by token 101 (T1) at`, `the target took: "v2"; the source has "v2"`} {
+	for _, want := range []string{`"v1" (token 101)`, `accepted "v2"; the source has "v2"`} {
 		if !ok || !strings.Contains(report, want) {
 			t.Errorf("%q is missing in:\n%s", want, report)
 		}
 	}
 }
 
-func TestWrongPutsAreFound(t *testing.T) {
+func TestVerdictRejectsWrongPuts(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(e *cacheResult)
 		want   string
 	}{
 		"taken in place of refused": {func(e *cacheResult) { e.puts[1].Refused = false }, `document "v1" was put by token 101 (T1) after token 102 (T2) had put "v2": a stale document over a newer one`},
 		"the old one stays":         {func(e *cacheResult) { e.puts[1].Refused = false }, `the target has document "v1", and the source has "v2"`},
-		"nothing refused":           {func(e *cacheResult) { e.puts = e.puts[:1] }, "no stale put was refused"},
+		"nothing refused":           {func(e *cacheResult) { e.puts = e.puts[:1] }, "no stale put was rejected"},
 		"nothing taken":             {func(e *cacheResult) { e.puts = e.puts[1:] }, `the target has document (none)`},
-		"a live run refused":        {func(e *cacheResult) { e.puts[1].Token = 102 }, `document "v1" of token 102 (T2) was refused, whose run was not lost`},
+		"a live run refused":        {func(e *cacheResult) { e.puts[1].Token = 102 }, `document "v1" of token 102 (T2) was rejected`},
 		"nobody's":                  {func(e *cacheResult) { e.puts[0].Token = 777 }, `document "v2" was put by token 777, which no run had`},
 		"unchanged and put":         {func(e *cacheResult) { e.puts = append(e.puts, e.puts[0]) }, `document "v2" was put again`},
 	} {

@@ -28,7 +28,7 @@ func send(ctx context.Context, t *testing.T, s *documentServer, document string,
 }
 
 // The token of a document that is held back is checked when it arrives.
-func TestADocumentThatArrivesLate(t *testing.T) {
+func TestTargetChecksTokenOnArrival(t *testing.T) {
 	for name, ignoreTokens := range map[string]bool{"with tokens": false, "without tokens": true} {
 		t.Run(name, func(t *testing.T) {
 			puts := make(chan put, 2)

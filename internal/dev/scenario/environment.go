@@ -28,24 +28,21 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The jobs' settings, in the place of their own.
+// These settings override the jobs' own.
 const (
-	// lease is what the scenarios take: they wait for one five times, twice in a row. A
-	// process that gets no CPU for so long loses its lock.
+	// lease determines the demo's duration, because each takeover waits for one lease.
 	lease = 4 * time.Second
-	// margin is how much longer a run may take to take over.
+	// margin is the extra time allowed for a takeover.
 	margin = time.Minute
 	// timeout also has to cover the time that a run is frozen.
 	timeout = 5 * time.Minute
-	// retryDelay is longer than the steps between a failed run and its retry, which is
-	// triggered by hand.
+	// retryDelay is long enough that retries happen only when a step triggers them.
 	retryDelay = 5 * time.Minute
-	// pageSize is how many items a query returns, so that few orders are several pages.
+	// pageSize limits query results, so that a few orders span several pages.
 	pageSize = 4
 )
 
-// environment is what all scenarios share: the playground with the functions, the services
-// that they use, and a record of what was observed.
+// environment holds the playground, services and observations that all scenarios share.
 type environment struct {
 	*playground.Playground
 	tables    tables
@@ -53,12 +50,12 @@ type environment struct {
 	scenarios []*scenario
 
 	events record[lambda.Event]
-	calls  record[endpoint.Call] // of the functions
-	puts   record[put]           // in the order in which the target decided on them
+	calls  record[endpoint.Call] // the functions' DynamoDB requests
+	puts   record[put]           // in the order that the target handled them
 }
 
-// start starts the services and the playground. No function's process runs before the
-// first tick. The context that it returns ends with the playground.
+// start starts the services and the playground. The returned context is canceled when the
+// playground stops.
 func (e *environment) start(ctx context.Context, o Options) (context.Context, error) {
 	var err error
 	if e.documents, err = serveDocuments(ctx, o.WithoutFencing, e.observePut); err != nil {
@@ -89,7 +86,6 @@ func (e *environment) start(ctx context.Context, o Options) (context.Context, er
 	return running, nil
 }
 
-// close stops what was started, in the reverse order.
 func (e *environment) close(ctx context.Context) (err error) {
 	if e.Playground != nil {
 		err = e.Close(ctx)
@@ -102,15 +98,15 @@ func (e *environment) close(ctx context.Context) (err error) {
 
 func (e *environment) observePut(p put) {
 	e.puts.add(p)
-	verb := "took"
+	verb := "accepted"
 	if p.Refused {
-		verb = "REFUSED (412)"
+		verb = "REJECTED (412)"
 	}
 	e.Board.Say(functions.CacheRefresh.Name, "", fmt.Sprintf("the target %s document %s of token %d", verb, p.Document, p.Token))
 }
 
-// addScenarios makes a scenario for each job. The ticks are the last times at which the job
-// could have been due: none is too old to be run, and none is in the future.
+// addScenarios creates a scenario for each job. It uses the most recent ticks, so that none is
+// expired or in the future.
 func (e *environment) addScenarios(now time.Time, o Options) error {
 	for _, of := range []struct {
 		spec  job.Spec
@@ -138,7 +134,7 @@ func (e *environment) addScenarios(now time.Time, o Options) error {
 	return nil
 }
 
-// lastTicks are the last n times at which a job was due, the newest not later than now.
+// lastTicks returns the last n ticks up to now.
 func lastTicks(now time.Time, every time.Duration, n int) []time.Time {
 	last := now.UTC().Truncate(every)
 	ticks := make([]time.Time, n)
@@ -148,7 +144,7 @@ func lastTicks(now time.Time, every time.Duration, n int) []time.Time {
 	return ticks
 }
 
-const buildHint = "build it with `make functions-local`, or name the folder that has <job>/bootstrap by --functions"
+const buildHint = "build it with `make functions-local`, or set --functions to a directory that contains <job>/bootstrap"
 
 func findBootstrap(folder, function string) (string, error) {
 	path := filepath.Join(folder, function, "bootstrap")
@@ -162,12 +158,11 @@ func findBootstrap(folder, function string) (string, error) {
 	return path, nil
 }
 
-// tables are the names of the jobs' tables. The two jobs that read orders have a table
-// each, so that neither changes what the other one counts.
+// tables holds the table names. The sweeper and the report use separate order tables, so that
+// they do not affect each other.
 type tables struct{ orders, sales, reports string }
 
-// nameTables makes names that are unique in a DynamoDB of the user's, where the playground
-// would otherwise use a table of his.
+// nameTables uses unique names at an external endpoint, to avoid the user's existing tables.
 func nameTables(endpoint string) tables {
 	if endpoint == "" {
 		return tables{orders: "orders", sales: "sales", reports: "reports"}
@@ -210,7 +205,7 @@ func (e *environment) scan(ctx context.Context, table string, read func(map[stri
 	return nil
 }
 
-// saveLogs writes what was observed to a folder; "": nowhere.
+// saveLogs writes the observations to folder, if it is set.
 func (e *environment) saveLogs(folder string) error {
 	if folder == "" {
 		return nil
@@ -222,7 +217,7 @@ func (e *environment) saveLogs(folder string) error {
 	)
 }
 
-// record is a list that several goroutines add to.
+// record is a list that is safe for concurrent use.
 type record[T any] struct {
 	mu      sync.Mutex
 	entries []T
@@ -240,7 +235,7 @@ func (r *record[T]) all() []T {
 	return slices.Clone(r.entries)
 }
 
-// save writes the entries as JSON, one a line.
+// save writes the entries as JSON Lines.
 func (r *record[T]) save(path string) error {
 	file, err := os.Create(path)
 	if err != nil {

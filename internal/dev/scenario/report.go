@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
@@ -16,8 +17,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// reportScenario is about nightly-report, a job that reads several pages and commits its
-// result at the end.
+// reportScenario tests nightly-report, which checkpoints each page and commits at the end.
 type reportScenario struct {
 	*scenario
 	sales []sale
@@ -36,10 +36,10 @@ func setUpReport(of *scenario) {
 	s.variables = map[string]string{"SOLOTICK_ORDERS_TABLE": s.tables.sales, "SOLOTICK_REPORTS_TABLE": s.tables.reports}
 	s.steps = []step{
 		{"two normal ticks", []action{s.sell(1, 3), s.runNormally(1), s.sell(2, 3), s.runNormally(2)}},
-		{"kill -9 between two pages, and Lambda's retry", []action{
+		{"kill -9 between pages, Lambda retry", []action{
 			s.sell(3, 2*pageSize+2), s.killBetweenPages(3), s.retry(3, singleton.Completed, true),
 		}},
-		{"kill -9 between two pages, the next tick, and Lambda's retry", []action{
+		{"kill -9 between pages, takeover, Lambda retry", []action{
 			s.sell(4, 2*pageSize+2), s.sell(5, 3), s.killBetweenPages(4), s.takeOver(5), s.retry(4, singleton.Superseded, false),
 		}},
 	}
@@ -52,7 +52,7 @@ func (s *reportScenario) killBetweenPages(tick int) action {
 	return s.kill(tick, "the request for the second page", s.holdRequest(queryAfter(stores)))
 }
 
-// sell adds orders that belong into the report of a tick.
+// sell inserts n orders for a tick's report.
 func (s *reportScenario) sell(tick, n int) action {
 	return func(ctx context.Context) error {
 		for i := range n {
@@ -70,19 +70,17 @@ func (s *reportScenario) sell(tick, n int) action {
 	}
 }
 
-// reportResult is what the verdict on nightly-report is based on.
 type reportResult struct {
 	jobResult
 	sales   []sale
-	reports []orders.Report // by their ends
+	reports []orders.Report // sorted by UpTo
 	counted map[int64]counted
 }
 
-// counted is how many orders were counted when a run began, and when it stored its last page,
-// as it has logged it.
+// counted holds the order counts that a run logged at its start and at its last checkpoint.
 type counted struct{ before, stored int64 }
 
-// readCounted reads the log of the job's runs, by their tokens.
+// readCounted extracts the counts from the log, by token.
 func readCounted(events []lambda.Event) map[int64]counted {
 	all := map[int64]counted{}
 	for _, e := range events {
@@ -119,8 +117,8 @@ func (r reportResult) checks() (always, complete []check) {
 	return []check{r.checkReports}, []check{r.checkAllReported, r.checkContinued}
 }
 
-// checkReports: a report has the orders of its interval, each once, and was written by a
-// known run; the next one begins where it ends.
+// checkReports verifies that reports are contiguous, come from known runs, and count each
+// order in their interval once.
 func (r reportResult) checkReports(fail failFunc) {
 	for i, report := range r.reports {
 		var n, total int64
@@ -143,7 +141,8 @@ func (r reportResult) checkReports(fail failFunc) {
 
 func (s sale) belongsTo(r orders.Report) bool { return s.at.After(r.After) && !s.at.After(r.UpTo) }
 
-// checkAllReported: each completed tick has its report, and each order is in exactly one.
+// checkAllReported verifies that each completed tick has a report and each order is in exactly
+// one.
 func (r reportResult) checkAllReported(fail failFunc) {
 	for _, of := range r.runs {
 		if of.Outcome == string(singleton.Completed) && !slices.ContainsFunc(r.reports, func(report orders.Report) bool { return report.Tick.UnixMilli() == of.Tick }) {
@@ -166,7 +165,7 @@ func (r reportResult) reportsOf(s sale) (n int) {
 	return n
 }
 
-// checkContinued: the run after a killed one continued from what that had stored.
+// checkContinued verifies that each killed run's successor resumed from its checkpoint.
 func (r reportResult) checkContinued(fail failFunc) {
 	for _, victim := range r.killed() {
 		successor, found := r.successor(victim)
@@ -177,7 +176,7 @@ func (r reportResult) checkContinued(fail failFunc) {
 		case !found:
 			fail("%s was killed, and no run took over from it", victim.name)
 		case resumed != stored:
-			fail("%s was killed when it had stored the sums of %d orders, and %s went on behind %d", victim.name, stored, successor.name, resumed)
+			fail("%s was killed after a checkpoint at %d orders, but %s resumed at %d", victim.name, stored, successor.name, resumed)
 		}
 	}
 }
@@ -196,10 +195,14 @@ func (r reportResult) successor(victim run) (run, bool) {
 }
 
 func (r reportResult) summary(t *timeline) {
+	var resumed []string
 	for _, victim := range r.killed() {
 		if next, found := r.successor(victim); found {
-			t.printf("  %s was killed between two pages, with %d orders counted; %s went on behind them\n", victim.name, r.counted[victim.Token].stored, next.name)
+			resumed = append(resumed, fmt.Sprint(r.counted[next.Token].before))
 		}
+	}
+	if resumed != nil {
+		t.printf("  => killed runs were resumed from checkpoints at %s orders\n", strings.Join(resumed, " and "))
 	}
 	once, sum := 0, int64(0)
 	for _, s := range r.sales {
@@ -210,5 +213,5 @@ func (r reportResult) summary(t *timeline) {
 	for _, report := range r.reports {
 		sum += report.Orders
 	}
-	t.printf("  orders to report: %d, in exactly one report: %d; %d reports count %d\n", len(r.sales), once, len(r.reports), sum)
+	t.printf("  => %d of %d orders are in exactly one report; the %d reports total %d\n", once, len(r.sales), len(r.reports), sum)
 }

@@ -34,16 +34,16 @@ func goodReports() reportResult {
 	}
 }
 
-func TestGoodReportsPassAllChecks(t *testing.T) {
+func TestVerdictAcceptsCorrectReports(t *testing.T) {
 	report, ok := printed(goodReports())
-	for _, want := range []string{"T1 was killed between two pages, with 2 orders counted; T2 went on behind them", "orders to report: 3, in exactly one report: 3; 2 reports count 3"} {
+	for _, want := range []string{"at 2 orders", "3 of 3", "2 reports total 3"} {
 		if !ok || !strings.Contains(report, want) {
 			t.Errorf("%q is missing in:\n%s", want, report)
 		}
 	}
 }
 
-func TestWrongReportsAreFound(t *testing.T) {
+func TestVerdictRejectsWrongReports(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(e *reportResult)
 		want   string
@@ -54,12 +54,12 @@ func TestWrongReportsAreFound(t *testing.T) {
 		"a gap": {func(e *reportResult) {
 			e.reports[1] = orders.Report{Tick: tick(2), After: tick(1), UpTo: tick(2), Orders: 1, Total: 4, Token: 102}
 		}, "begins after 11:05:00, and the one before ends at 11:00:00"},
-		"no report":      {func(e *reportResult) { e.reports = e.reports[:1] }, "T2 was completed and has no report"},
-		"in no report":   {func(e *reportResult) { e.sales = append(e.sales, sale{"d", tick(3), 8}) }, "d is in 0 reports"},
-		"nobody's":       {func(e *reportResult) { e.reports[1].Token = 777 }, "was written by token 777, which no run had"},
-		"begun anew":     {func(e *reportResult) { e.counted[102] = counted{} }, "T1 was killed when it had stored the sums of 2 orders, and T2 went on behind 0"},
-		"killed early":   {func(e *reportResult) { delete(e.counted, 101) }, "T1 was killed before it had stored a page"},
-		"nobody went on": {func(e *reportResult) { e.runs[1].Result.Takeover.Token = 5 }, "T1 was killed, and no run took over from it"},
+		"no report":    {func(e *reportResult) { e.reports = e.reports[:1] }, "T2 was completed and has no report"},
+		"in no report": {func(e *reportResult) { e.sales = append(e.sales, sale{"d", tick(3), 8}) }, "d is in 0 reports"},
+		"nobody's":     {func(e *reportResult) { e.reports[1].Token = 777 }, "was written by token 777, which no run had"},
+		"restarted":    {func(e *reportResult) { e.counted[102] = counted{} }, "2 orders, but T2 resumed at 0"},
+		"killed early": {func(e *reportResult) { delete(e.counted, 101) }, "T1 was killed before it had stored a page"},
+		"no successor": {func(e *reportResult) { e.runs[1].Result.Takeover.Token = 5 }, "T1 was killed, and no run took over from it"},
 	} {
 		e := goodReports()
 		test.change(&e)
@@ -69,7 +69,7 @@ func TestWrongReportsAreFound(t *testing.T) {
 	}
 }
 
-func TestWhatARunHasCountedIsInItsLog(t *testing.T) {
+func TestReadCounted(t *testing.T) {
 	var events []lambda.Event
 	for _, line := range []string{
 		`{"message":"report started","requestId":"r","token":7,"orders":4}`,

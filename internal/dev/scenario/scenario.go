@@ -1,24 +1,12 @@
-// Package scenario runs the sample's jobs through the failures that a scheduled function can
-// meet, with real processes on this machine, and checks what is in the tables afterwards:
+// Package scenario implements the demo. It runs the sample jobs as real processes, injects
+// failures, and checks the resulting data:
 //
-//   - order-sweeper: normal runs, a tick delivered twice at the same time and again later,
-//     an overlap, a kill -9 in the middle of a run, and a holder that is frozen and taken
-//     over while one of its writes is on its way;
-//   - nightly-report: a kill -9 between two pages, after which Lambda's retry, or the next
-//     tick, continues after the last page that was stored;
-//   - cache-refresh: a holder that is frozen while it sends a document to a target outside
-//     of DynamoDB, and taken over.
+//   - order-sweeper: duplicate ticks, an overlap, a crash, and a stale write after a takeover.
+//   - nightly-report: a crash between pages, after which the next run resumes.
+//   - cache-refresh: a stale write to an HTTP service.
 //
-// The functions are the binaries that are deployed, unchanged, and run in the playground.
-// The scenarios of the three jobs run in parallel.
-//
-// # Independent of speed
-//
-// A run is caught in the middle of its work by holding back one of its requests, a Lambda
-// retry is triggered when it is needed, and each step waits for the event that it depends on.
-// Only one number depends on speed: a process that gets no CPU for a whole lease loses it.
-//
-// The verdict is based on the tables and the target, not on what the scenario did.
+// The three jobs run concurrently. Steps hold requests and wait for events instead of sleeping,
+// so the verdict does not depend on timing unless a process gets no CPU for a whole lease.
 package scenario
 
 import (
@@ -30,32 +18,32 @@ import (
 	"sync"
 )
 
-// Options of a scenario.
+// Options configure the demo.
 type Options struct {
-	// Functions is the folder with <job>/bootstrap, built for this machine.
+	// Functions is the directory that contains <job>/bootstrap, built for the local platform.
 	Functions string
-	// WithoutFencing replaces order-sweeper by a program without the held check, and makes
-	// the target of cache-refresh ignore the tokens. The verdict must then be FAILED, which
-	// shows that the checks can fail.
+	// WithoutFencing runs a sweeper with unfenced writes and a cache target that ignores tokens.
+	// The verdict must then be FAILED, which proves that the checks work.
 	WithoutFencing bool
-	// Listen is the loopback address of the playground; a port of 0 takes a free one.
+	// Listen is the playground's loopback address. Port 0 selects a free port.
 	Listen string
-	// Endpoint is the URL of another DynamoDB to use; "": one in memory. The
-	// tables made there have names of their own and are deleted at the end.
+	// Endpoint is the URL of a DynamoDB to use instead of the in-memory one. Tables created
+	// there have unique names and are deleted afterward.
 	Endpoint string
-	// KeepLogs is a folder to write every event and request to; "": none.
+	// KeepLogs is an optional directory that receives every event and request.
 	KeepLogs string
-	// Out gets the timeline and the report.
+	// Trace also prints every event and the request counts of every run.
+	Trace bool
+	// Out receives the progress and the report.
 	Out io.Writer
 }
 
-// Run runs the scenarios and reports whether every check passed. An error says why there is
-// no verdict: it is the cause of ctx, at whose end everything that was started is stopped, or
-// names what was wrong, such as an endpoint that has stopped answering.
+// Run runs the scenarios and reports whether every check passed. An error means that there is
+// no verdict, for example because ctx was canceled or the endpoint stopped responding.
 func Run(ctx context.Context, o Options) (ok bool, err error) {
-	if o.KeepLogs != "" { // checked before all the work
+	if o.KeepLogs != "" { // fail early
 		if err := os.MkdirAll(o.KeepLogs, 0o755); err != nil {
-			return false, fmt.Errorf("--keep-logs: %w; name a folder that can be made or written", err)
+			return false, fmt.Errorf("--keep-logs: %w; expected a writable directory", err)
 		}
 	}
 	e := &environment{tables: nameTables(o.Endpoint)}
@@ -71,13 +59,20 @@ func Run(ctx context.Context, o Options) (ok bool, err error) {
 
 func (e *environment) runScenarios(ctx context.Context, o Options) (bool, error) {
 	line := newTimeline(o.Out, e.scenarios)
-	line.printf("DynamoDB %s at %s, lease %s, functions in %s\n", e.Endpoint.Kind, e.URL, lease, o.Functions)
+	line.printf("Injecting failures into %d jobs (DynamoDB %s, lease %s)\n", len(e.scenarios), e.Endpoint.Kind, lease)
 	if o.WithoutFencing {
-		line.printf("WITHOUT FENCING: a careless program looks, works and writes in the place of order-sweeper; the target of cache-refresh ignores the tokens\n")
+		line.printf("WITHOUT FENCING: order-sweeper's writes are unfenced, and the cache target ignores tokens\n")
 	}
 	following, stop := context.WithCancel(ctx)
 	var printing sync.WaitGroup
-	printing.Go(func() { line.follow(following, e.Board) })
+	printing.Go(func() {
+		if o.Trace {
+			line.printf("Web UI at %s, functions in %s\n", e.URL, o.Functions)
+			line.follow(following, e.Board)
+		} else {
+			line.showProgress(following)
+		}
+	})
 	err := e.runSteps(ctx)
 	stop()
 	printing.Wait()
@@ -96,12 +91,14 @@ func (e *environment) runScenarios(ctx context.Context, o Options) (bool, error)
 		}
 		results = append(results, r)
 	}
-	line.printCosts(results)
+	if o.Trace {
+		line.printCosts(results)
+	}
 	return line.printVerdict(results), nil
 }
 
-// runSteps runs the scenarios in parallel. A step that fails is left to the verdict; a
-// function that does not start ends all of them.
+// runSteps runs the scenarios concurrently. A failed step affects only the verdict, but a
+// function that cannot start cancels all scenarios.
 func (e *environment) runSteps(ctx context.Context) error {
 	running, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

@@ -17,7 +17,7 @@ import (
 )
 
 // The endpoint dies as soon as the tables are made.
-func TestAScenarioWhoseEndpointDiesHasNoVerdict(t *testing.T) {
+func TestRunHasNoVerdictIfEndpointFails(t *testing.T) {
 	var dead atomic.Bool
 	memory := locktest.New()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -39,7 +39,7 @@ func TestAScenarioWhoseEndpointDiesHasNoVerdict(t *testing.T) {
 	}
 }
 
-func TestAFunctionThatDoesNotStartIsTold(t *testing.T) {
+func TestRunReportsFunctionThatCannotStart(t *testing.T) {
 	folder := functionsOf(t, map[string]string{
 		functions.OrderSweeper.Name: "exit 3\n", functions.NightlyReport.Name: "exec sleep 60\n", functions.CacheRefresh.Name: "exec sleep 60\n",
 	})
@@ -51,7 +51,7 @@ func TestAFunctionThatDoesNotStartIsTold(t *testing.T) {
 	}
 }
 
-// functionsOf is a folder with a script for each job; one that is not named does
+// functionsOf returns a directory with a script for each job. Jobs that are not in scripts do
 // nothing.
 func functionsOf(t *testing.T, scripts map[string]string) string {
 	t.Helper()
@@ -65,9 +65,7 @@ func functionsOf(t *testing.T, scripts map[string]string) string {
 	return folder
 }
 
-// However the clock stands, each tick of each job is accepted and none is too old, and the
-// numbers that the jobs have here are valid.
-func TestTheJobsTicksAreAccepted(t *testing.T) {
+func TestScenariosUseValidTicksAndSettings(t *testing.T) {
 	folder := functionsOf(t, nil)
 	for _, now := range []time.Time{noon, noon.Add(-time.Nanosecond), noon.Add(5*time.Minute - time.Millisecond)} {
 		e := &environment{documents: &documentServer{}}
@@ -86,8 +84,7 @@ func TestTheJobsTicksAreAccepted(t *testing.T) {
 	}
 }
 
-// A request of another process, or before the one that is waited for, passes.
-func TestAQueryAfterAWriteIsOneOfTheSameProcess(t *testing.T) {
+func TestQueryAfterMatchesSameProcess(t *testing.T) {
 	matches := queryAfter(writesOrder("a"))
 	for i, test := range []struct {
 		caller, operation, order string
@@ -105,7 +102,7 @@ func TestAQueryAfterAWriteIsOneOfTheSameProcess(t *testing.T) {
 	}
 }
 
-func TestALineNamesItsRunAndNothingInItControlsTheTerminal(t *testing.T) {
+func TestTimelineNamesRunsAndEscapesText(t *testing.T) {
 	var out strings.Builder
 	line := newTimeline(&out, nil)
 	line.ticks["job"] = []time.Time{tick(1), tick(2)}

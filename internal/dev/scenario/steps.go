@@ -12,22 +12,23 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// scenario is a sequence of steps for one job. Each job has a lock of its own, so the
-// scenarios do not affect each other.
+// scenario is a sequence of steps for one job. The jobs have separate locks, so scenarios are
+// independent.
 type scenario struct {
 	*environment
 	spec      job.Spec
 	bootstrap string
 	ticks     []time.Time
 
-	variables map[string]string // of the job's function
+	variables map[string]string // the function's environment
 	steps     []step
-	// collect adds what the job's own checks need to what is known of every job.
+	// collect adds the data for the job's specific checks to the common result.
 	collect func(context.Context, jobResult) (result, error)
 
 	interrupted map[int]*interruptedRun // by tick
 	expected    []expectation
-	failed      error // of the first step that failed; those after it are not run
+	executed    []stepResult
+	failed      error // the error of the step that ended the scenario
 }
 
 // step is a part of a scenario. Ticks are counted from 1.
@@ -45,44 +46,61 @@ func (s *scenario) runSteps(ctx context.Context) error {
 		}
 	}()
 	for _, step := range s.steps {
-		s.say("-- %s --", step.title)
-		for _, do := range step.actions {
-			if err := do(ctx); err != nil {
-				return fmt.Errorf("step %q: %w", step.title, err)
-			}
+		if err := s.runStep(ctx, step); err != nil {
+			return fmt.Errorf("step %q: %w", step.title, err)
 		}
 	}
 	return nil
 }
 
-// say adds a line about the scenario itself to the timeline.
+// stepResult lists the deliveries that a finished step made.
+type stepResult struct {
+	title      string
+	deliveries []delivery
+}
+
+func (s *scenario) runStep(ctx context.Context, step step) error {
+	s.say("-- %s --", step.title)
+	first := len(s.expected)
+	for _, do := range step.actions {
+		if err := do(ctx); err != nil {
+			return err
+		}
+	}
+	result := stepResult{title: step.title}
+	for _, e := range s.expected[first:] {
+		result.deliveries = append(result.deliveries, e.deliveries...)
+	}
+	s.executed = append(s.executed, result)
+	return nil
+}
+
+// say adds a line to the trace.
 func (s *scenario) say(format string, args ...any) {
 	s.Board.Say(s.spec.Name, "you", fmt.Sprintf(format, args...))
 }
 
-// delivery identifies a delivery of a tick: a retry has the request of the first attempt.
+// delivery identifies one attempt at a tick. A retry keeps the request ID.
 type delivery struct {
 	request string
 	attempt int // from 1
 }
 
-// expectation is how deliveries must end. Their order does not count, because either of two
-// simultaneous ones may win.
+// expectation lists the required outcomes of some deliveries. Order is ignored, because either
+// of two concurrent deliveries may win.
 type expectation struct {
 	what       string
 	outcomes   []string // sorted
-	requests   int      // exactly so many for the lock, if not 0
+	requests   int      // exact number of lock requests; 0 means any
 	takeover   bool     // the lock was taken over
 	deliveries []delivery
 }
 
-// expect says that a run must end with an outcome.
 func expect(what string, outcome singleton.Outcome) expectation {
 	return expectation{what: what, outcomes: []string{string(outcome)}}
 }
 
-// run delivers a tick, with a copy for each outcome that is expected, and waits for the end of
-// its runs.
+// run delivers a tick once for each expected outcome and waits for the runs to end.
 func (s *scenario) run(tick int, e expectation) action {
 	return func(ctx context.Context) error {
 		if err := s.deliver(tick, &e); err != nil {
@@ -110,23 +128,23 @@ func (s *scenario) runNormally(tick int) action {
 	return s.run(tick, expect("a normal run", singleton.Completed))
 }
 
-// takeOver runs a tick that takes over the lock of a run which no longer renews it.
+// takeOver runs a tick that must take over the lock.
 func (s *scenario) takeOver(tick int) action {
 	e := expect("the next tick, which takes over", singleton.Completed)
 	e.takeover = true
 	return s.run(tick, e)
 }
 
-// interruptedRun is a run with a request that is held back on its way.
+// interruptedRun is a run with a request that is held in flight.
 type interruptedRun struct {
 	delivery
 	environment string
-	request     string // what it is
+	request     string // describes the request
 	held        *endpoint.Hold
 	frozen      bool
 }
 
-// holder holds a request back, from the time when it is called.
+// holder starts holding a request when it is called.
 type holder func() *endpoint.Hold
 
 // holdRequest holds the first request to DynamoDB that matches.
@@ -134,7 +152,7 @@ func (s *scenario) holdRequest(matches func(endpoint.Call) bool) holder {
 	return func() *endpoint.Hold { return s.Endpoint.Hold(matches) }
 }
 
-// interrupt delivers a tick and holds back a request of its run, until finish.
+// interrupt delivers a tick and holds one of the run's requests until finish.
 func (s *scenario) interrupt(tick int, e expectation, request string, hold holder) action {
 	return func(ctx context.Context) error {
 		run := &interruptedRun{request: request, held: hold()}
@@ -146,14 +164,14 @@ func (s *scenario) interrupt(tick int, e expectation, request string, hold holde
 		if err := waitFor(ctx, run.held.Arrived, request); err != nil {
 			return err
 		}
-		begun, err := s.awaitRun(ctx, run.delivery, "its beginning", func(r board.Run) bool { return r.Invoked != 0 })
+		begun, err := s.awaitRun(ctx, run.delivery, "the run to start", func(r board.Run) bool { return r.Invoked != 0 })
 		run.environment = begun.Environment
 		s.expected = append(s.expected, e)
 		return err
 	}
 }
 
-// kill kills the process of a tick's run with a request on its way, which still arrives.
+// kill kills a run while a request is in flight. The request still arrives.
 func (s *scenario) kill(tick int, request string, hold holder) action {
 	interrupt := s.interrupt(tick, expect("the run that is killed", board.Killed), request, hold)
 	return func(ctx context.Context) error {
@@ -171,7 +189,7 @@ func (s *scenario) kill(tick int, request string, hold holder) action {
 	}
 }
 
-// freeze stops the process of a tick's run with a request on its way, until finish.
+// freeze suspends a run while a request is in flight, until finish.
 func (s *scenario) freeze(tick int, request string, hold holder) action {
 	interrupt := s.interrupt(tick, expect("the run that is frozen", singleton.Lost), request, hold)
 	return func(ctx context.Context) error {
@@ -188,13 +206,13 @@ func (s *scenario) freeze(tick int, request string, hold holder) action {
 	}
 }
 
-// finish lets the request of an interrupted run arrive and then, if its process is frozen,
-// that continue. It waits for the end of the run.
+// finish releases the held request, resumes the process if it is frozen, and waits for the run
+// to end.
 func (s *scenario) finish(tick int) action {
 	return func(ctx context.Context) error {
 		run := s.interrupted[tick]
 		run.held.Release()
-		if err := waitFor(ctx, run.held.Answered, "the answer to "+run.request); err != nil {
+		if err := waitFor(ctx, run.held.Answered, "the response to "+run.request); err != nil {
 			return err
 		}
 		if run.frozen {
@@ -209,7 +227,7 @@ func (s *scenario) finish(tick int) action {
 // retry triggers Lambda's retry of an interrupted run and waits for its end.
 func (s *scenario) retry(tick int, outcome singleton.Outcome, takeover bool) action {
 	return func(ctx context.Context) error {
-		s.say("Lambda's wait before its retry is cut short")
+		s.say("skipping Lambda's retry delay")
 		retry := s.interrupted[tick].delivery
 		if err := s.Lambda.Hurry(retry.request); err != nil {
 			return err
@@ -222,7 +240,7 @@ func (s *scenario) retry(tick int, outcome singleton.Outcome, takeover bool) act
 	}
 }
 
-// waitTimeout is far above what anything takes on a loaded machine.
+// waitTimeout is generous enough for a heavily loaded machine.
 const waitTimeout = time.Minute
 
 func withTimeout(ctx context.Context, what string) (context.Context, context.CancelFunc) {
@@ -241,11 +259,11 @@ func waitFor(ctx context.Context, event <-chan struct{}, what string) error {
 }
 
 func (s *scenario) awaitEnd(ctx context.Context, of delivery) error {
-	_, err := s.awaitRun(ctx, of, "its end", func(r board.Run) bool { return r.Ended != 0 })
+	_, err := s.awaitRun(ctx, of, "the run to end", func(r board.Run) bool { return r.Ended != 0 })
 	return err
 }
 
-// errNotStarted says that a function's process ended before its first delivery.
+// errNotStarted means that a function exited before its first invocation.
 var errNotStarted = errors.New("it does not start")
 
 // awaitRun waits until the run of a delivery matches, and returns it.
@@ -261,12 +279,12 @@ func (s *scenario) awaitRun(ctx context.Context, of delivery, what string, match
 	case run.Outcome == board.NotStarted:
 		return run, fmt.Errorf("%w: %s", errNotStarted, run.Why)
 	case !matches(run):
-		return run, fmt.Errorf("waited for %s, and the run ended: %s", what, run.Outcome)
+		return run, fmt.Errorf("waited for %s, but the run ended: %s", what, run.Outcome)
 	}
 	return run, nil
 }
 
-// queryAfter matches the first Query of a process that has sent a certain request before.
+// queryAfter matches a Query from the process that sent a request matching earlier.
 func queryAfter(earlier func(endpoint.Call) bool) func(endpoint.Call) bool {
 	sender := ""
 	return func(c endpoint.Call) bool {

@@ -15,8 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// sweeperScenario is about order-sweeper, a job that changes items one by one, each with the
-// held check.
+// sweeperScenario tests order-sweeper, which updates each order with a fenced write.
 type sweeperScenario struct {
 	*scenario
 	begin  time.Time
@@ -40,36 +39,36 @@ func setUpSweeper(of *scenario, now time.Time) {
 			s.place("order-1", 2, true), s.runNormally(1),
 			s.place("order-2", 2, true), s.runNormally(2),
 		}},
-		{"one tick delivered twice at one instant, and once more later", []action{
+		{"one tick delivered three times", []action{
 			s.place("order-3", 2, true),
 			s.run(3, expectation{what: "a tick delivered twice at one instant", outcomes: []string{string(singleton.Completed), string(singleton.Duplicate)}}),
 			s.run(3, again),
 		}},
-		{"a tick is due while the run of the tick before still works", []action{
+		{"a tick arrives while a run is in progress", []action{
 			s.place("order-4", pageSize+2, true), // the second page is held back
-			s.interrupt(4, expect("the run that works on", singleton.Completed), "the request for more orders", s.holdRequest(queryAfter(writesOrder("order-4a")))),
+			s.interrupt(4, expect("the run in progress", singleton.Completed), "the request for more orders", s.holdRequest(queryAfter(writesOrder("order-4a")))),
 			s.run(5, expect("the tick that is due meanwhile", singleton.Skipped)),
 			s.finish(4),
 		}},
-		{"kill -9 in the middle of a run, the next tick, and Lambda's retry", []action{
+		{"kill -9, takeover, Lambda retry", []action{
 			s.place("order-6", 4, true),
 			s.kill(6, "the write of order-6b", s.holdRequest(writesOrder("order-6b"))),
 			s.takeOver(7), s.retry(6, singleton.Superseded, false),
 		}},
-		{"a run is frozen with a write on its way, taken over, and the write arrives", []action{
+		{"freeze during a write, takeover", []action{
 			s.place("order-8", 4, true),
 			s.freeze(8, "the write of order-8b", s.holdRequest(writesOrder("order-8b"))),
 			s.takeOver(9), s.finish(8),
 		}},
-		{"the next tick, and Lambda's retry of the run that was lost", []action{
+		{"next tick, Lambda retry of the lost run", []action{
 			s.place("order-10", 2, true), s.runNormally(10), s.retry(8, singleton.Superseded, false),
 		}},
 	}
 	s.collect = s.collectOrders
 }
 
-// place puts orders into the table, due at every tick or at none. Each was placed a second
-// after the one before, so that they are swept in this order.
+// place inserts orders that are due at every tick or at none. They are one second apart, which
+// fixes the sweep order.
 func (s *sweeperScenario) place(prefix string, n int, due bool) action {
 	return func(ctx context.Context) error {
 		age, kind := 2*time.Hour, "due"
@@ -96,7 +95,6 @@ func writesOrder(order string) func(endpoint.Call) bool {
 	}
 }
 
-// sweeperResult is what the verdict on order-sweeper is based on.
 type sweeperResult struct {
 	jobResult
 	placed []placedOrder
@@ -116,8 +114,8 @@ func (r sweeperResult) checks() (always, complete []check) {
 	return []check{r.checkOrders, r.checkTokens}, []check{r.checkRefusals}
 }
 
-// checkOrders: each order that was due was closed exactly once, by a known run, and no other
-// one was changed.
+// checkOrders verifies that a known run closed each due order exactly once, and that other
+// orders are unchanged.
 func (r sweeperResult) checkOrders(fail failFunc) {
 	for _, p := range r.placed {
 		state, there := r.orders[p.id]
@@ -156,7 +154,7 @@ func (r sweeperResult) closers(state orders.Order) string {
 	return b.String()
 }
 
-// checkTokens: no write has a lower token than one before it.
+// checkTokens verifies that tokens never decrease from one write to the next.
 func (r sweeperResult) checkTokens(fail failFunc) {
 	type write struct {
 		order string
@@ -181,10 +179,10 @@ func (r sweeperResult) checkTokens(fail failFunc) {
 	}
 }
 
-// checkRefusals: the write of the holder that was taken over arrived and was refused.
+// checkRefusals verifies that the table rejected the stale holder's write.
 func (r sweeperResult) checkRefusals(fail failFunc) {
 	if !slices.ContainsFunc(r.runs, func(of run) bool { return of.HasMark("refused") }) {
-		fail("no stale write was refused, although one arrived after the takeover")
+		fail("no stale write was rejected, although one arrived after the takeover")
 	}
 }
 
@@ -192,7 +190,7 @@ func (r sweeperResult) summary(t *timeline) {
 	for _, of := range r.runs {
 		for _, m := range of.Marks {
 			if m.Kind == "refused" {
-				t.printf("  a stale write was refused by the table: %s by %s at %.2fs\n", m.Text, r.tokenName(of.Token), t.seconds(m.At))
+				t.printf("  => DynamoDB rejected the stale write of %s (token %d)\n", m.Text, of.Token)
 			}
 		}
 	}
@@ -205,5 +203,5 @@ func (r sweeperResult) summary(t *timeline) {
 			}
 		}
 	}
-	t.printf("  orders that were due: %d, closed exactly once: %d\n", due, once)
+	t.printf("  => %d of %d due orders were closed exactly once\n", once, due)
 }

@@ -8,16 +8,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// timeline prints what happens, a line each, and then the report.
+// timeline prints the progress or trace, and then the report.
 type timeline struct {
 	out   io.Writer
 	begin time.Time
 	ticks map[string][]time.Time // by job
-	last  int64                  // the newest line that was printed
+	last  int64                  // ID of the last printed line
 }
 
 func newTimeline(out io.Writer, scenarios []*scenario) *timeline {
@@ -30,12 +31,21 @@ func newTimeline(out io.Writer, scenarios []*scenario) *timeline {
 
 func (t *timeline) printf(format string, args ...any) { fmt.Fprintf(t.out, format, args...) }
 
-// seconds are those from the beginning to a time in Unix milliseconds.
+// seconds converts Unix milliseconds to seconds since the demo started.
 func (t *timeline) seconds(at int64) float64 {
 	return time.UnixMilli(at).Sub(t.begin.Truncate(time.Millisecond)).Seconds()
 }
 
-// follow prints the lines of a board until ctx ends, and those that are there by then.
+// showProgress prints a dot every second until ctx is canceled.
+func (t *timeline) showProgress(ctx context.Context) {
+	t.printf("This takes about 15 seconds")
+	for wait.For(ctx, time.Second) {
+		t.printf(".")
+	}
+	t.printf("\n")
+}
+
+// follow prints the board's lines until ctx is canceled.
 func (t *timeline) follow(ctx context.Context, b *board.Board) {
 	for revision := int64(0); ; {
 		err := b.Wait(ctx, revision)
@@ -47,11 +57,11 @@ func (t *timeline) follow(ctx context.Context, b *board.Board) {
 	}
 }
 
-// maxText is how many characters of a line are printed: an error may be long.
+// maxText limits the length of a trace message.
 const maxText = 160
 
-// print prints the new lines of a view. Their text may come from anybody, such as an error
-// with a label from the lock's item.
+// print prints the view's new lines. Their text is untrusted, so control characters are
+// escaped.
 func (t *timeline) print(v board.View) {
 	for _, l := range v.Lines {
 		if l.ID <= t.last {
@@ -62,7 +72,7 @@ func (t *timeline) print(v board.View) {
 		if l.Environment != "" {
 			process = "process " + board.NumberOf(l.Environment)
 		}
-		for _, r := range v.Runs { // the newest that had begun by then
+		for _, r := range v.Runs { // the last match is the most recent run
 			if r.Environment == l.Environment && r.Tick != 0 && r.Began <= l.At {
 				name = runName(r, t.ticks[l.Job])
 			}

@@ -14,29 +14,30 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// result is what the verdict on one job is based on.
+// result is the evidence for one job's verdict.
 type result interface {
 	common() jobResult
-	// checks returns the job's own checks: those that hold in any case, and those that hold
-	// if all steps were run.
+	// checks returns the checks that always apply, and the checks that apply only if all steps
+	// ran.
 	checks() (always, complete []check)
-	// summary prints what the tables show.
+	// summary describes the resulting data.
 	summary(t *timeline)
 }
 
-// check calls fail for each thing that is wrong.
+// check calls fail for each violation.
 type (
 	check    = func(fail failFunc)
 	failFunc func(format string, args ...any)
 )
 
-// jobResult is what is known of every job.
+// jobResult is the part of a result that all jobs have.
 type jobResult struct {
 	job      string
 	lock     control.State
-	runs     []run           // in the order of their beginning
+	runs     []run           // in start order
 	calls    []endpoint.Call // of all functions
 	expected []expectation
+	steps    []stepResult
 	failed   error // of the step that failed
 }
 
@@ -49,7 +50,7 @@ type run struct {
 }
 
 func (s *scenario) jobResult(ctx context.Context) (r jobResult, err error) {
-	r = jobResult{job: s.spec.Name, expected: s.expected, calls: s.calls.all(), failed: s.failed}
+	r = jobResult{job: s.spec.Name, expected: s.expected, steps: s.executed, calls: s.calls.all(), failed: s.failed}
 	for _, of := range s.Board.Since(0).Runs {
 		if of.Job == s.spec.Name {
 			r.runs = append(r.runs, run{of, runName(of, s.ticks)})
@@ -59,14 +60,14 @@ func (s *scenario) jobResult(ctx context.Context) (r jobResult, err error) {
 	return r, err
 }
 
-// printVerdict prints what the tables and the target show, the checks that failed, and the
-// verdict. It reports whether all checks passed.
+// printVerdict prints each job's steps and data, the failed checks, and the verdict. It
+// reports whether all checks passed.
 func (t *timeline) printVerdict(results []result) bool {
-	t.printf("\n")
 	for _, r := range results {
-		t.printf("%s\n", r.common().job)
+		t.printSteps(r.common())
 		r.summary(t)
 	}
+	t.printf("\n")
 	passed := true
 	for _, r := range results {
 		runChecks(r, func(format string, args ...any) {
@@ -76,6 +77,26 @@ func (t *timeline) printVerdict(results []result) bool {
 	}
 	t.printf("verdict: %s\n", map[bool]string{true: "ok", false: "FAILED"}[passed])
 	return passed
+}
+
+// printSteps prints the observed outcomes of each step's runs.
+func (t *timeline) printSteps(r jobResult) {
+	t.printf("\n%s\n", r.job)
+	for _, step := range r.steps {
+		var outcomes []string
+		for _, d := range step.deliveries {
+			outcomes = append(outcomes, r.runFor(d).Outcome)
+		}
+		t.printf("  %-45s %s\n", step.title, strings.Join(outcomes, ", "))
+	}
+}
+
+// runFor returns a delivery's run, or a placeholder if there was none.
+func (r jobResult) runFor(d delivery) run {
+	if i := slices.IndexFunc(r.runs, func(of run) bool { return of.delivery() == d }); i >= 0 {
+		return r.runs[i]
+	}
+	return run{name: "not delivered", Run: board.Run{Outcome: "without a delivery"}}
 }
 
 func runChecks(r result, fail failFunc) {
@@ -96,7 +117,7 @@ func (r jobResult) tokenName(token int64) string {
 	return fmt.Sprintf("token %d (%s)", token, cmp.Or(r.runOf(token), "no known run"))
 }
 
-// runOf names the run that had a token; "": there is none.
+// runOf returns the name of the run that held token, or "".
 func (r jobResult) runOf(token int64) string {
 	for _, of := range r.runs {
 		if of.Token == token && token != 0 {
@@ -106,15 +127,12 @@ func (r jobResult) runOf(token int64) string {
 	return ""
 }
 
-// checkOutcomes: every expected delivery ended as expected.
+// checkOutcomes verifies the outcome of every expected delivery.
 func (r jobResult) checkOutcomes(fail failFunc) {
 	for _, e := range r.expected {
 		var outcomes, names []string
 		for _, d := range e.deliveries {
-			of := run{name: "not delivered", Run: board.Run{Outcome: "without a delivery"}}
-			if i := slices.IndexFunc(r.runs, func(of run) bool { return of.delivery() == d }); i >= 0 {
-				of = r.runs[i]
-			}
+			of := r.runFor(d)
 			outcomes, names = append(outcomes, cmp.Or(of.Outcome, "running")), append(names, of.name)
 			if e.takeover && (of.Result == nil || of.Result.Takeover == nil) {
 				fail("%s (%s): the result reports no takeover", e.what, of.name)
@@ -132,7 +150,7 @@ func (r jobResult) checkOutcomes(fail failFunc) {
 
 func (r run) delivery() delivery { return delivery{r.Request, r.Attempt} }
 
-// checkUnexpected: no other delivery was made.
+// checkUnexpected verifies that there were no other deliveries.
 func (r jobResult) checkUnexpected(fail failFunc) {
 	for _, of := range r.runs {
 		if !slices.ContainsFunc(r.expected, func(e expectation) bool { return slices.Contains(e.deliveries, of.delivery()) }) {
@@ -141,7 +159,7 @@ func (r jobResult) checkUnexpected(fail failFunc) {
 	}
 }
 
-// checkLock: the lock is free and has the newest tick that a run completed.
+// checkLock verifies that the lock is free and records the latest completed tick.
 func (r jobResult) checkLock(fail failFunc) {
 	var newest int64
 	for _, of := range r.runs {
@@ -150,20 +168,20 @@ func (r jobResult) checkLock(fail failFunc) {
 		}
 	}
 	if done := r.lock.Tick; done.IsZero() || done.UnixMilli() != newest {
-		fail("the lock's item says that tick %s was completed last, and the newest completed run is of %s", clock(done), clock(time.UnixMilli(newest)))
+		fail("the lock records tick %s as completed, but the latest completed run had tick %s", clock(done), clock(time.UnixMilli(newest)))
 	}
 	if r.lock.Held() {
 		fail("the lock is still held after the last run")
 	}
 }
 
-// cost is how many requests a run sent to DynamoDB.
+// cost counts a run's DynamoDB requests.
 type cost struct{ lock, other int }
 
 func (c *cost) add(other cost) { c.lock, c.other = c.lock+other.lock, c.other+other.other }
 
-// costOf counts the requests that a run's process sent from the beginning of the run to that
-// of its next one.
+// costOf counts the requests that a process sent between the start of this run and the start
+// of its next run.
 func (r jobResult) costOf(of run) (sum cost) {
 	var next time.Time
 	for _, other := range r.runs {
@@ -183,9 +201,9 @@ func (r jobResult) costOf(of run) (sum cost) {
 	return sum
 }
 
-// printCosts prints how many requests each run sent to DynamoDB, a table for each job.
+// printCosts prints each run's request counts, grouped by job.
 func (t *timeline) printCosts(results []result) {
-	t.printf("\nrequests to DynamoDB, counted at the endpoint (reported: what the run's own result says of the lock; ' marks Lambda's retry of a delivery)\n")
+	t.printf("\nDynamoDB requests at the endpoint (reported: lock requests according to the run; ' marks a Lambda retry)\n")
 	var all cost
 	calls := 0
 	for _, of := range results {
@@ -202,7 +220,7 @@ func (t *timeline) printCosts(results []result) {
 			sum.add(c)
 			t.printf("    %-14s %-9s %-10s %-12s %5d %9s %7d\n", of.name, clock(time.UnixMilli(of.Tick)), board.NumberOf(of.Environment), of.Outcome, c.lock, reported, c.other)
 		}
-		t.printf("    %-48s %5d %9s %7d\n", "together", sum.lock, "", sum.other)
+		t.printf("    %-48s %5d %9s %7d\n", "total", sum.lock, "", sum.other)
 		all.add(sum)
 	}
 	if rest := calls - all.lock - all.other; rest > 0 {

@@ -22,7 +22,7 @@ func at(seconds int) time.Time { return noon.Add(time.Duration(seconds) * time.S
 
 func tick(n int) time.Time { return noon.Add(-time.Hour).Add(time.Duration(n) * 5 * time.Minute) }
 
-// ran is the run of tick n under token 100 + n, in a process of its own.
+// ran returns a run of tick n with token 100 + n, in a separate process.
 func ran(n int, outcome singleton.Outcome) run {
 	name := map[int]string{1: "T1", 2: "T2"}[n]
 	return run{name: name, Run: board.Run{
@@ -32,7 +32,7 @@ func ran(n int, outcome singleton.Outcome) run {
 	}}
 }
 
-// from has a run take the lock over.
+// from marks r as a takeover from victim.
 func (r run) from(victim run) run {
 	r.Result.Takeover = &singleton.Takeover{Token: victim.Token, Tick: time.UnixMilli(victim.Tick)}
 	return r
@@ -63,7 +63,8 @@ func goodOrders() sweeperResult {
 		},
 		jobResult: jobResult{
 			job: "job", lock: control.State{Tick: tick(2)},
-			runs: []run{lost, ran(2, singleton.Completed).from(lost), retry},
+			steps: []stepResult{{"freeze", []delivery{{"T1", 1}, {"T2", 1}, {"T1", 2}}}},
+			runs:  []run{lost, ran(2, singleton.Completed).from(lost), retry},
 			calls: []endpoint.Call{
 				{Sent: at(1), Caller: "T1", OnLock: true},
 				{Sent: at(9), Caller: "T1"},
@@ -87,20 +88,19 @@ func printed(e result) (text string, ok bool) {
 	return out.String(), ok
 }
 
-func TestAGoodHistoryPassesAllChecks(t *testing.T) {
+func TestVerdictAcceptsCorrectOrders(t *testing.T) {
 	report, ok := printed(goodOrders())
 	if !ok || !strings.HasSuffix(report, "\nverdict: ok\n") {
 		t.Errorf("got:\n%s", report)
 	}
-	for _, want := range []string{"b by token 101 (T1) at", "orders that were due: 3, closed exactly once: 3", "1 more that belong to no run"} {
+	for _, want := range []string{" lost, completed, superseded\n", "b (token 101)", "3 of 3", "1 more that belong to no run"} {
 		if !strings.Contains(report, want) {
 			t.Errorf("%q is missing in:\n%s", want, report)
 		}
 	}
 }
 
-// Each makes one thing wrong, which the verdict must name.
-func TestWrongOrdersAreFound(t *testing.T) {
+func TestVerdictRejectsWrongOrders(t *testing.T) {
 	for name, test := range map[string]struct {
 		change func(e *sweeperResult)
 		want   []string
@@ -133,11 +133,11 @@ func TestWrongOrdersAreFound(t *testing.T) {
 		"closed too soon": {func(e *sweeperResult) { e.orders["young"] = order("closed", change(102, at(9))) }, []string{"young was not due and is closed: by token 102 (T2)"}},
 		"wrong tick": {
 			func(e *sweeperResult) { e.lock.Tick = tick(1) },
-			[]string{"the lock's item says that tick 11:05:00 was completed last, and the newest completed run is of 11:10:00"},
+			[]string{"tick 11:05:00 as completed, but the latest completed run had tick 11:10:00"},
 		},
-		"no tick":         {func(e *sweeperResult) { e.lock.Tick = time.Time{} }, []string{"that tick (none) was completed last"}},
+		"no tick":         {func(e *sweeperResult) { e.lock.Tick = time.Time{} }, []string{"tick (none)"}},
 		"still held":      {func(e *sweeperResult) { e.lock.Exists, e.lock.Owner = true, "x" }, []string{"the lock is still held"}},
-		"nothing refused": {func(e *sweeperResult) { e.runs[0].Marks = nil }, []string{"no stale write was refused"}},
+		"nothing refused": {func(e *sweeperResult) { e.runs[0].Marks = nil }, []string{"no stale write was rejected"}},
 		"other outcome":   {func(e *sweeperResult) { e.runs[0].Outcome = "failed" }, []string{"the frozen run (T1): ended failed, expected lost"}},
 		"killed": {
 			func(e *sweeperResult) { e.runs[1].Result, e.runs[1].Outcome = nil, board.Killed },
@@ -180,7 +180,7 @@ func TestWrongOrdersAreFound(t *testing.T) {
 	}
 }
 
-func TestEitherOfTwoDeliveriesMayWin(t *testing.T) {
+func TestCheckOutcomesIgnoresOrder(t *testing.T) {
 	for _, order := range [][]string{{"completed", "duplicate"}, {"duplicate", "completed"}, {"completed", "completed"}} {
 		e := goodOrders()
 		e.runs[0].Outcome, e.runs[1].Outcome = order[0], order[1]
@@ -194,7 +194,7 @@ func TestEitherOfTwoDeliveriesMayWin(t *testing.T) {
 }
 
 // One process runs T1 and then its retry.
-func TestARequestBelongsToTheRunThatItsSenderHadBegun(t *testing.T) {
+func TestCostOfSeparatesRunsOfOneProcess(t *testing.T) {
 	e := goodOrders()
 	for i, want := range []cost{{lock: 1, other: 1}, {}, {lock: 1}} {
 		if got := e.costOf(e.runs[i]); got != want {

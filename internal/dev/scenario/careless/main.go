@@ -1,10 +1,8 @@
-// It is built as functions are, and otherwise not there: `solotick up` is to find no such job
-// in this repository.
+// The build tag hides this job from `solotick up`.
 //go:build demo
 
-// Command careless is a job that closes orders as one would do it without fencing: it looks
-// whether an order is still placed, and then writes. The scenario runs it in the place of
-// order-sweeper to see its checks fail; it is no example.
+// Command careless closes orders with an unfenced read and write. The demo substitutes it for
+// order-sweeper to prove that its checks can fail. Do not copy it.
 //
 // It reads SOLOTICK_ORDERS_TABLE, the table with the orders.
 package main
@@ -25,8 +23,7 @@ import (
 
 func main() {
 	s := sweeper{db: solotick.DynamoDB(), table: solotick.Table("SOLOTICK_ORDERS_TABLE", "with the orders"), logger: solotick.Logger()}
-	// Without a schedule it runs only where somebody asks for it. The scenario gives it
-	// the numbers of order-sweeper, the name too.
+	// The demo overrides the name and settings with those of order-sweeper.
 	solotick.Start(job.Spec{Name: "careless"}, s.sweep)
 }
 
@@ -45,7 +42,7 @@ func (s sweeper) sweep(ctx context.Context, run *solotick.Run) error {
 			":placed": orders.Text(orders.Placed), ":before": orders.Number(run.Tick.Add(-30 * time.Minute).UnixMilli()),
 		},
 	})
-	// Code without fencing knows nothing of a lease that ends, and goes on.
+	// Ignore the loss of the lease.
 	ctx = context.WithoutCancel(ctx)
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
@@ -61,8 +58,7 @@ func (s sweeper) sweep(ctx context.Context, run *solotick.Run) error {
 	return nil
 }
 
-// close looks and writes. Between the two anything may happen, also a takeover by another
-// run that does the same.
+// close has a deliberate race: another run can take over between the read and the write.
 func (s sweeper) close(ctx context.Context, token int64, id types.AttributeValue) error {
 	key := map[string]types.AttributeValue{orders.AttrID: id}
 	found, err := s.db.GetItem(ctx, &dynamodb.GetItemInput{TableName: aws.String(s.table), Key: key, ConsistentRead: aws.Bool(true)})
