@@ -12,6 +12,10 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
+// panicNotice is part of the line that the Go runtime logs as it exits after a panic. The line
+// can arrive before or after the response.
+const panicNotice = "resulted in a panic"
+
 // logPrinter prints a function's log.
 type logPrinter struct {
 	out io.Writer
@@ -25,7 +29,7 @@ func (p *logPrinter) observe(e lambda.Event) {
 	switch e.Kind {
 	case lambda.EventLog:
 		line, _ := logline.Read(e.Line)
-		mayBeError := line.Result == nil && strings.Contains(e.Line, "errorMessage")
+		mayBeError := line.Result == nil && (strings.Contains(e.Line, "errorMessage") || strings.Contains(e.Line, panicNotice))
 		if !mayBeError {
 			p.flush(nil)
 		}
@@ -63,6 +67,8 @@ func repeats(raw string, line logline.Line, response lambda.Result) bool {
 	switch result := line.Result; {
 	case response.FunctionError == "":
 		return result != nil && result.Outcome != "" && result.Outcome == outcomeOf(response)
+	case result != nil && result.Stack != "":
+		return strings.HasSuffix(result.Error, response.ErrorMessage)
 	case result != nil:
 		return result.Error != "" && strings.Contains(response.ErrorMessage, result.Error)
 	default:
