@@ -28,9 +28,17 @@ help:
 	@$(call section,Other,$(filter-out $(EVERYDAY) $(DEPLOYMENT) $(CHECKS),$(TARGETS)))
 
 .PHONY: demo
-demo: functions-local ## watch real function processes run a scheduled job alone (ARGS=--without-fencing: see it go wrong)
+demo: functions-local ## inject failures into three real jobs and check their data (ARGS=--trace, ARGS=--without-fencing)
+	@echo 'Building the CLI'
 	@go build -o dist/solotick ./cmd/solotick
 	@dist/solotick up --scenario --functions dist/local $(ARGS)
+
+# `solotick new` finds this clone through the source paths in the binary.
+.PHONY: install
+install: ## install the solotick CLI into Go's bin directory
+	go install -trimpath=false ./cmd/solotick
+	@binary=$$(go list -f '{{.Target}}' ./cmd/solotick); echo "Installed $$binary"; \
+	[ "$$(command -v solotick)" -ef "$$binary" ] || echo "To use it, run: export PATH=\"$${binary%/*}:\$$PATH\""
 
 # With a short lease, a slow network and small pages there is something to see.
 SPEED ?= 30
@@ -41,7 +49,8 @@ up: ## run the sample jobs with the web UI (SPEED=1 for real time)
 
 .PHONY: functions-local
 functions-local: ## build the sample and demo functions for local use
-	@for job in $(JOBS); do go build -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
+	@echo 'The first build compiles the AWS SDK and can take a few minutes.'
+	@for job in $(JOBS); do echo "Building $$job"; go build -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
 	@go build -tags demo -o dist/local/careless/bootstrap ./internal/dev/scenario/careless
 
 # Many tests wait, so twice as many packages as there are processors are tested at a time.
@@ -203,20 +212,28 @@ e2e: node_modules ## deploy the stack to an AWS emulator and test it (needs Node
 e2e-cdk: node_modules ## bootstrap, deploy, update and destroy with the CDK CLI on the emulator
 	AUTH=true .ci/with-ministack go -C infra test -tags e2e_cdk -count=1 -v $(ARGS) ./e2e
 
+.PHONY: test-quickstart
+test-quickstart: ## run the README's commands in a fresh clone, including make demo and make test; needs Node
+	$(QUIET_NODE) go test -tags starter -count=1 -timeout 40m -v -run '^TestQuickStart$$' $(ARGS) ./internal/dev/starter
+
 .PHONY: test-starter
-test-starter: ## follow the README from installation to deployment on the emulator
-	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 15m -v $(ARGS) ./internal/dev/starter
+test-starter: ## install a simulated release, create a project and deploy it to the AWS emulator; needs Node
+	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 15m -v -run '^TestPublishedRelease$$' $(ARGS) ./internal/dev/starter
 
 # In parallel, because these tests mostly wait. What does not depend on the endpoint
 # runs once. The history of a lock that broke a promise is kept in build.
 KEEP := -artifacts -outputdir '$(CURDIR)/build'
 INTEGRATION := go -C integration test -tags integration -count=1 -timeout 5m -parallel 8 $(KEEP) $(ARGS) .
 .PHONY: integration
-integration: ## real processes, sockets and time, on three DynamoDBs: in memory, dynoxide and ministack, which are installed where absent (Rust, Python)
+integration: ## test real processes against DYNAMODB_ENDPOINT or, by default, three emulators (needs Rust and Python)
 	@mkdir -p build
+ifdef DYNAMODB_ENDPOINT
+	$(INTEGRATION) -skip '^TestInit|^TestModule'
+else
 	env -u DYNAMODB_ENDPOINT -u DYNAMODB_IMPLEMENTATION $(INTEGRATION)
 	.ci/with-dynoxide $(INTEGRATION) -skip '^TestInit|^TestModule'
 	.ci/with-ministack $(INTEGRATION) -skip '^TestInit|^TestModule'
+endif
 
 .PHONY: integration-dynamodb-local
 integration-dynamodb-local: ## the same on Amazon's DynamoDB Local, in Docker (not run by us; its own terms apply)

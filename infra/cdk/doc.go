@@ -1,4 +1,4 @@
-// Package cdk has the constructs that deploy singleton jobs, for any CDK app:
+// Package cdk has the constructs that deploy singleton jobs, for CDK apps in Go:
 //
 //   - [NewLockTable] makes the table that holds the locks, or takes one that
 //     exists ([LockTableFromName]).

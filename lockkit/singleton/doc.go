@@ -95,7 +95,8 @@
 //   - Not exactly once for what is outside the transaction of a Commit or
 //     Checkpoint: a mail, a call, a write of its own. A crash after such an effect
 //     and before the tick is completed repeats it. Make it repeatable, or let it
-//     carry [Run.ConditionCheck] or [Run.Token], or a key made of the tick.
+//     carry [Run.ConditionCheck] or [Run.Token]. Build an idempotency key from the
+//     item's ID and its own due time, not from the tick: a later tick repeats failed work.
 //   - Not that two runs never overlap. A process that is paused for longer than its
 //     lease wakes up beside its successor, and no ctx can end a write that is under
 //     way. Only fencing makes that harmless: fence your writes.

@@ -1,5 +1,5 @@
-// Package dynamojson is DynamoDB's JSON for items: what its requests and answers are
-// written in. The SDK for Go writes and reads it too, and keeps that to itself.
+// Package dynamojson represents items in DynamoDB's JSON wire format and converts them to
+// and from the SDK's types.
 package dynamojson
 
 import (
