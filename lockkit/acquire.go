@@ -76,13 +76,13 @@ func (t *LockTable) acquire(ctx context.Context, op Operation, name string, leas
 		err = a.wait(ctx)
 	}
 	if a.got == nil && a.unresolved {
-		a.giveBack(ctx)
+		a.releaseUnconfirmed(ctx)
 	}
 	benign := err != nil && (refusedByExtension(err) || errors.Is(err, ErrHeld) || ctx.Err() != nil)
 	err = a.wrap(ctx, err)
 	t.traceEnd(ctx, TraceEnd{Operation: op, Lock: name, Err: err, Benign: benign, Lease: a.got})
 	if a.got != nil && a.got.former != nil {
-		t.log(ctx, name, &event{id: eventLockTakenOver, lease: a.got, holder: a.label})
+		t.log(ctx, name, eventLockTakenOver, "token", a.got.token, "holder", a.label, "former_holder", a.got.former.Holder, "former_token", a.got.former.Token)
 	}
 	return a.got, err
 }
@@ -126,14 +126,14 @@ func (a *acquisition) wait(ctx context.Context) error {
 			if !a.keepTrying || !IsTransient(err) || !a.t.clock.sleep(ctx, min(a.lease/3, time.Second)) {
 				return err
 			}
-			err = a.look(ctx)
+			err = a.poll(ctx)
 		case !a.seen.held():
 			err = a.write(ctx, false)
 		default:
 			if p == nil {
 				p = newPolling(a.t.cfg.interval, a.t.clock.random)
 			}
-			err = a.follow(ctx, p)
+			err = a.awaitHolder(ctx, p)
 		}
 	}
 	return err
@@ -144,16 +144,17 @@ func (a *acquisition) wait(ctx context.Context) error {
 // come again and again cost no refused writes.
 func (a *acquisition) start(ctx context.Context) error {
 	now := a.t.clock.now()
-	known := a.t.memory.get(a.name, a.lease, now.mono, &a.seen)
+	var known bool
+	a.seen, known = a.t.cache.get(a.name, a.lease, now.mono)
 	if known && now.mono < a.seen.due(&a.t.cfg, now) {
-		return a.look(ctx)
+		return a.poll(ctx)
 	}
 	return a.write(ctx, known)
 }
 
-// follow decides what to do about the holder that was just seen: to give up, or to wait
+// awaitHolder decides what to do about the holder that was just seen: to give up, or to wait
 // for the next look or for the takeover, whichever comes first.
-func (a *acquisition) follow(ctx context.Context, p *polling) error {
+func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	now := a.t.clock.now()
 	own := leaseOf(ctx, a.seen.owner)
 	alive := p.observe(&a.seen.record, now) || own != nil
@@ -193,11 +194,11 @@ func (a *acquisition) follow(ctx context.Context, p *polling) error {
 	if takeover {
 		return a.write(ctx, true)
 	}
-	return a.look(ctx)
+	return a.poll(ctx)
 }
 
-// look reads the item, and takes a lock that is free.
-func (a *acquisition) look(ctx context.Context) error {
+// poll reads the item, and takes a lock that is free.
+func (a *acquisition) poll(ctx context.Context) error {
 	err := a.read(ctx)
 	if err != nil || a.got != nil || a.seen.held() {
 		return err
@@ -206,15 +207,15 @@ func (a *acquisition) look(ctx context.Context) error {
 }
 
 func (a *acquisition) read(ctx context.Context) error {
-	var tries tries
+	var retrier retrier
 	for {
 		out, err := a.t.get(ctx, a.name, a.timeout(), a.requests)
 		if err == nil {
 			a.answered(ctx, out.ResultMetadata, nil)
-			return a.judge(ctx, out.Item)
+			return a.evaluate(ctx, out.Item)
 		}
 		a.answered(ctx, middleware.Metadata{}, err)
-		if !a.t.again(ctx, &tries, err) {
+		if !retrier.retry(ctx, &a.t.clock, err) {
 			return err
 		}
 	}
@@ -237,7 +238,7 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 		return err
 	}
 	a.versions.add(version, sent)
-	var tries tries
+	var retrier retrier
 	for {
 		out, err := a.t.update(ctx, in, a.timeout(), a.requests)
 		a.unresolved = a.unresolved || ctx.Err() != nil || err != nil && mayBeApplied(err)
@@ -246,7 +247,7 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 			return a.applied(ctx, out.Attributes, version, sent)
 		}
 		a.answered(ctx, middleware.Metadata{}, err)
-		if !a.t.again(ctx, &tries, err) {
+		if !retrier.retry(ctx, &a.t.clock, err) {
 			return a.refused(ctx, err)
 		}
 	}
@@ -262,7 +263,7 @@ func (a *acquisition) refused(ctx context.Context, err error) error {
 	if len(item) == 0 {
 		return a.read(ctx)
 	}
-	return a.judge(ctx, item)
+	return a.evaluate(ctx, item)
 }
 
 // compose makes the write that takes the lock.
@@ -270,7 +271,9 @@ func (a *acquisition) compose(version string, sent moment, takeover bool) (*dyna
 	k := kind{verb: VerbAcquire, noTTL: a.noTTL, until: !a.until.IsZero(), labelled: a.label != ""}
 	owner, ms := attribute.String(a.owner), attribute.Number(firstToken(sent)-1)
 	values := Item{
-		":lkt": lockType, ":lkm": highest, ":lk1": one,
+		":lkt": attribute.String(typeLock),
+		":lkm": attribute.Number(math.MaxInt64),
+		":lk1": attribute.Number(1),
 		":lko": owner,
 		":lkv": attribute.String(version),
 		":lkl": attribute.Number(a.lease.Milliseconds()),
@@ -291,25 +294,17 @@ func (a *acquisition) compose(version string, sent moment, takeover bool) (*dyna
 			k.takeover = takeoverGone // it is not due otherwise
 		}
 	}
-	w := a.about(sent)
+	w := a.newWrite(sent)
 	return a.t.updateItem(k, a.ext, &w, values)
 }
-
-// Values that are always the same. Nobody changes them.
-var (
-	lockSort = attribute.String(sortKey)
-	lockType = attribute.String(typeLock)
-	highest  = attribute.Number(math.MaxInt64)
-	one      = attribute.Number(1)
-)
 
 // firstToken is the token of a lock without one. It comes from the wall clock, so that
 // tokens do not go back when the item was deleted.
 func firstToken(sent moment) int64 { return sent.wall.Milliseconds() + 1 }
 
-// judge decides what an item means that this acquire did not get, in this order:
+// evaluate decides what an item means that this acquire did not get, in this order:
 // its own earlier write, not a lock, refused by the extension, held, free.
-func (a *acquisition) judge(ctx context.Context, item Item) error {
+func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	now := a.t.clock.now().mono
 	if a.onAnswer != nil {
 		a.onAnswer()
@@ -330,14 +325,14 @@ func (a *acquisition) judge(ctx context.Context, item Item) error {
 		return fmt.Errorf("fencing token %d cannot be raised: use a new lock name, and reset what compares tokens", r.token)
 	}
 	if a.ext != nil {
-		if err := a.ext.Refuse(a.about(moment{}), item); err != nil {
+		if err := a.ext.Refuse(a.newWrite(moment{}), item); err != nil {
 			return &extensionError{err}
 		}
 	}
 	if r.held() {
-		a.t.memory.observe(a.name, a.lease, &r, &a.seen, now)
+		a.t.cache.observe(a.name, a.lease, &r, &a.seen, now)
 	} else {
-		a.t.memory.forget(a.name)
+		a.t.cache.forget(a.name)
 		a.seen = observation{r, now}
 	}
 	return nil
@@ -366,21 +361,19 @@ func (a *acquisition) applied(ctx context.Context, old Item, version string, sen
 }
 
 func (a *acquisition) won(ctx context.Context, token int64, version string, sent moment) {
-	a.t.memory.forget(a.name)
+	a.t.cache.forget(a.name)
 	a.got = newLease(a, token, version, sent)
 	if a.ext != nil {
 		a.got.seen = a.item
-		w := a.about(sent)
+		w := a.newWrite(sent)
 		w.Token = token
 		a.ext.Wrote(w, a.item)
 	}
 	a.got.start(ctx)
 }
 
-// about describes a write of the acquire.
-//
-//go:noinline
-func (a *acquisition) about(sent moment) Write {
+// newWrite describes a write of the acquire.
+func (a *acquisition) newWrite(sent moment) Write {
 	return Write{Verb: VerbAcquire, Lock: a.name, Owner: a.owner, Sent: wallTime(sent.wall), Seen: a.item}
 }
 
@@ -392,7 +385,8 @@ func (a *acquisition) timeout() time.Duration { return min(a.lease/3, 3*time.Sec
 // of an acquire that ctx cuts off. A request that the end of ctx itself cut off says
 // nothing about what was in the way, unless it was never sent.
 func (a *acquisition) answered(ctx context.Context, answer middleware.Metadata, err error) {
-	if a.onDate != nil && a.onDate(answer, err) {
+	if date, known := dateOf(answer, err); known && a.onDate != nil {
+		a.onDate(date)
 		a.onDate = nil
 	}
 	if _, refused := refusedBy(err); err == nil || refused || ctx.Err() != nil && canceled(err) && !errors.Is(err, errNoConnection) {
@@ -401,18 +395,18 @@ func (a *acquisition) answered(ctx context.Context, answer middleware.Metadata, 
 	a.failure = err
 }
 
-// giveBackTimeout is how long an acquire that was cancelled, or failed for want of an
+// cleanupTimeout is how long an acquire that was cancelled, or failed for want of an
 // answer, still takes to give back what it may have got.
-const giveBackTimeout = 75 * time.Millisecond
+const cleanupTimeout = 75 * time.Millisecond
 
-// giveBack frees the lock if the acquire that was cut off was applied, once and
+// releaseUnconfirmed frees the lock if the acquire that was cut off was applied, once and
 // without its caller's ctx, so that nobody waits out a lease that nobody has.
 // It is all this process can do: a write that is still on its way is applied later
 // and holds a free lock for one lease.
-func (a *acquisition) giveBack(ctx context.Context) {
-	w := a.about(a.t.clock.now())
+func (a *acquisition) releaseUnconfirmed(ctx context.Context) {
+	w := a.newWrite(a.t.clock.now())
 	if in, err := a.t.updateItem(kind{noTTL: a.noTTL}, nil, &w, Item{":lko": attribute.String(a.owner)}); err == nil {
-		_, _ = a.t.update(context.WithoutCancel(ctx), in, giveBackTimeout, a.requests)
+		_, _ = a.t.update(context.WithoutCancel(ctx), in, cleanupTimeout, a.requests)
 	}
 }
 

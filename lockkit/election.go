@@ -124,7 +124,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 	retries := 0
 	answered := func() {
 		if retries > 0 {
-			e.t.log(ctx, e.name, &event{id: eventContendRecovered, outage: e.t.clock.now().mono - failed, retries: retries})
+			e.t.log(ctx, e.name, eventContendRecovered, "after", e.t.clock.now().mono-failed, "retries", retries)
 			retries = 0
 		}
 	}
@@ -154,7 +154,11 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 			}
 			if retries == 1 || now-told >= reminder {
 				told = now
-				e.t.log(ctx, e.name, &event{id: eventContendFailed, err: err, pause: pause, outage: now - failed, retries: retries})
+				attrs := []any{"error", err, "again_in", pause}
+				if retries > 1 {
+					attrs = append(attrs, "after", now-failed, "retries", retries)
+				}
+				e.t.log(ctx, e.name, eventContendFailed, attrs...)
 			}
 			if e.t.cfg.tracer != nil {
 				e.t.cfg.tracer.TraceContentionRetry(ctx, ContentionRetry{Lock: e.name, Table: e.t.table, Err: err})
@@ -172,12 +176,12 @@ func (e *election) term(ctx context.Context, l *Lease) (over bool, err error) {
 	defer e.release(ctx, l) // whatever panics, or the lease would be renewed for ever
 	end := TermWorkFailed   // what a panic leaves behind
 	defer func() {
-		t.log(ctx, e.name, &event{id: eventNotLeading, lease: l, holder: t.cfg.label, term: end})
+		t.log(ctx, e.name, eventNotLeading, "reason", string(end), "token", l.token, "holder", t.cfg.label)
 		if e.onNotLeading != nil {
 			e.onNotLeading(l, end)
 		}
 	}()
-	t.log(ctx, e.name, &event{id: eventLeading, lease: l, holder: t.cfg.label})
+	t.log(ctx, e.name, eventLeading, "token", l.token, "holder", t.cfg.label)
 	if e.onLeading != nil {
 		e.onLeading(l)
 	}
@@ -188,13 +192,13 @@ func (e *election) term(ctx context.Context, l *Lease) (over bool, err error) {
 	case ctx.Err() != nil:
 		end = TermCancelled
 		if err != nil && !errors.Is(err, ctx.Err()) {
-			t.log(ctx, e.name, &event{id: eventWorkErrorAfterCancel, err: err})
+			t.log(ctx, e.name, eventWorkErrorAfterCancel, "error_type", fmt.Sprintf("%T", err))
 		}
 		return true, ctx.Err()
 	case errors.Is(l.Err(), ErrLeaseLost): // not one that the work has released
 		end = TermLeaseLost
 		if err != nil && !errors.Is(err, context.Canceled) {
-			t.log(ctx, e.name, &event{id: eventWorkErrorAfterLoss, err: err})
+			t.log(ctx, e.name, eventWorkErrorAfterLoss, "error_type", fmt.Sprintf("%T", err))
 		}
 		return false, nil
 	case err != nil:

@@ -45,8 +45,11 @@ func Believes(l *Lease) bool {
 func See(t *LockTable, name, holder string, lease, after time.Duration) {
 	now := t.clock.now().mono + after
 	r := record{owner: rand.Text(), version: rand.Text(), holder: holder, token: now.Milliseconds(), lease: lease}
-	t.memory.observe(name, lease, &r, &observation{}, now)
+	t.cache.observe(name, lease, &r, &observation{}, now)
 }
 
 // Remembers reports whether a LockTable still knows when it first saw a lock as it is.
-func Remembers(t *LockTable, name string) bool { return t.memory.seen[name] != "" }
+func Remembers(t *LockTable, name string) bool { return t.cache.entries[name].owner != "" }
+
+// SetRandom replaces the source of poll jitter.
+func SetRandom(t *LockTable, random func() float64) { t.clock.random = random }

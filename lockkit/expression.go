@@ -1,8 +1,8 @@
 package lockkit
 
 import (
+	"fmt"
 	"strings"
-	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
@@ -31,13 +31,10 @@ const (
 	ifHolder = ifOwner + " AND #lkf = :lkf"
 )
 
-// expression is a write without its values. It is all the same for every write of one
-// kind, so the requests share it. Nobody changes one.
+// expression is a write without its values.
 type expression struct {
-	kind              kind
-	set, remove       string
-	update, condition string // update is set and remove together
-	names             map[string]string
+	set, remove, condition string
+	names                  map[string]string
 }
 
 // kind is what the expression of a write depends on, besides the LockTable's options.
@@ -60,28 +57,8 @@ const (
 	takeoverGone                 // the same, and the holder must itself have said when it is gone
 )
 
-// expressions are the newest that a LockTable has built for each write, which nearly always
-// fit the next one.
-type expressions struct {
-	_      incomparable
-	mu     sync.Mutex
-	newest [VerbTransact][takeoverGone + 1]*expression
-}
-
-// expression returns that of a kind of write.
 func (t *LockTable) expression(k kind) *expression {
-	t.expressions.mu.Lock()
-	e := t.expressions.newest[k.verb][k.takeover]
-	if e == nil || e.kind != k {
-		e = t.build(k)
-		t.expressions.newest[k.verb][k.takeover] = e
-	}
-	t.expressions.mu.Unlock()
-	return e
-}
-
-func (t *LockTable) build(k kind) *expression {
-	e := &expression{kind: k, remove: removeHolder, names: map[string]string{}}
+	e := &expression{remove: removeHolder, names: map[string]string{}}
 	switch k.verb {
 	case VerbAcquire:
 		e.set, e.remove = setAcquire, ""
@@ -112,8 +89,7 @@ func (t *LockTable) build(k kind) *expression {
 			e.remove = join(e.remove, a.alias)
 		}
 	}
-	e.update = update(e.set, e.remove)
-	text := e.update + e.condition
+	text := e.set + e.remove + e.condition
 	for _, a := range [...][2]string{
 		{"#lkp", t.cfg.partitionKey},
 		{"#lkt", AttrType},
@@ -144,13 +120,7 @@ func ifVersions(n int) string {
 	return ifHolder + " AND #lkv IN (" + placeholders + ")"
 }
 
-func versionPlaceholder(i int) string {
-	if i == 0 {
-		return ":lkc00" // that of nearly every write
-	}
-	const digits = "0123456789"
-	return ":lkc" + digits[i/10:i/10+1] + digits[i%10:i%10+1]
-}
+func versionPlaceholder(i int) string { return fmt.Sprintf(":lkc%02d", i) }
 
 func join(list string, more ...string) string {
 	if list != "" {
@@ -172,15 +142,14 @@ func update(set, remove string) string {
 
 // updateItem makes the request of a write: the expression of its kind, with what the
 // extension adds, and its values.
-func (t *LockTable) updateItem(k kind, ext partner, w *Write, values Item) (*dynamodb.UpdateItemInput, error) {
+func (t *LockTable) updateItem(k kind, ext Extension, w *Write, values Item) (*dynamodb.UpdateItemInput, error) {
 	if t.cfg.ttl != "" && !k.noTTL {
 		values[":lke"] = attribute.Number(w.Sent.Add(t.cfg.retention).Unix())
 	}
 	k.extended = ext != nil
 	e := t.expression(k)
 	if ext != nil {
-		var err error
-		if e, err = ext.extend(e, *w, values); err != nil {
+		if err := e.extend(ext.Add(*w), values); err != nil {
 			return nil, err
 		}
 	}
@@ -194,7 +163,7 @@ func (t *LockTable) updateItem(k kind, ext partner, w *Write, values Item) (*dyn
 	return &dynamodb.UpdateItemInput{
 		TableName:                           &t.table,
 		Key:                                 t.key(w.Lock),
-		UpdateExpression:                    &e.update,
+		UpdateExpression:                    new(update(e.set, e.remove)),
 		ConditionExpression:                 &e.condition,
 		ExpressionAttributeNames:            e.names,
 		ExpressionAttributeValues:           values,

@@ -126,33 +126,18 @@ func (NoExtension) Landed(w Write, item Item) bool {
 	return err == nil && r.exists && !r.held() && r.token == w.Token
 }
 
-// partner is an extension as the writes of a lease see it. Only [Extend] makes one, so that
-// a program without an extension does not carry what it takes to add to a write.
-type partner interface {
-	Extension
-	extend(e *expression, w Write, values Item) (*expression, error)
-}
-
-type extended struct{ Extension }
-
-// extend returns an expression with what the extension adds to this write, whose values go
-// to the others.
-func (x extended) extend(e *expression, w Write, values Item) (*expression, error) {
-	add := x.Add(w)
+// extend merges an extension's addition into a write's expression and values.
+func (e *expression) extend(add Addition, values Item) error {
 	if err := add.check(); err != nil {
-		return nil, err
+		return err
 	}
-	with := &expression{
-		update:    update(join(e.set, add.Set...), join(e.remove, add.Remove...)),
-		condition: e.condition,
-		names:     maps.Clone(e.names),
-	}
-	maps.Copy(with.names, add.Names)
+	e.set, e.remove = join(e.set, add.Set...), join(e.remove, add.Remove...)
+	maps.Copy(e.names, add.Names)
 	maps.Copy(values, add.Values)
 	if add.Condition != "" {
-		with.condition = "(" + e.condition + ") AND (" + add.Condition + ")"
+		e.condition = "(" + e.condition + ") AND (" + add.Condition + ")"
 	}
-	return with, nil
+	return nil
 }
 
 // extensionError marks an extension's own error: it is an outcome, and no failure.

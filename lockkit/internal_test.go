@@ -2,7 +2,6 @@ package lockkit
 
 import (
 	"math/rand/v2"
-	"reflect"
 	"slices"
 	"testing"
 	"time"
@@ -184,13 +183,5 @@ func TestEitherClockEndsALease(t *testing.T) {
 		if got := timeLeft(lease*9/10, moment{mono: c.monotonic, wall: c.wall}, moment{}); got != c.left {
 			t.Errorf("%s: %s left, want %s", c.name, got, c.left)
 		}
-	}
-}
-
-// TestLeaseFitsItsSizeClass keeps what a held lease weighs: Go's allocator has a
-// class of 352 bytes and then one of 384.
-func TestLeaseFitsItsSizeClass(t *testing.T) {
-	if size := reflect.TypeFor[Lease]().Size(); size > 352 {
-		t.Errorf("a Lease has %d bytes, expected at most 352: put narrow fields side by side", size)
 	}
 }

@@ -58,13 +58,8 @@ func reserved() []string {
 	}
 }
 
-// incomparable is for a struct that nobody compares. The compiler makes a comparison for
-// every other one, which each program would carry.
-type incomparable [0]func()
-
 // record is a lock item, decoded. The zero value is a lock without an item.
 type record struct {
-	_       incomparable
 	exists  bool
 	owner   string // "" while the lock is free
 	version string
@@ -170,8 +165,6 @@ func stamp(v types.AttributeValue, owner string) time.Duration {
 }
 
 // stampValue is what stamp reads.
-//
-//go:noinline
 func stampValue(owner, ms types.AttributeValue) types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: Item{"owner": owner, "ms": ms}}
 }

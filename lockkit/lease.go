@@ -24,32 +24,33 @@ type Lease struct {
 	token       int64
 	duration    time.Duration
 	former      *Former         // whom it was taken over from; nil: nobody
-	ext         partner         // nil: none
+	ext         Extension       // nil: none
 	until       time.Duration   // of Until, since 1970; 0: none
+	noTTL       bool            // the item must not expire
 	acquired    context.Context // of the acquire, without its end: what logs and links name
 	requests    *atomic.Int64   // of CountRequests; nil: nobody counts
 
-	writeSlot slot // held by whoever sends a write of this lease, so that no two overlap
+	writeSlot slot          // held by whoever sends a write of this lease, so that no two overlap
+	queue     slot          // held by the transaction that is next in line for writeSlot
+	done      chan struct{} // closed when the lease ends
 
-	mu       sync.Mutex    // never held across I/O
-	done     chan struct{} // closed when the lease ends; made for the first who asks
-	queue    slot          // held by the transaction whose turn it is; made for the first
-	versions versions
-	sent     moment // first send of the newest version known to be on the item
-	seen     Item   // newest item returned, with an extension only
-	failure  error  // of the newest renewal, if it failed
+	mu       sync.Mutex // never held across I/O
+	sent     moment     // first send of the newest version known to be on the item
+	failure  error      // of the newest renewal, if it failed
 	ended    *EndedError
 	carriers map[*carried]struct{} // whose contexts end with the lease
-	failures int32                 // renewals failed in a row
+	failures int                   // renewals failed in a row
 
-	noTTL       bool // from the start: the item must not expire
-	releasing   bool // the heartbeat rests
-	released    bool // a release has had its definite answer, releaseErr
-	releaseLost bool // a release was sent and had no answer: it may have been applied
+	releasing     bool          // the heartbeat is suspended
+	timer         jobtime.Timer // of the next renewal, or of the loss signal if that comes first
+	cancelRenewal func()        // ends the newest heartbeat's request
+
+	// Guarded by writeSlot.
+	versions    versions
+	seen        Item // newest item returned, with an extension only
+	released    bool // a release got a definite result, releaseErr
+	releaseLost bool // a release got no response and may have been applied
 	releaseErr  error
-
-	timer  jobtime.Timer // of the next renewal, or of the loss signal if that comes first
-	cancel func()        // ends the newest heartbeat's request
 }
 
 // Former is the holder that a lock was taken over from: it stopped renewing
@@ -65,9 +66,8 @@ func newLease(a *acquisition, token int64, version string, sent moment) *Lease {
 	l := &Lease{
 		t: a.t, name: a.name, owner: a.owner, token: token, duration: a.lease,
 		former: a.former, ext: a.ext, noTTL: a.noTTL, requests: a.requests,
-		writeSlot: make(slot, 1),
-		until:     milliseconds(a.until.UnixMilli()), sent: sent,
-		versions: a.versions[:0], // whose acquire is over
+		writeSlot: make(slot, 1), queue: make(slot, 1), done: make(chan struct{}), carriers: map[*carried]struct{}{},
+		until: milliseconds(a.until.UnixMilli()), sent: sent, cancelRenewal: func() {},
 	}
 	l.versions.add(version, sent)
 	return l
@@ -78,8 +78,8 @@ func (l *Lease) start(ctx context.Context) {
 	l.acquired = context.WithoutCancel(ctx)
 	now := l.t.clock.now()
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.timer = l.t.clock.afterFunc(min(l.untilRenewal(now), l.left(now)), l.heartbeat)
-	l.mu.Unlock()
 }
 
 // Name returns the name of the lock.
@@ -109,18 +109,7 @@ func (l *Lease) Takeover() (former Former, ok bool) {
 // lease that could not be renewed is a local timer: it comes the safety margin
 // before the lease's end, also when DynamoDB cannot be reached. A process that
 // was suspended may be told late; Err is exact.
-func (l *Lease) Done() <-chan struct{} {
-	l.mu.Lock()
-	if l.done == nil {
-		l.done = make(chan struct{})
-		if l.ended != nil {
-			close(l.done)
-		}
-	}
-	done := l.done
-	l.mu.Unlock()
-	return done
-}
+func (l *Lease) Done() <-chan struct{} { return l.done }
 
 // Err returns nil while the lease is held, and the [EndedError] afterwards. It
 // reads this process's clocks, sends nothing, and is old when it returns: only a
@@ -135,16 +124,21 @@ func (l *Lease) Err() error {
 // check ends a lease whose time is over by either clock, and returns why the
 // lease has ended, or nil.
 func (l *Lease) check(now moment) *EndedError {
-	l.mu.Lock()
-	ended, over := l.ended, l.left(now) <= 0
-	l.mu.Unlock()
-	if ended == nil && over {
-		return l.expired(now)
+	ended, first := l.expire(now)
+	if first {
+		l.report(ended)
 	}
 	return ended
 }
 
-// left is how long until the loss signal. Callers hold mu.
+// remaining returns the time until the loss signal.
+func (l *Lease) remaining(now moment) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.left(now)
+}
+
+// left is remaining for callers that hold mu.
 func (l *Lease) left(now moment) time.Duration {
 	left := timeLeft(l.duration-l.margin(), now, l.sent)
 	if l.until != 0 {
@@ -165,8 +159,13 @@ func (l *Lease) margin() time.Duration {
 	return time.Duration(l.t.cfg.margin * float64(l.duration))
 }
 
-func (l *Lease) expired(now moment) *EndedError {
+// expire is the part of check that holds mu.
+func (l *Lease) expire(now moment) (ended *EndedError, first bool) {
 	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.ended != nil || l.left(now) > 0 {
+		return l.ended, false
+	}
 	mono, wall := now.since(l.sent)
 	detail := "the last renewal that succeeded was sent " + mono.Round(time.Millisecond).String() + " ago"
 	if l.until != 0 && now.wall >= l.until-l.margin() {
@@ -174,42 +173,43 @@ func (l *Lease) expired(now moment) *EndedError {
 	} else if wall > mono+l.margin() {
 		detail = "the wall clock has moved further than the monotonic one: this machine was suspended, or its clock was set"
 	}
-	failure := l.failure
-	l.mu.Unlock()
-	return l.end(ReasonExpired, detail, failure)
+	return l.endLocked(ReasonExpired, detail, l.failure)
 }
 
 // end ends the lease once; later calls return the first reason.
 func (l *Lease) end(reason Reason, detail string, err error) *EndedError {
 	l.mu.Lock()
-	if ended := l.ended; ended != nil {
-		l.mu.Unlock()
-		return ended
-	}
-	ended := &EndedError{Lock: l.name, Table: l.t.table, Token: l.token, Reason: reason, Detail: detail, Err: err}
-	l.ended = ended
-	carriers, cancel := l.carriers, l.cancel
-	l.carriers = nil
-	l.timer.Stop()
-	if l.done != nil {
-		close(l.done)
-	}
+	ended, first := l.endLocked(reason, detail, err)
 	l.mu.Unlock()
-	if cancel != nil {
-		cancel()
-	}
-	for c := range carriers {
-		c.cancel(ended)
-	}
-	if reason != ReasonReleased {
+	if first && reason != ReasonReleased {
 		l.report(ended)
 	}
 	return ended
 }
 
-// report tells the log and the tracer of a loss.
+// endLocked stops the heartbeat and cancels the lease's contexts. Callers hold mu.
+func (l *Lease) endLocked(reason Reason, detail string, err error) (ended *EndedError, first bool) {
+	if l.ended != nil {
+		return l.ended, false
+	}
+	l.ended = &EndedError{Lock: l.name, Table: l.t.table, Token: l.token, Reason: reason, Detail: detail, Err: err}
+	l.timer.Stop()
+	close(l.done)
+	l.cancelRenewal()
+	for c := range l.carriers {
+		c.cancel(l.ended)
+	}
+	clear(l.carriers)
+	return l.ended, true
+}
+
+// report logs and traces a lost lease. It calls user code, so callers must not hold mu.
 func (l *Lease) report(ended *EndedError) {
-	l.t.log(l.acquired, l.name, &event{id: eventLeaseLost, ended: ended})
+	attrs := []any{"reason", string(ended.Reason), "detail", ended.Detail, "token", ended.Token}
+	if ended.Err != nil {
+		attrs = append(attrs, "error", ended.Err)
+	}
+	l.t.log(l.acquired, l.name, eventLeaseLost, attrs...)
 	if l.t.cfg.tracer != nil {
 		l.t.cfg.tracer.TraceLoss(l.acquired, Loss{Lock: l.name, Table: l.t.table, Reason: ended.Reason})
 	}
@@ -224,18 +224,12 @@ func (l *Lease) Context(parent context.Context) (ctx context.Context, cancel con
 	c.outer, _ = parent.Value(leaseKey{}).(*carried)
 	ctx, c.cancel = context.WithCancelCause(context.WithValue(parent, leaseKey{}, c))
 	l.mu.Lock()
-	ended := l.ended
-	if ended == nil {
-		if l.carriers == nil {
-			l.carriers = map[*carried]struct{}{}
-		}
-		l.carriers[c] = struct{}{}
-	}
-	l.mu.Unlock()
-	if ended != nil {
-		c.cancel(ended)
+	defer l.mu.Unlock()
+	if l.ended != nil {
+		c.cancel(l.ended)
 		return ctx, c.forget // there is nothing to free
 	}
+	l.carriers[c] = struct{}{}
 	live := context.AfterFunc(parent, c.forget) // not of ctx, whose end by the lease would start a goroutine
 	return ctx, func() {
 		live()
@@ -298,8 +292,8 @@ type carried struct {
 // forget has the end of the lease leave the context alone.
 func (c *carried) forget() {
 	c.lease.mu.Lock()
+	defer c.lease.mu.Unlock()
 	delete(c.lease.carriers, c)
-	c.lease.mu.Unlock()
 }
 
 // leaseOf returns the live lease of an owner that ctx carries, innermost or not; nil

@@ -16,7 +16,7 @@ type AcquireOption func(*acquireOptions)
 
 // acquireOptions are what one acquire was asked for besides its lock and lease.
 type acquireOptions struct {
-	ext      partner // nil: none
+	ext      Extension // nil: none
 	noTTL    bool
 	until    time.Time     // when this process is certainly gone; zero: it does not say
 	label    string        // "": none
@@ -27,9 +27,8 @@ type acquireOptions struct {
 	giveUpOnSchedule bool
 	onHeld           func(context.Context, Sighting) bool // nil: nobody asks
 	lookEarly        func(Sighting) time.Duration         // nil: nobody asks, or it has been asked
-	// onDate reports whether the answer to a request had a date. nil: nobody asks, or it has been told
-	onDate   func(middleware.Metadata, error) bool
-	onAnswer func() // of an election, at each answer of DynamoDB; nil: nobody asks
+	onDate           func(time.Time)                      // nil after its only call
+	onAnswer         func()                               // of an election, at each answer of DynamoDB; nil: nobody asks
 }
 
 // GiveUpWhenAlive makes Acquire return a [HeldError] with Alive set as soon as a
@@ -50,13 +49,7 @@ func GiveUpOnSchedule() AcquireOption {
 }
 
 // Extend has ext take part in every write of the lease.
-func Extend(ext Extension) AcquireOption {
-	return func(o *acquireOptions) {
-		if o.ext = nil; ext != nil {
-			o.ext = extended{ext}
-		}
-	}
-}
+func Extend(ext Extension) AcquireOption { return func(o *acquireOptions) { o.ext = ext } }
 
 // WithoutTTL makes the writes of this lease remove the attribute of [WithTTL]
 // instead of setting it, for an item that must not go away.
@@ -127,15 +120,7 @@ func LookEarly(soon func(s Sighting) time.Duration) AcquireOption {
 // extension or by [OnHeld] either, on the goroutine of the acquire, and never where
 // answers have no Date. It must not block.
 func OnDate(told func(date time.Time)) AcquireOption {
-	return func(o *acquireOptions) {
-		o.onDate = func(answer middleware.Metadata, err error) (known bool) {
-			date, known := dateOf(answer, err)
-			if known && told != nil {
-				told(date)
-			}
-			return known
-		}
-	}
+	return func(o *acquireOptions) { o.onDate = told }
 }
 
 // dateOf returns the Date of an answer, whether it is a refusal or not.

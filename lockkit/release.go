@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"time"
-
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 )
 
 // Release gives the lock back. It stops the heartbeat and waits for it first,
@@ -29,42 +27,35 @@ func (l *Lease) Release(ctx context.Context) error {
 	if deadline, ok := ctx.Deadline(); ok && ctx.Err() == nil && time.Until(deadline) > 0 {
 		timeout = min(timeout, time.Until(deadline))
 	}
-	ctx, deadline := context.WithoutCancel(ctx), time.Now().Add(timeout)
+	ctx = context.WithoutCancel(ctx)
+	bounded, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
+	defer cancel()
 
 	l.stopHeartbeat() // before the write slot, to get a renewal under way out of it
-	if err := l.takeWriteSlotBy(ctx, deadline); err != nil {
+	if err := l.writeSlot.take(bounded); err != nil {
 		// A transaction of this lease hangs in the slot. The holder is done all the
 		// same, and nothing renews the lease any more.
 		return l.unreleased(ctx, err)
 	}
 	defer l.writeSlot.free()
 	l.stopHeartbeat() // another release may have let it go on
-	l.mu.Lock()
-	released, err, ended := l.released, l.releaseErr, l.ended
-	l.mu.Unlock()
-	switch {
-	case released:
-		return err
+	switch ended := l.endedError(); {
+	case l.released:
+		return l.releaseErr
 	case ended != nil && ended.Reason != ReasonExpired && ended.Reason != ReasonReleased:
 		return ended // not ours any more: nothing to give back
 	}
-	traced := l.t.traceStart(ctx, TraceStart{Operation: OpRelease, Lock: l.name})
-	result, err := l.sendRelease(traced, timeout, deadline)
-	l.t.traceEnd(traced, TraceEnd{Operation: OpRelease, Lock: l.name, Err: err, Benign: result == releaseRefused})
+	traced := l.t.traceStart(bounded, TraceStart{Operation: OpRelease, Lock: l.name})
+	result, err := l.sendRelease(traced, max(timeout/3, 100*time.Millisecond))
+	l.t.traceEnd(context.WithoutCancel(traced), TraceEnd{Operation: OpRelease, Lock: l.name, Err: err, Benign: result == releaseRefused})
 	switch result {
 	case releaseUnanswered:
 		return l.unreleased(ctx, err)
 	case releaseRefused:
-		l.mu.Lock()
-		l.releasing = false
-		now := l.t.clock.now()
-		l.schedule(now, l.untilRenewal(now))
-		l.mu.Unlock()
+		l.resumeHeartbeat()
 	default:
 		_ = l.end(ReasonReleased, "", nil)
-		l.mu.Lock()
 		l.released, l.releaseErr = true, err
-		l.mu.Unlock()
 	}
 	return l.wrap("release", err)
 }
@@ -72,31 +63,37 @@ func (l *Lease) Release(ctx context.Context) error {
 // unreleased ends a lease whose release had no answer.
 func (l *Lease) unreleased(ctx context.Context, err error) error {
 	_ = l.end(ReasonReleased, "", nil)
-	l.t.log(ctx, l.name, &event{id: eventReleaseFailed, lease: l, err: err})
+	l.t.log(ctx, l.name, eventReleaseFailed, "error", err, "token", l.token)
 	return l.wrap("release", fmt.Errorf("the lock is free once its lease is over: %w", err))
 }
 
-// stopHeartbeat also ends the request of one that is running.
+// stopHeartbeat suspends the heartbeat and cancels its request in flight.
 func (l *Lease) stopHeartbeat() {
 	l.mu.Lock()
+	defer l.mu.Unlock()
 	l.releasing = true
-	cancel := l.cancel
-	l.mu.Unlock()
-	if cancel != nil {
-		cancel()
-	}
+	l.cancelRenewal()
 }
 
-// takeWriteSlotBy takes the write slot. A free one, which is the rule, needs no timer.
-func (l *Lease) takeWriteSlotBy(ctx context.Context, deadline time.Time) error {
-	select {
-	case l.writeSlot <- struct{}{}:
-		return nil
-	default:
-	}
-	ctx, cancel := context.WithDeadlineCause(ctx, deadline, errTimeout)
-	defer cancel()
-	return l.writeSlot.take(ctx)
+func (l *Lease) resumeHeartbeat() {
+	now := l.t.clock.now()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.releasing = false
+	l.schedule(now, l.untilRenewal(now))
+}
+
+func (l *Lease) isReleasing() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.releasing
+}
+
+// endedError returns why the lease ended, or nil. Unlike Err, it never expires the lease.
+func (l *Lease) endedError() *EndedError {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.ended
 }
 
 // releaseResult is what became of a release.
@@ -108,52 +105,39 @@ const (
 	releaseRefused                  // by the extension
 )
 
-// sendRelease sends the release until it has an answer. The write is the same in every
-// try, so a try that meets an earlier one's success can tell.
-func (l *Lease) sendRelease(ctx context.Context, timeout time.Duration, deadline time.Time) (result releaseResult, err error) {
-	w := l.about(VerbRelease, l.t.clock.now())
+// sendRelease retries the release until it has a definite result or ctx is canceled. Every
+// attempt sends the same write, so a retry can recognize the success of an earlier attempt.
+func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (releaseResult, error) {
+	w := l.newWrite(VerbRelease, l.t.clock.now())
 	in, err := l.compose(&w, "")
 	if err != nil {
 		return releaseUnanswered, err
 	}
-	each := max(timeout/3, 100*time.Millisecond)
-	result, again, err := l.tryRelease(ctx, in, &w, each, deadline)
-	if !again {
-		return result, err
+	for delay := backoff(0); ; {
+		out, err := l.t.update(ctx, in, attemptTimeout, l.requests)
+		if err == nil {
+			l.wrote(&w, out.Attributes)
+			return releaseAnswered, nil
+		}
+		if noTable(err) {
+			return releaseAnswered, l.end(ReasonTableNotFound, "the table is gone", err)
+		}
+		item, refused := refusedBy(err)
+		if refused && len(item) == 0 {
+			item, err = l.t.read(ctx, l.name, readTimeout, l.requests)
+			refused = err == nil
+		}
+		result := releaseUnanswered
+		if refused {
+			result, err = l.resolveRelease(&w, item)
+		} else {
+			l.releaseLost = true
+		}
+		retry := result == releaseUnanswered && (refused || transient(err))
+		if !retry || !delay.wait(ctx, &l.t.clock, time.Second) {
+			return result, err
+		}
 	}
-	ctx, cancel := context.WithDeadlineCause(ctx, deadline, errTimeout) // only further tries need a limit for all
-	defer cancel()
-	for pause := pause(0); again && pause.over(ctx, &l.t.clock, time.Second); {
-		result, again, err = l.tryRelease(ctx, in, &w, each, deadline)
-	}
-	return result, err
-}
-
-// tryRelease sends the release once. again says that it has had no definite answer.
-func (l *Lease) tryRelease(ctx context.Context, in *dynamodb.UpdateItemInput, w *Write, timeout time.Duration, deadline time.Time) (result releaseResult, again bool, err error) {
-	out, err := l.t.update(ctx, in, min(timeout, time.Until(deadline)), l.requests)
-	if err == nil {
-		l.wrote(w, out.Attributes)
-		return releaseAnswered, false, nil
-	}
-	if noTable(err) {
-		return releaseAnswered, false, l.end(ReasonTableNotFound, "the table is gone", err)
-	}
-	item, refused := refusedBy(err)
-	if refused && len(item) == 0 {
-		ctx, cancel := context.WithDeadlineCause(ctx, deadline, errTimeout)
-		defer cancel()
-		item, err = l.t.read(ctx, l.name, readTimeout, l.requests)
-		refused = err == nil
-	}
-	if !refused {
-		l.mu.Lock()
-		l.releaseLost = true
-		l.mu.Unlock()
-		return releaseUnanswered, transient(err), err
-	}
-	result, err = l.resolveRelease(w, item)
-	return result, result == releaseUnanswered, err
 }
 
 // resolveRelease decides what a refused release means from the item in its way.
@@ -183,10 +167,7 @@ func (l *Lease) freedBefore(w *Write, item Item, r *record) bool {
 	if !r.held() && r.token == l.token {
 		return true
 	}
-	now := l.t.clock.now()
-	l.mu.Lock()
-	running := (l.ended == nil || l.ended.Reason == ReasonReleased) && l.left(now) > 0
-	lost := l.releaseLost
-	l.mu.Unlock()
-	return lost && running && r.token > l.token
+	ended := l.endedError()
+	running := (ended == nil || ended.Reason == ReasonReleased) && l.remaining(l.t.clock.now()) > 0
+	return l.releaseLost && running && r.token > l.token
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"runtime"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
@@ -26,7 +25,7 @@ func (l *Lease) Renew(ctx context.Context) error {
 	if ended := l.check(l.t.clock.now()); ended != nil {
 		return ended
 	}
-	if l.countVersions() >= maxCallVersions {
+	if len(l.versions) >= maxCallVersions {
 		return l.wrap("renew", errUnanswered)
 	}
 	ctx = l.t.traceStart(ctx, TraceStart{Operation: OpRenew, Lock: l.name})
@@ -62,14 +61,11 @@ func (l *Lease) schedule(now moment, d time.Duration) {
 // renews it and schedules the next renewal. It holds the write slot for its request, so
 // whoever else has it knows that none is at work.
 func (l *Lease) heartbeat() {
-	growStack()
 	now := l.t.clock.now()
 	if l.check(now) != nil {
 		return
 	}
-	l.mu.Lock()
-	l.schedule(now, l.duration) // the loss signal comes on time, whatever holds this renewal up
-	l.mu.Unlock()
+	l.scheduleExpiry(now)
 
 	l.writeSlot <- struct{}{} // nobody has it for long
 	defer l.writeSlot.free()
@@ -79,71 +75,65 @@ func (l *Lease) heartbeat() {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	l.mu.Lock()
-	if early := l.untilRenewal(now); early > 0 || len(l.versions) >= maxVersions || l.releasing {
-		// Somebody else's renewal came first, or a release is about to; or there is
-		// nothing more to try.
-		if early > 0 {
-			l.schedule(now, early)
-		}
-		l.mu.Unlock()
+	if !l.beginHeartbeat(now, cancel) {
 		return
 	}
-	l.cancel = cancel
-	l.mu.Unlock()
-
 	ctx = l.t.traceStart(ctx, TraceStart{Operation: OpRenew, Lock: l.name, Acquired: l.acquired})
 	err := l.renew(ctx)
-	l.mu.Lock()
-	cut := err != nil && l.releasing
-	l.mu.Unlock()
-	l.t.traceEnd(ctx, TraceEnd{Operation: OpRenew, Lock: l.name, Err: err, Benign: cut || refusedByExtension(err)})
+	interrupted := err != nil && l.isReleasing()
+	l.t.traceEnd(ctx, TraceEnd{Operation: OpRenew, Lock: l.name, Err: err, Benign: interrupted || refusedByExtension(err)})
 	if err == nil {
 		return
 	}
 	if now = l.t.clock.now(); l.check(now) != nil {
 		return
 	}
-	l.mu.Lock()
-	l.failures++
-	l.failure = err
-	pause := renewalPause(l.duration, l.failures)
-	l.schedule(now, pause)
-	l.mu.Unlock()
-	if !cut {
-		l.t.log(l.acquired, l.name, &event{id: eventRenewalFailed, lease: l, err: err, pause: pause})
+	if pause := l.scheduleRetry(now, err); !interrupted {
+		l.t.log(l.acquired, l.name, eventRenewalFailed, "error", err, "again_in", pause, "token", l.token)
 	}
 }
 
-// growStack gives a new goroutine the stack that a call of the SDK needs, about 20 KiB, while
-// there is next to nothing on it. Left to itself the runtime doubles it again and again deep
-// in the SDK's middleware, and moves dozens of frames each time: up to a quarter of a
-// renewal's CPU.
-//
-//go:noinline
-func growStack() {
-	var frame [20 << 10]byte
-	runtime.KeepAlive(&frame)
+// scheduleExpiry makes the loss signal fire on time even if a renewal blocks.
+func (l *Lease) scheduleExpiry(now moment) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.schedule(now, l.duration)
 }
 
-// renewalPause is how long after so many failed renewals in a row to try again: 100 ms,
-// doubling, up to a sixth of the lease.
-func renewalPause(lease time.Duration, failures int32) time.Duration {
-	return min(100*time.Millisecond<<min(failures-1, 20), lease/6)
+// beginHeartbeat reports whether to send a renewal, which cancel can then interrupt.
+func (l *Lease) beginHeartbeat(now moment, cancel func()) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if early := l.untilRenewal(now); early > 0 { // another write has renewed the lease
+		l.schedule(now, early)
+		return false
+	}
+	l.cancelRenewal = cancel
+	return !l.releasing && len(l.versions) < maxVersions
+}
+
+// scheduleRetry records a failed heartbeat and returns the pause before the next attempt:
+// 100 ms, doubling up to a sixth of the lease.
+func (l *Lease) scheduleRetry(now moment, err error) time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.failures++
+	l.failure = err
+	pause := min(100*time.Millisecond<<min(l.failures-1, 20), l.duration/6)
+	l.schedule(now, pause)
+	return pause
 }
 
 // renew sends one renewal and resolves what its answer means. Callers have the write slot.
 func (l *Lease) renew(ctx context.Context) error {
 	version, sent := rand.Text(), l.t.clock.now()
-	w := l.about(VerbRenew, sent)
+	w := l.newWrite(VerbRenew, sent)
 	in, err := l.compose(&w, version)
 	if err != nil {
 		return err
 	}
-	l.mu.Lock()
 	l.versions.add(version, sent)
-	left := l.left(sent)
-	l.mu.Unlock()
+	left := l.remaining(sent)
 	// A call that is never answered must leave time for another.
 	timeout := min(max(left/2, 20*time.Millisecond), left, readTimeout)
 	out, err := l.t.update(ctx, in, timeout, l.requests)
@@ -179,12 +169,10 @@ func (l *Lease) compose(w *Write, version string) (*dynamodb.UpdateItemInput, er
 		k.verb = VerbRenew // a transaction's is one too
 		values[":lkv"], values[":lka"] = attribute.String(version), stampValue(owner, attribute.Number(w.Sent.UnixMilli()))
 	}
-	l.mu.Lock()
 	k.versions = len(l.versions)
 	for i := range l.versions {
 		values[versionPlaceholder(i)] = attribute.String(l.versions[i].id)
 	}
-	l.mu.Unlock()
 	return l.t.updateItem(k, l.ext, w, values)
 }
 
@@ -225,9 +213,7 @@ func (l *Lease) refused(w *Write, item Item) error {
 // ends the lease if it shows anything else.
 func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 	r, err := decode(item)
-	l.mu.Lock()
 	_, known := l.versions.sent(r.version)
-	l.mu.Unlock()
 	switch {
 	case err != nil:
 		return "", l.end(ReasonTakenOver, "the item is not a lock any more: "+err.Error(), nil)
@@ -252,17 +238,17 @@ func (l *Lease) confirm(version string) *EndedError {
 		return ended
 	}
 	l.mu.Lock()
-	ended := l.ended
-	if ended == nil {
-		if sent, _ := l.versions.sent(version); sent.mono > l.sent.mono {
-			l.sent = sent
-		}
-		l.versions.confirm(version)
-		l.failures, l.failure = 0, nil
-		l.schedule(now, l.untilRenewal(now))
+	defer l.mu.Unlock()
+	if l.ended != nil {
+		return l.ended
 	}
-	l.mu.Unlock()
-	return ended
+	if sent, _ := l.versions.sent(version); sent.mono > l.sent.mono {
+		l.sent = sent
+	}
+	l.versions.confirm(version)
+	l.failures, l.failure = 0, nil
+	l.schedule(now, l.untilRenewal(now))
+	return nil
 }
 
 // wrote tells the extension of a write that was applied.
@@ -271,18 +257,13 @@ func (l *Lease) wrote(w *Write, item Item) {
 		return
 	}
 	if item != nil { // a transaction returns none
-		l.mu.Lock()
 		l.seen = item
-		l.mu.Unlock()
 	}
 	l.ext.Wrote(*w, item)
 }
 
-func (l *Lease) about(verb Verb, sent moment) Write {
-	l.mu.Lock()
-	seen := l.seen
-	l.mu.Unlock()
-	return Write{Verb: verb, Lock: l.name, Owner: l.owner, Token: l.token, Sent: wallTime(sent.wall), Seen: seen}
+func (l *Lease) newWrite(verb Verb, sent moment) Write {
+	return Write{Verb: verb, Lock: l.name, Owner: l.owner, Token: l.token, Sent: wallTime(sent.wall), Seen: l.seen}
 }
 
 // versions are the record versions that the item of an acquire or lease may show: the
@@ -295,7 +276,6 @@ type versions []version
 
 // version is a record version and when the write that carries it was first sent.
 type version struct {
-	_    incomparable
 	id   string
 	sent moment
 }
@@ -310,22 +290,10 @@ const (
 // errUnanswered says that a caller has sent maxCallVersions.
 var errUnanswered = errors.New("64 writes in a row had no answer: leave it to the heartbeat, or release the lease")
 
-func (l *Lease) countVersions() int {
-	l.mu.Lock()
-	n := len(l.versions)
-	l.mu.Unlock()
-	return n
-}
-
-// add notes a version that is about to be sent. Copies of it in each caller would make every
-// function larger that holds a lock, and so for the others of this package that are not inlined.
-//
-//go:noinline
+// add notes a version that is about to be sent.
 func (v *versions) add(id string, sent moment) { *v = append(*v, version{id: id, sent: sent}) }
 
 // sent returns when a version was first sent; ok is false for one that is not among them.
-//
-//go:noinline
 func (v *versions) sent(id string) (sent moment, ok bool) {
 	for _, known := range *v {
 		if known.id == id {

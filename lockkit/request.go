@@ -53,13 +53,13 @@ func (t *LockTable) get(ctx context.Context, name string, timeout time.Duration,
 
 // read reads a lock's item, nil when there is none, and tries again what may pass.
 func (t *LockTable) read(ctx context.Context, name string, timeout time.Duration, requests *atomic.Int64) (Item, error) {
-	var tries tries
+	var retrier retrier
 	for {
 		out, err := t.get(ctx, name, timeout, requests)
 		if err == nil {
 			return out.Item, nil
 		}
-		if !t.again(ctx, &tries, err) {
+		if !retrier.retry(ctx, &t.clock, err) {
 			return nil, err
 		}
 	}
@@ -71,31 +71,28 @@ func count(requests *atomic.Int64) {
 	}
 }
 
-// tries are those of one request.
-type tries struct {
-	made  int
-	pause pause
+// retrier counts the attempts of one request.
+type retrier struct {
+	attempts int
+	delay    backoff
 }
 
-// again reports whether a request that ended with err is to be sent once more, when it is
-// time for that. A failure that may pass gets four tries. Conflicts get twice as many: they
-// only say that another transaction touched the item.
-func (t *LockTable) again(ctx context.Context, of *tries, err error) bool {
-	of.made++
-	return ctx.Err() == nil && transient(err) && (of.made < 4 || of.made < 8 && conflict(err)) &&
-		of.pause.over(ctx, &t.clock, 200*time.Millisecond)
+// retry reports whether to resend a request that failed with err, and waits for the backoff if
+// so. A transient error gets four attempts. A conflict gets eight, because it only means that
+// another transaction touched the item.
+func (r *retrier) retry(ctx context.Context, c *clock, err error) bool {
+	r.attempts++
+	return ctx.Err() == nil && transient(err) && (r.attempts < 4 || r.attempts < 8 && conflict(err)) &&
+		r.delay.wait(ctx, c, 200*time.Millisecond)
 }
 
-// firstPause is how long after a failed try the second one follows.
-const firstPause = 50 * time.Millisecond
+// backoff is the delay between attempts. It starts at 50 ms and doubles.
+type backoff time.Duration
 
-// pause is the newest one between two tries. The next is twice as long.
-type pause time.Duration
-
-// over lets the next pause pass, up to the longest, and reports whether ctx goes on.
-func (p *pause) over(ctx context.Context, c *clock, longest time.Duration) bool {
-	*p = min(max(*p*2, pause(firstPause)), pause(longest))
-	return c.sleep(ctx, time.Duration(*p))
+// wait sleeps for the next delay, up to limit. It reports false if ctx is canceled first.
+func (b *backoff) wait(ctx context.Context, c *clock, limit time.Duration) bool {
+	*b = min(max(*b*2, backoff(50*time.Millisecond)), backoff(limit))
+	return c.sleep(ctx, time.Duration(*b))
 }
 
 // connecting tells whether a request waits for others to give a connection back. A

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -37,13 +38,12 @@ type Client interface {
 // like two processes. It starts no goroutine, needs no closing and is safe for
 // concurrent use.
 type LockTable struct {
-	client      Client
-	table       string
-	cfg         config
-	memory      memory
-	expressions expressions
-	late        atomic.Bool // a request has had no answer in time
-	clock       clock
+	client Client
+	table  string
+	cfg    config
+	cache  observationCache
+	late   atomic.Bool // a request has had no answer in time
+	clock  clock
 }
 
 type config struct {
@@ -54,11 +54,11 @@ type config struct {
 	retention     time.Duration
 	takeoverDelay time.Duration
 	margin        float64
-	interval      time.Duration                 // 0: look when the holder renews
-	skew          time.Duration                 // of WithMaxClockSkew
-	bounded       bool                          // take over by until
-	log           func(context.Context, *event) // of WithLogger; nil: silent
-	tracer        Tracer                        // nil: none
+	interval      time.Duration // 0: look when the holder renews
+	skew          time.Duration // of WithMaxClockSkew
+	bounded       bool          // take over by until
+	logger        *slog.Logger  // nil: silent
+	tracer        Tracer        // nil: none
 }
 
 // Option sets up a [LockTable].
@@ -121,6 +121,7 @@ func WithMaxClockSkew(d time.Duration) Option {
 // a wrong table name shows at the first acquire.
 func New(client Client, table string, opts ...Option) (*LockTable, error) {
 	t := &LockTable{client: client, table: table, clock: systemClock()}
+	t.cache.entries = map[string]cacheEntry{}
 	c := &t.cfg
 	c.partitionKey, c.sortKey, c.margin = "pk", "sk", 0.1
 	for _, o := range opts {
@@ -159,17 +160,13 @@ func (c *config) check(client Client, table string) error {
 type faults []error
 
 // expect notes a fault unless ok.
-//
-//go:noinline
 func (f *faults) expect(ok bool, otherwise string, values ...any) {
 	if !ok {
 		*f = append(*f, fmt.Errorf(otherwise, values...))
 	}
 }
 
-// isTable reports whether s can be a table's name or ARN. It is no regular
-// expression, because compiling one that counts to 255 took a Lambda function a
-// tenth of its init.
+// isTable reports whether s can be a table's name or ARN.
 func isTable(s string) bool {
 	if arn, ok := strings.CutPrefix(s, "arn:"); ok {
 		owner, name, found := strings.Cut(arn, ":table/")
@@ -212,17 +209,13 @@ func (t *LockTable) Key(name string) (Item, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
-	key := t.key(name)
-	if t.cfg.sortKey != "" {
-		key[t.cfg.sortKey] = attribute.String(sortKey) // key's own is shared by all
-	}
-	return key, nil
+	return t.key(name), nil
 }
 
 func (t *LockTable) key(name string) Item {
 	key := Item{t.cfg.partitionKey: attribute.String(keyPrefix + name)}
 	if t.cfg.sortKey != "" {
-		key[t.cfg.sortKey] = lockSort
+		key[t.cfg.sortKey] = attribute.String(sortKey)
 	}
 	return key
 }

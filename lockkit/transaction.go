@@ -104,10 +104,10 @@ type pending struct {
 // that; a minute is left for a send to arrive.
 const requestTokenLife = 9 * time.Minute
 
-// tryAgainError marks a failure after which a transaction is sent again.
-type tryAgainError struct{ error }
+// retryableError marks a failure after which a transaction is sent again.
+type retryableError struct{ error }
 
-func (e tryAgainError) Unwrap() error { return e.error }
+func (e retryableError) Unwrap() error { return e.error }
 
 // transact sends a transaction until it has a definite answer, or until ctx or the
 // lease ends.
@@ -116,15 +116,15 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 		return err
 	}
 	var err error
-	for pause := pause(0); ; {
+	for delay := backoff(0); ; {
 		err = l.try(ctx, &tx)
-		failure, again := errors.AsType[tryAgainError](err)
+		failure, again := errors.AsType[retryableError](err)
 		if !again {
 			break
 		}
-		goesOn := pause.over(ctx, &l.t.clock, time.Second)
+		waited := delay.wait(ctx, &l.t.clock, time.Second)
 		why := l.Err()
-		if why == nil && !goesOn {
+		if why == nil && !waited {
 			why = ctxError(ctx)
 		}
 		if why != nil {
@@ -142,11 +142,6 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 func (l *Lease) try(ctx context.Context, tx *transaction) error {
 	// The lease's transactions queue first, so that the heartbeat, which goes straight
 	// to the write slot, waits for one of them at most, however many there are.
-	l.mu.Lock()
-	if l.queue == nil {
-		l.queue = make(slot, 1)
-	}
-	l.mu.Unlock()
 	if err := l.queue.take(ctx); err != nil {
 		return err
 	}
@@ -187,9 +182,9 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 		return fmt.Errorf("a table of the transaction does not exist in this account and Region; the lock is in %q, the items in %s: %w", l.t.table, strings.Join(tables(tx.items), ", "), err)
 	case mayBeApplied(err):
 		p.unanswered = true
-		return tryAgainError{err}
+		return retryableError{err}
 	case transient(err): // throttled: refused, and not for good
-		return tryAgainError{err}
+		return retryableError{err}
 	default:
 		return err
 	}
@@ -200,16 +195,16 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now mom
 	p := &pending{sent: now}
 	var own types.TransactWriteItem
 	if tx.renews {
-		versions := l.countVersions()
+		versions := len(l.versions)
 		if versions >= maxCallVersions {
 			return errUnanswered
 		}
 		if versions >= maxCallVersions/2 { // by conflicts, each of which left a version; a renewal takes the place of all
 			if err := l.renew(ctx); err != nil {
-				return tryAgainError{err}
+				return retryableError{err}
 			}
 		}
-		p.version, p.w = rand.Text(), l.about(VerbTransact, now)
+		p.version, p.w = rand.Text(), l.newWrite(VerbTransact, now)
 		renewal, err := l.compose(&p.w, p.version)
 		if err != nil {
 			return err
@@ -220,9 +215,7 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now mom
 			ExpressionAttributeNames: renewal.ExpressionAttributeNames, ExpressionAttributeValues: renewal.ExpressionAttributeValues,
 			ReturnValuesOnConditionCheckFailure: types.ReturnValuesOnConditionCheckFailureAllOld,
 		}
-		l.mu.Lock()
 		l.versions.add(p.version, now)
-		l.mu.Unlock()
 	} else {
 		own = l.ConditionCheck()
 		// The item in the way says who has the lock now.
@@ -239,9 +232,7 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now mom
 // send sends a transaction once. A call that is never answered must leave
 // the heartbeat time for its own.
 func (l *Lease) send(ctx context.Context, tx *transaction, now moment) error {
-	l.mu.Lock()
-	timeout := min(max(l.left(now)/3, 20*time.Millisecond), readTimeout)
-	l.mu.Unlock()
+	timeout := min(max(l.remaining(now)/3, 20*time.Millisecond), readTimeout)
 	ctx, connecting, cancel := l.t.limit(ctx, timeout)
 	defer cancel()
 	if tx.renews { // else the request is the caller's, with a check in it
@@ -252,7 +243,7 @@ func (l *Lease) send(ctx context.Context, tx *transaction, now moment) error {
 }
 
 // resolveCancelled decides what a cancelled transaction means: nil, that an earlier send
-// of it was applied; a tryAgainError, that it is sent again. Any other error is final.
+// of it was applied; a retryableError, that it is sent again. Any other error is final.
 //
 // A transaction with the held check stays pending, since a new one could write the items
 // twice. So does one with a renewal that had a send without an answer, of which a conflict
@@ -266,7 +257,7 @@ func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled
 	switch WhyCancelled(cancelled, 0) {
 	case CancelledLeaseLost:
 	case CancelledByConflict, CancelledByThrottling:
-		return tryAgainError{cancelled}
+		return retryableError{cancelled}
 	default:
 		return cancelled
 	}
@@ -292,7 +283,7 @@ func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled
 		err = errStillHeld
 	}
 	if errors.Is(err, errStillHeld) {
-		return tryAgainError{err} // another write of the lease came between
+		return retryableError{err} // another write of the lease came between
 	}
 	return err
 }

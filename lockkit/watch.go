@@ -1,8 +1,6 @@
 package lockkit
 
 import (
-	"encoding/binary"
-	"strings"
 	"sync"
 	"time"
 )
@@ -42,128 +40,89 @@ func (r *record) onSchedule(now moment) bool {
 	return r.sent != 0 && age >= 0 && age < r.lease/2
 }
 
-// maxMemory is how many bytes a LockTable keeps of locks that nobody tries any more:
-// about 20,000 of them. Forgetting one costs a caller of TryAcquire a whole lease of
-// watching anew, never safety.
-const maxMemory = 5 << 20
+const (
+	// maxCacheBytes is the size above which the cache evicts idle locks: about 30,000 entries.
+	// An eviction can delay a takeover by one lease, but never affects safety.
+	maxCacheBytes = 8 << 20
+	// evictionInterval is the minimum time between two scans of a full cache.
+	evictionInterval = 10 * time.Second
+)
 
-// trimInterval is how often a memory that is larger than that is looked through.
-const trimInterval = 10 * time.Second
-
-// memory is what a LockTable has seen of held locks over all its calls. A lock that
-// is tried at least once a lease is never forgotten, whatever their number: a process
-// that looks after more locks than it remembers would take no dead one over.
-type memory struct {
-	mu      sync.Mutex
-	seen    map[string]string // by the lock's name; see pack
-	size    int               // of seen, in bytes
-	trimmed time.Duration     // when it was last looked through
+// observationCache keeps observations across the calls of a LockTable. A lock that is tried
+// at least once per lease is never evicted. Otherwise a process that tries more locks than
+// the cache holds could never take over any of them.
+type observationCache struct {
+	mu           sync.Mutex
+	entries      map[string]cacheEntry // by lock name
+	bytes        int
+	lastEviction time.Duration
 }
 
-// get sets o to what is known of a held lock that is about to be tried for a lease, and
-// reports whether anything is.
-func (m *memory) get(name string, lease, now time.Duration, o *observation) bool {
-	m.mu.Lock()
-	packed, ok := m.seen[name]
+type cacheEntry struct {
+	observation
+	keepUntil time.Duration
+	bytes     int // approximate
+}
+
+// get returns the cached observation of a lock and postpones its eviction.
+func (c *observationCache) get(name string, lease, now time.Duration) (observation, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	entry, ok := c.entries[name]
 	if ok {
-		*o, _ = unpack(name, packed)
-		m.put(name, o, lease, now)
+		c.put(name, entry.observation, lease, now)
 	}
-	m.mu.Unlock()
-	return ok
+	return entry.observation, ok
 }
 
-// observe notes a held lock that was tried for a lease, and sets o, which is what the
-// caller itself has seen before, to the lock as it is, and since when.
-func (m *memory) observe(name string, lease time.Duration, r *record, o *observation, now time.Duration) {
-	m.mu.Lock()
+// observe updates the cache and o, the caller's previous observation, with a new record.
+func (c *observationCache) observe(name string, lease time.Duration, r *record, o *observation, now time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if !o.shows(r) {
 		o.since = now
 	}
 	o.record = *r
-	if packed, ok := m.seen[name]; ok {
-		if before, _ := unpack(name, packed); before.shows(r) {
-			o.since = min(o.since, before.since)
-		}
+	if cached, ok := c.entries[name]; ok && cached.shows(r) {
+		o.since = min(o.since, cached.since)
 	}
-	m.put(name, o, lease, now)
-	if m.size > maxMemory && now-m.trimmed >= trimInterval {
-		m.trim(now)
-	}
-	m.mu.Unlock()
-}
-
-func (m *memory) forget(name string) {
-	m.mu.Lock()
-	m.drop(name)
-	m.mu.Unlock()
-}
-
-// put keeps an observation for as long as the next try may take to come: whoever tries
-// once a lease, be it the holder's or its own, is now and then a little late. Callers
-// hold mu.
-func (m *memory) put(name string, o *observation, lease, now time.Duration) {
-	lease = min(max(lease, o.lease), MaxLease) // another client's may be any number
-	packed := pack(name, o, now+lease+lease/4)
-	m.drop(name)
-	if m.seen == nil {
-		m.seen = map[string]string{}
-	}
-	m.seen[packed[:len(name)]] = packed
-	m.size += sizeOf(packed)
-}
-
-func (m *memory) drop(name string) {
-	if packed, ok := m.seen[name]; ok {
-		m.size -= sizeOf(packed)
-		delete(m.seen, name)
+	c.put(name, *o, lease, now)
+	if c.bytes > maxCacheBytes && now-c.lastEviction >= evictionInterval {
+		c.evict(now)
 	}
 }
 
-// trim forgets locks that nobody has tried for a lease, but for what fits into half
-// of maxMemory. A new map, because one that was large stays so. Callers hold mu.
-func (m *memory) trim(now time.Duration) {
-	all := m.seen
-	m.seen, m.size, m.trimmed = map[string]string{}, 0, now
-	spare := maxMemory / 2
-	for name, packed := range all {
-		if _, keep := unpack(name, packed); keep < now {
-			if spare -= sizeOf(packed); spare < 0 {
+func (c *observationCache) forget(name string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.bytes -= c.entries[name].bytes
+	delete(c.entries, name)
+}
+
+// put keeps an observation for the longer of the caller's and the holder's lease, plus a
+// quarter for callers that are late. Callers hold mu.
+func (c *observationCache) put(name string, o observation, lease, now time.Duration) {
+	const overhead = 200                       // bytes of the struct and its map slot
+	lease = min(max(lease, o.lease), MaxLease) // other clients may store any duration
+	bytes := overhead + len(name) + len(o.owner) + len(o.version) + len(o.holder)
+	c.bytes += bytes - c.entries[name].bytes
+	c.entries[name] = cacheEntry{observation: o, keepUntil: now + lease + lease/4, bytes: bytes}
+}
+
+// evict reduces the idle locks to half of maxCacheBytes. It builds a new map because maps do
+// not shrink. Callers hold mu.
+func (c *observationCache) evict(now time.Duration) {
+	all, spare := c.entries, maxCacheBytes/2
+	c.entries, c.bytes, c.lastEviction = map[string]cacheEntry{}, 0, now
+	for name, entry := range all {
+		if entry.keepUntil < now {
+			if spare -= entry.bytes; spare < 0 {
 				continue
 			}
 		}
-		m.seen[name] = packed
-		m.size += sizeOf(packed)
+		c.entries[name] = entry
+		c.bytes += entry.bytes
 	}
-}
-
-// sizeOf is about what an entry takes: its text, and its place in the map.
-func sizeOf(packed string) int { return len(packed) + 48 }
-
-// pack makes one text of an observation and of the time until which it must be kept. It
-// begins with the lock's name, so that the map's key is part of it, and takes a third
-// less than the struct with its texts.
-func pack(name string, o *observation, keep time.Duration) string {
-	var buffer [256]byte
-	b := append(buffer[:0], name...)
-	for _, n := range [...]int64{int64(len(o.owner)), int64(len(o.version)), o.token, int64(o.lease), int64(o.until), int64(o.since), int64(keep)} {
-		b = binary.AppendVarint(b, n)
-	}
-	return string(b) + o.owner + o.version + o.holder
-}
-
-func unpack(name, packed string) (o observation, keep time.Duration) {
-	numbers := strings.NewReader(packed[len(name):])
-	next := func() int64 {
-		n, _ := binary.ReadVarint(numbers) // pack has written it
-		return n
-	}
-	owner, version := next(), next()
-	o.token, o.lease, o.until, o.since = next(), time.Duration(next()), time.Duration(next()), time.Duration(next())
-	keep = time.Duration(next())
-	text := packed[len(packed)-numbers.Len():]
-	o.owner, o.version, o.holder = text[:owner], text[owner:owner+version], text[owner+version:]
-	return o, keep
 }
 
 // maxPause is the longest a waiter goes without a look, but for the half of it that

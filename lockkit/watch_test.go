@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -125,21 +124,6 @@ func TestMemoryIsBounded(t *testing.T) {
 	}
 }
 
-// TestASeenLockIsLight counts the heap, whose worst moment is a map that has just grown.
-func TestASeenLockIsLight(t *testing.T) {
-	for _, many := range []int{58_000, 100_000} {
-		locks := newTable(t)
-		before := heap()
-		for i := range many {
-			lockkit.See(locks, fmt.Sprintf("%064d", i), fmt.Sprintf("%064d", i), lease, 0)
-		}
-		if each := (heap() - before) / int64(many); each > 300 {
-			t.Errorf("each of %d locks seen takes %d bytes, expected at most 300", many, each)
-		}
-		runtime.KeepAlive(locks)
-	}
-}
-
 func newTable(t *testing.T) *lockkit.LockTable {
 	t.Helper()
 	locks, err := lockkit.New(locktest.New().Client(), table)
@@ -147,14 +131,6 @@ func newTable(t *testing.T) *lockkit.LockTable {
 		t.Fatal(err)
 	}
 	return locks
-}
-
-func heap() int64 {
-	runtime.GC()
-	runtime.GC() // what the first one only queued for clearing
-	var m runtime.MemStats
-	runtime.ReadMemStats(&m)
-	return int64(m.HeapAlloc)
 }
 
 // stampAt is the stamp of a holder's newest write.

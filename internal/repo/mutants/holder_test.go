@@ -12,12 +12,12 @@ func holderMutants() []mutant {
 		return ended
 	}
 	l.mu.Lock()
-	ended := l.ended
+	defer l.mu.Unlock()
 `, `	l.mu.Lock()
+	defer l.mu.Unlock()
 	if l.ended != nil {
 		l.ended, l.done = nil, make(chan struct{})
 	}
-	ended := l.ended
 `),
 		one("the wall clock is not looked at", "lease.go", "monotonic, wall := now.since(sent)\n	return of - max(monotonic, wall)", "monotonic, _ := now.since(sent)\n	return of - monotonic"),
 		one("the monotonic clock is not looked at", "lease.go", "monotonic, wall := now.since(sent)\n	return of - max(monotonic, wall)", "_, wall := now.since(sent)\n	return of - wall"),
@@ -39,7 +39,7 @@ func holderMutants() []mutant {
 		one("a release asks for any owner", "expression.go", "	case VerbRelease:\n		e.condition = ifVersions(k.versions)\n",
 			"	case VerbRelease:\n		e.condition = ifVersions(k.versions) + \" OR attribute_exists(#lko)\"\n"),
 		one("a refused release is a success", "release.go", "		return releaseAnswered, ended\n", "		return releaseAnswered, nil\n"),
-		one("the end of a lease leaves its contexts alone", "lease.go", "	for c := range carriers {\n		c.cancel(ended)\n", "	for range carriers {\n"),
+		one("the end of a lease leaves its contexts alone", "lease.go", "	for c := range l.carriers {\n		c.cancel(l.ended)\n", "	for range l.carriers {\n"),
 		one("the end of a lease leaves its timer", "lease.go", "	l.timer.Stop()\n", ""),
 		one("the held check accepts a later holder", "lease.go", "aws.String(ifHolder)", `aws.String("(#lko = :lko OR attribute_exists(#lko)) AND #lkf >= :lkf")`),
 		one("a transaction without an answer is composed anew", "transaction.go", "		p.unanswered = true\n", "		tx.pending = nil\n"),
