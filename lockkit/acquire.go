@@ -30,6 +30,9 @@ func (t *LockTable) TryAcquire(ctx context.Context, name string, lease time.Dura
 // 13 where nothing answers at all, and then returned, unless it is told to [KeepTrying].
 // After the end of ctx it takes up to 75 ms to give back what it may have got.
 //
+// A takeover requires watching a dead holder for its whole lease. In a short-lived process,
+// the deadline of ctx must therefore be longer than the lease plus any takeover delay.
+//
 // A lease whose answer took longer than the lease itself is returned as one that
 // has ended already; its Err says so.
 //
@@ -46,6 +49,7 @@ type acquisition struct {
 	t           *LockTable
 	name, owner string
 	lease       time.Duration
+	began       time.Duration // monotonic
 
 	got    *Lease      // set once it has the lock
 	item   Item        // the newest that it was shown
@@ -54,12 +58,13 @@ type acquisition struct {
 
 	versions   versions // every record version that it has sent
 	unresolved bool     // a write had no answer, and nothing seen since tells what became of it
+	sawAlive   bool     // a holder wrote while this acquire waited
 	refusals   int      // of its writes, since a holder was last seen to live
 	failure    error    // the newest failure of a request, unless one was answered since
 }
 
 func (t *LockTable) acquire(ctx context.Context, op Operation, name string, lease time.Duration, opts []AcquireOption) (*Lease, error) {
-	a := &acquisition{t: t, name: name, owner: rand.Text(), lease: lease, acquireOptions: acquireOptions{label: t.cfg.label}}
+	a := &acquisition{t: t, name: name, owner: rand.Text(), lease: lease, began: t.clock.now().mono, acquireOptions: acquireOptions{label: t.cfg.label}}
 	for _, o := range opts {
 		o(&a.acquireOptions)
 	}
@@ -160,7 +165,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	alive := p.observe(&a.seen.record, now) || own != nil
 	onSchedule := a.seen.onSchedule(now)
 	if alive {
-		a.refusals = 0
+		a.refusals, a.sawAlive = 0, true
 	}
 	sighting := Sighting{
 		Item: a.item, Owner: a.seen.owner, Holder: a.seen.holder, Token: a.seen.token, Lease: a.seen.lease,
@@ -408,31 +413,4 @@ func (a *acquisition) releaseUnconfirmed(ctx context.Context) {
 	if in, err := a.t.updateItem(kind{noTTL: a.noTTL}, nil, &w, Item{":lko": attribute.String(a.owner)}); err == nil {
 		_, _ = a.t.update(context.WithoutCancel(ctx), in, cleanupTimeout, a.requests)
 	}
-}
-
-func (a *acquisition) heldError(alive bool) *HeldError {
-	r := &a.seen.record
-	return &HeldError{Lock: a.name, Table: a.t.table, Holder: r.holder, Token: r.token, Lease: r.lease, Alive: alive}
-}
-
-// wrap puts operation, lock and table before an error that does not name them,
-// and the caller's own ctx error in the place of whatever its end caused. What
-// was in the way until then is told after it.
-func (a *acquisition) wrap(ctx context.Context, err error) error {
-	if err == nil || errors.Is(err, ErrHeld) || errors.Is(err, ErrNotALock) {
-		return err
-	}
-	if own, ok := errors.AsType[*extensionError](err); ok {
-		err = own.err
-	} else if ctx.Err() != nil {
-		err = ctxError(ctx)
-		if a.item != nil && a.seen.held() { // without an answer it is what an earlier acquire saw
-			err = fmt.Errorf("%w; last seen held by %s with token %d, unchanged for %s of its lease of %s", err,
-				labelled(a.seen.holder), a.seen.token, (a.t.clock.now().mono - a.seen.since).Round(time.Millisecond), a.seen.lease)
-		} else if a.unresolved && a.failure == nil {
-			err = fmt.Errorf("%w before DynamoDB answered", err)
-		}
-		err = afterLastTry(err, a.failure)
-	}
-	return a.t.failed("acquire", a.name, err)
 }

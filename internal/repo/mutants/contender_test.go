@@ -28,7 +28,7 @@ func contenderMutants() []mutant {
 		one("a lost answer is not recognised", "acquire.go", "; own && r.owner == a.owner {", "; false && own && r.owner == a.owner {"),
 		one("memory begins anew at every look", "watch.go", "return o.owner == r.owner && o.version == r.version", "return false"),
 		one("memory does not see a new version", "watch.go", "o.owner == r.owner && o.version == r.version", "o.owner == r.owner"),
-		one("a first look takes the holder for alive", "watch.go", "changed = !first && r.version", "changed = r.version"),
+		one("a first look takes the holder for alive", "poll.go", "changed = !first && r.version", "changed = r.version"),
 		one("an acquire does not ride out a conflict", "errors.go", "errors.Is(err, errTimeout) || conflict(err)", "errors.Is(err, errTimeout)"),
 		one("giving up an acquire frees any holder's lock", "expression.go", "		e.condition = ifOwner\n", "		e.condition = ifOwner + \" OR attribute_exists(#lko)\"\n"),
 		{"an acquire overwrites what others put on the item", []edit{

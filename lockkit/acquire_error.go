@@ -1,0 +1,48 @@
+package lockkit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+)
+
+func (a *acquisition) heldError(alive bool) *HeldError {
+	r := &a.seen.record
+	return &HeldError{Lock: a.name, Table: a.t.table, Holder: r.holder, Token: r.token, Lease: r.lease, Alive: alive}
+}
+
+// wrap puts operation, lock and table before an error that does not name them,
+// and the caller's own ctx error in the place of whatever its end caused. What
+// was in the way until then is told after it.
+func (a *acquisition) wrap(ctx context.Context, err error) error {
+	if err == nil || errors.Is(err, ErrHeld) || errors.Is(err, ErrNotALock) {
+		return err
+	}
+	if own, ok := errors.AsType[*extensionError](err); ok {
+		err = own.err
+	} else if ctx.Err() != nil {
+		err = ctxError(ctx)
+		if a.item != nil && a.seen.held() { // without an answer it is what an earlier acquire saw
+			err = a.describeHolder(err)
+		} else if a.unresolved && a.failure == nil {
+			err = fmt.Errorf("%w before DynamoDB answered", err)
+		}
+		err = afterLastTry(err, a.failure)
+	}
+	return a.t.failed("acquire", a.name, err)
+}
+
+// describeHolder adds the last observed holder to the context's error. It also reports a
+// deadline that is too short for a takeover, because every new process would fail the same way.
+func (a *acquisition) describeHolder(err error) error {
+	now := a.t.clock.now().mono
+	err = fmt.Errorf("%w; last seen held by %s with token %d, unchanged for %s of its lease of %s", err,
+		labelled(a.seen.holder), a.seen.token, (now - a.seen.since).Round(time.Millisecond), a.seen.lease)
+	waited, needed := now-a.began, add(a.seen.lease, a.t.cfg.takeoverDelay)
+	// One second of slack covers a deadline that equals the lease, whose timer fires slightly late.
+	if a.sawAlive || waited-time.Second > needed || !errors.Is(err, context.DeadlineExceeded) {
+		return err
+	}
+	return fmt.Errorf("%w; a deadline of %s is too short to take over if that holder is dead: allow more than %s, or use a shorter lease", err, waited.Round(time.Millisecond), needed)
+}
