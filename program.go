@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
-	"github.com/solotick/solotick/internal/deployed/standstill"
+	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -66,7 +66,7 @@ func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (c
 	if err = errors.Join(err, missing); err != nil {
 		return fail(stderr, spec, err)
 	}
-	standstill.AllowDebugger()
+	clock.AllowDebugger()
 	lambda.Start(singleton.Handler(app.Locks, changed, work, app.Options()...))
 	return 0
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 
 	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
 // TryAcquire tries once and never waits. A held lock is a [HeldError]. It takes
@@ -64,7 +65,7 @@ type acquisition struct {
 }
 
 func (t *LockTable) acquire(ctx context.Context, op Operation, name string, lease time.Duration, opts []AcquireOption) (*Lease, error) {
-	a := &acquisition{t: t, name: name, owner: rand.Text(), lease: lease, began: t.clock.now().mono, acquireOptions: acquireOptions{label: t.cfg.label}}
+	a := &acquisition{t: t, name: name, owner: rand.Text(), lease: lease, began: t.clock.Now().Mono, acquireOptions: acquireOptions{label: t.cfg.label}}
 	for _, o := range opts {
 		o(&a.acquireOptions)
 	}
@@ -98,7 +99,7 @@ func (a *acquisition) check() error {
 	}
 	err := checkLabel(a.label)
 	if err == nil && !a.until.IsZero() {
-		if left := a.until.Sub(wallTime(a.t.clock.now().wall)); left < a.lease {
+		if left := a.until.Sub(wallTime(a.t.clock.Now().Wall)); left < a.lease {
 			err = fmt.Errorf("Until says that this process is gone at %s, in %s: expected at least one lease, %s", a.until.Format(time.RFC3339Nano), left.Round(time.Millisecond), a.lease)
 		}
 	}
@@ -115,7 +116,7 @@ func (a *acquisition) try(ctx context.Context) error {
 		err = a.write(ctx, false)
 	}
 	if err == nil && a.got == nil {
-		err = a.heldError(a.giveUpOnSchedule && a.seen.onSchedule(a.t.clock.now()))
+		err = a.heldError(a.giveUpOnSchedule && a.seen.onSchedule(a.t.clock.Now()))
 	}
 	return err
 }
@@ -128,7 +129,7 @@ func (a *acquisition) wait(ctx context.Context) error {
 	for a.got == nil {
 		switch {
 		case err != nil:
-			if !a.keepTrying || !IsTransient(err) || !a.t.clock.sleep(ctx, min(a.lease/3, time.Second)) {
+			if !a.keepTrying || !IsTransient(err) || !a.t.clock.Sleep(ctx, min(a.lease/3, time.Second)) {
 				return err
 			}
 			err = a.poll(ctx)
@@ -136,7 +137,7 @@ func (a *acquisition) wait(ctx context.Context) error {
 			err = a.write(ctx, false)
 		default:
 			if p == nil {
-				p = newPolling(a.t.cfg.interval, a.t.clock.random)
+				p = newPolling(a.t.cfg.interval, a.t.random)
 			}
 			err = a.awaitHolder(ctx, p)
 		}
@@ -148,10 +149,10 @@ func (a *acquisition) wait(ctx context.Context) error {
 // knows the lock as held and not yet due, it reads instead, so that callers who
 // come again and again cost no refused writes.
 func (a *acquisition) start(ctx context.Context) error {
-	now := a.t.clock.now()
+	now := a.t.clock.Now()
 	var known bool
-	a.seen, known = a.t.cache.get(a.name, a.lease, now.mono)
-	if known && now.mono < a.seen.due(&a.t.cfg, now) {
+	a.seen, known = a.t.cache.get(a.name, a.lease, now.Mono)
+	if known && now.Mono < a.seen.due(&a.t.cfg, now) {
 		return a.poll(ctx)
 	}
 	return a.write(ctx, known)
@@ -160,7 +161,7 @@ func (a *acquisition) start(ctx context.Context) error {
 // awaitHolder decides what to do about the holder that was just seen: to give up, or to wait
 // for the next look or for the takeover, whichever comes first.
 func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
-	now := a.t.clock.now()
+	now := a.t.clock.Now()
 	own := leaseOf(ctx, a.seen.owner)
 	alive := p.observe(&a.seen.record, now) || own != nil
 	onSchedule := a.seen.onSchedule(now)
@@ -174,7 +175,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	giveUp := a.giveUpWhenAlive && alive || a.giveUpOnSchedule && onSchedule
 	if !giveUp && a.onHeld != nil {
 		giveUp = a.onHeld(ctx, sighting)
-		now = a.t.clock.now() // it may have taken its time
+		now = a.t.clock.Now() // it may have taken its time
 	}
 	if giveUp {
 		return a.heldError(alive || onSchedule)
@@ -184,7 +185,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	}
 	due, next := a.seen.due(&a.t.cfg, now), p.next(now)
 	if a.lookEarly != nil {
-		next = p.advance(now.mono, a.lookEarly(sighting))
+		next = p.advance(now.Mono, a.lookEarly(sighting))
 		a.lookEarly = nil
 	}
 	// The takeover itself is as good a look as one shortly before it. The lock may
@@ -193,7 +194,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	if takeover {
 		next = due
 	}
-	if !a.t.clock.sleep(ctx, next-now.mono) {
+	if !a.t.clock.Sleep(ctx, next-now.Mono) {
 		return ctx.Err()
 	}
 	if takeover {
@@ -220,7 +221,7 @@ func (a *acquisition) read(ctx context.Context) error {
 			return a.evaluate(ctx, out.Item)
 		}
 		a.answered(ctx, middleware.Metadata{}, err)
-		if !retrier.retry(ctx, &a.t.clock, err) {
+		if !retrier.retry(ctx, a.t.clock, err) {
 			return err
 		}
 	}
@@ -237,7 +238,7 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 	if a.refusals > maxRefusals {
 		return errors.New("the lock is free, or due to be taken over, and DynamoDB refuses every acquire: this is a mistake of the program, whose Extension adds a condition that its Refuse does not explain")
 	}
-	version, sent := rand.Text(), a.t.clock.now()
+	version, sent := rand.Text(), a.t.clock.Now()
 	in, err := a.compose(version, sent, takeover)
 	if err != nil {
 		return err
@@ -252,7 +253,7 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 			return a.applied(ctx, out.Attributes, version, sent)
 		}
 		a.answered(ctx, middleware.Metadata{}, err)
-		if !retrier.retry(ctx, &a.t.clock, err) {
+		if !retrier.retry(ctx, a.t.clock, err) {
 			return a.refused(ctx, err)
 		}
 	}
@@ -272,7 +273,7 @@ func (a *acquisition) refused(ctx context.Context, err error) error {
 }
 
 // compose makes the write that takes the lock.
-func (a *acquisition) compose(version string, sent moment, takeover bool) (*dynamodb.UpdateItemInput, error) {
+func (a *acquisition) compose(version string, sent clock.Instant, takeover bool) (*dynamodb.UpdateItemInput, error) {
 	k := kind{verb: VerbAcquire, noTTL: a.noTTL, until: !a.until.IsZero(), labelled: a.label != ""}
 	owner, ms := attribute.String(a.owner), attribute.Number(firstToken(sent)-1)
 	values := Item{
@@ -295,7 +296,7 @@ func (a *acquisition) compose(version string, sent moment, takeover bool) (*dyna
 	if takeover {
 		a.former = a.seen.former()
 		values[":lkso"], values[":lksv"] = attribute.String(a.seen.owner), attribute.String(a.seen.version)
-		if k.takeover = takeoverSeen; sent.mono < a.seen.expires(&a.t.cfg) {
+		if k.takeover = takeoverSeen; sent.Mono < a.seen.expires(&a.t.cfg) {
 			k.takeover = takeoverGone // it is not due otherwise
 		}
 	}
@@ -305,12 +306,12 @@ func (a *acquisition) compose(version string, sent moment, takeover bool) (*dyna
 
 // firstToken is the token of a lock without one. It comes from the wall clock, so that
 // tokens do not go back when the item was deleted.
-func firstToken(sent moment) int64 { return sent.wall.Milliseconds() + 1 }
+func firstToken(sent clock.Instant) int64 { return sent.Wall.Milliseconds() + 1 }
 
 // evaluate decides what an item means that this acquire did not get, in this order:
 // its own earlier write, not a lock, refused by the extension, held, free.
 func (a *acquisition) evaluate(ctx context.Context, item Item) error {
-	now := a.t.clock.now().mono
+	now := a.t.clock.Now().Mono
 	if a.onAnswer != nil {
 		a.onAnswer()
 	}
@@ -330,7 +331,7 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 		return fmt.Errorf("fencing token %d cannot be raised: use a new lock name, and reset what compares tokens", r.token)
 	}
 	if a.ext != nil {
-		if err := a.ext.Refuse(a.newWrite(moment{}), item); err != nil {
+		if err := a.ext.Refuse(a.newWrite(clock.Instant{}), item); err != nil {
 			return &extensionError{err}
 		}
 	}
@@ -345,7 +346,7 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 
 // applied starts the lease of a write that DynamoDB confirmed; old is the item before it. Of
 // that only the token has to be right: some endpoints answer with the key of a new item.
-func (a *acquisition) applied(ctx context.Context, old Item, version string, sent moment) error {
+func (a *acquisition) applied(ctx context.Context, old Item, version string, sent clock.Instant) error {
 	if a.onAnswer != nil {
 		a.onAnswer()
 	}
@@ -365,7 +366,7 @@ func (a *acquisition) applied(ctx context.Context, old Item, version string, sen
 	return nil
 }
 
-func (a *acquisition) won(ctx context.Context, token int64, version string, sent moment) {
+func (a *acquisition) won(ctx context.Context, token int64, version string, sent clock.Instant) {
 	a.t.cache.forget(a.name)
 	a.got = newLease(a, token, version, sent)
 	if a.ext != nil {
@@ -378,8 +379,8 @@ func (a *acquisition) won(ctx context.Context, token int64, version string, sent
 }
 
 // newWrite describes a write of the acquire.
-func (a *acquisition) newWrite(sent moment) Write {
-	return Write{Verb: VerbAcquire, Lock: a.name, Owner: a.owner, Sent: wallTime(sent.wall), Seen: a.item}
+func (a *acquisition) newWrite(sent clock.Instant) Write {
+	return Write{Verb: VerbAcquire, Lock: a.name, Owner: a.owner, Sent: wallTime(sent.Wall), Seen: a.item}
 }
 
 // timeout is how long one request of an acquire may take: short enough that a
@@ -409,7 +410,7 @@ const cleanupTimeout = 75 * time.Millisecond
 // It is all this process can do: a write that is still on its way is applied later
 // and holds a free lock for one lease.
 func (a *acquisition) releaseUnconfirmed(ctx context.Context) {
-	w := a.newWrite(a.t.clock.now())
+	w := a.newWrite(a.t.clock.Now())
 	if in, err := a.t.updateItem(kind{noTTL: a.noTTL}, nil, &w, Item{":lko": attribute.String(a.owner)}); err == nil {
 		_, _ = a.t.update(context.WithoutCancel(ctx), in, cleanupTimeout, a.requests)
 	}

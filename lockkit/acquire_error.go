@@ -36,7 +36,7 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 // describeHolder adds the last observed holder to the context's error. It also reports a
 // deadline that is too short for a takeover, because every new process would fail the same way.
 func (a *acquisition) describeHolder(err error) error {
-	now := a.t.clock.now().mono
+	now := a.t.clock.Now().Mono
 	err = fmt.Errorf("%w; last seen held by %s with token %d, unchanged for %s of its lease of %s", err,
 		labelled(a.seen.holder), a.seen.token, (now - a.seen.since).Round(time.Millisecond), a.seen.lease)
 	waited, needed := now-a.began, add(a.seen.lease, a.t.cfg.takeoverDelay)

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/standstill"
+	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -14,9 +14,9 @@ import (
 // silence, and the lease goes on when it is let go.
 func TestADebuggerHoldsALease(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "standstill")
-	t.Setenv(standstill.File, file)
+	t.Setenv(clock.PauseFile, file)
 	inWorld(t, func(w *world) {
-		record := func(r standstill.Record) {
+		record := func(r clock.Pauses) {
 			if err := r.Write(file); err != nil {
 				w.t.Fatal(err)
 			}
@@ -30,13 +30,13 @@ func TestADebuggerHoldsALease(t *testing.T) {
 		time.Sleep(lease / 6)
 
 		held, letThrough := time.Now(), w.crash(l)
-		record(standstill.Record{Since: held})
+		record(clock.Pauses{Since: held})
 		time.Sleep(3 * lease)
 		letThrough()
 		if err := l.Err(); err != nil {
 			t.Errorf("let go, before anybody has noticed: %v", err)
 		}
-		record(standstill.Record{Past: time.Since(held)})
+		record(clock.Pauses{Past: time.Since(held)})
 		time.Sleep(lease / 2)
 		if err := l.Err(); err != nil {
 			t.Errorf("half a lease later: %v", err)

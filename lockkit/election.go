@@ -124,7 +124,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 	retries := 0
 	answered := func() {
 		if retries > 0 {
-			e.t.log(ctx, e.name, eventContendRecovered, "after", e.t.clock.now().mono-failed, "retries", retries)
+			e.t.log(ctx, e.name, eventContendRecovered, "after", e.t.clock.Now().Mono-failed, "retries", retries)
 			retries = 0
 		}
 	}
@@ -148,7 +148,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 		case !IsTransient(err):
 			return nil, &ElectionError{Lock: e.name, Table: e.t.table, Err: err}
 		default:
-			now := e.t.clock.now().mono
+			now := e.t.clock.Now().Mono
 			if retries++; retries == 1 {
 				failed = now
 			}
@@ -164,7 +164,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 				e.t.cfg.tracer.TraceContentionRetry(ctx, ContentionRetry{Lock: e.name, Table: e.t.table, Err: err})
 			}
 		}
-		if !e.t.clock.sleep(ctx, pause) {
+		if !e.t.clock.Sleep(ctx, pause) {
 			return nil, ctx.Err()
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"crypto/rand"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/jobtime"
+	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
 // Clock is the seam of a process's time as the simulation fills it.
@@ -17,25 +17,31 @@ type Clock struct {
 }
 
 // Timer is what a Clock's AfterFunc returns.
-type Timer = jobtime.Timer
+type Timer = clock.Timer
 
 // SetClock gives a LockTable that nobody uses yet another clock.
 func SetClock(t *LockTable, c Clock) {
-	t.clock = clock{
-		now: func() moment {
-			mono, wall := c.Now()
-			return moment{mono: time.Duration(mono.UnixNano()), wall: time.Duration(wall.UnixNano())}
-		},
-		afterFunc: func(d time.Duration, f func()) jobtime.Timer { return c.AfterFunc(d, f) },
-		sleep:     c.Sleep,
-		random:    c.Random,
-	}
+	t.clock, t.random = simulatedClock{Clock: clock.System(), sim: c}, c.Random
 }
+
+type simulatedClock struct {
+	clock.Clock
+	sim Clock
+}
+
+func (c simulatedClock) Now() clock.Instant {
+	mono, wall := c.sim.Now()
+	return clock.Instant{Mono: time.Duration(mono.UnixNano()), Wall: time.Duration(wall.UnixNano())}
+}
+
+func (c simulatedClock) AfterFunc(d time.Duration, f func()) Timer { return c.sim.AfterFunc(d, f) }
+
+func (c simulatedClock) Sleep(ctx context.Context, d time.Duration) bool { return c.sim.Sleep(ctx, d) }
 
 // Believes reports what Err would say now, without ending a lease whose time is
 // over: an observer that is no part of the process must not change what it sees.
 func Believes(l *Lease) bool {
-	now := l.t.clock.now()
+	now := l.t.clock.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.ended == nil && l.left(now) > 0
@@ -43,7 +49,7 @@ func Believes(l *Lease) bool {
 
 // See makes a LockTable see a held lock as a try would, so much later than it is.
 func See(t *LockTable, name, holder string, lease, after time.Duration) {
-	now := t.clock.now().mono + after
+	now := t.clock.Now().Mono + after
 	r := record{owner: rand.Text(), version: rand.Text(), holder: holder, token: now.Milliseconds(), lease: lease}
 	t.cache.observe(name, lease, &r, &observation{}, now)
 }
@@ -52,4 +58,4 @@ func See(t *LockTable, name, holder string, lease, after time.Duration) {
 func Remembers(t *LockTable, name string) bool { return t.cache.entries[name].owner != "" }
 
 // SetRandom replaces the source of poll jitter.
-func SetRandom(t *LockTable, random func() float64) { t.clock.random = random }
+func SetRandom(t *LockTable, random func() float64) { t.random = random }

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
 // watched is one contender that watches a holder in a model of time: renewals
@@ -51,7 +53,7 @@ func (w watched) show(sent, landed []time.Duration, at time.Duration) record {
 func (w watched) takeover(n int, from time.Duration) (time.Duration, int) {
 	sent, landed := w.landings(n)
 	p := newPolling(0, w.rng.Float64)
-	clock := func(d time.Duration) moment { return moment{mono: epoch + d, wall: epoch + d + w.skew} }
+	instant := func(d time.Duration) clock.Instant { return clock.Instant{Mono: epoch + d, Wall: epoch + d + w.skew} }
 	since, version, reads := time.Duration(0), "", 0
 	last := sent[n-1]
 	for at := from; ; {
@@ -63,8 +65,8 @@ func (w watched) takeover(n int, from time.Duration) (time.Duration, int) {
 		if at > last {
 			reads++
 		}
-		p.observe(&rec, clock(now))
-		next := p.next(clock(now)) - epoch
+		p.observe(&rec, instant(now))
+		next := p.next(instant(now)) - epoch
 		if due := since + w.lease; next >= due-w.lease/6 {
 			return due - last, reads
 		}
@@ -77,14 +79,14 @@ func (w watched) takeover(n int, from time.Duration) (time.Duration, int) {
 func (w watched) alive(from time.Duration) (time.Duration, int) {
 	sent, landed := w.landings(60)
 	p := newPolling(0, w.rng.Float64)
-	clock := func(d time.Duration) moment { return moment{mono: epoch + d, wall: epoch + d + w.skew} }
+	instant := func(d time.Duration) clock.Instant { return clock.Instant{Mono: epoch + d, Wall: epoch + d + w.skew} }
 	for at, reads := from, 0; ; reads++ {
 		now := at + w.latency()/2
 		rec := w.show(sent, landed, at)
-		if p.observe(&rec, clock(now)) {
+		if p.observe(&rec, instant(now)) {
 			return now - from, reads
 		}
-		at = p.next(clock(now)) - epoch + w.latency()/2
+		at = p.next(instant(now)) - epoch + w.latency()/2
 	}
 }
 
@@ -148,7 +150,7 @@ func TestLookingAtTheRightMoment(t *testing.T) {
 func TestVersions(t *testing.T) {
 	var c versions
 	for i, v := range []string{"a", "b", "c", "d"} {
-		c.add(v, moment{mono: time.Duration(i) * time.Second})
+		c.add(v, clock.Instant{Mono: time.Duration(i) * time.Second})
 	}
 	c.confirm("b")
 	for v, want := range map[string]bool{"a": false, "b": true, "c": true, "d": true, "x": false} {
@@ -156,8 +158,8 @@ func TestVersions(t *testing.T) {
 			t.Errorf("%s among the versions: %t, want %t", v, ok, want)
 		}
 	}
-	if sent, _ := c.sent("c"); sent.mono != 2*time.Second {
-		t.Errorf("c was sent at %s", sent.mono)
+	if sent, _ := c.sent("c"); sent.Mono != 2*time.Second {
+		t.Errorf("c was sent at %s", sent.Mono)
 	}
 	c.confirm("x") // unknown: nothing
 	c.confirm("d")
@@ -180,7 +182,7 @@ func TestEitherClockEndsALease(t *testing.T) {
 		{"clock set back", 3 * time.Second, -time.Hour, 6 * time.Second},
 		{"clock set forward", time.Second, time.Hour, 9*time.Second - time.Hour},
 	} {
-		if got := timeLeft(lease*9/10, moment{mono: c.monotonic, wall: c.wall}, moment{}); got != c.left {
+		if got := timeLeft(lease*9/10, clock.Instant{Mono: c.monotonic, Wall: c.wall}, clock.Instant{}); got != c.left {
 			t.Errorf("%s: %s left, want %s", c.name, got, c.left)
 		}
 	}

@@ -138,6 +138,14 @@ func milliseconds(n int64) time.Duration {
 	return time.Duration(n) * time.Millisecond
 }
 
+// wallTime converts a time since the Unix epoch. It maps 0 to the zero Time.
+func wallTime(sinceEpoch time.Duration) time.Time {
+	if sinceEpoch == 0 {
+		return time.Time{}
+	}
+	return time.Unix(0, int64(sinceEpoch))
+}
+
 // label reads the holder's label, within what we allow ourselves: it goes into errors
 // and logs, and others may have written a book.
 func label(v types.AttributeValue) string {

@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/deployed/attribute"
-	"github.com/solotick/solotick/internal/deployed/jobtime"
+	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
 // Lease is a held lock. It renews itself every third of its duration until it
@@ -34,16 +34,16 @@ type Lease struct {
 	queue     slot          // held by the transaction that is next in line for writeSlot
 	done      chan struct{} // closed when the lease ends
 
-	mu       sync.Mutex // never held across I/O
-	sent     moment     // first send of the newest version known to be on the item
-	failure  error      // of the newest renewal, if it failed
+	mu       sync.Mutex    // never held across I/O
+	sent     clock.Instant // first send of the newest version known to be on the item
+	failure  error         // of the newest renewal, if it failed
 	ended    *EndedError
 	carriers map[*carried]struct{} // whose contexts end with the lease
 	failures int                   // renewals failed in a row
 
-	releasing     bool          // the heartbeat is suspended
-	timer         jobtime.Timer // of the next renewal, or of the loss signal if that comes first
-	cancelRenewal func()        // ends the newest heartbeat's request
+	releasing     bool        // the heartbeat is suspended
+	timer         clock.Timer // of the next renewal, or of the loss signal if that comes first
+	cancelRenewal func()      // ends the newest heartbeat's request
 
 	// Guarded by writeSlot.
 	versions    versions
@@ -62,7 +62,7 @@ type Former struct {
 	Lease  time.Duration
 }
 
-func newLease(a *acquisition, token int64, version string, sent moment) *Lease {
+func newLease(a *acquisition, token int64, version string, sent clock.Instant) *Lease {
 	l := &Lease{
 		t: a.t, name: a.name, owner: a.owner, token: token, duration: a.lease,
 		former: a.former, ext: a.ext, noTTL: a.noTTL, requests: a.requests,
@@ -76,10 +76,10 @@ func newLease(a *acquisition, token int64, version string, sent moment) *Lease {
 // start sets the timer of a new lease.
 func (l *Lease) start(ctx context.Context) {
 	l.acquired = context.WithoutCancel(ctx)
-	now := l.t.clock.now()
+	now := l.t.clock.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.timer = l.t.clock.afterFunc(min(l.untilRenewal(now), l.left(now)), l.heartbeat)
+	l.timer = l.t.clock.AfterFunc(min(l.untilRenewal(now), l.left(now)), l.heartbeat)
 }
 
 // Name returns the name of the lock.
@@ -115,7 +115,7 @@ func (l *Lease) Done() <-chan struct{} { return l.done }
 // reads this process's clocks, sends nothing, and is old when it returns: only a
 // check inside the write itself protects a resource.
 func (l *Lease) Err() error {
-	if err := l.check(l.t.clock.now()); err != nil {
+	if err := l.check(l.t.clock.Now()); err != nil {
 		return err
 	}
 	return nil
@@ -123,7 +123,7 @@ func (l *Lease) Err() error {
 
 // check ends a lease whose time is over by either clock, and returns why the
 // lease has ended, or nil.
-func (l *Lease) check(now moment) *EndedError {
+func (l *Lease) check(now clock.Instant) *EndedError {
 	ended, first := l.expire(now)
 	if first {
 		l.report(ended)
@@ -132,17 +132,17 @@ func (l *Lease) check(now moment) *EndedError {
 }
 
 // remaining returns the time until the loss signal.
-func (l *Lease) remaining(now moment) time.Duration {
+func (l *Lease) remaining(now clock.Instant) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.left(now)
 }
 
 // left is remaining for callers that hold mu.
-func (l *Lease) left(now moment) time.Duration {
+func (l *Lease) left(now clock.Instant) time.Duration {
 	left := timeLeft(l.duration-l.margin(), now, l.sent)
 	if l.until != 0 {
-		left = min(left, l.until-now.wall-l.margin())
+		left = min(left, l.until-now.Wall-l.margin())
 	}
 	return left
 }
@@ -150,8 +150,8 @@ func (l *Lease) left(now moment) time.Duration {
 // timeLeft is what is left of a time that began when something was sent, by whichever
 // clock says less: the monotonic clock stands still while a machine is suspended, the
 // wall clock may be set.
-func timeLeft(of time.Duration, now, sent moment) time.Duration {
-	monotonic, wall := now.since(sent)
+func timeLeft(of time.Duration, now, sent clock.Instant) time.Duration {
+	monotonic, wall := now.Since(sent)
 	return of - max(monotonic, wall)
 }
 
@@ -160,15 +160,15 @@ func (l *Lease) margin() time.Duration {
 }
 
 // expire is the part of check that holds mu.
-func (l *Lease) expire(now moment) (ended *EndedError, first bool) {
+func (l *Lease) expire(now clock.Instant) (ended *EndedError, first bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.ended != nil || l.left(now) > 0 {
 		return l.ended, false
 	}
-	mono, wall := now.since(l.sent)
+	mono, wall := now.Since(l.sent)
 	detail := "the last renewal that succeeded was sent " + mono.Round(time.Millisecond).String() + " ago"
-	if l.until != 0 && now.wall >= l.until-l.margin() {
+	if l.until != 0 && now.Wall >= l.until-l.margin() {
 		detail = "this process is about to be gone, as Until says"
 	} else if wall > mono+l.margin() {
 		detail = "the wall clock has moved further than the monotonic one: this machine was suspended, or its clock was set"

@@ -1,6 +1,10 @@
 package lockkit
 
-import "time"
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/clock"
+)
 
 // maxPause is the longest a waiter goes without a look, but for the half of it that
 // a look may be left out before a takeover.
@@ -61,8 +65,8 @@ func (p *polling) offset() time.Duration {
 
 // observe notes what a look showed whose answer arrived at now, and reports whether
 // the record version changed since the look before in this Acquire.
-func (p *polling) observe(r *record, now moment) (changed bool) {
-	first, age := p.version == "", now.wall-r.sent
+func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
+	first, age := p.version == "", now.Wall-r.sent
 	changed = !first && r.version != p.version
 	p.handedOver, p.owner = !first && r.owner != p.owner, r.owner
 	switch {
@@ -73,11 +77,11 @@ func (p *polling) observe(r *record, now moment) (changed bool) {
 		p.low, p.high, p.missed = 0, 0, false // another interval between renewals
 	default:
 		p.clockWrong = p.clockWrong || p.stamp != 0 && (p.missed || p.aim == aimStamp && age >= p.lease/3)
-		p.learn(now.mono)
+		p.learn(now.Mono)
 		p.missed = false
 	}
 	if p.lastLook = p.planned; first {
-		p.lastLook = now.mono
+		p.lastLook = now.Mono
 	}
 	if first || changed {
 		p.version, p.lease, p.stamp = r.version, r.lease, 0
@@ -108,21 +112,21 @@ func (p *polling) learn(now time.Duration) {
 
 // next returns when to look after a look that was answered at now. The due
 // takeover is the caller's to watch: whatever next says, it is not later.
-func (p *polling) next(now moment) time.Duration {
+func (p *polling) next(now clock.Instant) time.Duration {
 	if p.interval > 0 {
-		p.aim, p.planned = aimNone, now.mono+time.Duration((0.5+0.5*p.random())*float64(p.interval))
+		p.aim, p.planned = aimNone, now.Mono+time.Duration((0.5+0.5*p.random())*float64(p.interval))
 		return p.planned
 	}
 	third := p.lease / 3
 	switch {
 	case p.high != 0 && (p.clockWrong || p.stamp == 0):
-		p.aim, p.planned = aimLearn, p.afterLearned(now.mono)
+		p.aim, p.planned = aimLearn, p.afterLearned(now.Mono)
 	case p.stamp != 0:
 		p.aim, p.planned = aimStamp, p.afterStamp(now)
 	default:
-		p.aim, p.planned = aimNone, now.mono+third
+		p.aim, p.planned = aimNone, now.Mono+third
 	}
-	if latest := now.mono + min(third, maxPause); p.planned > latest {
+	if latest := now.Mono + min(third, maxPause); p.planned > latest {
 		if p.planned-latest > p.offset() {
 			p.aim = aimNone
 		}
@@ -131,7 +135,7 @@ func (p *polling) next(now moment) time.Duration {
 	if p.handedOver {
 		// Other waiters are competing. If they all polled at the next renewal, only one
 		// would get the lock per renewal. An earlier poll never delays a takeover.
-		return p.advance(now.mono, time.Duration(p.random()*float64(p.planned-now.mono)))
+		return p.advance(now.Mono, time.Duration(p.random()*float64(p.planned-now.Mono)))
 	}
 	return p.planned
 }
@@ -148,11 +152,11 @@ func (p *polling) advance(now, d time.Duration) time.Duration {
 // afterStamp is just after the next renewal that the holder's stamp foretells. After one
 // look that missed there, a single closer one tells a dead holder from a clock that
 // runs ahead.
-func (p *polling) afterStamp(now moment) time.Duration {
-	if p.missed && p.spendExtra(now.mono) {
-		return now.mono + max(p.lease/24, 40*time.Millisecond)
+func (p *polling) afterStamp(now clock.Instant) time.Duration {
+	if p.missed && p.spendExtra(now.Mono) {
+		return now.Mono + max(p.lease/24, 40*time.Millisecond)
 	}
-	return following(now.mono, now.mono+p.stamp-now.wall+p.offset(), p.lease/3)
+	return following(now.Mono, now.Mono+p.stamp-now.Wall+p.offset(), p.lease/3)
 }
 
 // afterLearned is just after the next change expected from those seen. While the moment

@@ -76,7 +76,7 @@ func (l *Lease) stopHeartbeat() {
 }
 
 func (l *Lease) resumeHeartbeat() {
-	now := l.t.clock.now()
+	now := l.t.clock.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.releasing = false
@@ -108,7 +108,7 @@ const (
 // sendRelease retries the release until it has a definite result or ctx is canceled. Every
 // attempt sends the same write, so a retry can recognize the success of an earlier attempt.
 func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (releaseResult, error) {
-	w := l.newWrite(VerbRelease, l.t.clock.now())
+	w := l.newWrite(VerbRelease, l.t.clock.Now())
 	in, err := l.compose(&w, "")
 	if err != nil {
 		return releaseUnanswered, err
@@ -134,7 +134,7 @@ func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (
 			l.releaseLost = true
 		}
 		retry := result == releaseUnanswered && (refused || transient(err))
-		if !retry || !delay.wait(ctx, &l.t.clock, time.Second) {
+		if !retry || !delay.wait(ctx, l.t.clock, time.Second) {
 			return result, err
 		}
 	}
@@ -168,6 +168,6 @@ func (l *Lease) freedBefore(w *Write, item Item, r *record) bool {
 		return true
 	}
 	ended := l.endedError()
-	running := (ended == nil || ended.Reason == ReasonReleased) && l.remaining(l.t.clock.now()) > 0
+	running := (ended == nil || ended.Reason == ReasonReleased) && l.remaining(l.t.clock.Now()) > 0
 	return l.releaseLost && running && r.token > l.token
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
 // Renew renews the lease now, before a step that must not start on a short one.
@@ -22,7 +23,7 @@ func (l *Lease) Renew(ctx context.Context) error {
 		return l.wrap("renew", err)
 	}
 	defer l.writeSlot.free()
-	if ended := l.check(l.t.clock.now()); ended != nil {
+	if ended := l.check(l.t.clock.Now()); ended != nil {
 		return ended
 	}
 	if len(l.versions) >= maxCallVersions {
@@ -45,13 +46,13 @@ func (l *Lease) wrap(operation string, err error) error {
 // untilRenewal is how long until the next renewal is due: a third of the lease after
 // the send of the last that succeeded, so that a slow DynamoDB does not push the
 // renewals towards the lease's end. Callers hold mu.
-func (l *Lease) untilRenewal(now moment) time.Duration {
-	return max(l.duration/3-(now.mono-l.sent.mono), 0)
+func (l *Lease) untilRenewal(now clock.Instant) time.Duration {
+	return max(l.duration/3-(now.Mono-l.sent.Mono), 0)
 }
 
 // schedule sets the timer to the next renewal, which is d away, or to the lease's end if
 // that comes first. Callers hold mu.
-func (l *Lease) schedule(now moment, d time.Duration) {
+func (l *Lease) schedule(now clock.Instant, d time.Duration) {
 	if l.ended == nil {
 		l.timer.Reset(min(d, l.left(now)))
 	}
@@ -61,7 +62,7 @@ func (l *Lease) schedule(now moment, d time.Duration) {
 // renews it and schedules the next renewal. It holds the write slot for its request, so
 // whoever else has it knows that none is at work.
 func (l *Lease) heartbeat() {
-	now := l.t.clock.now()
+	now := l.t.clock.Now()
 	if l.check(now) != nil {
 		return
 	}
@@ -69,7 +70,7 @@ func (l *Lease) heartbeat() {
 
 	l.writeSlot <- struct{}{} // nobody has it for long
 	defer l.writeSlot.free()
-	now = l.t.clock.now()
+	now = l.t.clock.Now()
 	if l.check(now) != nil {
 		return
 	}
@@ -85,7 +86,7 @@ func (l *Lease) heartbeat() {
 	if err == nil {
 		return
 	}
-	if now = l.t.clock.now(); l.check(now) != nil {
+	if now = l.t.clock.Now(); l.check(now) != nil {
 		return
 	}
 	if pause := l.scheduleRetry(now, err); !interrupted {
@@ -94,14 +95,14 @@ func (l *Lease) heartbeat() {
 }
 
 // scheduleExpiry makes the loss signal fire on time even if a renewal blocks.
-func (l *Lease) scheduleExpiry(now moment) {
+func (l *Lease) scheduleExpiry(now clock.Instant) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.schedule(now, l.duration)
 }
 
 // beginHeartbeat reports whether to send a renewal, which cancel can then interrupt.
-func (l *Lease) beginHeartbeat(now moment, cancel func()) bool {
+func (l *Lease) beginHeartbeat(now clock.Instant, cancel func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if early := l.untilRenewal(now); early > 0 { // another write has renewed the lease
@@ -114,7 +115,7 @@ func (l *Lease) beginHeartbeat(now moment, cancel func()) bool {
 
 // scheduleRetry records a failed heartbeat and returns the pause before the next attempt:
 // 100 ms, doubling up to a sixth of the lease.
-func (l *Lease) scheduleRetry(now moment, err error) time.Duration {
+func (l *Lease) scheduleRetry(now clock.Instant, err error) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.failures++
@@ -126,7 +127,7 @@ func (l *Lease) scheduleRetry(now moment, err error) time.Duration {
 
 // renew sends one renewal and resolves what its answer means. Callers have the write slot.
 func (l *Lease) renew(ctx context.Context) error {
-	version, sent := rand.Text(), l.t.clock.now()
+	version, sent := rand.Text(), l.t.clock.Now()
 	w := l.newWrite(VerbRenew, sent)
 	in, err := l.compose(&w, version)
 	if err != nil {
@@ -233,7 +234,7 @@ func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 // send. It never counts from an earlier one than before, and it does not bring
 // back a lease that has ended meanwhile.
 func (l *Lease) confirm(version string) *EndedError {
-	now := l.t.clock.now()
+	now := l.t.clock.Now()
 	if ended := l.check(now); ended != nil {
 		return ended
 	}
@@ -242,7 +243,7 @@ func (l *Lease) confirm(version string) *EndedError {
 	if l.ended != nil {
 		return l.ended
 	}
-	if sent, _ := l.versions.sent(version); sent.mono > l.sent.mono {
+	if sent, _ := l.versions.sent(version); sent.Mono > l.sent.Mono {
 		l.sent = sent
 	}
 	l.versions.confirm(version)
@@ -262,8 +263,8 @@ func (l *Lease) wrote(w *Write, item Item) {
 	l.ext.Wrote(*w, item)
 }
 
-func (l *Lease) newWrite(verb Verb, sent moment) Write {
-	return Write{Verb: verb, Lock: l.name, Owner: l.owner, Token: l.token, Sent: wallTime(sent.wall), Seen: l.seen}
+func (l *Lease) newWrite(verb Verb, sent clock.Instant) Write {
+	return Write{Verb: verb, Lock: l.name, Owner: l.owner, Token: l.token, Sent: wallTime(sent.Wall), Seen: l.seen}
 }
 
 // versions are the record versions that the item of an acquire or lease may show: the
@@ -277,7 +278,7 @@ type versions []version
 // version is a record version and when the write that carries it was first sent.
 type version struct {
 	id   string
-	sent moment
+	sent clock.Instant
 }
 
 // Limits of the versions: DynamoDB takes 100 operands of IN. Renewals that a caller
@@ -291,16 +292,16 @@ const (
 var errUnanswered = errors.New("64 writes in a row had no answer: leave it to the heartbeat, or release the lease")
 
 // add notes a version that is about to be sent.
-func (v *versions) add(id string, sent moment) { *v = append(*v, version{id: id, sent: sent}) }
+func (v *versions) add(id string, sent clock.Instant) { *v = append(*v, version{id: id, sent: sent}) }
 
 // sent returns when a version was first sent; ok is false for one that is not among them.
-func (v *versions) sent(id string) (sent moment, ok bool) {
+func (v *versions) sent(id string) (sent clock.Instant, ok bool) {
 	for _, known := range *v {
 		if known.id == id {
 			return known.sent, true
 		}
 	}
-	return moment{}, false
+	return clock.Instant{}, false
 }
 
 // confirm makes a version the last one known to be on the item. Those sent

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
+	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
 
@@ -59,7 +60,7 @@ func (t *LockTable) read(ctx context.Context, name string, timeout time.Duration
 		if err == nil {
 			return out.Item, nil
 		}
-		if !retrier.retry(ctx, &t.clock, err) {
+		if !retrier.retry(ctx, t.clock, err) {
 			return nil, err
 		}
 	}
@@ -80,7 +81,7 @@ type retrier struct {
 // retry reports whether to resend a request that failed with err, and waits for the backoff if
 // so. A transient error gets four attempts. A conflict gets eight, because it only means that
 // another transaction touched the item.
-func (r *retrier) retry(ctx context.Context, c *clock, err error) bool {
+func (r *retrier) retry(ctx context.Context, c clock.Clock, err error) bool {
 	r.attempts++
 	return ctx.Err() == nil && transient(err) && (r.attempts < 4 || r.attempts < 8 && conflict(err)) &&
 		r.delay.wait(ctx, c, 200*time.Millisecond)
@@ -90,9 +91,9 @@ func (r *retrier) retry(ctx context.Context, c *clock, err error) bool {
 type backoff time.Duration
 
 // wait sleeps for the next delay, up to limit. It reports false if ctx is canceled first.
-func (b *backoff) wait(ctx context.Context, c *clock, limit time.Duration) bool {
+func (b *backoff) wait(ctx context.Context, c clock.Clock, limit time.Duration) bool {
 	*b = min(max(*b*2, backoff(50*time.Millisecond)), backoff(limit))
-	return c.sleep(ctx, time.Duration(*b))
+	return c.Sleep(ctx, time.Duration(*b))
 }
 
 // connecting tells whether a request waits for others to give a connection back. A

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -14,6 +15,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
 // The shortest and the longest lease. Milliseconds count, anything finer is an
@@ -43,7 +45,8 @@ type LockTable struct {
 	cfg    config
 	cache  observationCache
 	late   atomic.Bool // a request has had no answer in time
-	clock  clock
+	clock  clock.Clock
+	random func() float64 // poll jitter in [0, 1); safe for concurrent use
 }
 
 type config struct {
@@ -120,7 +123,7 @@ func WithMaxClockSkew(d time.Duration) Option {
 // New makes a LockTable over a table that exists already. It sends no request:
 // a wrong table name shows at the first acquire.
 func New(client Client, table string, opts ...Option) (*LockTable, error) {
-	t := &LockTable{client: client, table: table, clock: systemClock()}
+	t := &LockTable{client: client, table: table, clock: clock.FromEnv(), random: rand.Float64}
 	t.cache.entries = map[string]cacheEntry{}
 	c := &t.cfg
 	c.partitionKey, c.sortKey, c.margin = "pk", "sk", 0.1

@@ -19,6 +19,7 @@ import (
 	"github.com/aws/smithy-go/middleware"
 	"github.com/aws/smithy-go/transport/http"
 
+	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
 
@@ -90,9 +91,9 @@ type transaction struct {
 // a definite answer.
 type pending struct {
 	in         *dynamodb.TransactWriteItemsInput
-	text       []byte // of the first send; nil until then
-	sent       moment // first send
-	unanswered bool   // a send of it may have been applied
+	text       []byte        // of the first send; nil until then
+	sent       clock.Instant // first send
+	unanswered bool          // a send of it may have been applied
 
 	// Of a renewal only.
 	version string
@@ -122,7 +123,7 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 		if !again {
 			break
 		}
-		waited := delay.wait(ctx, &l.t.clock, time.Second)
+		waited := delay.wait(ctx, l.t.clock, time.Second)
 		why := l.Err()
 		if why == nil && !waited {
 			why = ctxError(ctx)
@@ -153,7 +154,7 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 	if ctx.Err() != nil {
 		return ctxError(ctx) // a request would not leave this process
 	}
-	now := l.t.clock.now()
+	now := l.t.clock.Now()
 	if ended := l.check(now); ended != nil {
 		return ended
 	}
@@ -163,7 +164,7 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 		}
 	}
 	p := tx.pending
-	if age := now.age(p.sent); p.unanswered && age > requestTokenLife {
+	if age := now.Age(p.sent); p.unanswered && age > requestTokenLife {
 		return fmt.Errorf("it was first sent %s ago, and DynamoDB forgets a transaction's request token after 10 minutes", age.Round(time.Second))
 	}
 	err := l.send(ctx, tx, now)
@@ -191,7 +192,7 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 }
 
 // composeTransaction makes what is sent: the lock's own action, and the caller's items.
-func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now moment) error {
+func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clock.Instant) error {
 	p := &pending{sent: now}
 	var own types.TransactWriteItem
 	if tx.renews {
@@ -231,7 +232,7 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now mom
 
 // send sends a transaction once. A call that is never answered must leave
 // the heartbeat time for its own.
-func (l *Lease) send(ctx context.Context, tx *transaction, now moment) error {
+func (l *Lease) send(ctx context.Context, tx *transaction, now clock.Instant) error {
 	timeout := min(max(l.remaining(now)/3, 20*time.Millisecond), readTimeout)
 	ctx, connecting, cancel := l.t.limit(ctx, timeout)
 	defer cancel()

@@ -1,8 +1,11 @@
 package lockkit
 
 import (
+	"math"
 	"sync"
 	"time"
+
+	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
 // observation is a held lock as this process saw it, and since when it is unchanged
@@ -25,18 +28,26 @@ func (o *observation) expires(c *config) time.Duration {
 
 // due is when the lock may be taken over: when it expires, or, where wall clocks may be
 // compared, once the holder is certainly gone by its own word.
-func (o *observation) due(c *config, now moment) time.Duration {
+func (o *observation) due(c *config, now clock.Instant) time.Duration {
 	due := o.expires(c)
 	if c.bounded && o.until != 0 {
-		due = min(due, add(o.until-now.wall+now.mono+time.Millisecond, c.skew))
+		due = min(due, add(o.until-now.Wall+now.Mono+time.Millisecond, c.skew))
 	}
 	return due
 }
 
+// add returns t+d for d >= 0. It saturates, because items and options may hold any duration.
+func add(t, d time.Duration) time.Duration {
+	if sum := t + d; sum >= t {
+		return sum
+	}
+	return math.MaxInt64
+}
+
 // onSchedule reports whether the holder's newest write was sent less than half a
 // lease ago by its own stamp and this process's wall clock.
-func (r *record) onSchedule(now moment) bool {
-	age := now.wall - r.sent
+func (r *record) onSchedule(now clock.Instant) bool {
+	age := now.Wall - r.sent
 	return r.sent != 0 && age >= 0 && age < r.lease/2
 }
 

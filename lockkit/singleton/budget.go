@@ -5,37 +5,31 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/standstill"
+	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // firstPause is that before the second try of a request under the lease.
 const firstPause = 50 * time.Millisecond
 
-// budget divides a run's time. The points are zero for a run without a deadline.
+// budget divides a run's time. Each phase must end a part of the reserve before the deadline:
 //
-//	contend, then work | the work returns | release | log line, events | response
-//	-------------------|------------------|---------|------------------|----------> deadline
-//	                workEnd            abandon   released           response
+//	contend, then work | handler returns | release | log line, events | response
+//	-------------------|-----------------|---------|------------------|----------> deadline
+//	                reserve             1/4       1/8               1/16
 //
-// These are the latest times: the release begins as soon as the work has returned.
+// These are upper limits: the release starts as soon as the handler returns.
 type budget struct {
+	clock    clock.Clock
+	deadline time.Time // excluding the clock's pauses; zero if there is no deadline
 	reserve  time.Duration
-	workTime time.Duration // the least time for the work that is worth starting with
-	workEnd  time.Time     // the work's ctx ends
-	abandon  time.Time     // a work that has not returned by now is given up
-	released time.Time     // the last moment of the release
-	response time.Time     // the last moment before the response: no event is waited for any more
-
-	clock *standstill.Clock
-	still time.Duration // by that clock, when the points were where they are
+	workTime time.Duration // minimum time that is worth starting the handler for
 }
 
 // newBudget refuses a deadline that waiting out a dead holder could use up: a run
 // would take over and have no time to work, at each of its ticks.
-func newBudget(ctx context.Context, spec job.Spec, takeoverDelay time.Duration, now time.Time) (budget, error) {
-	b := budget{reserve: spec.Reserve, workTime: spec.WorkTime, clock: standstill.Here()}
-	b.still = b.clock.Total()
+func newBudget(ctx context.Context, c clock.Clock, spec job.Spec, takeoverDelay time.Duration, now time.Time) (budget, error) {
+	b := budget{reserve: spec.Reserve, workTime: spec.WorkTime, clock: c}
 	deadline, ok := ctx.Deadline()
 	if ok && !deadline.After(now) {
 		return b, fmt.Errorf("singleton: job %q: the deadline passed %s ago, so nothing was started: %w", spec.Name, now.Sub(deadline), context.DeadlineExceeded)
@@ -54,86 +48,68 @@ func newBudget(ctx context.Context, spec job.Spec, takeoverDelay time.Duration, 
 		return b, fmt.Errorf("singleton: job %q: the deadline is %s away, and waiting out a dead holder can take lease %s + takeover delay %s + contend margin %s, giving the lock back reserve %s, and the work needs %s of its work time, %s in all: raise the function's timeout above that, or shorten the lease",
 			spec.Name, left.Round(time.Millisecond), spec.Lease, takeoverDelay, spec.ContendMargin, spec.Reserve, work, need)
 	}
-	b.workEnd = deadline.Add(-b.reserve)
-	b.abandon = deadline.Add(-b.reserve / 4)
-	b.released = deadline.Add(-b.reserve / 8)
-	b.response = deadline.Add(-b.reserve / 16)
+	b.deadline = deadline.Add(-c.Now().Paused)
 	return b, nil
 }
 
-// shifted returns the budget with its points where they are now: they move on while a
-// debugger holds the job's process.
-func (b budget) shifted() budget {
-	late := b.clock.Total() - b.still
-	if late == 0 || b.workEnd.IsZero() {
-		return b
-	}
-	b.still += late
-	for _, point := range []*time.Time{&b.workEnd, &b.abandon, &b.released, &b.response} {
-		*point = point.Add(late)
-	}
-	return b
+// before returns the time that is margin before the deadline.
+func (b budget) before(margin time.Duration) time.Time {
+	return b.deadline.Add(b.clock.Now().Paused - margin)
 }
 
-// workContext returns a context that ends when the work's time does.
-func (b budget) workContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	if b.workEnd.IsZero() {
+// limit returns t, but no later than margin before the deadline.
+func (b budget) limit(t time.Time, margin time.Duration) time.Time {
+	if b.deadline.IsZero() || t.Before(b.before(margin)) {
+		return t
+	}
+	return b.before(margin)
+}
+
+// withMargin returns a context that is canceled margin before the deadline.
+func (b budget) withMargin(ctx context.Context, margin time.Duration) (context.Context, context.CancelFunc) {
+	if b.deadline.IsZero() {
 		return context.WithCancel(ctx)
 	}
-	return b.clock.WithDeadlineCause(ctx, b.shifted().workEnd, ErrOutOfTime)
+	return b.clock.WithDeadlineCause(ctx, b.before(margin), ErrOutOfTime)
 }
 
-// contendContext returns a context that ends when contending has to: for a patient
-// policy, while there is still time to work.
+func (b budget) workContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return b.withMargin(ctx, b.reserve)
+}
+
+// contendContext limits the wait for the lock. A patient policy leaves time for the handler.
 func (b budget) contendContext(ctx context.Context, patient bool) (context.Context, context.CancelFunc) {
-	if patient && !b.workEnd.IsZero() {
-		return b.clock.WithDeadlineCause(ctx, b.shifted().workEnd.Add(-b.workTime), ErrOutOfTime)
+	if patient {
+		return b.withMargin(ctx, b.reserve+b.workTime)
 	}
 	return b.workContext(ctx)
 }
 
-// workOver reports whether the work's time has passed; after a freeze the timer
-// that says so comes late.
+// workOver reports whether the handler's time has passed. After a freeze, timers fire late.
 func (b budget) workOver(now time.Time) bool {
-	return !b.workEnd.IsZero() && !now.Before(b.shifted().workEnd)
+	return !b.deadline.IsZero() && !now.Before(b.before(b.reserve))
 }
 
-// fitsWork reports whether there is time for the work once more.
+// fitsWork reports whether there is time to call the handler again.
 func (b budget) fitsWork(now time.Time) bool {
-	end := b.shifted().workEnd
-	return end.IsZero() || !now.Add(b.workTime).After(end)
+	return b.deadline.IsZero() || !now.After(b.before(b.reserve+b.workTime))
 }
 
-// abandoned returns a channel that is closed at the moment when a work is given up that
-// ignores its ctx; without a deadline it never is, and the run waits.
+// abandoned returns a channel that is closed when the run must stop waiting for a handler that
+// ignores its context. Without a deadline, the run waits indefinitely.
 func (b budget) abandoned(ctx context.Context) (closed <-chan struct{}, stop func()) {
-	if b.abandon.IsZero() {
-		return nil, func() {}
-	}
-	ctx, cancel := b.clock.WithDeadlineCause(context.WithoutCancel(ctx), b.shifted().abandon, nil)
+	ctx, cancel := b.withMargin(context.WithoutCancel(ctx), b.reserve/4)
 	return ctx.Done(), cancel
 }
 
-// releaseEnd is when to give up on an answer to the release: one reserve from
-// now, and early enough for the log line and the response. Where it is too late for
-// that, there is a moment for one try: a time that has passed would be no limit.
+// releaseEnd returns the deadline of a release. It always leaves time for one attempt, because
+// [lockkit.Lease.Release] ignores a deadline that has passed.
 func (b budget) releaseEnd(now time.Time) time.Time {
-	b = b.shifted()
-	end := now.Add(b.reserve)
-	if b.released.IsZero() || end.Before(b.released) {
-		return end
-	}
-	if least := now.Add(b.reserve / 16); b.released.Before(least) {
-		return least
-	}
-	return b.released
+	end := b.limit(now.Add(b.reserve), b.reserve/8)
+	return now.Add(max(end.Sub(now), b.reserve/16))
 }
 
-// publishEnd is when events are given up that are not accepted by then.
+// publishEnd returns the deadline for publishing events.
 func (b budget) publishEnd(now time.Time) time.Time {
-	end := now.Add(maxPublishing)
-	if b = b.shifted(); !b.response.IsZero() && b.response.Before(end) {
-		return b.response
-	}
-	return end
+	return b.limit(now.Add(maxPublishing), b.reserve/16)
 }

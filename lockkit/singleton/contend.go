@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/solotick/solotick/internal/deployed/standstill"
+	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -25,7 +25,7 @@ type contender struct {
 	*invocation
 	policy  policy
 	stop    context.CancelCauseFunc // ends the wait
-	timeout *standstill.Timer       // of the wait; nil for a patient policy, and until the lock is seen as held
+	timeout clock.Timer             // of the wait; nil for a patient policy, and until the lock is seen as held
 	lease   time.Duration           // of the first holder that was seen; 0: none was
 	seen    time.Time               // when it was
 	item    lockkit.Item            // as last observed
@@ -45,7 +45,7 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 	began := time.Now()
 	lease, err := inv.locks.Acquire(waiting, inv.spec.Name, inv.spec.Lease,
 		lockkit.OnHeld(c.onHeld), lockkit.LookEarly(c.pollEarly), lockkit.Labelled(inv.label()), lockkit.KeepTrying(), lockkit.WithoutTTL(),
-		lockkit.Extend(inv.ext), lockkit.CountRequests(&inv.requests), lockkit.OnDate(inv.clock.setDate))
+		lockkit.Extend(inv.ext), lockkit.CountRequests(&inv.requests), lockkit.OnDate(inv.serverTime.setDate))
 	if c.timeout != nil {
 		c.timeout.Stop()
 	}
@@ -64,7 +64,7 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 	case isPaused:
 		inv.res.Paused = new(Pause(paused.pause))
 		return nil, Paused, nil
-	case inv.clock.until(inv.tick.Time) > maxEarly: // whatever else kept it from the lock
+	case inv.serverTime.until(inv.tick.Time) > maxEarly: // whatever else kept it from the lock
 		inv.res.setHolder("", time.Time{})
 		return nil, "", inv.notDue(inv.tick.Time)
 	case ctx.Err() != nil && !errors.Is(context.Cause(bounded), ErrOutOfTime):
@@ -88,14 +88,14 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 
 // onHeld is called by Acquire, on its goroutine, each time that it sees the lock as held.
 func (c *contender) onHeld(ctx context.Context, s lockkit.Sighting) (giveUp bool) {
-	early := c.clock.until(c.tick.Time) > 0
-	if early && !c.clock.waitUntilDue(ctx, c.tick.Time) {
+	early := c.serverTime.until(c.tick.Time) > 0
+	if early && !c.serverTime.waitUntilDue(ctx, c.tick.Time) {
 		return true
 	}
 	if c.lease == 0 {
 		c.seen, c.lease = time.Now(), min(s.Lease, maxLease)
 		if !c.policy.patient() {
-			c.timeout = c.budget.clock.AfterFunc(c.lease+c.locks.TakeoverDelay()+c.spec.ContendMargin, func() { c.stop(errWatched) })
+			c.timeout = c.clock.AfterFunc(c.lease+c.locks.TakeoverDelay()+c.spec.ContendMargin, func() { c.stop(errWatched) })
 		}
 	}
 	// Since when it holds is noted too, where its record tells: whoever asks later why the

@@ -42,9 +42,9 @@ func Due(rang time.Time, every time.Duration) events.Tick {
 // judged once DynamoDB has answered. It leaves room to the last time that JSON can write.
 var lastDay = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
 
-// clock is the time by which a tick is due. It is set before there is a lease, so that
-// the lease's goroutine may read it.
-type clock struct {
+// serverTime estimates DynamoDB's time, which decides whether a tick is due. It is set before
+// the lease exists, so the heartbeat can read it without a lock.
+type serverTime struct {
 	wall     func() time.Time // this process's own
 	date     time.Time        // of DynamoDB's first answer to the run; zero: it had none
 	received time.Time        // when that answer came
@@ -52,7 +52,7 @@ type clock struct {
 }
 
 // setDate notes the Date of DynamoDB's first answer.
-func (c *clock) setDate(date time.Time) {
+func (c *serverTime) setDate(date time.Time) {
 	c.date, c.received = date, time.Now()
 	if offset := date.Sub(c.wall()); offset.Abs() >= 2*time.Second { // Date has whole seconds
 		c.offset = offset
@@ -60,11 +60,11 @@ func (c *clock) setDate(date time.Time) {
 }
 
 // now is the process's time, or DynamoDB's where the two differ.
-func (c *clock) now() time.Time { return c.wall().Add(c.offset) }
+func (c *serverTime) now() time.Time { return c.wall().Add(c.offset) }
 
 // until is how long it is until a tick is due; 0 or less: it is. A tick within the
 // second that the Date names is due.
-func (c *clock) until(tick time.Time) time.Duration {
+func (c *serverTime) until(tick time.Time) time.Duration {
 	if c.date.IsZero() {
 		return tick.Sub(c.wall())
 	}
@@ -72,11 +72,11 @@ func (c *clock) until(tick time.Time) time.Duration {
 }
 
 // atDynamoDB is the Date, and the time that has passed since.
-func (c *clock) atDynamoDB() time.Time { return c.date.Add(time.Since(c.received)) }
+func (c *serverTime) atDynamoDB() time.Time { return c.date.Add(time.Since(c.received)) }
 
 // waitUntilDue waits for a tick that is not due, in the time that ctx leaves. It reports
 // false at once for one that is too far ahead for that.
-func (c *clock) waitUntilDue(ctx context.Context, tick time.Time) bool {
+func (c *serverTime) waitUntilDue(ctx context.Context, tick time.Time) bool {
 	left := c.until(tick)
 	if left > maxEarly {
 		return false
@@ -89,13 +89,13 @@ func (c *clock) waitUntilDue(ctx context.Context, tick time.Time) bool {
 
 // notDue is the error of a run whose tick is too far ahead.
 func (inv *invocation) notDue(tick time.Time) error {
-	now, whose := inv.clock.wall(), "this process's clock"
-	if !inv.clock.date.IsZero() {
-		now, whose = inv.clock.atDynamoDB(), "DynamoDB's clock"
+	now, whose := inv.serverTime.wall(), "this process's clock"
+	if !inv.serverTime.date.IsZero() {
+		now, whose = inv.serverTime.atDynamoDB(), "DynamoDB's clock"
 	}
 	fix := "check its year" // nobody waits for that, and it may be more than a Duration holds
 	if tick.Before(now.AddDate(1, 0, 0)) {
-		fix = fmt.Sprintf("run it in %s, when it is due", max(inv.clock.until(tick), time.Second).Round(time.Second))
+		fix = fmt.Sprintf("run it in %s, when it is due", max(inv.serverTime.until(tick), time.Second).Round(time.Second))
 	}
 	return fmt.Errorf("singleton: job %q: %w", inv.spec.Name, &events.InputError{
 		Got:  fmt.Sprintf("the tick is %s and now is %s by %s", tick.Format(time.RFC3339Nano), now.In(tick.Location()).Format(time.RFC3339), whose),

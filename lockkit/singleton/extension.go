@@ -20,9 +20,9 @@ import (
 type runExtension struct {
 	lockkit.NoExtension
 
-	spec    job.Spec
-	request request
-	clock   *clock
+	spec       job.Spec
+	request    request
+	serverTime *serverTime
 
 	mu       sync.Mutex   // guards what follows, and the transactions
 	tick     events.Tick  // the run's own
@@ -55,8 +55,8 @@ type ending struct {
 	restores  bool // the item is left as the acquire found it
 }
 
-func newRunExtension(spec job.Spec, tick events.Tick, req request, by *clock, began time.Time) *runExtension {
-	e := &runExtension{spec: spec, request: req, clock: by, tick: tick, began: began}
+func newRunExtension(spec job.Spec, tick events.Tick, req request, by *serverTime, began time.Time) *runExtension {
+	e := &runExtension{spec: spec, request: req, serverTime: by, tick: tick, began: began}
 	e.transactions = &transactions{ext: e}
 	return e
 }
@@ -159,7 +159,7 @@ func (e *runExtension) addToAcquire(w lockkit.Write) lockkit.Addition {
 	remove(&add, lockkit.AttrStop) // it was addressed to a holder who is gone
 	e.proposeStart(&add)
 	if e.once() {
-		newest, err := newestTick(e.tick, w.Seen, e.spec, e.clock, e.began)
+		newest, err := newestTick(e.tick, w.Seen, e.spec, e.serverTime, e.began)
 		if err != nil { // explainRefusedAcquire has said so, or will
 			newest = e.tick.Time
 		}
@@ -183,7 +183,7 @@ func (e *runExtension) explainRefusedAcquire(item lockkit.Item) error {
 		if err != nil {
 			return err
 		}
-		newest, err := newestTick(e.tick, item, e.spec, e.clock, e.began)
+		newest, err := newestTick(e.tick, item, e.spec, e.serverTime, e.began)
 		if err != nil {
 			return err
 		}
@@ -200,7 +200,7 @@ func (e *runExtension) beginRun() (interval, error) {
 	defer e.mu.Unlock()
 	e.transactions = e.transactions.next()
 	var err error
-	e.interval, err = planInterval(e.tick, e.found, e.spec, e.clock, e.began)
+	e.interval, err = planInterval(e.tick, e.found, e.spec, e.serverTime, e.began)
 	return e.interval, err
 }
 

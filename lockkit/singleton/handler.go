@@ -15,7 +15,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/standstill"
+	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -52,8 +52,7 @@ func Handler(locks *lockkit.LockTable, spec job.Spec, work Work, opts ...Option)
 		if err != nil {
 			return r.reject(ctx, err)
 		}
-		// For debuggers: the deadline moves on while one holds the process. Nothing on Lambda.
-		ctx, cancel := standstill.Here().Unbound(ctx)
+		ctx, cancel := r.clock.Adopt(ctx)
 		defer cancel()
 		tick, err := events.Decode(input, lastDay)
 		if err != nil {
@@ -87,16 +86,16 @@ type runner struct {
 	spec       job.Spec // with its defaults
 	work       Work
 	logger     *slog.Logger
-	wall       func() time.Time // this process's clock
-	publisher  Publisher        // nil: no events are published
-	concurrent bool             // Lambda gives this process more than one invocation at a time
+	clock      clock.Clock
+	publisher  Publisher // nil: no events are published
+	concurrent bool      // Lambda gives this process more than one invocation at a time
 	contenders contenders
 }
 
 // newRunner returns a runner that can at least log, also beside an error.
 func newRunner(locks *lockkit.LockTable, spec job.Spec, work Work, opts []Option) (*runner, error) {
 	r := &runner{
-		locks: locks, spec: spec.WithDefaults(), work: work, logger: slog.New(slog.DiscardHandler), wall: time.Now,
+		locks: locks, spec: spec.WithDefaults(), work: work, logger: slog.New(slog.DiscardHandler), clock: clock.FromEnv(),
 		concurrent: lambdacontext.MaxConcurrency() > 1,
 	}
 	for _, o := range opts {
@@ -115,16 +114,18 @@ func newRunner(locks *lockkit.LockTable, spec job.Spec, work Work, opts []Option
 	return r, nil
 }
 
+func (r *runner) wall() time.Time { return time.Unix(0, int64(r.clock.Now().Wall)) }
+
 // invocation is one call of the handler. It may run several ticks in sequence, in which case
 // the fields describe the current one.
 type invocation struct {
 	*runner
-	tick   events.Tick
-	budget budget
-	clock  *clock
-	ext    *runExtension // what the run adds to the lease's writes
-	outbox *outbox       // nil: no events are published
-	res    Result
+	tick       events.Tick
+	budget     budget
+	serverTime *serverTime
+	ext        *runExtension // what the run adds to the lease's writes
+	outbox     *outbox       // nil: no events are published
+	res        Result
 	// expired are ticks that waited for this run and were too old when their turn came.
 	expired []time.Time
 
@@ -152,7 +153,7 @@ func (r *runner) run(ctx context.Context, tick events.Tick) (res Result, err err
 	if !tick.Manual() && tooOld(tick.Time, r.spec.MaxAge, r.wall()) {
 		return inv.finish(ctx, Expired, nil, "")
 	}
-	if inv.budget, err = newBudget(ctx, r.spec, r.locks.TakeoverDelay(), began); err != nil {
+	if inv.budget, err = newBudget(ctx, r.clock, r.spec, r.locks.TakeoverDelay(), began); err != nil {
 		return r.reject(ctx, err)
 	}
 	lease, outcome, err := inv.contend(ctx)
@@ -172,8 +173,8 @@ func (r *runner) run(ctx context.Context, tick events.Tick) (res Result, err err
 
 func (r *runner) newInvocation(ctx context.Context, tick events.Tick, began time.Time) *invocation {
 	req := requestFrom(ctx)
-	inv := &invocation{runner: r, tick: tick, clock: &clock{wall: r.wall}}
-	inv.ext = newRunExtension(r.spec, tick, req, inv.clock, began)
+	inv := &invocation{runner: r, tick: tick, serverTime: &serverTime{wall: r.wall}}
+	inv.ext = newRunExtension(r.spec, tick, req, inv.serverTime, began)
 	inv.res = Result{
 		Job: r.spec.Name, Tick: tick.Time, Source: tick.Source, Attempt: tick.Attempt, Forced: tick.Force,
 		RequestID: req.id,

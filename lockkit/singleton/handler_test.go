@@ -13,7 +13,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambda"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/internal/deployed/standstill"
+	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -231,7 +231,7 @@ func TestOutcomesThatAreErrors(t *testing.T) {
 // A run's time goes on when the debugger lets it go, and ends as it would have.
 func TestADebuggerHoldsTheTimeOfARun(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "standstill")
-	t.Setenv(standstill.File, file)
+	t.Setenv(clock.PauseFile, file)
 	for name, test := range map[string]struct {
 		after time.Duration // that the work takes after the breakpoint
 		want  singleton.Outcome
@@ -241,7 +241,7 @@ func TestADebuggerHoldsTheTimeOfARun(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				record := standstill.Record{}
+				record := clock.Pauses{}
 				write := func() {
 					if err := record.Write(file); err != nil {
 						w.Fatal(err)
@@ -253,7 +253,7 @@ func TestADebuggerHoldsTheTimeOfARun(t *testing.T) {
 					record.Since = time.Now()
 					write()
 					time.Sleep(3 * spec.Timeout)
-					record = standstill.Record{Past: time.Since(record.Since)}
+					record = clock.Pauses{Past: time.Since(record.Since)}
 					write()
 					begin := time.Now()
 					defer func() { worked = time.Since(begin) }()

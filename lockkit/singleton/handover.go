@@ -159,7 +159,7 @@ func (e *runExtension) explainRefusedRelease(w lockkit.Write, item lockkit.Item)
 	if !e.ending.takesNext {
 		return nil
 	}
-	now := e.clock.now()
+	now := e.serverTime.now()
 	pending, err := pendingTick(item, now)
 	switch {
 	case err != nil:
@@ -168,7 +168,7 @@ func (e *runExtension) explainRefusedRelease(w lockkit.Write, item lockkit.Item)
 		return nil
 	case tooOld(pending, e.spec.MaxAge, now):
 		return &pendingError{tick: pending, expired: true}
-	case e.stop != nil || mayNotBegin(w, item) || e.clock.until(pending) > 0:
+	case e.stop != nil || mayNotBegin(w, item) || e.serverTime.until(pending) > 0:
 		return &pendingError{}
 	default:
 		return &pendingError{tick: pending}

@@ -15,7 +15,7 @@ import (
 )
 
 func TestPlanInterval(t *testing.T) {
-	own := &clock{wall: time.Now}
+	own := &serverTime{wall: time.Now}
 	const hour = time.Hour
 	base := time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC)
 	at := func(h int) time.Time { return base.Add(time.Duration(h) * hour) }

@@ -40,7 +40,7 @@ type interval struct {
 
 // planInterval derives a run's interval from the item that its acquire found. began is the
 // start of the run by its own clock. The spec has its defaults.
-func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, by *clock, began time.Time) (interval, error) {
+func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, by *serverTime, began time.Time) (interval, error) {
 	if tick.Time.IsZero() {
 		return interval{}, nil
 	}
@@ -154,7 +154,7 @@ func (c *interval) cursorAt(data string) wire.Cursor {
 
 // newestTick is the tick that a run covers: its own, or under the policy Queue a newer one
 // that waits on the item, is due and was not too old when the run began.
-func newestTick(own events.Tick, item lockkit.Item, spec job.Spec, by *clock, began time.Time) (time.Time, error) {
+func newestTick(own events.Tick, item lockkit.Item, spec job.Spec, by *serverTime, began time.Time) (time.Time, error) {
 	if spec.Policy != job.Queue || own.Time.IsZero() || own.Force {
 		return own.Time, nil
 	}

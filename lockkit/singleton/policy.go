@@ -171,7 +171,7 @@ func (p *queue) leaveTick(ctx context.Context, s lockkit.Sighting) bool {
 	}
 	p.asked = s.Owner
 	// A tick stays on the item while it is run.
-	pending, err := pendingTick(refused, p.inv.clock.now())
+	pending, err := pendingTick(refused, p.inv.serverTime.now())
 	run, ours := wire.ReadRecord(refused[lockkit.AttrRun])
 	inHand := ours && run.Owner == s.Owner && !run.Tick.Before(p.tick.Time)
 	p.waits = err == nil && !pending.Before(p.tick.Time) && !inHand

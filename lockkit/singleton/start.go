@@ -13,7 +13,7 @@ import (
 // cannot know whether a tick is completed already. If one is, runs ignore the attribute.
 func (e *runExtension) proposeStart(add *lockkit.Addition) {
 	start := firstStart(e.tick.Time, e.spec)
-	if start.IsZero() || e.clock.until(e.tick.Time) > maxEarly {
+	if start.IsZero() || e.serverTime.until(e.tick.Time) > maxEarly {
 		return
 	}
 	add.Set = append(add.Set, "#start = if_not_exists(#start, :start)")

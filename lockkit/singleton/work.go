@@ -56,7 +56,7 @@ func (inv *invocation) runWork(ctx, working context.Context, lease *lockkit.Leas
 		if covers.backlog {
 			due = inv.tick.Time
 		}
-		if !inv.clock.waitUntilDue(working, due) {
+		if !inv.serverTime.waitUntilDue(working, due) {
 			r.err = inv.notDue(due)
 			return r
 		}

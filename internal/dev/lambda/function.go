@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/bootstrap"
-	"github.com/solotick/solotick/internal/deployed/standstill"
+	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
 // Lambda's defaults and bounds.
@@ -83,7 +83,7 @@ type Function struct {
 	RetryDelays []time.Duration
 	// Standstill is a file of this function's own. With it the function's time stands still
 	// while a debugger holds one of its processes: its timeouts wait, and by the file its
-	// processes know, as package standstill has it. "": a debugger changes nothing.
+	// processes know, as package clock has it. "": a debugger changes nothing.
 	Standstill string
 	// AwaitDebugger keeps the first invocation of each process back until a debugger is
 	// attached to it and lets it run. It wants a Standstill.
@@ -103,7 +103,7 @@ type function struct {
 	deadLetters  []DeadLetter
 	updated      time.Time // environments from before have the former program and numbers
 	deleted      bool
-	standstill   standstill.Record
+	standstill   clock.Pauses
 }
 
 // now is the time without the function's standstills. Its deadlines are of this time.
@@ -254,7 +254,7 @@ func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, e
 	}
 	maps.Copy(vars, own)
 	if f.Standstill != "" {
-		vars[standstill.File] = f.Standstill
+		vars[clock.PauseFile] = f.Standstill
 	}
 	list := make([]string, 0, len(vars))
 	for key, value := range vars {

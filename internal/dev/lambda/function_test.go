@@ -20,7 +20,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick"
-	"github.com/solotick/solotick/internal/deployed/standstill"
+	"github.com/solotick/solotick/internal/deployed/clock"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	case "":
 		os.Exit(m.Run())
 	case "function":
-		standstill.AllowDebugger()
+		clock.AllowDebugger()
 		awslambda.Start(handle)
 	case "runner":
 		runRunner()

@@ -6,8 +6,8 @@ func contenderMutants() []mutant {
 	return []mutant{
 		{"a look counts from before the read", []edit{
 			{"acquire.go", "	failure    error ", "	asked      time.Duration\n	failure    error "},
-			{"acquire.go", "		out, err := a.t.get(", "		a.asked = a.t.clock.now().mono\n		out, err := a.t.get("},
-			{"acquire.go", "	now := a.t.clock.now().mono\n", "	now := a.t.clock.now().mono\n	if a.asked != 0 {\n		now, a.asked = a.asked, 0\n	}\n"},
+			{"acquire.go", "		out, err := a.t.get(", "		a.asked = a.t.clock.Now().Mono\n		out, err := a.t.get("},
+			{"acquire.go", "	now := a.t.clock.Now().Mono\n", "	now := a.t.clock.Now().Mono\n	if a.asked != 0 {\n		now, a.asked = a.asked, 0\n	}\n"},
 		}},
 		one("a takeover after half a lease", "watch.go", "add(add(o.since, o.lease), ", "add(add(o.since, o.lease/2), "),
 		one("a takeover after the contender's own lease", "acquire.go", "&r, &a.seen, now)\n", "&r, &a.seen, now)\n		a.seen.lease = a.lease\n"),
@@ -18,7 +18,7 @@ func contenderMutants() []mutant {
 			e.set += " - :lk1"
 		}
 `),
-		one("tokens of a new item start at 1", "acquire.go", "{ return sent.wall.Milliseconds() + 1 }", "{ _ = sent; return 1 }"),
+		one("tokens of a new item start at 1", "acquire.go", "{ return sent.Wall.Milliseconds() + 1 }", "{ _ = sent; return 1 }"),
 		one("an acquire without an answer is taken for held", "acquire.go", "			return a.refused(ctx, err)\n", `			if transient(err) {
 				a.won(ctx, a.seen.token+1, version, sent)
 				return nil
@@ -35,6 +35,6 @@ func contenderMutants() []mutant {
 			{"expression.go", "	{\"#lkr\", AttrRun},\n", "	{\"#lkr\", AttrRun},\n	{\"#note\", \"note\"},\n"},
 			{"expression.go", "		{\"#lkh\", k.verb == VerbAcquire, k.labelled},\n", "		{\"#note\", k.verb == VerbAcquire, false},\n		{\"#lkh\", k.verb == VerbAcquire, k.labelled},\n"},
 		}},
-		one("a wall clock ahead takes over at once", "watch.go", "now.mono+time.Millisecond, c.skew)", "now.mono-c.skew, 0)"),
+		one("a wall clock ahead takes over at once", "watch.go", "now.Mono+time.Millisecond, c.skew)", "now.Mono-c.skew, 0)"),
 	}
 }

@@ -5,7 +5,7 @@ package mutants
 func holderMutants() []mutant {
 	return []mutant{
 		one("a renewed lease counts from the answer", "renew.go", "		l.sent = sent\n", "		l.sent = now\n"),
-		one("an acquired lease counts from the answer", "acquire.go", "	a.won(ctx, token, version, sent)\n", "	a.won(ctx, token, version, a.t.clock.now())\n"),
+		one("an acquired lease counts from the answer", "acquire.go", "	a.won(ctx, token, version, sent)\n", "	a.won(ctx, token, version, a.t.clock.Now())\n"),
 		one("the loss signal waits for the next renewal", "renew.go", "l.timer.Reset(min(d, l.left(now)))", "l.timer.Reset(d)"),
 		one("a failed renewal prolongs the lease", "renew.go", "	l.failures++\n", "	l.failures++\n	l.sent = now\n"),
 		one("an answer after the end revives the lease", "renew.go", `	if ended := l.check(now); ended != nil {
@@ -19,10 +19,10 @@ func holderMutants() []mutant {
 		l.ended, l.done = nil, make(chan struct{})
 	}
 `),
-		one("the wall clock is not looked at", "lease.go", "monotonic, wall := now.since(sent)\n	return of - max(monotonic, wall)", "monotonic, _ := now.since(sent)\n	return of - monotonic"),
-		one("the monotonic clock is not looked at", "lease.go", "monotonic, wall := now.since(sent)\n	return of - max(monotonic, wall)", "_, wall := now.since(sent)\n	return of - wall"),
+		one("the wall clock is not looked at", "lease.go", "monotonic, wall := now.Since(sent)\n	return of - max(monotonic, wall)", "monotonic, _ := now.Since(sent)\n	return of - monotonic"),
+		one("the monotonic clock is not looked at", "lease.go", "monotonic, wall := now.Since(sent)\n	return of - max(monotonic, wall)", "_, wall := now.Since(sent)\n	return of - wall"),
 		one("there is no safety margin", "lease.go", "return time.Duration(l.t.cfg.margin * float64(l.duration))", "return 0"),
-		one("the heartbeat waits for the lease's end", "renew.go", "max(l.duration/3-(now.mono", "max(l.duration-l.margin()-(now.mono"),
+		one("the heartbeat waits for the lease's end", "renew.go", "max(l.duration/3-(now.Mono", "max(l.duration-l.margin()-(now.Mono"),
 		{"a renewal asks for the owner only", []edit{
 			{"renew.go", "	return l.t.updateItem(", `	if k.verb == VerbRenew {
 		delete(values, ":lkf")

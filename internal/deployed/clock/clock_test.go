@@ -1,4 +1,4 @@
-package standstill
+package clock
 
 import (
 	"context"
@@ -13,14 +13,14 @@ import (
 type job struct {
 	*testing.T
 	file   string
-	record Record
+	record Pauses
 }
 
-func inWorld(t *testing.T, test func(j *job, c *Clock)) {
+func inWorld(t *testing.T, test func(j *job, c Clock)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		j := &job{T: t, file: filepath.Join(t.TempDir(), "still")}
-		test(j, New(j.file))
+		test(j, newPausable(j.file))
 	})
 }
 
@@ -37,7 +37,7 @@ func (j *job) hold() {
 }
 
 func (j *job) letGo() {
-	j.record = Record{Past: j.record.Total(time.Now())}
+	j.record = Pauses{Past: j.record.Total(time.Now())}
 	j.write()
 }
 
@@ -49,8 +49,8 @@ func (j *job) held(d time.Duration) {
 }
 
 func TestNowLeavesOutWhatWasHeld(t *testing.T) {
-	inWorld(t, func(j *job, c *Clock) {
-		begin, _ := c.Now()
+	inWorld(t, func(j *job, c Clock) {
+		begin := c.Now().Mono
 		for _, step := range []struct {
 			do         func()
 			job, still time.Duration
@@ -62,8 +62,8 @@ func TestNowLeavesOutWhatWasHeld(t *testing.T) {
 			{func() { j.letGo(); time.Sleep(time.Second) }, 3 * time.Second, time.Hour + time.Minute},
 		} {
 			step.do()
-			if now, still := c.Now(); now.Sub(begin) != step.job || still != step.still {
-				t.Errorf("%s of the job's time and %s of standstills, expected %s and %s", now.Sub(begin), still, step.job, step.still)
+			if now, still := c.Now().Mono, c.Now().Paused; now-begin != step.job || still != step.still {
+				t.Errorf("%s of the job's time and %s of standstills, expected %s and %s", now-begin, still, step.job, step.still)
 			}
 		}
 	})
@@ -72,34 +72,34 @@ func TestNowLeavesOutWhatWasHeld(t *testing.T) {
 // A machine that was suspended while a debugger held the job has wall time that the
 // monotonic clock has not.
 func TestNowNeverGoesBack(t *testing.T) {
-	inWorld(t, func(j *job, c *Clock) {
-		before, _ := c.Now()
+	inWorld(t, func(j *job, c Clock) {
+		before := c.Now().Mono
 		j.record.Past = 8 * time.Hour
 		j.write()
 		time.Sleep(time.Second)
-		if now, _ := c.Now(); now.Before(before) {
-			t.Errorf("the job's time went back by %s", before.Sub(now))
+		if now := c.Now().Mono; now < before {
+			t.Errorf("the job's time went back by %s", before-now)
 		}
 		time.Sleep(time.Second)
-		if now, _ := c.Now(); now.Sub(before) != time.Second {
-			t.Errorf("the job's time goes on by %s in a second", now.Sub(before))
+		if now := c.Now().Mono; now-before != time.Second {
+			t.Errorf("the job's time goes on by %s in a second", now-before)
 		}
 	})
 }
 
 func TestWhatWaitsWaitsLonger(t *testing.T) {
-	waits := map[string]func(ctx context.Context, c *Clock, d time.Duration) (over <-chan struct{}){
-		"AfterFunc": func(_ context.Context, c *Clock, d time.Duration) <-chan struct{} {
+	waits := map[string]func(ctx context.Context, c Clock, d time.Duration) (over <-chan struct{}){
+		"AfterFunc": func(_ context.Context, c Clock, d time.Duration) <-chan struct{} {
 			over := make(chan struct{})
 			c.AfterFunc(d, func() { close(over) })
 			return over
 		},
-		"Reset": func(_ context.Context, c *Clock, d time.Duration) <-chan struct{} {
+		"Reset": func(_ context.Context, c Clock, d time.Duration) <-chan struct{} {
 			over := make(chan struct{})
 			c.AfterFunc(time.Hour, func() { close(over) }).Reset(d)
 			return over
 		},
-		"Sleep": func(ctx context.Context, c *Clock, d time.Duration) <-chan struct{} {
+		"Sleep": func(ctx context.Context, c Clock, d time.Duration) <-chan struct{} {
 			over := make(chan struct{})
 			go func() {
 				if c.Sleep(ctx, d) {
@@ -108,14 +108,14 @@ func TestWhatWaitsWaitsLonger(t *testing.T) {
 			}()
 			return over
 		},
-		"WithDeadlineCause": func(ctx context.Context, c *Clock, d time.Duration) <-chan struct{} {
+		"WithDeadlineCause": func(ctx context.Context, c Clock, d time.Duration) <-chan struct{} {
 			ctx, _ = c.WithDeadlineCause(ctx, time.Now().Add(d), nil)
 			return ctx.Done()
 		},
 	}
 	for name, wait := range waits {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(j *job, c *Clock) {
+			inWorld(t, func(j *job, c Clock) {
 				begin := time.Now()
 				over := wait(j.Context(), c, 10*time.Second)
 				time.Sleep(4 * time.Second)
@@ -125,7 +125,7 @@ func TestWhatWaitsWaitsLonger(t *testing.T) {
 					t.Errorf("10 s with a minute of standstill took %s", took)
 				}
 				begin = time.Now()
-				<-wait(j.Context(), nil, 10*time.Second)
+				<-wait(j.Context(), System(), 10*time.Second)
 				if took := time.Since(begin); took != 10*time.Second {
 					t.Errorf("10 s of the system's time took %s", took)
 				}
@@ -135,7 +135,7 @@ func TestWhatWaitsWaitsLonger(t *testing.T) {
 }
 
 func TestWhatIsStoppedNeverComes(t *testing.T) {
-	inWorld(t, func(j *job, c *Clock) {
+	inWorld(t, func(j *job, c Clock) {
 		timer := c.AfterFunc(time.Second, func() { t.Error("it was called") })
 		j.held(time.Minute)
 		if !timer.Stop() || timer.Stop() {
@@ -155,11 +155,11 @@ type key struct{}
 
 func TestDeadline(t *testing.T) {
 	cause := errors.New("out of time")
-	inWorld(t, func(j *job, c *Clock) {
+	inWorld(t, func(j *job, c Clock) {
 		begin := time.Now()
 		caller, stop := context.WithTimeout(context.WithValue(j.Context(), key{}, "value"), time.Minute)
 		defer stop()
-		ctx, cancel := c.Unbound(caller)
+		ctx, cancel := c.Adopt(caller)
 		defer cancel()
 		work, cancel := c.WithDeadlineCause(ctx, begin.Add(50*time.Second), cause)
 		defer cancel()
@@ -190,7 +190,7 @@ func TestDeadline(t *testing.T) {
 
 func TestAContextEndsWithItsParent(t *testing.T) {
 	cause := errors.New("stopped")
-	inWorld(t, func(j *job, c *Clock) {
+	inWorld(t, func(j *job, c Clock) {
 		parent, stop := context.WithCancelCause(j.Context())
 		ctx, cancel := c.WithDeadlineCause(parent, time.Now().Add(time.Hour), nil)
 		stop(cause)
@@ -207,11 +207,11 @@ func TestAContextEndsWithItsParent(t *testing.T) {
 }
 
 func TestADeployedProcessHasTheSystemsTime(t *testing.T) {
-	if c := Here(); c != nil {
+	if _, ok := FromEnv().(system); !ok {
 		t.Error("there is a clock without the variable")
 	}
-	t.Setenv(File, "somewhere")
-	if c := Here(); c == nil || c.Total() != 0 {
+	t.Setenv(PauseFile, "somewhere")
+	if c, ok := FromEnv().(*pausable); !ok || c.Now().Paused != 0 {
 		t.Error("there is no clock, or nobody has held the job and it stood still")
 	}
 }

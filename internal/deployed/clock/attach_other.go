@@ -1,6 +1,6 @@
 //go:build !linux
 
-package standstill
+package clock
 
 // AllowDebugger does nothing here.
 func AllowDebugger() {}

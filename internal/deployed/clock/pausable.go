@@ -1,0 +1,98 @@
+package clock
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/wait"
+)
+
+// minPoll is the shortest wait between two readings of a paused clock.
+const minPoll = 10 * time.Millisecond
+
+// pausable is system time minus the [Pauses] in a file.
+type pausable struct {
+	file string
+
+	mu     sync.Mutex
+	last   Instant
+	readAt time.Time // system time of last
+}
+
+func newPausable(file string) *pausable {
+	c := &pausable{file: file, last: Instant{Mono: 1}, readAt: time.Now()}
+	c.Now() // earlier pauses must not be subtracted from later time
+	return c
+}
+
+func (c *pausable) Now() Instant {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := time.Now()
+	paused := max(readPauses(c.file).Total(now), c.last.Paused)
+	// Pauses are wall time, which can exceed monotonic time if the machine was suspended.
+	elapsed := max(now.Sub(c.readAt)-(paused-c.last.Paused), 0)
+	c.last, c.readAt = Instant{Mono: c.last.Mono + elapsed, Wall: time.Duration(now.UnixNano()), Paused: paused}, now
+	return c.last
+}
+
+func (c *pausable) Sleep(ctx context.Context, d time.Duration) bool {
+	due := c.Now().Mono + d
+	for ; wait.For(ctx, d); d = max(d, minPoll) {
+		if d = due - c.Now().Mono; d <= 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *pausable) AfterFunc(d time.Duration, f func()) Timer {
+	t := &pausableTimer{clock: c, due: c.Now().Mono + d, active: true}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.system = time.AfterFunc(d, func() {
+		if t.expire() {
+			f()
+		}
+	})
+	return t
+}
+
+type pausableTimer struct {
+	clock *pausable
+
+	mu     sync.Mutex
+	system *time.Timer
+	due    time.Duration // monotonic time of clock
+	active bool
+}
+
+// expire reports whether the timer is due. After a pause, it restarts the system timer.
+func (t *pausableTimer) expire() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if left := t.due - t.clock.Now().Mono; t.active && left > 0 {
+		t.system.Reset(max(left, minPoll))
+		return false
+	}
+	due := t.active
+	t.active = false
+	return due
+}
+
+func (t *pausableTimer) Stop() (wasActive bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	wasActive, t.active = t.active, false
+	t.system.Stop()
+	return wasActive
+}
+
+func (t *pausableTimer) Reset(d time.Duration) (wasActive bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	wasActive, t.active, t.due = t.active, true, t.clock.Now().Mono+d
+	t.system.Reset(d)
+	return wasActive
+}
