@@ -24,7 +24,7 @@ type runExtension struct {
 	request    request
 	serverTime *serverTime
 
-	mu       sync.Mutex   // guards what follows, and the transactions
+	mu       sync.Mutex   // guards what follows
 	tick     events.Tick  // the run's own
 	began    time.Time    // when the run did: a tick that was too old then is not run
 	started  time.Time    // when the acquire was sent, or the tick taken on
@@ -118,7 +118,7 @@ func (e *runExtension) Wrote(w lockkit.Write, item lockkit.Item) {
 		e.noteStop(w, item)
 	default: // a release is the end
 	}
-	e.transactions.see(w.Owner, w.Token, item)
+	e.transactions.observeStep(w.Owner, w.Token, item)
 }
 
 // Landed implements [lockkit.Extension]. It recognises this run's release by the record it

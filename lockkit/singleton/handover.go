@@ -52,33 +52,6 @@ func (inv *invocation) mayRunNext() bool {
 	return inv.spec.Policy == job.Queue || inv.ext.interval.backlog
 }
 
-// releaseOrTakeNext sends the release, and makes a tick that waits for this run its own
-// instead. left says why what waits on the item cannot be run and was left there.
-func (inv *invocation) releaseOrTakeNext(ctx context.Context, lease *lockkit.Lease) (next bool, left, err error) {
-	if inv.ext.interval.backlog && inv.ext.ending.takesNext {
-		if inv.takeNext(ctx, lease, inv.tick.Time) {
-			return true, nil, nil
-		}
-		inv.ext.leavePending()
-	}
-	for {
-		err = inv.retryRelease(ctx, lease)
-		pending, refused := errors.AsType[*pendingError](err)
-		switch {
-		case !refused:
-			return false, left, err
-		case pending.expired:
-			inv.ext.dropPending(pending.tick)
-			inv.expired = append(inv.expired, pending.tick)
-		case inv.takeNext(ctx, lease, pending.tick):
-			return true, nil, nil
-		default:
-			left = pending.invalid
-			inv.ext.leavePending()
-		}
-	}
-}
-
 // takeNext completes the finished tick and makes the next one the run's own, with one
 // renewal. It reports whether that is known to be on the item: it is not where the
 // next one may not begin.
@@ -232,7 +205,7 @@ func (e *runExtension) beginNextTick() events.Tick {
 	h := e.handover
 	e.found, e.started, e.began = h.item, h.started, h.started
 	e.handover, e.ending, e.expired = nil, ending{}, time.Time{}
-	e.transactions.commitSent = false // a stop is for the next tick now
+	e.transactions = e.transactions.next() // a stop is for the next tick now
 	if !e.interval.backlog {
 		e.tick = events.Tick{Time: h.next, Source: e.tick.Source}
 	}

@@ -77,18 +77,41 @@ func (inv *invocation) judgeRelease(w workResult, end ending, err error, retried
 	return outcome, w.err
 }
 
-// retryRelease sends the release until it is answered or the time for it is over.
-// [lockkit.Lease.Release] tries again itself, but only after failures that are known to
-// pass, and for five seconds at most. A run keeps on for all of its reserve, because a
-// release without an answer may leave a tick that is done to be run again.
-func (inv *invocation) retryRelease(ctx context.Context, lease *lockkit.Lease) (err error) {
-	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), inv.budget.releaseEnd(time.Now()))
-	defer cancel()
-	wait.Retry(ctx, firstPause, func() (done bool) {
-		err = lease.Release(ctx)
+// releaseOrTakeNext releases the lock, or keeps it for the next tick. left says why a queued
+// tick is invalid and stays on the item.
+//
+// Unlike [lockkit.Lease.Release], it retries every error for the whole reserve, because a
+// finished tick runs again if its release is not applied.
+func (inv *invocation) releaseOrTakeNext(ctx context.Context, lease *lockkit.Lease) (next bool, left, err error) {
+	if inv.ext.interval.backlog && inv.ext.ending.takesNext {
+		if inv.takeNext(ctx, lease, inv.tick.Time) {
+			return true, nil, nil
+		}
+		inv.ext.leavePending()
+	}
+	deadline, pause := inv.budget.releaseEnd(time.Now()), firstPause
+	for {
+		bounded, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
+		err = lease.Release(bounded)
 		_, gone := errors.AsType[*lockkit.EndedError](err)
-		_, refused := errors.AsType[*pendingError](err)
-		return err == nil || gone || refused
-	})
-	return err
+		pending, queued := errors.AsType[*pendingError](err)
+		retry := err != nil && !gone && !queued && wait.For(bounded, pause)
+		cancel()
+		switch {
+		case retry:
+			pause *= 2
+			continue
+		case !queued:
+			return false, left, err
+		case pending.expired:
+			inv.ext.dropPending(pending.tick)
+			inv.expired = append(inv.expired, pending.tick)
+		case inv.takeNext(ctx, lease, pending.tick):
+			return true, nil, nil
+		default:
+			left = pending.invalid
+			inv.ext.leavePending()
+		}
+		deadline, pause = inv.budget.releaseEnd(time.Now()), firstPause // the next write is a different one
+	}
 }

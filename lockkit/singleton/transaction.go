@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
@@ -13,16 +14,44 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
+// txState is what a run knows about a Commit or Checkpoint.
+//
+//	txPreparing -> txInFlight -> txApplied
+//	                          -> txRejected -> txApplied (a delayed copy of a Commit)
+//	                          -> txUnknown  -> txApplied or txLost
+type txState int
+
+const (
+	txNone      txState = iota // nothing was sent
+	txPreparing                // has a step, but no request yet
+	txInFlight
+	txUnknown // returned without a response, and may still be applied
+	txApplied
+	txRejected
+	txLost // got no response, and can no longer be applied
+)
+
+// unresolved reports whether the transaction has no definite result yet.
+func (s txState) unresolved() bool { return s == txPreparing || s == txInFlight || s == txUnknown }
+
+// runPhase says whether a run accepts more transactions.
+type runPhase int
+
+const (
+	phaseOpen runPhase = iota
+	phaseYielded
+	phaseClosed // the lease is moving to the next tick
+)
+
 // transaction is one call of Commit or Checkpoint.
 type transaction struct {
 	commit bool
 	cursor string // of a checkpoint
-	// step is the sequence number of the call: one more than that of the call before, the
-	// first one more than what the acquire found. It is higher than what the item shows, so
-	// that the item tells which call was applied, and it counts calls that were
-	// not applied, too: the item's own count may have gaps.
-	step int64
-	sent bool // a request was made for it
+	// step is a sequence number that the transaction writes to the lock item. It shows which
+	// transaction was applied even if the response is lost. Failed calls leave gaps.
+	step  int64
+	state txState
+	err   error // what the call returned
 }
 
 func (tx *transaction) name() string {
@@ -53,43 +82,38 @@ var (
 	errAfterYield   = errors.New("this run has yielded: return what Yield returned")
 	errAppliedLate  = errors.New("an earlier transaction of this run, which had failed, was applied after all: return, so that the next run goes on from what is stored")
 	errUnresolved   = errors.New("an earlier transaction of this run had no answer and may have been applied: return, so that the next run goes on from what is stored")
+	errNotReturned  = errors.New("the call has not returned")
 	// errYielded ends a run that leaves the rest of its tick to the next one.
 	errYielded = errors.New("singleton: the work yielded before it was done; the next run of the job goes on from its last checkpoint")
 	// errApplied says that the item, still under this lease, shows the step of the
-	// call under way: a copy of it that was cancelled arrived once more.
+	// active call: a copy of it that was cancelled arrived once more.
 	errApplied = errors.New("singleton: it was applied before")
 )
 
-// transactions are the Commits and Checkpoints of a run, and what is known to have become
-// of them. The step on the lock's item, which each of them sets, tells which were applied,
-// also where an answer was lost.
+// transactions sends a run's Commits and Checkpoints one at a time and tracks their results.
 type transactions struct {
-	queue chan struct{} // has one place, for the call under way: lockkit must ask about one at a time
-	ext   *runExtension // whose mutex guards what follows
+	queue chan struct{} // held by the active call
+	ext   *runExtension
 
-	step  int64        // of the last call
-	known int64        // of the last one that was applied, as far as the calls know: what the item must show
-	shown int64        // the item's step, as far as this lease was shown it
-	call  *transaction // the one under way
+	mu     sync.Mutex // guards what follows; lock ext.mu first if both are needed
+	phase  runPhase
+	last   transaction // the most recently admitted call
+	active bool        // last is inside Lease.Transact
+	known  int64       // step of the last call that succeeded
+	shown  int64       // step last seen on the item under this lease
 
-	commitCalled bool         // returning nil completes nothing any more
-	commitSent   bool         // nothing but its answer can change what becomes of the run
-	closed       bool         // no further call is sent: a Commit was, or the run is over
-	committed    bool         // the Commit was applied
-	commitErr    error        // why it was not, as far as is known
-	failedCommit *transaction // was sent and refused: a copy of it may still be applied
-
-	unresolved    *transaction // was sent and has no definite answer, or is under way
-	unresolvedErr error        // its error; nil while it is under way
-
-	checkpointErr error // of the last checkpoint, if it is known not to have been applied
-	lostErr       error // of a checkpoint that turned out not to have been applied, after its answer was lost
-	yielded       bool
+	// A handler that ignores these errors must not complete its tick.
+	commitErr, checkpointErr error
 }
 
-// next returns those of the next run under the same lease, which go on with the count.
+// next returns fresh state for the next run under this lease. It preserves the step counter.
 func (t *transactions) next() *transactions {
-	return &transactions{queue: make(chan struct{}, 1), ext: t.ext, step: t.step, known: max(t.known, t.shown), shown: t.shown}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return &transactions{
+		queue: make(chan struct{}, 1), ext: t.ext,
+		last: transaction{step: t.last.step}, known: max(t.known, t.shown), shown: t.shown,
+	}
 }
 
 // send sends a Commit or Checkpoint and notes what became of it.
@@ -97,8 +121,10 @@ func (t *transactions) send(ctx context.Context, run *Run, tx *transaction, item
 	failed := func(err error) error {
 		return fmt.Errorf("singleton: %s of job %q: %w", tx.name(), run.lease.Name(), err)
 	}
-	t.called(tx)
-	defer func() { t.returns(tx, err) }()
+	if tx.commit {
+		t.recordResult(tx, errNotReturned)
+	}
+	defer func() { t.recordResult(tx, err) }()
 	if err := tx.checkCursor(run.maxCursor); err != nil {
 		return failed(err)
 	}
@@ -118,96 +144,90 @@ func (t *transactions) send(ctx context.Context, run *Run, tx *transaction, item
 	if err != nil {
 		err = failed(err)
 	}
-	t.end(tx, err)
+	t.end(err)
 	return err
 }
 
-// called notes a call, also one that is never sent.
-func (t *transactions) called(tx *transaction) {
-	t.ext.mu.Lock()
-	defer t.ext.mu.Unlock()
-	t.commitCalled = t.commitCalled || tx.commit
-}
-
-// returns notes what the work is told of a call.
-func (t *transactions) returns(tx *transaction, err error) {
-	t.ext.mu.Lock()
-	defer t.ext.mu.Unlock()
+// recordResult stores what a call returns to the handler, even if nothing was sent.
+func (t *transactions) recordResult(tx *transaction, err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	switch {
-	case tx.commit && err != nil && !errors.Is(err, errSecondCommit):
+	case tx.commit && err != nil:
 		t.commitErr = err
-	case !tx.commit && !errors.Is(err, lockkit.ErrUnknownOutcome): // one without an answer is unresolved
+	case !tx.commit && !errors.Is(err, lockkit.ErrUnknownOutcome): // resolve decides an unknown outcome
 		t.checkpointErr = err
 	}
 }
 
-// begin admits and numbers a call, or says why it comes too late.
+// begin admits a call and assigns its step.
 func (t *transactions) begin(tx *transaction) error {
-	t.ext.mu.Lock()
+	t.ext.mu.Lock() // so that a stop arrives either before or after a Commit is admitted
 	defer t.ext.mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	switch {
-	case t.closed && tx.commit:
+	case t.closed() && tx.commit:
 		return errSecondCommit
-	case t.closed:
+	case t.closed():
 		return errAfterCommit
-	case t.yielded:
+	case t.phase == phaseYielded:
 		return errAfterYield
-	case t.unresolved != nil:
+	case t.last.state == txUnknown || t.last.state == txLost:
 		return errUnresolved
-	case t.ext.stop != nil: // whatever context the call was given
+	case t.ext.stop != nil: // even if the call's context is not canceled
 		return fmt.Errorf("not sent: %w %s", ErrStopped, t.ext.stop)
 	}
-	if t.step == 0 {
+	step := t.last.step
+	if step == 0 {
 		next, err := wire.NextStep(t.ext.found)
 		if err != nil {
 			return err
 		}
-		t.step, t.known = next-1, next-1
+		step, t.known = next-1, next-1
 	}
-	t.step++ // also past a call that had no answer, or its success could be taken for this one's
-	tx.step = t.step
-	t.call, t.unresolved, t.unresolvedErr = tx, tx, nil
+	step++ // also after a failed call, whose delayed copy must not be mistaken for this one
+	t.last, t.active = transaction{commit: tx.commit, cursor: tx.cursor, step: step, state: txPreparing}, true
 	return nil
 }
 
-// end notes the answer to a call.
-func (t *transactions) end(tx *transaction, err error) {
-	t.ext.mu.Lock()
-	defer t.ext.mu.Unlock()
-	t.call = nil
-	if err == nil {
-		t.known = tx.step
-	}
-	if tx.commit && tx.sent {
-		t.commitSent, t.closed = true, true
-	}
-	if tx.sent && errors.Is(err, lockkit.ErrUnknownOutcome) {
-		t.unresolvedErr = err
-		return
-	}
-	t.unresolved = nil
+// closed reports whether the run has used its Commit or is over. Callers hold mu.
+func (t *transactions) closed() bool { return t.phase == phaseClosed || t.last.commit && !t.active }
+
+// end records the result of the active call.
+func (t *transactions) end(err error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.active, t.last.err = false, err
 	switch {
-	case !tx.commit || !tx.sent:
 	case err == nil:
-		t.committed = true
+		t.last.state, t.known = txApplied, t.last.step
+	case t.last.state == txApplied: // resolve has already seen its step
+	case t.last.state == txPreparing: // never sent, so the handler may correct it and retry
+		t.last = transaction{step: t.last.step, state: txNone}
+	case errors.Is(err, lockkit.ErrUnknownOutcome):
+		t.last.state = txUnknown
 	default:
-		t.failedCommit = tx
+		t.last.state = txRejected
 	}
 }
 
-// add is what the call under way adds to the renewal that is the first action of its
-// transaction. The extension's mutex is held, as it is for explainRefusal, wasApplied and see.
+// add returns what the active call writes to the lock item. Callers hold ext.mu.
 func (t *transactions) add(token int64) lockkit.Addition {
-	add, tx, covers := newAddition(), t.call, &t.ext.interval
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	add, tx, covers := newAddition(), &t.last, &t.ext.interval
 	// A successful transaction postpones the heartbeat and returns no item. Only a failed
 	// condition shows a stop request to a run that sends transactions frequently.
-	if !t.committing() && (tx != nil || t.ext.stop == nil) {
+	if !tx.commit && (t.active || t.ext.stop == nil) {
 		requireNotStopped(&add, token)
 	}
-	if tx == nil { // the handler called Lease.Transact directly
+	if !t.active { // the handler called Lease.Transact directly
 		return add
 	}
-	tx.sent = true
+	if tx.state == txPreparing {
+		tx.state = txInFlight
+	}
 	// A request that was cancelled may still arrive once more, late, be it of this
 	// call or of one before that failed. Only one of them is ever applied.
 	addCondition(&add, "attribute_not_exists(#step) OR #step <= :known")
@@ -240,11 +260,13 @@ func (t *transactions) invalidTick() types.AttributeValue {
 	return nil
 }
 
-// explainRefusal says why the item keeps the call under way from being applied, nil when it does
-// not: then only a renewal of ours came between.
+// explainRefusal returns why the item rejected the active call, or nil if only a renewal of
+// this lease intervened. Callers hold ext.mu.
 func (t *transactions) explainRefusal(item lockkit.Item) error {
-	tx, covers := t.call, &t.ext.interval
-	if tx == nil {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	tx, covers := &t.last, &t.ext.interval
+	if !t.active {
 		return nil
 	}
 	step, err := wire.ReadStep(item)
@@ -272,15 +294,19 @@ func (t *transactions) explainRefusal(item lockkit.Item) error {
 	return nil
 }
 
-// wasApplied reports whether the item shows that the call under way was applied.
+// wasApplied reports whether the item shows that the active call was applied.
 func (t *transactions) wasApplied(item lockkit.Item) bool {
 	step, err := wire.ReadStep(item)
-	return err == nil && t.call != nil && step == t.call.step
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return err == nil && t.active && step == t.last.step
 }
 
-// see notes the step of an item that is still this lease's, or that nobody has
+// observeStep records the step of an item that is still this lease's, or that nobody has
 // acquired since its release.
-func (t *transactions) see(owner string, token int64, item lockkit.Item) {
+func (t *transactions) observeStep(owner string, token int64, item lockkit.Item) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	holder, held := attribute.Text(item[lockkit.AttrOwner])
 	if held && holder != owner {
 		return
@@ -293,91 +319,89 @@ func (t *transactions) see(owner string, token int64, item lockkit.Item) {
 	}
 }
 
-// resolve decides what became of the transaction without an answer, or of a Commit that had
-// failed, from the step that the item was seen with under this lease. final says
-// that no copy of what was sent can be applied any more; a call that is still under
-// way may send another.
+// resolve settles an unresolved transaction or a rejected Commit from the observed step.
+// final means that no request sent so far can still be applied.
 func (t *transactions) resolve(final bool) {
-	t.ext.mu.Lock()
-	defer t.ext.mu.Unlock()
-	switch {
-	case t.failedCommit != nil && t.shown == t.failedCommit.step:
-		t.committed, t.commitErr = true, nil
-	case t.unresolved == nil:
-	case t.shown >= t.unresolved.step:
-		if t.unresolved.commit {
-			t.committed, t.commitErr = true, nil
-		}
-		t.unresolved, t.unresolvedErr = nil, nil
-	case final && t.unresolvedErr != nil:
-		if !t.unresolved.commit {
-			t.lostErr = t.unresolvedErr
-		}
-		t.unresolved = nil
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch tx := &t.last; {
+	case tx.state.unresolved() && t.shown >= tx.step:
+		tx.state = txApplied
+	case tx.state == txRejected && tx.commit && t.shown == tx.step:
+		tx.state = txApplied
+	case tx.state == txUnknown && final:
+		tx.state = txLost
 	}
 }
 
-// committing reports whether a Commit is under way or was sent. The extension's mutex is held.
-func (t *transactions) committing() bool { return t.commitSent || t.call != nil && t.call.commit }
+// committing reports whether a Commit is active or was sent.
+func (t *transactions) committing() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.last.commit
+}
 
-// close ends a run's transactions, unless one is under way.
-func (t *transactions) close() (idle bool) {
-	t.ext.mu.Lock()
-	defer t.ext.mu.Unlock()
-	if t.unresolved != nil {
+// close rejects further transactions. It reports false if one is still unresolved.
+func (t *transactions) close() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.last.state.unresolved() {
 		return false
 	}
-	t.closed = true
+	t.phase = phaseClosed
 	return true
 }
 
-// yield notes that the work leaves the rest of its tick to the next run.
+// yield records that the handler leaves the rest of its tick to the next run.
 func (t *transactions) yield() error {
-	t.ext.mu.Lock()
-	defer t.ext.mu.Unlock()
-	if t.closed {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closed() {
 		return errAfterCommit
 	}
-	t.yielded = true
+	t.phase = phaseYielded
 	return nil
 }
 
-// isCommitted reports whether the tick was completed by a Commit.
+// isCommitted reports whether a Commit completed the tick.
 func (t *transactions) isCommitted() bool {
-	t.ext.mu.Lock()
-	defer t.ext.mu.Unlock()
-	return t.committed
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.last.commit && t.last.state == txApplied
 }
 
-// unknown returns what is known of a transaction without a definite answer; nil
-// when there is none.
+// unknown returns an error if a transaction is unresolved.
 func (t *transactions) unknown() error {
-	t.ext.mu.Lock()
-	defer t.ext.mu.Unlock()
-	switch {
-	case t.unresolved == nil:
-		return nil
-	case t.unresolvedErr == nil:
-		return fmt.Errorf("the work left a %s under way: %w", t.unresolved.name(), lockkit.ErrUnknownOutcome)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	switch t.last.state {
+	case txPreparing, txInFlight:
+		return fmt.Errorf("the work left a %s under way: %w", t.last.name(), lockkit.ErrUnknownOutcome)
+	case txUnknown:
+		return t.last.err
 	default:
-		return t.unresolvedErr
+		return nil
 	}
 }
 
-// incomplete returns why the tick is not completed although the work returned
-// nil in time, and the outcome of that; nil when nothing is in the way.
+// incomplete returns why a handler that returned nil without a successful Commit does not
+// complete its tick. The error is nil if it does.
 func (t *transactions) incomplete() (Outcome, error) {
-	t.ext.mu.Lock()
-	defer t.ext.mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	switch {
-	case t.yielded:
+	case t.phase == phaseYielded:
 		return OutOfTime, errYielded
-	case t.lostErr != nil:
-		return OutOfTime, fmt.Errorf("a checkpoint was not applied: %w", t.lostErr)
-	case t.checkpointErr != nil && !t.commitCalled:
+	case t.last.state == txLost && !t.last.commit:
+		return OutOfTime, fmt.Errorf("a checkpoint was not applied: %w", t.last.err)
+	case t.commitErr != nil:
+		err := t.commitErr
+		if t.last.commit && t.last.err != nil { // more useful than the rejection of a second Commit
+			err = t.last.err
+		}
+		return Failed, fmt.Errorf("the work returned nil, but its Commit had failed: %w", err)
+	case t.checkpointErr != nil:
 		return Failed, fmt.Errorf("the work returned nil, but its last Checkpoint had failed: %w", t.checkpointErr)
-	case t.commitCalled:
-		return Failed, fmt.Errorf("the work returned nil, but its Commit had failed: %w", t.commitErr)
 	default:
 		return "", nil
 	}

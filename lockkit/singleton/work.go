@@ -188,9 +188,7 @@ func (inv *invocation) readStep(ctx context.Context, run *Run) error {
 	if err != nil {
 		return err
 	}
-	inv.ext.mu.Lock()
-	defer inv.ext.mu.Unlock()
-	run.transactions.see(run.lease.Owner(), run.lease.Token(), out.Item)
+	run.transactions.observeStep(run.lease.Owner(), run.lease.Token(), out.Item)
 	return nil
 }
 

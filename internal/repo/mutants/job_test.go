@@ -59,17 +59,17 @@ func tickMutants() []mutant {
 // commitMutants are bugs of the transactions of a run.
 func commitMutants() []mutant {
 	return []mutant{
-		one("a transaction does not raise the step", "singleton/transaction.go", "	t.step++ //", "	//"),
-		one("each request of a transaction has a step of its own", "singleton/transaction.go", "	tx.sent = true\n", "	if tx.sent {\n		t.step++\n		tx.step = t.step\n	}\n	tx.sent = true\n"),
+		one("a transaction does not raise the step", "singleton/transaction.go", "	step++ //", "	//"),
+		one("each request of a transaction has a step of its own", "singleton/transaction.go", "		tx.state = txInFlight\n", "		tx.state = txInFlight\n	} else {\n		tx.step++\n"),
 		one("a request that was cancelled may be applied late", "singleton/transaction.go", `OR #step <= :known"`, `OR #step <= :known OR #step <= :step"`),
 		one("a checkpoint that failed is applied beside the next", "singleton/transaction.go", `OR #step <= :known"`, `OR #step <= :known OR #step < :step"`),
 		one("a Commit does not complete its tick", "singleton/transaction.go", "		t.ext.completeTick(&add)\n", "		t.ext.completeTick(&add)\n		if !covers.rerun {\n			add.Set = append(add.Set[:1], add.Set[2:]...)\n		}\n"),
 		one("a Commit leaves the cursor", "singleton/transaction.go", "		t.ext.completeTick(&add)\n", "		t.ext.completeTick(&add)\n		if covers.ownsCursor {\n			add.Remove = add.Remove[1:]\n			delete(add.Names, \"#cursor\")\n		}\n"),
-		one("a Commit whose answer was lost is not recognised", "singleton/transaction.go", "	case t.shown >= t.unresolved.step:", "	case false:"),
-		one("a Commit without an answer counts as one that failed", "singleton/transaction.go", "	if tx.sent && errors.Is(err, lockkit.ErrUnknownOutcome) {", "	if false {"),
-		one("a Commit without an answer counts as applied", "singleton/transaction.go", "		t.unresolvedErr = err\n		return\n", "		t.unresolved, t.committed = nil, tx.commit\n		return\n"),
-		one("nil after a Commit that failed completes the tick", "singleton/transaction.go", "	case t.commitCalled:\n		return Failed", "	case false:\n		return Failed"),
-		one("nil after a checkpoint that was not applied completes the tick", "singleton/transaction.go", "	case t.lostErr != nil:", "	case false:"),
+		one("a Commit whose answer was lost is not recognised", "singleton/transaction.go", "	case tx.state.unresolved() && t.shown >= tx.step:", "	case false:"),
+		one("a Commit without an answer counts as one that failed", "singleton/transaction.go", "t.last.state = txUnknown", "t.last.state = txRejected"),
+		one("a Commit without an answer counts as applied", "singleton/transaction.go", "t.last.state = txUnknown", "t.last.state = txApplied"),
+		one("nil after a Commit that failed completes the tick", "singleton/transaction.go", "	case t.commitErr != nil:", "	case false:"),
+		one("nil after a checkpoint that was not applied completes the tick", "singleton/transaction.go", "	case t.last.state == txLost && !t.last.commit:", "	case false:"),
 	}
 }
 
