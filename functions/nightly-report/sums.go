@@ -9,9 +9,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// sums is a report under way. It is the cursor of a checkpoint, so that place and
-// sums can never be of different pages. It does not name the tick: where the next
-// run has a newer one, the same sums go on to that tick's end.
+// sums is a report in progress. It is stored as the cursor, so that the position and the
+// totals always belong to the same page.
 type sums struct {
 	After  int64 `json:"after"` // where the interval begins, Unix ms
 	Place  place `json:"place"` // up to where the orders are counted

@@ -91,9 +91,11 @@ func readCounted(events []lambda.Event) map[int64]counted {
 		if e.Kind != lambda.EventLog || json.Unmarshal([]byte(e.Line), &l) != nil {
 			continue
 		}
-		switch c := all[l.Token]; l.Message {
+		switch c, started := all[l.Token]; l.Message {
 		case "report started":
-			all[l.Token] = counted{before: l.Orders, stored: l.Orders}
+			if !started { // after resuming a tick, a run can start a newer one with the same token
+				all[l.Token] = counted{before: l.Orders, stored: l.Orders}
+			}
 		case "page counted":
 			c.stored = l.Orders
 			all[l.Token] = c

@@ -75,6 +75,7 @@ func TestReadCounted(t *testing.T) {
 		`{"message":"report started","requestId":"r","token":7,"orders":4}`,
 		`{"message":"page counted","requestId":"r","token":7,"orders":8}`,
 		`{"message":"sweep started","requestId":"r","token":8}`,
+		`{"message":"report started","requestId":"r","token":7,"orders":0}`,
 		`not JSON`,
 	} {
 		events = append(events, lambda.Event{Kind: lambda.EventLog, Line: line})
