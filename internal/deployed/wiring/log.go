@@ -70,6 +70,16 @@ func newRunLogger(w io.Writer, level string) *slog.Logger {
 	return slog.New(withRequestID{slog.NewJSONHandler(w, &slog.HandlerOptions{Level: written, ReplaceAttr: raise})})
 }
 
+// freshLine starts each record with a newline. The handler shares the output and may have left
+// a line unfinished, and metric filters match only lines that are entirely JSON.
+type freshLine struct{ out io.Writer }
+
+// Write uses one call, so that other output cannot come between the newline and the record.
+func (f freshLine) Write(record []byte) (int, error) {
+	n, err := f.out.Write(append([]byte{'\n'}, record...))
+	return max(n-1, 0), err
+}
+
 // withRequestID puts the request's id on each line that gets the handler's context.
 type withRequestID struct{ slog.Handler }
 

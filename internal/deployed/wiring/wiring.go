@@ -45,7 +45,7 @@ func load(lookup func(string) (string, bool), client *dynamodb.Client, own []Var
 	if err := read(lookup, append(s.variables(), own...)); err != nil {
 		return nil, err
 	}
-	app := &App{PartitionKey: s.partitionKey, SortKey: s.sortKey, Logger: newRunLogger(os.Stdout, s.logLevel)}
+	app := &App{PartitionKey: s.partitionKey, SortKey: s.sortKey, Logger: newRunLogger(freshLine{os.Stdout}, s.logLevel)}
 	cfg, err := s.awsConfig()
 	if err != nil {
 		return nil, err

@@ -17,6 +17,8 @@
 //     SIGTERM before), or left running with [Function.LeaveRunning]. After a
 //     timeout, a crash or an exit the next invocation gets a new environment. An
 //     error that the function returned leaves the environment warm.
+//   - An init that exceeds [Options.InitTimeout] is killed and runs once more, within
+//     the invocation's timeout.
 //   - Asynchronous events are tried 1 + [Function.Retries] times under one
 //     request id, after 1 and 2 minutes, until [Function.MaxEventAge]; what is
 //     given up goes to the dead letters. [Service.InvokeAsync] delivers an
@@ -44,8 +46,7 @@
 //   - No extensions, layers, versions, aliases, response streaming, provisioned
 //     concurrency, function URLs, X-Ray daemon or log groups: log lines go to
 //     the observer.
-//   - A failed or overlong init fails the invocation. The real service runs the
-//     init once more within the invocation.
+//   - An init error fails the invocation. The real service runs the init once more.
 //   - Idle environments stay until Close. The real service ends them after
 //     minutes.
 //   - A throttled asynchronous event is tried as soon as an environment is

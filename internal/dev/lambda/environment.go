@@ -34,13 +34,15 @@ type Environment struct {
 // environment is one process and its place behind the Runtime API. Service.mu guards it
 // from process on.
 type environment struct {
-	id        string
-	fn        *function
-	config    Function // as it was when the process was started
-	logStream string
-	started   time.Time
-	gone      chan struct{} // closed when the process has ended
-	changed   chan struct{} // wakes the supervisor: there is a new deadline
+	id         string
+	fn         *function
+	config     Function // as it was when the process was started
+	logStream  string
+	started    time.Time
+	initLimit  time.Duration
+	secondInit bool          // the init runs within the first invocation's timeout
+	gone       chan struct{} // closed when the process has ended
+	changed    chan struct{} // wakes the supervisor: there is a new deadline
 
 	process     *process // nil until started
 	initialised bool     // it has asked for an invocation
@@ -150,7 +152,10 @@ func (s *Service) assign(fn *function, inv *invocation) error {
 
 func (s *Service) startEnvironment(fn *function, inv *invocation) {
 	fn.numbered++
-	now := time.Now()
+	now, limit := time.Now(), s.options.InitTimeout
+	if inv.retriesInit {
+		limit = fn.Timeout
+	}
 	e := &environment{
 		id:          fmt.Sprintf("%s-%d", fn.Name, fn.numbered),
 		fn:          fn,
@@ -160,7 +165,9 @@ func (s *Service) startEnvironment(fn *function, inv *invocation) {
 		gone:        make(chan struct{}),
 		changed:     make(chan struct{}, 1),
 		invocations: []*invocation{inv},
-		initEnds:    fn.now().Add(s.options.InitTimeout),
+		initEnds:    fn.now().Add(limit),
+		initLimit:   limit,
+		secondInit:  inv.retriesInit,
 		lastRequest: inv.id,
 	}
 	fn.environments = append(fn.environments, e)
@@ -188,8 +195,9 @@ func (s *Service) dispatch(e *environment) {
 // handOver answers the oldest request with the invocation.
 func (s *Service) handOver(e *environment, inv *invocation) {
 	inv.started = time.Now()
-	inv.deadline = inv.started.Add(e.config.Timeout)
-	if inv.ends = e.fn.now().Add(e.config.Timeout); e.config.IgnoreTimeout {
+	left := e.config.Timeout - inv.initTime
+	inv.deadline = inv.started.Add(left)
+	if inv.ends = e.fn.now().Add(left); e.config.IgnoreTimeout {
 		inv.ends = time.Time{}
 	}
 	e.lastRequest = inv.id

@@ -119,14 +119,14 @@ func TestAnInitThatFailsFailsTheInvocation(t *testing.T) {
 		"init hang":           {lambda.ErrorTimeout, "Init timed out after", lambda.ReasonInitTimeout},
 	} {
 		t.Run(name, func(t *testing.T) {
-			options := lambda.Options{}
+			options, timeout, last := lambda.Options{}, time.Minute, "f-1"
 			if name == "init hang" {
-				options.InitTimeout = 200 * time.Millisecond
+				options.InitTimeout, timeout, last = 200*time.Millisecond, time.Second, "f-2"
 			}
 			r := newRig(t, options)
-			r.create(as(name))
+			r.create(as(name), func(f *lambda.Function) { f.Timeout = timeout })
 			result := r.do(command{})
-			if result.FunctionError != want.kind || !strings.Contains(result.ErrorMessage, want.message) || result.Environment != "f-1" {
+			if result.FunctionError != want.kind || !strings.Contains(result.ErrorMessage, want.message) || result.Environment != last {
 				t.Errorf("result %+v", result)
 			}
 			if left := r.Environments("f"); len(left) != 0 {
@@ -266,5 +266,20 @@ func TestServiceErrors(t *testing.T) {
 	r.ask(command{Do: ""})
 	if result, err := r.Invoke(t.Context(), "f", nil); err != nil || result.FunctionError != "" {
 		t.Errorf("an empty payload: %+v, %v", result, err)
+	}
+}
+
+func TestSlowInitIsRetriedWithinTheTimeout(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, lambda.Options{InitTimeout: 100 * time.Millisecond})
+	r.create(func(f *lambda.Function) {
+		f.Bootstrap, f.Args = "/bin/sh", append([]string{"-c", `sleep 1; exec "$0" "$@"`, f.Bootstrap}, f.Args...)
+		f.Timeout, f.MaxEnvironments = time.Minute, 1
+	})
+	if left := r.ask(command{Do: "describe"}).Left; left > 59*time.Second {
+		t.Errorf("the handler had %s: the init must count toward the timeout", left)
+	}
+	if result := r.do(command{}); result.FunctionError != "" || result.Environment != "f-2" {
+		t.Errorf("result %+v", result)
 	}
 }

@@ -50,10 +50,12 @@ type invocation struct {
 	event   *asyncEvent // nil: synchronous
 	done    chan struct{}
 
-	started     time.Time // when it was handed over; zero: not yet
-	deadline    time.Time // that the function is told
-	ends        time.Time // when it times out, as function.now has it; zero: never
-	log         []byte    // the end of it
+	started     time.Time     // when it was handed over; zero: not yet
+	deadline    time.Time     // that the function is told
+	ends        time.Time     // when it times out, as function.now has it; zero: never
+	log         []byte        // the end of it
+	retriesInit bool          // its first init timed out
+	initTime    time.Duration // of the second init, which counts toward the timeout
 	answered    bool
 	leftRunning bool // it has timed out, and its handler still runs
 	result      Result

@@ -193,6 +193,9 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Ref
 	first := !e.initialised
 	if e.initialised = true; first {
 		s.emit(e, nil, Event{Kind: EventInitDone})
+		if inv := e.current(); e.secondInit && inv != nil {
+			inv.initTime = e.initLimit - e.initEnds.Sub(e.fn.now())
+		}
 	}
 	// Each handler asks for the next invocation when it has returned.
 	for _, inv := range returned[:max(0, len(running)+len(returned)+len(e.requests)-most)] {

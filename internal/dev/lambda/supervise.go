@@ -121,9 +121,11 @@ func (s *Service) checkDeadlines(e *environment) time.Duration {
 		next = e.initEnds.Sub(now)
 	case e.initFailed: // it has reported the error and did not exit
 		s.kill(e, ReasonInitError)
+	case !e.secondInit && e.config.MaxConcurrency == 1:
+		s.kill(e, ReasonInitTimeout) // ended retries the init
 	default:
 		s.fail(e, func(inv *invocation) Result {
-			return failure(inv, ErrorTimeout, fmt.Sprintf("Init timed out after %.2f seconds", s.options.InitTimeout.Seconds()))
+			return failure(inv, ErrorTimeout, fmt.Sprintf("Init timed out after %.2f seconds", e.initLimit.Seconds()))
 		})
 		s.kill(e, ReasonInitTimeout)
 	}
@@ -166,6 +168,10 @@ func (s *Service) ended(e *environment, status string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.emit(e, nil, Event{Kind: EventExited, Reason: status})
+	if inv := e.current(); e.killed == ReasonInitTimeout && inv != nil && !inv.answered && !s.closed && !e.fn.deleted {
+		e.invocations, inv.retriesInit = nil, true
+		s.startEnvironment(e.fn, inv)
+	}
 	message := "Runtime exited with error: " + status
 	if status == "exit status 0" {
 		message = "Runtime exited without providing a reason"
@@ -196,7 +202,7 @@ func (s *Service) readLogs(e *environment, output io.Reader) {
 	for {
 		line, err := reader.ReadSlice('\n')
 		truncated := errors.Is(err, bufio.ErrBufferFull)
-		if len(line) > 0 {
+		if len(line) > 0 && !isSeparator(line, reader) {
 			s.logLine(e, bytes.TrimRight(line, "\r\n"), truncated)
 		}
 		for errors.Is(err, bufio.ErrBufferFull) { // the rest of an overlong line
@@ -206,6 +212,12 @@ func (s *Service) readLogs(e *environment, output io.Reader) {
 			return
 		}
 	}
+}
+
+// isSeparator reports whether line is the empty line that solotick writes before a log record.
+func isSeparator(line []byte, rest *bufio.Reader) bool {
+	next, _ := rest.Peek(rest.Buffered())
+	return string(line) == "\n" && bytes.HasPrefix(next, []byte(`{"timestamp":`))
 }
 
 func (s *Service) logLine(e *environment, line []byte, truncated bool) {
