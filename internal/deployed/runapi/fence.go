@@ -33,6 +33,35 @@ func notFenced(name, why string) *fault {
 	return f
 }
 
+// UnusedFenceWarning is logged after each run while [Server.FenceUnused] is true.
+const UnusedFenceWarning = "the fence has seen no DynamoDB request: writes are not fenced if the client sets an endpoint or its SDK ignores AWS_ENDPOINT_URL_DYNAMODB"
+
+// Bypass turns the fence off or back on, for code that runs without the lock by design. Commits
+// and checkpoints still require a run.
+func (s *Server) Bypass(on bool) { s.bypass.Store(on && s.cfg.Fence) }
+
+// FenceUnused reports whether the fence is on but has never received a request.
+func (s *Server) FenceUnused() bool { return s.cfg.Fence && !s.fenceUsed.Load() }
+
+func (s *Server) countRequest() {
+	s.fenceUsed.Store(true)
+	run, leave := s.acquireRun()
+	defer leave()
+	if run != nil {
+		run.fenced.Add(1)
+	}
+}
+
+// reportFence adds the number of fenced reads and writes to a run's result.
+func (s *Server) reportFence(ended *activeRun) {
+	if s.cfg.Fence {
+		ended.run.Count("fenced_requests", int(ended.fenced.Load()))
+	}
+	if s.FenceUnused() {
+		s.cfg.Logger.WarnContext(ended.ctx, UnusedFenceWarning)
+	}
+}
+
 // dynamoDB answers a request for DynamoDB: a write under the lock, anything else as
 // DynamoDB does.
 //
@@ -43,7 +72,9 @@ func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation stri
 		return refusal("UnknownOperationException", "this is DynamoDB for AWS SDKs; what the run is for is at /run behind it")
 	case operation == "DescribeEndpoints":
 		return refusal("UnknownOperationException", "there is no other endpoint: clients that found one would write without the lock")
-	case reads(operation, body):
+	}
+	s.countRequest()
+	if s.bypass.Load() || reads(operation, body) {
 		return s.upstream.forward(w, r, body)
 	}
 	run, leave := s.acquireRun()

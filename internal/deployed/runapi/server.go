@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
@@ -42,6 +43,8 @@ type Config struct {
 	// Logger gets each write that was refused because of the run or the fence: the child may
 	// not log it. nil: nothing is logged.
 	Logger *slog.Logger
+	// MaxConnections limits open connections; further clients wait. Zero means no limit.
+	MaxConnections int
 }
 
 // Server is the address of a run. It is safe for concurrent use.
@@ -51,9 +54,13 @@ type Server struct {
 	path     string // begins with a slash and ends without one
 	url      string
 
-	server  *http.Server
-	serving sync.WaitGroup
-	slots   chan struct{} // one for each request that is served
+	server      *http.Server
+	serving     sync.WaitGroup
+	slots       chan struct{}    // one for each request that is served
+	connections *connectionLimit // nil: no limit
+
+	bypass    atomic.Bool
+	fenceUsed atomic.Bool
 
 	mu      sync.Mutex
 	current *activeRun // nil: no run is under way
@@ -81,6 +88,10 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 		slots: make(chan struct{}, maxRequests),
 	}
 	s.server = &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
+	if cfg.MaxConnections > 0 {
+		s.connections = newConnectionLimit(listener, cfg.MaxConnections)
+		listener, s.server.ConnState = s.connections, s.connections.track
+	}
 	s.serving.Go(func() { _ = s.server.Serve(listener) }) // ends by Close
 	return s, nil
 }
@@ -98,6 +109,7 @@ type activeRun struct {
 	ctx    context.Context // of the requests for the run, which end with it and not with their connections
 	calls  sync.WaitGroup
 	tokens tokens
+	fenced atomic.Int64 // DynamoDB requests that reached the fence
 }
 
 // Serve takes requests for a run, until end is called: outside of that nothing is
@@ -118,6 +130,7 @@ func (s *Server) Serve(run *singleton.Run) (end func()) {
 		s.mu.Unlock()
 		defer time.AfterFunc(drainTimeout, cancel).Stop()
 		current.calls.Wait()
+		s.reportFence(current)
 		cancel()
 	})
 }
@@ -136,6 +149,9 @@ func (s *Server) acquireRun() (run *activeRun, leave func()) {
 
 // ServeHTTP answers one request. It does not redirect: to an SDK that is an error.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if s.connections.crowded() {
+		w.Header().Set("Connection", "close")
+	}
 	path, ours := strings.CutPrefix(r.URL.Path, s.path)
 	if !ours || path != "" && path[0] != '/' {
 		http.Error(w, "solotick: there is nothing at this address: the run's is in the variable "+variable, http.StatusNotFound)
@@ -212,10 +228,13 @@ const (
 	ignoresEndpoints = "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"
 )
 
+// Variable returns the environment entry with the server's URL, which is unique to this server.
+func (s *Server) Variable() string { return variable + "=" + s.url }
+
 // Environ returns the variables that the child needs besides those of this process. They
 // come behind them: of two with one name, the last counts.
 func (s *Server) Environ() []string {
-	env := []string{variable + "=" + s.url}
+	env := []string{s.Variable()}
 	if s.cfg.Fence {
 		env = append(env, "AWS_ENDPOINT_URL_DYNAMODB="+s.url)
 	}

@@ -124,9 +124,11 @@ func (c *Client) Next(ctx context.Context) (*Invocation, error) {
 	}, nil
 }
 
-// Answer ends an invocation with a response, which is JSON.
-func (c *Client) Answer(ctx context.Context, inv *Invocation, response []byte) error {
-	_, _, err := c.send(ctx, http.MethodPost, "invocation/"+inv.ID+"/response", response, inv.replyHeader())
+// Answer ends an invocation with a response. The default content type is JSON.
+func (c *Client) Answer(ctx context.Context, inv *Invocation, a Answer) error {
+	header := inv.replyHeader()
+	header.Set(contentType, a.contentType)
+	_, _, err := c.send(ctx, http.MethodPost, "invocation/"+inv.ID+"/response", a.Response, header)
 	return err
 }
 
@@ -165,7 +167,7 @@ func (c *Client) send(ctx context.Context, method, path string, body []byte, hea
 	if err != nil {
 		return nil, nil, fmt.Errorf("runtime API: %w", err)
 	}
-	if req.Header = header; body != nil {
+	if req.Header = header; body != nil && header.Get(contentType) == "" {
 		header.Set(contentType, asJSON)
 	}
 	res, err := c.transport.RoundTrip(req)
@@ -195,7 +197,8 @@ func read(body io.Reader, length int64) ([]byte, error) {
 
 // passthrough passes requests on to Lambda as they are.
 func (c *Client) passthrough() http.Handler {
-	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: c.address})
-	proxy.Transport = c.transport
-	return proxy
+	return &httputil.ReverseProxy{Transport: c.transport, Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(&url.URL{Scheme: "http", Host: c.address})
+		r.Out.Trailer = r.In.Trailer // a stream's error arrives after the request was cloned
+	}}
 }

@@ -53,7 +53,7 @@ func open(t *testing.T) (s *service, client *runtimeapi.Client, server *runtimea
 	lambda := httptest.NewServer(s)
 	t.Cleanup(lambda.Close)
 	client = runtimeapi.NewClient(lambda.Listener.Addr().String())
-	server = runtimeapi.NewServer(client)
+	server = runtimeapi.NewServer(client, runtimeapi.MaxResponse)
 	runtime := httptest.NewServer(server)
 	t.Cleanup(runtime.Close)
 	return s, client, server, runtime.URL + "/2018-06-01/runtime/"
@@ -185,7 +185,7 @@ func TestWhatLambdaIsTold(t *testing.T) {
 	}
 	failure := runtimeapi.Failure{Type: "E", Report: []byte(`{"errorMessage":"m","stackTrace":["s"]}`)}
 	for want, tell := range map[string]func() error{
-		`POST /2018-06-01/runtime/invocation/r1/response i7  {}`: func() error { return client.Answer(ctx, inv, []byte("{}")) },
+		`POST /2018-06-01/runtime/invocation/r1/response i7  {}`: func() error { return client.Answer(ctx, inv, runtimeapi.Answer{Response: []byte("{}")}) },
 		`POST /2018-06-01/runtime/invocation/r1/error i7 E {"errorMessage":"other","stackTrace":["s"]}`: func() error {
 			return client.Fail(ctx, inv, failure.WithMessage("other"))
 		},
@@ -204,7 +204,41 @@ func TestWhatLambdaIsTold(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
-	if err := client.Answer(ctx, inv, []byte(`"too much"`)); err == nil || !strings.Contains(err.Error(), "413 Request Entity Too Large: no room") {
+	if err := client.Answer(ctx, inv, runtimeapi.Answer{Response: []byte(`"too much"`)}); err == nil || !strings.Contains(err.Error(), "413 Request Entity Too Large: no room") {
 		t.Errorf("%v", err)
+	}
+}
+
+func TestForwardStreamsBodyHeadersAndTrailers(t *testing.T) {
+	const mode, failure = "Lambda-Runtime-Function-Response-Mode", "Lambda-Runtime-Function-Error-Type"
+	body, stream := io.Pipe()
+	received := make(chan string, 1)
+	lambda := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		first, _ := io.ReadAll(io.LimitReader(r.Body, 5))
+		_ = stream.Close() // the response ends only after Lambda has seen its start
+		_, _ = io.Copy(io.Discard, r.Body)
+		received <- fmt.Sprintf("%s %s %s", r.Header.Get(mode), first, r.Trailer.Get(failure))
+	}))
+	defer lambda.Close()
+	server := runtimeapi.NewServer(runtimeapi.NewClient(lambda.Listener.Addr().String()), 1)
+	api := httptest.NewServer(server)
+	defer api.Close()
+	forwarded := make(chan error, 1)
+	go func() { forwarded <- server.Forward(t.Context(), &runtimeapi.Invocation{ID: "r1"}) }()
+	go func() { _, _ = io.WriteString(stream, "first") }()
+
+	url := api.URL + runtimeapi.Prefix + "invocation/"
+	if _, _, err := send(t.Context(), t, http.MethodGet, url+"next", "", nil); err != nil {
+		t.Fatal(err)
+	}
+	_, _, err := send(t.Context(), t, http.MethodPost, url+"r1/response", "", func(r *http.Request) {
+		r.Body, r.ContentLength, r.Trailer = body, -1, http.Header{failure: {"E"}}
+		r.Header.Set(mode, "streaming")
+	})
+	if err := errors.Join(err, <-forwarded); err != nil {
+		t.Fatal(err)
+	}
+	if got := <-received; got != "streaming first E" {
+		t.Errorf("Lambda received %q", got)
 	}
 }

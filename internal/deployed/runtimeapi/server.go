@@ -13,21 +13,28 @@ import (
 	"time"
 )
 
-// MaxResponse is how many bytes of a response are kept. It goes into the answer of a run,
-// and each copy costs memory that the function may not have.
-const MaxResponse = 100_000
+const (
+	// MaxResponse is the size in bytes of the largest response that is embedded in a run's
+	// result. Each copy costs memory that the function may not have.
+	MaxResponse = 100_000
+	// MaxPayload is Lambda's limit for a buffered response, in bytes.
+	MaxPayload = 6<<20 + 100
+)
 
 // Answer is what a runtime made of an event.
 type Answer struct {
-	Response []byte // at most MaxResponse bytes; nil beside a longer one, and after a failure
+	Response []byte // nil after a failure, or if Size exceeds the limit
 	Size     int64  // of the whole response
 	Failure  *Failure
+
+	contentType string
 }
 
 // Server is the Runtime API of one runtime, which works on one event at a time. Await and
 // Invoke are for one goroutine at a time.
 type Server struct {
 	lambda      *Client
+	limit       int64
 	passthrough http.Handler
 	tasks       chan *task // taken by a request for an event; nil only finds out whether there is one
 
@@ -40,11 +47,13 @@ type task struct {
 	*Invocation
 	until  time.Time
 	answer chan Answer
+	direct bool // the response goes straight to Lambda
 }
 
 // NewServer returns a Server that passes on to Lambda what is not about an invocation.
-func NewServer(lambda *Client) *Server {
-	return &Server{lambda: lambda, passthrough: lambda.passthrough(), tasks: make(chan *task)}
+// Invoke keeps responses of up to limit bytes.
+func NewServer(lambda *Client, limit int64) *Server {
+	return &Server{lambda: lambda, limit: limit, passthrough: lambda.passthrough(), tasks: make(chan *task)}
 }
 
 // Await returns once the runtime waits for an event, or with the cause of ctx.
@@ -67,6 +76,17 @@ func (s *Server) Invoke(ctx context.Context, inv *Invocation) (Answer, error) {
 	if end, limited := ctx.Deadline(); limited {
 		t.until = end
 	}
+	return s.run(ctx, t)
+}
+
+// Forward passes an event to the runtime and streams the response or error to Lambda unchanged.
+// It returns the cause of ctx if ctx is canceled first.
+func (s *Server) Forward(ctx context.Context, inv *Invocation) error {
+	_, err := s.run(ctx, &task{Invocation: inv, until: inv.Deadline, answer: make(chan Answer, 1), direct: true})
+	return err
+}
+
+func (s *Server) run(ctx context.Context, t *task) (Answer, error) {
 	s.setCurrent(t)
 	defer s.setCurrent(nil)
 	if err := s.hand(ctx, t); err != nil {
@@ -87,11 +107,11 @@ func (s *Server) setCurrent(on *task) {
 }
 
 // finish takes the task off that has this id, so that it gets one answer.
-func (s *Server) finish(id string) *task {
+func (s *Server) finish(id string, direct bool) *task {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.current
-	if t == nil || t.ID != id {
+	if t == nil || t.ID != id || t.direct != direct {
 		return nil
 	}
 	s.current = nil
@@ -135,12 +155,17 @@ func (s *Server) next(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) takeAnswer(w http.ResponseWriter, r *http.Request, id string) {
-	a, wrong := ReadAnswer(r, MaxResponse)
+	if t := s.finish(id, true); t != nil {
+		defer close(t.answer)
+		s.passthrough.ServeHTTP(w, r)
+		return
+	}
+	a, wrong := ReadAnswer(r, s.limit)
 	if wrong != nil {
 		Reply(w, wrong)
 		return
 	}
-	t := s.finish(id)
+	t := s.finish(id, false)
 	if t == nil {
 		Reply(w, NewRefusal(http.StatusBadRequest, "InvalidRequestID", "this invocation is not running here"))
 		return
@@ -167,6 +192,7 @@ func ReadAnswer(r *http.Request, most int64) (a Answer, wrong *Refusal) {
 		a.Failure = &Failure{Type: r.Header.Get(errorType), cause: r.Header.Get(errorCause)}
 		a.Failure.Report, err = read(r.Body, r.ContentLength)
 	} else if a.Response, err = read(io.LimitReader(r.Body, most), min(r.ContentLength, most)); err == nil {
+		a.contentType = r.Header.Get(contentType)
 		var more int64
 		more, err = io.Copy(io.Discard, r.Body)
 		if a.Size = int64(len(a.Response)) + more; more > 0 {

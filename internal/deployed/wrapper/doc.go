@@ -1,30 +1,28 @@
-// Package wrapper makes a singleton job of a function in any language, unchanged. Lambda
-// starts it in front of the command line of the function's own runtime, which becomes its
-// child, and it stands between the two: the runtime gets an event only while the job holds
-// its lock. What is not to run (a tick that is done, another run that lives, a pause) never
-// reaches it.
+// Package wrapper runs an unchanged Lambda function in any language under a lock. Lambda starts
+// the wrapper with the runtime's command line. The wrapper starts the runtime as its child and
+// proxies the Runtime API, so a scheduled event reaches the handler only while the lock is held.
 //
-// # What holds
+// # Modes
 //
-//   - The function gets the event and Lambda's headers as they are, but for the deadline,
-//     which is the end of the time for the work, and a tick of null where the run has none.
-//   - When the lease is lost, when the run is asked to stop or when its time is up, the
-//     runtime is killed with all that it has started, before another run can have the lock.
-//     The process ends after that, and Lambda makes a new one.
-//   - A wrapper that is killed takes the runtime with it. What that has started ends with
-//     Lambda's environment.
-//   - Lambda is asked for an event only when the runtime asks. So what Lambda sees of an
-//     init, of its errors and of a freeze is what it would see of the runtime alone.
+// By default the function is adopted: the handler receives each event byte for byte, and the
+// caller receives the handler's response or error. Package trigger decides which events take a lock.
 //
-// # What does not
+// If SOLOTICK_SPEC names a job, every event is a run of that job. The event's tick field is set
+// to the run's tick, and the caller receives a [singleton.Result] with a response field. An error
+// keeps the runtime's type and stack, but has the run's message.
 //
-//   - Threads, promises and processes that a function leaves behind when it returns go on
-//     with the next event, and without the lock.
-//   - Only Linux can kill the runtime with the wrapper, and find what has left the runtime.
+// # Guarantees
 //
-// # The answer
+//   - If a run loses its lease, is stopped or runs out of time, the wrapper kills the runtime and
+//     the processes that it started before another run can acquire the lock.
+//   - During a run, the handler's deadline excludes the time reserved for releasing the lock.
+//   - The wrapper asks for the first event only after the runtime does, so Lambda sees the
+//     runtime's own initialization time and errors.
+//   - It needs no prctl, root user or writable file, and at most 1,024 file descriptors.
 //
-// Lambda gets the [singleton.Result] of the run, with what the function has returned in the
-// field response. An error keeps the type and the stack that the runtime gave it; its
-// message is that of the run.
+// # Limits
+//
+//   - Threads, promises and processes that outlive the handler continue without the lock.
+//   - An orphan that has both left the process group and cleared its environment is not killed.
+//   - On systems other than Linux, only the runtime itself is killed.
 package wrapper

@@ -1,59 +1,85 @@
 package wrapper
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/runapi"
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // invocation is one event, and what the runtime made of it.
 type invocation struct {
 	*wrapper
-	event  *runtimeapi.Invocation
-	answer runtimeapi.Answer
-	exited bool // the runtime has, by itself
+	event     *runtimeapi.Invocation
+	answer    runtimeapi.Answer
+	exited    bool // the runtime exited without being killed
+	succeeded bool // Lambda received a response, not an error
 }
 
-// serveNext takes an event from Lambda once the runtime asks for one, and answers it. The error
-// says why the environment has to end.
+// serveNext handles one event. An error means that the environment must end.
 func (w *wrapper) serveNext() error {
-	idle := w.runtime.ended // over when the runtime ends while it waits
-	if err := w.api.Await(idle); err != nil {
-		return err
-	}
-	event, err := w.lambda.Next(idle)
-	if w.runtime.exited() {
-		return context.Cause(idle) // an event that came meanwhile fails as the process ends
-	}
+	event, err := w.next()
 	if err != nil {
 		return err
 	}
 	i := &invocation{wrapper: w, event: event}
-	if err := i.respond(i.run()); err != nil {
+	if w.config.Adopted() {
+		err = i.serveAdopted()
+	} else {
+		err = i.respond(i.run(i.runNamed))
+	}
+	if err := cmp.Or(err, w.stuck); err != nil {
 		return err
 	}
-	if w.stuck != nil {
-		return w.stuck
+	if !w.runtime.exited() {
+		return nil
 	}
-	if w.runtime.exited() {
-		return fmt.Errorf("the environment ends: %w", context.Cause(idle))
+	if !i.succeeded {
+		return fmt.Errorf("the environment ends: %w", context.Cause(w.runtime.ended))
 	}
+	// If the wrapper exited now, Lambda might count a failure and retry a stopped run.
+	w.runtime.kill()
+	w.restart = true
 	return nil
 }
 
-// run runs the job for the event. Package singleton panics where a work does not end, which
-// is a runtime that the kernel cannot kill: it waits for a disk, say.
-func (i *invocation) run() (res singleton.Result, err error) {
+// next returns Lambda's next event when the runtime is ready for it.
+func (w *wrapper) next() (*runtimeapi.Invocation, error) {
+	if w.restart {
+		// The previous invocation lasts until this request, and may have no time for an init.
+		event, err := w.lambda.Next(context.Background())
+		if err != nil {
+			return nil, err
+		}
+		if err := w.startRuntime(); err != nil {
+			return nil, err
+		}
+		return event, w.api.Await(w.runtime.ended)
+	}
+	idle := w.runtime.ended
+	if err := w.api.Await(idle); err != nil {
+		return nil, err
+	}
+	event, err := w.lambda.Next(idle)
+	if w.runtime.exited() {
+		return nil, context.Cause(idle) // Lambda fails a pending event when the wrapper exits
+	}
+	return event, err
+}
+
+// run calls do with the invocation's context. Package singleton panics if a handler does not
+// return, which here means that the kernel cannot kill the runtime.
+func (i *invocation) run(do func(context.Context) (singleton.Result, error)) (res singleton.Result, err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			i.stuck = fmt.Errorf("%v", v)
@@ -63,7 +89,12 @@ func (i *invocation) run() (res singleton.Result, err error) {
 	ctx, cancel := context.WithDeadline(context.Background(), i.event.Deadline)
 	defer cancel()
 	ctx = lambdacontext.NewContext(ctx, &lambdacontext.LambdaContext{AwsRequestID: i.event.ID, InvokedFunctionArn: i.event.Function})
-	return singleton.Handler(i.app.Locks, i.spec, i.work, i.app.Options()...)(ctx, tickFields(i.event.Event))
+	return do(ctx)
+}
+
+// runNamed runs the job that SOLOTICK_SPEC names.
+func (i *invocation) runNamed(ctx context.Context) (singleton.Result, error) {
+	return singleton.Handler(i.app.Locks, i.config.Settings, i.work, i.app.Options()...)(ctx, tickFields(i.event.Event))
 }
 
 // work hands the event to the runtime, while the job holds its lock. When ctx ends before
@@ -77,7 +108,9 @@ func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
 	ended := i.runtime.ended
 	defer context.AfterFunc(ended, func() { end(context.Cause(ended)) })()
 	event, began := *i.event, time.Now()
-	event.Event = withTick(event.Event, run.Tick)
+	if !i.config.Adopted() {
+		event.Event = withTick(event.Event, run.Tick)
+	}
 	i.answer, err = i.api.Invoke(ctx, &event)
 	i.exited = i.runtime.exited()
 	if ctx.Err() != nil {
@@ -103,35 +136,25 @@ func killedError(after time.Duration, why error) error {
 	return err
 }
 
-// withTick adds the tick to an event that has none, such as that of a run by hand, so that a
-// function always finds the field.
-func withTick(event []byte, tick time.Time) []byte {
-	var fields map[string]json.RawMessage
-	if json.Unmarshal(event, &fields) != nil || fields == nil || fields["tick"] != nil {
-		return event
-	}
-	value := "null"
-	if !tick.IsZero() {
-		value = `"` + tick.UTC().Format(time.RFC3339Nano) + `"`
-	}
-	if len(fields) > 0 {
-		value += ","
-	}
-	_, others, _ := bytes.Cut(event, []byte("{"))
-	return append([]byte(`{"tick":`+value), others...)
-}
-
 // respond tells Lambda how the run has ended.
 func (i *invocation) respond(res singleton.Result, err error) error {
-	ctx := context.Background()
 	if err != nil {
-		return i.lambda.Fail(ctx, i.event, i.failure(err))
+		return i.fail(i.failure(err))
 	}
 	body, err := json.Marshal(i.result(res))
 	if err != nil {
 		return fmt.Errorf("the result of the run cannot be written: %w", err)
 	}
-	return i.lambda.Answer(ctx, i.event, body)
+	return i.succeed(runtimeapi.Answer{Response: body})
+}
+
+func (i *invocation) succeed(a runtimeapi.Answer) error {
+	i.succeeded = true
+	return i.lambda.Answer(context.Background(), i.event, a)
+}
+
+func (i *invocation) fail(f runtimeapi.Failure) error {
+	return i.lambda.Fail(context.Background(), i.event, f)
 }
 
 // result is that of a run, with what the function has returned.
@@ -152,11 +175,18 @@ func (i *invocation) result(res singleton.Result) result {
 	default:
 		r.Response = a.Response
 	}
-	if left != "" && r.Warning != "" {
-		left = "; " + left
+	r.warn(left)
+	if res.Outcome == singleton.Completed && i.address.FenceUnused() {
+		r.warn(runapi.UnusedFenceWarning)
 	}
-	r.Warning += left
 	return r
+}
+
+func (r *result) warn(text string) {
+	if text != "" && r.Warning != "" {
+		r.Warning += "; "
+	}
+	r.Warning += text
 }
 
 // failure is the error of a run as Lambda gets it. One of the function's own keeps what its
@@ -165,7 +195,7 @@ func (i *invocation) failure(err error) runtimeapi.Failure {
 	if own := i.answer.Failure; own != nil {
 		return own.WithMessage(err.Error())
 	}
-	if _, is := errors.AsType[*events.InputError](err); is {
+	if _, is := errors.AsType[*events.InputError](err); is && !i.config.Adopted() {
 		return runtimeapi.NewFailure("InputError", err.Error()+"; fields of the function's own may stand beside the tick's")
 	}
 	kind := "errorString" // as a function in Go reports what is nothing but a text
@@ -173,51 +203,8 @@ func (i *invocation) failure(err error) runtimeapi.Failure {
 		kind = "Runtime.ExitError"
 	} else if _, is := errors.AsType[*singleton.OutcomeError](err); is {
 		kind = "OutcomeError"
+	} else if _, is := errors.AsType[*trigger.TimeoutError](err); is {
+		kind = configurationError
 	}
 	return runtimeapi.NewFailure(kind, err.Error())
-}
-
-// tickFields returns the part of an event that says which tick is to be run, for package
-// events. The rest is the function's own. An event that has no such part is returned as it
-// is: package events says what is wrong with it.
-func tickFields(event []byte) []byte {
-	d := json.NewDecoder(bytes.NewReader(event))
-	if start, err := d.Token(); err != nil || start != json.Delim('{') {
-		return event
-	}
-	type field struct {
-		name  string
-		value json.RawMessage
-	}
-	var ours []field // in their order, and twice what is there twice
-	for d.More() {
-		key, err := d.Token()
-		if err != nil {
-			return event
-		}
-		name, _ := key.(string)
-		f := field{name: name}
-		if err := d.Decode(&f.value); err != nil {
-			return event
-		}
-		if slices.Contains([]string{"tick", "execution_id", "attempt", "force", "since"}, name) {
-			ours = append(ours, f)
-		}
-	}
-	if _, err := d.Token(); err != nil || d.More() || len(ours) == 0 {
-		return event
-	}
-	bySchedule := slices.ContainsFunc(ours, func(f field) bool { return f.name == "execution_id" })
-	part := []byte{'{'}
-	for _, f := range ours {
-		if bySchedule && (f.name == "force" || f.name == "since") {
-			continue // by hand these say how to run a tick, and here they are the function's own
-		}
-		if len(part) > 1 {
-			part = append(part, ',')
-		}
-		part = append(append(append(part, '"'), f.name...), `":`...)
-		part = append(part, f.value...)
-	}
-	return append(part, '}')
 }

@@ -3,65 +3,82 @@ package wrapper
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"os/signal"
 	"runtime"
+	"syscall"
 )
 
 // process is the function's runtime.
 type process struct {
 	cmd   *exec.Cmd
-	code  int             // by which it has exited, or 1 after a signal
-	ended context.Context // is over once the runtime is; its cause says how it ended
+	tree  tree
+	code  int             // exit code, or 1 after a signal
+	ended context.Context // canceled when the runtime exits; the cause has its status
 }
 
-// start starts the runtime. It stays in the wrapper's process group, which is what Lambda
-// freezes and ends.
-func start(command, environ []string) (*process, error) {
-	adopt()
-	cmd := exec.Command(command[0], command[1:]...) //nolint:noctx // kill ends it
-	cmd.Env = environ
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
-	cmd.SysProcAttr = diesWithThread()
+// start starts the runtime. It stays in the wrapper's process group, which Lambda freezes and
+// kills. marker is an entry of environ that no unrelated process has.
+func start(command, environ []string, marker string) (*process, error) {
 	ended, end := context.WithCancelCause(context.Background())
-	p := &process{cmd: cmd, ended: ended}
+	p := &process{ended: ended}
+	spawn := func(attributes *syscall.SysProcAttr) error {
+		p.cmd = exec.Command(command[0], command[1:]...) //nolint:noctx // kill ends it
+		p.cmd.Env, p.cmd.SysProcAttr = environ, attributes
+		p.cmd.Stdin, p.cmd.Stdout, p.cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
+		return p.cmd.Start()
+	}
 	started := make(chan error)
 	go func() {
-		runtime.LockOSThread() // to the end of the runtime, which dies with this thread
-		err := cmd.Start()
-		started <- err
-		if err == nil {
-			var how string
-			how, p.code = wait(cmd)
-			err = errors.New("the runtime exited: " + how)
+		runtime.LockOSThread() // the runtime may die with this thread
+		err := spawn(diesWithThread())
+		if err != nil {
+			// Lambda rejects prctl. It kills the whole environment if the wrapper dies.
+			err = spawn(nil)
 		}
-		end(err)
+		if err != nil {
+			end(err)
+			started <- err
+			return
+		}
+		p.tree = newTree(p.cmd.Process.Pid, marker)
+		started <- nil
+		end(p.wait())
 	}()
 	return p, <-started
 }
 
-// forwardSignal gives the runtime each signal of a kind that this process gets. Lambda sends one
-// before it ends an environment with extensions, and functions clean up on it.
-func (p *process) forwardSignal(kind os.Signal) {
+// wait returns the runtime's exit status as an error. Until then it forwards SIGTERM, which
+// Lambda sends before it shuts down an environment with extensions.
+func (p *process) wait() error {
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, kind)
-	for s := range signals {
-		_ = p.cmd.Process.Signal(s) // one that has ended needs none
+	signal.Notify(signals, syscall.SIGTERM)
+	defer signal.Stop(signals)
+	exited := make(chan error)
+	go func() { exited <- p.cmd.Wait() }()
+	for {
+		select {
+		case s := <-signals:
+			_ = p.cmd.Process.Signal(s) // it may have just exited
+		case err := <-exited:
+			if p.code = p.cmd.ProcessState.ExitCode(); p.code < 0 {
+				p.code = 1
+			}
+			if err == nil {
+				err = errors.New(p.cmd.ProcessState.String())
+			}
+			return fmt.Errorf("the runtime exited: %w", err)
+		}
 	}
 }
 
-// exited reports whether the runtime has ended.
 func (p *process) exited() bool { return p.ended.Err() != nil }
 
-// kill ends the runtime and all that it has started, and returns when they are gone.
+// kill kills the runtime and the processes that it started, and waits until they have exited.
 func (p *process) kill() {
-	if !p.exited() { // else its id may belong to another process
-		_ = p.cmd.Process.Kill()
-	}
-	killBelow()
+	p.tree.kill()
+	_ = p.cmd.Process.Kill() // in case /proc is not available
 	<-p.ended.Done()
-	for killBelow() {
-		reap()
-	}
 }

@@ -2,90 +2,105 @@ package wrapper
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"strconv"
 	"syscall"
 	"time"
 )
 
-// adopt makes this process the parent of whatever below it loses its own, in whatever
-// session that is. So it can be found.
-func adopt() {
-	const subreaper = 36 // PR_SET_CHILD_SUBREAPER
-	_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, subreaper, 1, 0)
-}
-
-// diesWithThread has the kernel kill a process when the thread ends that has started it.
+// diesWithThread asks the kernel to kill a process when the thread that started it exits.
 func diesWithThread() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 }
 
-// wait returns how a command has ended. Meanwhile it reaps those that were adopted, or
-// they would fill the table of processes.
-func wait(cmd *exec.Cmd) (how string, code int) {
+// tree is the runtime and the processes that it started. The wrapper cannot be a subreaper on
+// Lambda, so it recognizes orphans by their process group or by an inherited variable.
+type tree struct {
+	root   processInfo
+	marker []byte
+}
+
+func newTree(pid int, marker string) tree {
+	root, _ := readProcess(pid)
+	return tree{root: root, marker: []byte(marker + "\x00")}
+}
+
+// kill returns when no process of the tree is running. It stops the whole tree first, because
+// killing a parent would remove the link to its children.
+func (t tree) kill() {
+	if t.root.pid == 0 {
+		return
+	}
+	stopped := map[int]processInfo{}
+	if t.root.alive() && syscall.Kill(t.root.pid, syscall.SIGSTOP) == nil {
+		stopped[t.root.pid] = t.root
+	}
 	for {
-		var status syscall.WaitStatus
-		pid, err := syscall.Wait4(-1, &status, 0, nil)
-		switch {
-		case errors.Is(err, syscall.EINTR):
-		case err != nil:
-			return err.Error(), 1
-		case pid != cmd.Process.Pid:
-		case status.Signaled():
-			return "signal: " + status.Signal().String(), 1
-		default:
-			return fmt.Sprintf("exit status %d", status.ExitStatus()), status.ExitStatus()
-		}
-	}
-}
-
-// reap collects the children that have ended, once wait has returned.
-func reap() {
-	for {
-		if pid, err := syscall.Wait4(-1, nil, syscall.WNOHANG, nil); err != nil || pid == 0 {
-			return
-		}
-	}
-}
-
-// killBelow kills the processes below this one, and reports whether there were any. One that
-// has ended counts until it is reaped: it may have started another.
-func killBelow() (found bool) {
-	below := descendants(os.Getpid())
-	for _, pid := range below {
-		_ = syscall.Kill(pid, syscall.SIGKILL)
-	}
-	if len(below) > 0 {
-		time.Sleep(time.Millisecond) // they need the processor to end
-	}
-	return len(below) > 0
-}
-
-// descendants are the processes below one, by their parents.
-func descendants(of int) []int {
-	below := map[int][]int{}
-	entries, _ := os.ReadDir("/proc") // Lambda has it
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil {
+		if t.stopMore(stopped) {
 			continue
 		}
-		stat, err := os.ReadFile("/proc/" + e.Name() + "/stat")
-		if err != nil {
-			continue // it is gone
+		if len(stopped) == 0 {
+			return
 		}
-		// pid (name) state parent: the name may have anything in it.
-		fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
-		if parent, err := strconv.Atoi(string(fields[1])); err == nil {
-			below[parent] = append(below[parent], pid)
+		for pid, p := range stopped {
+			if !p.alive() || syscall.Kill(pid, syscall.SIGKILL) != nil {
+				delete(stopped, pid)
+			}
+		}
+		time.Sleep(time.Millisecond) // they need CPU time to exit
+	}
+}
+
+// stopMore stops processes of the tree, adds them to stopped, and reports whether it found any.
+func (t tree) stopMore(stopped map[int]processInfo) (found bool) {
+	entries, _ := os.ReadDir("/proc")
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if _, known := stopped[pid]; err != nil || known {
+			continue
+		}
+		p, running := readProcess(pid)
+		if !running || p.started < t.root.started {
+			continue
+		}
+		if _, child := stopped[p.parent]; (child || t.ownsOrphan(p)) && syscall.Kill(pid, syscall.SIGSTOP) == nil {
+			stopped[pid], found = p, true
 		}
 	}
-	all := below[of]
-	for i := 0; i < len(all); i++ {
-		all = append(all, below[all[i]]...)
+	return found
+}
+
+func (t tree) ownsOrphan(p processInfo) bool {
+	// Older members of the group, such as another wrapper's agent, are not the runtime's.
+	// Start times are in clock ticks, so the process ID breaks a tie.
+	if p.group == os.Getpid() && p.pid != p.group && (p.started > t.root.started || p.pid > t.root.pid) {
+		return true
 	}
-	return all
+	environ, _ := os.ReadFile(fmt.Sprintf("/proc/%d/environ", p.pid))
+	return bytes.Contains(environ, t.marker)
+}
+
+// processInfo is part of /proc/PID/stat. The start time distinguishes processes with a reused ID.
+type processInfo struct{ pid, parent, group, started int }
+
+func (p processInfo) alive() bool {
+	now, running := readProcess(p.pid)
+	return running && now.started == p.started
+}
+
+// readProcess does not count a zombie as running: an orphan may never be reaped.
+func readProcess(pid int) (p processInfo, running bool) {
+	const state, parent, group, threads, started = 0, 1, 2, 17, 19 // fields after the name
+	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	fields := bytes.Fields(stat[bytes.LastIndexByte(stat, ')')+1:])
+	if len(fields) <= started {
+		return p, false
+	}
+	number := func(i int) int {
+		n, _ := strconv.Atoi(string(fields[i]))
+		return n
+	}
+	p = processInfo{pid: pid, parent: number(parent), group: number(group), started: number(started)}
+	return p, !bytes.ContainsAny(fields[state], "ZX") || number(threads) > 1
 }

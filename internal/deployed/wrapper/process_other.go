@@ -2,23 +2,13 @@
 
 package wrapper
 
-import (
-	"os/exec"
-	"syscall"
-)
-
-func adopt() {}
+import "syscall"
 
 func diesWithThread() *syscall.SysProcAttr { return nil }
 
-func wait(cmd *exec.Cmd) (how string, code int) {
-	_ = cmd.Wait() // its state says the same
-	if code = cmd.ProcessState.ExitCode(); code < 0 {
-		code = 1 // a signal has ended it
-	}
-	return cmd.ProcessState.String(), code
-}
+// tree is empty, because finding the runtime's descendants requires Linux's /proc.
+type tree struct{}
 
-func reap() {}
+func newTree(int, string) tree { return tree{} }
 
-func killBelow() bool { return false }
+func (tree) kill() {}

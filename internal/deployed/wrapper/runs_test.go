@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/deployed/runapi"
 	"github.com/solotick/solotick/internal/deployed/wrapper"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/repo/wrappertest"
@@ -37,7 +38,7 @@ func function(t *testing.T, runtime string, env map[string]string, timeout time.
 	for _, change := range changes {
 		change(&setup)
 	}
-	return wrappertest.New(t, setup)
+	return wrappertest.NewSandboxed(t, setup)
 }
 
 func ofKind(kind lambda.EventKind) func(lambda.Event) bool {
@@ -118,7 +119,9 @@ func noneLeft(t *testing.T, f *wrappertest.Function) {
 		if _, err := fmt.Sscan(one[1], &pid); err != nil {
 			t.Fatal(err)
 		}
-		if syscall.Kill(pid, 0) == nil {
+		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+		if zombie := strings.Contains(string(stat), ") Z "); !zombie && syscall.Kill(pid, 0) == nil {
+			_ = syscall.Kill(pid, syscall.SIGKILL)
 			t.Errorf("process %d is left", pid)
 		}
 	}
@@ -183,7 +186,7 @@ func TestAnotherWrapper(t *testing.T) {
 	}
 }
 
-// An operator who stops a run gets an environment that ends, and no error.
+// The wrapper outlives a stopped run, because Lambda might retry the event if it exited.
 func TestAStoppedRun(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
@@ -205,7 +208,7 @@ func TestAStoppedRun(t *testing.T) {
 		t.Errorf("%s: %s", told.FunctionError, told.Payload)
 	}
 	f.Answered(tick(2, ""), singleton.Completed)
-	if started := len(f.Seen(lambda.EventStarting)); started != 2 {
+	if started := len(f.Seen(lambda.EventStarting)); started != 1 {
 		t.Errorf("%d environments", started)
 	}
 }
@@ -277,7 +280,7 @@ func TestWhatIsWrongIsAnInitErrorWithItsName(t *testing.T) {
 		env  map[string]string
 		want []string
 	}{
-		"no job":       {map[string]string{"SOLOTICK_SPEC": ""}, []string{"SOLOTICK_SPEC is not set: expected the job, such as"}},
+		"inputs":       {map[string]string{"SOLOTICK_SPEC": "", "SOLOTICK_INPUTS": "{}"}, []string{"invalid SOLOTICK_INPUTS"}},
 		"another form": {map[string]string{"SOLOTICK_SPEC": `{"lease": "half"}`, "SOLOTICK_LOCK_TABLE": "a b"}, []string{`lease is "half", expected a duration such as "30s"`, `SOLOTICK_LOCK_TABLE is "a b"`}},
 		"numbers":      {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "lease": "30s", "timeout": "20s"}`}, []string{`SOLOTICK_SPEC is "{\"name\"`, "raise Timeout to"}},
 		"queue":        {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "policy": "queue"}`}, []string{`the policy "queue"`, `choose "wait"`}},
@@ -301,5 +304,15 @@ func TestAFunctionWithSeveralInvocationsAtOnceCannotStart(t *testing.T) {
 	f.Failed(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
 	if want := `AWS_LAMBDA_MAX_CONCURRENCY is "10": expected 1`; !strings.Contains(f.Printed(), want) {
 		t.Errorf("nothing says %s:\n%s", want, f.Printed())
+	}
+}
+
+func TestUnusedFenceIsAWarning(t *testing.T) {
+	f := function(t, "runtime", map[string]string{"SOLOTICK_FENCE": "dynamodb"}, time.Minute)
+	if a := f.Answered(tick(1, ""), singleton.Completed); a.Warning != runapi.UnusedFenceWarning {
+		t.Errorf("without a request: %+v", a.Result)
+	}
+	if a := f.Answered(tick(2, "put"), singleton.Completed); a.Warning != "" || a.Counts["fenced_requests"] != 1 {
+		t.Errorf("with a request: %+v", a.Result)
 	}
 }

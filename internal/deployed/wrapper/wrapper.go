@@ -8,16 +8,18 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+
 	"github.com/solotick/solotick/internal/deployed/runapi"
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/deployed/wiring"
-	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 const (
@@ -26,6 +28,11 @@ const (
 	// as a part of its command line: who gives a runtime an address of its own for events
 	// must be asked for them by this one.
 	Other = "SOLOTICK_WRAPPER"
+
+	configurationError = "Solotick.Configuration"
+	// maxConnections keeps some of Lambda's 1,024 file descriptors free for heartbeats. Each
+	// connection to the run API may need a second one to DynamoDB.
+	maxConnections = 400
 )
 
 // Main is a wrapper's program. command is the runtime's command line, and the end of the
@@ -66,26 +73,29 @@ func execOther(other string) error {
 
 // wrapper is one environment of the function.
 type wrapper struct {
-	spec    job.Spec
+	command []string // of the runtime
+	environ []string // of the runtime
+	config  trigger.Config
+	client  *dynamodb.Client
+	margin  float64 // safety margin of app.Locks
 	app     *wiring.App
 	lambda  *runtimeapi.Client
 	api     *runtimeapi.Server // of the runtime
 	address *runapi.Server     // of the run, for the function's code
 	runtime *process
+	restart bool  // the next event needs a new runtime
 	stuck   error // why the runtime goes on although it was killed; nil: it does not
 }
 
 // serve runs the function in front of its runtime until the environment has to end.
 func serve(command []string, lambda *runtimeapi.Client) (code int, err error) {
-	w := &wrapper{lambda: lambda, api: runtimeapi.NewServer(lambda)}
-	environ, err := w.open()
-	if err != nil {
-		return 1, w.failInit("Solotick.Configuration", fmt.Errorf("the function cannot start as a job: %w", err))
+	w := &wrapper{command: command, environ: os.Environ(), lambda: lambda}
+	if err := w.open(); err != nil {
+		return 1, w.failInit(configurationError, fmt.Errorf("the function cannot start as a job: %w", err))
 	}
-	if w.runtime, err = start(command, append(os.Environ(), environ...)); err != nil {
-		return 1, w.failInit("Runtime.InvalidEntrypoint", fmt.Errorf("the function's runtime cannot be started: %w", err))
+	if err := w.startRuntime(); err != nil {
+		return 1, w.failInit("Runtime.InvalidEntrypoint", err)
 	}
-	go w.runtime.forwardSignal(syscall.SIGTERM)
 	for err == nil {
 		err = w.serveNext()
 	}
@@ -100,28 +110,69 @@ func serve(command []string, lambda *runtimeapi.Client) (code int, err error) {
 	return 1, err
 }
 
-// open reads the environment and makes all that stands between Lambda and the runtime. It
-// returns the variables by which the runtime finds that. The servers end with the process.
-func (w *wrapper) open() (environ []string, err error) {
-	spec, address, err := configure(os.Getenv)
-	client := wiring.Client()
-	app, wrong := wiring.Load(client, nil, lockkit.WithSafetyMargin(margin(spec.WithDefaults().Lease)))
-	if err := errors.Join(err, wrong); err != nil {
-		return nil, err
+// open reads the environment and starts the run API, which lasts as long as the process.
+func (w *wrapper) open() error {
+	config, address, err := configure(os.Getenv)
+	if err == nil && config.Adopted() {
+		err = useDefaultResources()
 	}
-	w.spec, w.app = spec, app
-	address.Client, address.Logger = client, app.Logger
-	ctx := context.Background()
-	if w.address, err = runapi.Listen(ctx, address); err != nil {
-		return nil, err
+	w.config, w.client = config, wiring.Client()
+	if err := errors.Join(err, w.useLease(config.Settings.WithDefaults().Lease)); err != nil {
+		return err
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp4", "127.0.0.1:0")
+	address.Client, address.Logger, address.MaxConnections = w.client, w.app.Logger, maxConnections
+	w.address, err = runapi.Listen(context.Background(), address)
+	return err
+}
+
+// useDefaultResources selects the account's shared table and bus if no table is configured.
+func useDefaultResources() error {
+	const table, bus = "SOLOTICK_LOCK_TABLE", "SOLOTICK_EVENT_BUS"
+	if os.Getenv(table) != "" {
+		return nil
+	}
+	if _, set := os.LookupEnv(bus); !set {
+		if err := os.Setenv(bus, trigger.DefaultResource); err != nil {
+			return err
+		}
+	}
+	return os.Setenv(table, trigger.DefaultResource)
+}
+
+// useLease gives the lock table the safety margin for a lease. It sends no request.
+func (w *wrapper) useLease(lease time.Duration) error {
+	if w.margin == margin(lease) {
+		return nil
+	}
+	app, err := wiring.Load(w.client, nil, lockkit.WithSafetyMargin(margin(lease)))
+	if err == nil {
+		w.app, w.margin = app, margin(lease)
+	}
+	return err
+}
+
+// startRuntime starts the runtime with a new Runtime API server, so that a request left by the
+// previous runtime cannot take an event.
+func (w *wrapper) startRuntime() error {
+	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp4", "127.0.0.1:0")
 	if err != nil {
-		return nil, err
+		return err
 	}
+	w.address.Bypass(w.config.Adopted()) // initialization also serves unlocked events
+	environ := slices.Concat(w.environ, w.address.Environ(), []string{runtimeAPI + "=" + listener.Addr().String()})
+	runtime, err := start(w.command, environ, w.address.Variable())
+	if err != nil {
+		return errors.Join(fmt.Errorf("the function's runtime cannot be started: %w", err), listener.Close())
+	}
+	limit := int64(runtimeapi.MaxResponse)
+	if w.config.Adopted() {
+		limit = runtimeapi.MaxPayload
+	}
+	w.runtime, w.api, w.restart = runtime, runtimeapi.NewServer(w.lambda, limit), false
 	server := &http.Server{Handler: w.api, ReadHeaderTimeout: time.Minute, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	go func() { _ = server.Serve(listener) }()
-	return append(w.address.Environ(), runtimeAPI+"="+listener.Addr().String()), nil
+	context.AfterFunc(runtime.ended, func() { _ = server.Close() })
+	return nil
 }
 
 // margin is the fraction of a lease before its end at which the runtime is killed. A process
@@ -144,18 +195,11 @@ const (
 
 // configure reads what the environment says, but for what package wiring does, and names
 // everything in it that is wrong.
-func configure(getenv func(string) string) (spec job.Spec, run runapi.Config, err error) {
+func configure(getenv func(string) string) (config trigger.Config, run runapi.Config, err error) {
 	var faults []error
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
-	if text := getenv(describe.Spec); text == "" {
-		fault(`%s is not set: expected the job, such as {"name": "mail-digest", "schedule": "rate(1 hour)", "lease": "30s"}`, describe.Spec)
-	} else if spec, err = describe.ReadSpec(job.Spec{}, text); err != nil {
+	if config, err = trigger.Load(getenv); err != nil {
 		faults = append(faults, err)
-	} else if err := spec.Validate(); err != nil {
-		fault("%s is %q: %w", describe.Spec, text, err)
-	} else if spec.Policy == job.Queue {
-		fault("%s is %q: the policy %q runs the tick that has waited in the invocation of another, and a function in another language gets one event for each: choose %q to wait for the run before, or leave the policy out",
-			describe.Spec, text, job.Queue, job.Wait)
 	}
 	if fence := getenv(runapi.FenceVariable); run.SetFence(fence) != nil {
 		fault("%s is %q (%w): expected %s", runapi.FenceVariable, fence, run.SetFence(fence), runapi.FenceWant)
@@ -168,5 +212,5 @@ func configure(getenv func(string) string) (spec job.Spec, run runapi.Config, er
 			fault("%s is %q: expected 1, because a job runs once at a time; set the concurrency of each environment to 1", concurrency, n)
 		}
 	}
-	return spec, run, errors.Join(faults...)
+	return config, run, errors.Join(faults...)
 }

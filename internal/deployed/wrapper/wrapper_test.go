@@ -3,10 +3,12 @@
 package wrapper_test
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -21,10 +23,15 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick/internal/deployed/wrapper"
+	"github.com/solotick/solotick/internal/repo/wrappertest"
 )
 
 // The test's binary is the wrapper as well, and the function's runtime.
 func TestMain(m *testing.M) {
+	if err := wrappertest.ExecSandboxed(); err != nil {
+		fmt.Println(err)
+		os.Exit(1)
+	}
 	switch {
 	case len(os.Args) < 2:
 	case os.Args[1] == "wrapper":
@@ -79,10 +86,9 @@ func handle(ctx context.Context, event json.RawMessage) (any, error) {
 	seen++
 	lc, _ := lambdacontext.FromContext(ctx)
 	end, _ := ctx.Deadline()
-	var asked struct{ Do string }
-	if err := json.Unmarshal(event, &asked); err != nil {
-		return nil, err
-	}
+	var asked struct{ Do, ID string }
+	_ = json.Unmarshal(event, &asked) // an event need not be an object
+	asked.Do = cmp.Or(asked.Do, strings.TrimPrefix(asked.ID, "do "))
 	fmt.Println("at work:", asked.Do)
 	switch asked.Do {
 	case "fail":
@@ -103,20 +109,61 @@ func handle(ctx context.Context, event json.RawMessage) (any, error) {
 			return nil, err
 		}
 		time.Sleep(time.Hour)
+	case "too long":
+		return strings.Repeat("x", 7<<20), nil
+	case "nap":
+		time.Sleep(time.Second)
+		fmt.Println("awake")
+	case "print":
+		fmt.Print("working...")
+	case "read run":
+		return callAPI(ctx, http.MethodGet, os.Getenv("SOLOTICK_RUN")+"/run", "", "")
+	case "put":
+		const item = `{"TableName": "locks", "Item": {"pk": {"S": "a"}, "sk": {"S": "b"}}}`
+		if _, err := callAPI(ctx, http.MethodPost, os.Getenv("AWS_ENDPOINT_URL_DYNAMODB"), "DynamoDB_20120810.PutItem", item); err != nil {
+			return nil, err
+		}
 	case "nothing":
 		return nil, nil
 	}
 	return returned{string(event), lc.AwsRequestID, lc.InvokedFunctionArn, time.Until(end), seen, os.Getpid()}, nil
 }
 
-// startOthers starts a process in a session of its own, which outlives its parent.
+func callAPI(ctx context.Context, method, url, target, body string) (json.RawMessage, error) {
+	req, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("X-Amz-Target", target)
+	req.Header.Set("Content-Type", "application/x-amz-json-1.0")
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	response, err := io.ReadAll(res.Body)
+	if res.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: %s", res.Status, response)
+	}
+	return response, err
+}
+
+// startOthers starts three processes. Each can be traced to the runtime in only one way: by its
+// environment, its process group or its parent.
 func startOthers(ctx context.Context) error {
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", `"$0" sleeps & echo "started $!"`, self)
-	cmd.Stdout = os.Stdout
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	return errors.Join(cmd.Start(), cmd.Wait())
+	shell := func(script string, env []string, setsid bool) *exec.Cmd {
+		cmd := exec.CommandContext(context.WithoutCancel(ctx), "/bin/sh", "-c", script, self)
+		cmd.Stdout, cmd.Env, cmd.SysProcAttr = os.Stdout, env, &syscall.SysProcAttr{Setsid: setsid}
+		return cmd
+	}
+	const orphan = `"$0" sleeps & echo "started $!"`
+	return errors.Join(
+		shell(orphan, nil, true).Run(),
+		shell(orphan, []string{}, false).Run(),
+		shell(`echo "started $$"; exec "$0" sleeps`, []string{}, true).Start(),
+	)
 }

@@ -1,0 +1,73 @@
+package wrapper
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/runtimeapi"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// serveAdopted handles an event of a function that keeps its own triggers and responses.
+func (i *invocation) serveAdopted() error {
+	event := i.config.Classify(i.event.Event)
+	i.address.Bypass(event.Guarantee == trigger.Unlocked)
+	if event.Guarantee == trigger.Unlocked {
+		return i.api.Forward(i.runtime.ended, i.event)
+	}
+	res, err := i.run(func(ctx context.Context) (singleton.Result, error) { return i.runLocked(ctx, event) })
+	if err == nil && !i.config.Skips() {
+		err = droppedError(res)
+	}
+	switch a := i.answer; {
+	case a.Failure != nil && res.Outcome != singleton.Stopped:
+		return i.fail(*a.Failure)
+	case err != nil || res.Outcome != singleton.Completed:
+		return i.respond(res, err)
+	case a.Response != nil:
+		return i.succeed(a)
+	case a.Size > 0:
+		return i.fail(runtimeapi.NewFailure("Function.ResponseSizeTooLarge",
+			fmt.Sprintf("the run completed, but its response has %d bytes: the limit is %d", a.Size, runtimeapi.MaxPayload)))
+	default: // the runtime exited after a commit
+		return i.respond(res, nil)
+	}
+}
+
+// runLocked runs the handler under the lock of the event's trigger.
+func (i *invocation) runLocked(ctx context.Context, event trigger.Event) (singleton.Result, error) {
+	name := i.config.LockName(i.event.Function, event.Trigger)
+	spec, err := i.config.SpecWithin(name, time.Until(i.event.Deadline))
+	if err == nil {
+		err = i.useLease(spec.Lease)
+	}
+	if err != nil {
+		i.app.Logger.LogAttrs(ctx, slog.LevelError, "run ended",
+			slog.String("job", name), slog.String("request_id", i.event.ID), slog.String("error", err.Error()))
+		return singleton.Result{}, err
+	}
+	return singleton.Do(ctx, i.app.Locks, spec, event.Tick, i.work, i.app.Options()...)
+}
+
+// droppedError returns an error if the handler did not run, unless the tick is a duplicate. An
+// unchanged handler does not know Since, so the next run does not cover a dropped tick.
+func droppedError(res singleton.Result) error {
+	var reason string
+	switch res.Outcome {
+	case singleton.Skipped:
+		reason = "another run held the lock for too long"
+	case singleton.Superseded:
+		reason = "a newer tick has completed"
+	case singleton.Paused:
+		reason = "the job is paused"
+	case singleton.Expired:
+		reason = "the tick is older than MaxAge"
+	default:
+		return nil
+	}
+	return &singleton.OutcomeError{Job: res.Job, Tick: res.Tick, Outcome: res.Outcome, Err: errors.New("the handler did not run: " + reason)}
+}

@@ -1,0 +1,225 @@
+//go:build unix
+
+package wrapper_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/runapi"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/wrappertest"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/dynamotest"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// adopted returns a function that keeps its own triggers. Each variable is NAME=VALUE.
+func adopted(t *testing.T, timeout time.Duration, variables ...string) *wrappertest.Function {
+	t.Helper()
+	env := map[string]string{"SOLOTICK_SPEC": ""}
+	for _, variable := range variables {
+		name, value, _ := strings.Cut(variable, "=")
+		env[name] = value
+	}
+	return function(t, "runtime", env, timeout)
+}
+
+// scheduled returns a rule's event. The handler's action is in the ID, which does not affect the lock.
+func scheduled(rule string, minute int, do string) string {
+	return fmt.Sprintf(`{"id":  "do %s", "source": "aws.events", "detail-type": "Scheduled Event", "time": "2025-12-01T02:%02d:00Z",
+		"resources": ["arn:aws:events:eu-central-1:123456789012:rule/%s"], "detail": {}}`, do, minute, rule)
+}
+
+// echoes checks that the handler receives the event unchanged and that its response is not wrapped.
+func echoes(t *testing.T, f *wrappertest.Function, event string) (got returned) {
+	t.Helper()
+	if res := f.Invoke(event); json.Unmarshal(res.Payload, &got) != nil || got.Event != event {
+		t.Fatalf("event %s: response %s\n%s", event, res.Payload, f.Printed())
+	}
+	return got
+}
+
+// loggedRun waits for the "run ended" line of a request, which must be valid JSON.
+func loggedRun(f *wrappertest.Function, requestID string) (res singleton.Result) {
+	f.Helper()
+	f.Await("the run's log line", func(e lambda.Event) bool {
+		return e.RequestID == requestID && strings.Contains(e.Line, "run ended") && json.Unmarshal([]byte(e.Line), &res) == nil
+	})
+	return res
+}
+
+// inBackground returns once the handler has started the action.
+func inBackground(f *wrappertest.Function, event, do string) <-chan lambda.Result {
+	f.Helper()
+	done := make(chan lambda.Result, 1)
+	go func() { done <- f.Invoke(event) }()
+	f.Await("the run", func(e lambda.Event) bool { return e.Line == "at work: "+do })
+	return done
+}
+
+func TestAdoptedFunctionNeedsNoVariables(t *testing.T) {
+	t.Parallel()
+	var published atomic.Bool
+	bus := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		if strings.Contains(string(body), `"EventBusName":"solotick"`) {
+			published.Store(true)
+		}
+		_, _ = io.WriteString(w, "{}")
+	}))
+	t.Cleanup(bus.Close)
+	f := adopted(t, 30*time.Second, "SOLOTICK_LOCK_TABLE=", "AWS_ENDPOINT_URL_EVENTBRIDGE="+bus.URL)
+	if err := dynamotest.CreateTable(t.Context(), f.DB.Client(), trigger.DefaultResource, "pk", "sk"); err != nil {
+		t.Fatal(err)
+	}
+	first := echoes(t, f, scheduled("remind", 1, ""))
+	if run := loggedRun(f, first.ID); run.Job != first.ARN+"#rule/remind" || !run.Marked {
+		t.Errorf("run %+v", run)
+	}
+	f.Answered(scheduled("remind", 1, "repeat"), singleton.Duplicate)
+	f.Failed(scheduled("remind", 0, ""), "OutcomeError", ": superseded: ")
+	if other := echoes(t, f, scheduled("purge", 1, "")); other.Seen != 2 {
+		t.Errorf("the handler ran %d times, want once for each rule", other.Seen)
+	}
+	if res := f.Invoke(scheduled("purge", 2, "read run")); !strings.Contains(string(res.Payload), `"tick":"2025-12-01T02:02:00Z"`) {
+		t.Errorf("GET /run: %s", res.Payload)
+	}
+	if !published.Load() {
+		t.Error("no event reached the default bus")
+	}
+}
+
+func TestAdoptedFunctionKeepsResponsesAndErrors(t *testing.T) {
+	t.Parallel()
+	f := adopted(t, time.Minute)
+	for minute, do := range []string{"fail", "long", "nothing"} {
+		direct, locked := f.Invoke(`{"do": "`+do+`"}`), f.Invoke(scheduled("a", minute, do))
+		want := map[string]string{"fail": `{"errorMessage":"no such customer"`, "long": `"` + strings.Repeat("x", 200_000) + `"`, "nothing": "null"}[do]
+		if !strings.HasPrefix(string(direct.Payload), want) || !slices.Equal(direct.Payload, locked.Payload) || direct.FunctionError != locked.FunctionError {
+			t.Errorf("%s: direct %.200s, locked %.200s", do, direct.Payload, locked.Payload)
+		}
+	}
+	f.Failed(scheduled("a", 5, "too long"), lambda.ErrorResponseSize, "")
+	f.Failed(`{"do": "exit"}`, lambda.ErrorExit, "exit status 9")
+}
+
+func TestOtherEventsBypassTheLock(t *testing.T) {
+	t.Parallel()
+	f := adopted(t, 3*time.Second, `SOLOTICK_INPUTS=[{"shelf": 1}]`)
+	before := len(f.DB.Requests())
+	for _, event := range []string{`{"requestContext": {}}`, `{"Records": []}`, `{"RequestType": "Create"}`, `{"shelf":  2}`, `{}`, `[1]`, `null`} {
+		echoes(t, f, event)
+	}
+	f.Failed(`{"shelf": 1}`, "Solotick.Configuration", " 6 seconds")
+	if sent := f.DB.Requests()[before:]; len(sent) > 0 {
+		t.Errorf("requests to DynamoDB: %v", sent)
+	}
+}
+
+func TestOverlappingEventWaits(t *testing.T) {
+	t.Parallel()
+	for name, events := range map[string][2]string{
+		"tick":           {scheduled("a", 1, "nap"), scheduled("a", 2, "")},
+		"constant input": {`{"do":"nap"}`, `{"do":"nap"}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f := adopted(t, time.Minute, `SOLOTICK_SPEC={"lease": "2s"}`, `SOLOTICK_INPUTS=[{"do": "nap"}]`)
+			first := inBackground(f, events[0], "nap")
+			second := echoes(t, f, events[1])
+			if res := <-first; res.FunctionError != "" {
+				t.Errorf("first run: %s", res.Payload)
+			}
+			loggedRun(f, second.ID)
+			if log := f.Printed(); strings.LastIndex(log, "at work") < strings.Index(log, "awake") {
+				t.Errorf("the runs overlapped:\n%s", log)
+			}
+		})
+	}
+}
+
+func TestDroppedTickFailsUnlessSkippingIsChosen(t *testing.T) {
+	t.Parallel()
+	for _, policy := range []string{"", "skip_when_alive"} {
+		t.Run("policy="+policy, func(t *testing.T) {
+			t.Parallel()
+			f := adopted(t, time.Minute, `SOLOTICK_SPEC={"lease": "1s", "workTime": "55s", "policy": "`+policy+`"}`)
+			dropped := func(event string, outcome singleton.Outcome) {
+				if policy == "" {
+					f.Failed(event, "OutcomeError", ": "+string(outcome)+": ")
+				} else {
+					f.Answered(event, outcome)
+				}
+			}
+			name := echoes(t, f, `{}`).ARN + "#rule/a"
+			first := inBackground(f, scheduled("a", 1, "sleep"), "sleep")
+			dropped(scheduled("a", 2, ""), singleton.Skipped)
+			echoes(t, f, scheduled("b", 2, ""))
+
+			locks, err := lockkit.New(f.DB.Client(), wrappertest.Table)
+			if err != nil {
+				t.Fatal(err)
+			}
+			controls := control.New(locks)
+			state, err := controls.Look(t.Context(), name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := controls.Stop(t.Context(), name, state.Token, "operator"); err != nil {
+				t.Fatal(err)
+			}
+			if res := <-first; res.FunctionError != "" {
+				t.Errorf("Lambda would retry the stopped run: %s", res.Payload)
+			}
+			if _, err := controls.Pause(t.Context(), name, control.Pause{By: "operator", Why: "maintenance"}); err != nil {
+				t.Fatal(err)
+			}
+			dropped(scheduled("a", 3, ""), singleton.Paused)
+			echoes(t, f, `{"Records": []}`)
+		})
+	}
+}
+
+func TestFenceCoversOnlyLockedEvents(t *testing.T) {
+	t.Parallel()
+	f := adopted(t, time.Minute, "SOLOTICK_FENCE=dynamodb")
+	loggedRun(f, echoes(t, f, scheduled("a", 1, "")).ID)
+	echoes(t, f, `{"do": "put"}`)
+	if run := loggedRun(f, echoes(t, f, scheduled("a", 2, "put")).ID); run.Counts["fenced_requests"] != 1 {
+		t.Errorf("counts %v", run.Counts)
+	}
+	echoes(t, f, `{"do": "put"}`)
+	var writes []string
+	for _, r := range f.DB.Requests() {
+		if r.Operation == "PutItem" || r.Operation == "TransactWriteItems" {
+			writes = append(writes, r.Operation)
+		}
+	}
+	if !slices.Equal(writes, []string{"PutItem", "TransactWriteItems", "PutItem"}) {
+		t.Errorf("writes %v", writes)
+	}
+	if n := strings.Count(f.Printed(), runapi.UnusedFenceWarning); n != 1 {
+		t.Errorf("%d warnings, want one for the first run", n)
+	}
+}
+
+func TestRunLineFollowsUnfinishedOutput(t *testing.T) {
+	t.Parallel()
+	f := adopted(t, time.Minute)
+	loggedRun(f, echoes(t, f, scheduled("a", 1, "print")).ID)
+	loggedRun(f, echoes(t, f, scheduled("a", 2, "")).ID)
+	if log := f.Printed(); !strings.Contains(log, "\nworking...\n") || strings.Contains(log, "\n\n") {
+		t.Errorf("log:\n%s", log)
+	}
+}

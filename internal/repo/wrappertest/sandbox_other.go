@@ -1,0 +1,5 @@
+//go:build !linux
+
+package wrappertest
+
+func restrict() error { return nil }
