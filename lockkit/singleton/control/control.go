@@ -33,42 +33,42 @@ type Controls struct{ locks *lockkit.LockTable }
 func New(locks *lockkit.LockTable) *Controls { return &Controls{locks: locks} }
 
 // answer is what DynamoDB said to a control.
-type answer struct {
-	refused    bool
-	now        State // of a refused one: what is there
-	unanswered bool  // an earlier try had no answer, so it may have been applied
+type response struct {
+	rejected  bool
+	now       State // of a refused one: what is there
+	uncertain bool  // an earlier try had no answer, so it may have been applied
 }
 
 // changed is the error of a control that met another item than its caller saw.
-func (a answer) changed(op, want string) error {
-	return &ChangedError{Op: op, Want: want, Now: a.now, Unanswered: a.unanswered}
+func (r response) changed(op, want string) error {
+	return &ChangedError{Op: op, Want: want, Now: r.now, Unanswered: r.uncertain}
 }
 
 // send sends a control, such as "pause", until it is answered.
-func (c *Controls) send(ctx context.Context, job, op string, u wire.Update) (answer, error) {
+func (c *Controls) send(ctx context.Context, job, op string, u wire.Update) (response, error) {
 	var err error
 	if u.Key, err = c.key(job); err != nil {
-		return answer{}, c.fail(job, op, err)
+		return response{}, c.fail(job, op, err)
 	}
 	if ctx.Err() != nil {
-		return answer{}, c.fail(job, op, notSent(ctx))
+		return response{}, c.fail(job, op, notSent(ctx))
 	}
-	said, err := u.Send(ctx, c.locks)
-	if err == nil && !said.Refused {
-		return answer{}, nil
+	out, err := u.Send(ctx, c.locks)
+	if err == nil && !out.Refused {
+		return response{}, nil
 	}
-	if err == nil && len(said.Item) == 0 { // there is none, or the endpoint leaves it out
-		said.Item, err = c.read(ctx, job)
+	if err == nil && len(out.Item) == 0 { // there is none, or the endpoint leaves it out
+		out.Item, err = c.read(ctx, job)
 	}
 	if err != nil {
-		if said.Unanswered {
+		if out.Unanswered {
 			err = fmt.Errorf("%w: %w", ErrNoAnswer, err)
 		}
-		return answer{}, c.fail(job, op, err)
+		return response{}, c.fail(job, op, err)
 	}
-	a := answer{refused: true, unanswered: said.Unanswered}
-	a.now, err = c.decode(job, said.Item)
-	return a, err
+	r := response{rejected: true, uncertain: out.Unanswered}
+	r.now, err = c.decode(job, out.Item)
+	return r, err
 }
 
 // fail names the control in an error.
@@ -91,11 +91,11 @@ func (c *Controls) key(job string) (lockkit.Item, error) {
 
 // quoteJob quotes a job's name and shortens one that would hide the rest of a line.
 func quoteJob(job string) string {
-	const most = 64 // bytes
-	if len(job) <= most {
+	const limit = 64 // bytes
+	if len(job) <= limit {
 		return quote(job)
 	}
-	return fmt.Sprintf("%s… (%d bytes)", quote(wire.Truncate(job, most)), len(job))
+	return fmt.Sprintf("%s… (%d bytes)", quote(wire.Truncate(job, limit)), len(job))
 }
 
 // quote puts a text between quotation marks as it is. One that would control what shows
@@ -109,12 +109,12 @@ func quote(text string) string {
 
 // checkText refuses before any request what would not fit on the item or would
 // break the terminal that shows it.
-func checkText(what, text string, most int) error {
+func checkText(what, text string, limit int) error {
 	switch {
 	case strings.TrimSpace(text) == "":
 		return fmt.Errorf("control: %s is empty: the next one who looks must know", what)
-	case len(text) > most:
-		return fmt.Errorf("control: %s has %d bytes, expected at most %d: it lies on the item of the lock, which every run writes: shorten it", what, len(text), most)
+	case len(text) > limit:
+		return fmt.Errorf("control: %s has %d bytes, expected at most %d: it lies on the item of the lock, which every run writes: shorten it", what, len(text), limit)
 	case !utf8.ValidString(text):
 		return fmt.Errorf("control: %s is not valid UTF-8: %q", what, text)
 	case strings.ContainsFunc(text, unicode.IsControl):

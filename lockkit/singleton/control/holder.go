@@ -23,7 +23,7 @@ func (c *Controls) Stop(ctx context.Context, job string, token int64, by string)
 	if err := checkText("the name of who stops the run", by, MaxBy); err != nil {
 		return err
 	}
-	a, err := c.send(ctx, job, "stop", wire.Update{
+	r, err := c.send(ctx, job, "stop", wire.Update{
 		Expression: "SET #stop = :stop",
 		Condition:  "#type = :lock AND #fence = :token AND #run.#owner = #owner",
 		Names: map[string]string{
@@ -34,14 +34,14 @@ func (c *Controls) Stop(ctx context.Context, job string, token int64, by string)
 		},
 	})
 	switch {
-	case err != nil || !a.refused:
+	case err != nil || !r.rejected:
 		return err
-	case a.unanswered && showsStop(a.now, token):
+	case r.uncertain && showsStop(r.now, token):
 		return nil // an earlier send had been applied, and the run has stopped since
-	case a.now.Held() && a.now.Token == token:
-		return fmt.Errorf("control: stop of job %s in table %q: %s is no run of the job but another client of the lock, which does not know of stops: end its process, and then release the lock if it did not", quoteJob(job), c.locks.Table(), describeHolder(a.now.Holder))
+	case r.now.Held() && r.now.Token == token:
+		return fmt.Errorf("control: stop of job %s in table %q: %s is no run of the job but another client of the lock, which does not know of stops: end its process, and then release the lock if it did not", quoteJob(job), c.locks.Table(), describeHolder(r.now.Holder))
 	default:
-		return a.changed("stop", fmt.Sprintf("the holder with token %d", token))
+		return r.changed("stop", fmt.Sprintf("the holder with token %d", token))
 	}
 }
 
@@ -86,7 +86,7 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 		left = wire.Record(*seen.Run)
 	}
 	left.Ended, left.Outcome, left.Err = time.Now().UTC().Truncate(time.Millisecond), wire.Released, by+": "+why
-	a, err := c.send(ctx, seen.Job, "release", wire.Update{
+	r, err := c.send(ctx, seen.Job, "release", wire.Update{
 		// The record version stays: only a holder changes it, and whoever watches
 		// must not take this for its sign of life.
 		Expression: "SET #fence = #fence + :one, #prev = :prev REMOVE #owner, #lease, #holder, #at, #until, #run",
@@ -101,17 +101,17 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 		},
 	})
 	switch {
-	case err != nil || !a.refused:
+	case err != nil || !r.rejected:
 		return err
-	case a.unanswered && showsRelease(a.now, left):
+	case r.uncertain && showsRelease(r.now, left):
 		return nil
 	}
 	want := fmt.Sprintf("the holder with owner %.64q and token %d", seen.Owner, seen.Token)
-	if a.now.Owner == seen.Owner {
+	if r.now.Owner == seen.Owner {
 		want += ", which has renewed its lease since it was seen"
-		a.unanswered = false // no release that was applied would have left it there
+		r.uncertain = false // no release that was applied would have left it there
 	}
-	return a.changed("release", want)
+	return r.changed("release", want)
 }
 
 // showsRelease reports whether the item shows the record that this release left,

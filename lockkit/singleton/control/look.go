@@ -45,6 +45,9 @@ type State struct {
 	// Faults are attributes that runs cannot read or go on from. Each says what it
 	// keeps from happening, and what to do about it.
 	Faults []string `json:"faults,omitempty"`
+
+	cursor     wire.Cursor // with the bounds of its interval, which edits preserve
+	firstStart time.Time   // the start of the first interval, if no tick is completed
 }
 
 // Held reports whether the lock has a holder, alive or dead.
@@ -194,7 +197,12 @@ func readProgress(s *State, item lockkit.Item) {
 	if err != nil {
 		addFault(s, "no run of a tick works", err)
 	}
-	s.Cursor, s.CursorTick = c.Data, c.Tick
+	s.Cursor, s.CursorTick, s.cursor = c.Data, c.Tick, c
+	if s.Tick.IsZero() {
+		if s.firstStart, err = wire.Start(item); err != nil {
+			addFault(s, "no run of a tick works", err)
+		}
+	}
 }
 
 // readControls reads what operators have set.

@@ -89,18 +89,18 @@ func (c *Controls) pause(ctx context.Context, job string, p Pause, replaces stri
 		u.Values[":string"], u.Values[":empty"] = attribute.String("S"), attribute.String("")
 		u.Values[":now"] = attribute.Number(now.UnixMilli())
 	}
-	a, err := c.send(ctx, job, op, u)
+	r, err := c.send(ctx, job, op, u)
 	switch {
 	case err != nil:
 		return Pause{}, err
-	case !a.refused:
+	case !r.rejected:
 		return p, nil
-	case a.now.Paused != nil && a.now.Paused.ID == p.ID:
+	case r.now.Paused != nil && r.now.Paused.ID == p.ID:
 		return p, nil // an earlier send had been applied
-	case replaces != "" || a.now.Paused == nil:
-		return Pause{}, a.changed(op, "the pause with id "+replaces)
+	case replaces != "" || r.now.Paused == nil:
+		return Pause{}, r.changed(op, "the pause with id "+replaces)
 	default:
-		return Pause{}, &PausedError{Job: job, Table: c.locks.Table(), Pause: *a.now.Paused}
+		return Pause{}, &PausedError{Job: job, Table: c.locks.Table(), Pause: *r.now.Paused}
 	}
 }
 
@@ -135,18 +135,18 @@ func (c *Controls) Resume(ctx context.Context, job, id string) error {
 	if id == "" {
 		return fmt.Errorf("control: resume of job %s: the id of the pause is empty: take it from Look", quoteJob(job))
 	}
-	a, err := c.send(ctx, job, "resume", wire.Update{
+	r, err := c.send(ctx, job, "resume", wire.Update{
 		Expression: "REMOVE #paused",
 		Condition:  "#type = :lock AND #paused.#id = :id",
 		Names:      map[string]string{"#type": lockkit.AttrType, "#paused": lockkit.AttrPaused, "#id": wire.KeyID},
 		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":id": attribute.String(id)},
 	})
 	switch {
-	case err != nil || !a.refused:
+	case err != nil || !r.rejected:
 		return err
-	case a.unanswered && a.now.Exists && a.now.Paused == nil:
+	case r.uncertain && r.now.Exists && r.now.Paused == nil:
 		return nil // an earlier send had been applied
 	default:
-		return a.changed("resume", "the pause with id "+id)
+		return r.changed("resume", "the pause with id "+id)
 	}
 }

@@ -1,0 +1,246 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// ErrInvalidEdit reports an edit that does not fit the job's state. No request was sent.
+var ErrInvalidEdit = errors.New("invalid edit")
+
+// Unfinished returns the tick that the job started but did not complete: the cursor's tick,
+// or else the last run's tick. It returns the zero time if there is no such tick.
+func (s State) Unfinished() time.Time {
+	if s.resumesCursor() {
+		return s.CursorTick
+	}
+	if last := cmp.Or(s.Run, s.Prev); last != nil && last.Tick.After(s.Tick) {
+		return last.Tick
+	}
+	return time.Time{}
+}
+
+// resumesCursor reports whether the next scheduled run gets the stored cursor. It does not get
+// the cursor of a forced rerun.
+func (s State) resumesCursor() bool { return s.Cursor != "" && s.CursorTick.After(s.Tick) }
+
+// cursorAt returns a position in the interval of the stored cursor.
+func (s State) cursorAt(data string) wire.Cursor {
+	c := s.cursor
+	c.Tick, c.Data = s.CursorTick, data
+	return c
+}
+
+// start returns where the time begins that the job has yet to cover. If there is no lower
+// bound, it returns the earliest time that a gap can store.
+func (s State) start() time.Time {
+	first := s.firstStart
+	if s.cursor.HasSince {
+		first = cmp.Or(s.cursor.GapFrom, s.cursor.Since)
+	}
+	return cmp.Or(s.Tick, first, time.Unix(1, 0).UTC())
+}
+
+// SetCursor makes the run for tick resume from cursor. If a cursor is stored, tick must be its
+// tick, and the interval stays the same. Otherwise tick must be due and not yet completed.
+// Moving a cursor forward skips items without recording a gap. Moving it back repeats them.
+func (c *Controls) SetCursor(ctx context.Context, seen State, tick time.Time, cursor string) error {
+	const op = "cursor change"
+	tick = tick.UTC().Truncate(time.Millisecond)
+	e := edit{op: op, applied: func(s State) bool { return s.Cursor == cursor }}
+	switch {
+	case cursor == "" || len(cursor) > job.MaxCursorLimit || !utf8.ValidString(cursor):
+		return c.invalid(seen, op, "the cursor has %d bytes: must be 1 to %d bytes of valid UTF-8", len(cursor), job.MaxCursorLimit)
+	case seen.Cursor != "" && tick.Equal(seen.CursorTick):
+		e.set = lockkit.Item{lockkit.AttrCursor: seen.cursorAt(cursor).Value()}
+	case seen.Cursor != "":
+		return c.invalid(seen, op, "the stored cursor belongs to tick %s, not %s: use that tick, or clear the cursor first", format(seen.CursorTick), format(tick))
+	default:
+		if err := c.checkOpenTick(seen, op, tick); err != nil {
+			return err
+		}
+		e.set = lockkit.Item{lockkit.AttrCursor: wire.Cursor{Tick: tick, Data: cursor}.Value()}
+	}
+	return c.apply(ctx, seen, e)
+}
+
+// ClearCursor removes the cursor, even if it is malformed. The next run starts the interval from
+// the beginning, so it repeats every page that was already written.
+func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
+	const op = "cursor removal"
+	if seen.Cursor == "" && len(seen.Faults) == 0 {
+		return c.invalid(seen, op, "the job has no cursor")
+	}
+	return c.apply(ctx, seen, edit{op: op, remove: []string{lockkit.AttrCursor}, applied: func(s State) bool { return s.Cursor == "" }})
+}
+
+// Skip marks tick and all earlier ticks as completed without running them, and removes their
+// cursor. The tick must be due, not yet completed, and not older than the cursor's tick.
+//
+// Skip stores and returns the gap, which includes any pages that were already written. If the
+// start of the job's first interval is unknown, the gap starts in 1970.
+func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, error) {
+	const op = "skip"
+	tick = tick.UTC().Truncate(time.Millisecond)
+	if err := c.checkOpenTick(seen, op, tick); err != nil {
+		return Gap{}, err
+	}
+	if seen.resumesCursor() && tick.Before(seen.CursorTick) {
+		return Gap{}, c.invalid(seen, op, "tick %s is inside the started interval: must be %s or later", format(tick), format(seen.CursorTick))
+	}
+	gap := Gap{From: seen.start(), To: tick}
+	stored := wire.Gap(gap)
+	if g := seen.Gap; g != nil && !g.From.IsZero() && !g.To.Before(gap.From) {
+		stored.From = g.From // The item holds only one gap, so merge adjacent gaps.
+	}
+	e := edit{
+		op:      op,
+		set:     lockkit.Item{lockkit.AttrTick: attribute.Number(tick.UnixMilli()), lockkit.AttrGap: stored.Value()},
+		remove:  []string{lockkit.AttrStart},
+		applied: func(s State) bool { return s.Tick.Equal(tick) && s.Gap != nil && !s.Gap.To.Before(tick) },
+	}
+	if rerun := seen.Cursor != "" && !seen.resumesCursor(); !rerun {
+		e.remove = append(e.remove, lockkit.AttrCursor)
+	}
+	if err := c.apply(ctx, seen, e); err != nil {
+		return Gap{}, err
+	}
+	return gap, nil
+}
+
+// StartFrom makes a renamed job continue where the old job stopped. It copies the old job's last
+// completed tick, unfinished cursor and gap, and raises the fencing token above the old job's.
+//
+// The new job must have no completed tick and no cursor, and the old job's lock must be free.
+// StartFrom does not change the old job: pause or remove it first, or both jobs do the same work.
+func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
+	const op = "initialization"
+	switch {
+	case !seen.Tick.IsZero() || seen.Cursor != "":
+		return c.invalid(seen, op, "the job already has progress for tick %s", format(cmp.Or(seen.Tick, seen.CursorTick)))
+	case len(old.Faults) > 0:
+		return c.invalid(seen, op, "job %s has a damaged lock item: %s", quoteJob(old.Job), old.Faults[0])
+	case old.Tick.IsZero():
+		return c.invalid(seen, op, "job %s has no completed tick", quoteJob(old.Job))
+	case old.Held():
+		return c.invalid(seen, op, "job %s is still running: pause it and wait for the run to end", quoteJob(old.Job))
+	}
+	e := edit{
+		op: op, minToken: old.Token,
+		set:     lockkit.Item{lockkit.AttrTick: attribute.Number(old.Tick.UnixMilli())},
+		remove:  []string{lockkit.AttrStart},
+		applied: func(s State) bool { return s.Tick.Equal(old.Tick) },
+	}
+	if old.resumesCursor() {
+		e.set[lockkit.AttrCursor] = old.cursorAt(old.Cursor).Value()
+	}
+	if old.Gap != nil {
+		e.set[lockkit.AttrGap] = wire.Gap(*old.Gap).Value()
+	} else {
+		e.remove = append(e.remove, lockkit.AttrGap)
+	}
+	return c.apply(ctx, seen, e)
+}
+
+// checkOpenTick requires a tick that is due and that the job has yet to cover.
+func (c *Controls) checkOpenTick(seen State, op string, tick time.Time) error {
+	after, now := seen.start(), time.Now()
+	// A tick that a run has started is due, even if the local clock is behind.
+	if !tick.After(after) || tick.After(now) && !tick.Equal(seen.CursorTick) {
+		return c.invalid(seen, op, "tick %s is out of range: must be after %s and not in the future", format(tick), format(after))
+	}
+	return nil
+}
+
+func (c *Controls) invalid(seen State, op, reason string, args ...any) error {
+	return c.fail(seen.Job, op, fmt.Errorf("%w: %s", ErrInvalidEdit, fmt.Sprintf(reason, args...)))
+}
+
+func format(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
+
+// edit is a change to the attributes that only the lock's holder may write.
+type edit struct {
+	op       string
+	set      lockkit.Item
+	remove   []string
+	minToken int64            // the new token is higher
+	applied  func(State) bool // recognizes the edit after a lost response
+}
+
+// apply acquires the lock, edits the item and releases the lock in a single write. Every acquire
+// and edit raises the token, so an unchanged token proves that seen has the current progress.
+func (c *Controls) apply(ctx context.Context, seen State, e edit) error {
+	token := max(seen.Token, e.minToken)
+	switch {
+	case seen.Table != c.locks.Table():
+		return c.invalid(seen, e.op, "the state was read from table %q", seen.Table)
+	case token == math.MaxInt64:
+		return c.invalid(seen, e.op, "token %d cannot be raised", token)
+	case seen.Held():
+		return &ChangedError{Op: e.op, Want: "a free lock", Now: seen}
+	case !seen.Exists:
+		token = max(token, time.Now().UnixMilli())
+	}
+	token++
+	u, err := c.update(seen, e, token)
+	if err != nil {
+		return c.fail(seen.Job, e.op, err)
+	}
+	r, err := c.send(ctx, seen.Job, e.op, u)
+	if err != nil || !r.rejected || r.uncertain && r.now.Token == token && e.applied(r.now) {
+		return err
+	}
+	return r.changed(e.op, fmt.Sprintf("a free lock with token %d", seen.Token))
+}
+
+// update builds the request for an edit.
+func (c *Controls) update(seen State, e edit, token int64) (wire.Update, error) {
+	u := wire.Update{
+		Expression: "SET #type = :lock, #fence = :token",
+		Names:      map[string]string{"#type": lockkit.AttrType, "#fence": lockkit.AttrFence},
+		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":token": attribute.Number(token)},
+	}
+	name := func(attr string) string {
+		placeholder := fmt.Sprint("#n", len(u.Names))
+		u.Names[placeholder] = attr
+		return placeholder
+	}
+	for i, attr := range slices.Sorted(maps.Keys(e.set)) {
+		value := fmt.Sprint(":v", i)
+		u.Expression += ", " + name(attr) + " = " + value
+		u.Values[value] = e.set[attr]
+	}
+	var remove []string
+	for _, attr := range append(e.remove, c.locks.TTLAttribute()) { // An expired item would lose the edit.
+		if attr != "" {
+			remove = append(remove, name(attr))
+		}
+	}
+	if len(remove) > 0 {
+		u.Expression += " REMOVE " + strings.Join(remove, ", ")
+	}
+	if seen.Exists {
+		u.Condition = "#type = :lock AND #fence = :seen AND attribute_not_exists(" + name(lockkit.AttrOwner) + ")"
+		u.Values[":seen"] = attribute.Number(seen.Token)
+		return u, nil
+	}
+	key, err := c.key(seen.Job)
+	if err != nil {
+		return u, err
+	}
+	u.Condition = "attribute_not_exists(" + name(slices.Sorted(maps.Keys(key))[0]) + ")"
+	return u, nil
+}
