@@ -13,38 +13,34 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// Bounds in bytes of what an operator writes. With them the item of a job stays
-// under 1 KB, so that no renewal costs more because somebody explained himself.
+// Size limits in bytes. They keep the lock item under 1 KB, so that a renewal costs one write
+// unit.
 const (
-	MaxBy     = 32  // of a name
-	MaxNote   = 128 // of the reason for a pause
-	MaxReason = 80  // of the reason for a release, which goes into the run's record
+	MaxBy     = 32  // an operator's name
+	MaxNote   = 128 // the reason for a pause
+	MaxReason = 80  // the reason for a release
 )
 
-// Controls are the controls of the jobs whose locks are in one table. They hold
-// no state and are safe for concurrent use. Each is tried up to four times for three
-// seconds: without a deadline in ctx it can take 13 seconds on a network that
-// swallows requests.
+// Controls operates on the jobs in one lock table. It is safe for concurrent use.
 type Controls struct{ locks *lockkit.LockTable }
 
-// New returns the controls of the jobs in a table. The options of the LockTable
-// must be those of the jobs' own, the attribute for the time to live included.
-// It sends nothing; locks must not be nil.
+// New returns the controls for a lock table, without sending a request. locks must not be nil,
+// and must use the same options as the jobs, including the TTL attribute.
 func New(locks *lockkit.LockTable) *Controls { return &Controls{locks: locks} }
 
-// answer is what DynamoDB said to a control.
+// response is the result of a conditional write.
 type response struct {
 	rejected  bool
-	now       State // of a refused one: what is there
-	uncertain bool  // an earlier try had no answer, so it may have been applied
+	now       State // the current state, if the write was rejected
+	uncertain bool  // an earlier attempt got no response and may have been applied
 }
 
-// changed is the error of a control that met another item than its caller saw.
+// changed returns the error for a failed condition.
 func (r response) changed(op, want string) error {
 	return &ChangedError{Op: op, Want: want, Now: r.now, Unanswered: r.uncertain}
 }
 
-// send sends a control, such as "pause", until it is answered.
+// send sends a conditional write and retries transient errors.
 func (c *Controls) send(ctx context.Context, job, op string, u wire.Update) (response, error) {
 	var err error
 	if u.Key, err = c.key(job); err != nil {
@@ -57,7 +53,7 @@ func (c *Controls) send(ctx context.Context, job, op string, u wire.Update) (res
 	if err == nil && !out.Refused {
 		return response{}, nil
 	}
-	if err == nil && len(out.Item) == 0 { // there is none, or the endpoint leaves it out
+	if err == nil && len(out.Item) == 0 { // the item does not exist, or the endpoint omits it
 		out.Item, err = c.read(ctx, job)
 	}
 	if err != nil {
@@ -71,25 +67,25 @@ func (c *Controls) send(ctx context.Context, job, op string, u wire.Update) (res
 	return r, err
 }
 
-// fail names the control in an error.
+// fail wraps an error with the operation, job and table.
 func (c *Controls) fail(job, op string, err error) error {
 	return fmt.Errorf("control: %s of job %s in table %q: %w", op, quoteJob(job), c.locks.Table(), err)
 }
 
-// notSent tells a control that changed nothing from one that may have.
+// notSent returns the error for a context that was canceled before the first request.
 func notSent(ctx context.Context) error {
-	return fmt.Errorf("nothing was sent, the context had ended before: %w", context.Cause(ctx))
+	return fmt.Errorf("nothing was sent: %w", context.Cause(ctx))
 }
 
-// key is the key of a job's lock. A name that no job can have is an error.
+// key validates a job name and returns its lock's key.
 func (c *Controls) key(job string) (lockkit.Item, error) {
 	if strings.ContainsFunc(job, unicode.IsControl) {
-		return nil, errors.New("the name of the job has a control character, and no job has one: correct it")
+		return nil, errors.New("invalid job name: must not contain control characters")
 	}
 	return c.locks.Key(job)
 }
 
-// quoteJob quotes a job's name and shortens one that would hide the rest of a line.
+// quoteJob quotes a job name and truncates long names.
 func quoteJob(job string) string {
 	const limit = 64 // bytes
 	if len(job) <= limit {
@@ -98,8 +94,7 @@ func quoteJob(job string) string {
 	return fmt.Sprintf("%s… (%d bytes)", quote(wire.Truncate(job, limit)), len(job))
 }
 
-// quote puts a text between quotation marks as it is. One that would control what shows
-// it, or turn its direction, gets escapes.
+// quote adds quotation marks. It escapes text only if it could corrupt a terminal's display.
 func quote(text string) string {
 	if !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control) }) {
 		return strconv.Quote(text)
@@ -107,14 +102,13 @@ func quote(text string) string {
 	return `"` + text + `"`
 }
 
-// checkText refuses before any request what would not fit on the item or would
-// break the terminal that shows it.
+// checkText rejects text that is empty, too long or unsafe to print.
 func checkText(what, text string, limit int) error {
 	switch {
 	case strings.TrimSpace(text) == "":
-		return fmt.Errorf("control: %s is empty: the next one who looks must know", what)
+		return fmt.Errorf("control: %s is empty", what)
 	case len(text) > limit:
-		return fmt.Errorf("control: %s has %d bytes, expected at most %d: it lies on the item of the lock, which every run writes: shorten it", what, len(text), limit)
+		return fmt.Errorf("control: %s has %d bytes, expected at most %d", what, len(text), limit)
 	case !utf8.ValidString(text):
 		return fmt.Errorf("control: %s is not valid UTF-8: %q", what, text)
 	case strings.ContainsFunc(text, unicode.IsControl):
@@ -123,53 +117,52 @@ func checkText(what, text string, limit int) error {
 	return nil
 }
 
-// Errors to branch on with errors.Is. The values behind them carry the facts.
+// Sentinel errors for use with [errors.Is].
 var (
-	// ErrChanged says that the item is not what the caller saw; see [ChangedError].
-	ErrChanged = errors.New("control: changed meanwhile")
-	// ErrPaused says that the job is paused already; see [PausedError].
-	ErrPaused = errors.New("control: paused already")
-	// ErrNoAnswer says that no answer came to a control: it may have been applied.
-	// Look at the job, or do the same again.
-	ErrNoAnswer = errors.New("no answer came, so it may have been applied: look at the job, or do the same again")
+	// ErrChanged means that the item changed after the caller read it. See [ChangedError].
+	ErrChanged = errors.New("control: state has changed")
+	// ErrPaused means that the job is already paused. See [PausedError].
+	ErrPaused = errors.New("control: already paused")
+	// ErrNoAnswer means that a write got no response and may have been applied. Check the job's
+	// state, or retry.
+	ErrNoAnswer = errors.New("the request got no response and may have been applied: check the job's state, or retry")
 )
 
-// ChangedError says that a control did nothing, because the item is not what its
-// caller saw: somebody else, or the job itself, was there first. It matches
-// [ErrChanged].
+// ChangedError reports that a write was rejected because a run or another operator changed the
+// item first. It matches [ErrChanged].
 type ChangedError struct {
-	Op   string // "resume", "stop" or "release"
-	Want string // what the control was for
-	Now  State  // what is there instead
-	// Unanswered: an earlier try had no answer, and what is there now does not tell
-	// whether it was applied. The error matches [ErrNoAnswer], too.
+	Op   string // the operation, such as "resume", "stop" or "release"
+	Want string // the expected state
+	Now  State  // the actual state
+	// Unanswered is set if an earlier attempt got no response and may have been applied. The
+	// error then also matches [ErrNoAnswer].
 	Unanswered bool
 }
 
-// Error names the control, what it was for and what is there now.
+// Error describes the operation and the expected and actual states.
 func (e *ChangedError) Error() string {
 	done := "nothing was changed"
 	if e.Unanswered {
-		done = "an earlier try had no answer and may have been applied before"
+		done = "an earlier attempt got no response and may have been applied"
 	}
-	return fmt.Sprintf("control: %s of job %s in table %q: it was for %s, and %s: %s; look again and decide anew", e.Op, quoteJob(e.Now.Job), e.Now.Table, e.Want, e.Now, done)
+	return fmt.Sprintf("control: %s of job %s in table %q: expected %s, but %s: %s; check the job before you retry", e.Op, quoteJob(e.Now.Job), e.Now.Table, e.Want, e.Now, done)
 }
 
-// Is matches [ErrChanged], and [ErrNoAnswer] after a try without an answer.
+// Is matches [ErrChanged], and also [ErrNoAnswer] if Unanswered is set.
 func (e *ChangedError) Is(target error) bool {
 	return target == ErrChanged || e.Unanswered && target == ErrNoAnswer
 }
 
-// PausedError says that the job is paused already. [Controls.Replace] changes a
-// pause that is there. It matches [ErrPaused].
+// PausedError reports that the job is already paused. It matches [ErrPaused]. Use
+// [Controls.Replace] to change the pause.
 type PausedError struct {
 	Job, Table string
-	Pause      Pause // the one that is there
+	Pause      Pause // the existing pause
 }
 
 // Error names the job and who paused it.
 func (e *PausedError) Error() string {
-	return fmt.Sprintf("control: job %s in table %q is paused already, %s: replace that pause by its id, or leave it", quoteJob(e.Job), e.Table, e.Pause)
+	return fmt.Sprintf("control: job %s in table %q is already paused %s: use Replace to change the pause", quoteJob(e.Job), e.Table, e.Pause)
 }
 
 // Is matches [ErrPaused].

@@ -16,8 +16,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// The item has room for what the documentation promises.
-func TestBoundsAreThoseOfTheItem(t *testing.T) {
+func TestLimitsMatchWireFormat(t *testing.T) {
 	if control.MaxBy != wire.MaxBy || control.MaxNote != wire.MaxNote {
 		t.Errorf("by: %d and %d; note: %d and %d", control.MaxBy, wire.MaxBy, control.MaxNote, wire.MaxNote)
 	}
@@ -25,7 +24,7 @@ func TestBoundsAreThoseOfTheItem(t *testing.T) {
 
 func TestSecondPauseNamesTheFirst(t *testing.T) {
 	inWorld(t, func(w *world) {
-		first := w.pause(rest)
+		first := w.pause(maintenance)
 		w.db.ResetRequests()
 		_, err := w.ctl.Pause(w.Context(), report.Name, control.Pause{By: "joe", Why: "his own reason"})
 		already, ok := errors.AsType[*control.PausedError](err)
@@ -43,23 +42,23 @@ func TestSecondPauseNamesTheFirst(t *testing.T) {
 	})
 }
 
-func TestPauseThatHasEndedIsOverwritten(t *testing.T) {
+func TestPauseOverwritesExpiredPause(t *testing.T) {
 	inWorld(t, func(w *world) {
 		until := time.Now().Add(time.Hour)
 		first := w.pause(control.Pause{By: "jane", Why: "an hour", Until: until})
 		time.Sleep(time.Hour - time.Millisecond)
-		if _, err := w.ctl.Pause(w.Context(), report.Name, rest); !errors.Is(err, control.ErrPaused) {
+		if _, err := w.ctl.Pause(w.Context(), report.Name, maintenance); !errors.Is(err, control.ErrPaused) {
 			t.Errorf("before its end: %v", err)
 		}
 		time.Sleep(time.Millisecond)
 		if now := w.look(); *now.Paused != first {
 			t.Errorf("%+v", now)
 		}
-		w.pause(rest)
+		w.pause(maintenance)
 	})
 }
 
-func TestPauseThatCannotBeUnderstoodIsSeenAndOverwritten(t *testing.T) {
+func TestPauseOverwritesInvalidPause(t *testing.T) {
 	for name, attribute := range map[string]lockkit.Item{
 		"no map": {"paused": s("yes")}, "no id": {"paused": m(lockkit.Item{"by": s("x")})}, "odd id": {"paused": m(lockkit.Item{"id": n("1")})},
 	} {
@@ -69,38 +68,38 @@ func TestPauseThatCannotBeUnderstoodIsSeenAndOverwritten(t *testing.T) {
 				if now := w.look(); len(now.Faults) != 1 || !strings.Contains(now.Faults[0], "paused") || now.Paused != nil {
 					t.Errorf("%+v", now)
 				}
-				p := w.pause(rest)
+				p := w.pause(maintenance)
 				if now := w.look(); *now.Paused != p || now.Token != 7 {
 					t.Errorf("%+v", now)
 				}
 			})
 		})
 	}
-	inWorld(t, func(w *world) { // its id is known, so it takes the one who names it
+	inWorld(t, func(w *world) { // a pause with a valid ID requires Replace
 		w.put(lockkit.Item{"_type": s("LOCK"), "fence": n("7"), "paused": m(lockkit.Item{"id": s("p1"), "until": s("tomorrow")})})
-		if _, err := w.ctl.Pause(w.Context(), report.Name, rest); !errors.Is(err, control.ErrPaused) {
+		if _, err := w.ctl.Pause(w.Context(), report.Name, maintenance); !errors.Is(err, control.ErrPaused) {
 			t.Errorf("got %v", err)
 		}
-		if _, err := w.ctl.Replace(w.Context(), report.Name, "p1", rest); err != nil {
+		if _, err := w.ctl.Replace(w.Context(), report.Name, "p1", maintenance); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
-func TestPauseTakesTheTimeToLiveOff(t *testing.T) {
+func TestPauseRemovesTTL(t *testing.T) {
 	inWorld(t, func(w *world) {
 		lease, err := w.locks(lockkit.WithTTL("expires", 0)).Acquire(w.Context(), report.Name, report.Lease)
 		if err != nil || lease.Release(w.Context()) != nil || w.item()["expires"] == nil {
 			t.Fatal("no item with a time to live", err)
 		}
-		w.pause(rest)
+		w.pause(maintenance)
 		if it := w.item(); it["expires"] != nil {
 			t.Errorf("item %v", it)
 		}
 	}, lockkit.WithTTL("expires", 0))
 }
 
-func TestStopEndsTheRunThatWasSeen(t *testing.T) {
+func TestStopEndsObservedRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was, result := w.hold()
 		if was.Run == nil || !was.Run.Tick.Equal(w.due) || was.Holder != "pod" || was.Lease != report.Lease {
@@ -108,7 +107,7 @@ func TestStopEndsTheRunThatWasSeen(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		asked := time.Now()
-		for range 2 { // again changes nothing
+		for range 2 { // Stop is idempotent
 			if err := w.ctl.Stop(w.Context(), report.Name, was.Token, "jane"); err != nil {
 				t.Fatal(err)
 			}
@@ -133,7 +132,7 @@ func TestStopEndsTheRunThatWasSeen(t *testing.T) {
 	})
 }
 
-func TestStopOfAnotherClientSaysThatItWouldNotNotice(t *testing.T) {
+func TestStopRejectsOtherLockClient(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was := w.dead(time.Minute)
 		err := w.ctl.Stop(w.Context(), report.Name, was.Token, "jane")
@@ -143,7 +142,7 @@ func TestStopOfAnotherClientSaysThatItWouldNotNotice(t *testing.T) {
 	})
 }
 
-func TestReleaseFreesTheLockAndFencesItsHolderOff(t *testing.T) {
+func TestReleaseFreesLockAndFencesHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was, result := w.hold()
 		before := w.item()
@@ -171,8 +170,8 @@ func TestReleaseFreesTheLockAndFencesItsHolderOff(t *testing.T) {
 		if it := w.item(); !reflect.DeepEqual(it["rvn"], before["rvn"]) || it["at"] != nil || it["until"] != nil {
 			t.Errorf("item %v", it)
 		}
-		// It was not dead: it notices at its next renewal, and does not take the
-		// record for one of its own.
+		// The holder is alive. Its next renewal fails, and it must not mistake the release record
+		// for its own.
 		if res := w.run(time.Second, nothing); res.Outcome != singleton.Completed || res.Token != was.Token+2 || res.WaitedMS != 0 || res.Takeover != nil {
 			t.Errorf("next: %+v", res)
 		}
@@ -182,7 +181,7 @@ func TestReleaseFreesTheLockAndFencesItsHolderOff(t *testing.T) {
 	})
 }
 
-func TestReleaseLeavesAHolderAloneThatHasRenewed(t *testing.T) {
+func TestReleaseRejectsRenewedHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was, result := w.hold()
 		time.Sleep(report.Lease / 2)
@@ -195,7 +194,7 @@ func TestReleaseLeavesAHolderAloneThatHasRenewed(t *testing.T) {
 	})
 }
 
-func TestReleaseOfAnotherClientLeavesARecordToo(t *testing.T) {
+func TestReleaseRecordsOtherLockClient(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.run(0, nothing)
 		was := w.dead(24 * time.Hour)
@@ -208,7 +207,7 @@ func TestReleaseOfAnotherClientLeavesARecordToo(t *testing.T) {
 	})
 }
 
-func TestLostAnswerToAReleaseIsRecognisedUnderASuccessor(t *testing.T) {
+func TestReleaseRecognizesLostResponseAfterNextAcquire(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was := w.dead(24 * time.Hour)
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Wait: 2 * time.Second})
@@ -225,9 +224,8 @@ func TestLostAnswerToAReleaseIsRecognisedUnderASuccessor(t *testing.T) {
 	})
 }
 
-// A run that was asked to stop has done so before the answer was due, and the next one
-// has the lock.
-func TestLostAnswerToAStopIsRecognisedUnderASuccessor(t *testing.T) {
+// The run stops and its successor acquires the lock before the retry.
+func TestStopRecognizesLostResponseAfterNextAcquire(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was, stopped := w.hold()
 		time.Sleep(report.Lease/3 - time.Second)
@@ -242,10 +240,9 @@ func TestLostAnswerToAStopIsRecognisedUnderASuccessor(t *testing.T) {
 	})
 }
 
-// Whoever came after the run that was stopped or released has gone, too, before the
-// answer was due: nothing shows any more that the control was applied, and nobody is
-// told that it was not.
-func TestControlThatMayHaveBeenAppliedSaysSo(t *testing.T) {
+// The successor has also finished before the retry, so the item no longer shows whether the
+// first attempt was applied.
+func TestControlReportsUnknownOutcome(t *testing.T) {
 	for name, do := range map[string]func(w *world, was control.State) error{
 		"stop": func(w *world, was control.State) error {
 			return w.ctl.Stop(w.Context(), report.Name, was.Token, "jane")
@@ -271,7 +268,7 @@ func TestControlThatMayHaveBeenAppliedSaysSo(t *testing.T) {
 	}
 }
 
-// nextRun runs the next tick in a while, with a work that takes so long.
+// nextRun starts the next tick after a delay, with a handler of the given duration.
 func (w *world) nextRun(in, takes time.Duration) <-chan singleton.Result {
 	out := make(chan singleton.Result, 1)
 	time.AfterFunc(in, func() {
@@ -287,7 +284,7 @@ func TestOneOfManyPausesWins(t *testing.T) {
 		var won []control.Pause
 		for range 20 {
 			all.Go(func() {
-				p, err := w.ctl.Pause(w.Context(), report.Name, rest)
+				p, err := w.ctl.Pause(w.Context(), report.Name, maintenance)
 				mu.Lock()
 				defer mu.Unlock()
 				if err == nil {

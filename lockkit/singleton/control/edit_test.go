@@ -70,7 +70,7 @@ func TestEditOfPausedJobSurvivesLostResponse(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				seen := w.stuck()
-				pause := w.pause(rest)
+				pause := w.pause(maintenance)
 				w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
 				w.must(e.apply(w, seen))
 				if now := w.look(); now.Held() || now.Token != seen.Token+1 || *now.Prev != *seen.Prev {

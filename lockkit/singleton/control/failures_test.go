@@ -27,23 +27,23 @@ func TestBadInputSendsNothing(t *testing.T) {
 		}
 		same := func(*control.State) {}
 		for words, do := range map[string]func() error{
-			"who pauses is empty":                     pause(control.Pause{Why: "x"}),
+			"operator's name is empty":                pause(control.Pause{Why: "x"}),
 			"reason for the pause is empty":           pause(control.Pause{By: "jane", Why: " "}),
 			"has 129 bytes, expected at most 128":     pause(control.Pause{By: "jane", Why: strings.Repeat("x", 129)}),
 			"has 33 bytes, expected at most 32":       pause(control.Pause{By: strings.Repeat("x", 33), Why: "x"}),
 			"not valid UTF-8":                         pause(control.Pause{By: "a\xff", Why: "x"}),
 			"control character":                       pause(control.Pause{By: "jane", Why: "a\nb"}),
-			"would end at":                            pause(control.Pause{By: "jane", Why: "x", Until: time.Now()}),
-			"lock name is empty":                      func() error { _, err := w.ctl.Pause(ctx, "", rest); return err },
-			"look at the item of job \"\"":            func() error { _, err := w.ctl.Look(ctx, ""); return err },
-			"id of the pause is empty":                func() error { return w.ctl.Resume(ctx, report.Name, "") },
-			"id is empty":                             func() error { _, err := w.ctl.Replace(ctx, report.Name, "", rest); return err },
-			"who stops the run is empty":              func() error { return w.ctl.Stop(ctx, report.Name, 7, "") },
-			"who releases the lock is empty":          release(same, "", "x"),
+			"expiry 2000-01-01T00:00:00Z":             pause(control.Pause{By: "jane", Why: "x", Until: time.Now()}),
+			"lock name is empty":                      func() error { _, err := w.ctl.Pause(ctx, "", maintenance); return err },
+			"read of job \"\"":                        func() error { _, err := w.ctl.Look(ctx, ""); return err },
+			"pause ID is empty":                       func() error { return w.ctl.Resume(ctx, report.Name, "") },
+			"ID is empty":                             func() error { _, err := w.ctl.Replace(ctx, report.Name, "", maintenance); return err },
+			"the operator's name is empty":            func() error { return w.ctl.Stop(ctx, report.Name, 7, "") },
+			"operator's name":                         release(same, "", "x"),
 			"reason for the release is empty":         release(same, "jane", ""),
 			"has 81 bytes, expected at most 80":       release(same, "jane", strings.Repeat("x", 81)),
 			"nothing to release":                      release(func(s *control.State) { s.Owner = "" }, "jane", "x"),
-			`seen in table "other"`:                   release(func(s *control.State) { s.Table = "other" }, "jane", "x"),
+			`table "other"`:                           release(func(s *control.State) { s.Table = "other" }, "jane", "x"),
 			"9223372036854775807 cannot be raised":    release(func(s *control.State) { s.Token = math.MaxInt64 }, "jane", "x"),
 			"the lock name is empty: expected 1 byte": release(func(s *control.State) { s.Job = "" }, "jane", "x"),
 		} {
@@ -55,7 +55,7 @@ func TestBadInputSendsNothing(t *testing.T) {
 	})
 }
 
-func TestFailuresOfDynamoDB(t *testing.T) {
+func TestControlHandlesDynamoDBErrors(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault    locktest.Fault
 		ok       bool
@@ -73,7 +73,7 @@ func TestFailuresOfDynamoDB(t *testing.T) {
 			inWorld(t, func(w *world) {
 				defer w.db.Inject(c.fault)()
 				begin := time.Now()
-				_, err := w.ctl.Pause(w.Context(), report.Name, rest)
+				_, err := w.ctl.Pause(w.Context(), report.Name, maintenance)
 				if (err == nil) != c.ok || errors.Is(err, control.ErrNoAnswer) != c.unknown || len(w.db.Requests()) != c.requests {
 					t.Errorf("%v after %d requests", err, len(w.db.Requests()))
 				}
@@ -88,23 +88,23 @@ func TestFailuresOfDynamoDB(t *testing.T) {
 	}
 }
 
-func TestCancelledControlEndsAtOnce(t *testing.T) {
+func TestCanceledControlReturnsImmediately(t *testing.T) {
 	inWorld(t, func(w *world) {
 		defer w.db.Inject(locktest.Fault{Kind: locktest.FaultBlackHole, Count: -1})()
 		ctx, cancel := context.WithTimeout(w.Context(), time.Second)
 		defer cancel()
 		begin := time.Now()
-		if _, err := w.ctl.Pause(ctx, report.Name, rest); !errors.Is(err, context.DeadlineExceeded) || time.Since(begin) != time.Second {
+		if _, err := w.ctl.Pause(ctx, report.Name, maintenance); !errors.Is(err, context.DeadlineExceeded) || time.Since(begin) != time.Second {
 			t.Errorf("%v after %s", err, time.Since(begin))
 		}
 	})
 }
 
-func TestControlsSayThatTheySentNothing(t *testing.T) {
+func TestCanceledContextSendsNothing(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ctx, cancel := context.WithCancel(w.Context())
 		cancel()
-		_, paused := w.ctl.Pause(ctx, report.Name, rest)
+		_, paused := w.ctl.Pause(ctx, report.Name, maintenance)
 		_, looked := w.ctl.Look(ctx, report.Name)
 		for _, err := range []error{
 			paused, looked, w.ctl.Resume(ctx, report.Name, "p1"), w.ctl.Stop(ctx, report.Name, 7, "jane"),
@@ -118,12 +118,12 @@ func TestControlsSayThatTheySentNothing(t *testing.T) {
 	})
 }
 
-// The bounds that the package comment states.
+// The package comment documents these limits.
 func TestControlsWithoutADeadlineAreBounded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		defer w.db.Inject(locktest.Fault{Kind: locktest.FaultBlackHole, Count: -1})()
 		begin := time.Now()
-		_, paused := w.ctl.Pause(w.Context(), report.Name, rest)
+		_, paused := w.ctl.Pause(w.Context(), report.Name, maintenance)
 		took := time.Since(begin)
 		_, looked := w.ctl.Look(w.Context(), report.Name)
 		if paused == nil || looked == nil || took > 13*time.Second || time.Since(begin)-took > 13*time.Second {
@@ -132,10 +132,10 @@ func TestControlsWithoutADeadlineAreBounded(t *testing.T) {
 	})
 }
 
-func TestNamesOfJobsAreShownSafely(t *testing.T) {
+func TestErrorsEscapeAndTruncateJobNames(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for name, words := range map[string]string{"a\x1b[2Jb": "control character", strings.Repeat("n", 3000): "… (3000 bytes)"} {
-			_, paused := w.ctl.Pause(w.Context(), name, rest)
+			_, paused := w.ctl.Pause(w.Context(), name, maintenance)
 			_, looked := w.ctl.Look(w.Context(), name)
 			for _, err := range []error{paused, looked, w.ctl.Resume(w.Context(), name, "p1"), w.ctl.Stop(w.Context(), name, 7, "jane")} {
 				if err == nil || !strings.Contains(err.Error(), words) || len(err.Error()) > 500 || strings.Contains(err.Error(), "\x1b") {
@@ -144,8 +144,8 @@ func TestNamesOfJobsAreShownSafely(t *testing.T) {
 			}
 		}
 		w.requests("")
-		long := strings.Repeat("n", 1000) // a name that a job can have
-		w.pause(rest)
+		long := strings.Repeat("n", 1000) // long but valid
+		w.pause(maintenance)
 		if err := w.ctl.Resume(w.Context(), long, "p1"); !errors.Is(err, control.ErrChanged) || len(err.Error()) > 500 {
 			t.Errorf("got %.2000v", err)
 		}
@@ -162,7 +162,7 @@ func TestTableWithOtherKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		ctl := control.New(locks)
-		p, err := ctl.Pause(w.Context(), report.Name, rest)
+		p, err := ctl.Pause(w.Context(), report.Name, maintenance)
 		if err != nil {
 			t.Fatal(err)
 		}

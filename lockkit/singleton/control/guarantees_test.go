@@ -13,13 +13,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// seen is every control that acts on what was seen, done to a state and a pause.
+// seen lists the controls that are conditional on an observed holder or pause.
 var seen = map[string]func(w *world, was control.State, p control.Pause) error{
 	"resume": func(w *world, _ control.State, p control.Pause) error {
 		return w.ctl.Resume(w.Context(), report.Name, p.ID)
 	},
 	"replacing the pause": func(w *world, _ control.State, p control.Pause) error {
-		_, err := w.ctl.Replace(w.Context(), report.Name, p.ID, rest)
+		_, err := w.ctl.Replace(w.Context(), report.Name, p.ID, maintenance)
 		return err
 	},
 	"stop": func(w *world, was control.State, _ control.Pause) error {
@@ -30,7 +30,7 @@ var seen = map[string]func(w *world, was control.State, p control.Pause) error{
 	},
 }
 
-func TestGuaranteeControlsActOnWhatWasSeen(t *testing.T) {
+func TestGuaranteeControlsRequireObservedState(t *testing.T) {
 	meanwhile := map[string]func(w *world, p control.Pause){
 		"another holder, another pause": func(w *world, p control.Pause) {
 			w.dead(time.Minute)
@@ -54,7 +54,7 @@ func TestGuaranteeControlsActOnWhatWasSeen(t *testing.T) {
 			t.Run(name+", "+what, func(t *testing.T) {
 				inWorld(t, func(w *world) {
 					was := w.dead(time.Minute)
-					p := w.pause(rest)
+					p := w.pause(maintenance)
 					change(w, p)
 					before := w.item()
 					w.db.ResetRequests()
@@ -75,9 +75,9 @@ func TestGuaranteeControlsActOnWhatWasSeen(t *testing.T) {
 	}
 }
 
-func TestGuaranteePauseOfAJobThatNeverRan(t *testing.T) {
+func TestGuaranteePauseBeforeFirstRun(t *testing.T) {
 	inWorld(t, func(w *world) {
-		p := w.pause(rest)
+		p := w.pause(maintenance)
 		w.requests("W")
 		if it := w.item(); it["expires"] != nil || it["owner"] != nil || it["rvn"] != nil {
 			t.Errorf("item %v", it)
@@ -89,17 +89,17 @@ func TestGuaranteePauseOfAJobThatNeverRan(t *testing.T) {
 		if err := w.ctl.Resume(w.Context(), report.Name, p.ID); err != nil {
 			t.Fatal(err)
 		}
-		// The token goes on from the wall clock, as that of a new item does.
+		// The first token starts from the wall clock, as for any new item.
 		if res := w.run(0, nothing); res.Outcome != singleton.Completed || res.Token != p.At.UnixMilli()+1 {
 			t.Errorf("%+v", res)
 		}
 	}, lockkit.WithTTL("expires", 0))
 }
 
-func TestGuaranteePauseFencesNobodyOff(t *testing.T) {
+func TestGuaranteePauseKeepsLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was, result := w.hold()
-		p := w.pause(rest)
+		p := w.pause(maintenance)
 		w.requests("W")
 		if now := w.look(); now.Token != was.Token || now.Owner != was.Owner || *now.Paused != p {
 			t.Errorf("%+v", now)
@@ -120,7 +120,7 @@ func TestGuaranteeForeignItemIsLeftAlone(t *testing.T) {
 	} {
 		for what, do := range map[string]func(w *world) error{
 			"pause": func(w *world) error {
-				_, err := w.ctl.Pause(w.Context(), report.Name, rest)
+				_, err := w.ctl.Pause(w.Context(), report.Name, maintenance)
 				return err
 			},
 			"look": func(w *world) error { _, err := w.ctl.Look(w.Context(), report.Name); return err },
@@ -133,7 +133,7 @@ func TestGuaranteeForeignItemIsLeftAlone(t *testing.T) {
 			"stop": func(w *world) error { return w.ctl.Stop(w.Context(), report.Name, 7, "jane") },
 		} {
 			if name == "odd owner" && what == "pause" {
-				continue // it is a lock of which nobody can tell how long it is held, and may rest
+				continue // a lock with an invalid lease can still be paused
 			}
 			t.Run(what+" of "+name, func(t *testing.T) {
 				inWorld(t, func(w *world) {
@@ -151,11 +151,11 @@ func TestGuaranteeForeignItemIsLeftAlone(t *testing.T) {
 	}
 }
 
-// Whoever watches a dead holder takes over as if nobody had touched the item.
-func TestGuaranteeControlsAreNoSignOfLife(t *testing.T) {
+// Controls must not delay the takeover from a dead holder.
+func TestGuaranteeControlsAreNotHeartbeats(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was := w.dead(report.Lease)
-		w.put(func() lockkit.Item { // a run's, so that it may be asked to stop
+		w.put(func() lockkit.Item { // Stop requires a run record
 			it := w.item()
 			it["run"] = m(lockkit.Item{"owner": it["owner"]})
 			return it
@@ -175,10 +175,10 @@ func TestGuaranteeControlsAreNoSignOfLife(t *testing.T) {
 	})
 }
 
-func TestGuaranteeLostAnswerIsNoFailure(t *testing.T) {
+func TestGuaranteeLostResponseIsRecognized(t *testing.T) {
 	for name, do := range map[string]func(w *world, was control.State) error{
 		"pause": func(w *world, _ control.State) error {
-			p, err := w.ctl.Pause(w.Context(), report.Name, rest)
+			p, err := w.ctl.Pause(w.Context(), report.Name, maintenance)
 			if now := w.look(); err == nil && *now.Paused != p {
 				w.Errorf("returned %+v, and %+v is there", p, now.Paused)
 			}
@@ -205,20 +205,20 @@ func TestGuaranteeLostAnswerIsNoFailure(t *testing.T) {
 	for name, do := range map[string]func(w *world, p control.Pause) error{
 		"resume": func(w *world, p control.Pause) error { return w.ctl.Resume(w.Context(), report.Name, p.ID) },
 		"replace": func(w *world, p control.Pause) error {
-			_, err := w.ctl.Replace(w.Context(), report.Name, p.ID, rest)
+			_, err := w.ctl.Replace(w.Context(), report.Name, p.ID, maintenance)
 			return err
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				p := w.pause(rest)
+				p := w.pause(maintenance)
 				w.db.ResetRequests()
 				w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
 				if err := do(w, p); err != nil {
 					t.Error(err)
 				}
 				if got := len(w.db.Requests()); got != 2 {
-					t.Errorf("%d requests, want the one whose answer was lost and the one that is refused", got)
+					t.Errorf("%d requests, want the lost attempt and the rejected retry", got)
 				}
 			})
 		})

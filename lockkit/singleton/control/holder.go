@@ -11,16 +11,16 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// Stop asks the run with this fencing token to stop, in the name of by. The run's
-// next renewal brings it along, a third of its lease later at most; then the
-// context of its work ends, and it ends as stopped, without an error and without
-// completing its tick. A run that has sent its Commit is not stopped any more.
+// Stop asks the run with this fencing token to stop. by names the operator. Within a third of
+// the lease, the handler's context is canceled. The run ends as stopped, without an error and
+// without completing its tick. Stop has no effect after the run has sent its Commit, and
+// cannot interrupt a handler that ignores its context.
 //
-// It is a [ChangedError] when the lock has another holder or none, and another
-// error for a holder that is no run of package singleton, which would not notice.
-// Asking a run again changes nothing but the name.
+// Stop returns a [ChangedError] if the lock is free or has another holder. It returns a
+// different error if the holder does not use package singleton. A repeated call updates only
+// the operator's name.
 func (c *Controls) Stop(ctx context.Context, job string, token int64, by string) error {
-	if err := checkText("the name of who stops the run", by, MaxBy); err != nil {
+	if err := checkText("the operator's name", by, MaxBy); err != nil {
 		return err
 	}
 	r, err := c.send(ctx, job, "stop", wire.Update{
@@ -37,16 +37,16 @@ func (c *Controls) Stop(ctx context.Context, job string, token int64, by string)
 	case err != nil || !r.rejected:
 		return err
 	case r.uncertain && showsStop(r.now, token):
-		return nil // an earlier send had been applied, and the run has stopped since
+		return nil // an earlier attempt was applied, and the run has stopped
 	case r.now.Held() && r.now.Token == token:
-		return fmt.Errorf("control: stop of job %s in table %q: %s is no run of the job but another client of the lock, which does not know of stops: end its process, and then release the lock if it did not", quoteJob(job), c.locks.Table(), describeHolder(r.now.Holder))
+		return fmt.Errorf("control: stop of job %s in table %q: %s is another client of the lock and ignores stop requests: terminate its process, then release the lock if it is still held", quoteJob(job), c.locks.Table(), describeHolder(r.now.Holder))
 	default:
 		return r.changed("stop", fmt.Sprintf("the holder with token %d", token))
 	}
 }
 
-// showsStop reports whether the run with this token was the last one to end, and was
-// stopped, also under the holder that came after it.
+// showsStop reports whether the run with this token was the last to end and was stopped. Its
+// successor may already hold the lock.
 func showsStop(s State, token int64) bool {
 	if s.Held() {
 		token++
@@ -54,20 +54,18 @@ func showsStop(s State, token int64) bool {
 	return s.Token == token && s.Prev != nil && s.Prev.Outcome == "stopped"
 }
 
-// Release frees the lock of a holder that is certainly dead, as seen by Look,
-// so that the next run need not wait out its lease. It is for leases that are
-// too long to be waited out: a run takes over by itself after one lease.
+// Release frees the lock of a dead holder that [Controls.Look] returned. It is useful for long
+// leases: otherwise the next run takes over after waiting for one lease. by and why are
+// required and are stored in the run's record. Their limits are [MaxBy] and [MaxReason].
 //
-// It raises the token, so that a holder that lives after all fails its held
-// checks at once and, where the highest token is kept, from the next holder's
-// first write on. The run's record says from then on that it was released, by
-// whom and why: up to MaxBy and MaxReason bytes, both required.
+// Release raises the fencing token. If the holder is alive, its lease condition checks fail
+// immediately. Stores that track the highest token reject it after the next holder's first
+// write. Its unfenced writes continue until its next renewal fails.
 //
-// It is a [ChangedError] when another one holds the lock, and when the holder has
-// renewed its lease since it was seen: it lives. Who is not sure waits between the
-// look and the release, for half of the lease.
+// Release returns a [ChangedError] if the holder has changed or has renewed its lease. If you
+// are not sure that it is dead, wait half a lease between Look and Release.
 func (c *Controls) Release(ctx context.Context, seen State, by, why string) error {
-	if err := checkText("the name of who releases the lock", by, MaxBy); err != nil {
+	if err := checkText("the operator's name", by, MaxBy); err != nil {
 		return err
 	}
 	if err := checkText("the reason for the release", why, MaxReason); err != nil {
@@ -75,11 +73,11 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 	}
 	switch {
 	case !seen.Held():
-		return fmt.Errorf("control: release of job %s in table %q: what was seen has no holder: there is nothing to release", quoteJob(seen.Job), c.locks.Table())
+		return fmt.Errorf("control: release of job %s in table %q: the lock is free, so there is nothing to release", quoteJob(seen.Job), c.locks.Table())
 	case seen.Table != c.locks.Table():
-		return fmt.Errorf("control: release of job %s: it was seen in table %q, and these are the controls of table %q", quoteJob(seen.Job), seen.Table, c.locks.Table())
+		return fmt.Errorf("control: release of job %s: the state was read from table %q, expected table %q", quoteJob(seen.Job), seen.Table, c.locks.Table())
 	case seen.Token == math.MaxInt64:
-		return fmt.Errorf("control: release of job %s in table %q: its token %d cannot be raised: use a new job name, and reset what compares tokens", quoteJob(seen.Job), seen.Table, seen.Token)
+		return fmt.Errorf("control: release of job %s in table %q: its token %d cannot be raised: use a new job name, and reset the tokens stored in fenced resources", quoteJob(seen.Job), seen.Table, seen.Token)
 	}
 	left := wire.Record{Owner: seen.Owner}
 	if seen.Run != nil {
@@ -87,8 +85,7 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 	}
 	left.Ended, left.Outcome, left.Err = time.Now().UTC().Truncate(time.Millisecond), wire.Released, by+": "+why
 	r, err := c.send(ctx, seen.Job, "release", wire.Update{
-		// The record version stays: only a holder changes it, and whoever watches
-		// must not take this for its sign of life.
+		// Keep the record version: contenders would treat a new version as a heartbeat.
 		Expression: "SET #fence = #fence + :one, #prev = :prev REMOVE #owner, #lease, #holder, #at, #until, #run",
 		Condition:  "#type = :lock AND #owner = :owner AND #fence = :token AND #version = :version",
 		Names: map[string]string{
@@ -108,14 +105,13 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 	}
 	want := fmt.Sprintf("the holder with owner %.64q and token %d", seen.Owner, seen.Token)
 	if r.now.Owner == seen.Owner {
-		want += ", which has renewed its lease since it was seen"
-		r.uncertain = false // no release that was applied would have left it there
+		want += ", which has renewed its lease since it was read"
+		r.uncertain = false // an applied release would have removed this owner
 	}
 	return r.changed("release", want)
 }
 
-// showsRelease reports whether the item shows the record that this release left,
-// under whoever holds the lock now.
+// showsRelease reports whether the item has the record that this release wrote.
 func showsRelease(s State, left wire.Record) bool {
 	return s.Prev != nil && s.Prev.Owner == left.Owner && s.Prev.Outcome == wire.Released && s.Prev.Ended.Equal(left.Ended)
 }

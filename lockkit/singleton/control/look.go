@@ -11,39 +11,36 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// State is what the item of a job's lock says, decoded. It was true when it was
-// read; the controls check that it still is.
+// State is a snapshot of a job's lock item.
 type State struct {
 	Job    string `json:"job"`
 	Table  string `json:"table"`
-	Exists bool   `json:"exists"` // the job has an item: it has run, or was paused
+	Exists bool   `json:"exists"` // the job has run, or was paused or edited
 
-	Owner   string        `json:"owner,omitempty"`    // id of the holder; "" while the lock is free
+	Owner   string        `json:"owner,omitempty"`    // the holder's ID; empty if the lock is free
 	Holder  string        `json:"holder,omitempty"`   // the holder's label
-	Token   int64         `json:"token"`              // of the newest acquire, or one above after a Release
-	Lease   time.Duration `json:"lease_ns,omitempty"` // the holder's
-	Renewed time.Time     `json:"renewed,omitzero"`   // when the holder sent its newest write, by its clock; zero: it does not say
-	Version string        `json:"version,omitempty"`  // another one with every acquire and renewal
+	Token   int64         `json:"token"`              // raised by every acquire, Release and edit
+	Lease   time.Duration `json:"lease_ns,omitempty"` // the holder's lease duration
+	Renewed time.Time     `json:"renewed,omitzero"`   // the last heartbeat by the holder's clock; zero if not recorded
+	Version string        `json:"version,omitempty"`  // changes with every acquire and renewal
 
-	Run  *Record `json:"run,omitempty"`  // of the run that holds the lock; nil also for a holder that is no run of package singleton
-	Prev *Record `json:"prev,omitempty"` // of the run before
+	Run  *Record `json:"run,omitempty"`  // the current run; nil if the lock is free or another client holds it
+	Prev *Record `json:"prev,omitempty"` // the previous run
 
-	Tick       time.Time `json:"tick,omitzero"`        // last completed
-	Gap        *Gap      `json:"gap,omitempty"`        // the newest time that no run covers, and that no forced run has covered since
-	Pending    time.Time `json:"pending,omitzero"`     // waits for the holder; one that is not after Tick counts for nothing
+	Tick       time.Time `json:"tick,omitzero"`        // the last completed tick
+	Gap        *Gap      `json:"gap,omitempty"`        // the newest gap, unless a forced rerun has covered it
+	Pending    time.Time `json:"pending,omitzero"`     // the queued tick; ignored unless it is after Tick
 	Step       int64     `json:"step,omitempty"`       // counts the job's transactions
-	Cursor     string    `json:"cursor,omitempty"`     // of a run that was not completed
-	CursorTick time.Time `json:"cursor_tick,omitzero"` // the tick it belongs to
+	Cursor     string    `json:"cursor,omitempty"`     // the last checkpoint of an unfinished run
+	CursorTick time.Time `json:"cursor_tick,omitzero"` // the tick that Cursor belongs to
 
-	// Rests: no run can begin, because the job is paused, or because its item has
-	// a pause that nobody can read, which is a fault too. It was judged by this
-	// process's clock, as runs judge by theirs.
+	// Rests reports whether a pause prevents runs, according to the local clock. An invalid
+	// pause record also prevents runs, and is listed in Faults.
 	Rests  bool   `json:"rests,omitempty"`
-	Paused *Pause `json:"paused,omitempty"` // also one that has ended by itself, and one of which the id can be read and not the end
-	Stop   *Stop  `json:"stop,omitempty"`   // counts for the holder with its token only
+	Paused *Pause `json:"paused,omitempty"` // may have expired or have an invalid end time
+	Stop   *Stop  `json:"stop,omitempty"`   // applies only to the holder with the same token
 
-	// Faults are attributes that runs cannot read or go on from. Each says what it
-	// keeps from happening, and what to do about it.
+	// Faults describes invalid attributes, each with its effect and remedy.
 	Faults []string `json:"faults,omitempty"`
 
 	cursor     wire.Cursor // with the bounds of its interval, which edits preserve
@@ -53,7 +50,7 @@ type State struct {
 // Held reports whether the lock has a holder, alive or dead.
 func (s State) Held() bool { return s.Owner != "" }
 
-// String says in one line whether the lock is held and the job is paused.
+// String summarizes the holder and the pause in one line.
 func (s State) String() string {
 	var parts []string
 	switch {
@@ -68,14 +65,14 @@ func (s State) String() string {
 	case s.Rests && s.Paused != nil:
 		parts = append(parts, "the job is paused "+s.Paused.String())
 	case s.Rests:
-		parts = append(parts, "the job does not run, for it has a pause that cannot be read")
+		parts = append(parts, "the job's pause record cannot be read, which prevents runs")
 	case s.Paused != nil:
-		parts = append(parts, "the job is not paused any more, its pause "+s.Paused.String()+" has ended by itself")
+		parts = append(parts, "the pause "+s.Paused.String()+" has expired")
 	case s.Exists:
 		parts = append(parts, "the job is not paused")
 	}
 	if n := len(s.Faults); n > 0 {
-		parts = append(parts, fmt.Sprintf("its item has faults: %d", n))
+		parts = append(parts, fmt.Sprintf("the item has invalid attributes: %d", n))
 	}
 	return strings.Join(parts, " and ")
 }
@@ -87,39 +84,39 @@ func describeHolder(holder string) string {
 	return quote(holder)
 }
 
-// Record is what a run left on the item.
+// Record is the summary that a run stores on the lock item.
 type Record struct {
 	Owner     string    `json:"owner"`
-	Tick      time.Time `json:"tick,omitzero"`        // absent for a run without one
-	Started   time.Time `json:"started,omitzero"`     // when it acquired the lock, or took a tick on that had waited (Queue)
-	Ended     time.Time `json:"ended,omitzero"`       // absent while it runs, and for a run that died
-	Outcome   string    `json:"outcome,omitempty"`    // absent likewise; "released": an operator freed its lock
-	Err       string    `json:"error,omitempty"`      // cut to 120 bytes
-	RequestID string    `json:"request_id,omitempty"` // of the Lambda invocation
+	Tick      time.Time `json:"tick,omitzero"`        // zero for a run without a tick
+	Started   time.Time `json:"started,omitzero"`     // when the run acquired the lock or moved on to this tick
+	Ended     time.Time `json:"ended,omitzero"`       // zero if the run is in progress or died
+	Outcome   string    `json:"outcome,omitempty"`    // empty if Ended is zero; "released" if an operator freed the lock
+	Err       string    `json:"error,omitempty"`      // truncated to 120 bytes
+	RequestID string    `json:"request_id,omitempty"` // the Lambda request ID
 	LogStream string    `json:"log_stream,omitempty"`
 	Function  string    `json:"function,omitempty"` // the Lambda function, if the run completed a tick
 }
 
-// Gap is a time that no run of a job covers, in whole seconds: the ticks in (From, To].
+// Gap is an interval (From, To] that no run covers. Stored gaps are rounded outward to whole
+// seconds.
 type Gap struct {
-	From time.Time `json:"from,omitzero"` // zero: the run that began at To found no completed tick
+	From time.Time `json:"from,omitzero"` // zero if the job's first interval starts at To
 	To   time.Time `json:"to"`
 }
 
 // Stop asks the holder with this token to stop.
 type Stop struct {
 	Token int64     `json:"token"`
-	By    string    `json:"by,omitempty"`  // the operator; "" when a newer run asked
-	Tick  time.Time `json:"tick,omitzero"` // of the newer run
+	By    string    `json:"by,omitempty"`  // the operator; empty if a newer run requested the stop
+	Tick  time.Time `json:"tick,omitzero"` // the newer run's tick
 }
 
-// Look reads what the item of a job's lock says, with one strongly consistent
-// read. A job without an item is no error: it has never run. An item that is no
-// lock is a [lockkit.NotALockError].
+// Look returns a job's state, using one strongly consistent read. A missing item is not an
+// error. If the item is not a lock, Look returns a [lockkit.NotALockError].
 func (c *Controls) Look(ctx context.Context, job string) (State, error) {
 	item, err := c.read(ctx, job)
 	if err != nil {
-		return State{}, c.fail(job, "look at the item", err)
+		return State{}, c.fail(job, "read", err)
 	}
 	return c.decode(job, item)
 }
@@ -135,7 +132,7 @@ func (c *Controls) read(ctx context.Context, job string) (lockkit.Item, error) {
 	return wire.Read(ctx, c.locks, key)
 }
 
-// decode reads an item; what is not a lock is an error, as it is to lockkit.
+// decode converts an item to a State. It rejects the same items as lockkit.
 func (c *Controls) decode(job string, item lockkit.Item) (State, error) {
 	s := State{Job: job, Table: c.locks.Table(), Exists: len(item) > 0}
 	if !s.Exists {
@@ -155,8 +152,8 @@ func (c *Controls) decode(job string, item lockkit.Item) (State, error) {
 	return s, nil
 }
 
-// readRecords tells the holder's record from that of an earlier run, which a client
-// that does not know the attribute leaves in place.
+// readRecords returns the current and previous run. It compares owners because other lock
+// clients leave an earlier run's record in place.
 func readRecords(item lockkit.Item, owner string) (run, prev *Record) {
 	if r, ok := wire.ReadRecord(item[lockkit.AttrPrev]); ok {
 		prev = new(Record(r))
@@ -167,25 +164,25 @@ func readRecords(item lockkit.Item, owner string) (run, prev *Record) {
 	case owner != "" && r.Owner == owner:
 		run = new(Record(r))
 	default:
-		prev = new(Record(r)) // it is newer, and the next acquire moves it there
+		prev = new(Record(r)) // newer than prev, where the next acquire will move it
 	}
 	return run, prev
 }
 
-// readProgress reads what the job has stored for its next run.
+// readProgress decodes the ticks, gap, step and cursor.
 func readProgress(s *State, item lockkit.Item) {
 	var err error
 	if s.Token == math.MaxInt64 {
-		addFault(s, "no run begins", fmt.Errorf("attribute %s of the lock's item is %d, which cannot be raised: use a new job name, and reset what compares tokens", lockkit.AttrFence, s.Token))
+		addFault(s, "no run begins", fmt.Errorf("attribute %s of the lock's item is %d, which cannot be raised: use a new job name, and reset the tokens stored in fenced resources", lockkit.AttrFence, s.Token))
 	}
 	if s.Tick, err = wire.DoneTick(item); err != nil {
-		addFault(s, "no run of a tick works, unless it is forced", err)
+		addFault(s, "every tick fails unless it is forced", err)
 	}
 	if gap := wire.ReadGap(item); gap != (wire.Gap{}) {
 		s.Gap = new(Gap(gap))
 	}
 	if s.Pending, err = wire.PendingTick(item); err != nil {
-		addFault(s, "no run of a tick works if the job's policy is queue, unless it is forced; runs of other policies do not read it", err)
+		addFault(s, "every tick fails under the queue policy unless it is forced", err)
 	}
 	if s.Step, err = wire.ReadStep(item); err == nil {
 		_, err = wire.NextStep(item)
@@ -195,36 +192,36 @@ func readProgress(s *State, item lockkit.Item) {
 	}
 	c, err := wire.ReadCursor(item)
 	if err != nil {
-		addFault(s, "no run of a tick works", err)
+		addFault(s, "every tick fails", err)
 	}
 	s.Cursor, s.CursorTick, s.cursor = c.Data, c.Tick, c
 	if s.Tick.IsZero() {
 		if s.firstStart, err = wire.Start(item); err != nil {
-			addFault(s, "no run of a tick works", err)
+			addFault(s, "every tick fails", err)
 		}
 	}
 }
 
-// readControls reads what operators have set.
+// readControls decodes the pause and the stop request.
 func readControls(s *State, item lockkit.Item, now time.Time) {
 	p, rests, err := wire.Paused(item[lockkit.AttrPaused], now)
 	if err != nil {
 		addFault(s, "no run begins", err)
 	}
 	s.Rests = rests
-	if p.ID != "" { // it is what replaces or ends the pause
+	if p.ID != "" { // Replace and Resume need the ID
 		s.Paused = new(Pause(p))
 	}
 	stop, err := wire.ReadStop(item[lockkit.AttrStop])
 	switch {
 	case err != nil:
-		addFault(s, "the run that it was meant for goes on", err)
+		addFault(s, "the stop request is ignored", err)
 	case stop != (wire.Stop{}):
 		s.Stop = new(Stop(stop))
 	}
 }
 
-// addFault notes what cannot be read, and what that has for a consequence.
-func addFault(s *State, so string, err error) {
-	s.Faults = append(s.Faults, fmt.Sprintf("%v; until then %s", err, so))
+// addFault records an invalid attribute and its effect.
+func addFault(s *State, effect string, err error) {
+	s.Faults = append(s.Faults, fmt.Sprintf("%v; until then %s", err, effect))
 }

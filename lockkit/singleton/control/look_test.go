@@ -43,8 +43,8 @@ func TestLook(t *testing.T) {
 	})
 }
 
-// The record that a client of another language leaves in place is not its own.
-func TestLookTellsTheHoldersRecordFromAnOlderOne(t *testing.T) {
+// Other lock clients leave the previous run's record in place.
+func TestLookDistinguishesHolderFromStaleRecord(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was, result := w.hold()
 		it := w.item()

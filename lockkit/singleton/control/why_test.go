@@ -36,20 +36,17 @@ func (w *world) deliver(spec job.Spec, tick time.Time, work singleton.Work) map[
 	return line
 }
 
-// Why the tick of 02:00 was not run is told by the line of its run and by the item,
-// until the next run: who paused the job and since when, who held the lock and since
-// when, what it failed with, and in which request. A tick that has neither a line
-// nor a record reached no acquire.
-func TestWhyATickWasNotRunIsTold(t *testing.T) {
+// The run's log line and the lock item must together explain why a tick did not complete.
+func TestLogAndItemExplainIncompleteTick(t *testing.T) {
 	waits := func(ctx context.Context, _ *singleton.Run) error { <-ctx.Done(); return nil }
 	for name, c := range map[string]struct {
 		happens func(w *world, tick time.Time) (line map[string]any)
-		says    map[string]any                                  // what the line must say; any: whatever it is
-		item    func(s control.State, tick, due time.Time) bool // due: of the tick before, which was completed
+		says    map[string]any                                  // expected log fields
+		item    func(s control.State, tick, due time.Time) bool // due is the previous, completed tick
 	}{
 		"paused": {
 			func(w *world, tick time.Time) map[string]any {
-				w.pause(rest)
+				w.pause(maintenance)
 				return w.deliver(report, tick, nothing)
 			},
 			map[string]any{"outcome": "paused", "paused": []string{"at", "by", "id", "why"}},
@@ -85,7 +82,7 @@ func TestWhyATickWasNotRunIsTold(t *testing.T) {
 				left["owner"], left["rvn"], left["holder"], left["leaseMs"] = s("foreign"), s("v1"), s("dotnet"), n("86400000")
 				w.put(left)
 				line := w.deliver(report, tick, nothing)
-				if line["held_since"] != nil { // by the run before, and not by this one
+				if line["held_since"] != nil { // it would come from the previous run's record
 					t.Errorf("held since %v", line["held_since"])
 				}
 				return line
@@ -135,7 +132,7 @@ func TestWhyATickWasNotRunIsTold(t *testing.T) {
 			map[string]any{"outcome": "expired"},
 			func(s control.State, _, due time.Time) bool { return s.Tick.Equal(due) && s.Prev.Tick.Equal(due) },
 		},
-		"killed at work": {
+		"killed while running": {
 			func(w *world, tick time.Time) map[string]any {
 				var left lockkit.Item // nothing is written after a kill -9
 				w.deliver(report, tick, func(context.Context, *singleton.Run) error { left = w.item(); return nil })

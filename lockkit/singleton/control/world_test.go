@@ -54,7 +54,7 @@ func (w *world) locks(opts ...lockkit.Option) *lockkit.LockTable {
 	return locks
 }
 
-// run runs the job's tick so long after the first one.
+// run delivers the tick at the given offset from the first tick.
 func (w *world) run(after time.Duration, work singleton.Work) singleton.Result {
 	w.Helper()
 	ctx, cancel := context.WithTimeout(w.Context(), report.Timeout)
@@ -64,7 +64,7 @@ func (w *world) run(after time.Duration, work singleton.Work) singleton.Result {
 	return res
 }
 
-// hold has a run work until its ctx ends, and returns once it works.
+// hold starts a run that blocks until it is canceled, and waits for its handler to start.
 func (w *world) hold() (state control.State, result <-chan singleton.Result) {
 	w.Helper()
 	started, out := make(chan struct{}), make(chan singleton.Result, 1)
@@ -115,10 +115,10 @@ func (w *world) pause(p control.Pause) control.Pause {
 	return got
 }
 
-var rest = control.Pause{By: "jane", Why: "the database moves"}
+var maintenance = control.Pause{By: "jane", Why: "the database moves"}
 
-// requests checks what was sent since the last reset, as letters: W a write, w a
-// refused one, R a read.
+// requests checks the requests since the last reset: W is a write, w a rejected write, R a
+// read.
 func (w *world) requests(want string) {
 	w.Helper()
 	var b strings.Builder
@@ -158,7 +158,7 @@ func m(v lockkit.Item) types.AttributeValue { return &types.AttributeValueMember
 
 func nothing(context.Context, *singleton.Run) error { return nil }
 
-// held is a transaction that commits while the holder that was seen has the lock.
+// held returns a transaction that succeeds only while the observed holder has the lock.
 func held(was control.State) *dynamodb.TransactWriteItemsInput {
 	return &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{{ConditionCheck: &types.ConditionCheck{
 		TableName: new(table), Key: lockkit.Item{"pk": s("LOCK#" + was.Job), "sk": s("LOCK")},
