@@ -98,10 +98,10 @@ over.`,
 		},
 	}
 	flags := cmd.Flags()
-	lengthFlag(flags, &spec.Lease, "lease", 30*time.Second, "how `long` the lock outlives a machine that dies")
-	lengthFlag(flags, &c.Grace, "grace", 10*time.Second, "how `long` a command that is asked to stop may take before it is killed")
+	lengthFlag(flags, &spec.Lease, "lease", 30*time.Second, "`duration` without a heartbeat before another run can take the lock")
+	lengthFlag(flags, &c.Grace, "grace", 10*time.Second, "`duration` between SIGTERM and SIGKILL; a lost lease kills the command immediately")
 	timeFlag(flags, &tick, "tick", "the due `time`, so that no machine runs it again")
-	flags.StringVar(&fence, "fence", t.Getenv(runapi.FenceVariable), "`what` writes only while the run holds the lock: dynamodb (default: SOLOTICK_FENCE)")
+	flags.StringVar(&fence, "fence", t.Getenv(runapi.FenceVariable), "`service` whose writes succeed only while the run holds the lock: dynamodb (default: SOLOTICK_FENCE)")
 	flags.IntVar(&skipped, "skipped", exitOK, "exit `code` when the command was not run because it need not be")
 	return cmd
 }

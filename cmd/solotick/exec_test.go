@@ -236,3 +236,17 @@ func TestExecKillsACommandThatLostItsLease(t *testing.T) {
 		t.Errorf("%d after %s: %s", code, time.Since(began), w.err)
 	}
 }
+
+func TestExecKillsCommandIfLeaseIsLostDuringGrace(t *testing.T) {
+	w := newWorld(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	stdout := &signalled{word: "ready", found: cancel}
+	stderr := &signalled{word: "stopping", found: func() { w.Deny("UpdateItem", "InternalServerError") }}
+	const script = "trap 'echo stopping >&2; sleep 20; exit 3' TERM; echo ready; while :; do sleep 0.1; done"
+	args := []string{"--table", "locks", "exec", "backup", "--lease", "1s", "--grace", "5m", "--", "sh", "-c", script}
+	code := run(ctx, args, console{Getenv: func(n string) string { return w.env[n] }, Out: stdout, Err: stderr})
+	if code != 128+int(syscall.SIGKILL) || !strings.Contains(stderr.String(), "stopping") {
+		t.Errorf("exit code %d, want SIGKILL after SIGTERM: %s", code, stderr)
+	}
+}

@@ -66,6 +66,7 @@ func (c *Client) Exec(ctx context.Context, spec job.Spec, tick time.Time, cmd Co
 	began := time.Now()
 	result, err := singleton.Do(running, c.locks, spec, events.Tick{Time: tick, Source: events.KindManual}, func(working context.Context, run *singleton.Run) error {
 		stopWaiting()
+		status = -1 // The command may already have run for an earlier interval.
 		// The first token of a lock is the time, so this run made the lock.
 		if run.Token() > began.UnixMilli() {
 			c.warnOfSimilar(working, spec.Name, cmd.Err)
@@ -118,6 +119,10 @@ func callAfter(d time.Duration, f func()) (cancel func()) {
 }
 
 func (c Command) run(ctx context.Context, run *singleton.Run, name string) (status int, err error) {
+	lease, err := lockkit.LeaseFromContext(ctx)
+	if err != nil {
+		return -1, err
+	}
 	// Linux ends the command when the thread that started it ends, so that it does
 	// not outlive a solotick that was killed. What the command has started is ended by
 	// a guard.
@@ -136,7 +141,7 @@ func (c Command) run(ctx context.Context, run *singleton.Run, name string) (stat
 	if c.Alone {
 		defer group.Guard(cmd.Process.Pid)() // what a script has started would go on without the lock
 	}
-	err = cmd.Wait()
+	err = c.wait(cmd, lease)
 	if c.Alone {
 		_ = endCommand(cmd, true, true) // what it left in the background would go on without the lock
 	}
@@ -144,6 +149,20 @@ func (c Command) run(ctx context.Context, run *singleton.Run, name string) (stat
 		fmt.Fprintln(c.Err, "solotick exec:", unixLines(program))
 	}
 	return status, err
+}
+
+// wait waits for the command, and kills it if the lease ends first. cmd.Cancel is not enough:
+// it runs only once, and the lease can end later, during the grace period.
+func (c Command) wait(cmd *exec.Cmd, lease *lockkit.Lease) error {
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
+	select {
+	case err := <-exited:
+		return err
+	case <-lease.Done():
+		_ = endCommand(cmd, c.Alone, true) // The command may have just exited.
+		return <-exited
+	}
 }
 
 // command returns a command that has not started yet.
