@@ -243,7 +243,7 @@ func (c connection) explain(err error, action, resource string) error {
 func (c connection) explainRefusal(api smithy.APIError, action, resource string) string {
 	switch code := api.ErrorCode(); {
 	case strings.HasPrefix(code, "AccessDenied"), code == "UnauthorizedOperation":
-		return fmt.Sprintf("not allowed: %s on %s: get that permission, or choose other credentials with --profile", action, resource)
+		return explainDenial(api.ErrorMessage(), action, resource)
 	case strings.HasPrefix(code, "ExpiredToken"), strings.HasPrefix(code, "InvalidClientToken"), strings.HasPrefix(code, "UnrecognizedClient"),
 		code == "InvalidSignatureException", code == "SignatureDoesNotMatch":
 		return fmt.Sprintf("AWS does not accept the credentials (%s): log in again, or choose others with --profile", code)
@@ -252,4 +252,18 @@ func (c connection) explainRefusal(api smithy.APIError, action, resource string)
 	default:
 		return fmt.Sprintf("%s on %s: %s: %s", action, resource, code, api.ErrorMessage())
 	}
+}
+
+// explainDenial includes AWS's message, because the missing permission is not always the action
+// that was called. DynamoDB reports a denied KMS key with its usual error code.
+func explainDenial(message, action, resource string) string {
+	missing := action + " on " + resource
+	if strings.Contains(message, "kms:") || strings.Contains(message, "KMS key") || strings.Contains(message, "AWSKMS") {
+		missing = "kms:Decrypt on the key of " + resource
+	}
+	text := "not allowed: " + missing + ": get that permission, or choose other credentials with --profile"
+	if message != "" {
+		text += " (AWS: " + message + ")"
+	}
+	return text
 }

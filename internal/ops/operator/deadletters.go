@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/why"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
@@ -200,8 +201,11 @@ func undeliveredLetter(m types.Message) why.Letter {
 	}
 }
 
-// tickOf reads a function's input; zero for one that is no tick.
+// tickOf returns the tick in a function's input, or the zero value. Unlike events.Decode, the
+// wrapper's classifier accepts the job's own fields.
 func tickOf(input []byte) events.Tick {
-	tick, _ := events.Decode(input, time.Now()) // with an error it is zero
-	return tick
+	if tick, err := events.Decode(input, time.Now()); err == nil {
+		return tick
+	}
+	return trigger.Config{}.Classify(input).Tick
 }

@@ -58,8 +58,7 @@ type Answer struct {
 // Send gives a job's deployed function an input and waits for its end, as [Client.Invoke] does
 // with a tick.
 func (c *Client) Send(ctx context.Context, j manifest.Job, input []byte, by string) (Answer, error) {
-	tick, _ := events.Decode(input, c.Now()) // the function says what is wrong with it
-	return c.byHand(ctx, j, tick, by, "", func() (Answer, error) { return c.send(ctx, j, input) })
+	return c.byHand(ctx, j, tickOf(input), by, "", func() (Answer, error) { return c.send(ctx, j, input) })
 }
 
 // send gives a function an input and waits for its end. The error says that nobody knows
@@ -75,6 +74,10 @@ func (c *Client) send(ctx context.Context, j manifest.Job, input []byte) (Answer
 		}
 	})
 	out, err := client.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input, LogType: types.LogTypeTail})
+	if _, is := errors.AsType[*types.InvalidParameterValueException](err); is {
+		// Lambda Managed Instances reject a request for the log tail. The function has not run.
+		out, err = client.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input})
+	}
 	if full, is := errors.AsType[*types.TooManyRequestsException](err); is && full.Reason == types.ThrottleReasonReservedFunctionConcurrentInvocationLimitExceeded {
 		return Answer{}, &ServiceError{Err: err, Text: fmt.Sprintf("the function %s may not start: its reserved concurrency is used up, or 0, as while the lock table is restored. `%s` ends that",
 			j.Function, c.aws.command("lambda", "delete-function-concurrency", "--function-name", j.Function))}

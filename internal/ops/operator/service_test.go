@@ -1,0 +1,83 @@
+package operator
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// fakeAWS returns a client that sends every request to the handler.
+func fakeAWS(t *testing.T, handler http.HandlerFunc) *Client {
+	t.Helper()
+	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
+	config := aws.Config{Region: "us-east-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("test", "test", "")}
+	c := &Client{aws: connection{Config: config, clock: &serviceClock{}}, manifest: manifest.Manifest{Table: manifest.Table{Name: "locks", PartitionKey: "pk"}}}
+	if err := c.open("test"); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func reject(w http.ResponseWriter, code, message string) {
+	w.Header().Set("X-Amzn-Errortype", code)
+	w.WriteHeader(http.StatusBadRequest)
+	fmt.Fprintf(w, `{"__type":%q,"message":%q}`, code, message)
+}
+
+func TestInvokeRetriesWithoutLogTailOnManagedInstances(t *testing.T) {
+	var runs atomic.Int32
+	c := fakeAWS(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Amz-Log-Type") == "Tail" {
+			reject(w, "InvalidParameterValueException", "no log tail with a capacity provider")
+			return
+		}
+		runs.Add(1)
+		fmt.Fprint(w, `{"outcome":"completed"}`)
+	})
+	ran, err := c.Invoke(t.Context(), manifest.Job{Function: "report"}, time.Time{}, false, "test", "")
+	if err != nil || !ran.Done() || runs.Load() != 1 {
+		t.Errorf("%+v after %d runs: %v", ran, runs.Load(), err)
+	}
+}
+
+func TestDenialNamesTheMissingPermission(t *testing.T) {
+	for message, permission := range map[string]string{
+		"KMS key access denied error":               "kms:Decrypt",
+		"explicit deny in a service control policy": "dynamodb:GetItem",
+	} {
+		c := fakeAWS(t, func(w http.ResponseWriter, _ *http.Request) { reject(w, "AccessDeniedException", message) })
+		_, err := c.Look(t.Context(), "report")
+		if denied, is := errors.AsType[*ServiceError](err); !is || !strings.Contains(denied.Text, permission) || !strings.Contains(denied.Text, message) {
+			t.Errorf("got %v, want %s and %q", err, permission, message)
+		}
+	}
+}
+
+func TestDeadLetterTickIgnoresTheJobsOwnFields(t *testing.T) {
+	tick := time.Date(2020, 1, 2, 3, 0, 0, 0, time.UTC)
+	for event, scheduled := range map[string]bool{
+		`{"tick":"2020-01-02T03:00:00Z","execution_id":"x","attempt":"1","report":"daily"}`:              true,
+		`{"tick":"2020-01-02T03:00:00Z","execution_id":"x","attempt":"1","source":"crm","since":7}`:      true,
+		`{"tick":"2020-01-02T03:00:00Z","force":true,"report":"daily"}`:                                  false,
+		`{"source":"aws.events","detail-type":"Scheduled Event","id":"x","time":"2020-01-02T03:00:00Z"}`: true,
+	} {
+		if l := failedLetter(types.Message{Body: new(`{"requestPayload":` + event + `}`)}); !l.Tick.Equal(tick) || l.Scheduled != scheduled {
+			t.Errorf("failed %s: %+v", event, l)
+		}
+		if l := undeliveredLetter(types.Message{Body: &event}); !l.Tick.Equal(tick) {
+			t.Errorf("undelivered %s: %+v", event, l)
+		}
+	}
+}
