@@ -126,6 +126,12 @@ const (
 	ControlStop    Control = "stop"
 	ControlRelease Control = "release"
 	ControlRun     Control = "run"
+
+	// These controls edit a job's progress. The event's Tick is the affected tick.
+	ControlSetCursor   Control = "set_cursor"
+	ControlClearCursor Control = "clear_cursor"
+	ControlSkip        Control = "skip"
+	ControlStartFrom   Control = "start_from"
 )
 
 // ControlChanged says that an operator changed a control of a job, or ran it by hand. Of a
@@ -144,7 +150,8 @@ type ControlChanged struct {
 }
 
 // Gap says that no run has covered the ticks in (From, To], and none will: the
-// job's limit for catching up cut them off.
+// job's limit for catching up cut them off, or an operator skipped them. For a skip,
+// Tick equals To, and a [ControlChanged] event has the reason.
 type Gap struct {
 	Header
 	From time.Time `json:"from"`

@@ -41,7 +41,7 @@ func TestTheHistoryTellsWhoRanAnOldTickAgain(t *testing.T) {
 		w.want(exitOK, "history report "+from, "run by ana, ")
 		w.want(exitOK, "history report --json "+from, `"by": "ana"`)
 	}
-	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "Note: ana ran it by hand at ", ": the refunds were missing.")
+	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "Note: ana ran it manually at ", ": the refunds were missing.")
 }
 
 // control is what the history has of the last thing that an operator did to report.
@@ -129,8 +129,8 @@ func TestARunIsOnRecordFromItsBeginningOn(t *testing.T) {
 	if code != exitInterrupt {
 		t.Errorf("exit code %d", code)
 	}
-	w.want(exitOK, "history report", "operator: run", "by ana, the tick of ", "; it works, or its end is not on record", "started", " by ana, token ")
-	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "is still running", "Note: ana ran it by hand at ")
+	w.want(exitOK, "history report", "operator: run", "by ana, the tick of ", "; no end recorded", "started", " by ana, token ")
+	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "is still running", "Note: ana ran it manually at ")
 	close(seen)
 	<-ended
 }

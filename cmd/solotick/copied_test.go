@@ -88,7 +88,7 @@ func TestAllDeadLettersAreRead(t *testing.T) {
 		w.GiveUp("sweeper", last.Add(-time.Duration(287-i)*5*time.Minute), "no space left on device")
 	}
 	for range 2 { // they are there for the next one who asks
-		w.want(exitFailed, "why sweeper --at "+last.Format(time.RFC3339), "failed at every try, 3 in all, and lies in the dead-letter queue", "Dead letters: 288, the newest of "+last.Format("2006-01-02 15:04"))
+		w.want(exitFailed, "why sweeper --at "+last.Format(time.RFC3339), "failed all 3 attempts and is in the dead-letter queue", "Dead letters: 288, the newest for tick "+last.Format("2006-01-02 15:04"))
 	}
 	w.want(exitOK, "status sweeper", "dead letters", "288")
 }
@@ -98,7 +98,7 @@ func TestWhyOfAFunctionThatMayNotStart(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-10 * time.Minute)
 	w.Forbid("report", tick)
-	w.want(exitFailed, "why report --at "+tick.Format(time.RFC3339), "was not tried, because its function has a reserved concurrency of 0", "\n  aws lambda delete-function-concurrency --function-name f-report --region us-east-1 --endpoint-url "+w.URL+" --no-sign-request\n")
+	w.want(exitFailed, "why report --at "+tick.Format(time.RFC3339), "reserved concurrency of 0", "\n  aws lambda delete-function-concurrency --function-name f-report --region us-east-1 --endpoint-url "+w.URL+" --no-sign-request\n")
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.want(exitFailed, "why report --at "+tick.Format(time.RFC3339), "reserved concurrency of 0", "Nothing to do")
 }

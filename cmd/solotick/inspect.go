@@ -124,7 +124,7 @@ each change is a line.`,
 			return nil // Ctrl-C is how it ends
 		},
 	}
-	lengthFlag(cmd.Flags(), &every, "every", 2*time.Second, "`time` between two looks")
+	lengthFlag(cmd.Flags(), &every, "every", 2*time.Second, "`duration` between polls")
 	return cmd
 }
 
@@ -133,15 +133,15 @@ func newHistory(t *target) *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use:   "history JOB",
-		Short: "list what became of a job's runs",
-		Long: `Lists what became of a job's runs, the latest first, and what operators did
-to it and when. A run stands at its due time. What somebody ran by hand stands
-at the time when that was, too, with who it was and what came of it: so an old
-tick that was run again is among the latest.
+		Short: "list a job's runs and operator actions",
+		Long: fmt.Sprintf(`Lists a job's runs and operator actions, newest first. TIME is when the event
+happened: for a finished run, when it ended.
 
-The stack's observer writes it from the events of the runs; a run whose event
-was lost is missing, and is kept on the lock's item only (status shows the last
-one).`,
+--from, --to and --limit select runs by their tick, and --json keeps that order.
+A rerun of a tick that is more than %d entries old is listed below its time.
+
+The stack's observer writes the history from the runs' events. A run whose event
+was lost is missing here. "solotick status" always shows the last run.`, operator.SortWindow),
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if limit < 0 {
@@ -181,7 +181,7 @@ one).`,
 			return nil
 		},
 	}
-	cmd.Flags().IntVar(&limit, "limit", 20, "how many `entries`; 0: all")
+	cmd.Flags().IntVar(&limit, "limit", 20, "maximum `number` of entries; 0 lists all")
 	timeFlag(cmd.Flags(), &from, "from", "oldest `time`, such as yesterday or 2h")
 	timeFlag(cmd.Flags(), &to, "to", "newest `time`; a day counts as a whole")
 	return cmd

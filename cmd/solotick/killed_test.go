@@ -17,7 +17,7 @@ func TestARunThatWasKilledWhileSomebodyWaitedIsCalledDead(t *testing.T) {
 		w := newWorld(t, long)
 		w.Kill("long")
 		w.want(exitFailed, "run long"+tick, "failed: Runtime exited with error: signal: killed",
-			"has died at work: the lock is held by", "The next run takes over, after a lease of silence (1m)", "\n  solotick run long"+tick+"\n")
+			"has died: the lock is held by", "The next run takes over after waiting for one lease (1m)", "\n  solotick run long"+tick+"\n")
 		w.want(exitOK, "status long", "dead: ")
 		for _, asked := range []string{"", " --at " + minute().Add(-time.Hour).Format(time.RFC3339)} {
 			if w.solotick(strings.Fields("why long" + asked)...); !strings.Contains(w.out, "has died") || strings.Contains(w.out, "alive") || strings.Contains(w.out, "still running") {
@@ -30,7 +30,7 @@ func TestARunThatWasKilledWhileSomebodyWaitedIsCalledDead(t *testing.T) {
 func TestInvokeTellsWhatAKilledRunLeft(t *testing.T) {
 	w := newWorld(t)
 	w.Kill("report")
-	w.want(exitFailed, "--stack "+testStack+" invoke report {}", "signal: killed", "has died at work", "The next run takes over")
+	w.want(exitFailed, "--stack "+testStack+" invoke report {}", "signal: killed", "has died", "The next run takes over")
 }
 
 func TestTheAnswerForProgramsHasWhatAKilledRunLeft(t *testing.T) {

@@ -74,6 +74,7 @@ func run(ctx context.Context, args []string, c console) int {
 	root := newRoot(c) //nolint:contextcheck // the commands get theirs from cobra
 	root.SetArgs(expandAliases(args))
 	cmd, err := root.ExecuteContextC(ctx)
+	err = suggestLocalStack(err, args)
 	if errors.Is(err, context.Canceled) && ctx.Err() != nil {
 		err = &exitError{exitInterrupt, errors.New("interrupted")}
 	}

@@ -39,7 +39,10 @@ func TestADayOfAnOperator(t *testing.T) {
 	w.want(exitFailed, "run report", "report was not run because the job was paused by jane@", "Resume it first")
 	w.want(exitOK, "resume report", "report is resumed", "other")
 	w.want(exitOK, "resume report", "was not paused")
-	w.want(exitOK, "run report", "was completed after", "It had no tick: --tick now runs what is due.")
+	w.want(exitOK, "run report", "was completed after", "--tick now")
+	if first, _, _ := strings.Cut(w.out, "\n"); !strings.Contains(first, "no interval") {
+		t.Errorf("the first line must say that the run had no interval: %s", w.out)
+	}
 	w.want(exitOK, "run report --tick "+minute().Add(-2*time.Hour).Format(time.RFC3339), "was completed after")
 	w.want(exitOK, "status", "ago, overdue")
 	tick := minute().Format(time.RFC3339)
@@ -66,7 +69,7 @@ func TestADisabledScheduleIsCalledSo(t *testing.T) {
 		}
 	}
 	w.want(exitOK, "status report --json", `"schedule_disabled": true`)
-	w.want(exitFailed, "why report", "the stack deploys the schedule of report disabled", "solotick run report --tick ")
+	w.want(exitFailed, "why report", "disables the schedule of report", "solotick run report --tick ")
 }
 
 // What a pause held back is not missed.
@@ -274,7 +277,7 @@ func TestWhatIsOptionalMayBeMissing(t *testing.T) {
 	w.Deny("PutEvents", "AccessDeniedException")
 	w.want(exitOK, "status", "warning: dead letters are not counted", "sqs:GetQueueAttributes")
 	w.want(exitOK, "pause report --reason x", "report is paused", "warning: it is done, but missing in the history", "events:PutEvents")
-	w.want(exitFailed, "why report", "jane@", "paused", "Not read: not allowed: sqs:ReceiveMessage")
+	w.want(exitFailed, "why report", "jane@", "paused", "Could not read: not allowed: sqs:ReceiveMessage")
 	w.Deny("Query", "AccessDeniedException")
 	w.want(exitOK, "resume report")
 	w.want(exitFailed, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "could not be read", "dynamodb:Query")
@@ -322,13 +325,13 @@ func TestWhyShowsTheWayOutOfWhatNoRunMends(t *testing.T) {
 	queue := w.Manifest.Jobs[0].Failed
 	w.GiveUp("report", minute().Add(-time.Hour), "x")
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
-	w.want(exitOK, "why report --at "+minute().Format(time.RFC3339), "It did run", "Dead letters: 1, the newest of", "\n  aws sqs purge-queue --queue-url "+queue+" --region us-east-1 --endpoint-url "+w.URL+" --no-sign-request\n")
+	w.want(exitOK, "why report --at "+minute().Format(time.RFC3339), "It did run", "Dead letters: 1, the newest for tick", "\n  aws sqs purge-queue --queue-url "+queue+" --region us-east-1 --endpoint-url "+w.URL+" --no-sign-request\n")
 
 	key := map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "LOCK#report"}, "sk": &types.AttributeValueMemberS{Value: "LOCK"}}
 	if err := w.DB.Put(testTable, key); err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitFailed, "why report", "is not a lock", "Mend a lock", `aws dynamodb get-item --table-name locks --key '{"pk":{"S":"LOCK#report"},"sk":{"S":"LOCK"}}' --region us-east-1 --endpoint-url `+w.URL+" --no-sign-request\n")
+	w.want(exitFailed, "why report", "is not a lock", "docs/operations.md", `aws dynamodb get-item --table-name locks --key '{"pk":{"S":"LOCK#report"},"sk":{"S":"LOCK"}}' --region us-east-1 --endpoint-url `+w.URL+" --no-sign-request\n")
 	page, err := os.ReadFile("../../docs/operations.md")
 	if err != nil || !strings.Contains(string(page), "\n## Mend a lock\n") {
 		t.Errorf("the handbook has no such part: %v", err)
@@ -341,7 +344,7 @@ func TestWhyShowsWhatKeepsAFunctionFromStarting(t *testing.T) {
 	tick := minute().Add(-time.Hour)
 	w.GiveUp("sweeper", tick, "SOLOTICK_LOCK_TABLE is not set")
 	w.want(exitFailed, "why sweeper", "Dead letters: 1", "SOLOTICK_LOCK_TABLE is not set")
-	w.want(exitFailed, "why sweeper --at "+tick.Format(time.RFC3339), "failed at every try", "SOLOTICK_LOCK_TABLE is not set")
+	w.want(exitFailed, "why sweeper --at "+tick.Format(time.RFC3339), "3 attempts", "SOLOTICK_LOCK_TABLE is not set")
 }
 
 // A job that is paused for longer than it catches up leaves a gap, which somebody has to

@@ -55,7 +55,7 @@ func answers() string {
 		{"`why`", why.Answer{}},
 		{"`status`: `{\"jobs\": [...]}`, each", operator.Status{}},
 		{"`history`: `{\"job\": ..., \"entries\": [...]}`, each", operator.Entry{}},
-		{"`pause`, `resume`, `stop`, `release`: `{\"jobs\": [...]}`, each", operator.Changed{}},
+		{"`pause`, `resume`, `stop`, `release`, `progress`: `{\"jobs\": [...]}`, each", operator.Changed{}},
 		{"`run`, a line for each tick", operator.Ran{}},
 		{"`watch`, a line for each change", operator.Change{}},
 		{"`check`", check.Report{}},

@@ -20,7 +20,7 @@ func TestRunShowsWhatAFunctionInAnotherLanguageReturned(t *testing.T) {
 	}
 
 	w.Returns("report", `"`+strings.Repeat("x", 5000)+`"`)
-	if w.want(exitOK, "run report", "xxx…. "); len(w.out) > 500 {
+	if w.want(exitOK, "run report", "xxx….\n"); len(w.out) > 500 {
 		t.Errorf("%d bytes for people: %s", len(w.out), w.out)
 	}
 

@@ -71,7 +71,7 @@ func newRoot(c console) *cobra.Command {
 		root.AddCommand(commands...)
 	}
 	grouped(asks, newWhy(t), newStatus(t), newHistory(t), newWatch(t), newCheck(t))
-	grouped(changes, newPause(t), newResume(t), newStop(t), newRelease(t), newRun(t))
+	grouped(changes, newPause(t), newResume(t), newStop(t), newRelease(t), newRun(t), newProgress(t))
 	grouped(here, newNew(c), newExec(t), newUp(c), newInvoke(t))
 	root.AddCommand(newCompletion(c), newVersion(c), newReference(c))
 	root.SetHelpCommand(newHelp())

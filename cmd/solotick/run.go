@@ -157,6 +157,9 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 			return err
 		}
 	} else {
+		if tick.IsZero() && (ran.Done() || ran.Error != "") {
+			t.screen().Say("This run had no interval, so it completed no tick. To process what is due, add --tick now.")
+		}
 		zone := operator.Zone(j)
 		t.screen().Say(strings.TrimSpace(ran.Text(zone) + " " + furtherRun(ran, zone)))
 		if ran.Why != nil {
@@ -177,9 +180,6 @@ func furtherRun(ran operator.Ran, zone *time.Location) string {
 			text += fmt.Sprintf(" From %s on, --tick now runs what is due since.", show.Moment(next, zone))
 		}
 		return text
-	}
-	if ran.Tick.IsZero() && (ran.Done() || ran.Error != "") {
-		return "It had no tick: --tick now runs what is due."
 	}
 	return ""
 }

@@ -117,7 +117,7 @@ func TestWhyInSixSituations(t *testing.T) {
 	}
 	s.GiveUp("backup", s.tick, "/srv/backup: no space left on device")
 	for range 2 { // whoever reads the queue leaves it as it is
-		s.types(1, "solotick why backup", "failed at every try, 3 in all", "no space left", "solotick run backup --tick")
+		s.types(1, "solotick why backup", "failed all 3 attempts", "no space left", "solotick run backup --tick")
 	}
 
 	dying := s.command("solotick exec archive --lease 1m --tick " + s.tick.Format(time.RFC3339) + " -- sleep 600")
@@ -135,7 +135,7 @@ func TestWhyInSixSituations(t *testing.T) {
 	}
 	_ = dying.Wait() // killed
 	s.Silence("archive", 40*time.Second)
-	s.types(1, "solotick why archive", "seems to have died at work", "last heard of 40s ago", "after a lease of silence (1m)", "solotick run archive --tick")
+	s.types(1, "solotick why archive", "seems to have died", "last heartbeat 40s ago", " after waiting for one lease (1m)", "solotick run archive --tick")
 
 	s.types(1, "solotick why newsletter", "left no trace", "never delivered", "aws scheduler get-schedule --name s-newsletter")
 

@@ -12,6 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/solotick/solotick/internal/dev/playground/state"
+	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/internal/toolkit/show"
@@ -52,8 +54,29 @@ func (t *target) connect(ctx context.Context) (*operator.Client, error) {
 	case t.stack != "":
 		return operator.OpenStack(ctx, access, t.stack, t.who())
 	default:
-		return nil, errors.New("which jobs? Name their stack with --stack or SOLOTICK_STACK, or a lock table with --table")
+		return nil, errNoTarget
 	}
+}
+
+var errNoTarget = errors.New("no jobs selected: pass --stack NAME, set SOLOTICK_STACK, or pass --table NAME")
+
+// suggestLocalStack adds the working command line to errNoTarget if solotick up is running in
+// this project. It returns other errors unchanged.
+func suggestLocalStack(err error, args []string) error {
+	if !errors.Is(err, errNoTarget) {
+		return err
+	}
+	root, rootErr := project.Root()
+	dir, dirErr := state.FolderOf(root)
+	if rootErr != nil || dirErr != nil {
+		return err
+	}
+	address := state.Running(dir)
+	if address == "" {
+		return err
+	}
+	line := shell.Line(append([]string{"solotick", "--stack", "local"}, args...)...)
+	return fmt.Errorf("no jobs selected. To use the running solotick up: AWS_ENDPOINT_URL=%s %s", shell.Line(address), line)
 }
 
 // jobs connects and returns the named jobs, or all.

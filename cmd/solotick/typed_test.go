@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/solotick/solotick/events"
 )
 
 // Every option that takes a time takes all that people type, and the answer has the date.
@@ -104,7 +106,7 @@ func TestTimesThatWereShownCanBeTyped(t *testing.T) {
 		t.Fatal(err)
 	}
 	const moment = `(20\S+ \S+ \S+ \([^)]*\))`
-	for command, form := range map[string]string{"history report": `(?m)^` + moment + `  completed`, "status report": `last done +` + moment, "status": `report +(\d\S*( \S+)? ago)`} {
+	for command, form := range map[string]string{"history report": `completed .* tick ` + moment, "status report": `last done +` + moment, "status": `report +(\d\S*( \S+)? ago)`} {
 		w.want(exitOK, command)
 		found := regexp.MustCompile(form).FindStringSubmatch(w.out)
 		if found == nil {
@@ -113,5 +115,19 @@ func TestTimesThatWereShownCanBeTyped(t *testing.T) {
 		if code := w.solotick("why", "report", "--at", found[1]); code != exitOK || !strings.Contains(w.out, "It did run") {
 			t.Errorf("%s: %q is not understood: %s%s", command, found[1], w.out, w.err)
 		}
+	}
+}
+
+func TestWhyAcceptsEventTimeFromHistory(t *testing.T) {
+	w := newWorld(t)
+	tick := minute().Add(-5 * time.Minute)
+	header := events.Header{Job: "report", Tick: tick, At: tick.Add(97 * time.Second)}
+	if err := w.Publish(t.Context(), events.RunEnded{Header: header, Began: tick, Outcome: "completed"}); err != nil {
+		t.Fatal(err)
+	}
+	w.want(exitOK, "history report")
+	shown, _, _ := strings.Cut(strings.Split(w.out, "\n")[1], "  ")
+	if code := w.solotick("why", "report", "--json", "--at", shown); code != exitOK || !strings.Contains(w.out, tick.Format(time.RFC3339)) {
+		t.Errorf("--at %q: exit code %d: %s%s", shown, code, w.out, w.err)
 	}
 }

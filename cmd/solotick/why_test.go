@@ -15,8 +15,8 @@ import (
 func TestWhyCallsNothingCoveredThatNoKnownRunCovered(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
-	w.want(exitFailed, "why report --at 2020-01-01T02:00:00Z", "No known run covered it: the first one after it", "--tick 2020-01-01T02:00:00Z --force")
-	w.want(exitFailed, "--table locks why report --at 2020-01-01T02:00:00Z", "No known run covered it: the first one after it")
+	w.want(exitFailed, "why report --at 2020-01-01T02:00:00Z", "No known run covered it: the next recorded interval", "--tick 2020-01-01T02:00:00Z --force")
+	w.want(exitFailed, "--table locks why report --at 2020-01-01T02:00:00Z", "No known run covered it: the next recorded interval")
 	w.want(exitOK, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "Nothing to do: the run of")
 }
 
@@ -52,9 +52,9 @@ func TestWhyKnowsTheRunsOfARateThatWasNeverDelivered(t *testing.T) {
 	w.want(exitFailed, "why sweeper", "has never run")
 	tick := minute().Add(-time.Hour)
 	w.want(exitOK, "run sweeper --by ana --tick "+tick.Format(time.RFC3339))
-	w.want(exitOK, "why sweeper", "It did run: sweeper of "+tick.Format("2006-01-02 15:04")+" UTC", "Note: ana ran it by hand")
+	w.want(exitOK, "why sweeper", "It did run: sweeper of "+tick.Format("2006-01-02 15:04")+" UTC", "Note: ana ran it manually")
 	w.want(exitOK, "run sweeper --by bob")
-	w.want(exitOK, "why sweeper", "It did run: sweeper was completed at", "Note: bob ran it by hand")
+	w.want(exitOK, "why sweeper", "It did run: sweeper was completed at", "Note: bob ran it manually")
 }
 
 // A run by hand lies between the ticks of a rate, and is asked about as it was shown.
@@ -139,7 +139,7 @@ func TestWhyKnowsThatATimeHasNotCome(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"report", "sweeper"} {
-		w.want(exitFailed, "why "+name+" --at 2099-01-01T00:00:00Z", name+" is not due yet: ", "lies ahead", "It is due next at ", "\n  solotick run "+name+" --tick now\n")
+		w.want(exitFailed, "why "+name+" --at 2099-01-01T00:00:00Z", name+" is not due yet: ", "in the future", "next tick is at ", "\n  solotick run "+name+" --tick now\n")
 	}
 	w.want(exitFailed, "--table locks why report --at 2099-01-01T00:00:00Z", "report is not due yet: 2099-01-01")
 }
@@ -164,6 +164,6 @@ func TestWhyCallsNoRunAliveWhoseEventWasGivenUp(t *testing.T) {
 	w.GiveUp("report", tick, "signal: killed") // the event report0
 	w.want(exitOK, why, "is still running")
 	w.GiveUp("report", tick, "signal: killed")
-	w.want(exitFailed, why, "has died at work", "The next run takes over")
+	w.want(exitFailed, why, "has died", "The next run takes over")
 	end()
 }

@@ -46,7 +46,7 @@ func TestOperatorsCommands(t *testing.T) {
 			}
 		}
 		t.Logf("$ solotick history\n%s", said)
-		if said, _ = solotick(t, "why "+job+" --at "+tick); !strings.Contains(said, " ran it by hand at ") {
+		if said, _ = solotick(t, "why "+job+" --at "+tick); !strings.Contains(said, " ran it manually at ") {
 			t.Errorf("why does not name who ran it:\n%s", said)
 		}
 		return ""

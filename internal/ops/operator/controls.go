@@ -19,7 +19,7 @@ import (
 // stay.
 type Changed struct {
 	Job     string         `json:"job" doc:"name"`
-	Control events.Control `json:"control" doc:"pause, resume, stop or release"`
+	Control events.Control `json:"control" doc:"pause, resume, stop, release, set_cursor, clear_cursor, skip or start_from"`
 	Changed bool           `json:"changed" doc:"false: it was so already"`
 	Text    string         `json:"text" doc:"what was done"`
 	Warning string         `json:"warning,omitempty" doc:"such as an event that was not published"`
@@ -171,9 +171,9 @@ func (c *Client) publish(ctx context.Context, done Changed, change events.Contro
 }
 
 // record sends what an operator did to the stack's bus, by which it gets into the history.
-func (c *Client) record(ctx context.Context, change events.ControlChanged) error {
+func (c *Client) record(ctx context.Context, details ...events.Detail) error {
 	if c.bus == nil {
 		return nil
 	}
-	return c.aws.explain(c.bus.Publish(context.WithoutCancel(ctx), change), "events:PutEvents", "the event bus "+c.manifest.Bus)
+	return c.aws.explain(c.bus.Publish(context.WithoutCancel(ctx), details...), "events:PutEvents", "the event bus "+c.manifest.Bus)
 }

@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,9 +50,57 @@ func (c *Client) History(ctx context.Context, name string, q history.Query) iter
 	}
 }
 
-// PrintHistory shows entries as a table, and returns how many there were.
+// PrintHistory prints entries by event time, newest first, and returns how many there were.
 func PrintHistory(s show.Screen, entries iter.Seq2[Entry, error], zone *time.Location) (n int, err error) {
-	return show.LongTable(s, []string{"DUE OR AT", "WHAT", "TOOK", "MORE"}, entries, func(e Entry) []show.Cell { return historyRow(e, show.In(zone)) })
+	return show.LongTable(s, []string{"TIME", "EVENT", "DURATION", "DETAILS"}, byEventTime(entries), func(e Entry) []show.Cell { return historyRow(e, show.In(zone)) })
+}
+
+// SortWindow is how many entries PrintHistory reads ahead to sort them.
+const SortWindow = 1000
+
+// byEventTime reorders entries, which the table sorts by due time. To bound memory, an entry
+// moves up by at most SortWindow rows.
+func byEventTime(entries iter.Seq2[Entry, error]) iter.Seq2[Entry, error] {
+	return func(yield func(Entry, error) bool) {
+		var window []Entry
+		for e, err := range entries {
+			if err != nil {
+				yield(Entry{}, err)
+				return
+			}
+			i, at := len(window), e.Detail.About().At
+			for i > 0 && window[i-1].Detail.About().At.Before(at) {
+				i--
+			}
+			if window = slices.Insert(window, i, e); len(window) > SortWindow {
+				if !yield(window[0], nil) {
+					return
+				}
+				window = window[1:]
+			}
+		}
+		for _, e := range window {
+			if !yield(e, nil) {
+				return
+			}
+		}
+	}
+}
+
+// withTick prefixes a run's details with the delivered tick, and with the tick that ran if
+// the two differ.
+func withTick(details string, delivered, ran time.Time, words show.Wording) string {
+	text := "no tick"
+	if !delivered.IsZero() {
+		text = "tick " + words.Tick(delivered)
+	}
+	if !ran.IsZero() {
+		text += ", ran tick " + words.Tick(ran)
+	}
+	if details != "" {
+		text += ", " + details
+	}
+	return text
 }
 
 func historyRow(e Entry, words show.Wording) []show.Cell {
@@ -61,15 +108,14 @@ func historyRow(e Entry, words show.Wording) []show.Cell {
 	what, took, more := e.Type, "", ""
 	switch d := e.Detail.(type) {
 	case events.RunEnded:
-		at, highlight = cmp.Or(d.Tick, d.Began), singleton.Outcome(d.Outcome).Err()
-		what, took, more = d.Outcome, show.Span(time.Duration(d.WorkedMS)*time.Millisecond), describeEnd(d, e.By, words)
+		highlight = singleton.Outcome(d.Outcome).Err()
+		what, took, more = d.Outcome, show.Span(time.Duration(d.WorkedMS)*time.Millisecond), withTick(describeEnd(d, e.By, words), d.Tick, d.RunsTick, words)
 	case events.RunStarted:
-		at = cmp.Or(d.Tick, d.Began)
 		by := ""
 		if e.By != "" {
-			by = " by " + e.By
+			by = "run by " + e.By + ", "
 		}
-		what, more = "started", fmt.Sprintf("at %s%s, token %d; it works, or its end is not on record", words.Tick(d.Began), by, d.Token)
+		what, more = "started", withTick(fmt.Sprintf("%stoken %d; no end recorded", by, d.Token), d.Tick, d.RunsTick, words)
 	case events.LockTakenOver:
 		what, highlight = "taken over", true
 		more = fmt.Sprintf("from %s with token %d, which was silent for its whole lease", show.Label(d.FormerHolder), d.FormerToken)
@@ -93,6 +139,9 @@ func describeControl(d events.ControlChanged, words show.Wording) string {
 		text += ", until " + words.Tick(d.Until)
 	}
 	if d.Control != events.ControlRun {
+		if !d.Tick.IsZero() {
+			text += ", tick " + words.Tick(d.Tick)
+		}
 		return text
 	}
 	if d.Tick.IsZero() {
@@ -104,7 +153,7 @@ func describeControl(d events.ControlChanged, words show.Wording) string {
 		text += ", forced"
 	}
 	if d.Outcome == "" {
-		return text + "; it works, or its end is not on record"
+		return text + "; no end recorded"
 	}
 	text += "; " + d.Outcome
 	if d.Error != "" {
@@ -122,7 +171,7 @@ func describeEnd(d events.RunEnded, by string, words show.Wording) string {
 			parts = append(parts, text)
 		}
 	}
-	add(late(d), "began at "+words.Tick(d.Began)) // the row has the due time
+	add(late(d), "began at "+words.Tick(d.Began))
 	add(by != "", "run by "+by)
 	add(d.TickSource == events.KindManual && d.RequestID == "" && d.Holder != "", "run by "+d.Holder) // with exec
 	parts = append(parts, d.Error, because)

@@ -21,7 +21,6 @@ func TestTheHistoryTellsSinceWhenAnotherHadTheLock(t *testing.T) {
 	}
 }
 
-// Rows are in the order of due times, so only the text tells when an old tick was run again.
 func TestTheHistoryTellsWhenALateRunBegan(t *testing.T) {
 	tick := time.Date(2026, 12, 20, 3, 0, 15, 0, time.UTC)
 	run := events.RunEnded{Header: events.Header{Tick: tick}, Began: tick.Add(19 * time.Hour), Outcome: "failed", Error: "disk full"}
@@ -38,5 +37,30 @@ func TestTheHistoryNamesADeadHolderWithoutALabel(t *testing.T) {
 	row := historyRow(Entry{Detail: events.LockTakenOver{FormerToken: 7, UnknownClient: true}}, show.In(time.UTC))
 	if got := row[len(row)-1].Text; !strings.HasPrefix(got, "from a client without a label with token 7") {
 		t.Error(got)
+	}
+}
+
+func TestHistoryIsSortedByEventTime(t *testing.T) {
+	tick := time.Date(2026, 12, 20, 3, 0, 0, 0, time.UTC)
+	at := func(seconds time.Duration) events.Header {
+		return events.Header{Tick: tick, At: tick.Add(seconds * time.Second)}
+	}
+	byDueTime := []events.Detail{events.LockTakenOver{Header: at(30)}, events.RunEnded{Header: at(40), Outcome: "completed"}, events.RunStarted{Header: at(1)}}
+	var out strings.Builder
+	n, err := PrintHistory(show.Screen{To: &out}, func(yield func(Entry, error) bool) {
+		for _, d := range byDueTime {
+			if !yield(Entry{Detail: d}, nil) {
+				return
+			}
+		}
+	}, time.UTC)
+	if n != 3 || err != nil {
+		t.Fatal(n, err)
+	}
+	rows := strings.Split(out.String(), "\n")[1:]
+	for i, want := range []string{"03:00:40", "03:00:30", "03:00:01"} {
+		if !strings.HasPrefix(rows[i], "2026-12-20 "+want) {
+			t.Errorf("row %d is %q, want %s", i, rows[i], want)
+		}
 	}
 }

@@ -44,6 +44,9 @@ type Status struct {
 	Faults  []string       `json:"faults,omitempty" doc:"of the lock's item"`
 	Near    []string       `json:"near,omitzero" doc:"with --table, where no lock has that name: those with a similar name; else absent"`
 
+	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
+	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
+
 	Language string `json:"language,omitempty" doc:"of the function, such as Python; absent for a Go program"`
 	Disabled bool   `json:"schedule_disabled,omitempty" doc:"the stack deploys its schedule so that it does not fire"`
 
@@ -111,7 +114,7 @@ func firstError(all []error) error { return cmp.Or(all...) }
 func statusOf(j manifest.Job, s control.State, due dueTimes, now time.Time) Status {
 	st := Status{
 		Job: j.Spec.Name, Language: j.Language, State: "idle", Token: s.Token, Done: s.Tick, Next: due.next(now), Disabled: j.Disabled, Faults: s.Faults, Gap: s.Gap,
-		zone: Zone(j), now: now,
+		Cursor: s.Cursor, CursorTick: s.CursorTick, zone: Zone(j), now: now,
 	}
 	if s.Pending.After(s.Tick) {
 		st.Waits = s.Pending
@@ -218,6 +221,8 @@ func (j Status) print(s show.Screen) {
 	add("token", positive(j.Token, strconv.FormatInt(j.Token, 10))) // else there is no lock yet
 	add("last done", j.done(at(j.Done).Text))
 	add("run before", show.Cell{Text: last, Highlight: j.Error != ""})
+	add("cursor", show.Cell{Text: j.Cursor})
+	add("cursor tick", at(j.CursorTick))
 	add("not covered", show.Cell{Text: j.uncovered(), Highlight: true})
 	add("waits", at(j.Waits))
 	next := at(j.Next)
@@ -267,6 +272,9 @@ func (j Status) summary() show.Cell {
 	}
 	if j.Last != died {
 		became, _ = show.In(j.zone).Outcome(singleton.Result{Outcome: singleton.Outcome(j.Last)})
+	}
+	if j.Cursor != "" {
+		became += "; cursor " + show.Quote(show.Short(j.Cursor, 40))
 	}
 	return show.Cell{Text: c.Text + "; " + run + " " + became, Highlight: true}
 }

@@ -49,21 +49,30 @@ func (c *Client) Why(ctx context.Context, name, at string, typed func(args ...st
 	if err := c.findTick(ctx, &f, j, asked, queues); err != nil {
 		return why.Answer{}, err
 	}
-	for _, q := range queues {
-		q.addTo(&f)
-		f.Dead = f.Dead || q.has(f.State.Run)
+	f.Latest = asked.IsZero()
+	f.Dead = slices.ContainsFunc(queues, func(q deadLetters) bool { return q.has(state.Run) }) || c.hasAnswered(ctx, state)
+	answer := c.explainTick(ctx, f, queues)
+	if tick := f.BetterTick(answer); !tick.IsZero() {
+		f.Tick = tick
+		answer = c.explainTick(ctx, f, queues)
 	}
-	f.Dead = f.Dead || c.hasAnswered(ctx, state)
-	if err := c.findRuns(ctx, &f); err != nil {
-		f.Unread = append(f.Unread, c.explainHistory(err).Error())
-	}
-	answer := why.Decide(f)
 	if f.Broken == nil {
 		if answer.Near = c.Similar(ctx, state); answer.Near != nil {
 			answer.Notes = append(answer.Notes, c.NoLock(answer.Near))
 		}
 	}
 	return answer, nil
+}
+
+// explainTick adds the dead letters and runs of f.Tick to the facts and evaluates them.
+func (c *Client) explainTick(ctx context.Context, f why.Facts, queues []deadLetters) why.Answer {
+	for _, q := range queues {
+		q.addTo(&f)
+	}
+	if err := c.findRuns(ctx, &f); err != nil {
+		f.Unread = append(f.Unread, c.explainHistory(err).Error())
+	}
+	return why.Decide(f)
 }
 
 // facts are what the stack says of a job.
@@ -120,6 +129,9 @@ func (c *Client) findTick(ctx context.Context, f *why.Facts, j manifest.Job, ask
 	if !asked.IsZero() && !found.tick.Equal(asked) {
 		// The nearest tick of a rate is not meant where somebody has run one by hand.
 		tick := c.recordedTick(ctx, f.State, asked)
+		if tick.IsZero() && asked.Second() != 0 {
+			tick = c.tickOfEvent(ctx, f.Spec.Name, asked)
+		}
 		if tick.Equal(asked) || !tick.IsZero() && (found.tick.Before(asked) || found.tick.After(endOfTyped(asked))) {
 			found = dueTime{tick: tick}
 		}
@@ -151,6 +163,21 @@ func (c *Client) recordedTick(ctx context.Context, s control.State, asked time.T
 		}
 	}
 	return tick
+}
+
+// tickOfEvent returns the tick of an event that happened in the given second, or zero. It lets
+// an operator pass a time from the TIME column of history.
+func (c *Client) tickOfEvent(ctx context.Context, name string, at time.Time) time.Time {
+	if c.history == nil {
+		return time.Time{}
+	}
+	entries, _ := c.history.List(ctx, name, history.Query{To: endOfTyped(at), Limit: 100}) // findRuns reports errors.
+	for _, e := range entries {
+		if h := e.Detail.About(); !h.Tick.IsZero() && h.At.Unix() == at.Unix() {
+			return h.Tick
+		}
+	}
+	return time.Time{}
 }
 
 // newestTick returns the newest tick that is on record: on the item, in the history, or in
@@ -212,7 +239,7 @@ func (c *Client) findRuns(ctx context.Context, f *why.Facts) (err error) {
 		}
 	}
 	f.SortRuns()
-	if f.ByHand, err = c.askedFor(ctx, f.Runs...); err != nil || !f.State.Tick.After(f.Tick) {
+	if f.ByHand, err = c.askedFor(ctx, f.Runs...); err != nil || !f.State.Tick.After(f.Tick) && !f.InStoredGap() {
 		return err
 	}
 	since, err := c.history.List(ctx, f.Spec.Name, history.Query{From: f.Tick, Limit: maxSince, OldestFirst: true})

@@ -2,10 +2,10 @@ package why
 
 import "time"
 
-// Command is a line to type. The zero value is none.
+// Command is a suggested command line. The zero value means no command.
 type Command struct {
 	line string
-	runs bool // the job, so what would refuse the run has to be done before
+	runs bool // the command runs the job, so it may have prerequisites
 }
 
 // String returns the line.
@@ -14,13 +14,12 @@ func (c Command) String() string { return c.line }
 // MarshalText returns the line.
 func (c Command) MarshalText() ([]byte, error) { return []byte(c.line), nil }
 
-// typed is the command line for this job.
+// typed builds a solotick command for this job.
 func (f *Facts) typed(command string, flags ...string) Command {
 	return Command{line: f.Typed(append([]string{command, f.Spec.Name}, flags...)...)}
 }
 
-// toRun is a command line that runs the job. Where only locks are known it is that of a
-// program of the operator's own.
+// toRun builds a command that runs the job. It uses exec if the job has no known function.
 func (f *Facts) toRun(flags ...string) Command {
 	if !f.Deployed {
 		return Command{line: f.typed("exec", flags...).line + " -- COMMAND", runs: true}
@@ -28,9 +27,8 @@ func (f *Facts) toRun(flags ...string) Command {
 	return Command{line: f.typed("run", flags...).line, runs: true}
 }
 
-// rerun is the command line that runs the tick again, done or not if force is set. No run
-// takes a tick that lies ahead, and exec none that is older than the last one done: without
-// those the job runs outside its ticks.
+// rerun builds a command that runs the tick again. With force, it does so even if the tick is
+// done. It omits a tick that would be rejected: a future tick, or a completed tick for exec.
 func (f *Facts) rerun(force bool) Command {
 	var flags []string
 	if !f.Tick.IsZero() && !f.Tick.After(f.Now) && (f.Deployed || f.State.Tick.Before(f.Tick)) {

@@ -10,33 +10,38 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// A rule returns the answer that the facts give to it, or nil if it does not apply.
+// A rule returns an answer, or nil if it does not apply.
 type rule func(f *Facts) *Answer
 
-// Decide returns the reason that the facts show.
+// Decide explains the tick that the facts describe.
 func Decide(f Facts) Answer {
 	if f.Zone == nil {
 		f.Zone = time.UTC
 	}
 	f.words = show.In(f.Zone)
-	// The first that applies: what is certain before what is likely.
-	for _, r := range []rule{broken, ahead, beforeAnyTick, completed, holding, queued, deadLetter, ended, paused, lastRun, notDue, disabled, justDue, unread, covered, noTrace, neverRun} {
+	// The first matching rule wins. Certain causes come before likely ones.
+	for _, r := range []rule{broken, ahead, beforeAnyTick, skippedByOperator, completed, holding, queued, deadLetter, ended, paused, lastRun, notDue, disabled, justDue, unread, covered, noTrace, neverRun} {
 		if a := r(&f); a != nil {
 			a.Job, a.Tick = f.Spec.Name, f.Tick
 			f.considerLaterRuns(a)
 			f.considerDeadHolder(a)
-			then := f.clearTheWay(a)
-			a.Notes, a.Also = f.notes(a.Reason), slices.Concat(then, f.furtherSteps(a.Reason))
+			f.leadWithFailure(a)
+			then := f.addPrerequisites(a)
+			a.Notes = slices.DeleteFunc(append(a.Notes, f.notes(a.Reason)...), func(note string) bool { return note == a.Text })
+			a.Also = then
+			f.addCursor(a)
+			a.Also = append(a.Also, f.furtherSteps(a.Reason)...)
 			return *a
 		}
 	}
 	panic("why: neverRun always applies")
 }
 
-// considerLaterRuns corrects what is to be done about a tick that was not run: a later run
-// may have covered it, or have left it out for good.
+// considerLaterRuns replaces the next step if a later run covered the tick or left it in a
+// gap.
 func (f *Facts) considerLaterRuns(a *Answer) {
 	if !f.superseded() || a.Reason.Ran() && a.Reason != Covered || a.Reason == NotDue {
 		return
@@ -49,9 +54,9 @@ func (f *Facts) considerLaterRuns(a *Answer) {
 	reason, next := Unknown, "No known run covered it. If it is still needed, run it:"
 	switch {
 	case gap != nil:
-		reason, next = Gap, fmt.Sprintf("No run covered the time from %s to %s. Run it by hand:", f.words.Tick(gap.From), f.words.Tick(gap.To))
+		reason, next = Gap, f.uncovered(gap)
 	case !first.IsZero():
-		next = fmt.Sprintf("No known run covered it: the first one after it covers what was due since %s. If it is still needed, run it:", f.words.Tick(first))
+		next = fmt.Sprintf("No known run covered it: the next recorded interval starts at %s. If it is still needed, run it:", f.words.Tick(first))
 	}
 	a.Next, a.Command = next, f.rerun(true)
 	if a.Reason == Covered {
@@ -59,45 +64,39 @@ func (f *Facts) considerLaterRuns(a *Answer) {
 	}
 }
 
-// nothingToDo says so of the tick in question, if there is something else to do for the job.
+// nothingToDo limits the advice to the tick if the job has another problem.
 func (f *Facts) nothingToDo() string {
-	if f.awaitsTakeover() {
+	if f.awaitsTakeover() || f.lastFailure(Completed) != "" {
 		return "Nothing to do for that tick"
 	}
 	return "Nothing to do"
 }
 
-// awaitsTakeover reports whether no run works until one has taken over the lock of a holder that
-// has died. None is to work while the job is paused.
+// awaitsTakeover reports whether a dead holder blocks a job that is not paused.
 func (f *Facts) awaitsTakeover() bool { return !f.State.Rests && f.holderDied() }
 
-// considerDeadHolder adds what becomes of a lock whose holder has died at something else, where
-// there would be nothing to do.
+// considerDeadHolder reports a dead holder of another tick if the answer has no next step.
 func (f *Facts) considerDeadHolder(a *Answer) {
 	if a.Command != (Command{}) || !f.awaitsTakeover() {
 		return
 	}
-	dead := *f
-	dead.Tick = time.Time{}
-	if f.State.Run != nil {
-		dead.Tick = f.State.Run.Tick
-	}
+	dead := f.about(f.State.Run)
 	takeover := dead.awaitTakeover(DeadHolder, "")
-	a.Next = fmt.Sprintf("%s But the run of %s %s, and holds the lock. %s", a.Next, dead.name(), f.hasDied(), takeover.Next)
+	a.Next = fmt.Sprintf("%s But the run of %s %s and still holds the lock. %s", a.Next, dead.name(), f.hasDied(), takeover.Next)
 	a.Command = takeover.Command
 }
 
 // superseded reports whether a run of a later tick has completed.
 func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.After(f.Tick) }
 
-// coverage names the run whose interval has the tick, or returns the gap in which it lies.
-// Without either, first is where the interval of the first known run after it begins.
+// coverage names the run that covered the tick, or returns the gap that contains it. If
+// neither is known, first is the start of the next recorded interval.
 func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 	for _, d := range f.Since {
 		switch d := d.(type) {
 		case events.RunEnded:
 			tick := cmp.Or(d.RunsTick, d.Tick)
-			if d.Outcome != "completed" || tick.Before(f.Tick) || d.Forced && d.Since.IsZero() { // that one does not say what it covered
+			if d.Outcome != "completed" || tick.Before(f.Tick) || d.Forced && d.Since.IsZero() { // its interval is unknown
 				continue
 			}
 			if d.Since.Before(f.Tick) {
@@ -110,7 +109,10 @@ func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 			}
 		}
 	}
-	// The history may have holes, but runs leave none that are shorter than CatchUp.
+	if gap == nil && f.InStoredGap() {
+		gap = &events.Gap{From: f.State.Gap.From, To: f.State.Gap.To}
+	}
+	// The history may be incomplete, but a run covers at least the last CatchUp.
 	limit := f.Spec.WithDefaults().CatchUp
 	if gap == nil && (limit == 0 && first.IsZero() || f.Tick.After(f.State.Tick.Add(-limit))) {
 		by = "a later run"
@@ -118,62 +120,60 @@ func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 	return by, gap, first
 }
 
-// notes are who ran the tick by hand, what else keeps the job from running, and what could not
-// be read.
-func (f *Facts) notes(told Reason) []string {
+// notes lists manual runs, other obstacles and read errors.
+func (f *Facts) notes(reason Reason) []string {
 	var notes []string
-	if by := f.ByHand; by != nil && told != Paused { // else it is about no run
-		note := fmt.Sprintf("%s ran it by hand at %s", by.By, f.words.Time(by.At))
+	if by := f.ByHand; by != nil && reason != Paused { // a paused tick had no run
+		note := fmt.Sprintf("%s ran it manually at %s", by.By, f.words.Time(by.At))
 		if by.Why != "" {
 			note += ": " + by.Why
 		}
 		notes = append(notes, note+".")
 	}
-	if last := f.lastFailure(told); last != "" {
+	if last := f.lastFailure(reason); last != "" {
 		notes = append(notes, last)
 	}
 	s := f.State
-	if s.Rests && told != Paused {
+	if s.Rests && reason != Paused {
 		if s.Paused != nil {
 			notes = append(notes, "The job is paused now "+f.words.Pause(*s.Paused)+".")
 		} else {
-			notes = append(notes, "The job does not run now, for its pause cannot be read.")
+			notes = append(notes, "The job cannot run because its pause record is invalid.")
 		}
 	}
-	if s.Held() && told != Running && told != DeadHolder && told != Queued {
+	if s.Held() && reason != Running && reason != DeadHolder && reason != Queued {
 		note := "The lock is held now by " + f.words.Holder(s)
 		switch health := show.HealthOf(s, f.Now); {
 		case f.Dead:
-			note += "; it has died, last heard of " + show.Ago(f.Now, s.Renewed)
+			note += "; it has died, last heartbeat " + show.Ago(f.Now, s.Renewed)
 		case f.holderDied():
-			note += "; it seems dead, last heard of " + show.Ago(f.Now, s.Renewed)
+			note += "; it seems dead, last heartbeat " + show.Ago(f.Now, s.Renewed)
 		case health == show.Live:
 			note += "; it is alive, renewed " + show.Ago(f.Now, s.Renewed)
 		}
 		notes = append(notes, note+".")
 	}
 	for _, fault := range s.Faults {
-		notes = append(notes, "The lock's item is broken: "+fault+".")
+		notes = append(notes, "The lock item is damaged: "+fault+".")
 	}
 	for _, part := range f.Unread {
-		notes = append(notes, "Not read: "+part)
+		notes = append(notes, "Could not read: "+part)
 	}
 	return notes
 }
 
-// lastFailure is how the job's last run ended, if that is newer than the one in question and
-// did not complete: who asks may have just seen it.
-func (f *Facts) lastFailure(told Reason) string {
+// lastFailure describes the job's last run if it started after the tick and did not complete.
+func (f *Facts) lastFailure(reason Reason) string {
 	r := f.State.Prev
-	if r == nil || r.Outcome == string(singleton.Completed) || f.Tick.IsZero() || !r.Started.After(f.Tick) || r.Tick.Equal(f.Tick) && told != Completed {
+	if r == nil || r.Outcome == string(singleton.Completed) || f.Tick.IsZero() || !r.Started.After(f.Tick) || r.Tick.Equal(f.Tick) && reason != Completed {
 		return ""
 	}
 	run := "The last run, without a tick,"
 	if !r.Tick.IsZero() {
-		run = "The last run, of " + f.words.Tick(r.Tick) + ","
+		run = "The last run, for tick " + f.words.Tick(r.Tick) + ","
 	}
 	if r.Ended.IsZero() {
-		return fmt.Sprintf("%s began at %s and never said how it ended.", run, f.words.Time(r.Started))
+		return fmt.Sprintf("%s started at %s and recorded no result.", run, f.words.Time(r.Started))
 	}
 	became, _ := f.words.Outcome(singleton.Result{Outcome: singleton.Outcome(r.Outcome)})
 	text := fmt.Sprintf("%s %s at %s", run, became, f.words.Time(r.Ended))
@@ -183,28 +183,27 @@ func (f *Facts) lastFailure(told Reason) string {
 	return text + "."
 }
 
-// furtherSteps are for what keeps an alarm up, whatever became of the tick in question, and
-// where else to look for one that left no trace.
-func (f *Facts) furtherSteps(told Reason) []Step {
+// furtherSteps explains how to clear dead-letter alarms and where to look for a missing tick.
+func (f *Facts) furtherSteps(reason Reason) []Step {
 	var steps []Step
-	if told == NoTrace && f.Schedule != "" {
-		steps = append(steps, Step{"See whether its schedule is enabled:", Command{line: f.Schedule}})
+	if reason == NoTrace && f.Schedule != "" {
+		steps = append(steps, Step{"Check that the schedule is enabled:", Command{line: f.Schedule}})
 	}
 	for _, q := range f.Queues {
 		count := strconv.Itoa(q.Ticks)
 		if q.More {
 			count = "more than " + count
 		}
-		text := fmt.Sprintf("Dead letters: %s, the newest of %s", count, f.words.Tick(q.Newest))
+		text := fmt.Sprintf("Dead letters: %s, the newest for tick %s", count, f.words.Tick(q.Newest))
 		if q.Error != "" && f.Letter == nil {
 			text += ": " + q.Error
 		}
-		steps = append(steps, Step{text + ". Once you know why, empty the queue, or its alarm stays:", Command{line: q.Empty}})
+		steps = append(steps, Step{text + ". After you find the cause, purge the queue to clear its alarm:", Command{line: q.Empty}})
 	}
 	return steps
 }
 
-// nextCovers says what becomes of a tick that no run has covered yet.
+// nextCovers returns the next step for a tick that no run has covered yet.
 func (f *Facts) nextCovers() string {
 	switch {
 	case f.Tick.IsZero():
@@ -215,7 +214,17 @@ func (f *Facts) nextCovers() string {
 	return "The next tick does not cover it. Run it:"
 }
 
-// name is the job with the due time in question.
+// about returns a copy of the facts for the tick of another run, which may be nil.
+func (f *Facts) about(r *control.Record) *Facts {
+	other := *f
+	other.Tick = time.Time{}
+	if r != nil {
+		other.Tick = r.Tick
+	}
+	return &other
+}
+
+// name returns the job's name and the tick.
 func (f *Facts) name() string {
 	if f.Tick.IsZero() {
 		return f.Spec.Name

@@ -13,8 +13,8 @@ import (
 	"github.com/solotick/solotick/internal/ops/why"
 )
 
-// The reference lists the codes for programs, and a tag can only repeat them.
-func TestTheReferenceHasEachReason(t *testing.T) {
+// The command reference takes the codes from a struct tag, which cannot refer to constants.
+func TestReferenceListsEveryReason(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "why.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)

@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Remember adds what a run left on the lock's item, if it was one of the tick and the
-// history does not have as much of it: events come late, or not at all.
+// Remember adds a run record from the lock item if it belongs to the tick and is newer than
+// the history. Events can be late or lost.
 func (f *Facts) Remember(r *control.Record) {
 	if r == nil || !r.Tick.Equal(f.Tick) {
 		return
@@ -28,7 +28,7 @@ func (f *Facts) Remember(r *control.Record) {
 		if !of.At.Before(h.At) {
 			return
 		}
-		if began, is := d.(events.RunStarted); is { // its own
+		if began, is := d.(events.RunStarted); is { // the record replaces the run's start event
 			source = began.TickSource
 			f.Runs = slices.Delete(f.Runs, i, i+1)
 			break
@@ -49,26 +49,26 @@ func (f *Facts) SortRuns() {
 	slices.SortStableFunc(f.Runs, func(a, b events.Detail) int { return b.About().At.Compare(a.About().At) })
 }
 
-// completed: the item says so, or the run itself does.
+// completed applies if the lock item or a run reports the tick as completed.
 func completed(f *Facts) *Answer {
 	done := f.State.Tick.Equal(f.Tick)
 	for _, d := range f.Runs {
 		r, is := d.(events.RunEnded)
-		done = done || is && r.DoneTick.Equal(f.Tick) // by a run that is not on record
+		done = done || is && r.DoneTick.Equal(f.Tick) // completed by a run that is missing from the history
 		if is && r.Outcome == "completed" {
-			text := fmt.Sprintf("It did run: %s was completed at %s, after %s of work.", f.name(), f.words.Time(r.At), worked(r))
+			text := fmt.Sprintf("It did run: %s was completed at %s, after running for %s.", f.name(), f.words.Time(r.At), worked(r))
 			return &Answer{Reason: Completed, Text: text, Next: f.nothingToDo() + "."}
 		}
 	}
 	if !done || f.Tick.IsZero() {
 		return nil
 	}
-	return &Answer{Reason: Completed, Text: fmt.Sprintf("It did run: %s is completed.", f.name()), Next: f.nothingToDo() + "."}
+	return &Answer{Reason: Completed, Text: fmt.Sprintf("It did run: %s was completed.", f.name()), Next: f.nothingToDo() + "."}
 }
 
 func worked(r events.RunEnded) string { return show.Span(time.Duration(r.WorkedMS) * time.Millisecond) }
 
-// lastRun: no due time is in question, so it is how the last run ended, which had none.
+// lastRun explains the last run if it had no tick.
 func lastRun(f *Facts) *Answer {
 	if !f.Tick.IsZero() {
 		return nil
@@ -77,10 +77,10 @@ func lastRun(f *Facts) *Answer {
 	return cmp.Or(completed(f), ended(f))
 }
 
-// ended: a run of the tick is on record.
+// ended applies if a run of the tick is recorded.
 func ended(f *Facts) *Answer {
 	var r events.RunEnded
-	switch d := f.mostTelling().(type) {
+	switch d := f.mostRelevantRun().(type) {
 	case nil:
 		return nil
 	case events.RunStarted:
@@ -92,7 +92,7 @@ func ended(f *Facts) *Answer {
 	became, because := f.words.Outcome(show.Result(r))
 	a := &Answer{Reason: Reason(r.Outcome), Next: f.nextCovers(), Command: f.rerun(false)}
 	switch outcome {
-	case singleton.Queued: // and not any more
+	case singleton.Queued: // no longer queued
 		a.Reason = Skipped
 	case singleton.Superseded:
 		a.Reason = Covered
@@ -101,7 +101,7 @@ func ended(f *Facts) *Answer {
 			a.Next, a.Command = f.endOfPause()
 		}
 	case singleton.Expired:
-		because = fmt.Sprintf("it came %s late, and the job takes none that is older than %s", show.Between(f.Tick, r.At, 0), show.Span(f.Spec.MaxAge))
+		because = fmt.Sprintf("it arrived %s late, and the job's MaxAge is %s", show.Between(f.Tick, r.At, 0), show.Span(f.Spec.MaxAge))
 	default:
 	}
 	a.Text = f.name() + " " + became
@@ -111,9 +111,12 @@ func ended(f *Facts) *Answer {
 	}
 	a.Text += " at " + f.words.Time(r.At)
 	if outcome != show.Released {
-		a.Text += ", after " + worked(r) + " of work"
+		a.Text += ", after running for " + worked(r)
 	}
-	if r.Error != "" && r.StoppedBy == "" && r.StoppedFor.IsZero() { // who asked it to stop has been named
+	if !r.RunsTick.IsZero() && r.RunsTick.Before(r.Tick) {
+		a.Text += " to finish the earlier tick " + f.words.Tick(r.RunsTick)
+	}
+	if r.Error != "" && r.StoppedBy == "" && r.StoppedFor.IsZero() { // the error would only repeat who stopped the run
 		a.Text += ": " + r.Error
 	}
 	a.Text += "."
@@ -123,9 +126,9 @@ func ended(f *Facts) *Answer {
 	return a
 }
 
-// mostTelling returns what says most about the tick: its newest run, but a delivery that
-// only found it done or begun says less than any other. It is nil without a run.
-func (f *Facts) mostTelling() (found events.Detail) {
+// mostRelevantRun returns the tick's newest run, or nil. It returns a duplicate or superseded
+// delivery only if there is no other run.
+func (f *Facts) mostRelevantRun() (found events.Detail) {
 	for _, d := range f.Runs {
 		r, ended := d.(events.RunEnded)
 		if !ended || r.Outcome != "duplicate" && r.Outcome != "superseded" {
@@ -138,26 +141,31 @@ func (f *Facts) mostTelling() (found events.Detail) {
 	return found
 }
 
-// retriesBegin is when Lambda's retries, after one minute and two more, have begun.
-const retriesBegin = 4 * time.Minute
+// retryWindow covers Lambda's two retries, which follow after one and two minutes.
+const retryWindow = 4 * time.Minute
 
-// afterFailure says what to do after a run that Lambda was told has failed, or whose lock
-// was freed. Lambda tries nothing again that a person invoked and waited for.
+const fixAndRerun = "Fix the cause, then run it again:"
+
+// afterFailure returns the next step after a run that failed or whose lock was released.
+// Lambda does not retry manual runs, which are synchronous.
 func (f *Facts) afterFailure(r events.RunEnded) (next string, command Command) {
 	scheduled := r.TickSource == events.KindSchedule || r.TickSource == events.KindRule
-	tries := 0 // of one delivery: a retry has the same request id
+	attempts := 0 // retries of a delivery share its request ID
 	for _, d := range f.Runs {
 		if d.About().RequestID == r.RequestID {
-			tries++
+			attempts++
 		}
 	}
-	if scheduled && Reason(r.Outcome) != Released && tries <= f.Spec.Retries && f.Now.Sub(r.At) < retriesBegin {
-		return fmt.Sprintf("Lambda tries it again within minutes (%d of %d tries so far). To watch:", tries, f.Spec.Retries+1), f.typed("watch")
+	if scheduled && Reason(r.Outcome) != Released && attempts <= f.Spec.Retries && f.Now.Sub(r.At) < retryWindow {
+		return fmt.Sprintf("Lambda will retry within minutes (%d of %d attempts so far). To watch:", attempts, f.Spec.Retries+1), f.typed("watch")
 	}
-	return f.logOf(r.LogStream) + "Mend the cause, then run it again:", f.rerun(false)
+	if Reason(r.Outcome) == OutOfTime && f.State.Cursor != "" && f.State.CursorTick.After(f.State.Tick) {
+		return "The next run resumes from the cursor. To continue now:", f.rerun(false)
+	}
+	return f.logOf(r.LogStream) + fixAndRerun, f.rerun(false)
 }
 
-// logOf says where the log of a run is, if that is known.
+// logOf names a run's log stream, if known.
 func (f *Facts) logOf(stream string) string {
 	if f.Logs == "" || stream == "" {
 		return ""
@@ -165,10 +173,10 @@ func (f *Facts) logOf(stream string) string {
 	return fmt.Sprintf("Its log is in %s, stream %s. ", f.Logs, stream)
 }
 
-// died: a run began, and nothing ended it.
+// died explains a run that has a start but no end.
 func (f *Facts) died(r events.RunStarted) *Answer {
 	a := &Answer{
-		Reason: Died, Text: fmt.Sprintf("%s began at %s and never said how it ended: killed, out of memory or cut off by the function's timeout.", f.name(), f.words.Time(r.Began)),
+		Reason: Died, Text: fmt.Sprintf("%s started at %s and recorded no result: it was killed, ran out of memory or timed out.", f.name(), f.words.Time(r.Began)),
 		Next: f.nextCovers(), Command: f.rerun(false),
 	}
 	if log := f.logOf(r.LogStream); log != "" {
@@ -177,28 +185,28 @@ func (f *Facts) died(r events.RunStarted) *Answer {
 	return a
 }
 
-// deadLetter: the tick was given up.
+// deadLetter applies if the tick is in a dead-letter queue.
 func deadLetter(f *Facts) *Answer {
 	l := f.Letter
 	if l == nil {
 		return nil
 	}
-	a := &Answer{Reason: DeadLetter, Next: "Mend the cause, then run it again:", Command: f.rerun(false)}
-	how := fmt.Sprintf("failed at every try, %d in all,", l.Tries)
+	a := &Answer{Reason: DeadLetter, Next: fixAndRerun, Command: f.rerun(false)}
+	how := fmt.Sprintf("failed all %d attempts", l.Tries)
 	switch {
 	case l.Undelivered:
-		a.Reason, how = Undelivered, "could not be handed to Lambda"
+		a.Reason, how = Undelivered, "could not be delivered to Lambda"
 	case l.Condition == "EventAgeExceeded":
-		how = "waited for longer than its age limit"
-	case l.Condition == "ZeroReservedConcurrency": // as when the table is restored
-		how = "was not tried, because its function has a reserved concurrency of 0,"
+		how = "exceeded its maximum event age"
+	case l.Condition == "ZeroReservedConcurrency": // set during a table restore
+		how = "did not start, because its function has a reserved concurrency of 0,"
 		if f.Start != "" {
-			a.Next, a.Command = "If nobody is restoring the lock table, let the function start again; the next tick covers what was due:", Command{line: f.Start}
+			a.Next, a.Command = "The next tick covers what was due. Unless the lock table is being restored, remove the limit:", Command{line: f.Start}
 		}
 	case l.Tries == 1:
-		how = "failed at its only try"
+		how = "failed its only attempt"
 	}
-	a.Text = f.name() + " " + how + " and lies in the dead-letter queue"
+	a.Text = f.name() + " " + how + " and is in the dead-letter queue"
 	if l.Error != "" {
 		a.Text += ": " + l.Error
 	}

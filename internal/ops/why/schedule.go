@@ -7,40 +7,40 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// delivery is how long a tick may take from its due time to a run that says
-// something: Scheduler is precise to the minute, and a cold start takes its time.
+// delivery is the longest expected delay from a tick to its first event. It allows for
+// Scheduler's one-minute precision and a cold start.
 const delivery = 90 * time.Second
 
-// ahead: the time in question has not come.
+// ahead applies if the tick is in the future.
 func ahead(f *Facts) *Answer {
 	if !f.Tick.After(f.Now) {
 		return nil
 	}
 	a := &Answer{
-		Reason: NotDue, Text: fmt.Sprintf("%s is not due yet: %s lies ahead.", f.Spec.Name, f.words.Tick(f.Tick)),
-		Next: "To run now what is due:", Command: f.toRun("--tick", "now"),
+		Reason: NotDue, Text: fmt.Sprintf("%s is not due yet: %s is in the future.", f.Spec.Name, f.words.Tick(f.Tick)),
+		Next: "To process what is due now:", Command: f.toRun("--tick", "now"),
 	}
 	if !f.Deployed {
 		a.Next, a.Command = "To run it now, without a tick:", f.rerun(false)
 	}
 	if !f.NextTick.IsZero() && !f.NextTick.Equal(f.Tick) {
-		a.Next = fmt.Sprintf("It is due next at %s. %s", f.words.Tick(f.NextTick), a.Next)
+		a.Next = fmt.Sprintf("The next tick is at %s. %s", f.words.Tick(f.NextTick), a.Next)
 	}
 	return a
 }
 
-// beforeAnyTick: no job takes such a tick, so the year is mistyped.
+// beforeAnyTick applies to times before 1970, which are usually typos.
 func beforeAnyTick(f *Facts) *Answer {
 	if f.Tick.IsZero() || f.Tick.UnixMilli() > 0 {
 		return nil
 	}
 	return &Answer{
 		Reason: NotDue, Text: fmt.Sprintf("%s was not due at %s: there are no ticks before 1970.", f.Spec.Name, f.words.Tick(f.Tick)),
-		Next: "Check the year, or ask for the last time that it was due:", Command: f.typed("why"),
+		Next: "Check the year, or ask about the latest tick:", Command: f.typed("why"),
 	}
 }
 
-// notDue: the schedule has no such time.
+// notDue applies if the schedule does not include the time.
 func notDue(f *Facts) *Answer {
 	if f.Tick.IsZero() || f.Due || f.Before.IsZero() && f.Next.IsZero() {
 		return nil
@@ -51,35 +51,35 @@ func notDue(f *Facts) *Answer {
 	}
 	a := &Answer{Reason: NotDue, Text: fmt.Sprintf("%s is not due at %s: its schedule is %s.", f.Spec.Name, f.words.Tick(f.Tick), schedule)}
 	if f.Before.IsZero() {
-		a.Next = fmt.Sprintf("It is due for the first time at %s.", f.words.Tick(f.Next))
+		a.Next = fmt.Sprintf("The first tick is at %s.", f.words.Tick(f.Next))
 		return a
 	}
-	a.Next = fmt.Sprintf("Ask for the last time before, %s:", f.words.Tick(f.Before))
+	a.Next = fmt.Sprintf("Ask about the previous tick, %s:", f.words.Tick(f.Before))
 	a.Command = f.typed("why", "--at", f.Before.UTC().Format(time.RFC3339))
 	return a
 }
 
-// disabled: nobody has sent the tick.
+// disabled applies if the stack disables the schedule.
 func disabled(f *Facts) *Answer {
 	if !f.Disabled || f.superseded() {
 		return nil
 	}
 	return &Answer{
-		Reason: Disabled, Text: fmt.Sprintf("%s was not delivered: the stack deploys the schedule of %s disabled.", f.name(), f.Spec.Name),
-		Next: "Deploy it enabled. To run it now:", Command: f.rerun(false),
+		Reason: Disabled, Text: fmt.Sprintf("%s was not delivered: the stack disables the schedule of %s.", f.name(), f.Spec.Name),
+		Next: "Enable the schedule and deploy. To run it now:", Command: f.rerun(false),
 	}
 }
 
-// justDue: it is too early for a run to have said something.
+// justDue applies if it is too early to expect an event.
 func justDue(f *Facts) *Answer {
 	contends := f.Spec.Contend()
-	if f.State.Held() { // perhaps with a longer lease, or the job's policy is to wait
+	if f.State.Held() { // the holder may have a longer lease, or the policy may be Wait
 		contends = max(contends, f.Spec.Timeout)
 	}
 	if !f.Due || f.superseded() || f.Now.Sub(f.Tick) > delivery+contends {
 		return nil
 	}
-	so := "no run has said anything yet"
+	so := "no run is recorded yet"
 	if f.State.Held() {
 		so = "may be waiting for the lock, which is held by " + f.words.Holder(f.State)
 	}
@@ -89,26 +89,26 @@ func justDue(f *Facts) *Answer {
 	}
 }
 
-// unread: without the history nobody can tell.
+// unread applies if the records could not be read.
 func unread(f *Facts) *Answer {
 	if len(f.Unread) == 0 || f.superseded() {
 		return nil
 	}
 	return &Answer{
-		Reason: Unknown, Text: fmt.Sprintf("%s is not completed, and what would say why could not be read.", f.name()),
-		Next: "What is missing is named below: get it, and ask again; or run it:", Command: f.rerun(false),
+		Reason: Unknown, Text: fmt.Sprintf("%s is not completed, and its records could not be read.", f.name()),
+		Next: "Fix the read errors below and retry, or run the tick:", Command: f.rerun(false),
 	}
 }
 
-// covered: a later run did its work.
+// covered applies if a later tick is completed.
 func covered(f *Facts) *Answer {
 	if !f.superseded() {
 		return nil
 	}
-	return &Answer{Reason: Covered, Text: fmt.Sprintf("%s has no run of its own on record.", f.name())}
+	return &Answer{Reason: Covered, Text: fmt.Sprintf("%s has no recorded run.", f.name())}
 }
 
-// noTrace: the tick was due, and nothing anywhere knows of it.
+// noTrace applies if a scheduled tick has no record at all.
 func noTrace(f *Facts) *Answer {
 	if !f.Due {
 		return nil
@@ -118,20 +118,20 @@ func noTrace(f *Facts) *Answer {
 		Next: "Run it:", Command: f.rerun(false),
 	}
 	if f.Logs != "" {
-		a.Next = fmt.Sprintf("See what its log says, %s, and run it:", f.Logs)
+		a.Next = fmt.Sprintf("Check the log group %s, then run it:", f.Logs)
 	}
 	return a
 }
 
-// neverRun is for a job of which no schedule is known, and no run that would tell.
+// neverRun is the fallback for a job with no known schedule and no relevant run.
 func neverRun(f *Facts) *Answer {
 	a := &Answer{Reason: Unknown, Next: "To run it now:", Command: f.rerun(false)}
 	switch {
 	case !f.State.Exists:
 		a.Reason, a.Text = NoTrace, fmt.Sprintf("%s has never run: its lock has no item.", f.Spec.Name)
-		a.Next, a.Command = "See which schedule or program should start it.", Command{}
+		a.Next, a.Command = "Check the schedule or program that should start it.", Command{}
 	case !f.Tick.IsZero():
-		a.Text = fmt.Sprintf("%s has no run on record.", f.name())
+		a.Text = fmt.Sprintf("%s has no recorded run.", f.name())
 	default:
 		a.Text = fmt.Sprintf("Nothing keeps %s from running: its lock is free and the job is not paused.", f.Spec.Name)
 	}

@@ -6,21 +6,21 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// clearTheWay puts in front of a command that runs the job what has to be done before, or the
-// run would be refused. It returns the steps that follow the first.
-func (f *Facts) clearTheWay(a *Answer) (then []Step) {
+// addPrerequisites inserts the steps that must precede a command that runs the job, such as
+// ending a pause. The first step goes into the answer, and the others are returned.
+func (f *Facts) addPrerequisites(a *Answer) (then []Step) {
 	if !a.Command.runs {
 		return nil
 	}
 	if f.holderCovers() {
-		a.Next = fmt.Sprintf("The run of %s, which is at work now, covers it. Wait for that, or watch it:", f.words.Tick(f.State.Run.Tick))
+		a.Next = fmt.Sprintf("The run in progress, for tick %s, covers it. Wait for that run, or watch it:", f.words.Tick(f.State.Run.Tick))
 		a.Command = f.typed("watch")
 		return nil
 	}
 	var steps []Step
 	if f.State.Rests {
 		next, command := f.endOfPause()
-		steps = append(steps, Step{"No run begins while the job is paused. " + next, command})
+		steps = append(steps, Step{"No run starts while the job is paused. " + next, command})
 	}
 	steps = append(steps, f.freeTheLock()...)
 	if len(steps) == 0 {
@@ -31,15 +31,14 @@ func (f *Facts) clearTheWay(a *Answer) (then []Step) {
 	return steps[1:]
 }
 
-// holderCovers reports whether the run at work is one of a later tick, whose interval has the
-// one in question.
+// holderCovers reports whether a later tick is running and its interval includes this tick.
 func (f *Facts) holderCovers() bool {
 	s := f.State
 	return s.Held() && !f.holderDied() && s.Run != nil && s.Run.Tick.After(s.Tick) && !f.superseded() &&
 		!f.Tick.IsZero() && s.Run.Tick.After(f.Tick) && f.Tick.After(f.NextSince)
 }
 
-// freeTheLock says how a lock gets free that another run cannot wait for.
+// freeTheLock returns the steps to free a lock that a new run would not wait for.
 func (f *Facts) freeTheLock() []Step {
 	if !f.State.Held() {
 		return nil
@@ -56,7 +55,7 @@ func (f *Facts) freeTheLock() []Step {
 		return nil
 	default:
 		return []Step{
-			{"Another run is at work, and until it ends no other begins. Wait for it, or watch it:", f.typed("watch")},
+			{"Another run holds the lock. Wait for it, or watch it:", f.typed("watch")},
 			{"To stop it:", f.typed("stop")},
 		}
 	}

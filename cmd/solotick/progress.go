@@ -1,0 +1,98 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// progressFlags are the flags of the progress command.
+type progressFlags struct {
+	cursor, oldJob, tick, reason string
+	clearCursor, skip, yes       bool
+}
+
+func newProgress(t *target) *cobra.Command {
+	var f progressFlags
+	cmd := &cobra.Command{
+		Use:   "progress JOB --reason TEXT",
+		Short: "edit a job's cursor, skip a tick, or continue a renamed job",
+		Long: `Changes where a job continues. Use it if a bad item or an outdated cursor makes
+every run fail, or if you rename a job. "solotick status JOB" shows the cursor
+and the last completed tick.
+
+The edit takes the job's lock, so it fails while a run holds the lock. It works
+while the job is paused. The history records your name and the reason.`,
+		Example: `  solotick progress billing --set-cursor order-1043 --reason 'bad order'
+  solotick progress billing --skip --reason 'source data is lost'
+  solotick --table locks progress invoices --start-from billing --reason rename`,
+		Args: oneJob, ValidArgsFunction: t.jobNames,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case f.cursor == "" && f.oldJob == "" && !f.clearCursor && !f.skip:
+				return errors.New("missing edit: add --set-cursor CURSOR, --clear-cursor, --skip or --start-from JOB")
+			case strings.TrimSpace(f.reason) == "":
+				return errors.New("missing --reason: the history records it")
+			case len(f.reason) > events.MaxText:
+				return fmt.Errorf("invalid --reason of %d bytes: must be at most %d", len(f.reason), events.MaxText)
+			}
+			client, jobs, err := t.jobs(cmd, args)
+			if err != nil {
+				return err
+			}
+			return t.change(jobs, func(j manifest.Job) (operator.Changed, error) { return t.editProgress(cmd, client, j, f) })
+		},
+	}
+	flags := cmd.Flags()
+	flags.SortFlags = false
+	flags.StringVar(&f.cursor, "set-cursor", "", "resume the unfinished tick from this `cursor`")
+	flags.BoolVar(&f.clearCursor, "clear-cursor", false, "restart the unfinished tick; pages that were already written will repeat")
+	flags.BoolVar(&f.skip, "skip", false, "mark the unfinished tick as done and record a gap")
+	flags.StringVar(&f.oldJob, "start-from", "", "copy the last completed tick and the cursor from this `job`")
+	timeFlag(flags, &f.tick, "tick", "due `time` for --skip or --set-cursor (default: the unfinished tick)")
+	flags.StringVar(&f.reason, "reason", "", fmt.Sprintf("`text` for the history, up to %d bytes; required", events.MaxText))
+	flags.BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
+	cmd.MarkFlagsMutuallyExclusive("set-cursor", "clear-cursor", "skip", "start-from")
+	cmd.MarkFlagsMutuallyExclusive("tick", "clear-cursor", "start-from")
+	return cmd
+}
+
+func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j manifest.Job, f progressFlags) (operator.Changed, error) {
+	ctx, name := cmd.Context(), j.Spec.Name
+	tick, err := tickOf(ctx, client, j, f.tick)
+	if err != nil {
+		return operator.Changed{}, err
+	}
+	seen, err := client.Look(ctx, name)
+	if err != nil {
+		return operator.Changed{}, err
+	}
+	if seen.Held() {
+		remedy := fmt.Sprintf("wait for the run to end, or stop it with `%s`", t.typed("stop", name))
+		if show.HealthOf(seen, client.Now()).SeemsDead() {
+			remedy = fmt.Sprintf("the holder appears to have crashed, so first run `%s`", t.typed("release", name, "--reason", "crashed"))
+		}
+		return operator.Changed{}, fmt.Errorf("the lock of %s is held by %s: %s", name, show.In(operator.Zone(j)).Holder(seen), remedy)
+	}
+	if f.oldJob == "" { // A renamed job is expected to have no lock yet.
+		t.warn(client.NoLock(client.Similar(ctx, seen)))
+	}
+	edit := operator.Edit{Job: j, Seen: seen, By: t.who(), Reason: f.reason, Confirm: func(text string) error { return t.confirm(ctx, text, f.yes) }}
+	switch {
+	case f.clearCursor:
+		return client.ClearCursor(ctx, edit)
+	case f.skip:
+		return client.Skip(ctx, edit, tick)
+	case f.oldJob != "":
+		return client.StartFrom(ctx, edit, f.oldJob)
+	default:
+		return client.SetCursor(ctx, edit, tick, f.cursor)
+	}
+}

@@ -1,0 +1,26 @@
+package state
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/solotick/solotick/internal/toolkit/local"
+)
+
+// Running returns the address of the playground that has the directory open, or "" if none does.
+func Running(dir string) string {
+	lock, err := os.Open(filepath.Join(dir, "lock"))
+	if err != nil {
+		return ""
+	}
+	defer lock.Close()
+	if free, err := local.TryLock(lock); free || err != nil {
+		return ""
+	}
+	address, err := io.ReadAll(lock)
+	if err != nil {
+		return ""
+	}
+	return string(address)
+}

@@ -1,0 +1,140 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Edit is an operator's change to a job's cursor or last completed tick.
+type Edit struct {
+	Job        manifest.Job
+	Seen       control.State // the edit fails if the job has run since
+	By, Reason string
+	// Confirm receives the consequences before anything is written. An error cancels the edit.
+	Confirm func(consequences string) error
+}
+
+// SetCursor replaces the job's cursor. A zero tick selects the unfinished tick.
+func (c *Client) SetCursor(ctx context.Context, e Edit, tick time.Time, cursor string) (Changed, error) {
+	if limit := e.Job.Spec.WithDefaults().MaxCursor; c.stack != "" && len(cursor) > limit {
+		return Changed{}, fmt.Errorf("invalid cursor of %d bytes: the job's MaxCursor is %d", len(cursor), limit)
+	}
+	tick, err := e.tickOrUnfinished(cmp.Or(tick, e.Seen.CursorTick))
+	if err != nil {
+		return Changed{}, err
+	}
+	effect := fmt.Sprintf("%s will resume tick %s from cursor %s", e.Seen.Job, e.moment(tick), show.Quote(cursor))
+	if err := e.Confirm(effect + ". Moving a cursor forward skips items, and moving it back repeats them"); err != nil {
+		return Changed{}, err
+	}
+	if err := c.controls.SetCursor(ctx, e.Seen, tick, cursor); err != nil {
+		return Changed{}, c.explainUpdate(err)
+	}
+	return c.recordEdit(ctx, e, events.ControlSetCursor, tick, effect), nil
+}
+
+// ClearCursor removes the job's cursor.
+func (c *Client) ClearCursor(ctx context.Context, e Edit) (Changed, error) {
+	if e.Seen.Cursor == "" && len(e.Seen.Faults) == 0 {
+		return Changed{Job: e.Seen.Job, Control: events.ControlClearCursor, Text: e.Seen.Job + " has no cursor."}, nil
+	}
+	effect := e.Seen.Job + " will restart its interval without a cursor. Pages that were already written will repeat"
+	if err := e.Confirm(effect); err != nil {
+		return Changed{}, err
+	}
+	if err := c.controls.ClearCursor(ctx, e.Seen); err != nil {
+		return Changed{}, c.explainUpdate(err)
+	}
+	return c.recordEdit(ctx, e, events.ControlClearCursor, e.Seen.CursorTick, effect), nil
+}
+
+// Skip marks a tick as completed and records a gap. A zero tick selects the unfinished tick.
+func (c *Client) Skip(ctx context.Context, e Edit, tick time.Time) (Changed, error) {
+	tick, err := e.tickOrUnfinished(tick)
+	if err != nil {
+		return Changed{}, err
+	}
+	if err := e.Confirm(fmt.Sprintf("%s will skip all unfinished work up to tick %s. No later run will cover it", e.Seen.Job, e.moment(tick))); err != nil {
+		return Changed{}, err
+	}
+	gap, err := c.controls.Skip(ctx, e.Seen, tick)
+	if err != nil {
+		return Changed{}, c.explainUpdate(err)
+	}
+	effect := fmt.Sprintf("%s now has a gap from %s to %s. The next run starts after the gap", e.Seen.Job, e.moment(gap.From), e.moment(gap.To))
+	event := events.Gap{Header: events.Header{Job: e.Seen.Job, Tick: gap.To, At: c.Now()}, From: gap.From, To: gap.To}
+	return c.recordEdit(ctx, e, events.ControlSkip, gap.To, effect, event), nil
+}
+
+// StartFrom makes a renamed job continue where the old job stopped. The old job need not be in
+// the stack, but its lock must be in the same table.
+func (c *Client) StartFrom(ctx context.Context, e Edit, oldName string) (Changed, error) {
+	old, err := c.Look(ctx, oldName)
+	if err != nil {
+		return Changed{}, err
+	}
+	if old.Tick.IsZero() {
+		return Changed{}, fmt.Errorf("job %s has no completed tick in %s: check the name", show.Quote(oldName), c.table())
+	}
+	effect := fmt.Sprintf("%s will continue after %s, the last completed tick of %s", e.Seen.Job, e.moment(old.Tick), oldName)
+	if !old.Rests {
+		effect += fmt.Sprintf(". %s is not paused: if it runs again, both jobs do the same work", oldName)
+	}
+	if err := e.Confirm(effect); err != nil {
+		return Changed{}, err
+	}
+	if now, err := c.Look(ctx, oldName); err != nil || now.Token != old.Token {
+		return Changed{}, cmp.Or(err, fmt.Errorf("job %s has run in the meantime: pause it and retry", show.Quote(oldName)))
+	}
+	if err := c.controls.StartFrom(ctx, e.Seen, old); err != nil {
+		return Changed{}, c.explainUpdate(err)
+	}
+	return c.recordEdit(ctx, e, events.ControlStartFrom, old.Tick, effect), nil
+}
+
+func (e Edit) moment(t time.Time) string { return show.Moment(t, Zone(e.Job)) }
+
+func (e Edit) tickOrUnfinished(tick time.Time) (time.Time, error) {
+	if tick = cmp.Or(tick, e.Seen.Unfinished()); tick.IsZero() {
+		return tick, fmt.Errorf("%s has no unfinished tick: select one with --tick", e.Seen.Job)
+	}
+	return tick, nil
+}
+
+// recordEdit adds an applied edit to the history and describes it.
+func (c *Client) recordEdit(ctx context.Context, e Edit, action events.Control, tick time.Time, effect string, more ...events.Detail) Changed {
+	done := Changed{Job: e.Seen.Job, Control: action, Changed: true, Text: effect + "."}
+	if e.Seen.Cursor != "" { // The operator needs the old value to undo the edit.
+		done.Text += " The cursor was " + show.Quote(e.Seen.Cursor) + "."
+	}
+	change := events.ControlChanged{Header: events.Header{Job: e.Seen.Job, Tick: tick, At: c.Now()}, Control: action, By: e.By, Why: e.Reason}
+	if err := c.addToHistory(context.WithoutCancel(ctx), append(more, change)); err != nil {
+		done.Warning = "the edit was applied, but is missing from the history: " + err.Error()
+	}
+	return done
+}
+
+// addToHistory publishes events. Without a bus it writes them to the history directly, because
+// the lock item does not store the reason for an edit.
+func (c *Client) addToHistory(ctx context.Context, details []events.Detail) error {
+	if c.bus != nil {
+		return c.record(ctx, details...)
+	}
+	if c.history == nil {
+		return fmt.Errorf("%s has no sort key", c.table())
+	}
+	for _, d := range details {
+		if _, err := c.history.Put(ctx, events.Envelope{ID: rand.Text(), Detail: d}); err != nil {
+			return c.aws.explain(err, "dynamodb:PutItem", c.table())
+		}
+	}
+	return nil
+}
