@@ -118,14 +118,21 @@ func (w *world) readByAll(what string, item lockkit.Item) {
 			w.Errorf("%s: %v", what, err)
 		}
 	})
-	res, err := w.invoke(p, spec, at(died.Add(time.Minute)), func(ctx context.Context, run *singleton.Run) error {
+	runs := 1
+	res, err := w.invoke(p, spec, at(died.Add(time.Minute)), func(ctx context.Context, run *singleton.Run) (err error) {
+		defer func() {
+			if err == nil && !run.Tick.After(died) { // the cursor's tick has a separate line
+				runs++
+			}
+		}()
 		return run.Checkpoint(ctx, "on")
 	}, log.option(), singleton.WithPublisher(published))
 	if err != nil {
 		safe("the run's error", err.Error())
 	}
 	var line struct{ Msg, Outcome string }
-	if text := log.String(); strings.Count(text, "\n") != 1 || json.Unmarshal([]byte(text), &line) != nil || line.Msg != "run ended" || line.Outcome != string(res.Outcome) || len(text) > 10_000 {
+	text := log.String()
+	if all := strings.Split(text, "\n"); len(all) != runs+1 || !json.Valid([]byte(all[0])) || json.Unmarshal([]byte(all[runs-1]), &line) != nil || line.Msg != "run ended" || line.Outcome != string(res.Outcome) || len(text) > 10_000 {
 		w.Errorf("%s: log of %d bytes for %q: %.400q", what, len(text), res.Outcome, text)
 	}
 }
@@ -220,20 +227,28 @@ func TestADeadRunOfAnEarlierVersionIsTakenOver(t *testing.T) {
 					t.Fatalf("%+v, %v", seen, err)
 				}
 				var ran []*singleton.Run
+				var log lines
 				res, err := w.invoke(w.process("new"), with(job.Queue), at(died), func(ctx context.Context, run *singleton.Run) error {
 					ran = append(ran, run)
 					return run.Checkpoint(ctx, "page 3")
-				})
+				}, log.option())
 				w.want(res, err, singleton.Completed)
 				// A stop that was for the dead run is ignored by others, and a tick that waited
-				// for it is run in its place.
-				if len(ran) != 1 || !ran[0].Tick.Equal(was.newest) || !ran[0].Since.Equal(midnight) || ran[0].Cursor != was.cursor {
-					t.Errorf("%d runs, expected one of %+v; the result is %+v", len(ran), was, res)
+				// for it runs after the cursor's interval.
+				if !ran[0].Tick.Equal(died) || !ran[0].Since.Equal(midnight) || ran[0].Cursor != was.cursor {
+					t.Errorf("the first run is %+v, expected %+v", ran[0], was)
 				}
-				if f := res.Takeover; f == nil || f.Token != 946684801002 || !f.Tick.Equal(died) || !f.Started.Equal(died.Add(time.Second)) || f.RequestID != was.request || f.Holder != "2000/01/01/report[$LATEST]4f1c" || f.UnknownClient {
+				if was.newest.After(died) && (len(ran) != 2 || !ran[1].Since.Equal(died) || !ran[1].Tick.Equal(was.newest) || ran[1].Cursor != "") {
+					t.Errorf("%d runs, the last is %+v", len(ran), ran[len(ran)-1])
+				}
+				var first singleton.Result
+				if err := json.NewDecoder(&log).Decode(&first); err != nil {
+					t.Fatal(err)
+				}
+				if f := first.Takeover; f == nil || f.Token != 946684801002 || !f.Tick.Equal(died) || !f.Started.Equal(died.Add(time.Second)) || f.RequestID != was.request || f.Holder != "2000/01/01/report[$LATEST]4f1c" || f.UnknownClient {
 					t.Errorf("taken over from %+v", f)
 				}
-				if it := w.item(); res.Token != 946684801003 || !w.doneTick().Equal(was.newest) || w.held() || !reflect.DeepEqual(it["step"], n(was.step+1)) {
+				if it := w.item(); res.Token != 946684801003 || !w.doneTick().Equal(was.newest) || w.held() || !reflect.DeepEqual(it["step"], n(was.step+int64(len(ran)))) {
 					t.Errorf("%+v, item %v", res, it)
 				}
 			})

@@ -55,6 +55,7 @@ type simRun struct {
 	tick     time.Time          // which its record names now
 	named    map[time.Time]bool // and has named: under the policy Queue a run may have several
 	how      string             // the outcome that its release wrote
+	backlog  bool               // its release recorded an older tick, which it completed
 }
 
 // checker remembers what happened to the lock, and checks each write against the invariants.
@@ -208,7 +209,7 @@ func (l *checker) checkHandover(w lockWrite) {
 func (l *checker) checkRelease(w lockWrite, t *simRun) {
 	b, a := w.before, w.after
 	if a.prevOwner == b.owner {
-		t.how = a.prevOutcome
+		t.how, t.backlog = a.prevOutcome, t.raised[a.prevTick] && a.prevTick.Before(t.tick)
 		return
 	}
 	if t.begun || a.prevOwner != b.prevOwner || a.prevOutcome != b.prevOutcome {
@@ -313,7 +314,7 @@ type lockState struct {
 	stop                   int64     // the token that a stop is addressed to
 	stopTick               time.Time // of the newer run that asks for it; zero: an operator does
 	runOwner               string
-	runTick                time.Time
+	runTick, prevTick      time.Time
 	prevOwner, prevOutcome string
 }
 
@@ -340,7 +341,7 @@ func readState(item lockkit.Item) lockState {
 	l.cursor = textIn(in(lockkit.AttrCursor, "data"))
 	l.paused, l.until = item[lockkit.AttrPaused] != nil, at(in(lockkit.AttrPaused, "until"))
 	l.stop, l.stopTick = numberIn(in(lockkit.AttrStop, "token")), at(in(lockkit.AttrStop, "tick"))
-	l.runTick = at(in(lockkit.AttrRun, "t"))
+	l.runTick, l.prevTick = at(in(lockkit.AttrRun, "t")), at(in(lockkit.AttrPrev, "t"))
 	l.runOwner, l.prevOwner, l.prevOutcome = textIn(in(lockkit.AttrRun, "owner")), textIn(in(lockkit.AttrPrev, "owner")), textIn(in(lockkit.AttrPrev, "o"))
 	return l
 }

@@ -86,6 +86,9 @@ func (l *checker) checkReport(s report) {
 
 // checkCompleted checks a run that says it has completed its tick.
 func (l *checker) checkCompleted(s report, untrue func(string)) {
+	if s.ranTick().Before(s.res.Tick) {
+		untrue("it completed only an older tick")
+	}
 	if s.ranTick().IsZero() || s.res.Forced {
 		return
 	}
@@ -213,7 +216,7 @@ func (l *checker) checkRecords(reports map[int64]tokenReport) {
 		// So may a release, and where the run completes no tick, nothing on the item
 		// tells once a successor has come and gone: then the lease is lost.
 		lost := reports.outcome == singleton.Lost && reports.disturbed
-		if t.how != "" && t.how != string(reports.outcome) && !reports.committed && !lost {
+		if t.how != "" && t.how != string(reports.outcome) && !reports.committed && !lost && !t.backlog {
 			l.broken(recordTrue, "token %d told %s and recorded %s", token, reports.outcome, t.how)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 
 // TestEveryRowIsHandledOnce checks the user's data. Rows keep arriving while a job pages
 // through them, runs fail in every way, and an operator intervenes. In the end each row must
-// have been handled exactly once, apart from forced reruns, or be in a recorded gap.
+// have been handled exactly once, or be in a recorded gap, apart from reruns and cursor edits.
 //
 // To cover a new feature, draw its setting in drawRowsPlan or add an entry to rowsActions.
 // For a long run: go test ./lockkit/singleton -run TestEveryRow -rapid.checks=5000.
@@ -29,7 +29,7 @@ func TestEveryRowIsHandledOnce(t *testing.T) {
 	trial.Few(t, 50)
 	rapid.Check(t, func(rt *rapid.T) {
 		plan := drawRowsPlan(rapid.Uint64().Draw(rt, "seed"))
-		w := &rowsWorld{plan: plan}
+		w := &rowsWorld{plan: plan, edits: rowsEdits{repeats: map[dataRow]int64{}}}
 		singletontest.Test(t, w.simulate)
 		if len(w.found) > 0 {
 			rt.Logf("%+v, key order %t, commit %t\n%s\n%s", plan.spec, plan.keyOrder, plan.commits, strings.Join(w.trace, "\n"), w.found[0].text)
@@ -108,7 +108,7 @@ func drawRowsPlan(seed uint64) rowsPlan {
 		if rng.IntN(6) > 0 {
 			add(tick, 0, (*rowsWorld).deliverOnTime)
 		}
-		for range rng.IntN(3) {
+		for range rng.IntN(4) {
 			add(tick, time.Duration(rng.IntN(60))*time.Second, pick(rng, rowsActions()...))
 		}
 	}
@@ -121,6 +121,7 @@ func rowsActions() []func(*rowsWorld, rowsStep) {
 		(*rowsWorld).deliverOnTime, (*rowsWorld).deliverLate, (*rowsWorld).deliverEarly,
 		(*rowsWorld).force, (*rowsWorld).runWithoutTick,
 		(*rowsWorld).stop, (*rowsWorld).pause, (*rowsWorld).breakNetwork,
+		(*rowsWorld).skipTick, (*rowsWorld).skipRow, (*rowsWorld).clearCursor,
 	}
 }
 

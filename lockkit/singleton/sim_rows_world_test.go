@@ -29,6 +29,7 @@ type rowsWorld struct {
 	started bool
 	floor   time.Time // the job owes every row after it: the Since of its first attempt
 	gaps    []span    // all gaps that the lock item has shown
+	edits   rowsEdits
 	trace   []string
 	found   []violation
 }
@@ -57,9 +58,9 @@ func (w *rowsWorld) simulate(world *singletontest.World) {
 func (w *rowsWorld) checkRows() {
 	for _, r := range w.plan.rows {
 		switch times := numberIn(w.DB.Item(effects, lockkit.Item{"pk": s(r.key)})["handled"]); {
-		case times > 1:
+		case times > 1+w.edits.repeats[r]:
 			w.broken(rowOnce, "row %s, due at %s, was handled %d times", r.key, hour(r.due), times)
-		case times == 0 && r.due.After(w.floor) && !slices.ContainsFunc(w.gaps, r.in):
+		case times == 0 && r.due.After(w.floor) && !slices.ContainsFunc(w.gaps, r.in) && !slices.Contains(w.edits.skippedRows, r):
 			w.broken(rowHandled, "row %s, due at %s, was never handled; gaps: %v", r.key, hour(r.due), w.gaps)
 		}
 	}
@@ -75,6 +76,9 @@ func (w *rowsWorld) collectGap() {
 		return
 	}
 	w.gaps = append(w.gaps, gap)
+	if slices.ContainsFunc(w.edits.skippedTicks, gap.to.Equal) {
+		return
+	}
 	if catchUp == 0 || w.Completed(w.plan.spec.Name).Sub(gap.to) < catchUp {
 		w.found = append(w.found, violation{gapJustified, fmt.Sprintf("gap %v with CatchUp %s", gap, catchUp)})
 	}

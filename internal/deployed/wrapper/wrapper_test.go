@@ -39,6 +39,8 @@ func TestMain(m *testing.M) {
 	case os.Args[1] == "runtime":
 		go cleanUp()
 		lambda.Start(handle)
+	case os.Args[1] == "paging runtime":
+		lambda.Start(pagingHandler())
 	case os.Args[1] == "broken runtime":
 		os.Exit(reportInit())
 	case os.Args[1] == "sleeps":
