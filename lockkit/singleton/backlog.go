@@ -12,16 +12,21 @@ import (
 
 // A backlog is a started interval that ends before the delivered tick. The invocation
 // finishes it first and then hands the lease over to the delivered tick (handover.go).
+// Under the policy Queue, a newer queued tick takes the delivered tick's place.
 //
 // If the backlog does not complete, its outcome is the delivery's outcome, with RunsTick
 // set. If it completes, it is reported under its own tick, so that no log line or event
 // calls the delivered tick completed before that tick has run.
 
 // reportBacklog reports a completed backlog and resets the result for the delivered tick.
-// For any other interval or outcome it does nothing and returns false.
-func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, err error) bool {
+// For any other interval or outcome it does nothing and returns false. next reports whether
+// the lease was handed over.
+func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, next bool, err error) bool {
 	if !inv.ext.interval.backlog || outcome != Completed {
 		return false
+	}
+	if !next && !inv.res.Tick.After(inv.ext.interval.tick) {
+		return false // the delivered tick is covered, and only a queued tick remains
 	}
 	r, requests := inv.res, inv.requests.Load()
 	inv.res = Result{
@@ -29,7 +34,7 @@ func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, err e
 		Token: r.Token, WaitedMS: r.WaitedMS, Takeover: r.Takeover, RequestID: r.RequestID,
 	}
 	older := Result{
-		Job: r.Job, Tick: r.RunsTick, Since: r.Since, Gap: r.Gap, First: r.First, Source: r.Source, Outcome: Completed,
+		Job: r.Job, Tick: inv.ext.interval.tick, Since: r.Since, Gap: r.Gap, First: r.First, Source: r.Source, Outcome: Completed,
 		Marked: r.Marked, Committed: r.Committed, Token: r.Token, WorkedMS: r.WorkedMS, Counts: r.Counts,
 		Requests: int(requests - inv.requestsBefore), RequestID: r.RequestID, Warning: wire.Truncate(r.Warning, maxError),
 	}

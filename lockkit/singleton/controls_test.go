@@ -284,7 +284,7 @@ func TestStopBetweenCheckpointsKeepsTheCursor(t *testing.T) {
 			return run.Checkpoint(ctx, "page 3")
 		})
 		w.want(res, err, singleton.Stopped)
-		res, err = w.invoke(w.process("a"), spec, w.scheduled(time.Second), func(_ context.Context, run *singleton.Run) error {
+		res, err = w.invoke(w.process("a"), spec, w.scheduled(0), func(_ context.Context, run *singleton.Run) error {
 			if run.Cursor != "page 2" {
 				t.Errorf("cursor %q", run.Cursor)
 			}

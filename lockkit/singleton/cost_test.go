@@ -27,9 +27,15 @@ import (
 // documented bound covers: a crashed run before a failed one, the records at
 // their bound, and every control of an operator at once.
 func TestItemStaysUnderOneKilobyte(t *testing.T) {
+	checkItemSize(t, 32, 0)
+	checkItemSize(t, 23, time.Hour) // the acquire also stores the start of the first interval
+}
+
+func checkItemSize(t *testing.T, nameLength int, catchUp time.Duration) {
+	t.Helper()
 	inWorld(t, func(w *world) {
 		j := spec
-		j.Name = strings.Repeat("n", 32)
+		j.Name, j.CatchUp = strings.Repeat("n", nameLength), catchUp
 		// The log stream of a function that has a log group of its own, and the longest name.
 		label := "2026/12/01/" + strings.Repeat("f", 64) + "[$LATEST]58419525dade4d17a495dceeeed44708"
 		ctx := lambdacontext.NewContext(w.Context(), &lambdacontext.LambdaContext{AwsRequestID: "6f0ad0e7-7c44-4bfa-9e5f-2b8f5b3f6a01"})

@@ -290,7 +290,8 @@
 // the policy Queue; run, the record of the run that holds the lock; prev, that of
 // the one before, with its outcome and error. Operators add paused and stop. Both
 // records together stay under 395 bytes, so that without a cursor a write costs
-// one unit for job names of up to 32 bytes. An acquire removes the table's
+// one unit for job names of up to 32 bytes (23 with CatchUp or ExpectedInterval).
+// An acquire removes the table's
 // time-to-live attribute from the item of a job, because its expiry would forget
 // which ticks are done.
 package singleton

@@ -192,7 +192,7 @@ func (inv *invocation) runTick(ctx context.Context, lease *lockkit.Lease) (_ Res
 	defer stop()
 	w := inv.runWork(ctx, working, lease)
 	outcome, next, err := inv.release(ctx, w)
-	if inv.reportBacklog(ctx, outcome, err) {
+	if inv.reportBacklog(ctx, outcome, next, err) {
 		if next {
 			return inv.res, true, nil
 		}

@@ -206,7 +206,9 @@ func (e *runExtension) beginNextTick() events.Tick {
 	e.found, e.started, e.began = h.item, h.started, h.started
 	e.handover, e.ending, e.expired = nil, ending{}, time.Time{}
 	e.transactions = e.transactions.next() // a stop is for the next tick now
-	if !e.interval.backlog {
+	if e.interval.backlog {
+		e.tick.Time = h.next
+	} else {
 		e.tick = events.Tick{Time: h.next, Source: e.tick.Source}
 	}
 	return e.tick

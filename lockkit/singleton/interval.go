@@ -34,7 +34,8 @@ type interval struct {
 	cursor      wire.Cursor
 	rerun       bool      // a forced run of a completed tick
 	ownsCursor  bool      // the run may change the item's cursor
-	backlog     bool      // a started interval that ends before the delivered tick, which runs next
+	backlog     bool      // a started interval that ends before the delivered or queued tick
+	next        time.Time // the tick that follows the backlog
 	discards    time.Time // the tick of a forced rerun whose cursor this run replaces
 }
 
@@ -78,7 +79,9 @@ func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, by *server
 		return interval{}, err
 	}
 	c.resume(found)
-	c.backlog = c.tick.Before(tick.Time)
+	if c.tick.Before(newest) {
+		c.backlog, c.next = true, newest
+	}
 	return c, nil
 }
 

@@ -227,11 +227,10 @@ func TestADeadRunOfAnEarlierVersionIsTakenOver(t *testing.T) {
 					t.Fatalf("%+v, %v", seen, err)
 				}
 				var ran []*singleton.Run
-				var log lines
 				res, err := w.invoke(w.process("new"), with(job.Queue), at(died), func(ctx context.Context, run *singleton.Run) error {
 					ran = append(ran, run)
 					return run.Checkpoint(ctx, "page 3")
-				}, log.option())
+				})
 				w.want(res, err, singleton.Completed)
 				// A stop that was for the dead run is ignored by others, and a tick that waited
 				// for it runs after the cursor's interval.
@@ -241,11 +240,7 @@ func TestADeadRunOfAnEarlierVersionIsTakenOver(t *testing.T) {
 				if was.newest.After(died) && (len(ran) != 2 || !ran[1].Since.Equal(died) || !ran[1].Tick.Equal(was.newest) || ran[1].Cursor != "") {
 					t.Errorf("%d runs, the last is %+v", len(ran), ran[len(ran)-1])
 				}
-				var first singleton.Result
-				if err := json.NewDecoder(&log).Decode(&first); err != nil {
-					t.Fatal(err)
-				}
-				if f := first.Takeover; f == nil || f.Token != 946684801002 || !f.Tick.Equal(died) || !f.Started.Equal(died.Add(time.Second)) || f.RequestID != was.request || f.Holder != "2000/01/01/report[$LATEST]4f1c" || f.UnknownClient {
+				if f := res.Takeover; f == nil || f.Token != 946684801002 || !f.Tick.Equal(died) || !f.Started.Equal(died.Add(time.Second)) || f.RequestID != was.request || f.Holder != "2000/01/01/report[$LATEST]4f1c" || f.UnknownClient {
 					t.Errorf("taken over from %+v", f)
 				}
 				if it := w.item(); res.Token != 946684801003 || !w.doneTick().Equal(was.newest) || w.held() || !reflect.DeepEqual(it["step"], n(was.step+int64(len(ran)))) {

@@ -54,7 +54,7 @@ func (inv *invocation) runWork(ctx, working context.Context, lease *lockkit.Leas
 		began := time.Now()
 		due := covers.tick
 		if covers.backlog {
-			due = inv.tick.Time
+			due, inv.tick.Time = covers.next, covers.next
 		}
 		if !inv.serverTime.waitUntilDue(working, due) {
 			r.err = inv.notDue(due)
@@ -137,7 +137,7 @@ func (inv *invocation) abandonWork(ctx context.Context, run *Run) {
 		outcome = Completed
 		inv.res.setCommitted(run)
 	}
-	if inv.reportBacklog(ctx, outcome, cause) {
+	if inv.reportBacklog(ctx, outcome, false, cause) {
 		outcome = OutOfTime
 	}
 	_, err := inv.finish(ctx, outcome, cause, "")

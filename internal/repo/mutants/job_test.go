@@ -12,7 +12,7 @@ func jobMutants() []mutant {
 // rowMutants lose the user's data. TestEveryRowIsHandledOnce must find them.
 func rowMutants() []mutant {
 	return []mutant{
-		one("a later tick inherits the cursor", "singleton/interval.go", "	c.backlog = c.tick.Before(tick.Time)\n", "	if newest.After(c.tick) {\n		c.tick = newest\n	}\n"),
+		one("a later tick inherits the cursor", "singleton/interval.go", "c.backlog, c.next = true, newest", "c.tick = newest"),
 		one("failures move the start of the first interval", "singleton/interval.go", "!stored.IsZero() && stored.Before(c.since)", "false"),
 		one("a resumed interval forgets its gap", "singleton/interval.go", "!cursor.GapFrom.IsZero()", "false"),
 	}

@@ -108,7 +108,8 @@ const (
 // as well. A Spec is a value: copy it freely, change a copy for a test.
 type Spec struct {
 	// Name names the job and its lock: 1 to MaxName bytes of UTF-8 without
-	// control characters. Up to 32 bytes the lock's item stays under 1 KB, which
+	// control characters. Up to 32 bytes (23 with CatchUp or ExpectedInterval)
+	// the lock's item stays under 1 KB, which
 	// is one write unit. Renaming a job forgets which ticks it has completed.
 	Name string
 
