@@ -3,6 +3,7 @@ package job
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -137,7 +138,7 @@ func (s Spec) checkSchedule(fault faultFunc) {
 			return
 		}
 		for _, f := range fields {
-			if !consistsOf(f, letters+"0123456789*?,/#-") {
+			if !isCronField(f) {
 				wrong("the field " + quoted(f) + " has a character that EventBridge does not know")
 				return
 			}
@@ -173,9 +174,6 @@ func fieldCount(n int) string {
 	}
 }
 
-// The checks below are no regular expressions: each cold start of a function
-// would wait for them to be compiled.
-
 // inside is what a schedule of a kind has between its parentheses.
 func inside(kind, schedule string) (string, bool) {
 	inner, begins := strings.CutPrefix(schedule, kind+"(")
@@ -183,12 +181,9 @@ func inside(kind, schedule string) (string, bool) {
 	return inner, begins && ends && !strings.ContainsAny(inner, "()")
 }
 
-func isRate(schedule string) bool {
-	inner, is := inside("rate", schedule)
-	number, unit, _ := strings.Cut(inner, " ")
-	return is && consistsOf(number, "0123456789") && number[0] != '0' &&
-		slices.Contains([]string{"minute", "hour", "day"}, strings.TrimSuffix(strings.ToLower(unit), "s"))
-}
+var isCronField = regexp.MustCompile(`^[A-Za-z\d*?,/#-]+$`).MatchString
+
+var isRate = regexp.MustCompile(`^rate\([1-9]\d* (?i:minute|hour|day)[sS]?\)$`).MatchString
 
 // isTime reports whether s is a date and a time, of whose seconds alone may be left out.
 func isTime(s string) bool {
@@ -201,20 +196,8 @@ func isTime(s string) bool {
 	return false
 }
 
-// isZone reports whether s has the form of an IANA name.
-func isZone(s string) bool {
-	for part := range strings.SplitSeq(s, "/") {
-		if !consistsOf(part, letters+"0123456789_+-") {
-			return false
-		}
-	}
-	return strings.IndexByte(letters, s[0]) >= 0
-}
-
-const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-
-// consistsOf reports whether s has at least one character, and only those.
-func consistsOf(s, characters string) bool { return s != "" && strings.Trim(s, characters) == "" }
+// isZone reports whether a string has the form of an IANA time zone name.
+var isZone = regexp.MustCompile(`^[A-Za-z][\w+-]*(/[\w+-]+)*$`).MatchString
 
 // quoted shows a text of the spec in an error, whatever is in it.
 func quoted(s string) string {
