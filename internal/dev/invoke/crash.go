@@ -28,7 +28,6 @@ var (
 // lets the next run take over. The tables must then match the result of a run without a crash.
 func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 	o.Log = playground.Shared(o.Log)
-	o.OnLambdaEvent = (&logPrinter{out: o.Log}).observe
 	input, err := o.input()
 	if err != nil {
 		return false, err

@@ -31,7 +31,6 @@ func Local(ctx context.Context, o Options) (ok bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	o.OnLambdaEvent = (&logPrinter{out: o.Log, omitResponse: true}).observe
 	return o.withPlayground(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
 		result, err := p.Invoke(ctx, o.Functions[0].Spec.Name, input)
 		if err != nil {
@@ -59,7 +58,6 @@ func (o Options) input() ([]byte, error) {
 // tick that does not complete.
 func Dates(ctx context.Context, o Options, d playground.Dates) (ok bool, err error) {
 	o.Log = playground.Shared(o.Log)
-	o.OnLambdaEvent = (&logPrinter{out: o.Log, omitResponse: true}).observe
 	return o.withPlayground(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
 		var printErr error
 		var current, total, invocations int
@@ -103,6 +101,7 @@ func (o Options) withPlayground(ctx context.Context, do func(context.Context, *p
 	if o.DotEnvNote != "" {
 		fmt.Fprintln(o.Log, o.DotEnvNote)
 	}
+	o.OnLambdaEvent = (&logPrinter{out: o.Log}).observe
 	o.Listen = "127.0.0.1:0"
 	p, over, err := playground.Open(ctx, o.Options)
 	if err != nil {

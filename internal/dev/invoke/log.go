@@ -16,13 +16,11 @@ import (
 // can arrive before or after the response.
 const panicNotice = "resulted in a panic"
 
-// logPrinter prints a function's log.
+// logPrinter prints a function's log. It drops the last lines of an invocation if they only
+// repeat the response: solotick logs each result, and the Lambda runtime logs each error again.
 type logPrinter struct {
-	out io.Writer
-	// omitResponse drops the last lines of an invocation if they only repeat its response.
-	// solotick logs each result, and the Lambda runtime logs each error again.
-	omitResponse bool
-	pending      []string // lines that may turn out to repeat the response
+	out     io.Writer
+	pending []string // lines that may turn out to repeat the response
 }
 
 func (p *logPrinter) observe(e lambda.Event) {
@@ -34,7 +32,7 @@ func (p *logPrinter) observe(e lambda.Event) {
 			p.flush(nil)
 		}
 		p.pending = append(p.pending, e.Line)
-		if !p.omitResponse || line.Result == nil && !mayBeError {
+		if line.Result == nil && !mayBeError {
 			p.flush(nil)
 		}
 	case lambda.EventEnded:

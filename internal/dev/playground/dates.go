@@ -192,8 +192,10 @@ func (p *Playground) playTick(ctx, stoppable context.Context, job string, before
 			return err
 		case run.Outcome == string(singleton.Completed):
 			return nil
-		case run.Outcome != string(singleton.OutOfTime) || retries == p.job(job).Spec.Retries:
+		case run.Outcome != string(singleton.OutOfTime):
 			return fmt.Errorf("%w (%s): %s", ErrIncomplete, run.Look.Text, run.Why)
+		case retries == p.job(job).Spec.Retries:
+			return fmt.Errorf("its run did not complete (%s) and has no retries left: Retries is %d", run.Look.Text, retries)
 		}
 	}
 }

@@ -97,6 +97,10 @@ func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []
 		}
 	}
 	if err != nil {
+		// go list fails in a new CDK app until its first synth has run go mod tidy.
+		if here, _ := os.Getwd(); JobsOf(moduleRoot(here)) != "" {
+			err = l.noJob()
+		}
 		return nil, nil, err
 	}
 	for _, p := range all {
