@@ -17,8 +17,8 @@ import (
 	"time"
 )
 
-// checkout copies the working tree, without what is built and installed, into a
-// folder of its own; the CDK's command line is shared.
+// checkout copies the working tree to a temporary directory, without build output. The CDK CLI
+// is shared.
 func checkout(t *testing.T) string {
 	t.Helper()
 	const root = ".."
@@ -51,7 +51,7 @@ func checkout(t *testing.T) string {
 		if err != nil {
 			return err
 		}
-		return os.Chtimes(filepath.Join(folder, name), time.Time{}, info.ModTime()) // make goes by it
+		return os.Chtimes(filepath.Join(folder, name), time.Time{}, info.ModTime()) // make compares modification times
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -66,7 +66,7 @@ func checkout(t *testing.T) string {
 	return folder
 }
 
-// build runs a target of make as people do, without any credentials.
+// build runs a make target without credentials.
 func build(t *testing.T, folder, target string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "make", target)
@@ -78,7 +78,7 @@ func build(t *testing.T, folder, target string) {
 	}
 }
 
-// digest is a sum for each file in a folder, without the times that the CDK notes.
+// digest returns a checksum for each file in a directory, ignoring CDK timestamps.
 func digest(t *testing.T, folder string) map[string]string {
 	t.Helper()
 	sums := map[string]string{}
@@ -111,9 +111,9 @@ func differences(a, b map[string]string) (names []string) {
 	return names
 }
 
-// The same source must deploy nothing, wherever it lies, and a change of the library
-// must deploy every function.
-func TestTheAssemblyDependsOnTheSourceOnly(t *testing.T) {
+// The assembly does not depend on the source location. A library change updates every
+// function.
+func TestAssemblyDependsOnlyOnSource(t *testing.T) {
 	here, there := checkout(t), checkout(t)
 	for _, folder := range []string{here, there} {
 		build(t, folder, "synth")
@@ -122,7 +122,7 @@ func TestTheAssemblyDependsOnTheSourceOnly(t *testing.T) {
 	if d := differences(digest(t, assembly), digest(t, filepath.Join(there, "cdk.out"))); len(d) > 0 {
 		t.Errorf("the synthesis in another folder differs in %v", d)
 	}
-	t.Run("functions", func(t *testing.T) { lookInto(t, assembly) })
+	t.Run("functions", func(t *testing.T) { checkAssets(t, assembly) })
 
 	// One byte of a message of lockkit.
 	before, changed := digest(t, functions), filepath.Join(there, "lockkit", "table.go")
@@ -176,9 +176,8 @@ func functionsOf(t *testing.T, assembly string) map[string]function {
 	return all
 }
 
-// lookInto checks what Lambda will find in each function's zip, whose content and
-// modes are those of the asset's folder.
-func lookInto(t *testing.T, assembly string) {
+// checkAssets verifies the contents and file modes of each function's asset.
+func checkAssets(t *testing.T, assembly string) {
 	t.Helper()
 	for id, f := range functionsOf(t, assembly) {
 		folder := filepath.Join(assembly, f.asset)

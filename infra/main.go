@@ -1,6 +1,5 @@
-// Command infra is the CDK app of this repository. Run it by the CDK's command
-// line (npx cdk deploy), which reads cdk.json, or by itself, which synthesises
-// into cdk.out.
+// Command infra is the sample CDK app. Run it with the CDK CLI (npx cdk deploy), or run it
+// directly to synthesize into cdk.out.
 package main
 
 import (
@@ -22,15 +21,15 @@ func main() {
 		fmt.Fprintln(os.Stderr, "infra:", err)
 		code = 1
 	}
-	jsii.Close() // or the exit leaves the node process behind
+	jsii.Close() // os.Exit would leave the Node.js process running
 	os.Exit(code)
 }
 
 func synth() (err error) {
-	defer func() { // the CDK panics with what its validators have found
+	defer func() { // the CDK reports validation errors by panicking
 		switch fault := recover().(type) {
 		case nil:
-		case runtime.Error: // a mistake in this program
+		case runtime.Error: // a bug
 			err = fmt.Errorf("%w\n%s", fault, debug.Stack())
 		case error:
 			err = fault
@@ -39,7 +38,7 @@ func synth() (err error) {
 		}
 	}()
 	props := &awscdk.AppProps{}
-	if os.Getenv("CDK_OUTDIR") == "" { // not under the CDK's command line, which passes cdk.json's context
+	if os.Getenv("CDK_OUTDIR") == "" { // run directly, so the CDK CLI has not passed the context
 		context, err := context("cdk.json")
 		if err != nil {
 			return err
@@ -75,7 +74,7 @@ func synth() (err error) {
 func context(file string) (map[string]any, error) {
 	raw, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("%w: run it in the folder that has cdk.json", err)
+		return nil, fmt.Errorf("%w: run from the directory that contains cdk.json", err)
 	}
 	var c struct {
 		Context map[string]any `json:"context"`

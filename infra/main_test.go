@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-func TestASynthesisThatFailsSaysWhyAndLeavesNoProcess(t *testing.T) {
+func TestFailedSynthReportsErrorAndStopsNode(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "infra")
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -28,7 +28,7 @@ func TestASynthesisThatFailsSaysWhyAndLeavesNoProcess(t *testing.T) {
 	cmd.Dir = folder
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, err := cmd.CombinedOutput()
-	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), "has no file bootstrap, which Lambda starts: build it first") || strings.Contains(string(out), "goroutine") {
+	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), "has no file bootstrap") || strings.Contains(string(out), "goroutine") {
 		t.Errorf("%v\n%s", err, out)
 	}
 	for range 50 { // the kernel may still have the node process in its table

@@ -8,10 +8,9 @@ import (
 	"testing"
 )
 
-var described = regexp.MustCompile(`^[A-Z].*\. Type: solotick --stack solotick-test (why [a-z-]+|status)\. Runbook: docs/operations\.md, "(.*)"\.$`)
+var described = regexp.MustCompile(`^[A-Z].*\. Run: solotick --stack solotick-test (why [a-z-]+|status)\. Runbook: https://github\.com/solotick/solotick/blob/main/docs/operations\.md#alarm-([a-z-]+)$`)
 
-// Whoever is woken by an alarm finds what to type, and where to read on.
-func TestEveryAlarmLeadsToTheRunbook(t *testing.T) {
+func TestAlarmsLinkToRunbook(t *testing.T) {
 	runbook, err := os.ReadFile("../../docs/operations.md")
 	if err != nil {
 		t.Fatal(err)
@@ -27,11 +26,12 @@ func TestEveryAlarmLeadsToTheRunbook(t *testing.T) {
 			t.Errorf("%s says %q", id, description)
 			continue
 		}
+		found[2] = "Alarm: " + strings.ReplaceAll(found[2], "-", " ")
 		if !strings.Contains(string(runbook), "\n### "+found[2]+"\n") {
 			t.Errorf("%s: the runbook has no heading %q", id, found[2])
 		}
 		if r.Properties["AlarmActions"] == nil || r.Properties["OKActions"] == nil {
-			t.Errorf("%s tells nobody", id)
+			t.Errorf("%s has no actions", id)
 		}
 		headings = append(headings, found[2])
 	}
@@ -46,8 +46,7 @@ func TestEveryAlarmLeadsToTheRunbook(t *testing.T) {
 	}
 }
 
-// The observer is told of every job.
-func TestTheObserverLooksAfterEveryJob(t *testing.T) {
+func TestObserverMonitorsEveryJob(t *testing.T) {
 	told := ""
 	for id, r := range resources(t, devTemplate(t)) {
 		if strings.HasPrefix(id, "ObserverLook") && r.Type == "AWS::Scheduler::Schedule" {

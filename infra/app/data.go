@@ -9,16 +9,15 @@ import (
 	"github.com/solotick/solotick/functions/orders"
 )
 
-// needs is what a job gets beside its lock.
+// needs holds a job's additional variables and permissions.
 type needs struct {
 	environment map[string]string
 	statements  []awsiam.PolicyStatement
 	disabled    bool
 }
 
-// addTables makes the tables that the sample jobs work on, and returns what each job needs.
-// A job of yours that works on data gets its entry here: the variables that it reads and what
-// its role may do. For a table that exists:
+// addTables creates the sample tables and returns each job's variables and permissions. Add an
+// entry for every job that accesses data. For an existing table:
 //
 //	outbox := awsdynamodb.TableV2_FromTableName(s.scope, jsii.String("Outbox"), jsii.String("outbox"))
 //	…

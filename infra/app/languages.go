@@ -18,15 +18,14 @@ import (
 
 // Languages are the samples that are not written in Go.
 type Languages struct {
-	Wrapper string // the folder with the wrapper's program solotick; "": the construct builds it
-	Sources string // the folder with <name>/ for every job
-	// MailFrom and MailTo are addresses. SES must know the first one. Without both the
-	// schedule of mail-digest is deployed disabled.
+	Wrapper string // directory with the wrapper executable; built by the construct if empty
+	Sources string // directory with <name>/ for every job
+	// MailFrom and MailTo are email addresses. MailFrom must be verified in SES. If they are
+	// empty, the mail-digest schedule is disabled.
 	MailFrom, MailTo string
 }
 
-// deployLanguages adds the jobs in other languages: functions as everybody has them, which the
-// wrapper makes singleton jobs.
+// deployLanguages adds the Python and Node.js samples, which use the wrapper.
 func (s *stack) deployLanguages() error {
 	l := s.props.Languages
 	if l == nil {
@@ -52,7 +51,7 @@ func (s *stack) deployLanguages() error {
 	return nil
 }
 
-// deployFunction makes a function that reads the orders, and a job of it.
+// deployFunction creates a function with read access to the orders and deploys it as a job.
 func (s *stack) deployFunction(spec job.Spec, runtime awslambda.Runtime, handler string, environment map[string]*string, disabled bool) (awslambda.Function, error) {
 	environment["SOLOTICK_ORDERS_TABLE"] = s.orders.TableName()
 	logs := awslogs.NewLogGroup(s.scope, jsii.String(spec.Name+"-logs"), &awslogs.LogGroupProps{Retention: awslogs.RetentionDays_ONE_MONTH, RemovalPolicy: s.removal()})

@@ -14,8 +14,7 @@ import (
 	"github.com/solotick/solotick/infra/app"
 )
 
-// accepted are findings of cdk-nag: a rule, what it may be found on, and why it is
-// right so.
+// accepted lists the cdk-nag findings that are suppressed, with reasons.
 var accepted = []struct{ rule, on, reason string }{
 	{"AwsSolutions-SQS3", "/Undelivered/Resource", deadLetters},
 	{"AwsSolutions-SQS3", "/Failed/Resource", deadLetters},
@@ -27,11 +26,10 @@ var accepted = []struct{ rule, on, reason string }{
 
 const deadLetters = "it is a dead-letter queue itself, of a schedule or of a function's asynchronous events, which the rule does not look at"
 
-// Each finding is mended or accepted here with a reason, and a reason without a
-// finding goes.
+// Every finding needs a suppression, and every suppression needs a finding.
 func TestCdkNagFindsNothingUnexplained(t *testing.T) {
 	context := *context(t)
-	context["@aws-cdk/core:annotationsInValidationReport"] = false // else nobody can read the annotations
+	context["@aws-cdk/core:annotationsInValidationReport"] = false // keeps annotations visible to assertions
 	a := awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), Context: &context, BuiltinCloudFormationValidation: jsii.Bool(false)})
 	s, err := app.NewStack(a, "solotick-test", app.Props{Stage: app.Prod, Functions: built(t, functions.Jobs())})
 	if err != nil {

@@ -10,11 +10,10 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write testdata/permissions.txt anew")
+var update = flag.Bool("update", false, "regenerate testdata/permissions.txt")
 
-// What each role may do is a table in testdata, a line for each statement. A change of it is
-// to be read as one of the permissions of whoever deploys the stack.
-func TestWhatEachRoleMayDoIsInTheTable(t *testing.T) {
+// The golden file has one line per statement. Review any change as a permissions change.
+func TestRolePermissions(t *testing.T) {
 	const table = "testdata/permissions.txt"
 	var lines []string
 	for _, r := range resources(t, devTemplate(t)) {
@@ -40,12 +39,12 @@ func TestWhatEachRoleMayDoIsInTheTable(t *testing.T) {
 	}
 	want, err := os.ReadFile(table)
 	if err != nil || got != string(want) {
-		t.Errorf("the roles may do\n%s\nand the table has something else (%v): if that is meant, write it anew with\n\tgo -C infra test ./app -run TestWhatEachRole -update", got, err)
+		t.Errorf("role permissions:\n%s\ndiffer from the golden file (%v); to update it, run\n\tgo -C infra test ./app -run TestRolePermissions -update", got, err)
 	}
 }
 
-// checkLockStatement wants each permission on the lock table to be limited to some keys.
-// ForAllValues is also true of a request without any, such as a scan: hence the Null.
+// checkLockStatement requires lock table permissions to be limited by key. The Null condition
+// excludes requests without keys, such as Scan.
 func checkLockStatement(t *testing.T, statement string) {
 	t.Helper()
 	if strings.Contains(statement, `["LocksTable`) && (!strings.Contains(statement, `"dynamodb:LeadingKeys":["`) && !strings.Contains(statement, `"dynamodb:LeadingKeys":"`) ||

@@ -1,5 +1,5 @@
-// Package app is the stack of this repository: its jobs, from the list in package
-// functions, with their table, bus, history and alarms.
+// Package app defines the sample stack: the jobs in package functions with their tables, event
+// bus, history and alarms.
 package app
 
 import (
@@ -9,7 +9,6 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsdynamodb"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
-	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
 	"github.com/aws/constructs-go/constructs/v10"
@@ -20,48 +19,47 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The stages. A dev stack cleans up after itself, a prod stack keeps its data and
-// is protected from being deleted.
+// Deployment stages. Deleting a dev stack deletes its data. A prod stack retains its data and
+// has termination protection.
 const (
 	Dev  = "dev"
 	Prod = "prod"
 )
 
-// mostJobs is what fits into the 500 resources that CloudFormation lets a stack have.
-const mostJobs = 20
+// maxJobs is the number of jobs that fit in CloudFormation's limit of 500 resources.
+const maxJobs = 20
 
-// Props are what a deployment may choose.
+// Props configures [NewStack].
 type Props struct {
-	Stage string // Dev or Prod; "": Dev
-	// Functions is the folder with <name>/bootstrap for every job and the observer.
+	Stage string // Dev (default) or Prod
+	// Functions is the directory with <name>/bootstrap for every job and the observer.
 	Functions string
-	// Architecture of the bootstraps: "arm64" or "x86_64"; "": arm64.
+	// Architecture is "arm64" (default) or "x86_64".
 	Architecture string
 	Tracing      bool // X-Ray
-	// CacheSource and CacheTarget are the URLs of cache-refresh. Without both its
-	// schedule is deployed disabled.
+	// CacheSource and CacheTarget are the URLs for cache-refresh. If they are empty, its
+	// schedule is disabled.
 	CacheSource, CacheTarget string
-	// Languages adds the samples that are not written in Go; nil: they are not deployed.
+	// Languages, if set, adds the Python and Node.js samples.
 	Languages *Languages
-	// Jobs are deployed in the place of the application's own; nil: those.
+	// Jobs, if set, overrides the list in package functions.
 	Jobs []job.Spec
 }
 
-// stack is what the parts of the stack share.
+// stack holds shared state while the stack is built.
 type stack struct {
 	scope      awscdk.Stack
 	props      Props
 	production bool
-	hosting    cdk.Hosting // of all functions
+	hosting    cdk.Hosting
 	locks      *cdk.LockTable
 	bus        awsevents.EventBus
 	orders     awsdynamodb.TableV2
-	needs      map[string]needs // of each job that works on data
+	needs      map[string]needs // by job name
 	jobs       []*cdk.SingletonJob
 }
 
-// NewStack adds the stack to an app. The error lists what is wrong with the props
-// or with the jobs' numbers.
+// NewStack adds the stack to an app. It returns an error for invalid props or job settings.
 func NewStack(scope constructs.Construct, id string, props Props) (awscdk.Stack, error) {
 	s := &stack{props: props}
 	switch props.Stage {
@@ -69,25 +67,25 @@ func NewStack(scope constructs.Construct, id string, props Props) (awscdk.Stack,
 	case Prod:
 		s.production = true
 	default:
-		return nil, fmt.Errorf("the stage is %q: expected %q or %q, as in -c stage=prod", props.Stage, Dev, Prod)
+		return nil, fmt.Errorf("invalid stage %q: must be %q or %q, as in -c stage=prod", props.Stage, Dev, Prod)
 	}
 	switch props.Architecture {
 	case "", "arm64":
 	case "x86_64":
 		s.hosting.Architecture = awslambda.Architecture_X86_64()
 	default:
-		return nil, fmt.Errorf(`the architecture is %q: expected "arm64" or "x86_64", as in -c architecture=x86_64`, props.Architecture)
+		return nil, fmt.Errorf(`invalid architecture %q: must be "arm64" or "x86_64", as in -c architecture=x86_64`, props.Architecture)
 	}
 	s.hosting.Removable, s.hosting.Tracing = !s.production, props.Tracing
 	if (props.CacheSource == "") != (props.CacheTarget == "") {
-		return nil, fmt.Errorf("cacheSource is %q and cacheTarget is %q: cache-refresh needs both, or neither and is deployed disabled", props.CacheSource, props.CacheTarget)
+		return nil, fmt.Errorf("cacheSource is %q and cacheTarget is %q: set both, or omit both to disable cache-refresh", props.CacheSource, props.CacheTarget)
 	}
 	specs := props.Jobs
 	if specs == nil {
 		specs = functions.Jobs()
 	}
-	if len(specs) > mostJobs {
-		return nil, fmt.Errorf("the stack has %d jobs, and CloudFormation has room for %d: make a second stack for the others, see \"Add a job\" in docs/operations.md", len(specs), mostJobs)
+	if len(specs) > maxJobs {
+		return nil, fmt.Errorf("the stack has %d jobs: must be at most %d; put new jobs in a second stack", len(specs), maxJobs)
 	}
 	s.scope = awscdk.NewStack(scope, jsii.String(id), &awscdk.StackProps{
 		Description:           jsii.String("solotick: scheduled jobs that run one at a time, once per tick"),
@@ -97,7 +95,7 @@ func NewStack(scope constructs.Construct, id string, props Props) (awscdk.Stack,
 	if s.locks, err = cdk.NewLockTable(s.scope, "Locks", &cdk.LockTableProps{Removable: !s.production}); err != nil {
 		return nil, err
 	}
-	s.bus = awsevents.NewEventBus(s.scope, jsii.String("Bus"), &awsevents.EventBusProps{Description: jsii.String("what became of the runs of solotick's jobs")})
+	s.bus = awsevents.NewEventBus(s.scope, jsii.String("Bus"), &awsevents.EventBusProps{Description: jsii.String("solotick job events")})
 	s.needs = s.addTables()
 	for _, spec := range specs {
 		if err := s.deploy(spec); err != nil {
@@ -140,7 +138,7 @@ func (s *stack) removal() awscdk.RemovalPolicy {
 	return awscdk.RemovalPolicy_DESTROY
 }
 
-// monitor deploys the observer, and the alarms that tell what it and the runs say.
+// monitor adds the observer and alarms.
 func (s *stack) monitor() error {
 	observer, err := cdk.NewObserver(s.scope, "Observer", &cdk.ObserverProps{
 		Code: filepath.Join(s.props.Functions, "observer"), Locks: s.locks, Jobs: s.jobs, Bus: s.bus, Hosting: s.hosting,
@@ -152,17 +150,9 @@ func (s *stack) monitor() error {
 	return err
 }
 
-// topic is where alarms go; subscribe to it by its output. A topic policy with
-// only the rule that demands TLS would replace SNS's own, and no alarm could
-// publish, so that is allowed explicitly.
+// topic creates the alarm topic and outputs its ARN.
 func (s *stack) topic() awssns.Topic {
 	t := awssns.NewTopic(s.scope, jsii.String("Alarms"), &awssns.TopicProps{EnforceSSL: jsii.Bool(true)})
-	t.AddToResourcePolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
-		Principals: &[]awsiam.IPrincipal{awsiam.NewServicePrincipal(jsii.String("cloudwatch.amazonaws.com"), nil)},
-		Actions:    jsii.Strings("sns:Publish"),
-		Resources:  jsii.Strings(*t.TopicArn()),
-		Conditions: &map[string]any{"StringEquals": map[string]any{"aws:SourceAccount": *awscdk.Aws_ACCOUNT_ID()}},
-	}))
-	awscdk.NewCfnOutput(s.scope, jsii.String("AlarmTopic"), &awscdk.CfnOutputProps{Value: t.TopicArn(), Description: jsii.String("subscribe to hear of alarms")})
+	awscdk.NewCfnOutput(s.scope, jsii.String("AlarmTopic"), &awscdk.CfnOutputProps{Value: t.TopicArn(), Description: jsii.String("subscribe to this topic for alarm notifications")})
 	return t
 }

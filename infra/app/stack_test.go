@@ -18,8 +18,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The CDK's own validator fails the synthesis for what CloudFormation would refuse.
-func TestTheTemplatePassesTheValidator(t *testing.T) {
+func TestTemplatePassesCDKValidation(t *testing.T) {
 	a := newApp(t, true)
 	if _, err := app.NewStack(a, "solotick-test", app.Props{Functions: built(t, functions.Jobs())}); err != nil {
 		t.Fatal(err)
@@ -27,7 +26,7 @@ func TestTheTemplatePassesTheValidator(t *testing.T) {
 	a.Synth(nil)
 }
 
-func TestEveryJobOfTheListIsDeployed(t *testing.T) {
+func TestStackDeploysEveryJob(t *testing.T) {
 	all := resources(t, template(t, stack(t, app.Props{CacheSource: "https://a.example", CacheTarget: "https://b.example"})))
 	schedules, functionCount := map[string]string{}, 0
 	for _, r := range all {
@@ -58,9 +57,7 @@ func TestCacheRefreshWithoutURLsDoesNotFire(t *testing.T) {
 	}
 }
 
-// Data must outlive what is easy to get wrong: its logical id, and the stack of
-// production.
-func TestTheTablesKeepTheirPlace(t *testing.T) {
+func TestTablesKeepLogicalIDsAndRetention(t *testing.T) {
 	for stage, policy := range map[string]string{app.Dev: "Delete", app.Prod: "Retain"} {
 		s := stack(t, app.Props{Stage: stage})
 		var ids []string
@@ -84,8 +81,8 @@ func TestTheTablesKeepTheirPlace(t *testing.T) {
 	}
 }
 
-// Our own events must never start a job, whose events would start it again.
-func TestNoRuleStartsAJobByOurOwnEvents(t *testing.T) {
+// A job triggered by job events would trigger itself.
+func TestJobEventsDoNotTriggerJobs(t *testing.T) {
 	samples, err := filepath.Glob("../../events/testdata/outbound/*.json")
 	if err != nil || len(samples) == 0 {
 		t.Fatal(samples, err)
@@ -123,8 +120,7 @@ func TestNoRuleStartsAJobByOurOwnEvents(t *testing.T) {
 	}
 }
 
-// mayMatch reports whether an event pattern takes an event: each of its fields
-// lists the values that will do. A filter that is no plain value counts as a match.
+// mayMatch reports whether a pattern could match an event. Content filters count as matches.
 func mayMatch(pattern, event map[string]any) bool {
 	for field, want := range pattern {
 		switch want := want.(type) {
@@ -142,7 +138,7 @@ func mayMatch(pattern, event map[string]any) bool {
 	return true
 }
 
-func TestTheParametersTellTheCommandsWhereThingsAre(t *testing.T) {
+func TestManifestListsJobs(t *testing.T) {
 	var said strings.Builder
 	for id, r := range resources(t, devTemplate(t)) {
 		if r.Type != "AWS::SSM::Parameter" {
@@ -182,7 +178,7 @@ func TestNothingReservesConcurrencyOrHasAFixedName(t *testing.T) {
 	}
 }
 
-// many are jobs as large as they get.
+// many returns n jobs of maximum size.
 func many(n int) []job.Spec {
 	all := make([]job.Spec, n)
 	for i := range all {
@@ -192,9 +188,7 @@ func many(n int) []job.Spec {
 	return all
 }
 
-// CloudFormation refuses more than 500 resources, and CloudWatch's alarms and the
-// Parameter Store have limits of their own that only a deploy would meet.
-func TestAStackHasRoomForTwentyJobs(t *testing.T) {
+func TestStackFitsTwentyJobs(t *testing.T) {
 	all := resources(t, template(t, stack(t, app.Props{Jobs: many(20)})))
 	if len(all) > 500 {
 		t.Errorf("it has %d resources", len(all))
@@ -222,16 +216,16 @@ func TestStagesShareNoMetric(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeDeployedIsSaid(t *testing.T) {
+func TestNewStackRejectsInvalidProps(t *testing.T) {
 	slow := functions.OrderSweeper
 	slow.Name, slow.Timeout = "slow", 40*time.Second
 	for want, props := range map[string]app.Props{
-		`the stage is "test": expected "dev" or "prod"`:             {Stage: "test"},
-		`the architecture is "arm": expected "arm64"`:               {Architecture: "arm"},
-		`cacheSource is "https://a.example" and cacheTarget is ""`:  {CacheSource: "https://a.example"},
-		"raise Timeout to 43s or more":                              {Jobs: []job.Spec{slow}},
-		"there is a job of this name already":                       {Jobs: []job.Spec{functions.OrderSweeper, functions.OrderSweeper}},
-		"the stack has 21 jobs, and CloudFormation has room for 20": {Jobs: many(21)},
+		`stage "test"`:       {Stage: "test"},
+		`architecture "arm"`: {Architecture: "arm"},
+		`cacheSource is "https://a.example" and cacheTarget is ""`: {CacheSource: "https://a.example"},
+		"raise Timeout to 43s or more":                             {Jobs: []job.Spec{slow}},
+		"duplicate job name":                                       {Jobs: []job.Spec{functions.OrderSweeper, functions.OrderSweeper}},
+		"21 jobs: must be at most 20":                              {Jobs: many(21)},
 	} {
 		props.Functions = built(t, []job.Spec{slow, functions.OrderSweeper})
 		if _, err := app.NewStack(newApp(t, false), "refused", props); err == nil || !strings.Contains(err.Error(), want) {
@@ -240,8 +234,8 @@ func TestWhatCannotBeDeployedIsSaid(t *testing.T) {
 	}
 }
 
-// What is deployed can be played: `solotick up --schema` reads the template.
-func TestTheSamplesInOtherLanguagesAreDeployedAndPlayed(t *testing.T) {
+// `solotick up --schema` must be able to read the synthesized template.
+func TestLanguageSamplesDeployAndLoadLocally(t *testing.T) {
 	wrapper := t.TempDir()
 	if err := os.WriteFile(filepath.Join(wrapper, "solotick"), []byte("#!/bin/sh\n"), 0o755); err != nil {
 		t.Fatal(err)

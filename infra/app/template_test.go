@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// built is a folder with something in the place of every function.
+// built returns a directory with a stub executable for every function.
 func built(t *testing.T, jobs []job.Spec) string {
 	t.Helper()
 	folder := t.TempDir()
@@ -42,7 +42,7 @@ func built(t *testing.T, jobs []job.Spec) string {
 	return folder
 }
 
-// context is what cdk.json sets.
+// context returns the context from cdk.json.
 func context(t *testing.T) *map[string]any {
 	t.Helper()
 	raw, err := os.ReadFile("../../cdk.json")
@@ -76,7 +76,7 @@ type resource struct {
 	Properties           map[string]any
 }
 
-// template is what a stack synthesises to.
+// template synthesizes a stack.
 func template(t *testing.T, s awscdk.Stack) []byte {
 	t.Helper()
 	raw, err := json.Marshal(*assertions.Template_FromStack(s, nil).ToJSON())
@@ -100,8 +100,7 @@ var dev struct {
 	template []byte
 }
 
-// devTemplate is that of the dev stage without any choices. It is made once,
-// because a synthesis takes seconds.
+// devTemplate returns the default dev template. It is cached because synthesis takes seconds.
 func devTemplate(t *testing.T) []byte {
 	t.Helper()
 	dev.once.Do(func() { dev.template = template(t, stack(t, app.Props{})) })

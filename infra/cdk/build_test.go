@@ -12,11 +12,9 @@ import (
 	"github.com/solotick/solotick/infra/cdk"
 )
 
-// A user has neither the source nor the Makefile of the observer, and builds his jobs for the
-// architecture that he likes.
-func TestTheObserverIsBuiltByItsConstruct(t *testing.T) {
+func TestObserverBuildsForJobArchitecture(t *testing.T) {
 	w := newWorld(t)
-	t.Chdir(t.TempDir()) // the CDK's command line may run in another module's folder
+	t.Chdir(t.TempDir()) // the CDK CLI may run outside the app's module
 	program, err := cdk.BuildProgram(cdk.ObserverProgram, awslambda.Architecture_X86_64())
 	if err != nil {
 		t.Fatal(err)
@@ -36,7 +34,7 @@ func TestTheObserverIsBuiltByItsConstruct(t *testing.T) {
 	}
 }
 
-func TestTheSameSourceGivesTheSameProgram(t *testing.T) {
+func TestBuildIsReproducible(t *testing.T) {
 	var programs []string
 	for range 2 {
 		folder, err := cdk.BuildProgram(cdk.ObserverProgram, awslambda.Architecture_ARM_64())
@@ -54,7 +52,7 @@ func TestTheSameSourceGivesTheSameProgram(t *testing.T) {
 	}
 }
 
-func TestAProgramThatDoesNotBuildSaysWhereAndWhatToDo(t *testing.T) {
+func TestBuildErrorIncludesDirectoryAndRemedy(t *testing.T) {
 	_, err := cdk.BuildProgram("github.com/solotick/solotick/cmd/nobody", awslambda.Architecture_ARM_64())
 	here, _ := filepath.Abs("..")
 	for _, want := range []string{"cmd/nobody", "does not build in " + here, "go mod tidy", "GOARCH=arm64", "as Code"} {

@@ -13,27 +13,26 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// CheckRoleProps say what is checked, and by whom. Locks and Jobs are required.
+// CheckRoleProps configures [NewCheckRole]. Locks and Jobs are required.
 type CheckRoleProps struct {
 	Locks *LockTable
 	Jobs  []*SingletonJob
-	// AssumedBy is who may take the role, such as the identity provider of a pipeline; nil:
-	// whoever this account allows to assume it.
+	// AssumedBy is the principal that can assume the role, such as a pipeline's identity
+	// provider. The default is the stack's account.
 	AssumedBy awsiam.IPrincipal
 	// PermissionsBoundary limits the role.
 	PermissionsBoundary awsiam.IManagedPolicy
 }
 
-// NewCheckRole makes a role for `solotick check`, which proves that a stack does what it
-// should: a pipeline's last step. It has exactly the permissions that the command says it
-// uses. The stack needs a [NewManifest], by which the command finds its parts.
+// NewCheckRole creates a role with exactly the permissions that `solotick check` uses. The
+// stack also needs [NewManifest], so that the command can find its resources.
 func NewCheckRole(scope constructs.Construct, id string, props *CheckRoleProps) (role awsiam.Role, err error) {
 	defer recoverError("NewCheckRole", id, &err, func() { role = nil })
 	if err := checkScope("NewCheckRole", scope, id); err != nil {
 		return nil, err
 	}
 	if props == nil || props.Locks == nil || props.Locks.Table == nil || len(props.Jobs) == 0 {
-		return nil, errors.New("cdk: NewCheckRole: Locks is nil, or there are no Jobs: pass what NewLockTable and NewSingletonJob returned")
+		return nil, errors.New("cdk: NewCheckRole: Locks and Jobs are required: pass the results of NewLockTable and NewSingletonJob")
 	}
 	stack := awscdk.Stack_Of(scope)
 	arn := func(service, resource string) string {
@@ -81,6 +80,9 @@ func NewCheckRole(scope constructs.Construct, id string, props *CheckRoleProps) 
 	}
 	if key := props.Locks.Table.EncryptionKey(); key != nil {
 		key.GrantEncryptDecrypt(role)
+	}
+	if err := checkStackSize(scope); err != nil {
+		return nil, err
 	}
 	return role, nil
 }

@@ -10,9 +10,7 @@ import (
 	"github.com/solotick/solotick/internal/check/permission"
 )
 
-// What the command says it uses, and what the role has, are the same: action by action,
-// with the resources and the conditions of each.
-func TestTheRoleOfTheCheckHasWhatTheCommandUses(t *testing.T) {
+func TestCheckRoleMatchesCommandPolicy(t *testing.T) {
 	w := newWorld(t)
 	j := w.job(cdk.SingletonJobProps{})
 	if _, err := cdk.NewCheckRole(w.stack, "Check", &cdk.CheckRoleProps{Locks: w.locks, Jobs: []*cdk.SingletonJob{j}}); err != nil {

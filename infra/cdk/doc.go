@@ -1,41 +1,32 @@
-// Package cdk has the constructs that deploy singleton jobs, for CDK apps in Go:
+// Package cdk provides constructs that deploy singleton jobs from an AWS CDK app written in Go.
 //
-//   - [NewLockTable] makes the table that holds the locks, or takes one that
-//     exists ([LockTableFromName]).
-//   - [NewSingletonJob] deploys one job by its [job.Spec]: function, schedule,
-//     dead-letter queues, log group, role and metrics. It makes the function from a
-//     folder with a bootstrap, or works around one that you have, which may be in
-//     another language than Go ([Wrapper]).
-//   - [NewObserver] makes the function that keeps the jobs' history and looks for
-//     missed ticks. It builds it too, which needs Go where the app is synthesised.
-//   - [NewMonitoring] adds alarms and a dashboard for jobs.
-//   - [NewManifest] lets the operator's commands find the jobs, by the stack's name.
-//   - [NewCheckRole] makes the role with which a pipeline proves the deployment.
-//   - [NewFunction] makes another function in the same way, such as a consumer of
-//     the jobs' events.
+//   - [NewLockTable] creates the lock table. [LockTableFromName] imports an existing one.
+//   - [NewSingletonJob] deploys a [job.Spec] with its function, schedule, dead-letter queues,
+//     log group, role and metrics. It also accepts an existing function, including one that is
+//     not written in Go (see [Wrapper]).
+//   - [NewObserver] creates the function that records history and detects missed ticks. It
+//     requires Go at synthesis time.
+//   - [NewMonitoring] adds alarms and a dashboard.
+//   - [NewManifest] lets the solotick CLI find the jobs by stack name.
+//   - [NewCheckRole] creates a role for `solotick check`.
+//   - [NewFunction] creates a supporting function, such as an event consumer.
 //
-// [Hosting] is what an account asks of all of them: a key, a VPC, a permissions
-// boundary, tags.
+// [Hosting] holds shared settings: encryption key, VPC, permissions boundary and tags.
 //
-// `solotick new` writes an app of 50 lines with all of them, in a module of its own
-// beside the jobs': so their functions do without the CDK and its versions.
+// Constructors return errors instead of panicking. Check each error before synthesis. A stack
+// holds about 20 jobs. `solotick new` generates a complete CDK app.
 //
-// They know nothing of this repository's own jobs. A mistake is an error that
-// names it, not a panic: check every error before you synthesise.
+// # Permissions
 //
-// # What a job's role may do
+// A job's role can call UpdateItem, GetItem and ConditionCheckItem on its own lock item, whose
+// partition key is "LOCK#" plus the job name. It can also write to its log group, dead-letter
+// queue and event bus. Grant access to your data on [SingletonJob.Function].
 //
-// Exactly what its lock needs: UpdateItem, GetItem and ConditionCheckItem on the
-// items of the lock table whose partition key is "LOCK#" and the name of the job,
-// writing to its own log group, and PutEvents on the one bus from the one source.
-// What a job does to its own data you grant to [SingletonJob.Function].
+// # Omitted features
 //
-// # What is left out on purpose
+// The constructs do not reserve concurrency. Ticks would queue for hours behind a slow run,
+// and deployments would fail in accounts with little unreserved concurrency.
 //
-// Reserved concurrency. It would queue ticks for hours behind a run that is slow,
-// and a deploy fails in an account with few free executions. The lock keeps runs
-// apart, and lets a tick go that came too late.
-//
-// Replicas of the lock table. A replica in another Region is written later, so
-// two Regions could grant one lock at once.
+// The lock table cannot have replicas. Replication is asynchronous, so two Regions could grant
+// the same lock.
 package cdk

@@ -6,40 +6,62 @@ import (
 	"runtime/debug"
 	"strings"
 
+	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/constructs-go/constructs/v10"
 	"github.com/aws/jsii-runtime-go"
 )
 
-// recoverError is deferred by each constructor. The CDK panics when it refuses something, such
-// as an id that is taken, and this makes an error of it. discard resets the other result.
+// recoverError converts a CDK panic, such as for a duplicate ID, into an error. Each
+// constructor defers it. discard resets the constructor's other result.
 func recoverError(what, id string, err *error, discard func()) {
-	fault := recover()
-	if fault == nil {
+	recovered := recover()
+	if recovered == nil {
 		return
 	}
 	discard()
-	if bug, is := fault.(runtime.Error); is {
-		*err = fmt.Errorf("cdk: %s %q: %w: this is a mistake in the construct, or a nil in what was passed to it; here is where:\n%s", what, id, bug, debug.Stack())
+	if bug, is := recovered.(runtime.Error); is {
+		*err = fmt.Errorf("cdk: %s %q: %w: a bug in the construct or a nil argument caused this panic:\n%s", what, id, bug, debug.Stack())
 		return
 	}
-	// The first line says what is wrong; a stack of the CDK's own code follows.
-	message, _, _ := strings.Cut(fmt.Sprint(fault), "\n")
+	// Drop the JavaScript stack trace that follows the message.
+	message, _, _ := strings.Cut(fmt.Sprint(recovered), "\n")
 	*err = fmt.Errorf("cdk: %s %q: %s", what, id, message)
 }
 
-// validation has the CDK ask at the synthesis what is wrong with a construct, which may have been
-// changed after it was made.
-type validation struct{ faults func() []string }
+// validation runs at synthesis, to catch changes made after a construct was created.
+type validation struct{ problems func() []string }
 
 // Validate is called by the CDK.
-func (v *validation) Validate() *[]*string { return jsii.Strings(v.faults()...) }
+func (v *validation) Validate() *[]*string { return jsii.Strings(v.problems()...) }
 
 func checkScope(what string, scope constructs.Construct, id string) error {
 	switch {
 	case scope == nil:
 		return fmt.Errorf("cdk: %s: the scope is nil: pass the stack", what)
 	case id == "":
-		return fmt.Errorf("cdk: %s: the id is empty: give the construct a name that is unique in its scope", what)
+		return fmt.Errorf("cdk: %s: the id is empty: use a name that is unique in the scope", what)
+	}
+	return nil
+}
+
+// maxResources is CloudFormation's limit per stack.
+const maxResources = 500
+
+// checkStackSize reports an oversized stack before the CDK panics at synthesis.
+func checkStackSize(scope constructs.Construct) error {
+	stack := awscdk.Stack_Of(scope)
+	nodes := *stack.Node().FindAll(constructs.ConstructOrder_PREORDER)
+	if len(nodes) <= maxResources || stack.Node().TryGetContext(jsii.String("@aws-cdk/core:stackResourceLimit")) != nil {
+		return nil
+	}
+	path, n := *stack.Node().Path(), 0
+	for _, node := range nodes {
+		if r, ok := node.(awscdk.CfnResource); ok && *r.Stack().Node().Path() == path { // skip nested stacks
+			n++
+		}
+	}
+	if n > maxResources {
+		return fmt.Errorf("cdk: stack %q has %d resources: CloudFormation allows %d, or about 20 jobs; put new jobs in a second stack", path, n, maxResources)
 	}
 	return nil
 }

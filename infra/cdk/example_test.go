@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// A job in a stack of yours, with its alarms on a topic that you have.
+// Deploy a job and send its alarms to an existing topic.
 func Example() {
 	stack := awscdk.NewStack(awscdk.NewApp(nil), jsii.String("shop"), nil)
 	locks, err := cdk.NewLockTable(stack, "Locks", nil)
@@ -27,7 +27,7 @@ func Example() {
 			Lease: 30 * time.Second, Timeout: 5 * time.Minute,
 		},
 		Locks:   locks,
-		Code:    "testdata/report", // a folder with the function's bootstrap
+		Code:    "testdata/report", // directory with the bootstrap executable
 		Hosting: cdk.Hosting{Tags: map[string]string{"team": "night"}},
 	})
 	if err != nil {
@@ -47,7 +47,7 @@ func Example() {
 	if err != nil {
 		panic(err)
 	}
-	// The alarms say what to type, which finds the job by this.
+	// The CLI uses the manifest to find the job.
 	if err := cdk.NewManifest(stack, "Manifest", &cdk.ManifestProps{Locks: locks, Jobs: jobs}); err != nil {
 		panic(err)
 	}
@@ -55,7 +55,7 @@ func Example() {
 	// Output: 8 alarms: six for the job, and two for the observer
 }
 
-// A function in Python that has run for years becomes a job.
+// Turn an existing Python function into a job.
 func ExampleWrapper() {
 	stack := awscdk.NewStack(awscdk.NewApp(nil), jsii.String("mails"), nil)
 	locks, err := cdk.NewLockTable(stack, "Locks", nil)

@@ -6,21 +6,21 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
 )
 
-// Outcomes are those that the dashboard shows, sorted.
+// Outcomes returns the dashboard's outcomes, sorted.
 func Outcomes() []string {
 	all := outcomes()
 	slices.Sort(all)
 	return all
 }
 
-// RecoverError returns what a constructor returns when this goes on in it.
+// RecoverError runs inside with a constructor's panic handling.
 func RecoverError(inside func()) (err error) {
 	defer recoverError("New", "it", &err, func() {})
 	inside()
 	return nil
 }
 
-// BuildProgram is how a construct makes a function of ours.
+// BuildProgram exposes buildProgram.
 func BuildProgram(pkg string, architecture awslambda.Architecture) (folder string, err error) {
 	return buildProgram(program{pkg, "bootstrap"}, architecture)
 }

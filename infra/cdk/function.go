@@ -20,32 +20,31 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// FunctionProps say what function to make. Code and Timeout are required.
+// FunctionProps configures [NewFunction]. Code and Timeout are required.
 type FunctionProps struct {
 	Description string
-	Code        string        // a folder with the executable named bootstrap
+	Code        string        // directory that contains the bootstrap executable
 	Timeout     time.Duration // whole seconds
-	MemoryMB    int           // 0: job.DefaultMemoryMB
+	MemoryMB    int           // defaults to job.DefaultMemoryMB
 	Environment map[string]string
-	// Retries is how often Lambda tries a failed event again, after one minute and
-	// after two: 0 to job.MaxRetries.
+	// Retries is the number of times Lambda retries a failed event, from 0 to job.MaxRetries.
+	// Lambda waits one minute before the first retry and two before the second.
 	Retries int
-	// MaxAge is how long Lambda keeps an event; 0: job.MaxAge.
+	// MaxAge is how long Lambda keeps an event. The default is job.MaxAge.
 	MaxAge time.Duration
 	Hosting
 }
 
-// Function is a function with what it needs around it.
+// Function is a Lambda function with its log group and dead-letter queue.
 type Function struct {
-	Construct constructs.Construct // the scope of its parts
+	Construct constructs.Construct // parent of the resources
 	Lambda    awslambda.Function
 	Logs      awslogs.LogGroup
-	Failed    awssqs.Queue // the events that failed at every try, or grew too old
+	Failed    awssqs.Queue // events that expired or failed every attempt
 }
 
-// NewFunction makes a function, with a log group, a role that may write to it, and
-// a queue for the events that it could not handle. It is for what goes along with
-// jobs, such as a consumer of their events; a job is made by [NewSingletonJob].
+// NewFunction creates a supporting function, such as an event consumer, with a log group, a
+// role and a dead-letter queue. Use [NewSingletonJob] for jobs.
 func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f *Function, err error) {
 	defer recoverError("NewFunction", id, &err, func() { f = nil })
 	if err := checkScope("NewFunction", scope, id); err != nil {
@@ -57,10 +56,10 @@ func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f
 	p := *props
 	p.Hosting = p.withDefaults(p.Code)
 	if p.Timeout <= 0 || p.Timeout%time.Second != 0 {
-		return nil, fmt.Errorf("cdk: NewFunction %q: Timeout is %s: Lambda takes whole seconds", id, p.Timeout)
+		return nil, fmt.Errorf("cdk: NewFunction %q: invalid Timeout %s: must be a positive whole number of seconds", id, p.Timeout)
 	}
 	if p.MemoryMB != 0 && (p.MemoryMB < job.MinMemoryMB || p.MemoryMB > job.MaxMemoryMB) {
-		return nil, fmt.Errorf("cdk: NewFunction %q: MemoryMB is %d: Lambda takes %d to %d", id, p.MemoryMB, job.MinMemoryMB, job.MaxMemoryMB)
+		return nil, fmt.Errorf("cdk: NewFunction %q: invalid MemoryMB %d: must be between %d and %d", id, p.MemoryMB, job.MinMemoryMB, job.MaxMemoryMB)
 	}
 	if err := checkProgram(p.Code, "bootstrap", p.Architecture); err != nil {
 		return nil, fmt.Errorf("cdk: NewFunction %q: %w", id, err)
@@ -71,7 +70,7 @@ func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f
 	return f, nil
 }
 
-// withDefaults returns the hosting with the architecture that it means for a function.
+// withDefaults fills in a missing architecture from the executable in the code directory.
 func (h Hosting) withDefaults(code string) Hosting {
 	if h.Architecture == nil {
 		h.Architecture = architectureOf(code)
@@ -79,7 +78,7 @@ func (h Hosting) withDefaults(code string) Hosting {
 	return h
 }
 
-// create makes the parts of a function, all but the queue for its failed events.
+// create adds the function, its role and its log group to scope.
 func (p *FunctionProps) create(scope constructs.Construct, failed awssqs.Queue) *Function {
 	logs := p.logs(scope, "Logs")
 	tracing := awslambda.Tracing_DISABLED
@@ -105,8 +104,8 @@ func (p *FunctionProps) create(scope constructs.Construct, failed awssqs.Queue) 
 		Environment:   variables(p.Environment),
 		Role:          p.role(scope, logs),
 		LogGroup:      logs,
-		LoggingFormat: awslambda.LoggingFormat_JSON, // the metrics read its fields
-		// An event that waits longer than this is dropped to the queue.
+		LoggingFormat: awslambda.LoggingFormat_JSON, // required by the metric filters
+		// Older events go to the dead-letter queue.
 		MaxEventAge:           eventAge(p.MaxAge),
 		RetryAttempts:         jsii.Number(p.Retries),
 		OnFailure:             awslambdadestinations.NewSqsDestination(failed),
@@ -117,22 +116,21 @@ func (p *FunctionProps) create(scope constructs.Construct, failed awssqs.Queue) 
 	return &Function{Construct: scope, Lambda: f, Logs: logs, Failed: failed}
 }
 
-// role makes the function's, which may do only what Lambda itself needs of it. It
-// stands in the place of AWS's managed policies, which allow writing to every log
-// group of the account.
+// role creates a minimal execution role. The AWS managed policies would allow writes to every
+// log group in the account.
 func (h Hosting) role(scope constructs.Construct, logs awslogs.LogGroup) awsiam.Role {
 	role := awsiam.NewRole(scope, jsii.String("Role"), &awsiam.RoleProps{
 		AssumedBy: awsiam.NewServicePrincipal(jsii.String("lambda.amazonaws.com"), nil),
 	})
 	logs.GrantWrite(role)
 	if h.EncryptionKey != nil {
-		h.EncryptionKey.GrantDecrypt(role) // the environment
+		h.EncryptionKey.GrantDecrypt(role) // for environment variables
 	}
 	if h.Vpc != nil {
 		role.AddToPolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
 			Actions: jsii.Strings("ec2:CreateNetworkInterface", "ec2:DescribeNetworkInterfaces", "ec2:DescribeSubnets", "ec2:DeleteNetworkInterface",
 				"ec2:AssignPrivateIpAddresses", "ec2:UnassignPrivateIpAddresses"),
-			Resources: jsii.Strings("*"), // Lambda refuses a function whose role has less
+			Resources: jsii.Strings("*"), // Lambda rejects a narrower resource
 		}))
 	}
 	return role
@@ -150,8 +148,7 @@ func seconds(d time.Duration) awscdk.Duration {
 	return awscdk.Duration_Seconds(jsii.Number(d.Seconds()))
 }
 
-// eventAge is how long Lambda may keep an event: no longer than it is worth a run,
-// and Lambda's own limit where there is none.
+// eventAge returns the maximum event age, which defaults to Lambda's limit.
 func eventAge(most time.Duration) awscdk.Duration {
 	if most == 0 {
 		most = job.MaxAge
@@ -159,20 +156,18 @@ func eventAge(most time.Duration) awscdk.Duration {
 	return seconds(most)
 }
 
-// Consume brings the events that jobs publish on a bus to the function, each at
-// least once and in no order. What cannot be delivered ends in the queue of failed
-// events. Do not start a job so: its own events would start it again.
-//
-// It is written as CloudFormation has it, because the CDK's package of targets for
-// rules comes with dozens of others.
+// Consume subscribes the function to the job events on bus. Delivery is at least once and
+// unordered. Undeliverable events go to the Failed queue. Do not trigger a job this way: its
+// own events would trigger it again.
 func (f *Function) Consume(id string, bus awsevents.IEventBus) (rule awsevents.CfnRule, err error) {
 	defer recoverError("Consume", id, &err, func() { rule = nil })
 	if bus == nil {
-		return nil, fmt.Errorf("cdk: Consume %q: the bus is nil: pass the one on which the jobs publish", id)
+		return nil, fmt.Errorf("cdk: Consume %q: the bus is nil: pass the bus that the jobs publish to", id)
 	}
+	// The L1 construct avoids the CDK's targets package, which imports dozens of services.
 	rule = awsevents.NewCfnRule(f.Construct, jsii.String(id), &awsevents.CfnRuleProps{
-		EventBusName: bus.EventBusName(),
-		Description:  jsii.String("what became of the runs of jobs"),
+		EventBusName: jsii.String(busReference(f.Construct, bus)),
+		Description:  jsii.String("solotick job events"),
 		EventPattern: map[string]any{"source": []string{events.Source}},
 		Targets: []any{&awsevents.CfnRule_TargetProperty{
 			Id: jsii.String("function"), Arn: f.Lambda.FunctionArn(),
@@ -192,4 +187,14 @@ func (f *Function) Consume(id string, bus awsevents.IEventBus) (rule awsevents.C
 		key.GrantEncryptDecrypt(service)
 	}
 	return rule, nil
+}
+
+// busReference returns the name of a bus in scope's account and Region, or the ARN of any
+// other bus. EventBridge resolves a plain name in the caller's account.
+func busReference(scope constructs.Construct, bus awsevents.IEventBus) string {
+	stack, env := awscdk.Stack_Of(scope), bus.Env()
+	if *env.Account == *stack.Account() && *env.Region == *stack.Region() {
+		return *bus.EventBusName()
+	}
+	return *bus.EventBusArn()
 }

@@ -15,30 +15,30 @@ import (
 	"github.com/aws/jsii-runtime-go"
 )
 
-// Hosting is what an account asks of its functions and of what is around them. One
-// value can serve every job. The zero value is fit for production.
+// Hosting holds settings for functions and their supporting resources. Jobs can share one
+// value. The zero value is suitable for production.
 type Hosting struct {
-	Architecture awslambda.Architecture // of the bootstraps; nil: that which they are built for, arm64 for scripts
+	Architecture awslambda.Architecture // defaults to the executable's architecture, or arm64 for a script
 	Tracing      bool                   // X-Ray
-	LogRetention awslogs.RetentionDays  // "": three months
-	// EncryptionKey encrypts queues, log group and environment; nil: keys that AWS
-	// owns. The policy of a key of this app is extended for CloudWatch Logs and EventBridge.
-	// The policy of one that exists elsewhere has to say so already.
+	LogRetention awslogs.RetentionDays  // defaults to three months
+	// EncryptionKey encrypts queues, log groups and environment variables. The default is AWS
+	// owned keys. The constructs grant CloudWatch Logs and EventBridge access to a key defined
+	// in this app. The policy of an imported key must already grant that access.
 	EncryptionKey awskms.IKey
-	// Vpc needs a way to DynamoDB, such as a gateway endpoint, and to EventBridge where
-	// there is a bus, such as an interface endpoint; nil: none.
+	// Vpc is optional. It needs a route to DynamoDB, such as a gateway endpoint. With an event
+	// bus, it also needs a route to EventBridge, such as an interface endpoint.
 	Vpc            awsec2.IVpc
 	VpcSubnets     *awsec2.SubnetSelection
-	SecurityGroups []awsec2.ISecurityGroup // nil: one is made
-	// PermissionsBoundary limits every role that is made.
+	SecurityGroups []awsec2.ISecurityGroup // defaults to a new group
+	// PermissionsBoundary applies to every role that the construct creates.
 	PermissionsBoundary awsiam.IManagedPolicy
-	// Tags are put on everything that takes them.
+	// Tags apply to every taggable resource.
 	Tags map[string]string
-	// Removable: logs and queues go away with the stack.
+	// Removable deletes log groups and queues when the stack is deleted.
 	Removable bool
 }
 
-// apply brings what holds for all parts of a construct to them.
+// apply sets the permissions boundary and tags on a construct's resources.
 func (h Hosting) apply(parts constructs.Construct) {
 	if h.PermissionsBoundary != nil {
 		awsiam.PermissionsBoundary_Of(parts).Apply(h.PermissionsBoundary)
@@ -46,21 +46,22 @@ func (h Hosting) apply(parts constructs.Construct) {
 	tag(parts, h.Tags)
 }
 
-// tag adds tags in a fixed order, so that two syntheses are the same.
+// tag adds tags in sorted order to keep synthesis deterministic.
 func tag(parts constructs.Construct, tags map[string]string) {
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
 		awscdk.Tags_Of(parts).Add(jsii.String(key), jsii.String(tags[key]), nil)
 	}
 }
 
-func removal(removable bool) awscdk.RemovalPolicy {
-	if removable {
+// removal retains queues and log groups unless the deployment that creates them rolls back.
+func (h Hosting) removal() awscdk.RemovalPolicy {
+	if h.Removable {
 		return awscdk.RemovalPolicy_DESTROY
 	}
-	return awscdk.RemovalPolicy_RETAIN
+	return awscdk.RemovalPolicy_RETAIN_ON_UPDATE_OR_DELETE
 }
 
-// queue makes a dead-letter queue that keeps its messages as long as SQS does.
+// queue creates a dead-letter queue with the maximum retention period.
 func (h Hosting) queue(scope constructs.Construct, id string) awssqs.Queue {
 	encryption := awssqs.QueueEncryption_SQS_MANAGED
 	if h.EncryptionKey != nil {
@@ -70,12 +71,12 @@ func (h Hosting) queue(scope constructs.Construct, id string) awssqs.Queue {
 		RetentionPeriod: awscdk.Duration_Days(jsii.Number(14)),
 		EnforceSSL:      jsii.Bool(true),
 		Encryption:      encryption, EncryptionMasterKey: h.EncryptionKey,
-		RemovalPolicy: removal(h.Removable),
+		RemovalPolicy: h.removal(),
 	})
 }
 
-// logs makes a log group. One that Lambda makes itself would have no retention,
-// outlive the stack and clash with the next one.
+// logs creates a log group. Lambda's default group would never expire, would outlive the stack
+// and could conflict with a later deployment.
 func (h Hosting) logs(scope constructs.Construct, id string) awslogs.LogGroup {
 	retention := h.LogRetention
 	if retention == "" {
@@ -85,12 +86,12 @@ func (h Hosting) logs(scope constructs.Construct, id string) awslogs.LogGroup {
 		allowLogs(h.EncryptionKey, awscdk.Stack_Of(scope))
 	}
 	return awslogs.NewLogGroup(scope, jsii.String(id), &awslogs.LogGroupProps{
-		Retention: retention, EncryptionKey: h.EncryptionKey, RemovalPolicy: removal(h.Removable),
+		Retention: retention, EncryptionKey: h.EncryptionKey, RemovalPolicy: h.removal(),
 	})
 }
 
-// allowLogs lets CloudWatch Logs use a key, without which no log group can be made. The
-// group's own name would be a circular reference, because the group names the key.
+// allowLogs grants CloudWatch Logs access to key. The condition uses a wildcard because naming
+// the log group would create a circular reference.
 func allowLogs(key awskms.IKey, stack awscdk.Stack) {
 	groups := stack.FormatArn(&awscdk.ArnComponents{
 		Service: jsii.String("logs"), Resource: jsii.String("log-group"), ResourceName: jsii.String("*"), ArnFormat: awscdk.ArnFormat_COLON_RESOURCE_NAME,
@@ -98,7 +99,7 @@ func allowLogs(key awskms.IKey, stack awscdk.Stack) {
 	key.AddToResourcePolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
 		Principals: &[]awsiam.IPrincipal{awsiam.NewServicePrincipal(jsii.String("logs."+*stack.Region()+".amazonaws.com"), nil)},
 		Actions:    jsii.Strings("kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:Describe*"),
-		Resources:  jsii.Strings("*"), // in a key's policy: this key
+		Resources:  jsii.Strings("*"), // in a key policy, this means the key itself
 		Conditions: &map[string]any{"ArnLike": map[string]any{"kms:EncryptionContext:aws:logs:arn": *groups}},
 	}), jsii.Bool(true))
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/solotick/solotick/infra/cdk"
 )
 
-// company is a stack whose account asks for everything that it can.
+// company returns a stack and a Hosting with every option set.
 func company(t *testing.T) (*world, cdk.Hosting) {
 	t.Helper()
 	w := newWorld(t)
@@ -34,8 +34,7 @@ func company(t *testing.T) (*world, cdk.Hosting) {
 	}
 }
 
-// properties are those of all resources of a type, but for what the test's own VPC
-// brings along.
+// properties returns the properties of all resources of a type, except the test VPC's.
 func (w *world) properties(kind string) map[string]map[string]any {
 	w.Helper()
 	all := map[string]map[string]any{}
@@ -50,7 +49,7 @@ func (w *world) properties(kind string) map[string]map[string]any {
 	return all
 }
 
-func TestEveryPartIsHostedAsTheAccountAsks(t *testing.T) {
+func TestHostingAppliesToAllResources(t *testing.T) {
 	w, hosting := company(t)
 	w.job(cdk.SingletonJobProps{Hosting: hosting})
 	if _, err := cdk.NewFunction(w.stack, "Observer", &cdk.FunctionProps{Code: w.code, Timeout: spec.Timeout, Hosting: hosting}); err != nil {
@@ -86,9 +85,8 @@ func TestEveryPartIsHostedAsTheAccountAsks(t *testing.T) {
 	}
 }
 
-// What uses a key must be allowed to, or the deploy fails, or worse, a dead letter
-// is lost.
-func TestWhoeverUsesTheKeyMay(t *testing.T) {
+// A missing key grant fails the deployment or loses dead letters.
+func TestEncryptionKeyGrants(t *testing.T) {
 	w, hosting := company(t)
 	w.job(cdk.SingletonJobProps{Hosting: hosting})
 	f, err := cdk.NewFunction(w.stack, "Observer", &cdk.FunctionProps{Code: w.code, Timeout: spec.Timeout, Hosting: hosting})
@@ -123,14 +121,14 @@ func TestWhoeverUsesTheKeyMay(t *testing.T) {
 	}
 }
 
-func TestTheFunctionConstructRefusesWhatWouldNotStart(t *testing.T) {
+func TestNewFunctionRejectsInvalidProps(t *testing.T) {
 	w := newWorld(t)
 	for want, p := range map[string]*cdk.FunctionProps{
-		"props are nil: pass at least Code and Timeout":              nil,
-		"Timeout is 0s: Lambda takes whole seconds":                  {Code: w.code},
-		"has no file bootstrap, which Lambda starts: build it first": {Code: t.TempDir(), Timeout: spec.Timeout},
-		`the Code "" has no file bootstrap`:                          {Timeout: spec.Timeout},
-		"MemoryMB is 1: Lambda takes 128 to 10240":                   {Code: w.code, Timeout: spec.Timeout, MemoryMB: 1},
+		"props are nil: pass at least Code and Timeout": nil,
+		"Timeout 0s":            {Code: w.code},
+		"has no file bootstrap": {Code: t.TempDir(), Timeout: spec.Timeout},
+		`Code ""`:               {Timeout: spec.Timeout},
+		"MemoryMB 1: must be between 128 and 10240": {Code: w.code, Timeout: spec.Timeout, MemoryMB: 1},
 		"etryAttempts": {Code: w.code, Timeout: spec.Timeout, Retries: 3},
 	} {
 		if f, err := cdk.NewFunction(w.stack, "refused"+want[:3], p); err == nil || f != nil || !strings.Contains(err.Error(), want) {
@@ -139,8 +137,7 @@ func TestTheFunctionConstructRefusesWhatWouldNotStart(t *testing.T) {
 	}
 }
 
-// What the CDK panics with is an error here.
-func TestWhatTheCDKRefusesIsAnError(t *testing.T) {
+func TestCDKPanicBecomesError(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{})
 	other := spec

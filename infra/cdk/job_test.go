@@ -20,7 +20,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-func TestTheScheduleDeliversTicks(t *testing.T) {
+func TestScheduleDeliversTicks(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{FlexibleWindow: 10 * time.Minute})
 	w.has("AWS::Scheduler::Schedule", map[string]any{
@@ -51,7 +51,7 @@ func TestTheScheduleDeliversTicks(t *testing.T) {
 	}
 }
 
-func TestAFunctionIsMadeByTheSpec(t *testing.T) {
+func TestFunctionFollowsSpec(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{Environment: map[string]string{"MINE": "1"}})
 	w.has("AWS::Lambda::Function", map[string]any{
@@ -71,9 +71,7 @@ func TestAFunctionIsMadeByTheSpec(t *testing.T) {
 	w.template().AllResourcesProperties(jsii.String("AWS::SQS::Queue"), map[string]any{"MessageRetentionPeriod": 1209600})
 }
 
-// A name and a schedule are a job. A function that is there already tells the time that a
-// run has.
-func TestANameAndAScheduleAreEnough(t *testing.T) {
+func TestJobNeedsOnlyNameAndSchedule(t *testing.T) {
 	w := newWorld(t)
 	complete := job.Spec{Name: "reminder", Schedule: "rate(1 hour)"}
 	if j := w.job(cdk.SingletonJobProps{Spec: complete}); j.Spec.Timeout != 5*time.Minute || j.Spec.Lease != 30*time.Second {
@@ -90,7 +88,7 @@ func TestANameAndAScheduleAreEnough(t *testing.T) {
 	}
 }
 
-// statements are what the function's role may do, without what its log needs.
+// statements returns the function role's statements, except for logging.
 func statements(w *world) []map[string]any {
 	w.Helper()
 	var all []map[string]any
@@ -106,7 +104,7 @@ func statements(w *world) []map[string]any {
 	return all
 }
 
-func TestTheRoleMayDoWhatTheLockNeedsAndNothingElse(t *testing.T) {
+func TestJobRoleHasLeastPrivilege(t *testing.T) {
 	w := newWorld(t)
 	bus := awsevents.NewEventBus(w.stack, jsii.String("Bus"), nil)
 	w.job(cdk.SingletonJobProps{Bus: bus})
@@ -141,8 +139,7 @@ func TestTheRoleMayDoWhatTheLockNeedsAndNothingElse(t *testing.T) {
 	}
 }
 
-// The policy in the operator's handbook can be copied, so it must be the construct's.
-func TestTheCopyablePolicyIsTheConstructs(t *testing.T) {
+func TestDocumentedPolicyMatchesConstruct(t *testing.T) {
 	text, err := os.ReadFile("../../docs/operations.md")
 	if err != nil {
 		t.Fatal(err)
@@ -173,7 +170,7 @@ func TestTheCopyablePolicyIsTheConstructs(t *testing.T) {
 	}
 }
 
-func TestAFunctionOfYoursIsAdopted(t *testing.T) {
+func TestJobUsesExistingFunction(t *testing.T) {
 	w := newWorld(t)
 	mine := awslambda.NewFunction(w.stack, jsii.String("Mine"), &awslambda.FunctionProps{
 		Runtime: awslambda.Runtime_PROVIDED_AL2023(), Handler: jsii.String("bootstrap"), Code: awslambda.Code_FromAsset(jsii.String(w.code), nil),
@@ -192,8 +189,7 @@ func TestAFunctionOfYoursIsAdopted(t *testing.T) {
 	}
 }
 
-// A mistake in the constructs ends no synthesis without a word of whose it is.
-func TestAPanicIsAnErrorThatSaysWhere(t *testing.T) {
+func TestRuntimePanicIncludesStackTrace(t *testing.T) {
 	var none []int
 	at := 3
 	err := cdk.RecoverError(func() { none[at]++ })
@@ -202,8 +198,8 @@ func TestAPanicIsAnErrorThatSaysWhere(t *testing.T) {
 	}
 }
 
-// What a schedule has been is no reason not to deploy the rest of its stack again.
-func TestWhatMayNotBeMeantIsAWarning(t *testing.T) {
+// An expired schedule must not block updates to its stack.
+func TestSuspiciousSettingsWarn(t *testing.T) {
 	w := newWorld(t)
 	for name, test := range map[string]struct {
 		spec job.Spec
@@ -217,7 +213,7 @@ func TestWhatMayNotBeMeantIsAWarning(t *testing.T) {
 		test.spec.Name = name
 		j := w.job(cdk.SingletonJobProps{Spec: test.spec})
 		told := assertions.Annotations_FromStack(w.stack).FindWarning(jsii.String("/stack/"+name), assertions.Match_StringLikeRegexp(jsii.String(test.want)))
-		if test.want == "" { // which every text is like
+		if test.want == "" { // an empty pattern matches every warning
 			if len(*told) > 0 || j.Spec.ExpectedInterval != 274*24*time.Hour {
 				t.Errorf("%s: %d warnings, expected interval %s", name, len(*told), j.Spec.ExpectedInterval)
 			}
@@ -229,7 +225,7 @@ func TestWhatMayNotBeMeantIsAWarning(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeDeployedIsRefused(t *testing.T) {
+func TestNewSingletonJobRejectsInvalidProps(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{})
 	with := func(change func(*job.Spec)) job.Spec { s := spec; s.Name = "other"; change(&s); return s }
@@ -252,14 +248,14 @@ func TestWhatCannotBeDeployedIsRefused(t *testing.T) {
 		{"never due", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Schedule = "cron(0 2 31 2 ? *)" }), Locks: w.locks, Code: w.code}, "it is never due"},
 		{"runs that only stop each other", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) {
 			s.Schedule, s.Policy, s.Lease, s.Timeout = "cron(* * * * ? *)", job.Supersede, 4*time.Minute, 10*time.Minute
-		}), Locks: w.locks, Code: w.code}, "due every 1m0s, and Policy is supersede: a third of the Lease of 4m0s + Reserve 2s + WorkTime 1s = 1m23s"},
+		}), Locks: w.locks, Code: w.code}, "1m0s, but policy supersede needs at least Lease 4m0s / 3 + Reserve 2s + WorkTime 1s = 1m23s"},
 		{"too old", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.MaxAge = 30 * time.Second }), Locks: w.locks, Code: w.code}, "MaxAge is 30s"},
 		{"neither code nor function", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks}, "exactly one of Code"},
 		{"both", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, Function: short}, "exactly one of Code"},
-		{"another timeout", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Function: short}, "the function's timeout is 3s and the spec's 5m0s"},
-		{"a window", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: time.Second}, "FlexibleWindow is 1s"},
-		{"a window for ticks that are too old", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: 2 * time.Hour}, "FlexibleWindow is 2h0m0s and MaxAge 2h0m0s"},
-		{"a second schedule", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Code: w.code}, "there is a job of this name already (stack/report)"},
+		{"another timeout", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Function: short}, "3s must equal Spec.Timeout 5m0s"},
+		{"a window", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: time.Second}, "FlexibleWindow 1s"},
+		{"a window for ticks that are too old", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: 2 * time.Hour}, "FlexibleWindow 2h0m0s: must be shorter than MaxAge 2h0m0s"},
+		{"a second schedule", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Code: w.code}, "already used by stack/report"},
 	} {
 		if j, err := cdk.NewSingletonJob(w.stack, "refused", test.props); err == nil || !strings.Contains(err.Error(), test.want) || j != nil {
 			t.Errorf("%s: got %v, expected %s", test.name, err, test.want)

@@ -15,40 +15,37 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// The names of the attributes of a table that NewLockTable makes. Renaming a key
-// attribute replaces the table, so they never change.
+// Attribute names of a table created by [NewLockTable]. They never change, because renaming a
+// key attribute replaces the table.
 const (
 	PartitionKey = "pk"
 	SortKey      = "sk"
 	TTLAttribute = "expires"
 )
 
-// LockTableProps are what a lock table may differ in. The zero value is a table
-// for production.
+// LockTableProps configures [NewLockTable]. The zero value is suitable for production.
 type LockTableProps struct {
-	// Removable: the table goes away with the stack, and nothing protects it. For
-	// a development stack. Otherwise it is kept and protected from deletion.
+	// Removable deletes the table when the stack is deleted. Use it for development stacks. By
+	// default the table is retained and has deletion protection.
 	Removable bool
-	// EncryptionKey encrypts the table; nil: a key that AWS owns. The stack must then
-	// name its Region.
+	// EncryptionKey encrypts the table and requires a stack with an explicit Region. The default
+	// is an AWS owned key.
 	EncryptionKey awskms.IKey
 	Tags          map[string]string
 }
 
 // LockTable is the table that holds the locks of jobs and their history.
 type LockTable struct {
-	Construct constructs.Construct // the scope of its parts
+	Construct constructs.Construct // parent of the resources
 	Table     awsdynamodb.ITableV2
-	// The names of its attributes; no SortKey: "", no time to live: "".
+	// Attribute names. SortKey and TTLAttribute are empty if the table does not use them.
 	PartitionKey, SortKey, TTLAttribute string
 }
 
-// NewLockTable makes a table: billed on demand, with string keys, time to live and
-// point-in-time recovery. It has no fixed name, so that it can be replaced. nil
-// props are the zero value.
+// NewLockTable creates an on-demand table with string keys, TTL and point-in-time recovery.
+// The name is generated, so CloudFormation can replace the table. props may be nil.
 //
-// It has one Region. A replica is written later than the table, so two Regions
-// could grant one lock at once: a table that was given one fails the synthesis.
+// Synthesis fails if you add a replica, because two Regions could grant the same lock.
 func NewLockTable(scope constructs.Construct, id string, props *LockTableProps) (this *LockTable, err error) {
 	defer recoverError("NewLockTable", id, &err, func() { this = nil })
 	if err := checkScope("NewLockTable", scope, id); err != nil {
@@ -61,9 +58,14 @@ func NewLockTable(scope constructs.Construct, id string, props *LockTableProps) 
 	encryption := awsdynamodb.TableEncryptionV2_DynamoOwnedKey()
 	if p.EncryptionKey != nil {
 		if *awscdk.Token_IsUnresolved(awscdk.Stack_Of(scope).Region()) {
-			return nil, errors.New("cdk: NewLockTable: a table with an EncryptionKey needs a stack that names its Region, because the key is told to the table's replica there: set Env in the stack's props, or leave the key out")
+			return nil, errors.New("cdk: NewLockTable: EncryptionKey requires a stack with an explicit Region: set Env in the stack props")
 		}
 		encryption = awsdynamodb.TableEncryptionV2_CustomerManagedKey(p.EncryptionKey, nil)
+	}
+	// Retain the table even after a failed create: deletion protection would fail the rollback.
+	removal := awscdk.RemovalPolicy_RETAIN
+	if p.Removable {
+		removal = awscdk.RemovalPolicy_DESTROY
 	}
 	this = &LockTable{Construct: constructs.NewConstruct(scope, jsii.String(id)), PartitionKey: PartitionKey, SortKey: SortKey, TTLAttribute: TTLAttribute}
 	table := awsdynamodb.NewTableV2(this.Construct, jsii.String("Table"), &awsdynamodb.TablePropsV2{
@@ -76,39 +78,38 @@ func NewLockTable(scope constructs.Construct, id string, props *LockTableProps) 
 		PointInTimeRecoverySpecification: &awsdynamodb.PointInTimeRecoverySpecification{
 			PointInTimeRecoveryEnabled: jsii.Bool(true),
 		},
-		RemovalPolicy: removal(p.Removable),
+		RemovalPolicy: removal,
 	})
-	table.Node().AddValidation(&validation{func() []string { return replicaFaults(table) }})
+	table.Node().AddValidation(&validation{func() []string { return validateReplicas(table) }})
 	tag(this.Construct, p.Tags)
 	this.Table = table
 	return this, nil
 }
 
-// replicaFaults refuses replicas when the app is synthesised, because they can be added to
-// the table at any time before.
-func replicaFaults(table awsdynamodb.TableV2) []string {
+// validateReplicas rejects replicas. It runs at synthesis because they can be added later.
+func validateReplicas(table awsdynamodb.TableV2) []string {
 	raw, is := table.Node().DefaultChild().(awsdynamodb.CfnGlobalTable)
 	if !is {
 		return nil
 	}
 	if replicas, _ := table.Stack().Resolve(raw.Replicas()).([]any); len(replicas) > 1 {
-		return []string{fmt.Sprintf("the lock table has %d Regions: a replica is written later, so two Regions could grant one lock at once; remove the replicas, and keep all jobs of a table in its Region", len(replicas))}
+		return []string{fmt.Sprintf("the lock table has %d Regions, which could grant the same lock concurrently: remove the replicas and run all jobs in the table's Region", len(replicas))}
 	}
 	return nil
 }
 
-// ExistingTable names a table that was made elsewhere.
+// ExistingTable describes a table to import.
 type ExistingTable struct {
 	Name         string
-	PartitionKey string // a string; "": PartitionKey
-	SortKey      string // a string; "": the table has none
-	TTLAttribute string // "": the table has none
-	// EncryptionKey is the table's own, where it has one that the account manages.
+	PartitionKey string // string attribute; defaults to PartitionKey
+	SortKey      string // string attribute; empty if the table has no sort key
+	TTLAttribute string // empty if TTL is disabled
+	// EncryptionKey is the table's customer managed key, if any.
 	EncryptionKey awskms.IKey
 }
 
-// LockTableFromName uses a table of the same account and Region that exists. It
-// must not have a replica that is written in another Region.
+// LockTableFromName imports a table from the same account and Region. The table must not
+// receive writes through a replica in another Region.
 func LockTableFromName(scope constructs.Construct, id string, existing *ExistingTable) (this *LockTable, err error) {
 	defer recoverError("LockTableFromName", id, &err, func() { this = nil })
 	if err := checkScope("LockTableFromName", scope, id); err != nil {
@@ -128,8 +129,7 @@ func LockTableFromName(scope constructs.Construct, id string, existing *Existing
 	return this, nil
 }
 
-// Environment is what a function must know of the table, in the variables that
-// the functions of this project read.
+// Environment returns the environment variables that point a function to the table.
 func (t *LockTable) Environment() map[string]string {
 	env := map[string]string{"SOLOTICK_LOCK_TABLE": *t.Table.TableName(), "SOLOTICK_LOCK_PARTITION_KEY": t.PartitionKey, "SOLOTICK_LOCK_SORT_KEY": t.SortKey}
 	if t.SortKey == "" {
@@ -147,8 +147,8 @@ func (t *LockTable) GrantLock(to awsiam.IGrantable, jobName string) {
 	t.grant(to, "ForAllValues:StringEquals", []string{"LOCK#" + jobName}, "dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem")
 }
 
-// GrantHistory lets a role write and read the history of all jobs, and read the locks
-// of these.
+// GrantHistory lets a role read and write the history of all jobs, and read the locks of the
+// named jobs.
 func (t *LockTable) GrantHistory(to awsiam.IGrantable, jobNames ...string) {
 	t.grant(to, "ForAllValues:StringLike", []string{"RUN#*"}, "dynamodb:PutItem", "dynamodb:GetItem", "dynamodb:Query")
 	if len(jobNames) == 0 {
@@ -161,8 +161,8 @@ func (t *LockTable) GrantHistory(to awsiam.IGrantable, jobNames ...string) {
 	t.grant(to, "ForAllValues:StringEquals", keys, "dynamodb:GetItem")
 }
 
-// grant allows actions on the items whose partition key is one of keys, and the use
-// of the table's own encryption key.
+// grant allows actions on items with the given partition keys. It also grants access to the
+// table's encryption key.
 func (t *LockTable) grant(to awsiam.IGrantable, operator string, keys []string, actions ...string) {
 	grantListed(to, t.Table.TableArn(), operator, "dynamodb:LeadingKeys", keys, actions...)
 	if key := t.Table.EncryptionKey(); key != nil {
@@ -170,14 +170,13 @@ func (t *LockTable) grant(to awsiam.IGrantable, operator string, keys []string, 
 	}
 }
 
-// grantPublish allows events of ours on one bus. The source is checked as a list,
-// because that is how PutEvents passes it.
+// grantPublish allows solotick events on one bus. PutEvents passes the source as a list.
 func grantPublish(to awsiam.IGrantable, bus awsevents.IEventBus) {
 	grantListed(to, bus.EventBusArn(), "ForAllValues:StringEquals", "events:source", []string{events.Source}, "events:PutEvents")
 }
 
-// grantListed allows requests of which all values of a condition key are among these. The
-// condition ForAllValues alone is true of a request without any, so that is excluded too.
+// grantListed allows a request if every value of the condition key is in values. ForAllValues
+// also matches requests without the key, so a Null condition excludes them.
 func grantListed(to awsiam.IGrantable, resource *string, operator, key string, values []string, actions ...string) {
 	to.GrantPrincipal().AddToPrincipalPolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
 		Actions: jsii.Strings(actions...), Resources: &[]*string{resource},

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/infra/cdk"
 )
 
-func TestTheTableIsKeptAndHasOneRegion(t *testing.T) {
+func TestLockTableDefaults(t *testing.T) {
 	w := newWorld(t)
 	w.template().HasResource(jsii.String("AWS::DynamoDB::GlobalTable"), map[string]any{
 		"DeletionPolicy": "Retain", "UpdateReplacePolicy": "Retain",
@@ -35,7 +35,7 @@ func TestTheTableIsKeptAndHasOneRegion(t *testing.T) {
 	}
 }
 
-func TestAnExistingTableIsUsed(t *testing.T) {
+func TestLockTableFromName(t *testing.T) {
 	w := newWorld(t)
 	var err error
 	if w.locks, err = cdk.LockTableFromName(w.stack, "Shop", &cdk.ExistingTable{Name: "shop", PartitionKey: "id"}); err != nil {
@@ -55,10 +55,10 @@ func TestAnExistingTableIsUsed(t *testing.T) {
 	}
 }
 
-func TestAKeyOfTheAccountEncryptsTheTable(t *testing.T) {
+func TestLockTableWithCustomerManagedKey(t *testing.T) {
 	w := newWorld(t)
 	agnostic := awskms.NewKey(w.stack, jsii.String("Key"), nil)
-	if _, err := cdk.NewLockTable(w.stack, "Secret", &cdk.LockTableProps{EncryptionKey: agnostic}); err == nil || !strings.Contains(err.Error(), "needs a stack that names its Region") {
+	if _, err := cdk.NewLockTable(w.stack, "Secret", &cdk.LockTableProps{EncryptionKey: agnostic}); err == nil || !strings.Contains(err.Error(), "explicit Region") {
 		t.Errorf("a stack without a Region: %v", err)
 	}
 	w.stack = awscdk.NewStack(w.stack.Node().Root().(awscdk.App), jsii.String("regional"), &awscdk.StackProps{Env: &awscdk.Environment{Account: jsii.String("123456789012"), Region: jsii.String("eu-central-1")}})
@@ -79,7 +79,7 @@ func TestAKeyOfTheAccountEncryptsTheTable(t *testing.T) {
 	w.template().HasResource(jsii.String("AWS::DynamoDB::GlobalTable"), map[string]any{"DeletionPolicy": "Delete", "UpdateReplacePolicy": "Delete"})
 }
 
-func TestReplicasAreRefused(t *testing.T) {
+func TestLockTableRejectsReplicas(t *testing.T) {
 	app := awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), BuiltinCloudFormationValidation: jsii.Bool(false)})
 	stack := awscdk.NewStack(app, jsii.String("regional"), &awscdk.StackProps{Env: &awscdk.Environment{Account: jsii.String("123456789012"), Region: jsii.String("eu-central-1")}})
 	locks, err := cdk.NewLockTable(stack, "Locks", nil)

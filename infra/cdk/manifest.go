@@ -14,29 +14,31 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// ManifestProps say what the operator's commands are to find. Locks is required.
+// maxManifestPart is Parameter Store's limit of 8 KB, minus room for generated resource names.
+const maxManifestPart = 7600
+
+// ManifestProps configures [NewManifest]. Locks is required.
 type ManifestProps struct {
 	Locks *LockTable
-	Bus   awsevents.IEventBus // of the jobs; nil: none
+	Bus   awsevents.IEventBus // the jobs' event bus, if any
 	Jobs  []*SingletonJob
 }
 
-// NewManifest writes down where the parts of a stack are, for `solotick --stack`,
-// which the alarms of [NewMonitoring] name. It makes a parameter of the Parameter
-// Store for every few jobs.
+// NewManifest stores the stack's resource names in Parameter Store, where `solotick --stack`
+// reads them. Each parameter describes up to two jobs.
 func NewManifest(scope constructs.Construct, id string, props *ManifestProps) (err error) {
 	defer recoverError("NewManifest", id, &err, func() {})
 	if err := checkScope("NewManifest", scope, id); err != nil {
 		return err
 	}
 	if props == nil || props.Locks == nil || props.Locks.Table == nil {
-		return errors.New("cdk: NewManifest: Locks is nil: pass what NewLockTable or LockTableFromName returned")
+		return errors.New("cdk: NewManifest: Locks is nil: pass the result of NewLockTable or LockTableFromName")
 	}
 	locks := props.Locks
 	m := manifest.Manifest{Table: manifest.Table{Name: *locks.Table.TableName(), PartitionKey: locks.PartitionKey, SortKey: locks.SortKey, TTLAttribute: locks.TTLAttribute}}
 	m.Version = version.Own(version.Module)
 	if props.Bus != nil {
-		m.Bus = *props.Bus.EventBusName()
+		m.Bus = busReference(scope, props.Bus)
 	}
 	for i, j := range props.Jobs {
 		if j == nil {
@@ -44,21 +46,30 @@ func NewManifest(scope constructs.Construct, id string, props *ManifestProps) (e
 		}
 		m.Jobs = append(m.Jobs, j.manifest())
 	}
-	// Physical names are placeholders here, which CloudFormation fills in.
+	// Resource names are tokens here. CloudFormation resolves them.
 	parameters, err := m.Parameters(*awscdk.Stack_Of(scope).StackName())
 	if err != nil {
 		return err
+	}
+	for _, p := range parameters {
+		if len(p.Value) > maxManifestPart {
+			part, err := manifest.Read([]manifest.Parameter{p})
+			if err != nil {
+				return err
+			}
+			return fmt.Errorf("cdk: NewManifest: job %q needs %d bytes in Parameter Store: must be at most %d; shorten Wrapper.Event", part.Jobs[0].Spec.Name, len(p.Value), maxManifestPart)
+		}
 	}
 	parts := constructs.NewConstruct(scope, jsii.String(id))
 	for i, p := range parameters {
 		awsssm.NewStringParameter(parts, jsii.String(fmt.Sprint("Part", i+1)), &awsssm.StringParameterProps{
 			ParameterName: jsii.String(p.Name),
-			Description:   jsii.String("what solotick's commands need to find the jobs of this stack"),
+			Description:   jsii.String("job manifest for the solotick CLI"),
 			StringValue:   jsii.String(p.Value),
-			Tier:          awsssm.ParameterTier_INTELLIGENT_TIERING, // free, but for a stack with a very long name
+			Tier:          awsssm.ParameterTier_INTELLIGENT_TIERING, // free up to 4 KB
 		})
 	}
-	return nil
+	return checkStackSize(scope)
 }
 
 func (j *SingletonJob) manifest() manifest.Job {

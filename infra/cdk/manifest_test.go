@@ -12,8 +12,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// An alarm names `solotick --stack`, which reads what is below this path.
-func TestTheCommandOfAnAlarmFindsItsStack(t *testing.T) {
+func TestManifestParameterPaths(t *testing.T) {
 	w := newWorld(t)
 	var jobs []*cdk.SingletonJob
 	for _, name := range []string{"a", "b", "c", "d"} {
@@ -37,7 +36,7 @@ func TestTheCommandOfAnAlarmFindsItsStack(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeWrittenDownIsRefused(t *testing.T) {
+func TestNewManifestRejectsInvalidProps(t *testing.T) {
 	w := newWorld(t)
 	for want, p := range map[string]*cdk.ManifestProps{"Locks is nil": nil, "job 0 is nil": {Locks: w.locks, Jobs: []*cdk.SingletonJob{nil}}} {
 		if err := cdk.NewManifest(w.stack, "Manifest", p); err == nil || !strings.Contains(err.Error(), want) {
@@ -47,7 +46,7 @@ func TestWhatCannotBeWrittenDownIsRefused(t *testing.T) {
 	mine := awslambda.NewFunction(w.stack, jsii.String("Mine"), &awslambda.FunctionProps{
 		Runtime: awslambda.Runtime_PROVIDED_AL2023(), Handler: jsii.String("bootstrap"), Code: awslambda.Code_FromAsset(jsii.String(w.code), nil), Timeout: awscdk.Duration_Minutes(jsii.Number(5)),
 	})
-	j := w.job(cdk.SingletonJobProps{Function: mine}) // without a log group that anybody knows
+	j := w.job(cdk.SingletonJobProps{Function: mine}) // no FunctionLogs
 	if err := cdk.NewManifest(w.stack, "Manifest", &cdk.ManifestProps{Locks: w.locks, Jobs: []*cdk.SingletonJob{j}}); err != nil {
 		t.Error(err)
 	}

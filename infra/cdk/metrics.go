@@ -11,51 +11,49 @@ import (
 	"github.com/aws/jsii-runtime-go"
 )
 
-// Namespace is that of the metrics of a scope's stack, which are made from the lines
-// that runs log. Each stack has its own: a job that lives in one must not hide that
-// the job of the same name is dead in another.
+// Namespace returns the CloudWatch namespace of scope's stack. Each stack has a separate
+// namespace, so a healthy job cannot mask a failing job of the same name in another stack.
 func Namespace(scope constructs.Construct) string {
 	return "Solotick/" + *awscdk.Stack_Of(scope).StackName()
 }
 
-// The names of the metrics. Each has the dimension Job, and Runs has Outcome too.
+// Metric names. Job metrics have the dimension Job. Runs also has the dimension Outcome.
 const (
 	MetricRuns        = "Runs"        // runs that ended, by outcome
-	MetricAlive       = "Alive"       // runs that completed a tick, or were kept from it by a pause
+	MetricAlive       = "Alive"       // runs that completed a tick or found the job paused
 	MetricTakenOver   = "TakenOver"   // locks taken over from a dead run
-	MetricWaited      = "WaitedMs"    // milliseconds until the lock was acquired or given up
-	MetricUnpublished = "Unpublished" // events that did not reach the bus, and so not the history
-	MetricOverdue     = "Overdue"     // looks of the observer that found the job overdue
-	MetricLooks       = "Looks"       // of the observer at all jobs; it has no dimension
+	MetricWaited      = "WaitedMs"    // milliseconds spent waiting for the lock
+	MetricUnpublished = "Unpublished" // events that did not reach the bus or the history
+	MetricOverdue     = "Overdue"     // observer polls that found the job overdue
+	MetricLooks       = "Looks"       // observer polls; no dimensions
 )
 
-// metricFilter makes a metric of the log lines that match a pattern. These are the one line of
-// each run, and the one about its events; see package singleton, whose tests pin their fields.
+// metricFilter derives a metric from matching log lines. The tests of package singleton pin
+// the fields of these lines.
 type metricFilter struct {
 	name, pattern, value string
 	unit                 awscloudwatch.Unit
-	dimensions           []string // each of them a field of the line, in lower case
+	dimensions           []string // each maps to the lowercase log field of the same name
 }
 
-// says matches a line by what it says. That is in message, as Lambda's own libraries write it,
-// or in msg, as a plain handler of slog does: a function may log by either.
-func says(text string) string { return fmt.Sprintf(`$.message = %q || $.msg = %[1]q`, text) }
+// matchMessage matches a log message in either "message" (Lambda libraries) or "msg" (slog).
+func matchMessage(text string) string { return fmt.Sprintf(`$.message = %q || $.msg = %[1]q`, text) }
 
-var ended = `{ (` + says("run ended") + `) && `
+var ended = `{ (` + matchMessage("run ended") + `) && `
 
-// jobFilters are those of the log of a job's function.
+// jobFilters apply to a job's log group.
 var jobFilters = []metricFilter{
 	{MetricRuns, ended + `$.outcome = "*" }`, "1", awscloudwatch.Unit_COUNT, []string{"Job", "Outcome"}},
 	{MetricAlive, ended + `($.outcome = "completed" || $.outcome = "paused") }`, "1", awscloudwatch.Unit_COUNT, []string{"Job"}},
 	{MetricTakenOver, ended + `$.takeover.token > 0 }`, "1", awscloudwatch.Unit_COUNT, []string{"Job"}},
 	{MetricWaited, ended + `$.waited_ms >= 0 }`, "$.waited_ms", awscloudwatch.Unit_MILLISECONDS, []string{"Job"}},
-	{MetricUnpublished, `{ ` + says("events not published") + ` }`, "$.events", awscloudwatch.Unit_COUNT, []string{"Job"}},
+	{MetricUnpublished, `{ ` + matchMessage("events not published") + ` }`, "$.events", awscloudwatch.Unit_COUNT, []string{"Job"}},
 }
 
-// observerFilters are those of the observer's log.
+// observerFilters apply to the observer's log group.
 var observerFilters = []metricFilter{
-	{MetricOverdue, `{ ` + says("job overdue") + ` }`, "1", awscloudwatch.Unit_COUNT, []string{"Job"}},
-	{MetricLooks, `{ ` + says("jobs looked after") + ` }`, "1", awscloudwatch.Unit_COUNT, nil},
+	{MetricOverdue, `{ ` + matchMessage("job overdue") + ` }`, "1", awscloudwatch.Unit_COUNT, []string{"Job"}},
+	{MetricLooks, `{ ` + matchMessage("jobs looked after") + ` }`, "1", awscloudwatch.Unit_COUNT, nil},
 }
 
 func addMetricFilters(scope constructs.Construct, logs awslogs.ILogGroup, filters []metricFilter) {
@@ -75,7 +73,7 @@ func addMetricFilters(scope constructs.Construct, logs awslogs.ILogGroup, filter
 	}
 }
 
-// Outcome is the metric of a job's runs with this outcome.
+// Outcome returns the metric that counts the job's runs with the given outcome.
 func (j *SingletonJob) Outcome(outcome string, period awscdk.Duration) awscloudwatch.Metric {
 	return j.metric(MetricRuns, "Sum", period, map[string]*string{"Outcome": jsii.String(outcome)})
 }

@@ -37,8 +37,7 @@ func (w *world) filters() []filter {
 	return all
 }
 
-// metrics are what the filters make of a line: each metric's name with its
-// dimensions, and its value.
+// metrics applies the filters to a line and returns values by metric name and dimensions.
 func metrics(filters []filter, line logfilter.Line) map[string]string {
 	got := map[string]string{}
 	for _, f := range filters {
@@ -59,8 +58,8 @@ func metrics(filters []filter, line logfilter.Line) map[string]string {
 	return got
 }
 
-// The filters are tried on what real runs write, one for each outcome, by each handler.
-func TestTheMetricsCountWhatRunsLog(t *testing.T) {
+// The log lines come from real runs, for every outcome and log handler.
+func TestMetricsCountRuns(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{})
 	filters := w.filters()
@@ -104,7 +103,7 @@ func countsStory(t *testing.T, filters []filter, name string, lines []logfilter.
 	}
 }
 
-func TestEventsThatWereNotPublishedAreCounted(t *testing.T) {
+func TestMetricsCountUnpublishedEvents(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{})
 	for handler, keys := range handlers {
@@ -115,14 +114,13 @@ func TestEventsThatWereNotPublishedAreCounted(t *testing.T) {
 	}
 }
 
-// Lambda's own lines and others of the job are in the same log group.
-func TestTheMetricsCountNothingElse(t *testing.T) {
+func TestMetricsIgnoreOtherLines(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{})
 	for _, raw := range []string{
 		`{"time":"2026-12-01T02:00:00Z","type":"platform.start","record":{"requestId":"1","version":"$LATEST"}}`,
 		`{"timestamp":"2026-12-01T02:00:00Z","level":"INFO","message":"run started","job":"report","outcome":"failed","waited_ms":1}`,
-		// A run that was refused before it began has no outcome; Lambda's retries and the dead letters tell of it.
+		// A run that is rejected before it starts has no outcome. It appears as a dead letter.
 		`{"timestamp":"2026-12-01T02:00:00Z","level":"ERROR","message":"something else","job":"report"}`,
 		`{"time":"2026-12-01T02:00:00Z","level":"INFO","msg":"run started","job":"report","outcome":"failed","waited_ms":1}`,
 	} {

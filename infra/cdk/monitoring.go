@@ -3,6 +3,7 @@ package cdk
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2"
@@ -17,40 +18,46 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// MonitoringProps say what to watch.
+// MonitoringProps configures [NewMonitoring]. Jobs is required.
 type MonitoringProps struct {
 	Jobs []*SingletonJob
-	// Observer reports a missed tick of the jobs that it looks after within twenty
-	// minutes. nil: a job that has logs is overdue when it has completed nothing for
-	// the longest time between two due times, unless that is more than job.LongestAlarm.
+	// Observer reports a missed tick within 20 minutes.
+	//
+	// Without an observer, a job is overdue if it completes no tick during the longest interval
+	// of its schedule. That alarm requires a log group and an interval of at most
+	// job.LongestAlarm.
 	Observer *Observer
-	// Topic is notified when an alarm rises; nil: none is.
+	// Topic receives alarm notifications. If it is nil, `solotick check` fails because the
+	// alarms notify no one.
+	//
+	// The construct grants CloudWatch access to a topic and key defined in this app. An imported
+	// topic must allow sns:Publish for cloudwatch.amazonaws.com, and an imported key must allow
+	// kms:Decrypt and kms:GenerateDataKey*. The alias/aws/sns key cannot be used.
 	Topic awssns.ITopic
-	// Command is what an operator types, before the name of a subcommand; "":
-	// solotick with the stack's name, which wants a [NewManifest] in the same stack.
+	// Command is the command prefix in alarm descriptions. The default is "solotick --stack
+	// NAME", which requires [NewManifest] in the same stack.
 	Command string
 }
 
-// Monitoring are the alarms and the dashboard of jobs.
+// Monitoring holds the alarms and dashboard of a set of jobs.
 type Monitoring struct {
-	Construct constructs.Construct // the scope of its parts
+	Construct constructs.Construct // parent of the resources
 	Alarms    []awscloudwatch.Alarm
 	Dashboard awscloudwatch.Dashboard
 	topic     awssns.ITopic
 	command   string
 }
 
-// NewMonitoring makes, for each job, an alarm for runs that failed, lost their
-// lease or were blocked, one for each dead-letter queue, and one for a job that is
-// overdue; two for the observer; and one dashboard for all. Of a job without logs nobody
-// knows how its runs ended.
+// NewMonitoring creates alarms and a dashboard. Each job gets alarms for failed, lost and
+// blocked runs, for overdue ticks and for both dead-letter queues. The run alarms require the
+// job's log group. The observer gets two alarms.
 func NewMonitoring(scope constructs.Construct, id string, props *MonitoringProps) (m *Monitoring, err error) {
 	defer recoverError("NewMonitoring", id, &err, func() { m = nil })
 	if err := checkScope("NewMonitoring", scope, id); err != nil {
 		return nil, err
 	}
 	if props == nil || len(props.Jobs) == 0 {
-		return nil, errors.New("cdk: NewMonitoring: there are no jobs: pass those that NewSingletonJob returned")
+		return nil, errors.New("cdk: NewMonitoring: there are no jobs: pass the results of NewSingletonJob")
 	}
 	for i, j := range props.Jobs {
 		if j == nil {
@@ -69,11 +76,16 @@ func NewMonitoring(scope constructs.Construct, id string, props *MonitoringProps
 		m.addObserverAlarms(p.Observer)
 	}
 	m.Dashboard = m.dashboard(p.Jobs)
+	if p.Topic != nil {
+		grantAlarms(p.Topic, awscdk.Stack_Of(scope))
+	}
+	if err := checkStackSize(scope); err != nil {
+		return nil, err
+	}
 	return m, nil
 }
 
-// dashboard shows, in a row for each job, how its runs ended, how long they waited
-// for the lock, and what lies in its queues.
+// dashboard has one row per job: outcomes, lock wait time and dead letters.
 func (m *Monitoring) dashboard(jobs []*SingletonJob) awscloudwatch.Dashboard {
 	d := awscloudwatch.NewDashboard(m.Construct, jsii.String("Dashboard"), nil)
 	hour := awscdk.Duration_Hours(jsii.Number(1))
@@ -91,7 +103,7 @@ func (m *Monitoring) dashboard(jobs []*SingletonJob) awscloudwatch.Dashboard {
 		if j.Logs != nil {
 			row = append(row,
 				graph(j.Spec.Name+": runs by outcome", graphs...),
-				graph(j.Spec.Name+": waited for the lock, taken over",
+				graph(j.Spec.Name+": lock wait time and takeovers",
 					j.metric(MetricWaited, "p95", hour, nil), j.metric(MetricTakenOver, "Sum", hour, nil)))
 		}
 		row = append(row, graph(j.Spec.Name+": dead letters", messagesIn(j.Failed, "failed"), messagesIn(j.Undelivered, "undelivered")))
@@ -100,8 +112,8 @@ func (m *Monitoring) dashboard(jobs []*SingletonJob) awscloudwatch.Dashboard {
 	return d
 }
 
-// outcomes are those of package singleton, whose types this module does not
-// import: it would bring the AWS SDK along. A test compares them.
+// outcomes duplicates the list in package singleton to avoid importing the AWS SDK. A test
+// keeps the lists equal.
 func outcomes() []string {
 	return []string{
 		"completed", "skipped", "queued", "duplicate", "superseded", "paused", "expired", "stopped",
@@ -109,22 +121,28 @@ func outcomes() []string {
 	}
 }
 
-// Alarm notifies an operator of a problem, with what to do about it. It rises when
-// its metric reaches 1, and stays until none of the Periods has that any more.
+// Alarm describes an alarm for [Monitoring.Add]. It fires if Metric is at least 1 in any
+// evaluated period.
 type Alarm struct {
-	What string // has happened: a sentence
-	// Type is the subcommand that shows more, as a shell reads it, such as "why nightly-report".
+	What string // one sentence that describes the problem
+	// Type is the shell-quoted subcommand to run for details, such as "why nightly-report".
 	Type string
-	// Heading is where docs/operations.md goes on.
+	// Heading is the section of solotick's operations guide that the alarm links to.
 	Heading string
 	Metric  awscloudwatch.IMetric
-	Periods int // of the metric that are looked at; 0: one
+	Periods int // number of periods to evaluate; defaults to 1
 
-	whenSilent bool          // it rises when the metric is below 1 in all periods
-	warmUp     time.Duration // after it was made
+	whenSilent bool          // fire if the metric is below 1 in all periods
+	warmUp     time.Duration // delay between creation and the first evaluation
 }
 
-// Add makes an alarm that notifies the same topic as those of the jobs.
+// runbookURL links to a section of the operations guide.
+func runbookURL(heading string) string {
+	anchor := strings.NewReplacer(":", "", " ", "-").Replace(strings.ToLower(heading))
+	return "https://github.com/solotick/solotick/blob/main/docs/operations.md#" + anchor
+}
+
+// Add creates an alarm that notifies the same topic as the job alarms.
 func (m *Monitoring) Add(id string, a Alarm) awscloudwatch.Alarm {
 	missing, comparison := awscloudwatch.TreatMissingData_NOT_BREACHING, awscloudwatch.ComparisonOperator_GREATER_THAN_OR_EQUAL_TO_THRESHOLD
 	periods := max(a.Periods, 1)
@@ -134,7 +152,7 @@ func (m *Monitoring) Add(id string, a Alarm) awscloudwatch.Alarm {
 		enough = periods
 	}
 	made := awscloudwatch.NewAlarm(m.Construct, jsii.String(id), &awscloudwatch.AlarmProps{
-		AlarmDescription:   jsii.String(fmt.Sprintf("%s Type: %s %s. Runbook: docs/operations.md, %q.", a.What, m.command, a.Type, a.Heading)),
+		AlarmDescription:   jsii.String(fmt.Sprintf("%s Run: %s %s. Runbook: %s", a.What, m.command, a.Type, runbookURL(a.Heading))),
 		Metric:             a.Metric,
 		Threshold:          jsii.Number(1),
 		ComparisonOperator: comparison,
@@ -157,10 +175,9 @@ func (m *Monitoring) Add(id string, a Alarm) awscloudwatch.Alarm {
 	return made
 }
 
-// longestWarmUp is what CloudWatch takes.
+// longestWarmUp is CloudWatch's limit.
 const longestWarmUp = 48 * time.Hour
 
-// addJobAlarms adds the alarms of a job.
 func (m *Monitoring) addJobAlarms(j *SingletonJob, o *Observer) {
 	add := func(name string, a Alarm) {
 		a.Type = shell.Line("why", j.Spec.Name)
@@ -169,25 +186,25 @@ func (m *Monitoring) addJobAlarms(j *SingletonJob, o *Observer) {
 	if j.Logs != nil {
 		five := awscdk.Duration_Minutes(jsii.Number(5))
 		add("failed", Alarm{What: "A run of the job returned an error or panicked.", Heading: "Alarm: failed", Metric: j.Outcome("failed", five)})
-		add("lost", Alarm{What: "A run lost its lease while it worked.", Heading: "Alarm: lost", Metric: j.Outcome("lost", five)})
-		add("blocked", Alarm{What: "A run got no lease, and nobody proved to hold it.", Heading: "Alarm: blocked", Metric: j.Outcome("blocked", five)})
+		add("lost", Alarm{What: "A run lost its lease before it finished.", Heading: "Alarm: lost", Metric: j.Outcome("lost", five)})
+		add("blocked", Alarm{What: "A run could not acquire the lock and saw no live holder.", Heading: "Alarm: blocked", Metric: j.Outcome("blocked", five)})
 	}
-	if !j.overdue.Disabled { // a schedule that does not fire misses no tick
+	if !j.overdue.Disabled { // a disabled schedule cannot miss a tick
 		if a, can := j.overdueAlarm(o); can {
 			add("overdue", a)
 		}
 	}
-	add("dead-letters", Alarm{What: "A tick failed at every try.", Heading: "Alarm: dead letters", Metric: messagesIn(j.Failed, "failed")})
-	add("undelivered", Alarm{What: "A tick could not be handed to Lambda.", Heading: "Alarm: undelivered", Metric: messagesIn(j.Undelivered, "undelivered")})
+	add("dead-letters", Alarm{What: "A tick failed on every attempt.", Heading: "Alarm: dead letters", Metric: messagesIn(j.Failed, "failed")})
+	add("undelivered", Alarm{What: "EventBridge Scheduler could not deliver a tick to Lambda.", Heading: "Alarm: undelivered", Metric: messagesIn(j.Undelivered, "undelivered")})
 }
 
-// overdueAlarm returns the alarm for a job that does not complete its ticks in time, and false
-// where neither the observer nor the job's log can show that.
+// overdueAlarm returns the alarm for missed ticks. It returns false if neither the observer
+// nor the job's log can detect them.
 func (j *SingletonJob) overdueAlarm(o *Observer) (Alarm, bool) {
-	a := Alarm{What: "A tick was due, and no run has completed it in the time that it may take.", Heading: "Alarm: overdue"}
+	a := Alarm{What: "A tick was not completed in time.", Heading: "Alarm: overdue"}
 	if o.watches(j) {
 		const period = 5 * time.Minute
-		a.Metric, a.Periods = fillZeros(j.metric(MetricOverdue, "Maximum", seconds(period), nil), period), 3 // a look is in one of them
+		a.Metric, a.Periods = fillZeros(j.metric(MetricOverdue, "Maximum", seconds(period), nil), period), 3 // covers at least one observer poll
 		return a, true
 	}
 	due, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)
@@ -202,17 +219,16 @@ func (j *SingletonJob) overdueAlarm(o *Observer) (Alarm, bool) {
 	return a, true
 }
 
-// fillZeros has a 0 where a metric has nothing. Without it an alarm goes by the last data
-// that there is, for several periods more than EvaluationPeriods: days, for a
-// daily job.
+// fillZeros replaces missing data points with 0. Otherwise CloudWatch keeps evaluating old
+// data for several extra periods, which means days for a daily job.
 func fillZeros(m awscloudwatch.Metric, period time.Duration) awscloudwatch.IMetric {
 	return awscloudwatch.NewMathExpression(&awscloudwatch.MathExpressionProps{
 		Expression: jsii.String("FILL(m, 0)"), UsingMetrics: &map[string]awscloudwatch.IMetric{"m": m}, Period: seconds(period), Label: m.Label(),
 	})
 }
 
-// evaluationPeriods splits an interval into periods that CloudWatch takes: one of whole
-// minutes up to a day, or hours beyond.
+// evaluationPeriods splits an interval into valid CloudWatch periods: a single period for up
+// to a day, or one-hour periods for longer intervals.
 func evaluationPeriods(interval time.Duration) (period time.Duration, n int) {
 	if interval <= 24*time.Hour {
 		return roundUp(interval, time.Minute), 1

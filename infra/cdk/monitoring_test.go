@@ -15,7 +15,7 @@ import (
 	"github.com/solotick/solotick/internal/ops/logfilter"
 )
 
-func TestEveryAlarmSaysWhatToDo(t *testing.T) {
+func TestAlarmsIncludeCommandAndRunbook(t *testing.T) {
 	w := newWorld(t)
 	topic := awssns.NewTopic(w.stack, jsii.String("Topic"), nil)
 	if _, err := cdk.NewMonitoring(w.stack, "M", &cdk.MonitoringProps{Jobs: []*cdk.SingletonJob{w.job(cdk.SingletonJobProps{})}, Topic: topic}); err != nil {
@@ -25,11 +25,11 @@ func TestEveryAlarmSaysWhatToDo(t *testing.T) {
 	for id, r := range w.resources("AWS::CloudWatch::Alarm") {
 		p := r["Properties"].(map[string]any)
 		description, _ := p["AlarmDescription"].(string)
-		if !strings.Contains(description, "Type: solotick --stack stack why report.") || !strings.Contains(description, `Runbook: docs/operations.md, "Alarm: `) {
+		if !strings.Contains(description, "solotick --stack stack why report.") || !strings.Contains(description, "Runbook: https://") {
 			t.Errorf("%s says %q", id, description)
 		}
 		if p["AlarmActions"] == nil {
-			t.Errorf("%s tells nobody", id)
+			t.Errorf("%s has no actions", id)
 		}
 		names = append(names, strings.TrimRight(strings.TrimPrefix(id, "Mreport"), "0123456789ABCDEF"))
 	}
@@ -48,8 +48,7 @@ func TestEveryAlarmSaysWhatToDo(t *testing.T) {
 	w.template().ResourceCountIs(jsii.String("AWS::CloudWatch::Dashboard"), jsii.Number(1))
 }
 
-// What an alarm tells people to type is pasted into a shell.
-func TestAnAlarmNamesItsJobAsAShellReadsIt(t *testing.T) {
+func TestAlarmCommandQuotesJobName(t *testing.T) {
 	w := newWorld(t)
 	named := spec
 	named.Name = "Lohn & Gehalt"
@@ -59,16 +58,16 @@ func TestAnAlarmNamesItsJobAsAShellReadsIt(t *testing.T) {
 	}
 	for id, r := range w.resources("AWS::CloudWatch::Alarm") {
 		description, _ := r["Properties"].(map[string]any)["AlarmDescription"].(string)
-		if !strings.Contains(description, "Type: solotick --stack stack why 'Lohn & Gehalt'.") {
+		if !strings.Contains(description, "Run: solotick --stack stack why 'Lohn & Gehalt'.") {
 			t.Errorf("%s says %q", id, description)
 		}
 	}
 }
 
-// alarm is that of an overdue job.
+// alarm holds the evaluation window of an overdue alarm.
 type alarm struct{ period, periods float64 }
 
-// overdueAlarms returns those of the stack by job.
+// overdueAlarms returns the overdue alarms by job name.
 func (w *world) overdueAlarms() map[string]alarm {
 	w.Helper()
 	got := map[string]alarm{}
@@ -84,7 +83,7 @@ func (w *world) overdueAlarms() map[string]alarm {
 	return got
 }
 
-// overdueJobs are jobs with other schedules, one of which does not fire.
+// overdueJobs adds jobs with various schedules. One is disabled.
 func (w *world) overdueJobs() []*cdk.SingletonJob {
 	w.Helper()
 	var jobs []*cdk.SingletonJob
@@ -96,8 +95,7 @@ func (w *world) overdueJobs() []*cdk.SingletonJob {
 	return jobs
 }
 
-// Without an observer an alarm waits for the longest silence that the schedule has.
-func TestWithoutAnObserverTheAlarmLooksBackAsFarAsItCan(t *testing.T) {
+func TestOverdueAlarmWithoutObserverCoversLongestInterval(t *testing.T) {
 	w := newWorld(t)
 	if _, err := cdk.NewMonitoring(w.stack, "M", &cdk.MonitoringProps{Jobs: w.overdueJobs()}); err != nil {
 		t.Fatal(err)
@@ -108,7 +106,7 @@ func TestWithoutAnObserverTheAlarmLooksBackAsFarAsItCan(t *testing.T) {
 	}
 }
 
-func TestTheObserversAlarmsAreAlikeForEveryJob(t *testing.T) {
+func TestOverdueAlarmWithObserverIgnoresSchedule(t *testing.T) {
 	w := newWorld(t)
 	jobs := w.overdueJobs()
 	observer, err := cdk.NewObserver(w.stack, "Observer", &cdk.ObserverProps{Code: w.code, Locks: w.locks, Jobs: jobs})
@@ -123,13 +121,12 @@ func TestTheObserversAlarmsAreAlikeForEveryJob(t *testing.T) {
 		t.Errorf("alarms %v", got)
 	}
 	w.has("AWS::CloudWatch::Alarm", map[string]any{
-		"AlarmDescription":  assertions.Match_StringLikeRegexp(jsii.String("has not looked at the jobs for half an hour")),
+		"AlarmDescription":  assertions.Match_StringLikeRegexp(jsii.String("30 minutes")),
 		"EvaluationPeriods": 1, "TreatMissingData": "breaching", "ComparisonOperator": "LessThanThreshold",
 	})
 }
 
-// The alarms hang on what the observer logs, by either handler.
-func TestTheLinesOfTheObserverAreCounted(t *testing.T) {
+func TestMetricsCountObserverLines(t *testing.T) {
 	w := newWorld(t)
 	if _, err := cdk.NewObserver(w.stack, "Observer", &cdk.ObserverProps{Code: w.code, Locks: w.locks, Jobs: []*cdk.SingletonJob{w.job(cdk.SingletonJobProps{})}}); err != nil {
 		t.Fatal(err)
@@ -152,7 +149,7 @@ func TestTheLinesOfTheObserverAreCounted(t *testing.T) {
 	}
 }
 
-func TestAnObserverNeedsAllItLooksAt(t *testing.T) {
+func TestNewObserverRejectsInvalidProps(t *testing.T) {
 	w := newWorld(t)
 	jobs := []*cdk.SingletonJob{w.job(cdk.SingletonJobProps{})}
 	flat, err := cdk.LockTableFromName(w.stack, "Flat", &cdk.ExistingTable{Name: "flat"})
@@ -160,11 +157,11 @@ func TestAnObserverNeedsAllItLooksAt(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, p := range map[string]*cdk.ObserverProps{
-		"Locks or one of the Jobs is nil": nil,
-		"or there are none":               {Code: w.code, Locks: w.locks},
-		"check their errors first":        {Code: w.code, Locks: w.locks, Jobs: []*cdk.SingletonJob{nil}},
-		"has no sort key":                 {Code: w.code, Locks: flat, Jobs: jobs},
-		"has no file bootstrap":           {Code: t.TempDir(), Locks: w.locks, Jobs: jobs},
+		"Locks and Jobs":        nil,
+		"Jobs are required":     {Code: w.code, Locks: w.locks},
+		"must not be nil":       {Code: w.code, Locks: w.locks, Jobs: []*cdk.SingletonJob{nil}},
+		"has no sort key":       {Code: w.code, Locks: flat, Jobs: jobs},
+		"has no file bootstrap": {Code: t.TempDir(), Locks: w.locks, Jobs: jobs},
 	} {
 		if o, err := cdk.NewObserver(w.stack, "O", p); err == nil || o != nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, expected %s", p, err, want)
@@ -172,7 +169,7 @@ func TestAnObserverNeedsAllItLooksAt(t *testing.T) {
 	}
 }
 
-func TestMonitoringWithoutJobsIsRefused(t *testing.T) {
+func TestNewMonitoringRequiresJobs(t *testing.T) {
 	w := newWorld(t)
 	for _, p := range []*cdk.MonitoringProps{nil, {}, {Jobs: []*cdk.SingletonJob{nil}}} {
 		if m, err := cdk.NewMonitoring(w.stack, "M", p); err == nil || m != nil || !strings.Contains(err.Error(), "NewMonitoring") {

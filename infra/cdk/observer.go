@@ -16,42 +16,41 @@ import (
 	"github.com/solotick/solotick/internal/overdue"
 )
 
-// ObserverProps say what an observer looks after. Locks and Jobs are required.
+// ObserverProps configures [NewObserver]. Locks and Jobs are required.
 type ObserverProps struct {
-	// Code is a folder with the executable named bootstrap, built from solotick's
-	// cmd/observer; "": the construct builds it, with the Go that is installed.
+	// Code is a directory with a bootstrap executable built from cmd/observer. If it is empty,
+	// the construct builds the executable with the local Go toolchain.
 	Code string
-	// Locks is the table of the jobs' locks. It must have a sort key, because the history
-	// lies beside the locks.
+	// Locks is the jobs' lock table. It also stores the history, which requires a sort key.
 	Locks *LockTable
 	Jobs  []*SingletonJob
-	// Bus is where the jobs publish their events, which become the history; nil: none is
-	// kept, and a job with a rate is found overdue later, because it is unknown when in its
-	// interval it is due.
+	// Bus is the event bus that the jobs publish to. If it is nil, no history is recorded.
+	// Missed ticks of a rate schedule are then detected later, because the due times are
+	// unknown.
 	Bus awsevents.IEventBus
 
 	Hosting
 }
 
-// Observer is the function that keeps the history of jobs, and looks every ten minutes
-// whether each has completed the ticks that were due. Pass it to [NewMonitoring].
+// Observer is the function that records job history and checks for missed ticks every ten
+// minutes. Pass it to [NewMonitoring].
 type Observer struct {
 	*Function
 	jobs []*SingletonJob
 }
 
-// NewObserver makes the observer of a stack, which needs one only.
+// NewObserver creates an observer. A stack needs only one.
 func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o *Observer, err error) {
 	defer recoverError("NewObserver", id, &err, func() { o = nil })
 	if err := checkScope("NewObserver", scope, id); err != nil {
 		return nil, err
 	}
 	if props == nil || props.Locks == nil || len(props.Jobs) == 0 || slices.Contains(props.Jobs, nil) {
-		return nil, errors.New("cdk: NewObserver: Locks or one of the Jobs is nil, or there are none: pass what NewLockTable and NewSingletonJob returned, and check their errors first")
+		return nil, errors.New("cdk: NewObserver: Locks and Jobs are required and must not be nil: pass the results of NewLockTable and NewSingletonJob")
 	}
 	p := *props
 	if p.Locks.SortKey == "" {
-		return nil, fmt.Errorf("cdk: NewObserver %q: the lock table has no sort key, so it has no room for the history: use one that has", id)
+		return nil, fmt.Errorf("cdk: NewObserver %q: the lock table has no sort key: the history requires one", id)
 	}
 	if p.Code == "" {
 		if p.Architecture == nil { // the jobs' architecture was chosen deliberately
@@ -92,22 +91,21 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 	return &Observer{f, p.Jobs}, nil
 }
 
-// watches reports whether the observer looks after a job.
+// watches reports whether the observer monitors j.
 func (o *Observer) watches(j *SingletonJob) bool { return o != nil && slices.Contains(o.jobs, j) }
 
-// addObserverAlarms adds the alarms for an observer that does not work, without which missed
-// ticks would go unnoticed.
+// addObserverAlarms monitors the observer itself, since its failure would hide missed ticks.
 func (m *Monitoring) addObserverAlarms(o *Observer) {
 	const most = 3 * overdue.Every
 	m.Add("observer", Alarm{
-		What: "The observer has not looked at the jobs for half an hour, so nobody would notice a missed tick.", Type: "status", Heading: "Alarm: observer",
+		What: "The observer has not checked the jobs for 30 minutes, so missed ticks are not detected.", Type: "status", Heading: "Alarm: observer",
 		Metric: fillZeros(awscloudwatch.NewMetric(&awscloudwatch.MetricProps{
 			Namespace: jsii.String(Namespace(o.Construct)), MetricName: jsii.String(MetricLooks), Statistic: jsii.String("Sum"), Period: seconds(most),
 		}), most),
 		whenSilent: true, warmUp: most,
 	})
 	m.Add("history", Alarm{
-		What: "The observer has failed at every try: the history has holes, or a look at the jobs is missing.", Type: "status", Heading: "Alarm: history",
+		What: "An observer invocation failed on every attempt. History records or an overdue check are missing.", Type: "status", Heading: "Alarm: history",
 		Metric: o.Failed.MetricApproximateNumberOfMessagesVisible(&awscloudwatch.MetricOptions{Period: awscdk.Duration_Minutes(jsii.Number(5)), Statistic: jsii.String("Maximum")}),
 	})
 }

@@ -9,9 +9,8 @@ import (
 	"testing"
 )
 
-// The dashboard's outcomes are those of package singleton, whose source is read
-// because importing it would bring the AWS SDK into every CDK app.
-func TestTheDashboardShowsEveryOutcome(t *testing.T) {
+// The constructs keep a copy of the outcomes to avoid importing the AWS SDK.
+func TestDashboardShowsEveryOutcome(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../../lockkit/singleton/result.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)

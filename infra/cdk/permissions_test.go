@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// permissions lists what the roles are allowed whose ids begin with prefix: a line for each
-// action and resource, with the conditions in JSON.
+// permissions returns one line per action and resource for the roles whose IDs start with
+// prefix. Conditions are appended as JSON.
 func (w *world) permissions(prefix string) []string {
 	w.Helper()
 	var all []string
@@ -42,7 +42,7 @@ func (w *world) permission(action, resource string, condition any) string {
 	return strings.TrimSuffix(action+" "+resource+" "+strings.NewReplacer("[", "", "]", "").Replace(string(text)), " null")
 }
 
-// list reads a text, or a list of them.
+// list converts a string or a list of strings to a slice.
 func list(value any) (texts []string) {
 	if all, is := value.([]any); is {
 		for _, v := range all {
@@ -53,8 +53,7 @@ func list(value any) (texts []string) {
 	return []string{fmt.Sprint(value)}
 }
 
-// resolve puts placeholders in the place of CloudFormation's functions: ${Id} for Ref and
-// ${Id.Attribute} for Fn::GetAtt.
+// resolve replaces Ref with ${Id} and Fn::GetAtt with ${Id.Attribute}.
 func resolve(value any) any {
 	switch v := value.(type) {
 	case []any:

@@ -1,7 +1,7 @@
 //go:build programs
 
-// No build has this tag. It lets `go mod tidy` and `go mod vendor` see what the constructs
-// build, so that a user's go.sum has the sums for it.
+// This file is never compiled. Its imports make `go mod tidy` and `go mod vendor` keep the
+// dependencies of the executables that the constructs build.
 
 package cdk
 

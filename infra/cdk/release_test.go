@@ -7,7 +7,7 @@ import (
 	"github.com/solotick/solotick/infra/cdk"
 )
 
-func TestAFunctionOfAnotherReleaseThanTheConstructs(t *testing.T) {
+func TestReleaseMismatches(t *testing.T) {
 	for _, c := range []struct{ function, module, constructs, want string }{
 		{"v0.9.0", "v0.9.2", "v0.9.1", ""},
 		{"", "v0.9.0", "v0.9.0", ""},

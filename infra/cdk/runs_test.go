@@ -21,7 +21,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// runs makes real runs in a bubble of virtual time and reads what they log.
+// runs executes jobs on virtual time and captures their logs.
 type runs struct {
 	*testing.T
 	client *dynamodb.Client
@@ -31,8 +31,7 @@ type runs struct {
 	keys   *slog.HandlerOptions
 }
 
-// handlers are those that a function may log by: as Lambda's own libraries do, and the
-// one of slog as it is.
+// handlers lists the supported log formats: Lambda's and slog's default.
 var handlers = map[string]*slog.HandlerOptions{
 	"lambdacontext": {ReplaceAttr: lambdacontext.ReplaceAttr},
 	"plain slog":    nil,
@@ -62,7 +61,7 @@ func logged(t *testing.T, keys *slog.HandlerOptions, story func(r *runs)) (lines
 	return lines
 }
 
-// run runs the job for a tick that is due this much after the story's begin.
+// run runs the job for a tick at the given offset from the start of the scenario.
 func (r *runs) run(s job.Spec, due time.Duration, work singleton.Work, opts ...singleton.Option) {
 	r.Helper()
 	logger := slog.New(slog.NewJSONHandler(&r.log, r.keys))
@@ -73,14 +72,14 @@ func (r *runs) run(s job.Spec, due time.Duration, work singleton.Work, opts ...s
 	_, _ = singleton.Do(ctx, r.locks, s, tick, work, append(opts, singleton.WithLogger(logger))...)
 }
 
-// deaf is an event bus that takes nothing.
+// deaf is an event bus that rejects every event.
 type deaf struct{}
 
 func (deaf) Publish(context.Context, ...events.Detail) error { return errors.New("no such bus") }
 
 func done(context.Context, *singleton.Run) error { return nil }
 
-// until works until it is told to stop, or for a minute.
+// until blocks until ctx is canceled or a minute passes.
 func until(ctx context.Context, _ *singleton.Run) error {
 	select {
 	case <-ctx.Done():
@@ -90,7 +89,7 @@ func until(ctx context.Context, _ *singleton.Run) error {
 	}
 }
 
-// beside runs the job for two ticks, the second while the first is at work.
+// beside delivers a second tick while the first is running.
 func (r *runs) beside(s job.Spec, meanwhile func()) {
 	r.Helper()
 	first := make(chan struct{})
@@ -100,7 +99,7 @@ func (r *runs) beside(s job.Spec, meanwhile func()) {
 	<-first
 }
 
-// stories has one for each outcome: the last run's is the story's name.
+// stories maps each outcome to a scenario whose last run has that outcome.
 var stories = map[string]func(r *runs, s job.Spec){
 	"completed": func(r *runs, s job.Spec) { r.run(s, 0, done) },
 	"failed": func(r *runs, s job.Spec) {
@@ -150,7 +149,7 @@ var stories = map[string]func(r *runs, s job.Spec){
 		}
 		r.run(s, 0, done)
 	},
-	// No outcome of its own: it completes, once the dead holder's lease is over.
+	// A takeover completes after the dead holder's lease expires.
 	"taken over": func(r *runs, s job.Spec) {
 		if _, err := locktest.SimulateHolder(r.Context(), r.client, "locks", s.Name, s.Lease, "dotnet"); err != nil {
 			r.Fatal(err)

@@ -17,36 +17,31 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// deliveryRetries is how often Scheduler tries again to hand an event to Lambda,
-// which queues it and then has retries of its own. Scheduler's default of 185
-// would go on for a day.
+// deliveryRetries limits Scheduler's attempts to deliver an event to Lambda, which retries
+// failed invocations separately. Scheduler's default of 185 retries would last a day.
 const deliveryRetries = 2
 
-// Schedule says when a function is invoked, and with what.
+// Schedule configures an EventBridge Scheduler schedule.
 type Schedule struct {
 	Description string
-	Expression  string // as EventBridge Scheduler reads it
-	TimeZone    string // IANA name; "": UTC
-	// FlexibleWindow lets EventBridge spread the deliveries over this time after
-	// each due time, in whole minutes up to 24 h; 0: off.
+	Expression  string // rate, cron or at expression
+	TimeZone    string // IANA name; defaults to UTC
+	// FlexibleWindow lets Scheduler delay each delivery by up to this duration. It must be whole
+	// minutes and at most 24 hours. Zero disables the window.
 	FlexibleWindow time.Duration
-	Input          string // JSON; its <aws.scheduler.…> are filled in at each delivery
-	// MaxAge is how long Scheduler tries to deliver; 0: job.MaxAge.
+	Input          string // JSON; Scheduler replaces <aws.scheduler.*> placeholders
+	// MaxAge is how long Scheduler retries delivery. The default is job.MaxAge.
 	MaxAge   time.Duration
-	Disabled bool // it is deployed and does not fire
+	Disabled bool // deploy the schedule in the disabled state
 }
 
-// Every invokes the function by a schedule. What cannot be handed to Lambda ends in
-// the queue of failed events.
+// Every invokes the function on a schedule. Undeliverable events go to the Failed queue.
 func (f *Function) Every(id string, s Schedule) awsscheduler.CfnSchedule {
 	return s.create(f.Construct, id, f.Lambda, f.Failed)
 }
 
-// create makes the schedule, and a role that may invoke this function and write to
-// this queue, also where that has a key of its own.
-//
-// It is written as CloudFormation has it, because the CDK's package of targets for
-// schedules comes with dozens of others, which would have to be compiled, too.
+// create adds the schedule and a role that can invoke the function and write to the queue. The
+// L1 construct avoids the CDK's targets package, which imports dozens of services.
 func (s Schedule) create(scope constructs.Construct, id string, function awslambda.Function, undelivered awssqs.Queue) awsscheduler.CfnSchedule {
 	role := awsiam.NewRole(scope, jsii.String(id+"Role"), &awsiam.RoleProps{AssumedBy: scheduler(awscdk.Stack_Of(scope))})
 	role.AddToPolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{ // GrantInvoke would allow every version and alias, too
@@ -78,13 +73,12 @@ func (s Schedule) create(scope constructs.Construct, id string, function awslamb
 			},
 		},
 	})
-	schedule.Node().AddDependency(role) // with its policy, or the first ticks could not be delivered
+	schedule.Node().AddDependency(role) // includes the policy, which the first tick needs
 	return schedule
 }
 
-// scheduler is the service, acting for a schedule of this account: a role that
-// trusted it alone could be used through anybody's schedule. A role can name the
-// group of a schedule, and not the schedule itself.
+// scheduler returns the Scheduler principal, restricted to this account to prevent confused
+// deputy access. A trust policy can name a schedule group but not a single schedule.
 func scheduler(stack awscdk.Stack) awsiam.IPrincipal {
 	group := stack.FormatArn(&awscdk.ArnComponents{Service: jsii.String("scheduler"), Resource: jsii.String("schedule-group"), ResourceName: jsii.String("default")})
 	return awsiam.NewServicePrincipal(jsii.String("scheduler.amazonaws.com"), &awsiam.ServicePrincipalOpts{
@@ -92,40 +86,39 @@ func scheduler(stack awscdk.Stack) awsiam.IPrincipal {
 	})
 }
 
-// checkSchedule refuses what CloudFormation would refuse in the middle of a deploy,
-// a schedule that never fires, and one too fast for runs that stop each other.
+// checkSchedule rejects a schedule that is invalid, never fires, or fires too often for the
+// Supersede policy.
 func checkSchedule(s job.Spec) error {
 	if s.Schedule == "" {
-		return errors.New("Schedule is empty: write it as EventBridge does, such as rate(5 minutes)")
+		return errors.New("Schedule is empty: must be an EventBridge expression, such as rate(5 minutes)")
 	}
 	due, err := schedule.Parse(s.Schedule, s.TimeZone)
 	if err != nil {
 		return err
 	}
 	if _, err := due.Check(time.Now()); err != nil {
-		return fmt.Errorf("Schedule is %s: %w", s.Schedule, err)
+		return fmt.Errorf("invalid Schedule %s: %w", s.Schedule, err)
 	}
 	if s.Policy != job.Supersede {
 		return nil
 	}
 	d := s.WithDefaults()
-	// A run hears that it is to stop with its next renewal, a third of its lease
-	// later at most. Then it needs the reserve to give the lock back, and the next
-	// one needs time to work.
+	// A run sees a stop request at its next renewal, within a third of the lease. It then needs
+	// Reserve to release the lock, and the next run needs WorkTime.
 	least := d.Lease/3 + d.Reserve + d.WorkTime
 	if every := shortestInterval(due); every < least {
-		return fmt.Errorf("Schedule is %s, due every %s, and Policy is %s: a third of the Lease of %s + Reserve %s + WorkTime %s = %s, so each run would be asked to stop before it can have worked; shorten the lease, or let it be due less often", s.Schedule, every, s.Policy, d.Lease, d.Reserve, d.WorkTime, least)
+		return fmt.Errorf("invalid Schedule %s: it fires every %s, but policy %s needs at least Lease %s / 3 + Reserve %s + WorkTime %s = %s; shorten the lease or run less often", s.Schedule, every, s.Policy, d.Lease, d.Reserve, d.WorkTime, least)
 	}
 	return nil
 }
 
-// shortestInterval is the least time between two ticks, of the first thousand.
+// shortestInterval returns the shortest interval among the first 1,000 ticks.
 func shortestInterval(s schedule.Schedule) time.Duration {
 	if every, is := s.Every(); is {
 		return every
 	}
 	least := time.Duration(1<<63 - 1)
-	before := s.Next(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)) // the same whenever it is synthesised
+	before := s.Next(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)) // a fixed date keeps synthesis deterministic
 	for range 1000 {
 		next := s.Next(before)
 		if next.IsZero() {

@@ -19,65 +19,65 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// SingletonJobProps say what to deploy. Spec, Locks and one of Code and Function
-// are required.
+// SingletonJobProps configures [NewSingletonJob]. Spec, Locks and either Code or Function are
+// required.
 type SingletonJobProps struct {
-	// Spec is the job's numbers. It must have a Schedule. Without a Timeout it has that of
-	// Function, or job.DefaultTimeout.
+	// Spec holds the job's settings and must have a Schedule. Timeout defaults to the timeout of
+	// Function, or to job.DefaultTimeout.
 	Spec  job.Spec
 	Locks *LockTable
 
-	// Code is a folder with the executable named bootstrap.
+	// Code is a directory that contains the bootstrap executable.
 	Code string
-	// Function is one that you have made, in the place of Code. It keeps its own
-	// timeout, which must be the spec's where that has one, its memory, its role and its
-	// log group. Its runs must log in JSON for the metrics to count, as solotick.Start has
-	// them do.
+	// Function is an existing function to use instead of Code. It keeps its timeout, memory,
+	// role and log group. If Spec has a Timeout, the two must match. Metrics require JSON logs,
+	// which solotick.Start writes.
 	Function awslambda.Function
-	// FunctionLogs is the log group of Function; nil: no metrics.
+	// FunctionLogs is the log group of Function. If it is nil, the job has no metrics.
 	FunctionLogs awslogs.ILogGroup
-	// Wrapper is for a Function in another language than Go.
+	// Wrapper is required if Function is not written in Go.
 	Wrapper *Wrapper
 
-	// Environment is added to what the job needs for its lock, and wins.
+	// Environment holds additional variables. They override the variables that the construct
+	// sets.
 	Environment map[string]string
-	// Bus receives the job's events; nil: it publishes none.
+	// Bus receives the job's events and must be in the same Region. If it is nil, the job
+	// publishes no events.
 	Bus awsevents.IEventBus
-	// Disabled deploys the schedule without letting it fire.
+	// Disabled deploys the schedule in the disabled state.
 	Disabled bool
-	// FlexibleWindow lets EventBridge spread the deliveries over this time after
-	// each due time, up to 24 h in whole minutes; 0: off. The tick stays the due
-	// time.
+	// FlexibleWindow lets Scheduler delay each delivery by up to this duration. It must be whole
+	// minutes and at most 24 hours. Zero disables the window. The tick is still the due time.
 	FlexibleWindow time.Duration
 
-	// Hosting is that of everything that the construct makes.
+	// Hosting applies to all resources that the construct creates.
 	Hosting
 }
 
 // SingletonJob is a deployed job.
 type SingletonJob struct {
-	Construct constructs.Construct // the scope of its parts
-	Spec      job.Spec             // with its defaults
+	Construct constructs.Construct // parent of the resources
+	Spec      job.Spec             // with defaults applied
 	Function  awslambda.Function
 	Schedule  awsscheduler.CfnSchedule
-	// Undelivered holds ticks that EventBridge Scheduler could not hand to Lambda,
-	// Failed those whose runs failed at every try.
+	// Undelivered holds ticks that EventBridge Scheduler could not deliver to Lambda. Failed
+	// holds ticks that failed on every attempt.
 	Undelivered, Failed awssqs.Queue
 	Logs                awslogs.ILogGroup // nil for a Function without FunctionLogs
-	overdue             overdue.Job       // by which the observer finds it overdue
-	window              time.Duration     // of the schedule
-	wrapper             *Wrapper          // nil: the function is a Go program
+	overdue             overdue.Job       // input for the observer
+	window              time.Duration     // the schedule's flexible window
+	wrapper             *Wrapper          // nil for a Go function
 }
 
-// NewSingletonJob deploys a job. A spec that is not valid, or not complete enough
-// to be deployed, is an error that lists every fault. A second job of the same
-// name in the same stack, or on the same lock table, is one as well: two schedules
-// would mark each other's ticks as done.
+// NewSingletonJob deploys a job. If props are invalid, the error lists every problem. The job
+// name must be unique within the stack and the lock table, because two schedules would mark
+// each other's ticks as completed.
 func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobProps) (j *SingletonJob, err error) {
 	defer recoverError("NewSingletonJob", id, &err, func() { j = nil })
 	if err := checkScope("NewSingletonJob", scope, id); err != nil {
@@ -117,7 +117,7 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 	if p.Function == nil {
 		props := FunctionProps{
 			Description: "singleton job " + p.Spec.Name,
-			Code:        p.Code, Timeout: p.Spec.Timeout, MemoryMB: p.Spec.MemoryMB, Environment: p.environment(),
+			Code:        p.Code, Timeout: p.Spec.Timeout, MemoryMB: p.Spec.MemoryMB, Environment: p.environment(scope),
 			Retries: p.Spec.Retries, MaxAge: p.Spec.MaxAge, Hosting: p.Hosting,
 		}
 		f := props.create(j.Construct, j.Failed)
@@ -149,10 +149,11 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 	return j, nil
 }
 
-// configureFunction gives a function that exists what the job needs.
+// configureFunction sets the variables, retries and failure destination of an existing
+// function.
 func (p *SingletonJobProps) configureFunction(failed awssqs.Queue) {
-	env := p.environment()
-	for _, name := range slices.Sorted(maps.Keys(env)) { // so that two syntheses are the same
+	env := p.environment(p.Function)
+	for _, name := range slices.Sorted(maps.Keys(env)) { // sorted to keep synthesis deterministic
 		p.Function.AddEnvironment(jsii.String(name), jsii.String(env[name]), nil)
 	}
 	p.Function.ConfigureAsyncInvoke(&awslambda.EventInvokeConfigOptions{
@@ -160,55 +161,89 @@ func (p *SingletonJobProps) configureFunction(failed awssqs.Queue) {
 		RetryAttempts: jsii.Number(p.Spec.Retries),
 		OnFailure:     awslambdadestinations.NewSqsDestination(failed),
 	})
+	// Lambda Managed Instances run $LATEST.PUBLISHED, which may not inherit these settings.
+	if f, ok := p.Function.Node().DefaultChild().(awslambda.CfnFunction); ok && f.CapacityProviderConfig() != nil && f.PublishToLatestPublished() != false {
+		awslambda.NewEventInvokeConfig(p.Function, jsii.String("PublishedInvokeConfig"), &awslambda.EventInvokeConfigProps{
+			Function: p.Function, Qualifier: jsii.String("$LATEST.PUBLISHED"),
+			MaxEventAge: eventAge(p.Spec.MaxAge), RetryAttempts: jsii.Number(p.Spec.Retries), OnFailure: awslambdadestinations.NewSqsDestination(failed),
+		})
+	}
 }
 
-// environment is the function's; the user's own wins.
-func (p *SingletonJobProps) environment() map[string]string {
+// environment returns the function's variables. p.Environment takes precedence.
+func (p *SingletonJobProps) environment(scope constructs.Construct) map[string]string {
 	env := p.Locks.Environment()
 	if p.Bus != nil {
-		env["SOLOTICK_EVENT_BUS"] = *p.Bus.EventBusName()
+		env["SOLOTICK_EVENT_BUS"] = busReference(scope, p.Bus)
 	}
 	maps.Copy(env, p.Environment)
 	return env
 }
 
-// longestName is what fits, with words around it, into the description of a
-// function.
+// longestName keeps the function description within Lambda's limit.
 const longestName = 200
 
-// check lists everything that keeps a job from being deployed.
+// check returns every problem that prevents deployment.
 func (p *SingletonJobProps) check(scope constructs.Construct) error {
-	faults := []error{p.Spec.Validate()}
-	if faults[0] == nil || p.Spec.Schedule == "" {
-		faults = append(faults, checkSchedule(p.Spec))
+	problems := []error{p.Spec.Validate()}
+	if problems[0] == nil || p.Spec.Schedule == "" {
+		problems = append(problems, checkSchedule(p.Spec))
 	}
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
+	if problems[0] == nil {
+		problems = append(problems, p.checkDeployedSpec())
+	}
+	reject := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
 	if n := p.Spec.Name; len(n) > longestName || strings.ContainsFunc(n, func(r rune) bool { return r > '~' }) || strings.Contains(n, "${") {
-		fault("Name has %d bytes, or characters that are no ASCII, or \"${\": CloudWatch and IAM take up to %d plain ones here", len(n), longestName)
+		reject("invalid Name %q: must be at most %d ASCII characters and must not contain \"${\"", n, longestName)
 	}
 	if w := p.FlexibleWindow; w < 0 || w > 24*time.Hour || w%time.Minute != 0 {
-		fault("FlexibleWindow is %s: EventBridge takes whole minutes up to 24h, 0 is off", w)
+		reject("invalid FlexibleWindow %s: must be whole minutes between 0 and 24h", w)
 	} else if age := p.Spec.MaxAge; age > 0 && w >= age {
-		fault("FlexibleWindow is %s and MaxAge %s: a tick that is delivered at the end of the window would be too old to be run; raise MaxAge, or shorten the window", w, age)
+		reject("invalid FlexibleWindow %s: must be shorter than MaxAge %s, or late ticks would expire", w, age)
 	}
 	switch {
 	case (p.Code == "") == (p.Function == nil):
-		fault("exactly one of Code (a folder with the bootstrap) and Function must be set")
+		reject("exactly one of Code and Function must be set")
 	case p.Function == nil:
-		faults = append(faults, checkProgram(p.Code, "bootstrap", p.Architecture))
+		problems = append(problems, checkProgram(p.Code, "bootstrap", p.Architecture))
 	case timeout(p.Function) != p.Spec.Timeout:
-		fault("the function's timeout is %s and the spec's %s: the run's time budget is made from it, so make them equal", timeout(p.Function), p.Spec.Timeout)
+		reject("function timeout %s must equal Spec.Timeout %s", timeout(p.Function), p.Spec.Timeout)
 	}
 	if p.Wrapper != nil {
-		faults = append(faults, p.Wrapper.check(p.Function, p.Spec))
+		problems = append(problems, p.Wrapper.check(p.Function))
 	}
 	if p.Locks == nil || p.Locks.Table == nil || p.Locks.Construct == nil {
-		fault("Locks is nil: pass what NewLockTable or LockTableFromName returned")
+		reject("Locks is nil: pass the result of NewLockTable or LockTableFromName")
 	} else {
-		faults = append(faults, p.checkUnique(scope))
+		problems = append(problems, p.checkUnique(scope))
 	}
-	if err := errors.Join(faults...); err != nil {
+	if err := errors.Join(problems...); err != nil {
 		return fmt.Errorf("cdk: job %q cannot be deployed:\n%w", p.Spec.Name, err)
+	}
+	return nil
+}
+
+// checkDeployedSpec validates the spec that the function will read at cold start, including
+// derived values and an override in p.Environment.
+func (p *SingletonJobProps) checkDeployedSpec() error {
+	spec, env := p.Spec, map[string]string{}
+	if p.Wrapper != nil {
+		spec, env = job.Spec{Timeout: p.Spec.Timeout}, p.Wrapper.environment(p.Spec)
+	}
+	maps.Copy(env, p.Environment)
+	text := env[describe.Spec]
+	if text == "" || *awscdk.Token_IsUnresolved(text) {
+		return nil
+	}
+	spec, err := describe.DecodeSpec(spec, text)
+	if err == nil {
+		err = spec.Validate()
+	}
+	if err != nil {
+		return fmt.Errorf("invalid %s %s: %w", describe.Spec, text, err)
+	}
+	if p.Wrapper != nil && spec.Policy == job.Queue {
+		return fmt.Errorf("invalid Policy %s: Wrapper runs only one tick per invocation; use %s or the default policy", spec.Policy, job.Wait)
 	}
 	return nil
 }
@@ -220,8 +255,8 @@ func timeout(f awslambda.Function) time.Duration {
 	return time.Duration(*f.Timeout().ToMilliseconds(nil)) * time.Millisecond
 }
 
-// jobMetadata and the name of a job mark the stack that deploys it and the table
-// that holds its lock; the value is the path of the construct.
+// jobMetadata prefixes the metadata key that reserves a job name on a stack and a lock table.
+// The value is the job's construct path.
 const jobMetadata = "solotick:job:"
 
 func (p *SingletonJobProps) claimScopes(scope constructs.Construct) []constructs.Construct {
@@ -238,7 +273,7 @@ func (p *SingletonJobProps) checkUnique(scope constructs.Construct) error {
 	for _, c := range p.claimScopes(scope) {
 		for _, m := range *c.Node().Metadata() {
 			if m.Type != nil && *m.Type == jobMetadata+p.Spec.Name {
-				return fmt.Errorf("there is a job of this name already (%s): a job has one schedule, or each would call the other's ticks done", m.Data)
+				return fmt.Errorf("duplicate job name: already used by %s", m.Data)
 			}
 		}
 	}

@@ -22,13 +22,12 @@ const isFunction = "START_TEST_FUNCTION"
 func beFunction() {
 	logger := slog.New(slog.NewTextHandler(os.Stdout, nil))
 	solotick.Start(spec, func(ctx context.Context, _ *solotick.Run) error {
-		logger.LogAttrs(ctx, slog.LevelInfo, "run ended", slog.String("outcome", "failed")) // its own affair
+		logger.LogAttrs(ctx, slog.LevelInfo, "run ended", slog.String("outcome", "failed")) // must not be counted
 		return errors.New("no paper")
 	})
 }
 
-// What counts is the line of the run, and it is there whatever the function logs by.
-func TestTheMetricsCountAFunctionThatLogsAsText(t *testing.T) {
+func TestMetricsCountFunctionWithTextLogger(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{})
 	self, err := os.Executable()

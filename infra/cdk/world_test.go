@@ -30,7 +30,7 @@ var spec = job.Spec{
 	MemoryMB: 256, Retries: 1, MaxAge: 2 * time.Hour, ExpectedInterval: 25 * time.Hour,
 }
 
-// world is a stack that is being made.
+// world is a stack under test.
 type world struct {
 	*testing.T
 	stack awscdk.Stack

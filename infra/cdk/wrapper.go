@@ -17,35 +17,32 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Wrapper makes a function in Python, Node.js, Java or another language the job, without a
-// change to its code. Lambda starts solotick's wrapper in front of the function's runtime,
-// and that hands an event on only while it holds the job's lock. It ends the function's
-// process before another run can take over.
+// Wrapper turns a Python, Node.js, Java or other function into a job without code changes.
+// Lambda starts the wrapper before the function's runtime. The wrapper forwards an event only
+// while it holds the lock, and kills the runtime before another run can take over.
 //
-// The construct adds a layer with the wrapper, the variables that it reads and what the
-// lock asks of the role. A function from a container image has no layers: its image must
-// have the wrapper at /opt/solotick.
+// The construct adds the layer, environment variables and permissions. A container image
+// cannot use layers, so it must include the wrapper at /opt/solotick.
 type Wrapper struct {
-	// FenceDynamoDB has each write that the function makes to DynamoDB refused once its run
-	// has lost the lock. The role needs what it needs for these writes one by one: a
-	// BatchWriteItem becomes puts and deletes in a transaction.
+	// FenceDynamoDB rejects the function's DynamoDB writes after the run loses its lease.
+	// BatchWriteItem becomes a transaction, so the role needs PutItem and DeleteItem for it.
 	FenceDynamoDB bool
-	// Event is what the function finds in each event beside the tick: the input of the schedule
-	// that it had.
+	// Event holds constant fields to add to each event, such as the input of the function's
+	// previous schedule. [NewManifest] limits it to about 7 KB.
 	Event map[string]any
-	// Code is a folder with the executable named solotick, built from solotick's
-	// cmd/solotick-wrapper; "": the construct builds it, with the Go that is installed.
+	// Code is a directory with an executable named solotick, built from cmd/solotick-wrapper. If
+	// it is empty, the construct builds the executable with the local Go toolchain.
 	Code string
 }
 
-// The variable by which Lambda starts a wrapper, and where a layer has ours.
+// Lambda's wrapper variable, and the wrapper's location in the layer.
 const (
 	execWrapper = "AWS_LAMBDA_EXEC_WRAPPER"
 	wrapperPath = "/opt/" + wrapperFile
 	wrapperFile = "solotick"
 )
 
-// environment is what the wrapper reads beside what every job's function does.
+// environment returns the variables that only wrapped functions need.
 func (w *Wrapper) environment(spec job.Spec) map[string]string {
 	env := map[string]string{execWrapper: wrapperPath, describe.Spec: describe.WriteSpec(schedule.WithInterval(spec))}
 	if w.FenceDynamoDB {
@@ -63,39 +60,36 @@ func (w *Wrapper) input(tick string) (string, error) {
 	return string(event), err
 }
 
-// check lists why the wrapper could not run this job in this function.
-func (w *Wrapper) check(f awslambda.Function, spec job.Spec) error {
+// check returns every problem that prevents the wrapper from running in f.
+func (w *Wrapper) check(f awslambda.Function) error {
 	if f == nil {
-		return errors.New("Wrapper is set and Function is not: it is for a function in another language than Go; a program in Go calls solotick.Start")
+		return errors.New("Wrapper requires Function: a Go job calls solotick.Start and needs no wrapper")
 	}
-	faults := wrapperFaults(f)
-	if spec.Policy == job.Queue {
-		faults = append(faults, fmt.Sprintf("Policy is %s, and the function has a Wrapper: a tick that has waited runs in the invocation of another, and a function in another language gets one event for each; use %s to wait for the run before, or leave the policy out", spec.Policy, job.Wait))
-	}
+	problems := unsupportedSettings(f)
 	if w.Code != "" && !fromImage(f) {
 		if err := checkProgram(w.Code, wrapperFile, f.Architecture()); err != nil {
-			faults = append(faults, "Wrapper: "+err.Error())
+			problems = append(problems, "Wrapper: "+err.Error())
 		}
 	}
 	if _, err := w.input(events.ScheduleInput); err != nil {
-		faults = append(faults, "Wrapper: "+err.Error())
+		problems = append(problems, "Wrapper: "+err.Error())
 	}
-	if len(faults) == 0 {
+	if len(problems) == 0 {
 		return nil
 	}
-	return errors.New(strings.Join(faults, "\n"))
+	return errors.New(strings.Join(problems, "\n"))
 }
 
-// wrapperFaults lists the function's own settings that keep a wrapper from working.
-func wrapperFaults(f awslambda.Function) []string {
-	var faults []string
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Sprintf(format, args...)) }
+// unsupportedSettings lists the function settings that the wrapper does not support.
+func unsupportedSettings(f awslambda.Function) []string {
+	var problems []string
+	reject := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
 	if name := *f.Runtime().Name(); strings.HasPrefix(name, "provided") || strings.HasPrefix(name, "go") {
-		fault("the function's runtime is %s, where Lambda starts no wrapper: a program in Go calls solotick.Start and needs none; another one is started by it, in its bootstrap", name)
+		reject("runtime %s does not support wrappers: call solotick.Start in Go, or start the wrapper from your bootstrap script", name)
 	}
 	settings, is := f.Node().DefaultChild().(awslambda.CfnFunction)
 	if !is {
-		return faults
+		return problems
 	}
 	stack := awscdk.Stack_Of(f)
 	resolved := func(value any) map[string]any {
@@ -106,26 +100,26 @@ func wrapperFaults(f awslambda.Function) []string {
 		return fields
 	}
 	if on := resolved(settings.SnapStart())["applyOn"]; on != nil && on != "None" {
-		fault("the function has SnapStart, which the wrapper does not support: turn it off; a scheduled job gains little from it")
+		reject("Wrapper does not support SnapStart: disable it")
 	}
 	if resolved(settings.DurableConfig()) != nil {
-		fault("the function is a durable one, which is called several times for one event: the wrapper runs a tick in one call; use a function without DurableConfig")
+		reject("Wrapper does not support durable functions: remove DurableConfig")
 	}
 	instances, _ := resolved(settings.CapacityProviderConfig())["lambdaManagedInstancesCapacityProviderConfig"].(map[string]any)
 	if most := instances["perExecutionEnvironmentMaxConcurrency"]; instances != nil && most != 1.0 {
-		fault("the function runs on managed instances, which may send several events at once to one process: set PerExecutionEnvironmentMaxConcurrency to 1")
+		reject("Wrapper does not support concurrent invocations on Lambda Managed Instances: set PerExecutionEnvironmentMaxConcurrency to 1")
 	}
-	// It has no value before the synthesis, and by its getter that looks like none at all.
+	// The value is lazy, so the typed getter returns nil before synthesis.
 	var environment awscdk.IResolvable
 	jsiiruntime.Get(settings, "environment", &environment)
 	variables, _ := resolved(environment)["variables"].(map[string]any)
 	if other := variables[execWrapper]; other != nil && other != wrapperPath {
-		fault("%s is %v, and a function has one wrapper: name the other one in SOLOTICK_WRAPPER, and solotick's starts it first", execWrapper, other)
+		reject("%s is %v, but Lambda supports only one wrapper: move that path to SOLOTICK_WRAPPER to chain both", execWrapper, other)
 	}
-	return faults
+	return problems
 }
 
-// language names the language of a function for the operator's commands.
+// language returns the function's language as the CLI displays it.
 func language(f awslambda.Function) string {
 	name := *f.Runtime().Name()
 	for prefix, language := range map[string]string{"python": "Python", "nodejs": "Node.js", "java": "Java", "ruby": "Ruby", "dotnet": ".NET"} {
@@ -133,16 +127,16 @@ func language(f awslambda.Function) string {
 			return language
 		}
 	}
-	return "not Go" // an image does not say more
+	return "not Go" // a container image does not declare its language
 }
 
 func fromImage(f awslambda.Function) bool {
 	return *f.Runtime().Name() == *awslambda.Runtime_FROM_IMAGE().Name()
 }
 
-// addTo gives a function the layer with the wrapper.
+// addTo adds the wrapper layer to f.
 func (w *Wrapper) addTo(f awslambda.Function) error {
-	f.Node().AddValidation(&validation{func() []string { return wrapperFaults(f) }})
+	f.Node().AddValidation(&validation{func() []string { return unsupportedSettings(f) }})
 	if fromImage(f) {
 		return nil
 	}
@@ -153,7 +147,7 @@ func (w *Wrapper) addTo(f awslambda.Function) error {
 	return err
 }
 
-// layer is that of a stack, which all its wrapped functions of one architecture share.
+// layer returns the stack's shared wrapper layer for an architecture.
 func (w *Wrapper) layer(stack awscdk.Stack, architecture awslambda.Architecture) (layer awslambda.ILayerVersion, err error) {
 	id := jsii.String("SolotickWrapper-" + *architecture.Name())
 	if made, is := stack.Node().TryFindChild(id).(awslambda.ILayerVersion); is {

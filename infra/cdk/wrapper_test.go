@@ -24,7 +24,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// wrapper is one whose layer has a script in the place of the program.
+// wrapper returns a Wrapper with a stub executable.
 func (w *world) wrapper() cdk.Wrapper {
 	w.Helper()
 	folder := w.TempDir()
@@ -34,7 +34,7 @@ func (w *world) wrapper() cdk.Wrapper {
 	return cdk.Wrapper{Code: folder}
 }
 
-// python is a function as a team has forty of them.
+// python creates a typical Python function.
 func (w *world) python(id string, change func(*awslambda.FunctionProps)) awslambda.Function {
 	w.Helper()
 	props := &awslambda.FunctionProps{
@@ -48,7 +48,7 @@ func (w *world) python(id string, change func(*awslambda.FunctionProps)) awslamb
 	return awslambda.NewFunction(w.stack, jsii.String(id), props)
 }
 
-func TestAFunctionInPythonBecomesAJob(t *testing.T) {
+func TestWrapperAddsLayerAndVariables(t *testing.T) {
 	w := newWorld(t)
 	wrapper := w.wrapper()
 	fenced := wrapper
@@ -82,8 +82,7 @@ func TestAFunctionInPythonBecomesAJob(t *testing.T) {
 	}
 }
 
-// A function may read more than a tick from its event: what its old schedule had as input.
-func TestAFunctionFindsItsOwnInputBesideTheTick(t *testing.T) {
+func TestWrapperEventIsAddedToScheduleInput(t *testing.T) {
 	w := newWorld(t)
 	wrapper := w.wrapper()
 	wrapper.Event = map[string]any{"report": "daily"}
@@ -92,7 +91,7 @@ func TestAFunctionFindsItsOwnInputBesideTheTick(t *testing.T) {
 		t.Fatal(err)
 	}
 	wrapper.Event = map[string]any{"tick": "mine"}
-	if _, err := cdk.NewSingletonJob(w.stack, "refused", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Function: w.python("Other", nil), Wrapper: &wrapper}); err == nil || !strings.Contains(err.Error(), `a field "tick" of its own`) {
+	if _, err := cdk.NewSingletonJob(w.stack, "refused", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Function: w.python("Other", nil), Wrapper: &wrapper}); err == nil || !strings.Contains(err.Error(), `field "tick"`) {
 		t.Errorf("with a tick of its own: %v", err)
 	}
 	for _, s := range w.resources("AWS::Scheduler::Schedule") {
@@ -102,13 +101,12 @@ func TestAFunctionFindsItsOwnInputBesideTheTick(t *testing.T) {
 		}
 	}
 	if !strings.Contains(string(w.json()), `\"event\":{\"report\":\"daily\"}`) {
-		t.Error("the operator's commands do not know what a run by hand needs")
+		t.Error("the manifest lacks the event")
 	}
 }
 
-// A write with the held check is a transaction, and IAM asks for what each of its items
-// would need alone.
-func TestTheRoleOfAFencedFunctionMayWriteWithTheHeldCheck(t *testing.T) {
+// A fenced write is a transaction, and IAM authorizes each of its items separately.
+func TestFencedFunctionCanWriteTransactions(t *testing.T) {
 	w := newWorld(t)
 	wrapper := w.wrapper()
 	wrapper.FenceDynamoDB = true
@@ -137,7 +135,7 @@ func TestTheRoleOfAFencedFunctionMayWriteWithTheHeldCheck(t *testing.T) {
 	}
 }
 
-func TestAFunctionThatNoWrapperCanRunIsRefused(t *testing.T) {
+func TestWrapperRejectsUnsupportedFunctions(t *testing.T) {
 	w := newWorld(t)
 	wrapper := w.wrapper()
 	intel := t.TempDir()
@@ -160,24 +158,24 @@ func TestAFunctionThatNoWrapperCanRunIsRefused(t *testing.T) {
 	}{
 		{change: func(p *awslambda.FunctionProps) {
 			p.Runtime, p.Code = awslambda.Runtime_PROVIDED_AL2023(), awslambda.Code_FromAsset(jsii.String(w.code), nil)
-		}, want: "the function's runtime is provided.al2023, where Lambda starts no wrapper"},
-		{change: func(p *awslambda.FunctionProps) { p.SnapStart = awslambda.SnapStartConf_ON_PUBLISHED_VERSIONS() }, want: "the function has SnapStart"},
+		}, want: "runtime provided.al2023"},
+		{change: func(p *awslambda.FunctionProps) { p.SnapStart = awslambda.SnapStartConf_ON_PUBLISHED_VERSIONS() }, want: "SnapStart"},
 		{change: func(p *awslambda.FunctionProps) {
 			p.Environment = &map[string]*string{"AWS_LAMBDA_EXEC_WRAPPER": jsii.String("/opt/otel-handler")}
-		}, want: "AWS_LAMBDA_EXEC_WRAPPER is /opt/otel-handler, and a function has one wrapper: name the other one in SOLOTICK_WRAPPER"},
+		}, want: "AWS_LAMBDA_EXEC_WRAPPER is /opt/otel-handler"},
 		{with: func(p *cdk.SingletonJobProps) {
 			settings(p.Function).SetDurableConfig(&awslambda.CfnFunction_DurableConfigProperty{ExecutionTimeout: jsii.Number(600)})
-		}, want: "the function is a durable one"},
+		}, want: "DurableConfig"},
 		{with: func(p *cdk.SingletonJobProps) {
 			settings(p.Function).SetCapacityProviderConfig(&awslambda.CfnFunction_CapacityProviderConfigProperty{
 				LambdaManagedInstancesCapacityProviderConfig: &awslambda.CfnFunction_LambdaManagedInstancesCapacityProviderConfigProperty{CapacityProviderArn: jsii.String("arn")},
 			})
 		}, want: "set PerExecutionEnvironmentMaxConcurrency to 1"},
-		{change: func(p *awslambda.FunctionProps) { p.Timeout = nil }, want: "the function's timeout is 3s and the spec's 5m0s"},
+		{change: func(p *awslambda.FunctionProps) { p.Timeout = nil }, want: "3s must equal Spec.Timeout 5m0s"},
 		{change: func(p *awslambda.FunctionProps) { p.Architecture = other }, with: func(p *cdk.SingletonJobProps) { p.Wrapper = &cdk.Wrapper{Code: intel} }, want: "Wrapper: " + filepath.Join(intel, "solotick") + " is built for"},
-		{spec: func(s *job.Spec) { s.Policy = job.Queue }, want: "Policy is queue, and the function has a Wrapper"},
+		{spec: func(s *job.Spec) { s.Policy = job.Queue }, want: "Policy queue"},
 		{spec: func(s *job.Spec) { s.Lease = 4 * time.Minute }, want: "of the Timeout of 5m0s for the work"},
-		{with: func(p *cdk.SingletonJobProps) { p.Function, p.Code = nil, w.code }, want: "Wrapper is set and Function is not"},
+		{with: func(p *cdk.SingletonJobProps) { p.Function, p.Code = nil, w.code }, want: "Wrapper requires Function"},
 		{with: func(p *cdk.SingletonJobProps) { p.Wrapper = &cdk.Wrapper{Code: w.code} }, want: "has no file solotick"},
 	} {
 		id := string(rune('a' + i))
@@ -194,8 +192,7 @@ func TestAFunctionThatNoWrapperCanRunIsRefused(t *testing.T) {
 	}
 }
 
-// What somebody does to the function later is looked at when the app is synthesised.
-func TestAWrapperThatIsReplacedLaterFailsTheSynthesis(t *testing.T) {
+func TestReplacingWrapperFailsSynthesis(t *testing.T) {
 	w := newWorld(t)
 	wrapper, mine := w.wrapper(), w.python("Mine", nil)
 	w.job(cdk.SingletonJobProps{Function: mine, Wrapper: &wrapper})
@@ -208,8 +205,7 @@ func TestAWrapperThatIsReplacedLaterFailsTheSynthesis(t *testing.T) {
 	awscdk.App_Of(w.stack).Synth(nil)
 }
 
-// Who deploys has neither the source of the wrapper nor a Makefile for it.
-func TestTheWrapperIsBuiltByTheConstruct(t *testing.T) {
+func TestConstructBuildsWrapper(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{Function: w.python("Mine", nil), Wrapper: &cdk.Wrapper{}})
 	awscdk.App_Of(w.stack).Synth(nil)
@@ -227,8 +223,7 @@ func TestTheWrapperIsBuiltByTheConstruct(t *testing.T) {
 	}
 }
 
-// The manual's example is one that compiles.
-func TestTheManualsExampleIsThatOfThePackage(t *testing.T) {
+func TestDocumentedExampleMatchesSource(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/languages.md")
 	if err != nil {
 		t.Fatal(err)
@@ -245,8 +240,7 @@ func TestTheManualsExampleIsThatOfThePackage(t *testing.T) {
 	}
 }
 
-// An image brings the wrapper itself, because Lambda gives it no layers.
-func TestAFunctionFromAnImageGetsNoLayer(t *testing.T) {
+func TestImageFunctionGetsNoLayer(t *testing.T) {
 	w := newWorld(t)
 	images := awsecr.Repository_FromRepositoryName(w.stack, jsii.String("Images"), jsii.String("digest"))
 	image := awslambda.NewDockerImageFunction(w.stack, jsii.String("Image"), &awslambda.DockerImageFunctionProps{

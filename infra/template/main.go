@@ -1,10 +1,8 @@
-// Command template writes a CloudFormation template that makes a function which exists a
-// singleton job: for deployments by SAM, Terraform or the console. It is made by
-// the same constructs as every other stack.
+// Command template writes a CloudFormation template that turns an existing function into a
+// singleton job. Use the template with SAM, Terraform or the console.
 //
-// The constructs want a function, a role and the job's numbers, and a template for everybody
-// has none of them. So they are given placeholders, which are replaced by parameters
-// afterwards.
+// It synthesizes the CDK constructs with a placeholder function, role and spec, then replaces
+// the placeholders with template parameters.
 package main
 
 import (
@@ -20,13 +18,13 @@ func main() {
 		fmt.Fprintln(os.Stderr, "template:", err)
 		code = 1
 	}
-	jsii.Close() // or the exit leaves the node process behind
+	jsii.Close() // os.Exit would leave the Node.js process running
 	os.Exit(code)
 }
 
 func run(args []string) error {
 	if len(args) != 1 {
-		return fmt.Errorf("it was given %d arguments: expected the file to write", len(args))
+		return fmt.Errorf("got %d arguments: expected the file to write", len(args))
 	}
 	template, err := render(placeholder)
 	if err != nil {

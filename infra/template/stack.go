@@ -22,15 +22,14 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// placeholder is a job whose numbers are nowhere else in the template. They are replaced by
-// parameters.
+// placeholder has values that appear nowhere else in the template, so that they can be
+// replaced with parameters.
 var placeholder = job.Spec{
 	Name: jobName, Schedule: "rate(6211 minutes)", TimeZone: "Pacific/Kiritimati", Policy: job.Wait,
 	Lease: 433 * time.Second, Timeout: 797 * time.Second, Retries: 2, MaxAge: 20011 * time.Second,
 }
 
-// The other placeholders: the logical ids of what exists already, and the name that the stack
-// will get.
+// Placeholders for the logical IDs of existing resources and for the stack name.
 const (
 	function  = "Function"
 	role      = "FunctionRole"
@@ -38,15 +37,15 @@ const (
 	stackName = "StackName"
 )
 
-// synth returns the template of a stack around a placeholder for a function.
+// synth returns the template with placeholders.
 func synth(spec job.Spec) ([]byte, error) {
-	folder, err := os.MkdirTemp("", "solotick-template-")
+	dir, err := os.MkdirTemp("", "solotick-template-")
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(folder)
-	// Something in the place of the programs, which come from a bucket that the user names.
-	programs, out := filepath.Join(folder, "programs"), filepath.Join(folder, "out")
+	defer os.RemoveAll(dir)
+	// Stub executables. The real code comes from the user's bucket.
+	programs, out := filepath.Join(dir, "programs"), filepath.Join(dir, "out")
 	err = os.Mkdir(programs, 0o755) //nolint:gosec // Lambda would run them as another user
 	for _, name := range []string{"bootstrap", "solotick"} {
 		err = errors.Join(err, os.WriteFile(filepath.Join(programs, name), []byte("#!/bin/sh\n"), 0o755)) //nolint:gosec // likewise
@@ -56,7 +55,7 @@ func synth(spec job.Spec) ([]byte, error) {
 	}
 	app := awscdk.NewApp(&awscdk.AppProps{Outdir: &out, BuiltinCloudFormationValidation: jsii.Bool(false), AnalyticsReporting: jsii.Bool(false)})
 	stack := awscdk.NewStack(app, jsii.String(stackName), &awscdk.StackProps{
-		Description: jsii.String("solotick: has a function that exists run one at a time, once per tick"),
+		Description: jsii.String("solotick: runs an existing function once per tick, one run at a time"),
 		Synthesizer: awscdk.NewDefaultStackSynthesizer(&awscdk.DefaultStackSynthesizerProps{GenerateBootstrapVersionRule: jsii.Bool(false)}),
 	})
 	declareParameters(stack)
@@ -67,28 +66,37 @@ func synth(spec job.Spec) ([]byte, error) {
 	return os.ReadFile(filepath.Join(out, stackName+".template.json"))
 }
 
-// addConstructs adds what the constructs make around a function. programs is a folder.
+// addConstructs adds the job's resources. programs is the directory with the stub executables.
 func addConstructs(stack awscdk.Stack, spec job.Spec, programs string) error {
 	locks, err := cdk.NewLockTable(stack, "Locks", nil)
 	if err != nil {
 		return err
 	}
-	bus := awsevents.NewEventBus(stack, jsii.String("Bus"), &awsevents.EventBusProps{Description: jsii.String("what became of the job's runs")})
+	bus := awsevents.NewEventBus(stack, jsii.String("Bus"), &awsevents.EventBusProps{Description: jsii.String("solotick job events")})
 	f, logs := placeholderFunction(stack, spec)
 	j, err := cdk.NewSingletonJob(stack, "Job", &cdk.SingletonJobProps{
 		Spec: spec, Locks: locks, Bus: bus, Function: f, FunctionLogs: logs,
 		Wrapper:     &cdk.Wrapper{Code: programs, Event: map[string]any{event: ""}},
-		Environment: map[string]string{describe.Spec: describe.WriteSpec(spec)}, // without what the construct works out
+		Environment: map[string]string{describe.Spec: describe.WriteSpec(spec)}, // omit derived values
 	})
 	if err != nil {
 		return err
 	}
-	j.Spec = spec // for the same reason
+	j.Spec = spec // omit derived values from the manifest too
 	j.Schedule.AddPropertyOverride(jsii.String("State"), choose(isDisabled, "DISABLED", "ENABLED"))
 	j.Schedule.AddPropertyOverride(jsii.String("Target.RetryPolicy.MaximumEventAgeInSeconds"), ref(maxAge))
 	own := map[string]any{"Fn::Sub": strings.TrimSuffix(events.ScheduleInput, "}") + ",${" + event + "}}"}
 	j.Schedule.AddPropertyOverride(jsii.String("Target.Input"), choose(withEvent, own, events.ScheduleInput))
 	invokes := cfnResource(f.Node().FindChild(jsii.String("EventInvokeConfig")))
+	permissions := cfnResource(f.Role().Node().FindChild(jsii.String("DefaultPolicy")))
+	// Stacks in any Region can share the role, and its inline policies need distinct names.
+	permissions.AddPropertyOverride(jsii.String("PolicyName"), map[string]any{"Fn::Sub": "${AWS::StackName}-${AWS::Region}"})
+	// Lambda rejects a destination that the role cannot write to yet. The placeholder function
+	// normally carries this dependency, but render removes it.
+	invokes.Node().AddDependency(permissions)
+	j.Schedule.Node().AddDependency(permissions, invokes)
+	// If the log group is missing, fail before creating the table, which a rollback retains.
+	locks.Table.Node().AddDependency(j.Construct.Node().FindChild(jsii.String(cdk.MetricRuns)))
 	invokes.AddPropertyOverride(jsii.String("MaximumEventAgeInSeconds"), ref(maxAge))
 	invokes.AddPropertyOverride(jsii.String("MaximumRetryAttempts"), ref(retries))
 	jobs := []*cdk.SingletonJob{j}
@@ -113,7 +121,7 @@ func addConstructs(stack awscdk.Stack, spec job.Spec, programs string) error {
 	for _, child := range *stack.Node().Children() {
 		if layer, is := child.(awslambda.LayerVersion); is {
 			fromBucket(layer, "Content", layerKey)
-			cfnResource(layer).AddPropertyDeletionOverride(jsii.String("CompatibleArchitectures")) // the key says which
+			cfnResource(layer).AddPropertyDeletionOverride(jsii.String("CompatibleArchitectures")) // LayerKey selects the architecture
 			requireBucket(stack, layer)
 			output(stack, "Layer", "ARN of the layer to add to the function", layer.LayerVersionArn()).SetCondition(condition(stack))
 		}
@@ -122,7 +130,7 @@ func addConstructs(stack awscdk.Stack, spec job.Spec, programs string) error {
 	return cdk.NewManifest(stack, "Manifest", &cdk.ManifestProps{Locks: locks, Bus: bus, Jobs: jobs})
 }
 
-// requireBucket has all parts of a construct made only where there is a bucket with the programs.
+// requireBucket makes a construct's resources conditional on CodeBucket.
 func requireBucket(stack awscdk.Stack, c constructs.IConstruct) {
 	for _, part := range *c.Node().FindAll(constructs.ConstructOrder_PREORDER) {
 		if resource, is := part.(awscdk.CfnResource); is {
@@ -139,7 +147,7 @@ func output(stack awscdk.Stack, name, description string, value *string) awscdk.
 	return awscdk.NewCfnOutput(stack, jsii.String(name), &awscdk.CfnOutputProps{Description: jsii.String(description), Value: value})
 }
 
-// placeholderFunction makes placeholders for the function, its role and its log group.
+// placeholderFunction creates placeholders for the function, its role and its log group.
 func placeholderFunction(stack awscdk.Stack, spec job.Spec) (awslambda.Function, awslogs.LogGroup) {
 	logs := awslogs.NewLogGroup(stack, jsii.String(logGroup), nil)
 	r := awsiam.NewRole(stack, jsii.String(role), &awsiam.RoleProps{AssumedBy: awsiam.NewServicePrincipal(jsii.String("lambda.amazonaws.com"), nil)})
@@ -157,7 +165,7 @@ func cfnResource(c constructs.IConstruct) awscdk.CfnResource {
 	return c.Node().DefaultChild().(awscdk.CfnResource) //nolint:errcheck // every construct of one resource has it
 }
 
-// fromBucket takes a program from the user's bucket.
+// fromBucket points a code property to the user's bucket.
 func fromBucket(c constructs.IConstruct, property, key string) {
 	cfnResource(c).AddPropertyOverride(jsii.String(property), map[string]any{"S3Bucket": ref(codeBucket), "S3Key": ref(key)})
 }

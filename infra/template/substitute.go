@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// render returns the template, with parameters in the place of the placeholders.
+// render returns the template with its placeholders replaced by parameters.
 func render(spec job.Spec) ([]byte, error) {
 	made, err := synth(spec)
 	if err != nil {
@@ -34,7 +34,7 @@ func render(spec job.Spec) ([]byte, error) {
 	resources, _ := template["Resources"].(map[string]any)
 	for _, id := range []string{function, role, logGroup} {
 		if resources[id] == nil {
-			return nil, fmt.Errorf("the constructs have made no %s", id)
+			return nil, fmt.Errorf("the template has no placeholder %s", id)
 		}
 		delete(resources, id)
 	}
@@ -46,13 +46,13 @@ func render(spec job.Spec) ([]byte, error) {
 	template["Resources"], template["Outputs"] = s.value(resources), s.value(outputs)
 	for _, t := range s.texts {
 		if !s.used[t[0]] {
-			return nil, fmt.Errorf("%s is nowhere in the template, so %s would have no effect", t[0], t[1])
+			return nil, fmt.Errorf("placeholder %s is missing from the template, so %s would have no effect", t[0], t[1])
 		}
 	}
 	return json.MarshalIndent(template, "", " ")
 }
 
-// object is the JSON text of an object whose values may be known to a deploy only.
+// object returns an expression that builds a JSON object from deploy-time values.
 func object(values map[string]any) map[string]any {
 	parts := []any{}
 	separator := "{"
@@ -60,7 +60,7 @@ func object(values map[string]any) map[string]any {
 		text, known := values[name].(string)
 		if known {
 			parts = append(parts, separator+quoted(name)+":"+quoted(text))
-		} else { // the name of a table or a bus needs no escape
+		} else { // table and bus names need no escaping
 			parts = append(parts, separator+quoted(name)+`:"`, values[name], `"`)
 		}
 		separator = ","
@@ -73,11 +73,11 @@ func quoted(text string) string {
 	return string(q)
 }
 
-// substitution puts parameters in the place of placeholders.
+// substitution replaces placeholders with parameters.
 type substitution struct {
-	ids   map[string]any // in the place of a Ref to a placeholder
-	arns  map[string]any // in the place of its ARN
-	texts [][2]string    // the text of a placeholder, and what Fn::Sub reads in its place
+	ids   map[string]any // replacements for Ref
+	arns  map[string]any // replacements for Fn::GetAtt
+	texts [][2]string    // pairs of placeholder and Fn::Sub replacement
 	used  map[string]bool
 }
 
@@ -100,8 +100,8 @@ func newSubstitution(spec job.Spec) *substitution {
 		},
 		used: map[string]bool{},
 	}
-	// The numbers are in the manifest, as Go writes a job, and in the function's variable, as
-	// people do; that is a text in a text.
+	// Settings appear in two forms: as Go's JSON encoding in the manifest, and as escaped JSON
+	// with readable durations in SOLOTICK_SPEC.
 	for name, d := range map[string]time.Duration{lease: spec.Lease, timeout: spec.Timeout, maxAge: spec.MaxAge} {
 		s.texts = append(s.texts, [2]string{strconv.FormatInt(d.Nanoseconds(), 10), "${" + name + "}000000000"}, [2]string{d.String(), "${" + name + "}s"})
 	}
@@ -148,7 +148,7 @@ func (s *substitution) object(part map[string]any) any {
 	out := map[string]any{}
 	for key, v := range part {
 		switch key {
-		case "DependsOn", "Fn::Sub", "Fn::If": // they hold ids, or parameters already
+		case "DependsOn", "Fn::Sub", "Fn::If": // these hold logical IDs or parameters
 			out[key] = v
 		default:
 			out[key] = s.value(v)
@@ -157,7 +157,7 @@ func (s *substitution) object(part map[string]any) any {
 	return out
 }
 
-// text returns a text with parameters, if there are placeholders in it.
+// text returns an Fn::Sub expression if the string contains placeholders.
 func (s *substitution) text(text string) any {
 	found := false
 	for _, t := range s.texts {

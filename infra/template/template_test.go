@@ -21,9 +21,9 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// A number that a construct works out of a placeholder would be wrong for every user. Then two
-// placeholders give two templates.
-func TestNothingIsLeftOfAPlaceholder(t *testing.T) {
+// A value derived from a placeholder would be wrong for every user. Rendering with two
+// different specs exposes such values.
+func TestTemplateIsIndependentOfPlaceholders(t *testing.T) {
 	template, err := render(placeholder)
 	if err != nil {
 		t.Fatal(err)
@@ -46,9 +46,9 @@ func TestNothingIsLeftOfAPlaceholder(t *testing.T) {
 	}
 }
 
-// CloudFormation takes a template of 51,200 bytes from a file, and a longer one from a
-// bucket only. It must not ask for a bootstrapped account either.
-func TestTheTemplateIsDeployedAsAFile(t *testing.T) {
+// CloudFormation accepts up to 51,200 bytes without a bucket. The template must also work in
+// an account that is not bootstrapped for the CDK.
+func TestTemplateDeploysFromFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "template.json")
 	if err := run([]string{file}); err != nil {
 		t.Fatal(err)
@@ -67,7 +67,7 @@ func TestTheTemplateIsDeployedAsAFile(t *testing.T) {
 	if err := json.Unmarshal(template, &parts); err != nil {
 		t.Fatal(err)
 	}
-	// Without a bucket there are no functions, and what they would do is missed by no alarm.
+	// The observer, its alarms and the layer require a bucket.
 	for id, r := range parts.Resources {
 		wantsCode := strings.HasPrefix(id, "Observer") || r.Type == "AWS::Lambda::LayerVersion" ||
 			r.Type == "AWS::CloudWatch::Alarm" && (strings.Contains(id, "observer") || strings.Contains(id, "history") || strings.Contains(id, "overdue"))
@@ -75,7 +75,7 @@ func TestTheTemplateIsDeployedAsAFile(t *testing.T) {
 			t.Errorf("%s has the condition %q", id, r.Condition)
 		}
 	}
-	compareWithTheManual(t, parts.Parameters)
+	compareWithDocs(t, parts.Parameters)
 	if err := run(nil); err == nil || !strings.Contains(err.Error(), "expected the file to write") {
 		t.Errorf("without a file: %v", err)
 	}
@@ -83,9 +83,8 @@ func TestTheTemplateIsDeployedAsAFile(t *testing.T) {
 
 type parameter struct{ Default any }
 
-// compareWithTheManual looks for each parameter in the table of docs/languages.md, with its
-// default, and for those that must be given in the example for Terraform, which has no other.
-func compareWithTheManual(t *testing.T, parameters map[string]parameter) {
+// compareWithDocs checks the parameter table and Terraform example in docs/languages.md.
+func compareWithDocs(t *testing.T, parameters map[string]parameter) {
 	t.Helper()
 	manual, err := os.ReadFile("../../docs/languages.md")
 	if err != nil {

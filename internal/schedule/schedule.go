@@ -260,12 +260,15 @@ func (o once) next(t time.Time) time.Time {
 
 func (o once) longest() time.Duration { return 0 }
 
-// WithInterval returns the spec with the ExpectedInterval that follows from its schedule
-// where it has none: the longest time between two due times. Functions run without it,
-// because they carry neither this package nor the time zones.
+// WithInterval fills in a missing ExpectedInterval with the longest time between two ticks.
+// The value is capped at CatchUp, so a valid spec stays valid. Go functions run without the
+// derived value because they include neither this package nor time zone data.
 func WithInterval(spec job.Spec) job.Spec {
 	if s, err := Parse(spec.Schedule, spec.TimeZone); err == nil && spec.ExpectedInterval == 0 {
 		spec.ExpectedInterval = s.Longest()
+		if spec.CatchUp > 0 {
+			spec.ExpectedInterval = min(spec.ExpectedInterval, spec.CatchUp)
+		}
 	}
 	return spec
 }

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -20,7 +21,7 @@ import (
 // are added, never changed.
 type Manifest struct {
 	Table Table  `json:"table"`
-	Bus   string `json:"bus"` // name of the event bus; "": there is none
+	Bus   string `json:"bus"` // name of the event bus, or its ARN if it is in another account; empty if none
 	Jobs  []Job  `json:"jobs"`
 	// Version is that of solotick's module which the stack was made with; "": one in a
 	// folder, or one that did not say.
@@ -92,9 +93,14 @@ const Root = "/solotick"
 // Path is the path above the parameters of a stack in the Parameter Store.
 func Path(stack string) string { return Root + "/" + stack + "/jobs" }
 
-// perParameter is how many jobs fit into the 4096 characters of a free parameter,
-// also with the longest names.
-const perParameter = 2
+const (
+	freeSize     = 4096 // bytes in a standard-tier parameter
+	perParameter = 2    // jobs that fit in freeSize with the longest names and no Event
+)
+
+// escapeBraces hides double braces, which Parameter Store rejects. In JSON they can open only
+// inside a string. Dynamic references are kept because CloudFormation resolves them first.
+var escapeBraces = strings.NewReplacer("{{resolve:", "{{resolve:", "{{", `\u007b\u007b`)
 
 // Parameter is one of those below a stack's Path.
 type Parameter struct{ Name, Value string }
@@ -103,13 +109,19 @@ type Parameter struct{ Name, Value string }
 func (m Manifest) Parameters(stack string) ([]Parameter, error) {
 	var all []Parameter
 	for jobs := m.Jobs; len(all) == 0 || len(jobs) > 0; {
-		n := min(perParameter, len(jobs))
-		m.Jobs, jobs = jobs[:n], jobs[n:]
-		value, err := json.Marshal(m)
-		if err != nil {
-			return nil, fmt.Errorf("manifest: %w", err)
+		var value string
+		for n := min(perParameter, len(jobs)); ; n-- {
+			m.Jobs = jobs[:n]
+			raw, err := json.Marshal(m)
+			if err != nil {
+				return nil, fmt.Errorf("manifest: %w", err)
+			}
+			if value = escapeBraces.Replace(string(raw)); n <= 1 || len(value) <= freeSize {
+				break
+			}
 		}
-		all = append(all, Parameter{fmt.Sprintf("%s/%02d", Path(stack), len(all)+1), string(value)})
+		jobs = jobs[len(m.Jobs):]
+		all = append(all, Parameter{fmt.Sprintf("%s/%02d", Path(stack), len(all)+1), value})
 	}
 	return all, nil
 }

@@ -1,0 +1,57 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestTemplateMeetsDeploymentRules(t *testing.T) {
+	raw, err := render(placeholder)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var template struct {
+		Parameters map[string]struct{ AllowedPattern string }
+		Resources  map[string]struct {
+			DependsOn  []string
+			Properties map[string]any
+		}
+	}
+	if err := json.Unmarshal(raw, &template); err != nil {
+		t.Fatal(err)
+	}
+	id := func(prefix string) string {
+		for id := range template.Resources {
+			if strings.HasPrefix(id, prefix) && len(id) <= len(prefix)+8 { // the CDK appends a hash
+				return id
+			}
+		}
+		t.Fatalf("no resource %s", prefix)
+		return ""
+	}
+	rolePolicy, invokeConfig := id("FunctionRoleDefaultPolicy"), id("FunctionEventInvokeConfig")
+
+	// Lambda checks the role when the destination is set, and a schedule can fire immediately.
+	for resource, dependency := range map[string]string{invokeConfig: rolePolicy, id("JobSchedule"): invokeConfig, id("LocksTable"): id("JobRuns")} {
+		if !slices.Contains(template.Resources[resource].DependsOn, dependency) {
+			t.Errorf("%s does not depend on %s", resource, dependency)
+		}
+	}
+
+	// Two stacks cannot own the same inline policy name on a shared role.
+	name := fmt.Sprint(template.Resources[rolePolicy].Properties["PolicyName"])
+	if !strings.Contains(name, "${AWS::StackName}") || !strings.Contains(name, "${AWS::Region}") {
+		t.Errorf("policy name %s is not unique per stack and Region", name)
+	}
+
+	// Parameter Store rejects double braces. The pattern needs lookahead, which Go lacks.
+	const script = `process.argv.slice(2).map(s => RegExp("^" + process.argv[1] + "$").test(s)).join()`
+	out, err := exec.CommandContext(t.Context(), "node", "-p", script, template.Parameters[event].AllowedPattern, "", `"a": {"b": {"c": 1}}`, `"a": "{{date}}"`).Output()
+	if err != nil || string(out) != "true,true,false\n" {
+		t.Errorf("Event pattern matches: %s, %v", out, err)
+	}
+}
