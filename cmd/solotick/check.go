@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"time"
 
@@ -16,28 +17,30 @@ import (
 )
 
 func newCheck(t *target) *cobra.Command {
-	var policy bool
+	var policy, split bool
 	cmd := &cobra.Command{
 		Use:   "check",
-		Short: "prove that a deployed stack does what solotick promises",
-		Long: `Tries, in the account that the stack is deployed to, whether it does what
-solotick promises. It takes some minutes, costs less than a cent, and changes
-nothing of the jobs. What it makes it removes; after a crash, its next run does.
+		Short: "verify a deployed stack in your AWS account",
+		Long: `Verifies a deployed stack with real AWS requests. It takes a few minutes, costs
+less than a cent and does not change job state. It deletes its temporary
+resources when it finishes, or on the next run after a crash.
 
-A line for each promise says that it held, that it is broken, with what was
-expected and what came, or that it was not tried, and why. The exit code is 1
-where something is broken, and 2 where nothing could be tried. So it can be a
-pipeline's last step.
+Each check is reported as held, broken or not tried. The exit code is 1 if a
+check is broken. It is 2 if no check could run, or if throttling or another
+transient error prevented a check.
 
-It begins with the permissions that it uses; without one of them, the rest is
-tried all the same.`,
+The command first lists the permissions that it uses. If a permission is
+missing, only the checks that need it are skipped.`,
 		Example: `  solotick --stack shop check
   solotick --stack shop check --json >report.json
-  solotick --stack shop check --policy`,
+  solotick --stack shop check --policy --split`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if split && !policy {
+				return errors.New("--split requires --policy")
+			}
 			if t.table != "" {
-				return errors.New("a table alone has nothing that was deployed: name the stack with --stack")
+				return errors.New("check needs a deployed stack: use --stack instead of --table")
 			}
 			client, err := t.connect(cmd.Context())
 			if err != nil {
@@ -49,27 +52,34 @@ tried all the same.`,
 				return err
 			}
 			needs := stack.Needs()
+			if split {
+				return show.JSON(t.Out, needs.Split())
+			}
 			if policy {
+				if n := needs.Size(); n > permission.MaxSize {
+					t.warn(fmt.Sprintf("the policy has %d characters, but IAM allows %d in a managed policy: add --split", n, permission.MaxSize))
+				}
 				return show.JSON(t.Out, needs)
 			}
-			t.tellNeeds(needs)
+			t.printPermissions(needs)
 			return t.check(cmd, stack)
 		},
 	}
-	cmd.Flags().BoolVar(&policy, "policy", false, "print the permissions that it uses as a policy, and check nothing")
+	cmd.Flags().BoolVar(&policy, "policy", false, "print the required permissions as an IAM policy and exit")
+	cmd.Flags().BoolVar(&split, "split", false, "with --policy, print a JSON array of policies that each fit IAM's size limit")
 	return cmd
 }
 
-// tellNeeds prints the permissions that the checks use, before they begin.
-func (t *target) tellNeeds(needs permission.Policy) {
-	fmt.Fprintln(t.Err, "It uses these permissions, on parts of this stack; --policy prints them for a role:")
+// printPermissions prints the permissions that the checks use.
+func (t *target) printPermissions(needs permission.Policy) {
+	fmt.Fprintln(t.Err, "The check uses these permissions (--policy prints them as an IAM policy):")
 	for _, s := range needs.Statement {
 		fmt.Fprintf(t.Err, "  %s (%s)\n", strings.Join(s.Action, ", "), s.Why)
 	}
 	fmt.Fprintln(t.Err)
 }
 
-// check runs the checks and tells what they find.
+// check runs the checks and prints the report.
 func (t *target) check(cmd *cobra.Command, stack *check.Stack) error {
 	all := check.All()
 	widths := []int{len("not tried"), 0, 0}
@@ -99,13 +109,21 @@ func (t *target) check(cmd *cobra.Command, stack *check.Stack) error {
 		fmt.Fprintln(t.Out)
 		t.screen().Say(fmt.Sprintf("%d held, %d broken, %d not tried.", report.Held, report.Broken, report.NotTried))
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	return checkError(report)
+}
+
+// checkError returns the error that determines the exit code for a report.
+func checkError(report check.Report) error {
+	switch {
 	case report.Broken > 0:
 		return &exitError{code: exitFailed}
 	case report.Held == 0:
 		return errors.New("nothing could be tried: see the reasons above")
+	case slices.ContainsFunc(report.Findings, func(f check.Finding) bool { return f.Transient }):
+		return errors.New("throttling or another transient error prevented some checks: run the command again")
 	}
 	return nil
 }

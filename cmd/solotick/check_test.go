@@ -8,18 +8,17 @@ import (
 	"github.com/solotick/solotick/internal/ops/check"
 )
 
-// The account of the tests plays what a playground does: what that refuses is not tried, and the
-// rest is.
+// The fake account supports the same operations as `solotick up`. Other checks are not tried.
 func TestCheck(t *testing.T) {
 	w := newWorld(t, nightly)
 	w.Manifest.Jobs[2].Schedule, w.Manifest.Jobs[2].Spec.Schedule = "", "" // as with --off
 	w.want(exitOK, "run report --tick now")
-	w.want(exitOK, "check", "It uses these permissions", "dynamodb:DescribeTable", "held       acquire", "held       function      report", " 0 broken",
-		"held       schedule      report   cron(* * * * ? *) in Europe/Berlin starts f-report", "not tried  schedule      nightly  no schedule starts the job",
-		"not tried  fires         report   `solotick up` does not play scheduler:CreateSchedule")
-	for _, wrong := range []string{"--env", "is left"} {
+	w.want(exitOK, "check", "--policy", "dynamodb:DescribeTable", "held       acquire", "held       function      report", " 0 broken",
+		"held       schedule      report   cron(* * * * ? *) in Europe/Berlin starts f-report", "not tried  schedule      nightly  the job has no schedule",
+		"not tried  fires         report   `solotick up` does not emulate scheduler:CreateSchedule")
+	for _, wrong := range []string{"--env", "could not delete"} {
 		if strings.Contains(w.out+w.err, wrong) {
-			t.Errorf("%q is said of a playground:\n%s%s", wrong, w.out, w.err)
+			t.Errorf("unexpected %q in the output:\n%s%s", wrong, w.out, w.err)
 		}
 	}
 	w.want(exitOK, "check --json")
@@ -32,7 +31,13 @@ func TestCheck(t *testing.T) {
 	if err := json.Unmarshal([]byte(w.out), &policy); err != nil || len(policy.Statement) == 0 || strings.Contains(w.err, "uses") {
 		t.Errorf("%v, %s%s", err, w.out, w.err)
 	}
+	w.want(exitOK, "check --policy --split")
+	var policies []struct{ Statement []any }
+	if err := json.Unmarshal([]byte(w.out), &policies); err != nil || len(policies) != 1 || len(policies[0].Statement) != len(policy.Statement) {
+		t.Errorf("%v, %s", err, w.out)
+	}
 
+	w.want(exitCannot, "check --split", "--policy")
 	w.want(exitCannot, "--table locks check", "--stack")
 	w.want(exitCannot, "check report", `"report"`)
 	w.Manifest.Table.SortKey = "other"
@@ -44,4 +49,15 @@ func TestCheck(t *testing.T) {
 		w.Manifest.Jobs[i].Schedule = ""
 	}
 	w.want(exitCannot, "check", "not allowed: dynamodb:DescribeTable", "nothing could be tried")
+}
+
+func TestCheckFailsAfterTransientError(t *testing.T) {
+	for _, transient := range []bool{false, true} {
+		var r check.Report
+		r.Add(check.Finding{Result: check.Held})
+		r.Add(check.Finding{Result: check.NotTried, Transient: transient})
+		if err := checkError(r); (err != nil) != transient {
+			t.Errorf("transient %v: got %v", transient, err)
+		}
+	}
 }

@@ -81,6 +81,11 @@ func NewCheckRole(scope constructs.Construct, id string, props *CheckRoleProps) 
 	if key := props.Locks.Table.EncryptionKey(); key != nil {
 		key.GrantEncryptDecrypt(role)
 	}
+	for _, j := range props.Jobs {
+		if key := j.Failed.EncryptionMasterKey(); key != nil { // Hosting's key also encrypts the environment
+			key.GrantDecrypt(role)
+		}
+	}
 	if err := checkStackSize(scope); err != nil {
 		return nil, err
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -33,7 +34,7 @@ import (
 
 const (
 	region  = "us-east-1"
-	number  = "000000000000" // as locktest has it
+	number  = "000000000000" // the account ID in locktest
 	prefix  = "arn:aws:%s:" + region + ":" + number + ":%s"
 	queues  = "https://sqs." + region + ".amazonaws.com/" + number + "/"
 	stack   = "shop"
@@ -42,25 +43,28 @@ const (
 
 func arnOf(service, resource string) string { return fmt.Sprintf(prefix, service, resource) }
 
-// account is one with a stack as the constructs deploy it. A test changes what it wants
-// broken before it checks.
+// account is a fake AWS account with a correctly deployed stack. Tests modify it to inject
+// faults.
 type account struct {
 	*testing.T
 	db         *locktest.DB
 	manifest   manifest.Manifest
 	roles      map[string]iamPolicy // by ARN
-	statements map[string]string    // of the jobs' roles, as they are deployed
+	statements map[string]string    // original role policies, by job
 	functions  map[string]*lambda.GetFunctionConfigurationOutput
 	onFailure  map[string]*lambda.GetFunctionEventInvokeConfigOutput
 	queues     map[string]bool // by URL
 	deny       map[string]bool // operations that are not allowed
 
-	works     map[string]singleton.Work // by function; none: it completes at once
+	scp       func(keys map[string][]string) bool // service control policy; nil allows everything
+	publisher singleton.Publisher
+
+	works     map[string]singleton.Work // by function; the default returns immediately
 	filters   []logtypes.MetricFilter   // of each log group
-	evaluates bool                      // the filters, as AWS does
+	evaluates bool                      // whether TestMetricFilter is supported
 	alarms    []metrictypes.MetricAlarm
 
-	crash string // a function that ends before it is asked
+	crash string // name of a function that fails during init
 
 	mu        sync.Mutex
 	logs      map[string][]logtypes.FilteredLogEvent // by group
@@ -85,7 +89,7 @@ func newAccount(t *testing.T) *account {
 			MetricName: &metric, MetricNamespace: aws.String("Solotick/" + stack), MetricValue: aws.String("1"),
 		}}})
 	}
-	a.alarms = []metrictypes.MetricAlarm{{AlarmName: aws.String("failed"), Namespace: aws.String("Solotick/" + stack), ActionsEnabled: aws.Bool(true), StateValue: metrictypes.StateValueOk}}
+	a.alarms = []metrictypes.MetricAlarm{{AlarmName: aws.String("failed"), Namespace: aws.String("Solotick/" + stack), AlarmActions: []string{arnOf("sns", "alarms")}, ActionsEnabled: aws.Bool(true), StateValue: metrictypes.StateValueOk}}
 	a.add(job.Spec{Name: "report", Schedule: "cron(0 2 * * ? *)", TimeZone: "Europe/Berlin", Lease: 30 * time.Second, Timeout: 5 * time.Minute, Retries: 1})
 	a.add(job.Spec{Name: "sweeper", Schedule: "rate(5 minutes)", Lease: 30 * time.Second, Timeout: time.Minute, Retries: 2})
 	a.complete("report")
@@ -108,11 +112,17 @@ func (a *account) expires(on bool) {
 // add deploys a job.
 func (a *account) add(s job.Spec) {
 	n := s.Name
-	j := manifest.Job{Spec: s, Function: "f-" + n, Schedule: "s-" + n, Logs: "/logs/" + n, Failed: queues + "failed-" + n, Undelivered: queues + "undelivered-" + n}
+	j := manifest.Job{Spec: s, Language: map[string]string{"report": "Python"}[n], Function: "f-" + n, Schedule: "s-" + n, Logs: "/logs/" + n, Failed: queues + "failed-" + n, Undelivered: queues + "undelivered-" + n}
 	a.manifest.Jobs = append(a.manifest.Jobs, j)
 	a.queues[j.Failed], a.queues[j.Undelivered] = true, true
-	a.functions[j.Function] = &lambda.GetFunctionConfigurationOutput{Role: aws.String(arnOf("iam", "role/"+n))}
-	a.onFailure[j.Function] = &lambda.GetFunctionEventInvokeConfigOutput{
+	env := map[string]string{"SOLOTICK_LOCK_TABLE": lockers}
+	if j.Language != "" {
+		env["AWS_LAMBDA_EXEC_WRAPPER"], env[describe.Spec] = "/opt/solotick", describe.WriteSpec(s)
+	}
+	a.functions[j.Function] = &lambda.GetFunctionConfigurationOutput{
+		Role: aws.String(arnOf("iam", "role/"+n)), Timeout: aws.Int32(int32(s.Timeout.Seconds())), Environment: &lambdatypes.EnvironmentResponse{Variables: env},
+	}
+	a.onFailure[j.Function+":$LATEST"] = &lambda.GetFunctionEventInvokeConfigOutput{
 		MaximumRetryAttempts: aws.Int32(int32(s.Retries)),
 		DestinationConfig:    &lambdatypes.DestinationConfig{OnFailure: &lambdatypes.OnFailure{Destination: aws.String(arnOf("sqs", "failed-"+n))}},
 	}
@@ -138,7 +148,7 @@ func (a *account) add(s job.Spec) {
 	a.change(n, "", "")
 }
 
-// change puts another text into the policy of a job's role.
+// change replaces a substring in the policy of a job's role.
 func (a *account) change(job, old, text string) {
 	a.Helper()
 	var d iamPolicy
@@ -152,10 +162,15 @@ func (a *account) services() Services {
 	return Services{DynamoDB: a.db.Client(), IAM: a, Lambda: a, Scheduler: a, SQS: a, Logs: a, Metrics: a}
 }
 
-// check returns what the checks with these names find, all without any.
+// check runs the named checks, or all checks if names is empty.
 func (a *account) check(names ...string) []Finding {
 	a.Helper()
-	s, err := ReadStack(a.Context(), stack, a.manifest, region, a.services())
+	return a.checkWith(a.services(), names...)
+}
+
+func (a *account) checkWith(services Services, names ...string) []Finding {
+	a.Helper()
+	s, err := ReadStack(a.Context(), stack, a.manifest, region, services)
 	if err != nil {
 		a.Fatal(err)
 	}
@@ -173,12 +188,11 @@ func (a *account) check(names ...string) []Finding {
 	return found
 }
 
-// untestable are the checks that no test here can try: one needs credentials that are limited to
-// keys, and a test is of no release.
+// untestable lists the checks that need key-limited credentials or a release version.
 var untestable = map[string]bool{"two-tables": true, "versions": true}
 
-// want fails unless one finding is broken and says this. Others of the same job may not be
-// tried for its sake.
+// want requires the given check to be broken with a message that contains words. No other
+// check may be broken.
 func (a *account) want(check, job string, words ...string) {
 	a.Helper()
 	found := 0
@@ -200,12 +214,12 @@ func (a *account) want(check, job string, words ...string) {
 	}
 }
 
-// everywhere tells the faults that a test plants for all jobs at once.
+// everywhere reports whether the injected fault for a check affects all jobs.
 func (a *account) everywhere(check string) bool {
 	return check == "filters" || check == "fires" || check == "metric"
 }
 
-// items are those of the lock table.
+// items returns the lock table's items, sorted by key.
 func (a *account) items() []map[string]types.AttributeValue {
 	a.Helper()
 	out, err := a.db.Client().Scan(a.Context(), &dynamodb.ScanInput{TableName: aws.String(lockers)})
@@ -218,13 +232,13 @@ func (a *account) items() []map[string]types.AttributeValue {
 	return out.Items
 }
 
-func refused(code string) error {
-	return &smithy.GenericAPIError{Code: code, Message: "as the test wants it"}
+func apiError(code string) error {
+	return &smithy.GenericAPIError{Code: code, Message: "injected error"}
 }
 
 func (a *account) allowed(operation string) error {
 	if a.deny[operation] {
-		return refused("AccessDeniedException")
+		return apiError("AccessDeniedException")
 	}
 	return nil
 }
@@ -232,7 +246,7 @@ func (a *account) allowed(operation string) error {
 func (a *account) SimulatePrincipalPolicy(_ context.Context, in *iam.SimulatePrincipalPolicyInput, _ ...func(*iam.Options)) (*iam.SimulatePrincipalPolicyOutput, error) {
 	role, known := a.roles[*in.PolicySourceArn]
 	if !known {
-		return nil, refused("NoSuchEntity")
+		return nil, apiError("NoSuchEntity")
 	}
 	out := &iam.SimulatePrincipalPolicyOutput{}
 	for _, action := range in.ActionNames {
@@ -248,23 +262,31 @@ func (a *account) SimulatePrincipalPolicy(_ context.Context, in *iam.SimulatePri
 		if may {
 			decision = iamtypes.PolicyEvaluationDecisionTypeAllowed
 		}
-		out.EvaluationResults = append(out.EvaluationResults, iamtypes.EvaluationResult{EvalActionName: &action, EvalDecision: decision})
+		organization := &iamtypes.OrganizationsDecisionDetail{AllowedByOrganizations: a.scp == nil || a.scp(r.Context)}
+		if !organization.AllowedByOrganizations {
+			decision = iamtypes.PolicyEvaluationDecisionTypeExplicitDeny
+		}
+		out.EvaluationResults = append(out.EvaluationResults, iamtypes.EvaluationResult{EvalActionName: &action, EvalDecision: decision, OrganizationsDecisionDetail: organization})
 	}
 	return out, a.allowed("SimulatePrincipalPolicy")
 }
 
 func (a *account) GetFunctionConfiguration(_ context.Context, in *lambda.GetFunctionConfigurationInput, _ ...func(*lambda.Options)) (*lambda.GetFunctionConfigurationOutput, error) {
-	if f := a.functions[*in.FunctionName]; f != nil {
+	name := *in.FunctionName
+	if in.Qualifier != nil {
+		name += ":" + *in.Qualifier
+	}
+	if f := a.functions[name]; f != nil {
 		return f, a.allowed("GetFunctionConfiguration")
 	}
-	return nil, refused("ResourceNotFoundException")
+	return nil, apiError("ResourceNotFoundException")
 }
 
 func (a *account) GetFunctionEventInvokeConfig(_ context.Context, in *lambda.GetFunctionEventInvokeConfigInput, _ ...func(*lambda.Options)) (*lambda.GetFunctionEventInvokeConfigOutput, error) {
-	if c := a.onFailure[*in.FunctionName]; c != nil {
+	if c := a.onFailure[*in.FunctionName+":"+*in.Qualifier]; c != nil {
 		return c, a.allowed("GetFunctionEventInvokeConfig")
 	}
-	return nil, refused("ResourceNotFoundException")
+	return nil, apiError("ResourceNotFoundException")
 }
 
 func (a *account) GetSchedule(_ context.Context, in *scheduler.GetScheduleInput, _ ...func(*scheduler.Options)) (*scheduler.GetScheduleOutput, error) {
@@ -273,12 +295,12 @@ func (a *account) GetSchedule(_ context.Context, in *scheduler.GetScheduleInput,
 	if s := a.schedules[*in.Name]; s != nil {
 		return s, a.allowed("GetSchedule")
 	}
-	return nil, refused("ResourceNotFoundException")
+	return nil, apiError("ResourceNotFoundException")
 }
 
 func (a *account) GetQueueAttributes(_ context.Context, in *sqs.GetQueueAttributesInput, _ ...func(*sqs.Options)) (*sqs.GetQueueAttributesOutput, error) {
 	if !a.queues[*in.QueueUrl] {
-		return nil, refused("QueueDoesNotExist")
+		return nil, apiError("QueueDoesNotExist")
 	}
 	return &sqs.GetQueueAttributesOutput{}, a.allowed("GetQueueAttributes")
 }

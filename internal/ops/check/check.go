@@ -1,17 +1,13 @@
-// Package check proves, in the account that a stack is deployed to, that it does what
-// solotick promises: on the real services, with real requests, without changing anything
-// of the jobs.
+// Package check verifies a deployed stack with real AWS requests, without changing job state.
 //
-// [ReadStack] reads the stack's settings, and [Stack.Run] tries the promises. Each is a [Check]
-// in the list [All]. It ends as held, with what was seen; as broken, with what was expected and
-// what came; or as not tried, with the reason. What it may need to do is in package permission.
+// [ReadStack] reads the stack's configuration, and [Stack.Run] runs the checks in [All]. Each
+// result is held, broken or not tried. Package permission lists the required permissions.
 //
-// # What it makes, and removes
+// # Temporary resources
 //
-// Items of the lock table under names of their own, which expire where the table has a
-// time to live; a table for transactions over two; and schedules that fire once and then
-// delete themselves. All have fixed names, and only one check works on a stack at a time,
-// which a lock sees to. So a run that was killed leaves what the next one removes.
+// The checks create lock table items, a scratch table and one-time schedules, and delete them
+// afterward. The names are fixed and a lock allows one run per stack at a time, so the next
+// run cleans up after a crash.
 package check
 
 import (
@@ -21,39 +17,40 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/internal/toolkit/local"
 )
 
-// Check is a promise and how it is tried.
+// Check verifies one property of a deployment.
 type Check struct {
-	Name    string // for programs: it stays
-	Promise string // what holds, in a few words
-	// Stack tries it once for the stack, Job once for each job; one of them is nil.
+	Name    string // stable identifier
+	Promise string // short description of the property
+	// Exactly one of Stack and Job is set. Stack runs once, and Job runs once per job.
 	Stack func(context.Context, *Stack) Finding
 	Job   func(context.Context, *Stack, *Job) Finding
 }
 
-// All returns the checks in the order in which they are told.
+// All returns the checks in report order.
 func All() []Check {
 	return []Check{
-		{Name: "versions", Promise: "this program and the stack fit each other", Stack: checkVersions},
-		{Name: "table", Promise: "the lock table has its keys, its time to live and one Region", Stack: checkTable},
-		{Name: "acquire", Promise: "one write takes a lock, from nobody else, and makes its token", Stack: onOwnItems(checkAcquire)},
-		{Name: "held-check", Promise: "a transaction commits only while its lock is held", Stack: onOwnItems(checkHeldCheck)},
-		{Name: "replay", Promise: "a transaction that is sent again is applied once", Stack: onOwnItems(checkReplay)},
-		{Name: "two-tables", Promise: "a role that is limited to its lock can write to two tables at once", Stack: onOwnItems(checkTwoTables)},
-		{Name: "lock-role", Promise: "the job's role may do what its lock needs", Job: checkLockRole},
-		{Name: "least-role", Promise: "it may do nothing else with locks", Job: checkLeastRole},
-		{Name: "schedule", Promise: "the schedule is on, and is the job's", Job: checkSchedule},
-		{Name: "dead-letters", Promise: "what fails at every try is kept", Job: checkDeadLetters},
-		{Name: "function", Promise: "the function starts, and does not run a tick that is done", Job: checkFunction},
-		{Name: "fires", Promise: "a schedule with the role of the job's starts the function", Job: checkFires},
-		{Name: "thaw", Promise: "a process that stood still between two runs works on", Job: checkThaw},
-		{Name: "filters", Promise: "the log's metric filters find what runs log", Job: checkFilters},
-		{Name: "metric", Promise: "what a run logged is counted", Job: checkMetric},
-		{Name: "alarms", Promise: "the alarms on the stack's metrics are evaluated", Stack: checkAlarms},
+		{Name: "versions", Promise: "the CLI and stack versions are compatible", Stack: checkVersions},
+		{Name: "table", Promise: "the lock table has the expected keys and TTL, and no replicas", Stack: checkTable},
+		{Name: "acquire", Promise: "one write acquires an exclusive lock and issues a fencing token", Stack: withScratchItems(checkAcquire)},
+		{Name: "held-check", Promise: "a transaction commits only while its lock is held", Stack: withScratchItems(checkHeldCheck)},
+		{Name: "replay", Promise: "a retried transaction is applied once", Stack: withScratchItems(checkReplay)},
+		{Name: "two-tables", Promise: "a role limited to its own lock can run a transaction across two tables", Stack: withScratchItems(checkTwoTables)},
+		{Name: "lock-role", Promise: "the job's role has the required permissions", Job: checkLockRole},
+		{Name: "least-role", Promise: "the job's role has no excess access to locks", Job: checkLeastRole},
+		{Name: "schedule", Promise: "the schedule matches the job's settings", Job: checkSchedule},
+		{Name: "dead-letters", Promise: "failed and undelivered ticks go to dead-letter queues", Job: checkDeadLetters},
+		{Name: "function", Promise: "the function matches the stack, starts, and skips a completed tick", Job: checkFunction},
+		{Name: "fires", Promise: "the schedule's role can invoke the function", Job: checkFires},
+		{Name: "thaw", Promise: "the function works after Lambda freezes and thaws it", Job: checkThaw},
+		{Name: "filters", Promise: "the metric filters match the run logs", Job: checkFilters},
+		{Name: "metric", Promise: "a run appears in the metrics", Job: checkMetric},
+		{Name: "alarms", Promise: "the alarms are evaluated and have actions", Stack: checkAlarms},
 	}
 }
 
@@ -64,19 +61,21 @@ const (
 	NotTried = "not_tried"
 )
 
-// Finding is the result of a check, for programs: field names stay.
+// Finding is the result of a check. Its JSON field names are stable.
 type Finding struct {
-	Check    string `json:"check" doc:"name of the promise"`
-	Promise  string `json:"promise" doc:"what should hold"`
-	Job      string `json:"job,omitempty" doc:"the job that it is about; absent: the stack"`
+	Check    string `json:"check" doc:"name of the check"`
+	Promise  string `json:"promise" doc:"property that the check verifies"`
+	Job      string `json:"job,omitempty" doc:"job name; absent for stack checks"`
 	Result   string `json:"result" doc:"held, broken or not_tried"`
-	Seen     string `json:"seen,omitempty" doc:"what shows that it holds"`
-	Expected string `json:"expected,omitempty" doc:"of what is broken"`
-	Got      string `json:"got,omitempty" doc:"what came in the place of that"`
-	Reason   string `json:"reason,omitempty" doc:"why it was not tried"`
+	Seen     string `json:"seen,omitempty" doc:"evidence, if the check held"`
+	Expected string `json:"expected state, if broken" doc:"of what is broken"`
+	Got      string `json:"got,omitempty" doc:"actual state, if broken"`
+	Reason   string `json:"reason,omitempty" doc:"why the check was not tried"`
+
+	Transient bool `json:"transient,omitempty" doc:"throttling or another transient error prevented the check"`
 }
 
-// Text says what was found, in one sentence.
+// Text summarizes the finding in one sentence.
 func (f Finding) Text() string {
 	switch f.Result {
 	case Held:
@@ -100,27 +99,27 @@ func notTried(format string, args ...any) Finding {
 	return Finding{Result: NotTried, Reason: fmt.Sprintf(format, args...)}
 }
 
-// unanswered is the finding of a check whose request had no answer that tells anything:
-// a permission is missing, or the service failed.
-func unanswered(err error, action string) Finding {
+// requestFailed returns the finding for a request that was denied or failed.
+func requestFailed(err error, action string) Finding {
 	switch {
 	case isDenied(err):
-		return notTried("not allowed: %s", action)
+		return notTried("not allowed: %s: %s", action, causeOf(err)) // only the message reveals a KMS denial
 	case errors.Is(err, errNoSchedule):
-		return notTried("no schedule starts the job: it runs when somebody delivers a tick")
+		return notTried("the job has no schedule")
 	case isPlayground(err):
-		return notTried("`solotick up` does not play %s: a deployed stack can be asked", action)
+		return notTried("`solotick up` does not emulate %s: check a deployed stack", action)
 	}
-	return notTried("%s failed: %s", action, causeOf(err))
+	f := notTried("%s failed: %s", action, causeOf(err))
+	f.Transient = retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err).Bool()
+	return f
 }
 
-// unread is the finding for a part of the stack that could not be read: it is missing, or the
-// request had no answer.
-func unread(part string, err error, action string) Finding {
+// readFailed returns the finding for a resource that is missing or could not be read.
+func readFailed(part string, err error, action string) Finding {
 	if isMissing(err) {
-		return broken(part, "none of that name")
+		return broken(part, "not found")
 	}
-	return unanswered(err, action)
+	return requestFailed(err, action)
 }
 
 func isDenied(err error) bool {
@@ -128,13 +127,13 @@ func isDenied(err error) bool {
 	return ok && (strings.HasPrefix(api.ErrorCode(), "AccessDenied") || api.ErrorCode() == "UnauthorizedOperation")
 }
 
-// isPlayground reports whether a playground was asked for something that it does not play.
+// isPlayground reports whether `solotick up` rejected an operation that it does not emulate.
 func isPlayground(err error) bool {
 	api, ok := errors.AsType[smithy.APIError](err)
 	return ok && api.ErrorCode() == local.NotEmulated
 }
 
-// isMissing reports whether a service says that something does not exist.
+// isMissing reports whether err means that a resource does not exist.
 func isMissing(err error) bool {
 	api, ok := errors.AsType[smithy.APIError](err)
 	if !ok {
@@ -144,7 +143,7 @@ func isMissing(err error) bool {
 	return strings.HasPrefix(code, "ResourceNotFound") || strings.HasPrefix(code, "NoSuchEntity") || strings.HasSuffix(code, "NonExistentQueue") || code == "QueueDoesNotExist"
 }
 
-// causeOf is what a person needs of the SDK's chain of errors.
+// causeOf returns the API error or root cause, without the SDK's wrapping.
 func causeOf(err error) string {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		return api.ErrorCode() + ": " + api.ErrorMessage()
@@ -158,14 +157,14 @@ func causeOf(err error) string {
 	}
 }
 
-// differences are those between what is expected and what is there, gathered for one line.
+// differences collects mismatches for one finding.
 type differences struct{ expected, got []string }
 
 func (d *differences) add(expected, got string) {
 	d.expected, d.got = append(d.expected, expected), append(d.got, got)
 }
 
-// compare adds a value that is not the expected one.
+// compare records a mismatch if the values differ.
 func (d *differences) compare(what, expected, got string) {
 	if expected != got {
 		d.add(what+" "+orNone(expected), orNone(got))
@@ -179,7 +178,7 @@ func orNone(value string) string {
 	return value
 }
 
-// or returns what is broken, and otherwise the other finding.
+// or returns a broken finding if there are mismatches, and other if there are none.
 func (d *differences) or(other Finding) Finding {
 	if len(d.expected) == 0 {
 		return other
@@ -187,17 +186,17 @@ func (d *differences) or(other Finding) Finding {
 	return broken(strings.Join(d.expected, ", "), strings.Join(d.got, ", "))
 }
 
-// Report is all that was found, for programs and for an issue: field names stay. It names
-// no account, and has the errors of functions as they were.
+// Report holds all findings. Its JSON field names are stable. Account IDs are redacted, but
+// function errors are otherwise included verbatim.
 type Report struct {
 	Stack    string    `json:"stack" doc:"name of the stack"`
-	Region   string    `json:"region" doc:"where it is"`
-	Version  string    `json:"version" doc:"of this program"`
-	Began    time.Time `json:"began" doc:"when the check began"`
-	Held     int       `json:"held" doc:"how many promises held"`
-	Broken   int       `json:"broken" doc:"how many are broken"`
-	NotTried int       `json:"not_tried" doc:"how many were not tried"`
-	Findings []Finding `json:"findings" doc:"one for each promise and job, see below"`
+	Region   string    `json:"region" doc:"Region of the stack"`
+	Version  string    `json:"version" doc:"CLI version"`
+	Began    time.Time `json:"began" doc:"start time"`
+	Held     int       `json:"held" doc:"number of checks that held"`
+	Broken   int       `json:"broken" doc:"number of broken checks"`
+	NotTried int       `json:"not_tried" doc:"number of checks not tried"`
+	Findings []Finding `json:"findings" doc:"one entry per check and job, see below"`
 }
 
 // Add counts a finding.

@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-func TestAStackAsItIsDeployedHolds(t *testing.T) {
+func TestCorrectStackPasses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, f := range newAccount(t).check() {
 			if f.Result != Held && !untestable[f.Check] {
@@ -27,8 +27,7 @@ func TestAStackAsItIsDeployedHolds(t *testing.T) {
 	})
 }
 
-// The locks of the jobs are as they were, and nothing of the check's is there any more.
-func TestACheckLeavesNothing(t *testing.T) {
+func TestRunLeavesStateUnchanged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)
 		before := a.items()
@@ -42,9 +41,8 @@ func TestACheckLeavesNothing(t *testing.T) {
 	})
 }
 
-// A run that is at work is neither asked to stop nor followed by the tick that is delivered
-// again, whatever the job's policy.
-func TestARunThatIsAtWorkIsLeftAlone(t *testing.T) {
+// The redelivered tick must not stop the running job or queue behind it, under any policy.
+func TestRunDoesNotDisturbRunningJob(t *testing.T) {
 	for _, policy := range []job.Policy{job.SkipWhenAlive, job.SkipAtOnce, job.Wait, job.Queue, job.Supersede} {
 		synctest.Test(t, func(t *testing.T) {
 			a := newAccount(t)
@@ -65,9 +63,7 @@ func TestARunThatIsAtWorkIsLeftAlone(t *testing.T) {
 	}
 }
 
-// What a check has left that was killed, the next one removes. It waits for the lease of the
-// other, and no longer.
-func TestTheNextCheckCleansUp(t *testing.T) {
+func TestRunCleansUpAfterKilledCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)
 		before := a.items()
@@ -102,8 +98,8 @@ func TestTheNextCheckCleansUp(t *testing.T) {
 	})
 }
 
-// Two at once would remove each other's items.
-func TestOneCheckWorksAtATime(t *testing.T) {
+// Concurrent checks would delete each other's items.
+func TestRunExcludesConcurrentCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)
 		other, err := ReadStack(t.Context(), stack, a.manifest, region, a.services())
@@ -112,7 +108,7 @@ func TestOneCheckWorksAtATime(t *testing.T) {
 		}
 		other.lockScratch(t.Context())
 		for _, f := range a.check("acquire") {
-			if f.Result != NotTried || !strings.Contains(f.Reason, "another check is at work") {
+			if f.Result != NotTried || !strings.Contains(f.Reason, "another check") {
 				t.Errorf("%+v", f)
 			}
 		}
@@ -122,13 +118,13 @@ func TestOneCheckWorksAtATime(t *testing.T) {
 	})
 }
 
-func TestVersionsThatDoNotFitAreToldWithWhatToType(t *testing.T) {
+func TestCompareVersions(t *testing.T) {
 	for _, v := range []struct{ program, stack, result, word string }{
 		{"v1.2.0", "v1.2.3", Held, "v1.2.3"},
-		{"v1.2.0", "v1.3.0", Broken, "type: go install github.com/solotick/solotick/cmd/solotick@v1.3.0"},
+		{"v1.2.0", "v1.3.0", Broken, "go install github.com/solotick/solotick/cmd/solotick@v1.3.0"},
 		{"v1.3.0", "v1.2.0", Broken, "go get github.com/solotick/solotick@v1.3.0 github.com/solotick/solotick/infra@v1.3.0, and deploy"},
-		{"", "v1.2.0", NotTried, "the program is of no release"},
-		{"v1.2.0", "", NotTried, "the stack is of no release"},
+		{"", "v1.2.0", NotTried, "CLI"},
+		{"v1.2.0", "", NotTried, "stack"},
 	} {
 		if f := compareVersions(v.program, v.stack); f.Result != v.result || !strings.Contains(f.Text(), v.word) {
 			t.Errorf("%+v: %+v", v, f)
@@ -136,8 +132,7 @@ func TestVersionsThatDoNotFitAreToldWithWhatToType(t *testing.T) {
 	}
 }
 
-// Each fault is found, and nothing else is called one.
-func TestWhatIsPlantedIsFound(t *testing.T) {
+func TestChecksDetectInjectedFaults(t *testing.T) {
 	for name, plant := range map[string]struct {
 		fault      func(*account)
 		check, job string
@@ -168,11 +163,11 @@ func TestWhatIsPlantedIsFound(t *testing.T) {
 			"schedule", "report",
 			[]string{"expected the time zone Europe/Berlin; got UTC"},
 		},
-		"a queue that somebody deleted": {
+		"a deleted queue": {
 			func(a *account) { delete(a.queues, queues+"failed-report") }, "dead-letters", "report", []string{"the queue failed-report"},
 		},
 		"retries that do not end in the queue": {
-			func(a *account) { a.onFailure["f-report"].DestinationConfig = nil }, "dead-letters", "report", []string{"ACCOUNT:failed-report; got none"},
+			func(a *account) { a.onFailure["f-report:$LATEST"].DestinationConfig = nil }, "dead-letters", "report", []string{"ACCOUNT:failed-report; got none"},
 		},
 		"a log group whose lines no filter matches": {
 			func(a *account) {
@@ -204,9 +199,8 @@ func TestWhatIsPlantedIsFound(t *testing.T) {
 	}
 }
 
-// A report can be attached to an issue, also where the table that tells the account's number
-// could not be read.
-func TestAFindingNamesNoAccount(t *testing.T) {
+// Account IDs are redacted even if the stack's own ID is unknown.
+func TestFindingsRedactAccountID(t *testing.T) {
 	check := Check{Name: "denied", Stack: func(context.Context, *Stack) Finding {
 		return notTried("not allowed: User: arn:aws:iam::123456789012:user/jane, token 1797780781884")
 	}}
@@ -220,8 +214,8 @@ func TestAFindingNamesNoAccount(t *testing.T) {
 	}
 }
 
-// Without a permission the rest is tried, and the line names it.
-func TestWhatIsNotAllowedIsNotTried(t *testing.T) {
+// The reason includes AWS's message, because a KMS denial has the same error code.
+func TestMissingPermissionSkipsOnlyAffectedChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)
 		a.deny["SimulatePrincipalPolicy"] = true
@@ -233,16 +227,15 @@ func TestWhatIsNotAllowedIsNotTried(t *testing.T) {
 			if strings.HasSuffix(f.Check, "-role") {
 				want = NotTried
 			}
-			if f.Result != want || want == NotTried && f.Reason != "not allowed: iam:SimulatePrincipalPolicy" {
+			if f.Result != want || want == NotTried && !strings.HasSuffix(f.Reason, "iam:SimulatePrincipalPolicy: AccessDeniedException: injected error") {
 				t.Errorf("%+v, expected %s", f, want)
 			}
 		}
 	})
 }
 
-// The table tells the account's number. Without that, the names of the other parts are compared
-// by the rest.
-func TestATableThatCannotBeReadBreaksNothingElse(t *testing.T) {
+// The account ID comes from the table. Without it, ARNs are compared by their other fields.
+func TestUnreadableTableDoesNotBreakOtherChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)
 		a.manifest.Table.Name = "gone"

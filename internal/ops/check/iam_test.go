@@ -9,21 +9,21 @@ import (
 	"testing"
 )
 
-// The IAM of the tests' account judges policies with the elements and operators that the
-// statements of this project use. Anything else is an error, never a guess.
+// This fake IAM evaluates only the policy elements and operators that the project uses. It
+// returns an error for anything else.
 
-// iamRequest is what somebody wants to do.
+// iamRequest is a request to authorize.
 type iamRequest struct {
 	Action, Resource string
-	// Context has the condition keys that the service sends along, such as
-	// dynamodb:LeadingKeys. One without values is one that is not there.
+	// Context holds condition keys, such as dynamodb:LeadingKeys. A key without values is
+	// absent.
 	Context map[string][]string
 }
 
-// iamPolicy is all that one role is allowed, or forbidden.
+// iamPolicy holds all statements of a role.
 type iamPolicy []iamStatement
 
-// iamStatement is one statement of a policy. A single text counts as a list of one.
+// iamStatement is a policy statement.
 type iamStatement struct {
 	Effect    string
 	Action    texts
@@ -33,7 +33,7 @@ type iamStatement struct {
 
 type texts []string
 
-// UnmarshalJSON takes a text or a list of them.
+// UnmarshalJSON accepts a string or a list of strings.
 func (t *texts) UnmarshalJSON(raw []byte) error {
 	if len(raw) > 0 && raw[0] == '"' {
 		*t = make(texts, 1)
@@ -76,7 +76,7 @@ func (s iamStatement) applies(r iamRequest) (bool, error) {
 	return applies, nil
 }
 
-// holds judges the values that a request has of one condition key.
+// holds evaluates one condition key.
 func holds(operator string, got, want []string) (bool, error) {
 	var match func(pattern, value string) bool
 	switch operator {
@@ -87,9 +87,9 @@ func holds(operator string, got, want []string) (bool, error) {
 	case "ForAllValues:StringLike":
 		match = like
 	default:
-		return false, fmt.Errorf("the operator %s is not known here: teach it to this file, with a test", operator)
+		return false, fmt.Errorf("unsupported operator %s", operator)
 	}
-	// True without any value, too: that is why a statement has a Null beside it.
+	// ForAllValues is true for an absent key, so statements pair it with a Null condition.
 	return !slices.ContainsFunc(got, func(value string) bool {
 		return !slices.ContainsFunc(want, func(pattern string) bool { return match(pattern, value) })
 	}), nil
@@ -106,7 +106,7 @@ const lockPolicy = `[{
 	"Condition": {"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": ["LOCK#a", "LOCK#b"]}, "Null": {"dynamodb:LeadingKeys": "false"}}
 }]`
 
-func TestAStatementAllowsWhatItSaysAndNothingElse(t *testing.T) {
+func TestFakeIAMEvaluatesStatements(t *testing.T) {
 	keys := func(keys ...string) map[string][]string { return map[string][]string{"dynamodb:LeadingKeys": keys} }
 	for name, test := range map[string]struct {
 		policy string
@@ -137,7 +137,7 @@ func TestAStatementAllowsWhatItSaysAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotKnownIsNoGuess(t *testing.T) {
+func TestFakeIAMRejectsUnsupportedElements(t *testing.T) {
 	for _, policy := range []string{
 		`[{"Effect":"Allow","Action":"a","Resource":"r","Condition":{"IpAddress":{"aws:SourceIp":"10.0.0.0/8"}}}]`,
 		`[{"Effect":"Allow","Action":"a","Resource":"r","Condition":{"ForAllValues:ArnLike":{"aws:SourceArn":"x"}}}]`,
@@ -148,7 +148,7 @@ func TestWhatIsNotKnownIsNoGuess(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := d.allows(iamRequest{Action: "a", Resource: "r"}); err == nil {
-			t.Errorf("%s is judged", policy)
+			t.Errorf("%s: expected an error", policy)
 		}
 	}
 }

@@ -19,42 +19,41 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// These checks send the requests of a lock as jobs send them, on items of the check's own in the
-// same table.
+// These checks send the same requests as jobs, but use scratch items in the lock table.
 
-// triedLease is that of a lock which is acquired to see what comes.
-const triedLease = 10 * time.Second
+// testLease is the lease duration of the test lock.
+const testLease = 10 * time.Second
 
-// checkAcquire makes the item of a lock, and takes it again: the token is counted in the same
-// write, by one if_not_exists within another.
+// checkAcquire creates a lock item and acquires it again. This exercises the nested
+// if_not_exists expression that issues the fencing token.
 func checkAcquire(ctx context.Context, s *Stack) Finding {
 	var tokens []int64
 	for range 2 {
-		lease, err := s.locks.TryAcquire(ctx, permission.Tried, triedLease)
+		lease, err := s.locks.TryAcquire(ctx, permission.Tried, testLease)
 		if err != nil {
-			return unexpected(err, "that a free lock is acquired")
+			return unexpected(err, "to acquire a free lock")
 		}
-		_, err = s.locks.TryAcquire(ctx, permission.Tried, triedLease)
+		_, err = s.locks.TryAcquire(ctx, permission.Tried, testLease)
 		tokens = append(tokens, lease.Token())
 		released := lease.Release(ctx)
 		if !errors.Is(err, lockkit.ErrHeld) {
-			return unexpected(err, "that a second acquire is refused while the lock is held")
+			return unexpected(err, "a second acquire to fail while the lock is held")
 		}
 		if released != nil {
-			return unexpected(released, "that the lock is given back")
+			return unexpected(released, "to release the lock")
 		}
 	}
 	if tokens[1] <= tokens[0] {
 		return broken("a token above "+strconv.FormatInt(tokens[0], 10), strconv.FormatInt(tokens[1], 10))
 	}
-	return held("a new lock and the same once more gave the tokens %d and %d, and refused a second holder", tokens[0], tokens[1])
+	return held("two acquires returned tokens %d and %d, and a second holder was rejected", tokens[0], tokens[1])
 }
 
-// checkHeldCheck writes under a lease, and once more with the check of that lease when it is over.
+// checkHeldCheck writes with a lease condition check before and after the release.
 func checkHeldCheck(ctx context.Context, s *Stack) Finding {
-	lease, err := s.locks.TryAcquire(ctx, permission.Tried, triedLease)
+	lease, err := s.locks.TryAcquire(ctx, permission.Tried, testLease)
 	if err != nil {
-		return unexpected(err, "that a free lock is acquired")
+		return unexpected(err, "to acquire a free lock")
 	}
 	check := lease.ConditionCheck()
 	err = s.transact(ctx, "", check, s.addToItem(1))
@@ -62,103 +61,103 @@ func checkHeldCheck(ctx context.Context, s *Stack) Finding {
 		err = released
 	}
 	if err != nil {
-		return unexpected(err, "that it commits while the lock is held")
+		return unexpected(err, "a commit while the lock is held")
 	}
-	if err = s.transact(ctx, "", check, s.addToItem(1)); !refusedFirst(err) {
-		return unexpected(err, "that it is refused after the lock was given back")
+	if err = s.transact(ctx, "", check, s.addToItem(1)); !firstConditionFailed(err) {
+		return unexpected(err, "a failed condition after the release")
 	}
-	return held("it committed under the lease, and was refused after that")
+	return held("the transaction committed under the lease and was rejected after the release")
 }
 
-// lostAnswer loses the answer of its first transaction, which DynamoDB has applied.
-type lostAnswer struct {
+// lostResponse drops the response to the first successful transaction.
+type lostResponse struct {
 	lockkit.Client
 	sent atomic.Int32
 }
 
-func (c *lostAnswer) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, options ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
+func (c *lostResponse) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, options ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
 	out, err := c.Client.TransactWriteItems(ctx, in, options...)
 	if err == nil && c.sent.Add(1) == 1 {
-		return nil, &smithy.DeserializationError{Err: errors.New("the check lost this answer")}
+		return nil, &smithy.DeserializationError{Err: errors.New("simulated lost response")}
 	}
 	return out, err
 }
 
-// checkReplay loses the answer to a write under a lease, which then sends the same bytes again.
-// After that it sends others with a request token that was used.
+// checkReplay drops a write's response to force a retry. It then reuses a request token for a
+// different transaction.
 func checkReplay(ctx context.Context, s *Stack) Finding {
 	if err := s.deleteItem(ctx, permission.Data); err != nil {
-		return unexpected(err, "that an item is deleted")
+		return unexpected(err, "to delete the test item")
 	}
-	client := &lostAnswer{Client: s.AWS.DynamoDB}
+	client := &lostResponse{Client: s.AWS.DynamoDB}
 	locks, err := s.openTable(client)
 	if err != nil {
 		return unexpected(err, "a lock table")
 	}
-	lease, err := locks.TryAcquire(ctx, permission.Tried, triedLease)
+	lease, err := locks.TryAcquire(ctx, permission.Tried, testLease)
 	if err != nil {
-		return unexpected(err, "that a free lock is acquired")
+		return unexpected(err, "to acquire a free lock")
 	}
 	err = lease.Write(ctx, s.addToItem(1))
 	if released := lease.Release(ctx); err == nil {
 		err = released
 	}
 	if err != nil {
-		return unexpected(err, "that the same bytes are answered as if they were the first")
+		return unexpected(err, "the retry to succeed")
 	}
 	out, err := s.AWS.DynamoDB.GetItem(ctx, &dynamodb.GetItemInput{TableName: aws.String(s.locks.Table()), Key: s.itemKey(permission.Data), ConsistentRead: aws.Bool(true)})
 	if err != nil {
-		return unexpected(err, "that an item is read")
+		return unexpected(err, "to read the test item")
 	}
 	if n, err := attribute.Integer(out.Item["n"]); err != nil || n != 1 || client.sent.Load() != 2 {
-		return broken("that it is applied once", fmt.Sprintf("%s after %d sends", attribute.Describe(out.Item["n"]), client.sent.Load()))
+		return broken("the write to be applied once", fmt.Sprintf("%s after %d attempts", attribute.Describe(out.Item["n"]), client.sent.Load()))
 	}
 	token := rand.Text()
 	if err = s.transact(ctx, token, s.addToItem(1)); err == nil {
 		err = s.transact(ctx, token, s.addToItem(2))
 	}
-	if _, refused := errors.AsType[*types.IdempotentParameterMismatchException](err); !refused {
-		return unexpected(err, "that another transaction with a request token that was used is refused")
+	if _, rejected := errors.AsType[*types.IdempotentParameterMismatchException](err); !rejected {
+		return unexpected(err, "a reused request token to be rejected")
 	}
-	return held("the same bytes were applied once, and others with their request token refused")
+	return held("a retried write was applied once, and a reused request token was rejected")
 }
 
-// checkTwoTables asks how DynamoDB fills in dynamodb:LeadingKeys where a transaction touches the
-// lock table and another one: if it named the keys of both, no job could write under its
-// lock. The answer needs credentials that are limited to keys, as a job's are. Those of the
-// construct's role for the check are; an administrator's are not.
+// checkTwoTables verifies that dynamodb:LeadingKeys is evaluated per table in a transaction.
+// Otherwise no job could make a fenced write. The check needs credentials that are limited by
+// key, such as the role from cdk.NewCheckRole.
 func checkTwoTables(ctx context.Context, s *Stack) Finding {
 	err := s.transact(ctx, "", types.TransactWriteItem{ConditionCheck: &types.ConditionCheck{
 		TableName: aws.String(s.locks.Table()), Key: s.itemKey(permission.Other),
 		ConditionExpression: aws.String("attribute_exists(#p) AND attribute_not_exists(#p)"), ExpressionAttributeNames: map[string]string{"#p": s.Manifest.Table.PartitionKey},
 	}})
-	if refusedFirst(err) {
-		return notTried("these credentials reach every lock, and it takes some that do not: those of the role that cdk.NewCheckRole makes")
+	if firstConditionFailed(err) {
+		return notTried("requires credentials that are limited to specific locks: use the role from cdk.NewCheckRole")
 	}
 	if !isDenied(err) {
-		return unexpected(err, "that another lock is refused")
+		return unexpected(err, "access to another lock to be denied")
 	}
 	table := permission.Scratch(s.Name)
 	if err := s.createTable(ctx, table); err != nil {
-		return unanswered(err, "dynamodb:CreateTable on "+table)
+		return requestFailed(err, "dynamodb:CreateTable on "+table)
 	}
 	order := types.TransactWriteItem{Update: &types.Update{
 		TableName: &table, Key: lockkit.Item{"id": attribute.String("order")},
 		UpdateExpression: aws.String("ADD n :n"), ExpressionAttributeValues: lockkit.Item{":n": attribute.Number(1)},
 	}}
 	if err := s.transact(ctx, "", order); err != nil {
-		return unanswered(err, "dynamodb:UpdateItem on "+table)
+		return requestFailed(err, "dynamodb:UpdateItem on "+table)
 	}
 	if err := s.transact(ctx, "", s.lease.ConditionCheck(), order); err != nil {
-		return broken("that a role which may reach both items writes to both tables at once", causeOf(err))
+		return broken("a transaction across both tables to commit", causeOf(err))
 	}
-	return held("the check of a lock and a write to another table went through together, and another lock was refused")
+	return held("a fenced write to a second table committed, and access to another lock was denied")
 }
 
-// unexpected is the finding for an answer that is not the expected one; nil: it went through.
+// unexpected returns the finding for an unexpected error, or an unexpected success if err is
+// nil.
 func unexpected(err error, expected string) Finding {
 	if err == nil {
-		return broken(expected, "that it was done")
+		return broken(expected, "success")
 	}
 	if isDenied(err) {
 		return notTried("not allowed: %s", causeOf(err))
@@ -166,13 +165,13 @@ func unexpected(err error, expected string) Finding {
 	return broken(expected, causeOf(err))
 }
 
-// refusedFirst reports whether the condition of its first action cancelled a transaction.
-func refusedFirst(err error) bool {
+// firstConditionFailed reports whether the first item's condition canceled a transaction.
+func firstConditionFailed(err error) bool {
 	canceled, is := errors.AsType[*types.TransactionCanceledException](err)
 	return is && len(canceled.CancellationReasons) > 0 && aws.ToString(canceled.CancellationReasons[0].Code) == "ConditionalCheckFailed"
 }
 
-// transact sends a transaction; token "": one of its own.
+// transact sends a transaction. If token is empty, the SDK generates a request token.
 func (s *Stack) transact(ctx context.Context, token string, items ...types.TransactWriteItem) error {
 	in := &dynamodb.TransactWriteItemsInput{TransactItems: items}
 	if token != "" {
@@ -182,8 +181,7 @@ func (s *Stack) transact(ctx context.Context, token string, items ...types.Trans
 	return err
 }
 
-// addToItem is an action that adds to a number on an item of the check's own, and lets the item
-// expire.
+// addToItem returns an update that increments the scratch item and sets its TTL.
 func (s *Stack) addToItem(n int64) types.TransactWriteItem {
 	u := &types.Update{
 		TableName: aws.String(s.locks.Table()), Key: s.itemKey(permission.Data),

@@ -21,9 +21,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// These checks follow the line of a run from the log to the metrics and the alarms.
+// These checks follow a run's log line through the filters, metrics and alarms.
 
-// counts says which of the metrics count a run. Their names are those of the constructs.
+// counts reports, for each metric of the constructs, whether it should count a run.
 var counts = map[string]func(singleton.Result) bool{
 	"Runs": func(r singleton.Result) bool { return r.Outcome != "" },
 	"Alive": func(r singleton.Result) bool {
@@ -31,27 +31,27 @@ var counts = map[string]func(singleton.Result) bool{
 	},
 	"TakenOver":   func(r singleton.Result) bool { return r.Takeover != nil },
 	"WaitedMs":    func(singleton.Result) bool { return true },
-	"Unpublished": func(singleton.Result) bool { return false }, // a line of its own
+	"Unpublished": func(singleton.Result) bool { return false }, // logged on a separate line
 }
 
 const (
-	maxLines   = 50                  // the newest; CloudWatch takes as many at once
-	logHistory = 14 * 24 * time.Hour // how far back they are looked for
-	// metricTimeout is how long a line may take to be in a metric.
+	maxLines   = 50                  // limit of TestMetricFilter
+	logHistory = 14 * 24 * time.Hour // how far back to search
+	// metricTimeout is how long to wait for a log line to appear in a metric.
 	metricTimeout = 5 * time.Minute
-	// alarmWarmUp is how long an alarm may have nothing to go by.
-	alarmWarmUp = time.Hour
+	// alarmGrace is how long an alarm may lack data after any configured warm-up period.
+	alarmGrace = time.Hour
 
-	noFilters = "this endpoint evaluates no metric filters, so it counts nothing"
+	noFilters = "this endpoint does not evaluate metric filters"
 )
 
 // filterResult says whether a log group's filters work.
 type filterResult struct {
 	Finding
-	evaluated bool // by the service itself, which then counts by them
+	evaluated bool // the service evaluates filters, so it also publishes metrics
 }
 
-// checkFilters tries the filters on lines that runs of the job have logged.
+// checkFilters tests the metric filters against the job's recent log lines.
 func checkFilters(_ context.Context, _ *Stack, j *Job) Finding { return j.filters().Finding }
 
 func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
@@ -64,7 +64,7 @@ func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
 	for pages := cloudwatchlogs.NewDescribeMetricFiltersPaginator(s.AWS.Logs, in); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return filterResult{Finding: unanswered(err, "logs:DescribeMetricFilters")}
+			return filterResult{Finding: requestFailed(err, "logs:DescribeMetricFilters")}
 		}
 		all = append(all, page.MetricFilters...)
 	}
@@ -78,10 +78,10 @@ func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
 		}
 		matched, byService, err := s.match(ctx, pattern, lines)
 		if err != nil {
-			return filterResult{Finding: d.or(unanswered(err, "logs:TestMetricFilter"))}
+			return filterResult{Finding: d.or(requestFailed(err, "logs:TestMetricFilter"))}
 		}
 		if !byService {
-			by, evaluated = "solotick, because this endpoint evaluates none", false
+			by, evaluated = "solotick, because this endpoint does not support it", false
 		}
 		for i, l := range lines {
 			if want := counts[name](l.Result); want != matched[i] {
@@ -90,14 +90,14 @@ func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
 			}
 		}
 	}
-	return filterResult{d.or(held("%d filters found what they should in %d lines, as tried by %s", len(counts), len(lines), by)), evaluated}
+	return filterResult{d.or(held("%d filters matched correctly on %d lines, evaluated by %s", len(counts), len(lines), by)), evaluated}
 }
 
-// recentLines are the newest lines of runs of a job. It waits for that of the check's own run.
+// recentLines returns the job's latest "run ended" lines. It waits for the test run's line.
 func (s *Stack) recentLines(ctx context.Context, j *Job) (lines []logLine, failed *Finding) {
 	fail := func(f Finding) ([]logLine, *Finding) { return nil, &f }
 	if j.Logs == "" {
-		return fail(notTried("nobody knows the log group of this function"))
+		return fail(notTried("the function's log group is unknown"))
 	}
 	since, ownRun := time.Now().Add(-logHistory), j.invoked().failed == nil
 	if ownRun {
@@ -109,16 +109,16 @@ func (s *Stack) recentLines(ctx context.Context, j *Job) (lines []logLine, faile
 	}
 	switch {
 	case err != nil:
-		return fail(unanswered(err, "logs:FilterLogEvents"))
+		return fail(requestFailed(err, "logs:FilterLogEvents"))
 	case len(lines) == 0 && ownRun:
-		return fail(broken("the line of a run in "+j.Logs, "none"))
+		return fail(broken("a run's log line in "+j.Logs, "none"))
 	case len(lines) == 0:
-		return fail(notTried("no run has logged how it ended in %d days", int(logHistory.Hours()/24)))
+		return fail(notTried("no run was logged in the last %d days", int(logHistory.Hours()/24)))
 	}
 	return lines[max(0, len(lines)-maxLines):], nil
 }
 
-// patternOf returns that of the filter that feeds a metric of the stack.
+// patternOf returns the pattern of the filter that publishes metric.
 func (s *Stack) patternOf(all []logtypes.MetricFilter, metric string) (pattern string, exists bool) {
 	for _, f := range all {
 		for _, m := range f.MetricTransformations {
@@ -130,11 +130,11 @@ func (s *Stack) patternOf(all []logtypes.MetricFilter, metric string) (pattern s
 	return "", false
 }
 
-// namespace is that of the stack's metrics, as the constructs name it.
+// namespace must match cdk.Namespace.
 func (s *Stack) namespace() string { return "Solotick/" + s.Name }
 
-// match tells which lines a pattern matches, and whether the service said so. An endpoint
-// that keeps filters and does not know how to try one evaluates none.
+// match reports which lines match pattern. It evaluates the pattern locally if the endpoint
+// does not support TestMetricFilter.
 func (s *Stack) match(ctx context.Context, pattern string, lines []logLine) (matched []bool, byService bool, err error) {
 	matched = make([]bool, len(lines))
 	var texts []string
@@ -144,6 +144,9 @@ func (s *Stack) match(ctx context.Context, pattern string, lines []logLine) (mat
 	out, err := s.AWS.Logs.TestMetricFilter(ctx, &cloudwatchlogs.TestMetricFilterInput{FilterPattern: &pattern, LogEventMessages: texts})
 	if err == nil {
 		for _, m := range out.Matches {
+			if m.EventNumber < 1 || m.EventNumber > int64(len(lines)) {
+				return nil, false, fmt.Errorf("invalid event number %d: must be between 1 and %d", m.EventNumber, len(lines))
+			}
 			matched[m.EventNumber-1] = true
 		}
 		return matched, true, nil
@@ -170,17 +173,17 @@ func isUnknownOperation(err error) bool {
 	return ok && (api.ErrorCode() == "UnknownOperationException" || api.ErrorCode() == "InvalidAction" || strings.HasPrefix(api.ErrorMessage(), "Unknown action"))
 }
 
-// checkMetric waits until the run that a schedule has started is in the metric of its outcome.
+// checkMetric waits for the scheduled test run to appear in the Runs metric.
 func checkMetric(ctx context.Context, s *Stack, j *Job) Finding {
 	r := j.scheduled()
 	if r.failed != nil {
-		return notTried("it takes a run of the check's own: see fires")
+		return notTried("requires the fires check to pass")
 	}
 	if f := j.filters(); !f.evaluated {
 		if f.Result == Held {
 			return notTried(noFilters)
 		}
-		return notTried("it takes filters that work: see filters")
+		return notTried("requires the filters check to pass")
 	}
 	began := time.Now()
 	in := &cloudwatch.GetMetricDataInput{
@@ -195,7 +198,7 @@ func checkMetric(ctx context.Context, s *Stack, j *Job) Finding {
 	for time.Since(began) < metricTimeout {
 		out, err := s.AWS.Metrics.GetMetricData(ctx, in)
 		if err != nil {
-			return unanswered(err, "cloudwatch:GetMetricData")
+			return requestFailed(err, "cloudwatch:GetMetricData")
 		}
 		for _, d := range out.MetricDataResults {
 			if slices.ContainsFunc(d.Values, func(v float64) bool { return v > 0 }) {
@@ -203,24 +206,24 @@ func checkMetric(ctx context.Context, s *Stack, j *Job) Finding {
 			}
 		}
 		if !wait.For(ctx, 2*pollInterval) {
-			return notTried("it was interrupted")
+			return notTried("interrupted")
 		}
 	}
 	return broken(fmt.Sprintf("the run in the metric Runs, as %s, within %s", r.line.Outcome, metricTimeout), "nothing")
 }
 
-// checkAlarms looks at the alarms on the stack's metrics. One that rings is no fault of theirs.
+// checkAlarms verifies the alarms on the stack's metrics. A firing alarm passes the check.
 func checkAlarms(ctx context.Context, s *Stack) Finding {
 	for _, j := range s.Jobs {
 		if f := j.filters(); f.Result == Held && !f.evaluated {
 			return notTried(noFilters)
 		}
 	}
-	var all, withoutData, off, ringing []string
+	var all, withoutData, off, firing []string
 	for pages := cloudwatch.NewDescribeAlarmsPaginator(s.AWS.Metrics, &cloudwatch.DescribeAlarmsInput{AlarmTypes: []metrictypes.AlarmType{metrictypes.AlarmTypeMetricAlarm}}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return unanswered(err, "cloudwatch:DescribeAlarms")
+			return requestFailed(err, "cloudwatch:DescribeAlarms")
 		}
 		for _, a := range page.MetricAlarms {
 			if !s.hasAlarm(a) {
@@ -228,33 +231,37 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 			}
 			name := aws.ToString(a.AlarmName)
 			all = append(all, name)
+			grace := alarmGrace
+			if w := a.WarmUpConfiguration; w != nil {
+				grace += time.Duration(aws.ToInt32(w.WarmUpPeriodDurationInMinutes)) * time.Minute
+			}
 			switch {
-			case !aws.ToBool(a.ActionsEnabled):
+			case !aws.ToBool(a.ActionsEnabled) || len(a.AlarmActions) == 0:
 				off = append(off, name)
 			case a.StateValue == metrictypes.StateValueAlarm:
-				ringing = append(ringing, name)
-			case a.StateValue == metrictypes.StateValueInsufficientData && time.Since(aws.ToTime(a.AlarmConfigurationUpdatedTimestamp)) > alarmWarmUp:
+				firing = append(firing, name)
+			case a.StateValue == metrictypes.StateValueInsufficientData && time.Since(aws.ToTime(a.AlarmConfigurationUpdatedTimestamp)) > grace:
 				withoutData = append(withoutData, name)
 			}
 		}
 	}
 	var d differences
 	if len(withoutData) > 0 {
-		d.add("every alarm to have a state an hour after it was made", "no data for "+strings.Join(withoutData, " and "))
+		d.add("every alarm to have data an hour after its warm-up", "no data for "+strings.Join(withoutData, " and "))
 	}
 	if len(off) > 0 {
-		d.add("every alarm to tell somebody", "actions that are off for "+strings.Join(off, " and "))
+		d.add("every alarm to have an action (set MonitoringProps.Topic or the AlarmTopic parameter)", "no enabled action for "+strings.Join(off, " and "))
 	}
 	switch {
 	case len(all) == 0:
-		return notTried("no alarm looks at the metrics of this stack: cdk.NewMonitoring makes them")
-	case len(ringing) > 0:
-		return d.or(held("%d alarms are evaluated; these ring: %s", len(all), strings.Join(ringing, ", ")))
+		return notTried("the stack has no alarms: add cdk.NewMonitoring")
+	case len(firing) > 0:
+		return d.or(held("%d alarms have actions; firing: %s", len(all), strings.Join(firing, ", ")))
 	}
-	return d.or(held("%d alarms are evaluated, and none rings", len(all)))
+	return d.or(held("%d alarms have actions, and none is firing", len(all)))
 }
 
-// hasAlarm reports whether an alarm goes by a metric of the stack's runs.
+// hasAlarm reports whether an alarm uses a metric in the stack's namespace.
 func (s *Stack) hasAlarm(a metrictypes.MetricAlarm) bool {
 	return aws.ToString(a.Namespace) == s.namespace() || slices.ContainsFunc(a.Metrics, func(q metrictypes.MetricDataQuery) bool {
 		return q.MetricStat != nil && q.MetricStat.Metric != nil && aws.ToString(q.MetricStat.Metric.Namespace) == s.namespace()

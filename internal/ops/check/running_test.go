@@ -25,7 +25,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// patterns are as the constructs have them, by metric; infra/e2e tries theirs.
+// patterns copies the constructs' filter patterns. infra/e2e tests the originals.
 var patterns = map[string]string{
 	"Runs":        `{ ($.message = "run ended" || $.msg = "run ended") && $.outcome = "*" }`,
 	"Alive":       `{ ($.message = "run ended" || $.msg = "run ended") && ($.outcome = "completed" || $.outcome = "paused") }`,
@@ -34,7 +34,7 @@ var patterns = map[string]string{
 	"Unpublished": `{ $.message = "events not published" || $.msg = "events not published" }`,
 }
 
-// run runs a function as Lambda does, in the one process that it has.
+// run invokes a function. Each function has a single log stream.
 func (a *account) run(ctx context.Context, function string, input []byte) (singleton.Result, error) {
 	for _, j := range a.manifest.Jobs {
 		if j.Function != function {
@@ -55,7 +55,11 @@ func (a *account) run(ctx context.Context, function string, input []byte) (singl
 		var log bytes.Buffer
 		ctx, cancel := context.WithTimeout(lambdacontext.NewContext(ctx, &lambdacontext.LambdaContext{AwsRequestID: id}), j.Spec.Timeout)
 		defer cancel()
-		out, err := singleton.Handler(locks, j.Spec, work, singleton.WithLogger(slog.New(slog.NewJSONHandler(&log, nil))))(ctx, input)
+		options := []singleton.Option{singleton.WithLogger(slog.New(slog.NewJSONHandler(&log, nil)))}
+		if a.publisher != nil {
+			options = append(options, singleton.WithPublisher(a.publisher))
+		}
+		out, err := singleton.Handler(locks, j.Spec, work, options...)(ctx, input)
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		for text := range strings.Lines(log.String()) {
@@ -63,7 +67,7 @@ func (a *account) run(ctx context.Context, function string, input []byte) (singl
 		}
 		return out, err
 	}
-	return singleton.Result{}, refused("ResourceNotFoundException")
+	return singleton.Result{}, apiError("ResourceNotFoundException")
 }
 
 // complete runs a job for a tick of its schedule.
@@ -94,7 +98,7 @@ func (a *account) Invoke(ctx context.Context, in *lambda.InvokeInput, _ ...func(
 	return out, err
 }
 
-// CreateSchedule has the schedule fire a minute later, as late as EventBridge may.
+// CreateSchedule fires after one minute, which is Scheduler's maximum delay.
 func (a *account) CreateSchedule(ctx context.Context, in *scheduler.CreateScheduleInput, _ ...func(*scheduler.Options)) (*scheduler.CreateScheduleOutput, error) {
 	if err := a.allowed("CreateSchedule"); err != nil {
 		return nil, err
@@ -102,7 +106,7 @@ func (a *account) CreateSchedule(ctx context.Context, in *scheduler.CreateSchedu
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.schedules[*in.Name] != nil {
-		return nil, refused("ConflictException")
+		return nil, apiError("ConflictException")
 	}
 	a.schedules[*in.Name] = &scheduler.GetScheduleOutput{Name: in.Name, Target: in.Target}
 	function := (*in.Target.Arn)[strings.LastIndex(*in.Target.Arn, ":")+1:]
@@ -122,7 +126,7 @@ func (a *account) DeleteSchedule(_ context.Context, in *scheduler.DeleteSchedule
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.schedules[*in.Name] == nil {
-		return nil, refused("ResourceNotFoundException")
+		return nil, apiError("ResourceNotFoundException")
 	}
 	delete(a.schedules, *in.Name)
 	return &scheduler.DeleteScheduleOutput{}, nil
@@ -146,7 +150,7 @@ func (a *account) DescribeMetricFilters(context.Context, *cloudwatchlogs.Describ
 
 func (a *account) TestMetricFilter(_ context.Context, in *cloudwatchlogs.TestMetricFilterInput, _ ...func(*cloudwatchlogs.Options)) (*cloudwatchlogs.TestMetricFilterOutput, error) {
 	if !a.evaluates {
-		return nil, refused("UnknownOperationException")
+		return nil, apiError("UnknownOperationException")
 	}
 	f, err := logfilter.Parse(*in.FilterPattern)
 	if err != nil {

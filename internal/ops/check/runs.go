@@ -21,46 +21,52 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// These checks start a job without its work, by the tick that it has completed last: its run
-// finds that on the lock's item, writes nothing there, and answers "duplicate". The tick is
-// delivered as a manual one, so that it tells nothing about when the schedule is due.
+// These checks redeliver the job's last completed tick. The run returns "duplicate" without
+// calling the handler or changing the lock item. The tick is marked as manual, so it does not
+// affect the estimate of when the schedule is due.
 
 const (
-	// logTimeout is how long a line may take from a function to its log group, with the minute
-	// in which EventBridge Scheduler may deliver.
+	// logTimeout is how long to wait for a log line. It includes Scheduler's delivery delay of
+	// up to one minute.
 	logTimeout   = 4 * time.Minute
-	pollInterval = 5 * time.Second // CloudWatch Logs takes few searches at once
+	pollInterval = 5 * time.Second
 )
 
-// testRun is one that the check has asked for, and what it logged.
+// testRun is a run that the check started.
 type testRun struct {
-	failed *Finding // why there is none
+	failed *Finding // set if the run did not happen or failed
 	result singleton.Result
 	line   logLine
 }
 
 func noRun(f Finding) testRun { return testRun{failed: &f} }
 
-// checkFunction has the function answer for a tick that is done.
+// checkFunction invokes the function with a completed tick.
 func checkFunction(_ context.Context, _ *Stack, j *Job) Finding {
 	r := j.invoked()
 	if r.failed != nil {
 		return *r.failed
 	}
-	return held("it answered %s for the tick of %s", r.result.Outcome, r.result.Tick.Format(time.RFC3339))
+	if n := r.result.Unpublished; n > 0 {
+		return broken("the run's events to reach the bus", fmt.Sprintf("%d unpublished; see the function's log, and add an EventBridge endpoint if it runs in a VPC", n))
+	}
+	return held("returned %s for tick %s", r.result.Outcome, r.result.Tick.Format(time.RFC3339))
 }
 
-// invoke runs the function for the last completed tick, and waits for its answer.
+// invoke synchronously invokes the function with the last completed tick.
 func (s *Stack) invoke(ctx context.Context, j *Job) testRun {
+	if f := s.verifyConfiguration(ctx, j); f.Result != Held {
+		return noRun(f)
+	}
 	if s.locks == nil {
-		return noRun(unanswered(s.err, "reading the lock"))
+		return noRun(requestFailed(s.err, "reading the lock"))
 	}
 	state, err := control.New(s.locks).Look(ctx, j.Spec.Name)
 	if err != nil {
-		return noRun(unanswered(err, "dynamodb:GetItem"))
+		return noRun(requestFailed(err, "dynamodb:GetItem"))
 	}
 	if state.Tick.IsZero() {
-		return noRun(notTried("it has completed no tick yet, and any other would be run: check again after its first"))
+		return noRun(notTried("the job has not completed a tick yet: check again after its first run"))
 	}
 	input, err := j.inputFor(state.Tick)
 	if err != nil {
@@ -69,29 +75,29 @@ func (s *Stack) invoke(ctx context.Context, j *Job) testRun {
 	ctx, cancel := context.WithTimeout(ctx, min(j.Spec.Timeout, job.MaxTimeout)+time.Minute)
 	defer cancel()
 	out, err := s.AWS.Lambda.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input})
-	const expected = "that the function answers for a tick that is done"
+	const expected = "a result for a completed tick"
 	if full, is := errors.AsType[*types.TooManyRequestsException](err); is && full.Reason == types.ThrottleReasonReservedFunctionConcurrentInvocationLimitExceeded {
-		return noRun(broken(expected, "that it may not start: its reserved concurrency is used up, or 0"))
+		return noRun(broken(expected, "throttling: reserved concurrency is exhausted or 0"))
 	}
 	if err != nil {
-		return noRun(unanswered(err, "lambda:InvokeFunction"))
+		return noRun(requestFailed(err, "lambda:InvokeFunction"))
 	}
 	if out.FunctionError != nil {
 		var answer struct{ ErrorMessage string }
-		_ = json.Unmarshal(out.Payload, &answer) // else there is no message
+		_ = json.Unmarshal(out.Payload, &answer) // the message is optional
 		return noRun(broken(expected, fmt.Sprintf("%s: %.300s", *out.FunctionError, answer.ErrorMessage)))
 	}
 	var r testRun
 	if err := json.Unmarshal(out.Payload, &r.result); err != nil || r.result.Outcome == "" {
-		return noRun(broken(expected, "an answer that is no result of a run"))
+		return noRun(broken(expected, "a response that is not a run result"))
 	}
 	if o := r.result.Outcome; o != singleton.Duplicate && o != singleton.Superseded {
-		return noRun(broken("the answer duplicate for a tick that is done", string(o)))
+		return noRun(broken("outcome duplicate for a completed tick", string(o)))
 	}
 	return r
 }
 
-// inputFor is the event that delivers a tick which is done.
+// inputFor returns the event that redelivers tick.
 func (j *Job) inputFor(tick time.Time) ([]byte, error) {
 	input, err := events.Encode(events.Tick{Time: tick, Source: events.KindManual}, tick)
 	if err != nil {
@@ -100,17 +106,16 @@ func (j *Job) inputFor(tick time.Time) ([]byte, error) {
 	return j.Input(input)
 }
 
-// checkFires has a schedule of the check's own start the function, once.
+// checkFires invokes the function through a one-time schedule.
 func checkFires(_ context.Context, _ *Stack, j *Job) Finding {
 	r := j.scheduled()
 	if r.failed != nil {
 		return *r.failed
 	}
-	return held("it fired, and the run logged %s", r.line.Outcome)
+	return held("the schedule fired, and the run logged %s", r.line.Outcome)
 }
 
-// fire makes a schedule that is due at once and deletes itself, and waits for the line of
-// the run that it starts.
+// fire creates a one-time schedule and waits for the log line of its run.
 func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 	if s.err != nil {
 		return noRun(s.noScratch())
@@ -118,13 +123,13 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 	invoked := j.invoked()
 	switch {
 	case invoked.failed != nil && invoked.failed.Result == Broken:
-		return noRun(notTried("the function does not answer as it should"))
+		return noRun(notTried("requires the function check to pass"))
 	case invoked.failed != nil:
 		return invoked
 	case j.scheduleErr != nil:
-		return noRun(unanswered(j.scheduleErr, "scheduler:GetSchedule"))
+		return noRun(requestFailed(j.scheduleErr, "scheduler:GetSchedule"))
 	case j.Logs == "":
-		return noRun(notTried("nobody knows the log group of this function, where it would show"))
+		return noRun(notTried("the function's log group is unknown"))
 	}
 	input, err := j.inputFor(invoked.result.Tick)
 	if err != nil {
@@ -141,12 +146,12 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 		FlexibleTimeWindow: &schedulertypes.FlexibleTimeWindow{Mode: schedulertypes.FlexibleTimeWindowModeOff},
 	})
 	if err != nil {
-		return noRun(unanswered(err, "scheduler:CreateSchedule, or iam:PassRole on its role"))
+		return noRun(requestFailed(err, "scheduler:CreateSchedule, or iam:PassRole on its role"))
 	}
 	for time.Since(began) < logTimeout {
-		lines, err := s.runLines(ctx, j, began.Add(-time.Minute)) // this clock may be ahead
+		lines, err := s.runLines(ctx, j, began.Add(-time.Minute)) // allow for clock skew
 		if err != nil {
-			return noRun(unanswered(err, "logs:FilterLogEvents"))
+			return noRun(requestFailed(err, "logs:FilterLogEvents"))
 		}
 		for _, l := range lines {
 			if l.Tick.Equal(invoked.result.Tick) && l.Source == events.KindManual && l.RequestID != invoked.result.RequestID {
@@ -154,20 +159,20 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 			}
 		}
 		if !wait.For(ctx, pollInterval) {
-			return noRun(notTried("it was interrupted"))
+			return noRun(notTried("interrupted"))
 		}
 	}
 	return noRun(broken("a run in its log within "+logTimeout.String()+" after a schedule was due", "none"))
 }
 
-// logLine is what a run logged when it ended.
+// logLine is a parsed "run ended" line.
 type logLine struct {
 	text, stream string
 	at           time.Time
 	singleton.Result
 }
 
-// runLines returns what runs of a job logged when they ended, since a time, the newest last.
+// runLines returns the job's "run ended" lines since the given time, oldest first.
 func (s *Stack) runLines(ctx context.Context, j *Job, since time.Time) ([]logLine, error) {
 	var all []logLine
 	in := &cloudwatchlogs.FilterLogEventsInput{LogGroupName: &j.Logs, StartTime: aws.Int64(since.UnixMilli()), FilterPattern: aws.String(`"run ended"`)}
@@ -186,16 +191,15 @@ func (s *Stack) runLines(ctx context.Context, j *Job, since time.Time) ([]logLin
 	return all, nil
 }
 
-// checkThaw compares the two runs that the check has asked for. Lambda freezes a process when
-// it has answered, and thaws it for the next run.
+// checkThaw looks for two runs in one process. Lambda freezes the process between them.
 func checkThaw(ctx context.Context, s *Stack, j *Job) Finding {
 	second := j.scheduled()
 	if second.failed != nil {
-		return notTried("it takes two runs: see fires")
+		return notTried("requires the fires check to pass")
 	}
 	lines, err := s.runLines(ctx, j, second.line.at.Add(-time.Hour))
 	if err != nil {
-		return unanswered(err, "logs:FilterLogEvents")
+		return requestFailed(err, "logs:FilterLogEvents")
 	}
 	var before logLine
 	for _, l := range lines {
@@ -204,7 +208,7 @@ func checkThaw(ctx context.Context, s *Stack, j *Job) Finding {
 		}
 	}
 	if before.text == "" {
-		return notTried("the two runs had a process each")
+		return notTried("the two runs used different processes")
 	}
-	return held("a process ran again %s after its last run, and answered %s", second.line.at.Sub(before.at).Round(time.Second), second.line.Outcome)
+	return held("a process was reused after %s and returned %s", second.line.at.Sub(before.at).Round(time.Second), second.line.Outcome)
 }

@@ -17,27 +17,26 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// scratch is what a check has for itself: the lock that lets one work at a time, and with it
-// the right to everything under the names of package permission.
+// scratch holds the lock that gives one check run exclusive use of the temporary resources.
 type scratch struct {
 	locks   *lockkit.LockTable
 	lease   *lockkit.Lease
-	err     error         // why there is no lease
-	items   chan struct{} // holds one value, for the check that works on the items
-	expires int64         // when the items do, in epoch seconds: one value, or a transaction would not repeat its bytes
-	created sync.Map      // the names of the table and the schedules that it has made
+	err     error         // set if the lock was not acquired
+	items   chan struct{} // semaphore for the scratch items
+	expires int64         // TTL in epoch seconds; fixed so that retried transactions are identical
+	created sync.Map      // names of the created table and schedules
 }
 
 const (
-	// scratchLease is how long the next check waits after one that was killed.
+	// scratchLease is how long the next run waits after a crash.
 	scratchLease = 15 * time.Second
-	// itemsKept is how long items stay after a crash, where the table has a time to live.
+	// itemsKept is the TTL of scratch items.
 	itemsKept = 24 * time.Hour
-	// removalTimeout is for the removal, which goes on after Ctrl-C.
+	// removalTimeout limits cleanup, which continues after Ctrl-C.
 	removalTimeout = time.Minute
 )
 
-// lockScratch waits for the lock, and removes what an earlier check has left.
+// lockScratch acquires the lock and cleans up after earlier runs.
 func (s *Stack) lockScratch(ctx context.Context) {
 	if s.locks, s.err = s.openTable(s.AWS.DynamoDB); s.err != nil {
 		return
@@ -49,7 +48,7 @@ func (s *Stack) lockScratch(ctx context.Context) {
 	}
 }
 
-// openTable returns the lock table as jobs use it. What is written there expires.
+// openTable opens the lock table with the TTL for scratch items.
 func (s *Stack) openTable(client lockkit.Client) (*lockkit.LockTable, error) {
 	m := s.Manifest.Table
 	options := []lockkit.Option{lockkit.WithKeys(m.PartitionKey, m.SortKey), lockkit.WithHolderLabel("solotick check")}
@@ -59,8 +58,8 @@ func (s *Stack) openTable(client lockkit.Client) (*lockkit.LockTable, error) {
 	return lockkit.New(client, m.Name, options...)
 }
 
-// onOwnItems has a check work on the items alone, if there are any.
-func onOwnItems(check func(context.Context, *Stack) Finding) func(context.Context, *Stack) Finding {
+// withScratchItems gives a check exclusive access to the scratch items.
+func withScratchItems(check func(context.Context, *Stack) Finding) func(context.Context, *Stack) Finding {
 	return func(ctx context.Context, s *Stack) Finding {
 		if s.err != nil {
 			return s.noScratch()
@@ -71,20 +70,21 @@ func onOwnItems(check func(context.Context, *Stack) Finding) func(context.Contex
 	}
 }
 
-// noScratch is the finding of a check that could make nothing.
+// noScratch returns the finding for a check that lacks the scratch lock.
 func (s *Stack) noScratch() Finding {
 	if errors.Is(s.err, lockkit.ErrHeld) {
-		return notTried("another check is at work on this stack: wait for its end")
+		return notTried("another check is running on this stack: retry after it finishes")
 	}
-	return unanswered(s.err, "dynamodb:UpdateItem")
+	return requestFailed(s.err, "dynamodb:UpdateItem")
 }
 
-// lostScratch reports whether another check may have removed what this one had made.
+// lostScratch reports whether the lease was lost, in which case another run may have deleted
+// the temporary resources.
 func (s *Stack) lostScratch() bool {
 	return s.err == nil && s.lease.Err() != nil && !errors.Is(s.lease.Err(), lockkit.ErrReleased)
 }
 
-// releaseScratch removes everything, and says what is left.
+// releaseScratch cleans up and returns a message for each resource that it could not delete.
 func (s *Stack) releaseScratch(ctx context.Context) (left []string) {
 	if s.err != nil || s.lostScratch() {
 		return nil
@@ -97,17 +97,17 @@ func (s *Stack) releaseScratch(ctx context.Context) (left []string) {
 		err = s.deleteItem(ctx, permission.Lock)
 	}
 	if err != nil {
-		left = append(left, fmt.Sprintf("the lock %q of the check is left in the table, where the next one uses it: %s", permission.Lock, causeOf(err)))
+		left = append(left, fmt.Sprintf("could not delete lock %q; the next check will reuse it: %s", permission.Lock, causeOf(err)))
 	}
 	return left
 }
 
-// remove deletes items of the check's, and the tables and schedules that may be there. What
-// was never made, or could not have been, is no failure.
+// remove deletes the temporary resources. It ignores resources that do not exist or that the
+// caller could not have created.
 func (s *Stack) remove(ctx context.Context, mayExist func(name string) bool) (left []string) {
 	failed := func(what string, err error) {
 		if err != nil && !isMissing(err) && !isDenied(err) && !isPlayground(err) {
-			left = append(left, fmt.Sprintf("%s is left, and the next check removes it: %s", what, causeOf(err)))
+			left = append(left, fmt.Sprintf("could not delete %s; the next check will retry: %s", what, causeOf(err)))
 		}
 	}
 	for _, name := range []string{permission.Tried, permission.Data} {
@@ -125,12 +125,12 @@ func (s *Stack) remove(ctx context.Context, mayExist func(name string) bool) (le
 	return left
 }
 
-// scheduleName is that of the schedule that fires once for a job.
+// scheduleName returns the name of a job's one-time schedule.
 func (s *Stack) scheduleName(j *Job) string {
 	return fmt.Sprintf("%s%x", permission.Prefix, sha256.Sum256([]byte(s.Name+"/"+j.Spec.Name)))[:len(permission.Prefix)+20]
 }
 
-// createTable makes a table, and waits until it can be used.
+// createTable creates a table and waits until it is active.
 func (s *Stack) createTable(ctx context.Context, name string) error {
 	s.created.Store(name, true)
 	_, err := s.AWS.DynamoDB.CreateTable(ctx, &dynamodb.CreateTableInput{
@@ -156,7 +156,7 @@ func (s *Stack) deleteTable(ctx context.Context, name string) error {
 	}).Wait(ctx, &dynamodb.DescribeTableInput{TableName: &name}, removalTimeout)
 }
 
-// deleteItem deletes an item of the check's; that of its lock only if it is free.
+// deleteItem deletes a scratch item. It keeps the check's lock item if the lock is held.
 func (s *Stack) deleteItem(ctx context.Context, name string) error {
 	in := &dynamodb.DeleteItemInput{TableName: aws.String(s.locks.Table()), Key: s.itemKey(name)}
 	if name == permission.Lock {
@@ -164,16 +164,16 @@ func (s *Stack) deleteItem(ctx context.Context, name string) error {
 	}
 	_, err := s.AWS.DynamoDB.DeleteItem(ctx, in)
 	if _, held := errors.AsType[*types.ConditionalCheckFailedException](err); held {
-		return nil // by the next check, which waited for this one
+		return nil // a waiting check acquired the lock
 	}
 	return err
 }
 
-// itemKey is that of an item under a name of the check's, all of which are names of locks.
+// itemKey returns the key of a scratch item.
 func (s *Stack) itemKey(name string) lockkit.Item {
 	key, err := s.locks.Key(name)
 	if err != nil {
-		panic(err) // a constant of package permission is no name of a lock
+		panic(err) // the constants in package permission are valid lock names
 	}
 	return key
 }

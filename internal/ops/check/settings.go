@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	dynamodbtypes "github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
@@ -24,35 +25,34 @@ import (
 	"github.com/solotick/solotick/internal/version"
 )
 
-// These checks compare how the stack is set up with what it says of itself, and change nothing.
+// These read-only checks compare the deployed resources with the manifest.
 
-// checkVersions compares the module that the stack was made with and this program, which are
-// released together.
+// checkVersions compares the solotick versions of the CLI and the stack.
 func checkVersions(_ context.Context, s *Stack) Finding {
 	return compareVersions(version.Own(version.Module), s.Manifest.Version)
 }
 
 func compareVersions(program, stack string) Finding {
-	const expected = "the program and the stack to be of one release"
+	const expected = "matching CLI and stack versions"
 	install := fmt.Sprintf("go install %s/cmd/solotick@%s", version.Module, stack)
 	switch {
 	case program == "" || stack == "":
-		return notTried("the %s is of no release: it was made in a checkout, or does not say", map[bool]string{true: "program", false: "stack"}[program == ""])
+		return notTried("the %s has no release version", map[bool]string{true: "CLI", false: "stack"}[program == ""])
 	case version.Older(program, stack):
-		return broken(expected, fmt.Sprintf("the program %s and the stack %s; type: %s", program, stack, install))
+		return broken(expected, fmt.Sprintf("CLI %s and stack %s; run: %s", program, stack, install))
 	case version.Older(stack, program):
-		return broken(expected, fmt.Sprintf("the program %s and the stack %s; type in the stack's repository: go get %s@%s %s@%s, and deploy; or, to keep the stack: %s",
+		return broken(expected, fmt.Sprintf("CLI %s and stack %s; in the stack's repository, run go get %s@%s %s@%s, and deploy; or downgrade the CLI: %s",
 			program, stack, version.Module, program, version.Constructs, program, install))
 	}
-	return held("the program is %s, and the stack %s", program, stack)
+	return held("CLI %s, stack %s", program, stack)
 }
 
-// checkTable compares the lock table with what the stack says of it. A replica in another
-// Region could grant a lock that is held here.
+// checkTable compares the lock table with the manifest. It rejects replicas, because another
+// Region could grant a lock that is already held.
 func checkTable(ctx context.Context, s *Stack) Finding {
 	want := s.Manifest.Table
 	if s.table == nil {
-		return unread("the table "+want.Name, s.tableErr, "dynamodb:DescribeTable")
+		return readFailed("the table "+want.Name, s.tableErr, "dynamodb:DescribeTable")
 	}
 	var d differences
 	keys := map[dynamodbtypes.KeyType]string{}
@@ -77,7 +77,7 @@ func checkTable(ctx context.Context, s *Stack) Finding {
 	}
 	out, err := s.AWS.DynamoDB.DescribeTimeToLive(ctx, &dynamodb.DescribeTimeToLiveInput{TableName: &want.Name})
 	if err != nil {
-		return d.or(unanswered(err, "dynamodb:DescribeTimeToLive"))
+		return d.or(requestFailed(err, "dynamodb:DescribeTimeToLive"))
 	}
 	ttl := ""
 	if t := out.TimeToLiveDescription; t != nil && (t.TimeToLiveStatus == dynamodbtypes.TimeToLiveStatusEnabled || t.TimeToLiveStatus == dynamodbtypes.TimeToLiveStatusEnabling) {
@@ -85,32 +85,34 @@ func checkTable(ctx context.Context, s *Stack) Finding {
 	}
 	d.compare("the time-to-live attribute", want.TTLAttribute, ttl)
 	if ttl == "" {
-		return d.or(held("%s has its keys, and is to keep its items for ever", want.Name))
+		return d.or(held("%s has the expected keys and no TTL", want.Name))
 	}
-	return d.or(held("%s has its keys, and old history expires by %s", want.Name, ttl))
+	return d.or(held("%s has the expected keys and TTL attribute %s", want.Name, ttl))
 }
 
-// What a role may do is asked of IAM's policy simulator: it judges the policies that are
-// attached to the role, with its boundary, changes nothing, and needs no function that
-// would have to be deployed for it.
+// The role checks use the IAM policy simulator. It evaluates the role's policies, its
+// permissions boundary and the organization's service control policies.
 
 // access is a request that a role could make.
 type access struct {
 	actions  []string
 	resource string
-	context  map[string]string // condition keys that the service sends along, each with one value
-	label    string            // the resource, for people
+	context  map[string]string // service-specific condition keys
+	label    string            // resource name for messages
 }
 
-// leadingKeys is how DynamoDB tells a policy which items are meant.
+// leadingKeys returns the condition key for a DynamoDB partition key.
 func leadingKeys(key string) map[string]string { return map[string]string{"dynamodb:LeadingKeys": key} }
 
-// checkLockRole asks for each permission that a run uses.
+// checkLockRole verifies that the role has every permission that a run needs.
 func checkLockRole(ctx context.Context, s *Stack, j *Job) Finding {
 	own := "LOCK#" + j.Spec.Name
 	all := []access{{[]string{"dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem"}, s.tableARN(), leadingKeys(own), own}}
-	if s.Manifest.Bus != "" {
-		all = append(all, access{[]string{"events:PutEvents"}, s.arn("events", "event-bus/"+s.Manifest.Bus), map[string]string{"events:source": events.Source}, "the bus"})
+	if bus := s.Manifest.Bus; bus != "" {
+		if !arn.IsARN(bus) {
+			bus = s.arn("events", "event-bus/"+bus)
+		}
+		all = append(all, access{[]string{"events:PutEvents"}, bus, map[string]string{"events:source": events.Source}, "the bus"})
 	}
 	if j.Logs != "" {
 		all = append(all, access{[]string{"logs:CreateLogStream", "logs:PutLogEvents"}, s.arn("logs", "log-group:"+j.Logs+":log-stream:x"), nil, "its log group"})
@@ -119,7 +121,7 @@ func checkLockRole(ctx context.Context, s *Stack, j *Job) Finding {
 	return s.simulate(ctx, j, all, true)
 }
 
-// checkLeastRole asks for what a run never does, and what would harm other jobs.
+// checkLeastRole verifies that the role cannot interfere with other jobs.
 func checkLeastRole(ctx context.Context, s *Stack, j *Job) Finding {
 	other := permission.Other
 	for _, o := range s.Jobs {
@@ -134,45 +136,66 @@ func checkLeastRole(ctx context.Context, s *Stack, j *Job) Finding {
 	}, false)
 }
 
-// simulate asks IAM whether the job's role has access, and expects the same answer to all.
+// simulationContext returns the condition keys of a real request. The simulator treats omitted
+// keys as absent, so a Region or TLS restriction would deny everything.
+func (s *Stack) simulationContext(j *Job, a access) (entries []iamtypes.ContextEntry) {
+	add := func(key string, kind iamtypes.ContextKeyTypeEnum, value string) {
+		entries = append(entries, iamtypes.ContextEntry{ContextKeyName: &key, ContextKeyType: kind, ContextKeyValues: []string{value}})
+	}
+	add("aws:RequestedRegion", iamtypes.ContextKeyTypeEnumString, s.Region())
+	add("aws:PrincipalArn", iamtypes.ContextKeyTypeEnumString, j.role)
+	add("aws:SecureTransport", iamtypes.ContextKeyTypeEnumBoolean, "true")
+	for key, value := range a.context {
+		add(key, iamtypes.ContextKeyTypeEnumStringList, value)
+	}
+	return entries
+}
+
+// simulate verifies that IAM allows all requests, or denies all of them if allowed is false.
 func (s *Stack) simulate(ctx context.Context, j *Job, all []access, allowed bool) Finding {
 	if j.functionErr != nil {
-		return unread("the function "+j.Function, j.functionErr, "lambda:GetFunctionConfiguration")
+		return readFailed("the function "+j.Function, j.functionErr, "lambda:GetFunctionConfiguration")
 	}
-	answers := 0
+	results := 0
 	word := map[bool]string{true: "allowed", false: "denied"}
 	var d differences
+	var inconclusive []string
 	for _, a := range all {
 		in := &iam.SimulatePrincipalPolicyInput{PolicySourceArn: &j.role, ActionNames: a.actions, ResourceArns: []string{a.resource}}
-		for key, value := range a.context {
-			in.ContextEntries = append(in.ContextEntries, iamtypes.ContextEntry{ContextKeyName: &key, ContextKeyType: iamtypes.ContextKeyTypeEnumStringList, ContextKeyValues: []string{value}})
-		}
+		in.ContextEntries = s.simulationContext(j, a)
 		out, err := s.AWS.IAM.SimulatePrincipalPolicy(ctx, in)
 		if err != nil {
-			return d.or(unread("the role "+lastPart(j.role), err, "iam:SimulatePrincipalPolicy"))
+			return d.or(readFailed("the role "+lastPart(j.role), err, "iam:SimulatePrincipalPolicy"))
 		}
 		for _, r := range out.EvaluationResults {
-			answers++
+			if o := r.OrganizationsDecisionDetail; o != nil && !o.AllowedByOrganizations {
+				inconclusive = append(inconclusive, *r.EvalActionName)
+				continue
+			}
+			results++
 			if may := r.EvalDecision == iamtypes.PolicyEvaluationDecisionTypeAllowed; may != allowed {
 				d.add(fmt.Sprintf("%s on %s to be %s", *r.EvalActionName, a.label, word[allowed]), word[may])
 			}
 		}
 	}
-	if answers == 0 {
-		return notTried("iam:SimulatePrincipalPolicy answered nothing")
+	if len(inconclusive) > 0 {
+		return d.or(notTried("a service control policy denied %s in the simulation; the policy may use condition keys that only real requests have", strings.Join(inconclusive, ", ")))
 	}
-	return d.or(held("%s: %d actions are %s, by IAM's policy simulator", lastPart(j.role), answers, word[allowed]))
+	if results == 0 {
+		return notTried("iam:SimulatePrincipalPolicy returned no results")
+	}
+	return d.or(held("%s: %d actions are %s in the IAM policy simulator", lastPart(j.role), results, word[allowed]))
 }
 
-// checkSchedule compares the job's schedule with its numbers.
+// checkSchedule compares the schedule with the job's settings.
 func checkSchedule(_ context.Context, s *Stack, j *Job) Finding {
 	if j.scheduleErr != nil {
-		return unread("the schedule "+j.Schedule, j.scheduleErr, "scheduler:GetSchedule")
+		return readFailed("the schedule "+j.Schedule, j.scheduleErr, "scheduler:GetSchedule")
 	}
 	var d differences
 	state, starts := schedulertypes.ScheduleStateEnabled, "starts"
 	if j.Disabled {
-		state, starts = schedulertypes.ScheduleStateDisabled, "is off, as it was deployed, and would start"
+		state, starts = schedulertypes.ScheduleStateDisabled, "is disabled as configured and targets"
 	}
 	d.compare("the state", string(state), string(j.schedule.State))
 	d.compare("the expression", j.Spec.Schedule, aws.ToString(j.schedule.ScheduleExpression))
@@ -181,7 +204,7 @@ func checkSchedule(_ context.Context, s *Stack, j *Job) Finding {
 	s.compareARN(&d, "the target", s.arn("lambda", "function:"+j.Function), aws.ToString(j.target.Arn))
 	input, err := j.Input([]byte(events.ScheduleInput))
 	if err != nil {
-		return broken("an input that tells the tick", err.Error())
+		return broken("an input that contains the tick", err.Error())
 	}
 	if got := aws.ToString(j.target.Input); !sameJSON(input, []byte(got)) {
 		d.add("the input "+string(input), orNone(got))
@@ -189,22 +212,22 @@ func checkSchedule(_ context.Context, s *Stack, j *Job) Finding {
 	return d.or(held("%s in %s %s %s", j.Spec.Schedule, zone, starts, j.Function))
 }
 
-// sameJSON compares two objects, whose fields have no order.
+// sameJSON compares two JSON values, ignoring field order.
 func sameJSON(a, b []byte) bool {
 	var one, other any
 	return json.Unmarshal(a, &one) == nil && json.Unmarshal(b, &other) == nil && reflect.DeepEqual(one, other)
 }
 
-// checkDeadLetters follows both ways into the dead-letter queues: from the schedule, and from the
-// function's last try.
+// checkDeadLetters verifies the schedule's dead-letter queue and the function's failure
+// destination.
 func checkDeadLetters(ctx context.Context, s *Stack, j *Job) Finding {
 	var d differences
 	for _, url := range []string{j.Failed, j.Undelivered} {
 		_, err := s.AWS.SQS.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []sqstypes.QueueAttributeName{sqstypes.QueueAttributeNameQueueArn}})
 		if isMissing(err) {
-			d.add("the queue "+lastPart(url), "none of that name")
+			d.add("the queue "+lastPart(url), "not found")
 		} else if err != nil {
-			return d.or(unanswered(err, "sqs:GetQueueAttributes"))
+			return d.or(requestFailed(err, "sqs:GetQueueAttributes"))
 		}
 	}
 	if j.scheduleErr == nil {
@@ -212,21 +235,23 @@ func checkDeadLetters(ctx context.Context, s *Stack, j *Job) Finding {
 		if c := j.target.DeadLetterConfig; c != nil {
 			to = aws.ToString(c.Arn)
 		}
-		s.compareARN(&d, "what is not delivered in", s.queueARN(j.Undelivered), to)
+		s.compareARN(&d, "the schedule's dead-letter queue", s.queueARN(j.Undelivered), to)
 	}
-	out, err := s.AWS.Lambda.GetFunctionEventInvokeConfig(ctx, &lambda.GetFunctionEventInvokeConfigInput{FunctionName: &j.Function, Qualifier: aws.String("$LATEST")})
-	if isMissing(err) {
-		d.add("what fails in "+s.queueARN(j.Failed), "no such setting")
-		return d.or(Finding{})
+	for _, qualifier := range j.qualifiers() {
+		out, err := s.AWS.Lambda.GetFunctionEventInvokeConfig(ctx, &lambda.GetFunctionEventInvokeConfigInput{FunctionName: &j.Function, Qualifier: &qualifier})
+		if isMissing(err) {
+			d.add("the "+qualifier+" failure destination "+s.queueARN(j.Failed), "no EventInvokeConfig")
+			continue
+		}
+		if err != nil {
+			return d.or(requestFailed(err, "lambda:GetFunctionEventInvokeConfig"))
+		}
+		to := ""
+		if c := out.DestinationConfig; c != nil && c.OnFailure != nil {
+			to = aws.ToString(c.OnFailure.Destination)
+		}
+		s.compareARN(&d, "the "+qualifier+" failure destination", s.queueARN(j.Failed), to)
+		d.compare("retries", fmt.Sprint(j.Spec.Retries), fmt.Sprint(aws.ToInt32(out.MaximumRetryAttempts)))
 	}
-	if err != nil {
-		return d.or(unanswered(err, "lambda:GetFunctionEventInvokeConfig"))
-	}
-	to := ""
-	if c := out.DestinationConfig; c != nil && c.OnFailure != nil {
-		to = aws.ToString(c.OnFailure.Destination)
-	}
-	s.compareARN(&d, "what fails in", s.queueARN(j.Failed), to)
-	d.compare("retries", fmt.Sprint(j.Spec.Retries), fmt.Sprint(aws.ToInt32(out.MaximumRetryAttempts)))
-	return d.or(held("both ways end in a queue, the function's after %d retries", j.Spec.Retries))
+	return d.or(held("both dead-letter queues are configured, with %d function retries", j.Spec.Retries))
 }

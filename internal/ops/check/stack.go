@@ -28,7 +28,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Services are the calls that the checks make. The SDK's clients have them.
+// Services holds the AWS operations that the checks use. The SDK clients implement them.
 type Services struct {
 	DynamoDB *dynamodb.Client
 	IAM      interface {
@@ -47,64 +47,61 @@ type Services struct {
 	SQS interface {
 		GetQueueAttributes(context.Context, *sqs.GetQueueAttributesInput, ...func(*sqs.Options)) (*sqs.GetQueueAttributesOutput, error)
 	}
-	Logs interface {
-		DescribeMetricFilters(context.Context, *cloudwatchlogs.DescribeMetricFiltersInput, ...func(*cloudwatchlogs.Options)) (*cloudwatchlogs.DescribeMetricFiltersOutput, error)
-		TestMetricFilter(context.Context, *cloudwatchlogs.TestMetricFilterInput, ...func(*cloudwatchlogs.Options)) (*cloudwatchlogs.TestMetricFilterOutput, error)
-		FilterLogEvents(context.Context, *cloudwatchlogs.FilterLogEventsInput, ...func(*cloudwatchlogs.Options)) (*cloudwatchlogs.FilterLogEventsOutput, error)
-	}
+	Logs    LogsClient
 	Metrics interface {
 		GetMetricData(context.Context, *cloudwatch.GetMetricDataInput, ...func(*cloudwatch.Options)) (*cloudwatch.GetMetricDataOutput, error)
 		DescribeAlarms(context.Context, *cloudwatch.DescribeAlarmsInput, ...func(*cloudwatch.Options)) (*cloudwatch.DescribeAlarmsOutput, error)
 	}
 }
 
-// Clients returns the SDK's clients; db is where the lock table is.
+// Clients returns SDK clients for cfg. db is the client for the lock table.
 func Clients(cfg aws.Config, db *dynamodb.Client) Services {
 	functions := lambda.NewFromConfig(cfg, func(o *lambda.Options) {
 		if client, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
-			o.HTTPClient = client.WithTimeout(job.MaxTimeout + time.Minute) // the answer of a run comes at its end
+			o.HTTPClient = client.WithTimeout(job.MaxTimeout + time.Minute) // Invoke responds only after the run ends
 		}
 	})
-	roles := iam.NewFromConfig(cfg, func(o *iam.Options) { o.RetryMaxAttempts = 10 }) // its simulator answers few questions a second
+	roles := iam.NewFromConfig(cfg, func(o *iam.Options) { o.RetryMaxAttempts = 10 }) // the simulator has a low rate limit
 	return Services{
 		DynamoDB: db, IAM: roles, Lambda: functions, Scheduler: scheduler.NewFromConfig(cfg),
 		SQS: sqs.NewFromConfig(cfg), Logs: cloudwatchlogs.NewFromConfig(cfg), Metrics: cloudwatch.NewFromConfig(cfg),
 	}
 }
 
-// Stack is one that is being checked.
+// Stack is a deployed stack to check.
 type Stack struct {
 	Name     string
 	Manifest manifest.Manifest
 	AWS      Services
 	Jobs     []*Job
 
-	table    *types.TableDescription // the lock table; nil: it could not be read
+	table    *types.TableDescription // nil if the lock table could not be read
 	tableErr error
 	account  arn.ARN // partition, Region and account of the stack
 
 	scratch
 }
 
-// Job is one of the stack's, with what AWS has of it.
+// Job is a manifest job with its deployed configuration.
 type Job struct {
 	manifest.Job
-	role        string // of its function
+	function    *lambda.GetFunctionConfigurationOutput
+	role        string // the function's role ARN
 	functionErr error
 	schedule    *scheduler.GetScheduleOutput
-	target      schedulertypes.Target // of the schedule
+	target      schedulertypes.Target
 	scheduleErr error
 
-	// What several checks go by is tried once.
-	invoked   func() testRun // for a tick that is done
-	scheduled func() testRun // the same by a schedule
+	// These results are computed once and shared between checks.
+	invoked   func() testRun // direct invocation with a completed tick
+	scheduled func() testRun // scheduled invocation with the same tick
 	filters   func() filterResult
 }
 
-// errNoSchedule is in the place of the schedule of a job that has none, as in a playground.
-var errNoSchedule = errors.New("no schedule starts the job")
+// errNoSchedule marks a job without a schedule, which `solotick up` allows.
+var errNoSchedule = errors.New("the job has no schedule")
 
-// ReadStack reads the settings of a stack's parts. What cannot be read is a finding later.
+// ReadStack reads the configuration of a stack's resources. Read errors become findings later.
 func ReadStack(ctx context.Context, name string, m manifest.Manifest, region string, services Services) (*Stack, error) {
 	partition := "aws"
 	switch {
@@ -113,6 +110,7 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 	case strings.HasPrefix(region, "us-gov-"):
 		partition = "aws-us-gov"
 	}
+	services.Logs = newPacedLogs(services.Logs)
 	s := &Stack{Name: name, Manifest: m, AWS: services, account: arn.ARN{Partition: partition, Region: region, AccountID: anyAccount}}
 	var reading sync.WaitGroup
 	reading.Go(func() {
@@ -127,7 +125,7 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 		reading.Go(func() {
 			function, err := services.Lambda.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &job.Function})
 			if j.functionErr = err; err == nil {
-				j.role = aws.ToString(function.Role)
+				j.function, j.role = function, aws.ToString(function.Role)
 			}
 		})
 		if job.Schedule == "" {
@@ -148,28 +146,27 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 	if s.table != nil {
 		of, err := arn.Parse(aws.ToString(s.table.TableArn))
 		if err != nil {
-			return nil, fmt.Errorf("the table %q says that its ARN is %q: %w", m.Table.Name, aws.ToString(s.table.TableArn), err)
+			return nil, fmt.Errorf("table %q has an invalid ARN %q: %w", m.Table.Name, aws.ToString(s.table.TableArn), err)
 		}
 		s.account = of
 	}
 	return s, nil
 }
 
-// Region is where the stack is.
+// Region returns the stack's Region.
 func (s *Stack) Region() string { return s.account.Region }
 
-// arn returns the name of one of the stack's resources.
+// arn returns the ARN of a resource in the stack's account and Region.
 func (s *Stack) arn(service, resource string) string {
 	a := s.account
 	a.Service, a.Resource = service, resource
 	return a.String()
 }
 
-// anyAccount is in the ARNs of a stack whose account is not known, because its table could not
-// be read.
+// anyAccount replaces the account ID if the lock table, which provides it, could not be read.
 const anyAccount = "*"
 
-// compareARN adds an ARN that is not the expected one.
+// compareARN records a mismatch. It ignores the account ID if that is unknown.
 func (s *Stack) compareARN(d *differences, what, expected, got string) {
 	if there, err := arn.Parse(got); err == nil && s.account.AccountID == anyAccount {
 		expected = strings.Replace(expected, anyAccount, there.AccountID, 1)
@@ -177,16 +174,15 @@ func (s *Stack) compareARN(d *differences, what, expected, got string) {
 	d.compare(what, expected, got)
 }
 
-// tableARN is that of the lock table, as far as it is known.
 func (s *Stack) tableARN() string { return s.arn("dynamodb", "table/"+s.Manifest.Table.Name) }
 
-// queueARN is that of a queue by its URL, which ends in the account and the name.
+// queueARN converts a queue URL to an ARN.
 func (s *Stack) queueARN(url string) string { return s.arn("sqs", lastPart(url)) }
 
 // lastPart is the name at the end of an ARN or a URL.
 func lastPart(arn string) string { return arn[strings.LastIndex(arn, "/")+1:] }
 
-// Needs returns what the check may have to do.
+// Needs returns the permissions that the checks use.
 func (s *Stack) Needs() permission.Policy {
 	orAny := func(role string) string {
 		if role != "" {
@@ -212,19 +208,18 @@ func (s *Stack) Needs() permission.Policy {
 	return permission.For(p)
 }
 
-// accountNumber is that of an AWS account. The errors of a service have it where the stack's own
-// is not known.
+// accountNumber matches any account ID, since errors can contain IDs that the stack does not
+// know.
 var accountNumber = regexp.MustCompile(`\b[0-9]{12}\b`)
 
-// Run tries the checks side by side, and tells each finding in their order, as soon as it
-// and those before it are there. It returns what it could not remove, and an error where
-// it was cut off.
-func (s *Stack) Run(ctx context.Context, checks []Check, tell func(Finding)) (left []string, err error) {
+// Run runs the checks concurrently and reports their findings in order. It returns a message
+// for each temporary resource that it could not delete, and an error if it was interrupted.
+func (s *Stack) Run(ctx context.Context, checks []Check, report func(Finding)) (left []string, err error) {
 	s.lockScratch(ctx)
 	defer func() {
 		left = s.releaseScratch(ctx)
 		if err == nil && s.lostScratch() {
-			err = errors.New("the check stood still for so long that another one could begin: what it found may be wrong, run it again")
+			err = errors.New("the check lost its lease, so the results may be wrong: run it again")
 		}
 	}()
 	var findings []chan Finding
@@ -255,15 +250,15 @@ func (s *Stack) Run(ctx context.Context, checks []Check, tell func(Finding)) (le
 		}
 	}
 	for _, found := range findings {
-		if f := <-found; ctx.Err() == nil { // what was cut off shows nothing
-			tell(f)
+		if f := <-found; ctx.Err() == nil { // an interrupted check has no valid result
+			report(f)
 		}
 	}
 	return nil, ctx.Err()
 }
 
-// once returns a function that calls f the first time, and returns that result to all callers. It
-// waits by a channel: virtual time stands still at the mutex of sync.OnceValue.
+// once is like sync.OnceValue but waits on a channel, because a blocked mutex stops virtual
+// time in tests.
 func once[T any](f func() T) func() T {
 	var begun atomic.Bool
 	var result T
