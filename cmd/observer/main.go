@@ -1,10 +1,9 @@
-// Command observer is the Lambda function that keeps the history of the jobs: it
-// stores each event of the bus, in any order and however often it comes. Every ten
-// minutes it looks whether each job has completed the ticks that were due; package
-// overdue says what that means. It is no singleton and needs no lock.
+// Command observer is the Lambda function that records job history. It stores every event from
+// the bus and tolerates duplicates and reordering. Every ten minutes it also checks for missed
+// ticks (see package overdue). It needs no lock.
 //
-// It knows no job by itself: the stack tells it which there are. It reads the
-// variables that the functions of jobs read, see the package comment of solotick.
+// The stack passes the job list in the schedule's input. The observer reads the same
+// environment variables as jobs; see package solotick.
 package main
 
 import (
@@ -51,10 +50,10 @@ type observer struct {
 	logger   *slog.Logger
 }
 
-// handle stores an event, or looks after the jobs that its input names, as in
-// {"overdue":[{"job":"report","schedule":"cron(0 2 * * ? *)","takes_s":360}]}. An event of
-// a newer producer that has no name here yet is left out; every other failure is returned,
-// so that the event comes again or ends in the dead-letter queue.
+// handle stores an event, or checks the jobs in an input such as
+// {"overdue":[{"job":"report","schedule":"cron(0 2 * * ? *)","takes_s":360}]}. It skips
+// unknown event types from newer producers. It returns all other errors, so that Lambda
+// retries the event or sends it to the dead-letter queue.
 func (o *observer) handle(ctx context.Context, input json.RawMessage) error {
 	var jobs struct{ Overdue json.RawMessage }
 	if json.Unmarshal(input, &jobs) == nil && jobs.Overdue != nil {
@@ -80,19 +79,19 @@ func (o *observer) handle(ctx context.Context, input json.RawMessage) error {
 	return nil
 }
 
-// watchSince notes that a job was resumed, and when. Its pause may have begun and ended between
-// two looks, and have held a tick back that is not missed then.
+// watchSince records when a job was resumed. A pause can start and end between two polls, and
+// a tick skipped during the pause is not overdue.
 func (o *observer) watchSince(ctx context.Context, job string, resumed time.Time) error {
 	noted, err := o.history.Watched(ctx, job)
-	if err != nil || noted.Since.IsZero() || !resumed.After(noted.Since) { // zero: the first look will note it
+	if err != nil || noted.Since.IsZero() || !resumed.After(noted.Since) { // if zero, the first poll records it
 		return err
 	}
 	noted.Since, noted.Rests = resumed, false
 	return o.history.Watch(ctx, job, noted)
 }
 
-// checkJobs logs each of the jobs that is overdue, which its alarm counts, and at the end that
-// it has looked at all, whose absence is an alarm too.
+// checkJobs logs each overdue job and then a summary. Alarms fire on an overdue line and on a
+// missing summary.
 func (o *observer) checkJobs(ctx context.Context, input json.RawMessage, now time.Time) error {
 	var jobs []overdue.Job
 	var names []string
@@ -103,7 +102,7 @@ func (o *observer) checkJobs(ctx context.Context, input json.RawMessage, now tim
 		o.logger.LogAttrs(ctx, slog.LevelWarn, "jobs not looked after: deploy the stack again, which says when each is due", slog.String("jobs", string(input)))
 		return nil
 	case err != nil:
-		return fmt.Errorf("observer: the jobs to look after are %s (%w): expected a list of objects with job, schedule and takes_s; deploy the stack and its functions together", input, err)
+		return fmt.Errorf("observer: invalid job list %s (%w): expected a list of objects with job, schedule and takes_s; deploy the stack and its functions together", input, err)
 	}
 	var failures []error
 	for _, j := range jobs {
@@ -122,7 +121,7 @@ func (o *observer) checkJob(ctx context.Context, j overdue.Job, now time.Time) e
 		return err
 	}
 	state, err := o.controls.Look(ctx, j.Name)
-	if _, broken := errors.AsType[*lockkit.NotALockError](err); err != nil && !broken { // no run gets a broken lock: its ticks are missed
+	if _, broken := errors.AsType[*lockkit.NotALockError](err); err != nil && !broken { // a corrupt lock item blocks runs, so the job is still checked
 		return err
 	}
 	noted, err := o.history.Watched(ctx, j.Name)
@@ -154,14 +153,14 @@ func (o *observer) checkJob(ctx context.Context, j overdue.Job, now time.Time) e
 	return nil
 }
 
-// watched returns what is known of a job after another look at it. One whose rhythm has
-// changed is watched from now on, and one that was paused from the end of that.
+// watched updates a job's monitoring state after a poll. Monitoring restarts when the schedule
+// changes or a pause ends.
 func watched(w history.Watched, rhythm string, s control.State, now time.Time) history.Watched {
-	now = now.UTC().Truncate(time.Millisecond) // as it is kept
+	now = now.UTC().Truncate(time.Millisecond) // the stored precision
 	if w.Rhythm != rhythm {
 		return history.Watched{Rhythm: rhythm, Changed: now, Since: now, Rests: s.Rests}
 	}
-	if p := s.Paused; p != nil && !s.Rests && p.Until.After(w.Since) { // it has ended by itself
+	if p := s.Paused; p != nil && !s.Rests && p.Until.After(w.Since) { // the pause expired
 		w.Rests, w.Since = false, p.Until
 	}
 	if w.Rests != s.Rests {

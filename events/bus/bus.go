@@ -1,25 +1,22 @@
-// Package bus publishes events of package events to an EventBridge bus.
+// Package bus publishes job events to an EventBridge bus.
 //
-// # What it promises
+// # Guarantees
 //
-//   - An event is sent in calls of at most 10 entries and within EventBridge's
-//     size for a call, counted in bytes of UTF-8 (TestGuaranteeCallsStayWithinTheLimits).
-//   - Only the entries that failed are sent again, a few times and within a bounded
-//     time (TestGuaranteeOnlyFailedEntriesAreSentAgain).
-//   - Publish returns nil only if the service gave every event an id
+//   - Each request has at most 10 entries and fits EventBridge's size limit
+//     (TestGuaranteeCallsStayWithinTheLimits).
+//   - Only failed entries are retried, for a bounded time
+//     (TestGuaranteeOnlyFailedEntriesAreSentAgain).
+//   - Publish returns nil only if EventBridge assigned an ID to every event
 //     (TestGuaranteeNilMeansAccepted).
 //
-// # What it does not promise
+// # Limits
 //
-// Delivery. EventBridge delivers at least once and in no order. An entry whose
-// answer was lost is sent again, so an event may be there twice with two ids.
-// Events for a bus that does not exist are accepted and dropped by the service
-// where it does not check; where it does tell, the error matches [ErrNoBus].
+// Delivery is at least once and unordered. A retry after a lost response can publish an event
+// twice with different IDs. EventBridge may accept and drop events for a bus that does not
+// exist. If it reports the missing bus, the error matches [ErrNoBus].
 //
-// # Time
-//
-// A call to Publish takes at most its ctx and [MaxTime], whichever ends first,
-// and starts no goroutine. What it could not publish by then is in its error.
+// Publish starts no goroutines. It returns when ctx is canceled or after [MaxTime] at the
+// latest.
 package bus
 
 import (
@@ -39,10 +36,10 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
-// MaxTime bounds one call to Publish, whatever its ctx allows.
+// MaxTime limits the duration of one call to Publish.
 const MaxTime = 5 * time.Second
 
-// ErrNoBus says that the service knows no bus of that name.
+// ErrNoBus means that the event bus does not exist.
 var ErrNoBus = errors.New("bus: no event bus of this name exists in this account and Region")
 
 // Client is the part of EventBridge that a Bus uses. *eventbridge.Client
@@ -57,10 +54,10 @@ type Bus struct {
 	client func() Client
 }
 
-// New returns a Bus for the event bus with this name or ARN. connect is called
-// once, at the first publish, because many runs of a function publish nothing and
-// a client costs time at a cold start; it must not return nil. New refuses an empty
-// name and a nil connect.
+// New returns a Bus for an event bus name or ARN. It rejects an empty name and a nil connect.
+//
+// connect must not return nil. It is called once, on first use, to keep client creation out of
+// the cold start.
 func New(name string, connect func() Client) (*Bus, error) {
 	if name == "" {
 		return nil, errors.New("bus: the name of the event bus is empty: pass the name or the ARN that the stack gave it")
@@ -71,14 +68,12 @@ func New(name string, connect func() Client) (*Bus, error) {
 	return &Bus{name: name, client: sync.OnceValue(connect)}, nil
 }
 
-// Name returns the name or ARN that the Bus was made with.
+// Name returns the name or ARN passed to New.
 func (b *Bus) Name() string { return b.name }
 
-// Publish sends the details as events, in order and in as few calls as fit, and
-// returns when each has an id or its time is over. It does nothing without
-// details. The error is a [PublishError] that says how many were not accepted and
-// why; those that were accepted stay published. A detail that cannot be encoded
-// is an error before any is sent.
+// Publish sends the details as events, in order and in as few requests as possible. If some
+// are not accepted, it returns a [PublishError], and the others stay published. If a detail
+// cannot be encoded, nothing is sent.
 func (b *Bus) Publish(ctx context.Context, details ...events.Detail) error {
 	if len(details) == 0 {
 		return nil
@@ -103,7 +98,7 @@ func (b *Bus) Publish(ctx context.Context, details ...events.Detail) error {
 // The service's limits for one call.
 const (
 	maxEntries = 10
-	maxBytes   = 256 << 10 // of all entries together, and less than that
+	maxBytes   = 256 << 10 // exclusive limit for all entries together
 )
 
 func (b *Bus) encode(details []events.Detail) ([]types.PutEventsRequestEntry, error) {
@@ -124,13 +119,13 @@ func (b *Bus) encode(details []events.Detail) ([]types.PutEventsRequestEntry, er
 	return entries, nil
 }
 
-// calls splits the entries into calls that fit. No entry is too large for a call
-// of its own, because package events bounds every text of a detail.
+// calls splits the entries into requests. A single entry always fits, because package events
+// limits the length of every string.
 func calls(entries []types.PutEventsRequestEntry) [][]types.PutEventsRequestEntry {
 	var all [][]types.PutEventsRequestEntry
 	first, bytes := 0, 0
 	for i, e := range entries {
-		// As the service counts: 14 bytes for the time, and the bytes of the texts in UTF-8.
+		// EventBridge counts 14 bytes for the time, plus the UTF-8 length of the strings.
 		n := 14 + len(*e.Source) + len(*e.DetailType) + len(*e.Detail)
 		if i > first && (i-first == maxEntries || bytes+n >= maxBytes) {
 			all = append(all, entries[first:i])
@@ -143,16 +138,16 @@ func calls(entries []types.PutEventsRequestEntry) [][]types.PutEventsRequestEntr
 
 const (
 	maxTries   = 4
-	firstPause = 50 * time.Millisecond // doubled for each try
+	firstPause = 50 * time.Millisecond // doubles after each attempt
 )
 
-// deliver sends the entries of one call, and again those that failed in a way
-// that may pass. It returns how many have no id, and why.
+// deliver sends one batch and retries transient failures. It returns the number of entries
+// that were not accepted.
 func (b *Bus) deliver(ctx context.Context, entries []types.PutEventsRequestEntry) (missing int, err error) {
 	var refusals []error
 	for pause, try := firstPause, 1; ; pause, try = 2*pause, try+1 {
 		var again []types.PutEventsRequestEntry
-		var transient, refusal error // that of one of the entries
+		var transient, refusal error // the last error of each kind
 		for i, err := range b.put(ctx, entries) {
 			switch {
 			case err == nil:
@@ -178,15 +173,15 @@ func (b *Bus) deliver(ctx context.Context, entries []types.PutEventsRequestEntry
 
 var errNoID = errors.New("the service gave an event neither an id nor an error")
 
-// put sends the entries once, and returns for each why it has no id, or nil.
+// put sends the entries once and returns an error or nil for each.
 func (b *Bus) put(ctx context.Context, entries []types.PutEventsRequestEntry) []error {
 	out, err := b.client().PutEvents(ctx, &eventbridge.PutEventsInput{Entries: entries}, func(o *eventbridge.Options) {
-		o.RetryMaxAttempts = 1 // tries are counted here, of calls and of entries alike
+		o.RetryMaxAttempts = 1 // deliver handles retries
 	})
 	if err != nil {
 		return slices.Repeat([]error{err}, len(entries))
 	}
-	failures := slices.Repeat([]error{errNoID}, len(entries)) // also of an entry without a result
+	failures := slices.Repeat([]error{errNoID}, len(entries)) // covers entries without a result
 	for i, r := range out.Entries[:min(len(out.Entries), len(entries))] {
 		if code := aws.ToString(r.ErrorCode); code != "" {
 			failures[i] = &smithy.GenericAPIError{Code: code, Message: aws.ToString(r.ErrorMessage)}
@@ -197,8 +192,7 @@ func (b *Bus) put(ctx context.Context, entries []types.PutEventsRequestEntry) []
 	return failures
 }
 
-// isTransient reports whether what failed may succeed when it is sent again: whatever is
-// not an answer of the service, its own faults, and throttling.
+// isTransient reports whether err is a network error, a server error or throttling.
 func isTransient(err error) bool {
 	api, answered := errors.AsType[smithy.APIError](err)
 	if !answered {
@@ -214,11 +208,11 @@ func explain(err error) error {
 	return err
 }
 
-// PublishError says that some events were not accepted.
+// PublishError reports events that were not accepted.
 type PublishError struct {
 	Bus     string
 	Missing int // events without an id
-	Of      int // events that were to be published
+	Of      int // total number of events
 	Err     error
 }
 
@@ -227,9 +221,8 @@ func (e *PublishError) Error() string {
 	return fmt.Sprintf("bus: %d of %d events were not accepted by event bus %q: %v", e.Missing, e.Of, e.Bus, e.Err)
 }
 
-// Unwrap returns why.
+// Unwrap returns the cause.
 func (e *PublishError) Unwrap() error { return e.Err }
 
-// Unpublished returns Missing, for runs of package singleton, which do not import this
-// one.
+// Unpublished returns Missing. Package singleton calls it through an interface.
 func (e *PublishError) Unpublished() int { return e.Missing }

@@ -23,12 +23,11 @@ import (
 	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 )
 
-// account is the emulator's only one.
+// account is the emulator's account ID.
 const account = "000000000000"
 
-// create makes a stack from a folder that `cdk synth` wrote, as `cdk deploy` does:
-// the assets go to the bootstrap bucket, then the template to CloudFormation. It
-// takes a second, where the CDK's command line takes half a minute.
+// create deploys a cloud assembly: it uploads the assets and creates the stack. This takes
+// about a second, compared with 30 seconds for the CDK CLI.
 func create(ctx context.Context, cfg aws.Config, dir, stack string) error {
 	template, err := upload(ctx, cfg, dir, stack)
 	if err != nil {
@@ -45,7 +44,7 @@ func create(ctx context.Context, cfg aws.Config, dir, stack string) error {
 	return err
 }
 
-// createStack has CloudFormation make a stack, and returns its outputs.
+// createStack creates a stack and returns its outputs.
 func createStack(ctx context.Context, cfg aws.Config, in *cloudformation.CreateStackInput) (map[string]string, error) {
 	client := cloudformation.NewFromConfig(cfg)
 	in.Capabilities = []cftypes.Capability{cftypes.CapabilityCapabilityIam, cftypes.CapabilityCapabilityAutoExpand}
@@ -66,8 +65,7 @@ func createStack(ctx context.Context, cfg aws.Config, in *cloudformation.CreateS
 	return outputs, nil
 }
 
-// upload puts the template, and what it refers to, where it is to be, and returns
-// the template's URL.
+// upload uploads the template and its assets, and returns the template's URL.
 func upload(ctx context.Context, cfg aws.Config, dir, stack string) (template string, err error) {
 	raw, err := os.ReadFile(filepath.Join(dir, stack+".assets.json"))
 	if err != nil {
@@ -104,7 +102,7 @@ func upload(ctx context.Context, cfg aws.Config, dir, stack string) (template st
 	return template, nil
 }
 
-// put writes an object, into a bucket that it makes where there is none.
+// put uploads an object, creating the bucket if necessary.
 func put(ctx context.Context, cfg aws.Config, bucket, key string, content []byte) error {
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) { o.UsePathStyle = true })
 	_, err := client.CreateBucket(ctx, &s3.CreateBucketInput{
@@ -118,7 +116,7 @@ func put(ctx context.Context, cfg aws.Config, bucket, key string, content []byte
 	return err
 }
 
-// zipped returns a folder as Lambda takes it.
+// zipped returns a directory as a Lambda deployment package.
 func zipped(dir string) ([]byte, error) {
 	var out bytes.Buffer
 	w := zip.NewWriter(&out)
@@ -131,7 +129,7 @@ func zipped(dir string) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// reasons tells which resources could not be made, and why.
+// reasons describes the resources that failed to deploy.
 func reasons(ctx context.Context, client *cloudformation.Client, stack string) error {
 	out, err := client.DescribeStackEvents(ctx, &cloudformation.DescribeStackEventsInput{StackName: &stack})
 	if err != nil {

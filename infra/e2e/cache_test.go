@@ -17,7 +17,7 @@ type cache struct {
 
 	mu     sync.Mutex
 	source http.HandlerFunc
-	puts   []string // the tokens of the documents that were put
+	puts   []string // fencing tokens of the uploaded documents
 }
 
 func newCache() *cache {
@@ -42,14 +42,14 @@ func newCache() *cache {
 	return c
 }
 
-// serve has the source answered by a handler from now on.
+// serve replaces the source's handler.
 func (c *cache) serve(source http.HandlerFunc) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.source = source
 }
 
-// put returns the tokens of the documents that were put.
+// put returns the fencing tokens of the uploaded documents.
 func (c *cache) put() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()

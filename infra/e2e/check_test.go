@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"reflect"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -29,8 +30,7 @@ import (
 	"github.com/solotick/solotick/internal/ops/check"
 )
 
-// checker runs `solotick check` with a role that has the permissions which the command says
-// it uses, and no others.
+// checker runs `solotick check` with only the permissions that --policy prints.
 type checker struct {
 	*testing.T
 	env []string
@@ -42,16 +42,17 @@ func newChecker(t *testing.T) *checker {
 	if err != nil {
 		t.Fatal(err)
 	}
-	policy, code := solotick(t, "check --policy")
-	if code != 0 {
+	policy, code := solotick(t, "check --policy --split")
+	var policies []json.RawMessage
+	if code != 0 || json.Unmarshal([]byte(policy), &policies) != nil {
 		t.Fatal(policy)
 	}
 	client, name := iam.NewFromConfig(cfg), "checker"+time.Now().Format("150405.000")
 	role, err := client.CreateRole(t.Context(), &iam.CreateRoleInput{
 		RoleName: &name, AssumeRolePolicyDocument: aws.String(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"*"},"Action":"sts:AssumeRole"}]}`),
 	})
-	if err == nil {
-		_, err = client.PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{RoleName: &name, PolicyName: aws.String("check"), PolicyDocument: &policy})
+	for i := 0; i < len(policies) && err == nil; i++ {
+		_, err = client.PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{RoleName: &name, PolicyName: aws.String("check" + strconv.Itoa(i)), PolicyDocument: aws.String(string(policies[i]))})
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -93,7 +94,7 @@ func (c *checker) check() (r check.Report, code int) {
 	return r, cmd.ProcessState.ExitCode()
 }
 
-// items are those of the lock table that a job has, and those of the check.
+// items returns the jobs' lock items and the check's leftover resources.
 func (d *deployment) items(t *testing.T) (of map[string]any, left []string) {
 	t.Helper()
 	out, err := d.db.Scan(t.Context(), &dynamodb.ScanInput{TableName: &d.manifest.Table.Name})
@@ -130,7 +131,7 @@ func (d *deployment) items(t *testing.T) (of map[string]any, left []string) {
 	return of, left
 }
 
-// worked has each job complete a tick, without which its function cannot be asked.
+// worked completes a tick of each job, which the function check requires.
 func (d *deployment) worked(t *testing.T) {
 	t.Helper()
 	documents.serve(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("a document")) })
@@ -142,9 +143,8 @@ func (d *deployment) worked(t *testing.T) {
 	}
 }
 
-// TestTheCheckHolds: on the stack as it is deployed nothing is broken, and what is not
-// tried is what the emulator cannot show; see the package comment.
-func TestTheCheckHolds(t *testing.T) {
+// Only the checks that the emulator cannot support are skipped. See the package comment.
+func TestCheckPassesOnDeployedStack(t *testing.T) {
 	d := deployed
 	d.worked(t)
 	nightly := "LOCK#" + functions.NightlyReport.Name // no schedule starts it now
@@ -168,8 +168,7 @@ func TestTheCheckHolds(t *testing.T) {
 	}
 }
 
-// TestTheCheckFindsWhatIsBroken: five faults, each in its line, and nothing else.
-func TestTheCheckFindsWhatIsBroken(t *testing.T) {
+func TestCheckDetectsInjectedFaults(t *testing.T) {
 	d := deployed
 	d.worked(t)
 	c := newChecker(t)
@@ -213,7 +212,7 @@ func TestTheCheckFindsWhatIsBroken(t *testing.T) {
 	}
 }
 
-// grant puts another text into the policy of a job's role, and returns what undoes it.
+// grant replaces a substring in the policy of a job's role and returns an undo function.
 func (d *deployment) grant(t *testing.T, job, old, text string) func() {
 	t.Helper()
 	cfg, err := emulator()
@@ -245,7 +244,7 @@ func (d *deployment) grant(t *testing.T, job, old, text string) func() {
 	return func() { put(was) }
 }
 
-// disable turns a job's schedule off, and returns what turns it on.
+// disable disables a job's schedule and returns an undo function.
 func (d *deployment) disable(t *testing.T, job string) func() {
 	t.Helper()
 	name := d.job(t, job).Schedule
@@ -266,8 +265,7 @@ func (d *deployment) disable(t *testing.T, job string) func() {
 	return func() { set(schedulertypes.ScheduleStateEnabled) }
 }
 
-// blind has the filters of a job's log look for a line that nobody writes, and returns what
-// mends them.
+// blind makes a job's metric filters match nothing and returns an undo function.
 func (d *deployment) blind(t *testing.T, job string) func() {
 	t.Helper()
 	cfg, err := emulator()
@@ -294,8 +292,7 @@ func (d *deployment) blind(t *testing.T, job string) func() {
 	return func() { put(func(p string) string { return p }) }
 }
 
-// TestTheNextCheckRemovesWhatAKilledOneLeft: nothing runs when a process is killed.
-func TestTheNextCheckRemovesWhatAKilledOneLeft(t *testing.T) {
+func TestCheckCleansUpAfterKilledRun(t *testing.T) {
 	d := deployed
 	d.worked(t)
 	c := newChecker(t)

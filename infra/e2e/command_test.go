@@ -16,9 +16,8 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// TestCommandsOfTheCDK walks the way of a new account: bootstrap, deploy, a change
-// that is deployed, and destroy.
-func TestCommandsOfTheCDK(t *testing.T) {
+// The test bootstraps a new account, then deploys, updates and destroys the stack.
+func TestCDKLifecycle(t *testing.T) {
 	cfg, err := emulator()
 	if err != nil {
 		t.Fatal(err)
@@ -31,8 +30,7 @@ func TestCommandsOfTheCDK(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// Another function's program in the place of one's own is what a build that was
-	// forgotten leaves. The command line builds before it deploys.
+	// Simulate a stale build with the wrong executable. The deployment must rebuild it.
 	programs := filepath.Join(root, "dist", "lambda")
 	stale, err := os.ReadFile(filepath.Join(programs, "observer", "bootstrap"))
 	if err != nil {

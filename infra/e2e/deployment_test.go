@@ -27,7 +27,7 @@ const (
 	stackName = "solotick-dev"
 )
 
-// deployment is a stack in the emulator, and what to look at it with.
+// deployment is a stack in the emulator, with clients to inspect it.
 type deployment struct {
 	manifest  manifest.Manifest
 	db        *dynamodb.Client
@@ -37,7 +37,7 @@ type deployment struct {
 	controls  *control.Controls
 }
 
-// emulator returns how to reach it, and an error for what is not on this machine.
+// emulator returns the SDK configuration. It rejects endpoints that are not local.
 func emulator() (aws.Config, error) {
 	endpoint := os.Getenv("AWS_ENDPOINT_URL")
 	if u, err := url.Parse(endpoint); err != nil || u.Hostname() != "127.0.0.1" {
@@ -74,7 +74,7 @@ func find(ctx context.Context, cfg aws.Config) (*deployment, error) {
 	return d, nil
 }
 
-// job returns what the stack says of a job.
+// job returns a job's manifest entry.
 func (d *deployment) job(t *testing.T, name string) manifest.Job {
 	t.Helper()
 	for _, j := range d.manifest.Jobs {
@@ -86,7 +86,7 @@ func (d *deployment) job(t *testing.T, name string) manifest.Job {
 	return manifest.Job{}
 }
 
-// configuration returns that of a job's function.
+// configuration returns the configuration of a job's function.
 func (d *deployment) configuration(t *testing.T, job string) *lambda.GetFunctionConfigurationOutput {
 	t.Helper()
 	c, err := d.functions.GetFunctionConfiguration(t.Context(), &lambda.GetFunctionConfigurationInput{FunctionName: aws.String(d.job(t, job).Function)})

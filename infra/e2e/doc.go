@@ -1,23 +1,18 @@
-// Package e2e deploys the stack of this repository to an emulator of AWS and has
-// its schedules, functions, queues and roles do their work. `make e2e` runs it; it
-// is behind the build tag e2e, and refuses to talk to anything but a loopback
-// address.
+// Package e2e deploys the sample stack to an AWS emulator and tests its schedules, functions,
+// queues and roles. Run it with `make e2e`. It connects only to loopback addresses.
 //
-// # What the emulator cannot tell
+// # Emulator limits
 //
-// ministack 1.5.33, with the corrections in .ci/ministack, differs from AWS in what
-// follows, so none of it is shown here:
+// ministack 1.5.33, with the patches in .ci/ministack, differs from AWS in these ways:
 //
-//   - Metric filters are stored and never evaluated, so no alarm says anything: the
-//     template's own tests check both. `solotick check` tries the filters itself here, and
-//     not the metric and the alarms.
-//   - A failed run is tried again after one second and two, on AWS after one minute
-//     and two; the record of one that failed at every try always says 3 tries.
-//     Scheduler delivers each tick once.
-//   - A process is not frozen between two invocations, and each has a log stream of its
-//     own, so `solotick check` does not try that: the local Lambda of `solotick up` does.
-//   - The roles' policies are enforced, with their conditions on keys and sources.
-//     Who may assume a role, and who may invoke a function, is not. A transaction
-//     is checked for each table with the keys asked of that table, which is how we
-//     read AWS's documentation. `solotick check` asks AWS itself.
+//   - It stores metric filters but does not evaluate them, so alarms never fire. The construct
+//     tests cover both. `solotick check` evaluates the filters locally and skips the metric
+//     and alarm checks.
+//   - It retries a failed run after one and two seconds instead of minutes. A dead letter
+//     always reports three attempts. Scheduler delivers each tick once.
+//   - It does not freeze processes, and each invocation has a separate log stream. `solotick
+//     check` skips the thaw check. `solotick up` does emulate freezing.
+//   - It enforces role policies and their conditions, but not trust policies or function
+//     policies. It authorizes a transaction per table, which is our reading of the AWS
+//     documentation. `solotick check` verifies this on AWS.
 package e2e

@@ -23,7 +23,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// A function that a team has had for long.
+// An existing function that does not use solotick.
 const (
 	digest        = "mail-digest"
 	digestHandler = `
@@ -31,8 +31,8 @@ def handler(event: dict, context: object) -> dict:
     print("the digest of", event.get("tick"))
     return {"mails": 3}
 `
-	// AWS's runtimes start a wrapper so, from /opt. The emulator has neither those runtimes
-	// nor /opt, so the function brings both.
+	// The emulator has no managed runtimes and no /opt, so this bootstrap script starts the
+	// wrapper the way a managed runtime does.
 	digestBootstrap = `#!/bin/sh
 unset PYTHONPATH # the emulator's own
 cd "$LAMBDA_TASK_ROOT"
@@ -41,11 +41,9 @@ exec ${AWS_LAMBDA_EXEC_WRAPPER:+"$LAMBDA_TASK_ROOT$AWS_LAMBDA_EXEC_WRAPPER"} %s 
 	programs = "company-programs" // a bucket
 )
 
-// TestAFunctionThatExistsBecomesAJobWithoutTheCDK goes the way that docs/languages.md
-// describes for SAM, with the template that stands there: solotick's template is deployed
-// around the function, its outputs are pasted into the function's own, and the schedule is
-// enabled.
-func TestAFunctionThatExistsBecomesAJobWithoutTheCDK(t *testing.T) {
+// The test follows the SAM steps in docs/languages.md: deploy solotick's template, paste its
+// outputs into the function's template, and enable the schedule.
+func TestTemplateConvertsExistingFunction(t *testing.T) {
 	cfg, err := emulator()
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +51,7 @@ func TestAFunctionThatExistsBecomesAJobWithoutTheCDK(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "make", "-C", root, "template").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	observer, err := zipped(root + "/dist/lambda/observer") // for this machine
+	observer, err := zipped(root + "/dist/lambda/observer") // built for the local architecture
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,6 +111,11 @@ func TestAFunctionThatExistsBecomesAJobWithoutTheCDK(t *testing.T) {
 		})
 	}
 
+	// The pasted variables match the manifest. Only the custom runtime prevents a test invocation.
+	if out, code := solotick(t, "--stack "+stack+" check"); code != 0 || !regexp.MustCompile(`not tried +function .*provided`).MatchString(out) {
+		t.Errorf("check exited with %d:\n%s", code, out)
+	}
+
 	around["Disabled"] = "false"
 	update(t, cfg, &cloudformation.UpdateStackInput{StackName: aws.String(stack), UsePreviousTemplate: aws.Bool(true), Parameters: parameters(around)})
 	eventually(t, func() string {
@@ -129,8 +132,8 @@ func TestAFunctionThatExistsBecomesAJobWithoutTheCDK(t *testing.T) {
 	})
 }
 
-// samTemplate is that of docs/languages.md, with what the emulator has in the place of AWS's
-// runtime and of a folder with the code.
+// samTemplate returns the template from docs/languages.md, with the runtime and code location
+// adapted to the emulator.
 func samTemplate(t *testing.T, layers, variables string) *string {
 	t.Helper()
 	_, rest, _ := strings.Cut(string(read(t, "docs/languages.md")), "<!-- deployed by infra/e2e -->\n```yaml\n")

@@ -20,9 +20,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// TestAFailedRunIsTriedAgain: the first try of a tick fails, and Lambda's retry
-// completes it. While it works the lease is in the table.
-func TestAFailedRunIsTriedAgain(t *testing.T) {
+// The first attempt fails, and Lambda's retry completes the tick under a lease.
+func TestFailedRunIsRetried(t *testing.T) {
 	d, name := deployed, functions.CacheRefresh.Name
 	var tries atomic.Int32
 	working := make(chan control.State, 1)
@@ -50,8 +49,7 @@ func TestAFailedRunIsTriedAgain(t *testing.T) {
 	}
 }
 
-// TestATickThatFailsAtEveryTryIsKept: it ends in the job's queue, whole.
-func TestATickThatFailsAtEveryTryIsKept(t *testing.T) {
+func TestExhaustedTickBecomesDeadLetter(t *testing.T) {
 	d := deployed
 	job := d.job(t, functions.CacheRefresh.Name)
 	var tries atomic.Int32

@@ -11,9 +11,8 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// TestWhatBecameOfARunIsInTheHistory: the run publishes it, the bus's rule hands it
-// to the observer, and that keeps it in the lock's table.
-func TestWhatBecameOfARunIsInTheHistory(t *testing.T) {
+// The event travels from the run through the bus and the observer to the lock table.
+func TestRunAppearsInHistory(t *testing.T) {
 	d := deployed
 	job, table := d.job(t, functions.OrderSweeper.Name), d.manifest.Table
 	store, err := history.New(d.db, history.Config{Table: table.Name, PartitionKey: table.PartitionKey, SortKey: table.SortKey})

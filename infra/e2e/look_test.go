@@ -15,11 +15,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// within is far above what anything here takes.
+// within is a generous timeout for any single step.
 const within = 30 * time.Second
 
-// eventually waits until nothing is missing any more. It fails the test when that
-// takes too long, with what was missing last.
+// eventually polls until the callback returns "". On timeout, it fails with the last message.
 func eventually(t *testing.T, missing func() string) {
 	t.Helper()
 	for end := time.Now().Add(within); ; time.Sleep(50 * time.Millisecond) {
@@ -43,7 +42,7 @@ func (d *deployment) look(t *testing.T, job string) control.State {
 	return state
 }
 
-// completed waits until a job's tick is done, and returns what the lock says then.
+// completed waits until a tick is completed and returns the lock state.
 func (d *deployment) completed(t *testing.T, job string, tick time.Time) control.State {
 	t.Helper()
 	var state control.State
@@ -57,10 +56,10 @@ func (d *deployment) completed(t *testing.T, job string, tick time.Time) control
 	return state
 }
 
-// lastTick is the newest that a test has used: a job does not run an older one.
+// lastTick is the latest tick that any test used. Jobs skip older ticks.
 var lastTick time.Time
 
-// newTick returns the present second, once it is a new one.
+// newTick waits for an unused second and returns it.
 func newTick() time.Time {
 	for !time.Now().Truncate(time.Second).After(lastTick) {
 		time.Sleep(20 * time.Millisecond)

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// All tests look at one deployment. Each has jobs or ticks of its own.
+// The tests share one deployment but use separate jobs or ticks.
 var (
 	deployed  *deployment
 	documents = newCache()
@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// deploy synthesises the stack for this machine and creates it in the emulator.
+// deploy synthesizes the stack for the local architecture and deploys it to the emulator.
 func deploy(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Minute) // the CDK may have to be compiled
 	defer cancel()
@@ -60,8 +60,7 @@ func deploy(ctx context.Context) error {
 	return nil
 }
 
-// printRuns shows what became of the runs: the functions' lines in the emulator's
-// log.
+// printRuns prints the functions' lines from the emulator's log.
 func printRuns() {
 	log, err := os.ReadFile(os.Getenv("MINISTACK_LOG"))
 	if err != nil {

@@ -13,9 +13,8 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// TestOperatorsCommands walks through a night: a job is paused, refuses to run, is
-// resumed, runs once, and all of it is on record.
-func TestOperatorsCommands(t *testing.T) {
+// The test pauses, resumes and runs a job, then reads its history.
+func TestOperatorCommands(t *testing.T) {
 	job, tick := functions.OrderSweeper.Name, newTick().Format(time.RFC3339)
 	for _, step := range []struct {
 		args string

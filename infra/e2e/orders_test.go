@@ -21,8 +21,7 @@ import (
 // placed is how many orders a test has.
 const placed = 25
 
-// table returns the name of a table, which the stack leaves to CloudFormation and
-// tells the function only.
+// table reads a generated table name from the function's environment.
 func (d *deployment) table(t *testing.T, variable string) *string {
 	t.Helper()
 	return aws.String(d.configuration(t, functions.NightlyReport.Name).Environment.Variables[variable])
@@ -43,12 +42,11 @@ func (d *deployment) place(t *testing.T, name string, age time.Duration) (ids []
 	return ids
 }
 
-// TestATickIsReportedOnceByTheClockOfItsTimeZone: the schedule fires, the time it
-// was due arrives in the function, and the report of that time is written under the
-// token of the run.
-func TestATickIsReportedOnceByTheClockOfItsTimeZone(t *testing.T) {
+// The schedule passes its due time to the function, which writes a fenced report for that
+// time.
+func TestScheduleFiresInItsTimeZone(t *testing.T) {
 	d, name := deployed, functions.NightlyReport.Name
-	d.place(t, "new", orders.SettleTime) // what the next report is about, however short ago the last one was
+	d.place(t, "new", orders.SettleTime) // falls in the next report's interval
 	tick := d.fire(t, name)
 	state := d.completed(t, name, tick)
 	out, err := d.db.GetItem(t.Context(), &dynamodb.GetItemInput{
@@ -64,8 +62,8 @@ func TestATickIsReportedOnceByTheClockOfItsTimeZone(t *testing.T) {
 	t.Logf("it reports %d orders", report.Orders)
 }
 
-// fire has a job's own schedule fire once, in two seconds by the clock of its time
-// zone, and returns when that is. It is as it was deployed again when the test ends.
+// fire reschedules a job to fire once in two seconds and returns that time. It restores the
+// schedule when the test ends.
 func (d *deployment) fire(t *testing.T, job string) time.Time {
 	t.Helper()
 	j := d.job(t, job)
@@ -95,9 +93,8 @@ func (d *deployment) fire(t *testing.T, job string) time.Time {
 	return at
 }
 
-// TestATickThatIsDeliveredTwiceClosesNoOrderTwice: five deliveries at once are five
-// processes, and one of them works.
-func TestATickThatIsDeliveredTwiceClosesNoOrderTwice(t *testing.T) {
+// Five concurrent deliveries start five processes, and only one runs the handler.
+func TestDuplicateDeliveriesCloseOrdersOnce(t *testing.T) {
 	d := deployed
 	job := d.job(t, functions.OrderSweeper.Name)
 	ids := d.place(t, "old", 2*functions.NightlyReport.CatchUp) // no report has them

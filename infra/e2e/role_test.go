@@ -13,9 +13,8 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// TestARoleReachesNoOtherJobsLock: a function that is the order sweeper, but has
-// the role of the nightly report, is denied the sweeper's lock.
-func TestARoleReachesNoOtherJobsLock(t *testing.T) {
+// The order sweeper cannot acquire its lock with the nightly report's role.
+func TestRoleCannotAccessOtherLocks(t *testing.T) {
 	d := deployed
 	sweeper := functions.OrderSweeper.Name
 	code, err := zipped(root + "/dist/lambda/" + sweeper)

@@ -10,9 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 )
 
-// TestTheLockTableIsKept: old history expires and nothing else, and what is lost
-// can be brought back.
-func TestTheLockTableIsKept(t *testing.T) {
+func TestLockTableHasTTLAndRecovery(t *testing.T) {
 	d := deployed
 	table := d.manifest.Table
 	ttl, err := d.db.DescribeTimeToLive(t.Context(), &dynamodb.DescribeTimeToLiveInput{TableName: &table.Name})

@@ -1,6 +1,5 @@
-// Package describe is what a function's program and the tools that start it agree on:
-// the variables by which a tool asks a program what it is, the JSON that it answers with,
-// and the form of a job in a variable.
+// Package describe defines how tools query a function's executable for its settings, and how a
+// job spec is encoded in an environment variable.
 package describe
 
 import (
@@ -16,44 +15,42 @@ import (
 )
 
 const (
-	// File is the variable that names the file for the answer. A program that finds it
-	// writes the answer there and ends.
+	// File names the variable that requests a description. If it is set, the executable writes a
+	// [Program] to that path and exits.
 	File = "SOLOTICK_DESCRIBE"
-	// Spec is the variable with fields of a [job.Spec], as [ReadSpec] reads them. They count
-	// in the place of the program's own: somebody who watches a takeover wants a short lease.
-	// A function in another language has its whole job there.
+	// Spec names the variable that holds [job.Spec] fields; see [DecodeSpec]. The fields
+	// override a Go job's compiled settings. A wrapped function gets all its settings this way.
 	Spec = "SOLOTICK_SPEC"
 )
 
-// Version is that of the answer's form. Fields are added, never changed.
+// Version is the format version of [Program]. Fields are added, never changed.
 const Version = 1
 
-// Program is the answer.
+// Program describes an executable.
 type Program struct {
 	Version   int        `json:"version"`
 	Job       job.Spec   `json:"job"`
 	Variables []Variable `json:"variables"`
 }
 
-// Variable is one that the program reads through the start package.
+// Variable is an environment variable that the executable declares.
 type Variable struct {
 	Name string `json:"name"`
 	Kind Kind   `json:"kind"`
-	Want string `json:"want"` // what the value must be, as a part of a sentence
+	Want string `json:"want"` // a phrase that describes valid values
 }
 
-// Kind is what a variable is for.
+// Kind is the type of a variable's value.
 type Kind string
 
 // The kinds.
 const (
 	Table Kind = "table" // the name or ARN of a table
 	URL   Kind = "url"   // the address of an HTTP service
-	Text  Kind = "text"  // anything but an empty text
+	Text  Kind = "text"  // any nonempty string
 )
 
-// ReadSpec returns a spec with the fields that the variable [Spec] names, or as it is beside
-// an error that has the variable's text and all that [DecodeSpec] says of it.
+// ReadSpec is like [DecodeSpec], but its error also quotes the value of the [Spec] variable.
 func ReadSpec(spec job.Spec, text string) (job.Spec, error) {
 	changed, err := DecodeSpec(spec, text)
 	if err != nil {
@@ -62,14 +59,13 @@ func ReadSpec(spec job.Spec, text string) (job.Spec, error) {
 	return changed, nil
 }
 
-// DecodeSpec returns a spec with the fields that a text names, or as it is beside an error
-// that names everything that cannot be read. The text is one JSON object. Its keys are the
-// fields' names in any case, and a duration is a text as [time.ParseDuration] takes it, or a
-// number of nanoseconds:
+// DecodeSpec applies the fields of a JSON object to spec. Keys are case-insensitive field
+// names. A duration is a [time.ParseDuration] string or a number of nanoseconds:
 //
 //	{"name": "mail-digest", "schedule": "rate(1 hour)", "lease": "30s"}
 //
-// Whether the numbers fit together is for [job.Spec.Validate].
+// On failure it returns spec unchanged, and the error lists every invalid field. It does not
+// call [job.Spec.Validate].
 func DecodeSpec(spec job.Spec, text string) (job.Spec, error) {
 	changed := spec
 	if err := readFields(reflect.ValueOf(&changed).Elem(), json.NewDecoder(strings.NewReader(text))); err != nil {
@@ -123,7 +119,7 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 	return errors.Join(faults...)
 }
 
-// setField gives a field its value, or returns what was expected.
+// setField sets a field. If the value is invalid, it returns a description of valid values.
 func setField(field reflect.Value, value json.RawMessage) (want string) {
 	var text string
 	if duration, is := reflect.TypeAssert[*time.Duration](field.Addr()); is && json.Unmarshal(value, &text) == nil && text != "" {
@@ -149,9 +145,8 @@ func setField(field reflect.Value, value json.RawMessage) (want string) {
 
 const wantDuration = `a duration such as "30s"`
 
-// WriteSpec returns the text for the variable [Spec] that makes a function without numbers
-// of its own the function of a job, in the form that people write: fields without a value
-// are left out, and durations are texts.
+// WriteSpec encodes spec for the [Spec] variable. It omits zero fields and writes durations as
+// strings.
 func WriteSpec(spec job.Spec) string {
 	v := reflect.ValueOf(spec)
 	var fields []string
@@ -169,7 +164,7 @@ func WriteSpec(spec job.Spec) string {
 	return "{" + strings.Join(fields, ", ") + "}"
 }
 
-// FormatDuration is a duration without the units that are zero: 5m in the place of 5m0s.
+// FormatDuration formats d without trailing zero units: 5m instead of 5m0s.
 func FormatDuration(d time.Duration) string {
 	text := d.String()
 	if cut, found := strings.CutSuffix(text, "m0s"); found {
@@ -181,7 +176,7 @@ func FormatDuration(d time.Duration) string {
 	return text
 }
 
-// fieldNames are those of a struct, as JSON has them.
+// fieldNames returns a struct's field names in lower camel case.
 func fieldNames(of reflect.Type) []string {
 	all := make([]string, of.NumField())
 	for i := range all {

@@ -1,10 +1,10 @@
-// Package overdue tells whether a job has missed a tick, from values alone. The observer
-// of a stack asks it every few minutes, and so does `solotick status`.
+// Package overdue decides whether a job has missed a tick. It performs no I/O. The observer
+// and `solotick status` use it.
 //
-// A job is overdue when the first tick that is due after its last completed one, and after
-// the time that this one may take, has not been completed in that time either. So a tick
-// that was skipped while another run worked, or failed before the next one went well,
-// raises nothing, and a job of weekdays is silent on Sunday.
+// Each tick has an allowance, [Takes], in which to complete. The awaited tick is the first one
+// due after the allowance of the last completed tick. The job is overdue if the awaited tick
+// exceeds its allowance. A tick skipped during another run does not count, and neither does a
+// day without ticks.
 package overdue
 
 import (
@@ -16,31 +16,31 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Takes is how long a tick of a job may take from its due time until it is completed: the
-// flexible window of its schedule, a minute in which EventBridge delivers it, and every
-// try with the waits before it, or what the event's age leaves of them.
+// Takes returns the time allowed between a tick's due time and its completion. It covers the
+// flexible window, one minute for delivery, and all attempts and retry delays, limited by the
+// maximum event age.
 func Takes(spec job.Spec, window time.Duration) time.Duration {
 	timeout := cmp.Or(spec.Timeout, job.DefaultTimeout)
 	tries := time.Duration(spec.Retries+1) * timeout
-	waits := time.Duration(spec.Retries*(spec.Retries+1)/2) * time.Minute // one, and two more
+	waits := time.Duration(spec.Retries*(spec.Retries+1)/2) * time.Minute // one minute, then two
 	return window + time.Minute + min(tries+waits, cmp.Or(spec.MaxAge, job.MaxAge)+timeout)
 }
 
-// Watch is what is known of a job that should complete its ticks.
+// Watch holds the state needed to decide whether a job is overdue.
 type Watch struct {
 	Schedule schedule.Schedule
 	Takes    time.Duration
-	// Since is when the job has begun to be watched: when it was deployed, its schedule
-	// was changed or enabled, or it was resumed. Zero: for ever.
+	// Since is when monitoring started: the last deployment, schedule change or resume. Zero
+	// means no lower bound.
 	Since time.Time
-	Done  time.Time // the newest completed tick; zero: none
-	// Delivered is any tick that the schedule has delivered since it is as it is. It tells
-	// when a rate is due; zero: that is not known.
+	Done  time.Time // the latest completed tick, if any
+	// Delivered is any tick delivered by the current schedule, or zero if none is known. It
+	// gives the phase of a rate schedule.
 	Delivered time.Time
 }
 
-// Awaited returns the due time whose tick must be completed next; the zero time if there
-// is none. That of a rate of which no tick is known is the latest that it can be.
+// Awaited returns the next tick that must be completed, or the zero time if there is none. For
+// a rate with an unknown phase, it returns the latest possible time.
 func (w Watch) Awaited() time.Time {
 	after := w.Since
 	if !w.Done.IsZero() && w.Done.Add(w.Takes).After(after) {
@@ -61,19 +61,19 @@ func (w Watch) Overdue(now time.Time) bool {
 	return !due.IsZero() && now.After(due.Add(w.Takes))
 }
 
-// Every is how often the observer looks at the jobs.
+// Every is the observer's polling interval.
 const Every = 10 * time.Minute
 
-// Job is a job to look after, as a stack writes it into the observer's input.
+// Job is an entry in the observer's input.
 type Job struct {
 	Name     string  `json:"job"`
 	Schedule string  `json:"schedule"`
 	TimeZone string  `json:"time_zone,omitempty"`
 	Takes    float64 `json:"takes_s,omitempty"`
-	Disabled bool    `json:"disabled,omitempty"` // its schedule is deployed and does not fire
+	Disabled bool    `json:"disabled,omitempty"` // the schedule is disabled
 
-	// These are in the place of Takes where nobody could work it out: a template of
-	// CloudFormation has no arithmetic.
+	// The standalone template sets these instead of Takes, because CloudFormation has no
+	// arithmetic.
 	Timeout float64 `json:"timeout_s,omitempty"`
 	Retries int     `json:"retries,omitempty"`
 	MaxAge  float64 `json:"max_age_s,omitempty"`
@@ -93,23 +93,23 @@ func (j Job) takes() time.Duration {
 
 func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Second)) }
 
-// Watch returns what the job itself tells of its ticks.
+// Watch validates j and returns a Watch with its schedule and allowance.
 func (j Job) Watch() (Watch, error) {
 	takes := j.takes()
 	if j.Name == "" || takes <= 0 {
-		return Watch{}, fmt.Errorf("job %q to look after has a takes_s of %v: expected a name, and more than 0", j.Name, j.Takes)
+		return Watch{}, fmt.Errorf("job %q has a takes_s of %v: expected a name and a positive value", j.Name, j.Takes)
 	}
 	s, err := schedule.Parse(j.Schedule, j.TimeZone)
 	if err != nil {
-		return Watch{}, fmt.Errorf("job %q to look after: %w", j.Name, err)
+		return Watch{}, fmt.Errorf("monitor job %q: %w", j.Name, err)
 	}
 	return Watch{Schedule: s, Takes: takes}, nil
 }
 
-// Disabled is the rhythm of a job whose schedule does not fire.
+// Disabled is the [Job.Rhythm] of a disabled schedule.
 const Disabled = "disabled"
 
-// Rhythm names when the job is due. As long as it is the same, nothing has changed that.
+// Rhythm returns a string that changes whenever the job's schedule changes.
 func (j Job) Rhythm() string {
 	if j.Disabled {
 		return Disabled

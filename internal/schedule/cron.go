@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// cron is a calendar on the wall of a place.
+// cron is a cron expression in a time zone.
 type cron struct {
 	minutes, hours, months, years []int
 	days                          []dayRule
@@ -39,7 +39,7 @@ func newCron(text string, location *time.Location) (expression, error) {
 }
 
 func (c cron) next(t time.Time) time.Time {
-	from := wallTime(t, c.location).Truncate(time.Minute) // what is earlier on the wall is past
+	from := wallTime(t, c.location).Truncate(time.Minute) // skip earlier wall-clock times
 	for date := range c.dates(from) {
 		for _, hour := range c.hours {
 			if date.Add(timeOfDay(hour, 59)).Before(from) {
@@ -59,8 +59,7 @@ func (c cron) next(t time.Time) time.Time {
 	return time.Time{}
 }
 
-// dates returns the due days from the one of a time on the wall on, as far as
-// EventBridge looks.
+// dates yields the due days from the given wall-clock date, for up to maxYears.
 func (c cron) dates(from time.Time) iter.Seq[time.Time] {
 	fromYear, fromMonth, fromDay := from.Date()
 	return func(yield func(time.Time) bool) {
@@ -90,27 +89,26 @@ func (c cron) due(m month, day int) bool {
 	return slices.ContainsFunc(c.days, func(r dayRule) bool { return r(m, day) })
 }
 
-// timeOfDay is how far into a day a time of it is.
+// timeOfDay returns the duration since midnight.
 func timeOfDay(hour, minute int) time.Duration {
 	return time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute
 }
 
-// wallTime returns what a clock shows at a time, as if the place had UTC.
+// wallTime returns the local clock reading at t, labeled as UTC.
 func wallTime(t time.Time, location *time.Location) time.Time {
 	return t.Add(offset(t, location)).UTC()
 }
 
-// offset is how far the clocks of a place are ahead of UTC.
+// offset returns the location's UTC offset at t.
 func offset(t time.Time, location *time.Location) time.Duration {
 	_, seconds := t.In(location).Zone()
 	return time.Duration(seconds) * time.Second
 }
 
-// firstAt returns the first moment at which the clocks of a place show a time, and
-// false if they skip it.
+// firstAt returns the first instant with the given wall-clock time. It returns false if a
+// clock change skips that time.
 func firstAt(wall time.Time, location *time.Location) (time.Time, bool) {
-	// Of the offsets before and after a change of the clocks, the one before it
-	// gives the earlier moment.
+	// Try the offset before a clock change first, because it gives the earlier instant.
 	for _, near := range []time.Duration{-day, day} {
 		ahead := offset(wall.Add(near), location)
 		at := wall.Add(-ahead)
@@ -121,17 +119,17 @@ func firstAt(wall time.Time, location *time.Location) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// century is where the one begins in which the longest time is looked for. It has every
-// kind of year, and is fixed: a stack is the same whenever it is synthesised.
+// century starts the search for the longest interval. A fixed date keeps synthesis
+// deterministic, and 100 years include every calendar layout.
 var century = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// maxDays due days show the longest time: ten years of a daily schedule, and the century
-// of one for a 29th of February.
+// maxDays limits the search. It covers ten years of a daily schedule, or the whole century for
+// February 29.
 const maxDays = 4000
 
 func (c cron) longest() time.Duration {
-	var times []time.Duration // of a due day
-	var within time.Duration  // such a day, where the clocks do not change
+	var times []time.Duration // due times within a day
+	var within time.Duration  // longest interval within a day without a clock change
 	for _, h := range c.hours {
 		for _, m := range c.minutes {
 			times = append(times, timeOfDay(h, m))

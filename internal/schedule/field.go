@@ -9,12 +9,12 @@ import (
 	"time"
 )
 
-// field is one of the six of a cron expression.
+// field describes one of the six cron fields.
 type field struct {
 	name     string
 	min, max int
-	names    []string // of its values, from min on
-	// open: values outside are read, and never due. A range cannot go on from min.
+	names    []string // value names, starting at min
+	// open fields accept out-of-range values, which never match. Their ranges cannot wrap.
 	open bool
 }
 
@@ -27,7 +27,7 @@ var (
 	years       = field{name: "year", min: 1970, max: 2199, open: true}
 )
 
-// values reads a list, and returns what it means in order, each once.
+// values parses a list into sorted, distinct values.
 func (f field) values(list string) ([]int, error) {
 	var all []int
 	for item := range strings.SplitSeq(list, ",") {
@@ -105,7 +105,7 @@ func (f field) errorf(format string, args ...any) error {
 	return fmt.Errorf("field "+f.name+": "+format, args...)
 }
 
-// number reads one of up to four digits, without a sign.
+// number parses an unsigned number of up to four digits.
 func number(text string) (int, error) {
 	if len(text) > 4 || strings.Trim(text, "0123456789") != "" {
 		return 0, errors.New("no number")
@@ -113,7 +113,7 @@ func number(text string) (int, error) {
 	return strconv.Atoi(text)
 }
 
-// month is one of a year, with what tells its days.
+// month describes the calendar layout of a month.
 type month struct {
 	begins int // weekday of the first day; Sunday is 0
 	last   int // day
@@ -134,8 +134,8 @@ const (
 // A dayRule reports whether a day of a month is due.
 type dayRule func(m month, day int) bool
 
-// newDayRules reads the two fields for days, of which one is "?". A day is due by any of
-// the rules.
+// newDayRules parses the two day fields, one of which is "?". A day is due if any rule
+// matches.
 func newDayRules(ofMonth, ofWeek string) ([]dayRule, error) {
 	if strings.Count(ofWeek, "#") > 1 {
 		return nil, daysOfWeek.errorf("%.40q has more than one #, and EventBridge takes one", ofWeek)
@@ -155,7 +155,7 @@ func newDayRules(ofMonth, ofWeek string) ([]dayRule, error) {
 	return rules, nil
 }
 
-// dayOfMonth reads L, L-n, nW, or what any field has.
+// dayOfMonth parses L, L-n, nW or a standard item.
 func dayOfMonth(item string) (dayRule, error) {
 	text, onWeekday := strings.CutSuffix(item, "W")
 	back, fromLast := strings.CutPrefix(text, "L")
@@ -187,8 +187,8 @@ func dayOfMonth(item string) (dayRule, error) {
 	}, err
 }
 
-// nearestWeekday returns the day from Monday to Friday that is nearest to another one of
-// the month, and 0 for one that the month does not have.
+// nearestWeekday returns the closest Monday to Friday in the same month, or 0 if the month has
+// no such day number.
 func (m month) nearestWeekday(day int) int {
 	if day < 1 || day > m.last {
 		return 0
@@ -209,7 +209,7 @@ func (m month) nearestWeekday(day int) int {
 	}
 }
 
-// dayOfWeek reads L, nL, n#k, or what any field has.
+// dayOfWeek parses L, nL, n#k or a standard item.
 func dayOfWeek(item string) (dayRule, error) {
 	if item == "L" {
 		item = "SAT"

@@ -1,7 +1,5 @@
-// Package schedule tells when a job is due: it reads the expressions that
-// EventBridge Scheduler reads, and computes their times as the service does. The
-// constructs check by it what they deploy, the local runner fires by it, and the
-// observer and the operator's commands know by it which runs should have been.
+// Package schedule parses EventBridge Scheduler expressions and computes their due times. The
+// constructs, the local scheduler, the observer and the CLI all use it.
 //
 // # Grammar
 //
@@ -11,7 +9,7 @@
 //	field    = item {"," item}
 //	item     = "*" ["/" step] | value ["-" value] ["/" step]
 //
-//	field         values                 items of its own
+//	field         values                 special items
 //	minutes       0-59
 //	hours         0-23
 //	day of month  1-31                   ? L L-n LW nW
@@ -19,12 +17,11 @@
 //	day of week   1-7, SUN-SAT           ? L nL n#k
 //	year          1970-2199
 //
-// Spaces and tabs part the fields, and names and units may have any letter case.
-// Exactly one of the two day fields is "?". Sunday is day 1 of the week.
+// Spaces or tabs separate the fields. Names and units are case-insensitive. Exactly one of the
+// two day fields is "?". Sunday is day 1 of the week.
 //
-// A range that runs backwards goes on from the field's first value: the hours 20-2
-// are 20 to 23 and 0 to 2, and SAT-SUN are two days. Steps go on over that. 5/15 are
-// steps from 5 to the field's end. A step of 0 is none: 5/0 is 5 alone.
+// A descending range wraps around, even with a step: hours 20-2 are 20 to 23 and 0 to 2. 5/15
+// steps from 5 to the end of the field. A step of 0 is ignored, so 5/0 means 5.
 //
 // L is the last day of the month, L-3 three days before it, and LW its last weekday.
 // 15W is the weekday nearest to the 15th in the same month. Among days of the week, L
@@ -44,13 +41,13 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	_ "time/tzdata" // for machines without zones of their own
+	_ "time/tzdata" // for systems without time zone data
 
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// What EventBridge Scheduler takes, in characters.
+// EventBridge Scheduler's length limits, in characters.
 const (
 	longestExpression = 256
 	longestZone       = 50
@@ -58,21 +55,20 @@ const (
 
 const examples = "write rate(5 minutes), cron(0 2 * * ? *) or at(2026-12-01T02:00:00)"
 
-// Schedule is when a job is due. It is a value that does not change, safe for
-// concurrent use; the zero value is never due.
+// Schedule computes due times. It is immutable and safe for concurrent use. The zero value is
+// never due.
 type Schedule struct{ expression expression }
 
-// expression is one that was read.
+// expression is a parsed schedule expression.
 type expression interface {
 	// next returns the first time after t, zero if there is none.
 	next(t time.Time) time.Time
-	// longest returns the longest time between two of them, 0 if there are no two.
+	// longest returns the longest interval, or 0 if there are fewer than two due times.
 	longest() time.Duration
 }
 
-// Parse reads cron(...), rate(...) or at(...) in a time zone with its IANA name;
-// "" is UTC. The error says why EventBridge would not read the expression or the zone.
-// What it reads and then finds to be never due is read here too: see [Schedule.Check].
+// Parse parses a cron, rate or at expression in an IANA time zone, which defaults to UTC. It
+// accepts valid expressions that are never due; use [Schedule.Check] to reject them.
 func Parse(text, zone string) (Schedule, error) {
 	location, err := time.LoadLocation(zone)
 	if err != nil || zone == "Local" || len(zone) > longestZone {
@@ -107,10 +103,10 @@ func parse(text string, location *time.Location) (expression, error) {
 	return nil, errors.New("EventBridge does not read it: " + examples)
 }
 
-// Next returns the first time that is due after t, in UTC; the zero time when
-// there is none. A rate is due at multiples of its interval since the year 1970
-// until one of its ticks is known: the service counts from when the schedule was made,
-// which only it knows. See [Schedule.From].
+// Next returns the first due time after t in UTC, or the zero time if there is none.
+//
+// AWS counts a rate from the schedule's creation, which is unknown here. Next counts from 1970
+// unless [Schedule.From] has set the phase.
 func (s Schedule) Next(t time.Time) time.Time {
 	if s.expression == nil {
 		return time.Time{}
@@ -124,7 +120,7 @@ func (s Schedule) Last(t time.Time) time.Time {
 	if every, rate := s.Every(); rate {
 		return s.Next(t.Add(-every))
 	}
-	due := func(after time.Time) bool { // something is, in (after, t]
+	due := func(after time.Time) bool { // whether a tick lies in (after, t]
 		next := s.Next(after)
 		return !next.IsZero() && !next.After(t)
 	}
@@ -135,7 +131,7 @@ func (s Schedule) Last(t time.Time) time.Time {
 		}
 		early = t.Add(-back)
 	}
-	// Something is due after early and nothing after late: they close in on it.
+	// Binary search: a tick is due after early, and none after late.
 	for late := t; late.Sub(early) > time.Second; {
 		middle := early.Add(late.Sub(early) / 2)
 		if due(middle) {
@@ -153,8 +149,7 @@ func (s Schedule) Every() (time.Duration, bool) {
 	return r.every, is
 }
 
-// From returns the schedule as it is known when one of its ticks is: a rate is due so
-// many intervals before and after that. Any other schedule stays as it is.
+// From aligns a rate schedule with a known tick. It returns other schedules unchanged.
 func (s Schedule) From(tick time.Time) Schedule {
 	if r, is := s.expression.(rate); is {
 		r.phase = tick.UnixMilli() % r.every.Milliseconds()
@@ -163,13 +158,13 @@ func (s Schedule) From(tick time.Time) Schedule {
 	return s
 }
 
-// Before returns the due time before that of a tick, as [Schedule.Last] does.
+// Before returns the due time that precedes tick, or the zero time if there is none.
 func (s Schedule) Before(tick time.Time) time.Time {
 	return s.From(tick).Last(tick.Add(-time.Millisecond))
 }
 
-// Longest returns the longest time between two due times, with the lengths of months
-// and years and the changes of the clocks; 0 for what is due once or never.
+// Longest returns the longest interval between due times, allowing for month lengths and clock
+// changes. It returns 0 if there are fewer than two due times.
 func (s Schedule) Longest() time.Duration {
 	if s.expression == nil {
 		return 0
@@ -177,9 +172,8 @@ func (s Schedule) Longest() time.Duration {
 	return s.expression.longest()
 }
 
-// Check tells what EventBridge would make of the schedule if it were new. The error
-// says that it would refuse it, because it is never due. What has been due is a
-// warning: a schedule that exists stays as it is, so its stack must still deploy.
+// Check returns an error if the schedule is never due. An expired schedule gives only a
+// warning, because a stack that already contains it must remain deployable.
 func (s Schedule) Check(now time.Time) (warning string, err error) {
 	if !s.Next(now).IsZero() {
 		return "", nil
@@ -194,7 +188,7 @@ func (s Schedule) Check(now time.Time) (warning string, err error) {
 	return fmt.Sprintf("it was due for the last time at %s: EventBridge refuses it if the schedule is new", last.Format(time.RFC3339)), nil
 }
 
-// rate is due at every multiple of an interval, and so much later.
+// rate is due at every multiple of an interval, shifted by a phase.
 type rate struct {
 	every time.Duration
 	phase int64 // ms
@@ -273,8 +267,7 @@ func WithInterval(spec job.Spec) job.Spec {
 	return spec
 }
 
-// DeployWarnings are Warnings and what matters at the service only, not to a job that is
-// played on one machine with a short lease, to see a takeover soon.
+// DeployWarnings returns [Warnings] plus the warnings that apply only on AWS.
 func DeployWarnings(spec job.Spec, now time.Time) []string {
 	all := Warnings(spec, now)
 	if d := spec.Lease; d > 0 && d < job.ConflictProofLease {
@@ -283,8 +276,8 @@ func DeployWarnings(spec job.Spec, now time.Time) []string {
 	return all
 }
 
-// Warnings tells what a spec has that may not be meant so, and does not keep the job from
-// being deployed. A spec without a schedule that can be read has none.
+// Warnings describes valid settings that are probably mistakes. It returns nil if the schedule
+// cannot be parsed.
 func Warnings(spec job.Spec, now time.Time) []string {
 	s, err := Parse(spec.Schedule, spec.TimeZone)
 	if err != nil {

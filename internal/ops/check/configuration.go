@@ -67,6 +67,10 @@ func (j *Job) compareSpec(d *differences, text string) {
 		d.add("a valid "+describe.Spec, err.Error())
 		return
 	}
+	if j.Language == "" { // overrides are deliberate, and safe if they keep the lock
+		d.compare("the job name", j.Spec.Name, got.Name)
+		return
+	}
 	got.ExpectedInterval = j.Spec.ExpectedInterval // derived, so it is not always in both
 	if got.WithDefaults() != j.Spec.WithDefaults() {
 		d.add(describe.Spec+" "+describe.WriteSpec(j.Spec), orNone(text))

@@ -1,11 +1,10 @@
-// Package logfilter decides which log lines a metric filter of CloudWatch Logs
-// counts, so that the patterns of this project can be tried on lines that its runs
-// really write. It reads the part of the pattern language that they use:
+// Package logfilter evaluates CloudWatch Logs metric filter patterns locally. It supports the
+// subset that the constructs use:
 //
 //	{ $.message = "run ended" && ($.outcome = "completed" || $.takeover.token > 0) }
 //
-// Texts may have * in them, numbers are compared with =, > and >=. A pattern with
-// anything else is an error. A field that a line lacks matches nothing.
+// Strings can contain the wildcard *. Numbers support =, > and >=. Other syntax is an error. A
+// missing field matches nothing.
 package logfilter
 
 import (
@@ -20,7 +19,7 @@ import (
 	"strings"
 )
 
-// Filter is a pattern that was read.
+// Filter is a parsed pattern.
 type Filter func(Line) bool
 
 // Line is a log line in JSON.
@@ -35,8 +34,7 @@ func Read(raw []byte) (Line, error) {
 	return l, nil
 }
 
-// Field returns the value at a selector such as $.takeover.token, as a dimension or
-// a metric's value would have it; "": there is none.
+// Field returns the value at a selector such as $.takeover.token, or "" if it is missing.
 func (l Line) Field(selector string) string {
 	var value any = map[string]any(l)
 	for key := range strings.SplitSeq(strings.TrimPrefix(selector, "$."), ".") {
@@ -53,10 +51,10 @@ func (l Line) Field(selector string) string {
 	}
 }
 
-// symbols are the texts, selectors and operators of a pattern.
+// symbols matches the strings, selectors and operators of a pattern.
 var symbols = regexp.MustCompile("\"[^\"]*\"|`|==|!=|>=|=|\\$(\\.\\w+)+")
 
-// Parse reads a pattern. But for its selectors and its = it is an expression of Go.
+// Parse parses a pattern by rewriting its selectors and = operators into a Go expression.
 func Parse(pattern string) (Filter, error) {
 	text := strings.TrimSpace(pattern)
 	inner, opened := strings.CutPrefix(text, "{")
@@ -69,7 +67,7 @@ func Parse(pattern string) (Filter, error) {
 		case s == "=":
 			return "=="
 		case s == "==" || s == "`":
-			return "?" // which Go does not have either
+			return "?" // force a syntax error
 		case s[0] == '$':
 			return "`" + s + "`"
 		}
@@ -84,8 +82,7 @@ func Parse(pattern string) (Filter, error) {
 	return func(l Line) bool { is, _ := match(expression, l); return is }, nil // the error was nil above
 }
 
-// match reports whether an expression is true of a line. The error is one of the expression,
-// whatever the line.
+// match evaluates an expression for a line. Errors depend only on the expression.
 func match(e ast.Expr, l Line) (bool, error) {
 	if inner, is := e.(*ast.ParenExpr); is {
 		return match(inner.X, l)
