@@ -144,7 +144,7 @@ func TestWhatIsNoEventOfOursIsRefused(t *testing.T) {
 			`{"source":"aws.s3"}`: `an event with source "aws.s3"`,
 			`{"overdue":7}`:       `the jobs to look after are 7`,
 			`{"overdue":[{"job":"j","schedule":"rate(1 day)"}]}`:         `job "j" to look after has a takes_s of 0`,
-			`{"overdue":[{"job":"j","schedule":"@daily","takes_s":60}]}`: `"@daily": EventBridge does not read it`,
+			`{"overdue":[{"job":"j","schedule":"@daily","takes_s":60}]}`: `"@daily": invalid expression`,
 			`7`: "no EventBridge envelope",
 		} {
 			if err := w.send(input); err == nil || !strings.Contains(err.Error(), want) {

@@ -205,8 +205,8 @@ func TestSuspiciousSettingsWarn(t *testing.T) {
 		spec job.Spec
 		want string
 	}{
-		"once":    {job.Spec{Schedule: "at(2022-12-31T23:59:59)"}, "which is over"},
-		"monthly": {job.Spec{Schedule: "cron(0 0 1 * ? *)", ExpectedInterval: 25 * time.Hour}, "ExpectedInterval is 25h, and up to 744h"},
+		"once":    {job.Spec{Schedule: "at(2022-12-31T23:59:59)"}, "2022-12-31T23:59:59Z"},
+		"monthly": {job.Spec{Schedule: "cron(0 0 1 * ? *)", ExpectedInterval: 25 * time.Hour}, "ExpectedInterval is 25h, but up to 744h"},
 		"short":   {job.Spec{Schedule: "rate(1 hour)", Lease: 5 * time.Second}, "stalled transaction"},
 		"winter":  {job.Spec{Schedule: "cron(0 0 1 NOV-FEB ? *)"}, ""},
 	} {

@@ -96,7 +96,7 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 		case !known:
 			faults = append(faults, fmt.Errorf("unknown field %q, the fields are %s", name, strings.Join(fieldNames(spec.Type()), ", ")))
 		case given[field.Name]:
-			faults = append(faults, fmt.Errorf("%s is there twice", name))
+			faults = append(faults, fmt.Errorf("duplicate field %s", name))
 		default:
 			if want := setField(spec.FieldByIndex(field.Index), value); want != "" {
 				faults = append(faults, fmt.Errorf("%s is %s, expected %s", name, value, want))
@@ -108,13 +108,13 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 		_, err = d.Token() // the brace
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return errors.New("it ends before the object does")
+		return errors.New("unexpected end of JSON")
 	}
 	if err != nil {
 		return err
 	}
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
-		return errors.New("something follows the object")
+		return errors.New("trailing data after the object")
 	}
 	return errors.Join(faults...)
 }
@@ -139,7 +139,7 @@ func setField(field reflect.Value, value json.RawMessage) (want string) {
 	case int:
 		return "a whole number"
 	default:
-		return "a text"
+		return "a string"
 	}
 }
 

@@ -28,19 +28,19 @@ func TestASpecIsReadInEitherForm(t *testing.T) {
 func TestASpecThatCannotBeReadIsNamed(t *testing.T) {
 	own := job.Spec{Name: "own"}
 	for text, want := range map[string][]string{
-		``:                             {`SOLOTICK_SPEC is ""`, "it ends before"},
+		``:                             {`SOLOTICK_SPEC is ""`, "unexpected end"},
 		`x`:                            {"invalid character 'x'"},
 		`null`:                         {"not an object"},
 		`["lease"]`:                    {"not an object"},
-		`{"lease"`:                     {"it ends before"},
-		`{"lease": "30s"`:              {"it ends before"},
-		`{"lease": "30s",`:             {"it ends before"},
-		`{} {}`:                        {"something follows"},
-		`{"lease": "30s", "Lease": 1}`: {"Lease is there twice"},
+		`{"lease"`:                     {"unexpected end"},
+		`{"lease": "30s"`:              {"unexpected end"},
+		`{"lease": "30s",`:             {"unexpected end"},
+		`{} {}`:                        {"trailing data"},
+		`{"lease": "30s", "Lease": 1}`: {"duplicate field Lease"},
 		`{"leas": "30s", "lease": "half a minute", "retries": "two", "name": 7, "reserve": 1.5, "timeout": ""}`: {
 			`unknown field "leas", the fields are name, schedule, timeZone, lease,`,
 			`lease is "half a minute", expected a duration such as "30s"`, `retries is "two", expected a whole number`,
-			`name is 7, expected a text`, `reserve is 1.5, expected a duration`, `timeout is "", expected a duration`, `such as {"name": "mail-digest"`,
+			`name is 7, expected a string`, `reserve is 1.5, expected a duration`, `timeout is "", expected a duration`, `such as {"name": "mail-digest"`,
 		},
 	} {
 		got, err := describe.ReadSpec(own, text)

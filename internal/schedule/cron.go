@@ -22,7 +22,7 @@ const maxYears = 100
 func newCron(text string, location *time.Location) (expression, error) {
 	f := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == '\t' })
 	if len(f) != 6 {
-		return nil, fmt.Errorf("cron has %d fields, and EventBridge's has six: minutes, hours, day of month, month, day of week, year", len(f))
+		return nil, fmt.Errorf("cron has %d fields, expected six: minutes, hours, day of month, month, day of week, year", len(f))
 	}
 	if (f[2] == "?") == (f[4] == "?") {
 		return nil, errors.New(`exactly one of day of month and day of week must be "?"`)

@@ -59,14 +59,14 @@ func (f field) item(text string) ([]int, error) {
 	}
 	if stepped {
 		if step, err = number(steps); err != nil || step > f.max {
-			return nil, f.errorf("%.40q has no steps of a number up to %d", text, f.max)
+			return nil, f.errorf("invalid step in %.40q: must be a number up to %d", text, f.max)
 		}
 	}
 	if span != "*" && (!ranged && !stepped || step == 0) {
 		last = first
 	}
 	if last < first && f.open {
-		return nil, f.errorf("%.40q runs backwards", text)
+		return nil, f.errorf("invalid range %.40q: must be ascending", text)
 	}
 	size := f.max - f.min + 1
 	if last < first {
@@ -98,7 +98,7 @@ func (f field) value(text string) (int, error) {
 	if f.names != nil {
 		names = fmt.Sprintf(", or %s to %s", f.names[0][:3], f.names[len(f.names)-1][:3])
 	}
-	return 0, f.errorf("%.40q is no value: expected %d to %d%s", text, f.min, f.max, names)
+	return 0, f.errorf("invalid value %.40q: expected %d to %d%s", text, f.min, f.max, names)
 }
 
 func (f field) errorf(format string, args ...any) error {
@@ -138,7 +138,7 @@ type dayRule func(m month, day int) bool
 // matches.
 func newDayRules(ofMonth, ofWeek string) ([]dayRule, error) {
 	if strings.Count(ofWeek, "#") > 1 {
-		return nil, daysOfWeek.errorf("%.40q has more than one #, and EventBridge takes one", ofWeek)
+		return nil, daysOfWeek.errorf("%.40q has more than one #: EventBridge allows only one", ofWeek)
 	}
 	list, read := ofMonth, dayOfMonth
 	if ofMonth == "?" {
@@ -170,10 +170,10 @@ func dayOfMonth(item string) (dayRule, error) {
 		n, err = daysOfMonth.value(text)
 	case is:
 		if n, err = number(before); err != nil || n >= daysOfMonth.max {
-			err = daysOfMonth.errorf("%.40q counts back to no day: expected L-1 to L-30", item)
+			err = daysOfMonth.errorf("invalid value %.40q: expected L-1 to L-30", item)
 		}
 	case back != "":
-		err = daysOfMonth.errorf("%.40q is no value: expected L, L-3 or LW", item)
+		err = daysOfMonth.errorf("invalid value %.40q: expected L, L-3 or LW", item)
 	}
 	return func(m month, day int) bool {
 		due := n
@@ -226,7 +226,7 @@ func dayOfWeek(item string) (dayRule, error) {
 	n, err := daysOfWeek.value(name)
 	k, wrong := number(which)
 	if err == nil && (wrong != nil || k < 1 || k > 5) {
-		err = daysOfWeek.errorf("%.40q is no value: expected # and 1 to 5", item)
+		err = daysOfWeek.errorf("invalid value %.40q: expected # and 1 to 5", item)
 	}
 	return func(m month, day int) bool { return m.weekday(day) == n && (day+6)/7 == k }, err
 }

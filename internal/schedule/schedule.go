@@ -53,7 +53,7 @@ const (
 	longestZone       = 50
 )
 
-const examples = "write rate(5 minutes), cron(0 2 * * ? *) or at(2026-12-01T02:00:00)"
+const examples = "use rate(5 minutes), cron(0 2 * * ? *) or at(2026-12-01T02:00:00)"
 
 // Schedule computes due times. It is immutable and safe for concurrent use. The zero value is
 // never due.
@@ -72,7 +72,7 @@ type expression interface {
 func Parse(text, zone string) (Schedule, error) {
 	location, err := time.LoadLocation(zone)
 	if err != nil || zone == "Local" || len(zone) > longestZone {
-		return Schedule{}, fmt.Errorf("schedule: the time zone %.80q is not known: use an IANA name, such as Europe/Berlin", zone)
+		return Schedule{}, fmt.Errorf("schedule: unknown time zone %.80q: use an IANA name, such as Europe/Berlin", zone)
 	}
 	read, err := parse(text, location)
 	if err != nil {
@@ -86,7 +86,7 @@ func parse(text string, location *time.Location) (expression, error) {
 		return nil, errors.New("the expression is empty: " + examples)
 	}
 	if len(text) > longestExpression {
-		return nil, fmt.Errorf("it has %d characters, and EventBridge takes %d", len(text), longestExpression)
+		return nil, fmt.Errorf("the expression has %d characters: must be at most %d", len(text), longestExpression)
 	}
 	kind, rest, opened := strings.Cut(text, "(")
 	inner, closed := strings.CutSuffix(rest, ")")
@@ -100,7 +100,7 @@ func parse(text string, location *time.Location) (expression, error) {
 			return newOnce(inner, location)
 		}
 	}
-	return nil, errors.New("EventBridge does not read it: " + examples)
+	return nil, errors.New("invalid expression: " + examples)
 }
 
 // Next returns the first due time after t in UTC, or the zero time if there is none.
@@ -180,12 +180,12 @@ func (s Schedule) Check(now time.Time) (warning string, err error) {
 	}
 	last := s.Last(now)
 	if _, once := s.expression.(once); once {
-		return fmt.Sprintf("it was due at %s, which is over: EventBridge runs it at once if the schedule is new", last.Format(time.RFC3339)), nil
+		return fmt.Sprintf("it was due at %s, in the past: EventBridge runs it immediately if the schedule is new", last.Format(time.RFC3339)), nil
 	}
 	if last.IsZero() {
-		return "", errors.New("it is never due: EventBridge finds no such day within a hundred years, and refuses it")
+		return "", errors.New("it is never due: EventBridge requires a matching day within 100 years")
 	}
-	return fmt.Sprintf("it was due for the last time at %s: EventBridge refuses it if the schedule is new", last.Format(time.RFC3339)), nil
+	return fmt.Sprintf("it was due for the last time at %s: EventBridge rejects it if the schedule is new", last.Format(time.RFC3339)), nil
 }
 
 // rate is due at every multiple of an interval, shifted by a phase.
@@ -207,7 +207,7 @@ func newRate(inner string) (expression, error) {
 		return nil, fmt.Errorf("the number %s is too large: the longest rate here is %d %ss", number, most, strings.TrimSuffix(strings.ToLower(unit), "s"))
 	}
 	if n == 0 {
-		return nil, errors.New("a rate begins at 1")
+		return nil, errors.New("the rate must be at least 1")
 	}
 	return rate{every: time.Duration(n) * length}, nil
 }
@@ -236,7 +236,7 @@ func newOnce(inner string, location *time.Location) (expression, error) {
 		}
 	}
 	if !is {
-		return nil, fmt.Errorf("%.40q is no time: write at(2026-12-01T02:00:00), without a zone, which is a setting of its own", inner)
+		return nil, fmt.Errorf("invalid time %.40q: use at(2026-12-01T02:00:00) and set the time zone separately", inner)
 	}
 	at, exists := firstAt(wall, location)
 	if !exists {
@@ -271,7 +271,7 @@ func WithInterval(spec job.Spec) job.Spec {
 func DeployWarnings(spec job.Spec, now time.Time) []string {
 	all := Warnings(spec, now)
 	if d := spec.Lease; d > 0 && d < job.ConflictProofLease {
-		all = append(all, fmt.Sprintf("Lease is %s, and an item that a stalled transaction has locked answers conflicts for about five seconds, the lock's own too: if the job writes in transactions (Write, Commit, Checkpoint or a held check), raise Lease to %s or more", describe.FormatDuration(d), job.ConflictProofLease))
+		all = append(all, fmt.Sprintf("Lease is %s, but a stalled transaction can block renewals for about five seconds: if the job writes in transactions (Write, Commit, Checkpoint or ConditionCheck), raise Lease to %s or more", describe.FormatDuration(d), job.ConflictProofLease))
 	}
 	return all
 }
@@ -289,10 +289,10 @@ func Warnings(spec job.Spec, now time.Time) []string {
 	}
 	longest := s.Longest()
 	if d := spec.ExpectedInterval; d > 0 && d < longest {
-		all = append(all, fmt.Sprintf("ExpectedInterval is %s, and up to %s lie between two due times of %s: leave it out, which means the longer one", describe.FormatDuration(d), describe.FormatDuration(longest), spec.Schedule))
+		all = append(all, fmt.Sprintf("ExpectedInterval is %s, but up to %s can pass between ticks of %s: omit it to derive it from the schedule", describe.FormatDuration(d), describe.FormatDuration(longest), spec.Schedule))
 	}
 	if d := spec.CatchUp; d > 0 && d < longest {
-		all = append(all, fmt.Sprintf("CatchUp is %s, and up to %s lie between two due times of %s: what is older than the shorter one then is in no run; raise CatchUp to %[2]s or more, or leave it out", describe.FormatDuration(d), describe.FormatDuration(longest), spec.Schedule))
+		all = append(all, fmt.Sprintf("CatchUp is %s, but up to %s can pass between ticks of %s: some runs will leave a gap; raise CatchUp to %[2]s or more, or omit it", describe.FormatDuration(d), describe.FormatDuration(longest), spec.Schedule))
 	}
 	return all
 }

@@ -135,7 +135,7 @@ func TestARateIsCountedFromATickOfIts(t *testing.T) {
 func TestBadExpressions(t *testing.T) {
 	for _, test := range []struct{ expression, zone, want string }{
 		{"", "", "empty"},
-		{"cron(0 2 * * *)", "", "5 fields, and EventBridge's has six"},
+		{"cron(0 2 * * *)", "", "5 fields"},
 		{"cron(0 25 * * ? *)", "", "cron(0 25 * * ? *)"},
 		{"cron(0 2 ? * 8 *)", "", `"8"`},
 		{"cron(0 2 ? * 3#1,6#3 *)", "", "more than one #"},
@@ -143,10 +143,10 @@ func TestBadExpressions(t *testing.T) {
 		{"cron(0 2 L-31 * ? *)", "", "L-1 to L-30"},
 		{"cron(0 2 L3 * ? *)", "", "expected L, L-3 or LW"},
 		{"cron(0/70 2 * * ? *)", "", "up to 59"},
-		{"cron(0 2 * * ? 2030-2027)", "", "runs backwards"},
+		{"cron(0 2 * * ? 2030-2027)", "", `range "2030-2027"`},
 		{"cron(0 2 " + strings.Repeat("1,", 130) + "1 * ? *)", "", "256"},
 		{"rate(106752 days)", "", "106751 days"},
-		{"cron(0 2 ? * 0 *)", "", `field day of week: "0" is no value: expected 1 to 7, or SUN to SAT`},
+		{"cron(0 2 ? * 0 *)", "", `field day of week: invalid value "0": expected 1 to 7, or SUN to SAT`},
 		{"rate(1 minutess)", "", "rate(1 minutess)"},
 		{"rate(99999999999 days)", "", "too large"},
 		{"at(2026-03-29T02:30:00)", "Europe/Berlin", "skip"},

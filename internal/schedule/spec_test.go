@@ -30,9 +30,9 @@ func TestWarnings(t *testing.T) {
 	}{
 		"nothing":             {job.Spec{Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin"}, nil},
 		"long enough":         {job.Spec{Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin", ExpectedInterval: 25 * time.Hour, CatchUp: 25 * time.Hour}, nil},
-		"a month":             {job.Spec{Schedule: "cron(0 0 1 * ? *)", ExpectedInterval: 25 * time.Hour}, []string{"ExpectedInterval is 25h, and up to 744h"}},
-		"both":                {job.Spec{Schedule: "rate(2 hours)", ExpectedInterval: time.Hour, CatchUp: 90 * time.Minute}, []string{"is 1h, and up to 2h", "CatchUp is 1h30m, and up to 2h lie between two due times of rate(2 hours): what is older than the shorter one then is in no run; raise CatchUp to 2h"}},
-		"once, long ago":      {job.Spec{Schedule: "at(2026-12-01T00:00)"}, []string{"was due at 2026-12-01T00:00:00Z, which is over: EventBridge runs it at once if the schedule is new"}},
+		"a month":             {job.Spec{Schedule: "cron(0 0 1 * ? *)", ExpectedInterval: 25 * time.Hour}, []string{"ExpectedInterval is 25h, but up to 744h"}},
+		"both":                {job.Spec{Schedule: "rate(2 hours)", ExpectedInterval: time.Hour, CatchUp: 90 * time.Minute}, []string{"is 1h, but up to 2h", "CatchUp is 1h30m, but up to 2h can pass between ticks of rate(2 hours): some runs will leave a gap; raise CatchUp to 2h"}},
+		"once, long ago":      {job.Spec{Schedule: "at(2026-12-01T00:00)"}, []string{"was due at 2026-12-01T00:00:00Z, in the past: EventBridge runs it immediately if the schedule is new"}},
 		"years that are over": {job.Spec{Schedule: "cron(0 0 1 1 ? 2020-2024)"}, []string{"for the last time at 2024-01-01T00:00:00Z"}},
 		"no schedule":         {job.Spec{CatchUp: time.Minute}, nil},
 	} {
@@ -54,7 +54,7 @@ func TestAShortLeaseIsAWarningWhereItIsDeployed(t *testing.T) {
 	for lease, want := range map[time.Duration]int{0: 1, 5 * time.Second: 2, 7 * time.Second: 1} {
 		spec := job.Spec{Schedule: "at(2026-12-01T00:00)", Lease: lease}
 		got := DeployWarnings(spec, now)
-		if len(got) != want || want == 2 && !strings.Contains(got[1], "Lease is 5s, and an item that a stalled transaction has locked answers conflicts") {
+		if len(got) != want || want == 2 && !strings.Contains(got[1], "Lease is 5s, but a stalled transaction can block renewals") {
 			t.Errorf("a lease of %s: %q", lease, got)
 		}
 	}
