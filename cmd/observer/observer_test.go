@@ -142,8 +142,8 @@ func TestWhatIsNoEventOfOursIsRefused(t *testing.T) {
 		for input, want := range map[string]string{
 			`{}`:                  `an event with source ""`,
 			`{"source":"aws.s3"}`: `an event with source "aws.s3"`,
-			`{"overdue":7}`:       `the jobs to look after are 7`,
-			`{"overdue":[{"job":"j","schedule":"rate(1 day)"}]}`:         `job "j" to look after has a takes_s of 0`,
+			`{"overdue":7}`:       `job list 7`,
+			`{"overdue":[{"job":"j","schedule":"rate(1 day)"}]}`:         `job "j" has a takes_s of 0`,
 			`{"overdue":[{"job":"j","schedule":"@daily","takes_s":60}]}`: `"@daily": invalid expression`,
 			`7`: "no EventBridge envelope",
 		} {

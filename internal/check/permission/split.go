@@ -3,6 +3,7 @@ package permission
 import (
 	"encoding/json"
 	"slices"
+	"sort"
 )
 
 // MaxSize is IAM's limit for a managed policy, in characters without whitespace.
@@ -18,24 +19,22 @@ func (p Policy) Size() int {
 // It never divides a condition; the lock names of a full stack fit in one policy.
 func (p Policy) Split() []Policy {
 	parts := []Policy{{Version: p.Version}}
-	var add func(Statement)
-	add = func(s Statement) {
-		for i, part := range parts {
-			if part.Statement = append(slices.Clip(part.Statement), s); part.Size() <= MaxSize {
-				parts[i] = part
-				return
-			}
-		}
-		if alone := (Policy{p.Version, []Statement{s}}); alone.Size() <= MaxSize || len(s.Resource) == 1 {
-			parts = append(parts, alone)
-			return
-		}
-		for s.Resource = range slices.Chunk(s.Resource, (len(s.Resource)+1)/2) {
-			add(s)
-		}
-	}
 	for _, s := range p.Statement {
-		add(s)
+		for rest := s.Resource; len(rest) > 0; {
+			last := &parts[len(parts)-1]
+			with := func(n int) Policy {
+				s.Resource = rest[:n]
+				return Policy{p.Version, append(slices.Clip(last.Statement), s)}
+			}
+			n := sort.Search(len(rest), func(i int) bool { return with(i+1).Size() > MaxSize })
+			if n == 0 && len(last.Statement) > 0 {
+				parts = append(parts, Policy{Version: p.Version})
+				continue
+			}
+			n = max(n, 1)
+			*last = with(n)
+			rest = rest[n:]
+		}
 	}
 	return parts
 }

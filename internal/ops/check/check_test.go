@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 
 	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -47,6 +48,7 @@ func TestRunDoesNotDisturbRunningJob(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			a := newAccount(t)
 			a.manifest.Jobs[0].Spec.Policy = policy
+			a.functions["f-report"].Environment.Variables[describe.Spec] = describe.WriteSpec(a.manifest.Jobs[0].Spec)
 			if _, err := locktest.SimulateHolder(t.Context(), a.db.Client(), lockers, "report", time.Hour, "at work"); err != nil {
 				t.Fatal(err)
 			}
