@@ -2,6 +2,7 @@ package wiring
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
@@ -33,6 +34,11 @@ func client(lookup func(string) (string, bool)) *dynamodb.Client {
 	}
 	if err != nil {
 		return dynamodb.New(dynamodb.Options{APIOptions: []func(*middleware.Stack) error{refusing(err)}})
+	}
+	if !strings.HasPrefix(s.dynamoDB, "http://") {
+		// Load the root certificates during init. In a small function this can take longer
+		// than a run waits for its events. Go caches the pool; a handshake reports any error.
+		_, _ = x509.SystemCertPool()
 	}
 	return dynamodb.NewFromConfig(forEndpoint(cfg, s.dynamoDB), func(o *dynamodb.Options) {
 		o.BaseEndpoint, o.HTTPClient = base(s.dynamoDB), httpclient.PlainBodies(o.HTTPClient)
