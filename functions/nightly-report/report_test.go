@@ -132,8 +132,7 @@ func TestLambdasRetryGoesOnBehindTheLastPage(t *testing.T) {
 	}, seven())
 }
 
-// The sums of the older tick's pages stay good, and the report reaches to the
-// newer tick.
+// The older tick's report is finished from its checkpoint, and the newer tick gets a separate one.
 func TestTheNextTickFinishesWhatWasBegun(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		killed(w, 3)
@@ -142,7 +141,7 @@ func TestTheNextTickFinishesWhatWasBegun(t *testing.T) {
 		if n := queries(w) - read; n != 3 { // the rest of the 9th, the 10th, the 11th until midnight
 			t.Errorf("the next tick read %d pages, expected 3", n)
 		}
-		wantReports(w, span{tuesday, first, tuesday.Add(-orders.SettleTime), 9, total(0, 1, 2, 3, 4, 5, 6, 7, 8)})
+		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)}, span{tuesday, mondayEnd, tuesday.Add(-orders.SettleTime), 2, total(7, 8)})
 		late := w.Deliver(spec, program, events.Tick{Time: monday, Source: events.KindManual})
 		if late.Result.Outcome != singleton.Superseded {
 			t.Errorf("the older tick by hand ended %s, expected superseded", late)
@@ -207,7 +206,7 @@ func TestARunThatIsTakenOverStoresNothing(t *testing.T) {
 		if !errors.Is(stale.Err, lockkit.ErrLeaseLost) || stale.Result.Outcome != singleton.Lost {
 			t.Errorf("ended %s, expected lost", stale)
 		}
-		wantReports(w, span{next, first, next.Add(-orders.SettleTime), 7, total(0, 1, 2, 3, 4, 5, 6)})
+		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)}, span{next, mondayEnd, next.Add(-orders.SettleTime), 0, 0})
 	}, seven())
 }
 

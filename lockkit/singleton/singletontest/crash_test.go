@@ -66,7 +66,7 @@ func TestJobsThatAreWrongAreFoundWhereTheyAre(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r, err := singletontest.Enumerate(t, spec, test.program, test.check, singletontest.Setup(billsTable))
+			r, err := singletontest.Enumerate(t, spec, test.program, test.check, singletontest.Setup(billsTable), singletontest.CheckWithoutTick())
 			if err != nil {
 				t.Fatal(err)
 			}
