@@ -21,7 +21,7 @@ func TestAVariableFencesAFunction(t *testing.T) {
 		for fence, want := range map[string]string{"": "PutItem", "dynamodb": "TransactWriteItems"} {
 			t.Run(l.name+" "+want, func(t *testing.T) {
 				t.Parallel()
-				f := wrappertest.New(t, lambda.Function{
+				f := wrappertest.NewSandboxed(t, lambda.Function{
 					Bootstrap: built.wrapper, Args: append(strings.Fields(l.runtime), "bill.handler"),
 					Root: filepath.Dir(l.script(t, "bill")), Handler: "bill.handler", Timeout: time.Minute,
 					Env: map[string]string{"SOLOTICK_SPEC": `{"name": "bills", "schedule": "rate(1 hour)", "lease": "5s"}`, "SOLOTICK_FENCE": fence},

@@ -105,3 +105,21 @@ func TestAModuleThatIsMissing(t *testing.T) {
 		f.Failed(tick(1, "work"), l.notLoaded, "owhere")
 	})
 }
+
+func TestAdoptedFunctionKeepsEventsResponsesAndErrors(t *testing.T) {
+	each(t, func(s scene) {
+		f := function(s.T, s.language, 30*time.Second, "SOLOTICK_SPEC=", `SOLOTICK_INPUTS=[{"do": "constant"}]`)
+		for event, fields := range map[string]int{tick(1, "work"): 4, `{"do": "constant"}`: 1, `{"do": "direct"}`: 1} {
+			var got returned
+			if res := f.Invoke(event); json.Unmarshal(res.Payload, &got) != nil || len(got.Event) != fields {
+				s.Errorf("%s: response %s", event, res.Payload)
+			}
+		}
+		f.Answered(tick(1, "work"), singleton.Duplicate)
+		for _, event := range []string{tick(2, "fail"), `{"do": "fail"}`} {
+			if res := f.Failed(event, s.raises, ""); res.ErrorMessage != "no such customer" {
+				s.Errorf("%s: error %s", event, res.Payload)
+			}
+		}
+	})
+}

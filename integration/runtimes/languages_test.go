@@ -38,6 +38,10 @@ var built struct {
 }
 
 func TestMain(m *testing.M) {
+	if err := wrappertest.ExecSandboxed(); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
 	if len(os.Args) == 3 && os.Args[1] == "marks" {
 		mark(os.Args[2])
 	}
@@ -145,7 +149,7 @@ func function(t *testing.T, l language, timeout time.Duration, env ...string) *w
 		name, value, _ := strings.Cut(variable, "=")
 		all[name] = value
 	}
-	return wrappertest.New(t, lambda.Function{
+	return wrappertest.NewSandboxed(t, lambda.Function{
 		Bootstrap: built.wrapper, Args: l.command, Root: l.folder, Handler: l.handler, Env: all, Timeout: timeout,
 	})
 }

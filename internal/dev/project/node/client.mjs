@@ -1,6 +1,9 @@
-// Starts a function's handler and gives it Lambda's events, as the runtime for Node.js does.
-// It stands in for AWS's own client, aws-lambda-ric, which has to be compiled. A handler that
-// streams its answer needs that one.
+// Usage: node client.mjs HANDLER [RUNTIME]
+//
+// A local replacement for AWS's runtime client, aws-lambda-ric, which has to be compiled. It does
+// not support response streaming. RUNTIME, such as nodejs22.x, selects the handler styles:
+// Lambda dropped callbacks and began to use synchronous return values in Node.js 24. Without
+// RUNTIME, both styles work.
 import { once } from "node:events";
 import { statSync } from "node:fs";
 import { request } from "node:http";
@@ -10,8 +13,11 @@ import { pathToFileURL } from "node:url";
 
 /**
  * @typedef {ReturnType<typeof contextOf>} Context
- * @typedef {(event: unknown, context: Context, callback: (error: unknown, result?: unknown) => void) => unknown} Handler
+ * @typedef {(event: unknown, context: Context, callback?: (error: unknown, result?: unknown) => void) => unknown} Handler
  */
+
+const version = Number(/^nodejs(\d+)/.exec(process.argv[3] ?? "")?.[1] ?? 0);
+const supportsCallbacks = version < 24;
 
 /** An error of a type that Lambda gives a name. */
 class RuntimeError extends Error {
@@ -103,42 +109,80 @@ function contextOf(headers) {
   };
 }
 
+/** Called when the event loop is empty. */
+let onIdle = () => {};
+
 /**
- * Runs a handler, which returns its answer or a promise of it, or takes a callback. After that
- * Lambda waits for all that the handler has begun, unless the context says otherwise.
+ * Runs a handler that may finish through a promise, its callback or a context method. The first
+ * of these wins. A handler that uses none finishes when the event loop is empty.
  * @param {Handler} handler
  * @param {unknown} event
  * @param {Context} context
+ * @returns {Promise<unknown>}
  */
-function run(handler, event, context) {
+function runWithCallbacks(handler, event, context) {
   return new Promise((resolve, reject) => {
-    const returned = handler(event, context, async (error, result) => {
-      if (context.callbackWaitsForEmptyEventLoop && !error) await once(process, "beforeExit");
-      if (error) reject(error);
+    let finished = false;
+    /** @param {unknown} error @param {unknown} [result] @param {boolean} [waitForIdle] */
+    const finish = (error, result, waitForIdle) => {
+      if (finished) return;
+      finished = true;
+      if (error !== undefined && error !== null) reject(error);
+      else if (waitForIdle) onIdle = () => resolve(result);
       else resolve(result);
-    });
-    if (handler.length < 3 || returned instanceof Promise) resolve(returned);
+    };
+    const methods = {
+      /** @param {unknown} error @param {unknown} result */
+      done: (error, result) => finish(error, result),
+      /** @param {unknown} result */
+      succeed: (result) => finish(null, result),
+      /** @param {unknown} error */
+      fail: (error) => finish(error ?? "handled"),
+    };
+    onIdle = () => resolve(null);
+    try {
+      const returned = handler(event, Object.assign(context, methods), (error, result) => finish(error, result, context.callbackWaitsForEmptyEventLoop));
+      const isResult = typeof Object(returned).then === "function" || (version === 0 && handler.length < 3 && returned !== undefined);
+      if (isResult) Promise.resolve(returned).then(methods.succeed, methods.fail);
+    } catch (error) {
+      finish(error);
+    }
   });
 }
 
-/** @type {Handler} */
-let handler;
-try {
-  handler = await load(process.argv[2] ?? "");
-} catch (error) {
-  await fail("init/error", error);
+/** The Runtime API path of the current init or invocation. */
+let current = "init";
+
+/**
+ * Reports an error that the process cannot recover from, and exits.
+ * @param {unknown} error
+ * @returns {Promise<never>}
+ */
+async function crash(error) {
+  await fail(`${current}/error`, error).catch(console.error);
   process.exit(1);
+}
+
+process.on("beforeExit", () => onIdle());
+process.on("uncaughtException", crash);
+process.on("unhandledRejection", (reason) => crash(new RuntimeError("UnhandledPromiseRejection", reason)));
+
+const handler = await load(process.argv[2] ?? "").catch(crash);
+if (!supportsCallbacks && handler.length > 2) {
+  await crash(new RuntimeError("CallbackHandlerDeprecated", `${process.argv[3]} does not support callback handlers: use an async handler`));
 }
 for (;;) {
   const { headers, text } = await call("invocation/next");
   const context = contextOf(headers);
-  const invocation = `invocation/${context.awsRequestId}`;
-  let answer;
+  current = `invocation/${context.awsRequestId}`;
+  let response;
   try {
-    answer = JSON.stringify((await run(handler, JSON.parse(text), context)) ?? null);
+    const event = JSON.parse(text);
+    const result = supportsCallbacks ? runWithCallbacks(handler, event, context) : handler(event, context);
+    response = JSON.stringify(await result) ?? "null";
   } catch (error) {
-    await fail(`${invocation}/error`, error);
+    await fail(`${current}/error`, error);
     continue;
   }
-  await call(`${invocation}/response`, answer);
+  await call(`${current}/response`, response);
 }
