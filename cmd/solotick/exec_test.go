@@ -173,7 +173,7 @@ func started(t *testing.T, script string) (c *exec.Cmd, line string) {
 func TestExecDoesNotWaitForARunThatWorks(t *testing.T) {
 	w := newWorld(t)
 	c, _ := started(t, "echo ready; sleep 2")
-	w.want(exitOK, "--table locks exec backup -- echo second", "exec: backup was skipped because", "was at work")
+	w.want(exitOK, "--table locks exec backup -- echo second", "exec: backup was skipped because", "had been running")
 	if err := c.Wait(); err != nil {
 		t.Error(err)
 	}

@@ -137,7 +137,7 @@ func TestATickThatIsRunIsNotCalledDone(t *testing.T) {
 	w := newWorld(t)
 	tick := minute()
 	end := w.Begin(t.Context(), "report", tick)
-	w.want(exitFailed, "run report --tick "+tick.Format(time.RFC3339), "was at work on it since")
+	w.want(exitFailed, "run report --tick "+tick.Format(time.RFC3339), "had been running it since")
 	if strings.Contains(w.out, "--force") {
 		t.Errorf("it is to be run beside itself: %s", w.out)
 	}

@@ -108,7 +108,7 @@ func TestWhyInSixSituations(t *testing.T) {
 
 	end := s.Begin(t.Context(), "ledger", s.tick.AddDate(0, 0, -1))
 	s.deliver("ledger", s.tick, singleton.Skipped)
-	s.types(1, "solotick why ledger", "was skipped because", "was at work since")
+	s.types(1, "solotick why ledger", "was skipped because", "had been running since")
 	end()
 
 	s.Works("backup", func(context.Context, *singleton.Run) error { return errors.New("/srv/backup: no space left on device") })

@@ -168,6 +168,9 @@ func (f *Facts) lastFailure(reason Reason) string {
 	if r == nil || r.Outcome == string(singleton.Completed) || f.Tick.IsZero() || !r.Started.After(f.Tick) || r.Tick.Equal(f.Tick) && reason != Completed {
 		return ""
 	}
+	if reason != Completed && r.RequestID != "" && len(f.Runs) > 0 && f.Runs[0].About().RequestID == r.RequestID {
+		return "" // This tick's own delivery failed while it finished an earlier tick.
+	}
 	run := "The last run, without a tick,"
 	if !r.Tick.IsZero() {
 		run = "The last run, for tick " + f.words.Tick(r.Tick) + ","

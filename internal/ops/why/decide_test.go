@@ -359,6 +359,10 @@ func TestDecide(t *testing.T) {
 			f.State.Cursor, f.State.CursorTick, f.State.Prev = "row-7", two.Add(-time.Hour), manualRun("failed", "bad row")
 			f.Runs = []events.Detail{ended("failed", func(r *events.RunEnded) { r.RunsTick, r.Error = f.State.CursorTick, "bad row" })}
 		}, why.Failed, rerun},
+		"yielded into the dead-letter queue": {func(f *why.Facts) {
+			f.State.Cursor, f.State.CursorTick, f.State.Prev = "row-7", two, manualRun("out_of_time", "")
+			f.Letter = &why.Letter{Tick: two, Tries: 1}
+		}, why.DeadLetter, rerun},
 		"yielded with a cursor": {func(f *why.Facts) {
 			f.State.Cursor, f.State.CursorTick, f.Runs = "row-7", two, []events.Detail{ended("out_of_time", nil)}
 		}, why.OutOfTime, rerun},

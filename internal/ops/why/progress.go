@@ -92,3 +92,8 @@ func (f *Facts) addCursor(a *Answer) {
 		})
 	}
 }
+
+// yielded reports whether a run ran out of time and left a cursor for the next run.
+func (f *Facts) yielded(outcome string) bool {
+	return Reason(outcome) == OutOfTime && f.State.Cursor != "" && f.State.CursorTick.After(f.State.Tick)
+}

@@ -144,7 +144,10 @@ func (f *Facts) mostRelevantRun() (found events.Detail) {
 // retryWindow covers Lambda's two retries, which follow after one and two minutes.
 const retryWindow = 4 * time.Minute
 
-const fixAndRerun = "Fix the cause, then run it again:"
+const (
+	fixAndRerun = "Fix the cause, then run it again:"
+	resumeNow   = "The next run resumes from the cursor. To continue now:"
+)
 
 // afterFailure returns the next step after a run that failed or whose lock was released.
 // Lambda does not retry manual runs, which are synchronous.
@@ -159,8 +162,8 @@ func (f *Facts) afterFailure(r events.RunEnded) (next string, command Command) {
 	if scheduled && Reason(r.Outcome) != Released && attempts <= f.Spec.Retries && f.Now.Sub(r.At) < retryWindow {
 		return fmt.Sprintf("Lambda will retry within minutes (%d of %d attempts so far). To watch:", attempts, f.Spec.Retries+1), f.typed("watch")
 	}
-	if Reason(r.Outcome) == OutOfTime && f.State.Cursor != "" && f.State.CursorTick.After(f.State.Tick) {
-		return "The next run resumes from the cursor. To continue now:", f.rerun(false)
+	if f.yielded(r.Outcome) {
+		return resumeNow, f.rerun(false)
 	}
 	return f.logOf(r.LogStream) + fixAndRerun, f.rerun(false)
 }
@@ -203,6 +206,8 @@ func deadLetter(f *Facts) *Answer {
 		if f.Start != "" {
 			a.Next, a.Command = "The next tick covers what was due. Unless the lock table is being restored, remove the limit:", Command{line: f.Start}
 		}
+	case f.State.Prev != nil && f.State.Prev.RequestID == l.RequestID && f.yielded(f.State.Prev.Outcome):
+		how, a.Next = "ran out of time", resumeNow
 	case l.Tries == 1:
 		how = "failed its only attempt"
 	}

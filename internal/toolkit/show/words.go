@@ -178,7 +178,7 @@ func In(zone *time.Location) Wording {
 const Released singleton.Outcome = "released"
 
 // Outcome says what became of a run, to follow its name: "was skipped". The reason follows
-// a "because", where there is one: "jane@vm was at work since 02:00". All commands and the
+// a "because", where there is one: "jane@vm had been running since 02:00". All commands and the
 // playground take their words from here, so a new outcome gets its own in this place only.
 func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 	holder := func(did string) string {
@@ -192,12 +192,12 @@ func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 	case singleton.Completed:
 		return "was completed", ""
 	case singleton.Skipped:
-		return "was skipped", holder("was at work")
+		return "was skipped", holder("had been running")
 	case singleton.Queued:
-		return "was queued", holder("was at work")
+		return "was queued", holder("had been running")
 	case singleton.Duplicate:
 		if r.DoneTick.IsZero() {
-			return "was not run again", holder("was at work on it")
+			return "was not run again", holder("had been running it")
 		}
 		return "was not run again", "it is done"
 	case singleton.Superseded:
@@ -208,7 +208,7 @@ func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 		}
 		return "was not run", "the job was paused " + w.Pause(control.Pause(*r.Paused))
 	case singleton.Expired:
-		return "was not run", "it came later than the job's age limit"
+		return "was not run", "it arrived after the job's age limit"
 	case singleton.Stopped:
 		switch {
 		case r.Stopped == nil:
@@ -220,13 +220,13 @@ func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 	case singleton.Failed:
 		return "failed", ""
 	case singleton.Lost:
-		return "lost its lease before its work was done", ""
+		return "lost its lease", ""
 	case singleton.OutOfTime:
 		return "ran out of time", ""
 	case singleton.Blocked:
-		return "got no lock, and nobody proved to hold it", ""
+		return "could not acquire the lock", ""
 	case Released:
-		return "was taken for dead and its lock freed", ""
+		return "had its lock released by an operator", ""
 	default:
 		return "ended as " + string(r.Outcome), ""
 	}
