@@ -84,7 +84,7 @@ func TestExhaustedTickBecomesDeadLetter(t *testing.T) {
 	}
 	eventually(t, func() string { // SQS hides what was just read
 		said, _ := solotick(t, "why "+job.Spec.Name+" --at "+tick.Format(time.RFC3339))
-		if !strings.Contains(said, "failed at every try") {
+		if !strings.Contains(said, "attempts and is in the dead-letter queue") {
 			return "the operator is told nothing of it: " + said
 		}
 		t.Log(said)
