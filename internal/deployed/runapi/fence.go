@@ -18,7 +18,7 @@ import (
 // unfenceable is what no transaction can do, so that it is refused unless its name is in
 // [Config.Unfenced]: parameters, writes to another Region, and operations.
 const unfenceable = `ReturnValues Expected AttributeUpdates ConditionalOperator UpdateExpression Region
-	ExecuteStatement BatchExecuteStatement ExecuteTransaction
+	ExecuteStatement BatchExecuteStatement ExecuteTransaction StartBulkPutItems CancelBulkOperation
 	CreateBackup CreateGlobalTable CreateTable DeleteBackup DeleteResourcePolicy DeleteTable
 	DisableKinesisStreamingDestination EnableKinesisStreamingDestination ExportTableToPointInTime
 	ImportTable PutResourcePolicy RestoreTableFromBackup RestoreTableToPointInTime TagResource
