@@ -46,19 +46,19 @@ func TestCrashesDetectsNonIdempotentWrite(t *testing.T) {
 	} {
 		repository := acme(t)
 		repository.Functions[0].Env["WRITES"] = kind
-		var log, answer bytes.Buffer
-		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Response: &answer})
+		var log, response bytes.Buffer
+		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Response: &response})
 		expected := strings.Join(append([]string{"at of stock is not compared: its value changes with every run"}, want...), "\n") + "\n"
-		if err != nil || ok != (kind == "set") || answer.String() != expected {
-			t.Errorf("%s: %v, %v, it said\n%sexpected\n%s", kind, ok, err, &answer, expected)
+		if err != nil || ok != (kind == "set") || response.String() != expected {
+			t.Errorf("%s: %v, %v, it said\n%sexpected\n%s", kind, ok, err, &response, expected)
 		}
 	}
 }
 
 func TestCrashesRejectsUntestableJob(t *testing.T) {
 	for event, want := range map[string]error{`{}`: errNoWrites, `{"fail":true}`: errBaselineFailed} {
-		var log, answer bytes.Buffer
-		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: acme(t)}, Event: event, Log: &log, Response: &answer})
+		var log, response bytes.Buffer
+		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: acme(t)}, Event: event, Log: &log, Response: &response})
 		if ok || !errors.Is(err, want) {
 			t.Errorf("%s: %v, %v", event, ok, err)
 		}

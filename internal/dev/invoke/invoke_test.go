@@ -83,16 +83,16 @@ func acme(t *testing.T) (repository project.Project) {
 func TestLocalInvokesFunctionWithTables(t *testing.T) {
 	repository := acme(t)
 	for event, want := range map[string]struct {
-		ok     bool
-		answer string
+		ok       bool
+		response string
 	}{
 		`{"tick":"2026-12-01T02:00:00Z"}`: {true, `{"extra":"more\u009b","input":{"tick":"2026-12-01T02:00:00Z"},"key":"sku","minutes":5}` + "\n"},
 		`{"fail":true}`:                   {false, `{"errorMessage":"out of luck","errorType":"errorString"}` + "\n"},
 	} {
-		var log, answer bytes.Buffer
-		ok, err := Local(t.Context(), Options{Options: playground.Options{Project: repository}, Event: event, Log: &log, Response: &answer})
-		if err != nil || ok != want.ok || answer.String() != want.answer || !strings.HasPrefix(log.String(), `the function says hello\x1b[2J`+"\n") {
-			t.Errorf("%s: %v, %v, answer %s, log %s", event, ok, err, &answer, &log)
+		var log, response bytes.Buffer
+		ok, err := Local(t.Context(), Options{Options: playground.Options{Project: repository}, Event: event, Log: &log, Response: &response})
+		if err != nil || ok != want.ok || response.String() != want.response || !strings.HasPrefix(log.String(), `the function says hello\x1b[2J`+"\n") {
+			t.Errorf("%s: %v, %v, response %s, log %s", event, ok, err, &response, &log)
 		}
 	}
 }
@@ -101,17 +101,17 @@ func TestDatesRunsTicksUntilFailure(t *testing.T) {
 	repository := acme(t)
 	repository.Functions[0].Spec.Schedule, repository.Functions[0].Spec.Lease = "cron(0 2 1 * ? *)", time.Second
 	for fails, want := range map[string]struct {
-		answers int
-		said    string
+		responses int
+		said      string
 	}{
 		"never":      {3, "3 of 3: 2031-02-01 02:00 UTC"},
 		"2031-01-01": {2, "stopped at the tick of 2031-01-01 02:00 UTC"},
 	} {
 		repository.Functions[0].Env["FAILS"] = fails
-		var log, answer bytes.Buffer
-		ok, err := Dates(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Response: &answer}, playground.Dates{From: "2030-12-01", To: "2031-02-28"})
-		if err != nil || ok != (fails == "never") || strings.Count(answer.String(), "\n") != want.answers || !strings.Contains(log.String(), want.said) {
-			t.Errorf("fails %s: %v, %v, answers %s, log %s", fails, ok, err, &answer, &log)
+		var log, response bytes.Buffer
+		ok, err := Dates(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Response: &response}, playground.Dates{From: "2030-12-01", To: "2031-02-28"})
+		if err != nil || ok != (fails == "never") || strings.Count(response.String(), "\n") != want.responses || !strings.Contains(log.String(), want.said) {
+			t.Errorf("fails %s: %v, %v, responses %s, log %s", fails, ok, err, &response, &log)
 		}
 	}
 }
