@@ -66,6 +66,9 @@ func TestExecGivesItsCommandTheRunsAddress(t *testing.T) {
 		if code != exitOK || !strings.HasPrefix(at, "http://127.0.0.1:") || fenced != (db == at) || !fenced && db != "" {
 			t.Errorf("%q: %d, %s%s", flags, code, w.out, w.err)
 		}
+		if warned := strings.Contains(w.err, "AWS_ENDPOINT_URL_DYNAMODB"); warned != fenced {
+			t.Errorf("%q: want a warning only for an unused fence, got %q", flags, w.err)
+		}
 	}
 	w.want(exitCannot, "--table locks exec backup --fence s3 -- true", `--fence is "s3"`, "expected", "dynamodb")
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// invocation is one event, and what the runtime made of it.
+// invocation is one event and the runtime's latest response to it.
 type invocation struct {
 	*wrapper
 	event     *runtimeapi.Invocation
@@ -97,8 +97,7 @@ func (i *invocation) runNamed(ctx context.Context) (singleton.Result, error) {
 	return singleton.Handler(i.app.Locks, i.config.Settings, i.work, i.app.Options()...)(ctx, tickFields(i.event.Event))
 }
 
-// work hands the event to the runtime, while the job holds its lock. When ctx ends before
-// the answer is there, the runtime has ended too when work returns.
+// work calls the handler under the lock. If ctx is canceled first, work kills the runtime.
 //
 //nolint:contextcheck // the end of the runtime is no part of the run's context
 func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
@@ -114,7 +113,7 @@ func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
 	i.answer, err = i.api.Invoke(ctx, &event)
 	i.exited = i.runtime.exited()
 	if ctx.Err() != nil {
-		i.runtime.kill() // also what one that has exited has left
+		i.runtime.kill() // even an exited runtime may have left processes
 	}
 	switch {
 	case i.exited:
@@ -127,7 +126,7 @@ func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
 	return nil
 }
 
-// killedError is that of a function whose process was killed during its work.
+// killedError reports why the wrapper killed a running handler.
 func killedError(after time.Duration, why error) error {
 	err := fmt.Errorf("the function's process was killed after %s: %w", after.Round(100*time.Millisecond), why)
 	if errors.Is(why, singleton.ErrOutOfTime) {
@@ -136,7 +135,7 @@ func killedError(after time.Duration, why error) error {
 	return err
 }
 
-// respond tells Lambda how the run has ended.
+// respond sends the run's result or error to Lambda.
 func (i *invocation) respond(res singleton.Result, err error) error {
 	if err != nil {
 		return i.fail(i.failure(err))
@@ -157,7 +156,7 @@ func (i *invocation) fail(f runtimeapi.Failure) error {
 	return i.lambda.Fail(context.Background(), i.event, f)
 }
 
-// result is that of a run, with what the function has returned.
+// result is a run's result with the handler's response.
 type result struct {
 	singleton.Result
 	Response json.RawMessage `json:"response,omitempty"`
@@ -189,8 +188,8 @@ func (r *result) warn(text string) {
 	r.Warning += text
 }
 
-// failure is the error of a run as Lambda gets it. One of the function's own keeps what its
-// runtime has reported, under the message of the run, by which operators know it.
+// failure converts a run's error for Lambda. A handler's error keeps its type and stack, but
+// gets the run's message, which the CLI parses.
 func (i *invocation) failure(err error) runtimeapi.Failure {
 	if own := i.answer.Failure; own != nil {
 		return own.WithMessage(err.Error())

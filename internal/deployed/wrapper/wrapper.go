@@ -24,9 +24,8 @@ import (
 
 const (
 	runtimeAPI = "AWS_LAMBDA_RUNTIME_API"
-	// Other is the variable that names another wrapper. It is started first, with this one
-	// as a part of its command line: who gives a runtime an address of its own for events
-	// must be asked for them by this one.
+	// Other is the variable that names a second wrapper. That wrapper starts first, so that
+	// its Runtime API proxy, if any, is between Lambda and solotick.
 	Other = "SOLOTICK_WRAPPER"
 
 	configurationError = "Solotick.Configuration"
@@ -84,7 +83,7 @@ type wrapper struct {
 	address *runapi.Server     // of the run, for the function's code
 	runtime *process
 	restart bool  // the next event needs a new runtime
-	stuck   error // why the runtime goes on although it was killed; nil: it does not
+	stuck   error // set if the runtime could not be killed
 }
 
 // serve runs the function in front of its runtime until the environment has to end.
@@ -103,7 +102,7 @@ func serve(command []string, lambda *runtimeapi.Client) (code int, err error) {
 		return 1, err
 	}
 	exited := w.runtime.exited()
-	w.runtime.kill() // also what one that has exited has left
+	w.runtime.kill() // even an exited runtime may have left processes
 	if exited {
 		return w.runtime.code, err
 	}
@@ -175,26 +174,24 @@ func (w *wrapper) startRuntime() error {
 	return nil
 }
 
-// margin is the fraction of a lease before its end at which the runtime is killed. A process
-// that is to end needs the processor for it, which others may have: a second is enough on a
-// busy machine, and a short lease gives what it has without missing a renewal.
+// margin returns the fraction of a lease that is reserved for killing the runtime: one second,
+// within bounds that leave a short lease time to renew.
 func margin(lease time.Duration) float64 {
 	return min(max(float64(time.Second)/float64(lease), 0.1), 0.3)
 }
 
-// failInit tells Lambda why the environment cannot work, and returns that.
+// failInit reports an init error to Lambda and returns it.
 func (w *wrapper) failInit(kind string, why error) error {
 	return errors.Join(why, w.lambda.FailInit(context.Background(), runtimeapi.NewFailure(kind, why.Error())))
 }
 
-// The variables that say what no job can run in, yet.
+// These variables identify unsupported Lambda features.
 const (
 	initialised = "AWS_LAMBDA_INITIALIZATION_TYPE"
 	concurrency = "AWS_LAMBDA_MAX_CONCURRENCY"
 )
 
-// configure reads what the environment says, but for what package wiring does, and names
-// everything in it that is wrong.
+// configure reads the wrapper's own variables and reports all invalid values.
 func configure(getenv func(string) string) (config trigger.Config, run runapi.Config, err error) {
 	var faults []error
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }

@@ -80,6 +80,9 @@ func (c *Client) Exec(ctx context.Context, spec job.Spec, tick time.Time, cmd Co
 		defer server.Serve(run)()
 		cmd.environ = server.Environ()
 		status, err = cmd.run(working, run, spec.Name)
+		if err == nil && server.FenceUnused() {
+			fmt.Fprintln(cmd.Err, "solotick exec:", runapi.UnusedFenceWarning)
+		}
 		if working.Err() != nil && ctx.Err() != nil {
 			return errors.New("interrupted: " + context.Cause(ctx).Error())
 		}
