@@ -68,7 +68,7 @@ type Finding struct {
 	Job      string `json:"job,omitempty" doc:"job name; absent for stack checks"`
 	Result   string `json:"result" doc:"held, broken or not_tried"`
 	Seen     string `json:"seen,omitempty" doc:"evidence, if the check held"`
-	Expected string `json:"expected state, if broken" doc:"of what is broken"`
+	Expected string `json:"expected,omitempty" doc:"expected state, if broken"`
 	Got      string `json:"got,omitempty" doc:"actual state, if broken"`
 	Reason   string `json:"reason,omitempty" doc:"why the check was not tried"`
 

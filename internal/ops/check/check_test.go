@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"encoding/json"
 	"reflect"
 	"strings"
 	"testing"
@@ -247,4 +248,12 @@ func TestUnreadableTableDoesNotBreakOtherChecks(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestFindingJSONFieldsAreStable(t *testing.T) {
+	got, err := json.Marshal(Finding{"a", "b", "c", "d", "e", "f", "g", "h", true})
+	const want = `{"check":"a","promise":"b","job":"c","result":"d","seen":"e","expected":"f","got":"g","reason":"h","transient":true}`
+	if err != nil || string(got) != want {
+		t.Errorf("got %s, %v", got, err)
+	}
 }
