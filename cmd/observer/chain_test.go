@@ -25,7 +25,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// eventBridge keeps what its rule would hand to the observer.
+// eventBridge is a fake that records the events for the observer.
 type eventBridge struct {
 	mu   sync.Mutex
 	sent []string
@@ -57,7 +57,7 @@ type chain struct {
 	minute time.Time
 }
 
-// run delivers the tick of this minute, and goes on to the next.
+// run delivers the current minute's tick and advances to the next minute.
 func (c *chain) run(want singleton.Outcome, work singleton.Work) {
 	c.Helper()
 	c.runAt(c.Context(), c.minute, want, work)
@@ -94,7 +94,7 @@ func (c *chain) held(f func()) {
 
 func nothing(context.Context, *singleton.Run) error { return nil }
 
-// everyOutcome brings a run to each of its ends.
+// everyOutcome produces a run with each outcome.
 func everyOutcome(c *chain) {
 	first := c.minute
 	c.run(singleton.Completed, nothing)
@@ -139,7 +139,7 @@ func everyOutcome(c *chain) {
 	c.run(singleton.Blocked, nothing)
 }
 
-// outcomes are what became of the runs, and the other events, oldest tick first.
+// outcomes lists the run outcomes and other events, oldest tick first.
 func outcomes(entries []history.Entry) []string {
 	var all []string
 	for _, e := range slices.Backward(entries) {
@@ -152,7 +152,7 @@ func outcomes(entries []history.Entry) []string {
 	return all
 }
 
-func TestEachOutcomeReachesTheHistoryWhateverTheOrder(t *testing.T) {
+func TestHistoryRecordsOutcomesInAnyOrder(t *testing.T) {
 	bridge := &eventBridge{}
 	var want []history.Entry
 	inWorld(t, func(w *world) {

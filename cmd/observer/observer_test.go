@@ -27,7 +27,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// weekly is the job that is looked after.
+// weekly is the monitored job.
 var weekly = job.Spec{Name: "weekly", Schedule: "cron(0 2 ? * SAT *)", Timeout: 5 * time.Minute}
 
 type world struct {
@@ -80,7 +80,7 @@ func (w *world) complete(spec job.Spec) {
 	}
 }
 
-// look has the observer look at a job, and returns what it logged of it.
+// look runs one observer poll and returns the message logged for the job.
 func (w *world) look(spec job.Spec, disabled bool) string {
 	w.Helper()
 	input, err := json.Marshal(map[string]any{"overdue": []overdue.Job{overdue.NewJob(spec, 0, disabled)}})
@@ -98,8 +98,7 @@ func (w *world) look(spec job.Spec, disabled bool) string {
 	return strings.Join(lines[:last], "\n")
 }
 
-// until looks every ten minutes up to a time, and returns what was logged first of the
-// job, and when.
+// until polls every ten minutes and returns the first message about the job and its time.
 func (w *world) until(end time.Time, spec job.Spec) (string, time.Time) {
 	w.Helper()
 	for ; time.Now().Before(end); time.Sleep(overdue.Every) {
@@ -110,7 +109,7 @@ func (w *world) until(end time.Time, spec job.Spec) (string, time.Time) {
 	return "", time.Time{}
 }
 
-func TestEveryEventOnRecordIsKeptOnce(t *testing.T) {
+func TestObserverStoresEachEventOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		files, err := filepath.Glob("../../events/testdata/outbound/*.json")
 		if err != nil || len(files) != 5 {
@@ -137,7 +136,7 @@ func TestEveryEventOnRecordIsKeptOnce(t *testing.T) {
 	})
 }
 
-func TestWhatIsNoEventOfOursIsRefused(t *testing.T) {
+func TestObserverRejectsInvalidInput(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for input, want := range map[string]string{
 			`{}`:                  `an event with source ""`,
@@ -162,7 +161,7 @@ func TestWhatIsNoEventOfOursIsRefused(t *testing.T) {
 	})
 }
 
-func TestAJobThatStoppedCompletingIsOverdue(t *testing.T) {
+func TestObserverReportsMissedTick(t *testing.T) {
 	inWorld(t, func(w *world) { // which begins on a Saturday, 2000-01-01 at midnight
 		if said, at := w.until(time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC), weekly); !strings.Contains(said, `level=ERROR msg="job overdue" job=weekly due=2000-01-01T02:00:00.000Z`) || !at.Equal(time.Date(2000, 1, 1, 2, 10, 0, 0, time.UTC)) {
 			w.Errorf("it never ran: %q at %s", said, at)
@@ -181,7 +180,7 @@ func TestAJobThatStoppedCompletingIsOverdue(t *testing.T) {
 	})
 }
 
-func TestAnotherScheduleIsWatchedFromNowOn(t *testing.T) {
+func TestScheduleChangeRestartsMonitoring(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.complete(weekly)
 		w.look(weekly, false)
@@ -203,7 +202,7 @@ func TestAnotherScheduleIsWatchedFromNowOn(t *testing.T) {
 	})
 }
 
-func TestAPausedJobIsShownAndRaisesNothing(t *testing.T) {
+func TestPausedJobIsNotOverdue(t *testing.T) {
 	inWorld(t, func(w *world) {
 		daily := weekly
 		daily.Schedule = "cron(0 2 * * ? *)"
@@ -224,8 +223,8 @@ func TestAPausedJobIsShownAndRaisesNothing(t *testing.T) {
 	})
 }
 
-// A pause may begin and end between two looks of the observer.
-func TestATickIsMissedUnlessAPauseHeldItBack(t *testing.T) {
+// A pause can start and end between two polls.
+func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 	due := time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
 		begin, end time.Duration // of the pause, from the due time
@@ -283,8 +282,7 @@ func (w *world) resume(name string, p control.Pause) {
 	}
 }
 
-// What somebody runs by hand does not move the ticks of a rate.
-func TestARateIsMeasuredByItsOwnTicks(t *testing.T) {
+func TestManualRunDoesNotShiftRate(t *testing.T) {
 	inWorld(t, func(w *world) {
 		rate := weekly
 		rate.Schedule = "rate(1 day)"
@@ -306,7 +304,7 @@ func TestARateIsMeasuredByItsOwnTicks(t *testing.T) {
 }
 
 // No run can begin, so its ticks are missed.
-func TestAJobWhoseLockIsBrokenIsOverdue(t *testing.T) {
+func TestJobWithCorruptLockIsOverdue(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.look(weekly, false)
 		item := map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "LOCK#weekly"}, "sk": &types.AttributeValueMemberS{Value: "LOCK"}, "owner": &types.AttributeValueMemberN{Value: "7"}}

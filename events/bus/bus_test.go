@@ -24,8 +24,7 @@ import (
 	"github.com/solotick/solotick/events/bus"
 )
 
-// service is an EventBridge that keeps what it accepts. fails says how it treats
-// an entry; nil: it accepts.
+// service is a fake EventBridge that records accepted entries. fails, if set, injects errors.
 type service struct {
 	mu       sync.Mutex
 	calls    [][]types.PutEventsRequestEntry
@@ -77,7 +76,7 @@ func (s *service) bus(t *testing.T) *bus.Bus {
 	return b
 }
 
-// gaps are n details, told apart by their jobs.
+// gaps returns n details with distinct job names.
 func gaps(n int) (details []events.Detail, jobs []string) {
 	for i := range n {
 		jobs = append(jobs, fmt.Sprintf("job-%02d", i))
@@ -206,7 +205,7 @@ func TestGuaranteeNilMeansAccepted(t *testing.T) {
 	}
 }
 
-func TestAnEntryWithoutAnIDIsNotAccepted(t *testing.T) {
+func TestPublishFailsForEntryWithoutID(t *testing.T) {
 	b, err := bus.New("main", func() bus.Client { return silent{} })
 	if err != nil {
 		t.Fatal(err)
@@ -217,7 +216,7 @@ func TestAnEntryWithoutAnIDIsNotAccepted(t *testing.T) {
 	}
 }
 
-// silent answers without a word on any entry.
+// silent returns a response without entry results.
 type silent struct{}
 
 func (silent) PutEvents(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
@@ -246,7 +245,7 @@ func TestPublishTakesABoundedTime(t *testing.T) {
 	})
 }
 
-// hung never answers.
+// hung never responds.
 type hung struct{}
 
 func (hung) PutEvents(ctx context.Context, _ *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
@@ -254,7 +253,7 @@ func (hung) PutEvents(ctx context.Context, _ *eventbridge.PutEventsInput, _ ...f
 	return nil, ctx.Err()
 }
 
-func TestADetailThatCannotBeEncodedSendsNothing(t *testing.T) {
+func TestPublishSendsNothingAfterEncodingError(t *testing.T) {
 	s := &service{}
 	details, _ := gaps(2)
 	err := s.bus(t).Publish(t.Context(), append(details, events.Gap{})...)
@@ -263,7 +262,7 @@ func TestADetailThatCannotBeEncodedSendsNothing(t *testing.T) {
 	}
 }
 
-func TestTheClientIsMadeAtTheFirstPublish(t *testing.T) {
+func TestPublishCreatesClientLazily(t *testing.T) {
 	made := 0
 	s := &service{}
 	b, err := bus.New("main", func() bus.Client { made++; return s })
@@ -284,8 +283,7 @@ func TestTheClientIsMadeAtTheFirstPublish(t *testing.T) {
 	}
 }
 
-// The real client, so that what it sends and how it is told to retry are tried.
-func TestTheRealClientSendsWhatTheServiceExpects(t *testing.T) {
+func TestPublishWithSDKClient(t *testing.T) {
 	var bodies []string
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var body struct {

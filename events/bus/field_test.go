@@ -11,10 +11,9 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// Publishers have failed in the field on the eleventh event of a call, on sizes that
-// were counted in characters, and on details that were no JSON objects. A detail has
-// no field that could be NaN.
-func TestElevenEventsWithWhateverPeopleWrite(t *testing.T) {
+// This covers common publisher bugs: more than ten events, sizes counted in characters, and
+// details that are not JSON objects.
+func TestPublishElevenEventsWithUnusualText(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{}
 		var details []events.Detail

@@ -60,6 +60,6 @@ func TestObserverMonitorsEveryJob(t *testing.T) {
 		`{"job":"order-sweeper","schedule":"rate(5 minutes)","takes_s":1140},` +
 		`{"job":"nightly-report","schedule":"cron(0 2 * * ? *)","time_zone":"Europe/Berlin","takes_s":1140},` +
 		`{"job":"cache-refresh","schedule":"rate(5 minutes)","takes_s":240,"disabled":true}]}`; told != want {
-		t.Errorf("the observer is told\n%s, expected\n%s", told, want)
+		t.Errorf("observer input:\n%s, expected\n%s", told, want)
 	}
 }

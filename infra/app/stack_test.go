@@ -52,7 +52,7 @@ func TestCacheRefreshWithoutURLsDoesNotFire(t *testing.T) {
 			t.Errorf("schedule %s is %v", id, r.Properties["State"])
 		}
 		if r.Type == "AWS::CloudWatch::Alarm" && strings.HasPrefix(id, "Monitoringcacherefreshoverdue") {
-			t.Errorf("the alarm %s waits for ticks that nobody sends", id)
+			t.Errorf("alarm %s monitors a disabled schedule", id)
 		}
 	}
 }

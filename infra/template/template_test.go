@@ -58,7 +58,7 @@ func TestTemplateDeploysFromFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(template) > 51200 || strings.Contains(string(template), "cdk-") {
-		t.Errorf("it has %d bytes, or wants what the CDK has put into the account", len(template))
+		t.Errorf("the template is too large (%d bytes) or requires CDK bootstrap resources", len(template))
 	}
 	var parts struct {
 		Resources  map[string]struct{ Type, Condition string }

@@ -10,7 +10,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-func TestASpecIsReadInEitherForm(t *testing.T) {
+func TestReadSpecAcceptsBothFormats(t *testing.T) {
 	own := job.Spec{Name: "own", Lease: 10 * time.Second, Retries: 1}
 	for text, want := range map[string]job.Spec{
 		`{}`: own,
@@ -25,7 +25,7 @@ func TestASpecIsReadInEitherForm(t *testing.T) {
 	}
 }
 
-func TestASpecThatCannotBeReadIsNamed(t *testing.T) {
+func TestReadSpecRejectsInvalidInput(t *testing.T) {
 	own := job.Spec{Name: "own"}
 	for text, want := range map[string][]string{
 		``:                             {`SOLOTICK_SPEC is ""`, "unexpected end"},
@@ -56,7 +56,7 @@ func TestASpecThatCannotBeReadIsNamed(t *testing.T) {
 	}
 }
 
-func TestASpecIsWrittenAsPeopleDo(t *testing.T) {
+func TestWriteSpec(t *testing.T) {
 	spec := job.Spec{Name: `the "digest"`, Schedule: "rate(1 hour)", Lease: 30 * time.Second, Timeout: 5 * time.Minute, MaxAge: time.Hour, Reserve: 1500 * time.Millisecond}
 	want := `{"name": "the \"digest\"", "schedule": "rate(1 hour)", "lease": "30s", "timeout": "5m", "reserve": "1.5s", "maxAge": "1h"}`
 	if got := describe.WriteSpec(spec); got != want {
@@ -64,8 +64,7 @@ func TestASpecIsWrittenAsPeopleDo(t *testing.T) {
 	}
 }
 
-// Whatever field a job gets, it passes.
-func TestEachFieldOfASpecPasses(t *testing.T) {
+func TestSpecRoundTripsEveryField(t *testing.T) {
 	var all job.Spec
 	v := reflect.ValueOf(&all).Elem()
 	for i := range v.NumField() {

@@ -25,7 +25,7 @@ func at(t *testing.T, text string) time.Time {
 	return v
 }
 
-// watch is a job with five minutes for each of its tries.
+// watch returns a job with a five-minute timeout.
 func watch(t *testing.T, expression string, retries int) overdue.Watch {
 	t.Helper()
 	spec := job.Spec{Name: "report", Schedule: expression, TimeZone: "Europe/Berlin", Timeout: 5 * minute, Retries: retries}
@@ -36,8 +36,8 @@ func watch(t *testing.T, expression string, retries int) overdue.Watch {
 	return w
 }
 
-// play looks at a job every ten minutes, whose ticks each complete at the last moment, up
-// to the last one that does. It returns the first look that finds it overdue.
+// play simulates a job that completes each tick as late as allowed and then stops. It polls
+// every ten minutes and returns the first time that the job is overdue.
 func play(w overdue.Watch, from, last, end time.Time) time.Time {
 	w.Since = from
 	due := w.Schedule.Next(from)
@@ -52,10 +52,9 @@ func play(w overdue.Watch, from, last, end time.Time) time.Time {
 	return time.Time{}
 }
 
-// Each schedule is silent through 2028, which has a leap day and both changes of the
-// clocks, and when its ticks end there, it is found overdue at the next look after the
-// time that the next one may take.
-func TestAJobIsOverdueAfterItsFirstMissedTickAndNeverBefore(t *testing.T) {
+// No schedule is overdue during 2028, which has a leap day and two clock changes. After the
+// job stops, the first poll past the next tick's allowance reports it.
+func TestOverdueOnlyAfterMissedTick(t *testing.T) {
 	for expression, want := range map[string]struct {
 		missed string        // the first tick that does not complete
 		after  time.Duration // it is found overdue
@@ -86,7 +85,7 @@ func TestAJobIsOverdueAfterItsFirstMissedTickAndNeverBefore(t *testing.T) {
 	}
 }
 
-func TestHowLongATickMayTake(t *testing.T) {
+func TestTakes(t *testing.T) {
 	for name, c := range map[string]struct {
 		spec   job.Spec
 		window time.Duration
@@ -104,7 +103,7 @@ func TestHowLongATickMayTake(t *testing.T) {
 		if c.window > 0 || c.spec.Timeout == 0 {
 			continue
 		}
-		// A template of CloudFormation can only hand the numbers on.
+		// The standalone template passes the raw settings.
 		parts := overdue.Job{Name: name, Schedule: "rate(1 hour)", Timeout: c.spec.Timeout.Seconds(), Retries: c.spec.Retries, MaxAge: c.spec.MaxAge.Seconds()}
 		if got, err := parts.Watch(); err != nil || got.Takes != c.want {
 			t.Errorf("%s, of its parts: %s (%v), expected %s", name, got.Takes, err, c.want)
@@ -112,7 +111,7 @@ func TestHowLongATickMayTake(t *testing.T) {
 	}
 }
 
-func TestWhatIsAwaited(t *testing.T) {
+func TestAwaited(t *testing.T) {
 	for name, c := range map[string]struct {
 		schedule               string
 		since, done, delivered string
@@ -146,8 +145,7 @@ func TestWhatIsAwaited(t *testing.T) {
 	}
 }
 
-// A job whose runs last over several ticks, so that these are skipped, and now and then
-// need all of their tries, is never overdue.
+// Long runs and retries skip ticks without making the job overdue.
 func TestSkippedAndRepeatedTicksAreNotMissed(t *testing.T) {
 	schedules := []string{"cron(* * * * ? *)", "cron(0/5 * * * ? *)", "rate(1 minute)", "cron(0 * * * ? *)", "cron(0 2 ? * MON-FRI *)"}
 	rapid.Check(t, func(r *rapid.T) {
@@ -171,7 +169,7 @@ func TestSkippedAndRepeatedTicksAreNotMissed(t *testing.T) {
 	})
 }
 
-func TestAJobToLookAfterIsWholeOrRefused(t *testing.T) {
+func TestWatchRejectsIncompleteJob(t *testing.T) {
 	for _, j := range []overdue.Job{{}, {Name: "report"}, {Name: "report", Takes: 60, Schedule: "daily"}, {Name: "report", Takes: 60}} {
 		if _, err := j.Watch(); err == nil {
 			t.Errorf("%+v is accepted", j)

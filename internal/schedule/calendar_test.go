@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// part is an item of a field, and what it means without the code that is tested.
+// part is a field item with an independent model of its meaning.
 type part struct {
 	text string
 	has  func(local time.Time, value int) bool
@@ -92,8 +92,7 @@ func isSecond(local time.Time) bool {
 	return false
 }
 
-// The next due time is the first minute whose fields all fit, looked for minute by minute.
-func TestNextIsTheFirstMinuteThatFits(t *testing.T) {
+func TestNextMatchesBruteForceSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		minutes, minuteFits := list(t, "minutes", 0, 59)
 		hours, hourFits := list(t, "hours", 0, 23)
@@ -135,8 +134,7 @@ func TestNextIsTheFirstMinuteThatFits(t *testing.T) {
 	})
 }
 
-// The longest time between two due times is the longest of those that follow each other.
-func TestNoTwoDueTimesAreFurtherApartThanTheLongest(t *testing.T) {
+func TestLongestBoundsAllIntervals(t *testing.T) {
 	for _, c := range []struct {
 		expression, zone string
 		want             time.Duration
@@ -181,7 +179,7 @@ func TestNoTwoDueTimesAreFurtherApartThanTheLongest(t *testing.T) {
 	}
 }
 
-// What anybody types is read or refused, and what is read has an order.
+// Parse never panics, and a parsed schedule yields increasing times.
 func FuzzParse(f *testing.F) {
 	for _, expression := range []string{"cron(0/5 20-2 ? * MON-FRI *)", "cron(0 0 L-3 2 ? 2027/3)", "cron(0 0 31W * ? *)", "cron(0 9 ? * FRI#5 *)", "rate(5 minutes)", "at(2027-03-28T02:30)"} {
 		f.Add(expression, "Europe/Berlin", int64(1.8e9))

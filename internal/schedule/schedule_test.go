@@ -70,8 +70,7 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// The newest time before a moment is the one after which nothing is due until then.
-func TestLastIsTheOneBeforeNext(t *testing.T) {
+func TestLastAgreesWithNext(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		expression := rapid.SampledFrom([]string{
 			"cron(0/7 * * * ? *)", "cron(0 2 * * ? *)", "cron(* 3 ? * MON *)", "cron(15 10 L * ? *)", "rate(5 minutes)", "rate(3 days)", "cron(0 0 29 2 ? *)",
@@ -93,7 +92,7 @@ func TestLastIsTheOneBeforeNext(t *testing.T) {
 	})
 }
 
-func TestWhatIsNeverDueHasNoLast(t *testing.T) {
+func TestLastIsZeroIfNeverDue(t *testing.T) {
 	s, err := Parse("at(2026-12-24T18:00:00)", "")
 	if err != nil {
 		t.Fatal(err)
@@ -118,7 +117,7 @@ func TestEvery(t *testing.T) {
 	}
 }
 
-func TestARateIsCountedFromATickOfIts(t *testing.T) {
+func TestFromAlignsRate(t *testing.T) {
 	s, err := Parse("rate(2 hours)", "")
 	if err != nil {
 		t.Fatal(err)

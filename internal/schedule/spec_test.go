@@ -8,7 +8,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-func TestNumbersThatFollowFromTheSchedule(t *testing.T) {
+func TestWithInterval(t *testing.T) {
 	weekdays := job.Spec{Name: "j", Schedule: "cron(0 4 ? * MON-FRI *)", TimeZone: "Europe/Berlin"}
 	if got := WithInterval(weekdays).ExpectedInterval; got != 73*time.Hour { // over a weekend in autumn
 		t.Errorf("expected interval %s", got)
@@ -49,7 +49,7 @@ func TestWarnings(t *testing.T) {
 	}
 }
 
-func TestAShortLeaseIsAWarningWhereItIsDeployed(t *testing.T) {
+func TestDeployWarningsReportShortLease(t *testing.T) {
 	now := at(t, "2026-12-20T12:00:00Z")
 	for lease, want := range map[time.Duration]int{0: 1, 5 * time.Second: 2, 7 * time.Second: 1} {
 		spec := job.Spec{Schedule: "at(2026-12-01T00:00)", Lease: lease}

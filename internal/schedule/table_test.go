@@ -9,10 +9,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The table has expressions and what EventBridge makes of them: it reads them ("ok"),
-// with the times that are due after one, fewer than five if none follow; it cannot read
-// them ("refused"); or it finds them to be due no more ("never"). \t is a tab.
-func TestSchedulesAreReadAsEventBridgeReadsThem(t *testing.T) {
+// Each row gives an expression and EventBridge's verdict: "ok" with up to five due times,
+// "refused" for invalid syntax, or "never" for no future due time. \t is a tab.
+func TestParseMatchesEventBridge(t *testing.T) {
 	raw, err := os.ReadFile("testdata/schedules.tsv")
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +30,7 @@ func TestSchedulesAreReadAsEventBridgeReadsThem(t *testing.T) {
 			if err != nil {
 				return
 			}
-			// A function must not refuse what is deployed.
+			// A function must accept every deployable schedule.
 			if err := (job.Spec{Name: "j", Schedule: strings.ReplaceAll(c[0], `\t`, "\t"), TimeZone: c[1]}).Validate(); err != nil {
 				t.Error(err)
 			}

@@ -33,7 +33,7 @@ func TestPatterns(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoPatternIsRefused(t *testing.T) {
+func TestParseRejectsInvalidPatterns(t *testing.T) {
 	for _, pattern := range []string{
 		"", "{", "{ }", `$.a = 1`, `{ $.a }`, `{ $.a = 1`, `{ $.a = 1 } }`, `{ $.a != 1 }`, `{ $.a > "b" }`, `{ a = 1 }`, `{ $ = 1 }`,
 		`{ ($.a = 1 }`, `{ $.a && 1 }`, `{ $.a = $.b }`, `{ $.a = 1 && }`, `[a, b]`,
