@@ -133,7 +133,7 @@ func TestAYearOfAMonthlyJobIsPlayed(t *testing.T) {
 func TestDatesStopAtTheRunThatFails(t *testing.T) {
 	p, ctx := opened(t, monthly(t, "2025-03"))
 	err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{})
-	if stopped, is := errors.AsType[*StoppedError](err); !is || stopped.At != "2025-03-01 02:00 CET (01:00 UTC)" || !strings.Contains(err.Error(), "(failed): no paper. To go on") {
+	if stopped, is := errors.AsType[*StoppedError](err); !is || stopped.At != "2025-03-01 02:00 CET (01:00 UTC)" || !errors.Is(err, ErrIncomplete) || !strings.Contains(err.Error(), "(failed): no paper.") {
 		t.Error(err)
 	}
 	if all := written(ctx, t, p); len(all) != 2 {

@@ -76,6 +76,9 @@ func (e *environment) runScenarios(ctx context.Context, o Options) (bool, error)
 	err := e.runSteps(ctx)
 	stop()
 	printing.Wait()
+	if errors.Is(err, errNotStarted) {
+		line.print(e.Board.Since(0)) // the trace has the function's output
+	}
 	if err != nil {
 		return false, err
 	}
