@@ -15,6 +15,7 @@ import (
 
 	"github.com/solotick/solotick/internal/dev/invoke"
 	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/internal/toolkit/when"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -93,11 +94,12 @@ func newInvoke(t *target) *cobra.Command {
 			} else {
 				r.project.Only = args[0]
 			}
+			r.project.Timeout = timeout
 			o, err := r.load(cmd.Context())
 			if err != nil {
 				return err
 			}
-			if len(o.Functions) > 1 {
+			if slices.ContainsFunc(o.Functions, func(f project.Function) bool { return f.Name() != o.Functions[0].Name() }) {
 				return errors.Join(fmt.Errorf("%s has %d jobs: name one of them", args[0], len(o.Functions)), o.Close())
 			}
 			if r := o.Functions[0].Runtime; r != nil && o.Debug {
@@ -106,15 +108,15 @@ func newInvoke(t *target) *cobra.Command {
 			o.AwaitDebugger = o.Debug
 			o.Functions[0].Spec.Timeout, o.Out = cmp.Or(timeout, o.Functions[0].Spec.Timeout), t.Err
 			options := invoke.Options{Options: o, Event: event, Log: t.Err, Response: t.Out}
-			var ok bool
-			switch {
-			case crash:
-				ok, err = invoke.Crashes(cmd.Context(), options)
-			case dates.From != "":
-				ok, err = invoke.Dates(cmd.Context(), options, dates)
-			default:
-				ok, err = invoke.Local(cmd.Context(), options)
-			}
+			ok, err := invoke.EachSchedule(options, func(options invoke.Options) (bool, error) {
+				switch {
+				case crash:
+					return invoke.Crashes(cmd.Context(), options)
+				case dates.From != "":
+					return invoke.Dates(cmd.Context(), options, dates)
+				}
+				return invoke.Local(cmd.Context(), options)
+			})
 			return verdict(cmd.Context(), ok, errors.Join(err, o.Close()))
 		},
 	}

@@ -57,6 +57,8 @@ func (r *repository) bind(cmd *cobra.Command) {
 	flags.IntVar(&r.network.Page, "page", 0, "`items` in an answer of Query and Scan at most, to see what a job does with many pages")
 	flags.BoolVar(&r.project.Debug, "debug", false, "build the jobs for a debugger; while it holds a process, the job's lease and timeout stand still")
 	flags.StringArrayVar(&r.project.Commands, "command", nil, "`JOB=COMMAND` for a job in another language: its name, or the file with its numbers, and what starts its runtime client; may be repeated")
+	flags.BoolVar(&r.project.KeepEvent, "keep-event", false, "give a --command function its schedule's original event, and return its own response")
+	flags.StringArrayVar(&r.project.Parameters, "parameter", nil, "`NAME=VALUE` for a template's parameter, resource or attribute, such as Stage=dev; may be repeated")
 	flags.StringVar(&r.project.Folder, "functions", "", "`folder` with <job>/bootstrap built for this machine, in the place of packages")
 }
 
@@ -96,7 +98,7 @@ const dotEnv = ".env"
 const built = "dist/local"
 
 // templates are what SAM calls the template of a repository.
-var templates = []string{"template.yaml", "template.yml"}
+var templates = []string{"template.yaml", "template.yml", "template.json"}
 
 // findUnasked names what is to be played in a folder that is no Go module, where the user has
 // named nothing: functions that were built by hand, or those of the template.

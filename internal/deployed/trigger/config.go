@@ -21,6 +21,9 @@ const (
 	InputsVariable = "SOLOTICK_INPUTS"
 	// NameVariable replaces the function's ARN in lock names.
 	NameVariable = "SOLOTICK_LOCK_NAME"
+	// PrimaryVariable names an [Event.Trigger] whose lock name has no trigger suffix. The local
+	// runner sets it, so that a job and its lock have the same name.
+	PrimaryVariable = "SOLOTICK_LOCK_TRIGGER"
 	// DefaultResource is the name of the lock table and the event bus if no table is configured.
 	DefaultResource = "solotick"
 
@@ -36,12 +39,13 @@ type Config struct {
 	// Name is the value of [NameVariable].
 	Name string
 
-	inputs []any
+	primary string
+	inputs  []any
 }
 
 // Load reads and validates a function's environment variables.
 func Load(getenv func(string) string) (Config, error) {
-	c := Config{Name: getenv(NameVariable)}
+	c := Config{Name: getenv(NameVariable), primary: getenv(PrimaryVariable)}
 	var err error
 	if text := getenv(describe.Spec); text != "" {
 		if c.Settings, err = describe.ReadSpec(job.Spec{}, text); err != nil {
@@ -99,7 +103,7 @@ func (c Config) LockName(invokedARN, trigger string) string {
 			name += "#alias/" + q
 		}
 	}
-	if trigger != "" {
+	if trigger != "" && trigger != c.primary {
 		name += "#" + trigger
 	}
 	return name

@@ -37,7 +37,7 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 		if undisturbed[i], err = o.crashAfter(ctx, 0, input); err != nil {
 			return false, err
 		}
-		if last := undisturbed[i].last; !completed(last) {
+		if last := undisturbed[i].last; !o.completed(last) {
 			return false, errors.Join(fmt.Errorf("%w (Retries is %d)", errBaselineFailed, o.Functions[0].Spec.Retries), o.printResponse(last))
 		}
 	}
@@ -56,7 +56,7 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 			return false, err
 		}
 		verdict := "recovered"
-		if !completed(got.last) {
+		if !o.completed(got.last) {
 			ok, verdict = false, "the next run did not complete: "+show.CleanJSON(bytes.TrimSpace(got.last.Payload))
 		} else if wrong := difference(want, got.tables, differing); wrong != "" {
 			ok, verdict = false, "wrong data after recovery: "+show.Clean(wrong)
@@ -119,7 +119,7 @@ func (o Options) finishTick(ctx context.Context, p *playground.Playground, input
 	takeoverLimit := spec.Timeout + 3*spec.Lease
 	for deadline := time.Now().Add(takeoverLimit); ; {
 		result, err := p.Invoke(ctx, spec.Name, input)
-		if err != nil || completed(result) {
+		if err != nil || o.completed(result) {
 			return result, err
 		}
 		run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Request == result.RequestID && r.Ended != 0 })
@@ -137,7 +137,10 @@ func (o Options) finishTick(ctx context.Context, p *playground.Playground, input
 
 // completed reports whether an invocation left its tick complete. A response without an
 // outcome counts as complete.
-func completed(r lambda.Result) bool {
+func (o Options) completed(r lambda.Result) bool {
+	if o.Functions[0].Adopted() != nil { // the response is the handler's own
+		return r.FunctionError == ""
+	}
 	return r.FunctionError == "" && slices.Contains([]singleton.Outcome{"", singleton.Completed, singleton.Duplicate}, outcomeOf(r))
 }
 

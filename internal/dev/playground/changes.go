@@ -90,7 +90,8 @@ func (p *Playground) applyChange(ctx context.Context, change project.Change) {
 			what += ", with " + settings
 		}
 		p.showChange(name, what)
-		if isNew || former.Spec.Schedule != j.Spec.Schedule || former.Spec.TimeZone != j.Spec.TimeZone {
+		if isNew || former.Spec.Schedule != j.Spec.Schedule || former.Spec.TimeZone != j.Spec.TimeZone ||
+			p.options.unscheduled(former.Function) != p.options.unscheduled(j.Function) {
 			p.startSchedule(ctx, j.Spec, isNew)
 		}
 	}

@@ -151,9 +151,15 @@ const logLevel = "AWS_LAMBDA_LOG_LEVEL"
 // it has when deployed.
 func wrap(f *lambda.Function, own project.Function) {
 	r := own.Runtime
-	f.Args, f.Root, f.Handler = append([]string{project.WrapperCommand}, r.Command...), r.Folder, r.Command[len(r.Command)-1]
+	f.Args, f.Root, f.Handler = append([]string{project.WrapperCommand}, r.Command...), r.Folder, r.Handler
 	f.Env[describe.Spec] = describe.WriteSpec(schedule.WithInterval(own.Spec))
 	f.Env["PATH"] = filepath.Dir(r.Command[0]) + ":/usr/local/bin:/usr/bin:/bin:/opt/bin" // Lambda's begins with the language, too
+	for variable, dirs := range r.Paths {
+		f.Env[variable] = strings.TrimPrefix(f.Env[variable]+":"+strings.Join(dirs, ":"), ":")
+	}
+	if r.Adopted != nil {
+		maps.Copy(f.Env, r.Adopted.Env)
+	}
 	if r.Fence != "" {
 		f.Env["SOLOTICK_FENCE"] = r.Fence
 	}
@@ -221,7 +227,7 @@ func (p *Playground) manifest() manifest.Manifest {
 	for _, j := range p.jobs().current {
 		spec := j.Spec
 		name := j.function
-		if p.options.Speed > 1 || p.options.unscheduled(spec) != "" { // it is due at other times, or never
+		if p.options.Speed > 1 || p.options.unscheduled(j.Function) != "" { // it is due at other times, or never
 			spec.Schedule, name = "", ""
 		}
 		language, event := "", any(nil)
@@ -233,7 +239,7 @@ func (p *Playground) manifest() manifest.Manifest {
 		}
 		queue := p.URL + "/000000000000/" + j.function
 		m.Jobs = append(m.Jobs, manifest.Job{
-			Spec: schedule.WithInterval(spec), Function: j.function, Schedule: name, Logs: "/aws/lambda/" + j.function, Language: language, Event: event,
+			Spec: schedule.WithInterval(spec), Function: j.commandTarget(), Schedule: name, Logs: "/aws/lambda/" + j.function, Language: language, Event: event,
 			Failed: queue + "-failed", Undelivered: queue + "-undelivered",
 		})
 	}

@@ -164,7 +164,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 		}
 	}
 	p.Lambda = lambda.New(lambda.Options{Observer: p.observeLambda, Region: p.region(), Speed: p.options.Speed})
-	p.account = &cloud.Account{Lambda: p.Lambda, Stack: stack, Rule: p.addToHistory, Profile: p.options.Profile}
+	p.account = &cloud.Account{Lambda: functions{p}, Stack: stack, Rule: p.addToHistory, Profile: p.options.Profile}
 	if profile := p.options.Profile; profile != nil {
 		profile.Used = func(address string) {
 			p.Board.Say("", "", "a function reaches "+address+" by your profile "+profile.Name)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -21,6 +22,9 @@ func (o Options) checkOff() error {
 	}
 	var names []string
 	for _, f := range o.Functions {
+		if f.Name() != f.Spec.Name && !slices.Contains(names, f.Name()) {
+			names = append(names, f.Name())
+		}
 		names = append(names, f.Spec.Name)
 	}
 	for _, name := range o.Off {
@@ -33,13 +37,16 @@ func (o Options) checkOff() error {
 
 // unscheduled says why a job runs only when somebody delivers a tick; "": its schedule is
 // played.
-func (o Options) unscheduled(spec job.Spec) string {
+func (o Options) unscheduled(f project.Function) string {
+	spec, adopted := f.Spec, f.Adopted()
 	switch {
 	case o.Profile != nil:
 		return "it reaches a real account"
+	case adopted != nil && adopted.Off() != nil:
+		return adopted.Off().Error()
 	case spec.Schedule == "":
 		return "it has no schedule"
-	case slices.Contains(o.Off, "all") || slices.Contains(o.Off, spec.Name):
+	case slices.Contains(o.Off, "all") || slices.Contains(o.Off, spec.Name) || slices.Contains(o.Off, f.Name()):
 		return "its schedule is off"
 	}
 	if _, _, err := parseSchedule(spec); err != nil {
@@ -65,7 +72,7 @@ func parseSchedule(spec job.Spec) (schedule.Schedule, *time.Location, error) {
 // runNow the first tick comes at once, so that there is something to see.
 func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bool) {
 	p.stopSchedule(spec.Name)
-	why := p.options.unscheduled(spec)
+	why := p.options.unscheduled(p.job(spec.Name).Function)
 	p.Board.SetUnscheduled(spec.Name, why)
 	if why != "" {
 		p.print(Message{Event: "schedule", Job: spec.Name, Text: "runs when you deliver a tick: " + why})

@@ -164,7 +164,7 @@ func (p *Playground) repeat(ctx context.Context, id int64) error {
 		return fmt.Errorf("job %s is no longer there, so its run %s cannot be repeated", run.Job, run.Name)
 	}
 	tick := time.UnixMilli(run.Tick).UTC()
-	if run.Played {
+	if run.Played && run.Tick != 0 {
 		return p.startDates(run.Job, []time.Time{tick})
 	}
 	state, err := p.LockState(ctx, run.Job)

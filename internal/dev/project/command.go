@@ -28,17 +28,26 @@ import (
 // Runtime is what runs a function that is written in another language than Go.
 type Runtime struct {
 	Language string   // as people write it, such as Python
-	Command  []string // starts the language's runtime client, by its path; the last word is the handler
-	Folder   string   // with the function's files
-	Fence    string   // the value of SOLOTICK_FENCE; "": the function's writes go their own way
+	Command  []string // starts the language's runtime client, by its path
+	Handler  string
+	Folder   string // with the function's files
+	Fence    string // the value of SOLOTICK_FENCE; "": the function's writes go their own way
 	// Event is what the function finds in each event beside the tick; nil: nothing.
 	Event map[string]any
+	// Adopted is set if the function keeps its own trigger, event and response.
+	Adopted *Adopted
+	// Paths are the directories that layers add to search path variables such as PYTHONPATH.
+	Paths map[string][]string
+	Notes []string // differences from the deployed function
 }
 
-// Input returns the event of a tick as the function gets it.
+// Input converts an encoded tick to the event that the function receives.
 func (f Function) Input(tick []byte) ([]byte, error) {
-	if f.Runtime == nil {
+	switch {
+	case f.Runtime == nil:
 		return tick, nil
+	case f.Runtime.Adopted != nil:
+		return f.Runtime.Adopted.input(tick)
 	}
 	return manifest.Job{Event: f.Runtime.Event}.Input(tick)
 }
@@ -91,11 +100,19 @@ func languageOf(name string) (language string, client []string) {
 // with the handler as its last word.
 type command struct {
 	spec    job.Spec
-	words   []string // nil: it is not known, and unknown says why
-	unknown string
-	folder  string // with the function's files
-	fence   string // the value of SOLOTICK_FENCE
+	words   []string       // nil if the runtime client is unknown
+	typed   bool           // from --command
+	folder  string         // with the function's files
+	code    schema.Wrapped // from the template, if any
 	event   map[string]any
+	adopted *Adopted
+	notes   []string
+	err     error // why the function cannot run
+}
+
+// named reports whether a name selects the job. A function's name selects all its schedules.
+func (c command) named(name string) bool {
+	return c.spec.Name == name || c.adopted != nil && c.adopted.Function == name
 }
 
 const wantCommand = "expected NAME=COMMAND or FILE=COMMAND, such as functions/digest/job.json=python3 -m awslambdaric app.handler"
@@ -110,7 +127,7 @@ func parseCommand(text string) (c command, err error) {
 	if c.words, err = shellwords.Parse(line); err != nil || len(c.words) == 0 {
 		return c, fmt.Errorf("--command has %q, whose quotes do not end, or which is more than one command: %s", line, wantCommand)
 	}
-	c.spec.Name = of
+	c.spec.Name, c.typed = of, true
 	if filepath.Ext(of) == ".json" {
 		if c.spec, err = readSpec(of); err != nil {
 			return c, fmt.Errorf("--command: %w", err)
@@ -135,11 +152,11 @@ func readSpec(path string) (spec job.Spec, err error) {
 	return spec, err
 }
 
-// readCommands reads those that were typed, and then the others of the templates. What a template knows of a job counts where the job itself does not say it.
-func (in *input) readCommands(typed []string) error {
+// readCommands combines --command with the templates' functions. A command's own settings win.
+func (in *input) readCommands(o Options) error {
 	var faults []error
 	all := map[string]command{}
-	for _, text := range typed {
+	for _, text := range o.Commands {
 		c, err := parseCommand(text)
 		if _, twice := all[c.spec.Name]; twice && err == nil {
 			err = fmt.Errorf("--command has the job %s twice: leave one out, or give it another name", c.spec.Name)
@@ -147,40 +164,42 @@ func (in *input) readCommands(typed []string) error {
 		faults = append(faults, err)
 		all[c.spec.Name] = c
 	}
-	for name, j := range in.schema.Jobs {
-		c, is := all[name]
-		if !is && j.Wrapped == nil {
+	inGo := o.Folder != "" || checkInModule() == nil
+	for _, name := range slices.Sorted(maps.Keys(in.schema.Jobs)) {
+		j := in.schema.Jobs[name]
+		c, typed := all[name]
+		switch a := j.Adoption; {
+		case typed:
+		case j.Wrapped == nil:
 			continue
-		}
-		if !is {
+		case inGo && a != nil && !a.Source && !a.Installed: // may be one of the Go programs
+			in.schema.Skipped = append(in.schema.Skipped, name+" is skipped unless it is a Go job: "+o.commandHint(name, *j.Wrapped, true))
+			delete(in.schema.Jobs, name)
+			continue
+		default:
 			c = deployedCommand(name, j)
 		}
 		c.spec.Schedule, c.spec.TimeZone = cmp.Or(c.spec.Schedule, j.Schedule), cmp.Or(c.spec.TimeZone, j.TimeZone)
 		c.spec.Timeout, c.spec.MemoryMB = cmp.Or(c.spec.Timeout, j.Timeout), cmp.Or(c.spec.MemoryMB, j.MemoryMB)
 		if j.Wrapped != nil {
-			c.fence, c.event = j.Wrapped.Fence, j.Event
+			c.code, c.event = *j.Wrapped, j.Event
+		}
+		for _, note := range j.Notes {
+			c.notes = append(c.notes, name+": "+note)
 		}
 		all[name] = c
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		in.commands = append(in.commands, all[name])
+		in.commands = append(in.commands, in.applyTriggers(all[name], o)...)
 	}
 	return errors.Join(faults...)
 }
 
 // deployedCommand is the command that Lambda has for a function of a template.
 func deployedCommand(name string, j schema.Job) command {
-	c := command{spec: j.Spec, folder: j.Wrapped.Code}
+	c := command{spec: j.Spec, folder: j.Wrapped.Code, err: j.Wrapped.Err}
 	c.spec.Name = name
-	_, client := languageOf(j.Wrapped.Runtime)
-	switch {
-	case j.Wrapped.Schedules > 1:
-		c.unknown = fmt.Sprintf("it has %d schedules, and a job has one", j.Wrapped.Schedules)
-	case j.Wrapped.Code == "":
-		c.unknown = "its template names no folder with its code"
-	case client == nil || j.Wrapped.Handler == "":
-		c.unknown = fmt.Sprintf("solotick does not know what starts %s here", cmp.Or(j.Wrapped.Runtime, "its runtime"))
-	default:
+	if _, client := languageOf(j.Wrapped.Runtime); client != nil && j.Wrapped.Handler != "" {
 		c.words = append(slices.Clone(client), j.Wrapped.Handler)
 	}
 	return c
@@ -194,8 +213,9 @@ func (l *loader) commands(ctx context.Context) (all []program) {
 			continue
 		}
 		p := program{name: c.spec.Name, dir: c.folder, built: l.Wrapper, files: snapshot{}}
-		p.files.addFunction(c.folder)
-		if l.Only == "" || l.Only == c.spec.Name { // the others need not be able to run
+		p.files.addFunction(c)
+		p.selected = c.named(l.Only)
+		if l.Only == "" || p.selected { // the others need not be able to run
 			var err error
 			if p.runtime, err = l.findRuntime(ctx, c); err != nil {
 				p.note = fmt.Sprintf("%s is left out: %v", c.spec.Name, err)
@@ -219,7 +239,7 @@ func matchesFolder(pattern, folder string) bool {
 // wantsPackages reports whether the job may also be a program of the module. It leaves out of
 // the packages the folders that have a command and no Go file.
 func (l *loader) wantsPackages(commands []program) bool {
-	if slices.ContainsFunc(commands, func(p program) bool { return p.name == l.Only }) {
+	if slices.ContainsFunc(commands, func(p program) bool { return p.selected }) {
 		return false
 	}
 	if len(l.Packages) == 0 {
@@ -237,33 +257,43 @@ func (l *loader) wantsPackages(commands []program) bool {
 
 // findRuntime finds what a command needs on this machine. The error says what to install.
 func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
-	if c.words == nil {
-		return nil, fmt.Errorf("%s: name it by --command '%s=COMMAND'", c.unknown, c.spec.Name)
+	if err := errors.Join(c.err, l.findCode(&c)); err != nil {
+		if c.adopted != nil { // report everything in one pass
+			err = errors.Join(err, c.adopted.Trigger.InputErr)
+		}
+		return nil, err
 	}
-	if !exists(c.folder) {
-		return nil, fmt.Errorf("there is no folder %s, which had its files", c.folder)
+	name, handler, search := c.words[0], c.words[len(c.words)-1], c.folder
+	if c.code.Inline != "" && !c.typed { // the code is in the cache, far from the project's .venv
+		search, _ = os.Getwd()
 	}
-	name := c.words[0]
-	program, err := findProgram(name, c.folder)
+	program, err := findProgram(name, search)
 	if err != nil && name == nodeClient {
 		name = "node"
-		if program, err = findProgram(name, c.folder); err == nil {
+		if program, err = findProgram(name, search); err == nil {
 			client, err := l.keep("client.mjs", nodeStandIn)
 			if err != nil {
 				return nil, err
 			}
 			c.words = slices.Insert(slices.Clone(c.words), 1, client)
+			if c.code.Runtime != "" { // the handling of callbacks depends on the version
+				c.words = append(c.words, c.code.Runtime)
+			}
 		}
 	}
 	if err != nil {
 		return nil, fmt.Errorf("there is no program %s: %s", name, cmp.Or(installs[name], "install it, or name another one by --command"))
 	}
-	words := withInterpreter(program, c.folder)
+	words := withInterpreter(program, search)
 	if slices.Contains(c.words, pythonClient) && !l.hasPythonClient(ctx, words) {
 		return nil, fmt.Errorf("%s has no module %s: %s", name, pythonClient, installs[pythonClient])
 	}
 	language, _ := languageOf(filepath.Base(name))
-	return &Runtime{Language: language, Command: append(words, c.words[1:]...), Folder: c.folder, Fence: c.fence, Event: c.event}, nil
+	paths, notes := c.layerPaths()
+	return &Runtime{
+		Language: language, Command: append(words, c.words[1:]...), Handler: handler, Folder: c.folder, Fence: c.code.Fence,
+		Event: c.event, Adopted: c.adopted, Paths: paths, Notes: slices.Concat(c.notes, notes),
+	}, nil
 }
 
 // hasPythonClient reports whether a Python has the runtime client, and remembers it if so.

@@ -76,7 +76,7 @@ func TestWhatIsMissingForALanguageIsSaid(t *testing.T) {
 	t.Setenv("PATH", installed(t, map[string]string{"python3": "#!/bin/sh\nexit 1\n", "sound": "#!/bin/sh\n"}))
 	elsewhere(t, map[string]string{"cdk.out/acme.template.json": `{"Resources":{
 		"J":{"Type":"AWS::Lambda::Function","Properties":{"Runtime":"java21","Handler":"a.B","Code":{"S3Key":"ab.zip"},"Environment":{"Variables":{"AWS_LAMBDA_EXEC_WRAPPER":"/opt/solotick","SOLOTICK_SPEC":"{\"name\": \"invoices\"}"}}}},
-		"I":{"Type":"AWS::Lambda::Function","Properties":{"Runtime":"python3.12","Handler":"a.b","Code":{"ZipFile":"x"},"Environment":{"Variables":{"AWS_LAMBDA_EXEC_WRAPPER":"/opt/solotick","SOLOTICK_SPEC":"{\"name\": \"inline\"}"}}}}}}`})
+		"I":{"Type":"AWS::Lambda::Function","Properties":{"Runtime":"python3.12","Handler":"a.b","Code":{"S3Key":"job.zip"},"Environment":{"Variables":{"AWS_LAMBDA_EXEC_WRAPPER":"/opt/solotick","SOLOTICK_SPEC":"{\"name\": \"in-bucket\"}"}}}}}}`})
 	p, err := load(t, Options{Schemas: []string{"cdk.out/acme.template.json"}, Commands: []string{
 		"sound=sound x", "digest=python3 -m awslambdaric app.handler", "export=aws-lambda-ric index.handler", "other=bin/other x",
 	}})
@@ -86,11 +86,11 @@ func TestWhatIsMissingForALanguageIsSaid(t *testing.T) {
 	want := []string{
 		"digest is left out: python3 has no module awslambdaric: pip install awslambdaric",
 		"export is left out: there is no program node: install Node.js 20 or newer",
-		"inline is left out: its template names no folder with its code: name it by --command 'inline=COMMAND'",
-		"invoices is left out: solotick does not know what starts java21 here: name it by --command 'invoices=COMMAND'",
+		"--command 'in-bucket=python3 -m awslambdaric a.b'",
+		"runtime.api.client.AWSLambda a.B'",
 		"other is left out: there is no program bin/other: install it, or name another one by --command",
 	}
-	if !slices.Equal(p.Problems, want) || len(p.Functions) != 1 {
+	if !slices.EqualFunc(p.Problems, want, strings.HasSuffix) || len(p.Functions) != 1 {
 		t.Errorf("got %q\nexpected %q, and one job of %d", p.Problems, want, len(p.Functions))
 	}
 	if _, err := load(t, Options{Only: "digest", Commands: []string{"digest=python3 -m awslambdaric app.handler"}}); !errors.Is(err, ErrNoJob) || err.Error() != want[0] {
@@ -198,7 +198,7 @@ Resources:
     Properties: {Timeout: 60, Events: {A: {Type: Schedule, Properties: {Schedule: rate(1 hour), Input: '{"of": "orders"}'}}}}
   Quick:
     Type: AWS::Serverless::Function
-    Properties: {Events: {A: {Type: Schedule, Properties: {Schedule: rate(1 hour)}}}}
+    Properties: {Environment: {Variables: {AWS_LAMBDA_EXEC_WRAPPER: /opt/solotick}}, Events: {A: {Type: Schedule, Properties: {Schedule: rate(1 hour)}}}}
   Twice:
     Type: AWS::Serverless::Function
     Properties: {Timeout: 60, Events: {A: {Type: Schedule, Properties: {Schedule: rate(1 hour)}}, B: {Type: Schedule, Properties: {Schedule: rate(1 day)}}}}
@@ -208,13 +208,13 @@ Resources:
 		t.Fatal(err)
 	}
 	f := p.Functions[0]
-	if len(p.Functions) != 1 || f.Spec.Name != "Report" || f.Spec.Schedule != "rate(1 hour)" || f.Spec.Timeout != time.Minute || f.Runtime.Folder != root+"/reports" {
+	if len(p.Functions) != 3 || p.Functions[1].Spec.Name != "Twice/A" || p.Functions[2].Spec.Schedule != "rate(1 day)" || f.Spec.Name != "Report" || f.Spec.Schedule != "rate(1 hour)" || f.Spec.Timeout != time.Minute || f.Runtime.Folder != root+"/reports" {
 		t.Errorf("got %+v", p.Functions)
 	}
-	if input, err := f.Input([]byte(`{"tick":"x"}`)); err != nil || string(input) != `{"of":"orders","tick":"x"}` {
+	if input, err := f.Input([]byte(sampleEvent)); err != nil || string(input) != `{"of": "orders"}` {
 		t.Errorf("it gets %s, %v", input, err)
 	}
-	if len(p.Problems) != 2 || p.Problems[0] != "Twice is left out: it has 2 schedules, and a job has one: name it by --command 'Twice=COMMAND'" || !strings.Contains(p.Problems[1], "raise Timeout to 43s or more") {
+	if len(p.Problems) != 1 || !strings.HasPrefix(p.Problems[0], "Quick") || !strings.Contains(p.Problems[0], "6 seconds") {
 		t.Errorf("got %q", p.Problems)
 	}
 }

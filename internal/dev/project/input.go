@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -61,13 +60,11 @@ func (o Options) readInput() (*input, error) {
 		overridden := lockSettings.MatchString(name) && slices.Contains(o.Overrides, name+"="+in.env[name])
 		return reservedNames.MatchString(name) && !overridden
 	})
-	for _, path := range o.Schemas {
-		faults = append(faults, readFile(path, func(text []byte) error { return in.addSchema(text, filepath.Dir(path)) }))
-	}
+	faults = append(faults, in.readSchemas(o))
 	if err := errors.Join(faults...); err != nil {
 		return nil, err // and not that an item has no table
 	}
-	faults = append(faults, in.readCommands(o.Commands))
+	faults = append(faults, in.readCommands(o))
 	for _, path := range o.Items {
 		faults = append(faults, readFile(path, func(text []byte) error {
 			items, err := in.schema.Items(text, path)
@@ -91,22 +88,6 @@ func readFile(path string, use func(text []byte) error) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	return nil
-}
-
-// addSchema adds the tables and jobs of a file, whose paths begin in the file's folder.
-func (in *input) addSchema(text []byte, folder string) error {
-	s, err := schema.Read(text)
-	if err != nil {
-		return err
-	}
-	for _, j := range s.Jobs {
-		if w := j.Wrapped; w != nil && w.Code != "" && !filepath.IsAbs(w.Code) {
-			if w.Code, err = filepath.Abs(filepath.Join(folder, w.Code)); err != nil {
-				return err
-			}
-		}
-	}
-	return in.schema.Merge(s)
 }
 
 // parseVariable reads what was typed behind --env.

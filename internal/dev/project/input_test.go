@@ -117,7 +117,7 @@ func TestAFolderWithoutAModule(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	write(t, root, map[string]string{"stock.json": stock})
-	if _, err := load(t, Options{Schemas: []string{"stock.json"}}); !errors.Is(err, ErrNoJob) || !strings.HasPrefix(err.Error(), "no job is in stock.json: that is a function in another language") {
+	if _, err := load(t, Options{Schemas: []string{"stock.json"}}); !errors.Is(err, ErrNoJob) || !strings.HasPrefix(err.Error(), "no job is in stock.json") {
 		t.Errorf("got %v with tables alone", err)
 	}
 	write(t, root, map[string]string{"billing/go.mod": "module billing\n", "shop/api/go.mod": "module api\n", "node_modules/x/go.mod": "module x\n"})

@@ -85,6 +85,12 @@ type Options struct {
 	// Commands are jobs in other languages, NAME=COMMAND each. They are played beside those of
 	// the packages, if none are named that they are not in.
 	Commands []string
+	// KeepEvent gives Commands the original event and returns the handler's own response.
+	KeepEvent bool
+	// Parameters are NAME=VALUE pairs for the references in templates.
+	Parameters []string
+	// Timeout overrides the timeout of a function with a [Runtime] if it is not zero.
+	Timeout time.Duration
 	// Wrapper is the program that stands between the local Lambda and such a command.
 	Wrapper string
 	// Only is the name of the only job to load; the variables of others may be missing then.
@@ -133,6 +139,7 @@ type loader struct {
 // program is one that may be a job's function.
 type program struct {
 	name        string // for messages: the import path, or the path of the file
+	selected    bool   // a command that Only names
 	named       bool   // by the user, not by a pattern
 	dir         string // with its sources, or where it was built before
 	about       string
@@ -158,7 +165,7 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	commands := l.commands(ctx)
 	programs, problems, err := l.programs(ctx, commands)
 	if err != nil {
-		return nil, err
+		return nil, l.explain(err)
 	}
 	programs = append(programs, commands...)
 	if l.Folder != "" {
@@ -168,7 +175,7 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	}
 	programs, problems, err = l.choose(programs, problems)
 	if err != nil {
-		return nil, err
+		return nil, l.explain(err)
 	}
 	programs, invalid, err := l.validate(programs)
 	if err != nil {
@@ -200,7 +207,7 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 		l.current[program.name] = program
 		p.Functions = append(p.Functions, program.function)
 	}
-	p.Notes = append(p.Notes, l.input.notTaken(p.Functions)...)
+	p.Notes = append(p.Notes, l.functionNotes()...)
 	if note := newerRelease(p.Functions, version.Own(version.Module)); note != "" {
 		p.Notes = append(p.Notes, note)
 	}
@@ -223,7 +230,7 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 	case ctx.Err() != nil:
 		return nil, nil, context.Cause(ctx)
 	case errors.Is(err, ErrNoModule) && len(l.Schemas) > 0 && !l.hasCommands && len(l.Packages) == 0:
-		return nil, nil, noJobError(fmt.Sprintf("no job is in %s: that is a function in another language than Go with a schedule and the folder of its code; name others by --command 'JOB=python3 -m awslambdaric app.handler'",
+		return nil, nil, noJobError(fmt.Sprintf("no job is in %s: found no scheduled function; to run another function, add --keep-event --command 'JOB=python3 -m awslambdaric app.handler'",
 			strings.Join(l.Schemas, " and ")))
 	case err != nil && (!l.hasCommands || len(l.goPackages) > 0 || l.Folder != ""):
 		return nil, nil, err
@@ -297,7 +304,7 @@ func (l *loader) choose(programs []program, notes []string) (chosen []program, _
 		}
 		name := p.description.Job.Name
 		names = append(names, name)
-		if l.Only == "" || l.Only == name {
+		if l.Only == "" || l.Only == name || p.selected {
 			chosen = append(chosen, p)
 		}
 	}

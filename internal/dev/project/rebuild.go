@@ -44,6 +44,7 @@ func (p *Project) Rebuild(ctx context.Context) (Change, error) {
 	if l.seen[l.Flags] != before[l.Flags] {
 		c.Notes = append(c.Notes, l.Flags+" was saved: its flags count from the next start")
 	}
+	known := l.functionNotes()
 	isRead := l.rereadInput(&c)
 	l.rebuild(ctx, &c, isRead)
 	if ctx.Err() != nil {
@@ -51,6 +52,11 @@ func (p *Project) Rebuild(ctx context.Context) (Change, error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.current)) {
 		c.Functions = append(c.Functions, l.current[name].function)
+	}
+	for _, note := range l.functionNotes() {
+		if !slices.Contains(known, note) {
+			c.Notes = append(c.Notes, note)
+		}
 	}
 	return c, nil
 }

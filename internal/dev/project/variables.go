@@ -90,7 +90,7 @@ func (in *input) notTaken(functions []Function) (notes []string) {
 			}
 		}
 		if names != nil {
-			notes = append(notes, fmt.Sprintf("%s has no %s here: a template's value may lead to production; give one by --env NAME=VALUE", f.Spec.Name, strings.Join(names, ", ")))
+			notes = append(notes, fmt.Sprintf("%s has no %s here: a template's value may lead to production; give one by --env NAME=VALUE", f.Name(), strings.Join(names, ", ")))
 		}
 	}
 	return notes

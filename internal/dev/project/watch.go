@@ -63,7 +63,7 @@ func (l *loader) snapshot() snapshot {
 		s.addTree(l.module.Dir, moduleFiles, "node_modules", "cdk.out", "testdata")
 	}
 	for _, c := range l.input.commands {
-		s.addFunction(c.folder)
+		s.addFunction(c)
 	}
 	for _, path := range slices.Concat(l.EnvFiles, l.Schemas, l.Items, []string{l.DotEnv, l.Flags}) {
 		s.add(path)
@@ -81,8 +81,14 @@ var moduleFiles = regexp.MustCompile(`\.go$|^go\.(mod|sum)$`)
 var functionFiles = regexp.MustCompile(`\.(py|[cm]?[jt]s|json|ya?ml|toml|html|j2|sql|rb|php|jar|class|dll|so|node|wasm)$`)
 
 // addFunction adds what a function in another language may be made of.
-func (s snapshot) addFunction(folder string) {
-	s.addTree(folder, functionFiles, "node_modules", "cdk.out", "__pycache__")
+func (s snapshot) addFunction(c command) {
+	dirs := []string{c.folder}
+	for _, layer := range c.code.Layers {
+		dirs = append(dirs, layer.Dir)
+	}
+	for _, dir := range dirs {
+		s.addTree(dir, functionFiles, "node_modules", "cdk.out", "__pycache__")
+	}
 }
 
 // addTree adds the files with such names below a folder, but for hidden folders, and those that

@@ -168,6 +168,9 @@ func (b *Board) observeLog(p *process, e lambda.Event) {
 func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
 	b.touch(r)
 	r.Result = result
+	if r.Tick == 0 { // only the wrapper can read the tick from a function's own event
+		r.Tick = ms(result.Tick)
+	}
 	setOutcome(r, string(result.Outcome), b.explain(result))
 	if result.Token != 0 { // a short run may have ended before its lock was read
 		b.setAcquired(r, result.Token, at.Add(-time.Duration(result.WorkedMS)*time.Millisecond))

@@ -23,13 +23,20 @@ type Schema struct {
 	Jobs   map[string]Job // by their names, where a template deploys them
 	// Variables lead to the same table in all functions of a template that have them.
 	Variables map[string]string
+	// Skipped describes the parts of a template that may have schedules but yield no job.
+	Skipped []string
+	// References are the IDs of the templates' parameters and resources.
+	References []string
 }
 
 const expected = "expected the JSON that `aws dynamodb create-table --cli-input-json` takes or that describe-table answers, or a template such as template.yaml or cdk.out/STACK.template.json"
 
 // Read reads the text of a file: a template, or one or more tables, behind each other or in
 // an array.
-func Read(text []byte) (Schema, error) {
+func Read(text []byte) (Schema, error) { return ReadWith(text, nil) }
+
+// ReadWith is like [Read], with values for a template's parameters, resources and attributes.
+func ReadWith(text []byte, parameters map[string]string) (Schema, error) {
 	var s Schema
 	if !isJSON(text) {
 		var err error
@@ -37,10 +44,10 @@ func Read(text []byte) (Schema, error) {
 			return Schema{}, err
 		}
 	}
-	if err := values(text, s.read, expected); err != nil {
+	if err := values(text, func(value json.RawMessage) error { return s.read(value, parameters) }, expected); err != nil {
 		return Schema{}, err
 	}
-	if s.Tables == nil && s.Jobs == nil {
+	if s.Tables == nil && s.Jobs == nil && s.Skipped == nil {
 		return Schema{}, errors.New("no table is in it; " + expected)
 	}
 	db := dynamotest.New()
@@ -77,14 +84,14 @@ func values(text []byte, read func(json.RawMessage) error, expected string) erro
 }
 
 // read adds what one value says.
-func (s *Schema) read(value json.RawMessage) error {
+func (s *Schema) read(value json.RawMessage, parameters map[string]string) error {
 	if value[0] == '[' {
 		var list []json.RawMessage
 		if err := json.Unmarshal(value, &list); err != nil {
 			return err
 		}
 		for _, v := range list {
-			if err := s.read(v); err != nil {
+			if err := s.read(v, parameters); err != nil {
 				return err
 			}
 		}
@@ -95,18 +102,19 @@ func (s *Schema) read(value json.RawMessage) error {
 		Table     json.RawMessage // what describe-table answers
 		template
 	}
-	if err := json.Unmarshal(value, &file); err != nil {
+	if err := decode(value, &file); err != nil {
 		return fmt.Errorf("%s; %s", formFault(err), expected)
 	}
 	switch {
 	case file.Resources != nil:
+		file.overrides = parameters
 		t, err := file.schema()
 		if err != nil {
 			return err
 		}
 		return s.Add(t)
 	case file.Table != nil:
-		return s.read(file.Table)
+		return s.read(file.Table, parameters)
 	}
 	var t table
 	if err := json.Unmarshal(value, &t); err != nil {
@@ -131,6 +139,7 @@ func (s *Schema) Add(other Schema) error {
 		}
 		s.Tables = append(s.Tables, t)
 	}
+	s.Skipped, s.References = append(s.Skipped, other.Skipped...), append(s.References, other.References...)
 	if other.Variables != nil {
 		s.Variables = other.Variables
 	}

@@ -3,21 +3,56 @@ package schema
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// A template that people write, for SAM or `aws cloudformation package`, names the folder of a
-// function's code, which a deployed one does not. Its scheduled functions are played as the
-// jobs that they can become, so that this can be seen before anything is deployed.
+// Wrapped describes the code of a function that runs behind solotick's wrapper. Relative paths
+// start in the template's directory.
+type Wrapped struct {
+	Runtime string // such as python3.12; empty for a container image
+	Handler string
+	Code    string  // directory; empty if the code is inline or not local
+	Inline  string  // source of the module "index"
+	Build   string  // SAM's BuildMethod
+	Layers  []Layer // in the template's order
+	Fence   string  // value of SOLOTICK_FENCE
+	Err     error   // properties that cannot be resolved
+}
+
+// Layer is a layer whose content is a local directory.
+type Layer struct {
+	Dir   string
+	Built bool // `sam build` moves the content into python/ or nodejs/
+}
+
+// Adoption describes a scheduled function that keeps its own triggers.
+type Adoption struct {
+	Triggers  []Trigger
+	Installed bool // the template already adds the wrapper
+	// Source reports whether the template names a source directory for a managed runtime.
+	Source    bool
+	Retries   int               // of a failed asynchronous invocation
+	Variables map[string]string // the wrapper's settings
+	Err       error             // settings that cannot be resolved
+}
 
 const (
-	serverless = "AWS::Serverless::"
+	wrapperVariable = "AWS_LAMBDA_EXEC_WRAPPER"
+	wrapper         = "/opt/solotick"
+	serverless      = "AWS::Serverless::"
 	// unsetTimeout is what Lambda gives a function whose template names none.
 	unsetTimeout = 3 * time.Second
 )
@@ -35,74 +70,150 @@ func (f function) source() string {
 	if f.InlineCode != nil || f.ImageURI != nil || literal[string](f.PackageType) == "Image" {
 		return ""
 	}
-	for _, from := range []any{f.CodeURI, f.Code} {
-		if folder := literal[string](from); folder != "" && !strings.Contains(folder, "://") && path.Ext(folder) != ".zip" {
-			return folder
-		}
+	return cmp.Or(localPath(f.CodeURI), localPath(f.Code))
+}
+
+// localPath returns a value unless it is a URL, an archive or an expression.
+func localPath(value any) string {
+	name := literal[string](value)
+	if strings.Contains(name, "://") || path.Ext(name) == ".zip" {
+		return ""
+	}
+	return name
+}
+
+var assetKey = regexp.MustCompile(`(?:^|/|-)([0-9a-f]{4,})\.zip$`)
+
+// asset returns the directory of a CDK asset, or "".
+func asset(r resource, location any) string {
+	if dir := localPath(r.Metadata["aws:asset:path"]); dir != "" {
+		return dir
+	}
+	if key := assetKey.FindStringSubmatch(literal[string](literal[map[string]any](location)["S3Key"])); key != nil {
+		return "asset." + key[1]
 	}
 	return ""
 }
 
-// candidate returns the job that a scheduled function can become, and its name; "": none.
-// known is what the template's other resources say of it.
-func (t template) candidate(id string, f function, known Job) (Job, string) {
-	runtime := t.text(f.Runtime)
-	if f.source() == "" || strings.HasPrefix(runtime, "provided") { // in Go it is found as a program
-		return known, ""
+// job reads a function's limits and, if SOLOTICK_SPEC names a job, its settings and code.
+func (t template) job(id string, f function) (j Job, err error) {
+	if variables := f.Environment.Variables; variables[wrapperVariable] == wrapper && variables[describe.Spec] != nil {
+		text, err := t.property(describe.Spec, variables[describe.Spec])
+		if err != nil {
+			return j, err
+		}
+		if j.Spec, err = describe.ReadSpec(job.Spec{}, text); err != nil {
+			return j, err
+		}
 	}
-	var all []Job
-	if known.Schedule != "" {
-		all = append(all, known)
+	if j.Spec.Name != "" {
+		t.wrap(&j, id, f)
 	}
-	all = append(all, t.scheduleEvents(f)...)
-	all = append(all, t.rules(id)...)
-	if all == nil {
-		return known, ""
+	seconds, timeoutErr := t.number("Timeout", f.Timeout)
+	memory, memoryErr := t.number("MemorySize", f.MemorySize)
+	j.Timeout, j.MemoryMB = time.Duration(seconds)*time.Second, memory
+	if f.Timeout == nil && f.source() != "" {
+		j.Timeout = unsetTimeout
 	}
-	if known.Schedule, known.TimeZone, known.Event = "", "", nil; len(all) == 1 {
-		known.Schedule, known.TimeZone, known.Event = all[0].Schedule, all[0].TimeZone, all[0].Event
-	}
-	known.Wrapped = &Wrapped{Runtime: runtime, Handler: t.text(f.Handler), Code: f.source(), Schedules: len(all)}
-	return known, cmp.Or(literal[string](f.FunctionName), id)
+	return j, errors.Join(timeoutErr, memoryErr)
 }
 
-// scheduleEvents are the schedules among the events that SAM has at a function.
-func (t template) scheduleEvents(f function) (all []Job) {
-	for _, event := range f.Events {
-		fields := literal[map[string]any](event)
-		properties := literal[map[string]any](fields["Properties"])
-		switch literal[string](fields["Type"]) {
-		case "Schedule":
-			all = append(all, Job{Schedule: t.text(properties["Schedule"]), Event: ownFields(properties["Input"])})
-		case "ScheduleV2":
-			all = append(all, Job{
-				Schedule: t.text(properties["ScheduleExpression"]), TimeZone: t.text(properties["ScheduleExpressionTimezone"]), Event: ownFields(properties["Input"]),
-			})
+// wrap sets j.Wrapped, and adds notes about the properties that it cannot use.
+func (t template) wrap(j *Job, id string, f function) {
+	inline := f.InlineCode
+	if inline == nil {
+		inline = literal[map[string]any](f.Code)["ZipFile"]
+	}
+	r := t.Resources[id]
+	w := &Wrapped{Code: cmp.Or(f.source(), asset(r, f.Code)), Build: literal[string](r.Metadata["BuildMethod"])}
+	var errs [4]error
+	w.Runtime, errs[0] = t.property("Runtime", f.Runtime)
+	w.Handler, errs[1] = t.property("Handler", f.Handler)
+	w.Inline, errs[2] = t.property("inline code", inline)
+	w.Fence, errs[3] = t.property("SOLOTICK_FENCE", f.Environment.Variables["SOLOTICK_FENCE"])
+	j.Wrapped, w.Err = w, errors.Join(errs[:]...)
+	if _, err := t.property("Timeout", f.Timeout); err != nil {
+		j.Notes = append(j.Notes, fmt.Sprintf("the local timeout defaults to %s: %v", describe.FormatDuration(job.DefaultTimeout), err))
+	}
+	if name, _ := intrinsic(f.Environment.Variables); name != "" || f.Environment.If != nil {
+		j.Notes = append(j.Notes, "cannot resolve its Environment: set variables with --env NAME=VALUE")
+	}
+	for _, reference := range t.layers(r) {
+		layer := t.Resources[resourceID(reference)]
+		content := first(t.properties(layer.Properties), "ContentUri", "Content")
+		if dir := cmp.Or(localPath(content), asset(layer, content)); dir != "" {
+			w.Layers = append(w.Layers, Layer{Dir: dir, Built: layer.Metadata["BuildMethod"] != nil})
+		} else if name := cmp.Or(resourceID(reference), string(encode(reference))); !strings.Contains(strings.ToLower(name), "solotick") {
+			j.Notes = append(j.Notes, fmt.Sprintf("layer %s is not loaded, because its content is not local: install its packages with pip or npm", name))
+		}
+	}
+}
+
+// layers returns a function's layer references. SAM appends them to the layers in Globals.
+func (t template) layers(r resource) (all []any) {
+	sources := []json.RawMessage{r.Properties}
+	if strings.HasPrefix(r.Type, serverless) {
+		sources = slices.Insert(sources, 0, t.Globals["Function"])
+	}
+	for _, source := range sources {
+		switch layers := t.properties(source)["Layers"].(type) {
+		case nil:
+		case []any:
+			all = append(all, layers...)
+		default:
+			all = append(all, layers)
 		}
 	}
 	return all
 }
 
-// rules are those of EventBridge that invoke a function at certain times.
-func (t template) rules(function string) (all []Job) {
-	for _, r := range t.Resources {
-		var rule struct{ ScheduleExpression, Targets any }
-		if r.Type != "AWS::Events::Rule" || json.Unmarshal(r.Properties, &rule) != nil || rule.ScheduleExpression == nil {
-			continue
-		}
-		for _, target := range literal[[]any](rule.Targets) {
-			if fields := literal[map[string]any](target); resourceID(fields["Arn"]) == function {
-				all = append(all, Job{Schedule: t.text(rule.ScheduleExpression), Event: ownFields(fields["Input"])})
-			}
-		}
+// adopt completes the job of a scheduled function that keeps its own triggers.
+func (t template) adopt(j *Job, id string, f function, c *callers) {
+	t.wrap(j, id, f)
+	variables := f.Environment.Variables
+	a := &Adoption{
+		Triggers: c.triggers, Installed: variables[wrapperVariable] == wrapper, Variables: map[string]string{},
+		Source: f.source() != "" && !strings.HasPrefix(j.Wrapped.Runtime, "provided"),
 	}
-	return all
+	j.Adoption, a.Retries = a, c.retries
+	for _, name := range []string{describe.Spec, trigger.InputsVariable} {
+		value, err := t.property(name, variables[name])
+		a.Variables[name], a.Err = value, errors.Join(a.Err, err)
+	}
+	for i := range a.Triggers {
+		a.Triggers[i].Off = cmp.Or(t.deployed(id), a.Triggers[i].Off)
+	}
+	if f.Timeout == nil {
+		j.Timeout = unsetTimeout
+	}
+	if c.others != nil {
+		j.Notes = append(j.Notes, fmt.Sprintf("events from %s pass through without the lock; send one with `solotick invoke JOB EVENT`", strings.Join(c.others, ", ")))
+	}
+	j.Notes = append(j.Notes, f.deployWarnings()...)
+}
+
+// deployWarnings lists the properties that conflict with the wrapper on AWS.
+func (f function) deployWarnings() (warnings []string) {
+	const unsupported = "the wrapper does not support %s: remove it before you deploy"
+	if f.SnapStart != nil && literal[map[string]any](f.SnapStart)["ApplyOn"] != "None" {
+		warnings = append(warnings, fmt.Sprintf(unsupported, "SnapStart"))
+	}
+	if f.DurableConfig != nil {
+		warnings = append(warnings, fmt.Sprintf(unsupported, "DurableConfig"))
+	}
+	if f.CapacityProviderConfig != nil {
+		warnings = append(warnings, fmt.Sprintf(unsupported, "CapacityProviderConfig with concurrent events"))
+	}
+	if other := f.Environment.Variables[wrapperVariable]; other != nil && other != wrapper {
+		warnings = append(warnings, fmt.Sprintf("%s %s does not run locally: move it to SOLOTICK_WRAPPER before you deploy", wrapperVariable, encode(other)))
+	}
+	return warnings
 }
 
 // ownFields are those that a function finds in each event beside the tick: the input of its
 // schedule, without the fields that say which tick is due.
 func ownFields(input any) (own map[string]any) {
-	if json.Unmarshal([]byte(literal[string](input)), &own) != nil {
+	if decode([]byte(literal[string](input)), &own) != nil {
 		return nil
 	}
 	for _, name := range []string{"tick", "execution_id", "attempt"} {
@@ -114,31 +225,17 @@ func ownFields(input any) (own map[string]any) {
 	return own
 }
 
-// text is a value that is text, or a parameter whose default is.
-func (t template) text(value any) string { return literal[string](t.value(value)) }
-
-// number is a property that is a number, also one in quotes, or a parameter whose default is.
-// An expression is 0, because nobody evaluates it here.
+// number resolves an integer property. It returns 0 if the property is absent or unresolved.
 func (t template) number(property string, value any) (int, error) {
-	switch value := t.value(value).(type) {
-	case float64:
-		return int(value), nil
-	case string:
-		n, err := strconv.Atoi(strings.TrimSpace(value))
-		if err != nil {
-			return 0, fmt.Errorf("%s is %q: expected a whole number", property, value)
-		}
-		return n, nil
+	text, _ := t.text(value)
+	if text == "" {
+		return 0, nil
 	}
-	return 0, nil
-}
-
-// value is a value, or in the place of a parameter its default.
-func (t template) value(value any) any {
-	if p, is := t.Parameters[literal[string](literal[map[string]any](value)["Ref"])]; is && !p.isLookedUp() {
-		return p.Default
+	n, err := strconv.Atoi(strings.TrimSuffix(strings.TrimSpace(text), ".0"))
+	if err != nil {
+		return 0, fmt.Errorf("%s is %q: expected a whole number", property, text)
 	}
-	return value
+	return n, nil
 }
 
 // withPrimaryKey has the key of a SimpleTable in the form of all others.

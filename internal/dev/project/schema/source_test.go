@@ -71,29 +71,46 @@ Resources:
 	stage := map[string]string{"STAGE": ""}
 	want := map[string]Job{
 		"nightly-report": {
-			Schedule: "cron(0 2 * * ? *)", Timeout: time.Minute, MemoryMB: 256,
+			Timeout: time.Minute, MemoryMB: 256,
 			Tables: map[string]string{"ORDERS": "Orders", "STOCK": "stock"}, Settings: map[string]string{"BATCH": "1000000", "RATE": "0.5", "DRY": "false"},
 			Others:  map[string]string{"ACCOUNT": "", "STAGE": "", "API_KEY": "Parameter Store /shop/key"},
-			Wrapped: &Wrapped{Runtime: "python3.13", Handler: "app.handler", Code: "reports/", Schedules: 1},
+			Wrapped: &Wrapped{Runtime: "python3.13", Handler: "app.handler", Code: "reports/"},
 		},
 		"Cleanup": {
-			Schedule: "cron(0 12 * * ? *)", TimeZone: "Europe/Berlin", Event: map[string]any{"keep": 30.0}, Timeout: time.Minute, Tables: map[string]string{}, Others: stage,
-			Wrapped: &Wrapped{Runtime: "nodejs22.x", Handler: "index.handler", Code: ".", Schedules: 1},
+			Timeout: time.Minute, Tables: map[string]string{}, Others: stage,
+			Wrapped: &Wrapped{Runtime: "nodejs22.x", Handler: "index.handler", Code: "."},
 		},
 		"Plain": { // which has none of the Globals, and Lambda's own timeout
-			Schedule: "rate(1 hour)", Event: map[string]any{"of": "all"}, Timeout: 3 * time.Second, Tables: map[string]string{}, Others: map[string]string{},
-			Wrapped: &Wrapped{Runtime: "python3.13", Handler: "a.b", Code: "plain", Schedules: 1},
+			Timeout: 3 * time.Second, Tables: map[string]string{}, Others: map[string]string{},
+			Wrapped: &Wrapped{Runtime: "python3.13", Handler: "a.b", Code: "plain"},
 		},
 		"Twice": {
 			Timeout: time.Minute, Tables: map[string]string{}, Others: stage,
-			Wrapped: &Wrapped{Runtime: "python3.13", Code: ".", Schedules: 2},
+			Wrapped: &Wrapped{Runtime: "python3.13", Code: "."},
 		},
 	}
-	if !reflect.DeepEqual(s.Jobs, want) {
-		for name := range want {
-			t.Errorf("%s: got %+v %+v\nexpected %+v %+v", name, s.Jobs[name], s.Jobs[name].Wrapped, want[name], want[name].Wrapped)
+	triggers := map[string][]Trigger{
+		"nightly-report": {{Name: "Night", Resource: "ReportNight", Schedule: "cron(0 2 * * ? *)"}},
+		"Cleanup":        {{Name: "Noon", Resource: "CleanupNoon", Scheduler: true, Schedule: "cron(0 12 * * ? *)", TimeZone: "Europe/Berlin", Input: `{"keep": 30}`}},
+		"Plain":          {{Name: "PlainRule", Resource: "PlainRule", Schedule: "rate(1 hour)", Input: `{"of": "all"}`}},
+		"Twice":          {{Name: "A", Resource: "TwiceA", Schedule: "rate(1 hour)"}, {Name: "B", Resource: "TwiceB", Schedule: "rate(1 day)"}},
+	}
+	for name, want := range want {
+		got := s.Jobs[name]
+		if a := got.Adoption; a == nil || !a.Source || !reflect.DeepEqual(a.Triggers, triggers[name]) {
+			t.Errorf("%s: got %+v, want the triggers %+v", name, a, triggers[name])
 		}
-		t.Errorf("got %d jobs", len(s.Jobs))
+		if got.Adoption, got.Notes = nil, nil; !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: got %+v %+v\nwant %+v %+v", name, got, got.Wrapped, want, want.Wrapped)
+		}
+	}
+	for _, name := range []string{"InGo", "Image", "Uploaded"} {
+		if a := s.Jobs[name].Adoption; a == nil || a.Source {
+			t.Errorf("%s: got %+v, want a function without a source directory", name, a)
+		}
+	}
+	if len(s.Jobs) != 7 {
+		t.Errorf("got %d jobs, want 7", len(s.Jobs))
 	}
 }
 
@@ -154,7 +171,7 @@ Resources:
 		t.Fatal(err)
 	}
 	j := s.Jobs["mail-digest"]
-	if len(s.Jobs) != 1 || j.Spec.Schedule != "rate(1 hour)" || j.Timeout != 5*time.Minute || *j.Wrapped != (Wrapped{Runtime: "python3.13", Handler: "app.handler", Code: "digest/"}) {
+	if len(s.Jobs) != 1 || j.Spec.Schedule != "rate(1 hour)" || j.Timeout != 5*time.Minute || !reflect.DeepEqual(*j.Wrapped, Wrapped{Runtime: "python3.13", Handler: "app.handler", Code: "digest/"}) {
 		t.Errorf("got %+v, %+v", s.Jobs, j.Wrapped)
 	}
 }

@@ -6,15 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"reflect"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -35,21 +32,44 @@ type Job struct {
 	// Spec has the numbers that a function in another language finds in its environment.
 	Spec    job.Spec
 	Wrapped *Wrapped // nil: it is a program that says itself what it is
+	// Adoption is set if the function keeps its own triggers. Schedule, TimeZone and Event are then unused.
+	Adoption *Adoption
+	Notes    []string // differences between a local run and the deployed function
 }
 
 type resource struct {
 	Type       string
 	Properties json.RawMessage
 	Metadata   map[string]any
+	Condition  any
+}
+
+const loopType = "Fn::ForEach"
+
+// UnmarshalJSON also accepts the list that is the value of an Fn::ForEach key.
+func (r *resource) UnmarshalJSON(text []byte) error {
+	if text[0] == '[' {
+		*r = resource{Type: loopType, Properties: slices.Clone(text)}
+		return nil
+	}
+	type fields resource
+	return json.Unmarshal(text, (*fields)(r))
 }
 
 // function has values that may also be expressions, which only CloudFormation evaluates.
 type function struct {
 	Description, Timeout, MemorySize, Runtime, Handler, Code any
-	FunctionName, PackageType                                any
-	Environment                                              struct{ Variables map[string]any }
+	FunctionName, PackageType, FunctionURLConfig             any
+	EventInvokeConfig                                        any
+	SnapStart, DurableConfig, CapacityProviderConfig         any
+	Environment                                              environment
 	CodeURI, ImageURI, InlineCode                            any            // of SAM, as the next one
 	Events                                                   map[string]any // that invoke it, by their names
+}
+
+type environment struct {
+	Variables map[string]any
+	If        any `json:"Fn::If"` // set if its condition cannot be resolved
 }
 
 type schedule struct {
@@ -68,6 +88,11 @@ type template struct {
 	Resources  map[string]resource
 	Parameters map[string]parameter
 	Globals    map[string]json.RawMessage // SAM's properties of all functions, and the like
+	Mappings   any
+	Conditions map[string]any
+
+	overrides map[string]string        // values of --parameter
+	fallback  func(name string) string // resolves other references; may be nil or return ""
 }
 
 // schema is what the template says of jobs and tables.
@@ -88,6 +113,10 @@ func (t template) schema() (Schema, error) {
 		delete(tables, resourceID(f.Environment.Variables["SOLOTICK_LOCK_TABLE"]))
 	}
 	names := tableNames(tables)
+	for id, table := range tables { // after naming, so that saved data does not depend on parameters
+		table.TableName = t.simplify(table.TableName)
+		tables[id] = table
+	}
 	s := Schema{Jobs: map[string]Job{}}
 	for _, id := range slices.Sorted(maps.Keys(tables)) {
 		table := tables[id].withPrimaryKey()
@@ -98,66 +127,111 @@ func (t template) schema() (Schema, error) {
 			return Schema{}, err
 		}
 	}
-	jobs, jobNames := map[string]Job{}, map[string]string{} // by the function's id
-	for id, f := range functions {
-		j, err := f.wrapped(t.Resources[id])
-		seconds, timeoutErr := t.number("Timeout", f.Timeout)
-		memory, memoryErr := t.number("MemorySize", f.MemorySize)
-		if err := errors.Join(err, timeoutErr, memoryErr); err != nil {
-			return Schema{}, fmt.Errorf("function %s: %w", id, err)
-		}
-		j.Timeout, j.MemoryMB = time.Duration(seconds)*time.Second, memory
-		if f.Timeout == nil && f.source() != "" {
-			j.Timeout = unsetTimeout
-		}
-		jobs[id], jobNames[id] = j, cmp.Or(j.Spec.Name, jobName(f.Description, ofFunction))
-	}
-	for _, x := range schedules { // a function that was made elsewhere has a description of its own
-		id := resourceID(x.Target.Arn)
-		j := jobs[id]
-		j.Schedule, j.TimeZone = t.text(x.ScheduleExpression), t.text(x.ScheduleExpressionTimezone)
-		j.Event = ownFields(x.Target.Input)
-		jobs[id], jobNames[id] = j, cmp.Or(j.Spec.Name, jobName(x.Description, ofSchedule), jobNames[id])
-	}
-	for id, j := range jobs {
-		if jobNames[id] == "" {
-			j, jobNames[id] = t.candidate(id, functions[id], j)
-		}
-		if jobNames[id] == "" {
-			continue // no job's
-		}
-		j.Tables, j.Others = map[string]string{}, map[string]string{}
-		for variable, value := range functions[id].Environment.Variables {
-			switch table, setting := tableOf(value, tables, names), settingOf(value); {
-			case table != "":
-				j.Tables[variable] = table
-			case strings.HasPrefix(variable, "SOLOTICK_"), variable == "AWS_LAMBDA_EXEC_WRAPPER":
-			case setting != "":
-				if j.Settings == nil {
-					j.Settings = map[string]string{}
-				}
-				j.Settings[variable] = setting
-			default:
-				j.Others[variable] = t.source(value)
-			}
-		}
-		s.Jobs[jobNames[id]] = j
-	}
 	s.Variables = commonVariables(functions, tables, names)
+	s.References = slices.Concat(slices.Sorted(maps.Keys(t.Parameters)), slices.Sorted(maps.Keys(t.Resources)))
+	t.fallback = func(id string) string { return names[id] }
+	if s.Jobs, s.Skipped, err = t.jobs(functions, schedules, func(value any) string { return tableOf(value, tables, names) }); err != nil {
+		return Schema{}, err
+	}
 	return s, nil
 }
 
-// settingOf is the text of a number or a switch, which leads nowhere; "": it is something else.
-func settingOf(value any) string {
-	text := fmt.Sprint(value)
-	if number, is := value.(float64); is {
-		text = strconv.FormatFloat(number, 'f', -1, 64)
+// jobs returns the jobs by name, and messages about the schedules that it skipped.
+func (t template) jobs(functions map[string]function, schedules map[string]schedule, tableName func(any) string) (map[string]Job, []string, error) {
+	byID, names := map[string]Job{}, map[string]string{}
+	for id, f := range functions {
+		j, err := t.job(id, f)
+		if err != nil {
+			return nil, nil, fmt.Errorf("function %s: %w", id, err)
+		}
+		byID[id], names[id] = j, cmp.Or(j.Spec.Name, jobName(f.Description, ofFunction))
 	}
-	return settings.FindString(text)
+	for _, scheduleID := range slices.Sorted(maps.Keys(schedules)) {
+		x := schedules[scheduleID]
+		id := cmp.Or(t.target(x.Target.Arn, functions), scheduleID) // the function may be in another stack
+		j := byID[id]
+		if name := cmp.Or(j.Spec.Name, jobName(x.Description, ofSchedule), names[id]); name != "" {
+			j.Schedule, j.TimeZone = literal[string](x.ScheduleExpression), literal[string](x.ScheduleExpressionTimezone)
+			j.Event = ownFields(x.Target.Input)
+			if _, err := t.property("input", x.Target.Input); err != nil {
+				j.Notes = append(j.Notes, "receives only the tick: "+err.Error())
+			}
+			byID[id], names[id] = j, name
+		}
+	}
+	callers, skipped := t.callers(functions)
+	jobs := map[string]Job{}
+	for _, id := range slices.Sorted(maps.Keys(byID)) {
+		j, f, name := byID[id], functions[id], names[id]
+		if name == "" {
+			if callers[id].triggers == nil {
+				continue
+			}
+			t.adopt(&j, id, f, callers[id])
+			name = literal[string](f.FunctionName)
+			if _, taken := jobs[name]; taken || name == "" {
+				name = id
+			}
+		}
+		t.classifyVariables(&j, f, tableName)
+		jobs[name] = j
+	}
+	if len(jobs) == 0 && len(functions) > 0 {
+		skipped = append(skipped, "functions without a schedule: "+strings.Join(slices.Sorted(maps.Keys(functions)), ", "))
+	}
+	return jobs, append(skipped, t.unexpanded()...), nil
+}
+
+func (t template) classifyVariables(j *Job, f function, tableName func(any) string) {
+	j.Tables, j.Others = map[string]string{}, map[string]string{}
+	for variable, value := range f.Environment.Variables {
+		switch table, setting := tableName(value), settings.FindString(fmt.Sprint(value)); {
+		case table != "":
+			j.Tables[variable] = table
+		case strings.HasPrefix(variable, "SOLOTICK_"), strings.HasPrefix(variable, "Fn::"), variable == wrapperVariable:
+		case setting != "":
+			if j.Settings == nil {
+				j.Settings = map[string]string{}
+			}
+			j.Settings[variable] = setting
+		default:
+			j.Others[variable] = t.source(value)
+		}
+	}
+}
+
+// unexpanded describes the loops, includes and nested stacks that may contain schedules.
+func (t template) unexpanded() (messages []string) {
+	for _, id := range slices.Sorted(maps.Keys(t.Resources)) {
+		switch r := t.Resources[id]; {
+		case id == "Fn::Transform", r.Type == loopType && strings.Contains(string(r.Properties), "Schedule"):
+			messages = append(messages, id+" is not expanded: pass the output of `aws cloudformation get-template --stack-name STACK --template-stage Processed --query TemplateBody` to --schema")
+		case r.Type == "AWS::CloudFormation::Stack", r.Type == serverless+"Application":
+			file := localPath(first(t.properties(r.Properties), "TemplateURL", "Location"))
+			messages = append(messages, fmt.Sprintf("nested stack %s is read only with --schema %s", id, cmp.Or(file, "FILE")))
+		}
+	}
+	return messages
+}
+
+// properties decodes and simplifies a resource's properties. Names stay unresolved, because
+// local tables and jobs use the logical ID unless their name is a literal.
+func (t template) properties(text json.RawMessage) map[string]any {
+	var written map[string]any
+	if decode(text, &written) != nil {
+		return nil
+	}
+	simplified := literal[map[string]any](t.simplify(written))
+	for _, name := range []string{"TableName", "FunctionName"} {
+		if value := written[name]; value != nil {
+			simplified[name] = value
+		}
+	}
+	return simplified
 }
 
 // settings have fewer digits than the number of an account.
-var settings = regexp.MustCompile(`^(-?[0-9]{1,9}(\.[0-9]{1,9})?|true|false)$`)
+var settings = regexp.MustCompile(`^(-?[0-9]{1,9}(\.[0-9]{1,9})?|(?i:true|false))$`)
 
 // jobName is what a description has behind the words of the constructs; "": it is another one.
 func jobName(description any, words string) string {
@@ -200,8 +274,11 @@ func propertiesOf[T any](t template, kinds ...string) (map[string]T, error) {
 			if fields == nil {
 				continue
 			}
-			if err := json.Unmarshal(fields, &properties); err != nil {
-				return nil, fmt.Errorf("%s %s: %s, and no expression, because nobody evaluates it here", r.Type, id, formFault(err))
+			if simplified := t.properties(fields); simplified != nil {
+				fields = encode(simplified)
+			}
+			if err := decode(fields, &properties); err != nil {
+				return nil, fmt.Errorf("%s %s: %s, and no expression that cannot be resolved: set missing values with --parameter NAME=VALUE", r.Type, id, formFault(err))
 			}
 		}
 		found[id] = properties
@@ -283,128 +360,3 @@ func resourceID(value any) string {
 
 // substituted is a text that is one reference and nothing else.
 var substituted = regexp.MustCompile(`^\$\{([A-Za-z0-9]+)(?:\.Arn)?\}$`)
-
-// Wrapped is a job's function in another language than Go: Lambda starts its runtime behind
-// solotick's wrapper.
-type Wrapped struct {
-	Runtime string // as Lambda calls it, such as python3.12; "": a container image, or unknown
-	Handler string
-	// Code is the folder with the function's files, from that of the template unless it is
-	// absolute; "": the template does not name one.
-	Code  string
-	Fence string // the value of SOLOTICK_FENCE
-	// Schedules is how many a function has that is no job yet, which may have one.
-	Schedules int
-}
-
-// wrapper is what the variable AWS_LAMBDA_EXEC_WRAPPER has then.
-const wrapper = "/opt/solotick"
-
-// wrapped returns what a function says of its job if it is behind the wrapper, or else zero.
-func (f function) wrapped(r resource) (Job, error) {
-	variable := func(name string) string { return literal[string](f.Environment.Variables[name]) }
-	if variable("AWS_LAMBDA_EXEC_WRAPPER") != wrapper || f.Environment.Variables[describe.Spec] == nil {
-		return Job{}, nil
-	}
-	spec, err := describe.ReadSpec(job.Spec{}, variable(describe.Spec))
-	return Job{Spec: spec, Wrapped: &Wrapped{
-		Runtime: literal[string](f.Runtime), Handler: literal[string](f.Handler), Code: f.folder(r), Fence: variable("SOLOTICK_FENCE"),
-	}}, err
-}
-
-// folder is where the files of a function are: where its template says, where the CDK has put
-// them, or where it has found them if it was told not to copy any.
-func (f function) folder(r resource) string {
-	if from := f.source(); from != "" {
-		return from
-	}
-	if from := literal[string](r.Metadata["aws:asset:path"]); from != "" {
-		return from
-	}
-	if key := literal[string](literal[map[string]any](f.Code)["S3Key"]); key != "" {
-		return "asset." + strings.TrimSuffix(path.Base(key), path.Ext(key))
-	}
-	return ""
-}
-
-// parameter is one that a template is deployed with.
-type parameter struct{ Type, Default any }
-
-// isLookedUp reports whether the default is a name in Parameter Store, and no value.
-func (p parameter) isLookedUp() bool {
-	return strings.HasPrefix(literal[string](p.Type), "AWS::SSM::Parameter::Value<")
-}
-
-// dynamic is a reference that CloudFormation resolves when it deploys.
-var dynamic = regexp.MustCompile(`\{\{resolve:(ssm|ssm-secure|secretsmanager):([^}]*)`)
-
-// source says where a value, or a part of it, comes from; "" is the template itself.
-func (t template) source(value any) string {
-	switch value := value.(type) {
-	case string:
-		return t.sourceOfText(value)
-	case []any:
-		for _, part := range value {
-			if from := t.source(part); from != "" {
-				return from
-			}
-		}
-	case map[string]any:
-		return t.sourceOfExpression(value)
-	}
-	return ""
-}
-
-func (t template) sourceOfExpression(fields map[string]any) string {
-	if from, is := fields["Fn::ImportValue"]; is {
-		return strings.TrimSpace("another stack " + literal[string](from))
-	}
-	if id := literal[string](fields["Ref"]); id != "" {
-		return t.sourceOfParameter(id)
-	}
-	if at := literal[[]any](fields["Fn::GetAtt"]); len(at) == 2 && t.Resources[literal[string](at[0])].Type == "Custom::CrossRegionExportReader" {
-		return "another stack " + literal[string](at[1])
-	}
-	if joined := literal[[]any](fields["Fn::Join"]); len(joined) == 2 { // a reference may be made of parts
-		var text strings.Builder
-		for _, part := range literal[[]any](joined[1]) {
-			if _, is := part.(string); !is {
-				part = "…"
-			}
-			text.WriteString(literal[string](part))
-		}
-		if from := t.sourceOfText(text.String()); from != "" {
-			return from
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if from := t.source(fields[name]); from != "" {
-			return from
-		}
-	}
-	return ""
-}
-
-func (t template) sourceOfText(text string) string {
-	if found := dynamic.FindStringSubmatch(text); found != nil {
-		return services[found[1]] + " " + found[2]
-	}
-	for id := range t.Parameters { // as Fn::Sub has them
-		if strings.Contains(text, "${"+id+"}") {
-			if from := t.sourceOfParameter(id); from != "" {
-				return from
-			}
-		}
-	}
-	return ""
-}
-
-var services = map[string]string{"ssm": "Parameter Store", "ssm-secure": "Parameter Store", "secretsmanager": "Secrets Manager"}
-
-func (t template) sourceOfParameter(id string) string {
-	p := t.Parameters[id]
-	if !p.isLookedUp() {
-		return ""
-	}
-	return strings.TrimSpace("Parameter Store " + literal[string](p.Default))
-}

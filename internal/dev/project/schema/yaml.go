@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -38,6 +39,9 @@ func fromYAML(text []byte) ([]byte, error) {
 	return converted, nil
 }
 
+// lossyNumber matches numbers that decoding would change, such as 010 and 3.10.
+var lossyNumber = regexp.MustCompile(`^-?(0\d+|\d+\.\d*0|[\d.]{17,})$`)
+
 // plain writes a node as CloudFormation understands it in JSON: with the long form of a
 // function, such as {"Ref": "Stock"} for !Ref Stock, and with names and dates as text.
 func plain(n *yaml.Node) {
@@ -47,7 +51,7 @@ func plain(n *yaml.Node) {
 			child.Tag = "!!str"
 		}
 	}
-	if n.Tag == "!!timestamp" {
+	if n.Tag == "!!timestamp" || (n.Tag == "!!int" || n.Tag == "!!float") && lossyNumber.MatchString(n.Value) {
 		n.Tag = "!!str"
 	}
 	if strings.HasPrefix(n.Tag, "!") && !strings.HasPrefix(n.Tag, "!!") {

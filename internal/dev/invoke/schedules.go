@@ -1,0 +1,47 @@
+package invoke
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/dev/project/schema"
+)
+
+// EachSchedule calls run for each job in o.Functions, which are the schedules of one function.
+// With an explicit event, it calls run once. It reports whether all calls succeeded.
+func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
+	all := o.Functions
+	if o.Event != "" && len(all) > 1 {
+		event, err := Input(o.Event, time.Now(), 0)
+		if err != nil {
+			return false, err
+		}
+		locks := func(f project.Function) bool { return f.Adopted().Config.Classify(event).Guarantee != trigger.Unlocked }
+		i := max(0, slices.IndexFunc(all, locks))
+		all = all[i : i+1]
+	}
+	succeeded := true
+	for i, f := range all {
+		o.Functions = all[i : i+1]
+		if a := f.Adopted(); a != nil && errors.Is(a.Trigger.Off, schema.ErrDisabled) {
+			o.Notes = append(slices.Clip(o.Notes), fmt.Sprintf("Running %s although %v.", f.Spec.Name, schema.ErrDisabled))
+		} else if a != nil && a.Trigger.Off != nil {
+			o.Notes = append(slices.Clip(o.Notes), fmt.Sprintf("%s: %v", f.Spec.Name, a.Trigger.Off))
+		} else if len(all) > 1 {
+			o.Notes = append(slices.Clip(o.Notes), fmt.Sprintf("Running %s.", f.Spec.Name))
+		}
+		ok, err := run(o)
+		if err != nil && f.Adopted() != nil {
+			err = fmt.Errorf("%s: %w", f.Spec.Name, err)
+		}
+		if err != nil {
+			return false, err
+		}
+		succeeded, o.Notes = succeeded && ok, nil
+	}
+	return succeeded, nil
+}

@@ -1,0 +1,69 @@
+package playground
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// tickAlias is the alias through which `solotick run` invokes a function that keeps its own
+// trigger. The command sends a tick and expects a run's result, so the alias translates both.
+const tickAlias = ":tick"
+
+// commandTarget returns the function name that the manifest lists for the job.
+func (j *deployedJob) commandTarget() string {
+	if j.Adopted() != nil {
+		return j.function + tickAlias
+	}
+	return j.function
+}
+
+// functions serves the Lambda API of the local account.
+type functions struct{ *Playground }
+
+func (f functions) DeadLetters(function string) []lambda.DeadLetter {
+	return f.Lambda.DeadLetters(strings.TrimSuffix(function, tickAlias))
+}
+
+func (f functions) Invoke(ctx context.Context, function string, payload []byte) (lambda.Result, error) {
+	function, aliased := strings.CutSuffix(function, tickAlias)
+	j := f.job(f.jobs().jobOf[function])
+	if !aliased || j == nil {
+		return f.Lambda.Invoke(ctx, function, payload)
+	}
+	tick, err := events.Decode(payload, time.Now().AddDate(200, 0, 0)) // the wrapper rejects future ticks
+	if err != nil || tick.Source == events.KindRule {
+		return f.Lambda.Invoke(ctx, function, payload)
+	}
+	event, err := j.Input(payload)
+	if err != nil {
+		return lambda.Result{}, err
+	}
+	result, err := f.Lambda.Invoke(ctx, function, event)
+	if err != nil || result.FunctionError != "" {
+		return result, err
+	}
+	run, err := f.Board.Await(ctx, func(r board.Run) bool { return r.Request == result.RequestID && r.Ended != 0 })
+	if err != nil {
+		return result, err
+	}
+	var response struct {
+		singleton.Result
+		Response json.RawMessage `json:"response,omitempty"`
+	}
+	response.Job, response.Outcome = j.Spec.Name, singleton.Completed // an unlocked run logs no result
+	if run.Result != nil {
+		response.Result = run.Result.Result
+	}
+	if response.Outcome == singleton.Completed && json.Valid(result.Payload) {
+		response.Response = result.Payload
+	}
+	result.Payload, err = json.Marshal(response)
+	return result, err
+}

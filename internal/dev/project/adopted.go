@@ -1,0 +1,251 @@
+package project
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/dev/project/schema"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Adopted is one schedule of a function that keeps its own triggers. Each schedule is a
+// separate local job, because it has its own lock.
+type Adopted struct {
+	Function string
+	Trigger  schema.Trigger
+	Env      map[string]string // the wrapper's variables
+	Config   trigger.Config    // parsed from Env
+}
+
+// Adopted returns the function's own trigger, or nil if it receives solotick's tick events.
+func (f Function) Adopted() *Adopted {
+	if f.Runtime == nil {
+		return nil
+	}
+	return f.Runtime.Adopted
+}
+
+// Name returns the name that all jobs of the function share.
+func (f Function) Name() string {
+	if a := f.Adopted(); a != nil {
+		return a.Function
+	}
+	return f.Spec.Name
+}
+
+// Off returns the reason why the schedule does not fire locally, or nil.
+func (a *Adopted) Off() error {
+	if err := a.Trigger.InputErr; err != nil {
+		return errors.Join(a.Trigger.Off, a.inputError(err))
+	}
+	return a.Trigger.Off
+}
+
+func (a *Adopted) inputError(err error) error {
+	return fmt.Errorf("%w; to pass the event yourself, run: solotick invoke %s EVENT", err, a.Function)
+}
+
+// input converts an encoded tick to the trigger's event.
+func (a *Adopted) input(encoded []byte) ([]byte, error) {
+	tick, err := events.Decode(encoded, time.Now().AddDate(200, 0, 0)) // simulated dates can be in the future
+	if err != nil {
+		return nil, err
+	}
+	if tick.Time.IsZero() {
+		tick.Time = time.Now()
+	}
+	event, err := a.Trigger.Event(tick.Time)
+	if err != nil {
+		return nil, a.inputError(err)
+	}
+	if tick.Force && a.Config.Classify(event).Guarantee == trigger.OncePerTick {
+		event = bytes.Replace(event, []byte("{"), []byte(`{"force":true,`), 1)
+	}
+	return event, nil
+}
+
+// applyTriggers returns the jobs of a function: one for each trigger that it keeps.
+func (in *input) applyTriggers(c command, o Options) (all []command) {
+	name := c.spec.Name
+	j := in.schema.Jobs[name]
+	a := j.Adoption
+	if keeps := c.typed && o.KeepEvent || !c.typed && a != nil; !keeps {
+		if c.spec.Timeout != 0 { // a shorter timeout applies after validation
+			c.spec.Timeout = max(c.spec.Timeout, o.Timeout)
+		}
+		if a != nil {
+			c.mergeTrigger(a.Triggers)
+		}
+		return []command{c}
+	}
+	if a == nil {
+		a = &schema.Adoption{Triggers: []schema.Trigger{{Name: name, Resource: name}}}
+		if c.event != nil {
+			c.err = errors.New("--keep-event cannot be used for a job whose template adds the tick to its input")
+		}
+	}
+	for _, t := range a.Triggers {
+		c := c
+		if len(a.Triggers) > 1 {
+			c.spec.Name += "/" + t.Name
+			in.schema.Jobs[c.spec.Name] = j
+		}
+		c.adopted, c.notes = &Adopted{Function: name, Trigger: t}, slices.Clone(c.notes)
+		c.err = errors.Join(c.err, a.Err, c.adopt(a, cmp.Or(in.env[trigger.InputsVariable], a.Variables[trigger.InputsVariable]), o))
+		all = append(all, c)
+	}
+	return all
+}
+
+// adopt configures the wrapper and derives the job's settings with the wrapper's own rules.
+func (c *command) adopt(function *schema.Adoption, inputs string, o Options) (err error) {
+	a, settings := c.adopted, c.spec
+	if text := function.Variables[describe.Spec]; text != "" {
+		if settings, err = describe.ReadSpec(settings, text); err != nil {
+			return err
+		}
+	}
+	settings.Name, settings.Timeout, settings.Lease = "", 0, cmp.Or(o.Lease, settings.Lease)
+	a.Env = map[string]string{
+		describe.Spec: describe.WriteSpec(settings), trigger.InputsVariable: inputs,
+		trigger.NameVariable: c.spec.Name,
+	}
+	getenv := func(name string) string { return a.Env[name] }
+	if a.Config, err = trigger.Load(getenv); err != nil {
+		return err
+	}
+	preview := !function.Installed && inputs == ""
+	if note := guaranteeNote(a, function.Triggers, preview); note != "" {
+		c.notes = append(c.notes, c.spec.Name+": "+note)
+	}
+	if preview {
+		a.Env[trigger.InputsVariable] = declaration(a.Trigger)
+		if a.Config, err = trigger.Load(getenv); err != nil {
+			return err
+		}
+	}
+	if event, err := a.Trigger.Event(sampleTick(0)); err == nil {
+		a.Env[trigger.PrimaryVariable] = a.Config.Classify(event).Trigger
+	}
+	spec, err := a.Config.Spec(c.spec.Name, cmp.Or(o.Timeout, c.spec.Timeout, job.DefaultTimeout))
+	if short, ok := errors.AsType[*trigger.TimeoutError](err); ok && !function.Installed && o.Timeout == 0 && o.Lease == 0 {
+		// Lambda's default timeout is too short, so many functions could not be tried at all.
+		c.notes = append(c.notes, fmt.Sprintf("%s: warning: %v before you deploy the wrapper. Local runs use %s.", a.Function, err, short.Min))
+		spec, err = a.Config.Spec(c.spec.Name, short.Min)
+	}
+	if err != nil {
+		return err
+	}
+	spec.Schedule, spec.TimeZone = cmp.Or(a.Trigger.Schedule, spec.Schedule), cmp.Or(a.Trigger.TimeZone, spec.TimeZone)
+	spec.Retries = cmp.Or(spec.Retries, function.Retries)
+	c.spec = spec
+	return nil
+}
+
+func sampleTick(day int) time.Time { return time.Date(2030, 1, 1+day, 2, 3, 4, 0, time.UTC) }
+
+// guarantee classifies two deliveries of a trigger. If both have the same tick, the wrapper
+// would drop every run after the first, and stuck is true.
+func guarantee(config trigger.Config, t schema.Trigger) (g trigger.Guarantee, stuck bool) {
+	var deliveries [2]trigger.Event
+	for i := range deliveries {
+		event, _ := t.Event(sampleTick(i)) // an unknown input is unlocked
+		deliveries[i] = config.Classify(event)
+	}
+	first, second := deliveries[0], deliveries[1]
+	stuck = first.Guarantee == trigger.OncePerTick && first.Tick.Time.Equal(second.Tick.Time)
+	if stuck || first.Trigger != second.Trigger {
+		return trigger.Unlocked, stuck
+	}
+	return first.Guarantee, false
+}
+
+// declaration returns the SOLOTICK_INPUTS value that locks the triggers' constant inputs, or "".
+func declaration(triggers ...schema.Trigger) string {
+	var inputs []string
+	for _, t := range triggers {
+		var input bytes.Buffer
+		if g, _ := guarantee(trigger.Config{}, t); g != trigger.Unlocked || json.Compact(&input, []byte(t.Input)) != nil {
+			continue
+		}
+		config, err := trigger.Load(func(name string) string {
+			return map[string]string{trigger.InputsVariable: "[" + input.String() + "]"}[name]
+		})
+		if g, _ := guarantee(config, t); err == nil && g != trigger.Unlocked && !slices.Contains(inputs, input.String()) {
+			inputs = append(inputs, input.String())
+		}
+	}
+	if inputs == nil {
+		return ""
+	}
+	return "[" + strings.Join(inputs, ",") + "]"
+}
+
+// guaranteeNote explains a guarantee that is weaker than once per tick, and how to improve it.
+// In a preview, the local run declares the input although the template does not.
+func guaranteeNote(a *Adopted, all []schema.Trigger, preview bool) string {
+	g, stuck := guarantee(a.Config, a.Trigger)
+	if g == trigger.OncePerTick || a.Trigger.InputErr != nil {
+		return ""
+	}
+	const weak = "runs one at a time, but a repeated delivery runs again, because its input has no tick."
+	risk := "passes through without the lock"
+	if stuck {
+		risk = "has a constant time and runs only once"
+	}
+	declare := fmt.Sprintf("its scheduled input %s unless you set %s: %s", risk, trigger.InputsVariable, yamlString(declaration(all...)))
+	note := "warning: " + declare
+	switch {
+	case g == trigger.OneAtATime:
+		note = weak
+	case declaration(a.Trigger) == "":
+		note = "warning: its input changes with each delivery, so its runs can overlap on AWS. Only the time may vary."
+	case preview:
+		note = weak + "\n\tWarning: on AWS, " + declare
+	}
+	return note + "\n\tFor once per tick, " + tickChange(a.Trigger)
+}
+
+// tickChange returns the template change that adds the scheduled time to an input.
+func tickChange(t schema.Trigger) string {
+	if t.Scheduler {
+		return `add "tick": "<aws.scheduler.scheduled-time>" to the input, which must be an object.`
+	}
+	return `add a tick to the input, which must be an object. In an AWS::Events::Rule target, use InputTransformer: {InputPathsMap: {time: $.time}, InputTemplate: '{"tick": <time>, ...}'}. ` +
+		`In a SAM event, use Type: ScheduleV2 and "tick": "<aws.scheduler.scheduled-time>".`
+}
+
+func yamlString(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
+
+// mergeTrigger applies a template's schedule to a --command job, whose event is a tick with
+// the input's fields added.
+func (c *command) mergeTrigger(triggers []schema.Trigger) {
+	if c.spec.Lease == 0 && c.spec.Validate() != nil { // the default lease may not fit the timeout
+		if derived, err := (trigger.Config{}).Spec(c.spec.Name, c.spec.Timeout); err == nil {
+			c.spec.Lease, c.spec.Reserve = derived.Lease, cmp.Or(c.spec.Reserve, derived.Reserve)
+		}
+	}
+	t := triggers[0]
+	fields, isObject := t.Fields()
+	_, reserved := manifest.Job{Event: fields}.Input([]byte("{}"))
+	effect := "sends a tick event that overwrites the fields tick, attempt and execution_id, and wraps the response"
+	if len(triggers) > 1 || !isObject || reserved != nil {
+		effect = "cannot use the template's schedules and inputs, and sends only a tick"
+	} else {
+		c.spec.Schedule, c.spec.TimeZone, c.event = cmp.Or(c.spec.Schedule, t.Schedule), cmp.Or(c.spec.TimeZone, t.TimeZone), fields
+	}
+	c.notes = append(c.notes, fmt.Sprintf("%s: --command %s: add --keep-event to run the function unchanged", c.spec.Name, effect))
+	if t.Off != nil {
+		c.notes = append(c.notes, fmt.Sprintf("%s: --command ignores this: %v", c.spec.Name, t.Off))
+	}
+}

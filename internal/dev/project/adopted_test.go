@@ -1,0 +1,107 @@
+package project
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/trigger"
+)
+
+const sampleEvent = `{"tick":"2025-01-01T02:00:00Z"}`
+
+// scheduledProject creates a project whose function Job has one schedule.
+func scheduledProject(t *testing.T, input, variables string) Options {
+	t.Helper()
+	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
+	elsewhere(t, map[string]string{"template.yaml": `
+Resources:
+  Job:
+    Type: AWS::Serverless::Function
+    Properties:
+      Runtime: python3.13
+      Handler: app.handler
+      Timeout: 30
+      Environment: {Variables: {` + variables + `}}
+      Events: {A: {Type: ScheduleV2, Properties: {ScheduleExpression: rate(1 hour), Input: '` + input + `'}}}`})
+	return Options{Schemas: []string{"template.yaml"}}
+}
+
+func TestAdoptedGuarantee(t *testing.T) {
+	const wrapped = "AWS_LAMBDA_EXEC_WRAPPER: /opt/solotick"
+	for name, c := range map[string]struct {
+		input, variables string
+		want             trigger.Guarantee
+		declare          string // suggested value of SOLOTICK_INPUTS
+	}{
+		"no input":      {"", wrapped, trigger.OncePerTick, ""},
+		"tick":          {`{"a": 1, "tick": "<aws.scheduler.scheduled-time>"}`, "", trigger.OncePerTick, ""},
+		"preview":       {`{"a": 1}`, "", trigger.OneAtATime, `[{"a":1}]`},
+		"constant tick": {sampleEvent, "", trigger.OneAtATime, "[" + sampleEvent + "]"},
+		"undeclared":    {`{"a": 1}`, wrapped, trigger.Unlocked, `[{"a":1}]`},
+		"misdeclared":   {`{"a": 1}`, `SOLOTICK_INPUTS: '[{"a":2}]'`, trigger.Unlocked, `[{"a":1}]`},
+		"declared":      {`{"a": 1}`, wrapped + `, SOLOTICK_INPUTS: '[{"a":1}]', SOLOTICK_SPEC: '{"lease": "10s"}'`, trigger.OneAtATime, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, err := load(t, scheduledProject(t, c.input, c.variables))
+			if err != nil {
+				t.Fatal(err)
+			}
+			f := p.Functions[0]
+			payload, inputErr := f.Input([]byte(sampleEvent))
+			config, err := trigger.Load(func(name string) string { return f.Adopted().Env[name] })
+			if err := errors.Join(inputErr, err); err != nil {
+				t.Fatal(err)
+			}
+			event := config.Classify(payload)
+			if lock := config.LockName("", event.Trigger); event.Guarantee != c.want || lock != "Job" || f.Spec.Lease != 10*time.Second {
+				t.Errorf("got %s on lock %s with lease %s, want %s", event.Guarantee, lock, f.Spec.Lease, c.want)
+			}
+			_, suggested, _ := strings.Cut(strings.Join(p.Notes, "\n"), trigger.InputsVariable+": '")
+			if suggested, _, _ = strings.Cut(suggested, "'"); suggested != c.declare || (len(p.Notes) == 0) != (c.want == trigger.OncePerTick) {
+				t.Errorf("notes = %q, want the declaration %q", p.Notes, c.declare)
+			}
+		})
+	}
+}
+
+func TestCommandKeepsEventOnlyOnRequest(t *testing.T) {
+	o := scheduledProject(t, `{"n": 1234567890123456789}`, "")
+	o.Commands = []string{"Job=python3 app.handler"}
+	for keep, want := range map[bool]string{false: `{"n":1234567890123456789,"tick":"2025-01-01T02:00:00Z"}`, true: `{"n": 1234567890123456789}`} {
+		o.KeepEvent = keep
+		p, err := load(t, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := p.Functions[0]
+		if got, err := f.Input([]byte(sampleEvent)); err != nil || string(got) != want || f.Spec.Schedule != "rate(1 hour)" || f.Spec.Timeout != 30*time.Second {
+			t.Errorf("KeepEvent %t: got %s, %v, %+v", keep, got, err, f.Spec)
+		}
+	}
+}
+
+func TestLoadRejectsInvalidParameter(t *testing.T) {
+	o := scheduledProject(t, "", "")
+	for _, pair := range []string{"Stage", "Stage=dev"} {
+		o.Parameters = []string{pair}
+		if _, err := load(t, o); err == nil || !strings.Contains(err.Error(), `--parameter "Stage"`) {
+			t.Errorf("%s: got %v", pair, err)
+		}
+	}
+}
+
+func TestLoadRunsCDKAsset(t *testing.T) {
+	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
+	root := elsewhere(t, map[string]string{"cdk.json": "{}", "cdk.out/asset.0ab1/app.py": "", "cdk.out/a.template.json": `{"Resources": {
+		"F": {"Type": "AWS::Lambda::Function", "Properties": {"Runtime": "python3.13", "Handler": "app.handler", "Timeout": 30, "Code": {"S3Key": "0ab1.zip"}}},
+		"R": {"Type": "AWS::Events::Rule", "Properties": {"ScheduleExpression": "rate(1 hour)", "Targets": [{"Arn": {"Fn::GetAtt": ["F", "Arn"]}}]}}}}`})
+	if _, err := load(t, Options{}); err == nil || !strings.Contains(err.Error(), "--schema cdk.out/") {
+		t.Errorf("without --schema: got %v", err)
+	}
+	p, err := load(t, Options{Schemas: []string{"cdk.out/a.template.json"}})
+	if err != nil || p.Functions[0].Runtime.Folder != root+"/cdk.out/asset.0ab1" {
+		t.Errorf("got %+v, %v", p, err)
+	}
+}

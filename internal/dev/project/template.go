@@ -1,0 +1,231 @@
+package project
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/solotick/solotick/internal/dev/project/schema"
+	"github.com/solotick/solotick/internal/shell"
+)
+
+// readSchemas reads the files of --schema with the values of --parameter.
+func (in *input) readSchemas(o Options) error {
+	var errs []error
+	parameters := map[string]string{}
+	for _, pair := range o.Parameters {
+		name, value, ok := strings.Cut(pair, "=")
+		if !ok {
+			return fmt.Errorf("invalid --parameter %q: must be NAME=VALUE", pair)
+		}
+		parameters[name] = value
+	}
+	for _, path := range o.Schemas {
+		if err := readFile(path, func(text []byte) error { return in.addSchema(text, path, parameters) }); err != nil {
+			if hint := otherToolHint(path); hint != "" && exists(path) {
+				err = errors.New(hint)
+			}
+			errs = append(errs, err)
+		}
+	}
+	if errs != nil {
+		return errors.Join(errs...)
+	}
+	for _, name := range slices.Sorted(maps.Keys(parameters)) {
+		if id, _, _ := strings.Cut(name, "."); !slices.Contains(in.schema.References, id) && !strings.HasPrefix(id, "AWS::") {
+			errs = append(errs, fmt.Errorf("invalid --parameter %q: must name a parameter or a resource of the template", name))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// addSchema adds the tables and jobs of a file, and makes their paths absolute.
+func (in *input) addSchema(text []byte, file string, parameters map[string]string) error {
+	s, err := schema.ReadWith(text, parameters)
+	if err != nil {
+		return err
+	}
+	base, err := filepath.Abs(filepath.Dir(file))
+	if err != nil {
+		return err
+	}
+	anchor := func(path *string) {
+		if *path != "" && !filepath.IsAbs(*path) {
+			*path = filepath.Join(base, *path)
+		}
+	}
+	for _, j := range s.Jobs {
+		if w := j.Wrapped; w != nil {
+			anchor(&w.Code)
+			for i := range w.Layers {
+				anchor(&w.Layers[i].Dir)
+			}
+		}
+	}
+	return in.schema.Merge(s)
+}
+
+// findCode checks that a function's code can run. It writes inline code to the cache.
+func (l *loader) findCode(c *command) error {
+	var cause string
+	switch {
+	case c.typed && !exists(c.folder):
+		return fmt.Errorf("directory %s does not exist", c.folder)
+	case c.typed, c.code.Err != nil:
+		return nil
+	case c.words == nil:
+		cause = "solotick has no runtime client for " + cmp.Or(c.code.Runtime, "a container image")
+	case c.code.Inline != "":
+		name := "index.js"
+		if slices.Contains(c.words, pythonClient) {
+			name = "index.py"
+		}
+		path, err := l.keep(name, []byte(c.code.Inline))
+		c.folder = filepath.Dir(path)
+		return err
+	case c.folder == "":
+		cause = "its code is not in a local directory"
+	case !exists(c.folder):
+		cause = "directory " + c.folder + " does not exist"
+	case c.needsBuild():
+		return errors.New("its handler is not built: run `sam build`, then add --schema .aws-sam/build/template.yaml")
+	default:
+		return nil
+	}
+	name := c.spec.Name
+	if c.adopted != nil {
+		name = c.adopted.Function
+	}
+	return errors.New(cause + ": " + l.commandHint(name, c.code, c.adopted != nil))
+}
+
+// needsBuild reports whether the handler's module is missing and SAM would generate it.
+func (c command) needsBuild() bool {
+	if c.code.Build != "esbuild" && c.code.Build != "makefile" {
+		return false
+	}
+	module := strings.TrimSuffix(c.code.Handler, filepath.Ext(c.code.Handler))
+	suffixes := []string{".js", ".mjs", ".cjs", "/index.js"}
+	if slices.Contains(c.words, pythonClient) {
+		module, suffixes = strings.ReplaceAll(module, ".", "/"), []string{".py", "/__init__.py"}
+	}
+	return !slices.ContainsFunc(suffixes, func(suffix string) bool { return exists(filepath.Join(c.folder, module+suffix)) })
+}
+
+// commandHint returns instructions for starting a template's function with --command.
+func (o Options) commandHint(name string, code schema.Wrapped, keepEvent bool) string {
+	start, requires := "CLIENT HANDLER", ", with the command that starts its runtime client"
+	switch language, client := languageOf(code.Runtime); {
+	case client != nil:
+		start, requires = strings.Join(client, " ")+" "+cmp.Or(code.Handler, "HANDLER"), ""
+	case language == "Java":
+		start, requires = `java -cp ".:*:lib/*" com.amazonaws.services.lambda.runtime.api.client.AWSLambda `+code.Handler, ", with the JAR files of aws-lambda-java-runtime-interface-client in lib"
+	case language == "Ruby":
+		start, requires = "aws_lambda_ric "+code.Handler, ", after `gem install aws_lambda_ric`"
+	case strings.HasPrefix(code.Runtime, "provided"), code.Runtime == "go1.x":
+		start, requires = "./bootstrap", ", after building bootstrap for the local platform"
+	}
+	words := []string{"solotick", "up"}
+	if o.Only != "" {
+		words = []string{"solotick", "invoke", name}
+	}
+	for _, file := range o.Schemas {
+		absolute, _ := filepath.Abs(file) // succeeded when the file was read
+		words = append(words, "--schema", absolute)
+	}
+	for _, pair := range o.Parameters {
+		words = append(words, "--parameter", pair)
+	}
+	if keepEvent {
+		words = append(words, "--keep-event")
+	}
+	return fmt.Sprintf("in the directory with its code%s, run: %s", requires, shell.Line(append(words, "--command", name+"="+start)...))
+}
+
+// layerPaths returns the directories that Lambda would search under /opt. A later layer wins.
+func (c command) layerPaths() (paths map[string][]string, notes []string) {
+	paths = map[string][]string{}
+	language, _ := languageOf(c.code.Runtime)
+	major := strings.TrimSuffix(strings.TrimPrefix(c.code.Runtime, "nodejs"), ".x")
+	for _, layer := range slices.Backward(c.code.Layers) {
+		search := map[string][]string{
+			"PATH":       {"bin"},
+			"PYTHONPATH": {"python/lib/" + c.code.Runtime + "/site-packages", "python"},
+			"NODE_PATH":  {"nodejs/node" + major + "/node_modules", "nodejs/node_modules"},
+		}
+		if layer.Built && language == "Python" {
+			search["PYTHONPATH"] = append(search["PYTHONPATH"], ".")
+		} else if layer.Built {
+			search["NODE_PATH"] = append(search["NODE_PATH"], "node_modules")
+		}
+		used := exists(filepath.Join(layer.Dir, "solotick")) // the wrapper's own layer
+		for variable, dirs := range search {
+			for _, dir := range dirs {
+				if dir = filepath.Join(layer.Dir, dir); exists(dir) {
+					paths[variable], used = append(paths[variable], dir), true
+				}
+			}
+		}
+		if !used {
+			notes = append(notes, fmt.Sprintf("%s: layer %s is not loaded: it has no python, nodejs/node_modules or bin directory, and /opt is not emulated", c.spec.Name, layer.Dir))
+		}
+	}
+	return paths, notes
+}
+
+// functionNotes returns the notes about the current functions, without duplicates.
+func (l *loader) functionNotes() (notes []string) {
+	for _, name := range slices.Sorted(maps.Keys(l.current)) {
+		f := l.current[name].function
+		if f.Runtime == nil {
+			continue
+		}
+		all := slices.Concat(f.Runtime.Notes, l.input.notTaken([]Function{f}))
+		if f.Adopted() != nil && l.Only == "" {
+			all = append(all, l.input.schema.Skipped...)
+		}
+		for _, note := range all {
+			if !slices.Contains(notes, note) {
+				notes = append(notes, note)
+			}
+		}
+	}
+	return notes
+}
+
+// explain adds the likely causes to an error about missing jobs.
+func (l *loader) explain(err error) error {
+	if errors.Is(err, ErrNoModule) {
+		files, _ := filepath.Glob("*") // the pattern is valid
+		for _, file := range files {
+			if hint := otherToolHint(file); hint != "" {
+				return fmt.Errorf("%s\n%w", hint, err)
+			}
+		}
+	}
+	if skipped := l.input.schema.Skipped; errors.Is(err, ErrNoJob) && skipped != nil {
+		return fmt.Errorf("%w\n%s", err, strings.Join(skipped, "\n"))
+	}
+	return err
+}
+
+// otherToolHint explains how to run a project whose deployment tool owns the file, or returns "".
+func otherToolHint(file string) string {
+	const start = `%s belongs to a %s project, which solotick does not read. Run a function in the directory with its code, with your handler instead of app.handler:
+	Python: solotick invoke job --keep-event --command 'job=python3 -m awslambdaric app.handler'
+	Node.js: solotick invoke job --keep-event --command 'job=aws-lambda-ric app.handler'
+	If its schedule has an input, add that JSON as the last argument.`
+	switch name := filepath.Base(file); {
+	case slices.Contains([]string{"serverless.yml", "serverless.yaml", "serverless.json", "serverless.ts", "serverless.js"}, name):
+		return fmt.Sprintf(start, file, "Serverless Framework")
+	case strings.HasSuffix(name, ".tf"), strings.HasSuffix(name, ".tf.json"), name == "terraform":
+		return fmt.Sprintf(start, file, "Terraform")
+	case name == "cdk.json":
+		return file + " belongs to a CDK project: run `cdk synth`, then: solotick up --schema cdk.out/STACK.template.json"
+	}
+	return ""
+}
