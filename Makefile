@@ -40,7 +40,7 @@ install: ## install the solotick CLI into Go's bin directory
 	@binary=$$(go list -f '{{.Target}}' ./cmd/solotick); echo "Installed $$binary"; \
 	[ "$$(command -v solotick)" -ef "$$binary" ] || echo "To use it, run: export PATH=\"$${binary%/*}:\$$PATH\""
 
-# With a short lease, a slow network and small pages there is something to see.
+# A short lease, a slow network and small pages make runs easy to watch.
 SPEED ?= 30
 .PHONY: up
 up: ## run the sample jobs with the web UI (SPEED=1 for real time)
@@ -53,21 +53,21 @@ functions-local: ## build the sample and demo functions for local use
 	@for job in $(JOBS); do echo "Building $$job"; go build -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
 	@go build -tags demo -o dist/local/careless/bootstrap ./internal/dev/scenario/careless
 
-# Many tests wait, so twice as many packages as there are processors are tested at a time.
-# `make lint` vets the code.
+# Many tests mostly wait, so run two packages per CPU. `make lint` runs vet.
 .PHONY: test
 test: ## run all tests that need only Go
 	go test -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(ARGS) ./...
 	go -C integration test -vet=off $(ARGS) ./...
 
-# What is rare shows in more worlds than `make test` has the time for.
+# Rare bugs need more random cases than `make test` has time for.
 ROUNDS ?= 5
 .PHONY: test-random
 test-random: ## run the simulations and property tests with more cases (ROUNDS=5)
 	TEST_ROUNDS=$(ROUNDS) go test -vet=off -count=1 -run '^TestSimulation$$|^TestGuarantee' $(ARGS) ./lockkit ./lockkit/singleton
 
-# What runs in goroutines of its own. A simulated world is one goroutine at a time, and what a
-# test builds is not watched: both cost minutes under the detector, and `make test` has them.
+# Packages with concurrent code. Simulations run one goroutine at a time, and binaries built
+# by tests are not instrumented. Both take minutes under the race detector, so they are
+# omitted.
 WATCHED := . ./events/bus ./lockkit ./lockkit/dynamotest ./lockkit/fence ./lockkit/locktest ./lockkit/singleton \
 	$(addprefix ./internal/,ops/check ops/operator dev/endpoint dev/lambda dev/playground dev/playground/board dev/playground/cloud dev/playground/state deployed/runapi deployed/runtimeapi deployed/wrapper)
 .PHONY: test-race
@@ -84,14 +84,14 @@ test-latest-sdk: ## test the library with the latest AWS SDK
 	go get -modfile=build/latest.mod $(SDK:%=%@latest)
 	go test -modfile=build/latest.mod -mod=mod -vet=off -skip '^TestSimulation$$' $(ARGS) . ./lockkit/... ./events/... ./internal/deployed/...
 
-# The CDK warns of a Node that is no longer supported, on each start.
+# Silence the CDK's warning about end-of-life Node versions.
 QUIET_NODE := JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]')
 
 .PHONY: test-infra
 test-infra: node_modules ## test the CDK constructs and app (needs Node)
 	cd infra && $(QUIET_NODE) go test $(ARGS) ./...
 
-# Elsewhere the replace in infra/go.mod does not count.
+# Users' builds ignore the replace directive in infra/go.mod, so build without it.
 .PHONY: test-constructs
 test-constructs: ## compile the constructs against the root version in infra/go.mod
 	@mkdir -p build && cp infra/go.sum build/constructs.sum
@@ -139,7 +139,7 @@ else
 	@dist/solotick --stack solotick-$(STAGE) invoke $(JOB) $(ARGS) "$$EVENT"
 endif
 
-# The deployed functions, for ARCH (arm64, or amd64 with -c architecture=x86_64).
+# The Lambda architecture: arm64 or amd64. For amd64, the CDK needs -c architecture=x86_64.
 ARCH ?= arm64
 .PHONY: functions
 functions: ## build every function for Lambda (ARCH=amd64 for x86_64)
@@ -153,7 +153,7 @@ layer: ## build the wrapper layer into dist/layer
 		go run ./internal/repo/pack dist/layer/$$arch.zip dist/layer/$$arch/solotick || exit 1; \
 	done
 
-# The template's observer runs on arm64, whatever the function does.
+# The template's observer always runs on arm64.
 .PHONY: template
 template: layer ## build the CloudFormation template and its assets into dist/template (needs Node)
 	@umask 022; mkdir -p dist/template && cp dist/layer/arm64.zip dist/template/layer-arm64.zip && cp dist/layer/amd64.zip dist/template/layer-amd64.zip
@@ -162,13 +162,13 @@ template: layer ## build the CloudFormation template and its assets into dist/te
 	@$(QUIET_NODE) go -C infra run ./template "$(CURDIR)/dist/template/solotick.template.json"
 	@ls -l dist/template
 
-# No telemetry and no look-ups: a synth needs no network and no account.
+# Telemetry and lookups are off, so synthesis needs no network or AWS account.
 CDK := CDK_DISABLE_CLI_TELEMETRY=true $(QUIET_NODE) node_modules/.bin/cdk
 STAGE ?= dev
 CHOICES = -c stage=$(STAGE) $(if $(filter amd64,$(ARCH)),-c architecture=x86_64)
 
 node_modules: package.json package-lock.json
-	@command -v npm >/dev/null || { echo 'npm is not there: the CDK needs Node 20 or newer, install it'; exit 1; }
+	@command -v npm >/dev/null || { echo 'npm not found: install Node 20 or newer for the CDK'; exit 1; }
 	@test ! -L node_modules || { echo "node_modules is a link, and npm ci would empty $$(readlink node_modules): remove the link"; exit 1; }
 	npm ci --no-fund --no-audit
 	@touch node_modules
@@ -178,14 +178,14 @@ synth: node_modules ## synthesize the stack into cdk.out, offline (STAGE=prod, A
 	$(CDK) synth --quiet --no-lookups $(CHOICES) $(ARGS)
 	@echo 'The template is cdk.out/solotick-$(STAGE).template.json'
 
-# The scripts in it name the folder of the clone that installed them, which may be gone.
+# Call Python directly: the venv's scripts hard-code the path of a clone that may be deleted.
 CFN_LINT := .cache/cfn-lint/bin/python3
 .cache/cfn-lint/installed: .ci/cfn-lint.txt
 	python3 -m venv .cache/cfn-lint
 	$(CFN_LINT) -m pip install -q --disable-pip-version-check -r .ci/cfn-lint.txt
 	@touch $@
 
-# W3005 is about a DependsOn that the CDK writes between a function and its role.
+# W3005 flags a redundant DependsOn that the CDK adds between a function and its role.
 .PHONY: lint-template
 lint-template: synth template .cache/cfn-lint/installed ## run cfn-lint on the templates (needs Node and Python)
 	$(CFN_LINT) .cache/cfn-lint/bin/cfn-lint --ignore-checks W3005 -- cdk.out/*.template.json dist/template/*.template.json
@@ -200,7 +200,7 @@ deploy: node_modules ## deploy the stack (STAGE=prod)
 
 .PHONY: destroy
 destroy: node_modules ## remove the dev stack
-	@test '$(STAGE)' = dev || { echo 'STAGE is $(STAGE): this removes the dev stack only, others are taken down by hand'; exit 2; }
+	@test '$(STAGE)' = dev || { echo 'STAGE is $(STAGE): this target removes only the dev stack; delete other stacks manually'; exit 2; }
 	$(CDK) destroy $(CHOICES) $(ARGS)
 
 .PHONY: e2e
@@ -220,8 +220,8 @@ test-quickstart: ## run the README's commands in a fresh clone, including make d
 test-starter: ## install a simulated release, create a project and deploy it to the AWS emulator; needs Node
 	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 15m -v -run '^TestPublishedRelease$$' $(ARGS) ./internal/dev/starter
 
-# In parallel, because these tests mostly wait. What does not depend on the endpoint
-# runs once. The history of a lock that broke a promise is kept in build.
+# These tests mostly wait, so they run in parallel. Tests that do not depend on the endpoint
+# run only once. If a lock violates a guarantee, its history is saved in build/.
 KEEP := -artifacts -outputdir '$(CURDIR)/build'
 INTEGRATION := go -C integration test -tags integration -count=1 -timeout 5m -parallel 8 $(KEEP) $(ARGS) .
 .PHONY: integration
@@ -236,13 +236,12 @@ else
 endif
 
 .PHONY: integration-dynamodb-local
-integration-dynamodb-local: ## the same on Amazon's DynamoDB Local, in Docker (not run by us; its own terms apply)
+integration-dynamodb-local: ## run the integration tests on DynamoDB Local in Docker (untested; Amazon's terms apply)
 	docker compose up --detach --wait dynamodb
 	DYNAMODB_ENDPOINT=http://127.0.0.1:8000 DYNAMODB_IMPLEMENTATION=dynamodb-local $(INTEGRATION) -skip '^TestInit|^TestModule'; \
 	code=$$?; docker compose down; exit $$code
 
-# The seed of a soak that failed gives the same draws again, and the machine's timing
-# is its own.
+# SEED repeats the random choices of a failed soak test, but not its timing.
 MINUTES ?= 5
 .PHONY: soak
 soak: ## kill, freeze and disconnect contenders at random (MINUTES=5, SEED=n)
@@ -284,7 +283,7 @@ lint: ## check formatting, go.mod files and Go code
 	cd integration && $(LINT) run --config ../.golangci.yml --build-tags integration,runtimes,postgres,browser ./...
 	cd infra && $(LINT) run --config ../.golangci.yml --build-tags e2e,e2e_cdk ./...
 
-# Nobody has tried macOS. On Windows the program names the line that starts it in WSL.
+# macOS is untested. On Windows, the CLI only prints how to run it in WSL.
 .PHONY: vet-systems
 vet-systems: ## vet for macOS, and build the command for Windows
 	GOOS=darwin go vet ./...
@@ -296,7 +295,7 @@ vet-systems: ## vet for macOS, and build the command for Windows
 	.cache/python-lint/bin/python3 -m pip install -q --disable-pip-version-check -r .ci/python-lint.txt
 	@touch $@
 
-# The scripts in it name the folder of the clone that installed them, which may be gone.
+# Use python -m: the venv's scripts hard-code the path of a clone that may be deleted.
 PYTHON_LINT := .cache/python-lint/bin/python3 -m
 .PHONY: lint-languages
 lint-languages: node_modules .cache/python-lint/installed ## lint and type-check JavaScript and Python (needs Node and Python)
@@ -308,13 +307,13 @@ lint-languages: node_modules .cache/python-lint/installed ## lint and type-check
 	$(PYTHON_LINT) mypy --strict functions/mail-digest
 	MYPYPATH=.ci/ministack $(PYTHON_LINT) mypy -p corrected
 
-# Its database is asked for what changed before anything is scanned: a check without
-# one must not look like a clean result.
+# Check that the database is reachable first, so that a missing database cannot look like a
+# clean scan.
 VULNDB ?= https://vuln.go.dev
 VULNCHECK := go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB)
 .PHONY: vulnerabilities
 vulnerabilities: ## run govulncheck (VULNDB=URL for a mirror)
-	@$(VULNCHECK) -version | grep '^DB updated' || { echo 'not checked: no vulnerability database answers at $(VULNDB); name a mirror with VULNDB'; exit 1; }
+	@$(VULNCHECK) -version | grep '^DB updated' || { echo 'not checked: cannot reach the vulnerability database at $(VULNDB); set VULNDB to a mirror'; exit 1; }
 	$(VULNCHECK) ./...
 	$(VULNCHECK) -C infra ./...
 

@@ -2,7 +2,7 @@ module github.com/solotick/solotick
 
 go 1.26.0
 
-// The CDK's command line brings templates of Go files along, which do not compile.
+// The CDK CLI ships Go file templates that do not compile.
 ignore ./node_modules
 
 require (
@@ -27,7 +27,7 @@ require (
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.1
 	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.0.9
-	go.opentelemetry.io/otel v1.35.0 // not v1.36 to v1.43, whose baggage parser has known holes
+	go.opentelemetry.io/otel v1.35.0 // not v1.36 to v1.43, whose baggage parser has known vulnerabilities
 	go.opentelemetry.io/otel/metric v1.35.0
 	go.opentelemetry.io/otel/trace v1.35.0
 	go.yaml.in/yaml/v3 v3.0.4

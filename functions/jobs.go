@@ -1,7 +1,6 @@
-// Package functions declares the numbers of every job of this application, once.
-// The function of a job runs by them, the stack deploys by them and the local
-// runner starts it by them. The jobs themselves are in the folders beside this
-// file, one function each.
+// Package functions declares the settings of the sample jobs. The handlers, the CDK app and
+// the local runner all read them from here. Each handler is in a subdirectory named after its
+// job.
 package functions
 
 import (
@@ -10,13 +9,11 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// OrderSweeper closes the orders that nobody has confirmed in time.
+// OrderSweeper closes orders that were not confirmed in time.
 //
-// A crashed run holds the lock for one lease more, so the lease is what a crash
-// costs; 30 s outlasts the pauses of a small function. Five minutes leave time
-// for several hundred orders beside a takeover. A tick older than an hour is
-// not worth a run: the orders that it would have closed are closed by a newer
-// one, which takes all that are due.
+// A crash blocks the job for one lease. The 30 s lease is long enough to tolerate the stalls
+// of a small function. The five-minute timeout allows a takeover and several hundred orders.
+// Ticks older than an hour are dropped, because a newer tick closes the same orders.
 var OrderSweeper = job.Spec{
 	Name:             "order-sweeper",
 	Schedule:         "rate(5 minutes)",
@@ -28,13 +25,12 @@ var OrderSweeper = job.Spec{
 	ExpectedInterval: 15 * time.Minute,
 }
 
-// NightlyReport sums up the orders that were placed since the last report.
+// NightlyReport totals the orders placed since the last report.
 //
-// The time zone is that of the people who read it in the morning. The retries
-// bring a run that was cut off to its end in the same night, a page costing it no
-// more than the page; the age lets the second of them through after a long night.
-// A report that has been broken for a week starts again with the last seven days,
-// and its result says which time nobody will report on.
+// The schedule uses the readers' time zone. Retries resume an interrupted run in the same
+// night and repeat at most one page. The maximum age is long enough for the second retry.
+// After a long outage the report covers only the last seven days, and the run's result records
+// the skipped period.
 var NightlyReport = job.Spec{
 	Name:             "nightly-report",
 	Schedule:         "cron(0 2 * * ? *)",
@@ -48,11 +44,11 @@ var NightlyReport = job.Spec{
 	CatchUp:          7 * 24 * time.Hour,
 }
 
-// CacheRefresh brings a document that is served from elsewhere up to date.
+// CacheRefresh keeps a document in an external service up to date.
 //
-// Nothing is lost with a run but time, so the lease is short and a failed run is
-// left to the next tick, which comes before a second retry would. A minute is
-// enough for three requests that all take their time beside a takeover.
+// Repeating a run is cheap, so the lease is short. The next tick arrives sooner than a second
+// retry would, so it recovers from failed runs. The one-minute timeout allows a takeover and
+// three slow requests.
 var CacheRefresh = job.Spec{
 	Name:             "cache-refresh",
 	Schedule:         "rate(5 minutes)",
@@ -64,16 +60,16 @@ var CacheRefresh = job.Spec{
 	ExpectedInterval: 20 * time.Minute,
 }
 
-// MailDigest mails what was ordered since the last digest. It is written in Python.
+// MailDigest emails the orders placed since the last digest. It is written in Python.
 //
-// Its file job.json has the same numbers, for who plays it without the stack.
+// Its job.json repeats these settings for local runs without the stack.
 var MailDigest = job.Spec{Name: "mail-digest", Schedule: "rate(1 hour)", Lease: 30 * time.Second}
 
-// OrdersExport writes what was ordered since the last export to a bucket. It is written in
-// JavaScript, with a file like that of MailDigest.
+// OrdersExport writes the orders placed since the last export to a bucket. It is written in
+// JavaScript. Its job.json repeats these settings.
 var OrdersExport = job.Spec{Name: "orders-export", Schedule: "rate(15 minutes)", Lease: 30 * time.Second}
 
-// Jobs returns the numbers of all jobs that are written in Go. The caller owns the slice.
+// Jobs returns the settings of all Go jobs. The caller may modify the slice.
 func Jobs() []job.Spec {
 	return []job.Spec{OrderSweeper, NightlyReport, CacheRefresh}
 }

@@ -20,7 +20,7 @@ func TestEveryJobIsValidAndHasAFunction(t *testing.T) {
 			t.Errorf("%s: schedule %q, timeout %v, expected interval %v: deploying needs all three", spec.Name, spec.Schedule, spec.Timeout, spec.ExpectedInterval)
 		}
 		if _, err := os.Stat(spec.Name + "/main.go"); err != nil {
-			t.Errorf("%s: the folder of a job has the job's name: %v", spec.Name, err)
+			t.Errorf("%s: no directory named after the job: %v", spec.Name, err)
 		}
 		if seen[spec.Name] {
 			t.Errorf("%s is declared twice: two jobs with one name share a lock", spec.Name)
@@ -29,7 +29,7 @@ func TestEveryJobIsValidAndHasAFunction(t *testing.T) {
 	}
 }
 
-func TestTheFilesOfOtherLanguagesHaveTheNumbersOfTheStack(t *testing.T) {
+func TestJobFilesMatchStackSettings(t *testing.T) {
 	for _, spec := range []job.Spec{functions.MailDigest, functions.OrdersExport} {
 		if text, err := os.ReadFile(spec.Name + "/job.json"); err != nil || strings.TrimSpace(string(text)) != describe.WriteSpec(spec) {
 			t.Errorf("%s/job.json is %s, %v, expected %s", spec.Name, text, err, describe.WriteSpec(spec))
@@ -40,6 +40,6 @@ func TestTheFilesOfOtherLanguagesHaveTheNumbersOfTheStack(t *testing.T) {
 func TestJobsReturnsACopy(t *testing.T) {
 	functions.Jobs()[0].Name = "changed"
 	if got := functions.Jobs()[0].Name; got != functions.OrderSweeper.Name {
-		t.Errorf("a caller's change shows in the next call: %q", got)
+		t.Errorf("Jobs returned the slice that the caller modified: %q", got)
 	}
 }

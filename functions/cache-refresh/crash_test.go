@@ -15,20 +15,19 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
-// shop is the outside of a world: a source that has a new document every second,
-// and the target.
+// shop holds the job's external services: the target, and a source whose document changes
+// every second.
 type shop struct {
 	target http.Handler
 	shelf  *shelf
 }
 
-// edition is the document at a time, a number that grows.
+// edition returns the source's document at a given time. It is an increasing number.
 func edition(at time.Time) string { return strconv.FormatInt(at.Unix(), 10) }
 
-// TestCrashPoints disturbs the refresh at each request it makes, those to the
-// source and the target too: whatever happens there, the target has a document
-// that is not older than the completed tick, and never one that is older than
-// what it had.
+// TestCrashPoints injects a fault at every request, including those to the source and target.
+// The target's document must be at least as new as the completed tick. It must never be
+// replaced by an older document.
 func TestCrashPoints(t *testing.T) {
 	var s shop
 	open := func(*singletontest.World) {
@@ -38,11 +37,11 @@ func TestCrashPoints(t *testing.T) {
 	report := singletontest.CrashEverywhere(t, functions.CacheRefresh, s.refresher, s.fresh, singletontest.Setup(open), singletontest.CheckWithoutTick())
 	t.Log(report)
 	if len(report.Requests) != 5 {
-		t.Errorf("%v, want acquire, a question to the target, the pull, the put, release", report.Requests)
+		t.Errorf("requests = %v, want acquire, ETag lookup, pull, put, release", report.Requests)
 	}
 }
 
-// refresher is the job as main wires it, with the process's transport.
+// refresher builds the job as main does, using the process's transport.
 func (s *shop) refresher(p *singletontest.Process) singleton.Work {
 	client := func(h http.HandlerFunc) *http.Client {
 		c := newClient()
@@ -60,7 +59,7 @@ func (s *shop) refresher(p *singletontest.Process) singleton.Work {
 	return r.work
 }
 
-// fresh is the check.
+// fresh checks that documents arrived in order and that the last one is up to date.
 func (s *shop) fresh(w *singletontest.World) error {
 	s.shelf.mu.Lock()
 	defer s.shelf.mu.Unlock()

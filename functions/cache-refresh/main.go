@@ -1,9 +1,7 @@
-// Command cache-refresh is the Lambda function of the job cache-refresh: it
-// pulls a document from an HTTP source and puts it where it is served from, under
-// the run's fencing token.
+// Command cache-refresh is a sample job that copies a document from one HTTP service to
+// another. Each request to the target carries the run's fencing token.
 //
-// It reads SOLOTICK_CACHE_SOURCE, the URL to get the document from, and
-// SOLOTICK_CACHE_TARGET, the URL to put it to.
+// Set SOLOTICK_CACHE_SOURCE and SOLOTICK_CACHE_TARGET to the two URLs.
 package main
 
 import (
@@ -11,7 +9,7 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// The errors of requests name these too.
+// Environment variables, which also appear in request errors.
 const (
 	sourceVariable = "SOLOTICK_CACHE_SOURCE"
 	targetVariable = "SOLOTICK_CACHE_TARGET"

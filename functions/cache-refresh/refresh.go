@@ -10,17 +10,16 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// document is what is refreshed.
 type document struct {
 	body []byte
-	kind string // its Content-Type
-	etag string // the source's name for this content; "": it gives none
+	kind string // Content-Type
+	etag string // empty if the source sends no ETag
 }
 
-// target is where the document is served from. Both its methods show the run's
-// token, and return a [fence.StaleError] when a newer run has been there.
+// target is the service that serves the document. Both methods send the run's fencing token.
+// They return a [fence.StaleError] if the target has seen a newer token.
 type target interface {
-	// etag returns that of the document which is there, "" for none.
+	// etag returns the ETag of the stored document, or "" if there is no document.
 	etag(ctx context.Context, token int64) (string, error)
 	put(ctx context.Context, d document, token int64) error
 }
@@ -32,20 +31,19 @@ type refresher struct {
 	logger *slog.Logger
 }
 
-// The counts of a run's result.
+// Counters in the run's result.
 const (
-	countBytes     = "bytes"     // that were put
+	countBytes     = "bytes"     // bytes written to the target
 	countUnchanged = "unchanged" // 1 when there was nothing new to put
 )
 
-// work pulls the document and puts it, unless the target has it already.
+// work copies the document to the target if it has changed.
 //
-// The target is outside of DynamoDB, so the put and the completion of the tick
-// cannot be one transaction: a tick may put the document twice, which does no
-// harm. A run that was paused and wakes up late must not put an old document over
-// a newer one, though. The target refuses that, because each request carries the
-// run's fencing token. The first request comes before the pull, and from then on
-// no older run can put anything.
+// The target is outside DynamoDB, so one transaction cannot both write the document and
+// complete the tick. A tick may therefore write twice, which is harmless.
+//
+// A stalled run must not overwrite a newer document. The ETag lookup sends the fencing token
+// before the download starts. From then on, the target rejects all older runs.
 func (r *refresher) work(ctx context.Context, run *singleton.Run) error {
 	token := slog.Int64("token", run.Token())
 	r.logger.LogAttrs(ctx, slog.LevelDebug, "refresh started", token)
@@ -72,7 +70,7 @@ func (r *refresher) work(ctx context.Context, run *singleton.Run) error {
 	return nil
 }
 
-// logStale logs a request that was refused because a newer run has been there.
+// logStale logs a request that the target rejected for a stale token.
 func (r *refresher) logStale(ctx context.Context, err error, attrs ...slog.Attr) error {
 	if !errors.Is(err, fence.ErrStale) {
 		return err

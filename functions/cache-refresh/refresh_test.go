@@ -19,7 +19,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-func TestANewDocumentIsPutAndAnOldOneIsNot(t *testing.T) {
+func TestRefreshWritesOnlyChangedDocuments(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		for i, step := range []struct {
@@ -29,7 +29,7 @@ func TestANewDocumentIsPutAndAnOldOneIsNot(t *testing.T) {
 			{"v1", "counts.bytes=2", []string{"v1"}},
 			{"v1", "counts.unchanged=1", []string{"v1"}},
 			{"v2", "counts.bytes=2", []string{"v1", "v2"}},
-			{"v1", "counts.bytes=2", []string{"v1", "v2", "v1"}}, // the source went back
+			{"v1", "counts.bytes=2", []string{"v1", "v2", "v1"}}, // the source was rolled back
 		} {
 			w.source = version(step.version)
 			w.log.Reset()
@@ -46,8 +46,8 @@ func TestANewDocumentIsPutAndAnOldOneIsNot(t *testing.T) {
 	})
 }
 
-// A source may give no ETag, or give one and not know If-None-Match.
-func TestASourceThatKnowsLess(t *testing.T) {
+// A source may omit the ETag, or send an ETag but ignore If-None-Match.
+func TestSourceWithoutConditionalRequests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		for _, step := range []struct {
@@ -68,10 +68,9 @@ func TestASourceThatKnowsLess(t *testing.T) {
 	})
 }
 
-// The run takes so long over the document that another takes over, and puts a
-// newer one. Its own put is sent all the same, as by a process that was frozen
-// just before.
-func TestALatePutIsRefusedAndTheRunIsLost(t *testing.T) {
+// The run stalls just before its write. Another run takes over and writes a newer document.
+// The first run then resumes and sends its write.
+func TestWriteAfterTakeoverIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		honest := w.r.target
@@ -98,16 +97,16 @@ func TestALatePutIsRefusedAndTheRunIsLost(t *testing.T) {
 	})
 }
 
-// The lease knows nothing of it: somebody else has a higher token from this lock.
-func TestAStaleTokenIsSaidToBeALostLock(t *testing.T) {
+// The target has seen a newer token, although the run's lease still appears valid.
+func TestStaleTokenFailsRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		const newer = int64(1) << 60
 		if err := w.r.target.put(t.Context(), document{body: []byte("new"), etag: `"new"`}, newer); err != nil {
 			t.Fatal(err)
 		}
-		// The first request is refused, so there is no pull.
-		w.source = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the source was asked") })
+		// The first request is rejected, so the download never starts.
+		w.source = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("unexpected request to the source") })
 		res, err := w.run()
 		if !errors.Is(err, fence.ErrStale) || !strings.Contains(err.Error(), "the lock is lost") || res.Outcome != singleton.Failed || !slices.Equal(w.shelf.puts, []string{"new"}) {
 			t.Errorf("%+v, %v; puts %q", res, err, w.shelf.puts)
@@ -115,7 +114,7 @@ func TestAStaleTokenIsSaidToBeALostLock(t *testing.T) {
 	})
 }
 
-func TestWhatTheServicesDoWrongIsNamed(t *testing.T) {
+func TestServiceErrorsIdentifyRequest(t *testing.T) {
 	long := strings.Repeat("x", maxDocument+1)
 	respond := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
@@ -138,7 +137,7 @@ func TestWhatTheServicesDoWrongIsNamed(t *testing.T) {
 		"announced long": {func(w *world) { w.source = announced(long) }, 0, []string{"1048577 bytes", "1048576"}},
 		"put 500":        {func(w *world) { w.shelf.answer = 500 }, 0, []string{"put http://target.example/document (SOLOTICK_CACHE_TARGET): ", "500", "expected 2xx", "not today"}},
 		"put moved":      {func(w *world) { w.shelf.answer = 302 }, 0, []string{"302", "expected 2xx"}},
-		"target hangs":   {func(w *world) { head(w, hang) }, requestTime, []string{"ask for the ETag of http://target.example/document (SOLOTICK_CACHE_TARGET)", "deadline"}},
+		"target hangs":   {func(w *world) { head(w, hang) }, requestTime, []string{"get the ETag of http://target.example/document (SOLOTICK_CACHE_TARGET)", "deadline"}},
 		"target 403":     {func(w *world) { head(w, respond(403, "")) }, 0, []string{"403", "expected 200 or 404"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -156,17 +155,17 @@ func TestWhatTheServicesDoWrongIsNamed(t *testing.T) {
 					}
 				}
 				if strings.Contains(err.Error(), "hunter2") {
-					t.Errorf("the query is shown: %v", err)
+					t.Errorf("error exposes the query string: %v", err)
 				}
 				if test.took > 0 {
-					time.Sleep(time.Hour) // for what hangs
+					time.Sleep(time.Hour) // let blocked handlers finish
 				}
 			})
 		})
 	}
 }
 
-// announced is a source that says how long its document is.
+// announced returns a source that sets Content-Length.
 func announced(body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Length", strconv.Itoa(len(body)))
@@ -174,8 +173,8 @@ func announced(body string) http.HandlerFunc {
 	}
 }
 
-// A document of exactly the bound is taken; the target's default bound is the same.
-func TestTheLongestDocument(t *testing.T) {
+// A document of exactly the size limit is accepted. The target has the same default limit.
+func TestDocumentAtSizeLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.source = announced(strings.Repeat("x", maxDocument))
@@ -185,8 +184,8 @@ func TestTheLongestDocument(t *testing.T) {
 	})
 }
 
-// A put under way when the context ends gets a second more, and no longer.
-func TestAPutOutlivesItsContextByASecond(t *testing.T) {
+// An in-flight write gets one more second after the context is canceled.
+func TestPutGracePeriod(t *testing.T) {
 	for took, ok := range map[time.Duration]bool{graceTime - time.Millisecond: true, graceTime + time.Millisecond: false} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
@@ -198,7 +197,7 @@ func TestAPutOutlivesItsContextByASecond(t *testing.T) {
 			if (err == nil) != ok || time.Since(begin) != min(took, graceTime) {
 				t.Errorf("a put of %s: %v after %s", took, err, time.Since(begin))
 			}
-			time.Sleep(time.Minute) // for what is under way
+			time.Sleep(time.Minute) // let in-flight requests finish
 		})
 	}
 }

@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// requestTime bounds one request, with its body. Three of them fit the
-	// function's time several times over.
+	// requestTime is the timeout for one request, including its body. A run makes three
+	// requests, which fit well within the function's timeout.
 	requestTime = 5 * time.Second
-	// maxDocument bounds what is kept in memory.
+	// maxDocument limits the document's size, because it is held in memory.
 	maxDocument = 1 << 20
 )
 
-// newClient returns a client for one of the two services. Each run reuses the
-// connections of the run before, in a process that was frozen meanwhile.
+// newClient returns a client for the source or the target. Runs reuse its connections, and
+// Lambda freezes the process between runs.
 func newClient() *http.Client {
 	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true,
@@ -29,16 +29,16 @@ func newClient() *http.Client {
 	return &http.Client{Transport: transport, Timeout: requestTime}
 }
 
-// source is where the document comes from.
+// source is the service that provides the document.
 type source struct {
 	client *http.Client
 	url    string
 }
 
-// errUnchanged says that the document is the one that is there already.
+// errUnchanged means that the target already has the current document.
 var errUnchanged = errors.New("the document has not changed")
 
-// pull gets the document, unless it is the one that the caller has.
+// pull downloads the document. It returns errUnchanged if the ETag equals have.
 func (s source) pull(ctx context.Context, have string) (document, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url, http.NoBody)
 	if err != nil {
@@ -62,24 +62,24 @@ func (s source) pull(ctx context.Context, have string) (document, error) {
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxDocument+1))
 	if err != nil {
-		return document{}, requestError("pull", s.url, sourceVariable, fmt.Errorf("the answer broke off: %w", err))
+		return document{}, requestError("pull", s.url, sourceVariable, fmt.Errorf("read the response: %w", err))
 	}
 	if len(body) > maxDocument {
 		return document{}, requestError("pull", s.url, sourceVariable, tooLong("more"))
 	}
 	etag := resp.Header.Get("ETag")
-	if etag != "" && etag == have { // it does not know If-None-Match
+	if etag != "" && etag == have { // the source ignores If-None-Match
 		return document{}, errUnchanged
 	}
 	return document{body: body, kind: resp.Header.Get("Content-Type"), etag: etag}, nil
 }
 
 func tooLong(size string) error {
-	return fmt.Errorf("the document has %s bytes, expected at most %d: is it the right one?", size, maxDocument)
+	return fmt.Errorf("the document has %s bytes, expected at most %d: check the source URL", size, maxDocument)
 }
 
-// requestError adds to an error which request failed. It shows the URL without its
-// query, which may hold a key; net/http's own error has all of it.
+// requestError identifies the failed request in err. Unlike net/http's errors, it omits the
+// URL's query string, which may contain a secret.
 func requestError(verb, address, variable string, err error) error {
 	if sending, ok := errors.AsType[*url.Error](err); ok {
 		err = sending.Err
@@ -91,8 +91,8 @@ func requestError(verb, address, variable string, err error) error {
 	return fmt.Errorf("%s %s (%s): %w", verb, shown, variable, err)
 }
 
-// statusError quotes the beginning of an answer, which may say what is wrong.
+// statusError includes the start of the response body, which may explain the failure.
 func statusError(resp *http.Response, expected string) error {
-	said, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // what there is of it
-	return fmt.Errorf("the answer has status %s, expected %s; it says %q", resp.Status, expected, said)
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // a partial body is still useful
+	return fmt.Errorf("status %s, expected %s; response body: %q", resp.Status, expected, body)
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// graceTime is how long a put may go on after the run's context has ended. Without
-// it nobody would know whether the put arrived; the target refuses it by the token
-// if a newer run has been there. It must fit into the job's Reserve.
+// graceTime is how long a write may continue after the run's context is canceled, so that the
+// run learns its outcome. This is safe because the target rejects stale tokens. It must be
+// shorter than the job's Reserve.
 const graceTime = time.Second
 
 // fenced is a target that checks the token of every request, as
@@ -21,8 +21,8 @@ type fenced struct {
 	url    string
 }
 
-// newFenced turns off the client's redirects: net/http follows a redirected PUT with
-// a GET, whose success would look like the put's.
+// newFenced disables the client's redirects. net/http follows a redirected PUT with a GET,
+// which would look like a successful write.
 func newFenced(client *http.Client, url string) fenced {
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return fenced{client: client, url: url}
@@ -30,7 +30,7 @@ func newFenced(client *http.Client, url string) fenced {
 
 // etag implements target.
 func (f fenced) etag(ctx context.Context, token int64) (string, error) {
-	const verb = "ask for the ETag of"
+	const verb = "get the ETag of"
 	r, err := http.NewRequestWithContext(ctx, http.MethodHead, f.url, http.NoBody)
 	if err != nil {
 		return "", requestError(verb, f.url, targetVariable, err)
@@ -44,7 +44,7 @@ func (f fenced) etag(ctx context.Context, token int64) (string, error) {
 	case http.StatusOK:
 		return resp.Header.Get("ETag"), nil
 	case http.StatusNotFound:
-		return "", nil // nobody has put one yet
+		return "", nil // no document yet
 	default:
 		return "", requestError(verb, f.url, targetVariable, statusError(resp, "200 or 404"))
 	}
@@ -63,9 +63,8 @@ func (f fenced) put(ctx context.Context, d document, token int64) error {
 			r.Header.Set(name, value)
 		}
 	}
-	// To put a document twice does no harm. This tells net/http, which sends the
-	// request again when the kept connection turns out to be closed; it does not
-	// send the header.
+	// Mark the request as idempotent, so that net/http retries it if the reused connection was
+	// closed. A nil header is not sent.
 	r.Header["Idempotency-Key"] = nil
 	resp, err := f.send(r, token)
 	if err != nil {
@@ -78,7 +77,7 @@ func (f fenced) put(ctx context.Context, d document, token int64) error {
 	return nil
 }
 
-// send adds the token to a request, and returns a [fence.StaleError] if it is refused.
+// send sends r with the token. It returns a [fence.StaleError] if the token is rejected.
 func (f fenced) send(r *http.Request, token int64) (*http.Response, error) {
 	fence.SetToken(r, token)
 	resp, err := f.client.Do(r)
@@ -92,7 +91,7 @@ func (f fenced) send(r *http.Request, token int64) (*http.Response, error) {
 	return resp, nil
 }
 
-// extend returns a context that ends d after ctx.
+// extend returns a context that is canceled d after ctx is.
 func extend(ctx context.Context, d time.Duration) (context.Context, context.CancelFunc) {
 	extended, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, func() {

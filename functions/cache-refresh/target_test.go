@@ -7,12 +7,12 @@ import (
 	"testing"
 )
 
-// The process was frozen, and the other side has closed the kept connection: the
-// request that finds out is sent again on a new one.
-func TestAPutSurvivesAConnectionThatWasClosedMeanwhile(t *testing.T) {
+// The server may close an idle connection while the process is frozen. The write must then be
+// retried on a new connection.
+func TestPutRetriesOnClosedConnection(t *testing.T) {
 	var requests, puts atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if requests.Add(1) == 2 { // the first on the kept connection
+		if requests.Add(1) == 2 { // first request on the reused connection
 			connection, _, err := http.NewResponseController(w).Hijack()
 			if err != nil {
 				t.Error(err)
@@ -22,7 +22,7 @@ func TestAPutSurvivesAConnectionThatWasClosedMeanwhile(t *testing.T) {
 			return
 		}
 		if _, there := r.Header["Idempotency-Key"]; there {
-			t.Error("the hint to net/http was sent")
+			t.Error("unexpected Idempotency-Key header")
 		}
 		puts.Add(1)
 	}))
@@ -36,6 +36,6 @@ func TestAPutSurvivesAConnectionThatWasClosedMeanwhile(t *testing.T) {
 		}
 	}
 	if puts.Load() != 2 || requests.Load() != 3 {
-		t.Errorf("%d puts by %d requests, expected 2 by 3", puts.Load(), requests.Load())
+		t.Errorf("%d puts in %d requests, want 2 in 3", puts.Load(), requests.Load())
 	}
 }

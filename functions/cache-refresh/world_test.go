@@ -20,8 +20,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// world is a table with locks, a source, a target that checks tokens, and a
-// refresher between them.
+// world is a test fixture with a lock table, a source, a fenced target and a refresher.
 type world struct {
 	t      *testing.T
 	db     *locktest.DB
@@ -72,7 +71,7 @@ func (w *world) wantLog(part string) {
 	}
 }
 
-// version is a source whose document and ETag are a word.
+// version returns a source that uses word as both document and ETag.
 func version(word string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("ETag", `"`+word+`"`)
@@ -85,13 +84,13 @@ func version(word string) http.HandlerFunc {
 	}
 }
 
-// shelf keeps what was put, in order.
+// shelf is a fake target that records writes in order.
 type shelf struct {
 	mu   sync.Mutex
 	puts []string
 	etag string
 	kind string
-	// answer is the status of every put; 0: 204.
+	// answer is the response status for writes. Zero means 204.
 	answer int
 }
 
@@ -113,7 +112,7 @@ func (s *shelf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// before does something just before each put.
+// before is a target that calls a hook before each write.
 type before struct {
 	target
 	do func(ctx context.Context)
@@ -124,8 +123,8 @@ func (b before) put(ctx context.Context, d document, token int64) error {
 	return b.target.put(ctx, d, token)
 }
 
-// within serves requests in the process, so that time can be virtual. Like a
-// network it gives up with the request's context and tells the other side nothing.
+// within is an in-process transport, which allows virtual time. If the request's context is
+// canceled, the client returns but the handler keeps running.
 type within struct{ handler http.Handler }
 
 func (n within) RoundTrip(r *http.Request) (*http.Response, error) {

@@ -1,4 +1,4 @@
-// Package history is where package events/history used to be.
+// Package history forwards to package events/history.
 //
 // Deprecated: import github.com/solotick/solotick/events/history, which has the same
 // names.
@@ -13,17 +13,17 @@ import (
 // Retention is how long an item is kept.
 const Retention = history.Retention
 
-// Store is that of the new place, so that the values of both can be mixed.
+// Store is an alias for [history.Store].
 type Store = history.Store
 
-// Config is that of the new place.
+// Config is an alias for [history.Config].
 type Config = history.Config
 
-// Query is that of the new place.
+// Query is an alias for [history.Query].
 type Query = history.Query
 
-// Entry is that of the new place.
+// Entry is an alias for [history.Entry].
 type Entry = history.Entry
 
-// New returns the history in a table. It sends no request.
+// New returns a store for a history table. It sends no request.
 func New(client *dynamodb.Client, c Config) (*Store, error) { return history.New(client, c) }

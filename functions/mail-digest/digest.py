@@ -1,11 +1,10 @@
-"""Sends a digest by mail: the orders that were placed since the last one.
+"""Emails a digest of the orders placed since the last digest.
 
-It knows solotick by the address in SOLOTICK_RUN only, which says what time the run is for.
+The handler needs no solotick library. It gets its interval from the run API at SOLOTICK_RUN.
 
-A mail cannot be taken back, and nobody knows whether one was sent by a run that died while
-it did. So a run notes on the lock that it begins to send. The next one finds the note, and
-says so in the subject: rather twice than never. Where a mail must not come twice, return
-in that place.
+If a run crashes while sending, the email may or may not have been sent. Each run therefore
+saves a checkpoint before it sends. If a retry finds the checkpoint, it sends again and marks
+the subject as a possible duplicate. To send at most once, return at that point instead.
 """
 
 from __future__ import annotations
@@ -24,12 +23,12 @@ import boto3
 # An order may reach the index some time after it was placed.
 SETTLES = timedelta(minutes=10)
 
-client = cache(boto3.client)  # a process makes each once, for all its runs
+client = cache(boto3.client)  # reuse clients across runs
 
 
 @dataclass
 class Run:
-    """What this run is for."""
+    """The current run's interval and checkpoint state."""
 
     since: datetime
     tick: datetime
@@ -52,7 +51,7 @@ def handler(event: dict[str, Any], context: object) -> dict[str, int]:
     if run.began_to_send:
         subject += " (you may have this already)"
     else:
-        ask("/checkpoint", {"Cursor": "sending"})
+        run_api("/checkpoint", {"Cursor": "sending"})
     client("sesv2").send_email(
         FromEmailAddress=os.environ["SOLOTICK_DIGEST_FROM"],
         Destination={"ToAddresses": [os.environ["SOLOTICK_DIGEST_TO"]]},
@@ -62,14 +61,14 @@ def handler(event: dict[str, Any], context: object) -> dict[str, int]:
 
 
 def digest(orders: list[Order]) -> tuple[str, str]:
-    """The subject and the text of the mail."""
+    """Returns the email's subject and body."""
     lines = [f"{o.placed_at:%d %b %H:%M}  {o.id:<20} {o.cents / 100:>10.2f}" for o in orders]
     total = sum(o.cents for o in orders) / 100
     return f"{len(orders)} new orders for {total:.2f}", "\n".join(lines) + "\n"
 
 
 def placed(after: datetime, until: datetime) -> Iterator[Order]:
-    """The orders of some time, by the index that has a partition for each day."""
+    """Yields the orders placed in (after, until], querying one daily partition at a time."""
     first, last = milliseconds(after) + 1, milliseconds(until)
     pages = client("dynamodb").get_paginator("query")
     day = after.date()
@@ -95,14 +94,14 @@ def milliseconds(time: datetime) -> int:
 
 
 def this_run() -> Run:
-    run = ask("/run")
+    run = run_api("/run")
     if not run["tick"] or not run["since"]:
-        raise ValueError("a digest is about the time between two ticks, and this run has none: name one by --tick")
+        raise ValueError("a digest requires a tick: pass --tick")
     return Run(datetime.fromisoformat(run["since"]), datetime.fromisoformat(run["tick"]), run["cursor"] is not None)
 
 
-def ask(path: str, body: dict[str, str] | None = None) -> Any:
-    """Asks the run, or tells it something."""
+def run_api(path: str, body: dict[str, str] | None = None) -> Any:
+    """Calls the run API: POST if there is a body, otherwise GET."""
     data = None if body is None else json.dumps(body).encode()
-    with urlopen(os.environ["SOLOTICK_RUN"] + path, data) as answer:
-        return json.load(answer)
+    with urlopen(os.environ["SOLOTICK_RUN"] + path, data) as response:
+        return json.load(response)

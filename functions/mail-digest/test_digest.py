@@ -1,4 +1,4 @@
-"""The mail that is sent, and what a run leaves to the next."""
+"""Tests the digest's content and checkpoint."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ import digest
 
 
 class Run(HTTPServer):
-    """What is at the address in SOLOTICK_RUN."""
+    """A fake run API."""
 
     def __init__(self, **facts: str | None) -> None:
         super().__init__(("127.0.0.1", 0), Answer)
@@ -56,7 +56,7 @@ def order(name: str, placed_at: int, total: int) -> dict[str, dict[str, str]]:
 
 class Digest(unittest.TestCase):
     def digest(self, run: Run, pages: list[list[dict[str, Any]]]) -> tuple[dict[str, int], MagicMock]:
-        """Runs the handler with these orders on each day, and returns its answer and its client of AWS."""
+        """Runs the handler with one page of orders per day. Returns its result and the mock AWS client."""
         client = MagicMock()
         client.get_paginator.return_value.paginate.side_effect = [[{"Items": items}] for items in pages]
         variables = {
@@ -83,7 +83,7 @@ class Digest(unittest.TestCase):
         self.assertEqual([d[":day"]["S"] for d in days], ["2026-12-01", "2026-12-02"])
         self.assertEqual(run.told, [("/checkpoint", {"Cursor": "sending"})])
 
-    def test_says_so_where_the_run_before_may_have_sent_it(self) -> None:
+    def test_marks_possible_duplicate(self) -> None:
         run = Run(cursor="sending")
         _, client = self.digest(run, [[order("a", 1, 100)], []])
         subject = client.send_email.call_args.kwargs["Content"]["Simple"]["Subject"]["Data"]
@@ -96,7 +96,7 @@ class Digest(unittest.TestCase):
         client.send_email.assert_not_called()
 
     def test_needs_a_tick(self) -> None:
-        with self.assertRaisesRegex(ValueError, "name one by --tick"):
+        with self.assertRaisesRegex(ValueError, "--tick"):
             self.digest(Run(tick=None), [])
 
 

@@ -1,4 +1,4 @@
-// Package manifest is where package lockkit/singleton/manifest used to be.
+// Package manifest forwards to package lockkit/singleton/manifest.
 //
 // Deprecated: import github.com/solotick/solotick/lockkit/singleton/manifest, which has
 // the same names.
@@ -6,23 +6,23 @@ package manifest
 
 import "github.com/solotick/solotick/lockkit/singleton/manifest"
 
-// Root is the path above the parameters of all stacks.
+// Root is the Parameter Store path prefix for all stacks.
 const Root = manifest.Root
 
-// Manifest is that of the new place, so that the values of both can be mixed.
+// Manifest is an alias for [manifest.Manifest].
 type Manifest = manifest.Manifest
 
-// Table is that of the new place.
+// Table is an alias for [manifest.Table].
 type Table = manifest.Table
 
-// Job is that of the new place.
+// Job is an alias for [manifest.Job].
 type Job = manifest.Job
 
-// Parameter is that of the new place.
+// Parameter is an alias for [manifest.Parameter].
 type Parameter = manifest.Parameter
 
-// Path is the path above the parameters of a stack in the Parameter Store.
+// Path returns the Parameter Store path prefix for a stack.
 func Path(stack string) string { return manifest.Path(stack) }
 
-// Read puts together what the parameters of a stack say, in whatever order they come.
+// Read builds a manifest from a stack's parameters, which may be in any order.
 func Read(all []Parameter) (Manifest, error) { return manifest.Read(all) }

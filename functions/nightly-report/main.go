@@ -1,9 +1,7 @@
-// Command nightly-report is the Lambda function of the job nightly-report: it
-// sums up the orders that were placed since the last report, page by page, and
-// writes the next one.
+// Command nightly-report is a sample job that totals the orders placed since the last report.
+// It reads them page by page and then writes a new report.
 //
-// It reads SOLOTICK_ORDERS_TABLE, the table with the orders, and
-// SOLOTICK_REPORTS_TABLE, the one with the reports.
+// Set SOLOTICK_ORDERS_TABLE and SOLOTICK_REPORTS_TABLE to the two table names.
 package main
 
 import (
@@ -11,7 +9,7 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// The errors of requests name these too.
+// Environment variables, which also appear in request errors.
 const (
 	ordersTableVariable  = "SOLOTICK_ORDERS_TABLE"
 	reportsTableVariable = "SOLOTICK_REPORTS_TABLE"

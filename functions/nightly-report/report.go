@@ -10,40 +10,38 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// pageSize is how many orders one page has at most. A page costs a query and a
+// pageSize is the maximum number of orders per page. Each page costs one query and one
 // checkpoint.
 const pageSize = 500
 
-// pageTime is far more than a page takes. With less left, the rest is the next
-// run's.
+// pageTime is a generous estimate of the time for one page. The run yields if less time
+// remains.
 const pageTime = 5 * time.Second
 
-// reporter makes the report of a tick.
+// reporter builds the report for a tick.
 type reporter struct {
 	orders  pages
 	reports archive
 	logger  *slog.Logger
 }
 
-// pages reads the orders in the order in which they were placed.
+// pages reads orders, oldest first.
 type pages interface {
-	// after reads the next page behind a place, of orders placed until a time.
+	// after reads the page that follows p. It omits orders placed after until.
 	after(ctx context.Context, p place, until time.Time) (page, error)
 }
 
-// The counts of a run's result.
+// Counters in the run's result.
 const (
-	countOrders = "orders" // in the report so far, with those of earlier runs
-	countPages  = "pages"  // that this run read
+	countOrders = "orders" // orders in the report so far, across all runs
+	countPages  = "pages"  // pages read by this run
 )
 
-// errNoTick refuses a run that does not know what to report on.
-var errNoTick = errors.New(`a report is about the time between two ticks, and this run has none: name the one whose report it is to make, with --tick 2026-12-01T02:00:00Z for solotick run, or with {"tick": "2026-12-01T02:00:00Z"} as the function's input`)
+// errNoTick is returned for a run without a tick, which has no interval to report on.
+var errNoTick = errors.New(`a report requires a tick: pass --tick 2026-12-01T02:00:00Z to solotick run, or invoke the function with {"tick": "2026-12-01T02:00:00Z"}`)
 
-// work sums up the orders page by page. Each page's place and sums are stored
-// before the next page is read, so that a run which dies, or whose time is over,
-// costs one page: the next run goes on behind the last. The report and "this
-// tick is done" are one transaction.
+// work totals the orders and saves a checkpoint after each page. After a crash or timeout, the
+// next run repeats at most one page. One transaction writes the report and completes the tick.
 func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
 	if run.Tick.IsZero() || run.Since.IsZero() {
 		return errNoTick
@@ -67,7 +65,7 @@ func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
 			return run.Commit(ctx, r.reports.put(sums.report(run, until)))
 		}
 		if page.orders == 0 {
-			continue // a day without orders is not worth a transaction
+			continue // a day without orders needs no checkpoint
 		}
 		if err := run.Checkpoint(ctx, sums.cursor()); err != nil {
 			return err
@@ -79,9 +77,8 @@ func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
 	}
 }
 
-// begin returns the sums so far: those of a run before that did not come to its
-// end, or none. A tick that is done is run again by force only; it gets the
-// interval of its first report.
+// begin returns the totals from the last checkpoint, or empty totals if there is none. A
+// forced rerun of a completed tick reuses the interval of the original report.
 func (r *reporter) begin(ctx context.Context, run *singleton.Run) (sums, error) {
 	if run.Cursor != "" {
 		return readCursor(run.Cursor)

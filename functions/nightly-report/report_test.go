@@ -18,7 +18,7 @@ import (
 
 var spec = functions.NightlyReport
 
-// first is what the first report begins after.
+// first is the exclusive start of the first report's interval.
 var first = mondayEnd.Add(-spec.CatchUp)
 
 func completed(w *singletontest.World, e singletontest.Ended) {
@@ -28,7 +28,7 @@ func completed(w *singletontest.World, e singletontest.Ended) {
 	}
 }
 
-func TestEachOrderIsInTheReportOfItsTime(t *testing.T) {
+func TestReportIntervalBoundaries(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		completed(w, w.Deliver(spec, program, singletontest.At(monday)))
 		completed(w, w.Deliver(spec, program, singletontest.At(tuesday)))
@@ -37,19 +37,18 @@ func TestEachOrderIsInTheReportOfItsTime(t *testing.T) {
 			span{tuesday, mondayEnd, tuesday.Add(-orders.SettleTime), 2, total(5, 6)},
 		)
 	}, sold(
-		first,                          // 0: the time itself belongs to the interval before
+		first,                          // 0: the boundary belongs to the previous interval
 		first.Add(time.Millisecond),    // 1
 		mondayEnd.Add(-3*24*time.Hour), // 2
 		mondayEnd, mondayEnd,           // 3, 4
 		mondayEnd.Add(time.Millisecond),         // 5
 		tuesday.Add(-orders.SettleTime),         // 6
-		tuesday.Add(-orders.SettleTime+1000000), // 7: not yet
+		tuesday.Add(-orders.SettleTime+1000000), // 7: too recent
 	))
 }
 
-// The limit of reading by time: an order may take the settle time to reach the
-// table. One that takes longer is in no report.
-func TestALateOrderIsReportedWithinTheSettleTime(t *testing.T) {
+// An order must reach the table within the settle time. Otherwise no report includes it.
+func TestLateOrderWithinSettleTime(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		time.Sleep(time.Until(monday))
 		w.Put("orders", orders.New("in time", mondayEnd, 5))
@@ -63,18 +62,18 @@ func TestALateOrderIsReportedWithinTheSettleTime(t *testing.T) {
 	}, sold())
 }
 
-func TestANightWithoutOrdersHasAReportToo(t *testing.T) {
+func TestReportWithoutOrders(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		completed(w, w.Deliver(spec, program, singletontest.At(monday)))
 		wantReports(w, span{monday, first, mondayEnd, 0, 0})
 	}, sold())
 }
 
-// TestCrashPoints disturbs the reporter at each request it makes: whatever happens
-// there, each order is in exactly one report, and the reports leave no gap.
+// TestCrashPoints injects a fault at every request. Each order must appear in exactly one
+// report, and the reports must leave no gap.
 func TestCrashPoints(t *testing.T) {
-	// Seven orders of the first tick, on two days and with three at one instant,
-	// and two of the next.
+	// The first tick has seven orders over two days, three of them with the same timestamp. The
+	// next tick has two orders.
 	placed := []time.Time{
 		mondayEnd.Add(-20 * time.Hour), mondayEnd.Add(-time.Hour), mondayEnd.Add(-time.Hour), mondayEnd.Add(-time.Hour),
 		mondayEnd.Add(-50 * time.Minute), mondayEnd.Add(-2 * time.Minute), mondayEnd, mondayEnd.Add(time.Hour), tuesday.Add(-orders.SettleTime),
@@ -91,18 +90,18 @@ func TestCrashPoints(t *testing.T) {
 				}
 			}
 			if r.Total != want || i > 0 && !r.After.Equal(list[i-1].UpTo) {
-				return errors.New("a wrong sum, or a gap")
+				return errors.New("reports have a wrong total or a gap")
 			}
 		}
 		if len(list) == 0 || sum&total(0, 1, 2, 3, 4, 5, 6) != total(0, 1, 2, 3, 4, 5, 6) {
-			return errors.New("an order of the first tick is in no report")
+			return errors.New("an order of the first tick is missing from the reports")
 		}
 		return nil
 	}
 	t.Log(singletontest.CrashEverywhere(t, spec, program, check, sold(placed...), singletontest.Ticks(monday, tuesday), singletontest.CheckWithoutTick()))
 }
 
-// seven are orders of three pages before the first tick, and two of one after it.
+// seven seeds seven orders (three pages) before the first tick and two orders after it.
 func seven() singletontest.Option {
 	var placed []time.Time
 	for i := range 7 {
@@ -111,7 +110,7 @@ func seven() singletontest.Option {
 	return sold(append(placed, mondayEnd.Add(time.Hour), mondayEnd.Add(2*time.Hour))...)
 }
 
-// emptyDays are the queries for the days of a first interval without orders.
+// emptyDays is the number of queries for empty days in the first interval.
 const emptyDays = 7
 
 func killed(w *singletontest.World, beforePage int) {
@@ -119,7 +118,7 @@ func killed(w *singletontest.World, beforePage int) {
 	time.Sleep(time.Until(monday) + time.Minute)
 }
 
-func TestLambdasRetryGoesOnBehindTheLastPage(t *testing.T) {
+func TestRetryResumesAfterLastPage(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		killed(w, 3)
 		read := queries(w)
@@ -133,7 +132,7 @@ func TestLambdasRetryGoesOnBehindTheLastPage(t *testing.T) {
 }
 
 // The older tick's report is finished from its checkpoint, and the newer tick gets a separate one.
-func TestTheNextTickFinishesWhatWasBegun(t *testing.T) {
+func TestNextTickFinishesInterruptedReport(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		killed(w, 3)
 		read := queries(w)
@@ -144,13 +143,13 @@ func TestTheNextTickFinishesWhatWasBegun(t *testing.T) {
 		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)}, span{tuesday, mondayEnd, tuesday.Add(-orders.SettleTime), 2, total(7, 8)})
 		late := w.Deliver(spec, program, events.Tick{Time: monday, Source: events.KindManual})
 		if late.Result.Outcome != singleton.Superseded {
-			t.Errorf("the older tick by hand ended %s, expected superseded", late)
+			t.Errorf("manual run of the older tick ended %s, want superseded", late)
 		}
 	}, seven())
 }
 
-// A page takes 147 s: after the second, less than the time for another is left.
-func TestYieldsWhenItsTimeIsNearlyOver(t *testing.T) {
+// Each page takes 147 s, so there is no time for a third page.
+func TestYieldsBeforeDeadline(t *testing.T) {
 	slowly := func(p *singletontest.Process) singleton.Work {
 		r := reporterOf(p)
 		r.orders = slow{r.orders, 147 * time.Second}
@@ -167,8 +166,8 @@ func TestYieldsWhenItsTimeIsNearlyOver(t *testing.T) {
 	}, seven())
 }
 
-// An order was corrected: the report is made anew, about the same time as before.
-func TestAForcedRunMakesTheSameReportAnew(t *testing.T) {
+// After an order is corrected, a forced run rebuilds the report for the same interval.
+func TestForcedRunRebuildsReport(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		completed(w, w.Deliver(spec, program, singletontest.At(monday)))
 		completed(w, w.Deliver(spec, program, singletontest.At(tuesday)))
@@ -182,7 +181,7 @@ func TestAForcedRunMakesTheSameReportAnew(t *testing.T) {
 	}, seven())
 }
 
-func TestARunWithoutATickIsRefused(t *testing.T) {
+func TestRunWithoutTickFails(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		ended := w.Deliver(spec, program, events.Tick{Source: events.KindManual})
 		if !errors.Is(ended.Err, errNoTick) || queries(w) != 0 {
@@ -192,8 +191,8 @@ func TestARunWithoutATickIsRefused(t *testing.T) {
 	}, seven())
 }
 
-// Another takes over between two pages: nothing more is stored.
-func TestARunThatIsTakenOverStoresNothing(t *testing.T) {
+// Another run takes over between two pages. The first run must store nothing after that.
+func TestNoWritesAfterTakeover(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		next := monday.Add(time.Minute)
 		stale := w.Deliver(spec, before(emptyDays+2, func(p *singletontest.Process) {
@@ -210,19 +209,19 @@ func TestARunThatIsTakenOverStoresNothing(t *testing.T) {
 	}, seven())
 }
 
-func TestWhatIsWrongIsNamed(t *testing.T) {
+func TestErrorsIdentifyBadTableOrItem(t *testing.T) {
 	for name, test := range map[string]struct {
 		setup func(*singletontest.World, *reporter)
 		want  []string
 	}{
-		"no orders table":  {func(_ *singletontest.World, r *reporter) { r.orders = other(r, "nowhere") }, []string{`table "nowhere" (SOLOTICK_ORDERS_TABLE) by its index byDay: set SOLOTICK_ORDERS_TABLE to a table that this Region has`}},
+		"no orders table":  {func(_ *singletontest.World, r *reporter) { r.orders = other(r, "nowhere") }, []string{`table "nowhere" (SOLOTICK_ORDERS_TABLE) by its index byDay: set SOLOTICK_ORDERS_TABLE to a table in this Region`}},
 		"no index":         {func(_ *singletontest.World, r *reporter) { r.orders = other(r, "locks") }, []string{"byDay: set SOLOTICK_ORDERS_TABLE to the table with the orders, or create the index"}},
 		"no reports table": {func(_ *singletontest.World, r *reporter) { r.reports.table = "nowhere" }, []string{`table "nowhere" (SOLOTICK_REPORTS_TABLE): set SOLOTICK_REPORTS_TABLE to a table`}},
 		"no total": {func(w *singletontest.World, _ *reporter) {
 			item := orders.New("free", mondayEnd, 0)
 			delete(item, orders.AttrTotal)
 			w.Put("orders", item)
-		}, []string{`order "free" has no number total: correct it`}},
+		}, []string{`order "free" has no numeric attribute total`}},
 		"half a cent": {func(w *singletontest.World, _ *reporter) {
 			item := orders.New("half", mondayEnd, 0)
 			item[orders.AttrTotal] = &types.AttributeValueMemberN{Value: "0.5"}
@@ -258,9 +257,9 @@ func other(r *reporter, table string) byDay {
 	return days
 }
 
-func TestACursorOfSomethingElseIsNamed(t *testing.T) {
+func TestReadCursorRejectsInvalidCursor(t *testing.T) {
 	for _, cursor := range []string{"page 3", `{"after":5,"place":{"at":4}}`, `{"orders":-1}`} {
-		if _, err := readCursor(cursor); err == nil || !strings.Contains(err.Error(), "remove the attribute cursor") {
+		if _, err := readCursor(cursor); err == nil || !strings.Contains(err.Error(), "--clear-cursor") {
 			t.Errorf("%s: %v", cursor, err)
 		}
 	}
@@ -270,8 +269,8 @@ func TestACursorOfSomethingElseIsNamed(t *testing.T) {
 	}
 }
 
-// The longest id that the shop gives out fits the cursor's default bound.
-func TestACursorFits(t *testing.T) {
+// A cursor with the longest order ID fits within the default cursor size limit.
+func TestCursorFitsSizeLimit(t *testing.T) {
 	const most = int64(1) << 62
 	s := sums{After: most, Place: place{At: most, ID: strings.Repeat("x", orders.MaxID)}, Orders: most, Total: most}
 	if n := len(s.cursor()); n > 512 {

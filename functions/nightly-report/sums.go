@@ -12,27 +12,27 @@ import (
 // sums is a report in progress. It is stored as the cursor, so that the position and the
 // totals always belong to the same page.
 type sums struct {
-	After  int64 `json:"after"` // where the interval begins, Unix ms
-	Place  place `json:"place"` // up to where the orders are counted
+	After  int64 `json:"after"` // start of the interval, Unix ms
+	Place  place `json:"place"` // position of the last counted order
 	Orders int64 `json:"orders"`
 	Total  int64 `json:"total"` // in cents
 }
 
-// place is a place in the sequence of orders: behind an order or, without an ID,
-// behind all that were placed until a time.
+// place is a position in the sequence of orders, just after the order with the given ID. If ID
+// is empty, the position is after all orders placed up to At.
 type place struct {
 	At int64  `json:"at"` // Unix ms
 	ID string `json:"id,omitempty"`
 }
 
-// page is what was read behind a place.
+// page is the result of one query.
 type page struct {
 	orders, total int64
 	end           place
-	last          bool // there is nothing behind it
+	last          bool // no more pages follow
 }
 
-// from is a report on the orders after a time, of which none is counted yet.
+// from returns empty totals for an interval that starts after the given time.
 func from(after time.Time) sums {
 	return sums{After: after.UnixMilli(), Place: place{At: after.UnixMilli()}}
 }
@@ -52,20 +52,20 @@ func (s sums) report(run *singleton.Run, until time.Time) orders.Report {
 }
 
 func (s sums) cursor() string {
-	text, _ := json.Marshal(s) // numbers and a string: it cannot fail
+	text, _ := json.Marshal(s) // cannot fail for integers and strings
 	return string(text)
 }
 
-// readCursor reads what a run before has stored. Beginning anew in place of an
-// error would be right too, and would hide that something else writes here.
+// readCursor decodes a checkpoint. An invalid cursor is an error, because silently starting
+// over would hide that another program writes to this lock.
 func readCursor(cursor string) (sums, error) {
 	var s sums
 	err := json.Unmarshal([]byte(cursor), &s)
 	if err == nil && (s.Place.At < s.After || s.Orders < 0) {
-		err = fmt.Errorf("place %d is before its beginning %d, or %d orders are fewer than none", s.Place.At, s.After, s.Orders)
+		err = fmt.Errorf("position %d is before the interval start %d, or order count %d is negative", s.Place.At, s.After, s.Orders)
 	}
 	if err != nil {
-		return sums{}, fmt.Errorf("cursor %q is not one of this job's: %w; remove the attribute cursor of the lock's item to begin the report anew", cursor, err)
+		return sums{}, fmt.Errorf("invalid cursor %q: %w; to restart the report, run solotick progress nightly-report --clear-cursor", cursor, err)
 	}
 	return s, nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/functions/orders"
 )
 
-// byDay reads the orders by their index, one day's partition after the other.
+// byDay reads orders from the byDay index, one daily partition at a time.
 type byDay struct {
 	client   *dynamodb.Client
 	table    string
@@ -24,7 +24,7 @@ type byDay struct {
 func (b byDay) after(ctx context.Context, p place, until time.Time) (page, error) {
 	begin := p.At
 	if p.ID == "" {
-		begin++ // the time itself is counted
+		begin++ // orders at exactly this time are already counted
 	}
 	end := until.UnixMilli()
 	if begin > end {
@@ -66,7 +66,7 @@ func (b byDay) after(ctx context.Context, p place, until time.Time) (page, error
 func totalOf(item map[string]types.AttributeValue) (int64, error) {
 	n, ok := item[orders.AttrTotal].(*types.AttributeValueMemberN)
 	if !ok {
-		return 0, fmt.Errorf("order %q has no number %s: correct it, then the report can go on", idOf(item), orders.AttrTotal)
+		return 0, fmt.Errorf("order %q has no numeric attribute %s: fix the order so that the report can continue", idOf(item), orders.AttrTotal)
 	}
 	total, err := strconv.ParseInt(n.Value, 10, 64)
 	if err != nil {
@@ -94,24 +94,24 @@ func idOf(item map[string]types.AttributeValue) string {
 	return ""
 }
 
-// archive is the table with the reports.
+// archive is the reports table.
 type archive struct {
 	client *dynamodb.Client
 	table  string
 }
 
-// put is the write of a report, for the transaction that completes its tick.
+// put returns the write that stores r in the transaction that completes the tick.
 func (a archive) put(r orders.Report) types.TransactWriteItem {
 	return types.TransactWriteItem{Put: &types.Put{TableName: aws.String(a.table), Item: r.Item()}}
 }
 
-// find looks for the report of a tick.
+// find reads the report for a tick.
 func (a archive) find(ctx context.Context, tick time.Time) (report orders.Report, found bool, err error) {
 	out, err := a.client.GetItem(ctx, &dynamodb.GetItemInput{
 		TableName: aws.String(a.table), Key: orders.ReportKey(tick), ConsistentRead: aws.Bool(true),
 	})
 	if err != nil {
-		return report, false, fmt.Errorf("look for the report of %s in table %q (%s): %w", tick.Format(time.RFC3339), a.table, reportsTableVariable, orders.Advised(err, reportsTableVariable))
+		return report, false, fmt.Errorf("read the report for %s from table %q (%s): %w", tick.Format(time.RFC3339), a.table, reportsTableVariable, orders.Advised(err, reportsTableVariable))
 	}
 	if len(out.Item) == 0 {
 		return report, false, nil

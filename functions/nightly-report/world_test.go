@@ -15,14 +15,14 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
-// The ticks of most tests, a day apart, and where the report of the first ends.
+// Most tests use these two daily ticks. mondayEnd is the end of the first report's interval.
 var (
 	monday    = time.Date(2000, 1, 10, 1, 0, 0, 0, time.UTC)
 	tuesday   = monday.Add(24 * time.Hour)
 	mondayEnd = monday.Add(-orders.SettleTime)
 )
 
-// program is the reporter as main wires it, with pages of three orders.
+// program builds the reporter as main does, with three orders per page.
 func program(p *singletontest.Process) singleton.Work { return reporterOf(p).work }
 
 func reporterOf(p *singletontest.Process) *reporter {
@@ -33,7 +33,7 @@ func reporterOf(p *singletontest.Process) *reporter {
 	}
 }
 
-// before is a program that does something before a run reads its n-th page.
+// before returns a program that calls do before a run reads its nth page.
 func before(n int, do func(p *singletontest.Process)) singletontest.Program {
 	return func(p *singletontest.Process) singleton.Work {
 		r := reporterOf(p)
@@ -57,7 +57,7 @@ func (p hooked) after(ctx context.Context, from place, until time.Time) (page, e
 	return p.pages.after(ctx, from, until)
 }
 
-// slow takes its time for each page that has orders.
+// slow delays each non-empty page.
 type slow struct {
 	pages
 	takes time.Duration
@@ -71,7 +71,7 @@ func (s slow) after(ctx context.Context, from place, until time.Time) (page, err
 	return read, err
 }
 
-// sold makes the tables and puts orders into one; each has another total.
+// sold creates the tables and seeds orders, each with a different total.
 func sold(placedAt ...time.Time) singletontest.Option {
 	return singletontest.Setup(func(w *singletontest.World) {
 		if err := orders.CreateTable(w.T.Context(), w.Client(), "orders"); err != nil {
@@ -84,7 +84,7 @@ func sold(placedAt ...time.Time) singletontest.Option {
 	})
 }
 
-// total is that of the orders with these numbers: no two sums are equal.
+// total returns the sum of the orders with these indexes. Each subset has a unique sum.
 func total(numbers ...int) (sum int64) {
 	for _, i := range numbers {
 		sum += int64(1) << i
@@ -92,7 +92,7 @@ func total(numbers ...int) (sum int64) {
 	return sum
 }
 
-// reports are those in the table, oldest first.
+// reports returns the stored reports, oldest first.
 func reports(w *singletontest.World) []orders.Report {
 	w.T.Helper()
 	out, err := w.Client().Scan(context.WithoutCancel(w.T.Context()), &dynamodb.ScanInput{TableName: aws.String("reports")})
@@ -121,7 +121,7 @@ func queries(w *singletontest.World) (n int) {
 	return n
 }
 
-// span is the part of a report that says what it is about.
+// span holds the report fields that tests compare.
 type span struct {
 	tick, after, upTo time.Time
 	orders, total     int64

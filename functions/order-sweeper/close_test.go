@@ -12,7 +12,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-func TestAnOrderThatChangedMeanwhileIsSkipped(t *testing.T) {
+func TestCloseSkipsChangedOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 3, dueAfter+time.Minute)
@@ -32,12 +32,12 @@ func TestAnOrderThatChangedMeanwhileIsSkipped(t *testing.T) {
 	})
 }
 
-func TestAWriteAfterATakeoverIsRefusedAndTheRunIsLost(t *testing.T) {
+func TestCloseAfterTakeoverIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 3, dueAfter+time.Minute)
 		w.beforeClose = func(id string) {
-			if id == "due-1" { // somebody takes over while this run is at work
+			if id == "due-1" { // another run takes over
 				w.takeOver()
 			}
 		}
@@ -50,8 +50,8 @@ func TestAWriteAfterATakeoverIsRefusedAndTheRunIsLost(t *testing.T) {
 	})
 }
 
-// Whoever reads the log must not take it for refused: it may have been written.
-func TestAWriteWithoutAnAnswerIsNotCalledRefused(t *testing.T) {
+// A write without a response may have been applied, so it must not be logged as rejected.
+func TestUnknownOutcomeIsNotLoggedAsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 1, dueAfter+time.Minute)
@@ -62,12 +62,12 @@ func TestAWriteWithoutAnAnswerIsNotCalledRefused(t *testing.T) {
 		}
 		w.wantLog(`level=WARN msg="write unanswered" order=due-0`)
 		if strings.Contains(w.log.String(), "refused") {
-			t.Errorf("a refusal is in the log:\n%s", w.log)
+			t.Errorf("the log reports a rejected write:\n%s", w.log)
 		}
 	})
 }
 
-func TestConflictsAreTriedAgainWithinTheRunsTime(t *testing.T) {
+func TestCloseRetriesConflictsUntilDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 1, dueAfter+time.Minute)
@@ -85,7 +85,7 @@ func TestConflictsAreTriedAgainWithinTheRunsTime(t *testing.T) {
 	})
 }
 
-func TestALostAnswerClosesOnce(t *testing.T) {
+func TestLostResponseClosesOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 1, dueAfter+time.Minute)
@@ -97,8 +97,8 @@ func TestALostAnswerClosesOnce(t *testing.T) {
 	})
 }
 
-// While an answer was lost somebody else confirmed the order: it is dealt with.
-func TestAnOrderThatChangedAfterALostAnswerIsSkipped(t *testing.T) {
+// Another client confirms the order between a failed attempt and its retry.
+func TestRetrySkipsChangedOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 2, dueAfter+time.Minute)
@@ -113,7 +113,7 @@ func TestAnOrderThatChangedAfterALostAnswerIsSkipped(t *testing.T) {
 	})
 }
 
-func TestAnOutcomeThatStaysUnknownIsNoClose(t *testing.T) {
+func TestUnknownOutcomeIsNotCountedAsClosed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 1, dueAfter+time.Minute)

@@ -18,20 +18,20 @@ const (
 	youngOrders = 2
 )
 
-// TestCrashPoints disturbs the sweep at each request it makes: whatever happens
-// there, every order that was due is closed once, and no other.
+// TestCrashPoints injects a fault at every request. Each due order must be closed exactly
+// once, and all other orders must stay open.
 func TestCrashPoints(t *testing.T) {
 	t.Log(singletontest.CrashEverywhere(t, functions.OrderSweeper, sweeperOf, closedOnce, singletontest.Setup(placed), singletontest.CheckWithoutTick()))
 }
 
-// sweeperOf is the sweeper as main wires it, with pages of three orders.
+// sweeperOf builds the sweeper as main does, with three orders per page.
 func sweeperOf(p *singletontest.Process) singleton.Work {
 	s := &sweeper{table: table{client: p.Client(), name: "orders"}, logger: slog.New(slog.DiscardHandler), pageSize: 3, maxPerRun: maxPerRun}
 	return s.work
 }
 
-// placed makes orders of two pages that are due at the first tick, and some that
-// are not due at the next either.
+// placed seeds two pages of orders that are due at the first tick. It also seeds orders that
+// become due only after the second tick.
 func placed(w *singletontest.World) {
 	if err := orders.CreateTable(w.T.Context(), w.Client(), "orders"); err != nil {
 		w.T.Fatal(err)

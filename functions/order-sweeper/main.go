@@ -1,8 +1,7 @@
-// Command order-sweeper is the Lambda function of the job order-sweeper: it
-// closes the orders that have been placed for too long, each in one transaction
-// with the check that the run still holds the job's lock.
+// Command order-sweeper is a sample job that closes unconfirmed orders. Each order is closed
+// in a transaction that also checks that the run still holds the lock.
 //
-// It reads SOLOTICK_ORDERS_TABLE, the table with the orders.
+// Set SOLOTICK_ORDERS_TABLE to the name of the orders table.
 package main
 
 import (
@@ -13,7 +12,7 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// The errors of requests name it too.
+// The variable's name also appears in request errors.
 const ordersTableVariable = "SOLOTICK_ORDERS_TABLE"
 
 func main() {
@@ -24,8 +23,8 @@ func main() {
 	solotick.Start(functions.OrderSweeper, s.work)
 }
 
-// work runs the sweep for a tick: what was due then. A run without a tick takes
-// what is due now.
+// work closes the orders that were due at the tick. A run without a tick uses the current
+// time.
 func (s *sweeper) work(ctx context.Context, run *solotick.Run) error {
 	due := run.Tick
 	if due.IsZero() {

@@ -14,25 +14,23 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// What one run does at most. An order that has been placed for dueAfter without
-// being confirmed is closed. maxPerRun keeps a run well within the function's
-// time even where every order takes its second; what is left is the next run's.
+// An order is closed if it is still unconfirmed after dueAfter. maxPerRun keeps a run within
+// the function's timeout, even at one second per order. The next run closes the rest.
 const (
 	dueAfter  = 30 * time.Minute
 	pageSize  = 25
 	maxPerRun = 200
 )
 
-// holder is what the job needs of its run: the token that its writes carry, the
-// transactions that commit only while the lease is held, and the counts of the
-// run's result.
+// holder is the part of a run that the sweeper uses: the fencing token, fenced writes and
+// counters.
 type holder interface {
 	Token() int64
 	Write(ctx context.Context, items ...types.TransactWriteItem) error
 	Count(name string, n int)
 }
 
-// errNotPlaced is returned for an order that somebody else has changed.
+// errNotPlaced means that another client changed the order's status.
 var errNotPlaced = errors.New("the order is no longer placed")
 
 // sweeper closes orders that are due.
@@ -43,17 +41,16 @@ type sweeper struct {
 	maxPerRun int
 }
 
-// The counts of a run's result.
+// Counters in the run's result.
 const (
 	countClosed   = "closed"
-	countSkipped  = "skipped"   // somebody else had dealt with them
-	countMoreLeft = "more_left" // 1 when the bound ended the run, not the orders
+	countSkipped  = "skipped"   // orders already changed by another client
+	countMoreLeft = "more_left" // 1 if the run reached its limit with orders remaining
 )
 
-// sweep closes the orders that were due at the given time, oldest first. It
-// stops at the first write that is refused because the lease is lost, before
-// the next order when ctx has ended, and at the bound. What it has done until then
-// is in the counts of the run's result in every case.
+// sweep closes the orders that were due at the given time, oldest first. It stops if the lease
+// is lost, ctx is canceled or the per-run limit is reached. The counters record its progress
+// even if it stops early.
 func (s *sweeper) sweep(ctx context.Context, h holder, due time.Time) error {
 	s.logger.LogAttrs(ctx, slog.LevelDebug, "sweep started", slog.Int64("token", h.Token()))
 	h.Count(countClosed, 0)
@@ -78,7 +75,7 @@ func (s *sweeper) sweep(ctx context.Context, h holder, due time.Time) error {
 	return nil
 }
 
-// closeAndLog closes one order, counts it and logs what became of it.
+// closeAndLog closes one order, then counts and logs the outcome.
 func (s *sweeper) closeAndLog(ctx context.Context, h holder, id string) error {
 	attrs := []slog.Attr{slog.String("order", id), slog.Int64("token", h.Token())}
 	s.logger.LogAttrs(ctx, slog.LevelDebug, "closing order", attrs...)
@@ -92,7 +89,7 @@ func (s *sweeper) closeAndLog(ctx context.Context, h holder, id string) error {
 		h.Count(countSkipped, 1)
 		s.logger.LogAttrs(ctx, slog.LevelDebug, "order skipped", attrs...)
 		return nil
-	case errors.Is(err, lockkit.ErrUnknownOutcome): // also where the lease is lost
+	case errors.Is(err, lockkit.ErrUnknownOutcome): // takes precedence over a lost lease
 		s.logger.LogAttrs(ctx, slog.LevelWarn, "write unanswered", attrs...)
 	case errors.Is(err, lockkit.ErrLeaseLost):
 		s.logger.LogAttrs(ctx, slog.LevelWarn, "stale write refused", attrs...)
@@ -100,11 +97,11 @@ func (s *sweeper) closeAndLog(ctx context.Context, h holder, id string) error {
 	return fmt.Errorf("close order %s with token %d: %w", id, h.Token(), err)
 }
 
-// close closes one order by a write of the run: the order changes only if it is still placed,
-// and the run still holds the lock, at the moment the transaction commits.
+// close closes one order with a fenced write. The write commits only if the order is still
+// placed and the run still holds the lock.
 //
-// errNotPlaced is right after a lost answer, too: had the lost write been carried out, sending
-// it again would have succeeded.
+// errNotPlaced is accurate even after a lost response. If the first attempt had been applied,
+// the idempotent retry would have succeeded.
 func (s *sweeper) close(ctx context.Context, h holder, id string) error {
 	change := orders.Change{Status: orders.Closed, At: time.Now(), Token: h.Token()}
 	err := h.Write(ctx, types.TransactWriteItem{Update: &types.Update{

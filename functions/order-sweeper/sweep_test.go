@@ -58,7 +58,7 @@ func TestNothingDue(t *testing.T) {
 	})
 }
 
-func TestTheBoundLeavesTheRestToTheNextRun(t *testing.T) {
+func TestLimitLeavesRestToNextRun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 13, dueAfter+time.Minute)
@@ -67,7 +67,7 @@ func TestTheBoundLeavesTheRestToTheNextRun(t *testing.T) {
 		}
 		w.wantLog("counts.closed=10 counts.more_left=1 counts.skipped=0")
 		if w.closes("due-9") == nil || w.closes("due-10") != nil {
-			t.Error("the oldest ten go first")
+			t.Error("the ten oldest orders were not closed first")
 		}
 		time.Sleep(time.Minute)
 		if res, err := w.run(); err != nil || res.Outcome != singleton.Completed {
@@ -77,7 +77,7 @@ func TestTheBoundLeavesTheRestToTheNextRun(t *testing.T) {
 	})
 }
 
-func TestExactlyTheBoundIsNotMoreLeft(t *testing.T) {
+func TestExactlyAtLimitReportsNoneLeft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 10, dueAfter+time.Minute)
@@ -88,9 +88,9 @@ func TestExactlyTheBoundIsNotMoreLeft(t *testing.T) {
 	})
 }
 
-// The work on the third order ends half a second after the time for it: it is
-// left as it is for the next run, like those after it.
-func TestStopsBeforeTheNextOrderWhenTheTimeIsOver(t *testing.T) {
+// The third order is ready half a second after the deadline. It and all later orders stay open
+// for the next run.
+func TestSweepStopsAtDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		w.place("due", 5, dueAfter+time.Minute)
@@ -107,7 +107,7 @@ func TestStopsBeforeTheNextOrderWhenTheTimeIsOver(t *testing.T) {
 	})
 }
 
-func TestAMissingLockTableIsNamed(t *testing.T) {
+func TestMissingLockTableError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		locks, err := lockkit.New(w.db.Client(), "nowhere")

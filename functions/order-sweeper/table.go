@@ -13,15 +13,14 @@ import (
 	"github.com/solotick/solotick/functions/orders"
 )
 
-// table is the table with the orders.
+// table is the orders table.
 type table struct {
 	client *dynamodb.Client
 	name   string
 }
 
-// placedBefore returns the ids of the orders that have been placed since before a time, oldest
-// first, page by page. The index lags behind the table, so an order may have another status by
-// now.
+// placedBefore yields the IDs of open orders placed before the given time, oldest first. The
+// index is eventually consistent, so an order's status may already have changed.
 func (t table) placedBefore(ctx context.Context, before time.Time, pageSize int32) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
 		pages := dynamodb.NewQueryPaginator(t.client, &dynamodb.QueryInput{

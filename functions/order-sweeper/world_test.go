@@ -19,7 +19,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// world is a table with locks, one with orders, and a sweeper over both.
+// world is a test fixture with a lock table, an orders table and a sweeper.
 type world struct {
 	t     *testing.T
 	db    *locktest.DB
@@ -27,7 +27,7 @@ type world struct {
 	s     *sweeper
 	log   *bytes.Buffer
 
-	beforeClose func(id string) // of each order; nil: nothing
+	beforeClose func(id string) // optional hook, called for each order
 }
 
 func newWorld(t *testing.T) *world {
@@ -59,7 +59,7 @@ func (w *world) lockTable(label string) *lockkit.LockTable {
 	return locks
 }
 
-// place adds orders that have been placed for so long.
+// place adds n orders of the given age.
 func (w *world) place(prefix string, n int, age time.Duration) {
 	w.t.Helper()
 	for i := range n {
@@ -93,7 +93,7 @@ func (w *world) closes(id string) []int64 {
 	return tokens
 }
 
-// takeOver makes the lock another's.
+// takeOver gives the lock to another holder.
 func (w *world) takeOver() {
 	w.t.Helper()
 	item := w.db.Item("locks", map[string]types.AttributeValue{"pk": orders.Text("LOCK#" + functions.OrderSweeper.Name), "sk": orders.Text("LOCK")})
@@ -104,7 +104,7 @@ func (w *world) takeOver() {
 	}
 }
 
-// run is a run with the time that its function has.
+// run runs the job once with the function's timeout.
 func (w *world) run() (singleton.Result, error) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), functions.OrderSweeper.Timeout)
 	defer cancel()
@@ -119,7 +119,7 @@ func (w *world) wantLog(part string) {
 	}
 }
 
-// work is that of the sweeper, with beforeClose.
+// work calls the sweeper with the beforeClose hook installed.
 func (w *world) work(ctx context.Context, run *singleton.Run) error {
 	if w.beforeClose == nil {
 		return w.s.work(ctx, run)

@@ -1,20 +1,20 @@
-// Exports the orders that were placed since the last export to a bucket, page by page.
+// Exports the orders placed since the last export to a bucket, page by page.
 //
-// It knows solotick by the address in SOLOTICK_RUN only. After each page it leaves there
-// where to go on, so that a run which dies, or whose time is over, costs one page: the next
-// one writes that again, under the same name.
+// The handler needs no solotick library. It saves a checkpoint after each page through the run
+// API at SOLOTICK_RUN. After a crash or timeout, the next run rewrites at most one page, under
+// the same key.
 import { DynamoDBClient, QueryCommand } from "@aws-sdk/client-dynamodb";
 import { PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 
 /** @import { AttributeValue } from "@aws-sdk/client-dynamodb" */
 
-/** @typedef {{tick: string | null, since: string | null, cursor: string | null}} Run what this run is for */
+/** @typedef {{tick: string | null, since: string | null, cursor: string | null}} Run the current run */
 
 /**
- * @typedef {object} Place where to go on
- * @property {string} folder in the bucket
+ * @typedef {object} Place the position to resume from
+ * @property {string} folder key prefix in the bucket
  * @property {number} page
- * @property {number} after a time, in Unix milliseconds: the orders up to it are exported
+ * @property {number} after orders up to this time (Unix ms) are already exported
  * @property {Record<string, AttributeValue>} [key] the last order that was read, if its day has more
  */
 
@@ -27,8 +27,8 @@ const bucket = new S3Client();
 
 export async function handler() {
   /** @type {Run} */
-  const run = await ask("/run");
-  if (!run.tick || !run.since) throw new Error("an export is about the time between two ticks, and this run has none: name one by --tick");
+  const run = await runAPI("/run");
+  if (!run.tick || !run.since) throw new Error("an export requires a tick: pass --tick");
   const until = Date.parse(run.tick) - settles;
   /** @type {Place} */
   let place = run.cursor ? JSON.parse(run.cursor) : { folder: run.since, page: 1, after: Date.parse(run.since) - settles };
@@ -36,16 +36,16 @@ export async function handler() {
     const { items, next } = await read(place, until);
     if (items.length > 0) {
       await write(place, items);
-      await ask("/count", { orders: items.length, pages: 1 });
+      await runAPI("/count", { orders: items.length, pages: 1 });
       next.page++;
     }
     place = next;
-    if (items.length > 0 && place.after < until) await ask("/checkpoint", { Cursor: JSON.stringify(place) });
+    if (items.length > 0 && place.after < until) await runAPI("/checkpoint", { Cursor: JSON.stringify(place) });
   }
 }
 
-/** read returns a page of orders, and the place behind it. No page spans two days, because
- * the index has a partition for each.
+/** read returns a page of orders, and the next position. No page spans two days, because
+ * the index has one partition per day.
  * @param {Place} place
  * @param {number} until */
 async function read(place, until) {
@@ -72,12 +72,12 @@ async function write({ folder, page }, items) {
   }));
 }
 
-/** ask asks the run, or tells it something.
+/** runAPI calls the run API: POST if there is a body, otherwise GET.
  * @param {string} path
  * @param {object} [body]
  * @returns {Promise<any>} */
-async function ask(path, body) {
-  const answer = await fetch(process.env.SOLOTICK_RUN + path, body && { method: "POST", body: JSON.stringify(body) });
-  if (!answer.ok) throw new Error(`${path} of the run: ${await answer.text()}`);
-  return answer.json();
+async function runAPI(path, body) {
+  const response = await fetch(process.env.SOLOTICK_RUN + path, body && { method: "POST", body: JSON.stringify(body) });
+  if (!response.ok) throw new Error(`run API ${path}: ${await response.text()}`);
+  return response.json();
 }

@@ -1,4 +1,4 @@
-// The objects that are written, and where the next run goes on.
+// Tests the exported objects and resuming from a checkpoint.
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
 import { after, before, beforeEach, test } from "node:test";
@@ -13,10 +13,10 @@ let run;
 let objects;
 /** @type {[string, Record<string, unknown>][]} */
 let told;
-let pageSize = 2; // as the table's answers have it
-let full = false; // the bucket takes nothing
+let pageSize = 2; // items per query response
+let full = false; // if true, the bucket rejects writes
 
-// What stands in for the run, the table and the bucket.
+// A fake run API, DynamoDB table and S3 bucket.
 const server = createServer(async (request, response) => {
   let body = "";
   for await (const part of request) body += part;
@@ -72,7 +72,7 @@ test("each page is an object", async () => {
   assert.deepEqual(told.filter(([path]) => path === "/count").map(([, counts]) => counts.orders), [2, 1, 1]);
 });
 
-test("the next run goes on where one has ended", async () => {
+test("the next run resumes from the checkpoint", async () => {
   await handler();
   const [, first] = told.find(([path]) => path === "/checkpoint") ?? [];
   objects.clear();
@@ -81,7 +81,7 @@ test("the next run goes on where one has ended", async () => {
   assert.deepEqual(ids(), { "2.jsonl": "c", "3.jsonl": "dlate" });
 });
 
-test("a page that the bucket refuses is not passed over", async () => {
+test("a failed upload saves no checkpoint", async () => {
   full = true;
   await assert.rejects(handler());
   assert.deepEqual(told, []);
@@ -89,5 +89,5 @@ test("a page that the bucket refuses is not passed over", async () => {
 
 test("an export needs a tick", async () => {
   run.tick = null;
-  await assert.rejects(handler(), /name one by --tick/);
+  await assert.rejects(handler(), /--tick/);
 });

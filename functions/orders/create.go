@@ -15,17 +15,17 @@ import (
 //go:embed tables.json
 var tables []byte
 
-// Table is what makes a table for orders, with its indexes.
+// Table returns the definition of an orders table, including its indexes.
 func Table(name string) dynamodb.CreateTableInput {
 	var all []dynamodb.CreateTableInput
-	_ = json.Unmarshal(tables, &all) // a test reads the file
+	_ = json.Unmarshal(tables, &all) // a test validates the embedded file
 	in := all[0]
 	in.TableName, in.BillingMode = aws.String(name), types.BillingModePayPerRequest
 	return in
 }
 
-// CreateTable makes the table with its indexes and waits until it is active, ctx
-// ends, or a minute has passed.
+// CreateTable creates an orders table. It waits up to a minute for the table to become active,
+// or until ctx is canceled.
 func CreateTable(ctx context.Context, client *dynamodb.Client, table string) error {
 	in := Table(table)
 	if _, err := client.CreateTable(ctx, &in); err != nil {
@@ -35,7 +35,7 @@ func CreateTable(ctx context.Context, client *dynamodb.Client, table string) err
 		o.MinDelay, o.MaxDelay = 100*time.Millisecond, time.Second
 	})
 	if err := wait.Wait(ctx, &dynamodb.DescribeTableInput{TableName: aws.String(table)}, time.Minute); err != nil {
-		return fmt.Errorf("create table %q: it does not become active: %w", table, err)
+		return fmt.Errorf("create table %q: wait until active: %w", table, err)
 	}
 	return nil
 }

@@ -1,6 +1,5 @@
-// Package orders describes the tables that the jobs of this application work on,
-// in one place: the orders with their attributes and indexes, the reports about
-// them, and how to make the table of orders for tests and for the local runner.
+// Package orders defines the orders and reports tables that the sample jobs share. It can also
+// create the orders table for tests and local runs.
 package orders
 
 import (
@@ -23,37 +22,35 @@ const (
 	AttrTotal    = "total"    // N, in cents
 	AttrClosedAt = "closedAt" // N, Unix ms; absent until it is closed
 	AttrClosedBy = "closedBy" // N, the fencing token of the run that closed it
-	// AttrHistory is a list that only grows, a map of status (S), at (N, Unix ms)
-	// and token (N) for each close. A second close shows there and nowhere else.
+	// AttrHistory is an append-only list with one entry per close. Each entry is a map of status
+	// (S), at (N, Unix ms) and token (N). Only this list reveals a duplicate close.
 	AttrHistory = "history"
 )
 
-// MaxID is how many bytes the shop's order ids have at most. A job keeps one in
-// the little that it can store between its runs.
+// MaxID is the maximum length of an order ID in bytes. An ID must fit in a job's cursor.
 const MaxID = 128
 
-// IndexByStatus has the status as partition and placedAt as sort key.
+// IndexByStatus is partitioned by status and sorted by placedAt.
 //
-// IndexByDay has the day as partition and placedAt as sort key, and brings the
-// total along. Neither of its keys ever changes, so that an order keeps its place
-// there, whatever becomes of it. One day in one partition is good for 1000 new
-// orders a second.
+// IndexByDay is partitioned by day, is sorted by placedAt, and projects the total. Its keys
+// never change, so an order keeps its position in the index. One partition per day supports up
+// to 1,000 new orders per second.
 const (
 	IndexByStatus = "byStatus"
 	IndexByDay    = "byDay"
 )
 
-// The statuses that a job knows.
+// Order statuses.
 const (
 	Placed = "placed"
 	Closed = "closed"
 )
 
-// Order is what an item says.
+// Order is a decoded order item.
 type Order struct {
 	ID      string
 	Status  string
-	History []Change // in the order in which the changes reached the table
+	History []Change // in write order
 }
 
 // Change is an entry of an order's history.
@@ -63,7 +60,7 @@ type Change struct {
 	Token  int64
 }
 
-// Value is the entry as it is stored.
+// Value encodes the entry as an attribute value.
 func (c Change) Value() types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{
 		"status": Text(c.Status), "at": Number(c.At.UnixMilli()), "token": Number(c.Token),
@@ -75,7 +72,7 @@ func Key(id string) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{AttrID: Text(id)}
 }
 
-// New is the item of an order that was placed at a time, with its total in cents.
+// New returns the item for a new order. The total is in cents.
 func New(id string, placedAt time.Time, total int64) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{
 		AttrID: Text(id), AttrStatus: Text(Placed), AttrTotal: Number(total),
@@ -83,7 +80,7 @@ func New(id string, placedAt time.Time, total int64) map[string]types.AttributeV
 	}
 }
 
-// Day names the partition of [IndexByDay] that has the orders placed at a time.
+// Day returns the [IndexByDay] partition key for an order placed at the given time.
 func Day(placedAt time.Time) string { return placedAt.UTC().Format(time.DateOnly) }
 
 // Read decodes an item. The error names the order and what is wrong with it.
@@ -104,7 +101,7 @@ func Read(item map[string]types.AttributeValue) (Order, error) {
 		}
 		at, err := number(m.Value["at"])
 		if err != nil {
-			return o, fmt.Errorf("order %q: at of entry %d of %s: %w", o.ID, i, AttrHistory, err)
+			return o, fmt.Errorf("order %q: timestamp in entry %d of %s: %w", o.ID, i, AttrHistory, err)
 		}
 		token, err := number(m.Value["token"])
 		if err != nil {
@@ -115,10 +112,10 @@ func Read(item map[string]types.AttributeValue) (Order, error) {
 	return o, nil
 }
 
-// Text is a string as an attribute.
+// Text returns a string attribute value.
 func Text(s string) types.AttributeValue { return &types.AttributeValueMemberS{Value: s} }
 
-// Number is a whole number as an attribute.
+// Number returns a number attribute value.
 func Number(n int64) types.AttributeValue {
 	return &types.AttributeValueMemberN{Value: strconv.FormatInt(n, 10)}
 }
@@ -138,13 +135,13 @@ func number(v types.AttributeValue) (int64, error) {
 	return strconv.ParseInt(n.Value, 10, 64)
 }
 
-// Advised adds to an error of a read what to do about the two that a wrong table
-// name leads to. variable is the environment variable that has the name.
+// Advised adds a remedy to a missing-table or missing-index error. variable is the environment
+// variable that holds the table name.
 func Advised(err error, variable string) error {
 	if _, ok := errors.AsType[*types.ResourceNotFoundException](err); ok {
-		return fmt.Errorf("set %s to a table that this Region has, or create it: %w", variable, err)
+		return fmt.Errorf("set %s to a table in this Region, or create it: %w", variable, err)
 	}
-	// DynamoDB has no type for this one.
+	// The SDK has no error type for a missing index.
 	if api, ok := errors.AsType[smithy.APIError](err); ok && strings.Contains(api.ErrorMessage(), "does not have the specified index") {
 		return fmt.Errorf("set %s to the table with the orders, or create the index: %w", variable, err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-func TestAnOrderSurvivesTheTable(t *testing.T) {
+func TestOrderRoundTrip(t *testing.T) {
 	db := locktest.New()
 	if err := orders.CreateTable(t.Context(), db.Client(), "orders"); err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func TestAnOrderSurvivesTheTable(t *testing.T) {
 	}
 }
 
-func TestABrokenHistoryIsNamed(t *testing.T) {
+func TestReadRejectsInvalidHistory(t *testing.T) {
 	list := func(entries ...types.AttributeValue) types.AttributeValue {
 		return &types.AttributeValueMemberL{Value: entries}
 	}
@@ -46,7 +46,7 @@ func TestABrokenHistoryIsNamed(t *testing.T) {
 	}
 }
 
-func TestAReportSurvivesItsItem(t *testing.T) {
+func TestReportRoundTrip(t *testing.T) {
 	want := orders.Report{
 		Tick: time.Date(2026, 12, 1, 2, 0, 0, 5000000, time.UTC), After: time.UnixMilli(3).UTC(), UpTo: time.UnixMilli(9).UTC(),
 		Orders: 7, Total: 9007199254740993, Token: 11,
@@ -64,7 +64,6 @@ func TestAReportSurvivesItsItem(t *testing.T) {
 	}
 }
 
-// The day is that of UTC, wherever the clock that placed the order was set.
 func TestDayIsUTC(t *testing.T) {
 	evening := time.Date(2026, 12, 1, 20, 0, 0, 0, time.FixedZone("west", -8*3600))
 	if got := orders.Day(evening); got != "2026-12-02" {

@@ -9,22 +9,20 @@ import (
 
 // The attributes of a report.
 const (
-	AttrReport     = "report"     // S, the tick that it was made for, RFC 3339 in UTC; the table's only key
+	AttrReport     = "report"     // S, the report's tick as RFC 3339 in UTC; the table's only key
 	AttrAfter      = "after"      // N, Unix ms
 	AttrUpTo       = "upTo"       // N, Unix ms
 	AttrOrders     = "orders"     // N
 	AttrReportedBy = "reportedBy" // N, the fencing token of the run that wrote it
 )
 
-// SettleTime is how far the reports stay behind their ticks: the report of a tick
-// has the orders that were placed until SettleTime before it. Within that time an
-// order must have reached the index, though the shop's clock may be slow, its
-// write may be under way for a while, and the index follows the table. An order
-// that takes longer is in no report.
+// SettleTime is how long before its tick a report's interval ends. The delay allows for clock
+// skew, in-flight writes and index lag. An order that takes longer to reach the index is never
+// reported.
 const SettleTime = 10 * time.Minute
 
-// Report sums up the orders that were placed in (After, UpTo], whatever became
-// of them. The intervals of one report and the next touch and do not overlap.
+// Report totals the orders placed in (After, UpTo], regardless of status. Consecutive reports
+// have adjacent intervals that do not overlap.
 type Report struct {
 	Tick        time.Time
 	After, UpTo time.Time
@@ -33,12 +31,12 @@ type Report struct {
 	Token       int64
 }
 
-// ReportKey is the key of the report that was made for a tick.
+// ReportKey returns the key of a tick's report.
 func ReportKey(tick time.Time) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{AttrReport: Text(tick.UTC().Format(time.RFC3339Nano))}
 }
 
-// Item is the report as it is stored.
+// Item encodes the report as a DynamoDB item.
 func (r Report) Item() map[string]types.AttributeValue {
 	item := ReportKey(r.Tick)
 	item[AttrAfter], item[AttrUpTo] = Number(r.After.UnixMilli()), Number(r.UpTo.UnixMilli())
@@ -52,7 +50,7 @@ func ReadReport(item map[string]types.AttributeValue) (Report, error) {
 	name := text(item[AttrReport])
 	tick, err := time.Parse(time.RFC3339Nano, name)
 	if err != nil {
-		return Report{}, fmt.Errorf("report %q: its key is no time: %w", name, err)
+		return Report{}, fmt.Errorf("report %q: key is not a timestamp: %w", name, err)
 	}
 	r := Report{Tick: tick}
 	var after, upTo int64

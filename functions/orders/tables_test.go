@@ -13,9 +13,8 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// The jobs are tried out on this machine with the tables of the file, and tested with
-// those of CreateTable.
-func TestTheFileHasTheTables(t *testing.T) {
+// Local runs use tables.json and tests use CreateTable, so the two must agree.
+func TestTablesFileMatchesCreateTable(t *testing.T) {
 	text, err := os.ReadFile("tables.json")
 	if err != nil {
 		t.Fatal(err)

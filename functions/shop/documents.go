@@ -11,12 +11,12 @@ import (
 )
 
 const (
-	newEvery  = 10 * time.Second // a version of the document
-	takesTime = 3 * time.Second  // a put, to be seen
+	newEvery  = 10 * time.Second // interval between document versions
+	takesTime = 3 * time.Second  // duration of a write, long enough to watch
 )
 
-// newDocuments serves /source, which has a new document now and then, and /target, which
-// takes one from whoever has the newest token.
+// newDocuments serves /source and /target. The source's document changes periodically. The
+// target accepts writes only with the newest fencing token.
 func newDocuments(now func() time.Time) http.Handler {
 	t := &target{}
 	mux := http.NewServeMux()
@@ -27,13 +27,13 @@ func newDocuments(now func() time.Time) http.Handler {
 			w.WriteHeader(http.StatusNotModified)
 			return
 		}
-		_, _ = io.WriteString(w, name) // the reader is gone
+		_, _ = io.WriteString(w, name) // fails only if the client disconnected
 	})
 	mux.Handle("/target", fence.Handler(&fence.MemoryStore{}, t))
 	return mux
 }
 
-// target keeps the name of the last document.
+// target stores the ETag of the last document.
 type target struct {
 	mu  sync.Mutex
 	has string

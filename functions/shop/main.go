@@ -1,7 +1,6 @@
-// Command shop is the rest of the shop while its jobs are tried out on this machine: it
-// places orders, it has the source and the target of the document that cache-refresh
-// keeps up to date, and it stands in for the mail server and the bucket of the samples in
-// other languages. `solotick up` starts it beside the jobs, as solotick.flags says.
+// Command shop emulates the services that the sample jobs need for local runs. It places
+// orders, serves the source and target for cache-refresh, and fakes SES and S3. solotick.flags
+// tells `solotick up` to start it.
 package main
 
 import (
@@ -33,11 +32,11 @@ func run(ctx context.Context) error {
 		Region: os.Getenv("AWS_REGION"), BaseEndpoint: aws.String(os.Getenv("AWS_ENDPOINT_URL_DYNAMODB")),
 		Credentials: credentials.NewStaticCredentialsProvider("local", "local", ""),
 	})}
-	// The first runs begin as soon as somebody listens, and are to find something.
+	// Seed the orders first, because jobs start as soon as the port is open.
 	if err := errors.Join(s.fill(ctx), s.sell(ctx, time.Now())); err != nil {
 		return err
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:7071") // as local.env has it
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:7071") // must match local.env
 	if err != nil {
 		return err
 	}
@@ -63,24 +62,24 @@ func run(ctx context.Context) error {
 
 const (
 	refill  = 250 * time.Millisecond
-	waiting = 9                // orders for the next run, so that it takes long enough to be met, and ends
-	due     = 30 * time.Minute // after which order-sweeper closes an order
-	old     = 1000             // orders; older ones are done with
+	waiting = 9                // open orders per run: enough to watch, few enough to finish
+	due     = 30 * time.Minute // age at which order-sweeper closes an order
+	old     = 1000             // number of orders to keep
 
-	sold   = time.Minute   // between two orders that are paid at once
-	begins = 2 * time.Hour // before the first look, the shop has been open
+	sold   = time.Minute   // interval between paid orders
+	begins = 2 * time.Hour // how far back the initial orders go
 )
 
-// stock is where orders are placed.
+// stock generates orders.
 type stock struct {
 	client *dynamodb.Client
 	table  string
 	placed int
-	until  time.Time // when the last one was sold
+	until  time.Time // time of the last paid order
 }
 
-// sell places the orders that were paid at once since the last call. No job has to close
-// them; they are in reports, digests and exports.
+// sell adds paid orders for the time since the last call. They appear in reports, digests and
+// exports, but order-sweeper ignores them.
 func (s *stock) sell(ctx context.Context, now time.Time) error {
 	if s.table == "" {
 		return nil
@@ -99,8 +98,8 @@ func (s *stock) sell(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// fill places orders that are due from now on, until enough are waiting. Without a table
-// no job is played that asks for orders.
+// fill adds due orders until enough are waiting. It does nothing if no orders table is
+// configured.
 func (s *stock) fill(ctx context.Context) error {
 	if s.table == "" {
 		return nil

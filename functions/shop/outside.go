@@ -10,8 +10,7 @@ import (
 	"sync"
 )
 
-// outside stands in for what the jobs reach by AWS: SES, which sends mails, and S3. What it
-// gets is printed, and can be read again for a while.
+// outside fakes SES and S3. It prints each email and object and keeps the most recent ones.
 type outside struct {
 	out io.Writer
 
@@ -21,15 +20,15 @@ type outside struct {
 
 type kept struct{ at, text string }
 
-// most is how many mails and objects are kept.
+// most is the maximum number of stored emails and objects.
 const most = 1000
 
-// ServeHTTP answers SendEmail below /ses and PutObject below /s3. A GET of either lists what
-// is there, and one of an object returns it.
+// ServeHTTP handles SendEmail under /ses and PutObject under /s3. A GET of either prefix lists
+// the stored entries. A GET of an entry returns its content.
 func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		return // the sender is gone
+		return // the client disconnected
 	}
 	switch {
 	case r.Method == http.MethodGet:
@@ -40,7 +39,7 @@ func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.Method == http.MethodPost && r.URL.Path == "/ses/v2/email/outbound-emails":
 		o.send(w, body)
 	default:
-		http.Error(w, fmt.Sprintf("the shop does not play %s %s", r.Method, r.URL.Path), http.StatusNotImplemented)
+		http.Error(w, fmt.Sprintf("the shop does not emulate %s %s", r.Method, r.URL.Path), http.StatusNotImplemented)
 	}
 }
 
@@ -66,7 +65,8 @@ func (o *outside) send(w http.ResponseWriter, body []byte) {
 	fmt.Fprintf(w, `{"MessageId": "%d"}`, n)
 }
 
-// keep returns how many are kept. An object takes the place of one of its name.
+// keep stores k and returns the number of entries. An object replaces any object with the same
+// name.
 func (o *outside) keep(k kept) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -84,7 +84,7 @@ func (o *outside) show(w io.Writer, path string) {
 	for _, k := range o.kept {
 		switch {
 		case k.at == path:
-			_, _ = io.WriteString(w, k.text) // the reader is gone
+			_, _ = io.WriteString(w, k.text) // fails only if the client disconnected
 		case strings.HasPrefix(k.at, strings.TrimSuffix(path, "/")+"/"):
 			first, _, _ := strings.Cut(k.text, "\n")
 			_, _ = fmt.Fprintln(w, k.at, first)

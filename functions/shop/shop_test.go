@@ -16,7 +16,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-func TestTheShopStaysSmall(t *testing.T) {
+func TestOrderCountIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := locktest.New()
 		if err := orders.CreateTable(t.Context(), db.Client(), "orders"); err != nil {
@@ -41,7 +41,7 @@ func TestTheShopStaysSmall(t *testing.T) {
 	})
 }
 
-func TestTheTargetTakesTheNewestTokenOnly(t *testing.T) {
+func TestTargetRejectsStaleToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		served := newDocuments(time.Now)
 		ask := func(method, path, etag string, token int64) *httptest.ResponseRecorder {
@@ -71,7 +71,7 @@ func TestTheTargetTakesTheNewestTokenOnly(t *testing.T) {
 	})
 }
 
-func TestWhatIsPaidAtOnceIsSoldOnce(t *testing.T) {
+func TestSellCreatesNoDuplicates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := locktest.New()
 		if err := orders.CreateTable(t.Context(), db.Client(), "orders"); err != nil {
@@ -91,7 +91,7 @@ func TestWhatIsPaidAtOnceIsSoldOnce(t *testing.T) {
 	})
 }
 
-func TestMailsAndObjectsCanBeReadAgain(t *testing.T) {
+func TestEmailAndObjectRoundTrip(t *testing.T) {
 	var said strings.Builder
 	o := &outside{out: &said}
 	ask := func(method, path, body string) *httptest.ResponseRecorder {
@@ -113,15 +113,15 @@ func TestMailsAndObjectsCanBeReadAgain(t *testing.T) {
 		}
 	}
 	if want := "shop: exports/a.jsonl has 1 lines\nshop: exports/a.jsonl has 2 lines\nshop: a mail to team@example.com: 2 orders\n"; said.String() != want {
-		t.Errorf("said %q, expected %q", said.String(), want)
+		t.Errorf("output = %q, want %q", said.String(), want)
 	}
 	if code := ask(http.MethodDelete, "/s3/exports/a.jsonl", "").Code; code != http.StatusNotImplemented {
-		t.Errorf("what the shop does not play: %d", code)
+		t.Errorf("unsupported request: status %d", code)
 	}
 }
 
-// The jobs are told the address by a file.
-func TestTheFileHasTheAddress(t *testing.T) {
+// The jobs read the shop's address from local.env.
+func TestEnvFileHasShopAddress(t *testing.T) {
 	text, err := os.ReadFile("local.env")
 	if err != nil || strings.Count(string(text), "=http://127.0.0.1:7071/") != 4 {
 		t.Errorf("%v, %s", err, text)

@@ -1,7 +1,7 @@
-"""ministack with what a scheduler runs into corrected.
+"""Runs ministack with the patches that solotick's tests need.
 
-It replaces functions that are not public, so it goes with one version of
-ministack. What is corrected is said in the module that does it.
+The patches replace private functions, so they work with only one ministack version.
+Each module describes its patches.
 """
 
 import os
@@ -11,7 +11,7 @@ import time
 from importlib.metadata import version
 
 if version("ministack") != "1.5.33":
-    raise SystemExit(f"these corrections are for ministack 1.5.33, and {version('ministack')} is installed: try each of them on it")
+    raise SystemExit(f"these patches require ministack 1.5.33, found {version('ministack')}: verify each patch before upgrading")
 
 from ministack.app import main  # noqa: E402
 
@@ -19,7 +19,7 @@ from . import conditions, functions, resources, schedules, simulator, stacks  # 
 
 
 def end_with(parent):
-    """Ends this server and its functions when nobody is left who could."""
+    """Stops this server and its functions after the parent process exits."""
     while os.getppid() == parent:
         time.sleep(1)
     os.killpg(0, signal.SIGTERM)

@@ -1,8 +1,8 @@
-"""Condition keys of policies: dynamodb:LeadingKeys, of calls that name items, and
-events:source with events:detail-type. Without them a role that is limited to its
-own items could do nothing. In a transaction each table is checked with the keys
-that it is asked for. What comes over the loopback interface counts as sent by TLS:
-policies may demand that."""
+"""Adds the IAM condition keys dynamodb:LeadingKeys, events:source and events:detail-type.
+
+Without them, a role restricted to its own items is always denied. In a transaction, each
+table is checked against only its own keys. Loopback requests count as TLS, which some
+policies require."""
 
 import json
 
@@ -16,12 +16,12 @@ tag_context, enforce, pin_request_origin = iam_actions.request_tag_context, iam_
 
 
 def name_of(table):
-    """The name of a table in its name, its ARN or the ARN of one of its indexes."""
+    """Extracts the table name from a name, a table ARN or an index ARN."""
     return str(table).rsplit(":table/", 1)[-1].split("/")[0]
 
 
 def leading_keys(request):
-    """The partition keys that a request names, by table."""
+    """Returns the request's partition keys, grouped by table."""
     keys = {}
     for operation in [v for item in request.get("TransactItems") or [] for v in item.values()] or [request]:
         table = name_of(operation.get("TableName"))

@@ -1,4 +1,4 @@
-"""Lambda: a function is told the format of its log, as its configuration says."""
+"""Sets AWS_LAMBDA_LOG_FORMAT from the function's logging configuration."""
 
 from ministack.services import lambda_svc
 

@@ -1,6 +1,6 @@
-"""What a call is authorised on, where ministack takes it for a call on everything: a path
-of the Parameter Store, and the role that IAM's policy simulator is asked about. Reading
-what becomes of a function's failed events has an action of its own."""
+"""Authorizes Parameter Store paths and IAM policy simulations against their ARNs instead of "*".
+
+Also adds the IAM action GetFunctionEventInvokeConfig."""
 
 from ministack.core import iam_actions
 

@@ -1,6 +1,7 @@
-"""EventBridge Scheduler: looks every half second and not every ten, knows the time
-zone, fills in <aws.scheduler...>, and deletes a schedule that is to go after it has fired.
-A function that it or a rule invokes has its retries and its destination for failures."""
+"""Patches EventBridge Scheduler to poll every half second instead of every ten seconds.
+
+Also adds time zones, <aws.scheduler...> placeholders and deletion after completion.
+Invocations from schedules and rules use the function's retries and failure destination."""
 
 import json
 import time
@@ -14,7 +15,7 @@ due: dict[str, tuple] = {}  # key of a schedule -> (what it was computed from, n
 
 
 def invoke(arn, payload):
-    """Hands an event to a function's queue."""
+    """Invokes a function asynchronously."""
     function, config, _ = lambda_svc._get_func_record_for_ref(arn)
     if not function or not config:
         raise LookupError(f"no function {arn}")
@@ -26,7 +27,7 @@ def invoke(arn, payload):
 
 
 def next_due(schedule, after):
-    """The first due time after a time, in Unix seconds, or None."""
+    """Returns the next due time in Unix seconds, or None."""
     expression = schedule["ScheduleExpression"].strip()
     zone = ZoneInfo(schedule.get("ScheduleExpressionTimezone") or "UTC")
     if expression.startswith("at("):
@@ -51,7 +52,7 @@ def fire(schedule, at):
     invoke(schedule["Target"]["Arn"], text)
 
 
-def look():
+def poll():
     now, before = time.time(), (get_account_id(), get_region())
     try:
         for key, schedule in list(scheduler._schedules._data.items()):
@@ -79,5 +80,5 @@ def look():
 
 def correct():
     scheduler._SCHEDULE_TICK_INTERVAL = 0.5
-    scheduler._tick_schedules = look
+    scheduler._tick_schedules = poll
     eventbridge._dispatch_to_lambda = invoke

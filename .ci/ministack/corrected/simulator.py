@@ -1,4 +1,4 @@
-"""IAM's policy simulator goes by the condition keys that it is given."""
+"""Makes the IAM policy simulator evaluate the condition keys in the request."""
 
 from ministack.core import iam_evaluator
 from ministack.core.responses import get_region

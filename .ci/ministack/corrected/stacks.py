@@ -1,6 +1,6 @@
-"""CloudFormation: a schedule keeps its time zone, a global table its time to live and
-its point-in-time recovery. An alarm on an expression is taken for one on the first
-metric in it, and not refused."""
+"""Makes CloudFormation apply schedule time zones, and TTL and recovery settings of global tables.
+
+A metric math alarm is accepted and treated as an alarm on its first metric."""
 
 from ministack.services import dynamodb, scheduler
 from ministack.services.cloudformation import provisioners
@@ -25,7 +25,7 @@ def is_true(value):
 
 
 def keep(kind, properties_of):
-    """Has the properties kept that the handlers of a kind of resource leave out."""
+    """Wraps a resource type's handlers to apply the properties that they ignore."""
     handlers = provisioners._RESOURCE_HANDLERS[kind]
     create, update = handlers["create"], handlers["update"]
 
