@@ -59,7 +59,7 @@ func TestTemplateEvents(t *testing.T) {
 		"event time":          {returns: `event["time"]`, command: invokeAtTwo, stdout: `"2030-01-01T02:00:00Z"`},
 		"second trigger":      {template: withAPI, returns: `{"body": event["path"]}`, command: `invoke Job '{"httpMethod": "GET", "path": "/state"}'`, stdout: `{"body":"/state"}`},
 		"second trigger note": {template: withAPI, command: upOnce, stderr: []string{"note: Job: .*Web"}},
-		"own payload":         {template: input(`'{"shelf": 1}'`), command: `invoke Job '{"shelf": 2}'`, stdout: `{"shelf":2}`},
+		"own payload":         {template: input(`'{"shelf": 1}'`), command: `invoke Job '{"shelf": 2}'`, stdout: `{"shelf":2}`, stderr: []string{"unlocked"}},
 		"two rules":           {template: samFunction(twoRules), returns: `event["step"]`, stdout: `"purge""remind"`},
 		"one of two rules":    {template: samFunction(twoRules), returns: `event["step"]`, command: "invoke Job/Remind", stdout: `"remind"`},
 		"event for two rules": {template: samFunction(twoRules), returns: `event["step"]`, command: `invoke Job '{"step": "remind"}'`, stdout: `"remind"`, stderr: []string{"completed"}},
@@ -164,6 +164,23 @@ Resources:
 			advice := regexp.MustCompile(`solotick invoke \w+ --.*`).FindString(message)
 			if got, _ := p.shell(advice, true); got != c.want {
 				t.Errorf("response = %s, want %s, after:\n%s", got, c.want, message)
+			}
+		})
+	}
+}
+
+func TestTemplateCrashFindsRepeatedWrite(t *testing.T) {
+	t.Parallel()
+	for update, idempotent := range map[string]bool{"SET n = :n": true, "ADD n :n": false} {
+		t.Run(update[:3], func(t *testing.T) {
+			t.Parallel()
+			p := newSAMProject(t, map[string]string{
+				"template.yaml": samFunction(hourly(`Input: !Sub '{"table": "${Stock}"}'`)) + "  Stock: {Type: AWS::Serverless::SimpleTable}",
+				"app.py": pythonReturning(`__import__("boto3").resource("dynamodb").Table(event["table"]).update_item(Key={"id": "a"}, UpdateExpression="` +
+					update + `", ExpressionAttributeValues={":n": 1}) and {"outcome": "own"}`),
+			})
+			if report, log := p.shell("solotick invoke Job --crash", idempotent); !strings.Contains(report, "UpdateItem in Stock") {
+				t.Errorf("no crash was tried:\n%s%s", report, log)
 			}
 		})
 	}

@@ -15,13 +15,23 @@ import (
 // With an explicit event, it calls run once. It reports whether all calls succeeded.
 func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 	all := o.Functions
-	if o.Event != "" && len(all) > 1 {
-		event, err := Input(o.Event, time.Now(), 0)
+	if o.Event != "" && all[0].Adopted() != nil {
+		due, err := LastDue(all[0].Spec, time.Now())
 		if err != nil {
 			return false, err
 		}
+		event, err := Input(o.Event, due, 0)
+		if err != nil {
+			return false, err
+		}
+		if event[0] == '{' || event[0] == '[' {
+			o.Event = string(event) // a pipe can be read only once
+		}
 		locks := func(f project.Function) bool { return f.Adopted().Config.Classify(event).Guarantee != trigger.Unlocked }
-		i := max(0, slices.IndexFunc(all, locks))
+		i := slices.IndexFunc(all, locks)
+		if i < 0 {
+			i, o.Notes = 0, append(slices.Clip(o.Notes), "This event is not a scheduled event or a declared input, so it runs unlocked.")
+		}
 		all = all[i : i+1]
 	}
 	succeeded := true

@@ -203,7 +203,7 @@ func guaranteeNote(a *Adopted, all []schema.Trigger, preview bool) string {
 	if stuck {
 		risk = "has a constant time and runs only once"
 	}
-	declare := fmt.Sprintf("its scheduled input %s unless you set %s: %s", risk, trigger.InputsVariable, yamlString(declaration(all...)))
+	declare := fmt.Sprintf("its scheduled input %s unless you set %s: %s (use the deployed values of any references)", risk, trigger.InputsVariable, yamlString(declaration(all...)))
 	note := "warning: " + declare
 	switch {
 	case g == trigger.OneAtATime:

@@ -173,7 +173,9 @@ func (in *input) readCommands(o Options) error {
 		case j.Wrapped == nil:
 			continue
 		case inGo && a != nil && !a.Source && !a.Installed: // may be one of the Go programs
-			in.schema.Skipped = append(in.schema.Skipped, name+" is skipped unless it is a Go job: "+o.commandHint(name, *j.Wrapped, true))
+			if !strings.HasPrefix(j.Wrapped.Runtime, "provided") {
+				in.schema.Skipped = append(in.schema.Skipped, name+" has no source directory: "+o.commandHint(name, *j.Wrapped, true))
+			}
 			delete(in.schema.Jobs, name)
 			continue
 		default:
