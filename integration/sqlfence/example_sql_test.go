@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// exampleDatabase stands for your database.
+// exampleDatabase opens a temporary database and runs the statements in it.
 func exampleDatabase(ctx context.Context, statements ...string) (db *sql.DB, done func()) {
 	dir, err := os.MkdirTemp("", "fence")
 	if err != nil {
@@ -32,8 +32,8 @@ func exampleDatabase(ctx context.Context, statements ...string) (db *sql.DB, don
 	}
 }
 
-// The mark is a column of the row that is written. Rows from before there was
-// one hold NULL.
+// The highest token is stored in a column of the updated row. The column is NULL in rows that
+// predate it.
 func ExampleColumn() {
 	ctx := context.Background()
 	db, done := exampleDatabase(ctx,
@@ -60,9 +60,8 @@ func ExampleColumn() {
 	// no such order: true
 }
 
-// The mark has a table of its own, and the effect may be anything that the
-// transaction can undo. The mark is raised first: a new holder that read before
-// it could build on what a stale write is about to change.
+// The highest token is stored in a separate table, so the transaction can contain any writes.
+// Call Raise first, so that a stale holder cannot change what the transaction reads.
 func ExampleMarks() {
 	ctx := context.Background()
 	var marks fence.Marks

@@ -16,13 +16,13 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// newPostgres is a schema of its own in the database that SOLOTICK_POSTGRES
-// names; .ci/with-postgres starts one.
+// newPostgres creates a separate schema in the database at SOLOTICK_POSTGRES. The script
+// .ci/with-postgres starts a server.
 func newPostgres(tb testing.TB) *database {
 	tb.Helper()
 	dsn := os.Getenv("SOLOTICK_POSTGRES")
 	if dsn == "" {
-		tb.Fatal("SOLOTICK_POSTGRES is empty, expected the address of a PostgreSQL: run make test-postgres")
+		tb.Fatal("SOLOTICK_POSTGRES must be set to a PostgreSQL address: run make test-postgres")
 	}
 	admin, err := sql.Open("postgres", dsn)
 	if err != nil {
@@ -39,25 +39,24 @@ func newPostgres(tb testing.TB) *database {
 	}
 	var isolation string
 	if err := db.QueryRowContext(tb.Context(), "SHOW transaction_isolation").Scan(&isolation); err != nil || isolation != "read committed" {
-		tb.Fatalf("isolation level %q, %v; expected read committed, which these tests are about", isolation, err)
+		tb.Fatalf("isolation level %q, %v; want read committed", isolation, err)
 	}
 	return newDatabase(tb, db, "BIGSERIAL PRIMARY KEY")
 }
 
-func TestPostgresColumn(t *testing.T)                 { judgesColumn(t, newPostgres(t)) }
-func TestPostgresMarks(t *testing.T)                  { raisesMarks(t, newPostgres(t)) }
-func TestPostgresSQLStore(t *testing.T)               { servesHTTP(t, newPostgres(t)) }
-func TestPostgresKeepsTheMarkOfAFailure(t *testing.T) { keepsTheMarkOfAFailure(t, newPostgres(t)) }
-func TestPostgresKeepsTheHighest(t *testing.T)        { keepsTheHighest(t, newPostgres(t)) }
-func TestPostgresRefusesWhatIsNoToken(t *testing.T)   { refusesNoToken(t, newPostgres(t)) }
+func TestPostgresColumn(t *testing.T)                { testColumn(t, newPostgres(t)) }
+func TestPostgresMarks(t *testing.T)                 { testMarks(t, newPostgres(t)) }
+func TestPostgresSQLStore(t *testing.T)              { testSQLStore(t, newPostgres(t)) }
+func TestPostgresFailedEffectKeepsMark(t *testing.T) { testFailedEffectKeepsMark(t, newPostgres(t)) }
+func TestPostgresKeepsHighestToken(t *testing.T)     { testKeepsHighestToken(t, newPostgres(t)) }
+func TestPostgresRejectsInvalidToken(t *testing.T)   { testRejectsInvalidToken(t, newPostgres(t)) }
 
-// A write that meets another writer's open transaction waits for it, and is
-// judged by what that one has committed, not by what it saw when it began. That
-// is the window that a guard of two statements, a read and a write, leaves open.
-func TestPostgresJudgesWhatWasCommitted(t *testing.T) {
+// A write waits for another writer's open transaction, then compares its token with the
+// committed mark. A guard that used separate read and write statements would fail this test.
+func TestPostgresComparesWithCommittedMark(t *testing.T) {
 	db := newPostgres(t)
 	ways := map[string]struct {
-		there bool // the row exists before
+		there bool // whether the row already exists
 		write func(context.Context, *sql.Tx, string, int64) error
 	}{
 		"update": {true, func(ctx context.Context, tx *sql.Tx, id string, token int64) error {
@@ -79,8 +78,8 @@ func TestPostgresJudgesWhatWasCommitted(t *testing.T) {
 	for name, way := range ways {
 		for _, c := range []struct {
 			first, second int64
-			commit        bool // the first one; otherwise it rolls back
-			stale         bool // the second one
+			commit        bool // whether the first writer commits or rolls back
+			stale         bool // whether the second write is rejected
 		}{
 			{exact, exact - 1, true, true},
 			{exact, exact - 1, false, false},
@@ -104,7 +103,7 @@ func TestPostgresJudgesWhatWasCommitted(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := way.write(t.Context(), tx, id, c.first); err != nil {
-				t.Fatalf("%s: the first: %v", label, err)
+				t.Fatalf("%s: first write: %v", label, err)
 			}
 			second := make(chan error, 1)
 			go func() {
@@ -132,7 +131,7 @@ func TestPostgresJudgesWhatWasCommitted(t *testing.T) {
 	}
 }
 
-// waitForLock waits until a session of the server waits for another's lock.
+// waitForLock waits until a database session is blocked on a lock.
 func waitForLock(t *testing.T, db *database) {
 	t.Helper()
 	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(2 * time.Millisecond) {
@@ -144,5 +143,5 @@ func waitForLock(t *testing.T, db *database) {
 			return
 		}
 	}
-	t.Fatal("the second write does not wait for the first one's transaction")
+	t.Fatal("the second write did not wait for the first transaction")
 }

@@ -21,15 +21,15 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// database is a real one with the tables of these tests: orders, whose rows hold
-// their mark, the table of Marks, and landed, which numbers what was written.
+// database is a real database with three tables. The orders table has a mark column, the
+// landed table logs writes in order, and the third table belongs to Marks.
 type database struct {
 	*sql.DB
 }
 
 var rows atomic.Int64
 
-// row names a row or resource that no other test uses.
+// row returns a unique row or resource name.
 func row() string { return fmt.Sprintf("order-%d", rows.Add(1)) }
 
 func newDatabase(tb testing.TB, db *sql.DB, serial string) *database {
@@ -40,7 +40,7 @@ func newDatabase(tb testing.TB, db *sql.DB, serial string) *database {
 		"CREATE TABLE orders (id TEXT PRIMARY KEY, status TEXT NOT NULL, fence BIGINT)",
 		"CREATE TABLE landed (seq " + serial + ", id TEXT NOT NULL, token BIGINT NOT NULL)",
 		fence.Marks{}.Schema(),
-		fence.Marks{}.Schema(), // again: does nothing
+		fence.Marks{}.Schema(), // must be idempotent
 	} {
 		if _, err := db.ExecContext(tb.Context(), statement); err != nil {
 			tb.Fatal(err)
@@ -49,7 +49,7 @@ func newDatabase(tb testing.TB, db *sql.DB, serial string) *database {
 	return &database{db}
 }
 
-// session sends statements: a database, or a transaction.
+// session is a database or a transaction.
 type session interface {
 	fence.Rows
 	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
@@ -59,7 +59,7 @@ const markOf = "SELECT fence FROM orders WHERE id = $1"
 
 var orders = fence.Column{Table: "orders", Name: "fence"}
 
-// setStatus updates an order that is there and not cancelled.
+// setStatus updates an existing order unless the order is canceled.
 func setStatus(ctx context.Context, s session, id, status string, token int64) error {
 	result, err := s.ExecContext(ctx, "UPDATE orders SET status = $1, "+orders.Set("$2")+
 		" WHERE id = $3 AND status <> 'cancelled' AND "+orders.Admits("$2"), status, token, id)
@@ -98,8 +98,8 @@ func land(ctx context.Context, s session, id string, token int64) error {
 	return err
 }
 
-// landings returns the tokens that landed on a row, in their order.
-func (db *database) landings(ctx context.Context, id string) (tokens []int64, err error) {
+// appliedTokens returns the tokens of the writes applied to a row, in order.
+func (db *database) appliedTokens(ctx context.Context, id string) (tokens []int64, err error) {
 	found, err := db.QueryContext(ctx, "SELECT token FROM landed WHERE id = $1 ORDER BY seq", id)
 	if err != nil {
 		return nil, err
@@ -115,14 +115,14 @@ func (db *database) landings(ctx context.Context, id string) (tokens []int64, er
 	return tokens, found.Err()
 }
 
-// judgesColumn: each state of the row, for an update and for an insert-or-update.
-func judgesColumn(t *testing.T, db *database) {
+// testColumn runs an update and an upsert against every row state.
+func testColumn(t *testing.T, db *database) {
 	t.Helper()
 	writes := map[string]func(context.Context, session, string, string, int64) error{"update": setStatus, "upsert": putStatus}
 	for way, write := range writes {
 		for _, c := range []struct {
 			name   string
-			row    []any // status and mark; nil: none
+			row    []any // status and mark, or nil if the row is missing
 			update string
 			upsert string
 		}{
@@ -131,9 +131,9 @@ func judgesColumn(t *testing.T, db *database) {
 			{"lower", []any{"placed", exact - 1}, "lands", "lands"},
 			{"equal", []any{"placed", exact}, "lands", "lands"},
 			{"higher", []any{"placed", exact + 1}, "stale", "stale"},
-			{"NULL, own condition fails", []any{"cancelled", nil}, "not applied", "not applied"},
-			{"lower, own condition fails", []any{"cancelled", exact - 1}, "not applied", "not applied"},
-			{"higher, own condition fails", []any{"cancelled", exact + 1}, "stale", "stale"},
+			{"NULL, caller condition fails", []any{"cancelled", nil}, "not applied", "not applied"},
+			{"lower, caller condition fails", []any{"cancelled", exact - 1}, "not applied", "not applied"},
+			{"higher, caller condition fails", []any{"cancelled", exact + 1}, "stale", "stale"},
 		} {
 			id := row()
 			if c.row != nil {
@@ -167,8 +167,8 @@ func judgesColumn(t *testing.T, db *database) {
 	}
 }
 
-// raisesMarks: raise and effect are committed together or not at all.
-func raisesMarks(t *testing.T, db *database) {
+// testMarks checks that the mark and the effect are committed atomically.
+func testMarks(t *testing.T, db *database) {
 	t.Helper()
 	id := row()
 	write := func(token int64, fails error) error {
@@ -200,7 +200,7 @@ func raisesMarks(t *testing.T, db *database) {
 	} {
 		err := write(step.token, step.fails)
 		if step.token < 1 {
-			if err == nil || !strings.Contains(err.Error(), "expected the token of a lease") {
+			if err == nil || !strings.Contains(err.Error(), "1 to 9223372036854775807") {
 				t.Errorf("token %d: %v", step.token, err)
 			}
 			continue
@@ -212,14 +212,14 @@ func raisesMarks(t *testing.T, db *database) {
 			t.Errorf("token %d: %+v", step.token, stale)
 		}
 	}
-	landed, err := db.landings(t.Context(), id)
+	landed, err := db.appliedTokens(t.Context(), id)
 	if want := fmt.Sprint([]int64{exact, exact, exact + 1, greatest}); err != nil || fmt.Sprint(landed) != want {
 		t.Errorf("landed %v, %v; expected %s", landed, err, want)
 	}
 }
 
-// servesHTTP: Handler over an SQLStore, where a failed answer undoes the effect.
-func servesHTTP(t *testing.T, db *database) {
+// testSQLStore checks Handler with an SQLStore. An error response must roll back the effect.
+func testSQLStore(t *testing.T, db *database) {
 	t.Helper()
 	store := &fence.SQLStore{DB: db.DB}
 	id := row()
@@ -253,10 +253,10 @@ func servesHTTP(t *testing.T, db *database) {
 		highest      string
 	}{
 		{token: 5, answer: 201, want: 201},
-		{token: 9, answer: 0}, // a panic: undone, and its mark with it
+		{token: 9, answer: 0}, // a panic rolls back both the effect and the mark
 		{token: 6, answer: 200, want: 200},
 		{token: 5, answer: 200, want: 412, highest: "6"},
-		{token: 9, answer: 409, want: 409}, // undone; the mark stays
+		{token: 9, answer: 409, want: 409}, // rolls back the effect but keeps the mark
 		{token: 8, answer: 200, want: 412, highest: "9"},
 		{token: exact, answer: 200, want: 200},
 		{token: exact - 1, answer: 200, want: 412, highest: strconv.FormatInt(exact, 10)},
@@ -269,7 +269,7 @@ func servesHTTP(t *testing.T, db *database) {
 			t.Errorf("token %d: status %d, highest %q: %s", step.token, w.Code, w.Header().Get(fence.Header), w.Body)
 		}
 	}
-	landed, err := db.landings(t.Context(), id)
+	landed, err := db.appliedTokens(t.Context(), id)
 	if want := fmt.Sprint([]int64{5, 6, exact}); err != nil || fmt.Sprint(landed) != want {
 		t.Errorf("landed %v, %v; expected %s", landed, err, want)
 	}
@@ -277,9 +277,9 @@ func servesHTTP(t *testing.T, db *database) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := store.Do(ended, id, greatest, never); !errors.Is(err, context.Canceled) {
-		t.Errorf("an ended ctx: %v", err)
+		t.Errorf("canceled context: %v", err)
 	}
-	if err := store.Do(t.Context(), id, 0, never); err == nil || !strings.Contains(err.Error(), "expected the token of a lease") {
+	if err := store.Do(t.Context(), id, 0, never); err == nil || !strings.Contains(err.Error(), "1 to 9223372036854775807") {
 		t.Errorf("token 0: %v", err)
 	}
 	if _, err := fence.Tx(t.Context()); err == nil || !strings.Contains(err.Error(), "SQLStore") {
@@ -287,9 +287,9 @@ func servesHTTP(t *testing.T, db *database) {
 	}
 }
 
-// keepsTheMarkOfAFailure: a new holder begins with a read. What that finds must stay
-// true, also where it finds nothing, or where the statement that looked has failed.
-func keepsTheMarkOfAFailure(t *testing.T, db *database) {
+// testFailedEffectKeepsMark checks that a new holder's first read fences out stale writers,
+// even if the read finds no row or its statement fails.
+func testFailedEffectKeepsMark(t *testing.T, db *database) {
 	t.Helper()
 	store := &fence.SQLStore{DB: db.DB}
 	for _, query := range []string{"SELECT token FROM landed WHERE id = $1", "SELECT token FROM no_such_table WHERE id = $1"} {
@@ -299,36 +299,39 @@ func keepsTheMarkOfAFailure(t *testing.T, db *database) {
 			if err != nil {
 				return err
 			}
-			if err := land(ctx, tx, id, exact); err != nil { // undone
+			if err := land(ctx, tx, id, exact); err != nil { // rolled back
 				return err
 			}
 			var found int64
 			return tx.QueryRowContext(ctx, query, id+" as it was").Scan(&found)
 		}
 		if err := store.Do(t.Context(), id, exact, read); err == nil || strings.HasPrefix(err.Error(), "fence: ") {
-			t.Errorf("%s: %v, expected the error of the read as it is", query, err)
+			t.Errorf("%s: got %v, want the unwrapped read error", query, err)
 		}
-		err := store.Do(t.Context(), id, exact-1, func(context.Context) error { t.Errorf("%s: a stale write landed after it", query); return nil })
+		err := store.Do(t.Context(), id, exact-1, func(context.Context) error {
+			t.Errorf("%s: a stale write was applied after the read", query)
+			return nil
+		})
 		if !errors.Is(err, fence.ErrStale) {
-			t.Errorf("%s: then a stale write: %v", query, err)
+			t.Errorf("%s: stale write after the read: %v", query, err)
 		}
-		if landed, err := db.landings(t.Context(), id); err != nil || len(landed) != 0 {
+		if landed, err := db.appliedTokens(t.Context(), id); err != nil || len(landed) != 0 {
 			t.Errorf("%s: the failed effect left %v, %v", query, landed, err)
 		}
 	}
-	// A transaction that ends under the effect keeps no mark, so its caller must not
-	// take the effect's error for an answer.
+	// If the transaction is aborted during the effect, the mark is lost. The returned error must
+	// then not match the effect's error, because the caller would trust that result.
 	id, errEffect := row(), errors.New("nothing there")
 	ctx, cancel := context.WithCancel(t.Context())
 	err := store.Do(ctx, id, exact, func(context.Context) error { cancel(); return errEffect })
 	if err == nil || errors.Is(err, errEffect) || !strings.Contains(err.Error(), errEffect.Error()) {
-		t.Errorf("cut off in the effect: %v", err)
+		t.Errorf("canceled during the effect: %v", err)
 	}
 }
 
-// keepsTheHighest: writers of several holders at once, each in a transaction of
-// its own, in each of the ways to guard.
-func keepsTheHighest(t *testing.T, db *database) {
+// testKeepsHighestToken runs concurrent transactions from several holders against each kind of
+// guard.
+func testKeepsHighestToken(t *testing.T, db *database) {
 	t.Helper()
 	store := &fence.SQLStore{DB: db.DB}
 	marked := func(write func(context.Context, session, string, string, int64) error) func(context.Context, string, int64) error {
@@ -393,7 +396,7 @@ func keepsTheHighest(t *testing.T, db *database) {
 		}
 		all.Wait()
 		var err error
-		if l.Landed, err = db.landings(t.Context(), id); err != nil {
+		if l.Landed, err = db.appliedTokens(t.Context(), id); err != nil {
 			rt.Fatal(err)
 		}
 		var left int64
@@ -406,9 +409,9 @@ func keepsTheHighest(t *testing.T, db *database) {
 	})
 }
 
-// refusesNoToken: what no lock gives out changes nothing, whatever the mark is, and
-// not only says so afterwards. A variable that nobody has set is 0.
-func refusesNoToken(t *testing.T, db *database) {
+// testRejectsInvalidToken checks that a token below 1 causes an error and leaves the row
+// unchanged, whatever its mark.
+func testRejectsInvalidToken(t *testing.T, db *database) {
 	t.Helper()
 	ctx := t.Context()
 	for way, write := range map[string]func(context.Context, session, string, string, int64) error{"update": setStatus, "upsert": putStatus} {
@@ -418,7 +421,7 @@ func refusesNoToken(t *testing.T, db *database) {
 				if _, err := db.ExecContext(ctx, "INSERT INTO orders (id, status, fence) VALUES ($1, 'placed', $2)", id, mark); err != nil {
 					t.Fatal(err)
 				}
-				if err := write(ctx, db, id, "closed", token); err == nil || !strings.Contains(err.Error(), "expected the token of a lease") {
+				if err := write(ctx, db, id, "closed", token); err == nil || !strings.Contains(err.Error(), "1 to 9223372036854775807") {
 					t.Errorf("%s, token %d on %v: %v", way, token, mark, err)
 				}
 				var status string
@@ -434,7 +437,7 @@ func refusesNoToken(t *testing.T, db *database) {
 		}
 	}
 
-	// A new row of an INSERT is refused by the column, where that has the check.
+	// For a new row, the column's CHECK constraint rejects the token.
 	if _, err := db.ExecContext(ctx, "CREATE TABLE checked (id TEXT PRIMARY KEY, fence BIGINT CHECK (fence > 0))"); err != nil {
 		t.Fatal(err)
 	}
@@ -450,7 +453,7 @@ func refusesNoToken(t *testing.T, db *database) {
 	id := row()
 	for _, token := range []int64{0, -1} {
 		err := inTransaction(ctx, db, func(tx *sql.Tx) error { return fence.Marks{}.Raise(ctx, tx, id, token) })
-		if err == nil || !strings.Contains(err.Error(), "expected the token of a lease") {
+		if err == nil || !strings.Contains(err.Error(), "1 to 9223372036854775807") {
 			t.Errorf("marks, token %d: %v", token, err)
 		}
 	}
@@ -460,7 +463,7 @@ func refusesNoToken(t *testing.T, db *database) {
 	}
 }
 
-// newSQLite is a database in a file, because connections to one in memory do not
+// newSQLite creates a file-backed database. Connections to an in-memory database would not
 // wait for each other's locks.
 func newSQLite(tb testing.TB) *database {
 	tb.Helper()
@@ -471,7 +474,7 @@ func newSQLite(tb testing.TB) *database {
 	return newDatabase(tb, db, "INTEGER PRIMARY KEY AUTOINCREMENT")
 }
 
-func TestColumnWithoutATableGuardsAnUpdate(t *testing.T) {
+func TestColumnWithoutTableName(t *testing.T) {
 	db, id, mark := newSQLite(t), row(), fence.Column{Name: "fence"}
 	if _, err := db.ExecContext(t.Context(), "INSERT INTO orders (id, status) VALUES ($1, 'placed')", id); err != nil {
 		t.Fatal(err)
@@ -490,12 +493,12 @@ func TestColumnWithoutATableGuardsAnUpdate(t *testing.T) {
 	}
 }
 
-func TestColumnOnSQLite(t *testing.T)   { judgesColumn(t, newSQLite(t)) }
-func TestMarksOnSQLite(t *testing.T)    { raisesMarks(t, newSQLite(t)) }
-func TestSQLStoreOnSQLite(t *testing.T) { servesHTTP(t, newSQLite(t)) }
+func TestColumnOnSQLite(t *testing.T)   { testColumn(t, newSQLite(t)) }
+func TestMarksOnSQLite(t *testing.T)    { testMarks(t, newSQLite(t)) }
+func TestSQLStoreOnSQLite(t *testing.T) { testSQLStore(t, newSQLite(t)) }
 
-func TestGuaranteeAFailedEffectKeepsTheMark(t *testing.T) { keepsTheMarkOfAFailure(t, newSQLite(t)) }
+func TestGuaranteeFailedEffectKeepsMark(t *testing.T) { testFailedEffectKeepsMark(t, newSQLite(t)) }
 
-func TestGuaranteeSQLRefusesWhatIsNoToken(t *testing.T) { refusesNoToken(t, newSQLite(t)) }
+func TestGuaranteeSQLRejectsInvalidToken(t *testing.T) { testRejectsInvalidToken(t, newSQLite(t)) }
 
-func TestGuaranteeSQLKeepsTheHighest(t *testing.T) { keepsTheHighest(t, newSQLite(t)) }
+func TestGuaranteeSQLKeepsHighestToken(t *testing.T) { testKeepsHighestToken(t, newSQLite(t)) }

@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// cache stands for a service that keeps pages. It needs no lock of its own: the
-// handler around it lets one request of a page in at a time.
+// cache is a service that stores a page. It needs no mutex, because fence.Handler serializes
+// the requests for each page.
 type cache struct{ page string }
 
 func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -28,8 +28,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, c.page)
 }
 
-// send is a client of that service. It judges the answer by the token first and
-// by the status then.
+// send makes a request to the cache. It checks for a stale token before it checks the status.
 func send(ctx context.Context, client *http.Client, method, url string, token int64, body string) (string, error) {
 	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
 	if err != nil {
@@ -51,9 +50,8 @@ func send(ctx context.Context, client *http.Client, method, url string, token in
 	return string(text), err
 }
 
-// A new holder reads through the handler, with its token: that raises the mark
-// and reads in one step. From then on the old holder is refused, so nothing can
-// change between the new one's read and its write.
+// A new holder sends its token with its first read, which raises the mark. The old holder can
+// then no longer change the page between the new holder's read and write.
 func ExampleHandler() {
 	ctx := context.Background()
 	server := httptest.NewServer(fence.Handler(&fence.MemoryStore{}, &cache{page: "page 1"}))
@@ -64,7 +62,7 @@ func ExampleHandler() {
 	page, err := send(ctx, server.Client(), http.MethodGet, url, successor, "")
 	fmt.Println("successor reads:", page, err)
 
-	_, err = send(ctx, server.Client(), http.MethodPut, url, old, "page of the past")
+	_, err = send(ctx, server.Client(), http.MethodPut, url, old, "outdated page")
 	fmt.Println("old holder is stale:", errors.Is(err, fence.ErrStale))
 	if stale, ok := errors.AsType[*fence.StaleError](err); ok {
 		fmt.Println("the highest token is", stale.Highest)

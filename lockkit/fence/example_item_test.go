@@ -13,10 +13,9 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// A new holder writes its token before it reads: one update without an
-// expression of its own raises the mark and returns the item. A write of the old
-// holder that is still on its way is refused from then on, so what was read
-// stays true until the new holder changes it.
+// A new holder starts with an update that has no expression. The update raises the mark and
+// returns the item. After that, DynamoDB rejects the old holder's writes, including those
+// already in flight.
 func ExampleItem_Update() {
 	ctx := context.Background()
 	client := dynamotest.New().Client() // your client; the table may be in another Region

@@ -2,8 +2,8 @@ package fence
 
 import "strings"
 
-// withAssignment adds an assignment to an update expression. Each of its clauses
-// may be there once only, so it goes into the SET clause where there is one.
+// withAssignment adds an assignment to an update expression. It extends an existing SET
+// clause, because DynamoDB allows each clause only once.
 func withAssignment(update, assignment string) string {
 	if end := endOfSet(update); end >= 0 {
 		return update[:end] + " " + assignment + "," + update[end:]
@@ -14,9 +14,8 @@ func withAssignment(update, assignment string) string {
 	return "SET " + assignment + " " + update
 }
 
-// endOfSet returns where the keyword SET ends, or -1. No path can be mistaken for
-// it: SET is a reserved word, so that an attribute of this name stands behind an
-// alias, and an alias or a placeholder begins with a sign.
+// endOfSet returns the offset after the SET keyword, or -1. An attribute cannot be mistaken
+// for the keyword: SET is a reserved word, and placeholders start with # or :.
 func endOfSet(update string) int {
 	for at := 0; at < len(update); {
 		if !isWordChar(update[at]) {
@@ -32,20 +31,20 @@ func endOfSet(update string) int {
 	return -1
 }
 
-// endOfWord returns where the word that begins at a place ends.
+// endOfWord returns the offset after the word that starts at the given offset.
 func endOfWord(update string, at int) int {
 	end := at
 	for end < len(update) && isWordChar(update[end]) {
 		end++
 		if end < len(update) && (update[end] == '#' && update[end-1] != '.' || update[end] == ':') {
-			break // "SET#a", which needs no space
+			break // "SET#a" is valid without a space
 		}
 	}
 	return end
 }
 
-// assigns reports whether an update expression changes an attribute or a part of
-// it: each clause names what it changes first, and so does each item of its list.
+// assigns reports whether an update expression modifies an attribute or a path inside it. The
+// target of an action is the first path after a clause keyword or a top-level comma.
 func assigns(update, attribute string, names map[string]string) bool {
 	target, depth := false, 0
 	for at := 0; at < len(update); {
@@ -55,7 +54,7 @@ func assigns(update, attribute string, names map[string]string) bool {
 			word := update[at:end]
 			at = end
 			switch strings.ToUpper(word) {
-			case "SET", "REMOVE", "ADD", "DELETE": // reserved words, so no attributes
+			case "SET", "REMOVE", "ADD", "DELETE": // reserved words cannot be attribute names
 				target = true
 				continue
 			}
@@ -89,8 +88,8 @@ func isWordChar(c byte) bool {
 		'0' <= c && c <= '9' || 'A' <= c && c <= 'Z' || 'a' <= c && c <= 'z'
 }
 
-// inParentheses puts an expression in parentheses, unless it is in a pair
-// already: DynamoDB refuses redundant ones.
+// inParentheses parenthesizes an expression unless it is already parenthesized. DynamoDB
+// rejects redundant parentheses.
 func inParentheses(expression string) string {
 	e := strings.TrimSpace(expression)
 	if strings.HasPrefix(e, "(") {

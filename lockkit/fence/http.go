@@ -14,13 +14,13 @@ import (
 	"strings"
 )
 
-// Header carries the writer's token in a request, and in the answer to a stale
-// one the highest token seen. Its value is a decimal whole number from 1 to
-// 9223372036854775807, digits only.
+// Header is the HTTP header that carries the writer's token. In the response to a stale
+// request, it carries the highest token seen. The value is a decimal integer from 1 to
+// 9223372036854775807, without a sign.
 const Header = "Fencing-Token"
 
-// SetToken puts the token on a request, in place of any that it has. A token
-// below 1 belongs to no lease and is refused by the server.
+// SetToken sets the request's token, replacing any existing value. The server rejects a token
+// below 1.
 func SetToken(r *http.Request, token int64) {
 	if r.Header == nil {
 		r.Header = http.Header{}
@@ -28,21 +28,19 @@ func SetToken(r *http.Request, token int64) {
 	r.Header.Set(Header, strconv.FormatInt(token, 10))
 }
 
-// CheckResponse returns a [StaleError] for an answer that refuses a stale token,
-// and nil for every other: the caller judges those by their status. resource is
-// what the error calls the thing that was to be written. It does not read or
-// close the body.
+// CheckResponse returns a [StaleError] if the server rejected the token as stale. It returns
+// nil for every other response, so the caller must still check the status. The resource name
+// is used in the error. CheckResponse does not read or close the body.
 //
-// A refusal is status 412 with the highest token in [Header]. A 412 without it
-// counts too when the request named no other precondition (If-Match and its
-// kind), because then nothing else can have failed.
+// A rejection has status 412 and the highest token in [Header]. A 412 without that header also
+// counts if the request had no other precondition, such as If-Match.
 func CheckResponse(resp *http.Response, resource string) error {
 	if resp.StatusCode != http.StatusPreconditionFailed {
 		return nil
 	}
 	highest, err := parseToken(resp.Header.Values(Header))
 	if err != nil && hasPrecondition(resp.Request) {
-		return nil // the caller's own precondition
+		return nil // the caller's precondition failed
 	}
 	stale := &StaleError{Resource: resource, Highest: highest}
 	if resp.Request != nil {
@@ -54,7 +52,7 @@ func CheckResponse(resp *http.Response, resource string) error {
 // hasPrecondition reports whether a request has a precondition besides the token.
 func hasPrecondition(r *http.Request) bool {
 	if r == nil {
-		return true // not known; claim nothing
+		return true // an unknown request may have had a precondition
 	}
 	for _, name := range []string{"If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since", "If-Range", "If"} {
 		if r.Header.Get(name) != "" {
@@ -64,31 +62,30 @@ func hasPrecondition(r *http.Request) bool {
 	return false
 }
 
-// parseToken reads the values of a [Header]. It takes digits only: a sign, a
-// fraction or a second value is somebody's mistake, and guessing which token was
-// meant could let a stale write through.
+// parseToken parses the values of [Header]. It accepts exactly one value made of digits.
+// Guessing the meaning of a malformed value could admit a stale write.
 func parseToken(values []string) (int64, error) {
 	switch len(values) {
 	case 0:
 		return 0, fmt.Errorf("header %s is missing: %s", Header, expected)
 	case 1:
 	default:
-		return 0, fmt.Errorf("header %s is there %d times: %s", Header, len(values), expected)
+		return 0, fmt.Errorf("header %s appears %d times: %s", Header, len(values), expected)
 	}
 	v := values[0]
 	if v == "" || strings.Trim(v, "0123456789") != "" {
-		return 0, fmt.Errorf("header %s is %s: %s", Header, quoteShort(v), expected)
+		return 0, fmt.Errorf("invalid %s header %s: %s", Header, quoteShort(v), expected)
 	}
 	token, err := strconv.ParseInt(v, 10, 64)
 	if err != nil || token < 1 {
-		return 0, fmt.Errorf("header %s is %s: %s", Header, quoteShort(v), expected)
+		return 0, fmt.Errorf("invalid %s header %s: %s", Header, quoteShort(v), expected)
 	}
 	return token, nil
 }
 
-var expected = fmt.Sprintf("expected one value, the fencing token of the writer's lease, a decimal whole number from 1 to %d", int64(math.MaxInt64))
+var expected = fmt.Sprintf("expected one fencing token, a decimal integer from 1 to %d", int64(math.MaxInt64))
 
-// quoteShort truncates what a client sent, so that an answer stays short.
+// quoteShort quotes and truncates client input to keep error responses short.
 func quoteShort(v string) string {
 	const most = 40
 	if len(v) > most {
@@ -97,36 +94,34 @@ func quoteShort(v string) string {
 	return strconv.Quote(v)
 }
 
-// DefaultMaxBody is how many bytes of a request's body [Handler] takes unless
-// [MaxBody] says otherwise: 1 MiB.
+// DefaultMaxBody is the default request body limit of [Handler], 1 MiB. Use [MaxBody] to
+// change the limit.
 const DefaultMaxBody = 1 << 20
 
-// Handler lets requests through to next that carry the highest token of their
-// resource in [Header], or a higher one, and answers the others:
+// Handler passes a request to next if the token in [Header] is at least the highest token that
+// the resource has seen. Every request needs a token. Handler reports failures with these
+// status codes:
 //
-//	400  the header is missing, there twice, or not a token; the text says what was expected
-//	412  the token is stale; the highest is in the text and in [Header]
-//	413  the body is longer than [MaxBody]
-//	503  the store failed, or the request ended while it waited for the one before
+//	400  the header is missing, repeated or invalid
+//	412  the token is stale; the body and [Header] contain the highest token
+//	413  the request body exceeds [MaxBody]
+//	503  the store failed, or the request was canceled while waiting for an earlier request
 //
-// After a 503 the write may have happened; the same token may send it again.
+// After a 503, the write may have been applied. The client can retry with the same token.
 //
-// next runs as the store's effect, so the store keeps its promise only for what
-// next has done when it returns. The body is read to its end before that, so
-// that a writer paused in the middle of a request holds nobody up and a request
-// that is cut off has no effect. The answer is buffered until the store has
-// succeeded: an answer below 400 counts as success, any other as a failure, which
-// is sent to the client after a store with transactions has undone what next did.
-// The token counts for either, so a new holder may begin with a GET that answers
-// 404. next can neither stream nor hijack the connection.
+// Handler reads the whole request body first, so a stalled client does not block others and a
+// truncated request has no effect. It then runs next inside [Store.Do]. Only work that
+// finishes before next returns is protected.
 //
-// Put it around what writes; every request that reaches it needs a token. The
-// resource is the request's decoded path unless [ResourceBy] says otherwise, and
-// it is taken as it comes: /x, /x/ and //x are three resources with a mark each. If
-// next takes them for one, give them one name with ResourceBy. All writers of a
-// resource must take their tokens from one lock: the tokens of two locks cannot be
-// compared. store and next must not be nil. The handler is safe for concurrent use
-// if they are.
+// The response is buffered until the store succeeds, so next cannot stream or hijack the
+// connection. If next responds with status 400 or above, a transactional store rolls back its
+// changes. The mark is still raised, so a new holder can start with a GET that returns 404.
+//
+// By default, the resource name is the decoded request path. Paths are not normalized: /x, /x/
+// and //x have separate marks. If next treats them as one resource, use [ResourceBy]. All
+// writers of a resource must get their tokens from the same lock.
+//
+// The store and next must not be nil. The handler is safe for concurrent use if both are.
 func Handler(store Store, next http.Handler, opts ...HandlerOption) http.Handler {
 	h := &handler{
 		store: store, next: next,
@@ -140,24 +135,24 @@ func Handler(store Store, next http.Handler, opts ...HandlerOption) http.Handler
 	return h
 }
 
-// HandlerOption changes what [Handler] does.
+// HandlerOption configures [Handler].
 type HandlerOption func(*handler)
 
-// ResourceBy says which resource a request writes to. Requests that change the
-// same thing must get the same name, or one could pass the other unseen. It is
-// called once per request, on the request's goroutine, and must not be nil.
+// ResourceBy sets the function that maps a request to a resource name. Requests that modify
+// the same data must map to the same name, or their tokens are not compared. The function must
+// not be nil. It is called once per request, on the request's goroutine.
 func ResourceBy(name func(*http.Request) string) HandlerOption {
 	return func(h *handler) { h.resource = name }
 }
 
-// MaxBody sets how many bytes of a body are taken; below 1, none. Every request
-// under way can hold that much memory.
+// MaxBody sets the maximum size of a request body. A limit below 1 allows only empty bodies.
+// Each request in flight can use this much memory.
 func MaxBody(bytes int64) HandlerOption {
 	return func(h *handler) { h.maxBody = max(bytes, 0) }
 }
 
-// WithLogger logs failures of the store, which clients see as a bare 503. Without
-// it, or with nil, they are silent.
+// WithLogger sets the logger for store failures, which clients see only as a 503. By default,
+// or if logger is nil, nothing is logged.
 func WithLogger(logger *slog.Logger) HandlerOption {
 	return func(h *handler) {
 		if logger != nil {
@@ -174,8 +169,8 @@ type handler struct {
 	logger   *slog.Logger
 }
 
-// errRefused makes the store undo an effect that answered with an error.
-var errRefused = errors.New("the handler answered with an error")
+// errErrorResponse makes the store roll back after the handler writes an error response.
+var errErrorResponse = errors.New("handler returned an error status")
 
 // ServeHTTP implements http.Handler.
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -186,30 +181,30 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, h.maxBody))
 	if tooLong, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		http.Error(w, fmt.Sprintf("the body is longer than the %d bytes that are taken here", tooLong.Limit), http.StatusRequestEntityTooLarge)
+		http.Error(w, fmt.Sprintf("request body exceeds the limit of %d bytes", tooLong.Limit), http.StatusRequestEntityTooLarge)
 		return
 	}
 	if err != nil {
-		http.Error(w, "the body could not be read to its end, so nothing was written: "+err.Error(), http.StatusBadRequest)
+		http.Error(w, "cannot read the request body, so nothing was written: "+err.Error(), http.StatusBadRequest)
 		return
 	}
 	resource := h.resource(r)
-	var a *answer
+	var a *bufferedResponse
 	err = h.store.Do(r.Context(), resource, token, func(ctx context.Context) error {
-		a = &answer{header: http.Header{}}
+		a = &bufferedResponse{header: http.Header{}}
 		whole := r.WithContext(ctx)
 		whole.Body = io.NopCloser(bytes.NewReader(body))
 		whole.ContentLength = int64(len(body))
 		whole.TransferEncoding = nil
 		h.next.ServeHTTP(a, whole)
 		if a.status >= http.StatusBadRequest {
-			return errRefused
+			return errErrorResponse
 		}
 		return nil
 	})
 	stale, isStale := errors.AsType[*StaleError](err)
 	switch {
-	case err == nil || errors.Is(err, errRefused):
+	case err == nil || errors.Is(err, errErrorResponse):
 		a.send(w)
 	case isStale:
 		if stale.Highest != 0 {
@@ -218,23 +213,23 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, stale.Error(), http.StatusPreconditionFailed)
 	default:
 		h.logger.LogAttrs(r.Context(), slog.LevelError, "store failed", slog.String("resource", resource), slog.Int64("token", token), slog.Any("error", err))
-		http.Error(w, "the write may or may not have happened; send it again with the same token", http.StatusServiceUnavailable)
+		http.Error(w, "the write may or may not have been applied; retry with the same token", http.StatusServiceUnavailable)
 	}
 }
 
-// answer buffers the response of a handler until the store has succeeded.
-type answer struct {
+// bufferedResponse holds a handler's response until the store succeeds.
+type bufferedResponse struct {
 	header http.Header
-	status int // 0: nothing written yet
+	status int // 0 until the header is written
 	body   bytes.Buffer
-	sent   http.Header // the header as it was when the status was set
+	sent   http.Header // snapshot of header, taken by WriteHeader
 }
 
 // Header implements http.ResponseWriter.
-func (a *answer) Header() http.Header { return a.header }
+func (a *bufferedResponse) Header() http.Header { return a.header }
 
-// WriteHeader implements http.ResponseWriter. Informational answers are dropped.
-func (a *answer) WriteHeader(status int) {
+// WriteHeader implements http.ResponseWriter. It ignores 1xx responses.
+func (a *bufferedResponse) WriteHeader(status int) {
 	if a.status != 0 || status < http.StatusOK {
 		return
 	}
@@ -243,14 +238,14 @@ func (a *answer) WriteHeader(status int) {
 }
 
 // Write implements http.ResponseWriter.
-func (a *answer) Write(p []byte) (int, error) {
+func (a *bufferedResponse) Write(p []byte) (int, error) {
 	a.WriteHeader(http.StatusOK)
 	return a.body.Write(p)
 }
 
-func (a *answer) send(w http.ResponseWriter) {
-	a.WriteHeader(http.StatusOK) // a handler that wrote nothing
+func (a *bufferedResponse) send(w http.ResponseWriter) {
+	a.WriteHeader(http.StatusOK) // in case the handler wrote nothing
 	maps.Copy(w.Header(), a.sent)
 	w.WriteHeader(a.status)
-	_, _ = a.body.WriteTo(w) // the client has gone; the effect stands
+	_, _ = a.body.WriteTo(w) // the effect is committed even if the client disconnected
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// request is a write of a plan: when it arrives and how long its effect takes.
+// request is a planned write, with its arrival time and duration.
 type request struct {
 	token        int64
 	at, duration time.Duration
@@ -30,8 +30,7 @@ func requests() *rapid.Generator[[]request] {
 	}), 1, 12)
 }
 
-// serve plays a plan against a Handler over a MemoryStore, whose effects take
-// time, and returns what is wrong with what happened.
+// serve sends the planned writes to a Handler with a MemoryStore and returns any violations.
 func serve(t *testing.T, plan []request) (faults []string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -44,7 +43,7 @@ func serve(t *testing.T, plan []request) (faults []string) {
 			before := left
 			time.Sleep(durationOf(r))
 			if left != before {
-				l.Fault("the resource changed from %d to %d under the write of %d", before, left, token)
+				l.Fault("the resource changed from %d to %d during the write with token %d", before, left, token)
 			}
 			left = token
 			l.Land(token)
@@ -70,14 +69,14 @@ func serve(t *testing.T, plan []request) (faults []string) {
 		}
 		all.Wait()
 		if highest := store.Highest("/cache/a"); highest != left {
-			l.Fault("the store's highest is %d, the resource shows %d", highest, left)
+			l.Fault("the store has mark %d, but the resource has token %d", highest, left)
 		}
 		faults = l.Check(sent, left)
 	})
 	return faults
 }
 
-func TestGuaranteeHandlerKeepsTheHighest(t *testing.T) {
+func TestGuaranteeHandlerKeepsHighestToken(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		for _, fault := range serve(t, requests().Draw(rt, "plan")) {
 			rt.Error(fault)
@@ -85,8 +84,8 @@ func TestGuaranteeHandlerKeepsTheHighest(t *testing.T) {
 	})
 }
 
-// Fifty writers at one instant: their effects take turns, and whoever is let
-// through after a higher token would have been, is refused.
+// Fifty writers arrive at the same time. Their effects must run one at a time, and no effect
+// may follow one with a higher token.
 func TestGuaranteeEffectsDoNotOverlap(t *testing.T) {
 	var plan []request
 	for i := range int64(50) {

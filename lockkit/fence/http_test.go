@@ -20,7 +20,7 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// durationOf reads the body of a test's request: how long its effect takes.
+// durationOf parses the request body as the duration of the effect.
 func durationOf(r *http.Request) time.Duration {
 	text, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -33,7 +33,7 @@ func durationOf(r *http.Request) time.Duration {
 	return d
 }
 
-// put sends one write to h with the header's values as they are given.
+// put sends a write to h with the given raw token header values.
 func put(t *testing.T, h http.Handler, body string, tokens ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "/cache/a", strings.NewReader(body))
@@ -43,19 +43,19 @@ func put(t *testing.T, h http.Handler, body string, tokens ...string) *httptest.
 	return w
 }
 
-// echo answers with what it was sent and counts its calls.
+// echo returns a handler that echoes the request body and counts its calls.
 func echo(calls *int) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		*calls++
 		w.Header().Set("X-Kind", "echo")
 		w.WriteHeader(http.StatusCreated)
-		w.WriteHeader(http.StatusTeapot) // too late, as with net/http
+		w.WriteHeader(http.StatusTeapot) // ignored, as in net/http
 		w.Header().Set("X-Late", "no")
 		_, _ = io.Copy(w, r.Body)
 	})
 }
 
-func TestGuaranteeBadHeadersAreRefused(t *testing.T) {
+func TestGuaranteeInvalidHeadersAreRejected(t *testing.T) {
 	calls := 0
 	store := &fence.MemoryStore{}
 	h := fence.Handler(store, echo(&calls))
@@ -74,7 +74,7 @@ func TestGuaranteeBadHeadersAreRefused(t *testing.T) {
 		{"1_000"},
 		{"1,2"},
 		{"1 2"},
-		{"٣"}, // digits, of another script
+		{"٣"}, // a non-ASCII digit
 		{"9223372036854775808"},
 		{"-9223372036854775808"},
 		{"99999999999999999999999999"},
@@ -83,11 +83,11 @@ func TestGuaranteeBadHeadersAreRefused(t *testing.T) {
 	} {
 		w := put(t, h, "new", bad...)
 		text := w.Body.String()
-		if w.Code != http.StatusBadRequest || !strings.Contains(text, "expected one value") || !strings.Contains(text, "1 to 9223372036854775807") {
+		if w.Code != http.StatusBadRequest || !strings.Contains(text, fence.Header) || !strings.Contains(text, "1 to 9223372036854775807") {
 			t.Errorf("%q: status %d, %s", bad, w.Code, text)
 		}
 		if len(bad) == 1 && !strings.Contains(text, strconv.Quote(bad[0])) {
-			t.Errorf("%q is not named in: %s", bad[0], text)
+			t.Errorf("response does not mention %q: %s", bad[0], text)
 		}
 	}
 	if w := put(t, h, "new", strings.Repeat("9", 100_000)); w.Code != http.StatusBadRequest || w.Body.Len() > 500 {
@@ -98,11 +98,11 @@ func TestGuaranteeBadHeadersAreRefused(t *testing.T) {
 	}
 }
 
-func TestHandlerRefusesLowerTokens(t *testing.T) {
+func TestHandlerRejectsLowerTokens(t *testing.T) {
 	calls := 0
 	h := fence.Handler(&fence.MemoryStore{}, echo(&calls))
 	for _, step := range []struct {
-		token, highest int64 // highest 0: let through
+		token, highest int64 // highest is 0 if the write is accepted
 	}{{5, 0}, {5, 0}, {7, 0}, {6, 7}, {7, 0}, {exact, 0}, {exact - 1, exact}, {greatest, 0}, {greatest - 1, greatest}, {1, greatest}} {
 		w := put(t, h, "new", strconv.FormatInt(step.token, 10))
 		if step.highest == 0 {
@@ -121,7 +121,7 @@ func TestHandlerRefusesLowerTokens(t *testing.T) {
 	}
 }
 
-func TestResourcesHaveMarksOfTheirOwn(t *testing.T) {
+func TestResourcesHaveSeparateMarks(t *testing.T) {
 	calls := 0
 	store := &fence.MemoryStore{}
 	h := fence.Handler(store, echo(&calls), fence.ResourceBy(func(r *http.Request) string { return r.Header.Get("X-Name") }))
@@ -136,7 +136,7 @@ func TestResourcesHaveMarksOfTheirOwn(t *testing.T) {
 	}
 }
 
-func TestBodiesAreBounded(t *testing.T) {
+func TestHandlerLimitsBodySize(t *testing.T) {
 	calls := 0
 	h := fence.Handler(&fence.MemoryStore{}, echo(&calls), fence.MaxBody(3))
 	if w := put(t, h, "abc", "1"); w.Code != http.StatusCreated || w.Body.String() != "abc" {
@@ -150,9 +150,9 @@ func TestBodiesAreBounded(t *testing.T) {
 	}
 }
 
-// A client that dies in the middle of its request has written nothing, and holds
-// nobody up while it is silent.
-func TestGuaranteeACutOffRequestHasNoEffect(t *testing.T) {
+// A client that stalls in the middle of a request does not block other clients. If it then
+// disconnects, nothing is written.
+func TestGuaranteeTruncatedRequestHasNoEffect(t *testing.T) {
 	calls := 0
 	store := &fence.MemoryStore{}
 	server := httptest.NewServer(fence.Handler(store, echo(&calls)))
@@ -171,7 +171,7 @@ func TestGuaranteeACutOffRequestHasNoEffect(t *testing.T) {
 	}
 	_ = resp.Body.Close()
 	if resp.StatusCode != http.StatusCreated {
-		t.Fatalf("beside a silent client: status %d", resp.StatusCode)
+		t.Fatalf("while another client is stalled: status %d", resp.StatusCode)
 	}
 
 	_ = conn.(*net.TCPConn).CloseWrite()
@@ -186,16 +186,15 @@ func TestGuaranteeACutOffRequestHasNoEffect(t *testing.T) {
 	}
 }
 
-// broken is a store that fails as told, after the effect.
+// broken is a store that runs the effect and then returns err.
 type broken struct{ err error }
 
 func (b broken) Do(ctx context.Context, _ string, _ int64, effect func(context.Context) error) error {
 	return errors.Join(effect(ctx), b.err)
 }
 
-// The answer of a handler reaches the client only if the store succeeded: a
-// commit may fail after it.
-func TestNoAnswerBeforeTheStoreHasSucceeded(t *testing.T) {
+// The commit can fail after the handler returns, so the response must wait for the store.
+func TestHandlerBuffersResponseUntilStoreSucceeds(t *testing.T) {
 	calls := 0
 	var log bytes.Buffer
 	h := fence.Handler(broken{errors.New("commit failed")}, echo(&calls), fence.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
@@ -212,13 +211,13 @@ func TestNoAnswerBeforeTheStoreHasSucceeded(t *testing.T) {
 	}
 }
 
-// undoing is a store that tells what its effect returned.
-type undoing struct {
+// recordingStore is a store that records the result of each effect.
+type recordingStore struct {
 	fence.MemoryStore
 	effects []error
 }
 
-func (u *undoing) Do(ctx context.Context, resource string, token int64, effect func(context.Context) error) error {
+func (u *recordingStore) Do(ctx context.Context, resource string, token int64, effect func(context.Context) error) error {
 	return u.MemoryStore.Do(ctx, resource, token, func(ctx context.Context) error {
 		err := effect(ctx)
 		u.effects = append(u.effects, err)
@@ -226,10 +225,10 @@ func (u *undoing) Do(ctx context.Context, resource string, token int64, effect f
 	})
 }
 
-// A handler's own error is a failed effect for the store, and the client's answer.
-func TestAnErrorOfTheHandlerIsAFailedEffect(t *testing.T) {
+// An error response fails the effect in the store and still reaches the client.
+func TestErrorResponseFailsEffect(t *testing.T) {
 	for status, fails := range map[int]bool{200: false, 204: false, 304: false, 400: true, 412: true, 500: true} {
-		store := &undoing{}
+		store := &recordingStore{}
 		h := fence.Handler(store, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
 		w := put(t, h, "new", "5")
 		if w.Code != status || len(store.effects) != 1 || (store.effects[0] != nil) != fails || w.Header().Get(fence.Header) != "" {
@@ -238,7 +237,7 @@ func TestAnErrorOfTheHandlerIsAFailedEffect(t *testing.T) {
 	}
 }
 
-func TestAPanicLetsTheNextOneIn(t *testing.T) {
+func TestPanicReleasesResource(t *testing.T) {
 	store := &fence.MemoryStore{}
 	h := fence.Handler(store, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("boom") }))
 	func() {
@@ -255,9 +254,9 @@ func TestAPanicLetsTheNextOneIn(t *testing.T) {
 	}
 }
 
-// Waiting ends with the request, a stale one does not wait at all, and neither
-// has an effect.
-func TestWaitingForTheWriteBefore(t *testing.T) {
+// A waiting write returns when its context is canceled. A stale write returns immediately.
+// Neither write runs its effect.
+func TestMemoryStoreWaitsForPreviousWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := &fence.MemoryStore{}
 		release := make(chan struct{})
@@ -281,12 +280,12 @@ func TestWaitingForTheWriteBefore(t *testing.T) {
 			t.Error(err)
 		}
 		if err := store.Do(ctx, "a", 6, never); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("a write whose ctx has ended: %v", err)
+			t.Errorf("write with a canceled context: %v", err)
 		}
 		if got := store.Highest("a"); got != 5 {
-			t.Errorf("highest %d, expected 5: a write that never began raises nothing", got)
+			t.Errorf("highest %d, want 5: a write that never ran must not raise the mark", got)
 		}
-		if err := store.Do(t.Context(), "a", 0, never); err == nil || !strings.Contains(err.Error(), "expected the token of a lease") {
+		if err := store.Do(t.Context(), "a", 0, never); err == nil || !strings.Contains(err.Error(), "1 to 9223372036854775807") {
 			t.Errorf("token 0: %v", err)
 		}
 	})
@@ -306,19 +305,19 @@ func TestCheckResponse(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		status  int
-		highest []string    // of the answer
-		request http.Header // besides the token
-		want    int64       // -1: not stale; otherwise the highest
+		highest []string    // token header of the response
+		request http.Header // additional request headers
+		want    int64       // highest token, or -1 if not stale
 	}{
 		{name: "success", status: 200, want: -1},
-		{name: "success that shows a token", status: 200, highest: []string{"9"}, want: -1},
+		{name: "success with a token header", status: 200, highest: []string{"9"}, want: -1},
 		{name: "another refusal", status: 409, highest: []string{"9"}, want: -1},
 		{name: "refused", status: 412, highest: []string{"9007199254740994"}, want: exact + 1},
-		{name: "refused, the greatest", status: 412, highest: []string{"9223372036854775807"}, want: greatest},
-		{name: "refused, highest not told", status: 412, want: 0},
-		{name: "refused, highest not readable", status: 412, highest: []string{"x"}, want: 0},
+		{name: "rejected, maximum token", status: 412, highest: []string{"9223372036854775807"}, want: greatest},
+		{name: "rejected, header missing", status: 412, want: 0},
+		{name: "rejected, header malformed", status: 412, highest: []string{"x"}, want: 0},
 		{name: "own precondition", status: 412, request: own, want: -1},
-		{name: "stale beside an own precondition", status: 412, highest: []string{"9007199254740994"}, request: own, want: exact + 1},
+		{name: "stale with another precondition", status: 412, highest: []string{"9007199254740994"}, request: own, want: exact + 1},
 	} {
 		r := &http.Request{Header: c.request.Clone()}
 		fence.SetToken(r, exact)
@@ -334,11 +333,11 @@ func TestCheckResponse(t *testing.T) {
 		}
 	}
 	if err := fence.CheckResponse(&http.Response{StatusCode: 412}, "cache/a"); err != nil {
-		t.Errorf("a response that names no request claims too much: %v", err)
+		t.Errorf("response without a request: got %v, want nil", err)
 	}
 }
 
-// Both sides over a real connection.
+// The client and the server communicate over a real connection.
 func TestClientAndServer(t *testing.T) {
 	calls := 0
 	server := httptest.NewServer(fence.Handler(&fence.MemoryStore{}, echo(&calls)))

@@ -15,32 +15,33 @@ import (
 	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
-// DefaultAttribute is where an [Item] keeps its mark unless it says otherwise.
+// DefaultAttribute is the default name of the attribute in which [Item] stores the mark.
 const DefaultAttribute = "fence"
 
-// Item guards single DynamoDB items, in any table, account and Region, by a
-// high-water mark on the item itself: a number attribute with the token of its
-// last writer. Its methods add to a write of the caller's the condition
-// "no mark yet, or one that is not higher" and the assignment of the mark. They
-// return a copy, send nothing and may be called again with the same input. The
-// write's own condition is joined by AND and its aliases are left alone.
+// Item guards a DynamoDB item in any table, account or Region. The mark is a number attribute
+// on the item that holds the last writer's token.
 //
-// There is no guard for deletes: with the item the mark would go, and the next
-// stale write would create the item anew. Write a "deleted" into the item, and
-// let a time to live remove it when no stale holder can be left.
+// The write methods return a copy of their input that also sets the mark. The copy has a
+// condition that the mark is absent or at most Token. An existing condition is combined with
+// AND, and existing placeholders are preserved. The methods send no requests, and their input
+// can be reused. Inputs must not be nil.
 //
-// An Item is a value without state; it is safe for concurrent use. Inputs must not
-// be nil.
+// Deletes cannot be guarded. Deleting the item removes its mark, so a stale write could
+// recreate the item. Instead, flag the item as deleted and let a TTL remove it after all stale
+// holders have exited.
+//
+// An Item is safe for concurrent use.
 type Item struct {
-	Resource  string // what a StaleError calls the item
-	Attribute string // attribute of the mark; "" is DefaultAttribute
+	Resource  string // name of the item in errors
+	Attribute string // attribute that stores the mark; defaults to DefaultAttribute
 	Token     int64  // token of the writer's lease
 }
 
-// Update adds the guard to an UpdateItem. An input without an UpdateExpression
-// is fine: it only raises the mark, which is how a new holder begins, and with
-// ReturnValues ALL_NEW it reads the item in the same step. Pass the error of the
-// call to [Item.Refused].
+// Update adds the guard to an UpdateItem input. Pass the error from UpdateItem to
+// [Item.Refused].
+//
+// An input without an UpdateExpression only raises the mark. A new holder should start with
+// such an update, and can set ReturnValues to ALL_NEW to read the item atomically.
 func (i Item) Update(in *dynamodb.UpdateItemInput) (*dynamodb.UpdateItemInput, error) {
 	w, err := i.update(in.UpdateExpression, in.ConditionExpression, in.ExpressionAttributeNames, in.ExpressionAttributeValues, in.Key)
 	if err != nil {
@@ -53,8 +54,8 @@ func (i Item) Update(in *dynamodb.UpdateItemInput) (*dynamodb.UpdateItemInput, e
 	return &out, nil
 }
 
-// Put adds the guard to a PutItem. The mark takes the place of any value that
-// the item has under its attribute. Pass the error of the call to [Item.Refused].
+// Put adds the guard to a PutItem input. Token replaces any mark in the input item. Pass the
+// error from PutItem to [Item.Refused].
 func (i Item) Put(in *dynamodb.PutItemInput) (*dynamodb.PutItemInput, error) {
 	w, item, err := i.put(in.ConditionExpression, in.ExpressionAttributeNames, in.ExpressionAttributeValues, in.Item)
 	if err != nil {
@@ -67,8 +68,8 @@ func (i Item) Put(in *dynamodb.PutItemInput) (*dynamodb.PutItemInput, error) {
 	return &out, nil
 }
 
-// TransactUpdate is [Item.Update] for an action of a transaction. Pass the error
-// of the transaction to [Item.RefusedAt].
+// TransactUpdate is like [Item.Update] but returns a transaction action. Pass the
+// transaction's error to [Item.RefusedAt].
 func (i Item) TransactUpdate(in types.Update) (types.TransactWriteItem, error) {
 	w, err := i.update(in.UpdateExpression, in.ConditionExpression, in.ExpressionAttributeNames, in.ExpressionAttributeValues, in.Key)
 	if err != nil {
@@ -80,8 +81,8 @@ func (i Item) TransactUpdate(in types.Update) (types.TransactWriteItem, error) {
 	return types.TransactWriteItem{Update: &in}, nil
 }
 
-// TransactPut is [Item.Put] for an action of a transaction. Pass the error of the
-// transaction to [Item.RefusedAt].
+// TransactPut is like [Item.Put] but returns a transaction action. Pass the transaction's
+// error to [Item.RefusedAt].
 func (i Item) TransactPut(in types.Put) (types.TransactWriteItem, error) {
 	w, item, err := i.put(in.ConditionExpression, in.ExpressionAttributeNames, in.ExpressionAttributeValues, in.Item)
 	if err != nil {
@@ -93,7 +94,7 @@ func (i Item) TransactPut(in types.Put) (types.TransactWriteItem, error) {
 	return types.TransactWriteItem{Put: &in}, nil
 }
 
-// guarded is a write with the guard in it.
+// guarded holds the expressions of a write after the guard is added.
 type guarded struct {
 	update, condition string
 	names             map[string]string
@@ -115,10 +116,10 @@ func (i Item) mark() types.AttributeValue {
 
 func (i Item) update(update, condition *string, names map[string]string, values, key attributes) (guarded, error) {
 	if _, ok := key[i.attribute()]; ok {
-		return guarded{}, fmt.Errorf("fence: %q: attribute %q is part of the item's key and cannot hold the mark: name another", i.Resource, i.attribute())
+		return guarded{}, fmt.Errorf("fence: %q: key attribute %q cannot store the fencing token: choose a different Item.Attribute", i.Resource, i.attribute())
 	}
 	if assigns(aws.ToString(update), i.attribute(), names) {
-		return guarded{}, fmt.Errorf("fence: %q: the update expression changes attribute %q itself, which holds the mark: leave it out, the guard sets it, or name another attribute for the mark", i.Resource, i.attribute())
+		return guarded{}, fmt.Errorf("fence: %q: the update expression modifies attribute %q, which stores the fencing token: remove it from the expression or choose a different Item.Attribute", i.Resource, i.attribute())
 	}
 	w, name, value, err := i.guard(aws.ToString(update), aws.ToString(condition), names, values)
 	if err != nil {
@@ -132,7 +133,7 @@ func (i Item) put(condition *string, names map[string]string, values, item attri
 	switch item[i.attribute()].(type) {
 	case nil, *types.AttributeValueMemberN, *types.AttributeValueMemberNULL:
 	default:
-		return guarded{}, nil, fmt.Errorf("fence: %q: attribute %q of the item is %s, expected the mark, a number, or nothing: name another attribute for the mark", i.Resource, i.attribute(), attribute.Describe(item[i.attribute()]))
+		return guarded{}, nil, fmt.Errorf("fence: %q: attribute %q is %s, but must be a number or absent to store the fencing token: choose a different Item.Attribute", i.Resource, i.attribute(), attribute.Describe(item[i.attribute()]))
 	}
 	w, _, _, err := i.guard("", aws.ToString(condition), names, values)
 	if err != nil {
@@ -140,13 +141,13 @@ func (i Item) put(condition *string, names map[string]string, values, item attri
 	}
 	item = maps.Clone(item)
 	if item == nil {
-		item = attributes{} // without a key; DynamoDB says so
+		item = attributes{} // DynamoDB will report the missing key
 	}
 	item[i.attribute()] = i.mark()
 	return w, item, nil
 }
 
-// guard joins the condition of the mark to a write's own, under aliases that the
+// guard combines the token check with the write's condition. It picks placeholders that the
 // write does not use.
 func (i Item) guard(update, condition string, names map[string]string, values attributes) (w guarded, name, value string, err error) {
 	if err := checkToken(i.Resource, i.Token); err != nil {
@@ -168,7 +169,7 @@ func (i Item) guard(update, condition string, names map[string]string, values at
 		w.values = attributes{}
 	}
 	w.names[name], w.values[value] = i.attribute(), i.mark()
-	// A mark that is no number is refused by the comparison, and told by Refused.
+	// A non-numeric mark fails the comparison, and Refused reports it.
 	w.condition = "(attribute_not_exists(" + name + ") OR " + name + " <= " + value + ")"
 	if strings.TrimSpace(condition) != "" {
 		w.condition += " AND " + inParentheses(condition)
@@ -185,14 +186,13 @@ func freeAlias(alias string, taken func(string) bool) string {
 	}
 }
 
-// Refused tells why a guarded UpdateItem or PutItem was refused: it returns a
-// [StaleError] if the item shows a higher token, and otherwise err as it is, so
-// that DynamoDB's ConditionalCheckFailedException means the caller's own
-// condition. If both failed, the write is stale. nil stays nil.
+// Refused classifies the error from a guarded UpdateItem or PutItem. It returns a [StaleError]
+// if the item has a higher token, even if the caller's condition also failed. If the stored
+// mark is invalid, Refused wraps err with an explanation. Otherwise it returns err unchanged,
+// and a ConditionalCheckFailedException means that the caller's condition failed.
 //
-// It judges by the item that DynamoDB returns with a refusal. With an endpoint
-// that leaves it out, a stale write looks like one that the caller's own
-// condition refused.
+// Refused relies on the item that DynamoDB returns with a failed condition. If an emulator
+// omits that item, a stale write looks like a failure of the caller's condition.
 func (i Item) Refused(err error) error {
 	refused, ok := errors.AsType[*types.ConditionalCheckFailedException](err)
 	if !ok {
@@ -201,9 +201,9 @@ func (i Item) Refused(err error) error {
 	return i.explain(err, refused.Item)
 }
 
-// RefusedAt is [Item.Refused] for a transaction. action is the index of the
-// guarded write in it; in a transaction that a lease sends, the caller's begin
-// at 1. An index that it does not have leaves err as it is.
+// RefusedAt is like [Item.Refused] for a transaction, where action is the index of the guarded
+// write. In a transaction sent through a lease, the caller's actions start at index 1. If the
+// index is out of range, RefusedAt returns err unchanged.
 func (i Item) RefusedAt(err error, action int) error {
 	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
 	if !ok || action < 0 || action >= len(cancelled.CancellationReasons) {
@@ -216,11 +216,11 @@ func (i Item) RefusedAt(err error, action int) error {
 	return i.explain(err, reason.Item)
 }
 
-// explain compares the token with the mark of the item as it was found.
+// explain classifies err by comparing the token with the stored mark.
 func (i Item) explain(err error, found attributes) error {
 	v, ok := found[i.attribute()]
 	if !ok {
-		return err // no mark that could refuse
+		return err // the guard always passes if there is no mark
 	}
 	n, ok := v.(*types.AttributeValueMemberN)
 	if !ok {
@@ -236,7 +236,7 @@ func (i Item) explain(err error, found attributes) error {
 	return &StaleError{Resource: i.Resource, Token: i.Token, Highest: highest}
 }
 
-// invalidMark explains a mark that no guard has written.
+// invalidMark wraps err for a stored mark that is not a valid token.
 func (i Item) invalidMark(err error, what string) error {
-	return fmt.Errorf("fence: attribute %q of %q is %s, expected a mark, a whole number from 1 to %d: correct or remove it, until then writes are refused: %w", i.attribute(), i.Resource, what, int64(math.MaxInt64), err)
+	return fmt.Errorf("fence: attribute %q of %q is %s, but must be a fencing token from 1 to %d: fix or remove the attribute to allow writes: %w", i.attribute(), i.Resource, what, int64(math.MaxInt64), err)
 }

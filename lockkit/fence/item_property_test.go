@@ -21,14 +21,14 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// itemWrite is a guarded write of a plan, in one of the ways to make one.
+// itemWrite is a planned write that uses one of Item's write methods.
 type itemWrite struct {
 	token int64
 	at    time.Duration
 	way   int
 }
 
-// send makes the write; its content names its token.
+// send performs the write. It stores the token in the item's content too.
 func (w itemWrite) send(ctx context.Context, client *dynamodb.Client) error {
 	guard := fence.Item{Resource: "report", Token: w.token}
 	by := num(w.token)
@@ -64,15 +64,15 @@ func (w itemWrite) send(ctx context.Context, client *dynamodb.Client) error {
 	}
 }
 
-// shown returns the mark of the item, after checking that the content is of the
-// same holder; 0 before the first write.
-func shown(db *dynamotest.DB) (mark int64, fault string) {
+// storedMark returns the item's mark, or 0 before the first write. It checks that the same
+// holder wrote the mark and the content.
+func storedMark(db *dynamotest.DB) (mark int64, fault string) {
 	item := db.Item(shop, reportKey())
 	if item == nil {
 		return 0, ""
 	}
 	if !reflect.DeepEqual(item["by"], item["fence"]) {
-		return 0, fmt.Sprintf("content and mark are of two holders: %v", item)
+		return 0, fmt.Sprintf("different holders wrote the content and the mark: %v", item)
 	}
 	mark, err := strconv.ParseInt(item["fence"].(*types.AttributeValueMemberN).Value, 10, 64)
 	if err != nil {
@@ -81,10 +81,10 @@ func shown(db *dynamotest.DB) (mark int64, fault string) {
 	return mark, ""
 }
 
-// Writes of several holders in any order, over a network that loses answers and
-// delivers requests late: the mark never goes back, the content is always that
-// of the mark's holder, and what was answered is true.
-func TestGuaranteeItemKeepsTheHighest(t *testing.T) {
+// Several holders write in random order over a network that drops responses and delays
+// requests. The mark must never decrease. The content and every response must be consistent
+// with the mark.
+func TestGuaranteeItemKeepsHighestToken(t *testing.T) {
 	ms := func(t *rapid.T, name string) time.Duration {
 		return time.Duration(rapid.IntRange(0, 40).Draw(t, name)) * time.Millisecond
 	}
@@ -111,20 +111,20 @@ func TestGuaranteeItemKeepsTheHighest(t *testing.T) {
 				all.Go(func() {
 					time.Sleep(w.at)
 					err := w.send(t.Context(), client)
-					mark, fault := shown(db)
+					mark, fault := storedMark(db)
 					stale, isStale := errors.AsType[*fence.StaleError](err)
 					switch {
 					case fault != "":
 						l.Fault("%s", fault)
 					case err == nil && mark < w.token:
-						l.Fault("token %d landed, and the mark is %d", w.token, mark)
+						l.Fault("token %d was accepted, but the mark is %d", w.token, mark)
 					case isStale && (stale.Token != w.token || stale.Highest <= w.token || mark < stale.Highest):
-						l.Fault("%v, and the mark is %d", stale, mark)
+						l.Fault("%v, but the mark is %d", stale, mark)
 					}
 				})
 			}
 			for highest, i := int64(0), 0; i < 100; i++ { // late requests arrive within 80 ms
-				mark, fault := shown(db)
+				mark, fault := storedMark(db)
 				if fault != "" || mark < highest {
 					l.Fault("the mark went from %d to %d %s", highest, mark, fault)
 				}
@@ -136,8 +136,8 @@ func TestGuaranteeItemKeepsTheHighest(t *testing.T) {
 			for _, w := range plan {
 				top = max(top, w.token)
 			}
-			if mark, _ := shown(db); len(disturb) == 0 && mark != top {
-				l.Fault("the mark is %d in the end, expected %d", mark, top)
+			if mark, _ := storedMark(db); len(disturb) == 0 && mark != top {
+				l.Fault("final mark is %d, want %d", mark, top)
 			}
 		})
 		for _, fault := range l.Faults {

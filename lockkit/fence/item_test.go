@@ -49,16 +49,15 @@ func update(t *testing.T, client *dynamodb.Client, guard fence.Item, in dynamodb
 	return guard.Refused(err)
 }
 
-// Every shape of update expression takes the mark, and every own condition
-// keeps its meaning beside it.
+// The guard works with every form of update expression and preserves the caller's condition.
 func TestItemGuardsAnyUpdate(t *testing.T) {
 	names := map[string]string{"#set": "set", "#a": "a"}
 	for _, c := range []struct {
 		expression, condition string
 		names                 map[string]string
 		values                attributes
-		want                  attributes // besides key and mark
-		refused               bool       // by the own condition
+		want                  attributes // excluding the key and the mark
+		refused               bool       // whether the caller's condition fails
 	}{
 		{want: attributes{"a": num(1), "n": num(1)}},
 		{expression: "SET a = :v", values: attributes{":v": num(7)}, want: attributes{"a": num(7), "n": num(1)}},
@@ -85,7 +84,7 @@ func TestItemGuardsAnyUpdate(t *testing.T) {
 		{condition: "NOT attribute_exists(a)", refused: true},
 	} {
 		label := c.expression + " / " + c.condition
-		for _, mark := range []int64{0, 4, 5, 6} { // 0: none yet
+		for _, mark := range []int64{0, 4, 5, 6} { // 0 means no mark
 			db, client := newTable(t)
 			before := attributes{"a": num(1), "n": num(1)}
 			maps.Copy(before, reportKey())
@@ -131,9 +130,9 @@ func TestItemGuardsAnyUpdate(t *testing.T) {
 	}
 }
 
-// A refusal is stale, the caller's own, or neither, in single writes and in
-// transactions.
-func TestGuaranteeRefusalsAreStale(t *testing.T) {
+// Refused and RefusedAt distinguish a stale token, a failed caller condition and an invalid
+// mark.
+func TestGuaranteeStaleWritesReturnStaleError(t *testing.T) {
 	guard := fence.Item{Resource: "report", Attribute: "token", Token: exact}
 	stale := fence.StaleError{Resource: "report", Token: exact, Highest: exact + 1}
 	own := aws.String("attribute_exists(amount)")
@@ -172,14 +171,14 @@ func TestGuaranteeRefusalsAreStale(t *testing.T) {
 		}{
 			{"no item", nil, "own"},
 			{"no mark", attributes{}, "own"},
-			{"no mark, own condition holds", attributes{"amount": num(1)}, "lands"},
+			{"no mark, caller condition holds", attributes{"amount": num(1)}, "lands"},
 			{"lower mark", attributes{"amount": num(1), "token": num(exact - 1)}, "lands"},
 			{"equal mark", attributes{"amount": num(1), "token": num(exact)}, "lands"},
-			{"lower mark, own condition fails", attributes{"token": num(exact - 1)}, "own"},
+			{"lower mark, caller condition fails", attributes{"token": num(exact - 1)}, "own"},
 			{"higher mark", attributes{"amount": num(1), "token": num(exact + 1)}, "stale"},
-			{"higher mark, own condition fails", attributes{"token": num(exact + 1)}, "stale"},
-			{"a string for a mark", attributes{"amount": num(1), "token": str("5")}, "broken"},
-			{"a mark that no lock gives out", attributes{"amount": num(1), "token": &types.AttributeValueMemberN{Value: "9223372036854775808"}}, "broken"},
+			{"higher mark, caller condition fails", attributes{"token": num(exact + 1)}, "stale"},
+			{"mark is a string", attributes{"amount": num(1), "token": str("5")}, "broken"},
+			{"mark overflows int64", attributes{"amount": num(1), "token": &types.AttributeValueMemberN{Value: "9223372036854775808"}}, "broken"},
 		} {
 			db, client := newTable(t)
 			if c.found != nil {
@@ -199,7 +198,7 @@ func TestGuaranteeRefusalsAreStale(t *testing.T) {
 				}
 			case isStale && *e == stale:
 				got = "stale"
-			case strings.Contains(err.Error(), "expected a mark"):
+			case strings.Contains(err.Error(), "1 to 9223372036854775807"):
 				got = "broken"
 			case refused || cancelled:
 				got = "own"
@@ -214,7 +213,7 @@ func TestGuaranteeRefusalsAreStale(t *testing.T) {
 	}
 }
 
-// transact sends an action beside one that passes, at index 1.
+// transact sends the action at index 1 of a transaction whose other action succeeds.
 func transact(t *testing.T, client *dynamodb.Client, guard fence.Item, action types.TransactWriteItem, err error) error {
 	t.Helper()
 	if err != nil {
@@ -231,7 +230,7 @@ func transact(t *testing.T, client *dynamodb.Client, guard fence.Item, action ty
 	return guard.RefusedAt(err, 1)
 }
 
-// Two locks may guard one item, each with a mark of its own.
+// Two locks can guard one item if they use different mark attributes.
 func TestTwoMarksOnOneItem(t *testing.T) {
 	db, client := newTable(t)
 	a, b := fence.Item{Resource: "report", Attribute: "a", Token: 5}, fence.Item{Resource: "report", Attribute: "b", Token: 9}
@@ -255,18 +254,18 @@ func TestTwoMarksOnOneItem(t *testing.T) {
 		_, err = client.UpdateItem(t.Context(), again)
 	}
 	if err == nil {
-		t.Error("a lower token of one of the locks was let through")
+		t.Error("a stale token from one of the locks was accepted")
 	}
 }
 
-func TestItemRefusesMistakes(t *testing.T) {
+func TestItemRejectsInvalidSettings(t *testing.T) {
 	for name, c := range map[string]struct {
 		guard fence.Item
 		want  string
 	}{
-		"no token":       {fence.Item{Resource: "report"}, "expected the token of a lease"},
-		"negative token": {fence.Item{Resource: "report", Token: -1}, "expected the token of a lease"},
-		"mark on a key":  {fence.Item{Resource: "report", Token: 1, Attribute: "pk"}, "name another"},
+		"no token":       {fence.Item{Resource: "report"}, "1 to 9223372036854775807"},
+		"negative token": {fence.Item{Resource: "report", Token: -1}, "1 to 9223372036854775807"},
+		"mark on a key":  {fence.Item{Resource: "report", Token: 1, Attribute: "pk"}, `"pk"`},
 	} {
 		_, err1 := c.guard.Update(&dynamodb.UpdateItemInput{Key: reportKey()})
 		_, err2 := c.guard.Put(&dynamodb.PutItemInput{Item: reportKey()})
@@ -291,8 +290,8 @@ func TestItemRefusesMistakes(t *testing.T) {
 	}
 }
 
-// DynamoDB would only say that two document paths overlap.
-func TestItemRefusesAnUpdateOfTheMarkItself(t *testing.T) {
+// Without this check, DynamoDB would report only that two document paths overlap.
+func TestItemRejectsUpdateOfMark(t *testing.T) {
 	names := map[string]string{"#f": "fence", "#other": "x", "#fence": "y"}
 	guard := fence.Item{Resource: "report", Token: 1}
 	for expression, touches := range map[string]bool{
@@ -316,16 +315,15 @@ func TestItemRefusesAnUpdateOfTheMarkItself(t *testing.T) {
 		_, err := guard.Update(&in)
 		_, err2 := guard.TransactUpdate(types.Update{Key: reportKey(), UpdateExpression: in.UpdateExpression, ExpressionAttributeNames: names})
 		for _, err := range []error{err, err2} {
-			if refused := err != nil; refused != touches || refused && !strings.Contains(err.Error(), `"fence" itself`) {
-				t.Errorf("%q: %v, want a refusal: %v", expression, err, touches)
+			if refused := err != nil; refused != touches || refused && !strings.Contains(err.Error(), `"fence"`) {
+				t.Errorf("%q: got %v, want error: %v", expression, err, touches)
 			}
 		}
 	}
 }
 
-// What the mark's attribute holds instead is named in words, and nobody's text is
-// shown.
-func TestItemNamesWhatIsNoMark(t *testing.T) {
+// The error describes the type of an invalid mark without revealing string contents.
+func TestItemDescribesInvalidMark(t *testing.T) {
 	guard := fence.Item{Resource: "report", Token: 1}
 	for want, v := range map[string]types.AttributeValue{
 		"is a string (6 bytes),":    str("secret"),
@@ -343,7 +341,7 @@ func TestItemNamesWhatIsNoMark(t *testing.T) {
 		_, put := guard.Put(&dynamodb.PutItemInput{Item: attributes{"fence": v}})
 		switch v.(type) {
 		case *types.AttributeValueMemberN, *types.AttributeValueMemberNULL:
-			put = refused // it may be there, and the mark takes its place
+			put = refused // Put accepts and overwrites this type
 		}
 		for _, err := range []error{refused, put} {
 			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {

@@ -14,8 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// object is one key of an object store whose ETag is a digest of the content
-// alone, as that of S3 can be: metadata does not change it.
+// object simulates an S3 object whose ETag depends only on the content, not on the metadata.
 type object struct {
 	mu      sync.Mutex
 	content string // "" before the first write
@@ -36,7 +35,7 @@ func (o *object) etag() string {
 	return fmt.Sprintf("%x", md5.Sum([]byte(o.content)))
 }
 
-// put writes if the ETag is still this one; "" stands for If-None-Match: *.
+// put writes the object if its ETag equals ifMatch. An empty ifMatch means If-None-Match: *.
 func (o *object) put(ifMatch, content string, token int64) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -48,8 +47,8 @@ func (o *object) put(ifMatch, content string, token int64) bool {
 	return true
 }
 
-// putFenced is the recipe of docs/lock.md: compare the token that was read,
-// and write on the condition that it is what was read.
+// putFenced implements the documented recipe for object stores. It reads and compares the
+// token, then writes only if the ETag is unchanged.
 func putFenced(o *object, content func(token int64) string, token int64, pause time.Duration) error {
 	for {
 		etag, highest := o.read()
@@ -63,8 +62,8 @@ func putFenced(o *object, content func(token int64) string, token int64, pause t
 	}
 }
 
-// playObject lets writers of different tokens loose on one object.
-func playObject(t *testing.T, plan []request, content func(int64) string) []string {
+// writeConcurrently runs the planned writes against one object and returns any violations.
+func writeConcurrently(t *testing.T, plan []request, content func(int64) string) []string {
 	t.Helper()
 	l := &fencetest.Ledger{}
 	var sent []int64
@@ -86,27 +85,27 @@ func playObject(t *testing.T, plan []request, content func(int64) string) []stri
 	return l.Check(sent, o.token)
 }
 
-// The recipe holds if the content names the token.
+// The recipe is safe if the content includes the token.
 func TestRecipeForObjects(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		plan := requests().Draw(rt, "plan")
-		for _, fault := range playObject(t, plan, func(token int64) string { return fmt.Sprintf("token %d: the report", token) }) {
+		for _, fault := range writeConcurrently(t, plan, func(token int64) string { return fmt.Sprintf("token %d: the report", token) }) {
 			rt.Error(fault)
 		}
 	})
 }
 
-// With the token in the metadata alone, a successor that writes the same content
-// leaves the ETag as it was, and the stale write lands behind it.
-func TestRecipeForObjectsNeedsTheTokenInTheContent(t *testing.T) {
+// If only the metadata has the token, a new holder that writes identical content does not
+// change the ETag. A stale write can then still succeed.
+func TestRecipeForObjectsNeedsTokenInContent(t *testing.T) {
 	const ms = time.Millisecond
 	plan := []request{{token: 1}, {token: 2, at: 1 * ms, duration: 10 * ms}, {token: 3, at: 2 * ms, duration: ms}}
 	same := func(int64) string { return "the report" }
-	if len(playObject(t, plan, same)) == 0 {
-		t.Error("the stale write did not land: the docs warn of what cannot happen")
+	if len(writeConcurrently(t, plan, same)) == 0 {
+		t.Error("the stale write was rejected, so the warning in the docs is wrong")
 	}
 	named := func(token int64) string { return fmt.Sprintf("token %d: the report", token) }
-	for _, fault := range playObject(t, plan, named) {
+	for _, fault := range writeConcurrently(t, plan, named) {
 		t.Error(fault)
 	}
 }

@@ -7,10 +7,9 @@ import (
 	"fmt"
 )
 
-// Column guards the rows of an SQL table by a column of theirs that holds the
-// token of the last writer: a 64-bit whole number, which may be NULL in rows
-// that nobody has written under a lock yet. Its methods return parts for
-// statements of the caller's own:
+// Column guards the rows of an SQL table with a column that stores the last writer's token.
+// The column is a 64-bit integer and may be NULL before a row's first guarded write.
+// [Column.Set] and [Column.Admits] return fragments for statements such as these:
 //
 //	UPDATE orders SET status = $1, fence = $2
 //	WHERE id = $3 AND ((orders.fence IS NULL OR orders.fence <= $2) AND $2 > 0)
@@ -19,96 +18,95 @@ import (
 //	ON CONFLICT (id) DO UPDATE SET status = excluded.status, fence = excluded.fence
 //	WHERE ((orders.fence IS NULL OR orders.fence <= excluded.fence) AND excluded.fence > 0)
 //
-// A statement compares and writes while it holds the row, so it needs no
-// transaction for that, and is right under READ COMMITTED: one that waited for
-// another writer's row compares with what that one has committed. Pass its
-// result to [Column.Check], or a refused write goes unnoticed.
+// Always pass the result to [Column.Check], or a rejected write goes unnoticed.
 //
-// What is no token, 0 or less, changes no row that is there. The row that an INSERT
-// creates has no condition to meet: let the column have CHECK (fence > 0), and the
-// database refuses it there too.
+// The statement compares and writes under a row lock, so it needs no explicit transaction.
+// READ COMMITTED is sufficient: a statement that waits for the lock sees the newly committed
+// mark.
 //
-// A row that is deleted takes its mark along: where rows are deleted, use
-// [Marks], which keeps marks in a table of their own.
+// A token below 1 never changes an existing row. The condition does not apply to inserted
+// rows, so add CHECK (fence > 0) to the column.
 //
-// The names go into the statement as they are: make them constants, quoted if
-// they need it.
+// Deleting a row also deletes its mark. If you delete rows, use [Marks].
+//
+// Table and Name are not escaped. Use constants, and quote them if necessary.
 type Column struct {
-	// Table is the name or alias of the table in the statement. An ON CONFLICT clause
-	// and a join need it; an UPDATE of one table can do without ("").
+	// Table is the name or alias of the table in the statement. It is required for joins and ON
+	// CONFLICT clauses, and optional for a single-table UPDATE.
 	Table string
 	Name  string // name of the column
 }
 
-// Set is the assignment of the mark for a SET clause. token is the placeholder
-// of the token, such as "$2", or "excluded.fence" in an ON CONFLICT clause, where
-// the INSERT's own values must hold the token then.
+// Set returns the assignment of the mark for a SET clause. The token argument is a placeholder
+// such as "$2". In an ON CONFLICT clause it can be "excluded.fence", if the inserted values
+// include the token.
 func (c Column) Set(token string) string { return c.Name + " = " + token }
 
-// Admits is the condition of the guard for a WHERE clause, in parentheses, with
-// token as for [Column.Set]. It says it twice, so a placeholder must be one with a
-// number, and stand for a whole number, not for a text.
+// Admits returns the parenthesized guard condition for a WHERE clause. See [Column.Set] for
+// the token argument. The condition uses the token twice, so the placeholder must be numbered.
+// Bind it to an integer, not a string.
 func (c Column) Admits(token string) string {
 	name := c.Name
 	if c.Table != "" {
 		name = c.Table + "." + name
 	}
-	// The column comes first: from it a database knows that the token has 64 bits.
+	// Compare with the column first, so that the database infers a 64-bit type for the token.
 	return "((" + name + " IS NULL OR " + name + " <= " + token + ") AND " + token + " > 0)"
 }
 
-// ErrNotApplied says that a guarded statement changed no row, although the row is
-// there and its mark is not higher: a condition of the caller's own refused it.
+// ErrNotApplied means that a guarded statement changed no row because the caller's condition
+// failed. The row exists, and the token is not stale.
 var ErrNotApplied = errors.New("fence: no row was changed")
 
-// Rows reads rows; *sql.DB, *sql.Tx and *sql.Conn do.
+// Rows is the query interface shared by *sql.DB, *sql.Tx and *sql.Conn.
 type Rows interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// Check judges a guarded statement by the rows that it changed: nil if there are
-// any. Otherwise it reads the mark of the row with query, which must select that
-// column and no other, such as "SELECT fence FROM orders WHERE id = $1", and
-// returns a [StaleError] if the mark is higher, an error that matches
-// sql.ErrNoRows if there is no row, and [ErrNotApplied] else. resource is what
-// the error calls the row. A mark never goes back, so a higher one is proof, also
-// when it was written after the statement.
+// Check returns nil if a guarded statement changed at least one row. Otherwise it runs query
+// to read the row's mark and returns:
 //
-// In a transaction, rows is that transaction: a second connection could wait for
-// it for ever.
+//   - a [StaleError] if the mark is higher than token
+//   - an error matching [sql.ErrNoRows] if the row does not exist
+//   - an error matching [ErrNotApplied] if the token is not stale
+//
+// The query must select only the mark, as in "SELECT fence FROM orders WHERE id = $1". A
+// higher mark proves that the token is stale, even if the mark was written after the
+// statement. The resource name is used in errors.
+//
+// Inside a transaction, pass the transaction as rows. A second connection could deadlock.
 func (c Column) Check(ctx context.Context, rows Rows, result sql.Result, resource string, token int64, query string, args ...any) error {
 	if err := checkToken(resource, token); err != nil {
 		return err
 	}
 	n, err := result.RowsAffected()
 	if err != nil {
-		return fmt.Errorf("fence: %q: the driver does not tell how many rows were changed, without which a refusal cannot be seen: %w", resource, err)
+		return fmt.Errorf("fence: %q: cannot detect a rejected write because the driver does not report affected rows: %w", resource, err)
 	}
 	if n > 0 {
 		return nil
 	}
 	var mark sql.NullInt64
 	if err := rows.QueryRowContext(ctx, query, args...).Scan(&mark); err != nil {
-		return fmt.Errorf("fence: nothing was written to %q with token %d; reading its mark: %w", resource, token, err)
+		return fmt.Errorf("fence: nothing was written to %q with token %d; read the stored token: %w", resource, token, err)
 	}
 	if mark.Valid && mark.Int64 > token {
 		return &StaleError{Resource: resource, Token: token, Highest: mark.Int64}
 	}
-	return fmt.Errorf("%w: %q with token %d, which is not stale: a condition of the statement's own does not hold", ErrNotApplied, resource, token)
+	return fmt.Errorf("%w: %q: token %d is not stale, but another condition in the statement failed", ErrNotApplied, resource, token)
 }
 
-// DefaultTable is the table of [Marks] that names none.
+// DefaultTable is the default table name for [Marks].
 const DefaultTable = "fencing_marks"
 
-// Marks keeps the highest token of each resource in an SQL table of its own, for
-// effects that have no single row to hold a mark: several rows, rows that are
-// deleted, inserts only. The effect must be in the transaction that raises the
-// mark, on the same database.
+// Marks stores the highest token of each resource in a separate SQL table. Use it for writes
+// that span several rows, delete rows, or only insert. The writes must be in the transaction
+// that raises the mark.
 //
-// It needs INSERT ... ON CONFLICT and placeholders such as $1, and is tested on
-// PostgreSQL and SQLite. The zero value is ready; it is safe for concurrent use.
+// Marks requires INSERT ... ON CONFLICT and $1-style placeholders. It is tested on PostgreSQL
+// and SQLite. The zero value is ready to use and is safe for concurrent use.
 type Marks struct {
-	Table string // "" is DefaultTable; goes into statements as it is
+	Table string // defaults to DefaultTable; not escaped
 }
 
 func (m Marks) table() string {
@@ -118,26 +116,24 @@ func (m Marks) table() string {
 	return m.Table
 }
 
-// Schema returns the statement that creates the table unless it is there.
+// Schema returns the statement that creates the table if it does not exist.
 func (m Marks) Schema() string {
 	return "CREATE TABLE IF NOT EXISTS " + m.table() + " (resource TEXT PRIMARY KEY, token BIGINT NOT NULL)"
 }
 
-// Raise raises the mark of the resource to token, or returns a [StaleError] if it
-// is higher; roll back then. Call it first in the transaction: what was read
-// before may be out of date, and Raise waits for other transactions on the
-// resource. From then on the transaction has the mark's row, so nobody else
-// raises it, or passes Raise, before it ends, and that is what makes the rest of
-// it one step with the raise. READ COMMITTED is enough.
+// Raise sets the resource's mark to token. If the mark is already higher, Raise returns a
+// [StaleError] and the caller must roll back.
 //
-// A transaction that only raises the mark and reads is how a new holder begins.
-// Commit it also when it found nothing: a mark that is rolled back refuses nobody.
-// Take the marks of several resources in one order everywhere, or two
-// transactions can wait for each other until the database refuses one.
+// Call Raise first in the transaction, because data read earlier may be out of date. Raise
+// locks the mark's row until the transaction ends, which serializes transactions on the
+// resource. READ COMMITTED is sufficient. To avoid deadlocks, always raise the marks of
+// several resources in the same order.
 //
-// ctx bounds the wait. Other errors are the database's, such as a deadlock or,
-// under a higher isolation level, a serialization failure; the transaction has
-// had no effect then.
+// A new holder should start by raising the mark and then reading. Commit even if the read
+// finds nothing, because a rollback also undoes the mark.
+//
+// Canceling ctx stops the wait for the row lock. After a database error, such as a deadlock or
+// a serialization failure, the transaction has no effect.
 func (m Marks) Raise(ctx context.Context, tx *sql.Tx, resource string, token int64) error {
 	if err := checkToken(resource, token); err != nil {
 		return err
@@ -151,23 +147,22 @@ func (m Marks) Raise(ctx context.Context, tx *sql.Tx, resource string, token int
 	return mark.Check(ctx, tx, result, resource, token, "SELECT token FROM "+m.table()+" WHERE resource = $1", resource)
 }
 
-// SQLStore is a [Store] whose effects are transactions of an SQL database: the
-// mark is raised first in the transaction, and the effect uses the same one, by
-// [Tx]. Both are committed together, across any number of processes; of an effect
-// that failed, only the mark. An effect outside of the transaction gets less: it has
-// the resource for itself only as long as the connection to the database lives.
+// SQLStore is a [Store] that runs each effect in an SQL transaction. It works across
+// processes. It raises the mark first, and the effect gets the same transaction from [Tx]. If
+// the effect fails, only the mark is committed. Work outside the transaction has exclusive
+// access to the resource only while the database connection stays open.
 //
-// Effects that wait for each other hold a connection each; SetMaxOpenConns of the
-// database bounds them. DB must not be nil. It is safe for concurrent use.
+// Each waiting effect holds a connection. Use [sql.DB.SetMaxOpenConns] to limit the number of
+// connections. DB must not be nil. An SQLStore is safe for concurrent use.
 type SQLStore struct {
 	DB    *sql.DB
 	Marks Marks
-	// Options of the transactions; nil is the database's default. READ COMMITTED
-	// is enough.
+	// Options configures the transactions. Nil selects the database's defaults. READ COMMITTED
+	// is sufficient.
 	Options *sql.TxOptions
 }
 
-// Do implements [Store]. The end of ctx rolls the transaction back.
+// Do implements [Store]. Canceling ctx rolls back the transaction.
 func (s *SQLStore) Do(ctx context.Context, resource string, token int64, effect func(context.Context) error) error {
 	if err := checkToken(resource, token); err != nil {
 		return err
@@ -177,8 +172,7 @@ func (s *SQLStore) Do(ctx context.Context, resource string, token int64, effect 
 		return fmt.Errorf("fence: begin a transaction for %q: %w", resource, err)
 	}
 	defer func() {
-		// After a commit there is nothing left to roll back, and after a failed
-		// statement the database has done it; what counts is the error before.
+		// Ignore the error: either the transaction committed, or Do returns an earlier error.
 		_ = tx.Rollback()
 	}()
 	if err := s.Marks.Raise(ctx, tx, resource, token); err != nil {
@@ -189,11 +183,12 @@ func (s *SQLStore) Do(ctx context.Context, resource string, token int64, effect 
 	}
 	failed := effect(context.WithValue(ctx, txKey{}, tx))
 	if failed != nil {
-		// The mark stays: a read that found nothing has failed too, and no stale write
-		// may land behind it.
+		// Keep the mark. The error may be a result such as "not found", which a later stale write
+		// must not invalidate.
 		if _, err := tx.ExecContext(ctx, "ROLLBACK TO SAVEPOINT effect"); err != nil {
-			// Only in words: without the mark its failure is no answer.
-			return fmt.Errorf("fence: undo the write to %q, which failed (%s): %w", resource, failed.Error(), err)
+			// Do not wrap the effect's error. The mark is lost, so callers must not rely on that
+			// result.
+			return fmt.Errorf("fence: roll back the failed write to %q (%s): %w", resource, failed.Error(), err)
 		}
 	}
 	if err := tx.Commit(); err != nil {
@@ -204,13 +199,12 @@ func (s *SQLStore) Do(ctx context.Context, resource string, token int64, effect 
 
 type txKey struct{}
 
-// Tx returns the transaction of the effect that ctx was given to by an
-// [SQLStore]. The effect neither commits nor rolls back, and uses nothing of the
-// transaction after it has returned.
+// Tx returns the transaction from the context that [SQLStore] passes to an effect. The effect
+// must not commit or roll back the transaction, or use it after returning.
 func Tx(ctx context.Context) (*sql.Tx, error) {
 	tx, ok := ctx.Value(txKey{}).(*sql.Tx)
 	if !ok {
-		return nil, errors.New("fence: no transaction in this context: expected that of an effect of an SQLStore, such as of a request that Handler let through")
+		return nil, errors.New("fence: no transaction in context: use the context from SQLStore.Do, or the request context from a Handler with an SQLStore")
 	}
 	return tx, nil
 }

@@ -6,40 +6,40 @@ import (
 	"math"
 )
 
-// ErrStale says that a write was refused because a higher token has written to
-// the resource; see [StaleError].
+// ErrStale means that a write was rejected because the resource has seen a higher token. See
+// [StaleError] for the details.
 var ErrStale = errors.New("fence: stale token")
 
-// StaleError is a write that a guard refused: a newer holder has written to the
-// resource. It matches [ErrStale]. Whoever gets one has lost the lock, whatever
-// its lease says, and should stop; trying again cannot succeed.
+// StaleError reports that a write was rejected because a newer holder has written to the
+// resource. It matches [ErrStale]. The caller has lost the lock and should stop, even if its
+// lease still appears valid. Retrying cannot succeed.
 type StaleError struct {
-	Resource string // what was to be written, in the words of the caller
-	Token    int64  // the token that was refused; 0: not known
-	Highest  int64  // the highest token that the resource has seen; 0: not known
+	Resource string // resource name supplied by the caller
+	Token    int64  // rejected token, or 0 if unknown
+	Highest  int64  // highest token that the resource has seen, or 0 if unknown
 }
 
-// Error names the resource and both tokens.
+// Error returns a message with the resource and both tokens.
 func (e *StaleError) Error() string {
-	by := "a higher one has"
+	by := "a higher token"
 	if e.Highest != 0 {
-		by = fmt.Sprintf("token %d has", e.Highest)
+		by = fmt.Sprintf("token %d", e.Highest)
 	}
-	which := "the token of this write"
+	which := "the token"
 	if e.Token != 0 {
 		which = fmt.Sprintf("token %d", e.Token)
 	}
-	return fmt.Sprintf("fence: %s is stale for %q: %s written to it, so a newer holder is at work: stop", which, e.Resource, by)
+	return fmt.Sprintf("fence: %s is stale for %q: a newer holder has written with %s; do not retry", which, e.Resource, by)
 }
 
-// Is matches [ErrStale].
+// Is reports whether target is [ErrStale].
 func (e *StaleError) Is(target error) bool { return target == ErrStale }
 
-// checkToken refuses what no lock gives out, before it becomes a mark. Zero is
-// what a variable holds that nobody has set.
+// checkToken rejects tokens below 1, which locks never issue. Zero usually indicates an
+// uninitialized variable.
 func checkToken(resource string, token int64) error {
 	if token < 1 {
-		return fmt.Errorf("fence: token %d for %q: expected the token of a lease, from 1 to %d", token, resource, int64(math.MaxInt64))
+		return fmt.Errorf("fence: invalid token %d for %q: must be a fencing token from 1 to %d", token, resource, int64(math.MaxInt64))
 	}
 	return nil
 }

@@ -13,8 +13,7 @@ import (
 
 const exact, greatest = fencetest.Exact, fencetest.Greatest
 
-// In every kind of guard two neighbours stay apart, however large they are, and
-// the refusal names both to the last digit.
+// Each guard distinguishes consecutive tokens of any size and reports both exactly.
 func TestGuaranteeTokensAreExact(t *testing.T) {
 	_, client := newTable(t)
 	server := httptest.NewServer(fence.Handler(&fence.MemoryStore{}, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})))

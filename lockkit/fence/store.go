@@ -6,37 +6,34 @@ import (
 	"sync"
 )
 
-// Store keeps the highest token that each resource has seen, and lets effects
-// through that carry it or a higher one. [Handler] serves HTTP over one.
+// Store records the highest token of each resource and runs guarded operations, called
+// effects. [Handler] uses a Store to guard HTTP requests.
 //
-// The comparison, the raise and the effect must be one step, or a stale effect
-// lands between them: a store that compared, let go and then ran the effect
-// would let a writer be paused in the gap, and wake up behind its successor. So
-// a store either runs the effect while it keeps every other effect on the
-// resource out, or runs it in the transaction that raises the mark.
-// [MemoryStore] does the first, [SQLStore] the second.
+// An implementation must compare the token, raise the mark and run the effect atomically.
+// Otherwise a writer could stall after the comparison and overwrite a newer holder's data.
+// [MemoryStore] holds a lock on the resource during the effect. [SQLStore] runs the effect in
+// the transaction that raises the mark.
 type Store interface {
-	// Do runs effect once if token is not below the highest of the resource,
-	// which it raises to token. Otherwise it returns a [StaleError] and does not
-	// run it. Effects on one resource never overlap. The raise holds before the
-	// effect can be seen, and outlasts it, also one that failed: its error may say
-	// what the resource is like, such as that it is not there, and a stale write that
-	// landed then would make that untrue.
+	// Do raises the resource's mark to token and runs effect once. If the mark is already
+	// higher, Do returns a [StaleError] without running effect. Effects on one resource never
+	// overlap. The mark is raised before the effect becomes visible.
 	//
-	// An error of effect is returned so that errors.Is finds it, once the mark is kept,
-	// and nothing of the effect that the store can undo remains. Any other error but a
-	// StaleError means that the effect may or may not have happened, and that the mark
-	// may not have been raised. Waiting for the effect before ends with ctx. The context
-	// that effect is given derives from ctx. A panic in effect undoes what the store can
-	// undo and propagates.
+	// If effect fails, Do rolls back what it can and returns an error that matches the effect's
+	// error. The mark stays raised, so that a stale write cannot invalidate a result such as
+	// "not found". If the store itself fails, it is unknown whether the effect was applied or
+	// the mark was raised.
+	//
+	// Canceling ctx stops the wait for an earlier effect. The effect's context derives from ctx.
+	// If effect panics, Do rolls back what it can and propagates the panic.
 	Do(ctx context.Context, resource string, token int64, effect func(context.Context) error) error
 }
 
-// MemoryStore is a [Store] for tests and demonstrations: it forgets its marks
-// with the process, so that a restart lets stale writes in, and a second process
-// knows nothing of them. It never drops a mark, so its memory grows with the
-// number of resources. The zero value is ready; do not copy it after use. It is
-// safe for concurrent use.
+// MemoryStore is an in-memory [Store] for tests and demos. Its marks are not shared between
+// processes, and it accepts stale writes after a restart. It never evicts marks, so memory use
+// grows with the number of resources.
+//
+// The zero value is ready to use. A MemoryStore is safe for concurrent use and must not be
+// copied after first use.
 type MemoryStore struct {
 	mu    sync.Mutex
 	marks map[string]*memoryMark
@@ -47,8 +44,8 @@ type memoryMark struct {
 	highest int64         // guarded by the store's mu
 }
 
-// Do implements [Store]. Effects that wait for the one before run
-// in no fixed order; a stale one is refused without waiting.
+// Do implements [Store]. Waiting effects run in unspecified order. A stale token is rejected
+// without waiting.
 func (s *MemoryStore) Do(ctx context.Context, resource string, token int64, effect func(context.Context) error) error {
 	if err := checkToken(resource, token); err != nil {
 		return err
@@ -62,10 +59,10 @@ func (s *MemoryStore) Do(ctx context.Context, resource string, token int64, effe
 		defer func() { <-m.running }()
 	case <-ctx.Done():
 	}
-	if ctx.Err() != nil { // also where select had the choice
-		return fmt.Errorf("fence: waiting for the write before on %q: %w", resource, context.Cause(ctx))
+	if ctx.Err() != nil { // select may pick either case if both are ready
+		return fmt.Errorf("fence: wait for the previous write to %q: %w", resource, context.Cause(ctx))
 	}
-	if err := s.compare(m, resource, token, true); err != nil { // again: others may have written meanwhile
+	if err := s.compare(m, resource, token, true); err != nil { // the mark may have risen during the wait
 		return err
 	}
 	return effect(ctx)

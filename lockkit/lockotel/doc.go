@@ -1,48 +1,45 @@
-// Package lockotel reports the work of a [lockkit.LockTable] to OpenTelemetry,
-// as spans and metrics. It needs the OpenTelemetry API only; without an SDK set
-// up it does nothing.
+// Package lockotel reports the operations of a [lockkit.LockTable] as OpenTelemetry spans and
+// metrics. It depends only on the OpenTelemetry API and does nothing until an SDK is
+// configured.
 //
 //	tracer, err := lockotel.New()
 //	locks, err := lockkit.New(client, "locks", lockkit.WithTracer(tracer))
 //
+// Holder labels are never exported. Error messages are not exported either, because they can
+// contain labels. Lock names appear only on spans, to limit metric cardinality.
+//
 // # Spans
 //
-//	Lock.TryAcquire  one try
-//	Lock.Acquire     an acquire with all its looks
-//	Lock.Renew       a renewal, by the heartbeat or by a caller
+//	Lock.TryAcquire  a single attempt
+//	Lock.Acquire     an acquisition, including all polling
+//	Lock.Renew       a renewal by the heartbeat or a caller
 //	Lock.Release     a release
 //
-// Each carries solotick.lock.name and db.collection.name, the table. An acquire
-// also carries solotick.lock.acquired and, with a lease,
-// solotick.lock.takeover and solotick.lock.fencing_token. The requests to
-// DynamoDB are sent under these spans, so an instrumented client's spans are
-// their children. Renewals of the heartbeat go on for as long as the lease, long
-// after the call that acquired it, so each is the root of a trace of its own,
-// linked to the span of the acquire.
+// Every span has solotick.lock.name and db.collection.name, the table name. Acquisition spans
+// add solotick.lock.acquired and, on success, solotick.lock.takeover and
+// solotick.lock.fencing_token. Spans from an instrumented DynamoDB client are children of
+// these spans. Each heartbeat renewal starts a new trace linked to the acquisition span,
+// because heartbeats outlive that call.
 //
-// A span has the status Error and error.type when the operation failed. A lock
-// that is held, and a wait that its caller ended, are outcomes and not failures:
-// solotick.lock.acquired is false and the status stays unset.
+// A failed operation has status Error and an error.type attribute. If the lock is held or the
+// caller cancels the wait, solotick.lock.acquired is false and the status is unset.
 //
 // # Metrics
 //
 //	solotick.lock.acquisitions        {lease}    leases acquired; solotick.lock.takeover
-//	solotick.lock.renewals            {renewal}  renewals; error.type on those that failed
-//	solotick.lock.releases            {release}  releases; error.type on those that failed
+//	solotick.lock.renewals            {renewal}  renewals; error.type on failure
+//	solotick.lock.releases            {release}  releases; error.type on failure
 //	solotick.lock.losses              {lease}    leases lost; solotick.lock.loss_reason
-//	solotick.lock.contention_retries  {retry}    elections that contend again after an error; error.type
+//	solotick.lock.contention_retries  {retry}    election retries after an error; error.type
 //	solotick.lock.active_leases       {lease}    leases that this process holds
 //
-// The last is an up-down counter, which backends show as a gauge: where a table has one
-// lock, it is 1 on the process that leads. The others are counters. All carry
-// db.collection.name. The name of a lock is on spans only, since on a metric it would be
-// a time series per lock. The label of a holder is on neither, and so no error's text
-// is: use the log for those.
+// All metrics have db.collection.name. All are counters except active_leases, which is an
+// up-down counter. If the table has a single lock, active_leases is 1 on the leader.
 //
 // # Values of error.type
 //
-// The error code of DynamoDB, such as "AccessDeniedException"; the reason that
-// ended a lease, such as "taken_over"; "not_a_lock", "held", "canceled" or
-// "timeout"; otherwise the Go type of the innermost error that has one of its
-// own, and "_OTHER" where none has.
+//   - a DynamoDB error code, such as "AccessDeniedException"
+//   - the reason that a lease ended, such as "taken_over"
+//   - "not_a_lock", "held", "canceled" or "timeout"
+//   - otherwise the innermost custom Go error type, or "_OTHER" if there is none
 package lockotel

@@ -8,8 +8,8 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// errorType puts an error into one of few words, never its text: that may name
-// the holder.
+// errorType returns a low-cardinality name for err. It never uses the message, which may
+// contain a holder label.
 func errorType(err error) string {
 	if ended, ok := errors.AsType[*lockkit.EndedError](err); ok {
 		return string(ended.Reason)
@@ -20,7 +20,7 @@ func errorType(err error) string {
 	case errors.Is(err, lockkit.ErrHeld):
 		return "held"
 	}
-	// The SDK's API errors, by shape, so that this package needs no part of it.
+	// Match API errors by interface to avoid importing the AWS SDK.
 	if api, ok := errors.AsType[interface {
 		error
 		ErrorCode() string
@@ -42,7 +42,8 @@ func errorType(err error) string {
 	return innermost(err)
 }
 
-// innermost names the type of the innermost error that is more than a text.
+// innermost returns the innermost error type in the chain, ignoring the generic types from
+// packages errors and fmt.
 func innermost(err error) string {
 	kind := "_OTHER"
 	for err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// A service sets up OpenTelemetry's SDK as it does anyway: once that has set the global
-// providers, a tracer without options reports to them.
+// Configure the OpenTelemetry SDK as usual. By default, the tracer reports to the global
+// providers.
 func ExampleNew() {
 	ctx := context.Background()
 	client := locktest.New().Client()

@@ -17,22 +17,21 @@ import (
 	"github.com/solotick/solotick/lockkit/lockotel"
 )
 
-// global is a tracer made before the global providers were set. They pass on
-// what was made before them only when they are set for the first time, so that
-// runs of the test share it.
-var global = sync.OnceValue(func() *world {
+// global creates a tracer and then sets the global providers. OpenTelemetry redirects existing
+// tracers only the first time that providers are set, so repeated test runs share this value.
+var global = sync.OnceValue(func() *fixture {
 	tracer, err := lockotel.New(lockotel.WithTracerProvider(nil), lockotel.WithMeterProvider(nil))
 	if err != nil {
 		panic(err)
 	}
-	w := &world{spans: &spans{}, counters: &counters{}, tracer: tracer}
+	w := &fixture{spans: &spans{}, counters: &counters{}, tracer: tracer}
 	otel.SetTracerProvider(w.spans)
 	otel.SetMeterProvider(w.counters)
 	return w
 })
 
-// Without options, and with nil ones, the global providers are told, also when
-// they are set after New.
+// The tracer uses the global providers by default and if given nil providers. They may be set
+// after New.
 func TestGlobalProviders(t *testing.T) {
 	w := global()
 	w.t, w.counters.sums = t, nil
@@ -42,19 +41,19 @@ func TestGlobalProviders(t *testing.T) {
 	w.wantMetrics("solotick.lock.renewals {renewal} db.collection.name=shop 1")
 }
 
-// stubborn makes no counters.
-type stubborn struct{ noop.MeterProvider }
+// failingProvider is a meter provider that fails to create counters.
+type failingProvider struct{ noop.MeterProvider }
 
-func (stubborn) Meter(string, ...metric.MeterOption) metric.Meter { return refusing{} }
+func (failingProvider) Meter(string, ...metric.MeterOption) metric.Meter { return failingMeter{} }
 
-type refusing struct{ noop.Meter }
+type failingMeter struct{ noop.Meter }
 
-func (refusing) Int64Counter(string, ...metric.Int64CounterOption) (metric.Int64Counter, error) {
+func (failingMeter) Int64Counter(string, ...metric.Int64CounterOption) (metric.Int64Counter, error) {
 	return nil, io.ErrUnexpectedEOF
 }
 
-func TestNoCounters(t *testing.T) {
-	if _, err := lockotel.New(lockotel.WithMeterProvider(stubborn{})); !errors.Is(err, io.ErrUnexpectedEOF) {
+func TestNewReturnsInstrumentError(t *testing.T) {
+	if _, err := lockotel.New(lockotel.WithMeterProvider(failingProvider{})); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("error %v", err)
 	}
 }

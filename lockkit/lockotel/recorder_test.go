@@ -14,8 +14,8 @@ import (
 	tracenoop "go.opentelemetry.io/otel/trace/noop"
 )
 
-// spans is a provider that keeps each span once it has ended. With it the tests need
-// OpenTelemetry's API only: its SDK would raise the modules of every program that adds lockkit.
+// spans is a tracer provider that records ended spans. The tests avoid the OpenTelemetry SDK,
+// because requiring it would force dependency upgrades on lockkit's users.
 type spans struct {
 	tracenoop.TracerProvider
 	mu    sync.Mutex
@@ -60,7 +60,7 @@ func (s tracer) Start(ctx context.Context, name string, opts ...trace.SpanStartO
 	return trace.ContextWithSpan(ctx, started), started
 }
 
-// take returns the spans that have ended, and forgets them.
+// take returns and clears the recorded spans.
 func (s *spans) take() []*span {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,7 +85,7 @@ func (s *span) End(...trace.SpanEndOption) {
 	s.at.ended = append(s.at.ended, s)
 }
 
-// counters is a provider that sums what is added, for each counter and set of attributes.
+// counters is a meter provider that keeps a sum for each counter and attribute set.
 type counters struct {
 	metricnoop.MeterProvider
 	mu   sync.Mutex
@@ -115,7 +115,7 @@ type counter struct {
 
 func (c *counter) Add(_ context.Context, n int64, opts ...metric.AddOption) {
 	if n < 0 {
-		panic(fmt.Sprintf("%s goes down by %d, which no backend accepts of a counter", c.name, -n))
+		panic(fmt.Sprintf("monotonic counter %s decreased by %d", c.name, -n))
 	}
 	c.add(n, opts)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// scope names this package as the origin of its spans and metrics.
+// scope is the OpenTelemetry instrumentation scope.
 const scope = "github.com/solotick/solotick/lockkit/lockotel"
 
 // Attributes of spans and metrics.
@@ -27,7 +27,7 @@ const (
 	keyLossReason = attribute.Key("solotick.lock.loss_reason")
 )
 
-// Option changes where a tracer reports to.
+// Option configures [New].
 type Option func(*config)
 
 type config struct {
@@ -35,8 +35,7 @@ type config struct {
 	meters  metric.MeterProvider
 }
 
-// WithTracerProvider sends spans to the provider instead of the global one. Nil
-// leaves the global one.
+// WithTracerProvider sends spans to p instead of the global provider. A nil p is ignored.
 func WithTracerProvider(p trace.TracerProvider) Option {
 	return func(c *config) {
 		if p != nil {
@@ -45,8 +44,7 @@ func WithTracerProvider(p trace.TracerProvider) Option {
 	}
 }
 
-// WithMeterProvider sends metrics to the provider instead of the global one. Nil
-// leaves the global one.
+// WithMeterProvider sends metrics to p instead of the global provider. A nil p is ignored.
 func WithMeterProvider(p metric.MeterProvider) Option {
 	return func(c *config) {
 		if p != nil {
@@ -55,9 +53,9 @@ func WithMeterProvider(p metric.MeterProvider) Option {
 	}
 }
 
-// tracer keeps no state of its own: what belongs to an operation is in its span.
+// tracer implements lockkit.Tracer. All per-operation state is stored in the span.
 type tracer struct {
-	lockkit.NoTracer // so that a hook added later does not break this one
+	lockkit.NoTracer // provides defaults for hooks added later
 	spans            trace.Tracer
 
 	acquisitions, renewals, releases, losses, retries metric.Int64Counter
@@ -65,10 +63,11 @@ type tracer struct {
 	held metric.Int64UpDownCounter
 }
 
-// New returns a tracer for [lockkit.WithTracer]. One may serve any number of
-// lock tables at once; it starts no goroutine and needs no closing. It reports
-// to the global providers, those set later too, unless options name others. The
-// error is that of a meter provider that refuses to make an instrument.
+// New returns a tracer for [lockkit.WithTracer]. By default, the tracer reports to the global
+// providers, even if they are set later. Several lock tables can share a tracer. It starts no
+// goroutines and does not need to be closed.
+//
+// New returns an error if the meter provider fails to create an instrument.
 func New(opts ...Option) (lockkit.Tracer, error) {
 	c := config{tracers: otel.GetTracerProvider(), meters: otel.GetMeterProvider()}
 	for _, o := range opts {
@@ -81,10 +80,10 @@ func New(opts ...Option) (lockkit.Tracer, error) {
 		name, unit, about string
 	}{
 		{&t.acquisitions, "acquisitions", "{lease}", "Leases acquired"},
-		{&t.renewals, "renewals", "{renewal}", "Renewals of leases, failed ones too"},
-		{&t.releases, "releases", "{release}", "Releases of leases, failed ones too"},
+		{&t.renewals, "renewals", "{renewal}", "Lease renewals, including failures"},
+		{&t.releases, "releases", "{release}", "Lease releases, including failures"},
 		{&t.losses, "losses", "{lease}", "Leases lost before they were released"},
-		{&t.retries, "contention_retries", "{retry}", "Elections that contend again after an acquire failed with an error that may pass"},
+		{&t.retries, "contention_retries", "{retry}", "Election retries after a transient acquisition error"},
 	} {
 		made, err := meter.Int64Counter("solotick.lock."+counter.name, metric.WithUnit(counter.unit), metric.WithDescription(counter.about))
 		if err != nil {
@@ -113,7 +112,7 @@ func (t *tracer) TraceStart(ctx context.Context, s lockkit.TraceStart) context.C
 	return ctx
 }
 
-// TraceEnd ends the span that TraceStart put into ctx and counts what happened.
+// TraceEnd ends the span that TraceStart stored in ctx and updates the metrics.
 func (t *tracer) TraceEnd(ctx context.Context, e lockkit.TraceEnd) {
 	span := trace.SpanFromContext(ctx)
 	defer span.End()
@@ -126,11 +125,11 @@ func (t *tracer) TraceEnd(ctx context.Context, e lockkit.TraceEnd) {
 			_, takeover := e.Lease.Takeover()
 			span.SetAttributes(keyTakeover.Bool(takeover), keyToken.Int64(e.Lease.Token()))
 			t.acquisitions.Add(ctx, 1, metric.WithAttributes(append(attributes, keyTakeover.Bool(takeover))...))
-			t.holds(ctx, e.Lease, metric.WithAttributes(keyTable.String(e.Table)))
+			t.trackActive(ctx, e.Lease, metric.WithAttributes(keyTable.String(e.Table)))
 		}
 	case lockkit.OpRenew:
 		if e.Benign {
-			break // a release cut it off: neither a renewal nor a failed one
+			break // do not count a renewal that a release interrupted
 		}
 		if failed {
 			attributes = append(attributes, keyErrorType.String(errorType(e.Err)))
@@ -141,7 +140,7 @@ func (t *tracer) TraceEnd(ctx context.Context, e lockkit.TraceEnd) {
 			attributes = append(attributes, keyErrorType.String(errorType(e.Err)))
 		}
 		t.releases.Add(ctx, 1, metric.WithAttributes(attributes...))
-	default: // what a later version of lockkit adds: its span says it all
+	default: // operations added to lockkit later get a span but no metric
 	}
 	if failed {
 		kind := errorType(e.Err)
@@ -150,9 +149,9 @@ func (t *tracer) TraceEnd(ctx context.Context, e lockkit.TraceEnd) {
 	}
 }
 
-// holds counts a lease among those held until it ends, which it does once, however
-// often and by whatever it is released or lost.
-func (t *tracer) holds(ctx context.Context, lease *lockkit.Lease, attributes metric.MeasurementOption) {
+// trackActive counts the lease as active until it ends. The count is decremented exactly once,
+// whether the lease is released or lost.
+func (t *tracer) trackActive(ctx context.Context, lease *lockkit.Lease, attributes metric.MeasurementOption) {
 	ctx = context.WithoutCancel(ctx)
 	t.held.Add(ctx, 1, attributes)
 	held, cancel := lease.Context(ctx)
@@ -167,7 +166,7 @@ func (t *tracer) TraceLoss(ctx context.Context, l lockkit.Loss) {
 	t.losses.Add(ctx, 1, metric.WithAttributes(keyTable.String(l.Table), keyLossReason.String(string(l.Reason))))
 }
 
-// TraceContentionRetry counts an election that contends again.
+// TraceContentionRetry counts an election retry.
 func (t *tracer) TraceContentionRetry(ctx context.Context, r lockkit.ContentionRetry) {
 	t.retries.Add(ctx, 1, metric.WithAttributes(keyTable.String(r.Table), keyErrorType.String(errorType(r.Err))))
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-func TestSpansOfALease(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestLeaseSpans(t *testing.T) {
+	withFixture(t, func(w *fixture) {
 		t := w.t
 		l := w.acquire(w.process(w.client))
 		time.Sleep(lease/3 + time.Second)
@@ -43,9 +43,9 @@ func TestSpansOfALease(t *testing.T) {
 	})
 }
 
-// Who leads now is told by the process that does, until its lease ends in any way.
+// A lease counts as active until it is released or lost.
 func TestLeasesHeld(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withFixture(t, func(w *fixture) {
 		held := func(want int) {
 			w.t.Helper()
 			synctest.Wait()
@@ -61,7 +61,7 @@ func TestLeasesHeld(t *testing.T) {
 		held(0)
 		l = w.acquire(locks)
 		held(1)
-		w.occupy("999999999999999") // its next renewal finds another
+		w.occupy("999999999999999") // the next renewal finds another holder
 		<-l.Done()
 		held(0)
 		_ = l.Release(w.t.Context())
@@ -69,8 +69,8 @@ func TestLeasesHeld(t *testing.T) {
 	})
 }
 
-func TestHeldIsNoFailure(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestHeldLockIsNotAnError(t *testing.T) {
+	withFixture(t, func(w *fixture) {
 		t := w.t
 		w.occupy("7")
 		locks := w.process(w.client)
@@ -91,12 +91,12 @@ func TestHeldIsNoFailure(t *testing.T) {
 }
 
 func TestTakeoverAndLoss(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withFixture(t, func(w *fixture) {
 		w.occupy("7")
 		l := w.acquire(w.process(w.client))
 		w.occupy("9")
 		<-l.Done()
-		synctest.Wait() // for the renewal that found out
+		synctest.Wait() // let the failed renewal finish
 		w.wantSpans(
 			"Lock.Acquire acquired=true db.collection.name=shop fencing_token=8 name=order-sweeper takeover=true",
 			"Lock.Renew db.collection.name=shop error.type=taken_over name=order-sweeper Error:taken_over",
@@ -111,17 +111,17 @@ func TestTakeoverAndLoss(t *testing.T) {
 }
 
 func TestFailures(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withFixture(t, func(w *fixture) {
 		t := w.t
 		locks := w.process(w.client)
-		// An election goes through an outage: each acquire tries four times.
+		// An election retries through an outage. Each Acquire makes four attempts.
 		remove := w.db.Inject(locktest.Fault{Kind: locktest.FaultThrottle, Count: 8})
 		if err := locks.RunAsLeader(t.Context(), name, lease, func(context.Context) error { return nil }); err != nil {
 			t.Fatal(err)
 		}
 		remove()
 		w.spans.take()
-		// A lease cannot be renewed any more, nor released.
+		// Both the renewal and the release fail.
 		l := w.acquire(locks)
 		w.spans.take()
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1})
@@ -147,10 +147,9 @@ func TestFailures(t *testing.T) {
 	})
 }
 
-// A renewal of the heartbeat does not join the trace of whoever acquired the
-// lease; one that a caller asks for joins the caller's.
+// A heartbeat renewal starts a new trace. An explicit Renew joins the caller's trace.
 func TestTraces(t *testing.T) {
-	inWorld(t, func(w *world) {
+	withFixture(t, func(w *fixture) {
 		t := w.t
 		ctx, caller := w.spans.Tracer("test").Start(t.Context(), "caller")
 		l, err := w.process(w.client).Acquire(ctx, name, lease)
@@ -164,26 +163,26 @@ func TestTraces(t *testing.T) {
 		spans := w.spans.take()
 		acquire, beat := spans[0], spans[1]
 		if beat.parent.IsValid() || beat.context.TraceID() == acquire.context.TraceID() {
-			t.Error("the heartbeat's renewal is not the root of a trace of its own")
+			t.Error("the heartbeat renewal is not a root span")
 		}
 		if len(beat.links) != 1 || !beat.links[0].SpanContext.Equal(acquire.context) {
 			t.Errorf("the heartbeat's renewal links to %v, want the acquire", beat.links)
 		}
 		for _, i := range []int{0, 2, 3} {
 			if spans[i].parent.SpanID() != caller.SpanContext().SpanID() || len(spans[i].links) != 0 {
-				t.Errorf("%s is no child of the caller's span, or links elsewhere", spans[i].name)
+				t.Errorf("%s must be a child of the caller's span and have no links", spans[i].name)
 			}
 		}
 	})
 }
 
-// spied notes under which span each request is sent.
-type spied struct {
+// spyClient is a client that records the active span of each request.
+type spyClient struct {
 	*dynamodb.Client
 	under []string
 }
 
-func (c *spied) note(ctx context.Context, operation string) {
+func (c *spyClient) note(ctx context.Context, operation string) {
 	span, ok := trace.SpanFromContext(ctx).(*span)
 	if !ok {
 		c.under = append(c.under, operation+" without a span")
@@ -192,20 +191,20 @@ func (c *spied) note(ctx context.Context, operation string) {
 	c.under = append(c.under, operation+" under "+span.name)
 }
 
-func (c *spied) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
+func (c *spyClient) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	c.note(ctx, "UpdateItem")
 	return c.Client.UpdateItem(ctx, in, o...)
 }
 
-func (c *spied) GetItem(ctx context.Context, in *dynamodb.GetItemInput, o ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
+func (c *spyClient) GetItem(ctx context.Context, in *dynamodb.GetItemInput, o ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
 	c.note(ctx, "GetItem")
 	return c.Client.GetItem(ctx, in, o...)
 }
 
-func TestRequestsAreSentUnderTheSpans(t *testing.T) {
-	inWorld(t, func(w *world) {
+func TestRequestsCarrySpanContext(t *testing.T) {
+	withFixture(t, func(w *fixture) {
 		t := w.t
-		client := &spied{Client: w.client}
+		client := &spyClient{Client: w.client}
 		locks := w.process(client)
 		w.occupy("7")
 		_, _ = locks.TryAcquire(t.Context(), name, lease)
@@ -222,9 +221,9 @@ func TestRequestsAreSentUnderTheSpans(t *testing.T) {
 	})
 }
 
-// Whatever happens, no holder's label gets out, and no lock's name onto a metric.
-func TestWhatStaysOut(t *testing.T) {
-	inWorld(t, func(w *world) {
+// Holder labels are never exported, and lock names never appear in metrics.
+func TestLabelsAreNotExported(t *testing.T) {
+	withFixture(t, func(w *fixture) {
 		t := w.t
 		locks := w.process(w.client, lockkit.WithHolderLabel(secret))
 		w.occupy("7")
@@ -244,12 +243,12 @@ func TestWhatStaysOut(t *testing.T) {
 		}
 		for _, s := range spans {
 			if text := fmt.Sprint(s.name, s.attributes, s.description); strings.Contains(text, secret) {
-				t.Errorf("a span tells the holder's label: %s", text)
+				t.Errorf("span contains the holder label: %s", text)
 			}
 		}
 		metrics := w.metrics()
 		if slices.ContainsFunc(metrics, func(m string) bool { return strings.Contains(m, secret) || strings.Contains(m, name) }) {
-			t.Errorf("a metric tells too much: %q", metrics)
+			t.Errorf("metrics contain a holder label or lock name: %q", metrics)
 		}
 	})
 }

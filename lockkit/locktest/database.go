@@ -8,58 +8,56 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// DB is an in-memory DynamoDB with tables, a log of the requests it saw and
-// faults to inject. Make one with [New]; it is safe for concurrent use, needs no
-// Close and holds no goroutines.
+// DB is an in-memory DynamoDB with a request log and fault injection. Create one with [New].
+// It is safe for concurrent use, runs no background goroutines and does not need to be closed.
 type DB = dynamotest.DB
 
-// New returns an empty DB. It may be made outside a synctest bubble and used
-// inside one.
+// New returns an empty DB. A DB created outside a synctest bubble can be used inside one.
 func New() *DB { return dynamotest.New() }
 
-// CreateTable creates a table with string keys through any DynamoDB endpoint,
-// with on-demand billing, and waits until it is active, ctx ends, or five
-// minutes have passed. An empty sortKey makes a table without one. A table that
-// exists already is an error, types.ResourceInUseException.
+// CreateTable creates an on-demand table with string keys on any DynamoDB endpoint. It waits
+// up to five minutes for the table to become active, or until ctx is canceled. If sortKey is
+// empty, the table has no sort key. If the table already exists, the error is a
+// types.ResourceInUseException.
 func CreateTable(ctx context.Context, client *dynamodb.Client, table, partitionKey, sortKey string) error {
 	return dynamotest.CreateTable(ctx, client, table, partitionKey, sortKey)
 }
 
-// Request is one request as the DB saw it, see [dynamotest.DB.Requests].
+// Request is an entry in the request log. See [dynamotest.DB.Requests].
 type Request = dynamotest.Request
 
-// Journal is told what changes in a DB, see [dynamotest.DB.Keep].
+// Journal receives the changes made to a DB. See [dynamotest.DB.Keep].
 type Journal = dynamotest.Journal
 
-// Fault is a disturbance of requests that match it, see [dynamotest.DB.Inject]. The zero
-// value matches the next request and does nothing to it.
+// Fault describes a failure to inject into matching requests. See [dynamotest.DB.Inject]. The
+// zero value matches the next request and has no effect.
 type Fault = dynamotest.Fault
 
-// FaultRequest is a request as [dynamotest.Fault.Match] sees it.
+// FaultRequest is the request passed to [dynamotest.Fault.Match].
 type FaultRequest = dynamotest.FaultRequest
 
-// FaultKind says what an injected [Fault] does to a request.
+// FaultKind selects the effect of an injected [Fault].
 type FaultKind = dynamotest.FaultKind
 
 const (
-	// FaultNone does nothing: the request goes on.
+	// FaultNone lets the request proceed normally.
 	FaultNone = dynamotest.FaultNone
-	// FaultFailBefore answers 500 InternalServerError; nothing is applied.
+	// FaultFailBefore returns 500 InternalServerError without applying the request.
 	FaultFailBefore = dynamotest.FaultFailBefore
-	// FaultDropAnswer applies the request, and then loses the connection.
+	// FaultDropAnswer applies the request and then drops the connection.
 	FaultDropAnswer = dynamotest.FaultDropAnswer
-	// FaultDelay waits before anything else.
+	// FaultDelay waits before processing the request.
 	FaultDelay = dynamotest.FaultDelay
-	// FaultDelayAnswer applies the request, waits and then answers.
+	// FaultDelayAnswer applies the request and delays the response.
 	FaultDelayAnswer = dynamotest.FaultDelayAnswer
-	// FaultLate loses the connection at once and applies the request later.
+	// FaultLate drops the connection immediately and applies the request later.
 	FaultLate = dynamotest.FaultLate
-	// FaultBlackHole never answers and applies nothing.
+	// FaultBlackHole never applies the request and never responds.
 	FaultBlackHole = dynamotest.FaultBlackHole
-	// FaultThrottle answers ProvisionedThroughputExceededException.
+	// FaultThrottle returns ProvisionedThroughputExceededException.
 	FaultThrottle = dynamotest.FaultThrottle
-	// FaultConflict answers as if a transaction were under way on the item.
+	// FaultConflict simulates a conflict with a concurrent transaction.
 	FaultConflict = dynamotest.FaultConflict
-	// FaultError answers an error of the test's choice.
+	// FaultError returns the error specified in the Fault.
 	FaultError = dynamotest.FaultError
 )

@@ -1,5 +1,5 @@
-// Package locktest tests code that takes locks with lockkit: it plays the other
-// processes that want the same lock.
+// Package locktest helps test code that uses lockkit. It simulates other processes that
+// compete for the same lock.
 //
 //	db := locktest.New()
 //	client := db.Client()
@@ -7,20 +7,16 @@
 //	...
 //	token, err := locktest.SimulateHolder(ctx, client, "locks", "order-sweeper", 30*time.Second, "another-pod")
 //
-// [SimulateHolder], [SimulateRelease] and [SimulateDelete] do to a lock what other
-// processes do to it, and [Watcher] tells when a contender has been turned away.
-// They know the form of a lock item, so that tests need not, and work over any
-// DynamoDB endpoint.
+// [SimulateHolder], [SimulateRelease] and [SimulateDelete] change a lock as another process
+// would. [Watcher] reports when a contender finds the lock held. These helpers hide the format
+// of lock items and work with any DynamoDB endpoint.
 //
-// # The database
+// # In-memory database
 //
-// [DB] is the in-memory DynamoDB of package [dynamotest], under the names of this
-// package, so that a test of a lock needs one import. It serves the SDK's client
-// without sockets and breaks requests as a test orders ([dynamotest.DB.Inject]). In a
-// synctest bubble all time is virtual: a takeover after a lease of an hour takes
-// no time at all. The documentation of dynamotest has what it supports.
+// [DB] is an alias for the in-memory DynamoDB in package [dynamotest], so tests need only one
+// import. It serves the SDK client without sockets and supports fault injection with
+// [dynamotest.DB.Inject]. In a synctest bubble, even a one-hour lease expires without a real
+// wait. See dynamotest for the supported operations.
 //
-// # Other endpoints
-//
-// Package conformance checks whether an endpoint is one that lockkit works on.
+// To check that another emulator works with lockkit, use package conformance.
 package locktest

@@ -14,11 +14,10 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// sweeper is the code under test in the examples: it sweeps for as long as it
-// leads.
+// sweeper is the code under test. It sweeps while it is the leader.
 type sweeper struct {
 	locks *lockkit.LockTable
-	swept chan string // the label of whoever sweeps
+	swept chan string // receives the leader's label
 }
 
 func newSweeper(client lockkit.Client, label string) *sweeper {
@@ -37,7 +36,7 @@ func (s *sweeper) run(ctx context.Context) error {
 	})
 }
 
-// start runs a sweeper; stop ends it and waits for it.
+// start runs the sweeper in the background. The stop function cancels it and waits for it.
 func (s *sweeper) start() (stop func() error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
@@ -48,7 +47,7 @@ func (s *sweeper) start() (stop func() error) {
 	}
 }
 
-// shop is the service's table in memory.
+// shop creates the service's table in memory and returns a client.
 func shop() *dynamodb.Client {
 	client := locktest.New().Client()
 	if err := locktest.CreateTable(context.Background(), client, "shop", "pk", "sk"); err != nil {
@@ -57,8 +56,7 @@ func shop() *dynamodb.Client {
 	return client
 }
 
-// Another process holds the lock, and this one's code has to cope: a lease that
-// it held is lost.
+// Another process takes over the lock, so this process loses its lease.
 func ExampleSimulateHolder() {
 	ctx, client := context.Background(), shop()
 	locks, err := lockkit.New(client, "shop")
@@ -76,19 +74,19 @@ func ExampleSimulateHolder() {
 	if err != nil {
 		panic(err)
 	}
-	_ = lease.Renew(ctx) // or let the heartbeat find out, on virtual time
+	_ = lease.Renew(ctx) // on virtual time, you can wait for the heartbeat instead
 	ended, _ := errors.AsType[*lockkit.EndedError](context.Cause(work))
-	fmt.Println("the work was told:", ended.Reason)
+	fmt.Println("lease ended:", ended.Reason)
 
 	state, _ := locks.State(ctx, "order-sweeper")
 	fmt.Println("held by", state.Holder, "with the next token:", token == lease.Token()+1 && state.Token == token)
 	// Output:
-	// the work was told: taken_over
+	// lease ended: taken_over
 	// held by another-pod with the next token: true
 }
 
-// A second instance contends and waits. That it does is seen from its refusal and
-// not from the number of its requests, which is lockkit's business.
+// WaitForRefusal shows that a second instance found the lock held. Use it instead of counting
+// requests, which are an implementation detail of lockkit.
 func ExampleWatcher_WaitForRefusal() {
 	client := shop()
 	leader := newSweeper(client, "pod-1")
@@ -100,25 +98,25 @@ func ExampleWatcher_WaitForRefusal() {
 	refused := watcher.WaitForRefusal("order-sweeper")
 	stopFollower := follower.start()
 	<-refused
-	fmt.Println("pod-2 has tried and waits; it swept:", len(follower.swept) > 0)
+	fmt.Println("pod-2 is waiting; swept:", len(follower.swept) > 0)
 
 	fmt.Println("pod-2:", stopFollower())
 	fmt.Println("pod-1:", stopLeader())
 	// Output:
 	// pod-1 sweeps
-	// pod-2 has tried and waits; it swept: false
+	// pod-2 is waiting; swept: false
 	// pod-2: context canceled
 	// pod-1: context canceled
 }
 
-// TestFailover is a test as a user of lockkit would write it: minutes of leases,
-// waits and takeovers pass, and none of it in real time.
+// TestFailover shows a typical application test. It covers minutes of leases and takeovers in
+// virtual time.
 func TestFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, client := t.Context(), shop()
 		const lock, lease = "order-sweeper", 30 * time.Second
 
-		// A process crashes as leader: this one leads one lease later.
+		// The leader crashes, and pod-1 takes over after one lease duration.
 		if _, err := locktest.SimulateHolder(ctx, client, "shop", lock, lease, "crashed"); err != nil {
 			t.Fatal(err)
 		}
@@ -128,19 +126,19 @@ func TestFailover(t *testing.T) {
 		if waited := time.Since(start); waited != lease {
 			t.Errorf("pod-1 led after %s, want %s", waited, lease)
 		}
-		// While it renews, the other waits, however long.
+		// pod-2 waits as long as pod-1 keeps renewing.
 		two := newSweeper(client, "pod-2")
 		stopTwo := two.start()
 		time.Sleep(time.Hour)
 		if len(two.swept) > 0 {
-			t.Error("pod-2 sweeps beside pod-1")
+			t.Error("pod-2 swept while pod-1 was the leader")
 		}
-		// It stops, and the other leads.
+		// pod-1 stops, and pod-2 becomes the leader.
 		if err := stopOne(); !errors.Is(err, context.Canceled) {
 			t.Error(err)
 		}
 		<-two.swept
-		// The lock item is deleted: pod-2 loses its lease and leads again.
+		// After the lock item is deleted, pod-2 loses its lease and reacquires the lock.
 		if err := locktest.SimulateDelete(ctx, client, "shop", lock); err != nil {
 			t.Fatal(err)
 		}

@@ -14,20 +14,19 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// SimulateHolder makes another process hold the lock: acquired just now and never
-// renewed, as by one that crashed, with the given lease and holder label ("" for
-// none). It returns that process's fencing token, one above the last. Whoever held
-// the lock is overwritten: a lease of this process is lost (taken_over) at its
-// next renewal, and a contender takes over once it has seen this holder for a
-// whole lease. The lease may be shorter than those of lockkit, as another client's
-// can be, but not under a millisecond.
+// SimulateHolder simulates a process that acquires the lock and then crashes. It increments
+// the fencing token and returns the new value. The label may be empty. The lease must be at
+// least 1ms, and may be shorter than lockkit's minimum to simulate other clients.
 //
-// Like [SimulateRelease] and [SimulateDelete] it works on any DynamoDB endpoint,
-// asks it for the key names of the table, and writes without any condition: it
-// is for tests, never for a table in production.
+// Any current holder loses its lease at the next renewal, with reason taken_over. A contender
+// takes over after observing the simulated holder for one lease duration.
+//
+// SimulateHolder, [SimulateRelease] and [SimulateDelete] work with any DynamoDB endpoint and
+// get the key names from DescribeTable. They write unconditionally, so never use them on a
+// production table.
 func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name string, lease time.Duration, label string) (token int64, err error) {
 	if lease < time.Millisecond {
-		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: lease of %s: expected at least 1ms", name, table, lease)
+		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: invalid lease %s: must be at least 1ms", name, table, lease)
 	}
 	owner, now := rand.Text(), time.Now().UnixMilli()
 	w := newLockWrite()
@@ -51,7 +50,7 @@ func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name st
 	}
 	fence, ok := attributes[lockkit.AttrFence].(*types.AttributeValueMemberN)
 	if !ok {
-		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: the answer has no number %s", name, table, lockkit.AttrFence)
+		return 0, fmt.Errorf("locktest: simulate a holder of %q in table %q: response has no numeric %s attribute", name, table, lockkit.AttrFence)
 	}
 	token, err = strconv.ParseInt(fence.Value, 10, 64)
 	if err != nil {
@@ -60,10 +59,9 @@ func SimulateHolder(ctx context.Context, client *dynamodb.Client, table, name st
 	return token, nil
 }
 
-// SimulateRelease makes the holder of the lock, whoever it is, release it: the
-// next acquire finds the lock free and raises the token. A lease of this process
-// is lost (taken_over). A lock without an item gets one that is free. Like
-// [SimulateHolder] it is for tests only.
+// SimulateRelease releases the lock regardless of who holds it. The holder loses its lease
+// with reason taken_over. The next acquisition finds the lock free and increments the token.
+// If the lock item does not exist, SimulateRelease creates a free lock. Use it only in tests.
 func SimulateRelease(ctx context.Context, client *dynamodb.Client, table, name string) error {
 	w := newLockWrite()
 	w.set(lockkit.AttrType, attribute.String("LOCK"))
@@ -78,10 +76,10 @@ func SimulateRelease(ctx context.Context, client *dynamodb.Client, table, name s
 	return nil
 }
 
-// SimulateDelete deletes the item of the lock, as its time to live or an operator
-// would: a lease is lost (deleted) at its next renewal, and the next acquire
-// makes a new item, with a token that goes on from the wall clock. A lock
-// without an item is no error. Like [SimulateHolder] it is for tests only.
+// SimulateDelete deletes the lock item, as a TTL or an operator would. The holder loses its
+// lease at the next renewal, with reason deleted. The next acquisition creates an item with a
+// token based on the wall clock. A missing item is not an error. Use SimulateDelete only in
+// tests.
 func SimulateDelete(ctx context.Context, client *dynamodb.Client, table, name string) error {
 	key, err := lockKey(ctx, client, table, name)
 	if err == nil {
@@ -93,7 +91,7 @@ func SimulateDelete(ctx context.Context, client *dynamodb.Client, table, name st
 	return nil
 }
 
-// lockKey makes the key of a lock, with the names that the table itself gives.
+// lockKey builds the key of a lock from the table's key schema.
 func lockKey(ctx context.Context, client *dynamodb.Client, table, name string) (lockkit.Item, error) {
 	out, err := client.DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &table})
 	if err != nil {
@@ -110,8 +108,8 @@ func lockKey(ctx context.Context, client *dynamodb.Client, table, name string) (
 	return locks.Key(name)
 }
 
-// lockWrite is one UpdateItem without a condition. Each attribute stands behind
-// an alias made of its name, as some of the names are reserved words.
+// lockWrite builds an unconditional UpdateItem request. It aliases every attribute name,
+// because some are reserved words.
 type lockWrite struct {
 	sets, drops string
 	names       map[string]string
@@ -143,7 +141,7 @@ func (w *lockWrite) drop(name string) {
 	w.drops += "#" + name
 }
 
-// send writes and returns the item as it is now.
+// send performs the write and returns the updated item.
 func (w *lockWrite) send(ctx context.Context, client *dynamodb.Client, table, name string) (lockkit.Item, error) {
 	key, err := lockKey(ctx, client, table, name)
 	if err != nil {

@@ -21,7 +21,7 @@ const (
 	lease    = 30 * time.Second
 )
 
-// locksWorld is a table for locks on virtual time, with key names of its own.
+// locksWorld is a lock table with custom key names, on virtual time.
 type locksWorld struct {
 	t      *testing.T
 	db     *locktest.DB
@@ -91,18 +91,18 @@ func TestSimulateHolder(t *testing.T) {
 		if want := (lockkit.State{Exists: true, Held: true, Holder: "another-pod", Lease: lease, Token: first, Version: got.Version}); got != want || got.Version == "" {
 			w.t.Errorf("state %+v, want %+v", got, want)
 		}
-		// It was acquired just now: whoever gives up on a live holder does so at once.
+		// The lock was just acquired, so GiveUpOnSchedule gives up immediately.
 		_, err := w.process(w.client).Acquire(w.t.Context(), lockName, lease, lockkit.GiveUpOnSchedule())
 		if !errors.Is(err, lockkit.ErrHeld) {
 			w.t.Errorf("acquire: %v", err)
 		}
-		// It is never renewed: whoever waits takes over after one lease.
+		// The lock is never renewed, so a contender takes over after one lease duration.
 		start := time.Now()
 		l := w.acquire(w.process(w.client))
 		if waited := time.Since(start); waited != lease || l.Token() != first+1 {
 			w.t.Errorf("took over after %s with token %d, want %s and %d", waited, l.Token(), lease, first+1)
 		}
-		// It overwrites a holder, and a label that is not given is not kept.
+		// SimulateHolder replaces the current holder. An empty label clears the previous label.
 		second := w.holder("")
 		wantReason(w.t, l.Renew(w.t.Context()), lockkit.ReasonTakenOver)
 		if s := w.state(); second != first+2 || s.Token != second || s.Holder != "" {
@@ -126,7 +126,7 @@ func TestSimulateRelease(t *testing.T) {
 			w.t.Errorf("next acquire: %v, %v", next, err)
 		}
 		_ = next.Release(w.t.Context())
-		// A lock without an item gets a free one, which costs no token.
+		// Releasing a missing lock creates a free lock without consuming a token.
 		if err := locktest.SimulateRelease(w.t.Context(), w.client, table, "another"); err != nil {
 			w.t.Fatal(err)
 		}
@@ -139,7 +139,7 @@ func TestSimulateRelease(t *testing.T) {
 func TestSimulateDelete(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		l := w.acquire(w.process(w.client))
-		for range 2 { // the second finds nothing
+		for range 2 { // the second pass deletes a missing item
 			if err := locktest.SimulateDelete(w.t.Context(), w.client, table, lockName); err != nil {
 				w.t.Fatal(err)
 			}
@@ -193,12 +193,12 @@ func TestSimulateFailures(t *testing.T) {
 	}
 }
 
-// What no lock can have is refused here, and not by the next acquire.
+// Invalid input fails immediately instead of breaking the next acquisition.
 func TestSimulateBadInput(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		ctx := w.t.Context()
 		for _, lease := range []time.Duration{0, -time.Second, time.Microsecond} {
-			if _, err := locktest.SimulateHolder(ctx, w.client, table, lockName, lease, ""); err == nil || !strings.Contains(err.Error(), "lease of "+lease.String()) {
+			if _, err := locktest.SimulateHolder(ctx, w.client, table, lockName, lease, ""); err == nil || !strings.Contains(err.Error(), "lease "+lease.String()) {
 				w.t.Errorf("a lease of %s: %v", lease, err)
 			}
 		}

@@ -18,37 +18,36 @@ import (
 // lockPrefix comes before a lock's name in its partition key.
 const lockPrefix = "LOCK#"
 
-// Watcher is a client for [lockkit.New] that tells when a contender is turned
-// away. Give each contender whose refusals matter one of its own, over the
-// client of any endpoint; it passes every call on unchanged. It has no goroutine
-// and is safe for concurrent use.
+// Watcher wraps a client for [lockkit.New] and reports when a contender finds a lock held. Use
+// a separate Watcher for each contender. A Watcher forwards every call unchanged, starts no
+// goroutines and is safe for concurrent use.
 type Watcher struct {
 	client lockkit.Client
 
 	mu      sync.Mutex
 	waiting map[string][]chan struct{} // by lock name
-	// sent are the owner ids of acquires that had no success yet: an item that
-	// shows one of them is that acquire's own, whose answer was lost.
+	// sent holds the owner IDs of unconfirmed acquisitions. If an item has one of these IDs, the
+	// acquisition succeeded but its response was lost.
 	sent map[string]struct{}
 }
 
 var _ lockkit.Client = (*Watcher)(nil)
 
-// NewWatcher returns a Watcher over a client.
+// NewWatcher returns a Watcher that wraps client.
 func NewWatcher(client lockkit.Client) *Watcher {
 	return &Watcher{client: client, waiting: map[string][]chan struct{}{}, sent: map[string]struct{}{}}
 }
 
-// WaitForRefusal returns a channel that is closed when a try of this contender
-// next finds the lock held by another: a TryAcquire that returns a HeldError, or
-// a look of Acquire or RunAsLeader that waits on. Take it before the contender
-// starts, or the first refusal may have passed. A lock that is never refused
-// never closes it.
+// WaitForRefusal returns a channel that is closed the next time the contender finds the lock
+// held by another owner. TryAcquire and each poll by Acquire or RunAsLeader can close the
+// channel. Renewals and releases never do. Call WaitForRefusal before starting the contender,
+// so that you do not miss the first attempt.
 //
-// It is closed when the answer has arrived, and the contender may not have acted
-// on it yet; in a bubble, synctest.Wait lets it. Renewals and releases are no
-// tries. A call of State sends the same request as a look and counts as one, so
-// read states through a LockTable over the client beneath.
+// The channel is closed when the response arrives, possibly before the contender has processed
+// it. In a synctest bubble, call synctest.Wait to let the contender catch up.
+//
+// A call to State is indistinguishable from a poll. To read the state, use a LockTable with
+// the unwrapped client.
 func (w *Watcher) WaitForRefusal(name string) (refused <-chan struct{}) {
 	c := make(chan struct{})
 	w.mu.Lock()
@@ -57,7 +56,7 @@ func (w *Watcher) WaitForRefusal(name string) (refused <-chan struct{}) {
 	return c
 }
 
-// UpdateItem passes a write on. It is a try if it is an acquire.
+// UpdateItem forwards the request and watches for rejected acquisitions.
 func (w *Watcher) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, opts ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	owner, acquire := acquirer(in)
 	if acquire {
@@ -77,7 +76,7 @@ func (w *Watcher) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, 
 	return out, err
 }
 
-// GetItem passes a read on. It is a look if it is one of a lock.
+// GetItem forwards the request and watches for locks held by another owner.
 func (w *Watcher) GetItem(ctx context.Context, in *dynamodb.GetItemInput, opts ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
 	out, err := w.client.GetItem(ctx, in, opts...)
 	if err == nil {
@@ -86,13 +85,13 @@ func (w *Watcher) GetItem(ctx context.Context, in *dynamodb.GetItemInput, opts .
 	return out, err
 }
 
-// TransactWriteItems passes a transaction on.
+// TransactWriteItems forwards the request.
 func (w *Watcher) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, opts ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
 	return w.client.TransactWriteItems(ctx, in, opts...)
 }
 
-// succeeded reports whether an owner id is that of an acquire that had no success yet,
-// and notes that it has now.
+// succeeded marks the owner's acquisition as confirmed. It reports whether the acquisition was
+// still unconfirmed.
 func (w *Watcher) succeeded(owner string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -101,11 +100,11 @@ func (w *Watcher) succeeded(owner string) bool {
 	return own
 }
 
-// sawItem closes the channels that wait for a lock if its item shows another holder.
+// sawItem notifies the lock's waiters if the item has another holder.
 func (w *Watcher) sawItem(key, item lockkit.Item) {
 	owner, _ := attribute.Text(item[lockkit.AttrOwner])
 	if owner == "" || w.succeeded(owner) {
-		return // free, or the acquire's own earlier send
+		return // the lock is free, or our earlier attempt acquired it
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -122,8 +121,8 @@ func (w *Watcher) sawItem(key, item lockkit.Item) {
 	}
 }
 
-// acquirer returns the owner id that a write takes a lock for. Only an acquire
-// says what kind of item it makes, and every acquire leaves a stamp {owner, ms}.
+// acquirer returns the owner ID if the write is an acquisition. Only acquisitions set the type
+// attribute, and they always include an {owner, ms} map.
 func acquirer(in *dynamodb.UpdateItemInput) (owner string, ok bool) {
 	if !slices.Contains(slices.Collect(maps.Values(in.ExpressionAttributeNames)), lockkit.AttrType) {
 		return "", false

@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// closed reports whether a channel is closed, once everybody waits.
+// closed waits until all goroutines are blocked, then reports whether c is closed.
 func closed(c <-chan struct{}) bool {
 	synctest.Wait()
 	select {
@@ -22,8 +22,8 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// Each way to be turned away ends the wait once, and the next wait ends at the
-// next refusal.
+// Every kind of rejected attempt closes the channel. A new channel stays open until the next
+// rejection.
 func TestWaitForRefusal(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		w.holder("another-pod")
@@ -31,20 +31,20 @@ func TestWaitForRefusal(t *testing.T) {
 		locks := w.process(watcher)
 		other := watcher.WaitForRefusal("another-lock")
 
-		// A write refused, and, with the holder known, a read.
+		// The first attempt is a write. The second is a read, because the holder is known.
 		for range 2 {
 			refused := watcher.WaitForRefusal(lockName)
 			if closed(refused) {
-				w.t.Fatal("closed before a try")
+				w.t.Fatal("channel closed before any attempt")
 			}
 			if _, err := locks.TryAcquire(w.t.Context(), lockName, lease); !errors.Is(err, lockkit.ErrHeld) {
 				w.t.Fatal(err)
 			}
 			if !closed(refused) {
-				w.t.Error("not closed by a TryAcquire that was refused")
+				w.t.Error("channel still open after a rejected TryAcquire")
 			}
 		}
-		// The looks of an election that waits on, two waits at a time.
+		// Each poll of a waiting election closes both channels.
 		ctx, cancel := context.WithCancel(w.t.Context())
 		defer cancel()
 		done := make(chan error, 1)
@@ -61,13 +61,13 @@ func TestWaitForRefusal(t *testing.T) {
 			w.t.Error(err)
 		}
 		if closed(other) {
-			w.t.Error("another lock's wait has ended")
+			w.t.Error("the channel for another lock was closed")
 		}
 	})
 }
 
-// Where the endpoint brings no item with a refusal, the read that follows counts.
-func TestWaitForRefusalWithoutTheItem(t *testing.T) {
+// If a failed condition returns no item, the follow-up read closes the channel.
+func TestWaitForRefusalWithoutReturnedItem(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		w.holder("")
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultError, Code: "ConditionalCheckFailedException"})
@@ -80,9 +80,9 @@ func TestWaitForRefusalWithoutTheItem(t *testing.T) {
 	})
 }
 
-// What is no refusal of a try leaves the wait open: an acquire that succeeds,
-// one that meets its own success, renewals, releases, and their refusals.
-func TestWaitForRefusalIgnoresTheRest(t *testing.T) {
+// Successful acquisitions leave the channel open, even if they needed a retry. So do renewals
+// and releases, even if they fail.
+func TestWaitForRefusalIgnoresOtherRequests(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		watcher := locktest.NewWatcher(w.client)
 		locks := w.process(watcher)
@@ -92,8 +92,8 @@ func TestWaitForRefusalIgnoresTheRest(t *testing.T) {
 		if err := l.Release(w.t.Context()); err != nil {
 			w.t.Fatal(err)
 		}
-		// The answer is lost, and the second send meets the first one's item; then
-		// also without the item, so that a read has to tell.
+		// The response is lost, so the retry finds the item from the first attempt. The second
+		// case omits the item from the error, which forces a read.
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
 		l = w.acquire(locks)
 		_ = l.Release(w.t.Context())
@@ -101,7 +101,7 @@ func TestWaitForRefusalIgnoresTheRest(t *testing.T) {
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultError, Code: "ConditionalCheckFailedException"})
 		l = w.acquire(locks)
 		if closed(refused) {
-			w.t.Fatal("closed without a refusal")
+			w.t.Fatal("channel closed without a rejected attempt")
 		}
 		w.holder("another-pod")
 		wantReason(w.t, l.Renew(w.t.Context()), lockkit.ReasonTakenOver)
@@ -115,7 +115,7 @@ func TestWaitForRefusalIgnoresTheRest(t *testing.T) {
 }
 
 // One process may hold a lock and contend for it too.
-func TestWaitForRefusalByItself(t *testing.T) {
+func TestWaitForRefusalInSameProcess(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		watcher := locktest.NewWatcher(w.client)
 		locks := w.process(watcher)

@@ -1,5 +1,5 @@
-// Package trial is what the tests of lockkit and of its runners have in common. No
-// program imports it.
+// Package trial provides helpers for the tests of lockkit and its runners. Production code
+// does not import it.
 package trial
 
 import (
@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// Few makes the random tests of rapid small until the test ends, because a world costs much:
-// they draw that many, and TEST_ROUNDS times as many where `make test-random` sets it. The
-// flag -rapid.checks wins over both.
+// Few limits the number of cases that rapid generates until the test ends. Use it for
+// expensive property tests. TEST_ROUNDS, which `make test-random` sets, multiplies the limit.
+// The -rapid.checks flag overrides the limit.
 func Few(t *testing.T, most int) {
 	t.Helper()
 	const checks = "rapid.checks"
@@ -25,7 +25,7 @@ func Few(t *testing.T, most int) {
 	if text, set := os.LookupEnv("TEST_ROUNDS"); set {
 		rounds, err := strconv.Atoi(text)
 		if err != nil || rounds < 1 {
-			t.Fatalf("TEST_ROUNDS is %q, expected how many times as many worlds are drawn", text)
+			t.Fatalf("invalid TEST_ROUNDS %q: must be a positive integer", text)
 		}
 		most *= rounds
 	}
@@ -41,9 +41,8 @@ func Few(t *testing.T, most int) {
 	}
 }
 
-// Goroutines counts those of the bubble it is called in. runtime.NumGoroutine would
-// count the runtime's own too, such as the one that runs finalizers, which is there
-// now and then.
+// Goroutines returns the number of goroutines in the caller's synctest bubble. Unlike
+// runtime.NumGoroutine, it excludes runtime goroutines such as the finalizer.
 func Goroutines() int {
 	own := make([]byte, 128)
 	header, _, _ := strings.Cut(string(own[:runtime.Stack(own, false)]), "]")

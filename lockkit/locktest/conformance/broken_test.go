@@ -10,40 +10,40 @@ import (
 	"sync"
 )
 
-// call is a request to an endpoint; send passes it on and returns the answer.
+// call is an intercepted request. Its send function forwards a body to the database.
 type call struct {
 	operation string
 	body      map[string]any
-	send      func(body map[string]any) answer
+	send      func(body map[string]any) response
 }
 
-type answer struct {
+type response struct {
 	status int
 	body   map[string]any
-	err    error // there is no answer
+	err    error // transport error
 }
 
-func (a answer) code() string {
+func (a response) code() string {
 	kind, _ := a.body["__type"].(string)
 	return kind[strings.LastIndex(kind, "#")+1:]
 }
 
-func refuseWith(code string) answer {
-	return answer{status: http.StatusBadRequest, body: map[string]any{"__type": "any#" + code, "message": "broken"}}
+func errorResponse(code string) response {
+	return response{status: http.StatusBadRequest, body: map[string]any{"__type": "any#" + code, "message": "broken"}}
 }
 
-// brokenEndpoints are the in-memory DynamoDB with one defect each, of those that
-// stand-ins really have.
-func brokenEndpoints() map[string]func(call) answer {
+// brokenEndpoints returns interceptors that each add one realistic emulator defect to the
+// in-memory DynamoDB.
+func brokenEndpoints() map[string]func(call) response {
 	var mu sync.Mutex
-	reads := map[string]answer{}
-	return map[string]func(call) answer{
-		"takes every condition for true": func(c call) answer {
-			everywhere(c.body, "ConditionExpression", func(v any) any { return "(" + v.(string) + ") OR attribute_not_exists(zzz)" })
+	reads := map[string]response{}
+	return map[string]func(call) response{
+		"ignores conditions": func(c call) response {
+			replaceAll(c.body, "ConditionExpression", func(v any) any { return "(" + v.(string) + ") OR attribute_not_exists(zzz)" })
 			return c.send(c.body)
 		},
-		"evaluates conditions from left to right": func(c call) answer {
-			everywhere(c.body, "ConditionExpression", func(v any) any {
+		"evaluates conditions from left to right": func(c call) response {
+			replaceAll(c.body, "ConditionExpression", func(v any) any {
 				condition := v.(string)
 				if or, and := strings.Index(condition, " OR "), strings.Index(condition, " AND "); or > 0 && and > or && !strings.Contains(condition, "(") {
 					return "(" + condition[:and] + ")" + condition[and:]
@@ -52,62 +52,62 @@ func brokenEndpoints() map[string]func(call) answer {
 			})
 			return c.send(c.body)
 		},
-		"knows no paths": func(c call) answer {
+		"rejects nested paths": func(c call) response {
 			if condition, _ := c.body["ConditionExpression"].(string); strings.Contains(condition, ".") {
-				return refuseWith(refusal)
+				return errorResponse(refusal)
 			}
 			return c.send(c.body)
 		},
-		"takes one operand of IN": func(c call) answer {
+		"takes one operand of IN": func(c call) response {
 			if condition, _ := c.body["ConditionExpression"].(string); strings.Contains(condition, " IN (") {
-				return refuseWith(invalid)
+				return errorResponse(invalid)
 			}
 			return c.send(c.body)
 		},
-		"keeps numbers in a float": func(c call) answer {
-			everywhere(c.body, "N", func(v any) any {
+		"keeps numbers in a float": func(c call) response {
+			replaceAll(c.body, "N", func(v any) any {
 				f, _ := strconv.ParseFloat(v.(string), 64)
 				return strconv.FormatFloat(f, 'f', -1, 64)
 			})
 			return c.send(c.body)
 		},
-		"returns no images": func(c call) answer {
+		"returns no images": func(c call) response {
 			delete(c.body, "ReturnValues")
 			return c.send(c.body)
 		},
-		"returns the key as the image of a new item": func(c call) answer {
+		"returns the key as the image of a new item": func(c call) response {
 			a := c.send(c.body)
 			if c.body["ReturnValues"] == "ALL_OLD" && a.err == nil && a.status == http.StatusOK && a.body["Attributes"] == nil {
 				a.body["Attributes"] = c.body["Key"]
 			}
 			return a
 		},
-		"brings no items along": func(c call) answer {
-			everywhere(c.body, "ReturnValuesOnConditionCheckFailure", func(any) any { return "NONE" })
+		"omits items from errors": func(c call) response {
+			replaceAll(c.body, "ReturnValuesOnConditionCheckFailure", func(any) any { return "NONE" })
 			return c.send(c.body)
 		},
-		"brings items along unasked": func(c call) answer {
+		"always returns items in errors": func(c call) response {
 			if c.operation == "UpdateItem" {
 				c.body["ReturnValuesOnConditionCheckFailure"] = "ALL_OLD"
 			}
 			return c.send(c.body)
 		},
-		"takes what is invalid": func(c call) answer {
+		"accepts invalid requests": func(c call) response {
 			if a := c.send(c.body); a.code() != invalid {
 				return a
 			}
-			return answer{status: http.StatusOK, body: map[string]any{}}
+			return response{status: http.StatusOK, body: map[string]any{}}
 		},
-		"removes nothing": func(c call) answer {
+		"removes nothing": func(c call) response {
 			if c.operation == "DeleteItem" {
-				return answer{status: http.StatusOK, body: map[string]any{}}
+				return response{status: http.StatusOK, body: map[string]any{}}
 			}
 			if update, _ := c.body["UpdateExpression"].(string); strings.Contains(update, " REMOVE ") {
-				return answer{status: http.StatusOK, body: map[string]any{}}
+				return response{status: http.StatusOK, body: map[string]any{}}
 			}
 			return c.send(c.body)
 		},
-		"applies actions one by one": func(c call) answer {
+		"applies actions one by one": func(c call) response {
 			actions, _ := c.body["TransactItems"].([]any)
 			for _, action := range actions {
 				if a := c.send(map[string]any{"TransactItems": []any{action}}); a.err != nil || a.status != http.StatusOK {
@@ -115,30 +115,30 @@ func brokenEndpoints() map[string]func(call) answer {
 				}
 			}
 			if actions != nil {
-				return answer{status: http.StatusOK, body: map[string]any{}}
+				return response{status: http.StatusOK, body: map[string]any{}}
 			}
 			return c.send(c.body)
 		},
-		"drops transactions": func(c call) answer {
+		"drops transactions": func(c call) response {
 			if c.operation == "TransactWriteItems" {
-				return answer{status: http.StatusOK, body: map[string]any{}}
+				return response{status: http.StatusOK, body: map[string]any{}}
 			}
 			return c.send(c.body)
 		},
-		"mixes reasons up": func(c call) answer {
+		"reorders cancellation reasons": func(c call) response {
 			a := c.send(c.body)
 			if reasons, ok := a.body["CancellationReasons"].([]any); ok {
 				slices.Reverse(reasons)
 			}
 			return a
 		},
-		"knows no request tokens": func(c call) answer {
+		"ignores request tokens": func(c call) response {
 			if c.operation == "TransactWriteItems" {
 				c.body["ClientRequestToken"] = rand.Text()
 			}
 			return c.send(c.body)
 		},
-		"reads late": func(c call) answer {
+		"returns stale reads": func(c call) response {
 			a := c.send(c.body)
 			if c.operation != "GetItem" || a.err != nil {
 				return a
@@ -152,18 +152,18 @@ func brokenEndpoints() map[string]func(call) answer {
 			}
 			return a
 		},
-		"invents items": func(c call) answer {
+		"invents items": func(c call) response {
 			a := c.send(c.body)
 			if c.operation == "GetItem" && a.err == nil && a.body["Item"] == nil {
 				a.body["Item"] = map[string]any{"pk": map[string]any{"S": "x"}}
 			}
 			return a
 		},
-		"makes tables": func(c call) answer {
-			everywhere(c.body, "TableName", func(v any) any { return strings.TrimSuffix(v.(string), "-not") })
+		"ignores missing tables": func(c call) response {
+			replaceAll(c.body, "TableName", func(v any) any { return strings.TrimSuffix(v.(string), "-not") })
 			return c.send(c.body)
 		},
-		"forgets pages": func(c call) answer {
+		"breaks pagination": func(c call) response {
 			a := c.send(c.body)
 			delete(a.body, "LastEvaluatedKey")
 			return a
@@ -171,20 +171,20 @@ func brokenEndpoints() map[string]func(call) answer {
 	}
 }
 
-// everywhere replaces each value of a name, however deep.
-func everywhere(v any, name string, by func(any) any) {
+// replaceAll recursively replaces the value of every field with the given name.
+func replaceAll(v any, name string, by func(any) any) {
 	switch v := v.(type) {
 	case map[string]any:
 		for k, inner := range v {
 			if k == name {
 				v[k] = by(inner)
 			} else {
-				everywhere(inner, name, by)
+				replaceAll(inner, name, by)
 			}
 		}
 	case []any:
 		for _, inner := range v {
-			everywhere(inner, name, by)
+			replaceAll(inner, name, by)
 		}
 	}
 }

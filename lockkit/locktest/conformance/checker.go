@@ -16,7 +16,7 @@ import (
 	"github.com/aws/smithy-go"
 )
 
-// Codes of the errors that lockkit tells apart.
+// Error codes that lockkit distinguishes.
 const (
 	refusal  = "ConditionalCheckFailedException"
 	invalid  = "ValidationException"
@@ -24,36 +24,37 @@ const (
 	noTable  = "ResourceNotFoundException"
 	mismatch = "IdempotentParameterMismatchException"
 
-	pause = 100 * time.Millisecond // between two looks at what may take time
+	pause = 100 * time.Millisecond // polling interval
 )
 
-// check is one thing that lockkit needs of an endpoint.
+// check tests one behavior that lockkit requires. Check names are public API, because callers
+// pass them to [Known].
 type check struct {
 	name string
 	run  func(context.Context, *checker)
 }
 
-// on runs the check and returns all that it found.
+// on runs the check and returns all of its failures.
 func (c check) on(ctx context.Context, client *dynamodb.Client, table string) error {
 	b := &checker{client: client, table: table, id: rand.Text()}
 	c.run(ctx, b)
-	return errors.Join(b.faults...)
+	return errors.Join(b.failures...)
 }
 
-// checker is the client of one check, and the errors that it found. In the table that all
-// checks share, the keys that begin with its id are its own.
+// checker holds the client and the failures of one check. Checks share a table, so each
+// checker prefixes its keys with a unique ID.
 type checker struct {
-	client *dynamodb.Client
-	table  string
-	id     string
-	faults []error
+	client   *dynamodb.Client
+	table    string
+	id       string
+	failures []error
 }
 
 func (b *checker) errorf(format string, args ...any) {
-	b.faults = append(b.faults, fmt.Errorf(format, args...))
+	b.failures = append(b.failures, fmt.Errorf(format, args...))
 }
 
-// ok notes an error where none is expected, and reports whether there was none.
+// ok reports whether err is nil, and records a failure otherwise.
 func (b *checker) ok(what string, err error) bool {
 	if err != nil {
 		b.errorf("%s: %w", what, err)
@@ -61,10 +62,10 @@ func (b *checker) ok(what string, err error) bool {
 	return err == nil
 }
 
-// code notes an error that has another code than the expected one.
+// code records a failure unless err has the wanted error code.
 func (b *checker) code(what string, err error, want string) {
 	if err == nil {
-		b.errorf("%s succeeds, want %s", what, want)
+		b.errorf("%s succeeded, want %s", what, want)
 		return
 	}
 	if api, ok := errors.AsType[smithy.APIError](err); !ok || api.ErrorCode() != want {
@@ -72,7 +73,7 @@ func (b *checker) code(what string, err error, want string) {
 	}
 }
 
-// same notes an item or value that differs.
+// same records a failure if the items differ.
 func (b *checker) same(what string, got, want item) {
 	if !reflect.DeepEqual(got, want) && (len(got) != 0 || len(want) != 0) {
 		b.errorf("%s is %s, want %s", what, show(got), show(want))
@@ -88,10 +89,10 @@ func m(v item) types.AttributeValue   { return &types.AttributeValueMemberM{Valu
 
 func number(v int) types.AttributeValue { return n(strconv.Itoa(v)) }
 
-// key is the key of one of the check's items.
+// key returns an item key that is private to this check.
 func (b *checker) key(suffix string) item { return item{"pk": s(b.id + suffix), "sk": s("x")} }
 
-// with returns an item of a key and attributes.
+// with returns an item that combines the key and the attributes.
 func with(key, attributes item) item {
 	all := maps.Clone(key)
 	maps.Copy(all, attributes)
@@ -104,7 +105,7 @@ func (b *checker) put(ctx context.Context, it item) {
 	b.ok("PutItem", err)
 }
 
-// get reads an item, strongly consistent; nil if there is none.
+// get performs a strongly consistent read. It returns nil if the item does not exist.
 func (b *checker) get(ctx context.Context, key item) item {
 	out, err := b.client.GetItem(ctx, &dynamodb.GetItemInput{TableName: &b.table, Key: key, ConsistentRead: aws.Bool(true)})
 	if !b.ok("GetItem", err) {
@@ -113,8 +114,8 @@ func (b *checker) get(ctx context.Context, key item) item {
 	return out.Item
 }
 
-// holds notes an item that differs from what is stored.
-func (b *checker) holds(ctx context.Context, what string, key, want item) {
+// wantStored records a failure unless the stored item equals want.
+func (b *checker) wantStored(ctx context.Context, what string, key, want item) {
 	b.same(what, b.get(ctx, key), want)
 }
 
@@ -125,7 +126,8 @@ type expression struct {
 	values            item
 }
 
-// input makes the request; both images are asked for, as lockkit does.
+// input builds an UpdateItem request. Like lockkit, it asks for the old item on both success
+// and failure.
 func (b *checker) input(key item, e expression) *dynamodb.UpdateItemInput {
 	return &dynamodb.UpdateItemInput{
 		TableName: &b.table, Key: key, UpdateExpression: optional(e.update), ConditionExpression: optional(e.condition),
@@ -135,14 +137,13 @@ func (b *checker) input(key item, e expression) *dynamodb.UpdateItemInput {
 	}
 }
 
-// update sends an update.
 func (b *checker) update(ctx context.Context, key item, e expression) error {
 	_, err := b.client.UpdateItem(ctx, b.input(key, e))
 	return err
 }
 
-// refusedItem returns the item that a refusal brought along.
-func refusedItem(err error) item {
+// returnedItem returns the item attached to a ConditionalCheckFailedException.
+func returnedItem(err error) item {
 	if refused, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
 		return refused.Item
 	}
@@ -156,7 +157,7 @@ func optional(s string) *string {
 	return &s
 }
 
-// show writes an item for a message; fmt prints maps in the order of their keys.
+// show formats an item for a message, sorted by attribute name.
 func show(it item) string {
 	if len(it) == 0 {
 		return "nothing"

@@ -11,16 +11,16 @@ import (
 	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
 
-// withPlainBodies returns the same client without a defect of the SDK's that would be held
-// against the endpoint: now and then it loses the answer of a call that succeeded
-// and sends the call again, so that one addition counts twice.
+// withPlainBodies returns a copy of the client that works around an SDK bug. The SDK
+// occasionally loses a successful response and retries, which applies an increment twice. The
+// checks would blame the endpoint for that.
 func withPlainBodies(client *dynamodb.Client) *dynamodb.Client {
 	return dynamodb.New(client.Options(), func(o *dynamodb.Options) { o.HTTPClient = httpclient.PlainBodies(o.HTTPClient) })
 }
 
-// repeated sends each request so many times and returns the last answer. The text stays the
-// same, for which a request token stands: the SDK writes the maps of an input that is sent
-// again in another order.
+// repeated is an HTTP client that sends each request several times and returns the last
+// response. A request token needs identical bodies, but the SDK may order map entries
+// differently in each call.
 type repeated struct {
 	dynamodb.HTTPClient
 	times int
@@ -34,14 +34,14 @@ func (c repeated) Do(r *http.Request) (*http.Response, error) {
 	for n := 1; ; n++ {
 		again := r.Clone(r.Context())
 		again.Body = io.NopCloser(bytes.NewReader(text))
-		answer, err := c.HTTPClient.Do(again)
-		if err != nil || n == c.times || answer.StatusCode != http.StatusOK {
-			return answer, err
+		response, err := c.HTTPClient.Do(again)
+		if err != nil || n == c.times || response.StatusCode != http.StatusOK {
+			return response, err
 		}
-		if _, err := io.Copy(io.Discard, answer.Body); err != nil {
-			return nil, errors.Join(err, answer.Body.Close())
+		if _, err := io.Copy(io.Discard, response.Body); err != nil {
+			return nil, errors.Join(err, response.Body.Close())
 		}
-		if err := answer.Body.Close(); err != nil {
+		if err := response.Body.Close(); err != nil {
 			return nil, err
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// spy notes whether bodies have what net/http must not see.
+// spy records whether request bodies implement io.WriterTo.
 type spy struct {
 	*locktest.DB
 	writerTo bool
@@ -22,7 +22,7 @@ func (s *spy) Do(r *http.Request) (*http.Response, error) {
 	return s.DB.Do(r)
 }
 
-func TestOnceHidesWriteTo(t *testing.T) {
+func TestPlainBodiesHideWriteTo(t *testing.T) {
 	s := &spy{DB: locktest.New()}
 	client := s.Client(func(o *dynamodb.Options) { o.HTTPClient = s })
 	list := func(client *dynamodb.Client) bool {
@@ -32,7 +32,7 @@ func TestOnceHidesWriteTo(t *testing.T) {
 		return s.writerTo
 	}
 	if !list(client) {
-		t.Error("the SDK's bodies have no WriteTo any more: once can go")
+		t.Error("SDK request bodies no longer implement WriteTo: remove withPlainBodies")
 	}
 	if list(withPlainBodies(client)) {
 		t.Error("WriteTo is visible")

@@ -8,14 +8,14 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 )
 
-// large are numbers that a float64 cannot hold; the last is the largest token
-// that can still be raised.
+// large holds numbers that a float64 cannot represent. The last is the largest token that can
+// still be incremented.
 var large = []string{"9007199254740993", "9223372036854775806"}
 
 func exactNumbers(ctx context.Context, b *checker) {
 	for _, v := range append(large, "99999999999999999999999999999999999999", "-0.00000000000000000000000000000000000001") {
 		b.put(ctx, with(b.key(v), item{"v": n(v)}))
-		b.holds(ctx, "the item", b.key(v), with(b.key(v), item{"v": n(v)}))
+		b.wantStored(ctx, "the item", b.key(v), with(b.key(v), item{"v": n(v)}))
 	}
 }
 
@@ -35,10 +35,10 @@ func arithmetic(ctx context.Context, b *checker) {
 		for _, want := range []string{c.first, c.second} {
 			err := b.update(ctx, key, raise(c.base))
 			b.ok("UpdateItem", err)
-			b.holds(ctx, "the item", key, with(key, item{"fence": n(want)}))
+			b.wantStored(ctx, "the item", key, with(key, item{"fence": n(want)}))
 		}
 	}
-	// What singleton does with its records: the first that is there.
+	// Package singleton nests if_not_exists to select the first run record that exists.
 	nested := expression{
 		update: "SET #prev = if_not_exists(#run, if_not_exists(#prev, :none)), #run = :run", names: map[string]string{"#run": "run", "#prev": "prev"},
 		values: item{":none": s("none"), ":run": s("one")},
@@ -46,13 +46,13 @@ func arithmetic(ctx context.Context, b *checker) {
 	for _, want := range []item{{"prev": s("none"), "run": s("one")}, {"prev": s("one"), "run": s("two")}} {
 		err := b.update(ctx, b.key("nested"), nested)
 		b.ok("nested if_not_exists", err)
-		b.holds(ctx, "the item", b.key("nested"), with(b.key("nested"), want))
+		b.wantStored(ctx, "the item", b.key("nested"), with(b.key("nested"), want))
 		nested.values = item{":none": s("none"), ":run": s("two")}
 	}
 }
 
-// holdsFor sends an update that does nothing, to see whether its condition holds.
-func (b *checker) holdsFor(ctx context.Context, key item, condition string, names map[string]string, values item, want bool) {
+// wantCondition evaluates a condition with a no-op update and compares the result with want.
+func (b *checker) wantCondition(ctx context.Context, key item, condition string, names map[string]string, values item, want bool) {
 	e := expression{condition: condition, names: names, values: values}
 	err := b.update(ctx, key, e)
 	if want {
@@ -67,13 +67,13 @@ func compareNumbers(ctx context.Context, b *checker) {
 		less := v[:len(v)-1] + string(v[len(v)-1]-1)
 		b.put(ctx, with(b.key(v), item{"v": n(v)}))
 		for condition, want := range map[string]bool{"#v = :v": false, "#v > :v": true, "#v < :v": false, "#v <= :v": false, "#v <> :v": true} {
-			b.holdsFor(ctx, b.key(v), condition, map[string]string{"#v": "v"}, item{":v": n(less)}, want)
+			b.wantCondition(ctx, b.key(v), condition, map[string]string{"#v": "v"}, item{":v": n(less)}, want)
 		}
 	}
 	b.put(ctx, with(b.key("ten"), item{"v": n("10"), "s": s("10")}))
-	b.holdsFor(ctx, b.key("ten"), "#v > :v", map[string]string{"#v": "v"}, item{":v": n("9")}, true)
-	b.holdsFor(ctx, b.key("ten"), "#s = :v", map[string]string{"#s": "s"}, item{":v": n("10")}, false)
-	b.holdsFor(ctx, b.key("ten"), "#gone < :v", map[string]string{"#gone": "gone"}, item{":v": n("9")}, false)
+	b.wantCondition(ctx, b.key("ten"), "#v > :v", map[string]string{"#v": "v"}, item{":v": n("9")}, true)
+	b.wantCondition(ctx, b.key("ten"), "#s = :v", map[string]string{"#s": "s"}, item{":v": n("10")}, false)
+	b.wantCondition(ctx, b.key("ten"), "#gone < :v", map[string]string{"#gone": "gone"}, item{":v": n("9")}, false)
 }
 
 func reservedWords(ctx context.Context, b *checker) {
@@ -89,8 +89,8 @@ func reservedWords(ctx context.Context, b *checker) {
 		e.names["#"+word], e.values[":"+word], want[word] = word, s(word), s(word)
 	}
 	err := b.update(ctx, b.key(""), e)
-	b.ok("reserved words behind aliases", err)
-	b.holds(ctx, "the item", b.key(""), want)
+	b.ok("aliased reserved words", err)
+	b.wantStored(ctx, "the item", b.key(""), want)
 	err = b.update(ctx, b.key(""), expression{update: "SET token = :v", values: item{":v": s("x")}})
 	b.code("a reserved word without an alias", err, invalid)
 }
@@ -99,12 +99,12 @@ func reservedWords(ctx context.Context, b *checker) {
 func precedence(ctx context.Context, b *checker) {
 	b.put(ctx, with(b.key(""), item{"v": n("1")}))
 	names, values := map[string]string{"#v": "v"}, item{":one": n("1"), ":two": n("2")}
-	b.holdsFor(ctx, b.key(""), "#v = :one OR #v = :one AND #v = :two", names, values, true)
-	b.holdsFor(ctx, b.key(""), "(#v = :one OR #v = :one) AND #v = :two", names, values, false)
-	b.holdsFor(ctx, b.key(""), "NOT #v = :two AND #v = :one", names, values, true)
-	b.holdsFor(ctx, b.key(""), "NOT (#v = :two OR #v = :one)", names, values, false)
-	// The condition of every acquire.
-	b.holdsFor(ctx, b.key("new"), "attribute_not_exists(#v) OR #v = :one AND #v = :two", names, values, true)
+	b.wantCondition(ctx, b.key(""), "#v = :one OR #v = :one AND #v = :two", names, values, true)
+	b.wantCondition(ctx, b.key(""), "(#v = :one OR #v = :one) AND #v = :two", names, values, false)
+	b.wantCondition(ctx, b.key(""), "NOT #v = :two AND #v = :one", names, values, true)
+	b.wantCondition(ctx, b.key(""), "NOT (#v = :two OR #v = :one)", names, values, false)
+	// Every acquisition uses a condition of this form.
+	b.wantCondition(ctx, b.key("new"), "attribute_not_exists(#v) OR #v = :one AND #v = :two", names, values, true)
 }
 
 func manyOperands(ctx context.Context, b *checker) {
@@ -118,33 +118,33 @@ func manyOperands(ctx context.Context, b *checker) {
 	condition := "#v IN (" + strings.Join(list, ", ") + ")"
 	for version, want := range map[string]bool{"version-0": true, "version-94": true, "version-95": false} {
 		b.put(ctx, with(b.key(version), item{"v": s(version)}))
-		b.holdsFor(ctx, b.key(version), condition, map[string]string{"#v": "v"}, values, want)
+		b.wantCondition(ctx, b.key(version), condition, map[string]string{"#v": "v"}, values, want)
 	}
 }
 
 func nestedPaths(ctx context.Context, b *checker) {
 	b.put(ctx, with(b.key(""), item{"owner": s("a"), "until": m(item{"owner": s("a"), "ms": n("5")})}))
 	names := map[string]string{"#u": "until", "#o": "owner"}
-	b.holdsFor(ctx, b.key(""), "#u.#o = :o", names, item{":o": s("a")}, true)
-	b.holdsFor(ctx, b.key(""), "#u.#o = :o", names, item{":o": s("b")}, false)
-	b.holdsFor(ctx, b.key(""), "#u.#o = #o", names, nil, true)
-	b.holdsFor(ctx, b.key("none"), "attribute_exists(#u.#o)", names, nil, false)
-	b.holdsFor(ctx, b.key(""), "attribute_type(#u, :m)", map[string]string{"#u": "until"}, item{":m": s("M")}, true)
+	b.wantCondition(ctx, b.key(""), "#u.#o = :o", names, item{":o": s("a")}, true)
+	b.wantCondition(ctx, b.key(""), "#u.#o = :o", names, item{":o": s("b")}, false)
+	b.wantCondition(ctx, b.key(""), "#u.#o = #o", names, nil, true)
+	b.wantCondition(ctx, b.key("none"), "attribute_exists(#u.#o)", names, nil, false)
+	b.wantCondition(ctx, b.key(""), "attribute_type(#u, :m)", map[string]string{"#u": "until"}, item{":m": s("M")}, true)
 }
 
 func removal(ctx context.Context, b *checker) {
 	b.put(ctx, with(b.key(""), item{"owner": s("a"), "at": m(item{"ms": n("5")}), "v": s("stays")}))
 	remove := expression{update: "SET #v = #v REMOVE #o, #a, #never", names: map[string]string{"#o": "owner", "#a": "at", "#never": "never", "#v": "v"}}
-	for range 2 { // the second removes what is not there
+	for range 2 { // the second pass removes missing attributes
 		err := b.update(ctx, b.key(""), remove)
 		b.ok("REMOVE", err)
-		b.holds(ctx, "the item", b.key(""), with(b.key(""), item{"v": s("stays")}))
+		b.wantStored(ctx, "the item", b.key(""), with(b.key(""), item{"v": s("stays")}))
 	}
 	_, err := b.client.DeleteItem(ctx, deleteOf(b.table, b.key("")))
 	b.ok("DeleteItem", err)
-	b.holds(ctx, "the deleted item", b.key(""), nil)
+	b.wantStored(ctx, "the deleted item", b.key(""), nil)
 	_, err = b.client.DeleteItem(ctx, deleteOf(b.table, b.key("")))
-	b.ok("DeleteItem of what is not there", err)
+	b.ok("DeleteItem of a missing item", err)
 }
 
 func keySizes(ctx context.Context, b *checker) {
@@ -158,8 +158,8 @@ func keySizes(ctx context.Context, b *checker) {
 	b.code("a partition key of 2049 bytes", write(key(2049, 1)), invalid)
 	b.code("a sort key of 1025 bytes", write(key(100, 1025)), invalid)
 	b.code("an empty key", write(item{"pk": s(""), "sk": s("x")}), invalid)
-	b.code("a key of another type", write(item{"pk": n("1"), "sk": s("x")}), invalid)
-	b.code("a key without its second part", write(item{"pk": s(b.id)}), invalid)
+	b.code("a key of the wrong type", write(item{"pk": n("1"), "sk": s("x")}), invalid)
+	b.code("a missing sort key", write(item{"pk": s(b.id)}), invalid)
 }
 
 func itemSizes(ctx context.Context, b *checker) {
@@ -174,22 +174,22 @@ func itemSizes(ctx context.Context, b *checker) {
 	_, err = b.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &b.table, Item: with(fits, item{"w": s("w")})})
 	b.code("a put of more than 400 KB", err, invalid)
 	if got := b.get(ctx, b.key("")); len(got) != 3 {
-		b.errorf("the item has %d attributes after what was refused, want 3", len(got))
+		b.errorf("the item has %d attributes after the rejected writes, want 3", len(got))
 	}
 }
 
-// refusesAll sends updates that are mistakes.
-func (b *checker) refusesAll(ctx context.Context, mistakes map[string]expression) {
+// wantInvalid checks that each invalid update is rejected and writes nothing.
+func (b *checker) wantInvalid(ctx context.Context, mistakes map[string]expression) {
 	for what, e := range mistakes {
 		err := b.update(ctx, b.key(""), e)
 		b.code(what, err, invalid)
 	}
-	b.holds(ctx, "the item that was never written", b.key(""), nil)
+	b.wantStored(ctx, "the item that was never written", b.key(""), nil)
 }
 
 func placeholders(ctx context.Context, b *checker) {
 	names, values := map[string]string{"#v": "v"}, item{":v": s("x")}
-	b.refusesAll(ctx, map[string]expression{
+	b.wantInvalid(ctx, map[string]expression{
 		"a name that is not used":     {update: "SET #v = :v", names: map[string]string{"#v": "v", "#w": "w"}, values: values},
 		"a value that is not used":    {update: "SET #v = :v", names: names, values: item{":v": s("x"), ":w": s("x")}},
 		"a name that is not defined":  {update: "SET #w = :v", values: values},
@@ -199,13 +199,13 @@ func placeholders(ctx context.Context, b *checker) {
 
 func brokenExpressions(ctx context.Context, b *checker) {
 	names, values := map[string]string{"#v": "v"}, item{":v": s("x")}
-	b.refusesAll(ctx, map[string]expression{
+	b.wantInvalid(ctx, map[string]expression{
 		"an attribute that is set twice":    {update: "SET #v = :v, #v = :v", names: names, values: values},
 		"an attribute set and removed":      {update: "SET #v = :v REMOVE #v", names: names, values: values},
 		"a key that is set":                 {update: "SET #v = :v", names: map[string]string{"#v": "pk"}, values: values},
-		"a sum with what is not a number":   {update: "SET #v = :v + :v", names: names, values: values},
-		"an expression that breaks off":     {update: "SET #v = ", names: names},
-		"a condition that breaks off":       {update: "SET #v = :v", condition: "#v =", names: names, values: values},
+		"a sum of non-numbers":              {update: "SET #v = :v + :v", names: names, values: values},
+		"a truncated update expression":     {update: "SET #v = ", names: names},
+		"a truncated condition":             {update: "SET #v = :v", condition: "#v =", names: names, values: values},
 		"a function that does not exist":    {update: "SET #v = :v", condition: "attribute_missing(#v)", names: names, values: values},
 		"a condition without an expression": {update: "SET #v = :v", condition: "()", names: names, values: values},
 	})

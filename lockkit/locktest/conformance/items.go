@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
-// endpointChecks are those without lockkit.
+// endpointChecks returns the checks that call DynamoDB directly.
 func endpointChecks() []check {
 	return []check{
 		{"conditional create", conditionalCreate},
@@ -77,18 +77,18 @@ func concurrentCreates(ctx context.Context, b *checker) {
 		for i, err := range answers {
 			if err == nil {
 				won++
-				b.holds(ctx, "the item", key, with(key, item{"v": number(i)}))
+				b.wantStored(ctx, "the item", key, with(key, item{"v": number(i)}))
 			} else {
 				b.code("a create that lost", err, refusal)
 			}
 		}
 		if won != 1 {
-			b.errorf("%d of %d concurrent creates succeed, want 1", won, writers)
+			b.errorf("%d of %d concurrent creates succeeded, want 1", won, writers)
 		}
 	}
 }
 
-// write sets one attribute and returns the image that was asked for.
+// write sets one attribute and returns the requested item image.
 func (b *checker) write(ctx context.Context, v string, image types.ReturnValue) item {
 	in := b.input(b.key(""), expression{update: "SET #v = :v", names: map[string]string{"#v": "v"}, values: item{":v": s(v)}})
 	in.ReturnValues = image
@@ -115,7 +115,7 @@ func refusalWithItem(ctx context.Context, b *checker) {
 	b.put(ctx, stored)
 	err := b.update(ctx, b.key(""), create)
 	b.code("the create", err, refusal)
-	b.same("the item of the refusal", refusedItem(err), stored)
+	b.same("the item returned with the failed condition", returnedItem(err), stored)
 }
 
 func refusalWithoutItem(ctx context.Context, b *checker) {
@@ -125,19 +125,19 @@ func refusalWithoutItem(ctx context.Context, b *checker) {
 	in.ReturnValuesOnConditionCheckFailure = ""
 	_, err := b.client.UpdateItem(ctx, in)
 	b.code("the create", err, refusal)
-	b.same("the item of a refusal that was not to bring it", refusedItem(err), nil)
-	b.holds(ctx, "the item read after the refusal", b.key(""), stored)
-	// A condition on an item that is not there is refused as well, and makes none.
+	b.same("the item returned with the failed condition without ALL_OLD", returnedItem(err), nil)
+	b.wantStored(ctx, "the item after the failed condition", b.key(""), stored)
+	// A failed condition on a missing item must not create the item.
 	missing := b.key("missing")
 	err = b.update(ctx, missing, expression{
 		update: "SET #v = :v", condition: "#o = :o", names: map[string]string{"#v": "v", "#o": "owner"}, values: item{":v": s("x"), ":o": s("somebody")},
 	})
-	b.code("an update on condition of an owner", err, refusal)
-	b.same("the item of a refusal without one", refusedItem(err), nil)
-	b.holds(ctx, "the item after it", missing, nil)
+	b.code("a conditional update of a missing item", err, refusal)
+	b.same("the item returned for a missing key", returnedItem(err), nil)
+	b.wantStored(ctx, "the item after the rejected update", missing, nil)
 }
 
-// canceledReasons returns why a transaction was cancelled.
+// canceledReasons returns the cancellation reasons of a failed transaction.
 func canceledReasons(err error) []types.CancellationReason {
 	if refused, ok := errors.AsType[*types.TransactionCanceledException](err); ok {
 		return refused.CancellationReasons
@@ -149,12 +149,12 @@ func consistentReads(ctx context.Context, b *checker) {
 	for i := range 20 {
 		want := with(b.key(""), item{"v": number(i)})
 		b.put(ctx, want)
-		b.holds(ctx, "what was read after a write", b.key(""), want)
+		b.wantStored(ctx, "the item read after a write", b.key(""), want)
 	}
 }
 
 func missingItem(ctx context.Context, b *checker) {
-	b.holds(ctx, "what was never written", b.key("never"), nil)
+	b.wantStored(ctx, "an item that was never written", b.key("never"), nil)
 }
 
 func missingTable(ctx context.Context, b *checker) {
@@ -166,16 +166,16 @@ func missingTable(ctx context.Context, b *checker) {
 	b.code("GetItem in a table that does not exist", err, noTable)
 }
 
-// indexTries bounds how often an index that lags behind its table is read.
+// indexTries is the maximum number of reads while waiting for an index to catch up.
 const indexTries = 100
 
-// indexPages reads an index page by page. An index may lag, so it is read again
-// until it is complete.
+// indexPages checks index pagination. An index is eventually consistent, so the check retries
+// until all items appear.
 func indexPages(ctx context.Context, b *checker) {
 	const items, limit = 25, 10
 	var want []string
 	for i := range items {
-		position := number(i).(*types.AttributeValueMemberN) //nolint:errcheck // it is made there
+		position := number(i).(*types.AttributeValueMemberN) //nolint:errcheck // number always returns this type
 		want = append(want, position.Value)
 		b.put(ctx, with(b.key(position.Value), item{"grp": s(b.id), "pos": position}))
 	}

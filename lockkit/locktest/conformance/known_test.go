@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// recorder is a test that only notes what is said to it.
+// recorder is a testing.TB that records errors and log messages.
 type recorder struct {
 	testing.TB
 	errors, logs []string
@@ -25,8 +25,7 @@ func (r *recorder) Logf(format string, args ...any) {
 	r.logs = append(r.logs, fmt.Sprintf(format, args...))
 }
 
-// A failure that is known is told and is no failure; one that is not, and a
-// success where a failure is known, are.
+// A known failure is only logged. An unexpected failure or an unexpected pass fails the test.
 func TestKnown(t *testing.T) {
 	found := errors.New("the old image is missing")
 	for _, c := range []struct {
@@ -36,8 +35,8 @@ func TestKnown(t *testing.T) {
 	}{
 		{nil, "", "", ""},
 		{found, "", "the old image is missing", ""},
-		{found, "its issue 7", "", "known: its issue 7: the old image is missing"},
-		{nil, "its issue 7", "the endpoint passes, and was known to fail: its issue 7", ""},
+		{found, "emulator bug", "", "known: emulator bug: the old image is missing"},
+		{nil, "emulator bug", "check passed but is listed as a known failure: emulator bug", ""},
 	} {
 		var r recorder
 		report(&r, c.found, c.known)
@@ -56,6 +55,6 @@ func TestKnownNames(t *testing.T) {
 		t.Errorf("unknown: %q, bubble: %t", got, c.bubble)
 	}
 	if got := c.unknown(lockChecks()); len(got) != 2 {
-		t.Errorf("unknown among the others: %q", got)
+		t.Errorf("unknown lock checks: %q", got)
 	}
 }

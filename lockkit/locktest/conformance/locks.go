@@ -14,10 +14,10 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// lease is the shortest there is, as the checks wait for it in real time.
+// lease is as short as possible, because the checks may wait for it in real time.
 const lease = lockkit.MinLease
 
-// lockChecks are those of lockkit over the endpoint.
+// lockChecks returns the checks that run lockkit against the endpoint.
 func lockChecks() []check {
 	return []check{
 		{"lock: acquire, renew, release", acquireRenewRelease},
@@ -34,7 +34,7 @@ func lockChecks() []check {
 	}
 }
 
-// process returns a LockTable as a process of its own has it.
+// process returns a new LockTable that represents a separate process.
 func (b *checker) process(client lockkit.Client, label string) *lockkit.LockTable {
 	locks, err := lockkit.New(client, b.table, lockkit.WithHolderLabel(label))
 	if !b.ok("New", err) {
@@ -43,7 +43,7 @@ func (b *checker) process(client lockkit.Client, label string) *lockkit.LockTabl
 	return locks
 }
 
-// acquire returns a lease; ok is false when there is none.
+// acquire acquires the check's lock and reports whether it succeeded.
 func (b *checker) acquire(ctx context.Context, locks *lockkit.LockTable) (l *lockkit.Lease, ok bool) {
 	l, err := locks.Acquire(ctx, b.id, lease)
 	return l, b.ok("Acquire", err)
@@ -51,8 +51,8 @@ func (b *checker) acquire(ctx context.Context, locks *lockkit.LockTable) (l *loc
 
 func (b *checker) release(ctx context.Context, l *lockkit.Lease) { b.ok("Release", l.Release(ctx)) }
 
-// state compares the lock with what it should be, record version aside, and
-// returns that.
+// state compares the lock state with want, ignoring the record version. It returns the record
+// version.
 func (b *checker) state(ctx context.Context, what string, want lockkit.State) (version string) {
 	got, err := b.process(b.client, "").State(ctx, b.id)
 	b.ok("State", err)
@@ -66,10 +66,10 @@ func (b *checker) state(ctx context.Context, what string, want lockkit.State) (v
 	return version
 }
 
-// ended notes a lease that has not ended for the reason.
+// ended records a failure unless err reports that the lease ended for the given reason.
 func (b *checker) ended(what string, err error, reason lockkit.Reason) {
 	if ended, ok := errors.AsType[*lockkit.EndedError](err); !ok || ended.Reason != reason {
-		b.errorf("%s: want a lease that is %s, got: %w", what, reason, err)
+		b.errorf("%s: want lease end reason %s, got: %w", what, reason, err)
 	}
 }
 
@@ -84,7 +84,7 @@ func acquireRenewRelease(ctx context.Context, b *checker) {
 	before := b.state(ctx, "acquired", held)
 	b.ok("Renew", l.Renew(ctx))
 	if after := b.state(ctx, "renewed", held); after == before {
-		b.errorf("a renewal leaves the record version as it was")
+		b.errorf("the renewal did not change the record version")
 	}
 	b.release(ctx, l)
 	b.state(ctx, "released", lockkit.State{Exists: true, Token: l.Token()})
@@ -100,7 +100,7 @@ func acquireRenewRelease(ctx context.Context, b *checker) {
 
 func heldLock(ctx context.Context, b *checker) { b.contend(ctx, b.client) }
 
-// noItems is a client whose refusals bring no item along.
+// noItems is a client that does not return the item when a condition fails.
 type noItems struct{ lockkit.Client }
 
 func (c noItems) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, opts ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
@@ -111,7 +111,7 @@ func (c noItems) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o
 
 func heldWithoutItem(ctx context.Context, b *checker) { b.contend(ctx, noItems{b.client}) }
 
-// contend has one process hold the lock and another contend through a client.
+// contend acquires the lock and checks that a second process using contender finds it held.
 func (b *checker) contend(ctx context.Context, contender lockkit.Client) {
 	l, ok := b.acquire(ctx, b.process(b.client, "pod-1"))
 	if !ok {
@@ -168,7 +168,7 @@ func heldCheck(ctx context.Context, b *checker) {
 	b.ok("a transaction after a renewal", b.transact(ctx, "", l.ConditionCheck(), b.add(count)))
 	b.release(ctx, l)
 	b.wantReasons(b.transact(ctx, "", l.ConditionCheck(), b.add(count)), "ConditionalCheckFailed", "None")
-	b.holds(ctx, "what the transactions count", count, with(count, item{"v": n("2")}))
+	b.wantStored(ctx, "the counter after both transactions", count, with(count, item{"v": n("2")}))
 }
 
 func takenOver(ctx context.Context, b *checker) {
@@ -197,7 +197,7 @@ func deleted(ctx context.Context, b *checker) {
 	b.ended("Renew", l.Renew(ctx), lockkit.ReasonDeleted)
 	b.state(ctx, "after the renewal", lockkit.State{})
 	b.wantReasons(b.transact(ctx, "", l.ConditionCheck(), b.add(b.key("count"))), "ConditionalCheckFailed", "None")
-	wait.For(ctx, pause) // tokens go on from the clock, in milliseconds
+	wait.For(ctx, pause) // a new item's token starts from the current time in milliseconds
 	next, ok := b.acquire(ctx, locks)
 	if !ok {
 		return
@@ -238,7 +238,7 @@ func takeover(ctx context.Context, b *checker) {
 	if !ok {
 		return
 	}
-	// How late it may be depends on the machine; how early does not.
+	// Check only the lower bound. The upper bound depends on machine load.
 	if waited := time.Since(start); waited < lease {
 		b.errorf("taken over after %s, want a whole lease of %s", waited, lease)
 	}
@@ -248,7 +248,7 @@ func takeover(ctx context.Context, b *checker) {
 	b.release(ctx, l)
 }
 
-// failover has a leader stop, and one that waits lead in its place.
+// failover stops the leader and checks that a waiting contender takes over.
 func failover(ctx context.Context, b *checker) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -274,10 +274,10 @@ func failover(ctx context.Context, b *checker) {
 		select {
 		case got := <-leading:
 			if got != what {
-				b.errorf("%s leads, want %s", got, what)
+				b.errorf("the leader is %s, want %s", got, what)
 			}
 		case <-ctx.Done():
-			b.errorf("nobody leads, want %s", what)
+			b.errorf("no leader, want %s", what)
 		}
 	}
 	go lead(first, stop)
@@ -287,7 +287,7 @@ func failover(ctx context.Context, b *checker) {
 	select {
 	case <-refused:
 	case <-ctx.Done():
-		b.errorf("the second contender was never refused")
+		b.errorf("the second contender never found the lock held")
 	}
 	close(stop)
 	expect("pod-2")
@@ -301,6 +301,6 @@ func failover(ctx context.Context, b *checker) {
 		}
 	}
 	if returned != 1 || canceled != 1 {
-		b.errorf("%d elections returned and %d were cancelled, want 1 and 1", returned, canceled)
+		b.errorf("%d elections returned and %d were canceled, want 1 and 1", returned, canceled)
 	}
 }

@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	index = "by-group" // of the table that the checks share
+	index = "by-group" // global secondary index of the shared table
 
-	checkBound = time.Minute
-	tableBound = 2 * time.Minute
+	checkTimeout = time.Minute
+	tableTimeout = 2 * time.Minute
 )
 
-// Option changes what is expected of an endpoint, or how it is checked.
+// Option configures the checks.
 type Option func(*config)
 
 type config struct {
@@ -30,34 +30,33 @@ type config struct {
 	bubble bool
 }
 
-// Known says that the endpoint is known to fail a check, by the check's name, and
-// why. The check runs all the same, and one that passes is an error, so that the
-// list cannot outlive its reasons; so is a name that no check has.
+// Known marks the named check as an expected failure. The check still runs. The test fails if
+// the check passes or does not exist, which keeps the list of known failures current.
 func Known(check, reason string) Option {
 	return func(c *config) { c.known[check] = reason }
 }
 
-// OnVirtualTime runs each check in a synctest bubble of its own. It is for
-// endpoints without sockets, such as locktest.DB through its Client.
+// OnVirtualTime runs each check in a separate synctest bubble. Use it only with clients that
+// open no sockets, such as the client of a locktest.DB.
 func OnVirtualTime() Option {
 	return func(c *config) { c.bubble = true }
 }
 
-// Run checks the endpoint and then lockkit on it. newClient returns a client of
-// the endpoint; it is called once for each check and once for the table, and may
-// return the same client each time.
+// Run runs the checks of both [Endpoint] and [Locks]. It calls newClient once to create the
+// table and once per check. Every call may return the same client.
 func Run(t *testing.T, newClient func(testing.TB) *dynamodb.Client, opts ...Option) {
 	t.Helper()
 	run(t, newClient, append(endpointChecks(), lockChecks()...), opts)
 }
 
-// Endpoint is [Run] without lockkit: no check waits for time to pass.
+// Endpoint is like [Run] but runs only the checks that call DynamoDB directly. It does not
+// wait for leases to expire.
 func Endpoint(t *testing.T, newClient func(testing.TB) *dynamodb.Client, opts ...Option) {
 	t.Helper()
 	run(t, newClient, endpointChecks(), opts)
 }
 
-// Locks is [Run] with lockkit alone. It takes a few seconds.
+// Locks is like [Run] but runs only the checks that use lockkit. It takes a few seconds.
 func Locks(t *testing.T, newClient func(testing.TB) *dynamodb.Client, opts ...Option) {
 	t.Helper()
 	run(t, newClient, lockChecks(), opts)
@@ -70,13 +69,13 @@ func run(t *testing.T, newClient func(testing.TB) *dynamodb.Client, checks []che
 		o(&c)
 	}
 	for _, name := range c.unknown(checks) {
-		t.Errorf("no check is named %q", name)
+		t.Errorf("unknown check %q", name)
 	}
 	table := newTable(t, withPlainBodies(newClient(t)))
 	for _, check := range checks {
 		one := func(t *testing.T) {
 			t.Helper()
-			ctx, cancel := context.WithTimeout(t.Context(), checkBound)
+			ctx, cancel := context.WithTimeout(t.Context(), checkTimeout)
 			defer cancel()
 			report(t, check.on(ctx, withPlainBodies(newClient(t)), table), c.known[check.name])
 		}
@@ -90,7 +89,7 @@ func run(t *testing.T, newClient func(testing.TB) *dynamodb.Client, checks []che
 	}
 }
 
-// unknown returns the names of [Known] that no check has.
+// unknown returns the names passed to [Known] that match no check.
 func (c config) unknown(checks []check) []string {
 	names := maps.Clone(c.known)
 	for _, check := range checks {
@@ -99,20 +98,20 @@ func (c config) unknown(checks []check) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// report fails the test unless the result of a check is the known one.
+// report fails the test if a check fails or passes unexpectedly.
 func report(tb testing.TB, found error, known string) {
 	tb.Helper()
 	switch {
 	case known == "" && found != nil:
 		tb.Error(found)
 	case known != "" && found == nil:
-		tb.Errorf("the endpoint passes, and was known to fail: %s", known)
+		tb.Errorf("check passed but is listed as a known failure: %s", known)
 	case known != "":
 		tb.Logf("known: %s: %v", known, found)
 	}
 }
 
-// newTable makes the table that the checks share and deletes it afterwards.
+// newTable creates the shared table and deletes it when the test ends.
 func newTable(t *testing.T, client *dynamodb.Client) string {
 	t.Helper()
 	name := "solotick-conformance-" + rand.Text()
@@ -120,10 +119,10 @@ func newTable(t *testing.T, client *dynamodb.Client) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), checkBound)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), checkTimeout)
 		defer cancel()
 		_, err := client.DeleteTable(ctx, &dynamodb.DeleteTableInput{TableName: &name})
-		if _, gone := errors.AsType[*types.ResourceNotFoundException](err); err != nil && !gone { // by a try whose answer was lost
+		if _, gone := errors.AsType[*types.ResourceNotFoundException](err); err != nil && !gone { // a retry may find the table already deleted
 			t.Errorf("delete table %s: %v", name, err)
 		}
 	})
@@ -147,12 +146,12 @@ func createTable(ctx context.Context, client *dynamodb.Client, name string) erro
 			IndexName: new(index), KeySchema: keys("grp", "pos"), Projection: &types.Projection{ProjectionType: types.ProjectionTypeAll},
 		}},
 	})
-	// Nobody else knows the name: what exists is from a try whose answer was lost.
+	// The name is random, so an existing table comes from an attempt whose response was lost.
 	if _, exists := errors.AsType[*types.ResourceInUseException](err); err != nil && !exists {
 		return fmt.Errorf("create table %s: %w", name, err)
 	}
 	waiter := dynamodb.NewTableExistsWaiter(client, func(o *dynamodb.TableExistsWaiterOptions) { o.MinDelay, o.MaxDelay = pause, 10*pause })
-	if err := waiter.Wait(ctx, &dynamodb.DescribeTableInput{TableName: &name}, tableBound); err != nil {
+	if err := waiter.Wait(ctx, &dynamodb.DescribeTableInput{TableName: &name}, tableTimeout); err != nil {
 		return fmt.Errorf("create table %s: wait until it is active: %w", name, err)
 	}
 	return nil

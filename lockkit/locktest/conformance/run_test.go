@@ -12,14 +12,14 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest/conformance"
 )
 
-// The in-memory DynamoDB without sockets, where the leases' time is virtual.
+// The in-memory DynamoDB passes all checks on virtual time.
 func TestInMemory(t *testing.T) {
 	db := locktest.New()
 	conformance.Run(t, func(testing.TB) *dynamodb.Client { return db.Client() }, conformance.OnVirtualTime())
 }
 
-// The same over a real socket.
-func TestOverASocket(t *testing.T) {
+// The in-memory DynamoDB passes the endpoint checks over a real socket.
+func TestOverSocket(t *testing.T) {
 	server := httptest.NewServer(locktest.New())
 	t.Cleanup(server.Close)
 	client := dynamodb.New(dynamodb.Options{

@@ -13,7 +13,7 @@ func deleteOf(table string, key item) *dynamodb.DeleteItemInput {
 	return &dynamodb.DeleteItemInput{TableName: &table, Key: key}
 }
 
-// held is the check of owner and token that lockkit puts into transactions.
+// held returns a condition check on the owner and the token, like lockkit's lease check.
 func (b *checker) held(key item, token string) types.TransactWriteItem {
 	return types.TransactWriteItem{ConditionCheck: &types.ConditionCheck{
 		TableName: &b.table, Key: key, ConditionExpression: new("#o = :o AND #f = :f"),
@@ -22,7 +22,7 @@ func (b *checker) held(key item, token string) types.TransactWriteItem {
 	}}
 }
 
-// add counts an item up.
+// add returns an action that increments a counter.
 func (b *checker) add(key item) types.TransactWriteItem {
 	return types.TransactWriteItem{Update: &types.Update{
 		TableName: &b.table, Key: key, UpdateExpression: new("ADD #v :one"),
@@ -30,7 +30,7 @@ func (b *checker) add(key item) types.TransactWriteItem {
 	}}
 }
 
-// putNew creates an item that must not be there.
+// putNew returns an action that creates an item only if it does not exist.
 func (b *checker) putNew(it item) types.TransactWriteItem {
 	return types.TransactWriteItem{Put: &types.Put{
 		TableName: &b.table, Item: it, ConditionExpression: new("attribute_not_exists(#pk)"), ExpressionAttributeNames: map[string]string{"#pk": "pk"},
@@ -47,7 +47,7 @@ func (b *checker) transact(ctx context.Context, token string, actions ...types.T
 	return err
 }
 
-// lock stores an item like that of a held lock, and returns its key.
+// lock stores an item that resembles a held lock. It returns the key and the item.
 func (b *checker) lock(ctx context.Context) (key, stored item) {
 	key = b.key("lock")
 	stored = with(key, item{"owner": s("somebody"), "fence": n(large[0])})
@@ -61,13 +61,13 @@ func transactionCommits(ctx context.Context, b *checker) {
 	err := b.transact(ctx, "", b.held(lock, large[0]), b.add(b.key("count")), b.putNew(b.key("new")),
 		types.TransactWriteItem{Delete: &types.Delete{TableName: &b.table, Key: b.key("gone")}})
 	b.ok("TransactWriteItems", err)
-	b.holds(ctx, "the item that was checked", lock, stored)
-	b.holds(ctx, "the item that was updated", b.key("count"), with(b.key("count"), item{"v": n("1")}))
-	b.holds(ctx, "the item that was put", b.key("new"), b.key("new"))
-	b.holds(ctx, "the item that was deleted", b.key("gone"), nil)
+	b.wantStored(ctx, "the item that was checked", lock, stored)
+	b.wantStored(ctx, "the item that was updated", b.key("count"), with(b.key("count"), item{"v": n("1")}))
+	b.wantStored(ctx, "the item that was put", b.key("new"), b.key("new"))
+	b.wantStored(ctx, "the item that was deleted", b.key("gone"), nil)
 }
 
-// wantReasons compares codes in the order of the actions, "" for none.
+// wantReasons checks the cancellation reason code of each action, in order.
 func (b *checker) wantReasons(err error, want ...string) []types.CancellationReason {
 	b.code("TransactWriteItems", err, canceled)
 	reasons := canceledReasons(err)
@@ -87,24 +87,24 @@ func transactionRefused(ctx context.Context, b *checker) {
 	lock, stored := b.lock(ctx)
 	there := with(b.key("there"), item{"v": s("stays")})
 	b.put(ctx, there)
-	// Another token, which a float64 takes for the same one.
+	// This token differs from the stored token, but both round to the same float64.
 	err := b.transact(ctx, "", b.held(lock, "9007199254740992"), b.add(b.key("count")), b.putNew(b.key("there")))
 	reasons := b.wantReasons(err, "ConditionalCheckFailed", "None", "ConditionalCheckFailed")
-	b.same("the item of the held check's reason", reasons[0].Item, stored)
-	b.same("the item of a reason None", reasons[1].Item, nil)
-	b.same("the item of the put's reason", reasons[2].Item, there)
-	b.holds(ctx, "what the transaction was to count", b.key("count"), nil)
-	// A check of an item that is not there fails, too.
+	b.same("the item returned for the failed lease check", reasons[0].Item, stored)
+	b.same("the item returned for the action that did not fail", reasons[1].Item, nil)
+	b.same("the item returned for the failed put", reasons[2].Item, there)
+	b.wantStored(ctx, "the counter after the canceled transaction", b.key("count"), nil)
+	// A condition check on a missing item also fails.
 	b.wantReasons(b.transact(ctx, "", b.add(b.key("count")), b.held(b.key("nothing"), "1")), "None", "ConditionalCheckFailed")
-	b.holds(ctx, "what the transaction was to count", b.key("count"), nil)
+	b.wantStored(ctx, "the counter after the canceled transaction", b.key("count"), nil)
 }
 
 func allOrNothing(ctx context.Context, b *checker) {
 	b.put(ctx, b.key("last"))
 	err := b.transact(ctx, "", b.add(b.key("one")), b.add(b.key("two")), b.putNew(b.key("last")))
 	b.wantReasons(err, "None", "None", "ConditionalCheckFailed")
-	b.holds(ctx, "the first item", b.key("one"), nil)
-	b.holds(ctx, "the second item", b.key("two"), nil)
+	b.wantStored(ctx, "the first item", b.key("one"), nil)
+	b.wantStored(ctx, "the second item", b.key("two"), nil)
 }
 
 func oncePerItem(ctx context.Context, b *checker) {
@@ -118,8 +118,8 @@ func requestToken(ctx context.Context, b *checker) {
 		TransactItems: []types.TransactWriteItem{b.add(b.key("count"))}, ClientRequestToken: &token,
 	}, func(o *dynamodb.Options) { o.HTTPClient = repeated{o.HTTPClient, 3} })
 	b.ok("TransactWriteItems", err)
-	b.holds(ctx, "what was sent three times with one token", b.key("count"), with(b.key("count"), item{"v": n("1")}))
-	b.code("another transaction with the token", b.transact(ctx, token, b.add(b.key("other"))), mismatch)
+	b.wantStored(ctx, "the counter after three requests with the same token", b.key("count"), with(b.key("count"), item{"v": n("1")}))
+	b.code("a different transaction with the same token", b.transact(ctx, token, b.add(b.key("other"))), mismatch)
 	b.ok("another token", b.transact(ctx, rand.Text(), b.add(b.key("count"))))
-	b.holds(ctx, "what was sent with two tokens", b.key("count"), with(b.key("count"), item{"v": n("2")}))
+	b.wantStored(ctx, "the counter after a request with a second token", b.key("count"), with(b.key("count"), item{"v": n("2")}))
 }

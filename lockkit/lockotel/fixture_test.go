@@ -24,8 +24,8 @@ const (
 	lease = 30 * time.Second
 )
 
-// world is a table on virtual time, and what was told of its locks.
-type world struct {
+// fixture holds a lock table on virtual time and the recorded telemetry.
+type fixture struct {
 	t        *testing.T
 	db       *locktest.DB
 	client   *dynamodb.Client
@@ -34,10 +34,10 @@ type world struct {
 	tracer   lockkit.Tracer
 }
 
-func inWorld(t *testing.T, f func(*world)) {
+func withFixture(t *testing.T, f func(*fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{t: t, db: locktest.New(), spans: &spans{}, counters: &counters{}}
+		w := &fixture{t: t, db: locktest.New(), spans: &spans{}, counters: &counters{}}
 		w.client = w.db.Client()
 		if err := locktest.CreateTable(t.Context(), w.client, table, "pk", "sk"); err != nil {
 			t.Fatal(err)
@@ -51,7 +51,7 @@ func inWorld(t *testing.T, f func(*world)) {
 	})
 }
 
-func (w *world) process(client lockkit.Client, opts ...lockkit.Option) *lockkit.LockTable {
+func (w *fixture) process(client lockkit.Client, opts ...lockkit.Option) *lockkit.LockTable {
 	w.t.Helper()
 	locks, err := lockkit.New(client, table, append(opts, lockkit.WithTracer(w.tracer))...)
 	if err != nil {
@@ -60,7 +60,7 @@ func (w *world) process(client lockkit.Client, opts ...lockkit.Option) *lockkit.
 	return locks
 }
 
-func (w *world) acquire(locks *lockkit.LockTable) *lockkit.Lease {
+func (w *fixture) acquire(locks *lockkit.LockTable) *lockkit.Lease {
 	w.t.Helper()
 	l, err := locks.Acquire(w.t.Context(), name, lease)
 	if err != nil {
@@ -69,14 +69,14 @@ func (w *world) acquire(locks *lockkit.LockTable) *lockkit.Lease {
 	return l
 }
 
-func (*world) key() map[string]types.AttributeValue {
+func (*fixture) key() map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{
 		"pk": &types.AttributeValueMemberS{Value: "LOCK#" + name}, "sk": &types.AttributeValueMemberS{Value: "LOCK"},
 	}
 }
 
-// occupy puts another process's lock on the table.
-func (w *world) occupy(token string) {
+// occupy writes a lock item held by another process.
+func (w *fixture) occupy(token string) {
 	w.t.Helper()
 	s := func(v string) types.AttributeValue { return &types.AttributeValueMemberS{Value: v} }
 	n := func(v string) types.AttributeValue { return &types.AttributeValueMemberN{Value: v} }
@@ -88,10 +88,10 @@ func (w *world) occupy(token string) {
 	}
 }
 
-// secret is a holder label, which must show up nowhere.
+// secret is a holder label that must not appear in telemetry.
 const secret = "pod-7d4f"
 
-func (w *world) wantSpans(want ...string) {
+func (w *fixture) wantSpans(want ...string) {
 	w.t.Helper()
 	var got []string
 	for _, s := range w.spans.take() {
@@ -105,12 +105,12 @@ func (w *world) wantSpans(want ...string) {
 }
 
 // wantMetrics compares all counters, one line for each set of attributes.
-func (w *world) wantMetrics(want ...string) {
+func (w *fixture) wantMetrics(want ...string) {
 	w.t.Helper()
 	compare(w.t, "metrics", w.metrics(), want)
 }
 
-func (w *world) metrics() []string {
+func (w *fixture) metrics() []string {
 	w.counters.mu.Lock()
 	defer w.counters.mu.Unlock()
 	var lines []string
@@ -121,7 +121,7 @@ func (w *world) metrics() []string {
 	return lines
 }
 
-// describe writes attributes in the order of their names, without the prefix.
+// describe formats attributes sorted by name, without the solotick.lock prefix.
 func describe(attributes []attribute.KeyValue) string {
 	all := map[string]string{}
 	for _, a := range attributes {

@@ -16,10 +16,10 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// endpoint serves a DB with a defect, as an aws.HTTPClient.
+// endpoint is an aws.HTTPClient that serves a DB with one defect.
 type endpoint struct {
 	db     *locktest.DB
-	defect func(call) answer
+	defect func(call) response
 }
 
 func (e endpoint) Do(r *http.Request) (*http.Response, error) {
@@ -28,7 +28,7 @@ func (e endpoint) Do(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	operation := r.Header.Get("X-Amz-Target")
-	a := e.defect(call{operation: operation[strings.LastIndex(operation, ".")+1:], body: body, send: func(body map[string]any) answer {
+	a := e.defect(call{operation: operation[strings.LastIndex(operation, ".")+1:], body: body, send: func(body map[string]any) response {
 		return e.send(r, body)
 	}})
 	if a.err != nil {
@@ -41,49 +41,49 @@ func (e endpoint) Do(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: a.status, Header: http.Header{}, Body: io.NopCloser(bytes.NewReader(text)), ContentLength: int64(len(text)), Request: r}, nil
 }
 
-func (e endpoint) send(r *http.Request, body map[string]any) (a answer) {
+func (e endpoint) send(r *http.Request, body map[string]any) (a response) {
 	text, err := json.Marshal(body)
 	if err != nil {
-		return answer{err: err}
+		return response{err: err}
 	}
 	inner := r.Clone(r.Context())
 	inner.Body, inner.ContentLength = io.NopCloser(bytes.NewReader(text)), int64(len(text))
 	res, err := e.db.Do(inner)
 	if err != nil {
-		return answer{err: err}
+		return response{err: err}
 	}
 	defer res.Body.Close()
 	a.status, a.err = res.StatusCode, json.NewDecoder(res.Body).Decode(&a.body)
 	return a
 }
 
-// findings are, for each defect, checks that must fail on it.
+// findings maps each defect to the checks that must detect it.
 var findings = map[string][]string{
-	"takes every condition for true": {
+	"ignores conditions": {
 		"conditional create", "concurrent creates", "lock: one winner", "lock: takeover", "lock: deleted", "lock: not a lock", "lock: failover",
 		"lock: held", "lock: held, refused without the item",
 	},
-	"evaluates conditions from left to right": {"precedence"},
-	"knows no paths":                             {"nested paths"},
+	"evaluates conditions from left to right":    {"precedence"},
+	"rejects nested paths":                       {"nested paths"},
 	"takes one operand of IN":                    {"many operands", "lock: heartbeat"},
 	"keeps numbers in a float":                   {"exact numbers", "arithmetic", "comparison of numbers", "transaction is refused"},
 	"returns no images":                          {"old image", "lock: taken over"},
 	"returns the key as the image of a new item": {"old image of a new item"},
-	"brings no items along":                      {"refusal with the item", "transaction is refused"},
-	"brings items along unasked":                 {"refusal without the item"},
-	"takes what is invalid":                      {"reserved words", "size of keys", "size of items", "placeholders", "broken expressions", "transaction touches an item once"},
+	"omits items from errors":                    {"refusal with the item", "transaction is refused"},
+	"always returns items in errors":             {"refusal without the item"},
+	"accepts invalid requests":                   {"reserved words", "size of keys", "size of items", "placeholders", "broken expressions", "transaction touches an item once"},
 	"removes nothing":                            {"removal"},
 	"applies actions one by one":                 {"transaction all or nothing", "transaction is refused"},
 	"drops transactions":                         {"transaction commits", "lock: held check"},
-	"mixes reasons up":                           {"transaction is refused"},
-	"knows no request tokens":                    {"request token"},
-	"reads late":                                 {"consistent reads", "lock: acquire, renew, release"},
+	"reorders cancellation reasons":              {"transaction is refused"},
+	"ignores request tokens":                     {"request token"},
+	"returns stale reads":                        {"consistent reads", "lock: acquire, renew, release"},
 	"invents items":                              {"missing item"},
-	"makes tables":                               {"missing table"},
-	"forgets pages":                              {"index pages"},
+	"ignores missing tables":                     {"missing table"},
+	"breaks pagination":                          {"index pages"},
 }
 
-// Each defect is found, and each check finds one.
+// Every defect must be detected, and every check must detect at least one defect.
 func TestBrokenEndpoints(t *testing.T) {
 	checks, useful := map[string]check{}, map[string]bool{}
 	for _, check := range append(endpointChecks(), lockChecks()...) {
@@ -91,7 +91,7 @@ func TestBrokenEndpoints(t *testing.T) {
 	}
 	for name, defect := range brokenEndpoints() {
 		if len(findings[name]) == 0 {
-			t.Errorf("an endpoint that %s: which checks should find that?", name)
+			t.Errorf("findings lists no checks for an endpoint that %s", name)
 		}
 		for _, finder := range findings[name] {
 			useful[finder] = true
@@ -108,7 +108,7 @@ func TestBrokenEndpoints(t *testing.T) {
 }
 
 // checkBroken runs one check on an endpoint with a defect.
-func checkBroken(t *testing.T, check check, defect func(call) answer) (found error) {
+func checkBroken(t *testing.T, check check, defect func(call) response) (found error) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		db := locktest.New()
@@ -119,7 +119,7 @@ func checkBroken(t *testing.T, check check, defect func(call) answer) (found err
 			Region: "us-east-1", HTTPClient: endpoint{db, defect}, RetryMaxAttempts: 1,
 			Credentials: credentials.NewStaticCredentialsProvider("a", "b", ""),
 		})
-		ctx, cancel := context.WithTimeout(t.Context(), checkBound)
+		ctx, cancel := context.WithTimeout(t.Context(), checkTimeout)
 		defer cancel()
 		found = check.on(ctx, client, "things")
 	})
