@@ -16,7 +16,7 @@ type batchGetRequest struct {
 	RequestItems map[string]*batchKeys
 }
 
-// batchKeys is what a batch wants of one table.
+// batchKeys is the part of a BatchGetItem request for one table.
 type batchKeys struct {
 	Keys                 []wireItem
 	ProjectionExpression *string `json:",omitempty"`
@@ -62,7 +62,7 @@ func (r *batchGetRequest) run(db *DB) (any, error) {
 	case total > maxBatchGet:
 		return nil, validation("Too many items requested for the BatchGetItem call")
 	}
-	out := batchGetAnswer{Responses: make(map[string][]item), UnprocessedKeys: make(map[string]*batchKeys), remaining: total}
+	out := batchGetResponse{Responses: make(map[string][]item), UnprocessedKeys: make(map[string]*batchKeys), remaining: total}
 	if r.throttled {
 		out.remaining = 1
 	}
@@ -79,7 +79,7 @@ func (r *batchGetRequest) run(db *DB) (any, error) {
 	return &out, nil
 }
 
-type batchGetAnswer struct {
+type batchGetResponse struct {
 	Responses        map[string][]item
 	UnprocessedKeys  map[string]*batchKeys
 	ConsumedCapacity []consumedCapacity `json:",omitempty"`
@@ -87,10 +87,10 @@ type batchGetAnswer struct {
 	remaining        int // keys that may still be read
 }
 
-// collect reads the keys of one table, whose items come in no order; once 16 MB are
-// reached the rest is left unprocessed.
-func (out *batchGetAnswer) collect(db *DB, name string, want *batchKeys) (units float64, err error) {
-	if err := want.refuseLegacy(); err != nil {
+// collect reads the requested items of one table in unspecified order. After the response
+// reaches 16 MB, the remaining keys are left unprocessed.
+func (out *batchGetResponse) collect(db *DB, name string, want *batchKeys) (units float64, err error) {
+	if err := want.rejectLegacy(); err != nil {
 		return 0, err
 	}
 	found := map[string]item{}
@@ -190,7 +190,7 @@ func (r *batchWriteRequest) run(db *DB) (any, error) {
 		}
 	}
 	write := make(map[string]float64)
-	for _, c := range changes { // all are checked, and none has a condition
+	for _, c := range changes { // the changes are validated and unconditional
 		before, after, err := c.compute()
 		if err != nil {
 			return nil, err

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// The requests stay inside the package, as 16 MB of JSON take their time.
-func TestABatchOf16MBLeavesKeysUnprocessed(t *testing.T) {
+// This test bypasses the SDK, because encoding 16 MB of JSON is slow.
+func TestBatchGetLeavesKeysUnprocessedAt16MB(t *testing.T) {
 	db := New()
 	if err := CreateTable(t.Context(), db.Client(), "things", "pk", ""); err != nil {
 		t.Fatal(err)
@@ -25,13 +25,13 @@ func TestABatchOf16MBLeavesKeysUnprocessed(t *testing.T) {
 	}
 	read, rounds := 0, 0
 	for ; len(request.RequestItems) > 0 && rounds < 3; rounds++ {
-		answer, err := request.run(db)
+		response, err := request.run(db)
 		if err != nil {
 			t.Fatal(err)
 		}
-		out, ok := answer.(*batchGetAnswer)
+		out, ok := response.(*batchGetResponse)
 		if !ok {
-			t.Fatalf("answer is %T", answer)
+			t.Fatalf("response is %T", response)
 		}
 		read += len(out.Responses["things"])
 		request.RequestItems = out.UnprocessedKeys

@@ -11,15 +11,15 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// The service answers in an order of its own, so that what pairs answers with keys by
-// their places must fail here, too; and so do the items of an index that share its key.
-func TestWhatHasNoOrderComesInNone(t *testing.T) {
+// DynamoDB does not guarantee the order of batch results or of items with equal index keys.
+// Code that depends on that order must also fail against the emulator.
+func TestUnorderedResultsAreShuffled(t *testing.T) {
 	db, client := newIndexed(t)
 	var keys []attrs
 	for i := range 20 {
 		key := attrs{"pk": str("tie"), "sk": num(fmt.Sprint(i))}
 		keys = append(keys, key)
-		plant(t, db, attrs{"pk": key["pk"], "sk": key["sk"], "g": str("tie"), "l": bin("same")})
+		putItems(t, db, attrs{"pk": key["pk"], "sk": key["sk"], "g": str("tie"), "l": bin("same")})
 	}
 	batch, err := client.BatchGetItem(t.Context(), &dynamodb.BatchGetItemInput{RequestItems: map[string]types.KeysAndAttributes{table: {Keys: keys}}})
 	if err != nil {
@@ -32,13 +32,13 @@ func TestWhatHasNoOrderComesInNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	for what, got := range map[string][]attrs{"a batch": batch.Responses[table], "an index": ties.Items} {
-		if len(got) != len(keys) || sorts(got) == sorts(keys) {
-			t.Errorf("%s comes as %s", what, sorts(got))
+		if len(got) != len(keys) || sortKeys(got) == sortKeys(keys) {
+			t.Errorf("%s: unexpected order %s", what, sortKeys(got))
 		}
 	}
 }
 
-func TestAThrottledBatchIsDoneInPart(t *testing.T) {
+func TestThrottledBatchPartiallySucceeds(t *testing.T) {
 	db, client := newTable(t)
 	throttle := func() { db.Inject(dynamotest.Fault{Kind: dynamotest.FaultThrottle}) }
 	writes := map[string][]types.WriteRequest{}
@@ -48,7 +48,7 @@ func TestAThrottledBatchIsDoneInPart(t *testing.T) {
 	for _, left := range []int{2, 1, 0} {
 		throttle()
 		out, err := client.BatchWriteItem(t.Context(), &dynamodb.BatchWriteItemInput{RequestItems: writes})
-		if left == 0 { // nothing of it got through
+		if left == 0 { // the whole batch was throttled
 			wantError(t, err, "ProvisionedThroughputExceededException", "")
 			break
 		}
@@ -65,13 +65,13 @@ func TestAThrottledBatchIsDoneInPart(t *testing.T) {
 	}
 	out, err = client.BatchGetItem(t.Context(), &dynamodb.BatchGetItemInput{RequestItems: out.UnprocessedKeys})
 	if err != nil || len(out.Responses[table]) != 1 || len(out.UnprocessedKeys) != 0 {
-		t.Errorf("the rest, of which one was never written: %v, %+v", err, out)
+		t.Errorf("retry of unprocessed keys, including one missing item: %v, %+v", err, out)
 	}
 }
 
 func TestBatches(t *testing.T) {
 	db, client := newTable(t)
-	plant(t, db, pk("old"))
+	putItems(t, db, pk("old"))
 	writes := []types.WriteRequest{{DeleteRequest: &types.DeleteRequest{Key: pk("old")}}}
 	keys := []map[string]types.AttributeValue{pk("old")}
 	for i := range 24 {

@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// renewal is an update as a lock sends it.
+// renewal returns a typical lock update.
 func renewal() *dynamodb.UpdateItemInput {
 	return &dynamodb.UpdateItemInput{
 		TableName: text(table), Key: pk("lock"),
@@ -23,7 +23,7 @@ func renewal() *dynamodb.UpdateItemInput {
 	}
 }
 
-// BenchmarkUpdate is the whole way of an update, most of which is the SDK.
+// BenchmarkUpdate measures an update end to end. The SDK takes most of the time.
 func BenchmarkUpdate(b *testing.B) {
 	_, client := newTable(b)
 	in := renewal()
@@ -51,7 +51,7 @@ func (r *recorder) Do(req *http.Request) (*http.Response, error) {
 	return r.db.Do(req)
 }
 
-// BenchmarkServe is the part of an update that this package does.
+// BenchmarkServe measures an update without the SDK.
 func BenchmarkServe(b *testing.B) {
 	db, _ := newTable(b)
 	rec := &recorder{db: db}

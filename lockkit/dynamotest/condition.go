@@ -16,8 +16,8 @@ import (
 //	test    = operand [ comparator operand | BETWEEN operand AND operand | IN ( operand, ... ) ]
 //	operand = ( or ) | function ( operand, ... ) | path | :value
 //
-// A parenthesis may hold a condition or an operand, so both are read by the
-// same rules and told apart afterwards.
+// Parentheses can enclose a condition or an operand. The parser uses one rule for both and
+// checks the node type afterward.
 func parseCondition(source string) (expr, error) {
 	p, err := newParser(source)
 	if err != nil {
@@ -33,7 +33,7 @@ func parseCondition(source string) (expr, error) {
 	return e, p.wantCondition(e)
 }
 
-// wantCondition refuses an operand that stands where a condition must.
+// wantCondition returns an error unless e is a condition.
 func (p *parser) wantCondition(e expr) error {
 	if isCondition(e) {
 		return nil
@@ -44,7 +44,7 @@ func (p *parser) wantCondition(e expr) error {
 	return p.syntaxError()
 }
 
-// wantOperand refuses a condition that stands where a value must.
+// wantOperand returns an error unless e is an operand.
 func (p *parser) wantOperand(e expr) error {
 	if call, ok := e.(callExpr); ok && !functions[call.function].operand {
 		return notAllowedHere(call.function)
@@ -237,14 +237,14 @@ func (p *parser) parseParentheses() (expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	// ((a = :b)): what stood inside was one parenthesis and nothing else.
+	// Reject doubled parentheses, as in ((a = :b)).
 	if doubled && p.closesAt(start) == p.at-1 && p.peek().is(")") {
 		return nil, validation("The expression has redundant parentheses;")
 	}
 	return e, p.expect(")")
 }
 
-// closesAt returns where the parenthesis that opens at i closes.
+// closesAt returns the index of the parenthesis that matches the opening one at i.
 func (p *parser) closesAt(i int) int {
 	depth := 0
 	for ; i < len(p.tokens); i++ {
@@ -261,8 +261,8 @@ func (p *parser) closesAt(i int) int {
 	return i
 }
 
-// holds evaluates a bound condition for an item; nil holds for every item. A
-// missing item is an empty one.
+// holds evaluates a bound condition against an item. A nil condition is always true. A missing
+// item is treated as empty.
 func holds(e expr, it item) bool {
 	switch e := e.(type) {
 	case nil:
@@ -296,8 +296,8 @@ func holds(e expr, it item) bool {
 	}
 }
 
-// compareHolds follows the service where operands are missing or of different
-// types: only <> holds then, even between two missing attributes.
+// compareHolds evaluates a comparison. As in DynamoDB, only <> is true if the types differ or
+// either operand is missing.
 func compareHolds(e compareExpr, it item) bool {
 	v, ok := operand(e.left, it)
 	w, alsoOK := operand(e.right, it)
@@ -351,7 +351,7 @@ func callHolds(e callExpr, it item) bool {
 	}
 }
 
-// contains looks for a part of a string or binary, or for an element.
+// contains reports whether w is a substring or an element of v.
 func (v value) contains(w value) bool {
 	switch v.kind {
 	case kindString, kindBinary:
@@ -363,7 +363,7 @@ func (v value) contains(w value) bool {
 	}
 }
 
-// operand evaluates what a condition compares; false stands for missing.
+// operand evaluates an operand of a condition. It returns false if the value is missing.
 func operand(e expr, it item) (value, bool) {
 	switch e := e.(type) {
 	case valueExpr:
@@ -381,9 +381,8 @@ func operand(e expr, it item) (value, bool) {
 	}
 }
 
-// length is what the function size yields: UTF-16 code units of a string, as the
-// service counts them, bytes of a binary, elements of the rest; numbers,
-// booleans and null have none.
+// length implements the size function. Like DynamoDB, it counts UTF-16 code units in strings,
+// bytes in binaries and elements in collections. Numbers, booleans and null have no size.
 func (v value) length() (value, bool) {
 	var n int
 	switch v.kind {

@@ -33,10 +33,10 @@ func TestConditions(t *testing.T) {
 	}{
 		{"s = :hello", true},
 		{"s <> :hello", false},
-		{"s = :ten", false},  // different types are not equal
-		{"s <> :ten", true},  // and so are unequal
-		{"s < :ten", false},  // but in no order
-		{"s >= :ten", false}, // either way
+		{"s = :ten", false}, // different types are not equal
+		{"s <> :ten", true},
+		{"s < :ten", false}, // different types are not ordered
+		{"s >= :ten", false},
 		{"gone = :ten", false},
 		{"gone <> :ten", true},
 		{"gone < :ten", false},
@@ -46,7 +46,7 @@ func TestConditions(t *testing.T) {
 		{":ten = n", true},
 		{"n > :five AND n >= :ten AND n < :tenth", false},
 		{"n > :five", true},
-		{"big = :near", false}, // a float64 could not tell
+		{"big = :near", false}, // equal if rounded to float64
 		{"big > :near", true},
 		{"b = :bytes", true},
 		{"yes = :yes", true},
@@ -91,7 +91,7 @@ func TestConditions(t *testing.T) {
 		{"contains(m, :found)", false},
 		{"size(s) = :five", true},
 		{"size(b) = :five", true},
-		{"size(#e) = :five", true}, // UTF-16 code units, neither bytes nor letters
+		{"size(#e) = :five", true}, // counts UTF-16 code units
 		{"size(l) = :three", true},
 		{"size(m) = :two", true},
 		{"size(ss) > :one", true},
@@ -99,9 +99,9 @@ func TestConditions(t *testing.T) {
 		{"size(s) < n", true},
 		{"size(gone) = :five", false},
 		{"attribute_exists(gone) OR attribute_exists(s) AND attribute_exists(n)", true},
-		{"attribute_exists(s) OR attribute_exists(n) AND attribute_exists(gone)", true}, // AND binds closer
+		{"attribute_exists(s) OR attribute_exists(n) AND attribute_exists(gone)", true}, // AND binds tighter than OR
 		{"(attribute_exists(s) OR attribute_exists(n)) AND attribute_exists(gone)", false},
-		{"NOT attribute_exists(gone) AND attribute_exists(s)", true}, // NOT binds closest
+		{"NOT attribute_exists(gone) AND attribute_exists(s)", true}, // NOT binds tighter than AND
 		{"NOT (attribute_exists(gone) OR attribute_exists(s))", false},
 		{"NOT NOT s = :hello", true},
 		{"not s = :hello or not s = :z", true},
@@ -112,7 +112,7 @@ func TestConditions(t *testing.T) {
 	db, client := newTable(t)
 	for _, test := range tests {
 		t.Run(test.condition, func(t *testing.T) {
-			plant(t, db, everyType())
+			putItems(t, db, everyType())
 			names, values := used(test.condition)
 			_, err := client.DeleteItem(t.Context(), &dynamodb.DeleteItemInput{
 				TableName: text(table), Key: attrs{"pk": str("k")}, ConditionExpression: text(test.condition),
@@ -120,12 +120,12 @@ func TestConditions(t *testing.T) {
 			})
 			switch code, message := codeAndMessage(t, err); {
 			case test.holds && code != "":
-				t.Errorf("got %s: %s, want it to hold", code, message)
+				t.Errorf("got %s: %s, want success", code, message)
 			case !test.holds && code != "ConditionalCheckFailedException":
 				t.Errorf("got %q: %s, want ConditionalCheckFailedException", code, message)
 			}
 			if exists := db.Item(table, attrs{"pk": str("k")}) != nil; exists == test.holds {
-				t.Errorf("item exists = %t after a delete whose condition holds = %t", exists, test.holds)
+				t.Errorf("item exists = %t after a delete whose condition was %t", exists, test.holds)
 			}
 		})
 	}
@@ -133,8 +133,8 @@ func TestConditions(t *testing.T) {
 
 var conditionNames = map[string]string{"#o": "owner", "#ab": "a.b", "#e": "é"}
 
-// used picks the placeholders that occur in an expression, as unused ones are
-// an error.
+// used returns only the placeholders in the expression, because unused placeholders are an
+// error.
 func used(expression string) (names map[string]string, values attrs) {
 	words := map[string]bool{}
 	for i := range len(expression) {
@@ -236,7 +236,7 @@ func TestConditionErrors(t *testing.T) {
 	}
 }
 
-func TestPlaceholdersNeedAnExpression(t *testing.T) {
+func TestPlaceholdersRequireExpression(t *testing.T) {
 	_, client := newTable(t)
 	_, err := client.PutItem(t.Context(), &dynamodb.PutItemInput{
 		TableName: text(table), Item: attrs{"pk": str("k")}, ExpressionAttributeNames: map[string]string{"#a": "a"},

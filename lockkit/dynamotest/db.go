@@ -15,28 +15,31 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 )
 
-// DB is an in-memory DynamoDB with tables, a log of the requests it saw and
-// faults to inject. Make one with [New]; it is safe for concurrent use, needs no
-// Close and holds no goroutines.
+// DB is an in-memory DynamoDB with a request log and fault injection. Create one with [New].
+// It is safe for concurrent use and applies each request atomically. It does not need to be
+// closed.
+//
+// DB implements aws.HTTPClient for custom SDK clients and [http.Handler] for use by other
+// processes.
 type DB struct {
 	parsed parseCache
 	faults faultList
 	log    requestLog
 
-	mu      sync.Mutex // guards the rest; held for computing only, never while waiting
+	mu      sync.Mutex // guards the fields below; never held while waiting
 	tables  map[string]*table
 	tokens  tokenLog
-	journal Journal      // nil: none
-	changes journalEntry // made by the running step, for the journal
+	journal Journal      // may be nil
+	changes journalEntry // changes by the current request, not yet journaled
 }
 
-// New returns an empty DB. It may be made outside a synctest bubble and used
-// inside one.
+// New returns an empty DB. A DB and its injected faults can be created outside a synctest
+// bubble and used inside one. Delays use the clock of the goroutine that sends the request.
 func New() *DB {
 	return &DB{tables: make(map[string]*table)}
 }
 
-// tableName takes a table's name or its ARN.
+// tableName returns the table name, given either a name or an ARN.
 func tableName(name string) string {
 	if _, table, ok := strings.Cut(name, ":table/"); ok && strings.HasPrefix(name, "arn:") {
 		return table
@@ -44,9 +47,8 @@ func tableName(name string) string {
 	return name
 }
 
-// Item returns the item at a key without a request, so that nothing is logged
-// and no fault applies. It is nil when there is no such item or table, or when
-// the key is not one of the table. The caller owns the result.
+// Item returns a copy of the item with the given key, bypassing the request log and faults. It
+// returns nil if the table or item does not exist, or if the key does not match the schema.
 func (db *DB) Item(table string, key map[string]types.AttributeValue) map[string]types.AttributeValue {
 	db.mu.Lock()
 	defer db.mu.Unlock()
@@ -57,9 +59,8 @@ func (db *DB) Item(table string, key map[string]types.AttributeValue) map[string
 	return toSDK(t.get(k))
 }
 
-// Put stores an item without a request and without a condition, in place of
-// whatever is at its key. The error is that of a PutItem: no such table, or an
-// item that does not fit it.
+// Put stores an item unconditionally, bypassing the request log and faults. Like PutItem, it
+// fails if the table does not exist or the item is invalid.
 func (db *DB) Put(table string, it map[string]types.AttributeValue) error {
 	return db.mutate(func() error {
 		t, stored, err := db.tableAndItem(table, it)
@@ -74,8 +75,8 @@ func (db *DB) Put(table string, it map[string]types.AttributeValue) error {
 	})
 }
 
-// Delete removes the item at a key without a request. Removing what is not
-// there is no error; a missing table or a key that is not one of the table is.
+// Delete removes an item, bypassing the request log and faults. It fails if the table does not
+// exist or the key does not match the schema. A missing item is not an error.
 func (db *DB) Delete(table string, key map[string]types.AttributeValue) error {
 	return db.mutate(func() error {
 		t, k, err := db.tableAndItem(table, key)
@@ -90,7 +91,7 @@ func (db *DB) Delete(table string, key map[string]types.AttributeValue) error {
 	})
 }
 
-// tableAndItem finds the table and converts the item or key of a direct call.
+// tableAndItem looks up the table and converts the attributes passed to Item, Put or Delete.
 func (db *DB) tableAndItem(name string, attributes map[string]types.AttributeValue) (*table, item, error) {
 	t, err := db.table(name)
 	if err != nil {
@@ -100,9 +101,9 @@ func (db *DB) tableAndItem(name string, attributes map[string]types.AttributeVal
 	return t, it, err
 }
 
-// Client returns a client of the SDK that this DB serves without sockets, with
-// made-up credentials and the SDK's own retries. It may be used in a synctest
-// bubble, where back-off between retries takes virtual time.
+// Client returns an SDK client that calls db directly, without sockets. It has dummy
+// credentials and the SDK's default retries. In a synctest bubble, retry backoff uses virtual
+// time.
 func (db *DB) Client(optFns ...func(*dynamodb.Options)) *dynamodb.Client {
 	return dynamodb.New(dynamodb.Options{
 		Region:      "us-east-1",
@@ -116,10 +117,10 @@ const (
 	tableWait = 5 * time.Minute
 )
 
-// CreateTable creates a table with string keys through any DynamoDB endpoint,
-// with on-demand billing, and waits until it is active, ctx ends, or five
-// minutes have passed. An empty sortKey makes a table without one. A table that
-// exists already is an error, types.ResourceInUseException.
+// CreateTable creates an on-demand table with string keys on any DynamoDB endpoint. It waits
+// up to five minutes for the table to become active, or until ctx is canceled. If sortKey is
+// empty, the table has no sort key. If the table already exists, the error is a
+// [types.ResourceInUseException].
 func CreateTable(ctx context.Context, client *dynamodb.Client, table, partitionKey, sortKey string) error {
 	in := &dynamodb.CreateTableInput{TableName: &table, BillingMode: types.BillingModePayPerRequest}
 	addKey := func(name string, role types.KeyType) {
@@ -133,7 +134,7 @@ func CreateTable(ctx context.Context, client *dynamodb.Client, table, partitionK
 	tries := &countingClient{}
 	_, err := client.CreateTable(ctx, in, func(o *dynamodb.Options) { tries.HTTPClient, o.HTTPClient = o.HTTPClient, tries })
 	if _, exists := errors.AsType[*types.ResourceInUseException](err); exists && tries.n > 1 {
-		err = nil // by an earlier try, whose answer was lost
+		err = nil // an earlier attempt succeeded, but its response was lost
 	}
 	if err != nil {
 		return fmt.Errorf("create table %s: %w", table, err)
@@ -147,7 +148,7 @@ func CreateTable(ctx context.Context, client *dynamodb.Client, table, partitionK
 	return nil
 }
 
-// countingClient counts the requests of one call.
+// countingClient counts the HTTP attempts of one SDK call.
 type countingClient struct {
 	dynamodb.HTTPClient
 	n int

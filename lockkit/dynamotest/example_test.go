@@ -37,8 +37,8 @@ func Example() {
 	// Output: 0.3
 }
 
-// The first write is applied, but the client hears nothing of it, so its second
-// try meets its own item.
+// The first write is applied, but its response is lost. The retry fails its condition because
+// the item now exists.
 func ExampleDB_Inject() {
 	ctx := context.Background()
 	db := dynamotest.New()
@@ -57,16 +57,16 @@ func ExampleDB_Inject() {
 		})
 		return err
 	}
-	fmt.Println("answered:", create() == nil)
+	fmt.Println("got a response:", create() == nil)
 	err := create()
 	var refused *types.ConditionalCheckFailedException
-	fmt.Println("refused:", errors.As(err, &refused))
+	fmt.Println("condition failed:", errors.As(err, &refused))
 	for _, r := range db.Requests() {
 		fmt.Printf("%d %s: fault %s, applied %t\n", r.Seq, r.Operation, r.Fault, r.Applied)
 	}
 	// Output:
-	// answered: false
-	// refused: true
+	// got a response: false
+	// condition failed: true
 	// 1 PutItem: fault DropAnswer, applied true
 	// 2 PutItem: fault None, applied false
 }

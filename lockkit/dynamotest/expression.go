@@ -6,13 +6,12 @@ import (
 	"sync"
 )
 
-// expr is a node of a parsed expression. Nodes are never changed once built, so
-// one parsed expression serves any number of requests; binding makes a copy
-// with the aliases and values of one request filled in.
+// expr is a node of a parsed expression. Nodes are immutable, so requests can share them.
+// Binding creates a copy with one request's placeholders resolved.
 type expr interface{ isExpr() }
 
 type (
-	// pathExpr refers to an attribute, possibly inside others.
+	// pathExpr refers to a top-level or nested attribute.
 	pathExpr struct{ path path }
 	// valueExpr is a :value; value is filled in by binding.
 	valueExpr struct {
@@ -31,7 +30,7 @@ type (
 	}
 	// betweenExpr holds when low <= operand <= high.
 	betweenExpr struct{ operand, low, high expr }
-	// inExpr holds when the operand equals one of the list.
+	// inExpr holds when the operand equals an element of the list.
 	inExpr struct {
 		operand expr
 		list    []expr
@@ -73,7 +72,7 @@ func (sumExpr) isExpr()        {}
 func (updateExpr) isExpr()     {}
 func (projectionExpr) isExpr() {}
 
-// isCondition reports whether the node can stand where true or false is wanted.
+// isCondition reports whether the node evaluates to true or false.
 func isCondition(e expr) bool {
 	switch e := e.(type) {
 	case compareExpr, betweenExpr, inExpr, logicExpr, notExpr:
@@ -105,12 +104,11 @@ var functions = map[string]function{
 	"list_append":          {args: 2, update: true},
 }
 
-// maxParsed bounds the cache: a program has tens of expressions, a fuzz test
-// has as many as it likes.
+// maxParsed limits the cache size. Applications use few expressions, but fuzz tests generate
+// an unlimited number.
 const maxParsed = 1000
 
-// parseCache remembers parsed expressions, as programs send the same few texts
-// again and again.
+// parseCache caches parsed expressions, because clients send the same few repeatedly.
 type parseCache struct {
 	mu     sync.Mutex
 	parsed map[parseKey]expr
@@ -153,8 +151,8 @@ func parse(p parameter, source string) (expr, error) {
 	}
 }
 
-// The checks in this file need the values of a request but no item: the service
-// refuses these expressions before it looks at the table.
+// The following checks use a request's values but no item. DynamoDB runs them before it reads
+// the table.
 
 // kindOf returns the type of an operand that is a :value or a size.
 func kindOf(e expr) (kind, bool) {
@@ -168,7 +166,7 @@ func kindOf(e expr) (kind, bool) {
 	}
 }
 
-// checkKinds refuses operands that are known to be of none of the wanted types.
+// checkKinds rejects an operand whose type is known and is not in wanted.
 func checkKinds(operator string, operands []expr, wanted ...kind) error {
 	for _, e := range operands {
 		if k, known := kindOf(e); known && !slices.Contains(wanted, k) {
@@ -178,7 +176,7 @@ func checkKinds(operator string, operands []expr, wanted ...kind) error {
 	return nil
 }
 
-// checkDistinct refuses a comparison of a path with itself.
+// checkDistinct rejects a comparison of a path with itself.
 func checkDistinct(operator string, first expr, rest ...expr) error {
 	p, ok := first.(pathExpr)
 	if !ok {
@@ -223,8 +221,7 @@ func checkBetween(operand, low, high expr) error {
 	return nil
 }
 
-// checkCall refuses a wrong number or type of arguments, and a value where a
-// document path has to be.
+// checkCall validates the number and types of a function's arguments.
 func checkCall(e callExpr) error {
 	f := functions[e.function]
 	if len(e.args) != f.args {
@@ -277,7 +274,7 @@ func checkTypeName(arg expr) error {
 	}
 }
 
-// longNames are the types as two messages about ADD and DELETE spell them.
+// longNames holds the type names used in ADD and DELETE error messages.
 var longNames = map[kind]string{
 	kindString: "STRING", kindNumber: "NUMBER", kindBinary: "BINARY", kindBool: "BOOLEAN", kindNull: "NULL",
 	kindMap: "MAP", kindList: "LIST",

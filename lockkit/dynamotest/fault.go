@@ -6,45 +6,44 @@ import (
 	"time"
 )
 
-// FaultKind says what an injected [Fault] does to a request.
+// FaultKind selects the effect of an injected [Fault].
 type FaultKind int
 
 const (
-	// FaultNone does nothing: the request goes on. In a [Request] it says that no
-	// fault was applied; in a [Fault] it only counts requests, or observes them through Match.
+	// FaultNone lets the request proceed normally. In a [Request], it means that no fault was
+	// applied. In a [Fault], use it to observe requests through Match.
 	FaultNone FaultKind = iota
-	// FaultFailBefore answers 500 InternalServerError; nothing is applied.
+	// FaultFailBefore returns 500 InternalServerError without applying the request.
 	FaultFailBefore
-	// FaultDropAnswer applies the request, waits Wait, and then loses the
-	// connection instead of answering.
+	// FaultDropAnswer applies the request, waits for [Fault.Wait], and then drops the connection
+	// without responding.
 	FaultDropAnswer
-	// FaultDelay waits Wait before anything else. If the context ends first,
-	// nothing is applied.
+	// FaultDelay delays the request by [Fault.Wait]. If the context is canceled during the
+	// delay, the request is not applied.
 	FaultDelay
-	// FaultDelayAnswer applies the request, waits Wait and then answers. If the
-	// context ends first, a write stays applied.
+	// FaultDelayAnswer applies the request and delays the response by [Fault.Wait]. Canceling
+	// the context during the delay does not undo the write.
 	FaultDelayAnswer
-	// FaultLate loses the connection at once and applies the request Wait later,
-	// as a packet does that was under way while its sender gave up. It is applied
-	// whatever becomes of the sender and its context.
+	// FaultLate simulates a request that arrives after the client has given up. It drops the
+	// connection immediately. A timer applies the request after [Fault.Wait], even if the
+	// context is canceled.
 	FaultLate
-	// FaultBlackHole never answers and applies nothing: the request hangs until
-	// its context ends.
+	// FaultBlackHole blocks the request until its context is canceled. The request is not
+	// applied.
 	FaultBlackHole
-	// FaultThrottle answers ProvisionedThroughputExceededException, or Code. Without a
-	// Code, the first action of a batch gets through, and the others are left
-	// unprocessed: that is a success, and the caller has to look for them.
+	// FaultThrottle returns ProvisionedThroughputExceededException, or [Fault.Code] if set. If
+	// Code is empty, a batch with several actions partially succeeds instead. The first action
+	// is applied, and the rest are returned as unprocessed.
 	FaultThrottle
-	// FaultConflict answers as if a transaction were under way on the item:
-	// TransactionConflictException, and for transactions
-	// TransactionCanceledException with the reason TransactionConflict for the
-	// first action.
+	// FaultConflict simulates a conflict with a concurrent transaction. A transaction fails with
+	// TransactionCanceledException, and its first action has the reason TransactionConflict.
+	// Other requests fail with TransactionConflictException.
 	FaultConflict
-	// FaultError answers Code and Message with Status.
+	// FaultError returns an error with the fault's Code, Message and Status.
 	FaultError
 )
 
-// String returns the name of the kind, for messages of tests.
+// String returns the name of the kind without the Fault prefix.
 func (k FaultKind) String() string {
 	names := [...]string{"None", "FailBefore", "DropAnswer", "Delay", "DelayAnswer", "Late", "BlackHole", "Throttle", "Conflict", "Error"}
 	if k < 0 || int(k) >= len(names) {
@@ -53,41 +52,43 @@ func (k FaultKind) String() string {
 	return names[k]
 }
 
-// Fault is a disturbance of requests that match it. The zero value matches the
-// next request and does nothing to it.
+// Fault describes a failure to inject into matching requests. The zero value matches the next
+// request and has no effect.
 type Fault struct {
-	// Operation is the API call to hit, such as "UpdateItem"; "" hits any.
+	// Operation is the API operation to match, such as "UpdateItem". If empty, all operations
+	// match.
 	Operation string
-	// Table is the table to hit, as in [Request]; "" hits any.
+	// Table is compared with [Request.Table]. If empty, all tables match.
 	Table string
-	// Match narrows further; nil hits all. It is called once for each request
-	// that fits Operation and Table, one at a time, and must not call the DB.
+	// Match is an optional filter, called once for each request that matches Operation and
+	// Table. Calls are serialized. Match must not use the DB.
 	Match func(FaultRequest) bool
-	// Skip is how many matching requests pass before the first is hit.
+	// Skip is the number of matching requests to ignore before the fault applies.
 	Skip int
-	// Count is how many are hit; 0 means 1, a negative number all.
+	// Count is the number of requests to affect. Zero means one, and a negative value means
+	// unlimited.
 	Count int
-	// Kind is what happens to them.
+	// Kind is the effect on each affected request.
 	Kind FaultKind
-	// Wait is the duration of kinds that wait; it passes in virtual time in a
-	// synctest bubble.
+	// Wait is the delay for kinds that use one. In a synctest bubble, the delay is in virtual
+	// time.
 	Wait time.Duration
-	// Code, Message and Status are the answer of FaultError: by default
-	// InternalServerError with 500, or 400 where Code is given. Code, Message
-	// and Status also replace those of FaultFailBefore and FaultThrottle.
+	// Code, Message and Status override the error response of FaultError, FaultFailBefore and
+	// FaultThrottle. FaultError defaults to InternalServerError with status 500, or to status
+	// 400 if Code is set.
 	Code, Message string
 	Status        int
 }
 
-// FaultRequest is a request as [Fault.Match] sees it.
+// FaultRequest is the request passed to [Fault.Match].
 type FaultRequest struct {
 	Operation string
 	Table     string
-	// Body is the JSON of the request. It must not be changed.
+	// Body is the JSON request body. It must not be modified.
 	Body []byte
 }
 
-// faultList holds the faults in the order of their injection.
+// faultList holds the active faults in injection order.
 type faultList struct {
 	mu     sync.Mutex
 	active []*activeFault
@@ -95,12 +96,14 @@ type faultList struct {
 
 type activeFault struct {
 	Fault
-	skip, left int // left < 0: no end
+	skip, left int // a negative left means unlimited
 }
 
-// Inject adds a fault and returns what removes it again; removing twice does
-// nothing. Of several faults that match a request the first injected applies,
-// and only that one counts it as hit; one that skips it passes it on.
+// Inject adds a fault and returns a function that removes it. Calling remove again has no
+// effect.
+//
+// If several faults match a request, only the earliest injected fault applies and counts the
+// request. A fault that is still skipping requests passes them to the next fault.
 func (db *DB) Inject(f Fault) (remove func()) {
 	a := &activeFault{Fault: f, skip: f.Skip, left: f.Count}
 	if f.Count == 0 {
@@ -126,7 +129,8 @@ func (l *faultList) drop(a *activeFault) {
 	}
 }
 
-// take returns the fault for a request and counts it as hit; the zero Fault if there is none.
+// take returns the fault for a request and decrements its count. It returns the zero Fault if
+// none applies.
 func (l *faultList) take(r FaultRequest) Fault {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -154,9 +158,9 @@ func (f Fault) matches(r FaultRequest) bool {
 		(f.Match == nil || f.Match(r))
 }
 
-// answer is the error answer of the kinds that have one, else nil. The call is
-// nil when the request could not be read.
-func (f Fault) answer(c call) *serviceError {
+// response returns the fault's error response, or nil if its kind has none. The call is nil if
+// the request could not be decoded.
+func (f Fault) response(c call) *serviceError {
 	var e *serviceError
 	switch f.Kind {
 	case FaultFailBefore:

@@ -22,36 +22,36 @@ func put(ctx context.Context, client *dynamodb.Client) error {
 	return err
 }
 
-// lost reports whether an error is that of a lost connection.
+// lost reports whether err indicates a dropped connection.
 func lost(err error) bool { return errors.Is(err, io.ErrUnexpectedEOF) }
 
 func TestFaults(t *testing.T) {
 	tests := []struct {
 		name    string
 		fault   dynamotest.Fault
-		timeout time.Duration // of the request; 0: none
+		timeout time.Duration // request timeout, or 0 for none
 		check   func(err error) bool
-		applied bool          // once the request has ended
-		takes   time.Duration // virtual
+		applied bool          // whether the write is applied when the call returns
+		takes   time.Duration // elapsed virtual time
 	}{
 		{"none", dynamotest.Fault{}, 0, func(err error) bool { return err == nil }, true, 0},
 		{"fail before", dynamotest.Fault{Kind: dynamotest.FaultFailBefore}, 0, func(err error) bool {
 			var e *types.InternalServerError
 			return errors.As(err, &e)
 		}, false, 0},
-		{"drop answer", dynamotest.Fault{Kind: dynamotest.FaultDropAnswer}, 0, lost, true, 0},
-		{"drop answer after a while", dynamotest.Fault{Kind: dynamotest.FaultDropAnswer, Wait: time.Second}, 0, lost, true, time.Second},
+		{"drop response", dynamotest.Fault{Kind: dynamotest.FaultDropAnswer}, 0, lost, true, 0},
+		{"drop response after a while", dynamotest.Fault{Kind: dynamotest.FaultDropAnswer, Wait: time.Second}, 0, lost, true, time.Second},
 		{"delay", dynamotest.Fault{Kind: dynamotest.FaultDelay, Wait: time.Hour}, 0, func(err error) bool { return err == nil }, true, time.Hour},
-		{"delay, given up", dynamotest.Fault{Kind: dynamotest.FaultDelay, Wait: time.Hour}, time.Minute, func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }, false, time.Minute},
-		{"delay answer", dynamotest.Fault{Kind: dynamotest.FaultDelayAnswer, Wait: time.Hour}, 0, func(err error) bool { return err == nil }, true, time.Hour},
-		{"delay answer, given up", dynamotest.Fault{Kind: dynamotest.FaultDelayAnswer, Wait: time.Hour}, time.Minute, func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }, true, time.Minute},
+		{"delay with timeout", dynamotest.Fault{Kind: dynamotest.FaultDelay, Wait: time.Hour}, time.Minute, func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }, false, time.Minute},
+		{"delay response", dynamotest.Fault{Kind: dynamotest.FaultDelayAnswer, Wait: time.Hour}, 0, func(err error) bool { return err == nil }, true, time.Hour},
+		{"delay response with timeout", dynamotest.Fault{Kind: dynamotest.FaultDelayAnswer, Wait: time.Hour}, time.Minute, func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }, true, time.Minute},
 		{"late", dynamotest.Fault{Kind: dynamotest.FaultLate, Wait: time.Hour}, 0, lost, false, 0},
 		{"black hole", dynamotest.Fault{Kind: dynamotest.FaultBlackHole}, time.Minute, func(err error) bool { return errors.Is(err, context.DeadlineExceeded) }, false, time.Minute},
 		{"throttle", dynamotest.Fault{Kind: dynamotest.FaultThrottle}, 0, func(err error) bool {
 			var e *types.ProvisionedThroughputExceededException
 			return errors.As(err, &e)
 		}, false, 0},
-		{"throttle by another code", dynamotest.Fault{Kind: dynamotest.FaultThrottle, Code: "ThrottlingException"}, 0, func(err error) bool {
+		{"throttle with custom code", dynamotest.Fault{Kind: dynamotest.FaultThrottle, Code: "ThrottlingException"}, 0, func(err error) bool {
 			var e *types.ThrottlingException
 			return errors.As(err, &e)
 		}, false, 0},
@@ -93,17 +93,17 @@ func TestFaults(t *testing.T) {
 					t.Errorf("log = %+v", requests)
 				}
 				if test.applied && !requests[0].At.Equal(start) {
-					t.Errorf("the log has %s, sent at %s", requests[0].At, start)
+					t.Errorf("logged time %s, want %s", requests[0].At, start)
 				}
-				if err := put(t.Context(), client); err != nil { // one hit is the default
-					t.Errorf("the request after: %v", err)
+				if err := put(t.Context(), client); err != nil { // by default, a fault applies once
+					t.Errorf("next request: %v", err)
 				}
 			})
 		})
 	}
 }
 
-func TestLateIsAppliedAfterTheWaitWhateverTheSenderDoes(t *testing.T) {
+func TestFaultLateIgnoresCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, client := newTable(t)
 		db.Inject(dynamotest.Fault{Kind: dynamotest.FaultLate, Wait: time.Minute})
@@ -115,12 +115,12 @@ func TestLateIsAppliedAfterTheWaitWhateverTheSenderDoes(t *testing.T) {
 		time.Sleep(time.Minute - 1)
 		synctest.Wait()
 		if db.Item(table, faultKey) != nil || db.Requests()[0].Applied {
-			t.Error("applied before its time")
+			t.Error("applied before the delay elapsed")
 		}
 		time.Sleep(time.Nanosecond)
 		synctest.Wait()
 		if db.Item(table, faultKey) == nil || !db.Requests()[0].Applied {
-			t.Error("not applied at its time")
+			t.Error("not applied after the delay")
 		}
 	})
 }
@@ -180,7 +180,7 @@ func TestFaultSelection(t *testing.T) {
 	}
 }
 
-func TestOfSeveralFaultsTheFirstStrikes(t *testing.T) {
+func TestFirstMatchingFaultApplies(t *testing.T) {
 	db, client := newTable(t)
 	db.Inject(dynamotest.Fault{Kind: dynamotest.FaultFailBefore, Skip: 1})
 	db.Inject(dynamotest.Fault{Kind: dynamotest.FaultThrottle, Count: 2})
@@ -196,7 +196,7 @@ func TestOfSeveralFaultsTheFirstStrikes(t *testing.T) {
 	}
 }
 
-func TestConflictCancelsATransaction(t *testing.T) {
+func TestFaultConflictCancelsTransaction(t *testing.T) {
 	db, client := newTable(t)
 	db.Inject(dynamotest.Fault{Kind: dynamotest.FaultConflict})
 	other := attrs{"pk": str("other")}
@@ -212,14 +212,14 @@ func TestConflictCancelsATransaction(t *testing.T) {
 		t.Errorf("reasons %+v", r)
 	}
 	if db.Item(table, faultKey) != nil || db.Item(table, other) != nil {
-		t.Error("a cancelled transaction was applied")
+		t.Error("a canceled transaction was applied")
 	}
 }
 
-func TestTheClientRetriesInVirtualTime(t *testing.T) {
+func TestClientRetriesInVirtualTime(t *testing.T) {
 	outside := dynamotest.New() // made outside the bubble
 	synctest.Test(t, func(t *testing.T) {
-		client := outside.Client() // the SDK's own retries
+		client := outside.Client() // uses the SDK's default retries
 		if err := dynamotest.CreateTable(t.Context(), client, table, "pk", ""); err != nil {
 			t.Fatal(err)
 		}
@@ -240,11 +240,11 @@ func TestTheClientRetriesInVirtualTime(t *testing.T) {
 	})
 }
 
-func TestARetriedTransactionIsAppliedOnce(t *testing.T) {
+func TestRetriedTransactionIsAppliedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, _ := newTable(t)
 		db.Inject(dynamotest.Fault{Kind: dynamotest.FaultDropAnswer})
-		client := db.Client() // retries, each with the token that the SDK gave the first
+		client := db.Client() // SDK retries reuse the request token
 		if err := transact(t, client, "", addAction("n", "1")); err != nil {
 			t.Fatal(err)
 		}

@@ -59,7 +59,7 @@ func newSorted(tb testing.TB) (*dynamotest.DB, *dynamodb.Client) {
 	return db, client
 }
 
-func plant(tb testing.TB, db *dynamotest.DB, items ...attrs) {
+func putItems(tb testing.TB, db *dynamotest.DB, items ...attrs) {
 	tb.Helper()
 	for _, it := range items {
 		if err := db.Put(table, it); err != nil {
@@ -76,7 +76,7 @@ func text(s string) *string {
 	return aws.String(s)
 }
 
-// codeAndMessage takes an API error apart; both are "" for nil.
+// codeAndMessage returns the code and message of an API error, or empty strings if err is nil.
 func codeAndMessage(tb testing.TB, err error) (code, message string) {
 	tb.Helper()
 	if err == nil {
@@ -84,13 +84,13 @@ func codeAndMessage(tb testing.TB, err error) (code, message string) {
 	}
 	var api smithy.APIError
 	if !errors.As(err, &api) {
-		tb.Fatalf("not an error of the API: %v", err)
+		tb.Fatalf("not an API error: %v", err)
 	}
 	return api.ErrorCode(), api.ErrorMessage()
 }
 
-// wantError fails the test unless err is an API error of the code with exactly
-// the message; an empty message accepts any.
+// wantError fails the test unless err is an API error with the given code and message. An
+// empty message matches any message.
 func wantError(tb testing.TB, err error, code, message string) {
 	tb.Helper()
 	gotCode, gotMessage := codeAndMessage(tb, err)
@@ -99,7 +99,7 @@ func wantError(tb testing.TB, err error, code, message string) {
 	}
 }
 
-// show writes an item for a failure message.
+// show formats an item for a failure message.
 func show(it attrs) string {
 	if it == nil {
 		return "nothing"

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// FuzzExpression feeds any text to all parsers, and what they accept to the
-// evaluators: whatever a client sends, the answer is an error or a result.
+// FuzzExpression passes arbitrary input to every parser and evaluates the valid expressions.
+// No input may cause a panic.
 func FuzzExpression(f *testing.F) {
 	for _, seed := range []string{
 		"a = :v", "a <> b AND NOT (c < :v OR d >= :v)", "a BETWEEN :v AND :w", "a IN (:v, :w, b)", "size(a.b[0]) > :v",
@@ -44,14 +44,14 @@ func FuzzExpression(f *testing.F) {
 				roundTrip(t, project(it, e.paths))
 			default:
 				if holds(e, it) == holds(notExpr{operand: e}, it) {
-					t.Errorf("%q and its opposite agree", source)
+					t.Errorf("%q and its negation have the same result", source)
 				}
 				holds(e, nil)
 				topAttributes(e)
-				_, _, _ = keySchema{partition: keyAttribute{"a", kindNumber}}.checkCondition(e) // must only not panic
+				_, _, _ = keySchema{partition: keyAttribute{"a", kindNumber}}.checkCondition(e) // must not panic
 			}
 			if !it.equal(before) {
-				t.Fatalf("%q changed the item it reads", source)
+				t.Fatalf("%q modified its input item", source)
 			}
 		}
 	})
@@ -69,7 +69,7 @@ func fuzzValues(tb testing.TB) (numeral, words, numbers value) {
 	return numeral, words, numbers
 }
 
-// fuzzItem has what the seeds mention.
+// fuzzItem returns an item with the attributes that the seed corpus uses.
 func fuzzItem(tb testing.TB) item {
 	tb.Helper()
 	numeral, words, numbers := fuzzValues(tb)
@@ -95,11 +95,11 @@ func roundTrip(t *testing.T, it item) {
 		t.Fatalf("%v in %s", err, text)
 	}
 	if !back.equal(it) {
-		t.Fatalf("%s came back as another item", text)
+		t.Fatalf("%s changed in a round trip", text)
 	}
 }
 
-// FuzzRequest feeds any body to every operation.
+// FuzzRequest sends arbitrary bodies to every operation.
 func FuzzRequest(f *testing.F) {
 	operations := []string{
 		"CreateTable", "DescribeTable", "DeleteTable", "ListTables", "UpdateTimeToLive", "DescribeTimeToLive", "PutItem", "GetItem", "UpdateItem",
@@ -133,7 +133,7 @@ func FuzzRequest(f *testing.F) {
 				t.Fatal(err)
 			}
 			if !json.Valid(a.body) || a.status == 500 {
-				t.Errorf("%s %s answers %d %s", step.operation, step.body, a.status, a.body)
+				t.Errorf("%s %s returned %d %s", step.operation, step.body, a.status, a.body)
 			}
 		}
 	})

@@ -18,15 +18,14 @@ import (
 )
 
 const (
-	// maxBody bounds a request; the service takes no more than 16 MB either.
+	// maxBody is DynamoDB's request size limit, 16 MB.
 	maxBody      = 16 << 20
 	targetPrefix = "DynamoDB_20120810."
 )
 
-// Do answers one request without any socket, which makes the DB an
-// aws.HTTPClient. It takes no notice of host, path or signature. It returns an
-// error where an injected fault loses the connection, or when the request's
-// context ends while a fault makes it wait.
+// Do implements aws.HTTPClient without sockets. It ignores the request's host, path and
+// signature. It returns an error if a fault drops the connection, or if the context is
+// canceled before the request or during an injected delay.
 func (db *DB) Do(req *http.Request) (*http.Response, error) {
 	if err := req.Context().Err(); err != nil {
 		return nil, err
@@ -36,7 +35,7 @@ func (db *DB) Do(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	header := make(http.Header, 6)
-	header.Set("Date", time.Now().UTC().Format(http.TimeFormat)) // a server of net/http sets its own
+	header.Set("Date", time.Now().UTC().Format(http.TimeFormat)) // http.Server would add this header
 	a.setHeaders(header)
 	return &http.Response{
 		Status:        strconv.Itoa(a.status) + " " + http.StatusText(a.status),
@@ -51,8 +50,8 @@ func (db *DB) Do(req *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// ServeHTTP answers one request, which makes the DB an http.Handler. Where an
-// injected fault loses the connection it closes the client's.
+// ServeHTTP implements [http.Handler]. Faults that drop the connection close the client's
+// socket.
 func (db *DB) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a, err := db.handle(r)
 	if err != nil {
@@ -61,26 +60,26 @@ func (db *DB) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	a.setHeaders(w.Header())
 	w.WriteHeader(a.status)
-	_, _ = w.Write(a.body) // the client is gone: nobody to tell
+	_, _ = w.Write(a.body) // fails only if the client disconnected
 }
 
-// closeConnection closes the connection without an answer.
+// closeConnection closes the connection without responding.
 func closeConnection(w http.ResponseWriter) {
 	conn, _, err := http.NewResponseController(w).Hijack()
 	if err != nil {
-		panic(http.ErrAbortHandler) // net/http's own way to break off where there is nothing to hijack (HTTP/2)
+		panic(http.ErrAbortHandler) // HTTP/2 cannot be hijacked, so abort the stream
 	}
-	_ = conn.Close() // it is meant to break
+	_ = conn.Close()
 }
 
 // handle reads a request and serves it.
-func (db *DB) handle(r *http.Request) (answer, error) {
+func (db *DB) handle(r *http.Request) (response, error) {
 	if r.Body != nil {
-		defer func() { _ = r.Body.Close() }() // nothing of it is needed after this
+		defer func() { _ = r.Body.Close() }()
 	}
 	body, err := readBody(r)
 	if err != nil {
-		return answer{}, fmt.Errorf("dynamotest: read request: %w", err)
+		return response{}, fmt.Errorf("dynamotest: read request: %w", err)
 	}
 	if len(body) > maxBody {
 		e := newError(codeSerialization, "Request is larger than 16 MB")
@@ -94,7 +93,7 @@ func (db *DB) handle(r *http.Request) (answer, error) {
 	return db.serve(r.Context(), operation, body)
 }
 
-// readBody reads at most one byte more than is allowed.
+// readBody reads up to maxBody+1 bytes, so that the caller can detect an oversized body.
 func readBody(r *http.Request) ([]byte, error) {
 	if r.Body == nil {
 		return nil, nil
@@ -107,29 +106,29 @@ func readBody(r *http.Request) ([]byte, error) {
 	return body.Bytes(), err
 }
 
-// setHeaders writes the headers of an answer. The SDK checks the checksum.
-func (a answer) setHeaders(h http.Header) {
+// setHeaders sets the response headers, including the checksum that the SDK verifies.
+func (a response) setHeaders(h http.Header) {
 	h.Set("Content-Type", "application/x-amz-json-1.0")
 	h.Set("Content-Length", strconv.Itoa(len(a.body)))
 	h.Set("X-Amz-Crc32", strconv.FormatUint(uint64(crc32.ChecksumIEEE(a.body)), 10))
 	h.Set("X-Amzn-Requestid", requestID())
 }
 
-// requestID makes an id as random as the service's; rand.Text never fails.
+// requestID returns a random ID that resembles a DynamoDB request ID.
 func requestID() string { return rand.Text() + rand.Text() }
 
-// errConnectionLost is the client's error for an answer that never comes.
+// errConnectionLost is returned to the client when a fault drops the connection.
 var errConnectionLost = fmt.Errorf("dynamotest: connection lost: %w", io.ErrUnexpectedEOF)
 
-// answer is what goes back over the wire.
-type answer struct {
+// response is an HTTP status and body.
+type response struct {
 	status int
 	body   []byte
 }
 
-// serve takes one request through the log, the faults and the operation. An
-// error means that there is no answer: the connection is lost or ctx ended.
-func (db *DB) serve(ctx context.Context, operation string, body []byte) (answer, error) {
+// serve logs a request, applies any fault and runs the operation. It returns an error if the
+// connection is dropped or ctx is canceled.
+func (db *DB) serve(ctx context.Context, operation string, body []byte) (response, error) {
 	c, decodeErr := decodeCall(operation, body)
 	seen := FaultRequest{Operation: operation, Body: body}
 	if decodeErr == nil {
@@ -137,7 +136,7 @@ func (db *DB) serve(ctx context.Context, operation string, body []byte) (answer,
 	}
 	f := db.faults.take(seen)
 	entry := db.log.add(Request{At: time.Now(), Operation: operation, Table: seen.Table, Fault: f.Kind})
-	run := func() answer {
+	run := func() response {
 		if decodeErr != nil {
 			db.log.finish(entry, codeOf(decodeErr), false)
 			return failed(decodeErr)
@@ -149,20 +148,20 @@ func (db *DB) serve(ctx context.Context, operation string, body []byte) (answer,
 		b.throttle()
 		return run(), nil
 	}
-	if e := f.answer(c); e != nil {
+	if e := f.response(c); e != nil {
 		db.log.finish(entry, e.code, false)
 		return failed(e), nil
 	}
 	switch f.Kind {
 	case FaultBlackHole:
 		<-ctx.Done()
-		return answer{}, context.Cause(ctx)
+		return response{}, context.Cause(ctx)
 	case FaultLate:
 		time.AfterFunc(f.Wait, func() { run() })
-		return answer{}, errConnectionLost
+		return response{}, errConnectionLost
 	case FaultDelay:
 		if err := sleep(ctx, f.Wait); err != nil {
-			return answer{}, err
+			return response{}, err
 		}
 		return run(), nil
 	case FaultDelayAnswer:
@@ -170,13 +169,13 @@ func (db *DB) serve(ctx context.Context, operation string, body []byte) (answer,
 		return a, sleep(ctx, f.Wait)
 	case FaultDropAnswer:
 		run()
-		return answer{}, errors.Join(errConnectionLost, sleep(ctx, f.Wait))
+		return response{}, errors.Join(errConnectionLost, sleep(ctx, f.Wait))
 	default:
 		return run(), nil
 	}
 }
 
-// sleep waits for d, or until ctx ends, whose cause it returns.
+// sleep waits for d. If ctx is canceled first, sleep returns the cause.
 func sleep(ctx context.Context, d time.Duration) error {
 	if wait.For(ctx, d) {
 		return nil
@@ -184,8 +183,8 @@ func sleep(ctx context.Context, d time.Duration) error {
 	return context.Cause(ctx)
 }
 
-// run applies a decoded request and notes its outcome.
-func (db *DB) run(c call, entry *Request) answer {
+// run applies a decoded request and logs its outcome.
+func (db *DB) run(c call, entry *Request) response {
 	var out any
 	err := db.mutate(func() (err error) {
 		out, err = c.run(db)
@@ -204,11 +203,11 @@ func (db *DB) run(c call, entry *Request) answer {
 	if err != nil {
 		return failed(err)
 	}
-	return answer{status: http.StatusOK, body: body}
+	return response{status: http.StatusOK, body: body}
 }
 
-// asServiceError makes sure that every failure has an answer; what is not an
-// answer already is a defect of this package.
+// asServiceError returns err as a serviceError. Any other error type indicates a bug in this
+// package and becomes an InternalServerError.
 func asServiceError(err error) *serviceError {
 	if e, ok := errors.AsType[*serviceError](err); ok {
 		return e
@@ -220,7 +219,7 @@ func asServiceError(err error) *serviceError {
 
 func codeOf(err error) string { return asServiceError(err).code }
 
-func failed(err error) answer {
+func failed(err error) response {
 	e := asServiceError(err)
-	return answer{status: e.status, body: e.body()}
+	return response{status: e.status, body: e.body()}
 }

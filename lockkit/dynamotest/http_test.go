@@ -33,28 +33,28 @@ func send(tb testing.TB, db *dynamotest.DB, method, target, body string) (status
 		tb.Fatal(err)
 	}
 	defer res.Body.Close()
-	answer, err := io.ReadAll(res.Body)
+	response, err := io.ReadAll(res.Body)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	h := res.Header
-	if got, want := h.Get("X-Amz-Crc32"), fmt.Sprint(crc32.ChecksumIEEE(answer)); got != want {
+	if got, want := h.Get("X-Amz-Crc32"), fmt.Sprint(crc32.ChecksumIEEE(response)); got != want {
 		tb.Errorf("checksum %s, want %s", got, want)
 	}
-	if h.Get("Content-Type") != "application/x-amz-json-1.0" || h.Get("x-amzn-RequestId") == "" || res.ContentLength != int64(len(answer)) {
+	if h.Get("Content-Type") != "application/x-amz-json-1.0" || h.Get("x-amzn-RequestId") == "" || res.ContentLength != int64(len(response)) {
 		tb.Errorf("headers %v", h)
 	}
 	var e struct {
 		Type    string `json:"__type"`
 		Message string `json:"message"`
 	}
-	if err := json.Unmarshal(answer, &e); err != nil {
-		tb.Fatalf("not JSON: %s", answer)
+	if err := json.Unmarshal(response, &e); err != nil {
+		tb.Fatalf("not JSON: %s", response)
 	}
 	return res.StatusCode, e.Type, e.Message
 }
 
-func TestGarbage(t *testing.T) {
+func TestMalformedRequests(t *testing.T) {
 	const (
 		v             = "DynamoDB_20120810."
 		serialization = "com.amazon.coral.validate#SerializationException"
@@ -73,12 +73,12 @@ func TestGarbage(t *testing.T) {
 		{"not JSON", "POST", v + "ListTables", "{", serialization},
 		{"a list", "POST", v + "ListTables", "[]", serialization},
 		{"null", "POST", v + "ListTables", "null", serialization},
-		{"more than JSON", "POST", v + "ListTables", "{}{}", serialization},
+		{"trailing data", "POST", v + "ListTables", "{}{}", serialization},
 		{"number for string", "POST", v + "PutItem", `{"TableName":"things","Item":{"pk":{"S":1}}}`, serialization},
 		{"number for number text", "POST", v + "PutItem", `{"TableName":"things","Item":{"pk":{"N":1}}}`, serialization},
 		{"string for object", "POST", v + "PutItem", `{"TableName":"things","Item":"x"}`, serialization},
 		{"string for value", "POST", v + "PutItem", `{"TableName":"things","Item":{"pk":"x"}}`, serialization},
-		{"no base64", "POST", v + "PutItem", `{"TableName":"things","Item":{"pk":{"B":"?"}}}`, serialization},
+		{"invalid base64", "POST", v + "PutItem", `{"TableName":"things","Item":{"pk":{"B":"?"}}}`, serialization},
 		{"null value", "POST", v + "PutItem", `{"TableName":"things","Item":{"pk":null}}`, invalid},
 		{"empty value", "POST", v + "PutItem", `{"TableName":"things","Item":{"pk":{}}}`, invalid},
 		{"two types", "POST", v + "PutItem", `{"TableName":"things","Item":{"pk":{"S":"x","N":"1"}}}`, invalid},
@@ -92,7 +92,7 @@ func TestGarbage(t *testing.T) {
 		{"null keys", "POST", v + "BatchGetItem", `{"RequestItems":{"things":null}}`, invalid},
 		{"null writes", "POST", v + "BatchWriteItem", `{"RequestItems":{"things":[null]}}`, invalid},
 		{"no schema", "POST", v + "CreateTable", `{"TableName":"another"}`, invalid},
-		{"bad word", "POST", v + "UpdateItem", `{"TableName":"things","Key":{"pk":{"S":"x"}},"ReturnValues":"none"}`, invalid},
+		{"invalid enum", "POST", v + "UpdateItem", `{"TableName":"things","Key":{"pk":{"S":"x"}},"ReturnValues":"none"}`, invalid},
 		{"nested too deep for JSON", "POST", v + "PutItem", `{"TableName":"things","Item":{"pk":` + strings.Repeat(`{"L":[`, 100_000), serialization},
 	}
 	db, _ := newTable(t)
@@ -106,7 +106,7 @@ func TestGarbage(t *testing.T) {
 	}
 }
 
-func TestBodyBound(t *testing.T) {
+func TestBodySizeLimit(t *testing.T) {
 	db, _ := newTable(t)
 	status, _, _ := send(t, db, "POST", "DynamoDB_20120810.PutItem", strings.Repeat(" ", 16<<20+1))
 	if status != http.StatusRequestEntityTooLarge {
@@ -142,16 +142,16 @@ func TestServeHTTP(t *testing.T) {
 	wantError(t, err, "ConditionalCheckFailedException", "The conditional request failed")
 }
 
-func TestServeHTTPLosesTheConnection(t *testing.T) {
+func TestServeHTTPDropsConnection(t *testing.T) {
 	db, client := newServer(t)
 	db.Inject(dynamotest.Fault{Kind: dynamotest.FaultDropAnswer, Operation: "PutItem", Wait: time.Millisecond})
 	if err := put(t.Context(), client); err == nil {
-		t.Error("an answer came")
+		t.Error("got a response, want a dropped connection")
 	}
 	if db.Item(table, faultKey) == nil {
 		t.Error("not applied")
 	}
 	if err := put(t.Context(), client); err != nil {
-		t.Errorf("the request after: %v", err)
+		t.Errorf("next request: %v", err)
 	}
 }

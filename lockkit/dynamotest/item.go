@@ -4,20 +4,20 @@ import (
 	"slices"
 )
 
-// change is a write of one item, checked and bound, but not yet executed.
-// PutItem, UpdateItem and DeleteItem are one change each, a transaction is many.
+// change is a validated write to one item that has not been applied yet. PutItem, UpdateItem
+// and DeleteItem each produce one change. A transaction produces one per action.
 type change struct {
 	table     *table
 	key       item
 	condition expr
-	// next computes the new image of the item from the old one; nil deletes it.
+	// next computes the new item from the old item. A nil result deletes the item.
 	next func(old item) (item, error)
-	// returnOld: the error for a false condition has the item.
+	// returnOld includes the old item in the error if the condition fails.
 	returnOld bool
 }
 
-// compute returns the old image and the new one, which it does not store. A false condition is an
-// error.
+// compute returns the item before and after the change, without storing it. It returns an
+// error if the condition fails.
 func (c change) compute() (before, after item, err error) {
 	before = c.table.get(c.key)
 	if !holds(c.condition, before) {
@@ -30,7 +30,7 @@ func (c change) compute() (before, after item, err error) {
 	return before, after, err
 }
 
-// conditional are the parameters that every kind of write has.
+// conditional holds the parameters common to all writes.
 type conditional struct {
 	onTable
 	ConditionExpression                 *string `json:",omitempty"`
@@ -43,7 +43,7 @@ func (c *conditional) writes() {}
 
 // prepare checks the common parameters, finds the table and binds the condition.
 func (c *conditional) prepare(db *DB, otherExpression bool) (change, *binder, error) {
-	if err := c.refuseLegacy(); err != nil {
+	if err := c.rejectLegacy(); err != nil {
 		return change{}, nil, err
 	}
 	if err := oneOf("returnValuesOnConditionCheckFailure", c.ReturnValuesOnConditionCheckFailure, "ALL_OLD", "NONE"); err != nil {
@@ -70,23 +70,23 @@ func (r returnRequest) checkReturn() error {
 	return oneOf("returnValues", r.ReturnValues, "ALL_NEW", "UPDATED_OLD", "ALL_OLD", "NONE", "UPDATED_NEW")
 }
 
-// writeAnswer is the answer to a write of one item.
-type writeAnswer struct {
+// writeResponse is the response to a single-item write.
+type writeResponse struct {
 	Attributes       item              `json:",omitempty"`
 	ConsumedCapacity *consumedCapacity `json:",omitempty"`
 }
 
-// execute computes the new image, stores it and makes the answer.
-func (c change) execute(capacity capacityRequest) (before, after item, out *writeAnswer, err error) {
+// execute computes and stores the new item, and builds the response.
+func (c change) execute(capacity capacityRequest) (before, after item, out *writeResponse, err error) {
 	before, after, err = c.compute()
 	if err != nil {
 		return nil, nil, nil, err
 	}
 	c.table.apply(c.key, after)
-	return before, after, &writeAnswer{ConsumedCapacity: capacity.report(c.table.name, 0, writeUnits(before, after))}, nil
+	return before, after, &writeResponse{ConsumedCapacity: capacity.report(c.table.name, 0, writeUnits(before, after))}, nil
 }
 
-// runReplace runs a put or delete, whose answer has the old item at most.
+// runReplace runs a put or a delete. These operations can return only the old item.
 func runReplace(db *DB, r interface{ change(*DB) (change, error) }, capacity capacityRequest, returns returnRequest) (any, error) {
 	if err := capacity.checkCapacity(); err != nil {
 		return nil, err
@@ -165,11 +165,11 @@ func (r *deleteRequest) change(db *DB) (change, error) {
 		return c, err
 	}
 	c.key, err = r.Key.decodeKey(c.table)
-	c.next = func(item) (item, error) { return nil, nil } //nolint:nilnil // a nil item is how a change says delete
+	c.next = func(item) (item, error) { return nil, nil } //nolint:nilnil // a nil item means delete
 	return c, err
 }
 
-// decodeKey reads and checks a key of a table.
+// decodeKey decodes a key and validates it against the table's schema.
 func (w wireItem) decodeKey(t *table) (item, error) {
 	if w == nil {
 		return nil, validation("The parameter 'Key' is required but was not present in the request")
@@ -198,7 +198,7 @@ type updateRequest struct {
 	UpdateExpression *string
 }
 
-// change returns the bound change and the update it makes.
+// change returns the change and its bound update expression.
 func (r *updateRequest) change(db *DB) (change, updateExpr, error) {
 	c, b, err := r.prepare(db, r.UpdateExpression != nil)
 	if err != nil {
@@ -222,7 +222,7 @@ func (r *updateRequest) change(db *DB) (change, updateExpr, error) {
 	c.next = func(old item) (item, error) {
 		switch {
 		case old == nil && u.onlyRemoves():
-			return nil, nil //nolint:nilnil // there is nothing to take from, and no item comes of it
+			return nil, nil //nolint:nilnil // removing from a missing item does not create it
 		case old == nil:
 			old = c.key
 		}
@@ -269,8 +269,8 @@ func (r *updateItemRequest) run(db *DB) (any, error) {
 	return out, nil
 }
 
-// onlyRemoves reports whether the update has nothing but REMOVE and DELETE. An
-// update without any action is not such a one: it creates a bare item.
+// onlyRemoves reports whether the update has only REMOVE and DELETE actions. It returns false
+// for an empty update, which creates an item with only a key.
 func (u updateExpr) onlyRemoves() bool {
 	return len(u.actions) > 0 && !slices.ContainsFunc(u.actions, func(a action) bool {
 		return a.verb == "SET" || a.verb == "ADD"
@@ -294,7 +294,7 @@ type getRequest struct {
 	placeholders
 }
 
-// lookup returns the whole item, the part of it asked for, and the key.
+// lookup returns the table, the key, the whole item and the projected item.
 func (r *getRequest) lookup(db *DB) (t *table, key, whole, part item, err error) {
 	b, err := newBinder(&db.parsed, r.placeholders, r.ProjectionExpression != nil)
 	if err != nil {
@@ -326,9 +326,9 @@ type getItemRequest struct {
 	ConsistentRead bool
 }
 
-// itemAnswer is the answer to a get; a missing item leaves Item out, an item of
-// which nothing was asked for is an empty one.
-type itemAnswer struct {
+// itemResponse is the response to a get. Item is omitted if the item does not exist, and empty
+// if the projection matches no attributes.
+type itemResponse struct {
 	Item             item              `json:",omitzero"`
 	ConsumedCapacity *consumedCapacity `json:",omitempty"`
 }
@@ -337,7 +337,7 @@ func (r *getItemRequest) run(db *DB) (any, error) {
 	if err := r.checkCapacity(); err != nil {
 		return nil, err
 	}
-	if err := r.refuseLegacy(); err != nil {
+	if err := r.rejectLegacy(); err != nil {
 		return nil, err
 	}
 	t, _, whole, part, err := r.lookup(db)
@@ -345,10 +345,10 @@ func (r *getItemRequest) run(db *DB) (any, error) {
 		return nil, err
 	}
 	cost := readUnits(whole.size(), r.ConsistentRead)
-	return &itemAnswer{Item: part, ConsumedCapacity: r.report(t.name, cost, 0)}, nil
+	return &itemResponse{Item: part, ConsumedCapacity: r.report(t.name, cost, 0)}, nil
 }
 
-// consumedCapacity is what a request cost in one table, in capacity units.
+// consumedCapacity holds the capacity units that a request used in one table.
 type consumedCapacity struct {
 	TableName     string
 	CapacityUnits float64
@@ -370,7 +370,7 @@ func (r capacityRequest) wantsCapacity() bool {
 	return r.ReturnConsumedCapacity == "TOTAL" || r.ReturnConsumedCapacity == "INDEXES"
 }
 
-// report makes the ConsumedCapacity of an answer, nil unless requested.
+// report returns the response's ConsumedCapacity, or nil if it was not requested.
 func (r capacityRequest) report(table string, read, write float64) *consumedCapacity {
 	if !r.wantsCapacity() {
 		return nil
@@ -382,7 +382,7 @@ func (r capacityRequest) report(table string, read, write float64) *consumedCapa
 	return c
 }
 
-// reports makes that of an answer about several tables, in the order given.
+// reports returns the ConsumedCapacity of each table, in the given order.
 func (r capacityRequest) reports(tables []string, read, write map[string]float64) []consumedCapacity {
 	if !r.wantsCapacity() {
 		return nil
@@ -399,15 +399,14 @@ const (
 	readUnit  = 4096 // bytes
 )
 
-// writeUnits is what a write of the larger of two images costs: a unit for each
-// 1 KB begun, and at least one, also where the condition fails. Writes of index
-// entries are not counted.
+// writeUnits returns the cost of a write: one unit per KB of the larger item version, rounded
+// up. The minimum is one unit, even if the condition fails. Index writes are not counted.
 func writeUnits(before, after item) float64 {
 	return float64(blocks(max(before.size(), after.size()), writeUnit))
 }
 
-// readUnits is what reading so many bytes costs: a unit for each 4 KB begun, at
-// least one; half of it where the read is eventually consistent.
+// readUnits returns the cost of a read: one unit per 4 KB, rounded up, with a minimum of one.
+// An eventually consistent read costs half as much.
 func readUnits(bytes int, consistent bool) float64 {
 	n := float64(blocks(bytes, readUnit))
 	if !consistent {

@@ -13,11 +13,11 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-func TestEveryTypeSurvives(t *testing.T) {
+func TestEveryTypeRoundTrips(t *testing.T) {
 	db, client := newTable(t)
 	it := everyType()
 	it["bs"] = &types.AttributeValueMemberBS{Value: [][]byte{{0, 1}, {255}}}
-	it["ns"] = nums("2.5", "10") // by value, as all sets come back
+	it["ns"] = nums("2.5", "10") // sets are returned sorted by value
 	it["quotes"] = str("\"\\\n<&>\u2028é😀")
 	if _, err := client.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: text(table), Item: it}); err != nil {
 		t.Fatal(err)
@@ -34,10 +34,10 @@ func TestEveryTypeSurvives(t *testing.T) {
 	}
 }
 
-// A program that sees its own order on AWS has put the elements in that order.
-func TestSetsComeBackInTheirOwnOrder(t *testing.T) {
+// DynamoDB does not preserve the insertion order of set elements.
+func TestSetsAreReturnedSorted(t *testing.T) {
 	db, client := newTable(t)
-	plant(t, db, attrs{"pk": str("k"), "s": strs("b", "a"), "n": nums("10", "9", "-1")})
+	putItems(t, db, attrs{"pk": str("k"), "s": strs("b", "a"), "n": nums("10", "9", "-1")})
 	_, err := client.UpdateItem(t.Context(), &dynamodb.UpdateItemInput{
 		TableName: text(table), Key: pk("k"), UpdateExpression: text("ADD s :s"), ExpressionAttributeValues: attrs{":s": strs("c", "B", "")},
 	})
@@ -70,8 +70,8 @@ func TestItemErrors(t *testing.T) {
 		{"false null", attrs{"pk": str("x"), "sk": str("s"), "a": &types.AttributeValueMemberNULL{}}, "One or more parameter values were invalid: Null attribute value types must have the value of true"},
 		{"empty set", attrs{"pk": str("x"), "sk": str("s"), "a": &types.AttributeValueMemberNS{Value: []string{}}}, "One or more parameter values were invalid: An number set  may not be empty"},
 		{"no name", attrs{"pk": str("x"), "sk": str("s"), "": str("x")}, "Empty attribute name"},
-		{"no name within", attrs{"pk": str("x"), "sk": str("s"), "a": list(doc(attrs{"": num("1")}))}, "Empty attribute name"},
-		{"twice in a set", attrs{"pk": str("x"), "sk": str("s"), "a": nums("1", "1.0")}, "One or more parameter values were invalid: Input collection [1, 1] contains duplicates."},
+		{"empty nested name", attrs{"pk": str("x"), "sk": str("s"), "a": list(doc(attrs{"": num("1")}))}, "Empty attribute name"},
+		{"duplicate set element", attrs{"pk": str("x"), "sk": str("s"), "a": nums("1", "1.0")}, "One or more parameter values were invalid: Input collection [1, 1] contains duplicates."},
 	}
 	db, client := newSorted(t)
 	for _, test := range tests {
@@ -92,19 +92,19 @@ func TestItemErrors(t *testing.T) {
 func TestKeyErrors(t *testing.T) {
 	db, client := newSorted(t)
 	for name, key := range map[string]attrs{
-		"part of it": {"pk": str("x")},
-		"more":       {"pk": str("x"), "sk": str("x"), "a": str("x")},
-		"other":      {"pk": str("x"), "a": str("x")},
-		"type":       {"pk": str("x"), "sk": num("1")},
+		"missing sort key": {"pk": str("x")},
+		"more":             {"pk": str("x"), "sk": str("x"), "a": str("x")},
+		"other":            {"pk": str("x"), "a": str("x")},
+		"type":             {"pk": str("x"), "sk": num("1")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := client.GetItem(t.Context(), &dynamodb.GetItemInput{TableName: text(table), Key: key})
 			wantError(t, err, "ValidationException", "The provided key element does not match the schema")
 			if err := db.Delete(table, key); err == nil {
-				t.Error("Delete took the key")
+				t.Error("Delete accepted an invalid key")
 			}
 			if db.Item(table, key) != nil {
-				t.Error("Item took the key")
+				t.Error("Item accepted an invalid key")
 			}
 		})
 	}
@@ -123,9 +123,9 @@ func TestMissingTable(t *testing.T) {
 	}
 }
 
-func TestRefusalHandsOutTheItem(t *testing.T) {
+func TestFailedConditionReturnsItem(t *testing.T) {
 	db, client := newTable(t)
-	plant(t, db, everyType())
+	putItems(t, db, everyType())
 	key := attrs{"pk": str("k")}
 	never := aws.String("attribute_not_exists(pk)")
 	calls := map[string]func(types.ReturnValuesOnConditionCheckFailure) error{
@@ -164,7 +164,7 @@ func TestRefusalHandsOutTheItem(t *testing.T) {
 	}
 }
 
-func TestPutAndDeleteReturnTheOldItem(t *testing.T) {
+func TestPutAndDeleteReturnOldItem(t *testing.T) {
 	_, client := newTable(t)
 	old, now := attrs{"pk": str("k"), "a": num("1")}, attrs{"pk": str("k"), "a": num("2")}
 	put := func(it attrs) attrs {
@@ -190,7 +190,7 @@ func TestPutAndDeleteReturnTheOldItem(t *testing.T) {
 
 func TestProjection(t *testing.T) {
 	db, client := newTable(t)
-	plant(t, db, everyType())
+	putItems(t, db, everyType())
 	tests := []struct {
 		projection string
 		want       attrs
@@ -219,7 +219,7 @@ func TestProjection(t *testing.T) {
 	wantError(t, err, "ValidationException", "Invalid ProjectionExpression: Two document paths overlap with each other; must remove or rewrite one of these paths; path one: [m], path two: [m, x]")
 }
 
-func TestLegacyParametersAreRefused(t *testing.T) {
+func TestLegacyParametersAreRejected(t *testing.T) {
 	_, client := newTable(t)
 	_, err := client.PutItem(t.Context(), &dynamodb.PutItemInput{
 		TableName: text(table), Item: attrs{"pk": str("k")},
@@ -230,7 +230,7 @@ func TestLegacyParametersAreRefused(t *testing.T) {
 
 func TestConsumedCapacity(t *testing.T) {
 	db, client := newTable(t)
-	plant(t, db, attrs{"pk": str("big"), "a": str(strings.Repeat("x", 5000))})
+	putItems(t, db, attrs{"pk": str("big"), "a": str(strings.Repeat("x", 5000))})
 	key := attrs{"pk": str("big")}
 	get := func(consistent bool) *types.ConsumedCapacity {
 		out, err := client.GetItem(t.Context(), &dynamodb.GetItemInput{TableName: text(table), Key: key, ConsistentRead: &consistent, ReturnConsumedCapacity: "TOTAL"})
@@ -244,7 +244,7 @@ func TestConsumedCapacity(t *testing.T) {
 		t.Fatal(err)
 	}
 	small := get(true)
-	plant(t, db, attrs{"pk": str("big"), "a": str(strings.Repeat("x", 5000))})
+	putItems(t, db, attrs{"pk": str("big"), "a": str(strings.Repeat("x", 5000))})
 	transaction, err := client.TransactWriteItems(t.Context(), &dynamodb.TransactWriteItemsInput{ReturnConsumedCapacity: "TOTAL", TransactItems: []types.TransactWriteItem{
 		{Delete: &types.Delete{TableName: text(table), Key: key}},
 		{Put: &types.Put{TableName: text(table), Item: attrs{"pk": str("small")}}},
@@ -252,7 +252,7 @@ func TestConsumedCapacity(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	plant(t, db, attrs{"pk": str("big"), "a": str(strings.Repeat("x", 5000))})
+	putItems(t, db, attrs{"pk": str("big"), "a": str(strings.Repeat("x", 5000))})
 	for name, c := range map[string]struct {
 		got  *types.ConsumedCapacity
 		want float64
@@ -269,6 +269,6 @@ func TestConsumedCapacity(t *testing.T) {
 	}
 	none, err := client.GetItem(t.Context(), &dynamodb.GetItemInput{TableName: text(table), Key: key})
 	if err != nil || none.ConsumedCapacity != nil {
-		t.Errorf("unasked: %v, %v", none.ConsumedCapacity, err)
+		t.Errorf("capacity not requested: got %v, %v", none.ConsumedCapacity, err)
 	}
 }

@@ -11,22 +11,24 @@ import (
 // Journal records the changes of a [DB], so that a program can restore the tables after a
 // restart. See [DB.Keep].
 type Journal interface {
-	// Add gets the changes of one request, those of a transaction together, as one line of
-	// JSON that [DB.Replay] takes. Calls come one at a time, in the order of the changes. The DB
-	// waits meanwhile, so Add must neither block nor use it.
+	// Add receives all changes of one request or transaction, as a line of JSON for [DB.Replay].
+	// Calls are serialized in commit order. The DB is locked during the call, so Add must not
+	// block or use the DB.
 	Add(entry []byte)
-	// Flush is called after Add and before the request is answered, by several goroutines
-	// at a time. The DB serves others meanwhile.
+	// Flush is called after Add and before the response is sent. The DB is not locked during the
+	// call, so calls may be concurrent.
 	Flush()
 }
 
-// Keep records every change from now on in a journal, which replaces the one before; nil
-// ends the recording. It returns the tables as they are now as entries of a [Journal]:
-// together with those that follow, they restore the tables of any later time. They are
-// made while they are read, without blocking the DB.
+// Keep records all future changes in j, replacing any previous journal. A nil j stops
+// recording.
 //
-// The tokens of transactions are not recorded: one that is sent again after a [DB.Replay]
-// is executed again.
+// Keep returns a snapshot of the tables as journal entries. To restore the DB, replay the
+// snapshot and then the entries added to j. The snapshot is encoded during iteration, without
+// locking the DB.
+//
+// Transaction request tokens are not recorded. A transaction retried after [DB.Replay] is
+// applied again.
 func (db *DB) Keep(j Journal) (entries iter.Seq[[]byte]) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
@@ -56,19 +58,19 @@ func (db *DB) Keep(j Journal) (entries iter.Seq[[]byte]) {
 	}
 }
 
-// Replay repeats the changes of one entry of a [Journal], without a request: nothing is
-// logged and no fault applies. One that does not fit the tables is an error and changes
-// nothing, so the entries must come in their order.
+// Replay applies one [Journal] entry, bypassing the request log and faults. Entries must be
+// replayed in order. If an entry is invalid for the current tables, Replay returns an error
+// and changes nothing.
 func (db *DB) Replay(entry []byte) error {
 	var e journalEntry
 	if err := json.Unmarshal(entry, &e); err != nil {
-		return fmt.Errorf("dynamotest: not an entry of a journal: %w", err)
+		return fmt.Errorf("dynamotest: invalid journal entry: %w", err)
 	}
 	return db.mutate(func() error { return e.replay(db) })
 }
 
-// journalEntry is the changes of one request, written as requests that repeat them. The
-// one for items has no limits.
+// journalEntry stores the changes of one request as DynamoDB requests that reproduce them. The
+// batch size limits do not apply to its BatchWriteItem field.
 type journalEntry struct {
 	CreateTable      *createTableRequest      `json:",omitempty"`
 	UpdateTimeToLive *updateTTLRequest        `json:",omitempty"`
@@ -79,14 +81,14 @@ type journalEntry struct {
 func (e journalEntry) encode() []byte {
 	text, err := json.Marshal(e)
 	if err != nil {
-		panic(err) // it came from JSON
+		panic(err) // unreachable: the data was decoded from JSON
 	}
 	return text
 }
 
 func (e journalEntry) isEmpty() bool { return e.BatchWriteItem == nil && e.tableRequests() == nil }
 
-// tableRequests are the requests about tables.
+// tableRequests returns the entry's requests that create, configure or delete a table.
 func (e journalEntry) tableRequests() (all []call) {
 	if e.CreateTable != nil {
 		all = append(all, e.CreateTable)
@@ -129,7 +131,7 @@ func (e journalEntry) replay(db *DB) error {
 	return nil
 }
 
-// schemaEntry restores the table without its items.
+// schemaEntry returns an entry that recreates the table without its items.
 func (t *table) schemaEntry() journalEntry {
 	e := journalEntry{CreateTable: t.request}
 	if t.ttl != "" {
@@ -138,7 +140,7 @@ func (t *table) schemaEntry() journalEntry {
 	return e
 }
 
-// asWrite returns the request that stores an item, or deletes the one at a key for nil.
+// asWrite returns an action that puts the item. If the item is nil, the action deletes key.
 func asWrite(key, it item) batchAction {
 	if it == nil {
 		return batchAction{DeleteRequest: &deleteAction{Key: wireFromSDK(toSDK(key))}}
@@ -146,8 +148,7 @@ func asWrite(key, it item) batchAction {
 	return batchAction{PutRequest: &putAction{Item: wireFromSDK(toSDK(it))}}
 }
 
-// mutate runs a step that may change the tables. When it returns, the journal has the
-// changes.
+// mutate runs step and flushes its changes to the journal before returning.
 func (db *DB) mutate(step func() error) error {
 	flush, err := db.mutateLocked(step)
 	if flush != nil {
@@ -156,8 +157,8 @@ func (db *DB) mutate(step func() error) error {
 	return err
 }
 
-// mutateLocked runs a step under the lock and adds its changes to the journal. flush is
-// nil where there were none.
+// mutateLocked locks the DB, runs step and adds its changes to the journal. It returns a nil
+// flush function if nothing was added.
 func (db *DB) mutateLocked(step func() error) (flush func(), err error) {
 	db.mu.Lock()
 	defer db.mu.Unlock()
@@ -171,7 +172,7 @@ func (db *DB) mutateLocked(step func() error) (flush func(), err error) {
 	return db.journal.Flush, err
 }
 
-// recordWrite notes a write for the journal, before it is applied.
+// recordWrite records a write for the journal. Call it before applying the write.
 func (db *DB) recordWrite(t *table, key, it item) {
 	if db.journal == nil || it.equal(t.get(key)) {
 		return

@@ -16,7 +16,7 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// journal keeps the entries that it is told, and how many were there at the last flush.
+// journal records its entries and the entry count at the last flush.
 type journal struct {
 	entries []string
 	flushed int
@@ -32,7 +32,7 @@ func texts(entries iter.Seq[[]byte]) (all []string) {
 	return all
 }
 
-// content is all that a DB has.
+// content returns a snapshot of all tables and items.
 func content(db *dynamotest.DB) []string {
 	all := texts(db.Keep(nil))
 	slices.Sort(all)
@@ -49,9 +49,9 @@ func replayed(tb rapid.TB, entries ...string) *dynamotest.DB {
 	return db
 }
 
-// Whatever is done to a DB, and whenever its journal begins, another one has the same
-// after a replay.
-func TestAJournalHasAllThatIsThere(t *testing.T) {
+// Replay reproduces the DB for any sequence of operations, regardless of when journaling
+// started.
+func TestReplayRestoresAllState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		db := dynamotest.New()
 		client := db.Client(func(o *dynamodb.Options) { o.RetryMaxAttempts = 1 })
@@ -104,14 +104,14 @@ func TestAJournalHasAllThatIsThere(t *testing.T) {
 		}
 		actions := map[string]func(*rapid.T){"": func(t *rapid.T) {
 			if kept.flushed != len(kept.entries) {
-				t.Fatalf("%d of %d entries were flushed before the answer", kept.flushed, len(kept.entries))
+				t.Fatalf("%d of %d entries were flushed before the response", kept.flushed, len(kept.entries))
 			}
 		}}
 		for name, step := range steps {
 			actions[name] = func(t *rapid.T) {
 				table := names.Draw(t, "table")
 				if err := step(table); err != nil {
-					t.Log(table, err) // such as no table
+					t.Log(table, err) // errors such as a missing table are expected
 				}
 			}
 		}
@@ -123,11 +123,11 @@ func TestAJournalHasAllThatIsThere(t *testing.T) {
 	})
 }
 
-// A transaction is one entry, so that nobody finds a part of it; what changes nothing is
-// none.
-func TestWhatIsAnEntry(t *testing.T) {
+// A transaction produces a single entry, so it is never partially replayed. A request that
+// changes nothing produces no entry.
+func TestJournalEntryPerRequest(t *testing.T) {
 	db, client := newTable(t)
-	plant(t, db, attrs{"pk": str("lock"), "fence": num("7")})
+	putItems(t, db, attrs{"pk": str("lock"), "fence": num("7")})
 	var kept journal
 	db.Keep(&kept)
 	for range 2 {
@@ -146,7 +146,7 @@ func TestWhatIsAnEntry(t *testing.T) {
 	}
 }
 
-func TestReplayRefusesWhatDoesNotFit(t *testing.T) {
+func TestReplayRejectsInvalidEntries(t *testing.T) {
 	db, _ := newTable(t)
 	before := content(db)
 	for _, entry := range []string{
@@ -156,7 +156,7 @@ func TestReplayRefusesWhatDoesNotFit(t *testing.T) {
 		`{"BatchWriteItem":{"things":[{}]}}`,
 	} {
 		if err := db.Replay([]byte(entry)); err == nil || !reflect.DeepEqual(content(db), before) {
-			t.Errorf("%s: %v, and there is %s", entry, err, content(db))
+			t.Errorf("%s: error %v, DB contains %s", entry, err, content(db))
 		}
 	}
 }

@@ -19,7 +19,7 @@ type keyAttribute struct {
 // keySchema is the key of a table or an index.
 type keySchema struct {
 	partition keyAttribute
-	sort      keyAttribute // without a name: there is none
+	sort      keyAttribute // the name is empty if there is no sort key
 }
 
 func (k keySchema) hasSort() bool { return k.sort.name != "" }
@@ -48,7 +48,7 @@ func (k keySchema) of(it item) item {
 	return key
 }
 
-// checkItem checks the key inside an item that is to be stored.
+// checkItem validates an item's key attributes before a write.
 func (k keySchema) checkItem(it item) error {
 	for _, a := range k.attributes() {
 		v, ok := it[a.name]
@@ -62,7 +62,7 @@ func (k keySchema) checkItem(it item) error {
 	return k.checkSizes(it)
 }
 
-// checkKey checks a key that is to be looked up.
+// checkKey validates a lookup key.
 func (k keySchema) checkKey(key item) error {
 	attributes := k.attributes()
 	fits := len(key) == len(attributes) && !slices.ContainsFunc(attributes, func(a keyAttribute) bool {
@@ -88,12 +88,12 @@ func (k keySchema) checkSizes(it item) error {
 	return nil
 }
 
-// emptyKinds are the types that can be empty, as messages name them.
+// emptyKinds maps the key types that can be empty to their names in error messages.
 var emptyKinds = map[kind]string{kindString: "string", kindBinary: "binary"}
 
 func isEmpty(v value) bool { return emptyKinds[v.kind] != "" && v.text == "" }
 
-// checkLength refuses a value that is too long for one attribute of the key.
+// checkLength rejects a value that exceeds the size limit of a key attribute.
 func (k keySchema) checkLength(a keyAttribute, v value) error {
 	if a == k.partition && v.size() > maxPartitionKey {
 		return invalidParameter("Size of hashkey has exceeded the maximum size limit of%d bytes", maxPartitionKey)
@@ -104,8 +104,8 @@ func (k keySchema) checkLength(a keyAttribute, v value) error {
 	return nil
 }
 
-// checkIndexed checks the attributes of an item that are a key of index name.
-// An item without them is simply not in the index.
+// checkIndexed validates an item's key attributes for the named index. The attributes may be
+// missing, because indexes are sparse.
 func (k keySchema) checkIndexed(it item, name string) error {
 	for _, a := range k.attributes() {
 		v, ok := it[a.name]
@@ -132,14 +132,14 @@ func (k keySchema) covers(it item) bool {
 	})
 }
 
-// keyRange is what a key condition asks of the sort attribute. The items that it holds for
-// stand together in their partition. The zero keyRange is all of them.
+// keyRange is the contiguous range of sort keys that a key condition selects. The zero value
+// selects the whole partition.
 type keyRange struct {
 	operator string
 	values   []value
 }
 
-// position tells where a sort key is: before the range (-1), in it (0) or after it (1).
+// position returns -1 if v is before the range, 0 if it is inside, and 1 if it is after.
 func (r keyRange) position(v value) int {
 	if r.operator == "" {
 		return 0
@@ -167,7 +167,7 @@ func (r keyRange) position(v value) int {
 	return order
 }
 
-// bounds returns the part of a partition, which is in order, that is in the range.
+// bounds returns the start and end indexes of the range in a sorted partition.
 func (r keyRange) bounds(group []item, sort string) (from, to int) {
 	find := func(least int) int {
 		i, _ := slices.BinarySearchFunc(group, least, func(it item, least int) int {
@@ -181,12 +181,12 @@ func (r keyRange) bounds(group []item, sort string) (from, to int) {
 	return find(0), find(1)
 }
 
-// mirrored are the operators of a comparison whose sides are exchanged.
+// mirrored maps each comparison operator to its equivalent with the operands swapped.
 var mirrored = map[string]string{"=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
-// checkCondition checks that a bound condition is one that a query may use for
-// this key (the partition attribute = :value, and possibly one range of the sort
-// attribute) and returns the partition and the range that it selects.
+// checkCondition validates a bound key condition and returns the selected partition and range.
+// The condition must test the partition key for equality. It may also have one test on the
+// sort key.
 func (k keySchema) checkCondition(e expr) (partition value, within keyRange, err error) {
 	parts, err := conjuncts(e)
 	if err != nil {
@@ -250,7 +250,7 @@ func conjuncts(e expr) ([]expr, error) {
 	}
 }
 
-// keyPart takes one comparison of a key attribute apart.
+// keyPart splits a key comparison into its attribute name, operator and values.
 func keyPart(e expr) (name, operator string, values []value, err error) {
 	var operands []expr
 	switch e := e.(type) {

@@ -9,9 +9,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-// TestIndexesAgreeWithTheTable makes random writes and compares table and index
+// TestIndexesMatchTable makes random writes and compares table and index
 // with a plain list of the items.
-func TestIndexesAgreeWithTheTable(t *testing.T) {
+func TestIndexesMatchTable(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		key := keySchema{partition: keyAttribute{"pk", kindString}, sort: keyAttribute{"sk", kindNumber}}
 		byG := &index{name: "by-g", key: keySchema{partition: keyAttribute{"g", kindString}, sort: keyAttribute{"h", kindNumber}}}
@@ -66,8 +66,8 @@ func TestIndexesAgreeWithTheTable(t *testing.T) {
 	})
 }
 
-// sameItems checks that a collection holds exactly these items, each group in
-// order, and that a scan meets every group once.
+// sameItems checks that a collection holds exactly the wanted items. Each partition must be
+// sorted and appear once in a scan.
 func sameItems(t *rapid.T, c *collection, want []item) {
 	var got []string
 	for _, id := range c.inScanOrder() {

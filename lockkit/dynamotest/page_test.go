@@ -15,14 +15,14 @@ import (
 func TestCountAndPageSize(t *testing.T) {
 	db, client := newSorted(t)
 	for i := range 30 {
-		plant(t, db, attrs{"pk": str("p"), "sk": str(fmt.Sprintf("%02d", i)), "a": str(strings.Repeat("x", 100_000))})
+		putItems(t, db, attrs{"pk": str("p"), "sk": str(fmt.Sprintf("%02d", i)), "a": str(strings.Repeat("x", 100_000))})
 	}
 	in := &dynamodb.QueryInput{TableName: text(table), KeyConditionExpression: text("pk = :p"), ExpressionAttributeValues: attrs{":p": str("p")}, Select: types.SelectCount}
 	out, err := client.Query(t.Context(), in)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if out.Count != 11 || len(out.Items) != 0 || out.LastEvaluatedKey == nil { // the eleventh item passes 1 MB
+	if out.Count != 11 || len(out.Items) != 0 || out.LastEvaluatedKey == nil { // the page exceeds 1 MB at the eleventh item
 		t.Errorf("count %d, %d items, last key %s", out.Count, len(out.Items), show(out.LastEvaluatedKey))
 	}
 }
@@ -33,7 +33,7 @@ func TestScan(t *testing.T) {
 	for i := range 20 {
 		for j := range 3 {
 			it := attrs{"pk": str(fmt.Sprint("p", i)), "sk": str(fmt.Sprint("s", j)), "n": num(fmt.Sprint(j))}
-			plant(t, db, it)
+			putItems(t, db, it)
 			want = append(want, show(it))
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// tokenKind tells the tokens of an expression apart.
+// tokenKind is the lexical class of a token.
 type tokenKind uint8
 
 const (
@@ -17,7 +17,7 @@ const (
 	tokenSymbol           // operator or punctuation
 )
 
-// token is one word of an expression and where it stands.
+// token is a lexical token and its position in the expression.
 type token struct {
 	kind       tokenKind
 	text       string
@@ -27,14 +27,13 @@ type token struct {
 // is reports whether the token is this symbol.
 func (t token) is(symbol string) bool { return t.kind == tokenSymbol && t.text == symbol }
 
-// isKeyword compares without case, as the service does for keywords.
+// isKeyword reports whether the token is the given keyword, ignoring case.
 func (t token) isKeyword(word string) bool {
 	return t.kind == tokenWord && strings.EqualFold(t.text, word)
 }
 
-// tokenize cuts an expression into tokens, of which the last is the end. A
-// character that no token starts with becomes a symbol, which then fits nowhere
-// and is reported by the parser.
+// tokenize splits an expression into tokens, followed by an end token. An invalid character
+// becomes a symbol token, which the parser rejects.
 func tokenize(expression string) []token {
 	var tokens []token
 	for i := 0; i < len(expression); {
@@ -70,7 +69,7 @@ func scanToken(s string, i int) (kind tokenKind, end int) {
 	case strings.HasPrefix(s[i:], "<>"), strings.HasPrefix(s[i:], "<="), strings.HasPrefix(s[i:], ">="):
 		return tokenSymbol, i + 2
 	default:
-		// A whole rune, so that a message never ends in half a character.
+		// Consume a whole rune, so that error messages contain valid UTF-8.
 		end = i + 1
 		for end < len(s) && s[end]&0xC0 == 0x80 {
 			end++
@@ -90,15 +89,14 @@ func isSpace(c byte) bool  { return c == ' ' || c == '\t' || c == '\n' || c == '
 func isDigit(c byte) bool  { return c >= '0' && c <= '9' }
 func isLetter(c byte) bool { return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' }
 
-// isNamePart is what may follow the first letter of a name.
+// isNamePart reports whether c may follow the first letter of a name.
 func isNamePart(c byte) bool { return isLetter(c) || isDigit(c) || c == '_' }
 
-// Parsing is recursive descent over the tokens of one expression. Errors carry
-// no "Invalid ConditionExpression:" in front; whoever knows the parameter's name
-// adds it.
+// The parser uses recursive descent. Its errors omit prefixes such as "Invalid
+// ConditionExpression:", which binder.expression adds.
 
 const (
-	maxExpression = 4096 // bytes; also bounds how deep the descent gets
+	maxExpression = 4096 // bytes; also limits recursion depth
 	maxOperators  = 300
 	maxInOperands = 100
 	maxPathDepth  = 32
@@ -111,7 +109,7 @@ type parser struct {
 	operators int
 }
 
-// newParser checks what holds for every kind of expression.
+// newParser tokenizes an expression. It rejects empty and oversized expressions.
 func newParser(source string) (*parser, error) {
 	if len(source) > maxExpression {
 		return nil, validation("Expression size has exceeded the maximum allowed size; expression size: %d", len(source))
@@ -133,7 +131,7 @@ func (p *parser) next() token {
 	return t
 }
 
-// accept takes the next token if it is this symbol.
+// accept consumes the next token if it is the given symbol.
 func (p *parser) accept(symbol string) bool {
 	if p.peek().is(symbol) {
 		p.at++
@@ -164,15 +162,15 @@ func (p *parser) expectEnd() error {
 	return nil
 }
 
-// syntaxError reports the next token with its neighbours.
+// syntaxError returns an error that quotes the next token and its neighbors.
 func (p *parser) syntaxError() error {
 	first, last := max(p.at-1, 0), min(p.at+1, len(p.tokens)-1)
 	near := p.source[p.tokens[first].start:p.tokens[last].end]
 	return validation("Syntax error; token: %q, near: %q", p.peek().text, near)
 }
 
-// operator takes the next token, an operator. The service counts those, but
-// neither functions nor parentheses.
+// operator consumes an operator and enforces DynamoDB's limit on the number of operators.
+// Functions and parentheses do not count toward the limit.
 func (p *parser) operator() (token, error) {
 	p.operators++
 	if p.operators > maxOperators {
@@ -181,7 +179,7 @@ func (p *parser) operator() (token, error) {
 	return p.next(), nil
 }
 
-// parsePath reads a.b[1].c with aliases in any place of a name.
+// parsePath parses a path such as a.b[1].c. Any name in the path may be an alias.
 func (p *parser) parsePath() (path, error) {
 	first, err := p.parseName()
 	if err != nil {
@@ -242,7 +240,7 @@ func (p *parser) parseCall(operand func() (expr, error)) (expr, error) {
 	if _, known := functions[name]; !known {
 		return nil, validation("Invalid function name; function: %s", name)
 	}
-	p.at++ // the parenthesis, which the caller has seen
+	p.at++ // skip the opening parenthesis
 	var args []expr
 	for {
 		arg, err := operand()
@@ -285,9 +283,8 @@ func parseProjection(source string) (expr, error) {
 	}
 }
 
-// reserved holds the words that the service refuses as plain attribute names
-// in expressions, in lower case. Two of them (flattern, innter) are misspelt in
-// the service's own list.
+// reserved holds DynamoDB's reserved words in lowercase. The misspellings "flattern" and
+// "innter" come from DynamoDB's list.
 var reserved = func() map[string]bool {
 	set := make(map[string]bool, 600)
 	for word := range strings.FieldsSeq(reservedWords) {
@@ -296,8 +293,7 @@ var reserved = func() map[string]bool {
 	return set
 }()
 
-// isReserved reports whether name needs an alias (#name), in whatever case it
-// is written.
+// isReserved reports whether name is a reserved word, ignoring case.
 func isReserved(name string) bool {
 	return reserved[name] || reserved[strings.ToLower(name)]
 }

@@ -8,8 +8,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
 )
 
-// binder fills the aliases and values of one request into its expressions and
-// keeps count of those that no expression used.
+// binder resolves the placeholders in a request's expressions and tracks which are used.
 type binder struct {
 	parsed     *parseCache
 	names      map[string]string
@@ -24,16 +23,16 @@ type placeholders struct {
 	ExpressionAttributeValues wireItem          `json:",omitzero"`
 }
 
-// dropUnused removes the placeholders of an action that has no expression: in
-// transactions, and only there, the service ignores them.
+// dropUnused clears the placeholders of an action that has no expression. DynamoDB ignores
+// such placeholders in transactions but rejects them elsewhere.
 func (p *placeholders) dropUnused(expression *string) {
 	if expression == nil {
 		*p = placeholders{}
 	}
 }
 
-// newBinder checks the placeholders of a request. hasExpression says whether
-// the request has any expression that may use them.
+// newBinder validates a request's placeholders. They are allowed only if hasExpression is
+// true.
 func newBinder(parsed *parseCache, p placeholders, hasExpression bool) (*binder, error) {
 	b := &binder{parsed: parsed}
 	if p.ExpressionAttributeNames != nil {
@@ -78,7 +77,7 @@ func checkPlaceholders[V any](parameter string, lead byte, m map[string]V, hasEx
 	return nil
 }
 
-// unused reports names or values that no bound expression referred to.
+// unused returns an error if any placeholder was not used by an expression.
 func (b *binder) unused() error {
 	if keys := missing(b.values, b.usedValues); keys != "" {
 		return validation("Value provided in ExpressionAttributeValues unused in expressions: keys: {%s}", keys)
@@ -118,7 +117,7 @@ func (b *binder) update(source *string) (updateExpr, error) {
 	return u, nil
 }
 
-// projection binds an optional projection; nil paths stand for the whole item.
+// projection binds an optional projection. A nil result selects the whole item.
 func (b *binder) projection(source *string) ([]path, error) {
 	e, err := b.expression(projectionParameter, source)
 	if err != nil || e == nil {
@@ -128,11 +127,11 @@ func (b *binder) projection(source *string) ([]path, error) {
 	return p.paths, nil
 }
 
-// expression parses, binds and checks an optional expression, nil for none, and
-// names the parameter in whatever is wrong with it.
+// expression parses, binds and validates an expression. It returns nil if source is nil.
+// Errors include the parameter name.
 func (b *binder) expression(p parameter, source *string) (expr, error) {
 	if source == nil {
-		return nil, nil //nolint:nilnil // no expression is a valid answer, told apart by every caller
+		return nil, nil //nolint:nilnil // the expression is optional, and callers check for nil
 	}
 	e, err := b.parsed.parse(p, *source)
 	if err == nil {
@@ -177,7 +176,7 @@ func (b *binder) bind(e expr) (expr, error) {
 	}
 }
 
-// bindNode handles the nodes that have nothing of their own but other nodes.
+// bindNode binds the children of an operator or function node and validates the result.
 func (b *binder) bindNode(e expr) (expr, error) {
 	switch e := e.(type) {
 	case callExpr:

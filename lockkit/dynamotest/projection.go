@@ -9,7 +9,7 @@ import (
 
 // step is one part of a document path: a name, or an index into a list.
 type step struct {
-	name    string // in a parsed expression possibly an alias (#n); in a bound one never
+	name    string // may be an alias (#n) until the expression is bound
 	index   int
 	isIndex bool
 }
@@ -17,7 +17,7 @@ type step struct {
 // path is a document path such as a.b[1].c; its first step is a name.
 type path []step
 
-// String writes the path as the service's messages do.
+// String formats the path as in DynamoDB's error messages.
 func (p path) String() string {
 	parts := make([]string, len(p))
 	for i, s := range p {
@@ -29,7 +29,7 @@ func (p path) String() string {
 	return "[" + strings.Join(parts, ", ") + "]"
 }
 
-// find looks the path up in the item.
+// find returns the item's value at the path.
 func (p path) find(it item) (value, bool) {
 	v, ok := it[p[0].name]
 	for _, s := range p[1:] {
@@ -41,7 +41,7 @@ func (p path) find(it item) (value, bool) {
 	return v, ok
 }
 
-// child is one step down from a map or list.
+// child returns the map entry or list element that s selects.
 func (v value) child(s step) (value, bool) {
 	if s.isIndex {
 		if v.kind != kindList || s.index >= len(v.list) {
@@ -68,8 +68,8 @@ func (s step) compare(t step) int {
 
 func (p path) compare(q path) int { return slices.CompareFunc(p, q, step.compare) }
 
-// checkOverlaps refuses paths of which one is, or leads to, another, and paths that
-// treat one place both as a map and as a list.
+// checkOverlaps rejects a path that is a prefix of another path or equal to it. It also
+// rejects paths that treat the same attribute as both a map and a list.
 func checkOverlaps(paths []path) error {
 	for i, p := range paths {
 		for _, q := range paths[:i] {
@@ -81,7 +81,7 @@ func checkOverlaps(paths []path) error {
 	return nil
 }
 
-// pathConflict is the service's word for what is wrong between two paths, "" for nothing.
+// pathConflict returns "overlap" or "conflict" for incompatible paths, and "" otherwise.
 func pathConflict(p, q path) string {
 	for i := range min(len(p), len(q)) {
 		if p[i].isIndex != q[i].isIndex {
@@ -94,8 +94,8 @@ func pathConflict(p, q path) string {
 	return "overlap"
 }
 
-// project returns the parts of an item that the paths name; nil paths keep all.
-// List elements keep their order and close up.
+// project returns the parts of an item that the paths select, or the whole item if paths is
+// nil. Selected list elements keep their order, without gaps.
 func project(it item, paths []path) item {
 	if paths == nil {
 		return it
@@ -113,7 +113,7 @@ func project(it item, paths []path) item {
 	return projected
 }
 
-// groupByFirstStep groups paths by their first step and cuts it off.
+// groupByFirstStep maps each first step to the remainders of the paths that start with it.
 func groupByFirstStep(paths []path) map[step][]path {
 	groups := make(map[step][]path, len(paths))
 	for _, p := range paths {
@@ -122,7 +122,7 @@ func groupByFirstStep(paths []path) map[step][]path {
 	return groups
 }
 
-// projectValue returns the parts of v at the paths, false if there are none.
+// projectValue returns the parts of v that the paths select. It returns false if none exist.
 func projectValue(v value, paths []path) (value, bool) {
 	if len(paths[0]) == 0 { // paths do not overlap, so this is the only one
 		return v, true

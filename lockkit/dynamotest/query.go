@@ -38,7 +38,7 @@ func (r *queryRequest) run(db *DB) (any, error) {
 	group := plan.items.group(item{plan.key.partition.name: partition})
 	switch {
 	case plan.start == nil || holds(condition, plan.start):
-	case plan.start[plan.key.partition.name].equal(partition): // of a query with another range
+	case plan.start[plan.key.partition.name].equal(partition): // same partition, but outside the sort key range
 		return nil, validation("The provided starting key does not match the range key predicate")
 	default:
 		return nil, validation("The provided starting key is outside query boundaries based on provided conditions")
@@ -69,7 +69,7 @@ func (r *queryRequest) run(db *DB) (any, error) {
 	}), nil
 }
 
-// maxSegments is how many parts a parallel scan may have.
+// maxSegments is the maximum number of segments in a parallel scan.
 const maxSegments = 1_000_000
 
 type scanRequest struct {
@@ -139,10 +139,10 @@ func (r *scanRequest) each(plan *readPlan, yield func(item) bool) {
 	}
 }
 
-// maxPage is how many bytes of items a query or scan reads at most.
+// maxPage is the number of item bytes at which a Query or Scan page ends.
 const maxPage = 1 << 20
 
-// readRequest are the parameters that Query and Scan share.
+// readRequest holds the parameters that Query and Scan share.
 type readRequest struct {
 	onTable
 	IndexName            string
@@ -162,13 +162,13 @@ type readPlan struct {
 	table  *table
 	key    keySchema
 	items  *collection
-	start  item // exclusive; nil: from the beginning
+	start  item // exclusive start key, or nil for the first page
 	filter expr
 	paths  []path
 }
 
 func (r *readRequest) bind(db *DB, otherExpression bool) (*binder, error) {
-	if err := r.refuseLegacy(); err != nil {
+	if err := r.rejectLegacy(); err != nil {
 		return nil, err
 	}
 	if err := r.checkCapacity(); err != nil {
@@ -183,7 +183,8 @@ func (r *readRequest) bind(db *DB, otherExpression bool) (*binder, error) {
 	return newBinder(&db.parsed, r.placeholders, otherExpression || r.FilterExpression != nil || r.ProjectionExpression != nil)
 }
 
-// prepare binds filter and projection and resolves table, index and start key.
+// prepare binds the filter and the projection. It also resolves the table, index and start
+// key.
 func (r *readRequest) prepare(db *DB, b *binder) (*readPlan, error) {
 	filter, err := b.expression(filterParameter, r.FilterExpression)
 	if err != nil {
@@ -225,7 +226,7 @@ func (r *readRequest) checkSelect() error {
 	}
 }
 
-// useIndex makes the plan read an index, and what that projects.
+// useIndex configures the plan to read the projected attributes of an index.
 func (r *readRequest) useIndex(plan *readPlan) error {
 	x, err := plan.table.index(r.IndexName)
 	if err != nil {
@@ -235,7 +236,7 @@ func (r *readRequest) useIndex(plan *readPlan) error {
 		return validation("Consistent reads are not supported on global secondary indexes")
 	}
 	plan.key, plan.items = x.key, x.items
-	// A local index fetches from the table what it does not project.
+	// A local index fetches unprojected attributes from the table.
 	if x.local && (r.Select == "ALL_ATTRIBUTES" || plan.paths != nil) || x.project == nil {
 		return nil
 	}
@@ -279,7 +280,8 @@ func wellTyped(key item, attributes map[string]kind) bool {
 	return true
 }
 
-// pageKeyKinds are the attributes of a page key: those of the index and of the table.
+// pageKeyKinds returns the attribute types of a pagination key, which combines the index key
+// and the table key.
 func (plan *readPlan) pageKeyKinds() map[string]kind {
 	kinds := make(map[string]kind, 4)
 	for _, a := range slices.Concat(plan.key.attributes(), plan.table.key.attributes()) {
@@ -288,7 +290,7 @@ func (plan *readPlan) pageKeyKinds() map[string]kind {
 	return kinds
 }
 
-// pageKey returns the key of an item that the next page can start after.
+// pageKey returns the LastEvaluatedKey for a page that ends at the item.
 func (plan *readPlan) pageKey(it item) item {
 	place := make(item, 4)
 	maps.Copy(place, plan.key.of(it))
@@ -296,7 +298,7 @@ func (plan *readPlan) pageKey(it item) item {
 	return place
 }
 
-// checkFilter refuses key attributes in the filter of a query.
+// checkFilter rejects key attributes in a query's filter.
 func (plan *readPlan) checkFilter() error {
 	for _, name := range topAttributes(plan.filter) {
 		if plan.key.has(name) {
@@ -306,8 +308,8 @@ func (plan *readPlan) checkFilter() error {
 	return nil
 }
 
-// pageAnswer is the answer to a query or scan.
-type pageAnswer struct {
+// pageResponse is the response to a query or scan.
+type pageResponse struct {
 	Items            []item            `json:",omitzero"`
 	Count            int               `json:"Count"`
 	ScannedCount     int               `json:"ScannedCount"`
@@ -315,10 +317,10 @@ type pageAnswer struct {
 	ConsumedCapacity *consumedCapacity `json:",omitempty"`
 }
 
-// page reads items up to the limits and builds the answer. The limits count all items
-// that are read, those that the filter drops too.
-func (plan *readPlan) page(r readRequest, items iter.Seq[item]) *pageAnswer {
-	out := &pageAnswer{Items: []item{}}
+// page reads items up to the limits and builds the response. Items that the filter excludes
+// still count toward the limits.
+func (plan *readPlan) page(r readRequest, items iter.Seq[item]) *pageResponse {
+	out := &pageResponse{Items: []item{}}
 	bytes := 0
 	for it := range items {
 		out.ScannedCount++
@@ -339,7 +341,7 @@ func (plan *readPlan) page(r readRequest, items iter.Seq[item]) *pageAnswer {
 	return out
 }
 
-// topAttributes returns the top-level attributes that bound conditions look at.
+// topAttributes returns the top-level attributes that the bound conditions refer to.
 func topAttributes(conditions ...expr) (names []string) {
 	for _, e := range conditions {
 		switch e := e.(type) {

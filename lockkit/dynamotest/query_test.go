@@ -15,8 +15,8 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// newIndexed returns a table with a numeric sort key, a global index that
-// projects one attribute, one that projects all, and a local index.
+// newIndexed returns a table with a numeric sort key, a local index and two global indexes.
+// One global index projects a single attribute, and the other projects all attributes.
 func newIndexed(tb testing.TB) (*dynamotest.DB, *dynamodb.Client) {
 	tb.Helper()
 	db := dynamotest.New()
@@ -47,14 +47,14 @@ func newIndexed(tb testing.TB) (*dynamotest.DB, *dynamodb.Client) {
 			it["g"] = str("even")
 			it["l"] = bin(string(rune('z' - i)))
 		}
-		plant(tb, db, it)
+		putItems(tb, db, it)
 	}
-	plant(tb, db, attrs{"pk": str("q"), "sk": num("1"), "g": str("even")})
+	putItems(tb, db, attrs{"pk": str("q"), "sk": num("1"), "g": str("even")})
 	return db, client
 }
 
-// sorts lists the sort keys of items.
-func sorts(items []map[string]types.AttributeValue) string {
+// sortKeys lists the sort keys of items.
+func sortKeys(items []map[string]types.AttributeValue) string {
 	var all []string
 	for _, it := range items {
 		if n, ok := it["sk"].(*types.AttributeValueMemberN); ok {
@@ -91,7 +91,7 @@ func TestQuery(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := sorts(out.Items); got != test.want || int(out.Count) != len(out.Items) {
+			if got := sortKeys(out.Items); got != test.want || int(out.Count) != len(out.Items) {
 				t.Errorf("got %s (%d), want %s", got, out.Count, test.want)
 			}
 		})
@@ -139,7 +139,7 @@ func TestIndexesFollowWrites(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return sorts(out.Items)
+		return sortKeys(out.Items)
 	}
 	update := func(expression string, values attrs) error {
 		_, err := client.UpdateItem(t.Context(), &dynamodb.UpdateItemInput{TableName: text(table), Key: key, UpdateExpression: &expression, ExpressionAttributeValues: values})
@@ -199,8 +199,9 @@ func TestQueryErrors(t *testing.T) {
 	}
 }
 
-// A job that goes on with a cursor of an earlier run asks for another range by then.
-func TestAStartKeyMustLieInTheRange(t *testing.T) {
+// This case occurs when a job resumes from an earlier run's cursor but queries a different
+// range.
+func TestQueryRejectsStartKeyOutsideRange(t *testing.T) {
 	_, client := newIndexed(t)
 	after := func(partition, sort string) (string, error) {
 		out, err := client.Query(t.Context(), &dynamodb.QueryInput{
@@ -210,7 +211,7 @@ func TestAStartKeyMustLieInTheRange(t *testing.T) {
 		if err != nil {
 			return "", err
 		}
-		return sorts(out.Items), nil
+		return sortKeys(out.Items), nil
 	}
 	if got, err := after("p", "3"); err != nil || got != "4 5 6" {
 		t.Errorf("from the beginning: %s, %v", got, err)
@@ -221,7 +222,7 @@ func TestAStartKeyMustLieInTheRange(t *testing.T) {
 	wantError(t, err, "ValidationException", "The provided starting key is outside query boundaries based on provided conditions")
 }
 
-func TestPagesJoinToTheWhole(t *testing.T) {
+func TestPaginationReturnsAllItems(t *testing.T) {
 	_, client := newIndexed(t)
 	for _, index := range []string{"", "by-g", "by-l", "all-g"} {
 		for limit := int32(1); limit < 5; limit++ {
@@ -247,7 +248,7 @@ func TestPagesJoinToTheWhole(t *testing.T) {
 					}
 					items = append(items, page.Items...)
 				}
-				if got, want := sorts(items), sorts(whole.Items); got != want {
+				if got, want := sortKeys(items), sortKeys(whole.Items); got != want {
 					t.Errorf("index %q, limit %d, forward %t: got %s, want %s", index, limit, forward, got, want)
 				}
 			}
@@ -255,12 +256,12 @@ func TestPagesJoinToTheWhole(t *testing.T) {
 	}
 }
 
-// A page costs what it has, and not what else is in its partition.
-func TestAPageOfALargePartitionIsNoLargerWork(t *testing.T) {
+// The memory allocated for a page does not depend on the size of the partition.
+func TestPageAllocationsIgnorePartitionSize(t *testing.T) {
 	allocated := func(items int) uint64 {
 		db, client := newSorted(t)
 		for i := range items {
-			plant(t, db, attrs{"pk": str("p"), "sk": str(fmt.Sprintf("%09d", i))})
+			putItems(t, db, attrs{"pk": str("p"), "sk": str(fmt.Sprintf("%09d", i))})
 		}
 		in := &dynamodb.QueryInput{
 			TableName: text(table), KeyConditionExpression: text("pk = :p AND sk > :s"), Limit: aws.Int32(5),
@@ -282,12 +283,12 @@ func TestAPageOfALargePartitionIsNoLargerWork(t *testing.T) {
 	}
 }
 
-// Whatever the range, its limits and the direction, the pages of a query have what a
-// filter by the same condition finds.
-func TestRangesOfTheSortKey(t *testing.T) {
+// For every range and direction, a paginated query returns the same items as a scan with an
+// equivalent filter.
+func TestSortKeyRanges(t *testing.T) {
 	db, client := newSorted(t)
 	for _, s := range []string{"a", "aa", "ab", "b", "b\uffff", "ba", "c"} {
-		plant(t, db, attrs{"pk": str("p"), "sk": str(s), "twin": str(s)})
+		putItems(t, db, attrs{"pk": str("p"), "sk": str(s), "twin": str(s)})
 	}
 	for _, condition := range []string{
 		"%s = :s", ":s = %s", "%s < :s", ":s < %s", "%s <= :s", ":s <= %s", "%s > :s", ":s > %s", "%s >= :s", ":s >= %s",

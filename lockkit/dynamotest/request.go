@@ -12,43 +12,40 @@ import (
 	"time"
 )
 
-// maxRequests is how many requests the log keeps; the oldest go first.
+// maxRequests is the capacity of the request log. The oldest entries are evicted first.
 const maxRequests = 100_000
 
-// Request is one request as the endpoint saw it. What an SDK call retries is
-// one Request per attempt.
+// Request is an entry in the request log. Each SDK retry is a separate Request.
 type Request struct {
-	// Seq counts the requests since New or ResetRequests, from 1.
+	// Seq is the sequence number. It starts at 1 after New or ResetRequests.
 	Seq int
-	// At is when the request arrived, by package time: virtual in a bubble.
+	// At is the arrival time. In a synctest bubble, it is virtual time.
 	At time.Time
 	// Operation is the name of the API call, such as "UpdateItem".
 	Operation string
-	// Table is the table it names; of several (transactions, batches) the first
-	// in the request's order, or in that of names where the request has none.
+	// Table is the table name. For a transaction, it is the table of the first action. For a
+	// batch, it is the table name that sortKeys first.
 	Table string
-	// Error is the code of the service's error answer, such as
-	// "ConditionalCheckFailedException"; "" when it succeeded, or has not been
-	// answered (yet).
+	// Error is the response's error code, such as "ConditionalCheckFailedException". It is empty
+	// if the request succeeded or has not been processed.
 	Error string
-	// Applied says, for writes, whether the request took effect. A delete of
-	// what is not there takes effect; a transaction that only repeats an earlier
-	// one with the same token does not.
+	// Applied reports whether a write took effect. It is true for a delete of a missing item. It
+	// is false for a transaction that was deduplicated by its request token.
 	Applied bool
-	// Fault is the kind of the injected fault that was applied to it, or FaultNone.
+	// Fault is the kind of fault applied to the request, or FaultNone.
 	Fault FaultKind
 }
 
-// requestLog keeps the newest requests. Entries change until their request is
-// answered, so they are guarded by the log's lock too.
+// requestLog keeps the most recent requests. Its mutex also guards the contents of the
+// entries, which are updated when requests finish.
 type requestLog struct {
 	mu      sync.Mutex
 	seq     int
-	entries []*Request // a ring once it is full
+	entries []*Request // a ring buffer once it is full
 	oldest  int
 }
 
-// add logs the arrival of a request and gives it its number.
+// add logs a new request and assigns its sequence number.
 func (l *requestLog) add(r Request) *Request {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -70,8 +67,8 @@ func (l *requestLog) finish(r *Request, code string, applied bool) {
 	r.Error, r.Applied = code, applied
 }
 
-// Requests returns the requests since [New] or [DB.ResetRequests], oldest first,
-// at most the last 100,000. The caller owns the result.
+// Requests returns a copy of the request log, oldest first. The log holds the last 100,000
+// requests since [New] or [DB.ResetRequests].
 func (db *DB) Requests() []Request {
 	l := &db.log
 	l.mu.Lock()
@@ -83,8 +80,8 @@ func (db *DB) Requests() []Request {
 	return all
 }
 
-// ResetRequests empties the log, and numbers start from 1 again. A request that
-// is under way does not come back into the log.
+// ResetRequests clears the log and restarts sequence numbers at 1. Requests in flight do not
+// reappear when they finish.
 func (db *DB) ResetRequests() {
 	l := &db.log
 	l.mu.Lock()
@@ -94,10 +91,10 @@ func (db *DB) ResetRequests() {
 
 // call is a decoded request.
 type call interface {
-	// tableName is the first table the request names.
+	// tableName returns the first table in the request.
 	tableName() string
-	// run executes the request under the DB's lock and returns its answer,
-	// a value for JSON, which is encoded without the lock.
+	// run executes the request while the DB is locked. The result is encoded as JSON after the
+	// lock is released.
 	run(db *DB) (any, error)
 }
 
@@ -107,13 +104,13 @@ type writeCall interface {
 	writes()
 }
 
-// actionCall is a transaction with its number of actions.
+// actionCall is implemented by transactions.
 type actionCall interface {
 	call
 	actions() int
 }
 
-// batchCall is a call that the service may do in part.
+// batchCall is implemented by batch requests, which can partially succeed.
 type batchCall interface {
 	call
 	size() int
@@ -125,7 +122,7 @@ type throttling struct{ throttled bool }
 
 func (t *throttling) throttle() { t.throttled = true }
 
-// operations has an empty request for each operation that is served.
+// operations maps each supported operation to a constructor for its request.
 var operations = map[string]func() call{
 	"CreateTable":        func() call { return new(createTableRequest) },
 	"DescribeTable":      func() call { return new(describeTableRequest) },
@@ -164,8 +161,8 @@ func decodeCall(operation string, body []byte) (call, error) {
 	return c, nil
 }
 
-// legacy are the parameters from before expressions. They are refused rather
-// than ignored, as a condition that does nothing would be a trap.
+// legacy holds the parameters that predate expressions. They are rejected, because silently
+// ignoring a condition would hide bugs.
 type legacy struct {
 	AttributesToGet     json.RawMessage `json:",omitzero"`
 	AttributeUpdates    json.RawMessage `json:",omitzero"`
@@ -176,7 +173,7 @@ type legacy struct {
 	ScanFilter          json.RawMessage `json:",omitzero"`
 }
 
-func (l legacy) refuseLegacy() error {
+func (l legacy) rejectLegacy() error {
 	for _, p := range []struct {
 		name string
 		text json.RawMessage
@@ -196,7 +193,7 @@ func (l legacy) refuseLegacy() error {
 	return nil
 }
 
-// oneOf checks a parameter that takes one of a few words; "" is left to the default.
+// oneOf validates an enum parameter. An empty value is valid and selects the default.
 func oneOf(name, word string, allowed ...string) error {
 	if word == "" || slices.Contains(allowed, word) {
 		return nil
@@ -204,8 +201,7 @@ func oneOf(name, word string, allowed ...string) error {
 	return validation("1 validation error detected: Value '%s' at '%s' failed to satisfy constraint: Member must satisfy enum value set: [%s]", word, name, strings.Join(allowed, ", "))
 }
 
-// serviceError is an error answer of the service. It travels inside the package
-// as an error and becomes the JSON body of an answer at its edge.
+// serviceError is a DynamoDB error. The HTTP layer encodes it as a JSON response.
 type serviceError struct {
 	status  int
 	code    string
@@ -214,10 +210,11 @@ type serviceError struct {
 	reasons []cancellationReason // TransactionCanceledException
 }
 
-// Error implements error; the direct methods of DB return these to tests.
+// Error returns the code and the message. Users see this text in errors from methods such as
+// DB.Put.
 func (e *serviceError) Error() string { return e.code + ": " + e.message }
 
-// cancellationReason says what one action of a cancelled transaction met.
+// cancellationReason is the outcome of one action in a canceled transaction.
 type cancellationReason struct {
 	Code    string `json:"Code"`
 	Message string `json:"Message,omitempty"`
@@ -238,8 +235,8 @@ const (
 	codeInternal        = "InternalServerError"
 )
 
-// namespace is the prefix of a code in __type. Errors that are found before a
-// request reaches DynamoDB itself come from the framework in front of it.
+// namespace returns the prefix of an error code in the __type field. Errors from AWS's request
+// framework have a different prefix than errors from DynamoDB itself.
 func namespace(code string) string {
 	switch code {
 	case codeValidation, codeSerialization, codeUnknown, "ThrottlingException":
@@ -261,7 +258,7 @@ func validation(format string, args ...any) *serviceError {
 	return newError(codeValidation, format, args...)
 }
 
-// invalidParameter is the service's lead-in for values that are wrong in themselves.
+// invalidParameter returns a ValidationException with DynamoDB's prefix for invalid values.
 func invalidParameter(format string, args ...any) *serviceError {
 	return validation("One or more parameter values were invalid: "+format, args...)
 }
@@ -272,8 +269,8 @@ func conditionFailed(old item) *serviceError {
 	return e
 }
 
-// errorBody is the JSON of an error answer. The service spells "Message" with a
-// capital in cancelled transactions only.
+// errorBody is the JSON body of an error response. DynamoDB capitalizes "Message" only for
+// canceled transactions.
 type errorBody struct {
 	Type            string               `json:"__type"`
 	Message         string               `json:"message,omitempty"`
@@ -282,14 +279,14 @@ type errorBody struct {
 	Reasons         []cancellationReason `json:"CancellationReasons,omitempty"`
 }
 
-// body encodes the error as the service does.
+// body encodes the error as DynamoDB does.
 func (e *serviceError) body() []byte {
 	b := errorBody{Type: namespace(e.code) + e.code, Message: e.message, Item: e.item, Reasons: e.reasons}
 	if e.reasons != nil {
 		b.Message, b.CanceledMessage = "", e.message
 	}
 	body, err := json.Marshal(b)
-	if err != nil { // cannot happen: every part encodes itself
+	if err != nil { // unreachable: all fields are encodable
 		return []byte(`{"__type":"` + namespace(codeInternal) + codeInternal + `"}`)
 	}
 	return body

@@ -2,7 +2,7 @@ package dynamotest
 
 import "testing"
 
-func TestTheLogKeepsTheNewest(t *testing.T) {
+func TestRequestLogKeepsNewest(t *testing.T) {
 	db := New()
 	for range maxRequests + 5 {
 		db.log.add(Request{})

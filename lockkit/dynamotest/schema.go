@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// onTable is the parameter of requests about one table.
+// onTable is embedded in requests that address a single table.
 type onTable struct{ TableName string }
 
 func (r onTable) tableName() string { return tableName(r.TableName) }
@@ -83,11 +83,11 @@ func (r *createTableRequest) run(db *DB) (any, error) {
 	}
 	db.tables[name] = t
 	db.changes.CreateTable = r
-	return tableAnswer("TableDescription", t, "CREATING"), nil
+	return tableResponse("TableDescription", t, "CREATING"), nil
 }
 
-// checkName refuses what cannot be the name of a table or an index, by the first rule that
-// it breaks, as the service does. at is the parameter's place in the request.
+// checkName validates a table or index name. Like DynamoDB, it reports only the first
+// violation. The at argument is the parameter path for the error message.
 func checkName(at, name string) error {
 	bad := func(c rune) bool {
 		return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-", c)
@@ -134,7 +134,7 @@ func (r *createTableRequest) key(elements []keyElement) (keySchema, error) {
 	return k, nil
 }
 
-// checkDefinitions refuses attribute definitions that no key uses.
+// checkDefinitions rejects attribute definitions that no key uses.
 func (r *createTableRequest) checkDefinitions(t *table) error {
 	for _, d := range r.AttributeDefinitions {
 		used := t.key.has(d.AttributeName)
@@ -165,7 +165,8 @@ func (r *createTableRequest) addIndexes(t *table) error {
 	return nil
 }
 
-// addIndex checks and adds an index. at is its place in the request.
+// addIndex validates and adds an index. The at argument is the parameter path for error
+// messages.
 func (r *createTableRequest) addIndex(t *table, x indexRequest, local bool, at string) error {
 	if err := checkName(at+".member.indexName", x.IndexName); err != nil {
 		return err
@@ -199,7 +200,7 @@ func (r *createTableRequest) addIndex(t *table, x indexRequest, local bool, at s
 	return nil
 }
 
-// paths returns the attributes that an index projects; nil stands for all.
+// paths returns the attributes that an index projects, or nil if it projects all attributes.
 func (p projectionRequest) paths(keys ...keySchema) []path {
 	if p.ProjectionType == "ALL" {
 		return nil
@@ -218,7 +219,7 @@ func (p projectionRequest) paths(keys ...keySchema) []path {
 	return paths
 }
 
-// tableDescription is how the service describes a table.
+// tableDescription is DynamoDB's TableDescription.
 type tableDescription struct {
 	TableName                 string
 	TableArn                  string
@@ -276,7 +277,7 @@ func (t *table) describe(status string) tableDescription {
 
 func (t *table) describeIndex(x indexRequest, status string) indexDescription {
 	count := 0
-	if built, err := t.index(x.IndexName); err == nil { // they always are
+	if built, err := t.index(x.IndexName); err == nil { // every requested index exists
 		for _, group := range built.items.partitions {
 			count += len(group)
 		}
@@ -287,11 +288,11 @@ func (t *table) describeIndex(x indexRequest, status string) indexDescription {
 	}
 }
 
-func tableAnswer(member string, t *table, status string) any {
+func tableResponse(member string, t *table, status string) any {
 	return map[string]tableDescription{member: t.describe(status)}
 }
 
-// namedTable finds a table for the calls that name it in their error.
+// namedTable looks up a table. Unlike DB.table, it includes the name in the not-found error.
 func (db *DB) namedTable(name string) (*table, error) {
 	return db.find(name, fmt.Sprintf("Requested resource not found: Table: %s not found", tableName(name)))
 }
@@ -303,7 +304,7 @@ func (r *describeTableRequest) run(db *DB) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tableAnswer("Table", t, "ACTIVE"), nil
+	return tableResponse("Table", t, "ACTIVE"), nil
 }
 
 type deleteTableRequest struct{ onTable }
@@ -318,10 +319,10 @@ func (r *deleteTableRequest) run(db *DB) (any, error) {
 	}
 	delete(db.tables, t.name)
 	db.changes.DeleteTable = r
-	return tableAnswer("TableDescription", t, "DELETING"), nil
+	return tableResponse("TableDescription", t, "DELETING"), nil
 }
 
-// maxListed is how many table names one answer lists.
+// maxListed is the maximum page size of ListTables.
 const maxListed = 100
 
 type listTablesRequest struct {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// maxItem is the largest item in bytes.
+// maxItem is the maximum item size in bytes.
 const maxItem = 400 * 1024
 
 // table is one table with its indexes.
@@ -23,18 +23,17 @@ type table struct {
 	items   *collection
 	indexes []*index
 	request *createTableRequest // for DescribeTable
-	ttl     string              // attribute; "" while off
+	ttl     string              // TTL attribute, or "" if TTL is disabled
 	count   int
 	bytes   int
 }
 
-// index is a secondary index. It holds whole items; what it projects is decided
-// when it is read.
+// index is a secondary index. It stores whole items and applies its projection on read.
 type index struct {
 	name    string
 	local   bool
 	key     keySchema
-	project []path // nil: all
+	project []path // nil projects all attributes
 	items   *collection
 }
 
@@ -47,7 +46,8 @@ func (t *table) get(key item) item {
 	return it
 }
 
-// check refuses an item that cannot be stored; tooLarge is the message about size.
+// check validates an item before it is stored. An oversized item fails with the tooLarge
+// message.
 func (t *table) check(it item, tooLarge string) error {
 	if err := t.key.checkItem(it); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (t *table) remove(key item) {
 	}
 }
 
-// apply stores what a write has made of the item at a key; nil deletes it.
+// apply stores the result of a write. A nil item deletes the key.
 func (t *table) apply(key, it item) {
 	t.db.recordWrite(t, key, it)
 	if it == nil {
@@ -115,7 +115,8 @@ func (db *DB) table(name string) (*table, error) {
 	return db.find(name, "Requested resource not found")
 }
 
-// find looks for a table by its name or ARN; missing is the message for none.
+// find looks up a table by name or ARN. If the table does not exist, the error has the given
+// message.
 func (db *DB) find(name, missing string) (*table, error) {
 	if name == "" {
 		return nil, errNoTable()
@@ -143,15 +144,15 @@ func (t *table) indexARN(name string) string { return fmt.Sprintf("%s/index/%s",
 // collection holds the items of a table or an index, grouped by partition key
 // and ordered within each group.
 type collection struct {
-	partition  string   // attribute
-	sort       string   // attribute that orders a group; "" without one
-	tableKey   []string // of an index: the table's key, which tells items apart that share the index's
+	partition  string   // partition key attribute
+	sort       string   // sort key attribute, if any
+	tableKey   []string // in an index, the table's key attributes, used to break ties
 	partitions map[string][]item
-	scanOrder  []string // of the partitions, built when needed
+	scanOrder  []string // partitions in scan order, computed lazily
 }
 
-// newCollection makes the collection of a table's key, or of an index whose
-// items the table's own key tells apart.
+// newCollection returns an empty collection. For an index, also pass the table's key
+// attributes, because index keys are not unique.
 func newCollection(key keySchema, table ...keyAttribute) *collection {
 	c := &collection{partition: key.partition.name, sort: key.sort.name, partitions: make(map[string][]item)}
 	for _, a := range table {
@@ -165,7 +166,7 @@ func (c *collection) group(key item) []item {
 	return c.partitions[key[c.partition].scalarText()]
 }
 
-// search returns where in its group an item with this key is, or would be.
+// search returns the position or insertion point of key in group, and whether it was found.
 func (c *collection) search(group []item, key item) (int, bool) {
 	return slices.BinarySearchFunc(group, key, c.compare)
 }
@@ -177,7 +178,7 @@ func (c *collection) compare(a, b item) int {
 	return compareHashes(a.texts(c.tableKey), b.texts(c.tableKey))
 }
 
-// texts joins some attributes of a key.
+// texts joins the values of the named key attributes.
 func (it item) texts(names []string) string {
 	texts := make([]string, len(names))
 	for i, name := range names {
@@ -223,7 +224,7 @@ func (c *collection) remove(key item) {
 	c.partitions[id] = slices.Delete(group, i, i+1)
 }
 
-// inScanOrder returns the partitions in the order a scan meets them.
+// inScanOrder returns the partitions in the order that Scan visits them.
 func (c *collection) inScanOrder() []string {
 	if c.scanOrder == nil {
 		c.scanOrder = slices.SortedFunc(maps.Keys(c.partitions), compareHashes)
@@ -231,9 +232,9 @@ func (c *collection) inScanOrder() []string {
 	return c.scanOrder
 }
 
-// compareHashes orders by a hash what has no order that a program may rely on: the
-// partitions of a scan, the items of a batch, and those of an index that share its
-// key.
+// compareHashes orders strings by hash, so that tests cannot rely on an order that DynamoDB
+// does not guarantee. It applies to scanned partitions, batch results and items with equal
+// index keys.
 func compareHashes(a, b string) int {
 	return cmp.Or(cmp.Compare(hashOf(a), hashOf(b)), strings.Compare(a, b))
 }
@@ -292,18 +293,18 @@ func (r *describeTTLRequest) run(db *DB) (any, error) {
 	return map[string]any{"TimeToLiveDescription": d}, nil
 }
 
-// maxExpiredYears is how far in the past a time to live still counts, in years: the
-// service takes what is older for a mistake and keeps the item.
+// maxExpiredYears is the maximum age of a TTL timestamp. DynamoDB never expires an item with
+// an older timestamp.
 const maxExpiredYears = 5
 
-// Expire deletes the items whose time to live is due at now and returns how
-// many there were. Only tables with TTL enabled (UpdateTimeToLive) take part,
-// and in them items whose TTL attribute is a number of epoch seconds that is
-// before now but not by more than five years. The service does this within
-// days, at a time of its own; here nothing expires unless a test says so.
+// Expire deletes expired items from tables with TTL enabled and returns the number deleted. An
+// item is expired if its TTL attribute, in epoch seconds, is within the five years before now.
+//
+// DynamoDB deletes expired items in the background within a few days. A DB deletes them only
+// when you call Expire.
 func (db *DB) Expire(now time.Time) int {
 	expired := 0
-	_ = db.mutate(func() error { // it cannot fail
+	_ = db.mutate(func() error { // the callback never fails
 		expired = db.expire(now)
 		return nil
 	})
@@ -337,7 +338,7 @@ func (t *table) isExpired(it item, now time.Time) bool {
 		return false
 	}
 	seconds, err := v.number.dec.Int64()
-	if err != nil { // a fraction, or beyond any date
+	if err != nil { // fractional or out of range
 		return false
 	}
 	return seconds < now.Unix() && seconds > now.AddDate(-maxExpiredYears, 0, 0).Unix()

@@ -15,10 +15,10 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-func TestTableLife(t *testing.T) {
+func TestTableLifecycle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, client := newSorted(t)
-		plant(t, db, attrs{"pk": str("a"), "sk": str("b")})
+		putItems(t, db, attrs{"pk": str("a"), "sk": str("b")})
 		out, err := client.DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: text(table)})
 		if err != nil {
 			t.Fatal(err)
@@ -37,8 +37,9 @@ func TestTableLife(t *testing.T) {
 	})
 }
 
-// A table whose creation was answered, and the answer lost, is no table that existed.
-func TestCreateTableWhoseAnswerIsLost(t *testing.T) {
+// If the first response is lost, the retry finds an existing table. CreateTable must still
+// succeed.
+func TestCreateTableWithLostResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := dynamotest.New()
 		db.Inject(dynamotest.Fault{Operation: "CreateTable", Kind: dynamotest.FaultDropAnswer})
@@ -124,7 +125,7 @@ func TestTimeToLive(t *testing.T) {
 	db, client := newTable(t)
 	now := time.Unix(1_900_000_000, 0)
 	at := func(d time.Duration) string { return fmt.Sprint(now.Add(d).Unix()) }
-	plant(t, db,
+	putItems(t, db,
 		attrs{"pk": str("due"), "ttl": num(at(-time.Second))},
 		attrs{"pk": str("just now"), "ttl": num(at(0))},
 		attrs{"pk": str("later"), "ttl": num(at(time.Hour))},
@@ -172,8 +173,8 @@ func TestTimeToLive(t *testing.T) {
 	}
 }
 
-// What the service refuses as a name is no table that merely does not exist.
-func TestNames(t *testing.T) {
+// An invalid name causes a validation error, not a not-found error.
+func TestInvalidNames(t *testing.T) {
 	client := dynamotest.New().Client(func(o *dynamodb.Options) { o.RetryMaxAttempts = 1 })
 	hash := []types.KeySchemaElement{{AttributeName: text("pk"), KeyType: types.KeyTypeHash}}
 	for name, rule := range map[string]string{
@@ -201,7 +202,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-func TestALocalIndexNeedsATableWithASortKey(t *testing.T) {
+func TestLocalIndexRequiresSortKey(t *testing.T) {
 	keys := []types.KeySchemaElement{{AttributeName: text("pk"), KeyType: types.KeyTypeHash}, {AttributeName: text("x"), KeyType: types.KeyTypeRange}}
 	_, err := dynamotest.New().Client().CreateTable(t.Context(), &dynamodb.CreateTableInput{
 		TableName: text(table), BillingMode: types.BillingModePayPerRequest, KeySchema: keys[:1],

@@ -30,7 +30,7 @@ func (r *transactGetRequest) run(db *DB) (any, error) {
 		return nil, err
 	}
 	var out struct {
-		Responses        []itemAnswer
+		Responses        []itemResponse
 		ConsumedCapacity []consumedCapacity `json:",omitempty"`
 	}
 	read := make(map[string]float64)
@@ -51,9 +51,9 @@ func (r *transactGetRequest) run(db *DB) (any, error) {
 		}
 		seen[id] = true
 		if len(part) == 0 {
-			part = nil // unlike GetItem's answer to a projection of nothing that is there
+			part = nil // unlike GetItem, omit an item whose projection is empty
 		}
-		out.Responses = append(out.Responses, itemAnswer{Item: part})
+		out.Responses = append(out.Responses, itemResponse{Item: part})
 		if !slices.Contains(tables, t.name) {
 			tables = append(tables, t.name)
 		}
@@ -72,7 +72,7 @@ type transactWriteRequest struct {
 	capacityRequest
 	ClientRequestToken string
 	TransactItems      []transactAction
-	sum                [sha256.Size]byte // of its text
+	sum                [sha256.Size]byte // hash of the request body
 }
 
 func (r *transactWriteRequest) UnmarshalJSON(text []byte) error {
@@ -165,13 +165,13 @@ func (r *transactWriteRequest) actions() int { return len(r.TransactItems) }
 
 func (r *transactWriteRequest) writes() {}
 
-// transactAnswer is the answer to a write transaction.
-type transactAnswer struct {
+// transactResponse is the response to a write transaction.
+type transactResponse struct {
 	ConsumedCapacity []consumedCapacity `json:",omitempty"`
-	repeated         bool               // an earlier one with the same token did it
+	repeated         bool               // deduplicated by its request token
 }
 
-func (a *transactAnswer) repeats() bool { return a.repeated }
+func (a *transactResponse) repeats() bool { return a.repeated }
 
 func (r *transactWriteRequest) run(db *DB) (any, error) {
 	if err := r.checkCapacity(); err != nil {
@@ -190,13 +190,13 @@ func (r *transactWriteRequest) run(db *DB) (any, error) {
 		return nil, err
 	}
 	if done {
-		return &transactAnswer{ConsumedCapacity: r.cost(changes, true), repeated: true}, nil
+		return &transactResponse{ConsumedCapacity: r.cost(changes, true), repeated: true}, nil
 	}
 	after, err := computeAll(changes)
 	if err != nil {
 		return nil, err
 	}
-	out := &transactAnswer{ConsumedCapacity: r.cost(changes, false)}
+	out := &transactResponse{ConsumedCapacity: r.cost(changes, false)}
 	for i, c := range changes {
 		c.table.apply(c.key, after[i])
 	}
@@ -215,7 +215,7 @@ func checkActions(n int) error {
 	}
 }
 
-// changes binds all actions and refuses two on one item.
+// changes binds all actions. It rejects multiple actions on the same item.
 func (r *transactWriteRequest) changes(db *DB) ([]change, error) {
 	changes := make([]change, len(r.TransactItems))
 	seen := make(map[string]bool, len(changes))
@@ -233,7 +233,7 @@ func (r *transactWriteRequest) changes(db *DB) ([]change, error) {
 	return changes, nil
 }
 
-// itemID is a text that tells the items of all tables apart.
+// itemID returns an item identifier that is unique across tables.
 func (t *table) itemID(key item) string {
 	names := make([]string, 0, 2)
 	for _, a := range t.key.attributes() {
@@ -242,7 +242,8 @@ func (t *table) itemID(key item) string {
 	return t.name + "\x00" + key.texts(names)
 }
 
-// computeAll returns the new images of all items, or an error with the reason of each action.
+// computeAll returns the new version of every item. If an action fails, the error has a
+// cancellation reason for each action.
 func computeAll(changes []change) ([]item, error) {
 	after := make([]item, len(changes))
 	reasons := noReasons(len(changes))
@@ -289,7 +290,8 @@ func canceled(reasons []cancellationReason) *serviceError {
 	return e
 }
 
-// cost is twice that of single writes; a repeated transaction costs reads.
+// cost returns the consumed capacity. Transactional writes cost twice as much as single
+// writes. A deduplicated transaction consumes read capacity instead.
 func (r *transactWriteRequest) cost(changes []change, repeated bool) []consumedCapacity {
 	if !r.wantsCapacity() {
 		return nil
@@ -306,7 +308,7 @@ func (r *transactWriteRequest) cost(changes []change, repeated bool) []consumedC
 			continue
 		}
 		after, err := c.next(before)
-		if err != nil { // computed before: cannot fail
+		if err != nil { // unreachable: compute already succeeded
 			after = before
 		}
 		write[c.table.name] += 2 * writeUnits(before, after)
@@ -317,11 +319,11 @@ func (r *transactWriteRequest) cost(changes []change, repeated bool) []consumedC
 // tokenLife is how long the token of an executed transaction is remembered.
 const tokenLife = 10 * time.Minute
 
-// maxToken is the longest token in characters.
+// maxToken is the maximum length of a ClientRequestToken.
 const maxToken = 36
 
-// tokenLog remembers the tokens of transactions that were executed. The SDK
-// sends one with every TransactWriteItems, so that its own retries do no harm.
+// tokenLog remembers the request tokens of committed transactions. The SDK adds a token to
+// every TransactWriteItems call to make its retries idempotent.
 type tokenLog struct {
 	done  map[string]tokenEntry
 	order []tokenEntry // oldest first
@@ -329,13 +331,13 @@ type tokenLog struct {
 
 type tokenEntry struct {
 	token string
-	sum   [sha256.Size]byte // of the request's text
+	sum   [sha256.Size]byte // hash of the request body
 	at    time.Time
 }
 
-// seen reports whether the transaction was executed before. The same token
-// with another text is an error, also where the two mean the same: the SDK writes
-// maps in random order, and DynamoDB Local refuses what it serialised twice.
+// seen reports whether the transaction was already committed. Reusing a token with a different
+// body is an error, even if only the order of map entries differs. DynamoDB Local behaves the
+// same way.
 func (l *tokenLog) seen(r *transactWriteRequest, now time.Time) (bool, error) {
 	if r.ClientRequestToken == "" {
 		return false, nil

@@ -36,7 +36,7 @@ func transact(tb testing.TB, client *dynamodb.Client, token string, actions ...t
 
 func TestTransactionAppliesAll(t *testing.T) {
 	db, client := newTable(t)
-	plant(t, db, pk("delete"), pk("check"), attrs{"pk": str("update"), "n": num("1")})
+	putItems(t, db, pk("delete"), pk("check"), attrs{"pk": str("update"), "n": num("1")})
 	err := transact(t, client, "",
 		putAction(pk("put")),
 		addAction("update", "2"),
@@ -58,7 +58,7 @@ func TestTransactionAppliesAll(t *testing.T) {
 
 func TestTransactionAppliesNothing(t *testing.T) {
 	db, client := newTable(t)
-	plant(t, db, attrs{"pk": str("taken"), "owner": str("other")})
+	putItems(t, db, attrs{"pk": str("taken"), "owner": str("other")})
 	refused := types.TransactWriteItem{Put: &types.Put{
 		TableName: text(table), Item: pk("taken"), ConditionExpression: text("attribute_not_exists(pk)"), ReturnValuesOnConditionCheckFailure: "ALL_OLD",
 	}}
@@ -87,7 +87,7 @@ func TestTransactionAppliesNothing(t *testing.T) {
 	}
 }
 
-func TestTransactionsIgnoreIdlePlaceholders(t *testing.T) {
+func TestTransactionsIgnorePlaceholdersWithoutExpression(t *testing.T) {
 	_, client := newTable(t)
 	idle := map[string]string{"#idle": "x"}
 	err := transact(t, client, "",
@@ -130,7 +130,7 @@ func TestTransactionErrors(t *testing.T) {
 		})
 	}
 	if db.Item(table, pk("a")) != nil || db.Item(table, pk("0")) != nil {
-		t.Error("a refused transaction was applied")
+		t.Error("a rejected transaction was applied")
 	}
 	if err := transact(t, client, "", many[:100]...); err != nil {
 		t.Errorf("100 actions: %v", err)
@@ -162,20 +162,20 @@ func TestTransactionToken(t *testing.T) {
 		}
 		time.Sleep(10*time.Minute - 1)
 		if err := transact(t, client, "token", addAction("a", "1")); err != nil || count() != "2" {
-			t.Errorf("just before its end: n = %s, %v", count(), err)
+			t.Errorf("just before the token expires: n = %s, %v", count(), err)
 		}
 		time.Sleep(time.Nanosecond)
 		if err := transact(t, client, "token", addAction("a", "2")); err != nil || count() != "4" {
-			t.Errorf("after its end: n = %s, %v", count(), err)
+			t.Errorf("after the token expires: n = %s, %v", count(), err)
 		}
 	})
 }
 
-func TestACancelledTransactionDoesNotUseUpItsToken(t *testing.T) {
+func TestCanceledTransactionDoesNotConsumeToken(t *testing.T) {
 	db, client := newTable(t)
 	guarded := types.TransactWriteItem{Put: &types.Put{TableName: text(table), Item: pk("a"), ConditionExpression: text("attribute_exists(pk)")}}
 	wantError(t, transact(t, client, "token", guarded), "TransactionCanceledException", "")
-	plant(t, db, pk("a"))
+	putItems(t, db, pk("a"))
 	if err := transact(t, client, "token", guarded); err != nil {
 		t.Error(err)
 	}
@@ -183,7 +183,7 @@ func TestACancelledTransactionDoesNotUseUpItsToken(t *testing.T) {
 
 func TestTransactGet(t *testing.T) {
 	db, client := newTable(t)
-	plant(t, db, attrs{"pk": str("a"), "x": num("1"), "y": num("2")}, pk("b"))
+	putItems(t, db, attrs{"pk": str("a"), "x": num("1"), "y": num("2")}, pk("b"))
 	get := func(name, projection string) types.TransactGetItem {
 		return types.TransactGetItem{Get: &types.Get{TableName: text(table), Key: pk(name), ProjectionExpression: text(projection)}}
 	}

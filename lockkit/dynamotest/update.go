@@ -46,8 +46,7 @@ func parseUpdate(source string) (expr, error) {
 	return update, nil
 }
 
-// actionParser returns the rule for one action of a section, nil if there is no
-// such section.
+// actionParser returns the parser for one action of a section, or nil if verb is unknown.
 func (p *parser) actionParser(verb string) func() (action, error) {
 	switch verb {
 	case "SET":
@@ -91,8 +90,8 @@ func (p *parser) parseAddDelete() (action, error) {
 	return action{target: target, value: valueExpr{name: t.text}}, nil
 }
 
-// parseSum reads a value or the sum or difference of two; the service takes no
-// longer chains without parentheses.
+// parseSum parses a single value, a sum or a difference. DynamoDB requires parentheses for
+// more than two operands.
 func (p *parser) parseSum() (expr, error) {
 	left, err := p.parseSetValue()
 	if err != nil {
@@ -147,8 +146,8 @@ type edit struct {
 	value  value
 }
 
-// applyUpdate returns the item that a bound update makes of old. Every operand
-// reads old, whatever the other actions do.
+// applyUpdate returns the result of applying a bound update to old. All operands are evaluated
+// against old, so actions do not see each other's changes.
 func applyUpdate(u updateExpr, old item) (item, error) {
 	edits := make([]edit, 0, len(u.actions))
 	for _, a := range u.actions {
@@ -160,9 +159,8 @@ func applyUpdate(u updateExpr, old item) (item, error) {
 			edits = append(edits, e)
 		}
 	}
-	// Values first and from low to high index, so that those past the end of a
-	// list are appended in order; then removals from high to low, so that none
-	// moves the place of the next.
+	// Apply assignments first, by ascending index, so that new list elements are appended in
+	// order. Then apply removals by descending index, so that the remaining indexes stay valid.
 	slices.SortFunc(edits, func(a, b edit) int {
 		switch {
 		case a.remove && b.remove:
@@ -184,7 +182,7 @@ func applyUpdate(u updateExpr, old item) (item, error) {
 	return updated, nil
 }
 
-// evaluate turns an action into an edit; not needed: it changes nothing.
+// evaluate converts an action to an edit. If the action changes nothing, needed is false.
 func evaluate(a action, old item) (e edit, needed bool, err error) {
 	current, exists := a.target.find(old)
 	switch a.verb {
@@ -209,7 +207,7 @@ func evaluate(a action, old item) (e edit, needed bool, err error) {
 	}
 }
 
-// checkParent refuses to remove from what is not there to be removed from.
+// checkParent rejects a removal if the target's parent is missing or has the wrong type.
 func checkParent(target path, old item) error {
 	if len(target) == 1 {
 		return nil
@@ -221,7 +219,7 @@ func checkParent(target path, old item) error {
 	return nil
 }
 
-// add is ADD on an attribute that exists.
+// add applies ADD to an existing attribute.
 func add(current value, by expr) (value, error) {
 	v, _ := operand(by, nil)
 	switch {
@@ -241,7 +239,7 @@ func add(current value, by expr) (value, error) {
 	}
 }
 
-// subtract is DELETE on a set that exists; an emptied set goes altogether.
+// subtract applies DELETE to an existing set. The caller removes a set that becomes empty.
 func subtract(current value, by expr) (value, error) {
 	v, _ := operand(by, nil)
 	if current.kind != v.kind {
@@ -302,7 +300,8 @@ func combine(left, right expr, old item, wanted kind, join func(v, w value) (val
 	return join(v, w)
 }
 
-// apply changes it, copying what it shares with other items on the way down.
+// apply modifies the item in place. It copies nested values along the path, because other
+// items may share them.
 func (e edit) apply(it item) error {
 	name := e.target[0].name
 	if len(e.target) == 1 {
@@ -322,7 +321,7 @@ func (e edit) apply(it item) error {
 	return err
 }
 
-// applyIn returns v with the edit made at the rest of its path.
+// applyIn returns a copy of v with the edit applied at the relative path rest.
 func (e edit) applyIn(v value, rest path) (value, error) {
 	s := rest[0]
 	child, exists := v.child(s)

@@ -18,9 +18,9 @@ func TestUpdates(t *testing.T) {
 	}
 	tests := []struct {
 		update string
-		old    attrs // without the key; nil: no item
+		old    attrs // excludes the key; nil if the item is missing
 		values attrs
-		want   attrs // without the key; nil: no item
+		want   attrs // excludes the key; nil if the item is missing
 	}{
 		{"SET a = :v", nil, attrs{":v": num("1")}, attrs{"a": num("1")}},
 		{"set a = :v, b = a", attrs{"a": num("1")}, attrs{":v": num("2")}, attrs{"a": num("2"), "b": num("1")}}, // reads the old item
@@ -42,7 +42,7 @@ func TestUpdates(t *testing.T) {
 		{"REMOVE a[0], a[1].x", attrs{"a": list(num("0"), doc(attrs{"x": num("1"), "y": num("2")}))}, nil, attrs{"a": list(doc(attrs{"y": num("2")}))}},
 		{"REMOVE m.x", attrs{"m": doc(attrs{"x": num("1")})}, nil, attrs{"m": doc(attrs{})}},
 		{"REMOVE m.gone", attrs{"m": doc(attrs{})}, nil, attrs{"m": doc(attrs{})}},
-		{"REMOVE a", nil, nil, nil}, // taking from nothing makes no item
+		{"REMOVE a", nil, nil, nil}, // does not create the item
 		{"REMOVE a.b", nil, nil, nil},
 		{"DELETE a :v", nil, attrs{":v": strs("x")}, nil},
 		{"REMOVE a SET b = :v", nil, attrs{":v": num("1")}, attrs{"b": num("1")}},
@@ -51,7 +51,7 @@ func TestUpdates(t *testing.T) {
 		{"ADD a :v", attrs{"a": strs("x")}, attrs{":v": strs("y", "x")}, attrs{"a": strs("x", "y")}},
 		{"ADD m.n :v", attrs{"m": doc(attrs{})}, attrs{":v": nums("1")}, attrs{"m": doc(attrs{"n": nums("1")})}},
 		{"DELETE a :v", attrs{"a": strs("x", "y", "z")}, attrs{":v": strs("y", "w")}, attrs{"a": strs("x", "z")}},
-		{"DELETE a :v", attrs{"a": nums("1", "2")}, attrs{":v": nums("2.0", "1")}, attrs{}}, // an empty set goes
+		{"DELETE a :v", attrs{"a": nums("1", "2")}, attrs{":v": nums("2.0", "1")}, attrs{}}, // an empty set is removed
 		{"DELETE a :v ADD b :n SET c = :n REMOVE d", attrs{"d": null()}, attrs{":v": strs("x"), ":n": num("1")}, attrs{"b": num("1"), "c": num("1")}},
 		{"SET a = :s, b = :l, c = :m, d = :b", nil, attrs{":s": str(""), ":l": list(), ":m": doc(attrs{}), ":b": bin("")}, attrs{"a": str(""), "b": list(), "c": doc(attrs{}), "d": bin("")}},
 	}
@@ -59,7 +59,7 @@ func TestUpdates(t *testing.T) {
 		t.Run(test.update, func(t *testing.T) {
 			db, client := newTable(t)
 			if test.old != nil {
-				plant(t, db, pk(test.old))
+				putItems(t, db, pk(test.old))
 			}
 			_, err := client.UpdateItem(t.Context(), &dynamodb.UpdateItemInput{
 				TableName: text(table), Key: pk(nil), UpdateExpression: &test.update, ExpressionAttributeValues: test.values,
@@ -127,14 +127,14 @@ func TestUpdateErrors(t *testing.T) {
 	db, client := newTable(t)
 	for _, test := range tests {
 		t.Run(test.update, func(t *testing.T) {
-			plant(t, db, old)
+			putItems(t, db, old)
 			before := db.Item(table, attrs{"pk": str("k")})
 			_, err := client.UpdateItem(t.Context(), &dynamodb.UpdateItemInput{
 				TableName: text(table), Key: attrs{"pk": str("k")}, UpdateExpression: &test.update, ExpressionAttributeValues: test.values,
 			})
 			wantError(t, err, "ValidationException", test.message)
 			if after := db.Item(table, attrs{"pk": str("k")}); !reflect.DeepEqual(before, after) {
-				t.Errorf("a refused update left %s", show(after))
+				t.Errorf("a rejected update left %s", show(after))
 			}
 		})
 	}
@@ -159,7 +159,7 @@ func TestUpdateReturnValues(t *testing.T) {
 	db, client := newTable(t)
 	for _, test := range tests {
 		t.Run(test.update+" "+string(test.values), func(t *testing.T) {
-			plant(t, db, old)
+			putItems(t, db, old)
 			out, err := client.UpdateItem(t.Context(), &dynamodb.UpdateItemInput{
 				TableName: text(table), Key: attrs{"pk": str("k")}, UpdateExpression: &test.update, ReturnValues: test.values,
 				ExpressionAttributeValues: attrs{":v": num("9")},
@@ -174,7 +174,7 @@ func TestUpdateReturnValues(t *testing.T) {
 	}
 }
 
-func TestUpdateWithoutExpressionMakesABareItem(t *testing.T) {
+func TestUpdateWithoutExpressionCreatesItem(t *testing.T) {
 	db, client := newTable(t)
 	key := attrs{"pk": str("k")}
 	if _, err := client.UpdateItem(t.Context(), &dynamodb.UpdateItemInput{TableName: text(table), Key: key}); err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/apd/v3"
 )
 
-// kind is the type of an attribute value, written as in the service's JSON.
+// kind is the type of an attribute value, written as in DynamoDB's JSON.
 type kind string
 
 const (
@@ -25,9 +25,8 @@ const (
 	kindBinarySet kind = "BS"
 )
 
-// value is one attribute value. Values are never changed once built: an update
-// builds new ones and shares the rest, so an old image costs nothing to keep
-// and an answer can be encoded without the lock.
+// value is an immutable attribute value. Item versions share unchanged values, so old versions
+// are cheap to keep. Responses can also be encoded without locking the DB.
 type value struct {
 	kind   kind
 	text   string           // S, B (its raw bytes)
@@ -44,8 +43,8 @@ func stringValue(s string) value { return value{kind: kindString, text: s} }
 
 func numberValue(n number) value { return value{kind: kindNumber, number: n} }
 
-// newSet returns a set of these elements, which it takes over, in the order in which
-// the service hands them out: by value, whatever the order they were written in.
+// newSet returns a set sorted by value, the order in which DynamoDB returns sets. It takes
+// ownership of elements.
 func newSet(k kind, elements []value) value {
 	slices.SortFunc(elements, func(a, b value) int {
 		order, _ := a.compare(b)
@@ -59,8 +58,8 @@ func (v value) isSet() bool {
 	return v.kind == kindStringSet || v.kind == kindNumberSet || v.kind == kindBinarySet
 }
 
-// equal compares as the service's = does: by type, numbers by value, sets
-// without regard to order.
+// equal implements DynamoDB's = operator. The types must match. Numbers are compared by value,
+// and the order of set elements is ignored.
 func (v value) equal(w value) bool {
 	if v.kind != w.kind {
 		return false
@@ -100,14 +99,13 @@ func (v value) has(e value) bool {
 	return slices.ContainsFunc(v.list, e.equal)
 }
 
-// compare orders two values of one of the ordered types (S, N, B); ok is false
-// for any other pair, which no comparison holds for.
+// compare orders two strings, two numbers or two binaries. For any other pair, ok is false.
 func (v value) compare(w value) (order int, ok bool) {
 	if v.kind != w.kind {
 		return 0, false
 	}
 	switch v.kind {
-	case kindString, kindBinary: // the service orders strings by their UTF-8 bytes
+	case kindString, kindBinary: // DynamoDB orders strings by their UTF-8 bytes
 		return strings.Compare(v.text, w.text), true
 	case kindNumber:
 		return v.number.compare(w.number), true
@@ -116,7 +114,7 @@ func (v value) compare(w value) (order int, ok bool) {
 	}
 }
 
-// size is the stored size in bytes by the service's published rules.
+// size returns the stored size in bytes, following DynamoDB's documentation.
 func (v value) size() int {
 	switch v.kind {
 	case kindString, kindBinary:
@@ -146,7 +144,7 @@ func (v value) size() int {
 	}
 }
 
-// size is what the item counts for limits and capacity: names and values.
+// size returns the total size of the attribute names and values, for limits and capacity.
 func (it item) size() int {
 	n := 0
 	for name, v := range it {
@@ -155,27 +153,25 @@ func (it item) size() int {
 	return n
 }
 
-// clone returns a copy that shares the values, ready to have some replaced.
+// clone returns a shallow copy.
 func (it item) clone() item {
 	c := make(item, len(it)+1)
 	maps.Copy(c, it)
 	return c
 }
 
-// number is an exact decimal as the service keeps it: up to 38 significant
-// digits, from 1E-130 to 9.99…E+125 in magnitude, or zero. A float64 would lose
-// the last digits of a 64-bit token, which is what this package must not do.
+// number is an exact DynamoDB decimal with up to 38 significant digits. Its magnitude is zero
+// or between 1E-130 and 9.99…E+125. A float64 would lose the last digits of a 64-bit token.
 type number struct {
-	dec  *apd.Decimal // reduced: no trailing zeros; never changed
+	dec  *apd.Decimal // immutable, without trailing zeros
 	text string       // normal form: plain digits, no exponent, no + sign
 }
 
 const (
 	maxDigits   = 38
-	maxExponent = 125  // of the leading digit
-	minExponent = -130 // of the leading digit
-	// maxNumberText bounds the work spent on a number that is written with
-	// thousands of needless zeros.
+	maxExponent = 125  // exponent of the leading digit
+	minExponent = -130 // exponent of the leading digit
+	// maxNumberText limits the cost of parsing a number padded with zeros.
 	maxNumberText = 1000
 )
 
@@ -189,7 +185,7 @@ func parseNumber(text string) (number, error) {
 	}
 	dec, _, err := apd.NewFromString(text)
 	if err != nil {
-		// The syntax is right, so what is left is an exponent beyond apd's own range.
+		// The syntax is valid, so the exponent must be outside apd's range.
 		if strings.Contains(strings.ToLower(text), "e-") {
 			return number{}, errNumberUnderflow
 		}
@@ -198,8 +194,8 @@ func parseNumber(text string) (number, error) {
 	return newNumber(dec)
 }
 
-// isDecimal checks the syntax; it keeps out what apd reads and the service does
-// not (NaN, Infinity, a bare dot).
+// isDecimal reports whether text has valid number syntax. Unlike apd, DynamoDB rejects NaN,
+// Infinity and a lone dot.
 func isDecimal(text string) bool {
 	mantissa, exponent, hasExponent := strings.Cut(strings.ToLower(text), "e")
 	whole, fraction, _ := strings.Cut(unsigned(mantissa), ".")
@@ -225,7 +221,7 @@ var (
 	errNumberDigits    = validation("Attempting to store more than 38 significant digits in a Number")
 )
 
-// newNumber checks the range of dec, which it takes over.
+// newNumber validates the range of dec and takes ownership of it.
 func newNumber(dec *apd.Decimal) (number, error) {
 	dec.Reduce(dec)
 	if dec.IsZero() {
@@ -246,7 +242,7 @@ func newNumber(dec *apd.Decimal) (number, error) {
 
 func (n number) compare(m number) int { return n.dec.Cmp(m.dec) }
 
-// plus returns n + m exactly, or an error where the sum does not fit.
+// plus returns the exact sum, or an error if DynamoDB cannot represent it.
 func (n number) plus(m number) (number, error) {
 	sum := new(apd.Decimal)
 	if _, err := apd.BaseContext.Add(sum, n.dec, m.dec); err != nil {
@@ -255,7 +251,7 @@ func (n number) plus(m number) (number, error) {
 	return asResult(newNumber(sum))
 }
 
-// minus returns n - m exactly, or an error where the difference does not fit.
+// minus returns the exact difference, or an error if DynamoDB cannot represent it.
 func (n number) minus(m number) (number, error) {
 	diff := new(apd.Decimal)
 	if _, err := apd.BaseContext.Sub(diff, n.dec, m.dec); err != nil {
@@ -264,8 +260,7 @@ func (n number) minus(m number) (number, error) {
 	return asResult(newNumber(diff))
 }
 
-// asResult turns the error about digits into the one that the service has for
-// results: there too many digits count as an overflow.
+// asResult reports too many digits as an overflow, as DynamoDB does for arithmetic results.
 func asResult(n number, err error) (number, error) {
 	if errors.Is(err, errNumberDigits) {
 		err = errNumberOverflow
@@ -273,8 +268,9 @@ func asResult(n number, err error) (number, error) {
 	return n, err
 }
 
-// size is a byte, one for each two digits before the point and one for each two
-// behind it, without the zeros at either end, and one for a sign.
+// size returns the stored size: one byte, plus one per pair of digits, plus one if the number
+// is negative. Digits are paired from the decimal point. Leading and trailing zeros are not
+// stored.
 func (n number) size() int {
 	if n.dec.IsZero() {
 		return 1

@@ -46,7 +46,7 @@ func TestNumberErrors(t *testing.T) {
 	}
 }
 
-// What an item may hold depends on it; the sizes were measured on the service.
+// Number sizes count toward the item size limit, so they must match DynamoDB's.
 func TestNumberSize(t *testing.T) {
 	for text, want := range map[string]int{
 		"0": 1, "1": 2, "12": 2, "123": 3, "100": 2, "1010": 3, "1E125": 2, "0.0000001": 2, "0.15": 2,
@@ -62,7 +62,7 @@ func TestNumberSize(t *testing.T) {
 	}
 }
 
-// rat is the model of a number: an exact fraction.
+// rat parses a number as an exact fraction, the reference model for these tests.
 func rat(t *rapid.T, text string) *big.Rat {
 	r, ok := new(big.Rat).SetString(text)
 	if !ok {
@@ -81,7 +81,7 @@ func drawNumber(t *rapid.T, label string) number {
 		t.Fatalf("parseNumber(%q): %v", text, err)
 	}
 	if rat(t, text).Cmp(rat(t, n.text)) != 0 {
-		t.Fatalf("parseNumber(%q) = %q, another number", text, n.text)
+		t.Fatalf("parseNumber(%q) = %q, which has a different value", text, n.text)
 	}
 	return n
 }

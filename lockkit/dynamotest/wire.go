@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
 )
 
-// wireValue is an attribute value as it stands in a request's JSON.
+// wireValue is an attribute value in a request's JSON.
 type wireValue dynamojson.Value
 
 // wireItem is an item or a key in a request's JSON.
@@ -33,7 +33,7 @@ func (w wireItem) decode() (item, error) {
 	return it, nil
 }
 
-// malformed refuses a value by its form.
+// malformed converts a decoding error to a ValidationException.
 func malformed(err error) error { return validation("%s", err.Error()) }
 
 func (w *wireValue) decode(depth int) (value, error) {
@@ -120,7 +120,7 @@ func (w *wireValue) decodeSet() (value, error) {
 	return newSet(set.kind, set.list), nil
 }
 
-// checkSet refuses empty sets and sets that name an element twice.
+// checkSet rejects empty sets and duplicate elements.
 func (v value) checkSet() error {
 	if len(v.list) == 0 {
 		switch v.kind {
@@ -143,7 +143,7 @@ func (v value) checkSet() error {
 	return nil
 }
 
-// scalarText is a text that two scalars of one type share only when they are equal.
+// scalarText returns a canonical string for comparing scalars of the same type.
 func (v value) scalarText() string {
 	if v.kind == kindNumber {
 		return v.number.text
@@ -151,7 +151,7 @@ func (v value) scalarText() string {
 	return v.text
 }
 
-// describe writes a value into an error message.
+// describe formats a value for an error message.
 func (v value) describe() string {
 	if !v.isSet() {
 		return "{" + string(v.kind) + ":" + v.scalarText() + "}"
@@ -163,7 +163,7 @@ func (v value) describe() string {
 	return "[" + strings.Join(texts, ", ") + "]"
 }
 
-// MarshalJSON writes the item in the service's JSON form.
+// MarshalJSON writes the item in DynamoDB's JSON form.
 func (it item) MarshalJSON() ([]byte, error) {
 	return appendFields(nil, it), nil
 }
@@ -233,7 +233,7 @@ func (v value) appendScalar(buf []byte) []byte {
 
 func appendText(buf []byte, text string) []byte {
 	quoted, err := json.Marshal(text)
-	if err != nil { // cannot happen: every string has a JSON form
+	if err != nil { // unreachable: every string is encodable
 		return append(buf, `""`...)
 	}
 	return append(buf, quoted...)
