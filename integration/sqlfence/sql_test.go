@@ -214,7 +214,7 @@ func testMarks(t *testing.T, db *database) {
 	}
 	landed, err := db.appliedTokens(t.Context(), id)
 	if want := fmt.Sprint([]int64{exact, exact, exact + 1, greatest}); err != nil || fmt.Sprint(landed) != want {
-		t.Errorf("landed %v, %v; expected %s", landed, err, want)
+		t.Errorf("applied tokens %v, %v; want %s", landed, err, want)
 	}
 }
 
@@ -271,7 +271,7 @@ func testSQLStore(t *testing.T, db *database) {
 	}
 	landed, err := db.appliedTokens(t.Context(), id)
 	if want := fmt.Sprint([]int64{5, 6, exact}); err != nil || fmt.Sprint(landed) != want {
-		t.Errorf("landed %v, %v; expected %s", landed, err, want)
+		t.Errorf("applied tokens %v, %v; want %s", landed, err, want)
 	}
 	never := func(context.Context) error { t.Error("the effect ran"); return nil }
 	ended, cancel := context.WithCancel(t.Context())

@@ -311,8 +311,8 @@ func TestCheckResponse(t *testing.T) {
 	}{
 		{name: "success", status: 200, want: -1},
 		{name: "success with a token header", status: 200, highest: []string{"9"}, want: -1},
-		{name: "another refusal", status: 409, highest: []string{"9"}, want: -1},
-		{name: "refused", status: 412, highest: []string{"9007199254740994"}, want: exact + 1},
+		{name: "other error status", status: 409, highest: []string{"9"}, want: -1},
+		{name: "rejected", status: 412, highest: []string{"9007199254740994"}, want: exact + 1},
 		{name: "rejected, maximum token", status: 412, highest: []string{"9223372036854775807"}, want: greatest},
 		{name: "rejected, header missing", status: 412, want: 0},
 		{name: "rejected, header malformed", status: 412, highest: []string{"x"}, want: 0},
