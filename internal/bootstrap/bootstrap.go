@@ -1,4 +1,4 @@
-// Package bootstrap tells which processor a function's program is built for.
+// Package bootstrap detects the CPU architecture of a function's executable.
 package bootstrap
 
 import (
@@ -10,8 +10,8 @@ import (
 	"os"
 )
 
-// Architecture returns the GOARCH of a program for Linux, or the name of the processor where
-// Lambda has none like it. "" is a script, which runs everywhere.
+// Architecture returns the GOARCH of a Linux executable, or the ELF machine name if Lambda
+// does not support it. It returns "" for a script.
 func Architecture(path string) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -26,7 +26,7 @@ func Architecture(path string) (string, error) {
 		return "", nil
 	}
 	if string(magic) != elf.ELFMAG {
-		return "", fmt.Errorf("%q is no Linux executable", path)
+		return "", fmt.Errorf("%q is not a Linux executable", path)
 	}
 	program, err := elf.NewFile(file)
 	if err != nil {

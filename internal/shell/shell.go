@@ -1,5 +1,5 @@
-// Package shell writes command lines that people paste into a shell. A word comes back as
-// it was in bash and in zsh, and nothing in it can control the terminal that shows it.
+// Package shell formats commands for users to paste into bash or zsh. Arguments are preserved
+// exactly, and the output contains no terminal control characters.
 package shell
 
 import (
@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 )
 
-// Line is a command line.
+// Line quotes the words and joins them into a command line.
 func Line(words ...string) string {
 	line := make([]string, len(words))
 	for i, word := range words {
@@ -18,8 +18,8 @@ func Line(words ...string) string {
 	return strings.Join(line, " ")
 }
 
-// Quote writes a word as a shell reads it. Only bash, zsh and ksh know the form of one
-// with characters that a terminal would not show.
+// Quote quotes a word for a shell. Unprintable characters use the $'...' syntax, which
+// requires bash, zsh or ksh.
 func Quote(word string) string {
 	switch {
 	case plain(word):
@@ -31,8 +31,8 @@ func Quote(word string) string {
 	}
 }
 
-// plain reports whether a word needs no quotes. One that begins with = names a program to
-// zsh.
+// plain reports whether a word needs no quotes. A leading = needs them, because zsh expands
+// it.
 func plain(word string) bool {
 	return word != "" && word[0] != '=' && !strings.ContainsFunc(word, func(r rune) bool {
 		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9'
@@ -40,8 +40,8 @@ func plain(word string) bool {
 	})
 }
 
-// escaped writes bytes in octal: the bash of macOS knows no \u, and \x may take more digits
-// than two. The exclamation mark would bring back an earlier command.
+// escaped uses octal escapes, because bash on macOS lacks \u, and \x can consume more than two
+// digits. It also escapes ! to prevent history expansion.
 func escaped(word string) string {
 	var b strings.Builder
 	b.WriteString("$'")
@@ -59,8 +59,8 @@ func escaped(word string) string {
 	return b.String() + "'"
 }
 
-// Hidden reports whether a terminal would do something else with a character than show it:
-// controls, line ends, marks of the text's direction, and a tag that nobody sees.
+// Hidden reports whether r is unsafe to print: a control character, line break, text direction
+// mark or invisible tag.
 func Hidden(r rune) bool {
 	return unicode.In(r, unicode.Cc, unicode.Zl, unicode.Zp, unicode.Bidi_Control) || r == '\U000e0001'
 }

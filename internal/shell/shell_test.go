@@ -24,9 +24,9 @@ func TestLine(t *testing.T) {
 	}
 }
 
-// Every shell that is here reads back what was written: sh always, bash and zsh where they
-// are installed. sh knows no form for what a terminal would not show.
-func TestAWordComesBackAsItWas(t *testing.T) {
+// The test uses sh, and also bash and zsh if installed. Plain sh cannot quote unprintable
+// characters.
+func TestQuoteRoundTrip(t *testing.T) {
 	odd := []rune("aZ09 -=~!#%&*?[]{}()<>|;$`\"'\\^:,.\u00a0\u3000\u200c\u200d日é😀\u202e\x1b\t\n\u009b\u2028")
 	for _, name := range []string{"sh", "bash", "zsh"} {
 		path, err := exec.LookPath(name)

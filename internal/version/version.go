@@ -1,5 +1,5 @@
-// Package version tells whether the parts of solotick that a user has are of fitting releases:
-// the command, the module that jobs are built with, the constructs, and a deployed stack.
+// Package version detects version mismatches between the CLI, the library, the CDK constructs
+// and a deployed stack.
 package version
 
 import (
@@ -14,14 +14,14 @@ const (
 	Constructs = Module + "/infra"
 )
 
-// Of is the version of a module in a program; "": it is not in there, or was built from a
-// folder, which is of no version.
+// Of returns the version of a module in a binary. It returns "" if the module is absent or was
+// built from a local directory.
 func Of(program *debug.BuildInfo, module string) string {
 	if program == nil {
 		return ""
 	}
 	if program.Main.Path == module {
-		if program.Main.Sum == "" { // the version is what Go has made of the folder's last commit
+		if program.Main.Sum == "" { // Go derived this version from the checkout's last commit.
 			return ""
 		}
 		return program.Main.Version
@@ -40,14 +40,14 @@ func Of(program *debug.BuildInfo, module string) string {
 	return ""
 }
 
-// Own is the version of a module in this program.
+// Own returns the version of a module in the running binary.
 func Own(module string) string {
 	info, _ := debug.ReadBuildInfo()
 	return Of(info, module)
 }
 
-// Older reports whether one version is of an earlier release than another, and so may lack
-// something. Patch releases fit each other, and "" fits all.
+// Older reports whether the first version is an earlier release than the second. It ignores
+// patch differences and reports false if either version is empty.
 func Older(one, other string) bool {
 	if one == "" || other == "" {
 		return false

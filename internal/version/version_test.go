@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestTheVersionOfAProgram(t *testing.T) {
+func TestOf(t *testing.T) {
 	dep := func(m debug.Module) *debug.BuildInfo {
 		return &debug.BuildInfo{Main: debug.Module{Path: "shop"}, Deps: []*debug.Module{{Path: "other", Version: "v9.0.0"}, &m}}
 	}
@@ -13,13 +13,13 @@ func TestTheVersionOfAProgram(t *testing.T) {
 		program *debug.BuildInfo
 		want    string
 	}{
-		"unknown":                  {nil, ""},
-		"installed":                {&debug.BuildInfo{Main: debug.Module{Path: Module, Version: "v0.9.0", Sum: "h1:x"}}, "v0.9.0"},
-		"built in a checkout":      {&debug.BuildInfo{Main: debug.Module{Path: Module, Version: "v0.9.1-0.20261220132837-b012a3ba5375"}}, ""},
-		"without the module":       {dep(debug.Module{Path: Constructs, Version: "v0.9.0"}), ""},
-		"with it":                  {dep(debug.Module{Path: Module, Version: "v0.9.0"}), "v0.9.0"},
-		"with another one":         {dep(debug.Module{Path: Module, Version: "v0.9.0", Replace: &debug.Module{Path: "fork", Version: "v0.8.0"}}), "v0.8.0"},
-		"with the one in a folder": {dep(debug.Module{Path: Module, Version: "v0.9.0", Replace: &debug.Module{Path: "../solotick"}}), ""},
+		"unknown":                 {nil, ""},
+		"installed":               {&debug.BuildInfo{Main: debug.Module{Path: Module, Version: "v0.9.0", Sum: "h1:x"}}, "v0.9.0"},
+		"built in a checkout":     {&debug.BuildInfo{Main: debug.Module{Path: Module, Version: "v0.9.1-0.20261220132837-b012a3ba5375"}}, ""},
+		"without the module":      {dep(debug.Module{Path: Constructs, Version: "v0.9.0"}), ""},
+		"with it":                 {dep(debug.Module{Path: Module, Version: "v0.9.0"}), "v0.9.0"},
+		"replaced by a fork":      {dep(debug.Module{Path: Module, Version: "v0.9.0", Replace: &debug.Module{Path: "fork", Version: "v0.8.0"}}), "v0.8.0"},
+		"replaced by a directory": {dep(debug.Module{Path: Module, Version: "v0.9.0", Replace: &debug.Module{Path: "../solotick"}}), ""},
 	} {
 		if got := Of(c.program, Module); got != c.want {
 			t.Errorf("%s: %q, expected %q", name, got, c.want)

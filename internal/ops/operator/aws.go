@@ -29,50 +29,46 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/local"
 )
 
-// Access says how AWS is reached, or what stands in for it. What is empty comes
-// from the environment and the shared configuration files, as for AWS's own tools.
+// Access configures the connection to AWS or an emulator. Empty fields default to the
+// environment and the shared configuration files, as in the AWS CLI.
 type Access struct {
 	Profile, Region string
-	// Endpoint is the URL for all services and DynamoDB the one for that; they are
-	// AWS_ENDPOINT_URL, which the SDK reads by itself, and DYNAMODB_ENDPOINT or
-	// AWS_ENDPOINT_URL_DYNAMODB.
+	// Endpoint is the value of AWS_ENDPOINT_URL, which the SDK also reads itself. DynamoDB is
+	// the value of DYNAMODB_ENDPOINT or AWS_ENDPOINT_URL_DYNAMODB.
 	Endpoint, DynamoDB string
-	// Code asks for the code of an MFA device, for profiles that need one.
+	// Code prompts for an MFA code if the profile requires one.
 	Code func() (string, error)
-	// Timeout is how long one try of a request may take, from the look-up of the name
-	// to the end of the answer. 0: ten seconds.
+	// Timeout limits each request attempt, including the DNS lookup. The default is 10 seconds.
 	Timeout time.Duration
 }
 
-// connection is a way to AWS that has credentials and a Region.
+// connection is an AWS configuration with resolved credentials and Region.
 type connection struct {
 	aws.Config
 	profile          string
 	dynamoDBEndpoint string
-	unsigned         bool // nobody has credentials, and an endpoint on this machine needs none
+	unsigned         bool // a local endpoint is used without credentials
 	clock            *serviceClock
 }
 
-// Config returns the credentials and the Region of somebody who has named a profile, for
-// clients that are not this package's.
+// Config returns the resolved AWS configuration, for clients outside this package.
 func (a Access) Config(ctx context.Context) (aws.Config, error) {
 	c, err := a.connect(ctx)
 	return c.Config, err
 }
 
-// connect finds credentials and a Region, or says how to set them. Endpoints on this machine
-// check neither, so both get a default.
+// connect resolves the credentials and Region. Both are optional for a local endpoint.
 func (a Access) connect(ctx context.Context) (connection, error) {
 	for _, given := range []string{a.Endpoint, a.DynamoDB} {
 		if address, err := url.Parse(given); given != "" && (err != nil || address.Host == "") {
-			return connection{}, fmt.Errorf("the endpoint is set to %q: expected an address such as http://127.0.0.1:8000", given)
+			return connection{}, fmt.Errorf("invalid endpoint %q: expected a URL such as http://127.0.0.1:8000", given)
 		}
 	}
 	address, err := url.Parse(a.Endpoint)
 	local := err == nil && local.IsLoopback(address.Hostname())
 	options := []func(*config.LoadOptions) error{
 		config.WithRegion(a.Region), config.WithSharedConfigProfile(a.Profile), config.WithAppID("solotick"),
-		config.WithLogger(logging.Nop{}), // what matters is in the errors
+		config.WithLogger(logging.Nop{}), // The SDK's log only repeats its errors.
 		config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(cmp.Or(a.Timeout, 10*time.Second))),
 		config.WithAssumeRoleCredentialOptions(func(o *stscreds.AssumeRoleOptions) { o.TokenProvider = a.Code }),
 	}
@@ -81,10 +77,10 @@ func (a Access) connect(ctx context.Context) (connection, error) {
 	}
 	cfg, err := config.LoadDefaultConfig(ctx, options...)
 	if missing, ok := errors.AsType[config.SharedConfigProfileNotExistError](err); ok {
-		return connection{}, fmt.Errorf("there is no AWS profile %q: `aws configure list-profiles` lists them; choose one with --profile", missing.Profile)
+		return connection{}, fmt.Errorf("AWS profile %q not found: run `aws configure list-profiles` and select one with --profile", missing.Profile)
 	}
 	if err != nil {
-		return connection{}, fmt.Errorf("the AWS configuration cannot be read: %w", err)
+		return connection{}, fmt.Errorf("read AWS configuration: %w", err)
 	}
 	if cfg.Region == "" {
 		return connection{}, errors.New("no AWS Region is set: pass --region, or set AWS_REGION")
@@ -107,19 +103,19 @@ func (a Access) connect(ctx context.Context) (connection, error) {
 	return connection{Config: cfg, profile: a.Profile, dynamoDBEndpoint: a.DynamoDB, unsigned: unsigned, clock: clock}, nil
 }
 
-// explainCredentials says why there are none. It leaves out that this machine has no role,
-// which only machines of AWS have.
+// explainCredentials explains missing credentials. It omits instance metadata errors, which
+// are expected outside AWS.
 func explainCredentials(err error) error {
-	const fix = "no AWS credentials: log in (aws sso login), or choose others with --profile"
+	const fix = "no AWS credentials: log in (aws sso login), or select a profile with --profile"
 	if strings.Contains(err.Error(), "IMDS") {
 		return errors.New(fix)
 	}
 	return fmt.Errorf("%s: %w", fix, cause(err))
 }
 
-// command is a command line of AWS's own program that asks the same account, or what stands
-// in for it. That is not left to the environment: older versions do not read it, and send
-// what is about a queue to the address in the queue's URL.
+// command returns an AWS CLI command for the same account or emulator. The endpoint is passed
+// explicitly, because older CLI versions ignore AWS_ENDPOINT_URL and send SQS requests to the
+// host in the queue URL.
 func (c connection) command(words ...string) string {
 	words = append(append([]string{"aws"}, words...), "--region", c.Region)
 	if c.profile != "" {
@@ -134,11 +130,10 @@ func (c connection) command(words ...string) string {
 	return shell.Line(words...)
 }
 
-// endpoint is where the requests to a service go, which has the name that AWS's own program
-// gives it; "": to AWS.
+// endpoint returns the custom endpoint for an AWS CLI service name, or "" if there is none.
 func (c connection) endpoint(service string) string {
 	url := c.BaseEndpoint
-	switch service { // each may have an endpoint of its own
+	switch service { // Each service can override the endpoint.
 	case "dynamodb":
 		url = c.dynamoDB().Options().BaseEndpoint
 	case "lambda":
@@ -159,7 +154,7 @@ func (c connection) dynamoDB() *dynamodb.Client {
 	})
 }
 
-// cause is the innermost error: the SDK's chains say little before it.
+// cause returns the innermost error. The SDK's wrappers add little information.
 func cause(err error) error {
 	for {
 		inner := errors.Unwrap(err)
@@ -170,12 +165,11 @@ func cause(err error) error {
 	}
 }
 
-// serviceClock is the time at AWS, from the newest response. Holders' clocks agree with it.
-// By a clock that is ahead, such as that of a machine after sleep, a live holder would look
-// dead.
+// serviceClock tracks AWS time from the latest response. Lock holders use AWS time too. A
+// local clock that runs ahead would make a live holder look dead.
 type serviceClock struct{ ahead atomic.Int64 }
 
-// read is the middleware that takes the time from each response.
+// read adds middleware that records the clock skew of each response.
 func (c *serviceClock) read(stack *middleware.Stack) error {
 	return stack.Deserialize.Add(middleware.DeserializeMiddlewareFunc("solotick: service clock",
 		func(ctx context.Context, in middleware.DeserializeInput, next middleware.DeserializeHandler) (middleware.DeserializeOutput, middleware.Metadata, error) {
@@ -189,35 +183,35 @@ func (c *serviceClock) read(stack *middleware.Stack) error {
 
 func (c *serviceClock) now() time.Time {
 	ahead := time.Duration(c.ahead.Load())
-	if ahead.Abs() < 2*time.Second { // answers say whole seconds
+	if ahead.Abs() < 2*time.Second { // The Date header has one-second resolution.
 		ahead = 0
 	}
 	return time.Now().Add(ahead)
 }
 
-// Now is the time at AWS, or this machine's as long as nothing has answered.
+// Now returns AWS time, or local time before the first response.
 func (c *Client) Now() time.Time { return c.aws.clock.now() }
 
-// ServiceError is an error of AWS with what to do about it.
+// ServiceError is an AWS error with a suggested remedy.
 type ServiceError struct {
-	Text string // what is wrong, and what to do
-	Err  error  // the SDK's
+	Text string // the problem and its remedy
+	Err  error  // the SDK error
 }
 
-// Error says what is wrong, and what to do.
+// Error returns the problem and its remedy.
 func (f *ServiceError) Error() string { return f.Text }
 
 // Unwrap returns the SDK's error.
 func (f *ServiceError) Unwrap() error { return f.Err }
 
-// explain makes a [ServiceError] of AWS's error to an action, such as ssm:GetParameter on the
-// resource "the parameter /x". Other errors stay as they are.
+// explain wraps an API or network error in a [ServiceError] that names the action and
+// resource. It returns other errors unchanged.
 func (c connection) explain(err error, action, resource string) error {
 	if err == nil || errors.Is(err, context.Canceled) {
 		return err
 	}
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
-		return &ServiceError{Err: err, Text: c.explainRefusal(api, action, resource)}
+		return &ServiceError{Err: err, Text: c.explainAPIError(api, action, resource)}
 	}
 	u, sent := errors.AsType[*url.Error](err)
 	late, ok := errors.AsType[interface {
@@ -237,16 +231,16 @@ func (c connection) explain(err error, action, resource string) error {
 			why = cause(u).Error()
 		}
 	}
-	return &ServiceError{Err: err, Text: fmt.Sprintf("%s does not answer (%s): check the network, the Region %s and AWS_ENDPOINT_URL or DYNAMODB_ENDPOINT", to, why, c.Region)}
+	return &ServiceError{Err: err, Text: fmt.Sprintf("cannot reach %s (%s): check the network, the Region %s and AWS_ENDPOINT_URL or DYNAMODB_ENDPOINT", to, why, c.Region)}
 }
 
-func (c connection) explainRefusal(api smithy.APIError, action, resource string) string {
+func (c connection) explainAPIError(api smithy.APIError, action, resource string) string {
 	switch code := api.ErrorCode(); {
 	case strings.HasPrefix(code, "AccessDenied"), code == "UnauthorizedOperation":
 		return explainDenial(api.ErrorMessage(), action, resource)
 	case strings.HasPrefix(code, "ExpiredToken"), strings.HasPrefix(code, "InvalidClientToken"), strings.HasPrefix(code, "UnrecognizedClient"),
 		code == "InvalidSignatureException", code == "SignatureDoesNotMatch":
-		return fmt.Sprintf("AWS does not accept the credentials (%s): log in again, or choose others with --profile", code)
+		return fmt.Sprintf("AWS rejected the credentials (%s): log in again, or select another --profile", code)
 	case code == "ResourceNotFoundException", code == "ParameterNotFound", strings.HasSuffix(code, "NonExistentQueue"), code == "QueueDoesNotExist":
 		return fmt.Sprintf("there is no %s in Region %s: check the name and --region", strings.TrimPrefix(resource, "the "), c.Region)
 	default:
@@ -261,7 +255,7 @@ func explainDenial(message, action, resource string) string {
 	if strings.Contains(message, "kms:") || strings.Contains(message, "KMS key") || strings.Contains(message, "AWSKMS") {
 		missing = "kms:Decrypt on the key of " + resource
 	}
-	text := "not allowed: " + missing + ": get that permission, or choose other credentials with --profile"
+	text := "not allowed: " + missing + ": request this permission, or select another --profile"
 	if message != "" {
 		text += " (AWS: " + message + ")"
 	}

@@ -10,19 +10,18 @@ import (
 	"testing"
 )
 
-// Where packets are swallowed no request fails, and the SDK says no more than that its
-// time was over.
-func TestNoAnswerInTimeIsTheNetwork(t *testing.T) {
-	for _, late := range []error{context.DeadlineExceeded, os.ErrDeadlineExceeded} { // the latter stands for lockkit's own limit
+// If packets are dropped, the SDK reports only a timeout.
+func TestExplainReportsTimeoutAsNetworkError(t *testing.T) {
+	for _, late := range []error{context.DeadlineExceeded, os.ErrDeadlineExceeded} { // The second error simulates lockkit's request timeout.
 		err := connection{}.explain(fmt.Errorf("GetItem: %w", late), "dynamodb:GetItem", "the table")
-		if _, is := errors.AsType[*ServiceError](err); !is || !strings.Contains(err.Error(), "does not answer") {
+		if _, is := errors.AsType[*ServiceError](err); !is || !strings.Contains(err.Error(), "AWS_ENDPOINT_URL") {
 			t.Errorf("got %v", err)
 		}
 	}
 }
 
-// Otherwise a queue of a playground would be sought, and emptied, in a real account.
-func TestPrintedCommandsGoWhereTheRequestsGo(t *testing.T) {
+// Without the endpoint, a suggested purge-queue command would go to a real account.
+func TestSuggestedCommandsUseConfiguredEndpoint(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config")
 	text := "[profile x]\naws_access_key_id = x\naws_secret_access_key = x\nendpoint_url = http://all\nservices = own\n[services own]\nlambda =\n  endpoint_url = http://functions\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
@@ -31,7 +30,7 @@ func TestPrintedCommandsGoWhereTheRequestsGo(t *testing.T) {
 	t.Setenv("AWS_CONFIG_FILE", file)
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", "/dev/null")
 	t.Setenv("AWS_ENDPOINT_URL_SQS", "http://queues")
-	t.Setenv("AWS_ENDPOINT_URL", "") // is put back at the end; an empty one would count
+	t.Setenv("AWS_ENDPOINT_URL", "") // Setenv restores the variable after the test. An empty value still counts as set.
 	os.Unsetenv("AWS_ENDPOINT_URL")
 	c, err := Access{Profile: "x", Region: "eu-central-1", DynamoDB: "http://tables"}.connect(t.Context())
 	if err != nil {
@@ -43,6 +42,6 @@ func TestPrintedCommandsGoWhereTheRequestsGo(t *testing.T) {
 		}
 	}
 	if line := (connection{}).command("sqs", "do"); strings.Contains(line, "--endpoint-url") {
-		t.Errorf("AWS has an endpoint: %s", line)
+		t.Errorf("unexpected endpoint: %s", line)
 	}
 }

@@ -1,8 +1,8 @@
-// Package operator is what the operator's commands do, without their flags: it
-// finds the jobs of a deployed stack or of a lock table, looks at them, changes
-// their controls, runs them, and tells why one did not run. There is a file for each
-// topic. What a job's item means is package control's, the reason for a missing
-// run is package why's, and how it looks is package show's.
+// Package operator implements the CLI commands that inspect, control and run the jobs of a
+// deployed stack or lock table.
+//
+// Package control interprets lock items, package why diagnoses missed runs, and package show
+// formats the output.
 package operator
 
 import (
@@ -29,20 +29,19 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Client reaches the jobs of a deployed stack, or those of a lock table alone. A table
-// knows nothing but the locks in it, so any name is taken for a job there, and there are
-// no schedules, functions or queues. It is safe for concurrent use.
+// Client operates on the jobs of a deployed stack or a lock table. Without a stack it accepts
+// any job name and has no schedules, functions or queues. It is safe for concurrent use.
 type Client struct {
-	stack    string // "": a table alone
+	stack    string // empty if opened with OpenTable
 	manifest manifest.Manifest
 	locks    *lockkit.LockTable
 	controls *control.Controls
-	history  *history.Store // nil: the table has no sort key, so it has no history
-	bus      *bus.Bus       // nil: there is none
+	history  *history.Store // nil if the table has no sort key
+	bus      *bus.Bus       // nil if there is no event bus
 	aws      connection
 }
 
-// OpenStack reads from its parameters where the parts of a deployed stack are.
+// OpenStack returns a client for a stack, using the manifest in Parameter Store.
 func OpenStack(ctx context.Context, a Access, name, label string) (*Client, error) {
 	conn, err := a.connect(ctx)
 	if err != nil {
@@ -51,7 +50,7 @@ func OpenStack(ctx context.Context, a Access, name, label string) (*Client, erro
 	client, path := ssm.NewFromConfig(conn.Config), manifest.Path(name)
 	found, err := parameters(ctx, client, path)
 	if err != nil {
-		return nil, conn.explain(err, "ssm:GetParametersByPath", "the parameters below "+path)
+		return nil, conn.explain(err, "ssm:GetParametersByPath", "the parameters under "+path)
 	}
 	if len(found) == 0 {
 		return nil, &ServiceError{Text: fmt.Sprintf("there is no stack %q in Region %s: check --stack and --region%s", name, conn.Region, otherStacks(ctx, client))}
@@ -63,8 +62,7 @@ func OpenStack(ctx context.Context, a Access, name, label string) (*Client, erro
 	return c, c.open(label)
 }
 
-// parameters reads all parameters below a path of the Parameter Store. A path that does
-// not exist has none; that is no error.
+// parameters reads all parameters under path. A missing path gives an empty result.
 func parameters(ctx context.Context, client *ssm.Client, path string) ([]manifest.Parameter, error) {
 	var all []manifest.Parameter
 	in := &ssm.GetParametersByPathInput{Path: &path, Recursive: aws.Bool(true)}
@@ -80,7 +78,7 @@ func parameters(ctx context.Context, client *ssm.Client, path string) ([]manifes
 	return all, nil
 }
 
-// otherStacks names the stacks that there are, as far as that can be read.
+// otherStacks returns an error suffix that lists the deployed stacks, or "" if none are found.
 func otherStacks(ctx context.Context, client *ssm.Client) string {
 	all, err := parameters(ctx, client, manifest.Root)
 	if err != nil || len(all) == 0 {
@@ -92,12 +90,12 @@ func otherStacks(ctx context.Context, client *ssm.Client) string {
 		names = append(names, name)
 	}
 	slices.Sort(names)
-	return "; there are " + strings.Join(slices.Compact(names), ", ")
+	return "; available stacks: " + strings.Join(slices.Compact(names), ", ")
 }
 
-// OpenTable asks a lock table for its keys and its time-to-live attribute.
+// OpenTable returns a client for a lock table. It detects the table's keys and TTL attribute.
 func OpenTable(ctx context.Context, a Access, name, label string) (*Client, error) {
-	a.Endpoint = cmp.Or(a.DynamoDB, a.Endpoint) // nothing else is asked
+	a.Endpoint = cmp.Or(a.DynamoDB, a.Endpoint) // Only DynamoDB is used.
 	conn, err := a.connect(ctx)
 	if err != nil {
 		return nil, err
@@ -107,7 +105,7 @@ func OpenTable(ctx context.Context, a Access, name, label string) (*Client, erro
 	if err != nil {
 		return nil, conn.explain(err, "dynamodb:DescribeTable", resource)
 	}
-	// A pause must not expire with the item it is on.
+	// The TTL attribute is needed to keep a paused job's item from expiring.
 	ttl, err := client.DescribeTimeToLive(ctx, &dynamodb.DescribeTimeToLiveInput{TableName: &name})
 	if err != nil {
 		return nil, conn.explain(err, "dynamodb:DescribeTimeToLive", resource)
@@ -127,7 +125,7 @@ func OpenTable(ctx context.Context, a Access, name, label string) (*Client, erro
 	return c, c.open(label)
 }
 
-// open makes what reads and writes the locks.
+// open creates the lock, history and event bus clients.
 func (c *Client) open(label string) error {
 	t, client := c.manifest.Table, c.aws.dynamoDB()
 	options := []lockkit.Option{lockkit.WithKeys(t.PartitionKey, t.SortKey), lockkit.WithHolderLabel(label)}
@@ -148,18 +146,17 @@ func (c *Client) open(label string) error {
 	return err
 }
 
-// Deployed returns the manifest of a stack, and the configuration and client for its
-// services, for checks that send other requests than this package.
+// Deployed returns the manifest, AWS configuration and DynamoDB client for deployment checks.
 func (c *Client) Deployed() (manifest.Manifest, aws.Config, *dynamodb.Client) {
 	return c.manifest, c.aws.Config, c.aws.dynamoDB()
 }
 
-// Jobs returns the jobs with these names, or all of the stack without any. An
-// unknown name is an error that lists the known ones.
+// Jobs returns the named jobs, or all jobs of the stack if names is empty. The error for an
+// unknown name lists the valid names.
 func (c *Client) Jobs(names ...string) ([]manifest.Job, error) {
 	if len(names) == 0 {
 		if c.stack == "" {
-			return nil, errors.New("a table does not know its jobs: name them, or use --stack")
+			return nil, errors.New("cannot list the jobs of a table: pass job names, or use --stack")
 		}
 		return c.manifest.Jobs, nil
 	}
@@ -182,7 +179,7 @@ func (c *Client) Job(name string) (manifest.Job, error) {
 	i := slices.IndexFunc(c.manifest.Jobs, func(j manifest.Job) bool { return j.Spec.Name == name })
 	if i < 0 {
 		meant := ""
-		if similar := similarTo(name, c.Names()); len(similar) > 0 { // a Japanese space is hard to tell from another
+		if similar := similarTo(name, c.Names()); len(similar) > 0 { // Names can differ invisibly, as in the kind of space.
 			meant = fmt.Sprintf(" (did you mean %s?)", show.Quote(similar[0]))
 		}
 		return manifest.Job{}, fmt.Errorf("stack %s has no job %s%s: it has %s", c.stack, show.Quote(name), meant, strings.Join(c.Names(), ", "))
@@ -205,16 +202,15 @@ func (c *Client) Look(ctx context.Context, name string) (control.State, error) {
 	return s, c.aws.explain(err, "dynamodb:GetItem", c.table())
 }
 
-// table names the lock table in the error of a request that failed.
+// table returns the table's description for error messages.
 func (c *Client) table() string { return fmt.Sprintf("the table %q", c.manifest.Table.Name) }
 
-// explainHistory explains the error of a request that reads the history.
+// explainHistory wraps the error of a history query.
 func (c *Client) explainHistory(err error) error {
 	return c.aws.explain(err, "dynamodb:Query", fmt.Sprintf("the history in table %q", c.manifest.Table.Name))
 }
 
-// Zone is where a job's times are read: that of its schedule, or for a job without
-// one this machine's.
+// Zone returns the time zone of the job's schedule, or the local zone if it has no schedule.
 func Zone(j manifest.Job) *time.Location {
 	if j.Spec.Schedule == "" {
 		return time.Local

@@ -10,8 +10,8 @@ import (
 	"github.com/solotick/solotick/internal/ops/operator"
 )
 
-// bare leaves nothing of this machine's own configuration.
-func bare(t *testing.T, endpoint string) {
+// isolateConfig isolates the test from the local AWS configuration.
+func isolateConfig(t *testing.T, endpoint string) {
 	t.Helper()
 	for name, value := range map[string]string{
 		"AWS_PROFILE": "", "AWS_REGION": "", "AWS_ACCESS_KEY_ID": "", "AWS_SECRET_ACCESS_KEY": "",
@@ -21,15 +21,14 @@ func bare(t *testing.T, endpoint string) {
 	}
 }
 
-// An endpoint that takes a connection and never answers is told like one that refuses it.
-func TestAnEndpointThatNeverAnswersIsNotWaitedForForever(t *testing.T) {
-	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0") // the kernel accepts
+func TestOpenTimesOutOnUnresponsiveEndpoint(t *testing.T) {
+	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0") // The kernel accepts connections, but nothing responds.
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer silent.Close()
 	endpoint := "http://" + silent.Addr().String()
-	bare(t, endpoint)
+	isolateConfig(t, endpoint)
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
@@ -37,7 +36,7 @@ func TestAnEndpointThatNeverAnswersIsNotWaitedForForever(t *testing.T) {
 	for name, find := range map[string]func(context.Context, operator.Access, string, string) (*operator.Client, error){
 		"stack": operator.OpenStack, "table": operator.OpenTable,
 	} {
-		if _, err := find(ctx, access, "x", "jane"); err == nil || !strings.Contains(err.Error(), endpoint+" does not answer (timed out): check the network") || ctx.Err() != nil {
+		if _, err := find(ctx, access, "x", "jane"); err == nil || !strings.Contains(err.Error(), endpoint+" (timed out)") || ctx.Err() != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

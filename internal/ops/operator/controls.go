@@ -15,26 +15,24 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Changed says what an operator's command did to a job, for programs: field names
-// stay.
+// Changed is the result of a command that modifies a job. Its JSON field names are stable.
 type Changed struct {
-	Job     string         `json:"job" doc:"name"`
+	Job     string         `json:"job" doc:"job name"`
 	Control events.Control `json:"control" doc:"pause, resume, stop, release, set_cursor, clear_cursor, skip or start_from"`
-	Changed bool           `json:"changed" doc:"false: it was so already"`
-	Text    string         `json:"text" doc:"what was done"`
-	Warning string         `json:"warning,omitempty" doc:"such as an event that was not published"`
-	Near    []string       `json:"near,omitzero" doc:"with --table, where no lock of that name was there: those with a similar name; else absent"`
+	Changed bool           `json:"changed" doc:"false if nothing needed to change"`
+	Text    string         `json:"text" doc:"summary"`
+	Warning string         `json:"warning,omitempty" doc:"nonfatal error"`
+	Near    []string       `json:"near,omitzero" doc:"similar names, if --table has no such lock"`
 }
 
-// Pause pauses a job. One that is paused already stays as it is, which is an error,
-// unless its pause is to be replaced.
+// Pause pauses a job. If the job is already paused, Pause fails unless replace is true.
 func (c *Client) Pause(ctx context.Context, j manifest.Job, as control.Pause, replace bool) (Changed, error) {
 	name := j.Spec.Name
-	similar := c.SimilarTo(ctx, name) // before the pause makes an item of that name
+	similar := c.SimilarTo(ctx, name) // Check first, because pausing creates the item.
 	made, err := c.controls.Pause(ctx, name, as)
 	if there, paused := errors.AsType[*control.PausedError](err); paused {
 		if !replace {
-			return Changed{}, fmt.Errorf("%s is paused already %s: --replace puts yours in its place", name, show.In(Zone(j)).Pause(there.Pause))
+			return Changed{}, fmt.Errorf("%s is already paused %s: use --replace to replace the pause", name, show.In(Zone(j)).Pause(there.Pause))
 		}
 		made, err = c.controls.Replace(ctx, name, there.Pause.ID, as)
 	}
@@ -45,7 +43,7 @@ func (c *Client) Pause(ctx context.Context, j manifest.Job, as control.Pause, re
 	if !made.Until.IsZero() {
 		until = " until " + show.Moment(made.Until, Zone(j))
 	}
-	text := fmt.Sprintf("%s is paused%s. A run that works already goes on; `stop` ends it.", name, until)
+	text := fmt.Sprintf("%s is paused%s. A run in progress continues; use `stop` to cancel it.", name, until)
 	if similar != nil {
 		text = fmt.Sprintf("%s is paused%s, before its first run. %s", name, until, c.NoLock(similar))
 	}
@@ -54,8 +52,8 @@ func (c *Client) Pause(ctx context.Context, j manifest.Job, as control.Pause, re
 	}), nil
 }
 
-// Resume ends the pause of a job, whoever made it. With a reason it ends only one that
-// was made for that.
+// Resume removes a job's pause, regardless of who created it. If reason is not empty, it must
+// match the reason for the pause.
 func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) (Changed, error) {
 	name := j.Spec.Name
 	s, err := c.Look(ctx, name)
@@ -64,14 +62,14 @@ func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) 
 	}
 	switch {
 	case s.Paused != nil && !s.Rests:
-		text := fmt.Sprintf("%s was not paused any more: its pause ended at %s.", name, show.Moment(s.Paused.Until, Zone(j)))
+		text := fmt.Sprintf("%s is no longer paused: its pause ended at %s.", name, show.Moment(s.Paused.Until, Zone(j)))
 		return Changed{Job: name, Control: events.ControlResume, Text: text}, nil
 	case s.Paused != nil && reason != "" && !copied(reason, s.Paused.Why):
 		text := fmt.Sprintf("%s stays paused, for another reason: %s.", name, show.In(Zone(j)).Pause(*s.Paused))
 		return Changed{Job: name, Control: events.ControlResume, Text: text}, nil
 	case s.Paused != nil:
 	case s.Rests:
-		return Changed{}, fmt.Errorf("the pause of %s cannot be read: pause it anew, which puts a whole one in its place, and resume it then", name)
+		return Changed{}, fmt.Errorf("the pause record of %s is invalid: pause the job again to overwrite it, then resume", name)
 	default:
 		similar := c.Similar(ctx, s)
 		text := strings.TrimSpace(name + " was not paused. " + c.NoLock(similar))
@@ -80,67 +78,67 @@ func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) 
 	if err := c.controls.Resume(ctx, name, s.Paused.ID); err != nil {
 		return Changed{}, c.explainUpdate(err)
 	}
-	due, _ := c.dueTimes(ctx, j, s) // without it the text says less
+	due, _ := c.dueTimes(ctx, j, s) // The schedule only adds detail to the message.
 	text := fmt.Sprintf("%s is resumed; %s. It was paused %s.", name, why.NextCovers(s, due.nextSince(j, s, c.Now()), Zone(j)), show.In(Zone(j)).Pause(*s.Paused))
 	return c.publish(ctx, Changed{Text: text}, events.ControlChanged{
 		Header: events.Header{Job: name}, Control: events.ControlResume, ControlID: s.Paused.ID, By: by, Why: s.Paused.Why,
 	}), nil
 }
 
-// copied reports whether a text is another one, perhaps as a screen showed it: with line
-// breaks of its own, with other spaces, and with escapes for what it cannot show.
+// copied reports whether text could have been copied from a terminal that displayed from. It
+// ignores differences in whitespace and escaping.
 func copied(text, from string) bool {
 	words := func(s string) string { return strings.Join(strings.Fields(s), " ") }
 	return words(text) == words(from) || words(text) == words(show.Clean(from))
 }
 
-// Stop asks the run that was seen to stop.
+// Stop asks the observed run to stop.
 func (c *Client) Stop(ctx context.Context, seen control.State, by string) (Changed, error) {
 	if err := c.controls.Stop(ctx, seen.Job, seen.Token, by); err != nil {
 		return Changed{}, c.explainUpdate(err)
 	}
-	text := fmt.Sprintf("The run of %s with token %d is asked to stop, and told within %s. A tick that is not done by then stays undone.", seen.Job, seen.Token, (seen.Lease / 3).Round(time.Second))
+	text := fmt.Sprintf("The run of %s with token %d was asked to stop and will notice within %s. An unfinished tick stays incomplete.", seen.Job, seen.Token, (seen.Lease / 3).Round(time.Second))
 	if show.HealthOf(seen, c.Now()).SeemsDead() {
-		text = fmt.Sprintf("The run of %s with token %d is asked to stop, but seems dead: it was last heard of %s. `release` frees its lock.", seen.Job, seen.Token, show.Ago(c.Now(), seen.Renewed))
+		text = fmt.Sprintf("The run of %s with token %d was asked to stop, but seems dead: its last heartbeat was %s. `release` frees its lock.", seen.Job, seen.Token, show.Ago(c.Now(), seen.Renewed))
 	}
 	return c.publish(ctx, Changed{Text: text}, events.ControlChanged{
 		Header: events.Header{Job: seen.Job, Token: seen.Token, Holder: seen.Holder}, Control: events.ControlStop, By: by,
 	}), nil
 }
 
-// Release frees the lock of the dead holder that was seen.
+// Release frees the lock, unless the holder has renewed it since it was observed.
 func (c *Client) Release(ctx context.Context, seen control.State, by, reason string) (Changed, error) {
 	err := c.controls.Release(ctx, seen, by, reason)
 	if changed, is := errors.AsType[*control.ChangedError](err); is && changed.Now.Owner == seen.Owner {
-		return Changed{}, fmt.Errorf("the holder of %s lives: it has renewed its lease meanwhile. Nothing was done", seen.Job)
+		return Changed{}, fmt.Errorf("the holder of %s is alive: it just renewed its lease. The lock was not released", seen.Job)
 	}
 	if err != nil {
 		return Changed{}, c.explainUpdate(err)
 	}
 	text := fmt.Sprintf("The lock of %s is free. The next run covers what was due", seen.Job)
-	if c.stack != "" { // a table knows no functions
-		text += "; `run` with --tick now begins it at once"
+	if c.stack != "" { // The run command requires a stack.
+		text += "; `run` with --tick now starts it immediately"
 	}
 	return c.publish(ctx, Changed{Text: text + "."}, events.ControlChanged{
 		Header: events.Header{Job: seen.Job, Token: seen.Token, Holder: seen.Holder}, Control: events.ControlRelease, By: by, Why: reason,
 	}), nil
 }
 
-// longestWatch bounds how long a holder is watched for a renewal.
+// longestWatch limits how long Lives waits for a heartbeat.
 const longestWatch = 30 * time.Second
 
-// Lives says in a few words why the holder that was seen may live; "" for one that
-// seems dead, because it should have renewed its lease since. One without a time stamp
-// is watched for as long as that takes, if it is not too long for somebody who waits.
+// Lives returns a short reason why the holder may be alive, or "" if it has missed a
+// heartbeat. If the lock has no timestamp, Lives waits half a lease for a renewal, unless that
+// would exceed longestWatch.
 func (c *Client) Lives(ctx context.Context, seen control.State) (string, error) {
-	const lives = "gives signs of life"
+	const lives = "is still sending heartbeats"
 	switch health := show.HealthOf(seen, c.Now()); {
 	case health == show.Live:
 		return lives, nil
 	case health.SeemsDead():
 		return "", nil
 	case seen.Lease/2 > longestWatch:
-		return "may live: it does not say when it renews its lease of " + show.Span(seen.Lease), nil
+		return "may be alive: it records no heartbeat time and has a lease of " + show.Span(seen.Lease), nil
 	case !wait.For(ctx, seen.Lease/2):
 		return "", ctx.Err()
 	}
@@ -151,7 +149,7 @@ func (c *Client) Lives(ctx context.Context, seen control.State) (string, error) 
 	return "", err
 }
 
-// explainUpdate explains the error of a change of the item. It keeps [control.ErrNoAnswer].
+// explainUpdate wraps the error of a lock update. It preserves [control.ErrNoAnswer].
 func (c *Client) explainUpdate(err error) error {
 	said := c.aws.explain(err, "dynamodb:UpdateItem", c.table())
 	if _, reworded := errors.AsType[*ServiceError](said); reworded && errors.Is(err, control.ErrNoAnswer) {
@@ -160,17 +158,17 @@ func (c *Client) explainUpdate(err error) error {
 	return said
 }
 
-// publish tells of a change, which the lock's item has already.
+// publish records a change that has already been applied to the lock item.
 func (c *Client) publish(ctx context.Context, done Changed, change events.ControlChanged) Changed {
 	done.Job, done.Control, done.Changed = change.Job, change.Control, true
 	change.At = c.Now()
 	if err := c.record(ctx, change); err != nil {
-		done.Warning = "it is done, but missing in the history: " + err.Error()
+		done.Warning = "the change was applied, but is missing from the history: " + err.Error()
 	}
 	return done
 }
 
-// record sends what an operator did to the stack's bus, by which it gets into the history.
+// record publishes events to the stack's bus, which feeds the history.
 func (c *Client) record(ctx context.Context, details ...events.Detail) error {
 	if c.bus == nil {
 		return nil

@@ -22,24 +22,24 @@ import (
 )
 
 const (
-	// A queue keeps its messages for 14 days: 20,160 of a job that is due every minute.
+	// A queue retains messages for 14 days, which is 20,160 ticks at one per minute.
 	maxLetters = 25_000
 	maxReading = 30 * time.Second
-	hidden     = 45 * time.Second // visibility timeout, in case they are not put back
-	batch      = 10               // the most that SQS takes and gives at a time
-	readers    = 10               // at a time, of a queue that has more than one batch
+	hidden     = 45 * time.Second // visibility timeout, in case putBack fails
+	batch      = 10               // maximum SQS batch size
+	readers    = 10               // concurrent requests per queue
 )
 
-// deadLetters are what was read of a dead-letter queue.
+// deadLetters holds the messages read from one dead-letter queue.
 type deadLetters struct {
 	letters []why.Letter
-	more    bool // that were not read
+	more    bool // the queue may have unread messages
 	fault   error
-	empty   string // the command line that empties it
+	empty   string // the command that purges the queue
 }
 
-// deadLetters reads a job's dead-letter queues and leaves them as they are. SQS hides a
-// message from others while somebody reads it, so each is put back at once.
+// deadLetters reads a job's dead-letter queues without deleting messages. SQS hides received
+// messages, so they are made visible again afterward.
 func (c *Client) deadLetters(ctx context.Context, j manifest.Job) []deadLetters {
 	queues := make([]deadLetters, 2)
 	var wait sync.WaitGroup
@@ -61,7 +61,7 @@ func (c *Client) deadLetters(ctx context.Context, j manifest.Job) []deadLetters 
 	return queues
 }
 
-// addTo adds what lies in the queue to the facts about a tick.
+// addTo adds the queue's messages to the facts about a tick.
 func (q deadLetters) addTo(f *why.Facts) {
 	if q.fault != nil {
 		f.Unread = append(f.Unread, q.fault.Error())
@@ -79,18 +79,18 @@ func (q deadLetters) addTo(f *why.Facts) {
 	f.Queues = append(f.Queues, why.Queue{Ticks: len(q.letters), More: q.more, Newest: newest.Tick, Error: newest.Error, Empty: q.empty})
 }
 
-// readQueue calls each with every message of a queue, one at a time, and then shows them to
-// others again. It reports whether there may be more.
+// readQueue calls each serially for every message, then makes the messages visible again. It
+// reports whether unread messages may remain.
 func (c *Client) readQueue(ctx context.Context, url string, each func(types.Message)) (more bool, err error) {
 	client := sqs.NewFromConfig(c.aws.Config)
 	reading, cancel := context.WithTimeout(ctx, maxReading)
 	defer cancel()
 	var mu sync.Mutex
-	receipts := map[string]*string{} // by message: one may come twice
+	receipts := map[string]*string{} // keyed by message ID, because SQS can deliver duplicates
 	receive := func() (found bool, err error) {
 		out, err := client.ReceiveMessage(reading, &sqs.ReceiveMessageInput{
 			QueueUrl: &url, MaxNumberOfMessages: batch, VisibilityTimeout: int32(hidden / time.Second),
-			WaitTimeSeconds:       1, // asks all of the queue's servers, and not a few of them
+			WaitTimeSeconds:       1, // Long polling queries all SQS servers.
 			MessageAttributeNames: []string{"All"},
 		})
 		if err != nil {
@@ -120,12 +120,12 @@ func (c *Client) readQueue(ctx context.Context, url string, each func(types.Mess
 	}
 	putBack(context.WithoutCancel(ctx), client, url, slices.Collect(maps.Values(receipts)))
 	if err != nil && reading.Err() != nil && ctx.Err() == nil && len(receipts) > 0 {
-		return true, nil // it takes too long
+		return true, nil // Return a partial result after a timeout.
 	}
 	return more, err
 }
 
-// parallel runs a function several times at once and returns one of its errors.
+// parallel runs do in n goroutines and returns one of the errors, if any.
 func parallel(n int, do func() error) error {
 	faults := make(chan error, n)
 	for range n {
@@ -138,8 +138,8 @@ func parallel(n int, do func() error) error {
 	return err
 }
 
-// putBack shows messages to others again. Where that fails they come back by
-// themselves.
+// putBack makes messages visible again. If it fails, they reappear after the visibility
+// timeout.
 func putBack(ctx context.Context, client *sqs.Client, url string, receipts []*string) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
@@ -162,7 +162,7 @@ func putBack(ctx context.Context, client *sqs.Client, url string, receipts []*st
 	})
 }
 
-// failedLetter reads what Lambda sends about an event that failed at every try.
+// failedLetter parses the record that Lambda sends to an on-failure destination.
 func failedLetter(m types.Message) why.Letter {
 	var record struct {
 		Timestamp      time.Time
@@ -175,7 +175,7 @@ func failedLetter(m types.Message) why.Letter {
 		ResponsePayload struct{ ErrorMessage string }
 	}
 	if err := json.Unmarshal([]byte(aws.ToString(m.Body)), &record); err != nil {
-		return why.Letter{Error: fmt.Sprintf("a message that nobody can read: %v", err)}
+		return why.Letter{Error: fmt.Sprintf("invalid message: %v", err)}
 	}
 	request := record.RequestContext
 	_, fault := outcomeOf(record.ResponsePayload.ErrorMessage)
@@ -186,11 +186,11 @@ func failedLetter(m types.Message) why.Letter {
 	}
 }
 
-// undeliveredLetter reads what Scheduler sends about a tick that it could not hand
-// to Lambda: the input, and the rest as attributes.
+// undeliveredLetter parses a Scheduler dead letter. The body is the function's input, and the
+// attributes describe the failure.
 func undeliveredLetter(m types.Message) why.Letter {
 	attribute := func(name string) string { return aws.ToString(m.MessageAttributes[name].StringValue) }
-	retries, _ := strconv.Atoi(attribute("RETRY_ATTEMPTS")) // 0 where it does not say
+	retries, _ := strconv.Atoi(attribute("RETRY_ATTEMPTS")) // 0 if absent
 	tick, err := time.Parse(time.RFC3339, attribute("SCHEDULED_TIME"))
 	if err != nil {
 		tick = tickOf([]byte(aws.ToString(m.Body))).Time

@@ -9,8 +9,8 @@ import (
 	"github.com/solotick/solotick/internal/ops/why"
 )
 
-// The messages are as Lambda and Scheduler send them.
-func TestDeadLettersAreRead(t *testing.T) {
+// The messages use the formats of Lambda and Scheduler.
+func TestParseDeadLetters(t *testing.T) {
 	text := func(s string) types.MessageAttributeValue {
 		return types.MessageAttributeValue{StringValue: aws.String(s)}
 	}
@@ -31,7 +31,7 @@ func TestDeadLettersAreRead(t *testing.T) {
 			}},
 			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Undelivered: true, Tries: 3, Error: "not authorized"},
 		},
-		"undelivered, by its input": {
+		"undelivered, tick in the body": {
 			undeliveredLetter,
 			types.Message{Body: aws.String(`{"tick":"2026-12-17T01:00:00Z","execution_id":"x","attempt":"1"}`), MessageAttributes: map[string]types.MessageAttributeValue{"ERROR_CODE": text("Throttled")}},
 			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Undelivered: true, Tries: 1, Error: "Throttled"},
@@ -42,6 +42,6 @@ func TestDeadLettersAreRead(t *testing.T) {
 		}
 	}
 	if got := failedLetter(types.Message{Body: aws.String("no JSON")}); !got.Tick.IsZero() || got.Error == "" {
-		t.Errorf("somebody else's message: %+v", got)
+		t.Errorf("unrelated message: %+v", got)
 	}
 }

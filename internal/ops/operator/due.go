@@ -15,18 +15,17 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// dueTimes are when a job is due, as far as that is known; the zero value is never due.
+// dueTimes describes when a job is due. The zero value is never due.
 type dueTimes struct {
 	schedule schedule.Schedule
-	// delivered is a tick that the schedule has delivered. The ticks of a rate are counted from
-	// it: where the service began to count is not known, and runs by hand have any time.
-	// Zero: none is on record, or the schedule is no rate.
+	// delivered is a tick that a rate schedule delivered, or zero. Other ticks are calculated
+	// from it, because Scheduler's start time is unknown and manual ticks are arbitrary.
 	delivered time.Time
-	unknown   error // keeps delivered from being known
+	unknown   error // the error from looking up delivered
 	disabled  bool  // the schedule does not fire
 }
 
-// dueTimes returns when a job is due. The error is one of its schedule.
+// dueTimes returns when a job is due. It fails only if the schedule is invalid.
 func (c *Client) dueTimes(ctx context.Context, j manifest.Job, s control.State, queues ...deadLetters) (dueTimes, error) {
 	if j.Spec.Schedule == "" {
 		return dueTimes{}, nil
@@ -39,7 +38,7 @@ func (c *Client) dueTimes(ctx context.Context, j manifest.Job, s control.State, 
 	if _, rate := parsed.Every(); !rate {
 		return due, nil
 	}
-	if c.history == nil || c.manifest.Bus == "" { // no record of who asked for a run: most are the schedule's
+	if c.history == nil || c.manifest.Bus == "" { // Without a history, assume that the newest tick was scheduled.
 		due.delivered = c.newestTick(ctx, s, queues...)
 		return due, nil
 	}
@@ -55,7 +54,7 @@ func (c *Client) dueTimes(ctx context.Context, j manifest.Job, s control.State, 
 	return due, nil
 }
 
-// next is when the job is due next; zero: never, or nobody knows.
+// next returns the next due time, or zero if it is unknown or there is none.
 func (d dueTimes) next(now time.Time) time.Time {
 	if _, rate := d.schedule.Every(); rate && d.delivered.IsZero() || d.disabled {
 		return time.Time{}
@@ -63,8 +62,8 @@ func (d dueTimes) next(now time.Time) time.Time {
 	return d.schedule.From(d.delivered).Next(now)
 }
 
-// nextSince returns where the interval of a job's next run begins, if that leaves out what was
-// due after the last completed tick; zero: it covers all, as far as is known.
+// nextSince returns the start of the next run's interval if the catch-up limit will leave a
+// gap. Otherwise it returns zero.
 func (d dueTimes) nextSince(j manifest.Job, s control.State, now time.Time) time.Time {
 	due, limit := d.next(now), j.Spec.WithDefaults().CatchUp
 	if due.IsZero() || limit == 0 || !s.Tick.Before(due.Add(-limit)) {
@@ -73,8 +72,8 @@ func (d dueTimes) nextSince(j manifest.Job, s control.State, now time.Time) time
 	return due.Add(-limit)
 }
 
-// overdue reports whether a job has missed a tick, as its alarm does. One that something
-// else starts than a schedule goes by its expected interval.
+// overdue reports whether a job has missed a tick, using the same rule as its alarm. A job
+// without a schedule is checked against its expected interval.
 func (c *Client) overdue(ctx context.Context, j manifest.Job, s control.State, d dueTimes, now time.Time) bool {
 	if s.Rests || j.Disabled {
 		return false
@@ -86,21 +85,21 @@ func (c *Client) overdue(ctx context.Context, j manifest.Job, s control.State, d
 	w := overdue.Watch{Schedule: d.schedule, Takes: overdue.Takes(j.Spec, j.Window), Done: s.Tick, Delivered: d.delivered}
 	if c.history != nil {
 		noted, err := c.history.Watched(ctx, j.Spec.Name)
-		if err == nil && (noted.Rests || noted.Rhythm == overdue.Disabled) { // the observer has not looked since it was resumed
+		if err == nil && (noted.Rests || noted.Rhythm == overdue.Disabled) { // The observer has not run since the job resumed.
 			return false
 		}
 		w.Since = noted.Since
 	}
-	if p := s.Paused; p != nil && p.Until.After(w.Since) { // it has ended by itself, and the observer has not looked since
+	if p := s.Paused; p != nil && p.Until.After(w.Since) { // The pause expired after the observer last ran.
 		w.Since = p.Until
 	}
 	return w.Overdue(now)
 }
 
-// MaxTicks is how many ticks a range may have.
+// MaxTicks is the maximum number of ticks in a range.
 const MaxTicks = 1000
 
-// Ticks returns the due times of a job from one time to another, both included, in order.
+// Ticks returns a job's due times in the inclusive range, oldest first.
 func (c *Client) Ticks(ctx context.Context, j manifest.Job, from, to time.Time) ([]time.Time, error) {
 	due, err := c.scheduleOf(ctx, j)
 	if err != nil {
@@ -113,18 +112,17 @@ func ticksBetween(due schedule.Schedule, from, to time.Time) ([]time.Time, error
 	var ticks []time.Time
 	for t := due.Next(from.Add(-time.Millisecond)); !t.IsZero() && !t.After(to); t = due.Next(t) {
 		if len(ticks) == MaxTicks {
-			return nil, fmt.Errorf("from %s to %s there are more than %d ticks: take a shorter range", from.Format(time.RFC3339), to.Format(time.RFC3339), MaxTicks)
+			return nil, fmt.Errorf("from %s to %s there are more than %d ticks: use a shorter range", from.Format(time.RFC3339), to.Format(time.RFC3339), MaxTicks)
 		}
 		ticks = append(ticks, t)
 	}
 	return ticks, nil
 }
 
-// scheduleOf returns the schedule of a job for which all its due times are known. Those of a
-// rate are counted from one that is on record.
+// scheduleOf returns a job's schedule. A rate schedule is anchored at a recorded tick.
 func (c *Client) scheduleOf(ctx context.Context, j manifest.Job) (schedule.Schedule, error) {
 	if j.Spec.Schedule == "" {
-		return schedule.Schedule{}, fmt.Errorf("%s has no schedule that is known here: give single ticks with --tick", j.Spec.Name)
+		return schedule.Schedule{}, fmt.Errorf("%s has no known schedule: select individual ticks with --tick", j.Spec.Name)
 	}
 	state, err := c.Look(ctx, j.Spec.Name)
 	if err != nil {
@@ -133,23 +131,23 @@ func (c *Client) scheduleOf(ctx context.Context, j manifest.Job) (schedule.Sched
 	d, err := c.dueTimes(ctx, j, state)
 	if _, rate := d.schedule.Every(); err == nil && rate && d.delivered.IsZero() {
 		if err = d.unknown; err == nil {
-			err = fmt.Errorf("%s is due at a rate, and no tick of its schedule is on record from which to count: give single ticks with --tick", j.Spec.Name)
+			err = fmt.Errorf("%s has a rate schedule with no recorded tick to count from: select individual ticks with --tick", j.Spec.Name)
 		}
 	}
 	return d.schedule.From(d.delivered), err
 }
 
-// dueTime is the due time that somebody asks about.
+// dueTime is a requested time matched against the schedule.
 type dueTime struct {
-	tick         time.Time // zero: none is known
-	due          bool      // the schedule has it
+	tick         time.Time // zero if unknown
+	due          bool      // tick is on the schedule
 	before, next time.Time // the due times around a tick that is not due
 }
 
-// at finds the due time that is meant by a time, or the newest up to now if that is zero.
+// at returns the due time that matches asked, or the latest due time if asked is zero.
 func (d dueTimes) at(asked, now time.Time) dueTime {
 	if asked.After(now) {
-		return dueTime{tick: asked} // whether or not it will be due
+		return dueTime{tick: asked} // Future times are not checked against the schedule.
 	}
 	if every, rate := d.schedule.Every(); rate {
 		return d.atRate(every, asked, now)
@@ -158,11 +156,11 @@ func (d dueTimes) at(asked, now time.Time) dueTime {
 	if asked.IsZero() {
 		last := s.Last(now)
 		if last.IsZero() {
-			last = s.Next(now) // it is still to come
+			last = s.Next(now) // The first tick is in the future.
 		}
 		return dueTime{tick: last, due: !last.IsZero()}
 	}
-	// A person says the minute; where the clocks were set back it comes twice.
+	// Match the wall-clock minute, which can occur twice when daylight saving time ends.
 	wall := asked.Format(time.DateTime)
 	for _, t := range []time.Time{asked, asked.Add(-time.Hour), asked.Add(time.Hour)} {
 		if t.Format(time.DateTime) != wall {
@@ -185,12 +183,12 @@ func (d dueTimes) atRate(every time.Duration, asked, now time.Time) dueTime {
 	}
 	tick := s.Last(end)
 	if tick.Before(asked) {
-		tick = s.Last(asked.Add(every / 2)) // the nearest
+		tick = s.Last(asked.Add(every / 2)) // the nearest tick
 	}
 	return dueTime{tick: tick, due: true}
 }
 
-// endOfTyped is the end of the minute or the second that a typed time names.
+// endOfTyped returns the end of at's minute, or the end of its second if at has seconds.
 func endOfTyped(at time.Time) time.Time {
 	if at.Truncate(time.Minute).Equal(at) {
 		return at.Add(time.Minute - time.Millisecond)
@@ -198,11 +196,15 @@ func endOfTyped(at time.Time) time.Time {
 	return at.Truncate(time.Second).Add(time.Second - time.Millisecond)
 }
 
-// Tick returns the due time of a job that somebody means by a text; see package when. A day
-// is the tick that was due on it, a length the last one before that moment, and of two
-// readings the one that was due: what that leaves open is an error. Without a schedule a
-// day is its beginning. Now is the present minute, or the time in it when a rate was due: that
-// may be done, and then the minute is older than the last tick.
+// Tick resolves user input to one of the job's ticks. See package when for the syntax.
+//
+//   - A date selects that day's tick, or the start of the day if the job has no schedule.
+//   - A duration such as "2h ago" selects the last tick before that time.
+//   - An ambiguous time selects the interpretation that is on the schedule.
+//   - "now" selects the current minute, or a rate's tick within that minute. The start of the
+//     minute would be stale if that tick has completed.
+//
+// Tick fails if several ticks match.
 func (c *Client) Tick(ctx context.Context, j manifest.Job, text string) (time.Time, error) {
 	now := time.Now()
 	t, err := when.Parse(text, when.Options{Now: now, Zone: Zone(j)})
@@ -215,7 +217,7 @@ func (c *Client) Tick(ctx context.Context, j manifest.Job, text string) (time.Ti
 		return t.First, err
 	}
 	due, unknown := c.scheduleOf(ctx, j)
-	if unknown != nil { // such as a rate without a tick on record: the answer says that the tick is not known
+	if unknown != nil { // For example, a rate schedule has no recorded tick.
 		return t.First, err
 	}
 	if err == nil && !t.Day {
@@ -225,7 +227,7 @@ func (c *Client) Tick(ctx context.Context, j manifest.Job, text string) (time.Ti
 	if several {
 		readings = ambiguous.Times
 	}
-	var ticks []time.Time // that may be meant; two are too many
+	var ticks []time.Time // Two candidates are enough to prove ambiguity.
 	for _, r := range readings {
 		for tick := due.Next(r.First.Add(-time.Millisecond)); len(ticks) < 2 && !tick.IsZero() && !tick.After(r.Last); tick = due.Next(tick) {
 			ticks = append(ticks, tick)
@@ -237,10 +239,10 @@ func (c *Client) Tick(ctx context.Context, j manifest.Job, text string) (time.Ti
 		return ticks[0], nil
 	case several:
 		return time.Time{}, err
-	case t.First.After(now): // the caller refuses any time ahead: one is enough
+	case t.First.After(now): // The caller rejects future times, so any candidate will do.
 		return append(ticks, t.First)[0], nil
 	case len(ticks) > 1:
-		return time.Time{}, fmt.Errorf("%s was due several times on %s, first at %s and then at %s: name one of them", j.Spec.Name, t, show.Moment(ticks[0], zone), show.Moment(ticks[1], zone))
+		return time.Time{}, fmt.Errorf("%s was due several times on %s, first at %s and then at %s: select one of them", j.Spec.Name, t, show.Moment(ticks[0], zone), show.Moment(ticks[1], zone))
 	}
 	before := "never"
 	if last := due.Last(t.First); !last.IsZero() {
@@ -249,8 +251,8 @@ func (c *Client) Tick(ctx context.Context, j manifest.Job, text string) (time.Ti
 	return time.Time{}, fmt.Errorf("%s was not due on %s: its schedule is %s, and before that day it was due %s", j.Spec.Name, t, j.Spec.Schedule, before)
 }
 
-// dueSince returns when a rate was due last, if that was after the present minute began, and
-// else that minute.
+// dueSince returns the latest tick of a rate schedule if it is after minute. Otherwise it
+// returns minute.
 func (c *Client) dueSince(ctx context.Context, j manifest.Job, minute, now time.Time) time.Time {
 	s, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)
 	if _, rate := s.Every(); err != nil || !rate {
@@ -263,11 +265,11 @@ func (c *Client) dueSince(ctx context.Context, j manifest.Job, minute, now time.
 	return minute
 }
 
-// Until reads a time that is still to come.
+// Until parses a time that must be in the future.
 func Until(text string, zone *time.Location, now time.Time) (time.Time, error) {
 	t, err := when.Parse(text, when.Options{Now: now, Zone: zone, Ahead: true})
 	if err == nil && !t.First.After(now) {
-		err = fmt.Errorf("%s is over: expected a time that is still to come", show.Moment(t.First, zone))
+		err = fmt.Errorf("%s is in the past: expected a future time", show.Moment(t.First, zone))
 	}
 	return t.First, err
 }

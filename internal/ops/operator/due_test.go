@@ -28,7 +28,7 @@ func berlin(t *testing.T) *time.Location {
 	return zone
 }
 
-func TestTheDueTimeThatIsMeant(t *testing.T) {
+func TestDueTimesAt(t *testing.T) {
 	const nightly, rate, now = "cron(0 2 * * ? *)", "rate(5 minutes)", "2026-12-17T06:01:00Z"
 	for name, c := range map[string]struct {
 		schedule, at, seen string
@@ -40,7 +40,7 @@ func TestTheDueTimeThatIsMeant(t *testing.T) {
 		"at that time":           {schedule: nightly, at: "2026-12-16T01:00:00Z", tick: "2026-12-16T01:00:00Z", due: true},
 		"not at that time":       {schedule: nightly, at: "2026-12-16T02:00:00Z", tick: "2026-12-16T02:00:00Z", before: "2026-12-16T01:00:00Z", next: "2026-12-17T01:00:00Z"},
 		"twice that day, second": {schedule: "cron(30 2 * * ? *)", at: "2026-10-25T01:30:00Z", tick: "2026-10-25T00:30:00Z", due: true},
-		"once, still to come":    {schedule: "at(2027-01-01T00:00:00)", tick: "2026-12-31T23:00:00Z", due: true},
+		"once, in the future":    {schedule: "at(2027-01-01T00:00:00)", tick: "2026-12-31T23:00:00Z", due: true},
 		"rate":                   {schedule: rate, seen: "2026-12-17T05:03:17Z", tick: "2026-12-17T05:58:17Z", due: true},
 		"rate, at a time":        {schedule: rate, at: "2026-12-17T05:00:00Z", seen: "2026-12-17T05:33:17Z", tick: "2026-12-17T04:58:17Z", due: true},
 		"rate, in its minute":    {schedule: rate, at: "2026-12-17T05:03:00Z", seen: "2026-12-17T05:33:47Z", tick: "2026-12-17T05:03:47Z", due: true},
@@ -64,7 +64,7 @@ func TestTheDueTimeThatIsMeant(t *testing.T) {
 	}
 }
 
-func TestARangeHasBothItsEnds(t *testing.T) {
+func TestTicksBetweenIsInclusive(t *testing.T) {
 	s, err := schedule.Parse("cron(0 2 * * ? *)", "")
 	if err != nil {
 		t.Fatal(err)

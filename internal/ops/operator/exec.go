@@ -28,30 +28,31 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Command is a program that is run as a singleton run of a job.
+// Command is a process to run under a job's lock.
 type Command struct {
 	Args     []string
 	In       io.Reader
-	Out, Err io.Writer // Err has our warning before the command's own words, too
-	// Grace is how long a command that is asked to end may take. One that ends because
-	// its lease is lost gets none: its successor may begin.
+	Out, Err io.Writer // Err also receives solotick's warnings.
+	// Grace is the time between SIGTERM and SIGKILL. If the lease is lost, the command is killed
+	// immediately, because another run may start.
 	Grace time.Duration
-	// Waits is called when the run still contends for the lock after a second.
+	// Waits is called if the lock has not been acquired after one second.
 	Waits func()
-	// Alone puts the command into a process group of its own, which is ended as a
-	// whole; see InForeground.
+	// Alone runs the command in a separate process group, so signals also reach its children.
+	// See InForeground.
 	Alone bool
 	// RunAPI configures how the command's writes to DynamoDB are fenced. Exec adds the client.
 	RunAPI runapi.Config
 
-	environ []string // of the run's address
+	environ []string // variables for the run API
 }
 
-// Exec runs a command while it holds a job's lock, and returns its exit status; -1
-// if it did not run. Its environment has SOLOTICK_JOB, SOLOTICK_TOKEN (the fencing
-// token), SOLOTICK_RUN, the address of package runapi, and, for a run with a tick,
-// SOLOTICK_TICK and SOLOTICK_SINCE. An exit status other than 0 is a failed run, which
-// does not complete its tick. The end of ctx stops the run, as an operator's stop does.
+// Exec runs a command under a job's lock. It returns the exit status, or -1 if the command did
+// not run. A nonzero status fails the run and leaves the tick incomplete. Canceling ctx has
+// the same effect as a stop request.
+//
+// The command receives SOLOTICK_JOB, SOLOTICK_TOKEN (the fencing token) and SOLOTICK_RUN (the
+// run API endpoint). A run with a tick also gets SOLOTICK_TICK and SOLOTICK_SINCE.
 func (c *Client) Exec(ctx context.Context, spec job.Spec, tick time.Time, cmd Command) (singleton.Result, int, error) {
 	status := -1
 	var options []singleton.Option
@@ -67,7 +68,7 @@ func (c *Client) Exec(ctx context.Context, spec job.Spec, tick time.Time, cmd Co
 	result, err := singleton.Do(running, c.locks, spec, events.Tick{Time: tick, Source: events.KindManual}, func(working context.Context, run *singleton.Run) error {
 		stopWaiting()
 		status = -1 // The command may already have run for an earlier interval.
-		// The first token of a lock is the time, so this run made the lock.
+		// A lock's first token is its creation time, so such a token means a new lock.
 		if run.Token() > began.UnixMilli() {
 			c.warnOfSimilar(working, spec.Name, cmd.Err)
 		}
@@ -98,16 +99,15 @@ func (c *Client) Exec(ctx context.Context, spec job.Spec, tick time.Time, cmd Co
 	}
 }
 
-// warnOfSimilar warns of a new lock whose name is similar to another one's: where that was
-// meant, the command runs beside what it should exclude. A new name alone is how a lock begins.
+// warnOfSimilar warns if a new lock's name resembles an existing name. After a typo, the
+// command could run concurrently with the job that it should exclude.
 func (c *Client) warnOfSimilar(ctx context.Context, name string, to io.Writer) {
 	if similar := c.Similar(ctx, control.State{Job: name}); len(similar) > 0 {
-		fmt.Fprintf(to, "solotick exec: %s\n", show.Clean(name+" has its first run. "+c.NoLock(similar)))
+		fmt.Fprintf(to, "solotick exec: %s\n", show.Clean(name+" is running for the first time. "+c.NoLock(similar)))
 	}
 }
 
-// callAfter calls f after d, unless cancel is called before. When cancel returns, f does not
-// run any more.
+// callAfter calls f after d unless canceled. If f is running, cancel waits for it.
 func callAfter(d time.Duration, f func()) (cancel func()) {
 	done := make(chan struct{})
 	timer := time.AfterFunc(d, func() {
@@ -126,15 +126,14 @@ func (c Command) run(ctx context.Context, run *singleton.Run, name string) (stat
 	if err != nil {
 		return -1, err
 	}
-	// Linux ends the command when the thread that started it ends, so that it does
-	// not outlive a solotick that was killed. What the command has started is ended by
-	// a guard.
+	// Linux kills the command when its parent thread exits, so keep this thread alive. If
+	// solotick is killed, a guard process also kills the command's children.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	cmd := c.command(ctx, run, name, c.Args)
 	program := cmd.Path
 	err = cmd.Start()
-	if errors.Is(err, syscall.ENOEXEC) && runsInShell(program) { // the system leaves a script without #! to shells
+	if errors.Is(err, syscall.ENOEXEC) && runsInShell(program) { // Run a script without #! in sh, as shells do.
 		cmd = c.command(ctx, run, name, append([]string{"/bin/sh", program}, c.Args[1:]...))
 		err = cmd.Start()
 	}
@@ -142,11 +141,11 @@ func (c Command) run(ctx context.Context, run *singleton.Run, name string) (stat
 		return -1, fmt.Errorf("the command did not start: %w", explainStart(program, err))
 	}
 	if c.Alone {
-		defer group.Guard(cmd.Process.Pid)() // what a script has started would go on without the lock
+		defer group.Guard(cmd.Process.Pid)() // Children must not continue without the lock.
 	}
 	err = c.wait(cmd, lease)
 	if c.Alone {
-		_ = endCommand(cmd, true, true) // what it left in the background would go on without the lock
+		_ = endCommand(cmd, true, true) // Background processes must not outlive the lock.
 	}
 	if status = exitStatus(cmd.ProcessState); status != 0 && windowsLines(program) {
 		fmt.Fprintln(c.Err, "solotick exec:", unixLines(program))
@@ -188,25 +187,25 @@ func (c Command) command(ctx context.Context, run *singleton.Run, name string, a
 	return cmd
 }
 
-// firstLine is that of a file, or the beginning of a long one.
+// firstLine returns up to 256 bytes of a file's first line.
 func firstLine(path string) []byte {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil // starting it reports the error
+		return nil // cmd.Start reports the error.
 	}
 	defer file.Close()
-	line, _ := bufio.NewReader(io.LimitReader(file, 256)).ReadBytes('\n') // as much as there is
+	line, _ := bufio.NewReader(io.LimitReader(file, 256)).ReadBytes('\n') // A partial line is fine.
 	return line
 }
 
-// isText tells a script from a program for another machine.
+// isText distinguishes a script from a binary.
 func isText(path string) bool { return bytes.IndexByte(firstLine(path), 0) < 0 }
 
-// byteOrderMark is what editors put before a text. The system does not see a #! behind it.
+// byteOrderMark is a prefix that some editors add. It hides a #! line from the kernel.
 const byteOrderMark = "\ufeff"
 
-// runsInShell reports whether sh runs a file that the system does not: one that names another
-// interpreter behind a byte order mark is not for it.
+// runsInShell reports whether sh should run a file that the kernel cannot execute. A script
+// with a hidden #! line may need another interpreter.
 func runsInShell(path string) bool {
 	return isText(path) && !bytes.HasPrefix(firstLine(path), []byte(byteOrderMark+"#!"))
 }
@@ -216,33 +215,33 @@ func windowsLines(path string) bool {
 }
 
 func unixLines(path string) string {
-	return fmt.Sprintf("the lines of %s end as on Windows, which no shell takes; this mends it: %s", show.Quote(path), shell.Line("sed", "-i.bak", `s/\r$//`, path))
+	return fmt.Sprintf("%s has Windows line endings; convert them with: %s", show.Quote(path), shell.Line("sed", "-i.bak", `s/\r$//`, path))
 }
 
-// explainStart finds the cause of an error that is not about the file that it names.
+// explainStart replaces a misleading exec error with its actual cause.
 func explainStart(path string, err error) error {
 	interpreter, script := strings.CutPrefix(strings.TrimSpace(string(firstLine(path))), "#!")
 	wide := strings.HasPrefix(interpreter, "\xff\xfe") || strings.HasPrefix(interpreter, "\xfe\xff")
 	switch {
 	case errors.Is(err, syscall.ENOEXEC) && wide:
-		return fmt.Errorf("%s is saved as UTF-16, which no shell takes: save it as UTF-8", show.Quote(path))
+		return fmt.Errorf("%s is encoded as UTF-16: save it as UTF-8", show.Quote(path))
 	case errors.Is(err, syscall.ENOEXEC) && isText(path):
-		return fmt.Errorf("%s has a byte order mark before its #!, which hides that: save it as UTF-8 without one", show.Quote(path))
+		return fmt.Errorf("%s has a byte order mark before #!: save it as UTF-8 without the mark", show.Quote(path))
 	case errors.Is(err, syscall.ENOEXEC):
-		return fmt.Errorf("%s is a program for another kind of machine: build it for this one", show.Quote(path))
-	case errors.Is(err, fs.ErrPermission) && isFile(path):
-		return fmt.Errorf("%s is not executable; this mends it: %s", show.Quote(path), shell.Line("chmod", "+x", path))
+		return fmt.Errorf("%s was built for another platform: rebuild it for this OS and architecture", show.Quote(path))
+	case errors.Is(err, fs.ErrPermission) && lacksExecuteBit(path):
+		return fmt.Errorf("%s is not executable; fix it with: %s", show.Quote(path), shell.Line("chmod", "+x", path))
 	case !script || !errors.Is(err, fs.ErrNotExist):
 		return err
 	case windowsLines(path):
 		return errors.New(unixLines(path))
 	default:
-		return fmt.Errorf("the first line of %s wants %s, which is not here: install or correct it", show.Quote(path), show.Quote(strings.TrimSpace(interpreter)))
+		return fmt.Errorf("%s needs the missing interpreter %s: install it or correct the #! line", show.Quote(path), show.Quote(strings.TrimSpace(interpreter)))
 	}
 }
 
-// isFile reports whether it is a file that lacks the permission to be run.
-func isFile(path string) bool {
+// lacksExecuteBit reports whether path is a regular file without execute permission.
+func lacksExecuteBit(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Mode().IsRegular() && info.Mode().Perm()&0o111 == 0
 }

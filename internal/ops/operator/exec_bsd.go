@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// configure cannot make the kernel end the command with this process here. At a terminal,
-// where it has no guard, the command outlives a solotick that is killed, and only its fencing
-// token keeps its writes apart from its successor's.
+// configure sets the process group. These systems have no parent-death signal, and a
+// foreground command has no guard. If solotick is killed, that command keeps running, and only
+// the fencing token protects against its writes.
 func configure(cmd *exec.Cmd, group bool) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: group} }

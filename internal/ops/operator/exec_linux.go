@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// configure makes the kernel end the command with the thread that started it.
+// configure makes the kernel kill the command when its parent thread exits.
 func configure(cmd *exec.Cmd, group bool) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: group, Pdeathsig: syscall.SIGKILL}
 }

@@ -7,7 +7,7 @@ import (
 	"os/exec"
 )
 
-// InForeground is always false here: a command gets no group of its own.
+// InForeground always reports false, because this system has no process groups.
 func InForeground() bool { return false }
 
 func configure(*exec.Cmd, bool) {}

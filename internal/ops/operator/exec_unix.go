@@ -10,20 +10,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// InForeground reports whether this process is in the foreground of a terminal. A command
-// that is to read from that, as what asks for a password does, must stay in the group
-// that is there: in any other it would be stopped.
+// InForeground reports whether this process is in a terminal's foreground process group. A
+// child must stay in that group to read from the terminal, as a password prompt does.
 func InForeground() bool {
 	terminal, err := os.Open("/dev/tty")
 	if err != nil {
-		return false // there is none
+		return false // no controlling terminal
 	}
 	defer terminal.Close()
 	group, err := unix.IoctlGetInt(int(terminal.Fd()), unix.TIOCGPGRP)
 	return err == nil && group == unix.Getpgrp()
 }
 
-// endCommand asks a command to end, or kills it; with its group if it has one.
+// endCommand signals the command or its group: SIGKILL if now is true, otherwise SIGTERM.
 func endCommand(cmd *exec.Cmd, group, now bool) error {
 	signal, pid := syscall.SIGTERM, cmd.Process.Pid
 	if now {
@@ -38,7 +37,7 @@ func endCommand(cmd *exec.Cmd, group, now bool) error {
 	return nil
 }
 
-// exitStatus is what a shell would say.
+// exitStatus returns the exit status as a shell reports it.
 func exitStatus(s *os.ProcessState) int {
 	if w, ok := s.Sys().(syscall.WaitStatus); ok && w.Signaled() {
 		return 128 + int(w.Signal())

@@ -16,21 +16,19 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// Entry is an event of a job's history, for programs: the detail has the form that
-// the schemas in events/schema describe.
+// Entry is a history event in JSON output. See events/schema for the format of Detail.
 type Entry struct {
 	Type   string        `json:"type" doc:"the detail-type of the event"`
-	ID     string        `json:"id" doc:"of the event"`
-	Detail events.Detail `json:"detail" doc:"as events/schema describes it"`
-	By     string        `json:"by,omitempty" doc:"of a run by hand that began later than it was due: who asked for it, where that is on record"`
+	ID     string        `json:"id" doc:"event ID"`
+	Detail events.Detail `json:"detail" doc:"see events/schema"`
+	By     string        `json:"by,omitempty" doc:"who requested a late manual run, if recorded"`
 }
 
-// History returns what became of a job's runs, the latest due first, as it is read. An error is
-// the last pair.
+// History streams a job's events, newest tick first. Iteration stops after an error.
 func (c *Client) History(ctx context.Context, name string, q history.Query) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if c.history == nil {
-			yield(Entry{}, errors.New("the table has no sort key, so there is no history in it"))
+			yield(Entry{}, errors.New("history is unavailable: the table has no sort key"))
 			return
 		}
 		operators := operators{c, map[string]events.ControlChanged{}}
@@ -118,7 +116,7 @@ func historyRow(e Entry, words show.Wording) []show.Cell {
 		what, more = "started", withTick(fmt.Sprintf("%stoken %d; no end recorded", by, d.Token), d.Tick, d.RunsTick, words)
 	case events.LockTakenOver:
 		what, highlight = "taken over", true
-		more = fmt.Sprintf("from %s with token %d, which was silent for its whole lease", show.Label(d.FormerHolder), d.FormerToken)
+		more = fmt.Sprintf("from %s with token %d, whose lease expired", show.Label(d.FormerHolder), d.FormerToken)
 	case events.ControlChanged:
 		what, highlight = "operator: "+string(d.Control), d.Outcome == noOutcome || singleton.Outcome(d.Outcome).Err()
 		more = describeControl(d, words)
@@ -129,7 +127,7 @@ func historyRow(e Entry, words show.Wording) []show.Cell {
 	return []show.Cell{{Text: words.Tick(at)}, {Text: what, Highlight: highlight}, {Text: took}, {Text: more}}
 }
 
-// describeControl is who did something, and what for. Of a run it is which, and what came of it.
+// describeControl describes an operator's action. For a run, it includes the tick and outcome.
 func describeControl(d events.ControlChanged, words show.Wording) string {
 	text := "by " + d.By
 	if d.Why != "" {
@@ -162,7 +160,7 @@ func describeControl(d events.ControlChanged, words show.Wording) string {
 	return text
 }
 
-// describeEnd is what a run has to say beside its outcome, and who asked for it.
+// describeEnd returns the DETAILS column for a finished run.
 func describeEnd(d events.RunEnded, by string, words show.Wording) string {
 	_, because := words.Outcome(show.Result(d))
 	var parts []string
@@ -173,7 +171,7 @@ func describeEnd(d events.RunEnded, by string, words show.Wording) string {
 	}
 	add(late(d), "began at "+words.Tick(d.Began))
 	add(by != "", "run by "+by)
-	add(d.TickSource == events.KindManual && d.RequestID == "" && d.Holder != "", "run by "+d.Holder) // with exec
+	add(d.TickSource == events.KindManual && d.RequestID == "" && d.Holder != "", "run by "+d.Holder) // started by solotick exec
 	parts = append(parts, d.Error, because)
 	add(because == "" && d.HeldBy != "" && d.HeldSince.IsZero(), show.Label(d.HeldBy)+" held the lock")
 	add(because == "" && d.HeldBy != "" && !d.HeldSince.IsZero(), show.Label(d.HeldBy)+" held the lock since "+words.Time(d.HeldSince))

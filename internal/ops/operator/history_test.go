@@ -9,19 +9,18 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// Whoever looks for a holder that hangs wants to know since when.
-func TestTheHistoryTellsSinceWhenAnotherHadTheLock(t *testing.T) {
-	run := events.RunEnded{Outcome: "blocked", Error: "no sign of life", HeldBy: "a@vm", HeldSince: time.Date(2026, 12, 20, 2, 0, 0, 0, time.UTC)}
-	if got := describeEnd(run, "", show.In(time.UTC)); !strings.Contains(got, "no sign of life") || !strings.Contains(got, "held the lock since 2026-12-20 02:00") {
+func TestHistoryShowsWhenBlockingHolderStarted(t *testing.T) {
+	run := events.RunEnded{Outcome: "blocked", Error: "no heartbeat", HeldBy: "a@vm", HeldSince: time.Date(2026, 12, 20, 2, 0, 0, 0, time.UTC)}
+	if got := describeEnd(run, "", show.In(time.UTC)); !strings.Contains(got, "no heartbeat") || !strings.Contains(got, "held the lock since 2026-12-20 02:00") {
 		t.Errorf("a run that was blocked: %s", got)
 	}
 	run.HeldSince = time.Time{}
 	if got := describeEnd(run, "", show.In(time.UTC)); !strings.HasSuffix(got, "held the lock") {
-		t.Errorf("by somebody who left no record: %s", got)
+		t.Errorf("holder without a run record: %s", got)
 	}
 }
 
-func TestTheHistoryTellsWhenALateRunBegan(t *testing.T) {
+func TestHistoryShowsStartOfLateRun(t *testing.T) {
 	tick := time.Date(2026, 12, 20, 3, 0, 15, 0, time.UTC)
 	run := events.RunEnded{Header: events.Header{Tick: tick}, Began: tick.Add(19 * time.Hour), Outcome: "failed", Error: "disk full"}
 	if got := describeEnd(run, "", show.In(time.UTC)); !strings.HasPrefix(got, "began at 2026-12-20 22:00:15 UTC, disk full") {
@@ -33,7 +32,7 @@ func TestTheHistoryTellsWhenALateRunBegan(t *testing.T) {
 	}
 }
 
-func TestTheHistoryNamesADeadHolderWithoutALabel(t *testing.T) {
+func TestHistoryNamesUnlabeledHolder(t *testing.T) {
 	row := historyRow(Entry{Detail: events.LockTakenOver{FormerToken: 7, UnknownClient: true}}, show.In(time.UTC))
 	if got := row[len(row)-1].Text; !strings.HasPrefix(got, "from a client without a label with token 7") {
 		t.Error(got)

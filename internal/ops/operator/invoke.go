@@ -26,51 +26,48 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Ran is what became of a run that somebody asked for, for programs: field names
-// stay.
+// Ran is the result of a manual run. Its JSON field names are stable.
 type Ran struct {
-	Job       string            `json:"job" doc:"name"`
+	Job       string            `json:"job" doc:"job name"`
 	Tick      time.Time         `json:"tick,omitzero" doc:"the due time"`
-	Outcome   string            `json:"outcome" doc:"one of package singleton's, or error"`
-	Error     string            `json:"error,omitempty" doc:"of a run that failed"`
-	RequestID string            `json:"request_id,omitempty" doc:"of the invocation, by which its log is found"`
-	Result    *singleton.Result `json:"result,omitempty" doc:"what the function answered: singleton.Result; absent for a run that failed"`
-	Response  json.RawMessage   `json:"response,omitempty" doc:"what a function in another language returned"`
-	Why       *why.Answer       `json:"why,omitempty" doc:"of a run that was killed and still holds the lock: what why answers"`
-	Warning   string            `json:"warning,omitempty" doc:"such as an event that was not published"`
+	Outcome   string            `json:"outcome" doc:"a singleton.Outcome, or error"`
+	Error     string            `json:"error,omitempty" doc:"why the run failed"`
+	RequestID string            `json:"request_id,omitempty" doc:"Lambda request ID"`
+	Result    *singleton.Result `json:"result,omitempty" doc:"the singleton.Result; absent if the run failed"`
+	Response  json.RawMessage   `json:"response,omitempty" doc:"return value of a non-Go handler"`
+	Why       *why.Answer       `json:"why,omitempty" doc:"diagnosis, if the run crashed holding the lock"`
+	Warning   string            `json:"warning,omitempty" doc:"nonfatal error"`
 }
 
-// noOutcome is the outcome of a run that failed without saying how.
+// noOutcome is reported for a run that failed without returning an outcome.
 const noOutcome = "error"
 
 // Done reports whether the run completed.
 func (r Ran) Done() bool { return r.Outcome == string(singleton.Completed) }
 
-// Answer is what a function made of an input.
+// Answer is the response to a function invocation.
 type Answer struct {
-	Payload   []byte // what it returned, or its error as Lambda writes it
-	Failed    string // how it failed, in Lambda's words; "": it did not
-	Log       []byte // the end of what it logged, at most 4 KB
-	RequestID string // Lambda's
-	Warning   string // such as an event that was not published
+	Payload   []byte // the return value, or Lambda's error document
+	Failed    string // Lambda's FunctionError; empty on success
+	Log       []byte // the last 4 KB of the log
+	RequestID string
+	Warning   string // a nonfatal error, such as a failure to publish an event
 }
 
-// Send gives a job's deployed function an input and waits for its end, as [Client.Invoke] does
-// with a tick.
+// Send is like [Client.Invoke] but takes an arbitrary payload.
 func (c *Client) Send(ctx context.Context, j manifest.Job, input []byte, by string) (Answer, error) {
-	return c.byHand(ctx, j, tickOf(input), by, "", func() (Answer, error) { return c.send(ctx, j, input) })
+	return c.runManually(ctx, j, tickOf(input), by, "", func() (Answer, error) { return c.send(ctx, j, input) })
 }
 
-// send gives a function an input and waits for its end. The error says that nobody knows
-// what became of it.
+// send invokes a function synchronously. After an error, the outcome is unknown.
 func (c *Client) send(ctx context.Context, j manifest.Job, input []byte) (Answer, error) {
 	if j.Function == "" {
-		return Answer{}, errors.New("a table knows no functions: use --stack, or run a command with exec")
+		return Answer{}, errors.New("cannot invoke a function with --table: use --stack, or run a command with exec")
 	}
 	client := lambda.NewFromConfig(c.aws.Config, func(o *lambda.Options) {
-		o.RetryMaxAttempts = 1 // a second run would only find the first at work
+		o.RetryMaxAttempts = 1 // A retry would only find the first run holding the lock.
 		if client, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {
-			o.HTTPClient = client.WithTimeout(cmp.Or(j.Spec.Timeout, job.MaxTimeout) + time.Minute) // the answer comes at its end, and a cold start on top
+			o.HTTPClient = client.WithTimeout(cmp.Or(j.Spec.Timeout, job.MaxTimeout) + time.Minute) // Allow for a full run plus a cold start.
 		}
 	})
 	out, err := client.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input, LogType: types.LogTypeTail})
@@ -79,7 +76,7 @@ func (c *Client) send(ctx context.Context, j manifest.Job, input []byte) (Answer
 		out, err = client.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input})
 	}
 	if full, is := errors.AsType[*types.TooManyRequestsException](err); is && full.Reason == types.ThrottleReasonReservedFunctionConcurrentInvocationLimitExceeded {
-		return Answer{}, &ServiceError{Err: err, Text: fmt.Sprintf("the function %s may not start: its reserved concurrency is used up, or 0, as while the lock table is restored. `%s` ends that",
+		return Answer{}, &ServiceError{Err: err, Text: fmt.Sprintf("function %s is throttled: its reserved concurrency is exhausted or set to 0, as during a table restore. Remove the limit with `%s`",
 			j.Function, c.aws.command("lambda", "delete-function-concurrency", "--function-name", j.Function))}
 	}
 	if err != nil {
@@ -87,15 +84,14 @@ func (c *Client) send(ctx context.Context, j manifest.Job, input []byte) (Answer
 	}
 	log, err := base64.StdEncoding.DecodeString(aws.ToString(out.LogResult))
 	if err != nil {
-		return Answer{}, fmt.Errorf("the log of the function %s is not readable: %w", j.Function, err)
+		return Answer{}, fmt.Errorf("decode the log of function %s: %w", j.Function, err)
 	}
 	id, _ := awsmiddleware.GetRequestIDMetadata(out.ResultMetadata)
 	return Answer{Payload: out.Payload, Failed: aws.ToString(out.FunctionError), Log: log, RequestID: id}, nil
 }
 
-// Invoke runs a job's deployed function for a tick, zero for none, waits for its end, and
-// leaves on record who did. The error says that nobody knows what became of it; a run that
-// failed is no error.
+// Invoke runs a job's deployed function synchronously and records who requested the run. The
+// tick may be zero. A failed run is reported in Ran. After an error, the outcome is unknown.
 func (c *Client) Invoke(ctx context.Context, j manifest.Job, tick time.Time, force bool, by, reason string) (Ran, error) {
 	asked := events.Tick{Time: tick, Source: events.KindManual, Force: force}
 	if force && !tick.IsZero() {
@@ -109,17 +105,17 @@ func (c *Client) Invoke(ctx context.Context, j manifest.Job, tick time.Time, for
 	if err != nil {
 		return Ran{}, err
 	}
-	out, err := c.byHand(ctx, j, asked, by, reason, func() (Answer, error) { return c.sendTick(ctx, j, asked, input) })
-	ran := out.became()
+	out, err := c.runManually(ctx, j, asked, by, reason, func() (Answer, error) { return c.sendTick(ctx, j, asked, input) })
+	ran := out.result()
 	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick, out.Warning, out.RequestID
 	if err == nil && ran.Outcome == "" {
-		err = fmt.Errorf("the function %s did not answer with the result of a run: is it a singleton job?", j.Function)
+		err = fmt.Errorf("function %s did not return a run result: is it a singleton job?", j.Function)
 	}
 	return ran, err
 }
 
-// became says how the run ended that an answer is of. Without an Outcome it is of none.
-func (a Answer) became() Ran {
+// result parses the response. Outcome is empty if the response is not a run result.
+func (a Answer) result() Ran {
 	if a.Failed != "" {
 		var said struct{ ErrorMessage string }
 		if json.Unmarshal(a.Payload, &said) != nil || said.ErrorMessage == "" {
@@ -130,7 +126,7 @@ func (a Answer) became() Ran {
 	}
 	var said struct {
 		singleton.Result
-		Response *json.RawMessage // the wrapper adds it; nil: a Go job's, or it returned nothing
+		Response *json.RawMessage // added by the wrapper if the handler returned a value
 	}
 	if json.Unmarshal(a.Payload, &said) != nil {
 		return Ran{}
@@ -142,7 +138,7 @@ func (a Answer) became() Ran {
 	return ran
 }
 
-// tickInput is what a job's function is given for a tick.
+// tickInput returns the function's payload for a tick.
 func tickInput(j manifest.Job, tick events.Tick) ([]byte, error) {
 	input, err := events.Encode(tick, time.Now())
 	if err != nil {
@@ -151,8 +147,8 @@ func tickInput(j manifest.Job, tick events.Tick) ([]byte, error) {
 	return j.Input(input)
 }
 
-// sendTick gives a job's deployed function the input for a tick. One that was deployed before a
-// run could be told where to begin refuses that, and gets the tick without.
+// sendTick invokes the function for a tick. Older deployments reject the "since" field, so
+// sendTick retries without it.
 func (c *Client) sendTick(ctx context.Context, j manifest.Job, tick events.Tick, input []byte) (Answer, error) {
 	out, err := c.send(ctx, j, input)
 	if err != nil || out.Failed == "" || tick.Since.IsZero() || !strings.Contains(string(out.Payload), `unknown fields \"since\"`) {
@@ -165,9 +161,9 @@ func (c *Client) sendTick(ctx context.Context, j manifest.Job, tick events.Tick,
 	return c.send(ctx, j, input)
 }
 
-// forcedSince returns where the interval of a forced run is to begin: at the due time before
-// its tick or, where the tick is the end of the gap that status shows, at the beginning
-// of that. Zero: nobody here knows, and the function's own numbers decide.
+// forcedSince returns the start of a forced run's interval, normally the previous due time. If
+// tick ends the recorded gap, it returns the start of the gap. Zero leaves the choice to the
+// function's settings.
 func (c *Client) forcedSince(ctx context.Context, j manifest.Job, tick time.Time) (time.Time, error) {
 	state, err := c.Look(ctx, j.Spec.Name)
 	if err != nil {
@@ -186,8 +182,8 @@ func (c *Client) forcedSince(ctx context.Context, j manifest.Job, tick time.Time
 	return s.Before(tick), nil
 }
 
-// Text says what became of the run, and what may help. It names the tick with its date:
-// who asked for 12:00 may have meant another day.
+// Text describes the outcome. It includes the tick's date, because the user may have entered
+// only a time of day.
 func (r Ran) Text(zone *time.Location) string {
 	words, res := show.In(zone), r.Result
 	if res == nil {
@@ -213,7 +209,7 @@ func (r Ran) Text(zone *time.Location) string {
 	}
 	text += "."
 	if r.Response != nil {
-		text += " It returned " + show.Short(show.CleanJSON(r.Response), 300) + "." // --json has all of it
+		text += " It returned " + show.Short(show.CleanJSON(r.Response), 300) + "." // --json prints the full value.
 	}
 	if res.Outcome == singleton.Paused {
 		text += " Resume it first."
@@ -221,11 +217,11 @@ func (r Ran) Text(zone *time.Location) string {
 	return text
 }
 
-// outcomeOf takes the message of a failed run apart: its outcome, and the cause without
-// the job and tick, which the reader knows. What is no run's message has [noOutcome].
+// outcomeOf splits a failed run's error message into outcome and cause. For any other message
+// it returns [noOutcome] and the whole message.
 func outcomeOf(message string) (outcome, cause string) {
 	if rest, is := strings.CutPrefix(message, "singleton: job "); is {
-		job, _ := strconv.QuotedPrefix(rest) // "": what follows is no outcome either
+		job, _ := strconv.QuotedPrefix(rest) // A malformed name fails the check below.
 		_, rest, _ = strings.Cut(rest[len(job):], ": ")
 		if outcome, cause, is = strings.Cut(rest, ": "); is && singleton.Outcome(outcome).Err() {
 			return outcome, cause

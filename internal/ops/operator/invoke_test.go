@@ -8,8 +8,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// A function answers with the text of its run's error, whose cause may look like another one.
-func TestTheMessageOfAFailedRunIsTakenApart(t *testing.T) {
+// The cause can itself contain text that looks like an outcome.
+func TestOutcomeOfSplitsErrorMessage(t *testing.T) {
 	const cause = "save: failed: disk: lost: full"
 	for _, outcome := range []singleton.Outcome{singleton.Failed, singleton.Lost, singleton.OutOfTime, singleton.Blocked} {
 		for _, name := range []string{"report", `a "b": failed: c`} {

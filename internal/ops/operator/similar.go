@@ -15,11 +15,11 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Similar returns the locks with a similar name to the one that was looked for, the most
-// similar first, if the table has none of that name: it takes any name for a job, so a typing
-// error pauses a job that does not exist, or runs a command beside the one that it should
-// exclude. It is nil if there is one, and for the jobs of a stack, whose names are known; it
-// is empty if no name is similar, or if the names cannot be read.
+// Similar suggests existing lock names for a lock that was not found, best match first. A
+// table accepts any job name, so a typo would otherwise go unnoticed.
+//
+// The result is nil if the lock exists or the client has a stack. It is empty but not nil if
+// no name is similar or the scan fails.
 func (c *Client) Similar(ctx context.Context, seen control.State) []string {
 	if seen.Exists || c.stack != "" {
 		return nil
@@ -27,8 +27,7 @@ func (c *Client) Similar(ctx context.Context, seen control.State) []string {
 	return similarTo(seen.Job, c.lockNames(ctx))
 }
 
-// SimilarTo is Similar for a name that nobody has looked for yet; nil also if that cannot
-// be read.
+// SimilarTo is like Similar but reads the lock first. It returns nil if the read fails.
 func (c *Client) SimilarTo(ctx context.Context, name string) []string {
 	if c.stack != "" {
 		return nil
@@ -40,7 +39,7 @@ func (c *Client) SimilarTo(ctx context.Context, name string) []string {
 	return c.Similar(ctx, seen)
 }
 
-// NoLock says in a sentence what Similar has found; "" if there is a lock.
+// NoLock formats the result of Similar. It returns "" if the lock exists.
 func (c *Client) NoLock(similar []string) string {
 	if similar == nil {
 		return ""
@@ -52,14 +51,14 @@ func (c *Client) NoLock(similar []string) string {
 	return text + "."
 }
 
-// What the names may cost: one page of a scan, which is 1 MB or 128 read units at most.
+// Suggestions cost one scan page: at most 1 MB, or 128 read units.
 const (
 	maxNames     = 1000
-	namesTimeout = 3 * time.Second // else they are done without
+	namesTimeout = 3 * time.Second
 )
 
-// lockNames returns the names of the table's locks, as far as one page has them. They are a
-// help only: a role that may not scan goes without.
+// lockNames returns the lock names in the first scan page. It ignores errors, such as a
+// missing permission, because suggestions are optional.
 func (c *Client) lockNames(ctx context.Context) []string {
 	const some = "x"
 	key, err := c.locks.Key(some)
@@ -89,14 +88,14 @@ func (c *Client) lockNames(ctx context.Context) []string {
 }
 
 const (
-	maxSimilar = 3 // names that are suggested
-	maxTypos   = 3 // in a long one
+	maxSimilar = 3 // suggestions per name
+	maxTypos   = 3 // maximum edit distance
 )
 
-// similarTo returns the few names that somebody may have meant, the most likely first: a
-// typing error in every fourth letter at most, whatever their case.
+// similarTo returns the closest names, best match first. It ignores case and allows one typo
+// per four letters.
 func similarTo(name string, names []string) []string {
-	var found [maxTypos + 1][]string // by the number of typing errors
+	var found [maxTypos + 1][]string // indexed by edit distance
 	wrote := []rune(strings.ToLower(name))
 	for _, other := range slices.Sorted(slices.Values(names)) {
 		meant := []rune(strings.ToLower(other))
@@ -109,10 +108,10 @@ func similarTo(name string, names []string) []string {
 	return similar[:min(len(similar), maxSimilar)]
 }
 
-// distance counts the letters that are wrong, missing, too many or swapped with their
-// neighbour (the optimal string alignment distance). Above most it is any higher number.
+// distance returns the optimal string alignment distance: the number of substitutions,
+// insertions, deletions and adjacent swaps. Results above most are not exact.
 func distance(a, b []rune, most int) int {
-	d := make([][]int, len(a)+1) // between the first i letters of a and the first j of b
+	d := make([][]int, len(a)+1) // d[i][j] is the distance between a[:i] and b[:j].
 	for i := range d {
 		d[i] = make([]int, len(b)+1)
 		for j := range d[i] {

@@ -15,7 +15,7 @@ func TestSimilarNames(t *testing.T) {
 		"backup_eu":     {"backup-eu"},
 		"nigtly-repotr": {"nightly-report"},
 		"sweeper":       {"Sweeper"},
-		"job-5":         {"job-1", "job-2", "job-3"}, // a few are enough
+		"job-5":         {"job-1", "job-2", "job-3"}, // limited to maxSimilar
 		"b":             {},
 		"restore":       {},
 		"":              {},
@@ -25,12 +25,11 @@ func TestSimilarNames(t *testing.T) {
 		}
 	}
 	if long := strings.Repeat("x", 2000); len(similarTo(long, []string{long[:1990]})) > 0 {
-		t.Error("ten letters are no typing error")
+		t.Error("ten edits were accepted as a typo")
 	}
 }
 
-// Whoever makes one typing error in a name of some length is understood.
-func TestATypingErrorIsFound(t *testing.T) {
+func TestSimilarToFindsSingleTypo(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		name := []rune(rapid.StringOfN(rapid.RuneFrom([]rune("abcdé-7")), 4, 20, -1).Draw(r, "name"))
 		at := rapid.IntRange(0, len(name)-2).Draw(r, "at")

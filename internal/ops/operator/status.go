@@ -22,43 +22,43 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Status is what a job does, for programs: field names stay.
+// Status is the current state of a job. Its JSON field names are stable.
 type Status struct {
-	Job     string         `json:"job" doc:"name"`
-	State   string         `json:"state" doc:"idle, running, silent, dead, held (by a client that does not say when it renews), paused, new or broken"`
-	Holder  string         `json:"holder,omitempty" doc:"label of who holds the lock"`
+	Job     string         `json:"job" doc:"job name"`
+	State   string         `json:"state" doc:"idle, running, silent, dead, held (heartbeat time unknown), paused, new or broken"`
+	Holder  string         `json:"holder,omitempty" doc:"the holder's label"`
 	Token   int64          `json:"token,omitempty" doc:"the newest fencing token"`
 	Since   time.Time      `json:"since,omitzero" doc:"when the holder's run began"`
-	Renewed time.Time      `json:"renewed,omitzero" doc:"the holder's last sign of life"`
-	LeaseMS int64          `json:"lease_ms,omitempty" doc:"how long its lease is, in milliseconds"`
-	Runs    time.Time      `json:"runs_tick,omitzero" doc:"the tick that is run"`
+	Renewed time.Time      `json:"renewed,omitzero" doc:"last heartbeat"`
+	LeaseMS int64          `json:"lease_ms,omitempty" doc:"lease duration"`
+	Runs    time.Time      `json:"runs_tick,omitzero" doc:"the running tick"`
 	Done    time.Time      `json:"done_tick,omitzero" doc:"the last completed tick"`
-	Gap     *control.Gap   `json:"gap,omitempty" doc:"from and to of the newest time that no run covers; from is absent where a run found no completed tick"`
-	Waits   time.Time      `json:"queued_tick,omitzero" doc:"waits for the holder"`
-	Last    string         `json:"last_outcome,omitempty" doc:"of the run before"`
-	Error   string         `json:"last_error,omitempty" doc:"of the run before"`
+	Gap     *control.Gap   `json:"gap,omitempty" doc:"latest uncovered interval (from, to); a first run has no from"`
+	Waits   time.Time      `json:"the tick waiting for the lock" doc:"waits for the holder"`
+	Last    string         `json:"last_outcome,omitempty" doc:"previous run's outcome"`
+	Error   string         `json:"last_error,omitempty" doc:"previous run's error"`
 	Next    time.Time      `json:"next,omitzero" doc:"the next due time"`
-	Overdue bool           `json:"overdue" doc:"a tick was due, and no run has completed it in the time that it may take"`
-	Letters *int           `json:"dead_letters,omitempty" doc:"how many ticks lie in the dead-letter queues; absent: not known"`
+	Overdue bool           `json:"overdue" doc:"a tick was not completed in time"`
+	Letters *int           `json:"dead_letters,omitempty" doc:"number of dead letters; absent if unknown"`
 	Paused  *control.Pause `json:"paused,omitempty" doc:"id, by, why, at and until of the pause"`
-	Faults  []string       `json:"faults,omitempty" doc:"of the lock's item"`
-	Near    []string       `json:"near,omitzero" doc:"with --table, where no lock has that name: those with a similar name; else absent"`
+	Faults  []string       `json:"faults,omitempty" doc:"invalid attributes of the lock item"`
+	Near    []string       `json:"near,omitzero" doc:"similar names, if --table has no such lock"`
 
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
 	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
 
-	Language string `json:"language,omitempty" doc:"of the function, such as Python; absent for a Go program"`
-	Disabled bool   `json:"schedule_disabled,omitempty" doc:"the stack deploys its schedule so that it does not fire"`
+	Language string `json:"language,omitempty" doc:"such as Python; absent for Go"`
+	Disabled bool   `json:"schedule_disabled,omitempty" doc:"the schedule was deployed disabled"`
 
 	zone *time.Location
 	now  time.Time
 }
 
-// died is the last outcome of a run that never said how it ended.
+// died is the outcome of a run that did not record its end.
 const died = "died"
 
-// Status returns what the jobs do now, in their order, and what could not be read
-// of it. The error is one that concerns all.
+// Status returns the state of each job, and warnings about optional data that it could not
+// read. It fails if a lock cannot be read.
 func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []string, error) {
 	all := make([]Status, len(jobs))
 	failed, uncounted, notDue := make([]error, len(jobs)), make([]error, len(jobs)), make([]error, len(jobs))
@@ -98,12 +98,12 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 			}
 		}
 	}
-	var missing []string // the first of each kind: the others lack the same
+	var missing []string // One warning of each kind is enough, because jobs share the cause.
 	if err := firstError(uncounted); err != nil {
-		missing = append(missing, "dead letters are not counted: "+err.Error())
+		missing = append(missing, "cannot count dead letters: "+err.Error())
 	}
 	if err := firstError(notDue); err != nil {
-		missing = append(missing, "not every next due time is known: "+err.Error())
+		missing = append(missing, "some next due times are unknown: "+err.Error())
 	}
 	return all, missing, nil
 }
@@ -140,7 +140,7 @@ func statusOf(j manifest.Job, s control.State, due dueTimes, now time.Time) Stat
 	return st
 }
 
-// countDeadLetters returns how many ticks lie in a job's dead-letter queues.
+// countDeadLetters returns the number of messages in a job's dead-letter queues.
 func (c *Client) countDeadLetters(ctx context.Context, j manifest.Job) (*int, error) {
 	client := sqs.NewFromConfig(c.aws.Config)
 	n := 0
@@ -155,14 +155,14 @@ func (c *Client) countDeadLetters(ctx context.Context, j manifest.Job) (*int, er
 		}
 		some, err := strconv.Atoi(out.Attributes[string(name)])
 		if err != nil {
-			return nil, fmt.Errorf("the queue %s does not say how many messages it has", url)
+			return nil, fmt.Errorf("queue %s did not report its message count", url)
 		}
 		n += some
 	}
 	return &n, nil
 }
 
-// PrintStatus shows several jobs as a table, and one with all that is known of it.
+// PrintStatus prints a table for several jobs, or full details for a single job.
 func PrintStatus(s show.Screen, all []Status) {
 	if len(all) == 1 {
 		all[0].print(s)
@@ -213,21 +213,21 @@ func (j Status) print(s show.Screen) {
 	}
 	add("job", show.Cell{Text: j.Job})
 	add("language", show.Cell{Text: j.Language})
-	add("now", j.doing())
-	add("runs the tick of", at(j.Runs))
-	add("holds the lock since", at(j.Since))
+	add("now", j.activity())
+	add("running tick", at(j.Runs))
+	add("held since", at(j.Since))
 	add("renewed", at(j.Renewed))
 	add("lease", positive(j.LeaseMS, show.Span(time.Duration(j.LeaseMS)*time.Millisecond)))
-	add("token", positive(j.Token, strconv.FormatInt(j.Token, 10))) // else there is no lock yet
+	add("token", positive(j.Token, strconv.FormatInt(j.Token, 10))) // A new job has no token.
 	add("last done", j.done(at(j.Done).Text))
-	add("run before", show.Cell{Text: last, Highlight: j.Error != ""})
+	add("previous run", show.Cell{Text: last, Highlight: j.Error != ""})
 	add("cursor", show.Cell{Text: j.Cursor})
 	add("cursor tick", at(j.CursorTick))
 	add("not covered", show.Cell{Text: j.uncovered(), Highlight: true})
-	add("waits", at(j.Waits))
+	add("queued tick", at(j.Waits))
 	next := at(j.Next)
 	if j.Disabled {
-		next = show.Cell{Text: "its schedule is deployed disabled"}
+		next = show.Cell{Text: "schedule is disabled"}
 	}
 	add("next", next)
 	add("dead letters", j.deadLetters(""))
@@ -249,26 +249,26 @@ func (j Status) deadLetters(unknown string) show.Cell {
 	return show.Cell{Text: strconv.Itoa(*j.Letters), Highlight: *j.Letters > 0}
 }
 
-// uncovered names the newest gap, with the second, because its end is what a forced run
-// is given that is to cover it.
+// uncovered describes the latest gap. It includes seconds, because a forced run needs the
+// exact end time to cover the gap.
 func (j Status) uncovered() string {
 	if j.Gap == nil || j.Gap.From.IsZero() {
-		return "" // where a first run begins is no gap
+		return "" // The time before a job's first run is not a gap.
 	}
 	in := func(t time.Time) string { return t.In(j.zone).Format(time.RFC3339) }
 	return fmt.Sprintf("%s to %s; `%s` covers it", in(j.Gap.From), in(j.Gap.To), shell.Line("run", j.Job, "--force", "--tick", in(j.Gap.To)))
 }
 
-// summary is what the job does, and how its last run ended if that did not complete: a job that
-// fails at every run is idle in between.
+// summary returns the current state, plus the last outcome if that run did not complete.
+// Otherwise a job that always fails would just look idle.
 func (j Status) summary() show.Cell {
-	c := j.doing()
+	c := j.activity()
 	if j.Last == "" || j.Last == string(singleton.Completed) {
 		return c
 	}
 	run, became := "last run", died
 	if j.held() {
-		run = "run before"
+		run = "previous run"
 	}
 	if j.Last != died {
 		became, _ = show.In(j.zone).Outcome(singleton.Result{Outcome: singleton.Outcome(j.Last)})
@@ -279,12 +279,11 @@ func (j Status) summary() show.Cell {
 	return show.Cell{Text: c.Text + "; " + run + " " + became, Highlight: true}
 }
 
-// held reports whether somebody holds the lock, also one that says neither who it is nor when
-// it renews.
+// held reports whether the lock is held, even by a client with no label or heartbeat time.
 func (j Status) held() bool { return j.Holder != "" || !j.Renewed.IsZero() || j.State == "held" }
 
-// doing says in a few words what the job does, and who holds it since when.
-func (j Status) doing() show.Cell {
+// activity briefly describes the job's state and holder.
+func (j Status) activity() show.Cell {
 	var parts []string
 	switch {
 	case j.held():
@@ -293,7 +292,7 @@ func (j Status) doing() show.Cell {
 			text += " for " + show.Between(j.Since, j.now, 0)
 		}
 		if j.State == "silent" || j.State == "dead" {
-			text += ", last heard of " + show.Ago(j.now, j.Renewed)
+			text += ", last heartbeat " + show.Ago(j.now, j.Renewed)
 		}
 		parts = append(parts, text)
 	case len(j.Near) > 0:

@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Whoever looks at all jobs sees there which one fails, also on a narrow terminal.
-func TestTheOverviewTellsHowTheLastRunEnded(t *testing.T) {
+// A failing job must stand out in the table, even on a narrow terminal.
+func TestStatusTableShowsLastOutcome(t *testing.T) {
 	now := at(t, "2026-12-17T01:00:00Z")
 	held := control.State{Exists: true, Owner: "o", Holder: "s", Lease: time.Minute, Renewed: now}
 	var all []Status
@@ -30,7 +30,7 @@ func TestTheOverviewTellsHowTheLastRunEnded(t *testing.T) {
 		"JOB      LAST DONE  NEXT  DEAD LETTERS  NOW",
 		"report   never      -     -             idle",
 		"billing  never      -     -             idle; last run failed",
-		`archive  never      -     -             running: "s"; run before died`,
+		`archive  never      -     -             running: "s"; previous run died`,
 	}
 	if got := strings.Split(strings.TrimSpace(out.String()), "\n"); !slices.Equal(got, want) {
 		t.Errorf("got\n%s", &out)

@@ -10,24 +10,23 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Change is something that happened to a job while it was watched, for programs:
-// field names stay.
+// Change is an event that Watch observed. Its JSON field names are stable.
 type Change struct {
 	At   time.Time `json:"at" doc:"when it was seen"`
-	Job  string    `json:"job" doc:"name"`
+	Job  string    `json:"job" doc:"job name"`
 	Text string    `json:"text" doc:"what happened"`
 }
 
-// look is what was seen of a lock.
-type look struct {
+// snapshot is an observed lock state.
+type snapshot struct {
 	control.State
 	health show.Health
 }
 
-// Watch looks at the jobs again and again until ctx ends, and reports each change. A
-// failure is reported as well, once, and does not end it.
+// Watch polls the jobs and reports changes until ctx is canceled. After an error it keeps
+// polling and does not repeat the same error.
 func (c *Client) Watch(ctx context.Context, jobs []manifest.Job, every time.Duration, report func(Change)) {
-	seen := make([]*look, len(jobs)) // nil: not yet
+	seen := make([]*snapshot, len(jobs)) // nil before the first read
 	failed := make([]string, len(jobs))
 	timer := time.NewTicker(every)
 	defer timer.Stop()
@@ -46,7 +45,7 @@ func (c *Client) Watch(ctx context.Context, jobs []manifest.Job, every time.Dura
 				continue
 			}
 			failed[i] = ""
-			now := look{state, show.HealthOf(state, c.Now())}
+			now := snapshot{state, show.HealthOf(state, c.Now())}
 			if seen[i] != nil {
 				for _, text := range changes(*seen[i], now, Zone(j)) {
 					report(Change{at, j.Spec.Name, text})
@@ -62,9 +61,8 @@ func (c *Client) Watch(ctx context.Context, jobs []manifest.Job, every time.Dura
 	}
 }
 
-// changes says what happened between two looks at an item, in the order in which it
-// must have.
-func changes(before, now look, zone *time.Location) []string {
+// changes describes the differences between two snapshots in causal order.
+func changes(before, now snapshot, zone *time.Location) []string {
 	var texts []string
 	say := func(format string, args ...any) { texts = append(texts, fmt.Sprintf(format, args...)) }
 	words := show.In(zone)
@@ -92,9 +90,9 @@ func changes(before, now look, zone *time.Location) []string {
 		}
 		say("%s%s holds the lock", tick, words.Holder(now.State))
 	case now.Held() && now.health != before.health && now.health == show.Late:
-		say("the holder is silent since %s", words.Tick(now.Renewed))
+		say("the holder has sent no heartbeat since %s", words.Tick(now.Renewed))
 	case now.Held() && now.health != before.health && now.health == show.Expired:
-		say("the holder seems dead, and is silent for its whole lease")
+		say("the holder seems dead: its lease has expired")
 	}
 	if now.Pending.After(before.Pending) {
 		say("the tick of %s waits for the holder", words.Tick(now.Pending))
@@ -103,10 +101,10 @@ func changes(before, now look, zone *time.Location) []string {
 	case now.Rests && !before.Rests && now.Paused != nil:
 		say("paused %s", words.Pause(*now.Paused))
 	case !now.Rests && before.Rests:
-		say("not paused any more")
+		say("no longer paused")
 	}
 	if now.Stop != nil && now.Stop.Token == now.Token && (before.Stop == nil || before.Stop.Token != now.Token) {
-		say("the run is asked to stop")
+		say("the run was asked to stop")
 	}
 	return texts
 }

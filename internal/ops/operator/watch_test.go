@@ -9,7 +9,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-func TestChangesAreToldInTheirOrder(t *testing.T) {
+func TestChangesAreInCausalOrder(t *testing.T) {
 	one, two := at(t, "2026-12-17T01:00:00Z"), at(t, "2026-12-17T02:00:00Z")
 	run := func(owner string, tick time.Time, outcome string) *control.Record {
 		r := &control.Record{Owner: owner, Tick: tick, Started: tick, Outcome: outcome}
@@ -28,18 +28,18 @@ func TestChangesAreToldInTheirOrder(t *testing.T) {
 		"nothing":   {before: held, now: held, was: show.Live, is: show.Live},
 		"begins":    {before: free, now: held, want: []string{`the tick of 2026-12-17 02:00 UTC: "s" (token 2) since 2026-12-17 02:00 UTC holds the lock`}},
 		"completed": {before: held, now: control.State{Token: 2, Tick: two, Prev: run("a", two, "completed")}, want: []string{"the run with token 2 ended: completed", "the tick of 2026-12-17 02:00 UTC is completed"}},
-		"is late":   {before: held, now: held, was: show.Live, is: show.Late, want: []string{"the holder is silent since an unknown time"}},
-		"is dead":   {before: held, now: held, was: show.Late, is: show.Expired, want: []string{"the holder seems dead, and is silent for its whole lease"}},
+		"is late":   {before: held, now: held, was: show.Live, is: show.Late, want: []string{"the holder has sent no heartbeat since an unknown time"}},
+		"is dead":   {before: held, now: held, was: show.Late, is: show.Expired, want: []string{"the holder seems dead: its lease has expired"}},
 		"taken over": {
 			before: held, now: control.State{Token: 3, Tick: one, Owner: "b", Run: run("b", two, ""), Prev: run("a", two, "")},
 			want: []string{"the run with token 2 died", `the tick of 2026-12-17 02:00 UTC: a client without a label (token 3) since 2026-12-17 02:00 UTC holds the lock`},
 		},
-		"another client goes": {before: control.State{Owner: "x", Token: 2}, now: control.State{Token: 2}, want: []string{"the holder with token 2 is gone"}},
-		"paused":              {before: free, now: control.State{Token: 1, Tick: one, Rests: true, Paused: &control.Pause{By: "jane", Why: "x", At: one}}, want: []string{"paused by jane since 2026-12-17 01:00 UTC (x)"}},
-		"resumed":             {before: control.State{Rests: true}, now: control.State{}, want: []string{"not paused any more"}},
-		"queued, stopped":     {before: held, now: func() control.State { s := held; s.Pending, s.Stop = two, &control.Stop{Token: 2}; return s }(), want: []string{"the tick of 2026-12-17 02:00 UTC waits for the holder", "the run is asked to stop"}},
+		"another client releases": {before: control.State{Owner: "x", Token: 2}, now: control.State{Token: 2}, want: []string{"the holder with token 2 is gone"}},
+		"paused":                  {before: free, now: control.State{Token: 1, Tick: one, Rests: true, Paused: &control.Pause{By: "jane", Why: "x", At: one}}, want: []string{"paused by jane since 2026-12-17 01:00 UTC (x)"}},
+		"resumed":                 {before: control.State{Rests: true}, now: control.State{}, want: []string{"no longer paused"}},
+		"queued, stopped":         {before: held, now: func() control.State { s := held; s.Pending, s.Stop = two, &control.Stop{Token: 2}; return s }(), want: []string{"the tick of 2026-12-17 02:00 UTC waits for the holder", "the run was asked to stop"}},
 	} {
-		if got := changes(look{c.before, c.was}, look{c.now, c.is}, time.UTC); !slices.Equal(got, c.want) {
+		if got := changes(snapshot{c.before, c.was}, snapshot{c.now, c.is}, time.UTC); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, expected %q", name, got, c.want)
 		}
 	}

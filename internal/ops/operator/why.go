@@ -20,9 +20,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Why tells why a job did not run at a time; "" is the last time it was due. typed
-// makes the command lines that the answer suggests. What is optional and cannot be
-// read is a note in the answer.
+// Why explains what happened to a job's tick. An empty at selects the latest due time. The
+// typed function formats suggested commands. Failures to read optional data become notes in
+// the result.
 func (c *Client) Why(ctx context.Context, name, at string, typed func(args ...string) string) (why.Answer, error) {
 	j, err := c.Job(name)
 	if err != nil {
@@ -30,7 +30,7 @@ func (c *Client) Why(ctx context.Context, name, at string, typed func(args ...st
 	}
 	f := c.facts(j, typed)
 	var asked time.Time
-	if at != "" && !when.IsNow(at) { // which is the last time it was due
+	if at != "" && !when.IsNow(at) { // "now" also selects the latest due time.
 		if asked, err = c.Tick(ctx, j, at); err != nil {
 			return why.Answer{}, fmt.Errorf("--at: %w", err)
 		}
@@ -39,7 +39,7 @@ func (c *Client) Why(ctx context.Context, name, at string, typed func(args ...st
 	var wait sync.WaitGroup
 	wait.Go(func() { queues = c.deadLetters(ctx, j) })
 	state, err := c.Look(ctx, name)
-	f.State, f.Now = state, c.Now() // what is on the item is judged by when it was read
+	f.State, f.Now = state, c.Now() // Evaluate the item as of the time it was read.
 	wait.Wait()
 	if no, is := errors.AsType[*lockkit.NotALockError](err); is {
 		f.Broken = &why.Broken{Why: no.Why, Show: c.showItem(name)}
@@ -75,7 +75,7 @@ func (c *Client) explainTick(ctx context.Context, f why.Facts, queues []deadLett
 	return why.Decide(f)
 }
 
-// facts are what the stack says of a job.
+// facts returns the facts that come from the stack's manifest.
 func (c *Client) facts(j manifest.Job, typed func(args ...string) string) why.Facts {
 	f := why.Facts{Zone: Zone(j), Spec: j.Spec, Deployed: j.Function != "", Disabled: j.Disabled, Logs: j.Logs, Typed: typed}
 	if j.Schedule != "" {
@@ -87,13 +87,13 @@ func (c *Client) facts(j manifest.Job, typed func(args ...string) string) why.Fa
 	return f
 }
 
-// has reports whether the event that a run was for lies in the queue. That comes after its last
-// try; the tick alone tells less, for somebody may have run it again since.
+// has reports whether the run's event is in the queue, which means that its last attempt has
+// ended. It compares request IDs, because the tick may have been run again.
 func (q deadLetters) has(r *control.Record) bool {
 	return r != nil && r.RequestID != "" && slices.ContainsFunc(q.letters, func(l why.Letter) bool { return l.RequestID == r.RequestID })
 }
 
-// showItem is the command line that shows the item of a job's lock.
+// showItem returns the AWS CLI command that prints a job's lock item.
 func (c *Client) showItem(name string) string {
 	key, err := c.locks.Key(name)
 	if err != nil {
@@ -104,11 +104,11 @@ func (c *Client) showItem(name string) string {
 		text, _ := attribute.Text(v)
 		parts[attr] = map[string]string{"S": text}
 	}
-	text, _ := json.Marshal(parts) // strings only
+	text, _ := json.Marshal(parts) // Marshaling strings cannot fail.
 	return c.aws.command("dynamodb", "get-item", "--table-name", c.manifest.Table.Name, "--key", string(text))
 }
 
-// findTick sets the due time in question.
+// findTick selects the tick to explain and stores it in f.
 func (c *Client) findTick(ctx context.Context, f *why.Facts, j manifest.Job, asked time.Time, queues []deadLetters) error {
 	if j.Spec.Schedule == "" {
 		f.Tick = asked
@@ -123,11 +123,11 @@ func (c *Client) findTick(ctx context.Context, f *why.Facts, j manifest.Job, ask
 	}
 	f.NextTick, f.NextSince = due.next(f.Now), due.nextSince(j, f.State, f.Now)
 	found := due.at(asked.In(f.Zone), f.Now)
-	if asked.IsZero() && found.tick.IsZero() { // its schedule has delivered none yet
+	if asked.IsZero() && found.tick.IsZero() { // The schedule has not delivered a tick yet.
 		found.tick = c.lastTick(ctx, f.State, queues...)
 	}
 	if !asked.IsZero() && !found.tick.Equal(asked) {
-		// The nearest tick of a rate is not meant where somebody has run one by hand.
+		// Prefer a recorded manual tick to the nearest scheduled tick.
 		tick := c.recordedTick(ctx, f.State, asked)
 		if tick.IsZero() && asked.Second() != 0 {
 			tick = c.tickOfEvent(ctx, f.Spec.Name, asked)
@@ -140,8 +140,7 @@ func (c *Client) findTick(ctx context.Context, f *why.Facts, j manifest.Job, ask
 	return nil
 }
 
-// lastTick returns the tick of the last run that is on record, by whomever it was asked for; zero
-// if that had none.
+// lastTick returns the tick of the last recorded run, or zero if that run had no tick.
 func (c *Client) lastTick(ctx context.Context, s control.State, queues ...deadLetters) time.Time {
 	tick := c.newestTick(ctx, s, queues...)
 	if last := cmp.Or(s.Run, s.Prev); last != nil && last.Tick.IsZero() && last.Started.After(tick) {
@@ -150,8 +149,8 @@ func (c *Client) lastTick(ctx context.Context, s control.State, queues ...deadLe
 	return tick
 }
 
-// recordedTick returns a tick on record that somebody can mean by a time: that very one, or
-// the newest of the minute or the second.
+// recordedTick returns the recorded tick equal to asked, or else the newest tick in the same
+// minute or second.
 func (c *Client) recordedTick(ctx context.Context, s control.State, asked time.Time) (tick time.Time) {
 	end := endOfTyped(asked)
 	for _, t := range c.recordedTicks(ctx, s, history.Query{From: asked, To: end}) {
@@ -180,14 +179,14 @@ func (c *Client) tickOfEvent(ctx context.Context, name string, at time.Time) tim
 	return time.Time{}
 }
 
-// newestTick returns the newest tick that is on record: on the item, in the history, or in
-// the queues, where alone a function is known that does not start.
+// newestTick returns the newest tick in the lock item, history or dead-letter queues. A
+// function that fails to start appears only in the queues.
 func (c *Client) newestTick(ctx context.Context, s control.State, queues ...deadLetters) time.Time {
 	return slices.MaxFunc(append(c.recordedTicks(ctx, s, history.Query{Limit: 20}, queues...), s.Tick), time.Time.Compare)
 }
 
-// recordedTicks returns the ticks of runs that are on record. A run that was refused left
-// nothing on the item. Where the history cannot be read, findRuns says so.
+// recordedTicks returns the ticks of recorded runs. Rejected runs appear only in the history.
+// History errors are ignored here, because findRuns reports them.
 func (c *Client) recordedTicks(ctx context.Context, s control.State, q history.Query, queues ...deadLetters) []time.Time {
 	var ticks []time.Time
 	for _, r := range []*control.Record{s.Run, s.Prev} {
@@ -209,15 +208,15 @@ func (c *Client) recordedTicks(ctx context.Context, s control.State, q history.Q
 	return ticks
 }
 
-// maxSince bounds what is read of the time after a tick.
+// maxSince limits the number of history events read after a tick.
 const maxSince = 1000
 
-// findRuns reads what the history knows of the tick, and adds what is on the item.
+// findRuns adds the tick's runs from the history and the lock item to f.
 func (c *Client) findRuns(ctx context.Context, f *why.Facts) (err error) {
 	if f.Tick.IsZero() {
-		if last := cmp.Or(f.State.Run, f.State.Prev); c.history != nil && last != nil && last.Tick.IsZero() { // by hand, for it had none
+		if last := cmp.Or(f.State.Run, f.State.Prev); c.history != nil && last != nil && last.Tick.IsZero() { // A run without a tick is manual.
 			h := events.Header{Job: f.Spec.Name, Token: f.State.Token, RequestID: last.RequestID}
-			f.ByHand, err = c.askedFor(ctx, events.RunStarted{Header: h, Began: last.Started, TickSource: events.KindManual})
+			f.ByHand, err = c.manualRequest(ctx, events.RunStarted{Header: h, Began: last.Started, TickSource: events.KindManual})
 		}
 		return err
 	}
@@ -239,7 +238,7 @@ func (c *Client) findRuns(ctx context.Context, f *why.Facts) (err error) {
 		}
 	}
 	f.SortRuns()
-	if f.ByHand, err = c.askedFor(ctx, f.Runs...); err != nil || !f.State.Tick.After(f.Tick) && !f.InStoredGap() {
+	if f.ByHand, err = c.manualRequest(ctx, f.Runs...); err != nil || !f.State.Tick.After(f.Tick) && !f.InStoredGap() {
 		return err
 	}
 	since, err := c.history.List(ctx, f.Spec.Name, history.Query{From: f.Tick, Limit: maxSince, OldestFirst: true})

@@ -1,7 +1,7 @@
 //go:build !unix
 
-// Package group ends a command together with all that it has started, where there are
-// process groups. This system has none.
+// Package group terminates a command and its descendants. It does nothing on this system,
+// which has no process groups.
 package group
 
 import "os/exec"

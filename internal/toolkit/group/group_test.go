@@ -13,8 +13,8 @@ import (
 	"time"
 )
 
-// whole starts a command that has a child, and returns what is closed when both are gone.
-func whole(ctx context.Context, t *testing.T, script string, wait time.Duration) (cmd *exec.Cmd, end func(), gone chan struct{}) {
+// startTree starts a command with a child. The gone channel is closed after both have exited.
+func startTree(ctx context.Context, t *testing.T, script string, wait time.Duration) (cmd *exec.Cmd, end func(), gone chan struct{}) {
 	t.Helper()
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
@@ -27,7 +27,7 @@ func whole(ctx context.Context, t *testing.T, script string, wait time.Duration)
 		f, err := os.Open(pipe)
 		close(opened)
 		if err == nil {
-			_, _ = f.Read(make([]byte, 1)) // until nobody has it open for writing
+			_, _ = f.Read(make([]byte, 1)) // Blocks until all writers have exited.
 			f.Close()
 		}
 	}()
@@ -41,20 +41,20 @@ func whole(ctx context.Context, t *testing.T, script string, wait time.Duration)
 	return cmd, end, gone
 }
 
-func TestAChildEndsWithItsCommand(t *testing.T) {
+func TestOwnKillsChildren(t *testing.T) {
 	for name, c := range map[string]struct {
 		script string
 		wait   time.Duration
 		cancel bool
 	}{
-		"killed":                      {"sleep 300 & wait", 0, true},
-		"asked to end":                {"sleep 300 & wait", time.Minute, true},
-		"ended by itself, not so its": {"sleep 300 &", 0, false},
+		"killed":             {"sleep 300 & wait", 0, true},
+		"terminated":         {"sleep 300 & wait", time.Minute, true},
+		"parent exits first": {"sleep 300 &", 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
-			cmd, end, gone := whole(ctx, t, c.script, c.wait)
+			cmd, end, gone := startTree(ctx, t, c.script, c.wait)
 			if c.cancel {
 				cancel()
 			}
@@ -65,13 +65,12 @@ func TestAChildEndsWithItsCommand(t *testing.T) {
 	}
 }
 
-// The guard acts when the pipe to this process breaks; dismissed, it does nothing.
-func TestADismissedGuardLeavesTheGroupAlone(t *testing.T) {
-	cmd, end, gone := whole(t.Context(), t, "sleep 300 & wait", 0)
+func TestDismissedGuardDoesNotKill(t *testing.T) {
+	cmd, end, gone := startTree(t.Context(), t, "sleep 300 & wait", 0)
 	Guard(cmd.Process.Pid)()
 	select {
 	case <-gone:
-		t.Error("it killed the group")
+		t.Error("the guard killed the group")
 	default:
 	}
 	end()
@@ -79,23 +78,23 @@ func TestADismissedGuardLeavesTheGroupAlone(t *testing.T) {
 	<-gone
 }
 
-// A process that has ended is gone, whether or not its parent wants to know how.
+// An exited process counts as gone even before its parent reaps it.
 func TestGone(t *testing.T) {
-	cmd, end, gone := whole(t.Context(), t, "sleep 300 & wait", 0)
+	cmd, end, gone := startTree(t.Context(), t, "sleep 300 & wait", 0)
 	if Gone(cmd.Process.Pid) {
-		t.Error("it is gone while it runs")
+		t.Error("Gone = true for a running group")
 	}
 	end()
 	<-gone
 	for begin := time.Now(); runtime.GOOS == "linux" && !Gone(cmd.Process.Pid); time.Sleep(time.Millisecond) {
 		if time.Since(begin) > time.Minute {
-			t.Fatal("it is not gone as a zombie")
+			t.Fatal("Gone = false for a zombie")
 		}
 	}
 	_ = cmd.Wait()
-	for begin := time.Now(); !Gone(cmd.Process.Pid); time.Sleep(time.Millisecond) { // its child has another parent now
+	for begin := time.Now(); !Gone(cmd.Process.Pid); time.Sleep(time.Millisecond) { // The orphaned child is reaped asynchronously.
 		if time.Since(begin) > time.Minute {
-			t.Fatal("it is not gone")
+			t.Fatal("Gone = false after exit")
 		}
 	}
 }

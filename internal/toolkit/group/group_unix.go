@@ -1,7 +1,7 @@
 //go:build unix
 
-// Package group ends a command together with all that it has started. What has begun a
-// session of its own has left the group, and is not ended.
+// Package group terminates a command and its descendants. A process that starts a new session
+// leaves the group and is not terminated.
 package group
 
 import (
@@ -15,14 +15,14 @@ import (
 	"syscall"
 )
 
-// Own makes a command the leader of a process group of its own. When the command's context
-// ends, the whole group is killed, or asked to end if it is given time by cmd.WaitDelay. end
-// kills who is left; call it also when the leader has ended by itself.
+// Own runs cmd in a new process group. When the command's context is canceled, the group gets
+// SIGKILL, or SIGTERM if cmd.WaitDelay is set. Always call end, which kills any remaining
+// processes.
 func Own(cmd *exec.Cmd) (end func()) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	signal := func(s syscall.Signal) {
 		if cmd.Process != nil {
-			_ = syscall.Kill(-cmd.Process.Pid, s) // mostly nobody is left
+			_ = syscall.Kill(-cmd.Process.Pid, s) // The group is usually empty by now.
 		}
 	}
 	cmd.Cancel = func() error {
@@ -36,19 +36,19 @@ func Own(cmd *exec.Cmd) (end func()) {
 	return func() { signal(syscall.SIGKILL) }
 }
 
-// Gone reports whether no process of a group runs any more. It reports false if another group
-// has got the number since.
+// Gone reports whether all processes in a group have exited. It reports false if the group ID
+// has been reused.
 func Gone(group int) bool {
 	return errors.Is(syscall.Kill(-group, 0), syscall.ESRCH) || onlyZombies(group)
 }
 
-// onlyZombies reports whether all that is left of a group are processes whose exit status was
-// not read, as in a container without an init. It reports false where there is no /proc.
+// onlyZombies reports whether a group contains only unreaped processes, as happens in a
+// container without init. It reports false if /proc is unavailable.
 func onlyZombies(group int) bool {
 	all, _ := filepath.Glob("/proc/[0-9]*/stat") // the pattern is a constant
 	found := false
 	for _, path := range all {
-		text, _ := os.ReadFile(path) // it may have ended by now
+		text, _ := os.ReadFile(path) // The process may have exited.
 		fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
 		if len(fields) < 3 || fields[2] != strconv.Itoa(group) {
 			continue
@@ -61,19 +61,19 @@ func onlyZombies(group int) bool {
 	return found
 }
 
-// Guard kills a process group if this process is killed before it can do so. The guard
-// reads from a pipe that nobody else holds open, so it wakes up when this process is gone,
-// however that came. Where there is no shell there is no guard. dismiss ends it.
+// Guard starts a shell that kills the group if this process dies. The shell blocks on a pipe
+// that only this process holds open. Call dismiss to stop the guard. Guard does nothing if
+// there is no shell.
 func Guard(group int) (dismiss func()) {
 	in, out, err := os.Pipe()
 	if err != nil {
 		return func() {}
 	}
 	defer in.Close()
-	//nolint:noctx // it ends with this process, not before
+	//nolint:noctx // the guard must outlive every context
 	cmd := exec.Command("/bin/sh", "-c", `read -r _; kill -9 "-$1"`, "solotick-guard", strconv.Itoa(group))
 	cmd.Stdin = in
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // it must outlive what it guards
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Keep the guard out of the groups that may be killed.
 	if cmd.Start() != nil {
 		_ = out.Close()
 		return func() {}
@@ -81,6 +81,6 @@ func Guard(group int) (dismiss func()) {
 	return func() {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
-		_ = out.Close() // not before: it would wake the guard
+		_ = out.Close() // Closing the pipe earlier would trigger the guard.
 	}
 }

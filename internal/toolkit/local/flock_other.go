@@ -11,5 +11,5 @@ import (
 
 // TryLock is not supported on this system.
 func TryLock(*os.File) (free bool, err error) {
-	return false, fmt.Errorf("functions run here on linux and darwin and not on %s: %w", runtime.GOOS, errors.ErrUnsupported)
+	return false, fmt.Errorf("running functions locally requires linux or darwin, not %s: %w", runtime.GOOS, errors.ErrUnsupported)
 }

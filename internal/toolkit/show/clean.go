@@ -1,6 +1,5 @@
-// Package show prints for people and programs, and has the words for times, holders and
-// outcomes. Labels, notes and errors may hold any text: no control character gets through to
-// a terminal.
+// Package show formats tables, JSON, times, holders and outcomes for the CLI. It escapes
+// control characters, because labels, notes and errors can contain arbitrary text.
 package show
 
 import (
@@ -17,9 +16,9 @@ import (
 	"github.com/solotick/solotick/internal/shell"
 )
 
-// Clean returns text for one line of a terminal. Control characters, line ends and those that
-// change the direction of the text become escapes such as \x1b. Everything else stays: a
-// Japanese or a no-break space, and the joiners in Persian words and emoji.
+// Clean makes text safe to print on one terminal line. It replaces control characters, line
+// breaks and direction marks with escapes such as \x1b. It preserves everything else,
+// including Unicode spaces and zero-width joiners.
 func Clean(text string) string {
 	return escaped(text, func(r rune) string {
 		quoted := strconv.QuoteRune(r)
@@ -27,11 +26,11 @@ func Clean(text string) string {
 	})
 }
 
-// Quote is Clean with quotation marks around the text, for a sentence.
+// Quote is like Clean but adds double quotes.
 func Quote(text string) string { return `"` + Clean(text) + `"` }
 
-// JSON writes a value for programs, indented, with a line end. Characters that do not print
-// are escaped, because the output may go to a terminal.
+// JSON writes v as indented JSON with a trailing newline. It escapes unprintable characters,
+// because the output may go to a terminal.
 func JSON(w io.Writer, v any) error {
 	raw, err := json.MarshalIndent(v, "", "  ")
 	if err != nil {
@@ -41,11 +40,11 @@ func JSON(w io.Writer, v any) error {
 	return err
 }
 
-// JSONList writes an object as [JSON] does, whose first member is a list of any length, each
-// element when it comes. rest are the members after it, by name, for so many elements. An
-// error of the list ends the text where it is; a short one has then written nothing.
+// JSONList is like [JSON] but streams list as the first member of an object. The rest function
+// receives the element count and returns the other members. An error from list truncates the
+// output. If the error occurs within the first 64 KiB, nothing is written.
 func JSONList[T any](w io.Writer, name string, list iter.Seq2[T, error], rest func(n int) map[string]any) error {
-	out := bufio.NewWriterSize(w, 1<<16) // keeps the error of a write for Flush
+	out := bufio.NewWriterSize(w, 1<<16) // Flush reports any write error.
 	n := 0
 	for element, err := range list {
 		var raw []byte
@@ -75,7 +74,7 @@ func JSONList[T any](w io.Writer, name string, list iter.Seq2[T, error], rest fu
 	return out.Flush()
 }
 
-// JSONLine is JSON on a single line, for values that follow each other.
+// JSONLine is like JSON but writes a single line.
 func JSONLine(w io.Writer, v any) error {
 	raw, err := json.Marshal(v)
 	if err != nil {
@@ -85,7 +84,7 @@ func JSONLine(w io.Writer, v any) error {
 	return err
 }
 
-// Short is a text, or so many characters of it.
+// Short truncates text that exceeds the given number of characters.
 func Short(text string, most int) string {
 	if runes := []rune(text); len(runes) > most {
 		return string(runes[:most]) + "…"
@@ -93,8 +92,8 @@ func Short(text string, most int) string {
 	return text
 }
 
-// CleanJSON escapes the characters of a JSON text that do not print: encoders leave many of
-// them. Line ends stay, because they are outside of strings.
+// CleanJSON escapes the unprintable characters that JSON encoders let through. It preserves
+// newlines, which occur only outside strings.
 func CleanJSON(raw []byte) string {
 	return escaped(string(raw), func(r rune) string {
 		if r == '\n' {
@@ -108,7 +107,7 @@ func CleanJSON(raw []byte) string {
 }
 
 func escaped(text string, escape func(rune) string) string {
-	text = strings.ToValidUTF8(text, "\ufffd") // a byte alone can control a terminal, too
+	text = strings.ToValidUTF8(text, "\ufffd") // An invalid byte can also be a terminal control code.
 	if !strings.ContainsFunc(text, shell.Hidden) {
 		return text
 	}

@@ -19,7 +19,7 @@ type entry struct {
 	Text string `json:"text,omitempty"`
 }
 
-// counted is a list that is made as it is read; an error may be its last pair.
+// counted lazily yields n elements, followed by last if it is not nil.
 func counted[T any](n int, last error, element func(i int) T) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for i := range n {
@@ -33,12 +33,12 @@ func counted[T any](n int, last error, element func(i int) T) iter.Seq2[T, error
 	}
 }
 
-// same is the row of a list of rows.
+// same is the identity row formatter.
 func same(row []show.Cell) []show.Cell { return row }
 
 func anEntry(i int) entry { return entry{ID: i, Text: strings.Repeat("\u009b", i%2)} }
 
-func TestAListIsWrittenAsTheWholeWouldBe(t *testing.T) {
+func TestJSONListMatchesJSON(t *testing.T) {
 	for _, n := range []int{0, 1, 3, 5000} {
 		var streamed, whole bytes.Buffer
 		err := show.JSONList(&streamed, "entries", counted(n, nil, anEntry), func(n int) map[string]any { return map[string]any{"job": "report", "n": n} })
@@ -55,7 +55,7 @@ func TestAListIsWrittenAsTheWholeWouldBe(t *testing.T) {
 	}
 }
 
-func TestALongTableIsATable(t *testing.T) {
+func TestLongTableMatchesTable(t *testing.T) {
 	head := []string{"ID", "TEXT"}
 	row := func(i int) []show.Cell {
 		return []show.Cell{{Text: fmt.Sprint(i)}, {Text: strings.Repeat("word ", i%7), Highlight: i%2 == 0}}
@@ -77,7 +77,7 @@ func TestALongTableIsATable(t *testing.T) {
 				})
 				screen.Table(head, rows)
 			}
-			// The ids from 1000 on are wider than the column, which is as wide as a gap then.
+			// IDs from 1000 up overflow the column, so longer tables are aligned differently.
 			if n <= 1000 && long.String() != whole.String() || strings.Count(long.String(), "word") != strings.Count(whole.String(), "word") {
 				t.Errorf("width %d, %d rows:\n%.300s\nexpected\n%.300s", screen.Width, n, &long, &whole)
 			}
@@ -85,8 +85,7 @@ func TestALongTableIsATable(t *testing.T) {
 	}
 }
 
-// However long a list is, what is in memory is a small part of it.
-func TestALongListIsWrittenAsItIsRead(t *testing.T) {
+func TestLongListsUseBoundedMemory(t *testing.T) {
 	const n = 20_000
 	heap := func() uint64 {
 		runtime.GC()
@@ -125,7 +124,7 @@ func TestALongListIsWrittenAsItIsRead(t *testing.T) {
 	}
 }
 
-func TestAListThatFailsAtOnceWritesNothing(t *testing.T) {
+func TestEarlyListErrorWritesNothing(t *testing.T) {
 	for _, n := range []int{0, 10} {
 		var out bytes.Buffer
 		err := show.JSONList(&out, "entries", counted(n, io.ErrUnexpectedEOF, anEntry), func(int) map[string]any { return nil })

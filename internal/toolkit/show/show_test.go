@@ -11,11 +11,11 @@ import (
 
 const evil = "a\x1b[2J\r\n\t\u009b1m\u202e\U000e0001\x00é日 b\xff"
 
-func TestNothingThatControlsATerminalGetsThrough(t *testing.T) {
+func TestControlCharactersAreEscaped(t *testing.T) {
 	if got, want := show.Clean(evil), `a\x1b[2J\r\n\t\u009b1m\u202e\U000e0001\x00é日 b`+"\ufffd"; got != want {
 		t.Errorf("got %q, expected %q", got, want)
 	}
-	if got := show.Clean("a\x9b1m"); got != "a\ufffd1m" { // a control in eight bits
+	if got := show.Clean("a\x9b1m"); got != "a\ufffd1m" { // an 8-bit control code
 		t.Errorf("got %q", got)
 	}
 	var out strings.Builder
@@ -32,13 +32,13 @@ func TestNothingThatControlsATerminalGetsThrough(t *testing.T) {
 			t.Errorf("%v: %q is read from %s", err, back["text"], &out)
 		}
 		if strings.ContainsAny(out.String(), "\x1b\r\t\u009b\u202e\U000e0001\x00") {
-			t.Errorf("JSON lets something through: %q", &out)
+			t.Errorf("JSON contains a control character: %q", &out)
 		}
 	}
 }
 
-// What people write is shown as they wrote it, so that it can be copied.
-func TestTextIsShownAsItIs(t *testing.T) {
+// Printable text must stay unchanged so that users can copy it.
+func TestPrintableTextIsPreserved(t *testing.T) {
 	for _, text := range []string{"テーブル\u3000移動", "déplacement\u00a0: la table", "می\u200cروم", "👩\u200d🚀", "soft\u00adhyphen", "\ue0b0", "two  spaces"} {
 		if got := show.Clean(text); got != text {
 			t.Errorf("got %q, expected %q", got, text)
@@ -49,7 +49,7 @@ func TestTextIsShownAsItIs(t *testing.T) {
 			t.Errorf("got %q, expected %q", &out, text)
 		}
 	}
-	// Lines are broken between words only, and the words stay as they are.
+	// Wrapping breaks lines only between words.
 	var out strings.Builder
 	show.Screen{To: &out, Width: 12}.Say("a  b\u00a0c テ\u3000移 end of it")
 	if want := "a  b\u00a0c\nテ\u3000移 end\nof it\n"; out.String() != want {
@@ -63,7 +63,7 @@ func TestMoment(t *testing.T) {
 		t.Fatal(err)
 	}
 	local := time.Local
-	time.Local = time.FixedZone("", -3*3600-1800) // this machine's
+	time.Local = time.FixedZone("", -3*3600-1800)
 	defer func() { time.Local = local }()
 	for _, c := range []struct {
 		at   string
@@ -92,7 +92,7 @@ func TestSpan(t *testing.T) {
 	for d, want := range map[time.Duration]string{
 		0: "0s", 40 * time.Millisecond: "0.04s", 8590 * time.Millisecond: "8.59s", 40 * time.Second: "40s", time.Minute: "1m",
 		200 * time.Minute: "3h 20m", 24*time.Hour + time.Minute: "1d", 50 * time.Hour: "2d 2h", -time.Minute: "-1m",
-		-1 << 63: "-106751d 23h", // which is its own negative
+		-1 << 63: "-106751d 23h", // Negating this value overflows.
 	} {
 		if got := show.Span(d); got != want {
 			t.Errorf("%v: got %q, expected %q", d, got, want)
@@ -132,6 +132,6 @@ NOW   idle\x1b
 	var out strings.Builder
 	show.Screen{To: &out, Color: true}.Table(head, rows)
 	if !strings.Contains(out.String(), "\x1b[1;31mrunning: a holder with a long label\x1b[0m\n") || strings.Count(out.String(), "\x1b") != 2 {
-		t.Errorf("in colour: %q", &out)
+		t.Errorf("in color: %q", &out)
 	}
 }

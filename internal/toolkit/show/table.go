@@ -9,14 +9,14 @@ import (
 	"github.com/mattn/go-runewidth"
 )
 
-// Screen prints for people. The zero Width is that of a file: nothing is wrapped.
+// Screen prints human-readable output.
 type Screen struct {
 	To    io.Writer
-	Width int  // in cells; 0: not a terminal
-	Color bool // the terminal takes colours, and nobody said NO_COLOR
+	Width int  // in terminal cells; 0 disables wrapping
+	Color bool // the terminal supports color and NO_COLOR is unset
 }
 
-// Cell is a text in a table. Highlighted ones are what somebody should look at.
+// Cell is a table cell. Highlight marks a cell that needs attention.
 type Cell struct {
 	Text      string
 	Highlight bool
@@ -24,24 +24,22 @@ type Cell struct {
 
 const (
 	gap        = 2  // cells between columns
-	leastWidth = 24 // of a last column that is wrapped
+	leastWidth = 24 // minimum width of a wrapped last column
 )
 
-// Table prints rows below the names of their columns. The last column is wrapped
-// into what the screen leaves for it; where that is too little, each row becomes a
-// list of its columns.
+// Table prints rows under a header and wraps the last column. If the screen is too narrow, it
+// prints each row as a list.
 func (s Screen) Table(head []string, rows [][]Cell) { s.print(head, rows) }
 
-// measured is how many rows of a long table set the widths of its columns.
+// measured is the number of rows that determine a long table's column widths.
 const measured = 1000
 
-// LongTable is [Screen.Table] for a list of any length, whose rows it prints as they come. A
-// later cell that is wider than its column moves the rest of its row. It returns how many rows
-// there were; without one it prints nothing. An error ends it, and when that comes early
-// nothing was printed either.
+// LongTable is a streaming [Screen.Table] that returns the row count. The first rows determine
+// the column widths, and a wider cell later shifts the rest of its row. LongTable stops at the
+// first error. It prints nothing if the list is empty or fails within the first rows.
 func LongTable[T any](s Screen, head []string, list iter.Seq2[T, error], row func(T) []Cell) (n int, err error) {
 	var first [][]Cell
-	var t *table // nil: the first rows are not printed yet
+	var t *table // nil until the first rows are printed
 	for element, err := range list {
 		if err != nil {
 			return n, err
@@ -59,14 +57,14 @@ func LongTable[T any](s Screen, head []string, list iter.Seq2[T, error], row fun
 	return n, nil
 }
 
-// table is how rows are printed on a screen.
+// table holds the layout of a table.
 type table struct {
 	Screen
 	head   []string
 	widths []int
-	before int  // cells in front of the last column
-	last   int  // cells of the last column; 0: it is not wrapped
-	lists  bool // a row is a list of its columns
+	before int  // offset of the last column
+	last   int  // width of the last column; 0 disables wrapping
+	lists  bool // print each row as a list
 	rows   int  // printed so far
 }
 
@@ -91,7 +89,7 @@ func (s Screen) print(head []string, rows [][]Cell) *table {
 		t.lists = t.last < leastWidth
 	}
 	if t.lists {
-		rows = rows[1:] // each has the names
+		rows = rows[1:] // Lists repeat the column names, so skip the header.
 	}
 	for _, row := range rows {
 		t.row(row)
@@ -99,8 +97,7 @@ func (s Screen) print(head []string, rows [][]Cell) *table {
 	return t
 }
 
-// Row prints one row of a table whose rows come one by one. widths are those of its columns;
-// the last one does not count.
+// Row prints a single row with the given column widths. The last width is ignored.
 func (s Screen) Row(widths []int, row []Cell) {
 	t := &table{Screen: s, widths: widths}
 	for _, w := range widths {
@@ -136,8 +133,7 @@ func (t *table) row(row []Cell) {
 	fmt.Fprintln(t.To, strings.TrimRight(b.String(), " "))
 }
 
-// List prints the names of columns and one row below each other. Empty cells are
-// left out.
+// List prints a row vertically as names and values. It omits empty cells.
 func (s Screen) List(head []string, row []Cell) {
 	widest := 0
 	for _, name := range head {
@@ -171,8 +167,8 @@ func (s Screen) paint(text string, highlight bool) string {
 	return "\x1b[1;31m" + text + "\x1b[0m"
 }
 
-// wrap breaks text at its plain spaces into lines of width cells; 0: not at all. A longer word
-// has a line of its own. Within a line several spaces stay.
+// wrap breaks text at ASCII spaces into lines of the given width. Zero disables wrapping. Long
+// words are not split, and repeated spaces within a line are preserved.
 func wrap(text string, width int) []string {
 	if width <= 0 || runewidth.StringWidth(text) <= width {
 		return []string{text}

@@ -12,9 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Moment says when something was in a zone, and in UTC beside it or, where the zone
-// is UTC, in this machine's: 2026-12-17 02:00 CET (01:00 UTC). Seconds are shown where
-// there are any.
+// Moment formats t in zone and in UTC: 2026-12-17 02:00 CET (01:00 UTC). If zone is UTC, the
+// second time is local. Seconds are shown unless they are zero.
 func Moment(t time.Time, zone *time.Location) string {
 	if t.IsZero() {
 		return "an unknown time"
@@ -33,11 +32,11 @@ func Moment(t time.Time, zone *time.Location) string {
 	if text == other {
 		return text + " " + zoneName(first)
 	}
-	other = strings.TrimPrefix(other, first.Format(day)) // the same day is said once
+	other = strings.TrimPrefix(other, first.Format(day)) // Do not repeat the date.
 	return fmt.Sprintf("%s %s (%s %s)", text, zoneName(first), other, zoneName(second))
 }
 
-// zoneName is the zone's letters, or its distance from UTC where it has none.
+// zoneName returns the zone's abbreviation, or its UTC offset if it has none.
 func zoneName(t time.Time) string {
 	name, _ := t.Zone()
 	if name == "" || strings.ContainsAny(name, "+-") {
@@ -46,8 +45,8 @@ func zoneName(t time.Time) string {
 	return name
 }
 
-// Ago says how long before now something was. It rounds down, so that counted back from a
-// later now it is not before that.
+// Ago formats the age of t. It rounds down, so parsing the result later never gives a time
+// before t.
 func Ago(now, t time.Time) string {
 	switch {
 	case t.IsZero():
@@ -59,8 +58,8 @@ func Ago(now, t time.Time) string {
 	}
 }
 
-// Between is the [Span] from one time to another, cut to a multiple of unit unless that is 0.
-// One wrong digit of a year is more than a Duration holds, so that is counted in years.
+// Between formats the [Span] between two times, truncated to unit if unit is not zero. It uses
+// years for spans that overflow a Duration, which a mistyped year can cause.
 func Between(from, to time.Time, unit time.Duration) string {
 	d := to.Sub(from)
 	if d.Abs() == math.MaxInt64 {
@@ -69,7 +68,7 @@ func Between(from, to time.Time, unit time.Duration) string {
 	return Span(d.Truncate(unit))
 }
 
-// Span is a duration in its two largest units: 3h 20m.
+// Span formats a duration in its two largest units, such as 3h 20m.
 func Span(d time.Duration) string {
 	if d < 0 {
 		return "-" + Span(d.Abs())
@@ -97,22 +96,22 @@ func Span(d time.Duration) string {
 	return "0s"
 }
 
-// Health is a holder's state by the time of its newest write. That compares wall clocks, so it
-// is a hint for people: runs judge by their own watch of the lock.
+// Health classifies a holder by the age of its last heartbeat. It compares wall clocks, so it
+// is only a hint for operators. Takeovers do not depend on it.
 type Health int
 
-// The healths of a holder.
+// Health values.
 const (
-	Unknown Health = iota // it does not say when it wrote
-	Live                  // it wrote less than half a lease ago, as it should every third
-	Late                  // it should have renewed its lease, which is not over
-	Expired               // it was silent for its whole lease: the next run takes over
+	Unknown Health = iota // no heartbeat time is recorded
+	Live                  // the last heartbeat is less than half a lease old
+	Late                  // a heartbeat was missed, but the lease has not expired
+	Expired               // the lease has expired, so the next run takes over
 )
 
-// SeemsDead reports whether the holder should have written since.
+// SeemsDead reports whether the holder has missed a heartbeat.
 func (h Health) SeemsDead() bool { return h == Late || h == Expired }
 
-// HealthOf judges the holder of a lock at now.
+// HealthOf returns the health of a lock's holder at the given time.
 func HealthOf(s control.State, now time.Time) Health {
 	switch age := now.Sub(s.Renewed); {
 	case s.Renewed.IsZero():
@@ -126,7 +125,7 @@ func HealthOf(s control.State, now time.Time) Health {
 	}
 }
 
-// Label names a holder by its label.
+// Label formats a holder's label.
 func Label(holder string) string {
 	if holder == "" {
 		return "a client without a label"
@@ -134,7 +133,7 @@ func Label(holder string) string {
 	return Quote(holder)
 }
 
-// Holder names who holds a lock, and since when.
+// Holder describes a lock's holder, token and start time.
 func (w Wording) Holder(s control.State) string {
 	text := fmt.Sprintf("%s (token %d)", w.Label(s.Holder), s.Token)
 	if s.Run != nil && !s.Run.Started.IsZero() {
@@ -143,7 +142,7 @@ func (w Wording) Holder(s control.State) string {
 	return text
 }
 
-// Pause says who paused a job, since when, until when and what for.
+// Pause describes a pause: its author, start, end and reason.
 func (w Wording) Pause(p control.Pause) string {
 	text := "by " + cmp.Or(p.By, "somebody")
 	if !p.At.IsZero() {
@@ -158,14 +157,14 @@ func (w Wording) Pause(p control.Pause) string {
 	return text
 }
 
-// Wording says how times and holders are named where a text is read.
+// Wording configures how times and holders are formatted.
 type Wording struct {
-	Time  func(time.Time) string // when something happened
-	Tick  func(time.Time) string // a due time, by which a run can be asked for: that of a rate has seconds
+	Time  func(time.Time) string // formats an event time
+	Tick  func(time.Time) string // formats a tick precisely enough to pass to --tick
 	Label func(holder string) string
 }
 
-// In is the wording of the commands, for a job whose times are read in zone.
+// In returns the CLI's wording for the given time zone.
 func In(zone *time.Location) Wording {
 	return Wording{
 		Time:  func(t time.Time) string { return Moment(t.Truncate(time.Minute), zone) },
@@ -177,9 +176,9 @@ func In(zone *time.Location) Wording {
 // Released is the outcome of a run whose lock an operator has freed. No run reports it.
 const Released singleton.Outcome = "released"
 
-// Outcome says what became of a run, to follow its name: "was skipped". The reason follows
-// a "because", where there is one: "jane@vm had been running since 02:00". All commands and the
-// playground take their words from here, so a new outcome gets its own in this place only.
+// Outcome describes a result as a verb phrase, such as "was skipped", and an optional reason,
+// such as "jane@vm had been running since 02:00". The CLI and the playground both use it, so
+// describe new outcomes here.
 func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 	holder := func(did string) string {
 		did = w.Label(r.Holder) + " " + did
@@ -232,7 +231,7 @@ func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 	}
 }
 
-// Result returns the result of a run from the event of its end.
+// Result converts a RunEnded event to a result.
 func Result(d events.RunEnded) singleton.Result {
 	r := singleton.Result{
 		Job: d.Job, Tick: d.Tick, Outcome: singleton.Outcome(d.Outcome), Holder: d.HeldBy, HeldSince: d.HeldSince, DoneTick: d.DoneTick, WorkedMS: d.WorkedMS, Error: d.Error,

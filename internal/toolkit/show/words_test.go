@@ -5,8 +5,7 @@ import (
 	"time"
 )
 
-// Who types what is shown means the time that it was shown for, and not one before it.
-func TestAgoIsNotBeforeTheTime(t *testing.T) {
+func TestAgoRoundsDown(t *testing.T) {
 	now := time.Date(2026, 12, 17, 2, 0, 0, 0, time.UTC)
 	for before, want := range map[time.Duration]string{
 		999 * time.Millisecond:                "just now",
@@ -20,7 +19,7 @@ func TestAgoIsNotBeforeTheTime(t *testing.T) {
 	}
 }
 
-func TestTimesMayBeFurtherApartThanADurationHolds(t *testing.T) {
+func TestBetweenHandlesDurationOverflow(t *testing.T) {
 	now := time.Date(2026, 12, 17, 2, 0, 0, 0, time.UTC)
 	for years, want := range map[int]string{1: "365d", 292: "106650d", 293: "293 years", 900: "900 years", -1000: "-1000 years"} {
 		if got := Between(now, now.AddDate(years, 0, 0), 0); got != want {

@@ -12,9 +12,8 @@ import (
 	"unicode/utf8"
 )
 
-// JSONFault says in which line a text is no JSON, and what to write there. Package json names
-// the first byte that it does not understand, and people see a line that looks right. An
-// error of another kind is returned as it is.
+// JSONFault rewrites a JSON syntax error to include the line number and a remedy. Package json
+// reports only the first invalid byte. Other errors are returned unchanged.
 func JSONFault(text string, err error) error {
 	at := len(text)
 	syntax, is := errors.AsType[*json.SyntaxError](err)
@@ -25,41 +24,41 @@ func JSONFault(text string, err error) error {
 		at = min(max(int(syntax.Offset)-1, 0), len(text))
 	}
 	if at == len(text) {
-		return fmt.Errorf("line %d: it ends before all its quotes and brackets are closed", 1+strings.Count(strings.TrimRight(text, "\n"), "\n"))
+		return fmt.Errorf("line %d: unexpected end of input: unclosed quote or bracket", 1+strings.Count(strings.TrimRight(text, "\n"), "\n"))
 	}
 	return fmt.Errorf("line %d: %s", 1+strings.Count(text[:at], "\n"), inJSON(text[:at], text[at:], err.Error()))
 }
 
 const fence = "```"
 
-// inJSON says what is wrong between two parts of a text, where package json found a fault.
+// inJSON diagnoses a syntax error from the text on either side of it.
 func inJSON(before, after, fault string) string {
 	first, _ := utf8.DecodeRuneInString(after)
 	switch {
 	case strings.Contains(fault, "escape code"):
-		return `a backslash in a text is written \\`
+		return `a backslash in a string must be escaped as \\`
 	case strings.Contains(fault, "in string literal"):
-		return fmt.Sprintf(`a text has %s in it, which is written %[1]s`, strings.Trim(strconv.QuoteRune(first), "'"))
+		return fmt.Sprintf(`a control character in a string must be escaped as %s`, strings.Trim(strconv.QuoteRune(first), "'"))
 	case strings.HasSuffix(strings.TrimSpace(before), ",") && (first == '}' || first == ']'):
-		return fmt.Sprintf("there is a comma before %c: leave it out", first)
+		return fmt.Sprintf("remove the comma before %c", first)
 	case strings.HasPrefix(after, "//"), strings.HasPrefix(after, "/*"), first == '#':
-		return "JSON has no comments: leave them out"
+		return "JSON does not allow comments"
 	case strings.HasPrefix(after, fence):
-		return ofAPage
+		return strayFence
 	case strings.ContainsRune("'‘’“”„«»", first):
-		return fmt.Sprintf("%c is no quote in JSON: write \"", first)
+		return fmt.Sprintf("invalid quote character %c: use \"", first)
 	case first > unicode.MaxASCII && looksLikeSpace(first):
 		return likeSpace(first)
 	case strings.Contains(fault, "after object key:value pair"), strings.Contains(fault, "after array element"):
 		return fmt.Sprintf("a comma or a bracket is missing before %s", head(after))
 	}
 	if word := lastWord.FindString(before) + firstWord.FindString(after); word != "" {
-		return fmt.Sprintf(`%s stands without quotes: expected a name or a text in double quotes, a number, true, false or null`, word)
+		return fmt.Sprintf(`%s is not quoted: expected a double-quoted string, a number, true, false or null`, word)
 	}
 	return fmt.Sprintf("%s is not expected here (%s)", head(after), fault)
 }
 
-const ofAPage = fence + " belongs to the page that the text was copied from: leave it out"
+const strayFence = fence + " is a Markdown code fence: remove it"
 
 var (
 	firstWord = regexp.MustCompile(`^[\pL_][\pL\pN_/.-]*`)
@@ -67,13 +66,13 @@ var (
 	firstPart = regexp.MustCompile(`^(?:"[^"\n]{0,40}"?|\S[^\s,:]{0,40})`)
 )
 
-// head is what a text begins with, as an error repeats it.
+// head returns the first token of text, for error messages.
 func head(text string) string { return firstPart.FindString(text) }
 
 func looksLikeSpace(r rune) bool { return unicode.IsSpace(r) || unicode.Is(unicode.Cf, r) }
 
 func likeSpace(r rune) string {
-	return fmt.Sprintf("it has the character %U, which looks like a space or like nothing: write a space, or leave it out", r)
+	return fmt.Sprintf("invisible character %U: remove it or use a plain space", r)
 }
 
 var (
@@ -81,12 +80,12 @@ var (
 	tabbed     = regexp.MustCompile(`^ *\t\s*\S`)
 )
 
-// YAMLFault says in which line a text is no YAML, and what to write there where people do not
-// see it. The reader names the line before or behind it, or none for the first.
+// YAMLFault rewrites a YAML syntax error to point out tabs, invisible characters and code
+// fences. The parser's line number can be off by one and is missing for line 1.
 func YAMLFault(text string, err error) error {
 	number, said := 1, strings.TrimPrefix(err.Error(), "yaml: ")
 	if found := lineOfYAML.FindStringSubmatch(said); found != nil {
-		number, _ = strconv.Atoi(found[1]) // it has digits only
+		number, _ = strconv.Atoi(found[1]) // The pattern matches only digits.
 	} else {
 		said = "line 1: " + said
 	}
@@ -96,9 +95,9 @@ func YAMLFault(text string, err error) error {
 		unseen := strings.IndexFunc(line, func(r rune) bool { return r > unicode.MaxASCII && looksLikeSpace(r) })
 		switch {
 		case strings.HasPrefix(line, fence):
-			return fmt.Errorf("line %d: %s", i+1, ofAPage)
+			return fmt.Errorf("line %d: %s", i+1, strayFence)
 		case tabbed.MatchString(line):
-			return fmt.Errorf("line %d: it begins with a tab: YAML takes only spaces there", i+1)
+			return fmt.Errorf("line %d: indented with a tab: YAML requires spaces", i+1)
 		case unseen >= 0:
 			r, _ := utf8.DecodeRuneInString(line[unseen:])
 			return fmt.Errorf("line %d: %s", i+1, likeSpace(r))

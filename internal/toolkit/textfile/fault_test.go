@@ -10,26 +10,26 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-func TestAFaultInJSONSaysWhatToWrite(t *testing.T) {
+func TestJSONFault(t *testing.T) {
 	for text, want := range map[string]string{
-		"{\n\"a\": 1,\n}":              "line 3: there is a comma before }: leave it out",
-		"[1,\n2,]":                     "line 2: there is a comma before ]: leave it out",
+		"{\n\"a\": 1,\n}":              "line 3: remove the comma before }",
+		"[1,\n2,]":                     "line 2: remove the comma before ]",
 		"{\n// old\n\"a\": 1}":         "line 2: JSON has no comments: leave them out",
 		"{\"a\": 1 /* old */}":         "line 1: JSON has no comments: leave them out",
 		"# old\n{}":                    "line 1: JSON has no comments: leave them out",
 		"```json\n{}\n```":             "line 1: ``` belongs to the page that the text was copied from: leave it out",
-		"{“a”: 1}":                     "line 1: “ is no quote in JSON: write \"",
-		"{'a': 1}":                     "line 1: ' is no quote in JSON: write \"",
+		"{“a”: 1}":                     "line 1: invalid quote character “",
+		"{'a': 1}":                     "line 1: invalid quote character '",
 		"{\"a\":\u00a01}":              "line 1: it has the character U+00A0, which looks like a space or like nothing: write a space, or leave it out",
 		"{\u200b\"a\": 1}":             "line 1: it has the character U+200B, which looks like a space or like nothing: write a space, or leave it out",
 		"{\"a\": 1\n\"b\": 2}":         `line 2: a comma or a bracket is missing before "b"`,
 		"[{} {}]":                      "line 1: a comma or a bracket is missing before {}]",
-		"{\n\"a\": NaN}":               "line 2: NaN stands without quotes: expected a name or a text in double quotes, a number, true, false or null",
+		"{\n\"a\": NaN}":               "line 2: NaN is not quoted",
 		`{"a": nan}`:                   "line 1: nan stands without quotes: ",
 		`{"a": True}`:                  "line 1: True stands without quotes: ",
 		`{a: 1}`:                       "line 1: a stands without quotes: ",
-		"{\"a\": \"x\ny\"}":            `line 1: a text has \n in it, which is written \n`,
-		`{"a": "C:\Users"}`:            `line 1: a backslash in a text is written \\`,
+		"{\"a\": \"x\ny\"}":            `line 1: a control character in a string must be escaped as \n`,
+		`{"a": "C:\Users"}`:            `line 1: a backslash in a string must be escaped as \\`,
 		"{\n\"a\": [1\n":               "line 2: it ends before all its quotes and brackets are closed",
 		"{\"a\": \"b":                  "line 1: it ends before all its quotes and brackets are closed",
 		`{"a" = 1}`:                    "line 1: = is not expected here (invalid character '=' after object key)",
@@ -44,27 +44,27 @@ func TestAFaultInJSONSaysWhatToWrite(t *testing.T) {
 			t.Errorf("%s\ngot      %v\nexpected %s", text, got, want)
 		}
 		if strings.Contains(want, "top-level") {
-			continue // to a decoder these are two values
+			continue // A Decoder accepts consecutive values.
 		}
-		d := json.NewDecoder(bytes.NewReader([]byte("{}\n" + text))) // behind another value
+		d := json.NewDecoder(bytes.NewReader([]byte("{}\n" + text)))
 		var value any
 		if err = d.Decode(&value); err == nil {
 			err = d.Decode(&value)
 		}
 		_, behind, _ := strings.Cut(want, ":")
 		if got := JSONFault("{}\n"+text, err); !strings.Contains(got.Error(), behind) {
-			t.Errorf("%s\nbehind another value got %v\nexpected %s", text, got, want)
+			t.Errorf("%s\nafter another value got %v\nexpected %s", text, got, want)
 		}
 	}
-	if other := errors.New("other"); JSONFault("{}", other) != other { //nolint:errorlint // the same one
-		t.Error("an error of another kind is changed")
+	if other := errors.New("other"); JSONFault("{}", other) != other { //nolint:errorlint // checks identity
+		t.Error("an unrelated error was modified")
 	}
 }
 
-func TestAFaultInYAMLSaysWhatNobodySees(t *testing.T) {
+func TestYAMLFault(t *testing.T) {
 	for text, want := range map[string]string{
-		"a:\n  b:\n\tc: 1\n":        "line 3: it begins with a tab: YAML takes only spaces there",
-		"a:\n\tb: 1\n":              "line 2: it begins with a tab",
+		"a:\n  b:\n\tc: 1\n":        "line 3: indented with a tab",
+		"a:\n\tb: 1\n":              "line 2: indented with a tab",
 		"a: 1\nb:\u00a01\nc: 2\n":   "line 2: it has the character U+00A0",
 		"a:\n  b:\u30001\n  c: 1\n": "line 2: it has the character U+3000",
 		"```yaml\na: 1\n```\n":      "line 1: ``` belongs to the page that the text was copied from: leave it out",

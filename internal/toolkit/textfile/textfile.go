@@ -12,8 +12,8 @@ import (
 	"unicode/utf8"
 )
 
-// Read reads a file that a person or a shell has written. What Windows PowerShell
-// writes with `>` is UTF-16. Lines end in \n, whatever ended them.
+// Read reads a UTF-8 or UTF-16 file and normalizes line endings to LF. Windows PowerShell
+// writes UTF-16 when output is redirected.
 func Read(path string) (string, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
@@ -28,8 +28,8 @@ func Read(path string) (string, error) {
 
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
-// decode returns the text of a file, by its byte-order mark. Without one, a file that begins
-// with a character and a zero byte is UTF-16 as well: the files that are read begin in ASCII.
+// decode detects the encoding from the byte order mark. Without a mark, a zero second byte
+// indicates UTF-16, because all supported formats start with ASCII.
 func decode(raw []byte) (string, error) {
 	var order binary.ByteOrder
 	switch {
@@ -45,13 +45,13 @@ func decode(raw []byte) (string, error) {
 		raw = bytes.TrimPrefix(raw, []byte("\uFEFF"))
 		for i, line := range bytes.Split(raw, []byte("\n")) {
 			if !utf8.Valid(line) {
-				return "", fmt.Errorf("line %d is not UTF-8: save the file in that encoding", i+1)
+				return "", fmt.Errorf("line %d is not UTF-8: save the file as UTF-8", i+1)
 			}
 		}
 		return string(raw), nil
 	}
 	if len(raw)%2 != 0 {
-		return "", errors.New("it looks like UTF-16 and ends within a character: save it as UTF-8")
+		return "", errors.New("truncated UTF-16 text: save it as UTF-8")
 	}
 	units := make([]uint16, len(raw)/2)
 	for i := range units {

@@ -8,8 +8,8 @@ import (
 	"unicode/utf16"
 )
 
-// Windows PowerShell writes UTF-16 by `aws dynamodb describe-table … > stock.json`.
-func TestAFileReadsTheSameHoweverItWasSaved(t *testing.T) {
+// Windows PowerShell writes UTF-16 when output is redirected.
+func TestReadDetectsEncoding(t *testing.T) {
 	little, big := []byte{0xFF, 0xFE}, []byte{0xFE, 0xFF}
 	for _, unit := range utf16.Encode([]rune("{\r\n}ä")) {
 		little, big = binary.LittleEndian.AppendUint16(little, unit), binary.BigEndian.AppendUint16(big, unit)

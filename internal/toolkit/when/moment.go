@@ -13,19 +13,19 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// moment is the parsed form of a text without brackets.
+// moment is a parsed time without the part in parentheses.
 type moment struct {
-	days     []time.Time // readings of a date, each as its beginning in UTC, to calculate with
+	days     []time.Time // candidate dates, each as midnight UTC
 	relative *int        // days from today
 	weekday  *time.Weekday
-	clock    *time.Duration // since midnight, as a clock on the wall shows it
+	clock    *time.Duration // wall-clock time since midnight
 	zones    []string       // as they were typed
 	// A date with the name of its month.
 	month   time.Month
 	numbers []int
 }
 
-// dateOf is the day of a time, as in a moment.
+// dateOf returns t's date as midnight UTC.
 func dateOf(t time.Time) time.Time {
 	y, m, d := t.Date()
 	return time.Date(y, m, d, 0, 0, 0, 0, time.UTC)
@@ -54,8 +54,8 @@ func parseMoment(text string) (*moment, error) {
 	return m, nil
 }
 
-// isSeparator reports whether a rune is a comma or any space: Japanese and French keyboards
-// type other ones.
+// isSeparator reports whether r is a comma or a Unicode space. Japanese and French keyboards
+// produce non-ASCII spaces.
 func isSeparator(r rune) bool { return r == ',' || unicode.IsSpace(r) }
 
 // add reads one more word.
@@ -115,7 +115,7 @@ func setOnce[T any](to **T, value T, twice string) error {
 func clock(found []string) (time.Duration, error) {
 	var of [3]int
 	for i, digits := range found[1:4] {
-		of[i], _ = strconv.Atoi(digits) // there are digits, or nothing, which is 0
+		of[i], _ = strconv.Atoi(digits) // An empty match gives 0.
 	}
 	switch half := found[5]; {
 	case half != "" && (of[0] < 1 || of[0] > 12):
@@ -131,11 +131,11 @@ func clock(found []string) (time.Duration, error) {
 	if of[0] > 23 || of[1] > 59 || of[2] > 59 {
 		return 0, errors.New("a day ends at 23:59:59")
 	}
-	fraction, _ := strconv.Atoi((found[4] + "000000000")[:9]) // as above
+	fraction, _ := strconv.Atoi((found[4] + "000000000")[:9])
 	return time.Duration(of[0])*time.Hour + time.Duration(of[1])*time.Minute + time.Duration(of[2])*time.Second + time.Duration(fraction), nil
 }
 
-// dates returns the readings of a date in digits; none for what is no date.
+// dates returns the interpretations of a numeric date, or nil if word is not a date.
 func dates(word string) (all []time.Time, err error) {
 	if !dateForm.MatchString(word) {
 		return nil, nil
@@ -162,12 +162,12 @@ var errNoSuchDay = errors.New("the calendar has no such day")
 func (m *moment) setDate() error {
 	switch {
 	case m.month == 0 && m.zones != nil:
-		return fmt.Errorf("nothing is called %s", show.Quote(m.zones[0]))
+		return fmt.Errorf("unknown word %s", show.Quote(m.zones[0]))
 	case m.month == 0 && len(m.numbers) == 1:
 		n := m.numbers[0]
 		return fmt.Errorf("%d alone can be %s%dh or %dd", n, clockOf(n), n, n)
 	case m.month == 0 || len(m.numbers) != 2 || m.days != nil || m.relative != nil:
-		return errors.New("a date in words is written 17 Dec 2026")
+		return errors.New("write the date like 17 Dec 2026")
 	}
 	day, year := min(m.numbers[0], m.numbers[1]), max(m.numbers[0], m.numbers[1])
 	d := time.Date(year, m.month, day, 0, 0, 0, 0, time.UTC)
@@ -178,7 +178,7 @@ func (m *moment) setDate() error {
 	return nil
 }
 
-// clockOf is what a number can be as a time of day, 900 too, with a comma behind.
+// clockOf suggests a time of day for a bare number, such as "9:00, " for 900.
 func clockOf(n int) string {
 	hour, minute := n, 0
 	if n >= 100 {
@@ -190,7 +190,7 @@ func clockOf(n int) string {
 	return fmt.Sprintf("%d:%02d, ", hour, minute)
 }
 
-// named finds a weekday or a month by its name, or by three letters of it or more.
+// named finds a weekday or month by a prefix of at least three letters.
 func named[T interface {
 	~int
 	String() string

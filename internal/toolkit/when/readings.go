@@ -12,9 +12,10 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// readings returns what a moment may mean, the earliest first, and an error instead of none.
+// readings returns the interpretations of a moment, earliest first. It fails if there are
+// none.
 func (o Options) readings(text string, m *moment) ([]Time, error) {
-	names, about := m.zones, o.Now // what a zone's letters stand for may change
+	names, about := m.zones, o.Now // An abbreviation's offset depends on the date.
 	if names == nil {
 		names = []string{""}
 	}
@@ -39,7 +40,7 @@ func (o Options) readings(text string, m *moment) ([]Time, error) {
 		all = here
 	}
 	if len(all) == 0 {
-		return nil, o.notATime(text, errors.New("its zones differ"))
+		return nil, o.notATime(text, errors.New("conflicting time zones"))
 	}
 	slices.SortFunc(all, func(a, b Time) int { return a.First.Compare(b.First) })
 	return slices.CompactFunc(all, same), nil
@@ -54,7 +55,7 @@ func common(times, others []Time) []Time {
 	})
 }
 
-// readingsIn returns what a moment may mean in a zone. Without any the error says why.
+// readingsIn is like readings for a single zone.
 func (o Options) readingsIn(z zone, m *moment) ([]Time, error) {
 	days, err := o.days(z, m)
 	if err != nil {
@@ -79,7 +80,7 @@ func (o Options) readingsIn(z zone, m *moment) ([]Time, error) {
 	return all, nil
 }
 
-// skipped is the error for a time that the clocks of a zone do not show.
+// skipped returns the error for a wall-clock time that does not exist in the zone.
 func (z zone) skipped(d time.Time) error {
 	if z.name != "" {
 		return fmt.Errorf("%s has no %s on %s", z, z.name, d.Format(time.DateOnly))
@@ -87,7 +88,7 @@ func (z zone) skipped(d time.Time) error {
 	return fmt.Errorf("the clocks of %s skip it on %s", z, d.Format(time.DateOnly))
 }
 
-// days are the readings of the day; nil for a clock alone.
+// days returns the candidate dates, or nil if m has only a time of day.
 func (o Options) days(z zone, m *moment) ([]time.Time, error) {
 	today := dateOf(o.Now.In(z.Location))
 	days := m.days
@@ -100,7 +101,7 @@ func (o Options) days(z zone, m *moment) ([]time.Time, error) {
 		return nil, errors.New("it has no day and no time of day")
 	case days == nil && m.weekday == nil:
 		return nil, nil
-	case days == nil: // the nearest, and on that very weekday nobody knows
+	case days == nil: // Use the nearest such weekday. Today's weekday is ambiguous.
 		step := -1
 		if o.Ahead {
 			step = 1
@@ -119,7 +120,7 @@ func (o Options) days(z zone, m *moment) ([]time.Time, error) {
 	return right, nil
 }
 
-// nearest finds a time of day from now on, in one direction.
+// nearest returns the previous or next occurrence of a time of day.
 func (o Options) nearest(z zone, clock time.Duration) ([]Time, error) {
 	var found []Time
 	if o.Ahead {
@@ -144,7 +145,7 @@ func (o Options) nearest(z zone, clock time.Duration) ([]Time, error) {
 	return found, nil
 }
 
-// search finds a time of day a day at a time: on one of them the clocks may have skipped it.
+// search looks for a time of day one day at a time, because a clock change can skip it.
 func (z zone) search(clock time.Duration, from time.Time, step int, fits func(time.Time) bool) (found []Time) {
 	for n := 0; n < 3 && found == nil; n++ {
 		for _, t := range z.instants(dateOf(from.In(z.Location)).AddDate(0, 0, n*step), clock) {
@@ -156,10 +157,11 @@ func (z zone) search(clock time.Duration, from time.Time, step int, fits func(ti
 	return found
 }
 
-// reversed reports whether a range was typed with its end first, by when its end was last before
-// its begin and is next after it. Nobody means nearly a day by 21:48 to 21:44. From 18:00 to
-// 08:00 is a night, but as long as that 08:00 is still to come rather the day before it,
-// reversed. Midnight is the end of a day.
+// reversed reports whether the ends of a range were probably swapped. The arguments are the
+// occurrences of the end time just before and after the start.
+//
+// 21:48 to 21:44 is reversed. 18:00 to 08:00 is an overnight range, unless that 08:00 is still
+// in the future. Midnight always means the end of the day.
 func (o Options) reversed(z zone, before, after time.Time) bool {
 	if !dateOf(before.Add(-1).In(z.Location)).Equal(dateOf(o.Since.In(z.Location))) {
 		return false
@@ -171,8 +173,8 @@ func (o Options) reversed(z zone, before, after time.Time) bool {
 	return o.Since.Sub(before) < limit
 }
 
-// abbreviations are what the letters of zones stand for, in minutes east of UTC, for those that
-// neither the job's zone nor this machine's uses. Some stand for several.
+// abbreviations maps zone abbreviations to their possible offsets, in minutes east of UTC. The
+// job's zone and the local zone take precedence.
 var abbreviations = map[string][]int{
 	"WET": {0}, "WEST": {60}, "CET": {60}, "CEST": {120}, "EET": {120}, "EEST": {180}, "MSK": {180}, "SAST": {120},
 	"BST": {60, 360}, "IST": {330, 120, 60}, "PKT": {300}, "SGT": {480}, "HKT": {480}, "JST": {540}, "KST": {540},
@@ -186,13 +188,14 @@ var (
 	initials   = regexp.MustCompile(`(?:^|[/_])[a-z]`)
 )
 
-// zone is where a text is read.
+// zone is a time zone used to interpret input.
 type zone struct {
 	*time.Location
-	name string // the letters that its times must have; "": any
+	name string // the required abbreviation, if any
 }
 
-// zones returns what the name of a zone may stand for at about a time; "" is the text's own.
+// zones returns the zones that name can mean around the given time. An empty name selects the
+// default zone.
 func (o Options) zones(name string, about time.Time) ([]zone, error) {
 	switch strings.ToLower(name) {
 	case "":
@@ -203,10 +206,10 @@ func (o Options) zones(name string, about time.Time) ([]zone, error) {
 		return []zone{{time.Local, ""}}, nil
 	}
 	if found := offsetForm.FindStringSubmatch(strings.ToLower(name)); found != nil {
-		hours, _ := strconv.Atoi(found[2])         // it has digits only
-		minutes, _ := strconv.Atoi("0" + found[3]) // as above, or nothing
+		hours, _ := strconv.Atoi(found[2])         // The pattern matches only digits.
+		minutes, _ := strconv.Atoi("0" + found[3]) // Minutes are optional.
 		if hours > 14 || minutes > 59 {
-			return nil, fmt.Errorf("no zone is %s from UTC", name)
+			return nil, fmt.Errorf("invalid offset %s from UTC", name)
 		}
 		east := hours*60 + minutes
 		if found[1] == "-" {
@@ -235,12 +238,12 @@ func (o Options) zones(name string, about time.Time) ([]zone, error) {
 			return []zone{{l, ""}}, nil
 		}
 	}
-	return nil, fmt.Errorf("nothing is called %s, no time zone either", show.Quote(name))
+	return nil, fmt.Errorf("unknown word %s: not a time zone or date", show.Quote(name))
 }
 
 func fixedZone(minutesEast int) *time.Location { return time.FixedZone("", minutesEast*60) }
 
-// hasAbbreviation reports whether the clocks of a zone have these letters in the year around a time.
+// hasAbbreviation reports whether l uses the abbreviation in the year around the given time.
 func hasAbbreviation(l *time.Location, letters string, about time.Time) bool {
 	for _, months := range []int{0, -6, 6} {
 		if name, _ := about.AddDate(0, months, 0).In(l).Zone(); strings.ToUpper(name) == letters {
@@ -250,12 +253,12 @@ func hasAbbreviation(l *time.Location, letters string, about time.Time) bool {
 	return false
 }
 
-// instants returns when a clock on the wall shows a time: never, where the clocks are set
-// forward, and twice where they are set back.
+// instants returns the instants with the given wall-clock time. A daylight saving change can
+// give zero or two results.
 func (z zone) instants(d time.Time, clock time.Duration) []time.Time {
 	wall := d.Add(clock)
 	var all []time.Time
-	for _, around := range []time.Duration{-26 * time.Hour, 26 * time.Hour} { // no zone is further from UTC, with a change between
+	for _, around := range []time.Duration{-26 * time.Hour, 26 * time.Hour} { // far enough to see the offsets on both sides of a clock change
 		_, east := wall.Add(around).In(z.Location).Zone()
 		t := wall.Add(-time.Duration(east) * time.Second).In(z.Location)
 		name, is := t.Zone()
@@ -266,7 +269,8 @@ func (z zone) instants(d time.Time, clock time.Duration) []time.Time {
 	return all
 }
 
-// startOfDay is when a day begins, which is not at midnight where the clocks skip that.
+// startOfDay returns a day's first instant, which is after midnight if a clock change skips
+// midnight.
 func (z zone) startOfDay(d time.Time) time.Time {
 	t := time.Date(d.Year(), d.Month(), d.Day(), 0, 0, 0, 0, z.Location)
 	if !dateOf(t).Equal(d) {

@@ -1,12 +1,12 @@
-// Package when reads times and lengths of time as people type them, and as solotick
-// prints them. Libraries for spoken times guess where a text has two meanings, and take
-// 25:00 for a date. An operator's tool must not run another day's tick than was meant, so
-// here a text has one meaning or is an error that shows those it may have.
+// Package when parses times and durations as users type them and as solotick prints them.
+//
+// It never guesses: ambiguous input is an error that lists the interpretations.
+// Natural-language date libraries do guess, which could make an operator run the wrong tick.
 //
 // # Grammar
 //
-// Upper and lower case are the same, and so are the digits and dashes of every keyboard and
-// of pages that were copied from. Commas, "at" and "on" count for nothing.
+// Parsing ignores case, commas, "at" and "on". It accepts full-width digits and typographic
+// dashes.
 //
 //	time    = "now" | length [ "ago" ] | "in" length | moment [ "(" moment ")" ]
 //	moment  = { day | clock | zone }          in any order; a day, a clock or both
@@ -16,17 +16,18 @@
 //	zone    = "Z" | "UTC" | +01:00 | "UTC+1" | "Europe/Berlin" | "CET" | "local"
 //	length  = [ "-" ] { number unit }         such as 1d, 2 hours, 1h30m or 1h 30m
 //
-// Between a date and a clock there may be a T, as RFC 3339 has it. A second moment in
-// brackets is the same one in another zone. A weekday beside a date is checked.
+// A T may separate the date and clock, as in RFC 3339. A moment in parentheses must be the
+// same instant in another zone. A weekday must match its date.
 //
 // # Meaning
 //
-// A length counts back from now, or ahead where the time is one that is still to come. So
-// does a clock without a day: it is the last such time, or the next. A day alone is the
-// whole of it. A day has 24 hours as a length. Letters such as CET are those of the job's
-// zone or of this machine's, then what they stand for elsewhere; IST and CST are several
-// zones. Where the clocks are set back a time comes twice, and where they are set forward
-// it is no time.
+// A length counts back from now, and a clock without a day means its last occurrence. With
+// Options.Ahead, both count forward. A date alone means the whole day. The length 1d is always
+// 24 hours.
+//
+// An abbreviation such as CET is looked up in the job's zone and the local zone first. IST and
+// CST are ambiguous. A time that daylight saving repeats is ambiguous, and a time that it
+// skips is invalid.
 package when
 
 import (
@@ -42,27 +43,27 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// Options say how a text is to be read.
+// Options configures Parse.
 type Options struct {
 	Now   time.Time
-	Zone  *time.Location // of a text that names none
-	Ahead bool           // the time is one that is still to come
-	// Since is the begin of a range whose end is read: a clock that was last before it is
-	// the next one after it, unless the range is reversed. Zero: there is none.
+	Zone  *time.Location // the default time zone
+	Ahead bool           // resolve relative times into the future
+	// Since is the start of the range, when parsing the end of a range. A time of day then
+	// resolves to an occurrence after Since, unless the range looks reversed.
 	Since time.Time
 }
 
-// Time is what a text means.
+// Time is a parsed instant or day.
 type Time struct {
 	First time.Time
 	Last  time.Time // the end of a day, or First
-	Day   bool      // all that is from First to Last
-	// Within is how exactly the time was counted from now; zero: it was not. What is meant
-	// may lie that much later.
+	Day   bool      // the whole day from First to Last
+	// Within is the precision of a relative time: the intended instant may be this much later.
+	// It is zero for absolute times.
 	Within time.Duration
 }
 
-// String is the shortest text that means this time in every zone; for a day, its date.
+// String returns the shortest form that includes the UTC offset, or the date if t is a day.
 func (t Time) String() string {
 	switch {
 	case t.Day:
@@ -74,13 +75,13 @@ func (t Time) String() string {
 	}
 }
 
-// AmbiguousError says that a text has several meanings.
+// AmbiguousError reports input with several interpretations.
 type AmbiguousError struct {
 	Text  string
 	Times []Time // in order
 }
 
-// Error shows the readings so that each of them can be typed.
+// Error lists the interpretations in a form that Parse accepts.
 func (e *AmbiguousError) Error() string {
 	all := make([]string, len(e.Times))
 	for i, t := range e.Times {
@@ -95,12 +96,11 @@ var (
 	inside  = regexp.MustCompile(`^([^()]*)\(([^()]*)\)$`)
 )
 
-// plain has the digits and signs of ASCII in the place of those that look like them: of a
-// Japanese or Chinese keyboard, and the dashes that editors and wikis make of a hyphen.
+// plain converts full-width characters and typographic dashes to ASCII.
 func plain(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
-		case r >= '！' && r <= '～': // the whole of ASCII, in the width of ideographs
+		case r >= '！' && r <= '～': // full-width ASCII
 			return r - '！' + '!'
 		case unicode.Is(unicode.Pd, r), r == '\u2212':
 			return '-'
@@ -109,16 +109,16 @@ func plain(text string) string {
 	}, text)
 }
 
-// IsNow reports whether a text is the word for the present minute.
+// IsNow reports whether text is the word "now".
 func IsNow(text string) bool {
 	words := lower(text)
 	return words == "now" || words == "just now"
 }
 
-// lower returns the words of a text in lower case.
+// lower converts text to lowercase and collapses whitespace.
 func lower(text string) string { return strings.ToLower(strings.Join(strings.Fields(text), " ")) }
 
-// Parse reads a time; see the package comment for what it may look like.
+// Parse parses a time. See the package comment for the syntax.
 func Parse(text string, o Options) (Time, error) {
 	text = plain(text)
 	words := lower(text)
@@ -150,8 +150,9 @@ func Parse(text string, o Options) (Time, error) {
 	return times[0], nil
 }
 
-// relativeTo is a length away from now. Whole minutes are counted from a whole one, so that
-// all machines that are asked within it say the same; what lies ahead would come too soon.
+// relativeTo parses an offset from now. Whole minutes in the past count from the start of the
+// current minute, so different machines get the same tick. Future times are not rounded,
+// because they would arrive early.
 func relativeTo(text string, now time.Time, back bool) (Time, error) {
 	length, err := Length(text)
 	if err != nil {
@@ -168,8 +169,7 @@ func relativeTo(text string, now time.Time, back bool) (Time, error) {
 	return Time{First: at, Last: at, Within: unit}, nil
 }
 
-// moments returns what a text means that is no length: several where that is open, and
-// never none without an error.
+// moments returns the interpretations of an absolute time. It fails if there are none.
 func (o Options) moments(text string) ([]Time, error) {
 	first := joined.ReplaceAllString(halfDay.ReplaceAllString(text, "${1}${2}m"), "$1 $2")
 	beside := ""
@@ -207,21 +207,21 @@ func (o Options) inBoth(text string, m, second *moment) ([]Time, error) {
 	}
 	times = common(times, others)
 	if len(times) == 0 {
-		return nil, o.notATime(text, fmt.Errorf("what is in brackets is another time, %s", others[0].First.Format(time.RFC3339)))
+		return nil, o.notATime(text, fmt.Errorf("the part in parentheses is another time, %s", others[0].First.Format(time.RFC3339)))
 	}
 	return times, nil
 }
 
-// notATime says what a time looks like.
+// notATime returns a parse error with examples of valid times.
 func (o Options) notATime(text string, why error) error {
 	zone := o.Zone.String()
 	if o.Zone == time.Local {
-		zone = "this machine's time zone"
+		zone = "the local time zone"
 	}
-	return fmt.Errorf("%s is no time (%w): expected one such as 02:00, yesterday 02:00, 2h ago, 2026-12-17 02:00 (in %s) or 2026-12-17T01:00Z", show.Quote(text), why, zone)
+	return fmt.Errorf("invalid time %s (%w): expected a value such as 02:00, yesterday 02:00, 2h ago, 2026-12-17 02:00 (in %s) or 2026-12-17T01:00Z", show.Quote(text), why, zone)
 }
 
-// units are how people write them.
+// units maps the accepted unit names to durations.
 var units = map[string]time.Duration{
 	"ns": time.Nanosecond, "us": time.Microsecond, "µs": time.Microsecond, "μs": time.Microsecond, "ms": time.Millisecond,
 	"s": time.Second, "sec": time.Second, "secs": time.Second, "second": time.Second, "seconds": time.Second,
@@ -234,13 +234,13 @@ var units = map[string]time.Duration{
 const day = 24 * time.Hour
 
 var (
-	// The spaces between the parts are of any kind, and there may be an "and".
+	// Parts may be separated by any whitespace and by "and".
 	part   = regexp.MustCompile(`^[\s\p{Zs},]*(?:and[\s\p{Zs}]+)?([0-9]+(?:\.[0-9]*)?|\.[0-9]+|an?[\s\p{Zs}])[\s\p{Zs}]*([\p{L}µ]+)`)
 	number = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?$`)
 )
 
-// Length reads a length of time, such as 1d, 2 hours, 1h 30m or 90s. Whatever
-// [time.ParseDuration] reads means the same.
+// Length parses a duration such as 1d, 2 hours, 1h 30m or 90s. It accepts a superset of the
+// [time.ParseDuration] syntax.
 func Length(text string) (time.Duration, error) {
 	text = plain(text)
 	if d, err := time.ParseDuration(text); err == nil {
@@ -265,7 +265,7 @@ func Length(text string) (time.Duration, error) {
 			n = 1 // "an hour"
 		}
 		if n *= float64(unit); n >= float64(math.MaxInt64-total) {
-			return 0, fmt.Errorf("%s is more than the 292 years that can be reckoned with", show.Quote(text))
+			return 0, fmt.Errorf("invalid duration %s: must be at most 292 years", show.Quote(text))
 		}
 		total += time.Duration(n)
 		rest = strings.TrimSpace(rest[len(found[0]):])
@@ -280,7 +280,7 @@ func notALength(text, rest string) error {
 	if number.MatchString(rest) {
 		return fmt.Errorf("%s has no unit: expected %ss, %sm, %sh or %sd", show.Quote(text), rest, rest, rest, rest)
 	}
-	return fmt.Errorf("%s is no length of time: expected one such as 90s, 2h, 1h 30m or 1d", show.Quote(text))
+	return fmt.Errorf("invalid duration %s: expected a value such as 90s, 2h, 1h 30m or 1d", show.Quote(text))
 }
 
 func notAUnit(text, unit string) error {

@@ -19,8 +19,8 @@ func load(tb testing.TB, name string) *time.Location {
 	return zone
 }
 
-// machine sets this machine's own zone.
-func machine(tb testing.TB, name string) {
+// setLocalZone sets time.Local for the test.
+func setLocalZone(tb testing.TB, name string) {
 	tb.Helper()
 	before := time.Local
 	time.Local = load(tb, name)
@@ -39,8 +39,8 @@ func at(tb testing.TB, text string) time.Time {
 // It is 07:00:30 on a Thursday in Berlin, 23:00:30 of the day before in San Francisco.
 const now = "2026-12-17T06:00:30Z"
 
-func TestTimesAsPeopleTypeThem(t *testing.T) {
-	machine(t, "America/Los_Angeles")
+func TestParseFormats(t *testing.T) {
+	setLocalZone(t, "America/Los_Angeles")
 	f := Options{Now: at(t, now), Zone: load(t, "Europe/Berlin")}
 	for text, want := range map[string]string{
 		"2026-12-01T01:30:05Z":                    "2026-12-01T01:30:05Z",
@@ -57,9 +57,9 @@ func TestTimesAsPeopleTypeThem(t *testing.T) {
 		"11/17/2026 02:00":                        "2026-11-17T01:00:00Z",
 		"1 Dec 2026, 01:30":                       "2026-12-01T00:30:00Z",
 		"December 1st, 2026 1:30am":               "2026-12-01T00:30:00Z",
-		"Tue Dec  1 01:30:00 UTC 2026":            "2026-12-01T01:30:00Z", // date
-		"Thursday 17 December, 2026 01:00:00 UTC": "2026-12-17T01:00:00Z", // an alarm's mail
-		"December 17, 2026, 02:00 (UTC+01:00)":    "2026-12-17T01:00:00Z", // the console of AWS
+		"Tue Dec  1 01:30:00 UTC 2026":            "2026-12-01T01:30:00Z", // date(1)
+		"Thursday 17 December, 2026 01:00:00 UTC": "2026-12-17T01:00:00Z", // CloudWatch alarm email
+		"December 17, 2026, 02:00 (UTC+01:00)":    "2026-12-17T01:00:00Z", // AWS console
 		"2026-12-17 01:00:00 +0000 UTC":           "2026-12-17T01:00:00Z", // Go
 
 		"02:00": "2026-12-17T01:00:00Z", "07:00": "2026-12-17T06:00:00Z", "07:01": "2026-12-16T06:01:00Z", "9:00": "2026-12-16T08:00:00Z",
@@ -84,7 +84,7 @@ func TestTimesAsPeopleTypeThem(t *testing.T) {
 	}
 }
 
-func TestATimeOfDayIsTheNearestSuch(t *testing.T) {
+func TestParseTimeOfDayPicksNearest(t *testing.T) {
 	for _, c := range []struct {
 		text, now, past, future string
 	}{
@@ -92,7 +92,7 @@ func TestATimeOfDayIsTheNearestSuch(t *testing.T) {
 		{"02:00", "2026-12-17T00:30:00Z", "2026-12-16T01:00:00Z", "2026-12-17T01:00:00Z"},
 		{"02:00", "2026-12-17T01:00:00Z", "2026-12-17T01:00:00Z", "2026-12-18T01:00:00Z"},
 		{"23:59:30", "2026-12-17T06:00:00Z", "2026-12-16T22:59:30Z", "2026-12-17T22:59:30Z"},
-		{"02:30", "2026-03-29T06:00:00Z", "2026-03-28T01:30:00Z", "2026-03-30T00:30:00Z"}, // the clocks skip it that day
+		{"02:30", "2026-03-29T06:00:00Z", "2026-03-28T01:30:00Z", "2026-03-30T00:30:00Z"}, // Daylight saving skips 02:30 that day.
 		{"2026-12-10 02:00", "2026-12-17T06:00:00Z", "2026-12-10T01:00:00Z", "2026-12-10T01:00:00Z"},
 		{"2026-12-10T02:00", "2026-12-17T06:00:00Z", "2026-12-10T01:00:00Z", "2026-12-10T01:00:00Z"},
 		{"2026-12-10T02:00:00Z", "2026-12-17T06:00:00Z", "2026-12-10T02:00:00Z", "2026-12-10T02:00:00Z"},
@@ -108,15 +108,15 @@ func TestATimeOfDayIsTheNearestSuch(t *testing.T) {
 	}
 }
 
-func TestATimeThatIsNoneIsToldWithItsZone(t *testing.T) {
-	for zone, want := range map[*time.Location]string{time.Local: "(in this machine's time zone)", load(t, "Europe/Berlin"): "(in Europe/Berlin)"} {
+func TestParseErrorNamesZone(t *testing.T) {
+	for zone, want := range map[*time.Location]string{time.Local: "(in the local time zone)", load(t, "Europe/Berlin"): "(in Europe/Berlin)"} {
 		if _, err := Parse("soon", Options{Now: time.Now(), Zone: zone}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", zone, err)
 		}
 	}
 }
 
-func TestWhatIsStillToCome(t *testing.T) {
+func TestParseAhead(t *testing.T) {
 	f := Options{Now: at(t, now), Zone: load(t, "Europe/Berlin"), Ahead: true}
 	for text, want := range map[string]string{
 		"09:00": "2026-12-17T08:00:00Z", "07:00": "2026-12-18T06:00:00Z", "2h": "2026-12-17T08:00:30Z", "1d": "2026-12-18T06:00:30Z",
@@ -129,14 +129,14 @@ func TestWhatIsStillToCome(t *testing.T) {
 	}
 }
 
-func TestADayIsTheWholeOfIt(t *testing.T) {
+func TestParseDateCoversWholeDay(t *testing.T) {
 	f := Options{Now: at(t, now), Zone: load(t, "Europe/Berlin")}
 	for text, want := range map[string][2]string{
 		"yesterday":                    {"2026-12-15T23:00:00Z", "2026-12-16T22:59:59.999Z"},
 		"2026-10-25":                   {"2026-10-24T22:00:00Z", "2026-10-25T22:59:59.999Z"}, // 25 hours
 		"2026-12-01 UTC":               {"2026-12-01T00:00:00Z", "2026-12-01T23:59:59.999Z"},
 		"monday":                       {"2026-12-13T23:00:00Z", "2026-12-14T22:59:59.999Z"},
-		"2018-11-04 America/Sao_Paulo": {"2018-11-04T03:00:00Z", "2018-11-05T01:59:59.999Z"}, // it began at 01:00
+		"2018-11-04 America/Sao_Paulo": {"2018-11-04T03:00:00Z", "2018-11-05T01:59:59.999Z"}, // That day started at 01:00.
 	} {
 		if got, err := Parse(text, f); err != nil || !got.Day || !got.First.Equal(at(t, want[0])) || !got.Last.Equal(at(t, want[1])) {
 			t.Errorf("%s: got %s to %s, %v, expected %s", text, got.First.UTC(), got.Last.UTC(), err, want)
@@ -144,7 +144,7 @@ func TestADayIsTheWholeOfIt(t *testing.T) {
 	}
 }
 
-func TestTheEndOfARangeLiesAfterItsBegin(t *testing.T) {
+func TestParseRangeEnd(t *testing.T) {
 	for _, c := range []struct{ since, text, now, want string }{
 		{"2026-12-17T05:50:00Z", "05:55", now, "2026-12-17T05:55:00Z"},
 		{"2026-12-17T05:50:00Z", "05:50", now, "2026-12-17T05:50:00Z"},
@@ -152,16 +152,16 @@ func TestTheEndOfARangeLiesAfterItsBegin(t *testing.T) {
 		{"2026-12-17T05:50:00Z", "20:00", now, "2026-12-17T20:00:00Z"},
 		{"2026-12-17T05:50:00Z", "midnight", now, "2026-12-18T00:00:00Z"},
 		{"2026-12-10T05:50:00Z", "05:40", now, "2026-12-17T05:40:00Z"},
-		// Across midnight, before it, between it and the end, and after both.
+		// A range across midnight, parsed before midnight, before its end, and after its end.
 		{"2026-12-16T23:50:00Z", "00:10", "2026-12-16T23:55:00Z", "2026-12-17T00:10:00Z"},
 		{"2026-12-16T23:50:00Z", "00:10", "2026-12-17T00:05:00Z", "2026-12-17T00:10:00Z"},
 		{"2026-12-16T23:50:00Z", "00:10", now, "2026-12-17T00:10:00Z"},
-		// Reversed: the caller sees that it lies before the begin.
+		// Reversed ranges keep the end before the start, so the caller can reject them.
 		{"2026-12-17T05:50:00Z", "05:40", now, "2026-12-17T05:40:00Z"},
 		{"2026-12-16T23:50:00Z", "23:40", "2026-12-17T00:05:00Z", "2026-12-16T23:40:00Z"},
 		{"2026-12-18T09:00:00Z", "08:00", now, "2026-12-18T08:00:00Z"},
 		{"2026-12-16T06:05:00Z", "05:55", now, "2026-12-16T05:55:00Z"},
-		// A night, and the same typed before it is over.
+		// An overnight range, parsed after and before it ends.
 		{"2026-12-16T16:00:00Z", "06:00", now, "2026-12-17T06:00:00Z"},
 		{"2026-12-16T16:00:00Z", "06:00", "2026-12-16T17:00:00Z", "2026-12-16T06:00:00Z"},
 	} {
@@ -172,8 +172,8 @@ func TestTheEndOfARangeLiesAfterItsBegin(t *testing.T) {
 	}
 }
 
-func TestWhatHasSeveralMeaningsShowsThem(t *testing.T) {
-	machine(t, "America/Chicago")
+func TestParseListsAmbiguousReadings(t *testing.T) {
+	setLocalZone(t, "America/Chicago")
 	for _, c := range []struct{ text, zone, want string }{
 		{"01/02/2026", "Europe/Berlin", "2026-01-02 or 2026-02-01"},
 		{"01/02/2026 02:00", "Europe/Berlin", "2026-01-02T02:00+01:00 or 2026-02-01T02:00+01:00"},
@@ -189,15 +189,15 @@ func TestWhatHasSeveralMeaningsShowsThem(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoTimeIsToldWhy(t *testing.T) {
+func TestParseRejectsInvalidInput(t *testing.T) {
 	f := Options{Now: at(t, now), Zone: load(t, "Europe/Berlin")}
 	for text, want := range map[string]string{
 		"": "is empty", "  ": "is empty", "25:00": "a day ends at 23:59:59", "2026-13-01 02:00": "no such day", "30 Feb 2026": "no such day", "2": "2 alone can be 2:00, 2h or 2d", "0930": "930 alone can be 9:30, 930h or 930d", "90": "90 alone can be 90h or 90d",
 		"1M": "m for minutes", "2 months": "no fixed length", "2 parsecs": `"parsecs"`, "monday 2026-12-17": "2026-12-17 is a Thursday",
 		"2026-03-29 02:30": "the clocks of Europe/Berlin skip it on 2026-03-29", "2026-07-01 02:00 CET": "Europe/Berlin has no CET on 2026-07-01",
-		"02:00 XYZ": `nothing is called "XYZ"`, "someday": `nothing is called "someday"`, "UTC": "no day and no time of day", "13pm": "there is no 13pm",
+		"02:00 XYZ": `unknown word "XYZ"`, "someday": `unknown word "someday"`, "UTC": "no day and no time of day", "13pm": "there is no 13pm",
 		"02:00 03:00": "two times of day", "yesterday 2026-12-01": "two days", "2026-12-17 02:00 CET (02:00 UTC)": "is another time", "never": `"never"`,
-		"300y": "no fixed length", "400000d ago": "292 years", "noon\x1b[2J": `\x1b[2J`, "02:00 +15:00": "from UTC", "02:00 ../../etc/passwd": "nothing is called",
+		"300y": "no fixed length", "400000d ago": "292 years", "noon\x1b[2J": `\x1b[2J`, "02:00 +15:00": "from UTC", "02:00 ../../etc/passwd": "unknown word",
 	} {
 		got, err := Parse(text, f)
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\x1b") {
@@ -206,8 +206,8 @@ func TestWhatIsNoTimeIsToldWhy(t *testing.T) {
 	}
 }
 
-// Whatever solotick prints of a time can be typed, wherever it is read.
-func TestWhatIsPrintedCanBeTyped(t *testing.T) {
+// Every printed time must parse correctly in any zone.
+func TestPrintedTimesRoundTrip(t *testing.T) {
 	zones := []string{"UTC", "Europe/Berlin", "America/New_York", "Asia/Kolkata", "Asia/Shanghai", "Australia/Lord_Howe", "America/Sao_Paulo", "Europe/Dublin", "Asia/Kathmandu", "Pacific/Apia", "Africa/Casablanca", "Pacific/Guam"}
 	before := time.Local
 	defer func() { time.Local = before }()
@@ -235,8 +235,8 @@ func TestWhatIsPrintedCanBeTyped(t *testing.T) {
 	})
 }
 
-// An age that was shown means what was that old, also when it is typed a moment later.
-func TestAnAgeLeadsBackToItsTime(t *testing.T) {
+// A printed age must select the original tick, even if it is entered a moment later.
+func TestPrintedAgeRoundTrip(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		tick := time.UnixMilli(rapid.Int64Range(1_700_000_000_000, 2_000_000_000_000).Draw(r, "tick"))
 		age := time.Duration(rapid.Int64Range(1000, 1e9).Draw(r, "age")) * time.Millisecond
@@ -246,7 +246,7 @@ func TestAnAgeLeadsBackToItsTime(t *testing.T) {
 		if err != nil {
 			r.Fatalf("%s: %v", text, err)
 		}
-		shown := time.Second // to which the age is
+		shown := time.Second // precision of the printed age
 		if age >= time.Hour {
 			shown = time.Minute
 		}
@@ -254,12 +254,12 @@ func TestAnAgeLeadsBackToItsTime(t *testing.T) {
 			shown = time.Hour
 		}
 		if from, to := got.First.Sub(tick), got.First.Add(got.Within).Sub(tick); to <= 0 || from > later+shown {
-			r.Fatalf("%s means what lies %s to %s after the tick", text, from, to)
+			r.Fatalf("%s resolves to between %s and %s after the tick", text, from, to)
 		}
 	})
 }
 
-// A reading that an error shows has one meaning.
+// Each interpretation in an AmbiguousError must itself be unambiguous.
 func FuzzParse(f *testing.F) {
 	for _, text := range []string{"2026-12-17 02:00 CET (01:00 UTC)", "yesterday 9:30 pm", "1h 30m ago", "01/02/2026 02:00 IST", "Thu Dec 17 01:00:00 UTC 2026", "in 2 days", "((", "9" + strings.Repeat("0", 400) + "d"} {
 		f.Add(text, int64(1_766_000_000), false)

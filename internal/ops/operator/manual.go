@@ -15,10 +15,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// byHand runs a job's function, and leaves on record who did, when, why and what came of it.
-// The first event is for whoever looks while the function works, and for a terminal that is
-// gone before its end. Neither event keeps the function from running.
-func (c *Client) byHand(ctx context.Context, j manifest.Job, tick events.Tick, by, reason string, run func() (Answer, error)) (Answer, error) {
+// runManually calls run and records who requested it, why, and the outcome. It publishes one
+// event at the start, so a record exists even if the CLI is killed, and one at the end. A
+// failure to publish does not prevent the run.
+func (c *Client) runManually(ctx context.Context, j manifest.Job, tick events.Tick, by, reason string, run func() (Answer, error)) (Answer, error) {
 	asked := events.ControlChanged{
 		Header: events.Header{Job: j.Spec.Name, Tick: tick.Time, At: c.Now()}, Control: events.ControlRun, ControlID: rand.Text(), By: by, Why: reason, Forced: tick.Force,
 	}
@@ -27,24 +27,24 @@ func (c *Client) byHand(ctx context.Context, j manifest.Job, tick events.Tick, b
 	first.Go(func() { missing = c.record(ctx, asked) })
 	out, err := run()
 	first.Wait()
-	if _, refused := errors.AsType[smithy.APIError](err); err == nil || refused { // else the function may go on
+	if _, refused := errors.AsType[smithy.APIError](err); err == nil || refused { // After any other error, the function may still be running.
 		missing = c.record(ctx, ended(asked, out, err))
 	}
 	if missing != nil {
-		out.Warning = "the history does not say who ran it: " + missing.Error()
+		out.Warning = "the request for this run is missing from the history: " + missing.Error()
 	}
 	return out, err
 }
 
-// ended adds to the record of a run what its function answered, or why it did not.
+// ended adds the function's outcome or error to the run request.
 func ended(asked events.ControlChanged, out Answer, err error) events.ControlChanged {
 	asked.RequestID = out.RequestID
-	ran := out.became()
+	ran := out.result()
 	switch {
 	case err != nil:
 		asked.Outcome, asked.Error = noOutcome, err.Error()
 	case ran.Outcome == "":
-		asked.Outcome, asked.Error = noOutcome, "its function did not answer with the result of a run"
+		asked.Outcome, asked.Error = noOutcome, "the function did not return a run result"
 	default:
 		asked.Outcome, asked.Error = ran.Outcome, ran.Error
 	}
@@ -54,22 +54,21 @@ func ended(asked events.ControlChanged, out Answer, err error) events.ControlCha
 	return asked
 }
 
-// operators knows who asked for runs by hand, from the records that it has seen.
+// operators caches manual run requests to look up who started a run.
 type operators struct {
 	*Client
-	asked map[string]events.ControlChanged // by the id of the request
+	asked map[string]events.ControlChanged // keyed by Lambda request ID
 }
 
-// see keeps what an entry of the history tells of that.
+// see caches d if it is a manual run request.
 func (o operators) see(d events.Detail) {
 	if asked, is := d.(events.ControlChanged); is && asked.Control == events.ControlRun && asked.RequestID != "" {
 		o.asked[asked.RequestID] = asked
 	}
 }
 
-// entry is an entry of the history for people and programs. The two records of a run by hand, of
-// who asked for it and of itself, may be far from each other, so each tells what matters of the
-// other.
+// entry converts a stored event for output. A manual run and its request can be far apart in
+// the history, so entry adds the operator to the run and the outcome to the request.
 func (o operators) entry(ctx context.Context, e history.Entry) (Entry, error) {
 	entry := Entry{Type: e.Detail.DetailType(), ID: e.EventID, Detail: e.Detail}
 	o.see(e.Detail)
@@ -78,7 +77,7 @@ func (o operators) entry(ctx context.Context, e history.Entry) (Entry, error) {
 		entry.Detail = whole
 		return entry, err
 	}
-	if !late(e.Detail) { // both are at the same place
+	if !late(e.Detail) { // The run is listed next to its request.
 		return entry, nil
 	}
 	asked, err := o.of(ctx, e.Detail)
@@ -86,14 +85,13 @@ func (o operators) entry(ctx context.Context, e history.Entry) (Entry, error) {
 	return entry, err
 }
 
-// slowStart is how long a function may take to begin with what it was given.
+// slowStart is the longest expected delay between a request and the start of its run.
 const slowStart = time.Minute
 
-// withOutcome adds to the record of a run whose end nobody waited for how it ended, if that is
-// known.
+// withOutcome looks up the outcome of a request whose caller did not wait for the response.
 func (o operators) withOutcome(ctx context.Context, asked events.ControlChanged) (events.ControlChanged, error) {
 	at := history.Query{From: asked.Tick, To: asked.Tick}
-	if asked.Tick.IsZero() { // it stands where it began
+	if asked.Tick.IsZero() { // A run without a tick is stored under its start time.
 		at = history.Query{From: asked.At.Add(-slowStart), To: asked.At.Add(slowStart)}
 	}
 	runs, err := o.history.List(ctx, asked.Job, at)
@@ -111,13 +109,12 @@ func (o operators) withOutcome(ctx context.Context, asked events.ControlChanged)
 	return asked, err
 }
 
-// of returns the record of who asked for a run. It stands at the time when that was, and not at
-// the run's due time. There is none of a run that nobody asked for by hand, nor of one that
-// another program than solotick did.
+// of returns the request that started a manual run. Requests are stored under their own time,
+// not under the tick. The result is zero unless the solotick CLI requested the run.
 func (o operators) of(ctx context.Context, run events.Detail) (found events.ControlChanged, err error) {
 	began, source := beginOf(run)
 	h := run.About()
-	if source != events.KindManual || h.RequestID == "" { // such as a run of exec, whose holder has the name
+	if source != events.KindManual || h.RequestID == "" { // For exec, the holder label names the operator.
 		return found, nil
 	}
 	if asked, is := o.asked[h.RequestID]; is {
@@ -126,7 +123,7 @@ func (o operators) of(ctx context.Context, run events.Detail) (found events.Cont
 	near, err := o.history.List(ctx, h.Job, history.Query{From: began.Add(-slowStart), To: began.Add(slowStart)})
 	for _, e := range near {
 		o.see(e.Detail)
-		// Where nobody waited for the end, the record does not name the request.
+		// The record has no request ID if the caller did not wait for the response.
 		if asked, is := e.Detail.(events.ControlChanged); is && asked.Control == events.ControlRun && asked.RequestID == "" && asked.Tick.Equal(h.Tick) {
 			found = asked
 		}
@@ -137,9 +134,8 @@ func (o operators) of(ctx context.Context, run events.Detail) (found events.Cont
 	return found, err
 }
 
-// askedFor returns the record of who asked for the newest of the runs that somebody did by hand
-// and that worked; nil without one.
-func (c *Client) askedFor(ctx context.Context, runs ...events.Detail) (*events.ControlChanged, error) {
+// manualRequest returns the request for the newest manual run that acquired the lock, or nil.
+func (c *Client) manualRequest(ctx context.Context, runs ...events.Detail) (*events.ControlChanged, error) {
 	for _, run := range runs {
 		if run.About().Token == 0 {
 			continue
@@ -152,10 +148,10 @@ func (c *Client) askedFor(ctx context.Context, runs ...events.Detail) (*events.C
 			return &asked, nil
 		}
 	}
-	return nil, nil //nolint:nilnil // as it says
+	return nil, nil //nolint:nilnil // nil means no manual run
 }
 
-// beginOf returns when a run began, and who asked for it.
+// beginOf returns the start time and tick source of a run.
 func beginOf(run events.Detail) (time.Time, events.Kind) {
 	switch d := run.(type) {
 	case events.RunStarted:
@@ -167,7 +163,7 @@ func beginOf(run events.Detail) (time.Time, events.Kind) {
 	}
 }
 
-// late reports whether a run began so long after its due time that the two are told apart.
+// late reports whether a run started more than a minute after its tick.
 func late(run events.Detail) bool {
 	began, _ := beginOf(run)
 	tick := run.About().Tick

@@ -11,11 +11,11 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Lambda keeps no dead letter of an event whose sender waited for the answer. So who waited is the
-// only one who knows that a run has died at work.
+// Lambda creates no dead letter for a synchronous invocation. Only the caller learns that such
+// a run crashed.
 
-// WhyHeld returns what [Client.Why] answers about a run that was invoked and has ended, if it
-// still holds the lock, as one does that was killed. Nil: it does not, or nobody can tell.
+// WhyHeld diagnoses an invocation that ended without releasing its lock, for example after a
+// crash. It returns nil if the invocation does not hold the lock or the lock cannot be read.
 func (c *Client) WhyHeld(ctx context.Context, j manifest.Job, requestID string, typed func(args ...string) string) *why.Answer {
 	state, err := c.Look(ctx, j.Spec.Name)
 	if err != nil || requestID == "" || state.Run == nil || state.Run.RequestID != requestID {
@@ -23,20 +23,20 @@ func (c *Client) WhyHeld(ctx context.Context, j manifest.Job, requestID string, 
 	}
 	f := c.facts(j, typed)
 	f.State, f.Now, f.Tick, f.Dead = state, c.Now(), state.Run.Tick, true
-	if due, err := c.dueTimes(ctx, j, state); err == nil { // without it the answer says less
+	if due, err := c.dueTimes(ctx, j, state); err == nil { // The schedule only adds detail.
 		f.NextTick, f.NextSince = due.next(f.Now), due.nextSince(j, state, f.Now)
 	}
 	answer := why.Decide(f)
 	return &answer
 }
 
-// hasAnswered reports whether somebody had an answer from the run that holds the lock, which has
-// ended then. It stands in the record of who asked for that run.
+// hasAnswered reports whether the history records a response from the holder's invocation. A
+// response proves that the invocation has ended.
 func (c *Client) hasAnswered(ctx context.Context, s control.State) bool {
 	if c.history == nil || s.Run == nil || s.Run.RequestID == "" {
 		return false
 	}
-	// It may have waited for the lock.
+	// The run may have waited for the lock long after the request.
 	near, _ := c.history.List(ctx, s.Job, history.Query{From: s.Run.Started.Add(-job.MaxTimeout), To: s.Run.Started.Add(slowStart)})
 	for _, e := range near {
 		if asked, is := e.Detail.(events.ControlChanged); is && asked.RequestID == s.Run.RequestID && asked.Outcome != "" {
