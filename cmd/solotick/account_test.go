@@ -33,9 +33,8 @@ const (
 	testTable = "locks" // the lock table of the stack
 )
 
-// testAccount stands in for an AWS account with one stack: on one loopback address it answers
-// DynamoDB from memory, and the few requests that the commands send to other services. Events
-// that are published to it go into the history, as the stack's observer puts them.
+// testAccount is a fake AWS account with one stack. It serves DynamoDB and the other services
+// that the CLI uses on one loopback address. Published events go straight into the history.
 type testAccount struct {
 	URL      string
 	DB       *dynamotest.DB
@@ -44,17 +43,17 @@ type testAccount struct {
 	Manifest manifest.Manifest
 
 	tb      testing.TB
-	cloud   *cloud.Account // the services besides DynamoDB
+	cloud   *cloud.Account // services other than DynamoDB
 	mu      sync.Mutex
 	works   map[string]singleton.Work      // by function
-	returns map[string]json.RawMessage     // what functions in another language return
-	killed  map[string]bool                // functions that do not survive their next run
+	returns map[string]json.RawMessage     // return values of non-Go functions
+	killed  map[string]bool                // functions that crash during their next run
 	letters map[string][]lambda.DeadLetter // by function
 	deny    map[string]string              // error codes by operation
 }
 
-// newAccount starts an account with these jobs, whose functions complete at once. It ends
-// with the test.
+// newAccount starts a fake account for the duration of the test. Its jobs complete immediately
+// by default.
 func newAccount(tb testing.TB, specs ...job.Spec) *testAccount {
 	tb.Helper()
 	a := &testAccount{
@@ -85,48 +84,45 @@ func newAccount(tb testing.TB, specs ...job.Spec) *testAccount {
 	return a
 }
 
-// Works sets what a job's function does.
+// Works sets a job's handler.
 func (a *testAccount) Works(name string, work singleton.Work) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.works["f-"+name] = work
 }
 
-// Returns has a job's function be one in another language, which returns this.
+// Returns makes a job respond like a non-Go function that returned response.
 func (a *testAccount) Returns(name, response string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.returns["f-"+name] = json.RawMessage(response)
 }
 
-// Kill has the next run of a job that somebody invokes killed at its work.
+// Kill makes the job's next invocation crash in its handler.
 func (a *testAccount) Kill(name string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.killed["f-"+name] = true
 }
 
-// Deny makes an operation, such as ReceiveMessage, answer with an error code; "" lets
-// it through again.
+// Deny makes an operation fail with an error code. An empty code allows the operation again.
 func (a *testAccount) Deny(operation, code string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.deny[operation] = code
 }
 
-// GiveUp puts a tick of a job into its dead-letter queue, as Lambda does after the last
-// try.
+// GiveUp adds a dead letter, as Lambda does after the last attempt.
 func (a *testAccount) GiveUp(name string, tick time.Time, fault string) {
-	a.bury(name, tick, lambda.DeadLetter{Reason: lambda.RetriesExhausted, Attempts: 3, ErrorMessage: fault})
+	a.addDeadLetter(name, tick, lambda.DeadLetter{Reason: lambda.RetriesExhausted, Attempts: 3, ErrorMessage: fault})
 }
 
-// Forbid does so as Lambda does with each tick of a function whose reserved concurrency
-// is 0.
+// Forbid adds the dead letter that Lambda creates if reserved concurrency is 0.
 func (a *testAccount) Forbid(name string, tick time.Time) {
-	a.bury(name, tick, lambda.DeadLetter{Reason: "ZeroReservedConcurrency"})
+	a.addDeadLetter(name, tick, lambda.DeadLetter{Reason: "ZeroReservedConcurrency"})
 }
 
-func (a *testAccount) bury(name string, tick time.Time, l lambda.DeadLetter) {
+func (a *testAccount) addDeadLetter(name string, tick time.Time, l lambda.DeadLetter) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	letters := a.letters["f-"+name]
@@ -135,14 +131,14 @@ func (a *testAccount) bury(name string, tick time.Time, l lambda.DeadLetter) {
 	a.letters["f-"+name] = append(letters, l)
 }
 
-// DeadLetters returns what was given up.
+// DeadLetters returns a function's dead letters.
 func (a *testAccount) DeadLetters(function string) []lambda.DeadLetter {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Clone(a.letters[function])
 }
 
-// Invoke runs a function, whose log begins with what it was given.
+// Invoke runs a function and logs its input.
 func (a *testAccount) Invoke(ctx context.Context, function string, input []byte) (lambda.Result, error) {
 	out := lambda.Result{RequestID: rand.Text(), Log: fmt.Appendf(nil, "START\n\x1binput %s\n", input)}
 	ctx = lambdacontext.NewContext(ctx, &lambdacontext.LambdaContext{AwsRequestID: out.RequestID})
@@ -173,7 +169,7 @@ func (a *testAccount) Deliver(ctx context.Context, name string, tick time.Time) 
 	return a.run(ctx, "f-"+name, scheduled(a.tb, tick))
 }
 
-// Begin has a job's function work on a tick until end is called, which waits for it.
+// Begin starts a run that blocks. Calling end unblocks the run and waits for it.
 func (a *testAccount) Begin(ctx context.Context, name string, tick time.Time) (end func()) {
 	a.tb.Helper()
 	return a.begin(ctx, "f-"+name, scheduled(a.tb, tick))
@@ -204,7 +200,7 @@ func (a *testAccount) begin(ctx context.Context, function string, input []byte) 
 	}
 }
 
-// scheduled is what a schedule sends for a tick.
+// scheduled returns Scheduler's payload for a tick.
 func scheduled(tb testing.TB, tick time.Time) []byte {
 	tb.Helper()
 	input, err := events.Encode(events.Tick{Time: tick, Source: events.KindSchedule, ID: "x", Attempt: 1}, time.Now())
@@ -242,18 +238,18 @@ func (a *testAccount) Publish(ctx context.Context, details ...events.Detail) err
 	return nil
 }
 
-// observe is the rule of the bus.
+// observe is the event bus target.
 func (a *testAccount) observe(event []byte) {
 	e, err := events.DecodeOutbound(event)
 	if err == nil {
 		_, err = a.History.Put(context.Background(), e)
 	}
 	if err != nil {
-		a.tb.Errorf("an event that nobody can keep: %v", err)
+		a.tb.Errorf("store event: %v", err)
 	}
 }
 
-// ServeHTTP answers a request of an AWS client.
+// ServeHTTP handles AWS API requests.
 func (a *testAccount) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	service, operation, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 	if strings.HasSuffix(r.URL.Path, "/invocations") {
@@ -264,7 +260,7 @@ func (a *testAccount) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.mu.Unlock()
 	switch {
 	case code != "":
-		refuse(w, code, r.Header.Get("X-Amz-Security-Token"))
+		reject(w, code, r.Header.Get("X-Amz-Security-Token"))
 	case strings.HasPrefix(service, "DynamoDB"):
 		a.DB.ServeHTTP(w, r)
 	default:
@@ -272,19 +268,18 @@ func (a *testAccount) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func refuse(w http.ResponseWriter, code, secret string) {
-	said := "as the test wants it"
-	if strings.Contains(code, "Signature") { // some services repeat what should have been signed
+func reject(w http.ResponseWriter, code, secret string) {
+	said := "injected error"
+	if strings.Contains(code, "Signature") { // Some services echo the canonical request, including the session token.
 		said += "\n\nThe Canonical String for this request should have been\n'x-amz-security-token:" + secret + "'"
 	}
 	w.Header().Set("Content-Type", "application/x-amz-json-1.0")
 	w.Header().Set("X-Amzn-Errortype", code)
 	w.WriteHeader(http.StatusBadRequest)
-	_ = json.NewEncoder(w).Encode(map[string]string{"__type": code, "message": said}) // the client is gone: nobody to tell
+	_ = json.NewEncoder(w).Encode(map[string]string{"__type": code, "message": said}) // The client may have disconnected.
 }
 
-// Silence moves a holder's last sign of life so far into the past, as if so much time
-// had gone by.
+// Silence backdates a holder's last heartbeat.
 func (a *testAccount) Silence(name string, ago time.Duration) {
 	a.tb.Helper()
 	key, err := a.Locks.Key(name)

@@ -11,8 +11,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Lambda answers when the function has ended, which may take its whole timeout.
-func TestAFunctionMayTakeItsTime(t *testing.T) {
+// A synchronous invocation can take the function's whole timeout.
+func TestInvokeOutlastsRequestTimeout(t *testing.T) {
 	w := newWorld(t)
 	const timeout = time.Second
 	w.Works("report", func(context.Context, *singleton.Run) error {
@@ -32,8 +32,8 @@ func TestAFunctionMayTakeItsTime(t *testing.T) {
 	}
 }
 
-// Their parameters are several, and come in pages.
-func TestAStackWithManyJobsIsFoundWhole(t *testing.T) {
+// A large manifest spans several pages of parameters.
+func TestOpenStackReadsAllPages(t *testing.T) {
 	var specs []job.Spec
 	for i := range 20 {
 		specs = append(specs, job.Spec{Name: fmt.Sprint("job", i), Lease: time.Second})
@@ -47,6 +47,6 @@ func TestAStackWithManyJobsIsFoundWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	if names := client.Names(); len(names) != len(specs) || names[19] != "job19" {
-		t.Errorf("it has %v", names)
+		t.Errorf("got jobs %v", names)
 	}
 }

@@ -22,22 +22,19 @@ func newPause(t *target) *cobra.Command {
 	var p control.Pause
 	cmd := &cobra.Command{
 		Use:   "pause JOB --reason TEXT | --all --reason TEXT",
-		Short: "keep a job from running, without a deploy",
-		Long: `Keeps a job from running until it is resumed, or until a time. A run that works
-already goes on. The first tick after it covers what was due meanwhile, unless
-the job has a CatchUp that is shorter.
+		Short: "pause a job without a deployment",
+		Long: `Pauses a job until it is resumed. A run in progress continues. The first tick
+after the pause covers the missed work, up to the job's CatchUp limit.
 
-With --table a job can be paused before its first run. The answer says so, and
-names the locks with a similar name; "solotick status --help" tells what that
-costs.`,
+With --table, you can pause a job before its first run.`,
 		Example: "  solotick pause nightly-report --reason 'moving the table' --for 2h",
 		Args:    jobOrAll(&all), ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if p.Why == "" {
-				return errors.New("why? Add --reason TEXT, for whoever finds the job paused tonight")
+				return errors.New("missing --reason: tell other operators why the job is paused")
 			}
 			if cmd.Flags().Changed("for") && length <= 0 {
-				return fmt.Errorf("--for is %s: expected a duration above 0, such as 2h", length)
+				return fmt.Errorf("invalid --for %s: must be positive, such as 2h", length)
 			}
 			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
@@ -63,12 +60,12 @@ costs.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&p.Why, "reason", "", fmt.Sprintf("`text` for others to read, up to %d bytes; required", control.MaxNote))
-	lengthFlag(flags, &length, "for", 0, "`duration` after which it ends by itself, such as 2h")
-	timeFlag(flags, &until, "until", "`time` at which it ends by itself, such as 06:00 or tomorrow")
-	flags.BoolVar(&replace, "replace", false, "change the pause that is there")
-	flags.BoolVar(&all, "all", false, "all jobs of the stack")
-	flags.BoolVar(&yes, "yes", false, "do not ask")
+	flags.StringVar(&p.Why, "reason", "", fmt.Sprintf("`text` shown to other operators, up to %d bytes; required", control.MaxNote))
+	durationFlag(flags, &length, "for", 0, "resume after this `duration`")
+	timeFlag(flags, &until, "until", "resume at this `time`")
+	flags.BoolVar(&replace, "replace", false, "replace an existing pause")
+	flags.BoolVar(&all, "all", false, "pause all jobs")
+	flags.BoolVar(&yes, "yes", false, "skip confirmation")
 	cmd.MarkFlagsMutuallyExclusive("for", "until")
 	return cmd
 }
@@ -78,21 +75,18 @@ func newResume(t *target) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "resume JOB | --all",
-		Short: "let a paused job run again",
-		Long: `Ends the pause of a job, whoever made it, and says what its next tick covers.
-A job that is not paused stays as it is.
-
-After "pause --all --reason TEXT" the same --reason leaves those jobs alone
-that somebody had paused before for a reason of their own.`,
+		Short: "resume a paused job",
+		Long: `Resumes a job, regardless of who paused it, and shows what its next tick covers.
+To undo "pause --all" but keep earlier pauses, pass the same --reason.`,
 		Args: jobOrAll(&all), ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
 				return err
 			}
-			ends := "This ends the pauses of " + strings.Join(client.Names(), ", ") + ", whoever made them"
+			ends := "This resumes " + strings.Join(client.Names(), ", ") + ", regardless of who paused them"
 			if reason != "" {
-				ends += ", where their reason is " + show.Quote(reason)
+				ends += ", if the reason was " + show.Quote(reason)
 			}
 			if err := t.confirm(cmd.Context(), ends, yes || !all); err != nil {
 				return err
@@ -106,25 +100,25 @@ that somebody had paused before for a reason of their own.`,
 				return done, err
 			})
 			if err == nil && reason != "" && resumed == 0 {
-				return &exitError{exitFailed, errors.New("no job was paused for that reason, so none is resumed")}
+				return &exitError{exitFailed, errors.New("no job was paused for that reason, so none was resumed")}
 			}
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "end only pauses that were made with this `text`")
-	cmd.Flags().BoolVar(&all, "all", false, "all jobs of the stack")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	cmd.Flags().StringVar(&reason, "reason", "", "resume only jobs paused with this `text`")
+	cmd.Flags().BoolVar(&all, "all", false, "resume all jobs")
+	cmd.Flags().BoolVar(&yes, "yes", false, "skip confirmation")
 	return cmd
 }
 
-// jobOrAll wants the name of a job, or none with --all.
+// jobOrAll requires either one job name or --all.
 func jobOrAll(all *bool) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		switch {
 		case !*all:
 			return oneJob(cmd, args)
 		case len(args) > 0:
-			return fmt.Errorf("--all and the job %s exclude each other: leave one away", show.Quote(args[0]))
+			return fmt.Errorf("--all cannot be used with a job name (%s)", show.Quote(args[0]))
 		}
 		return nil
 	}
@@ -134,10 +128,9 @@ func newStop(t *target) *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "stop JOB",
-		Short: "ask the run that works to stop",
-		Long: `Asks the run that holds the job's lock to stop. It is told with its next
-renewal, and a tick that is not done by then stays undone, for the next one to
-cover. To keep the job from running again, pause it first.`,
+		Short: "stop the run in progress",
+		Long: `Asks the current run to stop at its next heartbeat. The next tick covers any
+unfinished work. To prevent further runs, pause the job first.`,
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return t.changeHolder(cmd, args, func(client *operator.Client, seen control.State, holder string) (operator.Changed, error) {
@@ -148,7 +141,7 @@ cover. To keep the job from running again, pause it first.`,
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	cmd.Flags().BoolVar(&yes, "yes", false, "skip confirmation")
 	return cmd
 }
 
@@ -157,19 +150,16 @@ func newRelease(t *target) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "release JOB --reason TEXT",
-		Short: "free the lock of a holder that is certainly dead",
-		Long: `Frees the lock of a holder that is dead, so that the next run need not watch it
-for its whole lease. It is for long leases, which a run may not have the time
-to watch.
+		Short: "free a dead holder's lock",
+		Long: `Frees a dead holder's lock, so the next run does not wait for a long lease.
 
-A holder that gave a sign of life within half of its lease is left alone. If
-you have ended it yourself, --force frees its lock at once. One that lives
-after all works beside its successor until its next renewal, and only resources
-that check the fencing token are safe from it.`,
+If the last heartbeat is less than half a lease old, --force is required. A
+holder that is still alive keeps running until its next heartbeat. Only
+resources that check the fencing token reject its writes.`,
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if reason == "" {
-				return errors.New("why? Add --reason, which goes on record")
+				return errors.New("missing --reason: the history records it")
 			}
 			return t.changeHolder(cmd, args, func(client *operator.Client, seen control.State, holder string) (none operator.Changed, err error) {
 				if !force {
@@ -178,7 +168,7 @@ that check the fencing token are safe from it.`,
 						return none, err
 					}
 					if sign != "" {
-						text := fmt.Sprintf("%s %s: stop it with `%s`, or add --force if you have ended it yourself", holder, sign, t.typed("stop", args[0]))
+						text := fmt.Sprintf("%s %s: stop it with `%s`, or add --force if you know that it is dead", holder, sign, t.typed("stop", args[0]))
 						return none, t.unchanged(cmd, operator.Changed{Job: args[0], Text: text})
 					}
 				}
@@ -189,14 +179,14 @@ that check the fencing token are safe from it.`,
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", fmt.Sprintf("`text` for the record, up to %d bytes; required", control.MaxReason))
-	cmd.Flags().BoolVar(&force, "force", false, "you know that the holder is dead, although it was heard of a moment ago")
-	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask")
+	cmd.Flags().StringVar(&reason, "reason", "", fmt.Sprintf("`text` for the history, up to %d bytes; required", control.MaxReason))
+	cmd.Flags().BoolVar(&force, "force", false, "release despite a recent heartbeat")
+	cmd.Flags().BoolVar(&yes, "yes", false, "skip confirmation")
 	return cmd
 }
 
-// changeHolder changes the run that holds the lock of a job. holder names it, and says since
-// when it is there. If nobody holds the lock, the error says so.
+// changeHolder calls apply with the job's lock state and a description of its holder. It fails
+// if the lock is free.
 func (t *target) changeHolder(cmd *cobra.Command, args []string, apply func(client *operator.Client, seen control.State, holder string) (operator.Changed, error)) error {
 	client, jobs, err := t.jobs(cmd, args)
 	if err != nil {
@@ -208,7 +198,7 @@ func (t *target) changeHolder(cmd *cobra.Command, args []string, apply func(clie
 	}
 	if !seen.Held() {
 		similar := client.Similar(cmd.Context(), seen)
-		text := fmt.Sprintf("nobody holds the lock of %s: there is nothing to %s", args[0], cmd.Name())
+		text := fmt.Sprintf("the lock of %s is not held: there is nothing to %s", args[0], cmd.Name())
 		if no := client.NoLock(similar); no != "" {
 			text += ". " + no
 		}
@@ -219,8 +209,8 @@ func (t *target) changeHolder(cmd *cobra.Command, args []string, apply func(clie
 	})
 }
 
-// unchanged answers that a command changed nothing: to programs in the form of a change, to
-// people as an error.
+// unchanged reports that a command changed nothing, as JSON with --json and as an error
+// otherwise.
 func (t *target) unchanged(cmd *cobra.Command, c operator.Changed) error {
 	if !t.json {
 		return &exitError{exitFailed, errors.New(c.Text)}

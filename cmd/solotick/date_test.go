@@ -7,8 +7,8 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// A time of day may be one of yesterday, and who typed it may not have meant that.
-func TestATimeInShortIsAnsweredWithItsDate(t *testing.T) {
+// A bare time of day can resolve to yesterday, which the user may not expect.
+func TestOutputIncludesResolvedDate(t *testing.T) {
 	w := newWorld(t)
 	zone, err := time.LoadLocation(report.TimeZone)
 	if err != nil {
@@ -29,5 +29,5 @@ func TestATimeInShortIsAnsweredWithItsDate(t *testing.T) {
 	short, whole = yesterday(time.Local)
 	w.want(exitOK, "--table locks exec report --tick "+short+" -- true", "report of "+whole+" was not run because")
 	short, whole = yesterday(time.UTC)
-	w.want(exitOK, "history sweeper --from "+short, "Nothing is on record of sweeper from "+whole)
+	w.want(exitOK, "history sweeper --from "+short, "No history for sweeper from "+whole)
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-func TestExecRunsACommandAlone(t *testing.T) {
+func TestExecRunsCommandUnderLock(t *testing.T) {
 	w := newWorld(t)
 	runs := func(code int, flags, script string, words ...string) {
 		t.Helper()
@@ -43,10 +43,10 @@ func TestExecRunsACommandAlone(t *testing.T) {
 	w.want(exitOK, "--table locks pause backup --reason moving")
 	runs(0, "", "echo no", "exec: backup was not run because the job was paused", "moving")
 
-	// One that is asked to stop ends, and its lock is free.
+	// An interrupted command exits and releases its lock.
 	w.want(exitOK, "--table locks resume backup")
 	ctx, cancel := context.WithCancel(t.Context())
-	out := &signalled{word: "ready", found: cancel}
+	out := &watchedWriter{word: "ready", found: cancel}
 	var fault bytes.Buffer
 	code := run(ctx, []string{"--table", "locks", "exec", "backup", "--", "sh", "-c", "trap 'echo bye; exit 3' TERM; echo ready; sleep 30 & wait"}, console{Getenv: func(n string) string { return w.env[n] }, Out: out, Err: &fault})
 	if code != 3 || !strings.Contains(out.String(), "bye") || !strings.Contains(fault.String(), "ended as stopped: interrupted") {
@@ -55,7 +55,7 @@ func TestExecRunsACommandAlone(t *testing.T) {
 	w.want(exitOK, "--table locks status backup", "idle", "stopped: interrupted")
 }
 
-func TestExecGivesItsCommandTheRunsAddress(t *testing.T) {
+func TestExecSetsRunAPIEndpoint(t *testing.T) {
 	w := newWorld(t)
 	t.Setenv("AWS_ENDPOINT_URL_DYNAMODB", "")
 	const show = `echo "at $SOLOTICK_RUN, DynamoDB at $AWS_ENDPOINT_URL_DYNAMODB."`
@@ -70,10 +70,9 @@ func TestExecGivesItsCommandTheRunsAddress(t *testing.T) {
 			t.Errorf("%q: want a warning only for an unused fence, got %q", flags, w.err)
 		}
 	}
-	w.want(exitCannot, "--table locks exec backup --fence s3 -- true", `--fence is "s3"`, "expected", "dynamodb")
+	w.want(exitCannot, "--table locks exec backup --fence s3 -- true", `invalid --fence "s3"`, "expected", "dynamodb")
 }
 
-// A script is run, or not, as a shell would do it.
 func TestExecRunsScriptsAsAShellDoes(t *testing.T) {
 	w := newWorld(t)
 	t.Chdir(t.TempDir())
@@ -85,15 +84,15 @@ func TestExecRunsScriptsAsAShellDoes(t *testing.T) {
 		"plain":   {"echo \"$1, $SOLOTICK_JOB\"\nexit 3\n", 3, "a b, backup"}, // without #!
 		"empty":   {"", exitOK, ""},
 		"sh":      {"#!/bin/sh\necho \"$1\"\n", exitOK, "a b"},
-		"windows": {"#!/bin/sh\r\necho x\r\n", exitCannot, `the lines of "./windows" end as on Windows, which no shell takes; this mends it: sed -i.bak 's/\r$//' ./windows`},
-		"env":     {"#!/usr/bin/env sh\r\necho x\r\n", 127, `the lines of "./env" end as on Windows`},
-		"bare":    {"nosuch\r\n", 127, `the lines of "./bare" end as on Windows`},
-		"nowhere": {"#!/nowhere/python9\n", exitCannot, `the first line of "./nowhere" wants "/nowhere/python9", which is not here`},
-		"other":   {"\x7fELF\x00\x01\n", exitCannot, `"./other" is a program for another kind of machine`},
-		"mark":    {"\ufeff#!/usr/bin/env python3\nimport os\n", exitCannot, `"./mark" has a byte order mark before its #!`},
+		"windows": {"#!/bin/sh\r\necho x\r\n", exitCannot, `sed -i.bak 's/\r$//' ./windows`},
+		"env":     {"#!/usr/bin/env sh\r\necho x\r\n", 127, `"./env" has Windows`},
+		"bare":    {"nosuch\r\n", 127, `"./bare" has Windows`},
+		"nowhere": {"#!/nowhere/python9\n", exitCannot, `"./nowhere" needs the missing interpreter "/nowhere/python9"`},
+		"other":   {"\x7fELF\x00\x01\n", exitCannot, `"./other" was built for another platform`},
+		"mark":    {"\ufeff#!/usr/bin/env python3\nimport os\n", exitCannot, `"./mark" has a byte order mark`},
 		"marked":  {"\ufeff\necho \"$1\"\n", exitOK, "a b"},
-		"wide":    {"\xff\xfee\x00c\x00h\x00o\x00\n\x00", exitCannot, `"./wide" is saved as UTF-16`},
-		"locked":  {"echo x\n", exitCannot, `"./locked" is not executable; this mends it: chmod +x ./locked`},
+		"wide":    {"\xff\xfee\x00c\x00h\x00o\x00\n\x00", exitCannot, `"./wide" is encoded as UTF-16`},
+		"locked":  {"echo x\n", exitCannot, `chmod +x ./locked`},
 	} {
 		mode := os.FileMode(0o700)
 		if name == "locked" {
@@ -108,9 +107,8 @@ func TestExecRunsScriptsAsAShellDoes(t *testing.T) {
 	}
 }
 
-// What a command leaves in the background does not keep its run from ending, nor goes
-// on without the lock.
-func TestExecGivesItsOwnOutputToTheCommand(t *testing.T) {
+// A background process must neither delay the run nor outlive the lock.
+func TestExecKillsBackgroundProcesses(t *testing.T) {
 	w := newWorld(t)
 	file, err := os.Create(filepath.Join(t.TempDir(), "out"))
 	if err != nil {
@@ -126,19 +124,19 @@ func TestExecGivesItsOwnOutputToTheCommand(t *testing.T) {
 	ends(t, string(text))
 }
 
-// ends waits for the end of a process of which nobody waits for the status.
+// ends waits for an orphaned process to exit.
 func ends(t *testing.T, pid string) {
 	t.Helper()
 	began := time.Now()
 	for exec.CommandContext(t.Context(), "kill", "-0", strings.TrimSpace(pid)).Run() == nil { // until init has reaped it
 		if time.Since(began) > 15*time.Second {
-			t.Fatal("the process in the background lives")
+			t.Fatal("the background process is still running")
 		}
 		time.Sleep(10 * time.Millisecond)
 	}
 }
 
-// asCommand makes the test's binary be solotick.
+// asCommand is the variable that makes the test binary act as solotick.
 const asCommand = "SOLOTICK_TEST_AS_COMMAND"
 
 func TestMain(m *testing.M) {
@@ -148,8 +146,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// started has solotick execute a script, as cron does: not at the terminal of the test.
-// It returns the first line that the script prints.
+// started runs a script with solotick exec, without a terminal, as cron does. It returns the
+// script's first line of output.
 func started(t *testing.T, script string) (c *exec.Cmd, line string) {
 	t.Helper()
 	self, err := os.Executable()
@@ -172,8 +170,7 @@ func started(t *testing.T, script string) (c *exec.Cmd, line string) {
 	return c, line
 }
 
-// A run that works is not waited for, and would not be followed by a second one.
-func TestExecDoesNotWaitForARunThatWorks(t *testing.T) {
+func TestExecSkipsIfHolderIsAlive(t *testing.T) {
 	w := newWorld(t)
 	c, _ := started(t, "echo ready; sleep 2")
 	w.want(exitOK, "--table locks exec backup -- echo second", "exec: backup was skipped because", "had been running")
@@ -182,19 +179,18 @@ func TestExecDoesNotWaitForARunThatWorks(t *testing.T) {
 	}
 }
 
-// One that is dead is watched and taken over, and whoever waits for that is told.
+// The command reports that it is waiting for the dead holder's lease to expire.
 func TestExecTakesOverFromADeadRun(t *testing.T) {
 	w := newWorld(t)
 	w.dead("backup", "gone", 1500*time.Millisecond, time.Minute)
 	w.want(exitOK, "--table locks exec backup -- echo second", "second", "waiting for the lock; `solotick --table locks status backup`")
 }
 
-// A script does not go on without the lock when solotick is killed, nor does what the
-// script has started.
-func TestExecTakesItsCommandAlongWhenItIsKilled(t *testing.T) {
+// Neither the script nor its children may continue without the lock.
+func TestExecCommandDiesWithSolotick(t *testing.T) {
 	newWorld(t)
 	c, pid := started(t, "sleep 60 & echo $!; wait")
-	time.Sleep(100 * time.Millisecond) // the guard begins when the script does
+	time.Sleep(100 * time.Millisecond) // The guard starts just after the script.
 	if err := c.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
@@ -202,10 +198,10 @@ func TestExecTakesItsCommandAlongWhenItIsKilled(t *testing.T) {
 	ends(t, pid)
 }
 
-// Whose terminal is closed, or whose connection breaks off, leaves no lock behind.
-func TestExecGivesItsLockBackWithItsTerminal(t *testing.T) {
-	// Under nohup solotick would ignore the signal, as it should. What a process
-	// catches is not ignored by those that it starts.
+// Closing the terminal or losing an SSH connection sends SIGHUP.
+func TestExecReleasesLockOnHangup(t *testing.T) {
+	// Under nohup, the child would inherit an ignored SIGHUP. Catching the signal here restores
+	// the default for the child.
 	caught := make(chan os.Signal, 1)
 	signal.Notify(caught, syscall.SIGHUP)
 	defer signal.Stop(caught)
@@ -221,8 +217,7 @@ func TestExecGivesItsLockBackWithItsTerminal(t *testing.T) {
 	w.want(exitFailed, "--table locks why backup", "was stopped at", "interrupted: hangup signal received")
 }
 
-// A command whose lease is lost is killed at once, whatever it does about a request to
-// end: its successor may work.
+// A lost lease allows no grace period, because another run may have started.
 func TestExecKillsACommandThatLostItsLease(t *testing.T) {
 	w := newWorld(t)
 	go func() {
@@ -244,8 +239,8 @@ func TestExecKillsCommandIfLeaseIsLostDuringGrace(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	stdout := &signalled{word: "ready", found: cancel}
-	stderr := &signalled{word: "stopping", found: func() { w.Deny("UpdateItem", "InternalServerError") }}
+	stdout := &watchedWriter{word: "ready", found: cancel}
+	stderr := &watchedWriter{word: "stopping", found: func() { w.Deny("UpdateItem", "InternalServerError") }}
 	const script = "trap 'echo stopping >&2; sleep 20; exit 3' TERM; echo ready; while :; do sleep 0.1; done"
 	args := []string{"--table", "locks", "exec", "backup", "--lease", "1s", "--grace", "5m", "--", "sh", "-c", script}
 	code := run(ctx, args, console{Getenv: func(n string) string { return w.env[n] }, Out: stdout, Err: stderr})

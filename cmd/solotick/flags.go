@@ -15,8 +15,8 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/when"
 )
 
-// timeFlag defines a flag for a time. It refuses an empty value, which a variable that is not
-// set would give: without the time the command does something else.
+// timeFlag defines a time flag. It rejects an empty value, so an unset shell variable cannot
+// silently change what the command does.
 func timeFlag(flags *pflag.FlagSet, to *string, name, usage string) {
 	flags.Func(name, usage, func(text string) error {
 		if text == "" {
@@ -27,9 +27,8 @@ func timeFlag(flags *pflag.FlagSet, to *string, name, usage string) {
 	})
 }
 
-// lengthFlag defines a flag for a length of time. It takes more than pflag's own: 1d, and
-// '2 hours'.
-func lengthFlag(flags *pflag.FlagSet, to *time.Duration, name string, value time.Duration, usage string) {
+// durationFlag defines a duration flag. Unlike pflag's, it also accepts 1d and '2 hours'.
+func durationFlag(flags *pflag.FlagSet, to *time.Duration, name string, value time.Duration, usage string) {
 	*to = value
 	flags.Var((*length)(to), name, usage)
 }
@@ -44,22 +43,21 @@ func (l *length) Set(text string) error {
 
 func (l *length) String() string {
 	if *l == 0 {
-		return "0" // which pflag leaves out of the help
+		return "0" // pflag omits this default from the help.
 	}
 	return time.Duration(*l).String()
 }
 
 func (l *length) Type() string { return "duration" }
 
-// exclusive refuses two flags that exclude each other, with a clearer message than cobra's.
-// They are marked by MarkFlagsMutuallyExclusive.
+// exclusive enforces MarkFlagsMutuallyExclusive with a clearer message than cobra's.
 func exclusive(cmd *cobra.Command, _ []string) (err error) {
 	flags := cmd.Flags()
 	flags.Visit(func(f *pflag.Flag) {
 		for _, group := range f.Annotations["cobra_annotation_mutually_exclusive"] {
 			for other := range strings.FieldsSeq(group) {
 				if other != f.Name && flags.Changed(other) {
-					err = fmt.Errorf("--%s and --%s exclude each other: leave one away", other, f.Name)
+					err = fmt.Errorf("--%s and --%s cannot be used together", other, f.Name)
 				}
 			}
 		}
@@ -67,11 +65,12 @@ func exclusive(cmd *cobra.Command, _ []string) (err error) {
 	return err
 }
 
-// flagsFile has the flags that up and invoke always need in a repository.
+// flagsFile holds a repository's default flags for up and invoke.
 const flagsFile = "solotick.flags"
 
-// readFlags sets the flags of a file that were not typed. One that may be repeated has
-// those of the file first. A flag that only the other command has is left to it.
+// readFlags applies the defaults in a flags file. Command-line flags take precedence, and
+// repeatable flags get the file's values first. Flags that only the other command (up or
+// invoke) supports are ignored.
 func readFlags(cmd *cobra.Command, path string) error {
 	text, err := textfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -99,8 +98,8 @@ func readFlags(cmd *cobra.Command, path string) error {
 	return nil
 }
 
-// setBefore puts values before those that were typed. One may stand for several, as a,b does
-// for --off.
+// setBefore inserts values before the command-line values. A value can be a list, as in --off
+// a,b.
 func setBefore(flag *pflag.Flag, values []string) error {
 	list, is := flag.Value.(pflag.SliceValue)
 	if !is {
@@ -114,17 +113,18 @@ func setBefore(flag *pflag.Flag, values []string) error {
 	return errors.Join(err, list.Replace(append(list.GetSlice(), typed...)))
 }
 
-// quoted is a value that stands in quotes as a whole, or behind the NAME= of a variable.
-// Those within it belong to a command, or to JSON.
+// quoted matches a fully quoted value, optionally after NAME=. Inner quotes are part of the
+// value.
 var quoted = regexp.MustCompile(`^([A-Za-z_][A-Za-z0-9_]*=)?(?:'([^']*)'|"([^"]*)")$`)
 
-// remark is one behind a value. What has a quote behind the # may be a text that goes on.
-var remark = regexp.MustCompile(`[ \t]+#[^'"]*$`)
+// trailingComment matches a comment after a value. A # followed by a quote may be inside a
+// string, so it does not match.
+var trailingComment = regexp.MustCompile(`[ \t]+#[^'"]*$`)
 
-// asTyped is a value without its quotes and the remark behind it: people copy their lines from
-// a shell. A dollar or a backslash stands for itself.
-func asTyped(value string) string {
-	return quoted.ReplaceAllString(remark.ReplaceAllString(value, ""), "${1}${2}${3}")
+// unquote strips quotes and a trailing comment, because users copy lines from a shell. It does
+// not expand variables or backslashes.
+func unquote(value string) string {
+	return quoted.ReplaceAllString(trailingComment.ReplaceAllString(value, ""), "${1}${2}${3}")
 }
 
 func readFlag(cmd *cobra.Command, line string, lists map[*pflag.Flag][]string) error {
@@ -132,13 +132,13 @@ func readFlag(cmd *cobra.Command, line string, lists map[*pflag.Flag][]string) e
 	name, value := text, ""
 	end := strings.IndexAny(text, " \t=")
 	if end >= 0 {
-		name, value = text[:end], asTyped(strings.TrimSpace(text[end+1:]))
+		name, value = text[:end], unquote(strings.TrimSpace(text[end+1:]))
 	}
 	if !is || name == "" {
-		return fmt.Errorf("%q is no flag: expected a line such as --schema tables.json", line)
+		return fmt.Errorf("%q is not a flag: expected a line such as --schema tables.json", line)
 	}
 	if name == "profile" {
-		return errors.New("--profile leads the functions to a real account: whoever wants that types it")
+		return errors.New("--profile gives functions access to a real account, so it must be on the command line")
 	}
 	flag := cmd.Flags().Lookup(name)
 	if flag == nil {
@@ -147,7 +147,7 @@ func readFlag(cmd *cobra.Command, line string, lists map[*pflag.Flag][]string) e
 				return nil
 			}
 		}
-		return fmt.Errorf("there is no flag --%s: `solotick up --help` lists them", name)
+		return fmt.Errorf("unknown flag --%s: see `solotick up --help`", name)
 	}
 	if end < 0 {
 		if value = flag.NoOptDefVal; value == "" {
@@ -162,7 +162,7 @@ func readFlag(cmd *cobra.Command, line string, lists map[*pflag.Flag][]string) e
 		return nil
 	}
 	if err := flag.Value.Set(value); err != nil {
-		return fmt.Errorf("--%s is %q: %w", name, value, err)
+		return fmt.Errorf("invalid --%s %q: %w", name, value, err)
 	}
 	return nil
 }

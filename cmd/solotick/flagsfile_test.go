@@ -13,14 +13,14 @@ import (
 	"unicode/utf16"
 )
 
-func TestFlagsOfTheFileStandBehindThoseThatAreTyped(t *testing.T) {
+func TestCommandLineOverridesFlagsFile(t *testing.T) {
 	file := filepath.Join(t.TempDir(), flagsFile)
-	const text = "\ufeff# for everybody\r\n\r\n--schema tables.json\r\n--env DSN=host=db, port=5432\r\n--with  go run ./mock\n--lease=5s\n--speed 30\n"
+	const text = "\ufeff# shared\r\n\r\n--schema tables.json\r\n--env DSN=host=db, port=5432\r\n--with  go run ./mock\n--lease=5s\n--speed 30\n"
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	root := newRoot(console{Getenv: empty, Out: io.Discard, Err: io.Discard})
-	cmd, _, err := root.Find([]string{"invoke"}) // which has no --speed
+	cmd, _, err := root.Find([]string{"invoke"}) // invoke has no --speed flag.
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,12 +68,12 @@ func TestFlagsOfTheFileStandBehindThoseThatAreTyped(t *testing.T) {
 		}
 	}
 	for line, want := range map[string]string{
-		"schema tables.json": `line 1: "schema tables.json" is no flag`,
+		"schema tables.json": `line 1: "schema tables.json" is not a flag`,
 		"--schema":           "line 1: --schema has no value: expected a line such as --schema tables.json",
-		"--fresh perhaps":    `line 1: --fresh is "perhaps"`,
-		"--shema x":          "line 1: there is no flag --shema",
-		"--lease soon":       `line 1: --lease is "soon"`,
-		"--profile dev":      "line 1: --profile leads the functions to a real account: whoever wants that types it",
+		"--fresh perhaps":    `line 1: invalid --fresh "perhaps"`,
+		"--shema x":          "line 1: unknown flag --shema",
+		"--lease soon":       `line 1: invalid --lease "soon"`,
+		"--profile dev":      "line 1: --profile",
 	} {
 		if err := os.WriteFile(file, []byte(line), 0o600); err != nil {
 			t.Fatal(err)
@@ -85,13 +85,12 @@ func TestFlagsOfTheFileStandBehindThoseThatAreTyped(t *testing.T) {
 	}
 }
 
-// A line is copied from a shell, with its quotes, and says what it is for.
-func TestAValueInTheFlagsFileIsAsAShellHasIt(t *testing.T) {
+func TestFlagsFileStripsQuotesAndComments(t *testing.T) {
 	for line, want := range map[string]string{
 		`--env GREETING="good morning"`:       "GREETING=good morning",
 		`--env 'GREETING=good morning'`:       "GREETING=good morning",
 		`--env GREETING='a "b" $c'  # for it`: `GREETING=a "b" $c`,
-		`--env COLOUR=#fff # of the page`:     "COLOUR=#fff",
+		`--env COLOUR=#fff # background`:      "COLOUR=#fff",
 		`--env=LIMITS={"a": 1}`:               `LIMITS={"a": 1}`,
 		`--env PAIR="a" "b"`:                  `PAIR="a" "b"`,
 		`--env PATTERN="a\.b$"`:               `PATTERN=a\.b$`,
@@ -106,7 +105,7 @@ func TestAValueInTheFlagsFileIsAsAShellHasIt(t *testing.T) {
 	}
 }
 
-// inFlagsFile are the values of a flag when the file has this line.
+// inFlagsFile returns a flag's values after reading a file that contains line.
 func inFlagsFile(t *testing.T, line, flag string) []string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), flagsFile)

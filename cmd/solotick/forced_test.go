@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// A forced run covers what was due since the tick before, and the end of a gap the gap.
-func TestAForcedRunBeginsWhereTheScheduleOrTheGapDoes(t *testing.T) {
+// A forced run starts at the previous tick. If its tick ends a gap, it covers the whole gap.
+func TestForcedRunInterval(t *testing.T) {
 	w := newWorld(t)
 	var since time.Time
 	w.Works("report", func(_ context.Context, run *singleton.Run) error { since = run.Since; return nil })

@@ -17,13 +17,12 @@ func newWhy(t *target) *cobra.Command {
 	var at string
 	cmd := &cobra.Command{
 		Use:   "why JOB",
-		Short: "tell why a job did not run, and what to do",
-		Long: `Tells in one sentence why a job did not run the last time it was due, or at
-another time, and what to type next. Of a job without a known schedule it tells
-how the last run ended. It looks at the lock's item, the history and the
-dead-letter queues, which stay as they are.
+		Short: "explain why a job did not run",
+		Long: `Explains why a job did not run when it was due, and suggests a command. Without
+a known schedule, it explains the last run. It reads the lock, history and
+dead-letter queues without changing them.
 
-Exit code 1 means that the tick was not run and nobody is at it.`,
+Exit code 1 means that the tick is neither completed nor running.`,
 		Example: "  solotick --stack solotick-prod why nightly-report --at 02:00",
 		Args:    oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -48,24 +47,22 @@ Exit code 1 means that the tick was not run and nobody is at it.`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&at, "at", "", "when it was due: a `time` such as 02:00, yesterday or '2h ago'")
+	cmd.Flags().StringVar(&at, "at", "", "due `time` (default: the latest)")
 	return cmd
 }
 
 func newStatus(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status [JOB...]",
-		Short: "show what the jobs do, who holds their locks and since when",
-		Long: `Shows what the jobs do now: who holds the lock and since when, which tick was
-completed last, when the next is due, who paused it, and how many ticks lie in
-the dead-letter queues. With one job it shows all that is known of it.
+		Short: "show job states and lock holders",
+		Long: `Shows each job's holder, last completed tick, next tick, pause and dead letters.
+Name one job for full details.
 
-"silent" is a holder that should have renewed its lease by now, and "dead" one
-that was silent for its whole lease, or that was killed while somebody waited
-for it. A run takes over once it has seen that silence itself.
+A "silent" holder has missed a heartbeat. A "dead" holder has an expired lease
+or is known to have crashed. The next run waits one lease and takes over.
 
-With --table, a name that no lock has is sought among the others, which reads up
-to 1 MB of the table, 128 read units.`,
+With --table, an unknown name causes a scan for similar names (at most 128 read
+units).`,
 		ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			client, jobs, err := t.jobs(cmd, args)
@@ -92,15 +89,13 @@ func newWatch(t *target) *cobra.Command {
 	var every time.Duration
 	cmd := &cobra.Command{
 		Use:   "watch [JOB...]",
-		Short: "show what happens to the jobs, as it happens",
-		Long: `Shows what the jobs do, and then a line for each change: who takes the lock,
-how a run ends, which tick is completed, who pauses the job. It reads each
-lock's item again and again, one read unit a time, until Ctrl-C. With --json
-each change is a line.`,
+		Short: "print job changes as they happen",
+		Long: `Shows the status, then prints a line for each change until Ctrl-C. Each poll
+costs one read unit per job.`,
 		ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if every < 100*time.Millisecond {
-				return fmt.Errorf("--every is %s: expected 100ms or more", every)
+				return fmt.Errorf("invalid --every %s: must be at least 100ms", every)
 			}
 			ctx := cmd.Context()
 			client, jobs, err := t.jobs(cmd, args)
@@ -116,15 +111,15 @@ each change is a line.`,
 			}
 			client.Watch(ctx, jobs, every, func(c operator.Change) {
 				if t.json {
-					_ = show.JSONLine(t.Out, c) // run reports it
+					_ = show.JSONLine(t.Out, c) // The run function reports write errors.
 					return
 				}
 				t.screen().Say(fmt.Sprintf("%s  %s  %s", c.At.Format(time.TimeOnly+" MST"), c.Job, c.Text))
 			})
-			return nil // Ctrl-C is how it ends
+			return nil // Ctrl-C is the normal way to exit.
 		},
 	}
-	lengthFlag(cmd.Flags(), &every, "every", 2*time.Second, "`duration` between polls")
+	durationFlag(cmd.Flags(), &every, "every", 2*time.Second, "`duration` between polls")
 	return cmd
 }
 
@@ -145,7 +140,7 @@ was lost is missing here. "solotick status" always shows the last run.`, operato
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if limit < 0 {
-				return fmt.Errorf("--limit is %d: expected how many entries, or 0 for all", limit)
+				return fmt.Errorf("invalid --limit %d: expected a positive number, or 0 for all", limit)
 			}
 			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
@@ -170,7 +165,7 @@ was lost is missing here. "solotick status" always shows the last run.`, operato
 			if n, err := operator.PrintHistory(t.screen(), entries, zone); n > 0 || err != nil {
 				return err
 			}
-			text := "Nothing is on record of " + args[0]
+			text := "No history for " + args[0]
 			if !q.From.IsZero() {
 				text += " from " + show.Moment(q.From, zone)
 			}
@@ -182,7 +177,7 @@ was lost is missing here. "solotick status" always shows the last run.`, operato
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 20, "maximum `number` of entries; 0 lists all")
-	timeFlag(cmd.Flags(), &from, "from", "oldest `time`, such as yesterday or 2h")
-	timeFlag(cmd.Flags(), &to, "to", "newest `time`; a day counts as a whole")
+	timeFlag(cmd.Flags(), &from, "from", "start `time`")
+	timeFlag(cmd.Flags(), &to, "to", "end `time`; a date includes the whole day")
 	return cmd
 }

@@ -84,7 +84,7 @@ func newInvoke(t *target) *cobra.Command {
 				return err
 			}
 			if (timeout != 0 || cmd.Flags().Changed("timeout")) && (timeout < job.MinTimeout || timeout > job.MaxTimeout) {
-				return fmt.Errorf("--timeout is %s: Lambda takes %s to %s", timeout, job.MinTimeout, job.MaxTimeout)
+				return fmt.Errorf("invalid --timeout %s: Lambda allows %s to %s", timeout, job.MinTimeout, job.MaxTimeout)
 			}
 			if r.project.Debug && !playground.CanDebug {
 				return errors.New("invoke --debug requires Linux: run `solotick up --debug` and attach to one of its processes instead")
@@ -121,10 +121,10 @@ func newInvoke(t *target) *cobra.Command {
 		},
 	}
 	r.bind(cmd)
-	lengthFlag(cmd.Flags(), &timeout, "timeout", 0, "function timeout, a `duration` that overrides the job's setting")
-	timeFlag(cmd.Flags(), &dates.From, "from", "start `time` of the range of ticks to run, such as 2026-01-01")
-	timeFlag(cmd.Flags(), &dates.To, "to", "end `time` of the range; a date includes the whole day (default: today)")
-	cmd.Flags().BoolVar(&crash, "crash", false, "kill the function after each table write and verify that the next run recovers")
+	durationFlag(cmd.Flags(), &timeout, "timeout", 0, "`duration` that overrides the job's timeout")
+	timeFlag(cmd.Flags(), &dates.From, "from", "start `time` of a range")
+	timeFlag(cmd.Flags(), &dates.To, "to", "inclusive end `time` (default: today)")
+	cmd.Flags().BoolVar(&crash, "crash", false, "test crash recovery")
 	return cmd
 }
 

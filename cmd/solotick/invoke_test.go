@@ -15,7 +15,7 @@ func TestInvokeGivesADeployedFunctionItsEvent(t *testing.T) {
 	deployed := "--stack " + testStack + " invoke report"
 	w.want(exitOK, deployed, `"outcome":"completed"`, `"tick_source":"schedule"`, "START\n", `\x1binput {"attempt":"1",`)
 	if !strings.HasPrefix(w.out, "{") || strings.Count(w.out, "\n") != 1 {
-		t.Errorf("expected the answer alone on standard output: %s", w.out)
+		t.Errorf("want only the response on standard output: %s", w.out)
 	}
 	w.want(exitOK, deployed+" {}", `"tick_source":"manual"`, "input {}")
 	w.want(exitCannot, deployed+" {", "not valid JSON")
@@ -23,7 +23,7 @@ func TestInvokeGivesADeployedFunctionItsEvent(t *testing.T) {
 	w.Works("report", func(context.Context, *singleton.Run) error { return errors.New("disk full\u009b") })
 	w.want(exitFailed, deployed+" {}", `"errorMessage":`, `disk full\u009b`)
 	t.Chdir(t.TempDir())
-	w.want(exitCannot, "invoke report", "no Go module is here") // the stack of the environment is not meant
+	w.want(exitCannot, "invoke report", "no Go module is here") // invoke ignores SOLOTICK_STACK.
 }
 
 func TestInvokeValidatesFlagsBeforeBuilding(t *testing.T) {
@@ -39,7 +39,7 @@ func TestInvokeValidatesFlagsBeforeBuilding(t *testing.T) {
 		"--stack x --from 2026-01-01":       "`solotick run report --from`",
 		"--crash --from 2026-01-01":         "--crash and --from",
 		"--crash --stack x":                 "--crash and --stack",
-		"--from 2026-01-01 --to 2199-01-01": "no Go module is here", // nothing is wrong with them
+		"--from 2026-01-01 --to 2199-01-01": "no Go module is here", // These flags are valid.
 	} {
 		w.want(exitCannot, "invoke report "+command, want)
 	}

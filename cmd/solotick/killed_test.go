@@ -9,9 +9,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Lambda keeps no dead letter of a run that somebody waits for. Whoever did was told of its
-// death, and so is everybody who asks after him, however fresh the lock looks.
-func TestARunThatWasKilledWhileSomebodyWaitedIsCalledDead(t *testing.T) {
+// A synchronous invocation leaves no dead letter. The caller records the crash, so later
+// commands report it even though the last heartbeat is recent.
+func TestKilledManualRunIsReportedDead(t *testing.T) {
 	long := job.Spec{Name: "long", Schedule: "cron(* * * * ? *)", Lease: time.Minute, Timeout: 10 * time.Minute}
 	for _, tick := range []string{"", " --tick " + minute().Format(time.RFC3339)} {
 		w := newWorld(t, long)
@@ -27,13 +27,13 @@ func TestARunThatWasKilledWhileSomebodyWaitedIsCalledDead(t *testing.T) {
 	}
 }
 
-func TestInvokeTellsWhatAKilledRunLeft(t *testing.T) {
+func TestInvokeDiagnosesKilledRun(t *testing.T) {
 	w := newWorld(t)
 	w.Kill("report")
 	w.want(exitFailed, "--stack "+testStack+" invoke report {}", "signal: killed", "has died", "The next run takes over")
 }
 
-func TestTheAnswerForProgramsHasWhatAKilledRunLeft(t *testing.T) {
+func TestRunJSONDiagnosesKilledRun(t *testing.T) {
 	w := newWorld(t)
 	w.Kill("report")
 	w.want(exitFailed, "run report --json")

@@ -1,5 +1,5 @@
-// Command solotick runs the whole system on this machine, and is what an operator
-// types about jobs that run elsewhere. `solotick help` lists its commands.
+// Command solotick runs scheduled jobs locally and operates deployed jobs. Run `solotick help`
+// for a list of commands.
 package main
 
 import (
@@ -22,7 +22,7 @@ import (
 )
 
 func main() {
-	if len(os.Args) > 1 && os.Args[1] == project.WrapperCommand { // the local Lambda has started a function in another language
+	if len(os.Args) > 1 && os.Args[1] == project.WrapperCommand { // The Lambda emulator runs this binary as the wrapper for non-Go functions.
 		os.Exit(wrapper.Main(os.Args[2:]))
 	}
 	ctx, stop := interruptible()
@@ -31,19 +31,19 @@ func main() {
 	os.Exit(code)
 }
 
-// console is what a command reads from and writes to, and what is known of the terminal.
+// console holds a command's standard streams and terminal properties.
 type console struct {
 	Getenv      func(string) string
 	In          io.Reader
 	Out, Err    io.Writer
-	Child       io.Writer // Out as it is, for a program that inherits it
-	Interactive bool      // somebody is there to answer
-	Foreground  bool      // this is in the foreground of a terminal, whatever is redirected
-	Width       int       // of the terminal behind Out; 0: there is none
+	Child       io.Writer // Out without wrapping, for child processes to inherit
+	Interactive bool      // a user can respond to prompts
+	Foreground  bool      // in a terminal's foreground, even if streams are redirected
+	Width       int       // 0 if Out is not a terminal
 	Color       bool
 }
 
-// terminal is the console of the process.
+// terminal returns the process's console.
 func terminal() console {
 	c := console{Getenv: os.Getenv, In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Foreground: operator.InForeground()}
 	c.Interactive = term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd()))
@@ -54,8 +54,8 @@ func terminal() console {
 	return c
 }
 
-// interruptible returns a context that ends with Ctrl-C, SIGTERM, or the terminal, unless
-// nohup is to outlive that. A second signal ends the program at once.
+// interruptible returns a context that is canceled by Ctrl-C, SIGTERM or SIGHUP. SIGHUP stays
+// ignored under nohup. A second signal exits immediately.
 func interruptible() (context.Context, context.CancelFunc) {
 	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
 	if !signal.Ignored(syscall.SIGHUP) {
@@ -66,12 +66,12 @@ func interruptible() (context.Context, context.CancelFunc) {
 	return ctx, stop
 }
 
-// run executes one command line and returns the exit code. An error is one line on
-// standard error; output that could not be written is a failure.
+// run executes a command line and returns the exit code. Errors go to standard error. A failed
+// write to standard output also fails the command.
 func run(ctx context.Context, args []string, c console) int {
 	out := &output{to: c.Out}
 	c.Out, c.Child = out, c.Out
-	root := newRoot(c) //nolint:contextcheck // the commands get theirs from cobra
+	root := newRoot(c) //nolint:contextcheck // the commands get their context from cobra
 	root.SetArgs(expandAliases(args))
 	cmd, err := root.ExecuteContextC(ctx)
 	err = suggestLocalStack(err, args)
@@ -88,7 +88,7 @@ func run(ctx context.Context, args []string, c console) int {
 		fmt.Fprintf(c.Err, "%s: %s\n", cmd.CommandPath(), errorLines(err.Error()))
 	}
 	if err := out.failure(); err != nil {
-		fmt.Fprintf(c.Err, "solotick: cannot write to standard output: %v; direct it to where there is room, for what nobody could read counts for nothing\n", err)
+		fmt.Fprintf(c.Err, "solotick: cannot write to standard output: %v\n", err)
 		if code != exitInterrupt {
 			return exitCannot
 		}
@@ -96,8 +96,8 @@ func run(ctx context.Context, args []string, c console) int {
 	return code
 }
 
-// errorLines formats an error. All lines but the first are indented, so that a quoted text
-// cannot pass for a message of solotick.
+// errorLines formats an error. It indents continuation lines, so quoted text cannot be
+// mistaken for a solotick message.
 func errorLines(text string) string {
 	var all []string
 	for line := range strings.Lines(strings.TrimSpace(text)) {
@@ -109,7 +109,7 @@ func errorLines(text string) string {
 // expandAliases accepts -help and --version as well.
 func expandAliases(args []string) []string {
 	if len(args) == 0 {
-		return []string{} // nil would be the arguments of the process
+		return []string{} // With nil, cobra would read os.Args.
 	}
 	if full, is := map[string]string{"-help": "--help", "-version": "version", "--version": "version"}[args[0]]; is {
 		return append([]string{full}, args[1:]...)
@@ -120,13 +120,12 @@ func expandAliases(args []string) []string {
 // The exit codes.
 const (
 	exitOK        = 0
-	exitFailed    = 1   // it was done, and the answer is no: a check failed, a run did not complete
-	exitCannot    = 2   // bad usage, or it cannot be done
-	exitInterrupt = 130 // Ctrl-C or SIGTERM; everything that was started is stopped
+	exitFailed    = 1   // a check failed or a run did not complete
+	exitCannot    = 2   // invalid usage or another error
+	exitInterrupt = 130 // Ctrl-C or SIGTERM
 )
 
-// exitError ends the program with a code of its own. Without an error in it nothing more
-// is printed.
+// exitError sets the exit code. If err is nil, nothing is printed.
 type exitError struct {
 	code int
 	err  error
@@ -141,11 +140,11 @@ func (e *exitError) Error() string {
 
 func (e *exitError) Unwrap() error { return e.err }
 
-// verdict is the error of a command that has run processes and checked the result.
+// verdict converts the result of a local run to the command's error.
 func verdict(ctx context.Context, ok bool, err error) error {
 	switch {
 	case ctx.Err() != nil:
-		return &exitError{exitInterrupt, errors.New("interrupted; everything that was started is stopped")}
+		return &exitError{exitInterrupt, errors.New("interrupted; all child processes were stopped")}
 	case err == nil && !ok:
 		return &exitError{code: exitFailed}
 	default:
@@ -153,14 +152,14 @@ func verdict(ctx context.Context, ok bool, err error) error {
 	}
 }
 
-// output remembers the first error of a write, and writes nothing after it.
+// output records the first write error and discards later writes.
 type output struct {
 	to  io.Writer
 	mu  sync.Mutex
 	err error
 }
 
-// Write returns the error of the first write that failed, then and ever after.
+// Write implements io.Writer. After a failure, it always returns the same error.
 func (o *output) Write(p []byte) (n int, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

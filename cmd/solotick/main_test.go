@@ -20,7 +20,7 @@ import (
 )
 
 func TestBadInput(t *testing.T) {
-	t.Chdir(t.TempDir()) // where no jobs are
+	t.Chdir(t.TempDir()) // a directory without jobs
 	taken, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -45,14 +45,14 @@ func TestBadInput(t *testing.T) {
 		"too fast":          {[]string{"up", "--speed", "1000"}, "", []string{"--speed is 1000", "600"}},
 		"no speed":          {[]string{"up", "--speed", "0"}, "", []string{"--speed is 0", "600"}},
 		"speed is a word":   {[]string{"up", "--speed", "NaN"}, "", []string{"--speed is NaN", "600"}},
-		"history, less":     {[]string{"history", "x", "--limit", "-3"}, "", []string{"--limit is -3", "0 for all"}},
-		"pause, no time":    {[]string{"pause", "x", "--reason", "y", "--for", "0s"}, "", []string{"--for is 0s", "2h"}},
+		"negative limit":    {[]string{"history", "x", "--limit", "-3"}, "", []string{"invalid --limit -3", "0 for all"}},
+		"pause, no time":    {[]string{"pause", "x", "--reason", "y", "--for", "0s"}, "", []string{"invalid --for 0s", "2h"}},
 		"pause, no end":     {[]string{"pause", "x", "--reason", "y", "--until", ""}, "", []string{"--until", "02:00"}},
-		"pause, two ends":   {[]string{"pause", "x", "--reason", "y", "--for", "20m", "--until", "11:00"}, "", []string{"--for and --until exclude each other"}},
-		"two places":        {[]string{"status", "--table", "x", "--stack", "y"}, "", []string{"exclude each other"}},
+		"pause, two ends":   {[]string{"pause", "x", "--reason", "y", "--for", "20m", "--until", "11:00"}, "", []string{"--for and --until cannot be used together"}},
+		"table and stack":   {[]string{"status", "--table", "x", "--stack", "y"}, "", []string{"cannot be used together"}},
 		"exec, no tick":     {[]string{"exec", "x", "--tick", "", "--", "true"}, "", []string{"--tick", "02:00"}},
-		"exec, no grace":    {[]string{"exec", "x", "--grace", "0s", "--", "true"}, "", []string{"--grace is 0s", "10s"}},
-		"exec, no code":     {[]string{"exec", "x", "--skipped", "300", "--", "true"}, "", []string{"--skipped is 300", "255"}},
+		"exec, no grace":    {[]string{"exec", "x", "--grace", "0s", "--", "true"}, "", []string{"invalid --grace 0s", "10s"}},
+		"exec, no code":     {[]string{"exec", "x", "--skipped", "300", "--", "true"}, "", []string{"invalid --skipped 300", "255"}},
 		"no scenario":       {[]string{"up", "--without-fencing"}, "", []string{"--without-fencing", "add --scenario"}},
 		"unknown flag":      {[]string{"up", "--fast"}, "", []string{"--fast", "solotick up --help"}},
 		"one dash":          {[]string{"up", "-scenario"}, "", []string{"-scenario", "two dashes"}},
@@ -67,23 +67,23 @@ func TestBadInput(t *testing.T) {
 		"logs nowhere":      {[]string{"up", "--scenario", "--functions", built, "--keep-logs", "/dev/null/logs"}, "", []string{"--keep-logs", "/dev/null"}},
 		"silent":            {[]string{"up", "--scenario", "--functions", silent}, "", []string{"order-sweeper, " + silent + "/order-sweeper/bootstrap", "exit status 3, and it said nothing", "make functions-local"}},
 		"file":              {[]string{"up", "--scenario", "--functions", "/dev/null"}, "", []string{"/dev/null", "make functions-local", "--functions"}},
-		"invoke what":       {[]string{"invoke"}, "", []string{"expected a job", "got 0 arguments"}},
+		"invoke, no job":    {[]string{"invoke"}, "", []string{"expected a job", "got 0 arguments"}},
 		"invoke, no quotes": {[]string{"invoke", "order-sweeper", "{tick:", "now}"}, "", []string{"got 3 arguments", "single quotes"}},
-		"invoke nothing":    {[]string{"invoke", "sweeper"}, "", []string{"no Go module is here", "cd to your repository, or begin one: solotick new letters"}},
-		"new what":          {[]string{"new"}, "", []string{"the name of a job, such as invoice-reminder"}},
-		"new, no name":      {[]string{"new", "a job"}, "", []string{`"a job"`, "letters, digits and hyphens"}},
-		"invoke, no time":   {[]string{"invoke", "x", "--timeout", "0s"}, "", []string{"--timeout is 0s", "1s to 15m"}},
-		"no profile":        {[]string{"up", "--profile", ""}, "", []string{"--profile is empty", "leave the flag away"}},
-		"unknown profile":   {[]string{"up", "--profile", "nobody"}, "", []string{`no AWS profile "nobody"`}},
-		"many real calls":   {[]string{"up", "--profile", "dev", "--speed", "30"}, "", []string{"--speed is not for --profile"}},
-		"slower than light": {[]string{"up", "--slow", "-1s"}, "", []string{"--slow is -1s", "400ms"}},
+		"invoke, no module": {[]string{"invoke", "sweeper"}, "", []string{"no Go module is here", "cd to your repository, or begin one: solotick new letters"}},
+		"new, no argument":  {[]string{"new"}, "", []string{"the name of a job, such as invoice-reminder"}},
+		"new, bad name":     {[]string{"new", "a job"}, "", []string{`"a job"`, "letters, digits and hyphens"}},
+		"invoke, no time":   {[]string{"invoke", "x", "--timeout", "0s"}, "", []string{"invalid --timeout 0s", "1s to 15m"}},
+		"no profile":        {[]string{"up", "--profile", ""}, "", []string{"--profile is empty", "omit"}},
+		"unknown profile":   {[]string{"up", "--profile", "nobody"}, "", []string{`profile "nobody" not found`}},
+		"speed and profile": {[]string{"up", "--profile", "dev", "--speed", "30"}, "", []string{"--speed and --profile"}},
+		"negative delay":    {[]string{"up", "--slow", "-1s"}, "", []string{"invalid --slow -1s", "400ms"}},
 		"no items":          {[]string{"up", "--items", "nowhere.json"}, "", []string{"nowhere.json: no such file"}},
-		"no command":        {[]string{"up", "--"}, "", []string{"there is no command behind --", "leave -- away"}},
-		"no such command":   {[]string{"up", "--", "no-such-command"}, "", []string{"the command behind -- cannot be started", `"no-such-command"`}},
-		"no state":          {[]string{"up", "--scenario", "--fresh"}, "", []string{"--fresh is not for the scenario"}},
-		"its own schedules": {[]string{"up", "--scenario", "--off", "all"}, "", []string{"--off is not for the scenario"}},
-		"no account":        {[]string{"up", "--scenario", "--profile", "dev"}, "", []string{"--profile is not for the scenario"}},
-		"not only here":     {[]string{"up", "--listen", "0.0.0.0:0"}, "", []string{`"0.0.0.0:0"`, "127.0.0.1:0"}},
+		"no command":        {[]string{"up", "--"}, "", []string{"missing command after --"}},
+		"no such command":   {[]string{"up", "--", "no-such-command"}, "", []string{"after --", `"no-such-command"`}},
+		"scenario, fresh":   {[]string{"up", "--scenario", "--fresh"}, "", []string{"--fresh and --scenario"}},
+		"scenario, off":     {[]string{"up", "--scenario", "--off", "all"}, "", []string{"--off and --scenario"}},
+		"scenario, profile": {[]string{"up", "--scenario", "--profile", "dev"}, "", []string{"--profile and --scenario"}},
+		"public address":    {[]string{"up", "--listen", "0.0.0.0:0"}, "", []string{`"0.0.0.0:0"`, "127.0.0.1:0"}},
 		"help, extra":       {[]string{"help", "extra"}, "", []string{`"extra"`, "solotick help"}},
 		"version, extra":    {[]string{"--version", "extra"}, "", []string{`"extra"`, "solotick version --help"}},
 		"no DynamoDB":       {play, web.URL, []string{"DYNAMODB_ENDPOINT is " + web.URL, "status 404", "expected the URL of a DynamoDB", "unset"}},
@@ -106,17 +106,17 @@ func TestBadInput(t *testing.T) {
 				}
 			}
 			if lines := strings.Count(stderr.String(), "\n"); name != "nothing" && lines != 1 || strings.Contains(stderr.String(), "secret") || strings.Contains(stderr.String(), "left at") {
-				t.Errorf("expected one line, without a password and without tables that were never made: %s", &stderr)
+				t.Errorf("want one line with no password and no cleanup errors: %s", &stderr)
 			}
 			if name == "does not start" && !strings.Contains(stdout.String(), "order-sweeper: no table") {
-				t.Errorf("the function's own words are missing in:\n%s", &stdout)
+				t.Errorf("the function's output is missing in:\n%s", &stdout)
 			}
 		})
 	}
 }
 
-// functionsFolder has a bootstrap for order-sweeper, and for the other jobs one
-// that never gets as far as asking for work.
+// functionsFolder creates a --functions directory with the given bootstrap for order-sweeper.
+// The other jobs hang during initialization.
 func functionsFolder(t *testing.T, bootstrap string, mode os.FileMode) string {
 	t.Helper()
 	folder := t.TempDir()
@@ -153,7 +153,7 @@ func TestHelpFitsATerminal(t *testing.T) {
 	for _, cmd := range commands {
 		var stdout bytes.Buffer
 		run(t.Context(), []string{"help", cmd.Name()}, console{Getenv: empty, Out: &stdout, Err: io.Discard})
-		for line := range strings.Lines(strings.Replace(stdout.String(), cmd.Example, "", 1)) { // which is there to be copied
+		for line := range strings.Lines(strings.Replace(stdout.String(), cmd.Example, "", 1)) { // Examples are not wrapped, so they can be pasted.
 			if utf8.RuneCountInString(strings.TrimRight(line, "\n")) > 80 {
 				t.Errorf("%s: more than 80 columns: %s", cmd.Name(), line)
 			}
@@ -164,8 +164,8 @@ func TestHelpFitsATerminal(t *testing.T) {
 	}
 }
 
-// cron takes a % for the end of the command, unless a backslash stands before it.
-func TestLinesForACrontabCanBePasted(t *testing.T) {
+// In a crontab, an unescaped % ends the command.
+func TestCrontabExamplesEscapePercent(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/*.md")
 	if err != nil {
 		t.Fatal(err)
@@ -184,7 +184,7 @@ func TestLinesForACrontabCanBePasted(t *testing.T) {
 		}
 	}
 	if lines == 0 {
-		t.Error("nobody is shown a line for a crontab")
+		t.Error("no crontab example found")
 	}
 }
 
@@ -216,7 +216,7 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-// fullAfter takes so many writes and then one error; any further one succeeds.
+// fullAfter is a writer that fails once, after the given number of writes.
 type fullAfter int
 
 var errFull = errors.New("no space left on device")
@@ -228,7 +228,7 @@ func (f *fullAfter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func TestOutputThatIsLostIsNoSuccess(t *testing.T) {
+func TestWriteErrorFailsCommand(t *testing.T) {
 	for _, args := range [][]string{{"help"}, {"--version"}, {"up", "--help"}} {
 		var stderr bytes.Buffer
 		code := run(t.Context(), args, console{Getenv: empty, Out: new(fullAfter), Err: &stderr})
@@ -244,11 +244,11 @@ func TestOutputThatIsLostIsNoSuccess(t *testing.T) {
 		}
 	}
 	if !errors.Is(out.failure(), errFull) {
-		t.Errorf("the first error is forgotten: %v", out.failure())
+		t.Errorf("the first error was lost: %v", out.failure())
 	}
 }
 
-func TestAnInterruptionHasItsOwnExitCode(t *testing.T) {
+func TestInterruptExitCode(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var stdout, stderr bytes.Buffer

@@ -71,7 +71,7 @@ func TestNewUsesCloneThatBuiltIt(t *testing.T) {
 	t.Chdir(filepath.Join("letters", "functions"))
 	stderr.Reset()
 	if code := run(t.Context(), []string{"new", "invoices"}, console{Getenv: os.Getenv, Out: &stdout, Err: &stderr}); code != exitCannot || !strings.Contains(stderr.String(), "my jobs/letters' first to add a job to it") {
-		t.Errorf("below the module's folder it says %d: %s", code, &stderr)
+		t.Errorf("in a subdirectory of the module: exit code %d: %s", code, &stderr)
 	}
 }
 
@@ -103,7 +103,7 @@ func TestNewRejectsCDKModule(t *testing.T) {
 		}
 	}
 	if code, said := typed("letters", "new", "invoices"); code != exitOK {
-		t.Errorf("in the right folder: %d, %s", code, said)
+		t.Errorf("in the module root: %d, %s", code, said)
 	}
 }
 

@@ -28,12 +28,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-func TestADayOfAnOperator(t *testing.T) {
+func TestOperatorWorkflow(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "status", "JOB", "report", "sweeper", "has never run")
 	w.want(exitCannot, "pause report", "--reason")
 	w.want(exitOK, "pause report --reason migration --for 2h", "report is paused")
-	w.want(exitCannot, "pause report --reason other", "paused already", "migration", "--replace")
+	w.want(exitCannot, "pause report --reason other", "already paused", "migration", "--replace")
 	w.want(exitOK, "pause report --reason other --replace", "report is paused")
 	w.want(exitOK, "status report", "paused by jane@", "other")
 	w.want(exitFailed, "run report", "report was not run because the job was paused by jane@", "Resume it first")
@@ -48,7 +48,7 @@ func TestADayOfAnOperator(t *testing.T) {
 	tick := minute().Format(time.RFC3339)
 	w.want(exitOK, "run report --tick "+tick, "was completed after")
 	w.want(exitFailed, "run report --tick "+tick, "is done", "--force")
-	w.want(exitCannot, "run report --force --tick "+tick, "happens again", "--yes")
+	w.want(exitCannot, "run report --force --tick "+tick, "repeats", "--yes")
 	w.want(exitOK, "run report --force --yes --tick "+tick, "was completed")
 	w.want(exitCannot, "run report --force --yes", "add --tick TIME")
 	w.want(exitOK, "why report --at "+tick, "It did run")
@@ -57,8 +57,7 @@ func TestADayOfAnOperator(t *testing.T) {
 	w.want(exitFailed, "release report --reason x", "nothing to release")
 }
 
-// Nobody waits for the next tick of a schedule that the stack does not let fire.
-func TestADisabledScheduleIsCalledSo(t *testing.T) {
+func TestDisabledScheduleIsReported(t *testing.T) {
 	w := newWorld(t)
 	w.Manifest.Jobs[0].Disabled = true
 	w.want(exitOK, "run report --tick "+minute().Add(-2*time.Hour).Format(time.RFC3339))
@@ -72,8 +71,7 @@ func TestADisabledScheduleIsCalledSo(t *testing.T) {
 	w.want(exitFailed, "why report", "disables the schedule of report", "solotick run report --tick ")
 }
 
-// What a pause held back is not missed.
-func TestAfterAPauseNoTickOfItIsOverdue(t *testing.T) {
+func TestPausedTicksAreNotOverdue(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "run report --tick "+minute().Add(-2*time.Hour).Format(time.RFC3339), "was completed after")
 	w.want(exitOK, "status report", "overdue")
@@ -81,23 +79,23 @@ func TestAfterAPauseNoTickOfItIsOverdue(t *testing.T) {
 	time.Sleep(200 * time.Millisecond)
 	w.want(exitOK, "status report", "idle")
 	if strings.Contains(w.out, "overdue") {
-		t.Errorf("the pause is over:\n%s", w.out)
+		t.Errorf("overdue after the pause ended:\n%s", w.out)
 	}
 }
 
-// The present minute, which now is, may be done already.
-func TestWhoeverRunsADoneTickIsToldWhenNowIsANewerOne(t *testing.T) {
+// --tick now selects the current minute, which may already be done.
+func TestDuplicateRunHintsAtNextMinute(t *testing.T) {
 	done := minute().Add(time.Minute)
 	for tick, says := range map[time.Time]bool{done: true, done.Add(-time.Hour): false} {
-		text := furtherRun(operator.Ran{Tick: tick, Result: &singleton.Result{DoneTick: tick}}, time.UTC)
-		want := " From " + show.Moment(tick.Add(time.Minute), time.UTC) + " on, --tick now runs what is due since."
-		if !strings.HasPrefix(text, "--force runs it") || strings.HasSuffix(text, want) != says {
+		text := rerunHint(operator.Ran{Tick: tick, Result: &singleton.Result{DoneTick: tick}}, time.UTC)
+		want := show.Moment(tick.Add(time.Minute), time.UTC)
+		if !strings.HasPrefix(text, "--force runs it") || strings.Contains(text, want) != says {
 			t.Errorf("done is %s: %s", tick, text)
 		}
 	}
 }
 
-func TestARangeRunsInOrderAndEndsWithAFailure(t *testing.T) {
+func TestRunRangeStopsAtFirstFailure(t *testing.T) {
 	w := newWorld(t)
 	var ran []time.Time
 	w.Works("report", func(_ context.Context, run *singleton.Run) error {
@@ -114,11 +112,10 @@ func TestARangeRunsInOrderAndEndsWithAFailure(t *testing.T) {
 			t.Errorf("ran %v", ran)
 		}
 	}
-	w.want(exitCannot, "run sweeper --from "+from.Format(time.RFC3339), "no tick of its schedule is on record")
+	w.want(exitCannot, "run sweeper --from "+from.Format(time.RFC3339), "no recorded tick")
 	w.want(exitCannot, "run report --to 02:00", "--to needs --from")
 
-	// A time of day ends the range on the day on which it begins, and what lies ahead
-	// is not run.
+	// A time of day in --to is relative to --from. Future ticks are not run.
 	ran = nil
 	zone, err := time.LoadLocation(report.TimeZone)
 	if err != nil {
@@ -133,19 +130,18 @@ func TestARangeRunsInOrderAndEndsWithAFailure(t *testing.T) {
 	w.want(exitCannot, "run report --tick 25:00", `"25:00" is no time`)
 }
 
-func TestATickThatIsRunIsNotCalledDone(t *testing.T) {
+func TestRunningTickIsNotReportedDone(t *testing.T) {
 	w := newWorld(t)
 	tick := minute()
 	end := w.Begin(t.Context(), "report", tick)
 	w.want(exitFailed, "run report --tick "+tick.Format(time.RFC3339), "had been running it since")
 	if strings.Contains(w.out, "--force") {
-		t.Errorf("it is to be run beside itself: %s", w.out)
+		t.Errorf("a rerun is suggested for a running tick: %s", w.out)
 	}
 	end()
 }
 
-// Nobody is told that a function was stopped which works on.
-func TestAnInterruptedRunGoesOn(t *testing.T) {
+func TestInterruptedRunReportsFunctionStillRunning(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
@@ -157,24 +153,24 @@ func TestAnInterruptedRunGoesOn(t *testing.T) {
 	var out, fault bytes.Buffer
 	code := run(ctx, []string{"run", "report"}, console{Getenv: func(n string) string { return w.env[n] }, Out: &out, Err: &fault, Interactive: true})
 	close(done)
-	if code != exitInterrupt || !strings.Contains(fault.String(), "takes 10s at most") || !strings.Contains(fault.String(), "the function goes on") {
+	if code != exitInterrupt || !strings.Contains(fault.String(), "takes 10s at most") || !strings.Contains(fault.String(), "still running") {
 		t.Errorf("%d: %s%s", code, &out, &fault)
 	}
 }
 
-func TestDestructiveCommandsAsk(t *testing.T) {
+func TestDestructiveCommandsRequireConfirmation(t *testing.T) {
 	w := newWorld(t)
 	w.dead("report", "evil\x1b[2J\nlabel\u009b", time.Hour, 0)
-	w.want(exitFailed, "release report --reason gone", "gives signs of life", "solotick stop report", "--force")
+	w.want(exitFailed, "release report --reason gone", "still sending heartbeats", "solotick stop report", "--force")
 	w.want(exitOK, "release report --reason gone --force --yes", "is free", "`run` with --tick now")
 	w.dead("report", "pod", time.Hour, 0)
-	w.want(exitOK, "--table locks release report --reason gone --force --yes", "covers what was due.\n") // no function is known there
+	w.want(exitOK, "--table locks release report --reason gone --force --yes", "covers what was due.\n") // With --table, run is not suggested.
 	w.dead("report", "evil\x1b[2J\nlabel\u009b", time.Hour, 40*time.Minute)
 	w.want(exitCannot, "release report --reason gone", "which must be dead", "--yes")
 	w.types = "n\n"
-	w.want(exitFailed, "release report --reason gone", `evil\x1b[2J`, "Go on?", "nothing was done")
+	w.want(exitFailed, "release report --reason gone", `evil\x1b[2J`, "[y/N]", "nothing was done")
 	w.want(exitFailed, "pause --all --reason x", "report, sweeper", "nothing was done")
-	w.want(exitFailed, "resume --all --reason x", `report, sweeper, whoever made them, where their reason is "x". Go on?`, "nothing was done")
+	w.want(exitFailed, "resume --all --reason x", "report, sweeper", `"x"`, "[y/N]", "nothing was done")
 	w.types = "y\n"
 	w.want(exitOK, "release report --reason gone", "is free")
 	w.want(exitOK, "pause --all --reason x", "report is paused", "sweeper is paused")
@@ -184,9 +180,8 @@ func TestDestructiveCommandsAsk(t *testing.T) {
 	w.want(exitOK, "history report", "release", "gone")
 }
 
-// Whoever cannot be seen to be dead is left alone: a client without time stamps, with a
-// lease that nobody wants to watch.
-func TestReleaseDoesNotGuess(t *testing.T) {
+// A holder with no heartbeat time and a long lease cannot be shown to be dead.
+func TestReleaseRejectsHolderOfUnknownHealth(t *testing.T) {
 	w := newWorld(t)
 	for lease, code := range map[time.Duration]int{10 * time.Minute: exitFailed, time.Second: exitOK} {
 		if _, err := locktest.SimulateHolder(t.Context(), w.DB.Client(), testTable, "report", lease, "dotnet"); err != nil {
@@ -202,19 +197,18 @@ func TestReleaseDoesNotGuess(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.want(code, "release report --reason gone --yes")
-		if code != exitOK && !strings.Contains(w.err, "does not say when it renews its lease of 10m") {
+		if code != exitOK && !strings.Contains(w.err, "no heartbeat time and has a lease of 10m") {
 			t.Error(w.err)
 		}
 	}
 }
 
-// Ctrl-C is an answer too.
-func TestAQuestionCanBeInterrupted(t *testing.T) {
+func TestPromptCanBeInterrupted(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	keyboard, never := io.Pipe()
 	defer never.Close()
-	fault := &signalled{word: "Go on?", found: cancel}
+	fault := &watchedWriter{word: "[y/N]", found: cancel}
 	code := run(ctx, []string{"pause", "--all", "--reason", "x"}, console{Getenv: func(n string) string { return w.env[n] }, In: keyboard, Out: io.Discard, Err: fault, Interactive: true})
 	if code != exitInterrupt {
 		t.Errorf("%d: %s", code, fault)
@@ -222,7 +216,7 @@ func TestAQuestionCanBeInterrupted(t *testing.T) {
 	w.want(exitOK, "resume report", "was not paused")
 }
 
-func TestAPauseThatHasEndedIsNotEndedAgain(t *testing.T) {
+func TestResumeAfterPauseExpired(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "pause report --reason x --for 2h", "report is paused")
 	_, err := w.DB.Client().UpdateItem(t.Context(), &dynamodb.UpdateItemInput{
@@ -233,7 +227,7 @@ func TestAPauseThatHasEndedIsNotEndedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitOK, "resume report", "was not paused any more: its pause ended at")
+	w.want(exitOK, "resume report", "pause ended at")
 }
 
 func TestStopSaysThatTheRunSeemsDead(t *testing.T) {
@@ -248,11 +242,11 @@ func TestStopSaysThatTheRunSeemsDead(t *testing.T) {
 	if err := w.DB.Put(testTable, item); err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitOK, "stop report --yes", "seems dead", "last heard of 4") // 40 s ago, or a few more on a busy machine
+	w.want(exitOK, "stop report --yes", "seems dead", "heartbeat was 4") // 40 s ago, or a few more on a busy machine
 }
 
-// An operator's machine that has slept may have any time. Holders go by that of AWS.
-func TestHoldersAreJudgedByTheClockOfTheService(t *testing.T) {
+// The operator's clock can be wrong, for example after the machine has slept.
+func TestHolderHealthUsesAWSTime(t *testing.T) {
 	w := newWorld(t)
 	const ahead = time.Hour
 	server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -264,39 +258,39 @@ func TestHoldersAreJudgedByTheClockOfTheService(t *testing.T) {
 	w.env["AWS_ENDPOINT_URL"] = server.URL
 	w.dead("report", "alive", 10*time.Minute, -ahead)
 	w.want(exitOK, "status report", `running: "alive"`)
-	w.want(exitFailed, "release report --reason gone --yes", "gives signs of life")
+	w.want(exitFailed, "release report --reason gone --yes", "still sending heartbeats")
 	w.dead("report", "dead", 10*time.Minute, 50*time.Minute+30*time.Second-ahead)
 	w.want(exitOK, "status report", `dead: "dead"`, "50m")
 	w.want(exitOK, "release report --reason gone --yes", "is free")
 }
 
-func TestWhatIsOptionalMayBeMissing(t *testing.T) {
+func TestMissingOptionalPermissionsOnlyWarn(t *testing.T) {
 	w := newWorld(t)
 	w.Deny("ReceiveMessage", "AccessDeniedException")
 	w.Deny("GetQueueAttributes", "AccessDeniedException")
 	w.Deny("PutEvents", "AccessDeniedException")
-	w.want(exitOK, "status", "warning: dead letters are not counted", "sqs:GetQueueAttributes")
-	w.want(exitOK, "pause report --reason x", "report is paused", "warning: it is done, but missing in the history", "events:PutEvents")
+	w.want(exitOK, "status", "warning: cannot count dead letters", "sqs:GetQueueAttributes")
+	w.want(exitOK, "pause report --reason x", "report is paused", "warning: the change was applied", "events:PutEvents")
 	w.want(exitFailed, "why report", "jane@", "paused", "Could not read: not allowed: sqs:ReceiveMessage")
 	w.Deny("Query", "AccessDeniedException")
 	w.want(exitOK, "resume report")
 	w.want(exitFailed, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "could not be read", "dynamodb:Query")
 }
 
-func TestWhatIsWrongIsSaidWithTheWayOut(t *testing.T) {
+func TestErrorsIncludeRemedy(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitCannot, "why nightly", `no job "nightly"`, "report, sweeper")
 	w.want(exitCannot, "why sweepr", `no job "sweepr" (did you mean "sweeper"?)`)
-	w.want(exitCannot, "why", "which job?")
+	w.want(exitCannot, "why", "missing job")
 	w.want(exitCannot, "why report extra", `"extra"`)
-	w.want(exitCannot, "status --stack none", `no stack "none"`, "us-east-1", "there are "+testStack)
+	w.want(exitCannot, "status --stack none", `no stack "none"`, "us-east-1", "stacks: "+testStack)
 	w.want(exitCannot, "status --table none x", `no table "none"`, "us-east-1")
-	w.want(exitCannot, "status --table locks", "name them")
+	w.want(exitCannot, "status --table locks", "job names")
 	w.want(exitCannot, "status --table locks --stack x", "table")
-	w.want(exitCannot, "status --profile nobody", `no AWS profile "nobody"`)
-	w.want(exitCannot, "run --table locks x", "knows no functions")
+	w.want(exitCannot, "status --profile nobody", `profile "nobody" not found`)
+	w.want(exitCannot, "run --table locks x", "use --stack")
 	w.Deny("GetParametersByPath", "ExpiredTokenException")
-	w.want(exitCannot, "status", "does not accept the credentials", "log in")
+	w.want(exitCannot, "status", "rejected the credentials", "log in")
 	w.Deny("GetParametersByPath", "AccessDeniedException")
 	w.want(exitCannot, "status", "ssm:GetParametersByPath", "--profile")
 	w.Deny("GetParametersByPath", "")
@@ -308,9 +302,9 @@ func TestWhatIsWrongIsSaidWithTheWayOut(t *testing.T) {
 	t.Setenv("AWS_ENDPOINT_URL", "http://127.0.0.1:1")
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
 	w.env["AWS_ENDPOINT_URL"] = "http://127.0.0.1:1"
-	w.want(exitCannot, "status --stack x", "http://127.0.0.1:1 does not answer", "refused", "AWS_ENDPOINT_URL")
+	w.want(exitCannot, "status --stack x", "cannot reach http://127.0.0.1:1", "refused", "AWS_ENDPOINT_URL")
 	w.env["AWS_ENDPOINT_URL"] = "127.0.0.1:1"
-	w.want(exitCannot, "status --stack x", `the endpoint is set to "127.0.0.1:1"`, "http://")
+	w.want(exitCannot, "status --stack x", `invalid endpoint "127.0.0.1:1"`, "http://")
 
 	t.Setenv("AWS_ENDPOINT_URL", "")
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
@@ -319,8 +313,8 @@ func TestWhatIsWrongIsSaidWithTheWayOut(t *testing.T) {
 	w.want(exitCannot, "status --stack x --region eu-central-1", "no AWS credentials", "log in", "--profile")
 }
 
-// Whoever is sent to why by an alarm finds there how to go on.
-func TestWhyShowsTheWayOutOfWhatNoRunMends(t *testing.T) {
+// Alarms refer operators to why, so it must show the next step.
+func TestWhySuggestsManualRepairs(t *testing.T) {
 	w := newWorld(t)
 	queue := w.Manifest.Jobs[0].Failed
 	w.GiveUp("report", minute().Add(-time.Hour), "x")
@@ -334,12 +328,12 @@ func TestWhyShowsTheWayOutOfWhatNoRunMends(t *testing.T) {
 	w.want(exitFailed, "why report", "is not a lock", "docs/operations.md", `aws dynamodb get-item --table-name locks --key '{"pk":{"S":"LOCK#report"},"sk":{"S":"LOCK"}}' --region us-east-1 --endpoint-url `+w.URL+" --no-sign-request\n")
 	page, err := os.ReadFile("../../docs/operations.md")
 	if err != nil || !strings.Contains(string(page), "\n## Mend a lock\n") {
-		t.Errorf("the handbook has no such part: %v", err)
+		t.Errorf("the section is missing from the operations guide: %v", err)
 	}
 }
 
 // A function that does not start leaves neither an item nor an event.
-func TestWhyShowsWhatKeepsAFunctionFromStarting(t *testing.T) {
+func TestWhyShowsInitError(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-time.Hour)
 	w.GiveUp("sweeper", tick, "SOLOTICK_LOCK_TABLE is not set")
@@ -347,8 +341,7 @@ func TestWhyShowsWhatKeepsAFunctionFromStarting(t *testing.T) {
 	w.want(exitFailed, "why sweeper --at "+tick.Format(time.RFC3339), "3 attempts", "SOLOTICK_LOCK_TABLE is not set")
 }
 
-// A job that is paused for longer than it catches up leaves a gap, which somebody has to
-// know of.
+// A pause longer than CatchUp leaves a gap, which the operator must know about.
 func TestResumeSaysWhatTheNextTickCovers(t *testing.T) {
 	w := newWorld(t)
 	w.Manifest.Jobs[0].Spec.CatchUp = 3 * time.Hour
@@ -360,7 +353,7 @@ func TestResumeSaysWhatTheNextTickCovers(t *testing.T) {
 	w.want(exitOK, "resume report", "the next tick covers what was due.")
 }
 
-func TestATableKnowsLocksOnly(t *testing.T) {
+func TestCommandsWithTableOnly(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "--table locks exec backup -- true")
 	w.want(exitOK, "--table locks status backup", "idle")
@@ -370,7 +363,7 @@ func TestATableKnowsLocksOnly(t *testing.T) {
 	w.want(exitFailed, "--table locks exec backup --tick 2026-12-01T02:00:00Z -- false")
 	w.want(exitFailed, "--table locks why backup", "failed at", "solotick --table locks exec backup --tick 2026-12-01T02:00:00Z -- COMMAND")
 
-	// A DynamoDB of this machine needs no credentials, whichever variable names it.
+	// A local DynamoDB needs no credentials with either endpoint variable.
 	t.Setenv("AWS_ENDPOINT_URL", "")
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	for _, variable := range []string{"DYNAMODB_ENDPOINT", "AWS_ENDPOINT_URL_DYNAMODB"} {
@@ -379,8 +372,8 @@ func TestATableKnowsLocksOnly(t *testing.T) {
 	}
 }
 
-// A table takes any name, so the answer to one that it has not seen says so.
-func TestANameThatNoLockHasIsSaidWithWhatMayBeMeant(t *testing.T) {
+// A table accepts any job name, so commands must point out unknown names.
+func TestUnknownLockSuggestsSimilarNames(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "--table locks exec backup -- true")
 	w.want(exitOK, "--table locks exec nightly -- true")
@@ -392,13 +385,13 @@ func TestANameThatNoLockHasIsSaidWithWhatMayBeMeant(t *testing.T) {
 		w.want(code, "--table locks "+command, no, "similar names: backup.")
 	}
 	w.want(exitOK, "--table locks status bakcup nightly", "no lock has this name; similar names: backup")
-	w.want(exitOK, "--table locks exec bakcup -- echo works", "bakcup has its first run", "similar names: backup.")
+	w.want(exitOK, "--table locks exec bakcup -- echo works", "bakcup is running for the first time", "similar names: backup.")
 	w.want(exitOK, "--table locks exec bakcup -- true")
 	if w.err != "" {
-		t.Errorf("a second run is warned of: %s", w.err)
+		t.Errorf("unexpected warning on the second run: %s", w.err)
 	}
 	w.want(exitOK, "--table locks pause nosuch --reason x", "nosuch is paused, before its first run", no+".")
-	w.want(exitOK, "--table locks pause nosuch --reason y --replace", "A run that works already goes on")
+	w.want(exitOK, "--table locks pause nosuch --reason y --replace", "A run in progress")
 
 	var answer struct{ Jobs []struct{ Near []string } }
 	for name, want := range map[string][]string{"backpu": {"backup"}, "else": {}, "nightly": nil} {
@@ -415,10 +408,10 @@ func TestANameThatNoLockHasIsSaidWithWhatMayBeMeant(t *testing.T) {
 	w.want(exitOK, "--table locks pause ngihtly --reason x", "ngihtly is paused. A run")
 
 	w.Deny("GetItem", "")
-	w.want(exitOK, "pause report --reason x", "A run that works already goes on") // deployed, and never run
+	w.want(exitOK, "pause report --reason x", "A run in progress") // A stack's job gets no warning before its first run.
 }
 
-func TestJSONIsForPrograms(t *testing.T) {
+func TestJSONOutput(t *testing.T) {
 	w := newWorld(t)
 	w.dead("report", "x\u009b\u202e", time.Hour, 0)
 	w.want(exitOK, "status report --json", `"holder": "x\u009b\u202e"`)
@@ -432,13 +425,13 @@ func TestJSONIsForPrograms(t *testing.T) {
 	}
 }
 
-func TestWatchTellsEachChange(t *testing.T) {
+func TestWatchReportsChanges(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	seen := &signalled{word: "paused by", found: cancel}
+	seen := &watchedWriter{word: "paused by", found: cancel}
 	go func() {
-		for ctx.Err() == nil && !strings.Contains(seen.String(), "report") { // it has begun
+		for ctx.Err() == nil && !strings.Contains(seen.String(), "report") { // Wait for the initial status.
 			time.Sleep(10 * time.Millisecond)
 		}
 		time.Sleep(200 * time.Millisecond)
@@ -452,15 +445,15 @@ func TestWatchTellsEachChange(t *testing.T) {
 	}
 }
 
-// signalled keeps what is written, and tells when a word is.
-type signalled struct {
+// watchedWriter records its input and calls found when a given word appears.
+type watchedWriter struct {
 	mu    sync.Mutex
 	text  strings.Builder
 	word  string
 	found func() // called when the word is written
 }
 
-func (s *signalled) Write(p []byte) (int, error) {
+func (s *watchedWriter) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.text.Write(p)
@@ -470,14 +463,14 @@ func (s *signalled) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-func (s *signalled) String() string {
+func (s *watchedWriter) String() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.text.String()
 }
 
-func TestNamesOfJobsAreCompleted(t *testing.T) {
+func TestJobNameCompletion(t *testing.T) {
 	w := newWorld(t)
-	w.want(exitOK, "__complete why re", "report\nsweeper\n") // the shell picks those that begin so
+	w.want(exitOK, "__complete why re", "report\nsweeper\n") // The shell filters by prefix.
 	w.want(exitOK, "__complete why report ", ":4")
 }

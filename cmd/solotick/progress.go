@@ -58,7 +58,7 @@ while the job is paused. The history records your name and the reason.`,
 	flags.StringVar(&f.oldJob, "start-from", "", "copy the last completed tick and the cursor from this `job`")
 	timeFlag(flags, &f.tick, "tick", "due `time` for --skip or --set-cursor (default: the unfinished tick)")
 	flags.StringVar(&f.reason, "reason", "", fmt.Sprintf("`text` for the history, up to %d bytes; required", events.MaxText))
-	flags.BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
+	flags.BoolVar(&f.yes, "yes", false, "skip confirmation")
 	cmd.MarkFlagsMutuallyExclusive("set-cursor", "clear-cursor", "skip", "start-from")
 	cmd.MarkFlagsMutuallyExclusive("tick", "clear-cursor", "start-from")
 	return cmd

@@ -18,13 +18,13 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// newReference writes the commands' help as documents. It is hidden because only packagers
-// need it.
+// newReference returns the command that generates documentation from the help. It is hidden
+// because only packagers need it.
 func newReference(c console) *cobra.Command {
 	var man string
 	cmd := &cobra.Command{
 		Use:    "reference",
-		Short:  "write the reference of all commands, as Markdown or as man pages",
+		Short:  "generate the command reference as Markdown or man pages",
 		Args:   noArgs,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -35,48 +35,48 @@ func newReference(c console) *cobra.Command {
 			if err := os.MkdirAll(man, 0o755); err != nil {
 				return fmt.Errorf("--man: %w", err)
 			}
-			cmd.Root().DisableAutoGenTag = true // its date would make every build differ
+			cmd.Root().DisableAutoGenTag = true // The tag's date would make builds unreproducible.
 			return doc.GenManTree(cmd.Root(), &doc.GenManHeader{Section: "1", Source: "solotick"}, man)
 		},
 	}
-	cmd.Flags().StringVar(&man, "man", "", "write man pages into this `folder`")
+	cmd.Flags().StringVar(&man, "man", "", "write man pages to this `directory`")
 	return cmd
 }
 
-// answers describes what --json prints. New fields may be added; those there are keep
-// their names and meaning.
-func answers() string {
+// jsonReference documents the --json output. Existing fields must keep their names and
+// meanings.
+func jsonReference() string {
 	var b strings.Builder
-	b.WriteString("## JSON\n\nWhat `--json` prints. Times are RFC 3339; a field without a value is absent, and new ones may be added.\n")
+	b.WriteString("## JSON\n\n`--json` prints these objects. Times are RFC 3339. Empty fields are omitted, and later releases may add fields.\n")
 	for _, a := range []struct {
 		of    string
 		value any
 	}{
 		{"`why`", why.Answer{}},
-		{"`status`: `{\"jobs\": [...]}`, each", operator.Status{}},
-		{"`history`: `{\"job\": ..., \"entries\": [...]}`, each", operator.Entry{}},
-		{"`pause`, `resume`, `stop`, `release`, `progress`: `{\"jobs\": [...]}`, each", operator.Changed{}},
+		{"`status`: `{\"jobs\": [...]}`, with elements", operator.Status{}},
+		{"`history`: `{\"job\": ..., \"entries\": [...]}`, with elements", operator.Entry{}},
+		{"`pause`, `resume`, `stop`, `release`, `progress`: `{\"jobs\": [...]}`, with elements", operator.Changed{}},
 		{"`run`, a line for each tick", operator.Ran{}},
 		{"`watch`, a line for each change", operator.Change{}},
 		{"`check`", check.Report{}},
-		{"`findings` of `check`, each", check.Finding{}},
+		{"Each of the `findings` of `check`", check.Finding{}},
 		{"`up`, a line for each event", playground.Message{}},
 	} {
-		fmt.Fprintf(&b, "\n%s:\n\n| field | meaning |\n|---|---|\n", a.of)
+		fmt.Fprintf(&b, "\n%s:\n\n", a.of)
 		for field := range reflect.TypeOf(a.value).Fields() {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			if name != "" {
-				fmt.Fprintf(&b, "| `%s` | %s |\n", name, field.Tag.Get("doc"))
+				fmt.Fprintf(&b, "- `%s`: %s\n", name, field.Tag.Get("doc"))
 			}
 		}
 	}
 	return b.String()
 }
 
-// reference is docs/commands.md.
+// reference returns the contents of docs/commands.md.
 func reference(root *cobra.Command) string {
 	var b strings.Builder
-	b.WriteString("# The commands\n\n`make docs` writes this page from what the commands say of themselves.\n\n")
+	b.WriteString("# Commands\n\n`make docs` generates this page from the CLI help.\n\n")
 	section := func(cmd *cobra.Command, flags string) {
 		text := cmd.Long
 		if text == "" {
@@ -84,7 +84,7 @@ func reference(root *cobra.Command) string {
 		}
 		fmt.Fprintf(&b, "## %s\n\n%s\n\n```\n%s\n\n%s```\n\n", cmd.CommandPath(), text, cmd.UseLine(), flags)
 		if cmd.Example != "" {
-			fmt.Fprintf(&b, "For example:\n\n```\n%s\n```\n\n", cmd.Example)
+			fmt.Fprintf(&b, "```sh\n%s\n```\n\n", cmd.Example)
 		}
 	}
 	section(root, root.PersistentFlags().FlagUsages())
@@ -93,7 +93,7 @@ func reference(root *cobra.Command) string {
 			section(cmd, cmd.LocalNonPersistentFlags().FlagUsages())
 		}
 	}
-	return b.String() + answers()
+	return b.String() + jsonReference()
 }
 
 func newVersion(c console) *cobra.Command {
@@ -107,7 +107,7 @@ func newVersion(c console) *cobra.Command {
 	}
 }
 
-// versionOf is that of the module, "devel" for one that was built from its folder.
+// versionOf returns the module version, or "devel" for a local build.
 func versionOf(info *debug.BuildInfo, known bool) string {
 	if !known || info.Main.Version == "" || info.Main.Version == "(devel)" {
 		return "devel"
@@ -115,15 +115,14 @@ func versionOf(info *debug.BuildInfo, known bool) string {
 	return info.Main.Version
 }
 
-// newCompletion replaces cobra's, whose help is a page for each shell.
+// newCompletion replaces cobra's completion command, which has a help page per shell.
 func newCompletion(c console) *cobra.Command {
 	var bare bool
 	cmd := &cobra.Command{
 		Use:   "completion bash|zsh|fish|powershell",
-		Short: "write a script with which a shell completes commands and jobs",
-		Long: `Writes the script with which a shell completes commands, flags and the names of
-the stack's jobs. A line in the shell's start file reads it each time. For bash
-the package bash-completion has to be there.`,
+		Short: "generate a shell completion script",
+		Long: `Prints a script that completes commands, flags and job names. Bash requires the
+bash-completion package.`,
 		Example: `  echo 'source <(solotick completion bash)' >>~/.bashrc
   echo 'autoload -U compinit; compinit; source <(solotick completion zsh)' >>~/.zshrc
   solotick completion fish >~/.config/fish/completions/solotick.fish
@@ -145,12 +144,12 @@ the package bash-completion has to be there.`,
 			case shell == "powershell":
 				return root.GenPowerShellCompletionWithDesc(c.Out)
 			case shell == "":
-				return errors.New("which shell? It completes in bash, zsh, fish or powershell")
+				return errors.New("missing shell: expected bash, zsh, fish or powershell")
 			default:
-				return fmt.Errorf("there is no completion for %s: expected one of bash, zsh, fish or powershell", show.Quote(shell))
+				return fmt.Errorf("unsupported shell %s: expected bash, zsh, fish or powershell", show.Quote(shell))
 			}
 		},
 	}
-	cmd.Flags().BoolVar(&bare, "no-descriptions", false, "complete without explaining")
+	cmd.Flags().BoolVar(&bare, "no-descriptions", false, "omit descriptions")
 	return cmd
 }

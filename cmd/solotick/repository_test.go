@@ -10,8 +10,8 @@ import (
 	"github.com/solotick/solotick/internal/dev/project"
 )
 
-// Shells complete a path without ./ before it. A job may have a path for its name.
-func TestAFolderIsFoundAsShellsCompleteIt(t *testing.T) {
+// Shell completion omits the leading ./, and a job name can also look like a path.
+func TestRelativePathWithoutDotSlash(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := errors.Join(os.MkdirAll("jobs/digest", 0o755), os.WriteFile("jobs/digest/job.json", []byte(`{"Name": "mail"}`), 0o600)); err != nil {
 		t.Fatal(err)
@@ -20,7 +20,7 @@ func TestAFolderIsFoundAsShellsCompleteIt(t *testing.T) {
 		"jobs/digest/": "./jobs/digest/", "jobs/...": "./jobs/...", "jobs": "./jobs", "./jobs": "./jobs", "jobs/absent": "jobs/absent", "example.com/x": "example.com/x",
 	} {
 		if got := asPackage(typed); got != want {
-			t.Errorf("%s is taken for %s, expected %s", typed, got, want)
+			t.Errorf("%s resolved to %s, want %s", typed, got, want)
 		}
 	}
 	commands := []string{"jobs/digest/job.json=sh app.sh"}
@@ -40,11 +40,11 @@ func TestAFolderIsFoundAsShellsCompleteIt(t *testing.T) {
 	}
 }
 
-// In a repository that is deployed by SAM nothing needs to be named; what is named counts alone.
-func TestTheTemplateOfAFolderIsReadUnasked(t *testing.T) {
+// A SAM repository needs no flags. Explicit flags disable the detection.
+func TestSAMTemplateIsDetected(t *testing.T) {
 	t.Chdir(t.TempDir())
 	template := `Resources: {Report: {Type: AWS::Serverless::Function, Properties: {Runtime: python3.13, Handler: app.handler, Timeout: 60, Events: {A: {Type: Schedule, Properties: {Schedule: rate(1 hour)}}}}}}`
-	if err := errors.Join(os.MkdirAll(".venv/bin", 0o755), os.WriteFile(".venv/bin/python3", []byte("#!/bin/sh\n"), 0o755), //nolint:gosec // to be started
+	if err := errors.Join(os.MkdirAll(".venv/bin", 0o755), os.WriteFile(".venv/bin/python3", []byte("#!/bin/sh\n"), 0o755), //nolint:gosec // must be executable
 		os.WriteFile("template.yml", []byte(template), 0o600)); err != nil {
 		t.Fatal(err)
 	}
@@ -73,17 +73,17 @@ func TestTheTemplateOfAFolderIsReadUnasked(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := repository{}
-	if r.findUnasked(); r.project.Schemas != nil {
+	if r.detectJobs(); r.project.Schemas != nil {
 		t.Errorf("a Go module gets %v", r.project.Schemas)
 	}
 }
 
-func TestWhereFunctionsRun(t *testing.T) {
+func TestSupportedPlatforms(t *testing.T) {
 	line := []string{`C:\go\bin\solotick.exe`, "up", "--env", `NOTE=a "b"`, "./jobs/..."}
 	for system, want := range map[string]string{
 		"linux": "", "darwin": "",
 		"windows": `type wsl bash -lc "solotick up --env 'NOTE=a \"b\"' ./jobs/..."`,
-		"freebsd": "functions do not run here on freebsd",
+		"freebsd": "on freebsd",
 	} {
 		if err := supported(system, line); want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s: %v, expected %s", system, err, want)

@@ -20,24 +20,17 @@ func newRun(t *target) *cobra.Command {
 	var force, yes bool
 	cmd := &cobra.Command{
 		Use:   "run JOB",
-		Short: "run a job's deployed function now, for a tick or a range of them",
-		Long: `Runs the deployed function of a job and waits for its end. It is a run like any
-other: it contends for the lock, honours a pause, and runs no tick that is
-done.
+		Short: "run a deployed job now, or backfill a range of ticks",
+		Long: `Invokes a deployed job, waits for the result and records your name in the
+history. Like a scheduled run, it takes the lock, honors a pause and skips
+completed ticks.
 
-With --tick it runs that tick. "--tick now" runs what is due: its tick is the
-present minute, or the second in it at which a rate was due. With --from and
---to it runs each tick of the schedule between them, both included, in order and
-one at a time, and ends with the first that does not complete. A run covers all
-that was due since the last completed tick, so one tick is mostly enough.
+"--tick now" processes everything due since the last completed tick. Its tick is
+the current minute, or a rate schedule's tick in that minute. --from and --to
+run a range of ticks in order and stop at the first that does not complete.
 
-Without any of these the job is given no tick, which is the zero time in Go and
-null elsewhere, and no tick counts as done. A job that does what was due up to
-its tick finds nothing to do then, or fails.
-
-The history has who ran it, when, and what came of it.
-
-Exit code 1 means that a run did not complete.`,
+Without these flags, the run has no interval and completes no tick. The handler
+receives a zero tick (null outside Go).`,
 		Example: "  solotick run nightly-report --tick 02:00\n  solotick run nightly-report --from '2026-12-01 02:00' --to '2026-12-07 02:00' --force",
 		Args:    oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -51,9 +44,9 @@ Exit code 1 means that a run did not complete.`,
 			}
 			if force {
 				if ticks[0].IsZero() {
-					return errors.New("--force runs a tick again, and none is named: add --tick TIME, such as --tick 02:00")
+					return errors.New("--force requires a tick: add --tick TIME, such as --tick 02:00")
 				}
-				if err := t.confirm(cmd.Context(), fmt.Sprintf("This runs %s for %s, done or not: what was done happens again", args[0], describeTicks(ticks, operator.Zone(jobs[0]))), yes); err != nil {
+				if err := t.confirm(cmd.Context(), fmt.Sprintf("This runs %s for %s and repeats any completed work", args[0], describeTicks(ticks, operator.Zone(jobs[0]))), yes); err != nil {
 					return err
 				}
 			}
@@ -69,18 +62,19 @@ Exit code 1 means that a run did not complete.`,
 		},
 	}
 	flags := cmd.Flags()
-	timeFlag(flags, &tick, "tick", "the due `time`, such as 02:00, yesterday or now")
-	timeFlag(flags, &from, "from", "first due `time` of a range")
-	timeFlag(flags, &to, "to", "last due `time` of a range; a day counts as a whole (default: now)")
-	flags.BoolVar(&force, "force", false, "run ticks that are done again")
-	flags.StringVar(&reason, "reason", "", "`text` for the history, beside your name")
-	flags.BoolVar(&yes, "yes", false, "do not ask")
+	timeFlag(flags, &tick, "tick", "due `time`")
+	timeFlag(flags, &from, "from", "start `time` of a range")
+	timeFlag(flags, &to, "to", "inclusive end `time` (default: now)")
+	flags.BoolVar(&force, "force", false, "rerun completed ticks")
+	flags.StringVar(&reason, "reason", "", "`text` for the history")
+	flags.BoolVar(&yes, "yes", false, "skip confirmation")
 	cmd.MarkFlagsMutuallyExclusive("tick", "from")
 	cmd.MarkFlagsMutuallyExclusive("tick", "to")
 	return cmd
 }
 
-// describeTicks names ticks with their dates: who typed 12:00 may have meant another day.
+// describeTicks formats ticks with their dates, because the user may have entered only a time
+// of day.
 func describeTicks(ticks []time.Time, zone *time.Location) string {
 	first, last := show.Moment(ticks[0], zone), show.Moment(ticks[len(ticks)-1], zone)
 	if len(ticks) == 1 {
@@ -89,7 +83,7 @@ func describeTicks(ticks []time.Time, zone *time.Location) string {
 	return fmt.Sprintf("%d ticks from %s to %s", len(ticks), first, last)
 }
 
-// ticks returns what the flags name; the zero time is a run without a tick.
+// ticks returns the ticks that the flags select. The zero time means a run without a tick.
 func ticks(cmd *cobra.Command, client *operator.Client, j manifest.Job, tick, from, to string) ([]time.Time, error) {
 	if from == "" {
 		if to != "" {
@@ -105,19 +99,19 @@ func ticks(cmd *cobra.Command, client *operator.Client, j manifest.Job, tick, fr
 	}
 	now := time.Now()
 	if first.After(now) {
-		return nil, fmt.Errorf("--from is %s, which lies ahead: what is due then runs by itself", show.Moment(first, zone))
+		return nil, fmt.Errorf("invalid --from %s: must not be in the future", show.Moment(first, zone))
 	}
 	if last.IsZero() || last.After(now) {
-		last = now // likewise
+		last = now // Leave future ticks to the schedule.
 	}
 	list, err := client.Ticks(cmd.Context(), j, first, last)
 	if err == nil && len(list) == 0 {
-		err = fmt.Errorf("%s was not due from %s to %s: nothing is run", j.Spec.Name, show.Moment(first, zone), show.Moment(last, zone))
+		err = fmt.Errorf("%s was not due from %s to %s: nothing to run", j.Spec.Name, show.Moment(first, zone), show.Moment(last, zone))
 	}
 	return list, err
 }
 
-// tickOf reads --tick; zero where that is not set.
+// tickOf parses --tick. It returns zero if the flag is not set.
 func tickOf(ctx context.Context, client *operator.Client, j manifest.Job, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
@@ -127,24 +121,24 @@ func tickOf(ctx context.Context, client *operator.Client, j manifest.Job, text s
 		return at, fmt.Errorf("--tick: %w", err)
 	}
 	if now := client.Now(); at.Sub(now) > maxEarly {
-		return at, fmt.Errorf("--tick is %s, which lies %s ahead: run before its time it would be done when that comes, and what arrives until then would be in no run; to run %s now, type --tick now",
+		return at, fmt.Errorf("--tick is %s, which is %s ahead: completing a tick early would skip data that arrives before it is due; to run %s now, use --tick now",
 			show.Moment(at, operator.Zone(j)), show.Between(now, at, 0), show.Quote(j.Spec.Name))
 	}
 	return at, nil
 }
 
-// maxEarly is how early a tick may be run: the run waits until it is due.
+// maxEarly is how far in the future a tick may be. The run waits until the tick is due.
 const maxEarly = 5 * time.Second
 
-// invoke runs one tick and says what became of it.
+// invoke runs one tick and prints the outcome.
 func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.Job, tick time.Time, force bool, reason string) error {
 	if t.Interactive && !t.json {
-		fmt.Fprintf(t.Err, "Waiting for its end, which takes %s at most. Ctrl-C ends the waiting, not the run.\n", show.Span(j.Spec.Timeout))
+		fmt.Fprintf(t.Err, "Waiting for the run, which takes %s at most. Ctrl-C stops waiting but does not stop the run.\n", show.Span(j.Spec.Timeout))
 	}
 	ran, err := client.Invoke(cmd.Context(), j, tick, force, t.who(), reason)
 	t.warn(ran.Warning)
 	if errors.Is(err, context.Canceled) && cmd.Context().Err() != nil {
-		return &exitError{exitInterrupt, fmt.Errorf("interrupted; the function goes on, and `%s` shows it", t.typed("status", j.Spec.Name))}
+		return &exitError{exitInterrupt, fmt.Errorf("interrupted; the function is still running: see `%s`", t.typed("status", j.Spec.Name))}
 	}
 	if err != nil {
 		return err
@@ -161,7 +155,7 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 			t.screen().Say("This run had no interval, so it completed no tick. To process what is due, add --tick now.")
 		}
 		zone := operator.Zone(j)
-		t.screen().Say(strings.TrimSpace(ran.Text(zone) + " " + furtherRun(ran, zone)))
+		t.screen().Say(strings.TrimSpace(ran.Text(zone) + " " + rerunHint(ran, zone)))
 		if ran.Why != nil {
 			ran.Why.Print(t.screen())
 		}
@@ -172,12 +166,12 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 	return nil
 }
 
-// furtherRun says how to run what is due after a run that did not do that.
-func furtherRun(ran operator.Ran, zone *time.Location) string {
+// rerunHint returns a hint for a run that was skipped because its tick is done.
+func rerunHint(ran operator.Ran, zone *time.Location) string {
 	if ran.Result != nil && !ran.Result.DoneTick.IsZero() {
-		text := "--force runs it all the same."
-		if next := ran.Result.DoneTick.Truncate(time.Minute).Add(time.Minute); next.After(time.Now()) { // until then, now is no newer tick
-			text += fmt.Sprintf(" From %s on, --tick now runs what is due since.", show.Moment(next, zone))
+		text := "--force runs it anyway."
+		if next := ran.Result.DoneTick.Truncate(time.Minute).Add(time.Minute); next.After(time.Now()) { // Until the next minute, "now" is also a completed tick.
+			text += fmt.Sprintf(" After %s, --tick now runs a new tick.", show.Moment(next, zone))
 		}
 		return text
 	}

@@ -23,12 +23,12 @@ func TestNoSecretReachesTheTerminal(t *testing.T) {
 				failed++
 			}
 			if strings.Contains(w.out+w.err, "hunter2") {
-				t.Errorf("%s with %s refused: %s%s", command, refused, w.out, w.err)
+				t.Errorf("%s with %s denied: %s%s", command, refused, w.out, w.err)
 			}
 		}
 		w.Deny(refused, "")
 	}
 	if failed < 20 {
-		t.Errorf("%d commands met an error: the test refuses what nobody asks for", failed)
+		t.Errorf("only %d commands failed: the denied operations are not being called", failed)
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// dueAtNight is due at two in Berlin, or for tests that run around that, at noon.
+// dueAtNight returns a job that is due at 02:00 in Berlin, or at noon if the test runs near
+// 02:00.
 func dueAtNight(name string) job.Spec {
 	hour := 2
 	if h := time.Now().UTC().Hour(); h < 3 || h > 22 {
@@ -28,7 +29,7 @@ func dueAtNight(name string) job.Spec {
 	}
 }
 
-// session is an operator at a shell, with the real program.
+// session runs the real binary from a shell.
 type session struct {
 	*testing.T
 	*testAccount
@@ -47,7 +48,7 @@ func (s *session) command(line string) *exec.Cmd {
 	return cmd
 }
 
-// types runs a command line, which must end with this code and say these words.
+// types runs a command line and checks its exit code and output.
 func (s *session) types(code int, line string, words ...string) {
 	s.Helper()
 	out, err := s.command(line).CombinedOutput()
@@ -68,7 +69,7 @@ func (s *session) types(code int, line string, words ...string) {
 	}
 }
 
-// deliver hands a tick to a job, which must end like this.
+// deliver sends a tick to a job and checks the outcome.
 func (s *session) deliver(name string, tick time.Time, want singleton.Outcome) {
 	s.Helper()
 	got, err := s.Deliver(s.Context(), name, tick)
@@ -80,8 +81,8 @@ func (s *session) deliver(name string, tick time.Time, want singleton.Outcome) {
 	}
 }
 
-// The program answers in situations that were really brought about. With -v it prints
-// the session; the README has a part of it.
+// This test runs the real binary against six reproduced incidents. Use -v to see the
+// transcript.
 func TestWhyInSixSituations(t *testing.T) {
 	names := []string{"invoices", "ledger", "backup", "archive", "newsletter", "thumbnails"}
 	var specs []job.Spec
@@ -116,7 +117,7 @@ func TestWhyInSixSituations(t *testing.T) {
 		s.deliver("backup", s.tick, singleton.Failed)
 	}
 	s.GiveUp("backup", s.tick, "/srv/backup: no space left on device")
-	for range 2 { // whoever reads the queue leaves it as it is
+	for range 2 { // Reading must not consume the dead letters.
 		s.types(1, "solotick why backup", "failed all 3 attempts", "no space left", "solotick run backup --tick")
 	}
 

@@ -21,7 +21,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// target is where the operator's commands find their jobs, and how they answer.
+// target holds the global flags, which select the jobs and the output format.
 type target struct {
 	console
 	stack, table    string
@@ -33,16 +33,16 @@ type target struct {
 
 func (t *target) bind(flags *pflag.FlagSet) {
 	flags.SortFlags = false
-	flags.StringVar(&t.stack, "stack", t.Getenv("SOLOTICK_STACK"), "`name` of the deployed stack that has the jobs (default: SOLOTICK_STACK)")
+	flags.StringVar(&t.stack, "stack", t.Getenv("SOLOTICK_STACK"), "deployed stack `name` (default: SOLOTICK_STACK)")
 	flags.Lookup("stack").DefValue = "" // the reference must not depend on the environment
-	flags.StringVar(&t.table, "table", "", "`name` of a lock table, in the place of a stack: it knows locks only")
+	flags.StringVar(&t.table, "table", "", "lock table `name`, instead of a stack")
 	flags.StringVar(&t.profile, "profile", "", "AWS `profile`")
 	flags.StringVar(&t.region, "region", "", "AWS `Region`")
-	flags.StringVar(&t.by, "by", "", "your `name`, where something is changed (default: user@host)")
-	flags.BoolVar(&t.json, "json", false, "answer in JSON, for programs")
+	flags.StringVar(&t.by, "by", "", "your `name` in the history (default: user@host)")
+	flags.BoolVar(&t.json, "json", false, "print JSON")
 }
 
-// connect reaches the stack or the table.
+// connect opens the stack or the table.
 func (t *target) connect(ctx context.Context) (*operator.Client, error) {
 	access := operator.Access{
 		Profile: t.profile, Region: t.region, Endpoint: t.Getenv("AWS_ENDPOINT_URL"), DynamoDB: cmp.Or(t.Getenv("DYNAMODB_ENDPOINT"), t.Getenv("AWS_ENDPOINT_URL_DYNAMODB")),
@@ -89,23 +89,23 @@ func (t *target) jobs(cmd *cobra.Command, args []string) (*operator.Client, []ma
 	return c, jobs, err
 }
 
-// typed is the command line that runs solotick on the same jobs.
+// typed returns a solotick command line for the same stack or table.
 func (t *target) typed(args ...string) string {
 	line := []string{"solotick"}
 	for _, f := range [][2]string{{"--table", t.table}, {"--stack", t.stack}, {"--profile", t.profile}, {"--region", t.region}} {
-		// What stands in the environment need not be typed.
+		// Omit a stack that the environment already selects.
 		if f[1] == "" || f[0] == "--stack" && (t.table != "" || f[1] == t.Getenv("SOLOTICK_STACK")) {
 			continue
 		}
 		line = append(line, f[0], f[1])
 	}
-	if len(args) > 1 && strings.HasPrefix(args[1], "-") { // a job that would be taken for a flag
+	if len(args) > 1 && strings.HasPrefix(args[1], "-") { // The job name looks like a flag.
 		args = append(append([]string{args[0]}, args[2:]...), "--", args[1])
 	}
 	return shell.Line(append(line, args...)...)
 }
 
-// who is the name that others see: on a pause, in the history, as the holder.
+// who returns the operator's name for pauses, the history and holder labels.
 func (t *target) who() string {
 	if t.by != "" {
 		return t.by
@@ -120,8 +120,7 @@ func (t *target) who() string {
 
 func (t *target) screen() show.Screen { return show.Screen{To: t.Out, Width: t.Width, Color: t.Color} }
 
-// warn prints on standard error what did not make the command fail. What is so for each of
-// many jobs or ticks is said once.
+// warn prints a warning to standard error, unless it repeats the previous warning.
 func (t *target) warn(text string) {
 	if text != "" && text != t.warned {
 		t.warned = text
@@ -129,16 +128,15 @@ func (t *target) warn(text string) {
 	}
 }
 
-// confirm says what is about to be done and asks for a yes, unless that was given
-// on the command line.
+// confirm describes an action and asks for confirmation, unless yes is true.
 func (t *target) confirm(ctx context.Context, what string, yes bool) error {
 	if yes {
 		return nil
 	}
 	if !t.Interactive {
-		return fmt.Errorf("%s. Nobody is here to confirm that: add --yes", what)
+		return fmt.Errorf("%s. Cannot prompt without a terminal: add --yes", what)
 	}
-	answer, err := t.ask(ctx, what+". Go on? [y/N] ")
+	answer, err := t.ask(ctx, what+". Continue? [y/N] ")
 	if err != nil {
 		return err
 	}
@@ -148,8 +146,8 @@ func (t *target) confirm(ctx context.Context, what string, yes bool) error {
 	return nil
 }
 
-// ask returns an answer, or the error of ctx. The goroutine that reads the answer ends with
-// the program.
+// ask prompts for a line of input. If ctx is canceled, the reading goroutine remains until the
+// process exits.
 func (t *target) ask(ctx context.Context, question string) (string, error) {
 	fmt.Fprint(t.Err, show.Clean(question))
 	lines := make(chan string, 1)
@@ -166,25 +164,24 @@ func (t *target) ask(ctx context.Context, question string) (string, error) {
 			return strings.TrimSpace(line), nil
 		}
 		fmt.Fprintln(t.Err)
-		return "", errors.New("no answer came, so nothing was done")
+		return "", errors.New("no input, so nothing was done")
 	case <-ctx.Done():
 		fmt.Fprintln(t.Err)
 		return "", ctx.Err()
 	}
 }
 
-// code asks for the code of an MFA device, for profiles that need one.
+// code prompts for an MFA code.
 func (t *target) code(ctx context.Context) (string, error) {
 	if !t.Interactive {
-		return "", errors.New("the profile needs the code of a device, and nobody is here to type it")
+		return "", errors.New("the profile requires an MFA code: run the command in a terminal")
 	}
-	return t.ask(ctx, "Code of your MFA device: ")
+	return t.ask(ctx, "MFA code: ")
 }
 
-// change changes the jobs one after the other and says what was done. A failure does
-// not keep the others from being changed.
+// change applies a change to each job and prints the results. It continues after a failure.
 func (t *target) change(jobs []manifest.Job, apply func(manifest.Job) (operator.Changed, error)) error {
-	var failed error // on one line
+	var failed error // all errors, joined on one line
 	done := []operator.Changed{}
 	for _, j := range jobs {
 		c, err := apply(j)
@@ -219,13 +216,13 @@ func (t *target) jobNames(cmd *cobra.Command, args []string, _ string) ([]string
 	return p.Names(), cobra.ShellCompDirectiveNoFileComp
 }
 
-// oneJob wants the name of a job.
+// oneJob requires exactly one job name.
 func oneJob(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0:
-		return errors.New("which job? `solotick status` lists them")
+		return errors.New("missing job name: `solotick status` lists the jobs")
 	case len(args) > 1:
-		return fmt.Errorf("unexpected argument %s after the job %s: a text of several words needs quotes, as in 'yesterday 02:00'; `%s --help` explains the rest", show.Quote(args[1]), show.Quote(args[0]), cmd.CommandPath())
+		return fmt.Errorf("unexpected argument %s after the job %s: quote values that contain spaces, as in 'yesterday 02:00'; see `%s --help`", show.Quote(args[1]), show.Quote(args[0]), cmd.CommandPath())
 	}
 	return nil
 }

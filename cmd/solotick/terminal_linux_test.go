@@ -12,10 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A command that asks something at the terminal gets its answer, also where its output
-// goes elsewhere: a group of its own would be stopped by the first question, and hold
-// the lock for ever.
-func TestExecLeavesTheTerminalToItsCommand(t *testing.T) {
+// A command must be able to prompt even if its output is redirected. In a separate process
+// group, it would be stopped by its first read and hold the lock forever.
+func TestExecCommandCanReadTerminal(t *testing.T) {
 	newWorld(t)
 	self, err := os.Executable()
 	if err != nil {
@@ -35,7 +34,7 @@ func TestExecLeavesTheTerminalToItsCommand(t *testing.T) {
 	}
 }
 
-// openTerminal returns both ends of a terminal of its own.
+// openTerminal returns both ends of a new pseudoterminal.
 func openTerminal(t *testing.T) (keyboard, terminal *os.File) {
 	t.Helper()
 	open := func(path string) *os.File {

@@ -19,29 +19,24 @@ import (
 	"github.com/solotick/solotick/internal/dev/scenario"
 )
 
-const aboutUp = `solotick up runs the jobs of a repository on this machine until Ctrl-C: their
-functions as real processes behind a local Lambda, their schedules, a DynamoDB
-in memory, and a page to watch them and to do to them what happens in the field.
-The page's address is also an endpoint for these commands: set AWS_ENDPOINT_URL
-to it and use --stack local.
+const aboutUp = `solotick up runs jobs locally until Ctrl-C. It emulates Lambda, Scheduler and
+DynamoDB, and serves a web UI for watching runs and injecting faults. To use
+other commands with it, set AWS_ENDPOINT_URL to its URL and pass --stack local.
 
-The jobs are those among the packages, ./... by default. A change that is saved
-is in a job's next run. The tables go on from the last time, unless --fresh
-begins them anew. A COMMAND is run when every job is ready, with new tables each
-time, and up ends with its exit code. Without a terminal each event is a line
-that begins with its name, the first "ready: URL", and with --json an object.
+PACKAGE defaults to ./... in the current directory. Saved code changes apply to
+the next run, and tables persist between sessions. A COMMAND runs against fresh
+tables once all jobs are ready, and up returns its exit code. Without a
+terminal, up prints one line per event, starting with "ready: URL".
 
 ` + aboutRepository + `
 
-With --scenario it plays what can happen to a function (normal runs, a tick
-delivered twice, an overlap, kill -9, a frozen holder) with solotick's own three
-samples, checks the result in the tables, and ends.
+--scenario runs three sample jobs through duplicate ticks, overlaps, crashes and
+stalls, then verifies their tables.
 
-DYNAMODB_ENDPOINT in the environment is the URL of a DynamoDB to use in place
-of the one in memory (DynamoDB Local, for example). Tables that are missing
-there are made, and deleted at the end.`
+Set DYNAMODB_ENDPOINT to use an external DynamoDB. Missing tables are created
+there and deleted on exit.`
 
-// newUp starts the system, to be played with or for the scenario.
+// newUp returns the command that runs the playground or the demo scenario.
 func newUp(c console) *cobra.Command {
 	var play bool
 	var speed float64
@@ -52,7 +47,7 @@ func newUp(c console) *cobra.Command {
 	demo := scenario.Options{Endpoint: c.Getenv("DYNAMODB_ENDPOINT"), Out: c.Out}
 	cmd := &cobra.Command{
 		Use:     "up [PACKAGE...] [-- COMMAND [ARGUMENT...]]",
-		Short:   "run a repository's jobs on this machine",
+		Short:   "run a repository's jobs locally",
 		Long:    aboutUp,
 		Example: "  solotick up\n  solotick up --schema tables.json --speed 30 ./functions/...\n  solotick up --scenario",
 		RunE: func(cmd *cobra.Command, packages []string) error {
@@ -79,7 +74,7 @@ func newUp(c console) *cobra.Command {
 			}
 			for _, name := range []string{"without-fencing", "keep-logs", "trace"} {
 				if cmd.Flags().Changed(name) {
-					return fmt.Errorf("--%s is for the scenario: add --scenario", name)
+					return fmt.Errorf("--%s requires --scenario", name)
 				}
 			}
 			for _, p := range packages {
@@ -92,7 +87,7 @@ func newUp(c console) *cobra.Command {
 				return err
 			}
 			if r.profile != "" && speed != 1 {
-				return errors.New("--speed is not for --profile: a real account would get so many times as many requests")
+				return errors.New("--speed and --profile cannot be used together: that would multiply requests to a real account")
 			}
 			o, err := r.load(cmd.Context())
 			if err != nil {
@@ -105,14 +100,14 @@ func newUp(c console) *cobra.Command {
 			switch {
 			case cmd.Flag("json").Value.String() == "true":
 				o.Format, o.WithOut = playground.JSON, c.Err
-			case c.Width == 0: // no terminal, so programs read it
+			case c.Width == 0: // Without a terminal, use machine-readable output.
 				o.Format, o.WithOut = playground.Lines, c.Err
 			}
 			keep(&o, fresh)
 			if len(command) > 0 {
-				o.State = "" // it finds the same each time
+				o.State = "" // The command always starts with fresh tables.
 				o.Command = playground.Command{Args: command, In: c.In, Out: c.Child, Err: c.Err}
-				o.Out = c.Err // the other is the command's
+				o.Out = c.Err // Reserve standard output for the command.
 			}
 			err = playground.Run(cmd.Context(), o)
 			if ended, is := errors.AsType[*playground.ExitError](err); is {
@@ -123,53 +118,53 @@ func newUp(c console) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.Float64Var(&speed, "speed", 1, "so many times as many ticks, up to 600: with 60 a job that is due every five minutes runs every five seconds")
-	flags.StringVar(&listen, "listen", "", "loopback `address` of the page and the endpoints, in the place of the folder's own; port 0 is a free one")
-	flags.StringSliceVar(&off, "off", nil, "`jobs` whose schedules are not played, or all: they run when you deliver a tick")
+	flags.Float64Var(&speed, "speed", 1, "run schedules faster by this `factor`, up to 600")
+	flags.StringVar(&listen, "listen", "", "loopback `address`; port 0 picks a free port (default: fixed per project)")
+	flags.StringSliceVar(&off, "off", nil, "disable the schedules of these `jobs`, or all")
 	r.bind(cmd)
-	flags.BoolVar(&fresh, "fresh", false, "begin the tables anew, and not with what was there the last time")
-	flags.BoolVar(&play, "scenario", false, "play the scenario, check the result, and end")
-	flags.BoolVar(&demo.WithoutFencing, "without-fencing", false, "the scenario with a job that writes without the held check and a target that ignores tokens; it must end in a failed verdict")
-	flags.BoolVar(&demo.Trace, "trace", false, "with --scenario, print every event and each run's request counts")
-	flags.StringVar(&demo.KeepLogs, "keep-logs", "", "write every event and every request of the scenario to this `folder`, as JSON lines")
+	flags.BoolVar(&fresh, "fresh", false, "discard the saved tables")
+	flags.BoolVar(&play, "scenario", false, "run the demo and exit")
+	flags.BoolVar(&demo.WithoutFencing, "without-fencing", false, "disable fencing in the scenario, which must then fail")
+	flags.BoolVar(&demo.Trace, "trace", false, "print the scenario's events and request counts")
+	flags.StringVar(&demo.KeepLogs, "keep-logs", "", "`directory` for the scenario's events and requests, as JSON lines")
 	cmd.MarkFlagsMutuallyExclusive("scenario", "speed")
 	return cmd
 }
 
-// onlyForScenario refuses the flags of up that mean nothing to the scenario.
+// onlyForScenario rejects flags that do not apply to --scenario.
 func onlyForScenario(cmd *cobra.Command) (err error) {
 	own := []string{"scenario", "without-fencing", "keep-logs", "trace", "functions", "listen"}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		ofAll := cmd.InheritedFlags().Lookup(f.Name) != nil && f.Name != "profile" // such as --json
 		if err == nil && !ofAll && !slices.Contains(own, f.Name) {
-			err = fmt.Errorf("--%s is not for the scenario, which brings all that its jobs need: leave one away", f.Name)
+			err = fmt.Errorf("--%s and --scenario cannot be used together", f.Name)
 		}
 	})
 	return err
 }
 
-// checkCommand refuses what cannot be started, before the jobs are built for it.
+// checkCommand verifies that the command exists before the jobs are built.
 func checkCommand(command []string) error {
 	if len(command) == 0 || command[0] == "" {
-		return errors.New("there is no command behind --: expected one such as go test ./..., or leave -- away")
+		return errors.New("missing command after --: expected a command such as go test ./...")
 	}
 	if _, err := exec.LookPath(command[0]); err != nil {
-		return fmt.Errorf("the command behind -- cannot be started: %w", err)
+		return fmt.Errorf("cannot start the command after --: %w", err)
 	}
 	return nil
 }
 
-// keep saves the tables in memory for the next start.
+// keep configures where the in-memory tables are saved between sessions.
 func keep(o *playground.Options, fresh bool) {
 	if o.Endpoint != "" {
 		if fresh {
-			o.Notes = append(o.Notes, "--fresh does nothing here: the tables are those of DYNAMODB_ENDPOINT, with what is in them.")
+			o.Notes = append(o.Notes, "--fresh is ignored: the existing tables at DYNAMODB_ENDPOINT are used.")
 		}
 		return
 	}
 	folder, err := state.FolderOf(o.Root)
 	if err != nil {
-		o.Notes = append(o.Notes, "The tables are not kept for the next time: "+err.Error())
+		o.Notes = append(o.Notes, "The tables will not be saved: "+err.Error())
 		return
 	}
 	o.State, o.Fresh = folder, fresh

@@ -8,7 +8,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground"
 )
 
-// Each checkout has tables of its own, and those of another DynamoDB are never ours.
+// Each checkout saves its tables separately. Tables in an external DynamoDB are never saved.
 func TestKeep(t *testing.T) {
 	t.Setenv("HOME", "/home/jane")
 	t.Setenv("XDG_CACHE_HOME", "")
@@ -23,7 +23,7 @@ func TestKeep(t *testing.T) {
 	}
 	o := playground.Options{Root: "/src/acme", Endpoint: "http://127.0.0.1:8000"}
 	keep(&o, true)
-	if o.State != "" || len(o.Notes) != 1 || !strings.HasPrefix(o.Notes[0], "--fresh does nothing here") {
+	if o.State != "" || len(o.Notes) != 1 || !strings.HasPrefix(o.Notes[0], "--fresh is ignored") {
 		t.Errorf("%+v", o)
 	}
 }

@@ -11,8 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// What lies before the first run that is known was covered by nobody that is known.
-func TestWhyCallsNothingCoveredThatNoKnownRunCovered(t *testing.T) {
+func TestWhyReportsTickBeforeFirstRunAsUncovered(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.want(exitFailed, "why report --at 2020-01-01T02:00:00Z", "No known run covered it: the next recorded interval", "--tick 2020-01-01T02:00:00Z --force")
@@ -20,8 +19,8 @@ func TestWhyCallsNothingCoveredThatNoKnownRunCovered(t *testing.T) {
 	w.want(exitOK, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "Nothing to do: the run of")
 }
 
-// A table has no history of what exec ran, but its item has the last end.
-func TestWhyTellsHowTheLastRunWithoutATickEnded(t *testing.T) {
+// With --table, exec writes no history, but the lock item records the last outcome.
+func TestWhyReportsLastRunWithoutTick(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "--table locks exec backup --tick 2026-12-01T02:00:00Z -- true")
 	w.want(exitFailed, "--table locks exec backup -- false")
@@ -30,24 +29,23 @@ func TestWhyTellsHowTheLastRunWithoutATickEnded(t *testing.T) {
 	w.want(exitOK, "--table locks why backup", "It did run: backup was completed at", "Nothing to do.")
 }
 
-// A tick that somebody names tells nothing of when a rate is due.
-func TestARateIsMeasuredByItsOwnTicks(t *testing.T) {
+func TestRateScheduleIgnoresManualTicks(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "run sweeper --tick "+minute().Add(-17*time.Second).Format(time.RFC3339))
 	w.want(exitOK, "status sweeper --json", `"done_tick"`)
 	if strings.Contains(w.out, `"next"`) {
-		t.Errorf("the next tick is told by one that somebody has named:\n%s", w.out)
+		t.Errorf("the next tick was derived from a manual tick:\n%s", w.out)
 	}
 	due := minute().Add(-2 * time.Minute)
 	if _, err := w.Deliver(t.Context(), "sweeper", due); err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitOK, "run sweeper") // by hand again
+	w.want(exitOK, "run sweeper") // another manual run
 	w.want(exitOK, "status sweeper --json", `"next"`, due.Add(5*time.Minute).Format(time.RFC3339))
 }
 
-// A rate that was deployed a moment ago may have been run by hand only.
-func TestWhyKnowsTheRunsOfARateThatWasNeverDelivered(t *testing.T) {
+// A newly deployed job may have only manual runs.
+func TestWhyFindsManualRunsBeforeFirstDelivery(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitFailed, "why sweeper", "has never run")
 	tick := minute().Add(-time.Hour)
@@ -57,29 +55,28 @@ func TestWhyKnowsTheRunsOfARateThatWasNeverDelivered(t *testing.T) {
 	w.want(exitOK, "why sweeper", "It did run: sweeper was completed at", "Note: bob ran it manually")
 }
 
-// A run by hand lies between the ticks of a rate, and is asked about as it was shown.
-func TestWhyFindsARunBetweenTheTicksOfARate(t *testing.T) {
+func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
 	w := newWorld(t)
 	due := minute().Add(-20*time.Minute + 42*time.Second)
 	if _, err := w.Deliver(t.Context(), "sweeper", due); err != nil {
 		t.Fatal(err)
 	}
-	byHand := due.Add(2*time.Minute + 11*time.Second)
-	w.want(exitOK, "run sweeper --tick "+byHand.Format(time.RFC3339))
-	for _, tick := range []time.Time{due, byHand} {
+	manual := due.Add(2*time.Minute + 11*time.Second)
+	w.want(exitOK, "run sweeper --tick "+manual.Format(time.RFC3339))
+	for _, tick := range []time.Time{due, manual} {
 		for _, text := range []string{tick.Format("2006-01-02T15:04:05Z"), tick.Format("2006-01-02T15:04Z")} {
 			w.want(exitOK, "why sweeper --at "+text, "It did run: sweeper of "+tick.Format("2006-01-02 15:04:05")+" UTC")
 		}
 	}
 }
 
-// The ticks of a rate lie between the minutes. One that was due in the present minute is what is
-// due now, and not the minute before it, which the job may have done.
-func TestNowIsWhatARateWasDueForInThisMinute(t *testing.T) {
+// A rate's ticks can fall mid-minute. "now" must select that tick, because the start of the
+// minute may already be covered.
+func TestTickNowSelectsRateTickInCurrentMinute(t *testing.T) {
 	w := newWorld(t)
 	var due, began time.Time
 	var said [3]string
-	for !began.Equal(minute()) { // again, if a minute has ended meanwhile
+	for !began.Equal(minute()) { // Retry if the minute changed during the attempt.
 		w = newWorld(t)
 		began, due = minute(), time.Now().UTC().Truncate(time.Second)
 		if _, err := w.Deliver(t.Context(), "sweeper", due.Add(-5*time.Minute)); err != nil {
@@ -100,8 +97,8 @@ func TestNowIsWhatARateWasDueForInThisMinute(t *testing.T) {
 	}
 }
 
-// Machines whose cron starts a command at a time name the same tick.
-func TestNowIsTheMinuteForACommandOnManyMachines(t *testing.T) {
+// Machines that share a crontab must get the same tick.
+func TestExecTickNowIsStartOfMinute(t *testing.T) {
 	w := newWorld(t)
 	if _, err := w.Deliver(t.Context(), "sweeper", time.Now().UTC().Truncate(time.Second).Add(-5*time.Minute)); err != nil {
 		t.Fatal(err)
@@ -109,8 +106,8 @@ func TestNowIsTheMinuteForACommandOnManyMachines(t *testing.T) {
 	w.want(exitOK, "exec sweeper --tick now -- sh -c env", ":00Z\n")
 }
 
-// However it is typed, it is the last time that the job was due.
-func TestWhyReadsNowAsEverybodyWritesIt(t *testing.T) {
+// Every spelling of "now" selects the latest due time.
+func TestWhyAtNow(t *testing.T) {
 	w := newWorld(t, nightly)
 	for _, now := range []string{"now", "Now", "just now"} {
 		if w.solotick("why", "nightly", "--at", now); strings.Contains(w.out, "is not due at") || !strings.Contains(w.out, " 04:00 ") {
@@ -119,21 +116,21 @@ func TestWhyReadsNowAsEverybodyWritesIt(t *testing.T) {
 	}
 }
 
-func TestATickThatLiesAheadIsNotRun(t *testing.T) {
+func TestFutureTickIsRejected(t *testing.T) {
 	w := newWorld(t, nightly)
 	for _, args := range [][]string{
 		{"run", "nightly", "--tick", "tomorrow"}, {"run", "sweeper", "--tick", "in 2 minutes"}, {"--table", "locks", "exec", "backup", "--tick", "in 1m", "--", "true"},
 	} {
-		if code := w.solotick(args...); code != exitCannot || !strings.Contains(w.err, "--tick is 20") || !strings.Contains(w.err, "type --tick now") {
+		if code := w.solotick(args...); code != exitCannot || !strings.Contains(w.err, "--tick is 20") || !strings.Contains(w.err, "--tick now") {
 			t.Errorf("%v: %d, %s%s", args, code, w.out, w.err)
 		}
 	}
 	if w.solotick("run", "nightly", "--tick", "tomorrow"); !strings.Contains(w.err, " 04:00 ") {
-		t.Errorf("it is not said when the job is due: %s", w.err)
+		t.Errorf("the due time is missing: %s", w.err)
 	}
 }
 
-func TestWhyKnowsThatATimeHasNotCome(t *testing.T) {
+func TestWhyAtFutureTime(t *testing.T) {
 	w := newWorld(t)
 	if _, err := w.Deliver(t.Context(), "sweeper", minute()); err != nil {
 		t.Fatal(err)
@@ -144,8 +141,8 @@ func TestWhyKnowsThatATimeHasNotCome(t *testing.T) {
 	w.want(exitFailed, "--table locks why report --at 2099-01-01T00:00:00Z", "report is not due yet: 2099-01-01")
 }
 
-// Whoever asks about a job that does nothing is told how it goes on, whatever became of the tick.
-func TestWhyTellsWhatTakesOverFromADeadRunOfAnotherTick(t *testing.T) {
+// A dead holder must be reported even if the requested tick completed.
+func TestWhyReportsDeadHolderOfAnotherTick(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Format(time.RFC3339)
 	w.want(exitOK, "run report --tick "+tick)
@@ -154,14 +151,14 @@ func TestWhyTellsWhatTakesOverFromADeadRunOfAnotherTick(t *testing.T) {
 	w.want(exitOK, "run report", "was completed after")
 }
 
-// Lambda gives up an event only once its last run has ended, however fresh the lock looks. That
-// of another event tells nothing: somebody may have run the tick again.
-func TestWhyCallsNoRunAliveWhoseEventWasGivenUp(t *testing.T) {
+// A dead letter proves that its invocation ended, even if the last heartbeat is recent. A dead
+// letter with another request ID proves nothing, because the tick may have been rerun.
+func TestWhyUsesDeadLetterToDetectDeadHolder(t *testing.T) {
 	w := newWorld(t)
 	tick := minute()
 	end := w.Begin(lambdacontext.NewContext(t.Context(), &lambdacontext.LambdaContext{AwsRequestID: "report1"}), "report", tick)
 	why := "why report --at " + tick.Format(time.RFC3339)
-	w.GiveUp("report", tick, "signal: killed") // the event report0
+	w.GiveUp("report", tick, "signal: killed") // request ID report0
 	w.want(exitOK, why, "is still running")
 	w.GiveUp("report", tick, "signal: killed")
 	w.want(exitFailed, why, "has died", "The next run takes over")

@@ -10,25 +10,25 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The jobs of the tests. Most have the first and the last.
+// Test jobs. Most tests use report and sweeper.
 var (
 	report  = job.Spec{Name: "report", Schedule: "cron(* * * * ? *)", TimeZone: "Europe/Berlin", Lease: time.Second, Timeout: 10 * time.Second, ExpectedInterval: time.Hour, CatchUp: 3 * time.Hour}
 	nightly = job.Spec{Name: "nightly", Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin", Lease: time.Second, Timeout: 10 * time.Second}
 	sweeper = job.Spec{Name: "sweeper", Schedule: "rate(5 minutes)", Lease: 30 * time.Second, Timeout: time.Minute, Retries: 2}
 )
 
-// world is a stack and somebody at a terminal.
+// world is a fake stack and a terminal.
 type world struct {
 	*testing.T
 	*testAccount
 	env      map[string]string
-	types    string // what is typed; "": nobody is there
-	out, err string // of the last command
+	types    string // standard input; empty means noninteractive
+	out, err string // output of the last command
 }
 
 func newWorld(t *testing.T, more ...job.Spec) *world {
 	t.Helper()
-	// Nothing of this machine's own configuration counts.
+	// Ignore the local AWS configuration.
 	for _, name := range []string{"AWS_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"} {
 		t.Setenv(name, "")
 	}
@@ -54,7 +54,7 @@ func (w *world) solotick(args ...string) int {
 	return code
 }
 
-// want runs a command line and looks at its exit code and for words in what it says.
+// want runs a command line and checks its exit code and output.
 func (w *world) want(code int, args string, words ...string) {
 	w.Helper()
 	got := w.solotick(strings.Fields(args)...)
@@ -68,10 +68,10 @@ func (w *world) want(code int, args string, words ...string) {
 	}
 }
 
-// minute is the last time at which report was due.
+// minute returns the latest due time of the report job.
 func minute() time.Time { return time.Now().UTC().Truncate(time.Minute) }
 
-// dead makes another process hold a lock, which was last heard of a while ago.
+// dead creates a held lock whose last heartbeat was the given time ago.
 func (w *world) dead(name, label string, lease, silent time.Duration) {
 	w.Helper()
 	if _, err := locktest.SimulateHolder(w.Context(), w.DB.Client(), testTable, name, lease, label); err != nil {

@@ -15,22 +15,21 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Who ran an old tick again, when and what came of it stands at the top of the history, and the
-// name at the run itself, wherever somebody looks for it.
-func TestTheHistoryTellsWhoRanAnOldTickAgain(t *testing.T) {
+// The request appears at the top of the history, and the run itself names the operator.
+func TestHistoryShowsWhoReranOldTick(t *testing.T) {
 	w := newWorld(t)
 	old := minute().Add(-100 * time.Minute)
 	if _, err := w.Deliver(t.Context(), "report", old); err != nil {
 		t.Fatal(err)
 	}
-	for i := range 30 { // more than the history shows
+	for i := range 30 { // more than the default --limit
 		if _, err := w.Deliver(t.Context(), "report", minute().Add(time.Duration(i-40)*time.Minute)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "It did run")
 	if strings.Contains(w.out, "by hand") {
-		t.Errorf("its schedule ran it: %s", w.out)
+		t.Errorf("a scheduled run is reported as manual: %s", w.out)
 	}
 	w.Works("report", func(context.Context, *singleton.Run) error { return errors.New("disk full") })
 	if code := w.solotick("run", "report", "--yes", "--force", "--tick", old.Format(time.RFC3339), "--by", "ana", "--reason", "the refunds were missing"); code != exitFailed {
@@ -44,7 +43,7 @@ func TestTheHistoryTellsWhoRanAnOldTickAgain(t *testing.T) {
 	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "Note: ana ran it manually at ", ": the refunds were missing.")
 }
 
-// control is what the history has of the last thing that an operator did to report.
+// control returns the latest operator action in the history of the report job.
 func (w *world) control() (last events.ControlChanged) {
 	w.Helper()
 	w.want(exitOK, "history report --json --limit 0")
@@ -66,11 +65,11 @@ func (w *world) control() (last events.ControlChanged) {
 		}
 		return last
 	}
-	w.Fatalf("no operator did anything:\n%s", w.out)
+	w.Fatalf("no operator action in:\n%s", w.out)
 	return last
 }
 
-func TestEachRunByHandHasARecord(t *testing.T) {
+func TestEveryManualRunIsRecorded(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-time.Minute)
 	for _, test := range []struct {
@@ -109,12 +108,12 @@ func TestEachRunByHandHasARecord(t *testing.T) {
 	w.Deny("Invoke", "AccessDeniedException")
 	w.want(exitCannot, "run report", "lambda:InvokeFunction")
 	if got := w.control(); got.Outcome != "error" || !strings.Contains(got.Error, "lambda:InvokeFunction") {
-		t.Errorf("a run that nobody may begin: %+v", got)
+		t.Errorf("denied invocation: %+v", got)
 	}
 }
 
-// A terminal that is gone before the end has left who it was, and so has a run that works.
-func TestARunIsOnRecordFromItsBeginningOn(t *testing.T) {
+// The operator's name must be recorded even if the CLI exits before the run ends.
+func TestManualRunIsRecordedAtStart(t *testing.T) {
 	w := newWorld(t)
 	old := minute().Add(-time.Hour)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -135,7 +134,7 @@ func TestARunIsOnRecordFromItsBeginningOn(t *testing.T) {
 	<-ended
 }
 
-func TestTheHistoryKnowsAnEndThatNobodyWaitedFor(t *testing.T) {
+func TestHistoryFindsOutcomeOfDetachedRun(t *testing.T) {
 	w := newWorld(t)
 	for _, tick := range []time.Time{{}, minute().Add(-time.Hour)} {
 		asked := events.ControlChanged{Header: events.Header{Job: "report", Tick: tick, At: time.Now()}, Control: events.ControlRun, ControlID: tick.String(), By: "ana"}
@@ -147,30 +146,29 @@ func TestTheHistoryKnowsAnEndThatNobodyWaitedFor(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := w.control(); got.Outcome != "" {
-			t.Errorf("it has not begun: %+v", got)
+			t.Errorf("before the run: %+v", got)
 		}
 		if _, err := w.Invoke(t.Context(), "f-report", input); err != nil {
 			t.Fatal(err)
 		}
 		if got := w.control(); got.Outcome != "completed" || got.RequestID == "" || got.Token == 0 {
-			t.Errorf("it has ended: %+v", got)
+			t.Errorf("after the run: %+v", got)
 		}
 	}
 }
 
-// Whoever may not write to the history runs a job all the same, and is told once.
-func TestARunThatCannotBeRecordedIsRun(t *testing.T) {
+func TestRunWarnsOnceIfPublishIsDenied(t *testing.T) {
 	w := newWorld(t)
 	w.Deny("PutEvents", "AccessDeniedException")
-	w.want(exitOK, "run report --from "+minute().Add(-3*time.Minute).Format(time.RFC3339), "was completed after", "warning: the history does not say who ran it: not allowed: events:PutEvents")
+	w.want(exitOK, "run report --from "+minute().Add(-3*time.Minute).Format(time.RFC3339), "was completed after", "warning: the request for this run is missing from the history: not allowed: events:PutEvents")
 	if strings.Count(w.err, "warning") != 1 {
-		t.Errorf("told more than once: %s", w.err)
+		t.Errorf("repeated warning: %s", w.err)
 	}
-	w.want(exitOK, "run report --json", `"warning":"the history does not say who ran it`)
+	w.want(exitOK, "run report --json", `"warning":"the request for this run is missing from the history`)
 }
 
-// A run of exec is its own record: its holder is who typed it.
-func TestTheHistoryNamesWhoRanACommand(t *testing.T) {
+// For exec, the holder label names the operator.
+func TestHistoryShowsWhoRanExec(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "exec report --by ana -- true")
 	w.want(exitOK, "history report", "run by ana")

@@ -9,8 +9,7 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// Every option that takes a time takes all that people type, and the answer has the date.
-func TestEveryOptionTakesTimesAsTheyAreTyped(t *testing.T) {
+func TestTimeFlagsAcceptAllFormats(t *testing.T) {
 	w := newWorld(t, nightly)
 	commands := [][]string{
 		{"why", "nightly", "--at"},
@@ -50,14 +49,14 @@ func TestEveryOptionTakesTimesAsTheyAreTyped(t *testing.T) {
 			t.Errorf("--for %s: %s", text, w.err)
 		}
 	}
-	w.want(exitCannot, "pause nightly --reason x --replace --until yesterday", "--until", "is over")
+	w.want(exitCannot, "pause nightly --reason x --replace --until yesterday", "--until", "in the past")
 	w.want(exitCannot, "pause nightly --reason x --replace --for 2", "2m")
 	w.want(exitCannot, "history nightly --from 01/02/2026", "2026-01-02 or 2026-02-01")
 	w.want(exitCannot, "history nightly --from 2026-12-02 --to 2026-12-01", "before --from")
 }
 
-// A day is the tick that was due on it, and a length the last one before.
-func TestATextIsTheTickThatItMeans(t *testing.T) {
+// A date selects that day's tick. A duration selects the last tick before that time.
+func TestTimeInputResolvesToTick(t *testing.T) {
 	w := newWorld(t, nightly)
 	zone, err := time.LoadLocation(nightly.TimeZone)
 	if err != nil {
@@ -68,7 +67,7 @@ func TestATextIsTheTickThatItMeans(t *testing.T) {
 	w.want(exitFailed, "why nightly --at "+yesterday, "nightly of "+yesterday+" 04:00")
 	w.want(exitFailed, "why nightly --at 2026-01-10", "nightly of 2026-01-10 04:00 CET (03:00 UTC)")
 	w.want(exitFailed, "why nightly --at now", "nightly of 20")
-	w.want(exitCannot, "why report --at yesterday", "report was due several times on "+yesterday, "name one of them")
+	w.want(exitCannot, "why report --at yesterday", "report was due several times on "+yesterday, "select one")
 	w.want(exitOK, "run nightly --tick 2026-01-10", "was completed", "2026-01-10 04:00 CET (03:00 UTC)")
 	w.want(exitOK, "run nightly --from 2026-01-11 --to 2026-01-12", "2 of 2: 2026-01-12 04:00 CET")
 	if w.solotick("history", "nightly", "--from", "2026-10-25 02:30"); !strings.Contains(w.err, "can mean 2026-10-25T02:30+02:00 or 2026-10-25T02:30+01:00") {
@@ -76,8 +75,7 @@ func TestATextIsTheTickThatItMeans(t *testing.T) {
 	}
 }
 
-// One digit of the year is wrong.
-func TestATypedYearIsNotAnsweredAsAnother(t *testing.T) {
+func TestMistypedYear(t *testing.T) {
 	w := newWorld(t)
 	if _, err := w.Deliver(t.Context(), "sweeper", minute()); err != nil {
 		t.Fatal(err)
@@ -92,14 +90,13 @@ func TestATypedYearIsNotAnsweredAsAnother(t *testing.T) {
 		w.want(exitCannot, "run "+job+" --tick 2926-12-17T02:00Z", " years ahead")
 	}
 	w.want(exitFailed, "why report --at 2926-12-17", "not due yet")
-	w.want(exitCannot, "run report --from 2926-12-17", "lies ahead")
+	w.want(exitCannot, "run report --from 2926-12-17", "future")
 	if code := w.solotick("run", "sweeper", "--from", "1026-12-17"); code != exitCannot || !strings.Contains(w.err, "more than 1000 ticks") {
 		t.Errorf("%d, %s%s", code, w.out, w.err)
 	}
 }
 
-// A time is copied from one answer into the next question.
-func TestTimesThatWereShownCanBeTyped(t *testing.T) {
+func TestPrintedTimesAreValidInput(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-2 * time.Minute)
 	if _, err := w.Deliver(t.Context(), "report", tick); err != nil {

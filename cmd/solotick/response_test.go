@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestRunShowsWhatAFunctionInAnotherLanguageReturned(t *testing.T) {
+func TestRunShowsHandlerReturnValue(t *testing.T) {
 	w := newWorld(t)
 	w.Returns("report", `{"orders": 3, "customer": "Zoë"}`)
 	w.want(exitOK, "run report", "completed after ", `It returned {"orders":3,"customer":"Zoë"}.`)
@@ -21,10 +21,10 @@ func TestRunShowsWhatAFunctionInAnotherLanguageReturned(t *testing.T) {
 
 	w.Returns("report", `"`+strings.Repeat("x", 5000)+`"`)
 	if w.want(exitOK, "run report", "xxx….\n"); len(w.out) > 500 {
-		t.Errorf("%d bytes for people: %s", len(w.out), w.out)
+		t.Errorf("output of %d bytes was not truncated: %s", len(w.out), w.out)
 	}
 
-	w.Returns("report", "null") // as a function without a return
+	w.Returns("report", "null") // a handler without a return value
 	w.want(exitOK, "run report --json", "completed")
 	if strings.Contains(w.out, "response") {
 		t.Errorf("a function that returned nothing: %s", w.out)

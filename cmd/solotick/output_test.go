@@ -11,9 +11,8 @@ import (
 	"github.com/solotick/solotick/internal/ops/operator"
 )
 
-// The spaces of Japanese and French keyboards, what joins Persian words and emoji, and
-// quotes: a command that is to be typed names the same job.
-func TestACommandThatIsPastedNamesTheSameJob(t *testing.T) {
+// Job names with Unicode spaces, joiners or quotes must survive pasting into a shell.
+func TestSuggestedCommandQuotesJobName(t *testing.T) {
 	w := newWorld(t)
 	for _, job := range []string{"夜間\u3000集計", "déplacement\u00a0: nuit", "می\u200cروم", "👩\u200d🚀", "jane's \"job\"", "=report", "Lohn & Gehalt", "$HOME `x` \\", "marked\u200fhere", "-x"} {
 		if code := w.solotick("--table", "locks", "exec", "--", job, "--", "false"); code != exitFailed {
@@ -22,24 +21,24 @@ func TestACommandThatIsPastedNamesTheSameJob(t *testing.T) {
 		w.solotick("--table", "locks", "why", "--", job)
 		found := regexp.MustCompile(`(?m)^  solotick (.*) -- COMMAND$`).FindStringSubmatch(w.out)
 		if found == nil {
-			t.Fatalf("%s: nothing to type in:\n%s", job, w.out)
+			t.Fatalf("%s: no suggested command in:\n%s", job, w.out)
 		}
 		shell := "sh"
 		if strings.Contains(found[1], "$'") {
-			shell = "bash" // sh has no form for it
+			shell = "bash" // sh does not support $'...'.
 			if _, err := exec.LookPath(shell); err != nil {
 				continue
 			}
 		}
 		back, err := exec.CommandContext(t.Context(), shell, "-c", `printf '%s\n' `+found[1]).Output()
 		if err != nil || !strings.Contains(string(back), "\n"+job+"\n") {
-			t.Errorf("%s comes back in:\n%s%v", job, back, err)
+			t.Errorf("%s was parsed as:\n%s%v", job, back, err)
 		}
 	}
 }
 
-// A reason is copied from the screen, whose width breaks it into lines.
-func TestAReasonIsFoundAsItWasShown(t *testing.T) {
+// A reason copied from a terminal may have been wrapped.
+func TestResumeMatchesCopiedReason(t *testing.T) {
 	w := newWorld(t)
 	for _, reason := range []string{"テーブル\u3000移動", "déplacement\u00a0: la  table", "turned\u202eround", "jane's \"move\""} {
 		if code := w.solotick("pause", "--all", "--yes", "--reason", reason); code != exitOK {
@@ -58,20 +57,19 @@ func TestAReasonIsFoundAsItWasShown(t *testing.T) {
 		}
 	}
 	w.want(exitOK, "pause report --reason moving")
-	w.want(exitFailed, "resume --all --yes --reason other", "stays paused, for another reason", "none is resumed")
+	w.want(exitFailed, "resume --all --yes --reason other", "stays paused, for another reason", "none was resumed")
 }
 
-// Nothing to do is an answer to programs, too.
-func TestAProgramIsToldThatNothingWasDone(t *testing.T) {
+func TestJSONReportsUnchangedJob(t *testing.T) {
 	w := newWorld(t)
 	for _, command := range []string{"stop report", "release report --reason x", "--table locks stop nobody", "--table locks release nobody --reason x"} {
-		answer(t, w, command, "nobody holds the lock")
+		wantUnchanged(t, w, command, "is not held")
 	}
 	w.dead("report", "pod", time.Hour, 0)
-	answer(t, w, "release report --reason x", "gives signs of life")
+	wantUnchanged(t, w, "release report --reason x", "still sending heartbeats")
 }
 
-func answer(t *testing.T, w *world, command, text string) {
+func wantUnchanged(t *testing.T, w *world, command, text string) {
 	t.Helper()
 	w.want(exitFailed, command+" --json")
 	var said struct{ Jobs []operator.Changed }
@@ -80,21 +78,21 @@ func answer(t *testing.T, w *world, command, text string) {
 	}
 }
 
-// A job that is due every five minutes has not started for a day.
-func TestAllDeadLettersAreRead(t *testing.T) {
+// A five-minute schedule leaves 288 dead letters per day.
+func TestWhyReadsAllDeadLetters(t *testing.T) {
 	w := newWorld(t)
 	last := minute().Add(-10 * time.Minute)
 	for i := range 288 {
 		w.GiveUp("sweeper", last.Add(-time.Duration(287-i)*5*time.Minute), "no space left on device")
 	}
-	for range 2 { // they are there for the next one who asks
+	for range 2 { // Reading must not consume the messages.
 		w.want(exitFailed, "why sweeper --at "+last.Format(time.RFC3339), "failed all 3 attempts and is in the dead-letter queue", "Dead letters: 288, the newest for tick "+last.Format("2006-01-02 15:04"))
 	}
 	w.want(exitOK, "status sweeper", "dead letters", "288")
 }
 
-// So it is while the lock table is restored.
-func TestWhyOfAFunctionThatMayNotStart(t *testing.T) {
+// Reserved concurrency is 0 while the lock table is being restored.
+func TestWhyReportsZeroConcurrency(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-10 * time.Minute)
 	w.Forbid("report", tick)
