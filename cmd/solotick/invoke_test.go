@@ -31,8 +31,8 @@ func TestInvokeValidatesFlagsBeforeBuilding(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for command, want := range map[string]string{
 		"--to 2026-01-01":                   "--to needs --from",
-		"--from 2026-02-30":                 `"2026-02-30" is no time`,
-		"--from 2026-01-01 --to x":          `"x" is no time`,
+		"--from 2026-02-30":                 `invalid time "2026-02-30"`,
+		"--from 2026-01-01 --to x":          `invalid time "x"`,
 		"--from 2199-01-01":                 "--from 2199-01-01",
 		"{} --from 2026-01-01":              "event ({})",
 		"--from 2026-01-01 --profile dev":   playground.ErrDatesReachAccount.Error(),

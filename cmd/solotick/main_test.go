@@ -53,7 +53,7 @@ func TestBadInput(t *testing.T) {
 		"exec, no tick":     {[]string{"exec", "x", "--tick", "", "--", "true"}, "", []string{"--tick", "02:00"}},
 		"exec, no grace":    {[]string{"exec", "x", "--grace", "0s", "--", "true"}, "", []string{"invalid --grace 0s", "10s"}},
 		"exec, no code":     {[]string{"exec", "x", "--skipped", "300", "--", "true"}, "", []string{"invalid --skipped 300", "255"}},
-		"no scenario":       {[]string{"up", "--without-fencing"}, "", []string{"--without-fencing", "add --scenario"}},
+		"no scenario":       {[]string{"up", "--without-fencing"}, "", []string{"--without-fencing", "requires --scenario"}},
 		"unknown flag":      {[]string{"up", "--fast"}, "", []string{"--fast", "solotick up --help"}},
 		"one dash":          {[]string{"up", "-scenario"}, "", []string{"-scenario", "two dashes"}},
 		"exec, no dashes":   {[]string{"exec", "x", "--tick", "now", "sh", "-c", "exit 3"}, "", []string{"'c' in -c", "put -- before the command: solotick exec JOB -- COMMAND"}},
@@ -273,7 +273,7 @@ func TestTheReferenceIsCurrent(t *testing.T) {
 			t.Errorf("%s is missing", command)
 		}
 	}
-	if strings.Contains(out.String(), "|  |") {
+	if strings.Contains(out.String(), "`: \n") {
 		t.Error("a field is not described")
 	}
 	man := t.TempDir()

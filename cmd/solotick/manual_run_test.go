@@ -28,7 +28,7 @@ func TestHistoryShowsWhoReranOldTick(t *testing.T) {
 		}
 	}
 	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "It did run")
-	if strings.Contains(w.out, "by hand") {
+	if strings.Contains(w.out, "manually") {
 		t.Errorf("a scheduled run is reported as manual: %s", w.out)
 	}
 	w.Works("report", func(context.Context, *singleton.Run) error { return errors.New("disk full") })

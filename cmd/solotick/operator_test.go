@@ -127,7 +127,7 @@ func TestRunRangeStopsAtFirstFailure(t *testing.T) {
 		t.Errorf("from %s to %s ran %v", begin, end, ran)
 	}
 	w.want(exitOK, "history report --from "+begin+" --to "+end, "completed")
-	w.want(exitCannot, "run report --tick 25:00", `"25:00" is no time`)
+	w.want(exitCannot, "run report --tick 25:00", `invalid time "25:00"`)
 }
 
 func TestRunningTickIsNotReportedDone(t *testing.T) {

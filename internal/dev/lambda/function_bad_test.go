@@ -66,7 +66,7 @@ func TestCreateRefusesWhatCannotWork(t *testing.T) {
 		"run `chmod +x":                  func(f *lambda.Function) { f.Bootstrap = write(t, []byte("#!/bin/sh\n"), 0o644) },
 	}
 	if runtime.GOOS == "linux" { // elsewhere the start tells
-		refused["is no Linux executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, []byte("PK\x03\x04"), 0o755) }
+		refused["is not a Linux executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, []byte("PK\x03\x04"), 0o755) }
 		refused["is a damaged executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, foreign()[:20], 0o755) }
 		refused["build it with GOOS=linux GOARCH="+runtime.GOARCH] = func(f *lambda.Function) { f.Bootstrap = write(t, foreign(), 0o755) }
 	}

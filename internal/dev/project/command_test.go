@@ -136,7 +136,7 @@ func TestACommandThatIsNoneIsRefused(t *testing.T) {
 		{[]string{`digest=python3 "x`}, "whose quotes do not end"},
 		{[]string{"absent.json=python3"}, "absent.json: no such file"},
 		{[]string{"a.json=python3"}, `a.json: lease is "long", expected a duration such as "30s"`},
-		{[]string{"d.json=python3"}, "d.json: it is no JSON, line 3: there is a comma before }"},
+		{[]string{"d.json=python3"}, "d.json: it is no JSON, line 3: remove the comma before }"},
 		{[]string{"b.json=python3"}, "b.json has no name"},
 		{[]string{"c.json=python3", "digest=python3"}, "--command has the job digest twice"},
 	} {

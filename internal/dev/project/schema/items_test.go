@@ -87,7 +87,7 @@ func TestWhatAreNoItems(t *testing.T) {
 		"{}":                                   "has no id",
 		"3":                                    "3 is no item",
 		"null":                                 "null is no item",
-		"{\n\"id\": \"a\",\n}":                 "line 3: there is a comma before }",
+		"{\n\"id\": \"a\",\n}":                 "line 3: remove the comma before }",
 		`{"stok":[{"id":"a"}]}`:                `there is no table "stok": expected one of stock, orders`,
 		`{"stock":[{"sku":"a"}]}`:              "item 1 of table stock has no id, which is in the table's key",
 		`{"stock":[3]}`:                        "it is of the type number: expected an object; expected what",

@@ -165,7 +165,7 @@ func TestWhatIsNoSchema(t *testing.T) {
 		"null":                                 "no table is in it",
 		"3":                                    "it is of the type number: expected an object; expected the JSON that",
 		`{"TableNames":["stock"]}`:             "no table is in it",
-		"{\n\"TableName\": \"stock\",\n}":      "line 3: there is a comma before }",
+		"{\n\"TableName\": \"stock\",\n}":      "line 3: remove the comma before }",
 		`{"TableName":"stock"}`:                `table "stock" has no KeySchema`,
 		`{"KeySchema":[]}`:                     "a table has no TableName",
 		`{"TableName":"stock","KeySchema":{}}`: `table "stock": KeySchema is of the type object: expected a list`,
