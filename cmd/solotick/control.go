@@ -31,7 +31,7 @@ With --table, you can pause a job before its first run.`,
 		Args:    jobOrAll(&all), ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if p.Why == "" {
-				return errors.New("missing --reason: tell other operators why the job is paused")
+				return errors.New("missing --reason: explain why the job is paused")
 			}
 			if cmd.Flags().Changed("for") && length <= 0 {
 				return fmt.Errorf("invalid --for %s: must be positive, such as 2h", length)

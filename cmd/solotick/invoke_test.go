@@ -19,7 +19,7 @@ func TestInvokeGivesADeployedFunctionItsEvent(t *testing.T) {
 	}
 	w.want(exitOK, deployed+" {}", `"tick_source":"manual"`, "input {}")
 	w.want(exitCannot, deployed+" {", "not valid JSON")
-	w.want(exitCannot, "--stack "+testStack+" invoke nobody", `no job "nobody"`)
+	w.want(exitCannot, "--stack "+testStack+" invoke missing", `no job "missing"`)
 	w.Works("report", func(context.Context, *singleton.Run) error { return errors.New("disk full\u009b") })
 	w.want(exitFailed, deployed+" {}", `"errorMessage":`, `disk full\u009b`)
 	t.Chdir(t.TempDir())

@@ -74,7 +74,7 @@ func TestBadInput(t *testing.T) {
 		"new, bad name":     {[]string{"new", "a job"}, "", []string{`"a job"`, "letters, digits and hyphens"}},
 		"invoke, no time":   {[]string{"invoke", "x", "--timeout", "0s"}, "", []string{"invalid --timeout 0s", "1s to 15m"}},
 		"no profile":        {[]string{"up", "--profile", ""}, "", []string{"--profile is empty", "omit"}},
-		"unknown profile":   {[]string{"up", "--profile", "nobody"}, "", []string{`profile "nobody" not found`}},
+		"unknown profile":   {[]string{"up", "--profile", "missing"}, "", []string{`profile "missing" not found`}},
 		"speed and profile": {[]string{"up", "--profile", "dev", "--speed", "30"}, "", []string{"--speed and --profile"}},
 		"negative delay":    {[]string{"up", "--slow", "-1s"}, "", []string{"invalid --slow -1s", "400ms"}},
 		"no items":          {[]string{"up", "--items", "nowhere.json"}, "", []string{"nowhere.json: no such file"}},
@@ -179,7 +179,7 @@ func TestCrontabExamplesEscapePercent(t *testing.T) {
 		for _, line := range regexp.MustCompile(`(?m)^ *(?:[0-9*/,-]+ +){5}.*solotick.*`).FindAllString(string(text), -1) {
 			lines++
 			if strings.Contains(strings.ReplaceAll(line, `\%`, ""), "%") {
-				t.Errorf("%s: cron cuts off what follows the %%: %s", page, line)
+				t.Errorf("%s: unescaped %%: %s", page, line)
 			}
 		}
 	}

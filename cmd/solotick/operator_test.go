@@ -287,7 +287,7 @@ func TestErrorsIncludeRemedy(t *testing.T) {
 	w.want(exitCannot, "status --table none x", `no table "none"`, "us-east-1")
 	w.want(exitCannot, "status --table locks", "job names")
 	w.want(exitCannot, "status --table locks --stack x", "table")
-	w.want(exitCannot, "status --profile nobody", `profile "nobody" not found`)
+	w.want(exitCannot, "status --profile missing", `profile "missing" not found`)
 	w.want(exitCannot, "run --table locks x", "use --stack")
 	w.Deny("GetParametersByPath", "ExpiredTokenException")
 	w.want(exitCannot, "status", "rejected the credentials", "log in")

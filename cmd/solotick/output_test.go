@@ -62,7 +62,7 @@ func TestResumeMatchesCopiedReason(t *testing.T) {
 
 func TestJSONReportsUnchangedJob(t *testing.T) {
 	w := newWorld(t)
-	for _, command := range []string{"stop report", "release report --reason x", "--table locks stop nobody", "--table locks release nobody --reason x"} {
+	for _, command := range []string{"stop report", "release report --reason x", "--table locks stop missing", "--table locks release missing --reason x"} {
 		wantUnchanged(t, w, command, "is not held")
 	}
 	w.dead("report", "pod", time.Hour, 0)

@@ -122,7 +122,7 @@ func (u *user) asks() {
 			u.Fatalf("the history says after a minute:\n%s", said)
 		}
 	}
-	for command, says := range map[string]string{"status": "run before            completed", "why letters": "It did run"} {
+	for command, says := range map[string]string{"status": "previous run  completed", "why letters": "It did run"} {
 		if said := u.types("solotick " + command); !strings.Contains(said, says) {
 			u.Errorf("solotick %s does not say %q", command, says)
 		}
