@@ -10,9 +10,8 @@ import (
 	"testing"
 )
 
-// The commands work on a table of any DynamoDB, without a stack and without an
-// account.
-func TestCommandsOnATable(t *testing.T) {
+// The CLI works against any DynamoDB endpoint, without a stack or an AWS account.
+func TestCommandsWithoutStack(t *testing.T) {
 	url := endpoint(t)
 	table, program := newTable(t, url), filepath.Join(t.TempDir(), "solotick")
 	if out, err := exec.CommandContext(t.Context(), "go", "-C", "..", "build", "-o", program, "./cmd/solotick").CombinedOutput(); err != nil {
@@ -32,9 +31,9 @@ func TestCommandsOnATable(t *testing.T) {
 	} {
 		cmd := exec.CommandContext(t.Context(), program, append([]string{"--table", table}, strings.Fields(c.args)...)...)
 		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "DYNAMODB_ENDPOINT=" + url, "AWS_CONFIG_FILE=/dev/null", "AWS_SHARED_CREDENTIALS_FILE=/dev/null"}
-		out, _ := cmd.CombinedOutput() // the exit code says what the words do
+		out, _ := cmd.CombinedOutput() // some commands fail on purpose; the output is checked below
 		if !strings.Contains(string(out), c.says) {
-			t.Errorf("solotick %s does not say %q:\n%s", c.args, c.says, out)
+			t.Errorf("solotick %s: output lacks %q:\n%s", c.args, c.says, out)
 		}
 	}
 }

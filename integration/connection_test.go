@@ -19,7 +19,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// count is an action that raises a counter: applied twice, it shows.
+// count returns a write that increments a counter, so that a duplicate is detectable.
 func count(table, name string) types.TransactWriteItem {
 	return types.TransactWriteItem{Update: &types.Update{
 		TableName: &table, Key: counterKey(name),
@@ -50,11 +50,10 @@ func counted(t *testing.T, url, table, name string) int {
 	return n
 }
 
-// A connection that breaks at any point of a request costs a try, and never a
-// lock, a renewal, a release or a transaction. A try that then meets its own
-// success is told by the item, which some endpoints do not bring along with a
-// refusal.
-func TestACutConnectionCostsATry(t *testing.T) {
+// A connection that breaks at any point of a request must only cause a retry. If the first
+// attempt was applied, the retry detects that from the lock item. Some endpoints omit the item
+// from a failed condition, which costs one more read.
+func TestBrokenConnectionIsRetried(t *testing.T) {
 	t.Parallel()
 	url := endpoint(t)
 	table := newTable(t, url)
@@ -68,10 +67,10 @@ func TestACutConnectionCostsATry(t *testing.T) {
 			w.faultNext("UpdateItem", h)
 			l, requests, _ := acquire(t, locks, name, stableLease)
 			if forgetful && requests != 3 {
-				t.Errorf("acquired with %d requests, want the lost one, the refused one and a read", requests)
+				t.Errorf("acquired with %d requests, want a lost write, a rejected retry and a read", requests)
 			}
 			if st := state(t, url, table, name); !st.Held || st.Token != l.Token() || l.Err() != nil {
-				t.Errorf("acquired token %d, %v, and the lock says %+v", l.Token(), l.Err(), st)
+				t.Errorf("acquired token %d, error %v, lock state %+v", l.Token(), l.Err(), st)
 			}
 
 			w.faultNext("TransactWriteItems", h)
@@ -83,16 +82,16 @@ func TestACutConnectionCostsATry(t *testing.T) {
 			}
 
 			version := state(t, url, table, name).Version
-			w.faultNext("UpdateItem", h) // the heartbeat's
+			w.faultNext("UpdateItem", h) // the next heartbeat
 			time.Sleep(4 * lease)
 			if st := state(t, url, table, name); l.Err() != nil || st.Version == version {
-				t.Errorf("renewals: %v, and the lock says %+v", l.Err(), st)
+				t.Errorf("after renewals: error %v, lock state %+v", l.Err(), st)
 			}
 
 			w.faultNext("UpdateItem", h)
 			release(t, l)
 			if st := state(t, url, table, name); st.Held || st.Token != l.Token() {
-				t.Errorf("released token %d, and the lock says %+v", l.Token(), st)
+				t.Errorf("released token %d, lock state %+v", l.Token(), st)
 			}
 		})
 	}
@@ -102,14 +101,14 @@ func TestACutConnectionCostsATry(t *testing.T) {
 	cut("cut after, without the item", cutAfter, true)
 }
 
-// leaveIdle uses the lock until one connection is left open and idle. The SDK
-// sometimes drops one although it could go on.
+// leaveIdle uses the lock until exactly one idle connection remains. It loops because the SDK
+// sometimes closes a reusable connection.
 func leaveIdle(t *testing.T, w *proxy, locks *lockkit.LockTable, name string) {
 	t.Helper()
 	for range 10 {
 		l, _, _ := acquire(t, locks, name, stableLease)
 		release(t, l)
-		time.Sleep(50 * time.Millisecond) // for a connection that the client has closed to go
+		time.Sleep(50 * time.Millisecond) // let the proxy notice closed connections
 		if w.open() == 1 {
 			return
 		}
@@ -117,9 +116,9 @@ func leaveIdle(t *testing.T, w *proxy, locks *lockkit.LockTable, name string) {
 	t.Fatalf("%d connections are open, want the idle one", w.open())
 }
 
-// What happens to idle connections while a process is frozen between two
-// invocations costs the next acquire one quick try.
-func TestAnAcquireOverAConnectionThatDiedIdle(t *testing.T) {
+// Idle connections may die while a process is frozen between invocations. The next acquire
+// must recover with one quick retry.
+func TestAcquireRetriesOnDeadIdleConnection(t *testing.T) {
 	t.Parallel()
 	url := endpoint(t)
 	table := newTable(t, url)
@@ -127,7 +126,7 @@ func TestAnAcquireOverAConnectionThatDiedIdle(t *testing.T) {
 		name  string
 		fault func(*proxy)
 		lease time.Duration
-		limit time.Duration // of the acquire; a machine under load is slow
+		limit time.Duration // time limit for the acquire, generous for busy machines
 	}{
 		{"closed", (*proxy).closeAll, stableLease, stableLease},
 		{"reset", (*proxy).resetAll, stableLease, stableLease},
@@ -142,7 +141,7 @@ func TestAnAcquireOverAConnectionThatDiedIdle(t *testing.T) {
 			leaveIdle(t, w, locks, c.name)
 			f.freeze(true)
 			c.fault(w)
-			time.Sleep(20 * time.Millisecond) // the news is with the process's machine
+			time.Sleep(20 * time.Millisecond) // let the close reach the client's socket
 			before := w.requests()
 			l, requests, took := acquire(t, locks, c.name, c.lease)
 			f.freeze(false)
@@ -156,15 +155,14 @@ func TestAnAcquireOverAConnectionThatDiedIdle(t *testing.T) {
 			}
 			release(t, l)
 			if st := state(t, url, table, c.name); st.Held || st.Token != l.Token() {
-				t.Errorf("released token %d, and the lock says %+v", l.Token(), st)
+				t.Errorf("released token %d, lock state %+v", l.Token(), st)
 			}
 		})
 	}
 }
 
-// freezer dials connections of a process that can be frozen, as Lambda does
-// between two invocations: what happens to a connection meanwhile is unread when
-// the process goes on, and its first write comes before it notices.
+// freezer simulates the connections of a process that Lambda freezes between invocations. If a
+// connection closes during the freeze, the process notices only after its next write.
 type freezer struct {
 	mu     sync.Mutex
 	frozen bool
@@ -183,8 +181,7 @@ func (f *freezer) dial(ctx context.Context, network, address string) (net.Conn, 
 	return &freezable{Conn: conn, of: f, closed: make(chan struct{}), written: make(chan struct{}, 1)}, nil
 }
 
-// freeze holds back what happens to the connections that are open now, until
-// each has written.
+// freeze delays read errors on each open connection until its next write.
 func (f *freezer) freeze(yes bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -205,7 +202,7 @@ type freezable struct {
 	written chan struct{}
 }
 
-// Read returns a failure that comes while frozen only after the next write.
+// Read delays an error that occurs during a freeze until after the next write.
 func (c *freezable) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if err != nil && c.of.isFrozen() {

@@ -25,22 +25,21 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// contenderEnv makes the test binary a contender in place of a test. Its value is the
-// contender as JSON.
+// contenderEnv makes the test binary run as a contender. Its value is the contender's settings
+// as JSON.
 const contenderEnv = "INTEGRATION_CONTENDER"
 
-// contender is a process that takes one of the locks, writes under it for a while,
-// releases it and begins again, until its standard input ends. It logs what its lease
-// says and what it does.
+// contender is a process that repeatedly acquires a lock, makes fenced writes and releases the
+// lock. It logs its actions and lease state, and exits when its standard input closes.
 type contender struct {
 	Name       string
 	Endpoint   string
-	Nameserver string // that knows the endpoint's name
+	Nameserver string // DNS server that resolves the endpoint
 	Table      string
 	Locks      []string
 	Lease      time.Duration
-	Delay      time.Duration // of a takeover
-	Hold       time.Duration // the longest; 0 until the lease is lost
+	Delay      time.Duration // takeover delay
+	Hold       time.Duration // maximum hold time; 0 means until the lease is lost
 	Log        string
 
 	locks  *lockkit.LockTable
@@ -48,7 +47,7 @@ type contender struct {
 	log    *history.Log
 }
 
-func beContender(config string) error {
+func runContender(config string) error {
 	var c contender
 	if err := json.Unmarshal([]byte(config), &c); err != nil {
 		return err
@@ -68,7 +67,7 @@ func beContender(config string) error {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
-		_, _ = os.Stdin.Read(make([]byte, 1)) // the end of the test, or of its process
+		_, _ = os.Stdin.Read(make([]byte, 1)) // returns when the test finishes or dies
 		cancel()
 	}()
 	for ctx.Err() == nil {
@@ -79,7 +78,7 @@ func beContender(config string) error {
 	return c.log.Err()
 }
 
-// term is one lease from its acquire to its end.
+// term acquires the lock and works until the lease is released or lost.
 func (c *contender) term(ctx context.Context, lock string) error {
 	l, err := c.locks.Acquire(ctx, lock, c.Lease, lockkit.KeepTrying())
 	if err != nil {
@@ -94,7 +93,7 @@ func (c *contender) term(ctx context.Context, lock string) error {
 			c.log.Note(history.Record{Kind: history.Lost, Lock: lock, Token: l.Token(), To: history.Now()})
 		}
 	}()
-	// A renewal tells exactly when it was sent; an acquire may have waited first.
+	// Renew to get an exact send time. The acquire may have waited before it sent its request.
 	from := history.Now()
 	if l.Renew(ctx) == nil {
 		c.log.Note(history.Record{Kind: history.Renewed, Lock: lock, Token: l.Token(), From: from, To: history.Now()})
@@ -117,7 +116,7 @@ func (c *contender) term(ctx context.Context, lock string) error {
 	return nil
 }
 
-// holds reports whether the lease says that it is held, and logs that.
+// holds reports whether the lease considers itself held, and logs it if so.
 func (c *contender) holds(l *lockkit.Lease) bool {
 	from := history.Now()
 	if l.Err() != nil {
@@ -127,8 +126,8 @@ func (c *contender) holds(l *lockkit.Lease) bool {
 	return true
 }
 
-// work writes entries under the lease. After the loss it sends one more, as a process does
-// that was frozen just before a write.
+// work writes entries under the lease. After losing the lease it sends one more write, like a
+// process that stalled just before writing.
 func (c *contender) work(ctx context.Context, l *lockkit.Lease) {
 	var hold <-chan time.Time
 	if c.Hold != 0 {
@@ -140,7 +139,7 @@ func (c *contender) work(ctx context.Context, l *lockkit.Lease) {
 	defer pause.Stop()
 	for number, by := 0, byWrite; ; by = (by + 1) % ways {
 		held := c.holds(l)
-		if number == 0 || !held { // only the held check may be in the way of a late write
+		if number == 0 || !held { // use a fresh number, so that only the lease check can reject a late write
 			number = c.nextNumber(ctx, l.Name())
 		}
 		if number != 0 {
@@ -162,7 +161,7 @@ func (c *contender) work(ctx context.Context, l *lockkit.Lease) {
 	}
 }
 
-// nextNumber returns the number of the lock's next entry, 0 if it cannot be known now.
+// nextNumber returns the number of the lock's next entry, or 0 if the query fails.
 func (c *contender) nextNumber(ctx context.Context, lock string) int {
 	ctx, cancel := context.WithTimeout(ctx, c.Lease)
 	defer cancel()
@@ -179,18 +178,17 @@ func (c *contender) nextNumber(ctx context.Context, lock string) int {
 	return entry(lock, out.Items[0]).Number + 1
 }
 
-// way is how a write with the held check is sent.
+// way selects how a fenced write is sent.
 type way int
 
 const (
 	byWrite    way = iota // Lease.Write
 	byTransact            // Lease.Transact, which renews the lease
-	bare                  // the caller's own transaction, also by a lease that has ended
+	bare                  // a caller-built transaction, sent even after the lease has ended
 	ways
 )
 
-// write sends an entry, and returns the next one's number, 0 if it has to be looked
-// up.
+// write sends an entry. It returns the next entry's number, or 0 if that number is unknown.
 func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by way) int {
 	id := cryptorand.Text()
 	put := types.TransactWriteItem{Put: &types.Put{
@@ -215,7 +213,7 @@ func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by 
 		defer cancel()
 		_, err = c.client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{
 			TransactItems: []types.TransactWriteItem{l.ConditionCheck(), put},
-		}, func(o *dynamodb.Options) { o.RetryMaxAttempts = 1 }) // a refusal then says nothing of an earlier try
+		}, func(o *dynamodb.Options) { o.RetryMaxAttempts = 1 }) // a rejected retry could hide an applied first attempt
 	}
 	r.Kind, r.To, r.Outcome = history.Wrote, history.Now(), outcome(err, by)
 	c.log.Note(r)
@@ -225,7 +223,7 @@ func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by 
 	return 0
 }
 
-// outcome reads the error of a write.
+// outcome classifies a write's error.
 func outcome(err error, by way) history.Outcome {
 	switch why := lockkit.WhyCancelled(err, 0); {
 	case err == nil:
@@ -243,7 +241,7 @@ func entriesKey(lock string) types.AttributeValue {
 	return &types.AttributeValueMemberS{Value: "ENTRIES#" + lock}
 }
 
-// entry reads what write has written.
+// entry decodes an item stored by write.
 func entry(lock string, item map[string]types.AttributeValue) history.Entry {
 	e := history.Entry{Lock: lock}
 	if v, ok := item["sk"].(*types.AttributeValueMemberS); ok {
@@ -278,30 +276,29 @@ func entries(t *testing.T, url, table string, locks []string) (all []history.Ent
 	return all
 }
 
-// recorder logs the leases and renewals of a process. It is the tracer of the
-// process's locks and their client.
+// recorder logs a process's leases and renewals. It acts as both the tracer and the DynamoDB
+// client.
 type recorder struct {
 	lockkit.NoTracer
 	lockkit.Client
 	log *history.Log
 }
 
-// tracedCall is what a context carries from the start of an operation to its end, and
-// from an acquire to its renewals.
+// tracedCall is the per-operation state stored in the context. Renewals inherit the state of
+// their acquire.
 type tracedCall struct {
 	from  time.Duration
-	lease *tracedCall  // of a renewal: its acquire
-	token atomic.Int64 // of an acquire
-	// When the newest request was sent whose answer shows the lock, and the one
-	// before. The newest ends an acquire that succeeds; by the one before, the lock
-	// was not its yet.
+	lease *tracedCall  // for a renewal, the acquire that started the lease
+	token atomic.Int64 // for an acquire, the token that it obtained
+	// Send times of the last two requests that returned the lock's state. In a successful
+	// acquire, the last request took the lock, so the lease started after the previous request.
 	seen, before time.Duration
 }
 
 func (n *recorder) GetItem(ctx context.Context, in *dynamodb.GetItemInput, opts ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
 	sent := history.Now()
 	out, err := n.Client.GetItem(ctx, in, opts...)
-	recordAnswer(ctx, sent, err == nil)
+	recordResponse(ctx, sent, err == nil)
 	return out, err
 }
 
@@ -309,11 +306,11 @@ func (n *recorder) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput,
 	sent := history.Now()
 	out, err := n.Client.UpdateItem(ctx, in, opts...)
 	refused, ok := errors.AsType[*types.ConditionalCheckFailedException](err)
-	recordAnswer(ctx, sent, err == nil || ok && len(refused.Item) > 0)
+	recordResponse(ctx, sent, err == nil || ok && len(refused.Item) > 0)
 	return out, err
 }
 
-func recordAnswer(ctx context.Context, sent time.Duration, shown bool) {
+func recordResponse(ctx context.Context, sent time.Duration, shown bool) {
 	if about, ok := ctx.Value(tracedKey{}).(*tracedCall); ok && shown {
 		about.before, about.seen = about.seen, sent
 	}

@@ -13,15 +13,15 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// checkRuns checks how many runs have had an effect.
+// checkRuns checks how many runs committed their write.
 func (s *service) checkRuns(want int) {
 	s.t.Helper()
 	if got := counted(s.t, s.url, s.table, "runs"); got != want {
-		s.t.Errorf("%d runs had an effect, want %d", got, want)
+		s.t.Errorf("%d runs committed, want %d", got, want)
 	}
 }
 
-// outcomes are those of all runs that wrote a line, sorted.
+// outcomes returns the sorted outcomes of all logged runs.
 func (s *service) outcomes() (all []string) {
 	s.t.Helper()
 	for _, e := range s.eventsOf(local.EventEnded) {
@@ -31,10 +31,9 @@ func (s *service) outcomes() (all []string) {
 	return slices.Compact(all)
 }
 
-// Lambda freezes a process between two invocations, for minutes, while the other
-// side ends its idle connections. The next tick runs all the same, at once and in
-// the same process.
-func TestAFrozenEnvironmentWhoseConnectionsDied(t *testing.T) {
+// The server may close idle connections while Lambda freezes a process between invocations.
+// The next tick must still run promptly in the same process.
+func TestFrozenEnvironmentRecoversFromDeadConnections(t *testing.T) {
 	t.Parallel()
 	for name, fault := range map[string]func(*proxy){"closed": (*proxy).closeAll, "reset": (*proxy).resetAll, "forgotten": (*proxy).blackHoleAll} {
 		t.Run(name, func(t *testing.T) {
@@ -57,11 +56,11 @@ func TestAFrozenEnvironmentWhoseConnectionsDied(t *testing.T) {
 	}
 }
 
-// A run that Lambda kills at its timeout has no time to give anything back, not
-// even for a signal: the next delivery takes over.
-func TestARunThatIsKilledAtItsTimeoutIsTakenOver(t *testing.T) {
+// At its timeout, Lambda kills a run without warning, so the lock stays held. The next
+// delivery takes over.
+func TestTakeoverAfterTimeout(t *testing.T) {
 	t.Parallel()
-	s := newService(t, "commits in the end, whatever its context says", (*service).freeze)
+	s := newService(t, "commits after cancellation", (*service).freeze)
 	first := s.deliver()
 	if first.FunctionError != local.ErrorTimeout || s.outcome(first.RequestID) != "" {
 		t.Errorf("%s: %s; outcome %q", first.FunctionError, first.ErrorMessage, s.outcome(first.RequestID))
@@ -72,12 +71,12 @@ func TestARunThatIsKilledAtItsTimeoutIsTakenOver(t *testing.T) {
 	s.checkRuns(1)
 }
 
-// A run that is frozen for longer than its lease wakes up beside its successor's
-// work. It ends as lost, and what it then tries to commit is refused.
-func TestARunThatThawsAfterItsLeaseCommitsNothing(t *testing.T) {
+// A run is frozen for longer than its lease and resumes after a takeover. Its outcome is lost,
+// and its commit is rejected.
+func TestThawedRunCannotCommit(t *testing.T) {
 	t.Parallel()
 	frozen := make(chan struct{})
-	s := newService(t, "commits in the end, whatever its context says",
+	s := newService(t, "commits after cancellation",
 		func(s *service, environment string) { s.freeze(environment); close(frozen) },
 		func(f *local.Function) { f.IgnoreTimeout = true })
 	ended := make(chan local.Result, 1)
@@ -102,16 +101,15 @@ func TestARunThatThawsAfterItsLeaseCommitsNothing(t *testing.T) {
 	first := <-ended
 	s.waitIdle()
 	if outcome := s.outcome(first.RequestID); outcome != "lost" || first.FunctionError == "" {
-		t.Errorf("the run that woke up: %s: %s; outcome %q", first.FunctionError, first.ErrorMessage, outcome)
+		t.Errorf("thawed run: %s: %s; outcome %q", first.FunctionError, first.ErrorMessage, outcome)
 	}
 	s.checkRuns(1)
 }
 
-// An environment whose run was skipped is as good as any for the next tick.
-func TestAnEnvironmentIsReusedAfterASkippedRun(t *testing.T) {
+func TestEnvironmentIsReusedAfterSkippedRun(t *testing.T) {
 	t.Parallel()
 	working := make(chan struct{})
-	s := newService(t, "waits for the end of its context", func(*service, string) { close(working) })
+	s := newService(t, "waits for cancellation", func(*service, string) { close(working) })
 	long := make(chan error, 1)
 	go func() {
 		_, err := s.Invoke(t.Context(), testJob.Name, s.tick)
@@ -125,9 +123,9 @@ func TestAnEnvironmentIsReusedAfterASkippedRun(t *testing.T) {
 	}
 	var res singleton.Result
 	if err := json.Unmarshal(skipped.Payload, &res); err != nil || res.Outcome != singleton.Skipped || skipped.Environment == firstEnvironment {
-		t.Fatalf("%v, in %s: %+v, want it skipped in an environment of its own", err, skipped.Environment, res)
+		t.Fatalf("%v, in %s: %+v, want skipped in a separate environment", err, skipped.Environment, res)
 	}
-	if err := <-long; err != nil { // it ends out of time, and has released the lock
+	if err := <-long; err != nil { // the run hits its deadline and releases the lock
 		t.Fatal(err)
 	}
 	s.kill(firstEnvironment)
@@ -139,8 +137,8 @@ func TestAnEnvironmentIsReusedAfterASkippedRun(t *testing.T) {
 	}
 }
 
-// At-least-once delivery may mean several at one instant, and one later.
-func TestATickThatIsDeliveredOftenRunsOnce(t *testing.T) {
+// At-least-once delivery can produce both concurrent and late duplicates.
+func TestDuplicateDeliveriesRunOnce(t *testing.T) {
 	t.Parallel()
 	s := newService(t, "commits", nil)
 	if _, err := s.InvokeAsync(testJob.Name, s.tick, 6); err != nil {
@@ -150,16 +148,15 @@ func TestATickThatIsDeliveredOftenRunsOnce(t *testing.T) {
 	s.checkRuns(1)
 	var res singleton.Result
 	if late := s.deliver(); json.Unmarshal(late.Payload, &res) != nil || res.Outcome != singleton.Duplicate || res.Requests != 1 {
-		t.Errorf("a late copy: %s, want a duplicate that cost one request", late.Payload)
+		t.Errorf("late delivery: %s, want a duplicate that costs one request", late.Payload)
 	}
 	s.checkRuns(1)
 	if got := s.outcomes(); !slices.Equal(got, []string{"completed", "duplicate"}) {
-		t.Errorf("the copies ended as %q", got)
+		t.Errorf("outcomes = %q", got)
 	}
 }
 
-// Lambda tries a failed event again, and the tick is done by that.
-func TestAFailedRunIsDoneByItsRetry(t *testing.T) {
+func TestLambdaRetryCompletesFailedTick(t *testing.T) {
 	t.Parallel()
 	s := newService(t, "fails", nil, func(f *local.Function) { f.Retries, f.RetryDelays = 2, []time.Duration{100 * time.Millisecond} })
 	if _, err := s.InvokeAsync(testJob.Name, s.tick, 1); err != nil {
@@ -173,11 +170,11 @@ func TestAFailedRunIsDoneByItsRetry(t *testing.T) {
 	}
 }
 
-// A job that is longer than its invocation is told before the deadline, and has
-// released the lock by then: the process stays, and the next delivery runs at once.
-func TestAJobLongerThanItsInvocationReleasesBeforeTheDeadline(t *testing.T) {
+// A long job is canceled in time to release the lock before the deadline. The process
+// survives, and the next delivery runs immediately.
+func TestLongJobReleasesBeforeDeadline(t *testing.T) {
 	t.Parallel()
-	s := newService(t, "waits for the end of its context", nil)
+	s := newService(t, "waits for cancellation", nil)
 	first := s.deliver()
 	if first.FunctionError == "" || first.FunctionError == local.ErrorTimeout || first.Duration >= testJob.Timeout || s.outcome(first.RequestID) != "out_of_time" {
 		t.Errorf("ended after %s with %s: %s; outcome %q", first.Duration, first.FunctionError, first.ErrorMessage, s.outcome(first.RequestID))
@@ -191,26 +188,26 @@ func TestAJobLongerThanItsInvocationReleasesBeforeTheDeadline(t *testing.T) {
 	}
 }
 
-// However a process ends in the middle of a run, nobody gives its lock back: the
-// next delivery takes over after one lease, and says whom from. No case has a
-// signal that a process could wait for.
-func TestAProcessThatEndsInTheMiddleOfARunIsTakenOver(t *testing.T) {
+// A process that dies during a run leaves its lock held. The next delivery takes over after
+// one lease and reports the previous holder. None of these cases sends a signal that the
+// process could handle.
+func TestTakeoverAfterProcessDies(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		work    string
 		then    func(*service, string)
-		exit    string // how the process ends
-		says    string // the function's error, as Lambda tells it
+		exit    string // exit status of the process
+		says    string // function error reported by Lambda
 		prints  string
-		outcome string // in the log, where the run got to that
+		outcome string // logged outcome, if the run logged one
 	}{
 		"kill -9": {
-			work: "waits for the end of its context", then: (*service).kill, exit: "signal: killed", says: "killed",
+			work: "waits for cancellation", then: (*service).kill, exit: "signal: killed", says: "killed",
 		},
-		"a panic on a goroutine of the work's": {
-			work: "panics on a goroutine of its own", exit: "exit status 2", says: "exit status 2", prints: "panic: out of sight",
+		"panic in a background goroutine": {
+			work: "panics in a goroutine", exit: "exit status 2", says: "exit status 2", prints: "panic: out of sight",
 		},
-		"a work that ignores the end of its context": {
+		"handler ignores cancellation": {
 			work: "ignores its context", exit: "exit status 1", says: "ignores its context", outcome: "out_of_time",
 		},
 	} {
@@ -233,9 +230,9 @@ func TestAProcessThatEndsInTheMiddleOfARunIsTakenOver(t *testing.T) {
 			if res.Takeover == nil || res.Takeover.RequestID != first.RequestID || res.Takeover.Token >= res.Token || second.Environment == first.Environment {
 				t.Errorf("%+v, takeover %+v; the dead run was request %s", res, res.Takeover, first.RequestID)
 			}
-			// It had renewed a third of its lease before its end at the earliest.
+			// The last renewal was at most a third of a lease before the process died.
 			if took := time.Since(ended); took < stableLease*2/3 {
-				t.Errorf("taken over %s after its end, before its lease of %s was over", took, stableLease)
+				t.Errorf("takeover %s after the process died, too early for a lease of %s", took, stableLease)
 			}
 			if waited := time.Duration(res.WaitedMS) * time.Millisecond; waited > testJob.Contend() {
 				t.Errorf("waited %s, longer than lease and margin", waited)
@@ -244,9 +241,8 @@ func TestAProcessThatEndsInTheMiddleOfARunIsTakenOver(t *testing.T) {
 	}
 }
 
-// A panic of the work itself is visible to Lambda, with its stack, and the lock is
-// free at once.
-func TestAPanicOfTheWorkIsVisibleAndReleases(t *testing.T) {
+// A handler panic reaches Lambda with its stack trace, and the lock is released immediately.
+func TestHandlerPanicIsReportedAndReleasesLock(t *testing.T) {
 	t.Parallel()
 	s := newService(t, "panics", nil)
 	first := s.deliver()
@@ -255,7 +251,7 @@ func TestAPanicOfTheWorkIsVisibleAndReleases(t *testing.T) {
 		t.Errorf("%v, %s: %s, payload %s", err, first.FunctionError, first.ErrorMessage, first.Payload)
 	}
 	if s.outcome(first.RequestID) != "failed" || !s.printed("integration.init") {
-		t.Errorf("outcome %q; the stack of the work is in no line", s.outcome(first.RequestID))
+		t.Errorf("outcome %q; want a log line with the handler's stack trace", s.outcome(first.RequestID))
 	}
 	if held := state(t, s.url, s.table, testJob.Name); held.Held {
 		t.Errorf("still held: %+v", held)

@@ -1,17 +1,14 @@
-// Package integration holds the tests that need real processes, sockets and time:
-// the conformance suite, what networks do to connections, names and answers, and
-// what happens to a lock and to a job whose processes are killed, frozen and cut
-// off. They are behind the build tag integration, so that `go test ./...` stays
-// quick.
+// Package integration contains tests that need real processes, sockets and time. They cover
+// DynamoDB conformance, network and DNS failures, and processes that are killed, frozen or
+// disconnected. They require the build tag integration.
 //
-// They run against the in-memory DynamoDB of dynamotest, behind a socket of its own,
-// or against another implementation:
+// By default the tests use dynamotest on a local port. To use another emulator:
 //
 //	.ci/with-dynoxide go -C integration test -tags integration .
 //
-// DYNAMODB_ENDPOINT is where that one is, and DYNAMODB_IMPLEMENTATION its name,
-// where it is known to differ from the service. See docs/testing.md.
+// DYNAMODB_ENDPOINT is the emulator's address. DYNAMODB_IMPLEMENTATION is its name, which
+// selects its known differences from DynamoDB. See docs/testing.md.
 //
-// The processes are the test binary itself, started with an environment that makes
-// it a Lambda function or a contender. They run on Linux; macOS is untried.
+// The test binary starts copies of itself as Lambda functions and lock contenders. The tests
+// run on Linux and have not been tried on macOS.
 package integration

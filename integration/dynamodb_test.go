@@ -13,20 +13,19 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest/conformance"
 )
 
-// known are the checks that implementations are known to fail, and why that does
-// not matter or what it costs. Set DYNAMODB_IMPLEMENTATION to the name of one to
-// have its failures expected.
+// known lists the checks that each emulator is expected to fail, with the impact on lockkit.
+// DYNAMODB_IMPLEMENTATION selects the emulator.
 var known = map[string]map[string]string{
 	"dynoxide": {
-		"old image of a new item": "3.2.0 answers with the key, where the service has no image; lockkit reads the token only",
+		"old image of a new item": "3.2.0 returns the key, but DynamoDB returns no image; lockkit reads only the token",
 	},
-	"dynamodb-local": {}, // not run by us
+	"dynamodb-local": {}, // untested
 	"ministack": {
-		"broken expressions": "1.5.33 takes some of them and leaves out what it cannot read; lockkit sends none",
+		"broken expressions": "1.5.33 accepts some invalid expressions and ignores the invalid part; lockkit sends none",
 	},
 }
 
-// TestDynamoDB runs lockkit, and what it needs, against the endpoint.
+// TestDynamoDB runs the conformance suite against the endpoint.
 func TestDynamoDB(t *testing.T) {
 	client := plainClient(endpoint(t), nil)
 	var opts []conformance.Option

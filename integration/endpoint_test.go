@@ -22,18 +22,17 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// lease is the shortest there is, as everything here takes real time.
+// lease is the minimum lease, because these tests run in real time.
 const lease = lockkit.MinLease
 
-// stableLease is the lease of holders that must not lose it, on a machine that may leave
-// them without a processor for a while.
+// stableLease is long enough for a holder to keep its lock on a busy machine.
 const stableLease = 3 * lease
 
-// waitLimit is how long tests wait for what has to happen, on a machine that may be busy.
+// waitLimit is the timeout for expected events. It allows for a busy machine.
 const waitLimit = time.Minute
 
-// endpoint returns the address of the DynamoDB that the tests run against: the
-// one of DYNAMODB_ENDPOINT, else the in-memory one behind a socket of its own.
+// endpoint returns DYNAMODB_ENDPOINT if it is set. Otherwise it starts an in-memory DynamoDB
+// and returns its URL.
 func endpoint(t *testing.T) string {
 	t.Helper()
 	if given := os.Getenv("DYNAMODB_ENDPOINT"); given != "" {
@@ -44,8 +43,8 @@ func endpoint(t *testing.T) string {
 	return server.URL
 }
 
-// plainClient returns a client as a user makes one, with the SDK's own HTTP
-// client and retries. The keys are made up, so that no real account is reached.
+// plainClient returns a client with the SDK's default HTTP client and retries. It uses dummy
+// credentials.
 func plainClient(url string, transport *awshttp.BuildableClient) *dynamodb.Client {
 	if transport == nil {
 		transport = awshttp.NewBuildableClient()
@@ -56,7 +55,7 @@ func plainClient(url string, transport *awshttp.BuildableClient) *dynamodb.Clien
 	})
 }
 
-// newTable makes a table of locks on the endpoint and deletes it afterwards.
+// newTable creates a lock table that is deleted when the test ends.
 func newTable(t *testing.T, url string) string {
 	t.Helper()
 	client, table := plainClient(url, nil), "solotick-integration-"+rand.Text()
@@ -67,14 +66,14 @@ func newTable(t *testing.T, url string) string {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(t.Context()), 10*time.Second)
 		defer cancel()
 		_, err := client.DeleteTable(ctx, &dynamodb.DeleteTableInput{TableName: &table})
-		if _, gone := errors.AsType[*types.ResourceNotFoundException](err); err != nil && !gone { // by a try whose answer was lost
+		if _, gone := errors.AsType[*types.ResourceNotFoundException](err); err != nil && !gone { // an earlier attempt may have deleted it
 			t.Errorf("delete table %s: %v", table, err)
 		}
 	})
 	return table
 }
 
-// newLocks returns a LockTable like that of a separate process.
+// newLocks returns an independent LockTable, as a separate process would have.
 func newLocks(t *testing.T, client lockkit.Client, table string, opts ...lockkit.Option) *lockkit.LockTable {
 	t.Helper()
 	locks, err := lockkit.New(client, table, opts...)

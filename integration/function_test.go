@@ -26,45 +26,44 @@ import (
 
 // These variables make the test binary a Lambda function.
 const (
-	workEnv     = "INTEGRATION_DOES"  // what the first run of the process does, a key of works
-	tableEnv    = "INTEGRATION_TABLE" // that holds the lock
+	workEnv     = "INTEGRATION_DOES"  // key in works: the handler for the process's first run
+	tableEnv    = "INTEGRATION_TABLE" // lock table
 	endpointEnv = "INTEGRATION_DYNAMODB"
-	soakEnv     = "INTEGRATION_SOAK" // every run notes its interval, and takes its time
+	soakEnv     = "INTEGRATION_SOAK" // if set, runs are slow and record their intervals
 )
 
-// testJob is the job of the function: a crash costs its next run three seconds, and a
-// run has as much for its work. With a shorter lease, a busy machine would cost
-// runs theirs.
+// testJob allows three seconds for a takeover and another three for the handler. With a
+// shorter lease, runs would lose the lock on a busy machine.
 var testJob = job.Spec{Name: "cut-off", Lease: stableLease, Timeout: 8 * time.Second, Reserve: time.Second}
 
-// atWork is the log line with which a work begins.
-const atWork = "at work"
+// startedMessage is logged when a handler starts.
+const startedMessage = "handler started"
 
-// commits is the default work: it counts its run.
+// commits is the default handler. It commits a counter increment.
 func commits(ctx context.Context, run *singleton.Run) error {
 	return run.Commit(ctx, count(os.Getenv(tableEnv), "runs"))
 }
 
-// works are what the first run of a process can do.
+// works lists the handlers available for a process's first run.
 var works = map[string]singleton.Work{
 	"commits": commits,
 	"fails":   func(context.Context, *singleton.Run) error { return errors.New("out of order") },
-	"commits in the end, whatever its context says": func(ctx context.Context, run *singleton.Run) error {
-		// Until the test has frozen it for longer than its lease, however late: what
-		// follows comes as soon as it thaws, before the process has looked around.
+	"commits after cancellation": func(ctx context.Context, run *singleton.Run) error {
+		// Wait until the test has frozen the process for longer than the lease. The commit then
+		// follows immediately, before the process notices that it lost the lease.
 		for before := time.Now(); ctx.Err() == nil && time.Since(before) <= lease; {
 			before = time.Now()
 			time.Sleep(lease / 100)
 		}
 		return commits(context.WithoutCancel(ctx), run)
 	},
-	"waits for the end of its context": func(ctx context.Context, _ *singleton.Run) error {
+	"waits for cancellation": func(ctx context.Context, _ *singleton.Run) error {
 		<-ctx.Done()
 		return nil
 	},
 	"ignores its context": func(context.Context, *singleton.Run) error { select {} },
 	"panics":              func(context.Context, *singleton.Run) error { panic("out of luck") },
-	"panics on a goroutine of its own": func(ctx context.Context, _ *singleton.Run) error {
+	"panics in a goroutine": func(ctx context.Context, _ *singleton.Run) error {
 		go func() { panic("out of sight") }()
 		<-ctx.Done()
 		return nil
@@ -75,9 +74,9 @@ func TestMain(m *testing.M) {
 	var err error
 	switch {
 	case os.Getenv(endpointEnv) != "":
-		err = beFunction()
+		err = runFunction()
 	case os.Getenv(contenderEnv) != "":
-		err = beContender(os.Getenv(contenderEnv))
+		err = runContender(os.Getenv(contenderEnv))
 	default:
 		os.Exit(runTests(m))
 	}
@@ -87,7 +86,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-func beFunction() error {
+func runFunction() error {
 	locks, err := lockkit.New(plainClient(os.Getenv(endpointEnv), nil), os.Getenv(tableEnv), lockkit.WithHolderLabel(os.Getenv("AWS_LAMBDA_LOG_STREAM_NAME")))
 	if err != nil {
 		return err
@@ -98,7 +97,7 @@ func beFunction() error {
 	}
 	var runs atomic.Int64
 	work := func(ctx context.Context, run *singleton.Run) error {
-		fmt.Println(atWork)
+		fmt.Println(startedMessage)
 		if do, ok := works[os.Getenv(workEnv)]; ok && runs.Add(1) == 1 {
 			return do(ctx, run)
 		}
@@ -108,42 +107,42 @@ func beFunction() error {
 	return nil
 }
 
-// runTests runs the tests. Where some failed on a machine that was suspended
-// meanwhile, or whose clock was set, all run once more: a lease ends by that, as it
-// should, and a test that needs it then says nothing about the lock.
+// runTests runs the tests. If they fail and the wall clock jumped, it runs them once more. A
+// suspend or clock change correctly ends leases, so such a failure does not indicate a bug.
 func runTests(m *testing.M) int {
 	began := time.Now()
 	code := m.Run()
-	leap := time.Since(began.Round(0)) - time.Since(began) // without and with the monotonic clock
+	leap := time.Since(began.Round(0)) - time.Since(began) // wall time minus monotonic time
 	if code == 0 || leap.Abs() < lease/10 {
 		return code
 	}
-	fmt.Fprintf(os.Stderr, "The wall clock moved %s further than the monotonic one: this machine was suspended, or its clock was set. All tests run once more.\n", leap)
+	fmt.Fprintf(os.Stderr, "The wall clock jumped by %s because of a suspend or a clock change. Running all tests again.\n", leap)
 	return m.Run()
 }
 
 // firstEnvironment is the local Lambda's name for the function's first process.
 const firstEnvironment = "cut-off-1"
 
-// service is the function behind the local Lambda, in real processes. The first run of the
-// first process does the work that a test names.
+// service runs the function in real processes under the Lambda emulator. Each test chooses the
+// handler for the first run.
 type service struct {
 	*local.Service
 	t          *testing.T
 	url, table string
-	tick       []byte // as Scheduler sends it
+	tick       []byte // Scheduler event payload
 	then       func(*service, string)
 
 	mu     sync.Mutex
 	events []local.Event
 }
 
-// newService starts one. Once that run has begun, then is called with the process's
-// environment, if it is not nil. The function may be changed before it is created.
+// newService starts a service. If then is not nil, it is called with the environment's name
+// after the first run starts. The change callbacks can modify the function before it is
+// created.
 func newService(t *testing.T, first string, then func(*service, string), change ...func(*local.Function)) *service {
 	t.Helper()
 	if _, ok := works[first]; !ok {
-		t.Fatalf("there is no work %q", first)
+		t.Fatalf("unknown handler %q", first)
 	}
 	self, err := os.Executable()
 	if err != nil {
@@ -181,7 +180,7 @@ func (s *service) due(at time.Time) {
 func (s *service) observe(e local.Event) {
 	s.mu.Lock()
 	s.events = append(s.events, e)
-	first := s.then != nil && e.Line == atWork && e.Environment == firstEnvironment
+	first := s.then != nil && e.Line == startedMessage && e.Environment == firstEnvironment
 	then := s.then
 	if first {
 		s.then = nil
@@ -204,7 +203,7 @@ func (s *service) freeze(environment string) {
 	}
 }
 
-// deliver invokes the function with the tick and waits for the end.
+// deliver invokes the function with the tick and waits for the result.
 func (s *service) deliver() local.Result {
 	s.t.Helper()
 	result, err := s.Invoke(s.t.Context(), testJob.Name, s.tick)
@@ -223,14 +222,14 @@ func (s *service) waitIdle() {
 	}
 }
 
-// eventsOf returns the events of that kind, in their order.
+// eventsOf returns the events of the given kind, in order.
 func (s *service) eventsOf(kind local.EventKind) []local.Event {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(s.events), func(e local.Event) bool { return e.Kind != kind })
 }
 
-// outcome is that of the run's log line, "" for a run that wrote none.
+// outcome returns a run's logged outcome, or "" if it logged none.
 func (s *service) outcome(request string) string {
 	s.t.Helper()
 	var found string
@@ -247,7 +246,7 @@ func (s *service) printed(text string) bool {
 	return slices.ContainsFunc(s.eventsOf(local.EventLog), func(e local.Event) bool { return strings.Contains(e.Line, text) })
 }
 
-// mustComplete checks that a run did the tick.
+// mustComplete checks that a run completed its tick.
 func (s *service) mustComplete(result local.Result) singleton.Result {
 	s.t.Helper()
 	var res singleton.Result

@@ -19,14 +19,14 @@ import (
 	"github.com/solotick/solotick/integration/history"
 )
 
-// group is a number of processes that contend for some locks, each behind a proxy of its own.
+// group is a set of processes that contend for locks. Each process uses a separate proxy.
 type group struct {
 	t      *testing.T
-	config contender // what all have in common
-	url    string    // of the endpoint itself
+	config contender // settings shared by all members
+	url    string    // endpoint URL, without a proxy
 	names  *nameserver
-	folder string
-	log    *history.Log // of the faults of this test
+	dir    string
+	log    *history.Log // records injected faults
 
 	mu      sync.Mutex
 	members []*member
@@ -39,16 +39,16 @@ type member struct {
 	proxy  *proxy
 	log    string
 	stdin  io.Closer
-	killed bool          // by the test
+	killed bool          // true if the test killed the process
 	ended  chan struct{} // closed when the process has ended
-	err    error         // of its end, set by then
+	err    error         // exit error, valid after ended is closed
 }
 
 func newGroup(t *testing.T, config contender, size int) *group {
 	t.Helper()
-	c := &group{t: t, config: config, url: endpoint(t), names: newNameserver(t), folder: t.TempDir()}
+	c := &group{t: t, config: config, url: endpoint(t), names: newNameserver(t), dir: t.TempDir()}
 	c.config.Table, c.config.Nameserver = newTable(t, c.url), c.names.address
-	file, err := os.Create(filepath.Join(c.folder, "test"))
+	file, err := os.Create(filepath.Join(c.dir, "test"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,14 +60,14 @@ func newGroup(t *testing.T, config contender, size int) *group {
 	return c
 }
 
-// start adds a process behind a proxy.
+// start adds a process that connects through w.
 func (c *group) start(w *proxy) *member {
 	c.t.Helper()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	own := c.config
 	own.Name = fmt.Sprintf("p%d", len(c.members)+1)
-	own.Log = filepath.Join(c.folder, own.Name)
+	own.Log = filepath.Join(c.dir, own.Name)
 	own.Endpoint = w.named()
 	config, err := json.Marshal(own)
 	if err != nil {
@@ -79,10 +79,10 @@ func (c *group) start(w *proxy) *member {
 	}
 	w.gap = c.config.Lease / 5
 	m := &member{name: own.Name, proxy: w, log: own.Log, ended: make(chan struct{})}
-	m.Cmd = exec.Command(self) //nolint:noctx // it ends with its standard input or a signal
+	m.Cmd = exec.Command(self) //nolint:noctx // stopped by closing its standard input or by a signal
 	m.Env = append(os.Environ(), contenderEnv+"="+string(config))
-	// In a group of its own, so that the system ends it, frozen or not, when the
-	// test dies.
+	// With a separate process group, the kernel terminates even a frozen process if the test
+	// dies.
 	m.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	var said strings.Builder
 	m.Stderr = &said
@@ -129,7 +129,7 @@ func (c *group) stop() history.History {
 				c.t.Error(m.err)
 			}
 		case <-late.C:
-			c.t.Fatalf("%s does not end", m.name)
+			c.t.Fatalf("%s did not exit", m.name)
 		}
 	}
 	return history.History{Lease: c.config.Lease, Records: c.records(), Entries: entries(c.t, c.url, c.config.Table, c.config.Locks)}
@@ -138,13 +138,13 @@ func (c *group) stop() history.History {
 // records reads all logs. Callers hold mu.
 func (c *group) records() (all []history.Record) {
 	c.t.Helper()
-	paths := []string{filepath.Join(c.folder, "test")}
+	paths := []string{filepath.Join(c.dir, "test")}
 	for _, m := range c.members {
 		paths = append(paths, m.log)
 	}
 	for _, path := range paths {
 		records, err := history.Read(path)
-		if err != nil && !os.IsNotExist(err) { // a process that has not begun
+		if err != nil && !os.IsNotExist(err) { // a process that is still starting has no log
 			c.t.Fatal(err)
 		}
 		all = append(all, records...)
@@ -163,18 +163,18 @@ func (c *group) await(what string, is func(history.Record) bool) history.Record 
 			return records[i]
 		}
 	}
-	c.t.Fatalf("%s: not within %s", what, waitLimit)
+	c.t.Fatalf("%s: timed out after %s", what, waitLimit)
 	return history.Record{}
 }
 
-// wrote is for await: a write that was acknowledged and began after a time.
+// wrote matches an acknowledged write that started after the given time.
 func wrote(after time.Duration) func(history.Record) bool {
 	return func(r history.Record) bool {
 		return r.Kind == history.Wrote && r.Outcome == history.Done && r.From > after
 	}
 }
 
-// kill is kill -9.
+// kill sends SIGKILL.
 func (c *group) kill(m *member) {
 	now := history.Now()
 	m.killed = true
@@ -198,8 +198,8 @@ func (c *group) freeze(m *member, d time.Duration) {
 	c.disturb(history.Frozen, m, func() { m.signal(syscall.SIGSTOP) }, d, func() { m.signal(syscall.SIGCONT) })
 }
 
-// cut keeps a process from the endpoint for d. Its connections stay open and
-// nothing comes through them, or they are reset.
+// cut disconnects a process from the endpoint for d. Depending on h, its connections hang or
+// are reset.
 func (c *group) cut(m *member, h fault, d time.Duration) {
 	c.disturb(history.CutOff, m, func() {
 		m.proxy.setFault(func(string) fault { return h })
@@ -214,12 +214,12 @@ func (c *group) cut(m *member, h fault, d time.Duration) {
 	})
 }
 
-// fault applies a fault to two of three requests of a process for d.
+// fault applies h to two out of every three requests from m, for d.
 func (c *group) fault(m *member, h fault, d time.Duration) {
 	c.disturb(history.BadNetwork, m, func() { m.proxy.faultMost(h) }, d, func() { m.proxy.setFault(nil) })
 }
 
-// each calls do for all live processes at once.
+// each calls do concurrently for all live processes.
 func (c *group) each(do func(*member)) {
 	c.mu.Lock()
 	members := slices.Clone(c.members)

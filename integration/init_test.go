@@ -17,14 +17,12 @@ import (
 	"github.com/solotick/solotick/functions"
 )
 
-// Lambda may initialise a function without ever invoking it, and more than once:
-// it starts environments ahead of time, and starts one again whose init was slow.
-// All functions, as they are built for Lambda, get to where they ask for an
-// invocation without a request to anybody.
-func TestInitWithoutAnInvocationLeavesNoTrace(t *testing.T) {
-	// Not parallel: a build takes all processors from tests that hold short leases.
+// Lambda may initialize a function without invoking it, and may repeat a slow init. So a
+// function must send no requests before it polls for its first invocation.
+func TestInitSendsNoRequests(t *testing.T) {
+	// Not parallel: the build would starve tests that hold short leases.
 	dir := t.TempDir()
-	// The flags of the Makefile, so that what it builds is compiled once.
+	// Use the Makefile's flags to share its build cache.
 	args := []string{"-C", "..", "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags=-s -w -buildid=", "-o", dir + "/", "./cmd/observer"}
 	for _, spec := range functions.Jobs() {
 		args = append(args, "./functions/"+spec.Name)
@@ -36,7 +34,7 @@ func TestInitWithoutAnInvocationLeavesNoTrace(t *testing.T) {
 	}
 	built, err := os.ReadDir(dir)
 	if err != nil || len(built) != len(functions.Jobs())+1 {
-		t.Fatalf("%d functions of %d jobs, %v", len(built), len(functions.Jobs()), err)
+		t.Fatalf("built %d functions for %d jobs, error %v", len(built), len(functions.Jobs()), err)
 	}
 	for _, function := range built {
 		t.Run(function.Name(), func(t *testing.T) {
@@ -47,7 +45,7 @@ func TestInitWithoutAnInvocationLeavesNoTrace(t *testing.T) {
 			}))
 			defer server.Close()
 			for i := range 2 {
-				if err := initialise(t, filepath.Join(dir, function.Name()), map[string]string{
+				if err := initialize(t, filepath.Join(dir, function.Name()), map[string]string{
 					"AWS_LAMBDA_FUNCTION_NAME": function.Name(), "AWS_LAMBDA_LOG_STREAM_NAME": fmt.Sprintf("stream-%d", i),
 					"AWS_REGION": "us-east-1", "AWS_ACCESS_KEY_ID": "local", "AWS_SECRET_ACCESS_KEY": "local", "AWS_ENDPOINT_URL": server.URL,
 					"SOLOTICK_LOCK_TABLE": "locks", "SOLOTICK_EVENT_BUS": "jobs", "SOLOTICK_ORDERS_TABLE": "orders", "SOLOTICK_REPORTS_TABLE": "reports",
@@ -63,9 +61,8 @@ func TestInitWithoutAnInvocationLeavesNoTrace(t *testing.T) {
 	}
 }
 
-// initialise starts a function, lets it wait for an invocation for a while and
-// kills it.
-func initialise(t *testing.T, bootstrap string, env map[string]string) error {
+// initialize starts a function, lets it poll for an invocation briefly, and kills it.
+func initialize(t *testing.T, bootstrap string, env map[string]string) error {
 	t.Helper()
 	ready := make(chan struct{}, 1)
 	runtime := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -91,13 +88,13 @@ func initialise(t *testing.T, bootstrap string, env map[string]string) error {
 	defer waitLimit.Stop()
 	select {
 	case <-ready:
-		time.Sleep(200 * time.Millisecond) // for what is sent beside the handler
+		time.Sleep(200 * time.Millisecond) // allow time for any background requests
 	case err := <-ended:
-		return fmt.Errorf("the function ended in its init: %w\n%s", err, out.String())
+		return fmt.Errorf("the function exited during init: %w\n%s", err, out.String())
 	case <-waitLimit.C:
 		_ = cmd.Process.Kill()
 		<-ended
-		return fmt.Errorf("the function asked for no invocation:\n%s", out.String())
+		return fmt.Errorf("the function never polled for an invocation:\n%s", out.String())
 	}
 	if err := cmd.Process.Kill(); err != nil {
 		return err

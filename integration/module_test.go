@@ -20,9 +20,9 @@ import (
 	"time"
 )
 
-// A module that knows nothing of this repository, as an engineer has it after ten minutes:
-// its jobs run as soon as their folders are there, and the operator's commands know them.
-func TestModuleOfItsOwnPlaysItsJobs(t *testing.T) {
+// In a user's module, `solotick up` discovers and runs the jobs, and operator commands work on
+// them.
+func TestModuleRunsAndReloadsJobs(t *testing.T) {
 	m := newModule(t)
 	m.job("first", "rate(1 minute)")
 	address, stop := m.up("--speed", "60")
@@ -34,7 +34,8 @@ func TestModuleOfItsOwnPlaysItsJobs(t *testing.T) {
 		t.Errorf("pause says: %s", paused)
 	}
 	m.solotick(address, "resume", "first")
-	// What is saved is in the next run; what does not compile changes nothing.
+	// A saved change applies to the next run. After a build error, the previous version keeps
+	// running.
 	source := m.read("jobs/first/main.go")
 	m.write("jobs/first/main.go", strings.Replace(source, "error { return nil }", "error { println(`edited`); return nil }", 1))
 	m.shows(address, `"text":"edited"`)
@@ -43,12 +44,12 @@ func TestModuleOfItsOwnPlaysItsJobs(t *testing.T) {
 	completed := func() int { return strings.Count(m.solotick(address, "history", "first", "--limit", "0"), "completed") }
 	for before, end := completed(), time.Now().Add(time.Minute); completed() <= before; time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("the last program that was built does not go on")
+			t.Fatal("the previous version stopped running after a build error")
 		}
 	}
-	m.write("jobs/first/main.go", strings.Replace(source, "error { return nil }", "error { println(`mended`); return nil }", 1))
-	m.shows(address, `"text":"mended"`)
-	// A folder that is added is a job, and one that is gone is none, without another start.
+	m.write("jobs/first/main.go", strings.Replace(source, "error { return nil }", "error { println(`fixed`); return nil }", 1))
+	m.shows(address, `"text":"fixed"`)
+	// Adding or removing a directory adds or removes its job without a restart.
 	m.job("second", "cron(0 2 * * ? *)")
 	m.shows(address, `"is new"`)
 	m.until(address, "completed", "history", "second")
@@ -88,7 +89,7 @@ func main() {
 	})
 }
 `
-	// whole is a test of the repository's own, which runs the job and looks into its table.
+	// whole is a user's end-to-end test. It runs the job and checks its table.
 	whole = `package acme
 
 import (
@@ -117,9 +118,9 @@ func TestTheJobCounts(t *testing.T) {
 `
 )
 
-// The tests of a repository find its jobs at work, and decide with which code it ends. What
-// is written without a terminal is for programs.
-func TestModuleOfItsOwnIsTestedAsAWhole(t *testing.T) {
+// `solotick up -- go test` runs the tests against live jobs and returns their exit code.
+// Without a terminal, its output is machine-readable.
+func TestModuleRunsUserTests(t *testing.T) {
 	m := newModule(t)
 	m.write("tables.json", stock)
 	m.write("solotick.flags", "--schema tables.json\n")
@@ -131,7 +132,7 @@ func TestModuleOfItsOwnIsTestedAsAWhole(t *testing.T) {
 	}
 	for _, line := range []string{`ready: http://127\.0\.0\.1:\d+`, `schedule: count runs when you deliver a tick: its schedule is off`} {
 		if !regexp.MustCompile("(?m)^" + line + "$").MatchString(said) {
-			t.Errorf("%s is no line of\n%s", line, said)
+			t.Errorf("no line matches %s in:\n%s", line, said)
 		}
 	}
 	m.write("whole_test.go", strings.Replace(strings.Replace(whole, "PROGRAM", m.program, 1), "Count != 1", "Count != 2", 1))
@@ -140,7 +141,7 @@ func TestModuleOfItsOwnIsTestedAsAWhole(t *testing.T) {
 	}
 }
 
-// mails is a job that sends to a queue, which nobody plays.
+// mails is a job that calls SQS, which solotick does not emulate.
 const mails = `package main
 
 import (
@@ -167,8 +168,9 @@ func main() {
 }
 `
 
-// A function gets to an account when somebody types its profile, and never to its credentials.
-func TestModuleOfItsOwnReachesNoAccountUnasked(t *testing.T) {
+// A function can reach an AWS account only if the user passes a profile. It never sees the
+// profile's credentials.
+func TestModuleRequiresProfileForAWSAccess(t *testing.T) {
 	m := newModule(t)
 	m.write("jobs/mail/main.go", mails)
 	m.write(".env", "QUEUE_URL=https://sqs.eu-west-1.amazonaws.com/123456789012/mails\n")
@@ -197,7 +199,7 @@ func TestModuleOfItsOwnReachesNoAccountUnasked(t *testing.T) {
 	}
 }
 
-// module is a Go module in a folder of its own that requires this one.
+// module is a temporary Go module that depends on solotick.
 type module struct {
 	testing.TB
 	dir, program string
@@ -215,13 +217,13 @@ func newModule(tb testing.TB) *module {
 	if out, err := build.CombinedOutput(); err != nil {
 		tb.Fatalf("%v\n%s", err, out)
 	}
-	// The same versions as here, so that nothing is looked up.
+	// Reuse this repository's dependency versions to avoid downloads.
 	mod, err := os.ReadFile(filepath.Join(root, "go.mod"))
 	if err != nil {
 		tb.Fatal(err)
 	}
 	if strings.Contains(string(mod), "replace") {
-		tb.Error("go.mod replaces a module, and `go install` refuses that from elsewhere")
+		tb.Error("go.mod has a replace directive, which breaks `go install` for users")
 	}
 	const self = "github.com/solotick/solotick"
 	m.write("go.mod", strings.Replace(string(mod), "module "+self, "module example.com/acme", 1)+"\nrequire "+self+" v0.0.0\n\nreplace "+self+" => "+root+"\n")
@@ -253,7 +255,7 @@ func (m *module) read(path string) string {
 	return string(text)
 }
 
-// run runs a command to its end in the module's folder.
+// run runs the CLI in the module's directory and waits for it to exit.
 func (m *module) run(args ...string) (out, said string, code int) {
 	m.Helper()
 	cmd := exec.CommandContext(m.Context(), m.program, args...)
@@ -265,7 +267,7 @@ func (m *module) run(args ...string) (out, said string, code int) {
 	return stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()
 }
 
-// shows waits until the page is told something.
+// shows waits until want appears in the web UI's event stream.
 func (m *module) shows(address, want string) {
 	m.Helper()
 	ctx, cancel := context.WithTimeout(m.Context(), time.Minute)
@@ -285,7 +287,7 @@ func (m *module) shows(address, want string) {
 			return
 		}
 		if err != nil {
-			m.Fatalf("the page never shows %q: %v", want, err)
+			m.Fatalf("the web UI never showed %q: %v", want, err)
 		}
 	}
 }
@@ -307,15 +309,15 @@ func main() {
 `)
 }
 
-// up starts `solotick up` and returns the address of its page.
+// up starts `solotick up` and returns the web UI's address.
 func (m *module) up(flags ...string) (address string, stop func()) {
 	m.Helper()
-	address, stop, _ = m.play(flags...)
+	address, stop, _ = m.upWithOutput(flags...)
 	return address, stop
 }
 
-// play is up for who wants to read what it says, too.
-func (m *module) play(flags ...string) (address string, stop func(), _ *output) {
+// upWithOutput is like up but also returns the command's output.
+func (m *module) upWithOutput(flags ...string) (address string, stop func(), _ *output) {
 	m.Helper()
 	cmd := exec.CommandContext(m.Context(), m.program, append([]string{"up"}, flags...)...)
 	said := &output{found: make(chan string, 1)}
@@ -327,8 +329,8 @@ func (m *module) play(flags ...string) (address string, stop func(), _ *output) 
 	}
 	select {
 	case address = <-said.found:
-	case <-time.After(10 * time.Minute): // a first build compiles all that the jobs need
-		m.Fatalf("it is not ready:\n%s", said)
+	case <-time.After(10 * time.Minute): // the first build compiles all dependencies
+		m.Fatalf("solotick up did not become ready:\n%s", said)
 	}
 	return address, sync.OnceFunc(func() {
 		_ = cmd.Process.Signal(syscall.SIGINT)
@@ -338,7 +340,7 @@ func (m *module) play(flags ...string) (address string, stop func(), _ *output) 
 	}), said
 }
 
-// solotick returns what an operator's command says of the page's jobs.
+// solotick runs an operator command against the local jobs and returns its output.
 func (m *module) solotick(address string, args ...string) string {
 	m.Helper()
 	ctx, cancel := context.WithTimeout(m.Context(), time.Minute)
@@ -354,7 +356,7 @@ func (m *module) solotick(address string, args ...string) string {
 	return string(out)
 }
 
-// until waits for a command to say something.
+// until repeats a command until its output contains want.
 func (m *module) until(address, want string, args ...string) {
 	m.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
@@ -363,12 +365,12 @@ func (m *module) until(address, want string, args ...string) {
 			return
 		}
 		if time.Now().After(end) {
-			m.Fatalf("%v never says %q:\n%s", args, want, said)
+			m.Fatalf("%v never printed %q:\n%s", args, want, said)
 		}
 	}
 }
 
-// output keeps what a program says, and finds the first address in it.
+// output captures a process's output and extracts the first URL from it.
 type output struct {
 	mu    sync.Mutex
 	text  bytes.Buffer

@@ -16,12 +16,11 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// nameserver answers every question for an address with 127.0.0.1, or, while it
-// is lost, says that the name does not exist.
+// nameserver resolves every name to 127.0.0.1. During an outage it returns NXDOMAIN.
 type nameserver struct {
 	address string
 	lost    atomic.Bool
-	asked   atomic.Int64 // questions while lost
+	asked   atomic.Int64 // queries during the outage
 }
 
 func newNameserver(t *testing.T) *nameserver {
@@ -48,7 +47,7 @@ func newNameserver(t *testing.T) *nameserver {
 	return s
 }
 
-// dial is for a transport: it resolves names at this server only.
+// dial connects to address, using only this server to resolve names.
 func (s *nameserver) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	resolver := &net.Resolver{PreferGo: true, Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "udp", s.address)
@@ -56,20 +55,19 @@ func (s *nameserver) dial(ctx context.Context, network, address string) (net.Con
 	return (&net.Dialer{Resolver: resolver}).DialContext(ctx, network, address)
 }
 
-// answer makes a DNS message from one with a single question, and leaves out what
-// the question had besides.
+// answer builds the response to a DNS query with one question. It ignores additional records.
 func (s *nameserver) answer(question []byte) []byte {
 	const header, typeA = 12, 1
 	end := header
 	for end < len(question) && question[end] != 0 {
 		end += int(question[end]) + 1
 	}
-	end += 5 // the name's end, type and class
+	end += 5 // name terminator, type and class
 	if end > len(question) {
 		return nil
 	}
 	answer := append([]byte(nil), question[:end]...)
-	answer[2], answer[3] = 0x81, 0x80 // an answer, with recursion
+	answer[2], answer[3] = 0x81, 0x80 // flags: response, recursion available
 	clear(answer[6:header])           // no records yet
 	switch {
 	case s.lost.Load():
@@ -85,27 +83,27 @@ func (s *nameserver) answer(question []byte) []byte {
 // term is the lease of the candidates.
 const term = 2 * lease
 
-// candidate is a process of an election, and what it did.
+// candidate records the activity of one participant in an election.
 type candidate struct {
 	requests atomic.Int64
-	leading  atomic.Int64 // terms under way
+	leading  atomic.Int64 // terms in progress
 	lost     chan error   // why a term ended
 }
 
-// run contends until ctx ends.
+// run contends for the lock until ctx is canceled.
 func (c *candidate) run(ctx context.Context, locks *lockkit.LockTable, name string) error {
 	return locks.RunAsLeader(ctx, name, term, func(work context.Context) error {
 		c.leading.Add(1)
 		<-work.Done()
-		c.leading.Add(-1) // before anybody is told
+		c.leading.Add(-1) // before notifying the test
 		c.lost <- context.Cause(work)
 		return nil
 	}, lockkit.AcquireWith(lockkit.CountRequests(&c.requests)))
 }
 
-// An endpoint whose name is gone costs the lease in time, starts nothing, and is
-// asked at an even pace; when it is back, one process leads.
-func TestAnEndpointWhoseNameIsGone(t *testing.T) {
+// During a DNS outage, the lease expires on time, no new term starts, and retries stay
+// bounded. After the outage, exactly one process leads.
+func TestElectionSurvivesDNSOutage(t *testing.T) {
 	t.Parallel()
 	address := endpoint(t)
 	table := newTable(t, address)
@@ -132,7 +130,7 @@ func TestAnEndpointWhoseNameIsGone(t *testing.T) {
 		}
 		return leader, n
 	}
-	elected := func() *candidate { // and everybody else has had the time to
+	elected := func() *candidate { // also gives a second leader time to appear
 		t.Helper()
 		time.Sleep(term)
 		for end := time.Now().Add(waitLimit); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
@@ -140,13 +138,13 @@ func TestAnEndpointWhoseNameIsGone(t *testing.T) {
 				return leader
 			}
 		}
-		t.Fatalf("there is no one leader after %s", waitLimit)
+		t.Fatalf("want exactly one leader after %s", waitLimit)
 		return nil
 	}
 	leader := elected()
 
 	names.lost.Store(true)
-	w.resetAll() // or the open connections would go on
+	w.resetAll() // open connections would bypass DNS
 	gone := time.Now()
 	var before [3]int64
 	for i, c := range candidates {
@@ -156,26 +154,26 @@ func TestAnEndpointWhoseNameIsGone(t *testing.T) {
 	select {
 	case err = <-leader.lost:
 	case <-time.After(waitLimit):
-		t.Fatal("the loss is not signalled")
+		t.Fatal("lease loss was not signaled")
 	}
 	if ended, ok := errors.AsType[*lockkit.EndedError](err); !ok || ended.Reason != lockkit.ReasonExpired {
-		t.Errorf("the lease ended by %v, want one that expired", err)
+		t.Errorf("lease ended with %v, want expiry", err)
 	}
 	for time.Since(gone) < 2*term {
 		if _, n := leaders(); n > 0 {
-			t.Fatal("somebody leads without the endpoint")
+			t.Fatal("a process leads during the outage")
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
 	for i, c := range candidates {
-		// A heartbeat tries after 100 ms and then every sixth of the lease, an
-		// election for about a second, a few times, and again after a third.
+		// A heartbeat retries after 100 ms and then every sixth of the lease. An election retries
+		// for about a second, then waits a third of the lease.
 		if n := c.requests.Load() - before[i]; n < 3 || n > 30 {
 			t.Errorf("process %d sent %d requests in two leases without an endpoint, want a few", i, n)
 		}
 	}
 	if names.asked.Load() == 0 {
-		t.Error("the name was never asked for")
+		t.Error("no DNS queries during the outage")
 	}
 
 	names.lost.Store(false)
@@ -187,6 +185,6 @@ func TestAnEndpointWhoseNameIsGone(t *testing.T) {
 		}
 	}
 	if st := state(t, address, table, "named"); st.Held {
-		t.Errorf("the lock is left as %+v", st)
+		t.Errorf("final lock state: %+v", st)
 	}
 }

@@ -17,9 +17,9 @@ import (
 	"github.com/solotick/solotick/integration/history"
 )
 
-// Whatever happens to the holder or to all contenders, the lock keeps its promises and is
-// acquired again. All are real processes.
-func TestALockOfRealProcesses(t *testing.T) {
+// Faults hit the holder or all contenders, which are real processes. The lock's guarantees
+// must hold, and the lock must be usable afterward.
+func TestLockSurvivesProcessAndNetworkFaults(t *testing.T) {
 	t.Parallel()
 	const long = 5 * lease / 2
 	for name, c := range map[string]struct {
@@ -29,13 +29,13 @@ func TestALockOfRealProcesses(t *testing.T) {
 		"kill -9":                             {(*group).kill, true},
 		"frozen over several leases":          {func(c *group, holder *member) { c.freeze(holder, long) }, true},
 		"frozen for half a lease":             {func(c *group, holder *member) { c.freeze(holder, lease/2) }, false},
-		"connections that go nowhere":         {func(c *group, holder *member) { c.cut(holder, swallow, long) }, true},
-		"connections that are reset":          {func(c *group, holder *member) { c.cut(holder, cutBefore, long) }, true},
+		"connections hang":                    {func(c *group, holder *member) { c.cut(holder, swallow, long) }, true},
+		"connections are reset":               {func(c *group, holder *member) { c.cut(holder, cutBefore, long) }, true},
 		"the endpoint is down for two leases": {func(c *group, _ *member) { c.down(2 * lease) }, true},
-		"its name is gone for two leases":     {func(c *group, _ *member) { c.nameless(2 * lease) }, true},
+		"DNS fails for two leases":            {func(c *group, _ *member) { c.nameless(2 * lease) }, true},
 		"a slow network":                      {func(c *group, _ *member) { c.each(func(m *member) { c.fault(m, slow, long) }) }, false},
-		"answers that are lost":               {func(c *group, _ *member) { c.each(func(m *member) { c.fault(m, resetAfter, long) }) }, false},
-		"requests that arrive late":           {func(c *group, _ *member) { c.each(func(m *member) { c.fault(m, late, long) }) }, false},
+		"responses are lost":                  {func(c *group, _ *member) { c.each(func(m *member) { c.fault(m, resetAfter, long) }) }, false},
+		"requests arrive late":                {func(c *group, _ *member) { c.each(func(m *member) { c.fault(m, late, long) }) }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -43,13 +43,13 @@ func TestALockOfRealProcesses(t *testing.T) {
 			first := group.await("a first holder", wrote(0))
 			c.does(group, group.member(first.Process))
 			again := wrote(history.Now())
-			group.await("a write after that", func(r history.Record) bool { return again(r) && (!c.loses || r.Token > first.Token) })
+			group.await("a write after the fault", func(r history.Record) bool { return again(r) && (!c.loses || r.Token > first.Token) })
 			checkHistory(t, group.stop())
 		})
 	}
 }
 
-// checkHistory checks that the locks kept their promises.
+// checkHistory checks the history against the lock's guarantees.
 func checkHistory(t *testing.T, h history.History) {
 	t.Helper()
 	for _, fault := range h.Faults() {
@@ -59,7 +59,7 @@ func checkHistory(t *testing.T, h history.History) {
 	if !t.Failed() {
 		return
 	}
-	// It may be hard to reproduce, so the history is kept.
+	// Save the history, because the failure may be hard to reproduce.
 	kept := filepath.Join(t.ArtifactDir(), "history.json")
 	seen, err := json.Marshal(h)
 	if err != nil {
@@ -71,8 +71,8 @@ func checkHistory(t *testing.T, h history.History) {
 	t.Logf("the history is in %s", kept)
 }
 
-// A dead holder has one successor, however many wait for it.
-func TestTwentyContendersOfADeadHolder(t *testing.T) {
+// Exactly one of many waiting contenders takes over from a dead holder.
+func TestOneOfTwentyContendersTakesOver(t *testing.T) {
 	t.Parallel()
 	const contenders, rounds = 20, 12
 	group := newGroup(t, contender{Locks: []string{"l"}, Lease: lease}, contenders)
@@ -97,53 +97,53 @@ func TestTwentyContendersOfADeadHolder(t *testing.T) {
 			waited++
 		}
 	}
-	if waited < rounds/2 { // not all: a starved holder gives the lock back, which then is free
-		t.Errorf("%d acquires tell when the lock was still another's, want most of %d", waited, rounds)
+	if waited < rounds/2 { // some need not wait, because a starved holder releases the lock
+		t.Errorf("%d acquires waited for a held lock, want most of %d", waited, rounds)
 	}
 	for token := first; token < last; token++ {
 		if !told[token] {
-			t.Errorf("nobody tells of token %d: somebody had the lock in between", token)
+			t.Errorf("no record of token %d: an unknown process held the lock", token)
 		}
 	}
 }
 
-// A holder that is cut off from the table hears of its loss before anybody may take
-// the lock:
+// A disconnected holder learns of its loss before another process can take over. The times
+// below are in leases:
 //
-//	0                    its last good renewal is sent
-//	0.9 of a lease       the loss is signalled
+//	0                    the last successful renewal is sent
+//	0.9                  the loss is signaled
 //	1.0 + takeover delay the earliest takeover
 //
-// None of it is ever early. How late it is depends on the machine, so the signal
-// gets a few tries to come before the lease's end.
+// No event may be early. A busy machine can delay the signal past the end of the lease, so the
+// test allows a few attempts.
 func TestPartitionOrder(t *testing.T) {
 	t.Parallel()
-	const lease = 3 * time.Second // the time between signal and takeover is a tenth
-	for name, delay := range map[string]time.Duration{"without a takeover delay": 0, "with one": lease / 3} {
+	const lease = 3 * time.Second // leaves 300 ms between signal and takeover
+	for name, delay := range map[string]time.Duration{"without a takeover delay": 0, "with a takeover delay": lease / 3} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for try := 1; ; try++ {
 				signal, takeover := partition(t, lease, delay)
 				t.Logf("signal at %.3f of the lease, takeover at %.3f", float64(signal)/float64(lease), float64(takeover)/float64(lease))
 				if signal < lease*9/10 {
-					t.Errorf("the loss is signalled %s after the last good send, before nine tenths of the lease of %s", signal, lease)
+					t.Errorf("loss signaled %s after the last renewal, want at least nine tenths of the %s lease", signal, lease)
 				}
 				if takeover < lease+delay {
-					t.Errorf("taken over %s after the last good send, before the lease of %s and the delay of %s", takeover, lease, delay)
+					t.Errorf("takeover %s after the last renewal, want at least lease %s plus delay %s", takeover, lease, delay)
 				}
 				if signal < lease {
 					return
 				}
 				if try == 3 {
-					t.Fatalf("the loss is signalled after the lease's end, %d times in a row", try)
+					t.Fatalf("loss signaled after the lease expired, %d times in a row", try)
 				}
 			}
 		})
 	}
 }
 
-// partition cuts a holder off, and returns when the loss was signalled there and
-// when another process had the lock, both from the send of the last good renewal.
+// partition disconnects a holder and returns the times of the loss signal and the takeover.
+// Both are measured from when the last successful renewal was sent.
 func partition(t *testing.T, lease, delay time.Duration) (signal, takeover time.Duration) {
 	t.Helper()
 	group := newGroup(t, contender{Locks: []string{"l"}, Lease: lease, Delay: delay}, 2)
@@ -163,11 +163,11 @@ func partition(t *testing.T, lease, delay time.Duration) (signal, takeover time.
 }
 
 var (
-	soakFor  = flag.Duration("soak", 15*time.Second, "how long TestSoak disturbs")
-	soakSeed = flag.Uint64("seed", 0, "of TestSoak; 0 draws one")
+	soakFor  = flag.Duration("soak", 15*time.Second, "how long TestSoak injects faults")
+	soakSeed = flag.Uint64("seed", 0, "seed for TestSoak; 0 picks a random seed")
 )
 
-// drawSeed returns the seed that was given, or a new one, and says which.
+// drawSeed logs and returns the -seed value, or a random seed if the flag is unset.
 func drawSeed(t *testing.T) uint64 {
 	t.Helper()
 	seed := *soakSeed
@@ -182,13 +182,12 @@ func drawSeed(t *testing.T) uint64 {
 type soak struct {
 	*group
 	until time.Time
-	// Read-locked by faults of one process, locked by those of the whole network.
+	// Faults on one process take the read lock. Network-wide faults take the write lock.
 	network sync.RWMutex
 }
 
-// Everything that can happen to processes and networks happens at random, to some
-// processes at a time and now and then to all. The seed gives the same draws; the
-// machine's timing is its own.
+// TestSoak injects random process and network faults, occasionally into all processes
+// together. The seed reproduces the random choices but not the timing.
 func TestSoak(t *testing.T) {
 	t.Parallel()
 	seed := drawSeed(t)
@@ -214,7 +213,7 @@ func TestSoak(t *testing.T) {
 	t.Logf("verdict: %s; seed %d, %s of faults", verdict, seed, *soakFor)
 }
 
-// pause waits for a random time up to most, and reports whether the soak goes on.
+// pause sleeps for a random time up to most and reports whether the soak test should continue.
 func (s *soak) pause(draw *rand.Rand, most time.Duration) bool {
 	time.Sleep(time.Duration(draw.Int64N(int64(most))))
 	return time.Now().Before(s.until)
@@ -247,7 +246,7 @@ func (s *soak) injectFault(draw *rand.Rand, m *member) *member {
 	return m
 }
 
-// disturbAll takes the endpoint or its name from all processes for two leases at a time.
+// disturbAll causes endpoint or DNS outages for all processes. Each outage lasts two leases.
 func (s *soak) disturbAll(draw *rand.Rand) {
 	for s.pause(draw, 10*lease) {
 		s.network.Lock()

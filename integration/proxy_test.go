@@ -16,25 +16,24 @@ import (
 	"time"
 )
 
-// proxy forwards requests to an endpoint, on sockets of its own, with the faults that a test
-// sets.
+// proxy forwards requests to an endpoint and injects faults.
 type proxy struct {
-	url       string // where clients find it
+	url       string // URL for clients
 	endpoint  string
-	gap       time.Duration // of split, slow and late, each time
-	dropItems bool          // the endpoint's refusals have no item
+	gap       time.Duration // delay used by the split, slow and late faults
+	dropItems bool          // omit the item from failed-condition responses
 	upstream  *http.Transport
 	serving   sync.WaitGroup
 
 	mu    sync.Mutex
 	fault func(operation string) fault
-	seen  int // requests
+	seen  int // number of requests
 	conns map[*proxyConn]struct{}
 	ended bool
 }
 
-// proxyConn is a client's connection. A dead one reads nothing more, as if a router had
-// dropped its state.
+// proxyConn is a client connection. A dead connection ignores all input, as if a router had
+// dropped it.
 type proxyConn struct {
 	net.Conn
 	dead bool
@@ -78,7 +77,7 @@ func newProxy(t *testing.T, endpoint string) *proxy {
 	return w
 }
 
-// named is the url with a name in place of the address, for a [nameserver].
+// named returns the proxy's URL with a host name for a [nameserver] to resolve.
 func (w *proxy) named() string { return strings.Replace(w.url, "127.0.0.1", "dynamodb.example", 1) }
 
 func (w *proxy) each(f func(*proxyConn)) {
@@ -89,14 +88,14 @@ func (w *proxy) each(f func(*proxyConn)) {
 	}
 }
 
-// setFault has f choose the fault of each request from now on; nil: none.
+// setFault sets the function that chooses each request's fault. Nil disables faults.
 func (w *proxy) setFault(f func(operation string) fault) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.fault = f
 }
 
-// faultMost applies a fault to two of three requests from now on.
+// faultMost applies a fault to two out of every three requests.
 func (w *proxy) faultMost(h fault) {
 	n := 0
 	w.setFault(func(string) fault {
@@ -119,20 +118,20 @@ func (w *proxy) faultNext(operation string, h fault) {
 	})
 }
 
-// requests returns how many requests have come.
+// requests returns the number of requests received.
 func (w *proxy) requests() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.seen
 }
 
-// open returns how many connections of clients there are.
+// open returns the number of open client connections.
 func (w *proxy) open() (n int) {
 	w.each(func(*proxyConn) { n++ })
 	return n
 }
 
-// closeAll ends every connection, as a server does with idle ones.
+// closeAll closes every connection normally, like a server's idle timeout.
 func (w *proxy) closeAll() { w.each(func(c *proxyConn) { _ = c.Close() }) }
 
 // resetAll ends every connection with a reset.
@@ -172,23 +171,23 @@ type fault int
 
 const (
 	pass       fault = iota
-	cutBefore        // closes the connection; the endpoint never hears of the request
-	cutAfter         // the endpoint has answered; the connection is closed before a byte of it arrives
-	resetAfter       // the same with a reset
-	cutInHead        // half of the answer's head arrives
-	cutInBody        // the head and half of the body arrive
-	split            // everything arrives, the head some time after the request and the body after the head
-	slow             // the request and its answer take their time
-	late             // the connection is closed at once, and the request reaches the endpoint some time after
-	swallow          // nothing ever arrives, and the connection stays open
-	failed           // an internal error of the service's; the endpoint never hears of the request
+	cutBefore        // close the connection without forwarding the request
+	cutAfter         // forward the request, then close the connection without responding
+	resetAfter       // like cutAfter, but reset the connection
+	cutInHead        // send only half of the response headers
+	cutInBody        // send the headers and half of the body
+	split            // delay the headers, then delay the body
+	slow             // delay the request and the response
+	late             // close the connection immediately and forward the request later
+	swallow          // drop the request and keep the connection open
+	failed           // return an internal server error without forwarding the request
 )
 
 func (h fault) String() string {
 	return [...]string{"pass", "cut before", "cut after", "reset after", "cut in the head", "cut in the body", "split", "slow", "late", "swallow", "failed"}[h]
 }
 
-// handle answers one request, with its fault, and reports whether the connection stays open.
+// handle serves one request with its fault and reports whether the connection stays open.
 func (w *proxy) handle(c *proxyConn, request *http.Request, body []byte) bool {
 	_, operation, _ := strings.Cut(request.Header.Get("X-Amz-Target"), ".")
 	w.mu.Lock()
@@ -205,7 +204,7 @@ func (w *proxy) handle(c *proxyConn, request *http.Request, body []byte) bool {
 	case cutBefore:
 		return false
 	case swallow:
-		_, _ = io.Copy(io.Discard, c.Conn) // until the client gives it up
+		_, _ = io.Copy(io.Discard, c.Conn) // until the client disconnects
 		return false
 	case failed:
 		const message = `{"__type":"com.amazonaws.dynamodb.v20120810#InternalServerError","message":"Internal server error"}`
@@ -252,7 +251,7 @@ func (w *proxy) handle(c *proxyConn, request *http.Request, body []byte) bool {
 	return err == nil
 }
 
-// forward sends a request to the endpoint and returns head and body of the answer.
+// forward sends a request to the endpoint and returns the response's headers and body.
 func (w *proxy) forward(request *http.Request, body []byte) (head, answer []byte, err error) {
 	if w.dropItems {
 		body = bytes.ReplaceAll(body, []byte(`"ReturnValuesOnConditionCheckFailure":"ALL_OLD"`), []byte(`"ReturnValuesOnConditionCheckFailure":"NONE"`))

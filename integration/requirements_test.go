@@ -21,26 +21,25 @@ import (
 
 const itself = "github.com/solotick/solotick"
 
-// raised are the modules that a program may get in another version because it takes in
-// the lock kit. Go takes the higher of two requirements, so each of the others is listed in
-// go.mod in a version that programs have had for a year.
+// raised lists the modules that adding lockkit may upgrade in a user's program. Go selects the
+// highest required version, so all other requirements in go.mod must be at least a year old.
 var raised = []string{itself, "github.com/aws/aws-sdk-go-v2", "github.com/aws/smithy-go"}
 
-// aYearOld is moved on when a requirement needs a version that is newer, and never to less
-// than a year ago.
-var aYearOld = time.Date(2025, time.December, 20, 0, 0, 0, 0, time.UTC)
+// versionCutoff is the cutoff date for required versions. Advance it only when needed, and keep it
+// at least a year in the past.
+var versionCutoff = time.Date(2025, time.December, 20, 0, 0, 0, 0, time.UTC)
 
 func mayRise(path string) bool {
 	return slices.ContainsFunc(raised, func(m string) bool { return path == m || strings.HasPrefix(path, m+"/") })
 }
 
-// requirement is a line of a go.mod, as the go command writes it in JSON.
+// requirement is a go.mod requirement in the go command's JSON output.
 type requirement struct {
 	Path, Version string
-	Time          time.Time // of `go list` only
+	Time          time.Time // set only by `go list`
 }
 
-func TestModuleRequiresWhatProgramsHave(t *testing.T) {
+func TestModuleRequiresOldVersions(t *testing.T) {
 	var mod struct{ Require []requirement }
 	if err := json.Unmarshal([]byte(goCommand(t, "..", nil, "mod", "edit", "-json")), &mod); err != nil {
 		t.Fatal(err)
@@ -58,15 +57,15 @@ func TestModuleRequiresWhatProgramsHave(t *testing.T) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if r.Time.IsZero() || r.Time.After(aYearOld) {
-			t.Errorf("go.mod requires %s %s, which is of %s: programs that add lockkit get it in place of their own; require the oldest version that works, of before %s",
-				r.Path, r.Version, r.Time.Format(time.DateOnly), aYearOld.Format(time.DateOnly))
+		if r.Time.IsZero() || r.Time.After(versionCutoff) {
+			t.Errorf("go.mod requires %s %s, released %s, which forces users to upgrade; require the oldest working version, released before %s",
+				r.Path, r.Version, r.Time.Format(time.DateOnly), versionCutoff.Format(time.DateOnly))
 		}
 	}
 }
 
-// A program that adds the lock kit keeps the modules that it has.
-func TestModuleLeavesAProgramItsVersions(t *testing.T) {
+// Adding lockkit must not upgrade a program's unrelated dependencies.
+func TestModulePreservesUserDependencyVersions(t *testing.T) {
 	const version = "v0.0.1"
 	dir, served := t.TempDir(), t.TempDir()
 	serveModule(t, served, version)
@@ -77,8 +76,8 @@ func TestModuleLeavesAProgramItsVersions(t *testing.T) {
 	}
 	proxy := strings.TrimSpace(goCommand(t, "..", nil, "env", "GOPROXY"))
 	cache := strings.TrimSpace(goCommand(t, "..", nil, "env", "GOMODCACHE"))
-	// What this machine has is not fetched again. The cache is the test's own, because
-	// another checkout's module has the same version there.
+	// Reuse modules that are already downloaded. Use a separate module cache, because other
+	// checkouts publish different code under the same version.
 	env := []string{
 		"GOPROXY=file://" + served + ",file://" + filepath.Join(cache, "cache", "download") + "," + proxy,
 		"GONOSUMDB=" + itself, "GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw", "GOWORK=off",
@@ -105,7 +104,7 @@ func TestModuleLeavesAProgramItsVersions(t *testing.T) {
 	t.Logf("%s", out)
 	lines := regexp.MustCompile(`(?m)^[-+]\s+(\S+) v\S+`).FindAllSubmatch(out, -1)
 	if len(lines) < len(raised) {
-		t.Errorf("the program has %d lines of go.mod changed, expected one at least for each of %v", len(lines), raised)
+		t.Errorf("%d lines of go.mod changed, want at least one for each of %v", len(lines), raised)
 	}
 	for _, line := range lines {
 		if !mayRise(string(line[1])) {
@@ -114,10 +113,10 @@ func TestModuleLeavesAProgramItsVersions(t *testing.T) {
 	}
 }
 
-// serveModule writes this module into a folder, in the form of a module proxy.
-func serveModule(t *testing.T, folder, version string) {
+// serveModule writes this module to a directory in the module proxy layout.
+func serveModule(t *testing.T, dir, version string) {
 	t.Helper()
-	at := filepath.Join(folder, filepath.FromSlash(itself), "@v")
+	at := filepath.Join(dir, filepath.FromSlash(itself), "@v")
 	mod, err := os.ReadFile("../go.mod")
 	if err != nil {
 		t.Fatal(err)
@@ -129,7 +128,7 @@ func serveModule(t *testing.T, folder, version string) {
 			return err
 		}
 		if d.IsDir() {
-			// A folder with a go.mod is another module.
+			// A directory with a go.mod is another module.
 			if _, err := os.Stat(filepath.Join(path, "go.mod")); err == nil || strings.HasPrefix(d.Name(), ".") || slices.Contains([]string{"node_modules", "dist", "build"}, d.Name()) {
 				return fs.SkipDir
 			}
@@ -161,7 +160,7 @@ func serveModule(t *testing.T, folder, version string) {
 	}
 }
 
-// goCommand runs the go command in a folder and returns what it writes.
+// goCommand runs the go command in dir and returns its output.
 func goCommand(t *testing.T, dir string, env []string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", args...)

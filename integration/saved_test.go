@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// BenchmarkSavedChange measures what somebody waits who has changed one of several jobs: from
-// saving its file until its new program is ready for the next run, and until that run has
-// logged the change. `make bench-saved` runs it.
+// BenchmarkSavedChange measures reload time after one of several jobs is edited. It reports
+// the time until the new binary is ready and the time until a run logs the change. Run it with
+// `make bench-saved`.
 func BenchmarkSavedChange(b *testing.B) {
 	for _, jobs := range []int{1, 20} {
 		b.Run(fmt.Sprint("jobs=", jobs), func(b *testing.B) {
@@ -20,7 +20,7 @@ func BenchmarkSavedChange(b *testing.B) {
 			for i := range jobs {
 				m.job(fmt.Sprint("job-", i), "rate(1 hour)")
 			}
-			address, stop, said := m.play("--off", "all")
+			address, stop, said := m.upWithOutput("--off", "all")
 			defer stop()
 			source := m.read("jobs/job-0/main.go")
 			var ready, ran time.Duration
@@ -44,7 +44,7 @@ func BenchmarkSavedChange(b *testing.B) {
 	}
 }
 
-// post does what a button of the page does.
+// post sends a web UI action.
 func (m *module) post(address, action string) {
 	m.Helper()
 	r, err := http.NewRequestWithContext(m.Context(), http.MethodPost, address+"/do", strings.NewReader(action))

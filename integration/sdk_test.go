@@ -23,9 +23,9 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// lateWriter dials connections on which the write of a body sometimes returns only
-// when the head of the answer is there, as it does when a goroutine has to wait
-// for its turn. That happens twice in a row at most.
+// lateWriter simulates a descheduled goroutine. On its connections, writing a request body
+// sometimes returns only after the response headers arrive. At most two consecutive writes are
+// delayed.
 type lateWriter struct {
 	mu   sync.Mutex
 	rand *rand.Rand
@@ -54,7 +54,7 @@ func (u *lateWriter) draw() bool {
 type lateWriteConn struct {
 	net.Conn
 	of    *lateWriter
-	reads atomic.Int64 // that brought something
+	reads atomic.Int64 // reads that returned data
 }
 
 func (c *lateWriteConn) Read(p []byte) (int, error) {
@@ -65,7 +65,7 @@ func (c *lateWriteConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Write waits for the head of the answer, however long the endpoint takes for that.
+// Write sends p. A delayed write then blocks until the response headers arrive.
 func (c *lateWriteConn) Write(p []byte) (int, error) {
 	before := c.reads.Load()
 	n, err := c.Conn.Write(p)
@@ -73,26 +73,25 @@ func (c *lateWriteConn) Write(p []byte) (int, error) {
 		for begin := time.Now(); c.reads.Load() == before && time.Since(begin) < time.Second; {
 			time.Sleep(time.Millisecond)
 		}
-		time.Sleep(answerGap / 2) // for the SDK to see it
+		time.Sleep(responseGap / 2) // let the SDK process the headers
 	}
 	return n, err
 }
 
-// answerGap lies between a request, the head of its answer and the body of that,
-// so that only late writes lose an answer.
-const answerGap = 10 * time.Millisecond
+// responseGap is the delay before the response headers and again before the body. It ensures
+// that only delayed writes can lose a response.
+const responseGap = 10 * time.Millisecond
 
-// The SDK closes the body of a request as soon as the head of the answer is
-// there. If net/http still looks for that body's end, a call that succeeded
-// becomes an error, and its answer is lost. A user's plain client has that, and the
-// lock's requests are kept from it.
-func TestNoAnswerIsLostToTheSDK(t *testing.T) {
+// The SDK closes the request body as soon as the response headers arrive. If net/http is still
+// reading that body, a successful call fails and its response is lost. lockkit must avoid this
+// race, even with a default client.
+func TestSDKBodyRaceLosesNoResponses(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	url := endpoint(t)
 	table := newTable(t, url)
 	w := newProxy(t, url)
-	w.gap = answerGap
+	w.gap = responseGap
 	w.setFault(func(string) fault { return split })
 	const workers, cycles = 8, 10
 	var all sync.WaitGroup
@@ -104,18 +103,18 @@ func TestNoAnswerIsLostToTheSDK(t *testing.T) {
 			locks, name := newLocks(t, client, table), fmt.Sprint("lock ", i)
 			cycle(t, locks, table, name, cycles, &requests)
 			if n := counted(t, url, table, name); n != cycles {
-				t.Errorf("%d transactions counted %d", cycles, n)
+				t.Errorf("%d transactions, but the counter is %d", cycles, n)
 			}
 		})
 	}
 	all.Wait()
 	const calls = 4 * workers * cycles
-	if n := requests.Load(); n > calls+calls/20 { // a busy machine may need another try; the SDK alone loses one in four
-		t.Errorf("%d requests for %d calls: the answers of the others were lost", n, calls)
+	if n := requests.Load(); n > calls+calls/20 { // allow a few retries under load; the unprotected SDK loses one in four
+		t.Errorf("%d requests for %d calls: responses were lost", n, calls)
 	}
 }
 
-// cycle takes the lock, renews, commits and releases, again and again.
+// cycle repeatedly acquires, renews, commits and releases.
 func cycle(t *testing.T, locks *lockkit.LockTable, table, name string, cycles int, requests *atomic.Int64) {
 	t.Helper()
 	for last := int64(0); cycles > 0; cycles-- {
@@ -125,11 +124,11 @@ func cycle(t *testing.T, locks *lockkit.LockTable, table, name string, cycles in
 			return
 		}
 		if last != 0 && l.Token() != last+1 {
-			t.Errorf("token %d follows %d: an acquire of its own was taken for another's", l.Token(), last)
+			t.Errorf("token %d follows %d: a retry did not recognize its own acquire", l.Token(), last)
 		}
 		last = l.Token()
 		if err := l.Renew(t.Context()); errors.Is(err, lockkit.ErrLeaseLost) {
-			t.Error(err) // any other error is one try's
+			t.Error(err) // other errors affect only one attempt
 		}
 		if err := l.Transact(t.Context(), count(table, name)); err != nil {
 			t.Error(err)
@@ -138,9 +137,9 @@ func cycle(t *testing.T, locks *lockkit.LockTable, table, name string, cycles in
 	}
 }
 
-// The SDK gives all callers of one client a common budget for retries. A job that
-// uses it up does not take the heartbeat's retries away.
-func TestTheJobsFailuresDoNotStarveTheHeartbeat(t *testing.T) {
+// All users of an SDK client share one retry budget. The heartbeat must still retry after the
+// job exhausts that budget.
+func TestHeartbeatRetriesAfterSDKBudgetIsExhausted(t *testing.T) {
 	url := endpoint(t)
 	table := newTable(t, url)
 	w := newProxy(t, url)
@@ -163,7 +162,7 @@ func TestTheJobsFailuresDoNotStarveTheHeartbeat(t *testing.T) {
 	for range 150 {
 		calls.Go(func() {
 			if job() == nil {
-				t.Error("a call of the job succeeded")
+				t.Error("the job's request succeeded, want a failure")
 			}
 		})
 	}
@@ -189,7 +188,7 @@ func TestTheJobsFailuresDoNotStarveTheHeartbeat(t *testing.T) {
 	release(t, l)
 }
 
-// lines keeps a log.
+// lines captures log output.
 type lines struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -201,7 +200,7 @@ func (x *lines) Write(p []byte) (int, error) {
 	return x.buf.Write(p)
 }
 
-// with returns the lines that contain a text.
+// with returns the lines that contain text.
 func (x *lines) with(text string) (found []string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -20,8 +20,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// covers is the work of a soaked job: it takes its time, and notes the interval that
-// the run was for.
+// covers is the soak test's handler. It waits briefly and records the run's interval.
 func covers(ctx context.Context, run *singleton.Run) error {
 	time.Sleep(rand.N(lease / 2))
 	return run.Commit(ctx, types.TransactWriteItem{Put: &types.Put{
@@ -32,12 +31,12 @@ func covers(ctx context.Context, run *singleton.Run) error {
 
 var intervals = &types.AttributeValueMemberS{Value: "INTERVALS"}
 
-// moment writes a time so that the order of texts is that of times.
+// moment formats a time so that string order matches time order.
 func moment(at time.Time) *types.AttributeValueMemberS {
 	return &types.AttributeValueMemberS{Value: at.Format("2006-01-02T15:04:05.000Z")}
 }
 
-// soakedJob is a service under random faults, and what it went through.
+// soakedJob is a service under random faults, with counts of those faults.
 type soakedJob struct {
 	*service
 	proxy                                   *proxy
@@ -45,10 +44,9 @@ type soakedJob struct {
 	deliveries, kills, freezes, badNetworks int
 }
 
-// A job whose ticks are delivered several times, while its processes are killed and
-// frozen in the middle of runs and their requests are lost, has covered all of the
-// time in the end, and none of it twice.
-func TestSoakOfAJob(t *testing.T) {
+// The test delivers duplicate ticks, kills and freezes processes, and drops requests. The
+// committed intervals must have no gaps or overlaps.
+func TestSoakJob(t *testing.T) {
 	t.Parallel()
 	seed := drawSeed(t)
 	s := &soakedJob{until: time.Now().Add(*soakFor)}
@@ -94,7 +92,7 @@ func (s *soakedJob) faults(draw *rand.Rand) {
 		if len(busy) == 0 {
 			continue
 		}
-		// It may have ended by now, which is an error that says nothing.
+		// Ignore errors, because the process may already have exited.
 		switch id := busy[draw.IntN(len(busy))].ID; {
 		case what == 1 && s.Freeze(id) == nil:
 			s.freezes++
@@ -106,7 +104,7 @@ func (s *soakedJob) faults(draw *rand.Rand) {
 	}
 }
 
-// verdict compares what the runs said with what they left in the table.
+// verdict compares the runs' reported outcomes with the table's contents.
 func (s *soakedJob) verdict() {
 	s.t.Helper()
 	pages := dynamodb.NewQueryPaginator(plainClient(s.url, nil), &dynamodb.QueryInput{
@@ -125,7 +123,7 @@ func (s *soakedJob) verdict() {
 			tick, _ := item["sk"].(*types.AttributeValueMemberS)
 			if last != "" && since.Value != last {
 				gaps++
-				s.t.Errorf("the run of %s was for the time after %s, and the one before it ended at %s", tick.Value, since.Value, last)
+				s.t.Errorf("the interval of tick %s starts at %s, but the previous interval ends at %s", tick.Value, since.Value, last)
 			}
 			last = tick.Value
 			done[last] = true
@@ -141,13 +139,13 @@ func (s *soakedJob) verdict() {
 			completed++
 			if tick := moment(line.Tick).Value; !done[tick] {
 				lost++
-				s.t.Errorf("the run of %s completed, and its effect is lost", tick)
+				s.t.Errorf("tick %s completed, but its write is missing", tick)
 			}
 		}
 	}
 	if completed == 0 || completed > len(done) {
-		s.t.Errorf("%d runs completed, and %d had an effect", completed, len(done))
+		s.t.Errorf("%d runs completed, but %d committed", completed, len(done))
 	}
-	s.t.Logf("\nsurvived: %d kills, %d freezes, %d times of bad network\ndeliveries: %d; effects: %d, of which %d were told; lost: %d, with a gap or an overlap: %d",
+	s.t.Logf("\nsurvived: %d kills, %d freezes, %d network faults\ndeliveries: %d; commits: %d, of which %d were reported; lost: %d, with a gap or an overlap: %d",
 		s.kills, s.freezes, s.badNetworks, s.deliveries, len(done), completed, lost, gaps)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Faults describes each promise that was broken.
+// Faults describes each violated guarantee.
 func (h History) Faults() []string {
 	var faults []string
 	for _, lock := range h.locks() {
@@ -26,7 +26,7 @@ func (h History) Faults() []string {
 	return faults
 }
 
-// tokensRise checks that every acquire raised the token. The leases are sorted by it.
+// tokensRise checks that every acquire increased the token. leases must be sorted by token.
 func tokensRise(leases []*heldLease) (faults []string) {
 	for i, next := range leases {
 		if i == 0 {
@@ -36,16 +36,16 @@ func tokensRise(leases []*heldLease) (faults []string) {
 		case next.token == last.token:
 			faults = append(faults, fmt.Sprintf("token %d was given to %s and to %s", next.token, last.process, next.process))
 		case next.acquired.To < last.acquired.From:
-			faults = append(faults, fmt.Sprintf("%s got token %d before %s asked for what became token %d", next.process, next.token, last.process, last.token))
+			faults = append(faults, fmt.Sprintf("%s got token %d before %s started acquiring token %d", next.process, next.token, last.process, last.token))
 		}
 	}
 	return faults
 }
 
-// overlaps checks that no two leases said at one time that they were held. That goes
-// for a process that was frozen too: when it goes on, its lease knows.
+// overlaps checks that no two leases were reported as held at the same time. This includes
+// frozen processes, which must detect expiry as soon as they resume.
 func overlaps(leases []*heldLease) (faults []string) {
-	var latest *heldLease // of those before, the one that held for longest
+	var latest *heldLease // the earlier lease that ended last
 	for _, l := range leases {
 		if !l.ok {
 			continue
@@ -60,20 +60,20 @@ func overlaps(leases []*heldLease) (faults []string) {
 	return faults
 }
 
-// entryOrder checks that no entry of a stale holder comes after one of its successor.
+// entryOrder checks that a stale holder never wrote after its successor.
 func entryOrder(entries []Entry) (faults []string) {
 	for i, e := range entries {
 		if e.Number != i+1 {
 			return append(faults, fmt.Sprintf("entry %d is missing", i+1))
 		}
 		if i > 0 && e.Token < entries[i-1].Token {
-			faults = append(faults, fmt.Sprintf("entry %d has token %d, behind one with token %d: a stale write was committed", e.Number, e.Token, entries[i-1].Token))
+			faults = append(faults, fmt.Sprintf("entry %d has token %d but follows token %d: a stale write was committed", e.Number, e.Token, entries[i-1].Token))
 		}
 	}
 	return faults
 }
 
-// writesApplied checks that each write is in the table as often as its outcome says.
+// writesApplied checks that the table's entries match each write's reported outcome.
 func writesApplied(leases []*heldLease, entries []Entry) (faults []string) {
 	found := map[string][]Entry{}
 	for _, e := range entries {
@@ -87,34 +87,34 @@ func writesApplied(leases []*heldLease, entries []Entry) (faults []string) {
 			case len(left) > 1:
 				faults = append(faults, fmt.Sprintf("write %s was applied %d times", w.id, len(left)))
 			case len(left) == 0 && w.outcome == Done:
-				faults = append(faults, fmt.Sprintf("write %s was acknowledged and is lost", w.id))
+				faults = append(faults, fmt.Sprintf("write %s was acknowledged but is missing", w.id))
 			case len(left) == 1 && (w.outcome == Stale || w.outcome == Nothing):
-				faults = append(faults, fmt.Sprintf("write %s was refused and is there", w.id))
+				faults = append(faults, fmt.Sprintf("write %s was rejected but is stored", w.id))
 			case len(left) == 1 && left[0].Token != l.token:
-				faults = append(faults, fmt.Sprintf("write %s of token %d is there with token %d", w.id, l.token, left[0].Token))
+				faults = append(faults, fmt.Sprintf("write %s used token %d but is stored with token %d", w.id, l.token, left[0].Token))
 			}
 		}
 	}
 	for _, e := range entries {
 		if _, ok := found[e.ID]; ok {
-			faults = append(faults, fmt.Sprintf("entry %d was written by nobody, with token %d", e.Number, e.Token))
+			faults = append(faults, fmt.Sprintf("entry %d with token %d matches no logged write", e.Number, e.Token))
 		}
 	}
 	return faults
 }
 
-// item is the state of the model: the lock as it is in the table.
+// item is the model's state of the lock item.
 type item struct {
-	token    int64 // of the newest known acquire
+	token    int64 // token of the newest known acquire
 	released bool
-	over     bool // a whole lease went by without a renewal: anybody may take it
+	over     bool // the lease expired, so any contender may take over
 }
 
 // operation is one operation on the lock by the lease with this token.
 type operation struct {
 	kind   string
 	token  int64
-	before int64 // of an acquire: the token of the one before
+	before int64 // for an acquire, the previous token
 }
 
 const (
@@ -122,7 +122,7 @@ const (
 	releases = "releases"
 	ends     = "is over"
 	writes   = "writes"
-	stale    = "is refused as stale"
+	stale    = "is rejected as stale"
 )
 
 // model is the lock as a sequential object.
@@ -141,7 +141,7 @@ var model = porcupine.Model{
 			return current, item{token: s.token, released: s.released, over: true}
 		case writes:
 			return current && !s.released, s
-		case stale: // also by a holder whose process was killed before it could tell
+		case stale: // the successor may have been killed before it logged its acquire
 			return !current || s.released || s.over, s
 		default:
 			return false, s
@@ -153,22 +153,21 @@ var model = porcupine.Model{
 	},
 }
 
-// searchLimit bounds the search for an order. Where the history is right the first try
-// is nearly always it.
+// searchLimit is the timeout for the linearizability check. A correct history almost always
+// passes on the first ordering.
 const searchLimit = 30 * time.Second
 
-// linearizable checks that there is an order of all that happened to the lock in which
-// each operation took effect at one moment between its beginning and its end, and
-// each was allowed.
+// linearizable checks that the lock's operations have a valid sequential order. Each operation
+// must take effect at one instant between its start and its end.
 func linearizable(leases []*heldLease, entries []Entry, lease time.Duration) []string {
 	result := porcupine.CheckOperationsTimeout(model, operations(leases, entries, lease), searchLimit)
 	switch result {
 	case porcupine.Ok:
 		return nil
 	case porcupine.Illegal:
-		return []string{"what was seen fits no order of acquires, releases, ends of leases and writes"}
+		return []string{"the history is not linearizable"}
 	default:
-		return []string{fmt.Sprintf("no order was found in %s, and none was ruled out", searchLimit)}
+		return []string{fmt.Sprintf("the linearizability check timed out after %s", searchLimit)}
 	}
 }
 
@@ -184,14 +183,14 @@ func operations(leases []*heldLease, entries []Entry, lease time.Duration) (all 
 	for i, l := range leases {
 		add(acquires, l, before, l.begun, l.acquired.To)
 		before = l.token
-		end := time.Duration(math.MaxInt64) // of what nobody saw end
+		end := time.Duration(math.MaxInt64) // for operations with no recorded end
 		if i+1 < len(leases) {
 			end = leases[i+1].acquired.To
 		}
 		switch over := l.renewed + lease; {
 		case l.released != nil && l.released.Outcome == Done:
 			add(releases, l, 0, l.releasing, l.released.To)
-		case l.releasing != 0: // it may have been applied without an answer
+		case l.releasing != 0: // the release may have been applied even without a response
 			add(ends, l, 0, min(over, l.releasing), end)
 		default:
 			add(ends, l, 0, over, end)

@@ -7,17 +7,17 @@ import (
 	"time"
 )
 
-// script is a history in the making, with times in tenths of a lease.
+// script builds a history. Times are in tenths of a lease.
 type script struct{ h History }
 
-const tenth = 100_000_000 // of a second, in nanoseconds
+const tenth = 100_000_000 // a tenth of a second, in nanoseconds
 
 func (s *script) note(process string, r Record) {
 	r.Process, r.Lock, r.From, r.To = process, "l", r.From*tenth, r.To*tenth
 	s.h.Records = append(s.h.Records, r)
 }
 
-// holds is a lease that is there at from and is held until to by what it says.
+// holds records a lease that is reported as held during [from, to].
 func (s *script) holds(process string, token int64, asked, from, to time.Duration) {
 	s.note(process, Record{Kind: Acquired, Token: token, From: asked, To: from})
 	s.note(process, Record{Kind: Renewed, Token: token, From: from, To: from})
@@ -25,8 +25,8 @@ func (s *script) holds(process string, token int64, asked, from, to time.Duratio
 	s.note(process, Record{Kind: Holds, Token: token, From: to})
 }
 
-// waits is an acquire since asked that got the lock after a look at notYet. It never
-// renews.
+// waits records an acquire whose last unsuccessful poll was at notYet. The lease is never
+// renewed.
 func (s *script) waits(process string, token int64, asked, notYet, got time.Duration) {
 	s.note(process, Record{Kind: Acquired, Token: token, From: asked, NotYet: notYet * tenth, To: got})
 	s.note(process, Record{Kind: Holds, Token: token, From: got})
@@ -46,9 +46,9 @@ func (s *script) entry(token int64, id string) {
 	s.h.Entries = append(s.h.Entries, Entry{Lock: "l", Number: len(s.h.Entries) + 1, Token: token, ID: id})
 }
 
-// good is a history with one of everything that may happen: a holds and writes,
-// renews last at 5 and is frozen; b takes over at 16 and is killed while it writes;
-// c takes over, a's last write is refused, and c gives the lock to d.
+// good returns a valid history with every kind of event. Process a writes, renews at 5 and
+// freezes. Process b takes over at 16 and is killed during a write. Process c takes over, a's
+// last write is rejected, and c releases the lock to d.
 func good() *script {
 	s := &script{h: History{Lease: 10 * tenth}}
 	s.holds("a", 1, 0, 1, 13)
@@ -70,26 +70,26 @@ func good() *script {
 	return s
 }
 
-func TestAGoodHistoryHasNoFault(t *testing.T) {
+func TestFaultsAcceptsValidHistory(t *testing.T) {
 	if faults := good().h.Faults(); len(faults) != 0 {
 		t.Errorf("%q", faults)
 	}
 }
 
-// What would be a broken promise is found, each by the check that is there for it.
-func TestPlantedFaultsAreFound(t *testing.T) {
-	const noOrder = "fits no order"
+// Each violation must be reported by the check designed for it.
+func TestFaultsDetectsViolations(t *testing.T) {
+	const noOrder = "not linearizable"
 	for name, c := range map[string]struct {
 		plant func(*script)
 		want  string
 	}{
-		"a token twice": {func(s *script) { s.holds("e", 4, 40, 50, 51) }, "token 4 was given to"},
-		"a lower token later": {func(s *script) {
+		"duplicate token": {func(s *script) { s.holds("e", 4, 40, 50, 51) }, "token 4 was given to"},
+		"decreasing token": {func(s *script) {
 			s.releases("d", 4, 34, 35, Done)
 			s.holds("e", 6, 36, 37, 38)
 			s.releases("e", 6, 38, 39, Done)
 			s.holds("f", 5, 40, 41, 42)
-		}, "before f asked"},
+		}, "before f started"},
 		"two holders at one time": {func(s *script) {
 			s.note("a", Record{Kind: Holds, Token: 1, From: 16})
 		}, "a still held token 1"},
@@ -97,8 +97,8 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 			s.note("d", Record{Kind: Renewed, Token: 4, From: 40, To: 41})
 			s.holds("e", 5, 35, 49, 52)
 		}, noOrder},
-		"an acquire beside a holder that never ended": {func(s *script) { s.holds("e", 5, 34, 35, 36) }, noOrder},
-		"an acquire from a waiter that has just got the lock": {func(s *script) {
+		"acquire while the lock is held": {func(s *script) { s.holds("e", 5, 34, 35, 36) }, noOrder},
+		"takeover right after another takeover": {func(s *script) {
 			s.releases("d", 4, 34, 35, Done)
 			s.waits("e", 5, 10, 34, 40)
 			s.waits("f", 6, 10, 34, 41)
@@ -111,33 +111,32 @@ func TestPlantedFaultsAreFound(t *testing.T) {
 			s.writes("c", 3, "c2", 32, 33, Done)
 			s.entry(3, "c2")
 		}, noOrder},
-		"a write that the table refuses to its holder": {func(s *script) { s.writes("d", 4, "d2", 33, 34, Stale) }, noOrder},
-		"a write that is lost":                         {func(s *script) { s.writes("d", 4, "d2", 33, 34, Done) }, "d2 was acknowledged and is lost"},
-		"a write that was refused and is there":        {func(s *script) { s.entry(4, "d1") }, "d1 was refused and is there"},
-		"a write that is there twice":                  {func(s *script) { s.entry(3, "c1") }, "c1 was applied 2 times"},
-		"a write under another's token":                {func(s *script) { s.h.Entries[1].Token = 3 }, "b1 of token 2 is there with token 3"},
-		"a write by nobody":                            {func(s *script) { s.entry(4, "x") }, "written by nobody"},
-		"an entry that went":                           {func(s *script) { s.h.Entries = slices.Delete(s.h.Entries, 1, 2) }, "entry 2 is missing"},
+		"current holder's write is rejected":   {func(s *script) { s.writes("d", 4, "d2", 33, 34, Stale) }, noOrder},
+		"a write that is lost":                 {func(s *script) { s.writes("d", 4, "d2", 33, 34, Done) }, "d2 was acknowledged but is missing"},
+		"rejected write is stored":             {func(s *script) { s.entry(4, "d1") }, "d1 was rejected but is stored"},
+		"write is stored twice":                {func(s *script) { s.entry(3, "c1") }, "c1 was applied 2 times"},
+		"write is stored with the wrong token": {func(s *script) { s.h.Entries[1].Token = 3 }, "b1 used token 2 but is stored with token 3"},
+		"entry without a write":                {func(s *script) { s.entry(4, "x") }, "matches no logged write"},
+		"missing entry":                        {func(s *script) { s.h.Entries = slices.Delete(s.h.Entries, 1, 2) }, "entry 2 is missing"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := good()
 			c.plant(s)
 			if faults := s.h.Faults(); !strings.Contains(strings.Join(faults, "\n"), c.want) {
-				t.Errorf("%q, want one that says %q", faults, c.want)
+				t.Errorf("faults = %q, want one containing %q", faults, c.want)
 			}
 		})
 	}
 }
 
-// What nobody saw the end of is held against nobody.
-func TestWhatIsUnknownIsNoFault(t *testing.T) {
+func TestFaultsAllowsUnknownOutcomes(t *testing.T) {
 	for name, plant := range map[string]func(*script){
-		"a release without an answer":                   func(s *script) { s.releases("d", 4, 34, 35, Unknown); s.holds("e", 5, 30, 36, 37) },
-		"a release that its process did not live":       func(s *script) { s.note("d", Record{Kind: Releasing, Token: 4, From: 34}); s.holds("e", 5, 30, 36, 37) },
-		"a write that was cut off and applied":          func(s *script) { s.writes("d", 4, "d2", 33, 34, Unknown); s.entry(4, "d2") },
-		"a holder that was killed before it could tell": func(s *script) { s.holds("e", 6, 35, 60, 61) },
-		"a write that such a holder refuses":            func(s *script) { s.writes("d", 4, "d2", 45, 46, Stale) },
-		"a takeover from a waiter that died at once": func(s *script) {
+		"release without a response":                      func(s *script) { s.releases("d", 4, 34, 35, Unknown); s.holds("e", 5, 30, 36, 37) },
+		"process dies during release":                     func(s *script) { s.note("d", Record{Kind: Releasing, Token: 4, From: 34}); s.holds("e", 5, 30, 36, 37) },
+		"interrupted write was applied":                   func(s *script) { s.writes("d", 4, "d2", 33, 34, Unknown); s.entry(4, "d2") },
+		"holder is killed before logging its acquire":     func(s *script) { s.holds("e", 6, 35, 60, 61) },
+		"write is rejected because of an unlogged holder": func(s *script) { s.writes("d", 4, "d2", 45, 46, Stale) },
+		"takeover from a holder that died immediately": func(s *script) {
 			s.releases("d", 4, 34, 35, Done)
 			s.waits("e", 5, 10, 34, 40)
 			s.waits("f", 6, 10, 49, 50)
@@ -177,6 +176,6 @@ func TestFigures(t *testing.T) {
 	s.note("e", Record{Kind: Lost, Token: 5, To: 70})
 	s.note("f", Record{Kind: Acquired, Token: 6, From: 10, To: 80}) // from a holder that never renewed
 	if got := s.h.Figures(); got.Warned != 0 || got.Takeover != 0 || got.Freezes != 2 {
-		t.Errorf("what was disturbed counts: %+v", got)
+		t.Errorf("figures include a process under an injected fault: %+v", got)
 	}
 }

@@ -1,20 +1,16 @@
-// Package history decides whether a lock kept its promises, from what the
-// processes that contended for it have written down and from what their writes
-// left in the table.
+// Package history verifies a lock's guarantees from its contenders' logs and the entries that
+// they wrote to the table.
 //
-// Each process appends to a log of its own ([Log]): when it got the lock, renewed
-// it, heard of its loss, gave it back, and what became of each write. A process
-// may be killed or frozen at any point, so a log may end anywhere, and what it was
-// about to write is noted before it is sent. All processes run on one machine,
-// whose monotonic clock ([Now]) makes their times comparable.
+// [History.Faults] checks that:
 //
-// [History.Faults] checks that
+//   - The lock is linearizable. Each acquire follows the previous holder's release or lease
+//     expiry, and no fenced write commits after a takeover.
+//   - Tokens increase, and the table's entries are in token order.
+//   - No two leases are reported as held at the same time.
+//   - Acknowledged writes are stored exactly once, and rejected writes are not stored. Every
+//     entry matches a logged write.
 //
-//   - a lock is a linearizable object: each acquire comes after a release, or one
-//     lease after the last renewal, of the holder before it, and no write with the
-//     held check commits once there is a successor;
-//   - tokens rise, and the entries of the table carry them in that order;
-//   - no two processes hold the lock at one time by what their leases say;
-//   - a write that was acknowledged is in the table once, one that was refused is
-//     not, and nothing is there that nobody wrote.
+// Each process records its acquires, renewals, losses, releases and writes in a separate
+// [Log]. A process may be killed at any point, so it logs each write before sending it. All
+// processes must run on one machine, because they share its monotonic clock ([Now]).
 package history

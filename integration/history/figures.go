@@ -7,29 +7,29 @@ import (
 	"time"
 )
 
-// Figures sum a history up.
+// Figures summarizes a history.
 type Figures struct {
 	Kills, Freezes, Cuts int
-	BadNetworks          int // times of bad network
-	Leases               int // held
-	Takeovers            int // of them, from a holder whose release is not known
-	Writes               int // acknowledged
-	Stale                int // refused by the table
-	Unanswered           int // without an answer, or cut off with their process
-	Lost                 int // acknowledged, and not in the table
-	Doubled              int // in the table more than once
-	// Takeover is the longest time from the last renewal of a dead holder that was
-	// answered until a contender had the lock that was waiting by then and was not
-	// disturbed itself. A renewal whose answer was lost makes it longer.
+	BadNetworks          int // periods of network faults
+	Leases               int // leases acquired
+	Takeovers            int // leases acquired without a known release by the previous holder
+	Writes               int // acknowledged writes
+	Stale                int // writes rejected as stale
+	Unanswered           int // writes with an unknown outcome
+	Lost                 int // acknowledged writes missing from the table
+	Doubled              int // writes stored more than once
+	// Takeover is the longest time from a dead holder's last acknowledged renewal to the next
+	// acquire. It counts only contenders that were already waiting and had no injected fault. A
+	// lost renewal response inflates it.
 	Takeover time.Duration
-	// Warning is the shortest time by which a process that was running heard of
-	// its loss before its lease was over; ok is false where none lost one.
+	// Warning is the shortest time between a loss signal and the lease's expiry, excluding
+	// frozen processes. It is valid only if Warned is positive.
 	Warning time.Duration
-	Warned  int // losses that it is the shortest of
+	Warned  int // number of losses measured for Warning
 	Lease   time.Duration
 }
 
-// Figures counts.
+// Figures computes the history's summary.
 func (h History) Figures() Figures {
 	f := Figures{Lease: h.Lease}
 	for _, r := range h.Records {
@@ -75,7 +75,7 @@ func (h History) Figures() Figures {
 	return f
 }
 
-// count adds the lease's writes.
+// countWrites adds the lease's writes to f.
 func (l *heldLease) countWrites(f *Figures, applied map[string]int) {
 	for _, w := range l.writes {
 		switch w.outcome {
@@ -93,7 +93,7 @@ func (l *heldLease) countWrites(f *Figures, applied map[string]int) {
 	}
 }
 
-// disturbed reports whether one of these was done to the process meanwhile.
+// disturbed reports whether the process had a fault of one of these kinds during [from, to].
 func (h History) disturbed(process string, from, to time.Duration, kinds ...Kind) bool {
 	return slices.ContainsFunc(h.Records, func(r Record) bool {
 		return r.Process == process && slices.Contains(kinds, r.Kind) && r.From <= to && r.To >= from
@@ -103,11 +103,11 @@ func (h History) disturbed(process string, from, to time.Duration, kinds ...Kind
 // String returns the figures as lines.
 func (f Figures) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "survived: %d kills, %d freezes, %d cuts, %d times of bad network\n", f.Kills, f.Freezes, f.Cuts, f.BadNetworks)
-	fmt.Fprintf(&b, "leases held: %d, of them taken over: %d, at most %.2f leases after the last renewal that was answered\n", f.Leases, f.Takeovers, float64(f.Takeover)/float64(f.Lease))
-	fmt.Fprintf(&b, "writes: %d acknowledged, %d refused as stale, %d without an answer; lost: %d, doubled: %d\n", f.Writes, f.Stale, f.Unanswered, f.Lost, f.Doubled)
+	fmt.Fprintf(&b, "survived: %d kills, %d freezes, %d cuts, %d network faults\n", f.Kills, f.Freezes, f.Cuts, f.BadNetworks)
+	fmt.Fprintf(&b, "leases held: %d, takeovers: %d, at most %.2f leases after the last acknowledged renewal\n", f.Leases, f.Takeovers, float64(f.Takeover)/float64(f.Lease))
+	fmt.Fprintf(&b, "writes: %d acknowledged, %d rejected as stale, %d without a response; lost: %d, duplicated: %d\n", f.Writes, f.Stale, f.Unanswered, f.Lost, f.Doubled)
 	if f.Warned > 0 {
-		fmt.Fprintf(&b, "leases lost: %d, signalled at least %.2f leases before their end\n", f.Warned, float64(f.Warning)/float64(f.Lease))
+		fmt.Fprintf(&b, "leases lost: %d, signaled at least %.2f leases before expiry\n", f.Warned, float64(f.Warning)/float64(f.Lease))
 	}
 	return b.String()
 }

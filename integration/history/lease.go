@@ -7,32 +7,32 @@ import (
 	"time"
 )
 
-// heldLease is one lease, as the log of its process has it.
+// heldLease is a lease reconstructed from its process's log.
 type heldLease struct {
 	process  string
 	token    int64
 	acquired Record
-	begun    time.Duration // the lease began after this: a wait may have come before
-	renewed  time.Duration // the send of the last renewal that succeeded; without one, begun
-	// Between these two the lease said that it was held; ok is false where nobody
-	// asked it.
+	begun    time.Duration // earliest possible start of the lease, excluding time spent waiting
+	renewed  time.Duration // send time of the last successful renewal; initially begun
+	// The first and last times the lease was reported as held. They are valid only if ok is
+	// true.
 	first, last time.Duration
 	ok          bool
-	lost        time.Duration // when the loss was signalled, 0 without one
-	releasing   time.Duration // when it began to give the lock back, 0 if it never did
-	released    *Record       // nil as long as there is no outcome
+	lost        time.Duration // time of the loss signal, or 0
+	releasing   time.Duration // start time of the release, or 0
+	released    *Record       // nil until the release has an outcome
 	writes      []write
 }
 
-// write is one write with the held check. One that has no end was cut off.
+// write is a fenced write. It has no end time if its process was interrupted.
 type write struct {
 	id       string
 	from, to time.Duration
 	outcome  Outcome
 }
 
-// leases returns the leases of a lock, sorted by token. Records without an Acquired are
-// dropped: a process logs that first.
+// leases returns a lock's leases, sorted by token. It ignores records with no matching
+// Acquired record, which a process always logs first.
 func (h History) leases(lock string) []*heldLease {
 	type key struct {
 		process string
@@ -56,8 +56,8 @@ func (h History) leases(lock string) []*heldLease {
 	return slices.SortedFunc(maps.Values(all), func(a, b *heldLease) int { return cmp.Compare(a.token, b.token) })
 }
 
-// hasRenewed reports whether the lease was renewed. Only then is its start known: an acquire
-// is sent at some time after the last look.
+// hasRenewed reports whether the lease was renewed. Only a renewal gives an exact start time,
+// because the acquire's send time is not logged.
 func (l *heldLease) hasRenewed() bool { return l.renewed > l.begun }
 
 func (l *heldLease) add(r Record) {

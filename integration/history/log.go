@@ -13,38 +13,38 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Kind says what a [Record] tells.
+// Kind is the type of a [Record].
 type Kind string
 
-// What processes write down, and what is done to them.
+// Events logged by contenders, and faults injected by the test.
 const (
-	Acquired  Kind = "acquired"  // from the call until the lease was there
-	Holds     Kind = "holds"     // the lease said at From that it was held
-	Renewed   Kind = "renewed"   // from before the send until the answer
-	Lost      Kind = "lost"      // the loss was signalled at To
-	Releasing Kind = "releasing" // the lock is given back after From
+	Acquired  Kind = "acquired"  // spans the whole acquire call
+	Holds     Kind = "holds"     // the lease was reported as held at From
+	Renewed   Kind = "renewed"   // spans the request and its response
+	Lost      Kind = "lost"      // the loss was signaled at To
+	Releasing Kind = "releasing" // a release starts after From
 	Released  Kind = "released"  // the release has ended; see Outcome
-	Writing   Kind = "writing"   // a write with the held check is sent after From
+	Writing   Kind = "writing"   // a fenced write is sent after From
 	Wrote     Kind = "wrote"     // the same write has ended; see Outcome
 
-	Killed     Kind = "killed"      // by the test, at From
-	Frozen     Kind = "frozen"      // by the test
-	CutOff     Kind = "cut off"     // from the table, by the test
-	BadNetwork Kind = "bad network" // from the test
+	Killed     Kind = "killed"      // the process was killed at From
+	Frozen     Kind = "frozen"      // the process was stopped
+	CutOff     Kind = "cut off"     // the process could not reach the table
+	BadNetwork Kind = "bad network" // some requests were delayed or dropped
 )
 
-// Outcome is what became of a request, as far as its sender knows.
+// Outcome is the result of a request, as seen by its sender.
 type Outcome string
 
 // The outcomes of a release and of a write.
 const (
 	Done    Outcome = "done"
-	Stale   Outcome = "stale"   // the table refused it: the lock is not this lease's any more
+	Stale   Outcome = "stale"   // rejected because the lease no longer holds the lock
 	Nothing Outcome = "nothing" // not applied for another reason
-	Unknown Outcome = "unknown" // there was no answer
+	Unknown Outcome = "unknown" // no response arrived
 )
 
-// Record is one line of a process's log. Times are of [Now].
+// Record is one line of a process's log. Times come from [Now].
 type Record struct {
 	Kind    Kind          `json:"kind"`
 	Process string        `json:"process"`
@@ -52,13 +52,12 @@ type Record struct {
 	Token   int64         `json:"token,omitempty"`
 	From    time.Duration `json:"from"`
 	To      time.Duration `json:"to"`
-	NotYet  time.Duration `json:"not_yet,omitempty"` // of an acquire: the lock was still seen as another's, or free
-	ID      string        `json:"id,omitempty"`      // of a write, unique
+	NotYet  time.Duration `json:"not_yet,omitempty"` // for an acquire, the last poll before it took the lock
+	ID      string        `json:"id,omitempty"`      // unique ID of a write
 	Outcome Outcome       `json:"outcome,omitempty"`
 }
 
-// Entry is what one write left in the table. The entries of a lock are numbered
-// from 1 in the order in which they were committed.
+// Entry is the item stored by one write. A lock's entries are numbered from 1 in commit order.
 type Entry struct {
 	Lock   string
 	Number int
@@ -66,15 +65,15 @@ type Entry struct {
 	ID     string
 }
 
-// History is everything that is known of some locks.
+// History holds the records and table entries for a set of locks.
 type History struct {
-	Lease   time.Duration // of every holder
+	Lease   time.Duration // lease duration, the same for all holders
 	Records []Record      // in the order of each process's log
 	Entries []Entry
 }
 
-// Now is the machine's monotonic clock, the one by which package time measures.
-// Unlike there its readings can be compared between processes.
+// Now reads the system's monotonic clock. Package time uses the same clock, but its readings
+// cannot be compared between processes.
 func Now() time.Duration {
 	var now unix.Timespec
 	if err := unix.ClockGettime(unix.CLOCK_MONOTONIC, &now); err != nil {
@@ -83,8 +82,8 @@ func Now() time.Duration {
 	return time.Duration(now.Nano())
 }
 
-// Log is the log of one process. Each record is one write to the file, so that a
-// process that is killed leaves all that it has noted.
+// Log is the log of one process. Writes are unbuffered, so killing the process loses no
+// records.
 type Log struct {
 	process string
 
@@ -93,7 +92,7 @@ type Log struct {
 	err  error
 }
 
-// NewLog returns a log that names the process in each record that names none.
+// NewLog returns a log that uses process as the default for [Record.Process].
 func NewLog(process string, file io.Writer) *Log { return &Log{process: process, file: file} }
 
 // Note appends a record.
@@ -110,14 +109,14 @@ func (l *Log) Note(r Record) {
 	l.err = errors.Join(l.err, err)
 }
 
-// Err returns why records are missing, nil if none is.
+// Err returns the error that prevented a record from being written, if any.
 func (l *Log) Err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.err
 }
 
-// Read returns the records of a log. Its last line may be cut off.
+// Read returns a log's records. It tolerates a truncated last line.
 func Read(path string) ([]Record, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {

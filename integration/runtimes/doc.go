@@ -1,8 +1,8 @@
-// Package runtimes holds the tests that need Python, Node.js or Java: of the wrapper in
-// front of the programs by which Lambda's managed runtimes start a handler, and of what
-// functions in these languages write in their runs. They are behind the build tag runtimes:
+// Package runtimes contains tests that need Python, Node.js or Java. They run the wrapper with
+// Lambda's runtime interface clients and check fenced writes from these languages. They
+// require the build tag runtimes:
 //
 //	make test-runtimes
 //
-// The handlers in functions/ know nothing of jobs.
+// The handlers in functions/ are ordinary Lambda handlers that do not use solotick.
 package runtimes

@@ -18,8 +18,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The page has a few lines for each language, which commit as they stand.
-func TestTheDocumentedClientsCommit(t *testing.T) {
+// The commit example for each language in docs/languages.md must work unchanged.
+func TestDocumentedClientsCommit(t *testing.T) {
 	page, err := os.ReadFile("../../docs/languages.md")
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +60,7 @@ func TestTheDocumentedClientsCommit(t *testing.T) {
 			}
 		}
 		if tried == 0 {
-			t.Errorf("docs/languages.md has no lines for %s", l.name)
+			t.Errorf("docs/languages.md has no example for %s", l.name)
 		}
 	}
 }

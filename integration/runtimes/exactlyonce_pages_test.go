@@ -14,12 +14,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 )
 
-// crash is where the first delivery of a tick ends.
+// crash is the point at which a tick's first delivery dies.
 type crash struct {
-	// solotick is killed after its nth write is applied, and before it has the answer. A
-	// write that is never applied leaves what the one before has left.
+	// Kill solotick after its nth write is applied but before the response arrives. A crash just
+	// before the next write leaves the same state, so it needs no separate case.
 	write int
-	// The program alone dies after its nth call.
+	// Kill only the child process, after its nth call.
 	call int
 }
 
@@ -34,11 +34,11 @@ func (c crash) String() string {
 	}
 }
 
-// A run takes the lock, has three checkpoints and a commit, and gives the lock back.
+// One acquire, three checkpoints, one commit and one release.
 const writesOfPages = 6
 
-// Wherever a run crashes, what it writes with its checkpoints and its commit is written
-// once. A program takes part in that by the AWS SDK of its language.
+// Writes sent with a checkpoint or commit are applied exactly once, wherever the run crashes.
+// Each script sends them with its language's AWS SDK.
 func TestPagesAreWrittenOnceFromAnyLanguage(t *testing.T) {
 	crashes := []crash{{}}
 	for n := 1; n <= writesOfPages; n++ {
@@ -57,14 +57,14 @@ func TestPagesAreWrittenOnceFromAnyLanguage(t *testing.T) {
 	}
 }
 
-// killer ends a process at one of the writes that reach DynamoDB.
+// killer is a proxy that kills a process at a chosen DynamoDB write.
 type killer struct {
 	next http.Handler
 	at   crash
 
 	mu           sync.Mutex
 	victim       *exec.Cmd
-	writes       int // renewals are not counted: how many there are depends on the machine
+	writes       int // excludes renewals, whose number depends on timing
 	transactions int
 }
 
@@ -84,7 +84,7 @@ func (k *killer) counts(operation string) bool {
 func (k *killer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, operation, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 	k.mu.Lock()
-	defer k.mu.Unlock() // no other write while the process ends
+	defer k.mu.Unlock() // block other writes until the process exits
 	if k.counts(operation) {
 		k.writes++
 		if k.writes == k.at.write {
@@ -122,10 +122,10 @@ func (c crash) story(t *testing.T, l sdk) {
 		t.Errorf("the first delivery: %v, %s", err, says)
 	}
 	if says, err := deliver(); err != nil {
-		t.Errorf("the second: %v, %s", err, says)
+		t.Errorf("second delivery: %v, %s", err, says)
 	}
 	if says, err := deliver(); err != nil || !strings.Contains(says, "is done") {
-		t.Errorf("the third, of a tick that is done: %v, %s", err, says)
+		t.Errorf("third delivery, a duplicate: %v, %s", err, says)
 	}
 	for _, name := range []string{"page 0", "page 1", "page 2", "summary"} {
 		if n, _ := s.bill(name)["written"].(*types.AttributeValueMemberN); n == nil || n.Value != "1" {
@@ -133,6 +133,6 @@ func (c crash) story(t *testing.T, l sdk) {
 		}
 	}
 	if k.writes < writesOfPages {
-		t.Errorf("%d writes were seen: the crashes are not those of every one", k.writes)
+		t.Errorf("saw %d writes: update writesOfPages so that every write has a crash case", k.writes)
 	}
 }

@@ -16,25 +16,25 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// sdk is that of a language.
+// sdk describes how to run scripts with one language's AWS SDK.
 type sdk struct {
 	name, interpreter, suffix string
 	runtime                   string // command line of Lambda's client
 }
 
-// sdks finds the interpreters, which `.ci/with-runtimes` names.
+// sdks returns the languages that .ci/with-runtimes provides.
 func sdks(t *testing.T) []sdk {
 	t.Helper()
 	all := []sdk{{"Python", os.Getenv("PYTHON"), ".py", os.Getenv("RUNTIME_PYTHON")}, {"Node.js", os.Getenv("NODE"), ".mjs", os.Getenv("RUNTIME_NODEJS")}}
 	for _, l := range all {
 		if l.interpreter == "" {
-			t.Fatalf("there is no interpreter for %s: run this by .ci/with-runtimes", l.name)
+			t.Fatalf("no interpreter for %s: run this test with .ci/with-runtimes", l.name)
 		}
 	}
 	return all
 }
 
-// shelf is a DynamoDB on a port, with a table for locks and one for bills.
+// shelf is a local DynamoDB server with a lock table and a bills table.
 type shelf struct {
 	*locktest.DB
 	url string
@@ -62,12 +62,12 @@ func newShelf(t *testing.T, before func(http.Handler) http.Handler) shelf {
 	return s
 }
 
-// bill returns an item, nil for none.
+// bill returns the item with the given ID, or nil.
 func (s shelf) bill(id string) map[string]types.AttributeValue {
 	return s.Item("bills", map[string]types.AttributeValue{"id": &types.AttributeValueMemberS{Value: id}})
 }
 
-// environ is that of a function whose DynamoDB is the shelf.
+// environ returns the environment for a function that uses this server.
 func (s shelf) environ(more ...string) []string {
 	return append([]string{
 		"PATH=" + os.Getenv("PATH"), "HOME=/nonexistent", "AWS_REGION=us-east-1", "AWS_DEFAULT_REGION=us-east-1",
@@ -75,14 +75,15 @@ func (s shelf) environ(more ...string) []string {
 	}, more...)
 }
 
-// script puts the scripts of a language where its SDK is found, and returns one.
+// script copies the language's scripts to a directory where they can import the SDK. It
+// returns the path of the named script.
 func (l sdk) script(t *testing.T, name string) string {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata")); err != nil {
 		t.Fatal(err)
 	}
-	if l.suffix == ".mjs" { // which are searched from the script's folder upwards
+	if l.suffix == ".mjs" { // Node.js searches for node_modules upward from the script
 		modules := filepath.Dir(filepath.Dir(filepath.Dir(l.interpreter)))
 		if err := os.Symlink(modules, filepath.Join(dir, "node_modules")); err != nil {
 			t.Fatal(err)

@@ -15,8 +15,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// One variable fences a function behind the wrapper: its write comes with the held check.
-func TestAVariableFencesAFunction(t *testing.T) {
+// With SOLOTICK_FENCE set, the wrapper adds the lease condition check to a function's writes.
+func TestFenceVariableFencesWrites(t *testing.T) {
 	for _, l := range sdks(t) {
 		for fence, want := range map[string]string{"": "PutItem", "dynamodb": "TransactWriteItems"} {
 			t.Run(l.name+" "+want, func(t *testing.T) {

@@ -20,10 +20,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// A handler that stood still while another run took the lock writes when it wakes up.
-// With the fence that is an exception of its own SDK, without a changed line. Without the
-// fence the write lands beside the successor.
-func TestAThawedHandlerDoesNotWrite(t *testing.T) {
+// An unmodified handler stalls, loses the lock, and then writes. With fencing, its SDK raises
+// an exception. Without fencing, the stale write succeeds.
+func TestThawedHandlerCannotWrite(t *testing.T) {
 	for _, l := range sdks(t) {
 		for _, c := range []struct {
 			name          string
@@ -40,7 +39,7 @@ func TestAThawedHandlerDoesNotWrite(t *testing.T) {
 				s := newShelf(t, nil)
 				says := s.bills(t, l, c.fence, c.frozen)
 				if !strings.Contains(says, c.says) || !c.written && !strings.Contains(says, "Exception") && !strings.Contains(says, "ClientError") {
-					t.Errorf("the handler says: %s", says)
+					t.Errorf("handler output: %s", says)
 				}
 				if it := s.bill("anna"); (it != nil) != c.written {
 					t.Errorf("the item is %v", it)
@@ -50,8 +49,8 @@ func TestAThawedHandlerDoesNotWrite(t *testing.T) {
 	}
 }
 
-// bills has the handler write in a run, and returns what it says. frozen: it is taken over
-// before it writes.
+// bills runs the handler and returns its output. If frozen is true, another run takes over
+// before the handler writes.
 func (s shelf) bills(t *testing.T, l sdk, fence, frozen bool) (says string) {
 	t.Helper()
 	locks, err := lockkit.New(s.Client(), "locks")
@@ -65,8 +64,7 @@ func (s shelf) bills(t *testing.T, l sdk, fence, frozen bool) (says string) {
 	defer server.Close()
 	_, err = singleton.Do(t.Context(), locks, job.Spec{Name: "bills", Lease: time.Minute}, events.Tick{}, func(ctx context.Context, run *singleton.Run) error {
 		defer server.Serve(run)()
-		// Nothing here ends the handler when its lease is lost, as if whoever does that stood
-		// still, too.
+		// Keep the handler alive after the lease is lost, as if the wrapper had stalled too.
 		ctx = context.WithoutCancel(ctx)
 		cmd := l.command(ctx, t, "call")
 		cmd.Env = append(s.environ(), server.Environ()...)

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// returned is what the handlers return.
+// returned is the test handlers' response.
 type returned struct {
 	Event     map[string]any
 	At        int64
@@ -30,7 +30,7 @@ func response(t *testing.T, a wrappertest.Answer) (r returned) {
 	return r
 }
 
-func TestATickIsRunOnce(t *testing.T) {
+func TestTickRunsOnce(t *testing.T) {
 	each(t, func(s scene) {
 		t, l := s.T, s.language
 		f := function(t, l, time.Minute)
@@ -41,7 +41,7 @@ func TestATickIsRunOnce(t *testing.T) {
 		f.Answered(tick(1, "work"), singleton.Duplicate)
 		f.Answered(tick(0, "work"), singleton.Superseded)
 		if second := response(t, f.Answered(tick(2, "work"), singleton.Completed)); second.PID != first.PID {
-			t.Errorf("another process: %+v, %+v", first, second)
+			t.Errorf("the process was not reused: %+v, %+v", first, second)
 		}
 		if ran := strings.Count(f.Printed(), "at work"); ran != 2 {
 			t.Errorf("the handler ran %d times", ran)
@@ -49,7 +49,7 @@ func TestATickIsRunOnce(t *testing.T) {
 	})
 }
 
-// Two more deliveries come while a run is at work: the same tick and a later one.
+// The same tick and a later tick are delivered while a run is in progress.
 func TestRunsDoNotOverlap(t *testing.T) {
 	each(t, func(s scene) {
 		t, l := s.T, s.language
@@ -62,7 +62,7 @@ func TestRunsDoNotOverlap(t *testing.T) {
 		if ran := strings.Count(f.Printed(), "at work"); ran != 1 {
 			t.Errorf("the handler ran %d times", ran)
 		}
-		// Its time is up after that: it is killed, and the lock is free at once.
+		// The first run then times out. It is killed and the lock is released immediately.
 		if told := <-first; told.FunctionError != "OutcomeError" || !strings.Contains(told.ErrorMessage, ": out_of_time: the function's process was killed") || told.Duration >= 12*time.Second {
 			t.Errorf("after %s: %s", told.Duration, told.Payload)
 		}
@@ -72,15 +72,14 @@ func TestRunsDoNotOverlap(t *testing.T) {
 	})
 }
 
-// A failure reaches Lambda as the runtime has told it, and is tried again by Lambda in the
-// same process.
-func TestAFailureIsTheFunctionsOwn(t *testing.T) {
+// Lambda receives the runtime's error type and stack trace, and retries in the same process.
+func TestHandlerErrorReachesLambda(t *testing.T) {
 	each(t, func(s scene) {
 		t, l := s.T, s.language
 		f := function(t, l, time.Minute)
 		told := f.Failed(tick(1, "fail"), l.raises, `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: `+l.raises+": no such customer")
 		if !strings.Contains(string(told.Payload), l.stack) {
-			t.Errorf("its stack is not in %s", told.Payload)
+			t.Errorf("no stack trace in %s", told.Payload)
 		}
 		if _, err := f.Service.InvokeAsync("function", []byte(tick(2, "fail")), 1); err != nil {
 			t.Fatal(err)
@@ -96,7 +95,7 @@ func TestAFailureIsTheFunctionsOwn(t *testing.T) {
 	})
 }
 
-func TestAModuleThatIsMissing(t *testing.T) {
+func TestMissingModule(t *testing.T) {
 	each(t, func(s scene) {
 		t, l := s.T, s.language
 		l.command = append(l.command[:len(l.command)-1:len(l.command)-1], l.missing)

@@ -19,20 +19,20 @@ import (
 	"github.com/solotick/solotick/internal/repo/wrappertest"
 )
 
-// language is how a managed runtime starts a handler, and what it says of an error.
+// language describes how a managed runtime starts a handler and reports errors.
 type language struct {
-	command   []string // of the runtime
-	folder    string   // with the code
+	command   []string // starts the runtime client
+	folder    string   // directory with the handler's code
 	handler   string
-	missing   string // the name of a handler that is not there
+	missing   string // name of a nonexistent handler
 	raises    string // the type of the handler's error
-	stack     string // in its report
-	notLoaded string // the type of the error of a module that is missing
+	stack     string // expected part of the stack trace
+	notLoaded string // error type for a missing module
 }
 
-// built is what the tests share.
+// built holds the binaries and languages shared by all tests.
 var built struct {
-	command   string // solotick
+	command   string // path of the solotick CLI
 	wrapper   string
 	languages map[string]language
 }
@@ -61,7 +61,7 @@ func run(m *testing.M) int {
 	return m.Run()
 }
 
-// build builds our programs, and finds the languages in the variables of .ci/with-runtimes.
+// build compiles the binaries and reads the runtime commands set by .ci/with-runtimes.
 func build(folder string) error {
 	built.command, built.wrapper = filepath.Join(folder, "solotick"), filepath.Join(folder, "solotick-wrapper")
 	if err := succeed(exec.CommandContext(context.Background(), "go", "-C", "../..", "build", "-o", folder, "./cmd/solotick", "./cmd/solotick-wrapper")); err != nil {
@@ -88,7 +88,7 @@ func build(folder string) error {
 	built.languages["Node.js without AWS's client"] = own
 	for name, l := range built.languages {
 		if len(l.command) == 1 {
-			return fmt.Errorf("the runtime client for %s is not known: start the tests by `make test-runtimes`", name)
+			return fmt.Errorf("no runtime client for %s: run `make test-runtimes`", name)
 		}
 	}
 	command := strings.Fields(os.Getenv("RUNTIME_JAVA"))
@@ -115,9 +115,9 @@ func succeed(cmd *exec.Cmd) error {
 	return nil
 }
 
-// aJVM is held by who starts one. Java's client unpacks itself to a fixed path in /tmp, which
-// in Lambda each process has to itself.
-var aJVM sync.Mutex
+// jvmMu serializes JVM starts. The Java client unpacks itself to a fixed path in /tmp, which
+// these tests share.
+var jvmMu sync.Mutex
 
 // scene is a test with one language.
 type scene struct {
@@ -133,15 +133,15 @@ func each(t *testing.T, test func(scene)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			if name == "Java" {
-				aJVM.Lock()
-				defer aJVM.Unlock()
+				jvmMu.Lock()
+				defer jvmMu.Unlock()
 			}
 			test(scene{t, built.languages[name]})
 		})
 	}
 }
 
-// function is the existing function in a language, as the job mail-digest.
+// function wraps the language's handler as the job mail-digest.
 func function(t *testing.T, l language, timeout time.Duration, env ...string) *wrappertest.Function {
 	t.Helper()
 	all := map[string]string{"SOLOTICK_SPEC": `{"name": "mail-digest", "schedule": "rate(1 hour)", "lease": "2s"}`}

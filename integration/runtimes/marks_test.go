@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// mark writes the time down each 2 ms, in a session of its own, until somebody ends it.
+// mark starts a new session and writes a timestamp every 2 ms until the process is killed.
 func mark(name string) {
 	marks, err := os.Create(filepath.Join(os.Getenv("MARKS"), name))
 	for ; err == nil; time.Sleep(2 * time.Millisecond) {
@@ -27,12 +27,13 @@ func mark(name string) {
 	os.Exit(1)
 }
 
-// marking is a function whose first run writes marks, and has a child that does.
+// marking is a function whose first run writes timestamps from both the handler and a child
+// process.
 type marking struct {
 	*wrappertest.Function
 	folder string
-	first  lambda.Event       // it has begun
-	ended  chan lambda.Result // its end
+	first  lambda.Event       // start of the first run
+	ended  chan lambda.Result // result of the first run
 }
 
 func newMarking(t *testing.T, l language) *marking {
@@ -55,9 +56,9 @@ func newMarking(t *testing.T, l language) *marking {
 	return m
 }
 
-// last is the time of the last whole mark.
+// last returns the last complete timestamp in the named file.
 func (m *marking) last(name string) int64 {
-	text, _ := os.ReadFile(filepath.Join(m.folder, name)) // it may not be there yet
+	text, _ := os.ReadFile(filepath.Join(m.folder, name)) // the file may not exist yet
 	lines := strings.Split(string(text), "\n")
 	if len(lines) < 2 {
 		return 0
@@ -69,27 +70,27 @@ func (m *marking) last(name string) int64 {
 	return at
 }
 
-// stopped checks that nobody writes marks any more.
+// stopped checks that no process is still writing timestamps.
 func (m *marking) stopped() {
 	m.Helper()
 	for _, name := range []string{"child", "grandchild"} {
 		before := m.last(name)
 		time.Sleep(100 * time.Millisecond)
 		if m.last(name) != before {
-			m.Errorf("the %s is left", name)
+			m.Errorf("the %s is still running", name)
 		}
 	}
 }
 
-// cutOff cuts the first run off from DynamoDB, and returns how long before the handler of
-// the next one began the last process of the first had written its last mark.
+// cutOff disconnects the first run from DynamoDB. It returns the time from that run's last
+// timestamp to the start of the next run's handler.
 func (m *marking) cutOff() time.Duration {
 	m.Helper()
-	m.Answered(tick(1, "work"), singleton.Duplicate) // its process is ready when the next run is due
+	m.Answered(tick(1, "work"), singleton.Duplicate) // warm up a process for the next run
 	m.Cut(m.first.Environment)
 	next := m.Answered(tick(1, "work"), singleton.Completed)
 	if next.Takeover == nil || next.Takeover.RequestID != m.first.RequestID {
-		m.Errorf("it has not taken over from the first run: %+v", next.Result)
+		m.Errorf("no takeover from the first run: %+v", next.Result)
 	}
 	m.stopped()
 	if told := <-m.ended; told.FunctionError != "OutcomeError" || !strings.Contains(told.ErrorMessage, ": lost: ") {
@@ -98,17 +99,17 @@ func (m *marking) cutOff() time.Duration {
 	return time.Duration(response(m.TB.(*testing.T), next).At - max(m.last("child"), m.last("grandchild")))
 }
 
-func TestWhoIsCutOffIsGoneBeforeTheNextRun(t *testing.T) {
+func TestDisconnectedRunStopsBeforeTakeover(t *testing.T) {
 	each(t, func(s scene) {
 		t, l := s.T, s.language
 		if ahead := newMarking(t, l).cutOff(); ahead <= 0 {
-			t.Errorf("the first run was at work for %s beside the next", -ahead)
+			t.Errorf("the runs overlapped by %s", -ahead)
 		}
 	})
 }
 
-// Several side by side, so that the processor is scarce.
-func TestWhoIsCutOffIsGoneBeforeTheNextRunFiftyTimes(t *testing.T) {
+// Several functions run concurrently to create CPU contention.
+func TestDisconnectedRunStopsBeforeTakeoverUnderLoad(t *testing.T) {
 	const times, beside = 50, 6
 	begin := make(chan struct{}, beside)
 	for i := range times {
@@ -118,15 +119,14 @@ func TestWhoIsCutOffIsGoneBeforeTheNextRunFiftyTimes(t *testing.T) {
 			defer func() { <-begin }()
 			ahead := newMarking(t, built.languages["Python"]).cutOff()
 			if ahead <= 0 {
-				t.Errorf("the first run was at work for %s beside the next", -ahead)
+				t.Errorf("the runs overlapped by %s", -ahead)
 			}
 			t.Logf("%s ahead", ahead)
 		})
 	}
 }
 
-// Whoever kills the wrapper alone ends the function with it.
-func TestAKilledWrapperLeavesNobody(t *testing.T) {
+func TestKillingWrapperStopsFunction(t *testing.T) {
 	each(t, func(s scene) {
 		t, l := s.T, s.language
 		m := newMarking(t, l)

@@ -17,7 +17,8 @@ import (
 	"time"
 )
 
-// sample copies the folder of one to where its imports are found: Node.js looks above it.
+// sample copies a sample into a temporary parent directory, where Node.js can resolve its
+// imports. It returns the parent.
 func sample(t *testing.T, name string) (above string) {
 	t.Helper()
 	above = t.TempDir()
@@ -31,7 +32,7 @@ func sample(t *testing.T, name string) (above string) {
 	return above
 }
 
-func TestTheSamplesPassTheirOwnTests(t *testing.T) {
+func TestSampleUnitTests(t *testing.T) {
 	for name, command := range map[string][]string{
 		"mail-digest":   {os.Getenv("PYTHON"), "-m", "unittest"},
 		"orders-export": {os.Getenv("NODE"), "--test"},
@@ -47,7 +48,7 @@ func TestTheSamplesPassTheirOwnTests(t *testing.T) {
 	}
 }
 
-// outside stands in for SES and S3, and keeps what it gets.
+// outside fakes SES and S3 and records their requests.
 type outside struct {
 	mu  sync.Mutex
 	got map[string]string
@@ -63,9 +64,8 @@ func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// What a repository in another language types: one flag for each function. The installed
-// command is the wrapper, too.
-func TestTheSamplesArePlayedHere(t *testing.T) {
+// A project without Go code needs one flag per function. The CLI also acts as the wrapper.
+func TestSamplesRunLocally(t *testing.T) {
 	schema, err := filepath.Abs("../../functions/orders/tables.json")
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestTheSamplesArePlayedHere(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		client string
-		want   []string // in what reaches the outside
+		want   []string // expected in the requests to SES or S3
 	}{
 		"mail-digest":   {os.Getenv("RUNTIME_PYTHON") + " digest.handler", []string{"7 new orders for 7.00", "order-6"}},
 		"orders-export": {os.Getenv("RUNTIME_NODEJS") + " export.handler", []string{`"id":"order-0"`, `"id":"order-6"`, "/2.jsonl"}},

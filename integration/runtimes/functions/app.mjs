@@ -1,4 +1,4 @@
-// A function as there are many: it knows nothing of jobs.
+// An ordinary Lambda handler that does not use solotick.
 import { spawn } from "node:child_process";
 import { appendFileSync } from "node:fs";
 import { join } from "node:path";

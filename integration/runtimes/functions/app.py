@@ -1,4 +1,4 @@
-"""A function as there are many: it knows nothing of jobs."""
+"""An ordinary Lambda handler that does not use solotick."""
 
 import os
 import subprocess
@@ -7,7 +7,7 @@ from typing import Any
 
 
 def mark(name: str) -> None:
-    """Write the time down each 2 ms, until somebody ends it."""
+    """Write a timestamp every 2 ms until the process is killed."""
     with open(os.path.join(os.environ["MARKS"], name), "a", encoding="ascii") as marks:
         while True:
             print(time.time_ns(), file=marks, flush=True)

@@ -1,4 +1,4 @@
-"""A handler as there are many. It knows of no lock."""
+"""An ordinary Lambda handler that does not use solotick."""
 
 import boto3
 

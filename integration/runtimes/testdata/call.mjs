@@ -1,4 +1,4 @@
-// Calls the handler with an event from standard input, and prints what came of it.
+// Calls the handler with an event from standard input, and prints the result.
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { DynamoDBServiceException } from "@aws-sdk/client-dynamodb";

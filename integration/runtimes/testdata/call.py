@@ -1,4 +1,4 @@
-"""Calls the handler with an event from standard input, and prints what came of it."""
+"""Calls the handler with an event from standard input, and prints the result."""
 
 import json
 import sys

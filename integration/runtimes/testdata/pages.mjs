@@ -1,11 +1,11 @@
-// Three pages, each written with its checkpoint, and a commit: each exactly once.
+// Writes three pages with checkpoints and then commits. Each write must apply exactly once.
 import { DynamoDBClient, TransactWriteItemsCommand } from "@aws-sdk/client-dynamodb";
 
 const run = process.env.SOLOTICK_RUN;
 let calls = 0;
 
 /**
- * Counts up an item of that name, with the SDK as the client.
+ * Increments the named item through the AWS SDK.
  * @param {string} place
  * @param {string} name
  */

@@ -1,4 +1,4 @@
-"""Three pages, each written with its checkpoint, and a commit: each exactly once."""
+"""Writes three pages with checkpoints and then commits. Each write must apply exactly once."""
 
 import json
 import os
@@ -11,7 +11,7 @@ calls = 0
 
 
 def write(place: str, name: str) -> None:
-    """Counts up an item of that name, with the SDK as the client."""
+    """Increments the named item through the AWS SDK."""
     add = {"TableName": "bills", "Key": {"id": name}, "UpdateExpression": "ADD written :one", "ExpressionAttributeValues": {":one": 1}}
     client = boto3.resource("dynamodb", endpoint_url=run + place).meta.client
     client.transact_write_items(TransactItems=[{"Update": add}])

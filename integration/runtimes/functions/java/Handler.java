@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
 
-/** A function as there are many: it knows nothing of jobs. */
+/** An ordinary Lambda handler that does not use solotick. */
 public class Handler implements RequestHandler<Map<String, Object>, Map<String, Object>> {
   private static long now() {
     return System.currentTimeMillis() * 1_000_000;
