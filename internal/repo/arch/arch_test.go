@@ -15,7 +15,7 @@ import (
 
 const module = "github.com/solotick/solotick"
 
-// pkg is what `go list` says of a package; the tests' imports are not in it.
+// pkg is a package as reported by `go list`, without test imports.
 type pkg struct {
 	ImportPath string
 	Standard   bool
@@ -46,9 +46,8 @@ func load(t *testing.T) map[string]pkg {
 	}
 }
 
-// walk looks at every folder of the module. What `go list` reads is unknown to
-// go test, which would go on to report a result from its cache; the folders that
-// the test itself has opened are compared with what they were.
+// walk opens every directory in the module, so that a source change invalidates the cached
+// test result. The test cache cannot see the files that `go list` reads.
 func walk(t *testing.T) {
 	t.Helper()
 	err := filepath.WalkDir(filepath.Join("..", "..", ".."), func(path string, d fs.DirEntry, err error) error {

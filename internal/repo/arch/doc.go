@@ -1,2 +1,2 @@
-// Package arch holds no code: its test keeps the direction of imports.
+// Package arch contains only tests, which enforce the repository's import rules.
 package arch

@@ -42,9 +42,9 @@ func eachFile(t *testing.T, mode parser.Mode, visit func(path string, file *ast.
 	}
 }
 
-// banned are imports that no file in a folder may have.
+// banned lists forbidden imports by directory.
 var banned = []struct {
-	in, except string // folders; "": all, and none
+	in, except string // directories; an empty in matches all, and an empty except matches none
 	imports    func(path string) bool
 	why        string
 }{
@@ -52,13 +52,13 @@ var banned = []struct {
 	{imports: exactly("math/rand"), why: "use math/rand/v2 or crypto/rand"},
 	{imports: exactly("log"), why: "use log/slog"},
 	{except: "infra", imports: below("github.com/aws/aws-cdk-go", "github.com/aws/jsii-runtime-go"), why: "the CDK belongs to infra"},
-	{in: "infra/cdk", imports: below(ours("functions"), ours("infra/app")), why: "other repositories deploy by the constructs, and have no sample"},
-	{in: "lockkit", imports: below(ours("functions"), ours("infra"), ours("cmd")), why: "the library knows nothing of the application"},
-	{in: "lockkit", imports: below(ours("internal/toolkit"), ours("internal/ops"), ours("internal/dev")), why: "the library knows none of the tools"},
+	{in: "infra/cdk", imports: below(ours("functions"), ours("infra/app")), why: "the constructs must work without the samples"},
+	{in: "lockkit", imports: below(ours("functions"), ours("infra"), ours("cmd")), why: "the library must not depend on the application"},
+	{in: "lockkit", imports: below(ours("internal/toolkit"), ours("internal/ops"), ours("internal/dev")), why: "the library must not depend on the tools"},
 	{in: "lockkit", except: "lockkit/singleton", imports: below(ours("events"), "github.com/aws/aws-lambda-go"), why: "a lock works outside of Lambda"},
 }
 
-// bannedIn returns why a file may not import a package; "": it may.
+// bannedIn returns the reason that file may not import path, or "" if it may.
 func bannedIn(file, path string) string {
 	for _, b := range banned {
 		if (b.in == "" || under(file, b.in)) && (b.except == "" || !under(file, b.except)) && b.imports(path) {
@@ -91,11 +91,11 @@ func TestNoFileHasABannedImport(t *testing.T) {
 	}
 }
 
-// guarded listens on an address from a flag, and refuses any but loopback itself.
+// guarded takes its address from a flag and rejects non-loopback addresses at run time.
 const guarded = "internal/dev/endpoint/server.go"
 
-// Nothing of this project has access control, so nobody else may reach it: whatever listens
-// names a loopback address on the spot.
+// The local servers have no access control, so every listener must use a literal loopback
+// address.
 func TestEveryListenerIsOnLoopback(t *testing.T) {
 	listeners := 0
 	eachFile(t, parser.SkipObjectResolution, func(name string, file *ast.File, files *token.FileSet) {
@@ -106,24 +106,24 @@ func TestEveryListenerIsOnLoopback(t *testing.T) {
 			}
 			listeners++
 			if name != guarded && !onLoopback(call.Args) {
-				t.Errorf("%s: it listens without a loopback address in place, such as \"127.0.0.1:0\"", files.Position(call.Pos()))
+				t.Errorf("%s: listener needs a literal loopback address, such as \"127.0.0.1:0\"", files.Position(call.Pos()))
 			}
 			return true
 		})
 	})
 	if listeners < 3 {
-		t.Errorf("%d listeners were found: the test does not know them any more", listeners)
+		t.Errorf("found only %d listeners: update the listens function", listeners)
 	}
 }
 
-// listens reports whether a call is one of packages net and net/http that opens a port.
+// listens reports whether call opens a port through net or net/http.
 func listens(call *ast.CallExpr) bool {
 	f, ok := call.Fun.(*ast.SelectorExpr)
 	if !ok {
 		return false
 	}
-	// The first listens to a browser's events. The second takes no address, and its own
-	// listener is looked at where it stands.
+	// chromedp listens for browser events. runapi takes no address, and its own call to net is
+	// checked separately.
 	if of, ok := f.X.(*ast.Ident); ok && (of.Name == "chromedp" || of.Name == "runapi") {
 		return false
 	}

@@ -51,9 +51,9 @@ func TestContention(t *testing.T) {
 	}
 }
 
-// TestGiveUpOnTheLiving has short-lived processes come at random moments to a
-// lock whose holder lives, and wait no longer than for a sign of that.
-func TestGiveUpOnTheLiving(t *testing.T) {
+// TestGiveUpWhenAlive measures how long a short-lived process waits to see the holder's
+// heartbeat. Processes arrive at random times.
+func TestGiveUpWhenAlive(t *testing.T) {
 	runs := scaled(200, 3)
 	for _, c := range []struct {
 		what     string
@@ -87,8 +87,8 @@ func TestGiveUpOnTheLiving(t *testing.T) {
 	}
 }
 
-// TestGiveUpAtOnce is the same for processes that do not watch a holder that is
-// on schedule, by lockkit's own option and by the policy of a scheduled job.
+// TestGiveUpAtOnce checks that GiveUpOnSchedule and SkipAtOnce do not wait for a holder that
+// is renewing on time.
 func TestGiveUpAtOnce(t *testing.T) {
 	runs := scaled(200, 3)
 	for _, lease := range leases {
@@ -130,11 +130,11 @@ func TestGiveUpAtOnce(t *testing.T) {
 			one = max(one, time.Since(start))
 		}
 	})
-	report(t, row{goalWait, "  control: one read, which waits for nothing", "", fmt.Sprintf("longest %s", one.Round(time.Millisecond)), control})
+	report(t, row{goalWait, "  control: one read without waiting", "", fmt.Sprintf("longest %s", one.Round(time.Millisecond)), control})
 }
 
-// skipAtOnce is one run of a job that comes while another process holds its lock,
-// and how long and how many requests it took.
+// skipAtOnce runs a job while another process holds its lock. It returns the elapsed time and
+// the request count.
 func (w *world) skipAtOnce(i, runs int, lease time.Duration) (time.Duration, int) {
 	w.t.Helper()
 	name := fmt.Sprint(i)
@@ -154,7 +154,8 @@ func (w *world) skipAtOnce(i, runs int, lease time.Duration) (time.Duration, int
 	return d, p.since(time.Time{}).all()
 }
 
-// giveUp is one short-lived process, and how long and how many requests it took.
+// giveUp tries to acquire a held lock from a new process. It returns the elapsed time and the
+// request count.
 func (w *world) giveUp(i, runs int, lease time.Duration, noHints bool, option lockkit.AcquireOption) (time.Duration, int) {
 	w.t.Helper()
 	name := fmt.Sprint(i)

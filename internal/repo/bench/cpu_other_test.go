@@ -6,6 +6,5 @@ import "time"
 
 var start = time.Now()
 
-// cpu is the time of day where the processor time is not to be had so simply:
-// measure on a machine that does nothing else.
+// cpu approximates CPU time with elapsed time on non-Unix systems. Measure on an idle machine.
 func cpu() time.Duration { return time.Since(start) }

@@ -7,12 +7,11 @@ import (
 	"time"
 )
 
-// cpu is the processor time of this process so far: unlike the time of day it
-// does not grow while other processes have the processor.
+// cpu returns the CPU time used by this process.
 func cpu() time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		panic(err) // it has no other way to fail than a wrong argument
+		panic(err) // fails only for invalid arguments
 	}
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }

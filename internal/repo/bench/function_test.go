@@ -75,8 +75,8 @@ func newService(t *testing.T) (*service, map[string]string) {
 	}
 }
 
-// observe notes how long an init took: from before the fork to the first request
-// for an invocation.
+// observe records the init time, from just before the fork to the first poll for an
+// invocation.
 func (s *service) observe(e lambda.Event) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -89,8 +89,8 @@ func (s *service) observe(e lambda.Event) {
 	}
 }
 
-// init starts a new process of a function, and ends it again. The event is one
-// that a job refuses before it sends anything.
+// init starts and stops a function process and returns its init time. The event is invalid, so
+// the job sends no requests.
 func (s *service) init(name string) time.Duration {
 	s.t.Helper()
 	res, err := s.Invoke(s.t.Context(), name, []byte(`"only to see the process start"`))
@@ -98,7 +98,7 @@ func (s *service) init(name string) time.Duration {
 		s.t.Fatal(err)
 	}
 	if err := s.Kill(res.Environment); err != nil {
-		s.t.Fatalf("%s: %v, after the answer %s", name, err, res.Payload)
+		s.t.Fatalf("%s: %v, after response %s", name, err, res.Payload)
 	}
 	if err := s.Idle(s.t.Context()); err != nil {
 		s.t.Fatal(err)
@@ -112,7 +112,7 @@ func (s *service) init(name string) time.Duration {
 	return took
 }
 
-// invoke is how long a warm process takes from the hand-over to its answer.
+// invoke returns the duration of a warm invocation.
 func (s *service) invoke(name string) time.Duration {
 	s.t.Helper()
 	res, err := s.Invoke(s.t.Context(), name, []byte(`{}`))
@@ -122,9 +122,8 @@ func (s *service) invoke(name string) time.Duration {
 	return res.Duration
 }
 
-// samples calls measure for all names, each round in an order of its own, and returns the
-// durations by name: what the machine does meanwhile meets them alike, and so does what the
-// one before has left in the processor's caches.
+// samples measures each name once per round and returns the durations by name. The order
+// changes every round, so background load and CPU caches affect all names equally.
 func samples(rounds int, names []string, measure func(name string) time.Duration) map[string][]float64 {
 	all := map[string][]float64{}
 	for range rounds {
@@ -135,7 +134,7 @@ func samples(rounds int, names []string, measure func(name string) time.Duration
 	return all
 }
 
-// root is the folder of the module: the benchmark may be started in another.
+// root returns the module's root directory.
 func root(t *testing.T) string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "go", "env", "GOMOD").Output()
@@ -145,8 +144,8 @@ func root(t *testing.T) string {
 	return filepath.Dir(strings.TrimSpace(string(out)))
 }
 
-// buildCommand is the command that the Makefile builds a deployed function by,
-// taken from there so that the two cannot differ.
+// buildCommand reads the build command for Lambda functions from the Makefile, so that the
+// benchmark measures the deployed binaries.
 func buildCommand(t *testing.T, root string) string {
 	t.Helper()
 	makefile, err := os.ReadFile(filepath.Join(root, "Makefile"))
@@ -159,12 +158,12 @@ func buildCommand(t *testing.T, root string) string {
 			return strings.TrimSpace(command)
 		}
 	}
-	t.Fatalf("no line of the Makefile begins with %q, which says how a function is built", variable)
+	t.Fatalf("no Makefile line starts with %q", variable)
 	return ""
 }
 
-// build builds a package of the module as a function is built, and returns the
-// bootstrap. The short pass uses the default flags to share the build cache.
+// build compiles a package for Lambda and returns the binary's path. With -short, it uses the
+// default flags to share the build cache.
 func build(t *testing.T, pkg string) string {
 	t.Helper()
 	root := root(t)
@@ -179,7 +178,7 @@ func build(t *testing.T, pkg string) string {
 	return bootstrap
 }
 
-// size is that of a file in MiB.
+// size returns a file's size in MiB.
 func size(t *testing.T, path string) float64 {
 	t.Helper()
 	info, err := os.Stat(path)
@@ -189,8 +188,8 @@ func size(t *testing.T, path string) float64 {
 	return float64(info.Size()) / (1 << 20)
 }
 
-// unlogged drops the log of requests, which would grow from session to session, and the
-// endpoint's garbage collection with it.
+// unlogged discards the request log. A growing log would slow later samples through garbage
+// collection.
 type unlogged struct{ *dynamotest.DB }
 
 func (f unlogged) ServeHTTP(w http.ResponseWriter, r *http.Request) {

@@ -18,7 +18,7 @@ import (
 )
 
 // TestManyLeases renews 10,000 leases in one process, in real time, against an
-// endpoint that answers after 10 ms.
+// endpoint with 10 ms of latency.
 func TestManyLeases(t *testing.T) {
 	many, lease := scaled(10_000, 100), 20*time.Second
 	hold := scaled(2*lease, time.Second)
@@ -54,7 +54,7 @@ func TestManyLeases(t *testing.T) {
 		fmt.Sprintf("%d lost, worst gap %.3f lease, %.2f cores busy", lost, worst, ratio(busy, hold)), check(lost == 0 && worst <= 0.5),
 	})
 	report(t, row{
-		goalLeases, "  control: how late a bare timer of this process fired", "",
+		goalLeases, "  control: delay of a plain timer in this process", "",
 		fmt.Sprintf("%.3f lease (%.3f while acquiring)", ratio(late(), lease), ratio(acquired, lease)), control,
 	})
 	inParallel(100, many, func(i int) {
@@ -64,8 +64,8 @@ func TestManyLeases(t *testing.T) {
 	})
 }
 
-// timerDelay restarts a timer of 10 ms again and again. worst returns the longest delay with
-// which it fired: other load on the machine delays renewals as much.
+// timerDelay runs a 10 ms timer in a loop. worst returns the timer's longest delay, which
+// shows how much machine load delays renewals.
 func timerDelay() (worst func() time.Duration) {
 	const every = 10 * time.Millisecond
 	var latest atomic.Int64
@@ -107,8 +107,8 @@ func (w *writeGaps) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput
 	return out, err
 }
 
-// worstGap is the longest between two writes of one lock, those under way until
-// now included.
+// worstGap returns the longest gap between writes to any one lock, including the time since
+// its last write.
 func (w *writeGaps) worstGap() time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -119,7 +119,7 @@ func (w *writeGaps) worstGap() time.Duration {
 	return worst
 }
 
-// inParallel calls f for 0 to n-1, so many at a time.
+// inParallel calls f for 0 to n-1, with at most atOnce concurrent calls.
 func inParallel(atOnce, n int, f func(int)) {
 	var wg sync.WaitGroup
 	for first := range atOnce {
@@ -132,9 +132,8 @@ func inParallel(atOnce, n int, f func(int)) {
 	wg.Wait()
 }
 
-// TestIdleLease weighs leases that are held and wait for their next renewal, and
-// whose owners have asked for the loss signal. Everything that belongs to them
-// counts, the client's share included; the locks' names are the caller's.
+// TestIdleLease measures the memory of idle leases whose loss signal is in use. It includes
+// the client's allocations but not the lock names.
 func TestIdleLease(t *testing.T) {
 	many := scaled(10_000, 100)
 	locks, err := lockkit.New(clientOf(&stubEndpoint{}), lockTable)
@@ -153,7 +152,7 @@ func TestIdleLease(t *testing.T) {
 		}
 		return l
 	}
-	if err := hold("warm").Release(t.Context()); err != nil { // what the SDK keeps for all
+	if err := hold("warm").Release(t.Context()); err != nil { // exclude the SDK's one-time allocations
 		t.Fatal(err)
 	}
 	heap, goroutines := inUse()
@@ -165,7 +164,7 @@ func TestIdleLease(t *testing.T) {
 	each := float64(more-heap) / float64(many)
 	report(t, row{
 		usage, fmt.Sprintf("a held, idle lease with loss signal, of %d", many), "",
-		fmt.Sprintf("%.0f B heap, %d goroutines in all", each, running-goroutines), control,
+		fmt.Sprintf("%.0f B heap, %d goroutines in total", each, running-goroutines), control,
 	})
 	for _, l := range held {
 		if err := l.Release(t.Context()); err != nil {
@@ -175,10 +174,10 @@ func TestIdleLease(t *testing.T) {
 	runtime.KeepAlive(signals)
 }
 
-// inUse is the live heap and the goroutines of this process.
+// inUse returns the live heap size and the number of goroutines.
 func inUse() (heap int64, goroutines int) {
 	runtime.GC()
-	runtime.GC() // what the first one only queued for clearing
+	runtime.GC() // free objects that the first collection only queued
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc), runtime.NumGoroutine()

@@ -34,7 +34,7 @@ func scaled[T any](full, short T) T {
 	return full
 }
 
-// row is one line of the table. A goal holds when all its rows do.
+// row is one line of the results table. A goal is met if all its rows pass.
 type row struct {
 	goal     string
 	what     string
@@ -48,10 +48,9 @@ type verdict int
 const (
 	holds verdict = iota
 	missed
-	control // a line to compare with, without a goal
+	control // a reference measurement without a goal
 )
 
-// check is the verdict on a goal.
 func check(ok bool) verdict {
 	if ok {
 		return holds
@@ -64,8 +63,8 @@ var table struct {
 	rows []row
 }
 
-// report puts a line into the table, and shows at once that something happens:
-// the whole takes minutes.
+// report adds a row to the table. It also prints the row as progress, because the full
+// benchmark takes minutes.
 func report(t *testing.T, r row) {
 	t.Helper()
 	table.Lock()
@@ -74,7 +73,7 @@ func report(t *testing.T, r row) {
 	fmt.Fprintf(os.Stderr, "%s %s: %s\n", r.goal, strings.TrimSpace(r.what), r.measured)
 }
 
-// printTable writes the table, and how many goals hold on its last line.
+// printTable prints the results, followed by the number of goals met.
 func printTable(rows []row) {
 	slices.SortStableFunc(rows, func(a, b row) int { return cmp.Compare(a.goal, b.goal) })
 	rows = append([]row{{what: "what", want: "goal", measured: "measured"}}, rows...)
@@ -103,7 +102,7 @@ func printTable(rows []row) {
 	fmt.Printf("%d of %d goals hold\n", hold, len(goals))
 }
 
-var seed = flag.Uint64("seed", uint64(time.Now().UnixNano()), "of the random arrivals, deaths and answer times")
+var seed = flag.Uint64("seed", uint64(time.Now().UnixNano()), "seed for arrival times, crashes and latencies")
 
 func TestMain(m *testing.M) {
 	flag.Parse()
@@ -113,15 +112,15 @@ func TestMain(m *testing.M) {
 		printTable(table.rows)
 	}
 	if code != 0 {
-		fmt.Println("INCOMPLETE: a measurement failed, so goals may be missing from the table and from that count: see FAIL above")
+		fmt.Println("INCOMPLETE: a measurement failed, so some goals may be missing; see FAIL above")
 	}
 	os.Exit(code)
 }
 
-// leases are the durations that the goals are measured for.
+// leases are the lease durations to measure.
 var leases = []time.Duration{3 * time.Second, 10 * time.Second, 30 * time.Second}
 
-// figures are the median and the largest of some numbers.
+// figures holds the median and maximum of a sample.
 type figures struct{ median, max float64 }
 
 func summary(x []float64) figures { return figures{median(x), slices.Max(x)} }
@@ -133,10 +132,9 @@ func median(x []float64) float64 {
 
 func (f figures) String() string { return fmt.Sprintf("median %.3f, max %.3f", f.median, f.max) }
 
-// within reports whether the figures, as they are printed, are in the limit.
+// within reports whether the figures meet the limit after rounding to the printed precision.
 func (f figures) within(limit figures) bool {
 	return f.median <= limit.median && f.max <= limit.max
 }
 
-// ratio is a duration as a multiple of another.
 func ratio(a, b time.Duration) float64 { return float64(a) / float64(b) }

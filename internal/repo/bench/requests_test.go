@@ -15,7 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// TestRequests counts what the operations cost, exactly.
+// TestRequests counts the requests for each lock operation.
 func TestRequests(t *testing.T) {
 	typicalLatency(t, func(w *world) {
 		p := &process{}
@@ -35,7 +35,7 @@ func TestRequests(t *testing.T) {
 	})
 }
 
-// TestRenewals counts the renewals of a lease that is held for long.
+// TestRenewals counts the renewals of a long-held lease.
 func TestRenewals(t *testing.T) {
 	const many = 200
 	for _, lease := range leases {
@@ -53,9 +53,7 @@ func TestRenewals(t *testing.T) {
 	}
 }
 
-// TestTick counts at the endpoint what a scheduled run costs in all when its job
-// writes nothing; TestTickOnAReleasedLockCostsTwoRequestsAndADuplicateOrAPausedOneOne in package
-// singleton holds that too.
+// TestTick counts the DynamoDB requests of a scheduled run whose handler writes nothing.
 func TestTick(t *testing.T) {
 	typicalLatency(t, func(w *world) {
 		locks := w.locks(&process{})
@@ -70,15 +68,14 @@ func TestTick(t *testing.T) {
 		}
 		paused := w.run(locks, due.Add(time.Second), singleton.Paused)
 		report(t, row{
-			goalRequests, "requests of a tick in all: run / duplicate / paused", "2 / 1 / 1",
+			goalRequests, "requests per tick: run / duplicate / paused", "2 / 1 / 1",
 			fmt.Sprintf("%d / %d / %d", second, again, paused), check(second == 2 && again == 1 && paused == 1),
 		})
-		report(t, row{goalRequests, "  the first tick of all, which makes the lock's item", "", fmt.Sprint(first), control})
+		report(t, row{goalRequests, "  first tick, which creates the lock item", "", fmt.Sprint(first), control})
 	})
 }
 
-// run runs a job that does nothing for the tick that was due then, and returns
-// how many requests reached the endpoint.
+// run runs an empty job for the given tick and returns the number of requests.
 func (w *world) run(locks *lockkit.LockTable, due time.Time, want singleton.Outcome) int {
 	w.t.Helper()
 	tick := events.Tick{Time: due, Source: events.KindSchedule, ID: "e1", Attempt: 1}

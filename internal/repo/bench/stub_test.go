@@ -17,19 +17,18 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
-// stubEndpoint is an endpoint that does nothing but answer: every acquire finds a free
-// lock, and every other write succeeds. Whatever is measured against it is the
-// client's.
+// stubEndpoint returns canned responses, so that only the client's cost is measured. Every
+// acquire finds a free lock, and every other write succeeds.
 type stubEndpoint struct {
-	wait time.Duration // before each answer
+	wait time.Duration // delay before each response
 }
 
-// The two answers, with the checksum that the SDK compares: without one that fits
-// it makes an error for every answer, and the numbers are noise.
+// The responses need valid checksums. Otherwise the SDK allocates an error for each response,
+// which distorts the results.
 var (
 	free    = newAnswer(`{"Attributes":{"pk":{"S":"LOCK#nightly-report"},"sk":{"S":"LOCK"},"_type":{"S":"LOCK"},"rvn":{"S":"BC4XPMR2HYVSOQLJWJ3E7ZTG5I"},"fence":{"N":"1900000000000"}}}`)
 	nothing = newAnswer(`{}`)
-	askOld  = []byte(`"ReturnValues":"ALL_OLD"`) // an acquire asks for the item before it
+	askOld  = []byte(`"ReturnValues":"ALL_OLD"`) // only an acquire requests the old item
 )
 
 type answer struct {
@@ -46,7 +45,7 @@ func newAnswer(body string) answer {
 	}}
 }
 
-// Do answers without a socket, so that no kernel is measured either.
+// Do responds in process, to keep kernel time out of the measurement.
 func (c *stubEndpoint) Do(req *http.Request) (*http.Response, error) {
 	body, err := io.ReadAll(req.Body)
 	if err != nil {
@@ -67,7 +66,7 @@ func (c *stubEndpoint) Do(req *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// clientOf is a client of the SDK as a user makes one, with its standard retryer.
+// clientOf returns an SDK client with the standard retryer.
 func clientOf(endpoint dynamodb.HTTPClient) *dynamodb.Client {
 	return dynamodb.New(dynamodb.Options{
 		Region:      "eu-central-1",

@@ -23,7 +23,7 @@ import (
 // waiter is a configuration of a process that waits for a lock whose holder dies.
 type waiter struct {
 	what  string
-	ahead func(*world) time.Duration // the waiter's wall clock against the holder's
+	ahead func(*world) time.Duration // how far the waiter's clock is ahead of the holder's
 	noHints,
 	control bool
 	options func(lease time.Duration) []lockkit.Option
@@ -46,21 +46,20 @@ func waiters() []waiter {
 		{what: "clock 100 ms ahead", ahead: fixedSkew(100 * time.Millisecond), limit: withoutHint},
 		{what: "clock 100 ms behind", ahead: fixedSkew(-100 * time.Millisecond), limit: withoutHint},
 		{what: "control: WithPollInterval, three polls per lease", ahead: (*world).skew, control: true, options: func(lease time.Duration) []lockkit.Option {
-			// The interval is drawn from half of it to all of it.
+			// Jitter makes each wait 50% to 100% of the interval.
 			return []lockkit.Option{lockkit.WithPollInterval(lease * 4 / 9)}
 		}},
 	}
 }
 
-// takeoverStats are the takeovers of many runs.
+// takeoverStats summarizes many takeovers.
 type takeoverStats struct {
-	after          []float64 // multiples of the lease, from the send of the last renewal
-	reads, refused int       // the most in one lease, and in all
+	after          []float64 // time since the last renewal was sent, in leases
+	reads, refused int       // maximum reads per lease, and maximum rejected writes per takeover
 }
 
-// TestTakeoverByAWaiter lets a waiter that is already there take over from a
-// holder that dies at a random moment. Counted from the send of the last renewal
-// to the return of Acquire.
+// TestTakeoverByAWaiter kills a holder at a random time while a contender is waiting. It
+// measures from when the last renewal was sent until Acquire returns.
 func TestTakeoverByAWaiter(t *testing.T) {
 	for _, way := range waiters() {
 		for _, lease := range leases {
@@ -69,8 +68,8 @@ func TestTakeoverByAWaiter(t *testing.T) {
 			f := summary(got.after)
 			r := row{
 				goalTakeover, fmt.Sprintf("takeover by a waiter, %s, %s", lease, way.what),
-				fmt.Sprintf("median ≤ %.2f, max ≤ %.2f, reads per lease ≤ 4, refused 1", way.limit.median, way.limit.max),
-				fmt.Sprintf("%s, reads %d, refused %d", f, got.reads, got.refused),
+				fmt.Sprintf("median ≤ %.2f, max ≤ %.2f, reads per lease ≤ 4, rejected 1", way.limit.median, way.limit.max),
+				fmt.Sprintf("%s, reads %d, rejected %d", f, got.reads, got.refused),
 				check(f.within(way.limit) && got.reads <= 4 && got.refused <= 1),
 			}
 			if way.control {
@@ -103,9 +102,8 @@ func (w *world) takeovers(way waiter, lease time.Duration, runs int) takeoverSta
 	return got
 }
 
-// TestTakeoverByANewcomer has fresh processes come to a lock whose holder is long
-// dead. They must watch it for a whole lease, unless the holder said when it is
-// gone and the clocks are trusted.
+// TestTakeoverByANewcomer measures how long a new process needs to take an abandoned lock. It
+// must wait a full lease, unless the holder recorded a deadline and clocks are trusted.
 func TestTakeoverByANewcomer(t *testing.T) {
 	runs := scaled(200, 3)
 	for _, bounded := range []bool{false, true} {
@@ -158,10 +156,10 @@ func (w *world) abandon(name string, lease time.Duration, opts ...lockkit.Acquir
 	p.dead.Store(true)
 }
 
-// TestDeadLockAndSingleTries has a schedule start one fresh process after another
-// at a dead lock, each of which tries once. An Acquire gets it; TryAcquire cannot
-// without a memory, and must say that the lock is held each time.
-func TestDeadLockAndSingleTries(t *testing.T) {
+// TestAbandonedLockSingleAttempts has a series of new processes each try an abandoned lock
+// once. Acquire must take over. TryAcquire has no earlier observation, so it must report the
+// lock as held.
+func TestAbandonedLockSingleAttempts(t *testing.T) {
 	runs, tries := scaled(100, 3), 20
 	for _, lease := range leases {
 		var acquired []float64
@@ -182,15 +180,15 @@ func TestDeadLockAndSingleTries(t *testing.T) {
 			"max ≤ 1.02", f.String(), check(f.max <= 1.02),
 		})
 		report(t, row{
-			goalTakeover, fmt.Sprintf("  TryAcquire, %s: silent refusals; with one LockTable taken over", lease), fmt.Sprintf("0; %d of %d", runs, runs),
+			goalTakeover, fmt.Sprintf("  TryAcquire, %s: errors without a holder; takeovers with a reused LockTable", lease), fmt.Sprintf("0; %d of %d", runs, runs),
 			fmt.Sprintf("%d; %d of %d", silent, remembered, runs), check(silent == 0 && remembered == runs),
 		})
 	}
 }
 
-// singleTries returns after how long Acquire takes a dead lock over, how many of
-// the tries before, each by a fresh process, named the holder, and whether tries
-// with one LockTable took a dead lock over.
+// singleTries returns the time that Acquire needs to take an abandoned lock. named counts the
+// TryAcquire calls from new processes that identified the holder. known reports whether
+// TryAcquire took over when it reused a LockTable.
 func (w *world) singleTries(name string, lease time.Duration, tries int) (acquired time.Duration, named int, known bool) {
 	w.t.Helper()
 	w.abandon(name, lease)
@@ -219,8 +217,8 @@ func (w *world) singleTries(name string, lease time.Duration, tries int) (acquir
 	return acquired, named, false
 }
 
-// TestManyDeadLocks has one process look after 100,000 locks whose holders are dead, by
-// TryAcquire in rounds.
+// TestManyDeadLocks has one process take over 100,000 abandoned locks by calling TryAcquire in
+// rounds.
 func TestManyDeadLocks(t *testing.T) {
 	many := scaled(100_000, 1000)
 	const (
@@ -253,7 +251,7 @@ func TestManyDeadLocks(t *testing.T) {
 			last = max(last, ratio(at.Sub(start), lease))
 		}
 		report(t, row{
-			goalDeadLocks, fmt.Sprintf("%d dead locks looked after by one process", many), "all taken over, max ≤ 1.20, requests ≤ 4",
+			goalDeadLocks, fmt.Sprintf("%d abandoned locks monitored by one process", many), "all taken over, max ≤ 1.20, requests ≤ 4",
 			fmt.Sprintf("%d left, max %.3f, requests %d", left, last, most), check(left == 0 && last <= 1.2 && most <= 4),
 		})
 		report(t, row{usage, "an observed lock, with a name and label of 64 bytes", "", fmt.Sprintf("%d B heap", each), control})
@@ -261,12 +259,12 @@ func TestManyDeadLocks(t *testing.T) {
 	})
 }
 
-// deadHolders is a table whose locks are all held by the dead. It answers after 10 to
-// 30 ms and without the SDK, whose work is not what is counted.
+// deadHolders is a fake table in which every lock is abandoned. It responds in 10 to 30 ms and
+// bypasses the SDK, whose cost is not measured here.
 type deadHolders struct {
 	lockkit.Client
 	lease    time.Duration
-	requests []int // until a lock was taken over, by its number
+	requests []int // requests until takeover, indexed by lock
 	taken    []time.Time
 }
 
@@ -289,7 +287,7 @@ func (d *deadHolders) try(t *testing.T, locks *lockkit.LockTable, i int) {
 	}
 }
 
-// answer counts a request and returns the item of the lock that it is for.
+// answer counts a request and returns the requested lock item.
 func (d *deadHolders) answer(key attributes) (attributes, error) {
 	time.Sleep(10*time.Millisecond + rand.N(maxLatency-10*time.Millisecond))
 	pk, ok := key["pk"].(*types.AttributeValueMemberS)
@@ -315,8 +313,7 @@ func (d *deadHolders) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ ..
 	return &dynamodb.GetItemOutput{Item: item}, err
 }
 
-// UpdateItem refuses whoever does not name the holder, as a takeover does and the
-// release after it.
+// UpdateItem accepts only writes whose condition names the holder: takeovers and releases.
 func (d *deadHolders) UpdateItem(_ context.Context, in *dynamodb.UpdateItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	item, err := d.answer(in.Key)
 	if err != nil {

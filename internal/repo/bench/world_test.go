@@ -35,15 +35,15 @@ func number(n int64) types.AttributeValue {
 	return &types.AttributeValueMemberN{Value: strconv.FormatInt(n, 10)}
 }
 
-// world is a table on virtual time, whose requests take as long as real ones.
+// world is a lock table with realistic request latency, in virtual time.
 type world struct {
 	t   *testing.T
-	rng *rand.Rand // of the main goroutine only
+	rng *rand.Rand // used only by the main goroutine
 	db  *dynamotest.DB
 	sdk *dynamodb.Client
 }
 
-// withLatency runs f in a world whose requests take from least to most.
+// withLatency runs f in a world with request latencies in [least, most].
 func withLatency(t *testing.T, least, most time.Duration, f func(*world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -66,8 +66,7 @@ func typicalLatency(t *testing.T, f func(*world)) {
 	withLatency(t, 10*time.Millisecond, maxLatency, f)
 }
 
-// delayedEndpoint is an endpoint at a distance: half of a request's time passes before it is
-// applied, half before its answer is there.
+// delayedEndpoint adds network latency: half before a request is applied and half after.
 type delayedEndpoint struct {
 	db          *dynamotest.DB
 	mu          sync.Mutex
@@ -95,10 +94,10 @@ func (f *delayedEndpoint) Do(req *http.Request) (*http.Response, error) {
 // process is the DynamoDB client of one process.
 type process struct {
 	*dynamodb.Client
-	ahead   time.Duration // its wall clock is ahead of the holder's by this
-	noHints bool          // it is never shown when the holder sent its newest write
+	ahead   time.Duration // how far this process's clock is ahead of the holder's
+	noHints bool          // hide the timestamp of the holder's last write
 
-	dead atomic.Bool // nothing that it sends arrives any more
+	dead atomic.Bool // if true, all requests fail
 
 	mu    sync.Mutex
 	calls []call
@@ -112,7 +111,7 @@ type call struct {
 	failed  bool
 }
 
-// locks is the LockTable of a new process that uses this client.
+// locks returns a new LockTable that uses p as its client.
 func (w *world) locks(p *process, opts ...lockkit.Option) *lockkit.LockTable {
 	w.t.Helper()
 	p.Client = w.sdk
@@ -157,8 +156,8 @@ func (p *process) record(c call) {
 	p.calls = append(p.calls, c)
 }
 
-// adjustClock makes an item look as it would to this process. All clocks of a bubble are
-// one; a wall clock that is ahead sees stamps that are older by as much.
+// adjustClock simulates clock skew by shifting an item's timestamps, because a synctest bubble
+// has only one clock. To a clock that is ahead, timestamps look older.
 func (p *process) adjustClock(item attributes) {
 	at, ok := item["at"].(*types.AttributeValueMemberM)
 	if !ok {
@@ -180,7 +179,7 @@ type counts struct{ reads, writes, refused, failed int }
 
 func (c counts) all() int { return c.reads + c.writes + c.refused + c.failed }
 
-// since counts the requests sent at a moment or later; the zero time counts all.
+// since counts the requests sent at or after from.
 func (p *process) since(from time.Time) counts {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -201,8 +200,8 @@ func (p *process) since(from time.Time) counts {
 	return n
 }
 
-// maxReadsPerLease is the most reads within the time of a lease, less a hundredth: three looks a
-// lease, each a millisecond early or late, are not four.
+// maxReadsPerLease returns the most reads in any window of 99% of a lease. The shorter window
+// keeps small jitter from counting three polls per lease as four.
 func (p *process) maxReadsPerLease(lease time.Duration) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -219,7 +218,7 @@ func (p *process) maxReadsPerLease(lease time.Duration) int {
 	return most
 }
 
-// lastWrite is when the newest successful write was sent.
+// lastWrite returns the send time of the last successful write.
 func (p *process) lastWrite() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -231,14 +230,14 @@ func (p *process) lastWrite() time.Time {
 	return time.Time{}
 }
 
-// skew is how far two clocks that are kept well are apart.
+// skew returns a random offset between two well-synchronized clocks.
 func (w *world) skew() time.Duration { return w.between(-15*time.Millisecond, 15*time.Millisecond) }
 
 func (w *world) between(least, most time.Duration) time.Duration {
 	return least + time.Duration(w.rng.Int64N(int64(most-least)+1))
 }
 
-// spread is the i-th of n moments within d, one in each n-th part.
+// spread divides d into n equal slots and returns a random offset in slot i.
 func (w *world) spread(i, n int, d time.Duration) time.Duration {
 	return time.Duration((float64(i) + w.rng.Float64()) / float64(n) * float64(d))
 }

@@ -15,19 +15,19 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// aHandler does nothing, in Python.
-const aHandler = "def handler(event, context):\n    return None\n"
+// emptyHandler is an empty Python handler.
+const emptyHandler = "def handler(event, context):\n    return None\n"
 
-// TestWrapper compares a function in Python with itself behind the wrapper. The goal excludes
-// the lock's two requests, measured as an acquire and a release from this process.
+// TestWrapper measures a Python function with and without the wrapper. The goal excludes the
+// two lock requests, which this process times separately.
 func TestWrapper(t *testing.T) {
 	s, env := newService(t)
 	runtime := strings.Fields(os.Getenv("RUNTIME_PYTHON"))
 	if len(runtime) == 0 {
-		t.Fatal("RUNTIME_PYTHON is not set: start this by `make bench`")
+		t.Fatal("RUNTIME_PYTHON is not set: run `make bench`")
 	}
 	root := t.TempDir()
-	if err := os.WriteFile(filepath.Join(root, "app.py"), []byte(aHandler), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(root, "app.py"), []byte(emptyHandler), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	runtime = append(runtime, "app.handler")

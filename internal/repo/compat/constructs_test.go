@@ -12,7 +12,7 @@ import (
 // Users can upgrade the root module without upgrading infra, whose released versions import
 // internal packages of the root. This test needs the Git history.
 func TestReleasedConstructsCompile(t *testing.T) {
-	checkout, err := filepath.Abs(library.folder)
+	checkout, err := filepath.Abs(library.dir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,38 +1,37 @@
-// Package compat holds no code. Its tests, which `make compat` runs, hold this tree to
-// what earlier releases promised: a program that was written against one of them works,
-// and what was stored then is read as it was.
+// Package compat tests compatibility with earlier releases. Programs written for a release
+// must keep working, and their stored data must stay readable. Run the tests with `make
+// compat`.
 //
-// # What a release promises
+// Additions and changes to human-readable text are compatible. The Go version and dependency
+// versions are not covered.
 //
-// Each has a folder in testdata, which its own code has written:
+// # Recorded releases
 //
-//   - program.go and constructs.go use every name that its packages export. They must
-//     compile. A type that has moved is no break where an alias is left at its old place.
-//   - tables.json has what jobs left in a table and on the bus, and what was read there an
-//     hour later: by the next run, by a client of the lock, by an operator, in the history.
-//   - documents.json has what others read and write as JSON, with a value in each field,
-//     schemas.json the descriptions of the events, and parameters.json what a stack says of
-//     itself in the Parameter Store.
-//   - terminal.json has the commands with the values that their flags take, and what they
-//     answer.
-//   - variables.json has the names of environment variables. Here the code is searched for
-//     them: that it still does the same with one is for other tests.
+// Each release has a directory in testdata, named after its tag or commit. The release's own
+// code generated these files:
 //
-// The directory is named after the release's tag or commit. The infra/cdk package of that
-// commit must compile against the current root module.
+//   - program.go and constructs.go use every exported name and must still compile. A type may
+//     move if an alias remains.
+//   - tables.json holds the items and events that jobs produced, and the results of reading
+//     them an hour later.
+//   - documents.json holds each public JSON document, with every field set.
+//   - schemas.json holds the event schemas.
+//   - parameters.json holds a stack's manifest from Parameter Store.
+//   - terminal.json holds the CLI's commands, flags and output.
+//   - variables.json lists environment variables. The test checks only that the source still
+//     contains their names.
 //
-// More of everything is no break, and texts for people may change. The module's Go version
-// and those of its dependencies are no part of the promise.
+// The release's infra/cdk package must also compile against the current root module.
 //
-// # To record a release
+// # Record a release
+//
+// This command writes testdata/v0.2.0 from the working tree:
 //
 //	go test -tags compat ./internal/repo/compat -record v0.2.0
 //
-// writes testdata/v0.2.0 from this tree. From then on it counts with the others; remove
-// one when its promise ends. All of it is Go or JSON, because compiled export data is
-// readable for two Go releases only.
+// Delete a directory when its release is no longer supported. Recordings are Go source or
+// JSON, because compiled export data stays readable for only two Go releases.
 //
-// # When a wrong result was corrected
-//
-// That is no break. Correct it on record too, by hand, and let the commit say why.
+// Fixing a wrong result is not a breaking change. Edit the recording manually and give the
+// reason in the commit message.
 package compat

@@ -10,20 +10,18 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/functions/manifest" //nolint:staticcheck // programs of the release import it from there
+	"github.com/solotick/solotick/functions/manifest" //nolint:staticcheck // released programs use this import path
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// document is a value with something in each of its fields, as JSON and as a Go program
-// sees it.
+// document is a value with every field set, in both its JSON and Go forms.
 type document struct {
 	JSON json.RawMessage `json:"json"`
 	Seen any             `json:"seen"`
 }
 
-// documents are what others read and write as JSON: events, what a stack says of itself,
-// the answers of functions.
+// documents returns the public JSON types: events, stack manifests and function responses.
 func documents() map[string]any {
 	return map[string]any{
 		events.TypeRunStarted: new(events.RunStarted), events.TypeRunEnded: new(events.RunEnded), events.TypeLockTakenOver: new(events.LockTakenOver),
@@ -65,7 +63,7 @@ func readDocuments(t *testing.T, was map[string]document) {
 	}
 }
 
-// fill gives each field a value of its own.
+// fill sets each field to a distinct value.
 func fill(v reflect.Value, n *int) {
 	*n++
 	switch v.Kind() {

@@ -13,11 +13,11 @@ import (
 	"time"
 )
 
-// sentences are the keys of texts for people, who read them in other words as well.
-var sentences = []string{"description", "error", "Error", "Err", "text", "title", "warning", "Warning"}
+// messageKeys lists the keys of human-readable messages, whose wording may change.
+var messageKeys = []string{"description", "error", "Error", "Err", "text", "title", "warning", "Warning"}
 
-// lost says what an earlier value had and today's has not, or has otherwise. There may
-// be more today: keys of an object, and members of a list of names.
+// lost reports the parts of a recorded value that are now missing or different. New object
+// keys and new list members are allowed.
 func lost(at string, was, is any) []string {
 	switch was := was.(type) {
 	case map[string]any:
@@ -31,7 +31,7 @@ func lost(at string, was, is any) []string {
 			switch {
 			case !there:
 				faults = append(faults, fmt.Sprintf("%s.%s is gone, it was %s", at, key, show(was[key])))
-			case !slices.Contains(sentences, key) || reflect.TypeOf(was[key]) != reflect.TypeOf(now):
+			case !slices.Contains(messageKeys, key) || reflect.TypeOf(was[key]) != reflect.TypeOf(now):
 				faults = append(faults, lost(at+"."+key, was[key], now)...)
 			}
 		}
@@ -45,7 +45,7 @@ func lost(at string, was, is any) []string {
 		for i, v := range was {
 			if _, name := v.(string); name {
 				if !slices.Contains(is, v) {
-					faults = append(faults, fmt.Sprintf("%s has no %s any more", at, show(v)))
+					faults = append(faults, fmt.Sprintf("%s no longer contains %s", at, show(v)))
 				}
 			} else if i >= len(is) {
 				faults = append(faults, fmt.Sprintf("%s[%d] is gone, it was %s", at, i, show(v)))
@@ -69,7 +69,7 @@ func show(v any) string {
 	return string(text)
 }
 
-// plain is a value as JSON has it, numbers with all their digits.
+// plain converts v to generic JSON values without losing numeric precision.
 func plain(t *testing.T, v any) any {
 	t.Helper()
 	text, err := json.Marshal(v)
@@ -85,8 +85,7 @@ func plain(t *testing.T, v any) any {
 	return out
 }
 
-// seen is what a Go program finds in a value: its exported fields by their own names,
-// without those that are zero.
+// seen returns the nonzero exported fields of v, keyed by their Go names.
 func seen(v any) any { return fields(reflect.ValueOf(v)) }
 
 func fields(v reflect.Value) any {

@@ -17,37 +17,37 @@ import (
 	"testing"
 )
 
-// A module of this repository, and what of it users may import.
+// module describes one of the repository's modules and its public packages.
 type module struct {
-	folder string   // from here
-	public []string // paths of packages, of which those below are public too
+	dir    string   // relative to this package
+	public []string // public package paths, including their subpackages
 }
 
 const root = "github.com/solotick/solotick"
 
 var (
-	library    = module{folder: "../../..", public: []string{root + "/lockkit", root + "/events", root + "/functions"}}
-	constructs = module{folder: "../../../infra", public: []string{root + "/infra/cdk"}}
+	library    = module{dir: "../../..", public: []string{root + "/lockkit", root + "/events", root + "/functions"}}
+	constructs = module{dir: "../../../infra", public: []string{root + "/infra/cdk"}}
 )
 
 func isInternal(path string) bool { return slices.Contains(strings.Split(path, "/"), "internal") }
 
-// isPublic reports whether users may import a package and build on it.
+// isPublic reports whether a package is part of the public API.
 func (m module) isPublic(path string) bool {
 	return path == root || !isInternal(path) && slices.ContainsFunc(m.public, func(p string) bool { return path == p || strings.HasPrefix(path, p+"/") })
 }
 
-// listed is what `go list` says of a package.
+// listed is a package as reported by `go list`.
 type listed struct {
 	ImportPath, Name, Dir, Export string
 	GoFiles                       []string
 }
 
-func list(t *testing.T, folder string, args ...string) []listed {
+func list(t *testing.T, dir string, args ...string) []listed {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{"list", "-json=ImportPath,Name,Dir,Export,GoFiles"}, args...)...)
 	var stderr bytes.Buffer
-	cmd.Dir, cmd.Stderr = folder, &stderr
+	cmd.Dir, cmd.Stderr = dir, &stderr
 	out, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("%s: %v: %s", cmd, err, stderr.Bytes())
@@ -64,17 +64,17 @@ func list(t *testing.T, folder string, args ...string) []listed {
 	}
 }
 
-// load returns the public packages of a module, as the compiler sees them.
+// load returns type information for a module's public packages.
 func load(t *testing.T, m module) []*types.Package {
 	t.Helper()
 	var public []string
-	for _, p := range list(t, m.folder, "./...") {
+	for _, p := range list(t, m.dir, "./...") {
 		if p.Name != "main" && m.isPublic(p.ImportPath) {
 			public = append(public, p.ImportPath)
 		}
 	}
 	exports := map[string]string{}
-	for _, p := range list(t, m.folder, append([]string{"-export", "-deps"}, public...)...) {
+	for _, p := range list(t, m.dir, append([]string{"-export", "-deps"}, public...)...) {
 		exports[p.ImportPath] = p.Export
 	}
 	compiled := importer.ForCompiler(token.NewFileSet(), "gc", func(path string) (io.ReadCloser, error) { return os.Open(exports[path]) })

@@ -7,10 +7,10 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/solotick/solotick/functions/manifest" //nolint:staticcheck // programs of the release import it from there
+	"github.com/solotick/solotick/functions/manifest" //nolint:staticcheck // released programs use this import path
 )
 
-// parameters are what a stack wrote to the Parameter Store, and what was read there.
+// parameters holds a stack's Parameter Store entries and the manifest decoded from them.
 type parameters struct {
 	Stored []manifest.Parameter `json:"stored"`
 	Told   any                  `json:"told"`
@@ -47,7 +47,7 @@ func readParameters(t *testing.T, was parameters) {
 	for _, fault := range lost("manifest", plain(t, was.Told), readManifest(t, was.Stored)) {
 		t.Error(fault)
 	}
-	for i, p := range writeParameters(t).Stored { // commands of the release look for them there
+	for i, p := range writeParameters(t).Stored { // released CLIs read these parameter names
 		if i < len(was.Stored) && p.Name != was.Stored[i].Name {
 			t.Errorf("parameter %s is now %s", was.Stored[i].Name, p.Name)
 		}

@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-// programOf is a program that uses every name that the packages of a module export. As
-// long as it compiles, so does everybody's.
-func programOf(m module, file string) promise {
-	return promise{
+// programOf returns the contract for a module's Go API: a generated program that uses every
+// exported name and must keep compiling.
+func programOf(m module, file string) contract {
+	return contract{
 		file: file,
 		write: func(t *testing.T) []byte {
 			t.Helper()
@@ -30,7 +30,7 @@ func programOf(m module, file string) promise {
 	}
 }
 
-// compile returns what the compiler says of a program, each with the line it is about.
+// compile returns a program's compiler errors, each with its source line.
 func compile(t *testing.T, m module, file string) []string {
 	t.Helper()
 	file, err := filepath.Abs(file)
@@ -41,8 +41,8 @@ func compile(t *testing.T, m module, file string) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-gcflags=-e", file) // -e: all errors, and not ten
-	cmd.Dir = m.folder
+	cmd := exec.CommandContext(t.Context(), "go", "build", "-gcflags=-e", file) // -e reports all errors instead of the first ten
+	cmd.Dir = m.dir
 	out, err := cmd.CombinedOutput()
 	if err == nil {
 		return nil
@@ -54,7 +54,7 @@ func compile(t *testing.T, m module, file string) []string {
 		if err != nil || n < 1 || n > len(lines) {
 			t.Fatalf("%s: %v", at[0], err)
 		}
-		what := strings.ReplaceAll(at[2], "duplicate key false in map literal", "the constant has another value")
+		what := strings.ReplaceAll(at[2], "duplicate key false in map literal", "the constant's value changed")
 		faults = append(faults, strings.TrimSpace(lines[n-1])+"\n\t"+what)
 	}
 	if faults == nil {

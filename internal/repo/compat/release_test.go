@@ -10,33 +10,33 @@ import (
 	"testing"
 )
 
-var record = flag.String("record", "", "name of a `release`: write what this tree promises to testdata, and check nothing")
+var record = flag.String("record", "", "record the working tree in testdata as this `release`, instead of running the checks")
 
-// A promise is a file in the folder of each release.
-type promise struct {
+// A contract is one part of the public interface, recorded in one file per release.
+type contract struct {
 	file string
-	// write returns what this tree promises.
+	// write records the current behavior.
 	write func(t *testing.T) []byte
-	// check finds what this tree does not keep of what a release wrote.
+	// check compares the current behavior with a release's recording.
 	check func(t *testing.T, file string)
 }
 
-func promises() []promise {
-	return []promise{
+func contracts() []contract {
+	return []contract{
 		programOf(library, "program.go"),
-		kept("tables.json", leaveTables, readTables),
-		kept("documents.json", writeDocuments, readDocuments),
-		kept("parameters.json", writeParameters, readParameters),
-		kept("schemas.json", schemas, readSchemas),
-		kept("variables.json", writeVariables, readVariables),
-		kept("terminal.json", writeTerminal, readTerminal),
+		jsonContract("tables.json", leaveTables, readTables),
+		jsonContract("documents.json", writeDocuments, readDocuments),
+		jsonContract("parameters.json", writeParameters, readParameters),
+		jsonContract("schemas.json", schemas, readSchemas),
+		jsonContract("variables.json", writeVariables, readVariables),
+		jsonContract("terminal.json", writeTerminal, readTerminal),
 		programOf(constructs, "constructs.go"),
 	}
 }
 
-// kept is a promise in JSON.
-func kept[V any](file string, write func(t *testing.T) V, check func(t *testing.T, was V)) promise {
-	return promise{
+// jsonContract returns a contract that is recorded as JSON.
+func jsonContract[V any](file string, write func(t *testing.T) V, check func(t *testing.T, was V)) contract {
+	return contract{
 		file: file,
 		write: func(t *testing.T) []byte {
 			t.Helper()
@@ -61,40 +61,40 @@ func kept[V any](file string, write func(t *testing.T) V, check func(t *testing.
 	}
 }
 
-func TestReleasesAreKept(t *testing.T) {
+func TestCompatibleWithReleases(t *testing.T) {
 	if *record != "" {
 		recordRelease(t, filepath.Join("testdata", *record))
 		return
 	}
 	releases, err := filepath.Glob("testdata/*")
 	if err != nil || len(releases) == 0 {
-		t.Fatalf("there is no release on record: %v", err)
+		t.Fatalf("no recorded releases: %v", err)
 	}
-	for _, folder := range releases {
-		for _, p := range promises() {
-			t.Run(filepath.Base(folder)+"/"+p.file, func(t *testing.T) { p.check(t, filepath.Join(folder, p.file)) })
+	for _, dir := range releases {
+		for _, p := range contracts() {
+			t.Run(filepath.Base(dir)+"/"+p.file, func(t *testing.T) { p.check(t, filepath.Join(dir, p.file)) })
 		}
 	}
 }
 
-// recordRelease writes all promises or none, and never those of a release anew.
-func recordRelease(t *testing.T, folder string) {
+// recordRelease records all contracts or none. It never overwrites a recorded release.
+func recordRelease(t *testing.T, dir string) {
 	t.Helper()
-	if _, err := os.Stat(folder); err == nil {
-		t.Fatalf("%s is there: what a release promised does not change; give -record the name of a new one", folder)
+	if _, err := os.Stat(dir); err == nil {
+		t.Fatalf("%s already exists: pass the name of a new release to -record", dir)
 	}
 	files := map[string][]byte{}
-	for _, p := range promises() {
+	for _, p := range contracts() {
 		files[p.file] = p.write(t)
 	}
 	if t.Failed() {
 		return
 	}
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	for file, text := range files {
-		if err := os.WriteFile(filepath.Join(folder, file), text, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, file), text, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}

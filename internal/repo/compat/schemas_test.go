@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// schemas are the descriptions of the events for consumers in other languages.
+// schemas returns the published event schemas.
 func schemas(t *testing.T) map[string]json.RawMessage {
 	t.Helper()
-	files, err := filepath.Glob(filepath.Join(library.folder, "events", "schema", "*.json"))
+	files, err := filepath.Glob(filepath.Join(library.dir, "events", "schema", "*.json"))
 	if err != nil || len(files) == 0 {
 		t.Fatalf("there are no schemas: %v", err)
 	}

@@ -13,17 +13,17 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/functions/history" //nolint:staticcheck // programs of the release import it from there
+	"github.com/solotick/solotick/functions/history" //nolint:staticcheck // released programs use this import path
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// leftover is what jobs left in a table and on the bus, and what this tree, or that of
-// the release, makes of it an hour later.
-type leftover struct {
-	At      time.Time         `json:"at"` // when it was left
+// snapshot is a snapshot of the items and events that jobs produced, with the results of
+// reading them an hour later.
+type snapshot struct {
+	At      time.Time         `json:"at"` // time of the snapshot
 	Items   []json.RawMessage `json:"items"`
 	History []json.RawMessage `json:"history"`
 	Events  []json.RawMessage `json:"events"`
@@ -32,7 +32,7 @@ type leftover struct {
 
 func completes(context.Context, *singleton.Run) error { return nil }
 
-// scenes are what happens to a job before its table is read.
+// scenes are the scenarios that produce snapshots. Their names are keys in the recordings.
 var scenes = map[string]func(w *world){
 	"completed": func(w *world) {
 		w.run(0, "", completes)
@@ -90,8 +90,8 @@ var scenes = map[string]func(w *world){
 	},
 }
 
-// dies leaves the table as a process that dies does, in the middle of a long tick and
-// after another one was delivered.
+// dies simulates a crash by taking the snapshot during a long run, after a second tick is
+// delivered.
 func (w *world) dies(policy job.Policy) {
 	w.run(0, "", completes)
 	time.Sleep(2 * time.Minute) // both ticks below are due
@@ -101,7 +101,7 @@ func (w *world) dies(policy job.Policy) {
 		others.Go(func() { w.run(2*time.Minute, policy, completes) }) //nolint:contextcheck // it is another process
 		time.Sleep(time.Second)
 		synctest.Wait()
-		w.leave() //nolint:contextcheck // whoever looks has nothing to do with the run
+		w.leave() //nolint:contextcheck // the snapshot is independent of the run
 		return errors.New("it goes on here, and not in what was left")
 	})
 	others.Wait()
@@ -114,22 +114,22 @@ func (w *world) must(err error) {
 	}
 }
 
-// leave keeps what is in the table of locks now.
-func (w *world) leave() { w.left = &leftover{At: time.Now().UTC(), Items: w.items(locks)} }
+// leave takes a snapshot of the lock table.
+func (w *world) leave() { w.left = &snapshot{At: time.Now().UTC(), Items: w.items(locks)} }
 
-// restore puts items in the place of all there are.
+// restore writes a snapshot's items to the lock table.
 func (w *world) restore(items []json.RawMessage) {
 	for _, item := range items {
 		w.request("PutItem", `{"TableName":"`+locks+`","Item":`+string(item)+`}`)
 	}
 }
 
-// leaveTables plays every scene and notes what is read afterwards.
-func leaveTables(t *testing.T) map[string]leftover {
+// leaveTables runs every scenario and records the readers' results.
+func leaveTables(t *testing.T) map[string]snapshot {
 	t.Helper()
-	all := map[string]leftover{}
+	all := map[string]snapshot{}
 	for name, play := range scenes {
-		var left leftover
+		var left snapshot
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			play(w)
@@ -148,7 +148,7 @@ func leaveTables(t *testing.T) map[string]leftover {
 	return all
 }
 
-func readTables(t *testing.T, was map[string]leftover) {
+func readTables(t *testing.T, was map[string]snapshot) {
 	t.Helper()
 	for name, left := range was {
 		for reader, told := range left.Told {
@@ -161,8 +161,8 @@ func readTables(t *testing.T, was map[string]leftover) {
 	}
 }
 
-// read tells what one reader finds an hour after a table was left.
-func (l leftover) read(t *testing.T, reader string) (told any) {
+// read returns one reader's result an hour after the snapshot.
+func (l snapshot) read(t *testing.T, reader string) (told any) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(l.At.Add(time.Hour)))
@@ -174,7 +174,7 @@ func (l leftover) read(t *testing.T, reader string) (told any) {
 	return told
 }
 
-// readers are the ways to what is in a table and in events.
+// readers are the APIs that read stored items and events.
 var readers = map[string]func(w *world) any{
 	"operator": func(w *world) any {
 		state, err := w.ctl.Look(w.Context(), report.Name)
@@ -187,10 +187,10 @@ var readers = map[string]func(w *world) any{
 			runs = append(runs, seen(run))
 			return nil
 		})
-		result.WaitedMS, result.Requests = 0, 0 // chance, and no promise
+		result.WaitedMS, result.Requests = 0, 0 // these vary between runs
 		return map[string]any{"runs": runs, "result": result}
 	},
-	"retry": func(w *world) any { // of the tick that was due when the table was left
+	"retry": func(w *world) any { // retries the tick that was due at the snapshot
 		result := w.run(-time.Hour, job.Queue, completes)
 		result.WaitedMS, result.Requests = 0, 0
 		return result

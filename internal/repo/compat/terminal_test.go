@@ -16,19 +16,19 @@ import (
 	"testing/synctest"
 )
 
-// terminal is what is typed, and what comes of it.
+// terminal records the CLI's commands and their output.
 type terminal struct {
 	Commands map[string]command `json:"commands"`
-	Answers  map[string]answers `json:"answers"` // by what happened before
+	Answers  map[string]answers `json:"answers"` // keyed by scenario
 }
 
-// answers are what commands say with --json about a table.
+// answers holds the commands' --json output for one table snapshot.
 type answers struct {
 	Items []json.RawMessage `json:"items"`
-	Told  map[string]any    `json:"told"` // by command line: the kinds of its values, or the variables it sets
+	Told  map[string]any    `json:"told"` // per command line: the output's value types, or the variables that it sets
 }
 
-// lines are typed one after another.
+// lines are the command lines to run, in order.
 var lines = []string{
 	"pause report --reason moving", "status report", "why report", "resume report", "stop report --yes", "release report --reason gone --yes",
 	"exec report --tick 2026-12-01T02:00:00Z -- env",
@@ -65,9 +65,9 @@ func readTerminal(t *testing.T, was terminal) {
 	}
 }
 
-var ofOurs = regexp.MustCompile(`(?m)^(SOLOTICK_\w+)=`)
+var solotickVariable = regexp.MustCompile(`(?m)^(SOLOTICK_\w+)=`)
 
-// ask types all lines at a table.
+// ask runs all command lines against the snapshot.
 func (a answers) ask(t *testing.T, program string) map[string]any {
 	t.Helper()
 	w := newWorld(t)
@@ -82,7 +82,7 @@ func (a answers) ask(t *testing.T, program string) map[string]any {
 		if err := json.Unmarshal([]byte(out), &value); err == nil {
 			said["json"] = kinds(value)
 		}
-		for _, variable := range ofOurs.FindAllStringSubmatch(out, -1) {
+		for _, variable := range solotickVariable.FindAllStringSubmatch(out, -1) {
 			said[variable[1]] = "set"
 		}
 		told[line] = said
@@ -90,8 +90,7 @@ func (a answers) ask(t *testing.T, program string) map[string]any {
 	return told
 }
 
-// kinds has the kind of each value in its place, without the advice for people, which is
-// there where it helps.
+// kinds replaces each value with its type. It drops the optional human-readable advice.
 func kinds(v any) any {
 	switch v := v.(type) {
 	case map[string]any:
@@ -112,19 +111,19 @@ func kinds(v any) any {
 	}
 }
 
-// build returns the path of this tree's solotick.
+// build compiles the current CLI and returns its path.
 func build(t *testing.T) string {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "solotick")
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", program, "./cmd/solotick")
-	cmd.Dir = library.folder
+	cmd.Dir = library.dir
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	return program
 }
 
-// solotick runs a command line, with nothing of this machine's configuration.
+// solotick runs the CLI, isolated from the user's configuration.
 func solotick(t *testing.T, program string, env []string, args ...string) (out string, code int) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), program, args...)

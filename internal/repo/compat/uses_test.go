@@ -16,15 +16,15 @@ import (
 	"testing"
 )
 
-// A program uses every exported name of some packages in every way that a caller can: a
-// function as a value of its type, a field by its address, a constant by its value.
+// A program is generated source that uses every exported name of some packages. It pins
+// function signatures, field types and constant values.
 type program struct {
 	testing.TB
-	imports map[string]string // the name of each package by its path
+	imports map[string]string // package names, keyed by import path
 	body    strings.Builder
 }
 
-// write returns the program that uses packages.
+// write generates the program for packages.
 func write(t *testing.T, packages []*types.Package) []byte {
 	t.Helper()
 	p := &program{TB: t, imports: map[string]string{}}
@@ -41,7 +41,7 @@ func write(t *testing.T, packages []*types.Package) []byte {
 	for _, path := range slices.Sorted(maps.Keys(p.imports)) {
 		fmt.Fprintf(&b, "%s %q\n", p.imports[path], path)
 	}
-	b.WriteString(")\n\n// What constants without a type are compared with.\ntype (\n\ttext string\n\twhole int64\n\tnumber float64\n\ttruth bool\n)\n")
+	b.WriteString(")\n\n// Types for comparing untyped constants.\ntype (\n\ttext string\n\twhole int64\n\tnumber float64\n\ttruth bool\n)\n")
 	b.WriteString(p.body.String())
 	source, err := format.Source(b.Bytes())
 	if err != nil {
@@ -57,10 +57,10 @@ func (p *program) use(o types.Object) {
 	switch o := o.(type) {
 	case *types.Const:
 		is := "=="
-		if name == "events.SchemaVersion" { // it rises with every new field
+		if name == "events.SchemaVersion" { // increases with every new field
 			is = ">="
 		}
-		// A key that is there twice does not compile.
+		// A false comparison produces a duplicate map key, which does not compile.
 		p.line("var _ = map[bool]int{false: 0, %s %s %s: 1}", name, is, p.value(o))
 	case *types.Var:
 		p.typed("*%s", o.Type(), "&"+name)
@@ -74,7 +74,7 @@ func (p *program) use(o types.Object) {
 	}
 }
 
-// useType uses what a type has: its form, its fields and its methods.
+// useType emits uses of a type's underlying type, fields and methods.
 func (p *program) useType(name string, t types.Type) {
 	receiver := t
 	switch under := t.Underlying().(type) {
@@ -87,7 +87,7 @@ func (p *program) useType(name string, t types.Type) {
 			}
 		}
 		p.line("_ = %s{%s}", name, strings.Join(keys, ", "))
-		if len(keys) > 0 && types.Comparable(t) { // what has no fields for others is no value to them
+		if len(keys) > 0 && types.Comparable(t) { // users do not compare opaque structs
 			p.line("_ = v == v")
 		}
 		p.useFields(t, under)
@@ -95,7 +95,7 @@ func (p *program) useType(name string, t types.Type) {
 		receiver = types.NewPointer(t)
 	case *types.Interface:
 		sealed := slices.ContainsFunc(slices.Collect(under.Methods()), func(m *types.Func) bool { return !m.Exported() })
-		if text, ok := p.spell(under); ok && !sealed { // others may implement it
+		if text, ok := p.spell(under); ok && !sealed { // users may implement this interface
 			p.line("var _ %s = (%s)(nil)", name, text)
 		}
 	default:
@@ -116,11 +116,11 @@ func (p *program) useType(name string, t types.Type) {
 	}
 }
 
-// useFields uses the fields of a struct and those that it has from embedded ones.
+// useFields emits uses of a struct's fields, including promoted fields.
 func (p *program) useFields(of types.Type, s *types.Struct) {
 	for f := range s.Fields() {
 		if found, _, _ := types.LookupFieldOrMethod(of, true, f.Pkg(), f.Name()); found != f {
-			continue // another one hides it
+			continue // shadowed by another field
 		}
 		if f.Exported() {
 			p.typed("*%s", f.Type(), "&v."+f.Name())
@@ -131,16 +131,15 @@ func (p *program) useFields(of types.Type, s *types.Struct) {
 	}
 }
 
-// typed declares that a value has a type, unless the type has no name outside of its
-// package.
+// typed emits a check that value has type t. It skips unexported types.
 func (p *program) typed(form string, t types.Type, value string) {
 	if text, ok := p.spell(t); ok {
 		p.line("var _ "+form+" = %s", text, value)
 	}
 }
 
-// signature is the type of a function, or of a method as a function of its receiver. The
-// names of parameters are no promise.
+// signature returns a function's type without parameter names, which may change. A method's
+// receiver becomes the first parameter.
 func signature(f types.Object, receiver types.Type) types.Type {
 	s := f.Type().(*types.Signature)
 	var in []*types.Var
@@ -158,8 +157,7 @@ func signature(f types.Object, receiver types.Type) types.Type {
 
 var hidden = regexp.MustCompile(`\w\.[a-z_]`)
 
-// spell writes a type as the program can. ok is false for one that only its package can
-// write.
+// spell returns the Go source for a type. ok is false if the type uses unexported names.
 func (p *program) spell(t types.Type) (text string, ok bool) {
 	var needs []*types.Package
 	text = types.TypeString(t, func(pkg *types.Package) string {
@@ -186,7 +184,7 @@ func (p *program) name(pkg *types.Package) string {
 	return name
 }
 
-// value writes the value of a constant, with its type.
+// value returns the Go source for a constant's typed value.
 func (p *program) value(c *types.Const) string {
 	value := c.Val().ExactString()
 	basic, untyped := c.Type().(*types.Basic)

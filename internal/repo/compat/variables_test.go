@@ -14,11 +14,11 @@ import (
 	"testing"
 )
 
-// A literal that is the name of a variable, or sets it. One in a sentence reads nothing.
+// name matches string literals of the form "NAME" or "NAME=". It ignores names inside
+// messages.
 var name = regexp.MustCompile("^[\"`]((?:SOLOTICK|AWS|DYNAMODB)_[A-Z_]+)=?[\"`]$")
 
-// variables are the names of the environment variables that the functions know, and those
-// that solotick does.
+// variables lists the environment variables used by the functions and by the CLI.
 type variables struct {
 	Functions []string `json:"functions"`
 	Solotick  []string `json:"solotick"`
@@ -28,7 +28,7 @@ func findVariables(t *testing.T) variables {
 	t.Helper()
 	const command = root + "/cmd/solotick"
 	var functions []string
-	for _, p := range list(t, library.folder, "./...") {
+	for _, p := range list(t, library.dir, "./...") {
 		if p.Name == "main" && p.ImportPath != command && !isInternal(p.ImportPath) {
 			functions = append(functions, p.ImportPath)
 		}
@@ -39,7 +39,7 @@ func findVariables(t *testing.T) variables {
 func writeVariables(t *testing.T) variables {
 	t.Helper()
 	v := findVariables(t)
-	// What functions read, solotick has only to play them here.
+	// The CLI mentions the functions' variables only to run the functions locally.
 	v.Solotick = slices.DeleteFunc(v.Solotick, func(name string) bool { return slices.Contains(v.Functions, name) })
 	return v
 }
@@ -51,11 +51,11 @@ func readVariables(t *testing.T, was variables) {
 	}
 }
 
-// named finds variables in programs and in what they are made of.
+// named returns the variable names in the source of programs and their dependencies.
 func named(t *testing.T, programs ...string) []string {
 	t.Helper()
 	found := map[string]bool{}
-	for _, p := range list(t, library.folder, append([]string{"-deps"}, programs...)...) {
+	for _, p := range list(t, library.dir, append([]string{"-deps"}, programs...)...) {
 		if p.ImportPath != root && !strings.HasPrefix(p.ImportPath, root+"/") {
 			continue
 		}
@@ -67,7 +67,7 @@ func named(t *testing.T, programs ...string) []string {
 			var s scanner.Scanner
 			s.Init(token.NewFileSet().AddFile(file, -1, len(source)), source, nil, 0)
 			for _, kind, text := s.Scan(); kind != token.EOF; _, kind, text = s.Scan() {
-				// The switches of the demonstration are no promise: no stack sets them.
+				// Demo variables are not public, and no stack sets them.
 				if is := name.FindStringSubmatch(text); kind == token.STRING && is != nil && !strings.HasPrefix(is[1], "SOLOTICK_DEMO_") {
 					found[is[1]] = true
 				}

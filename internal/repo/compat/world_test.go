@@ -15,7 +15,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick/events"
-	"github.com/solotick/solotick/functions/history" //nolint:staticcheck // programs of the release import it from there
+	"github.com/solotick/solotick/functions/history" //nolint:staticcheck // released programs use this import path
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -24,14 +24,14 @@ import (
 )
 
 const (
-	locks  = "locks"   // the table with the locks
-	past   = "history" // that with the history, which is mostly the same
+	locks  = "locks"   // lock table
+	past   = "history" // history table; deployments usually share the lock table
 	expiry = "expires"
 )
 
 var report = job.Spec{Name: "report", Lease: 30 * time.Second, Timeout: 5 * time.Minute, ExpectedInterval: time.Hour}
 
-// world is a DynamoDB in a bubble of virtual time, with processes that run jobs.
+// world runs jobs against an in-memory DynamoDB in virtual time.
 type world struct {
 	*testing.T
 	db    *locktest.DB
@@ -41,8 +41,8 @@ type world struct {
 	due   time.Time
 
 	mu     sync.Mutex
-	events []json.RawMessage // that were published, as a consumer gets them
-	left   *leftover         // what the table was like when a process died
+	events []json.RawMessage // published events, as a consumer receives them
+	left   *snapshot         // snapshot taken at the simulated crash
 }
 
 func newWorld(t *testing.T) *world {
@@ -65,7 +65,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-// request sends DynamoDB's own JSON, so that what is on record depends on no encoder.
+// request sends raw DynamoDB JSON, so that recordings do not depend on an encoder.
 func (w *world) request(operation, body string) []byte {
 	w.Helper()
 	r := httptest.NewRequestWithContext(w.Context(), http.MethodPost, "/", strings.NewReader(body))
@@ -87,7 +87,7 @@ func (w *world) items(table string) []json.RawMessage {
 	return page.Items
 }
 
-// run runs a tick of the job, so long after the first, as Lambda does.
+// run invokes the job as Lambda would, for the tick at the given offset from the first tick.
 func (w *world) run(after time.Duration, policy job.Policy, work singleton.Work) singleton.Result {
 	time.Sleep(time.Until(w.due.Add(after))) // a tick cannot run before it is due
 	spec := report
@@ -102,7 +102,7 @@ func (w *world) run(after time.Duration, policy job.Policy, work singleton.Work)
 	return result
 }
 
-// Publish keeps events as EventBridge delivers them, and writes the history of them.
+// Publish stores events in EventBridge's delivery format and adds them to the history.
 func (w *world) Publish(ctx context.Context, details ...events.Detail) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

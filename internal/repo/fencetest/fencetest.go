@@ -22,8 +22,7 @@ const (
 	Greatest = int64(math.MaxInt64)
 )
 
-// Ledger records the writes that landed on one resource, in the order in which
-// they did, and finds what a guard must not let through.
+// Ledger records the writes to one resource in order and detects fencing violations.
 type Ledger struct {
 	mu      sync.Mutex
 	open    int
@@ -37,7 +36,7 @@ func (l *Ledger) Begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.open++; l.open > 1 {
-		l.Faults = append(l.Faults, fmt.Sprintf("%d effects at once", l.open))
+		l.Faults = append(l.Faults, fmt.Sprintf("%d concurrent effects", l.open))
 	}
 }
 
@@ -63,14 +62,14 @@ func (l *Ledger) Fault(format string, args ...any) {
 	l.Faults = append(l.Faults, fmt.Sprintf(format, args...))
 }
 
-// Check compares what happened with what was sent. left is the token that the
-// resource shows in the end.
+// Check compares the recorded writes with the tokens that were sent. left is the resource's
+// final token.
 func (l *Ledger) Check(sent []int64, left int64) []string {
 	faults := l.Faults
 	highest := int64(0)
 	for _, token := range l.Landed {
 		if token < highest {
-			faults = append(faults, fmt.Sprintf("a write of token %d landed after one of %d: %v", token, highest, l.Landed))
+			faults = append(faults, fmt.Sprintf("a write with token %d was applied after token %d: %v", token, highest, l.Landed))
 		}
 		highest = max(highest, token)
 	}
@@ -79,21 +78,20 @@ func (l *Ledger) Check(sent []int64, left int64) []string {
 		top = max(top, token)
 	}
 	if left != top {
-		faults = append(faults, fmt.Sprintf("the resource shows token %d in the end, expected %d", left, top))
+		faults = append(faults, fmt.Sprintf("final token is %d, want %d", left, top))
 	}
 	for _, token := range l.refused {
 		if token == top {
-			faults = append(faults, fmt.Sprintf("a write of the highest token %d was refused", token))
+			faults = append(faults, fmt.Sprintf("a write with the highest token %d was rejected", token))
 		}
 	}
 	if n := len(l.Landed) + len(l.refused); n != len(sent) {
-		faults = append(faults, fmt.Sprintf("%d writes were answered of %d", n, len(sent)))
+		faults = append(faults, fmt.Sprintf("%d of %d writes got a response", n, len(sent)))
 	}
 	return faults
 }
 
-// Tokens draws tokens of a few holders: neighbours, so that a guard that loses
-// digits confuses them.
+// Tokens generates adjacent tokens, which expose a guard that loses numeric precision.
 func Tokens() *rapid.Generator[int64] {
 	return rapid.SampledFrom([]int64{1, 2, 3, Exact - 1, Exact, Exact + 1, Greatest - 1, Greatest})
 }

@@ -1,5 +1,5 @@
-// Command pack puts programs into a zip file for Lambda: `pack FILE.zip PROGRAM...`. The same
-// programs give the same bytes, so that a tool which goes by them deploys nothing new.
+// Command pack creates a zip file for Lambda: `pack FILE.zip BINARY...`. The output is
+// reproducible, so unchanged binaries do not trigger a deployment.
 package main
 
 import (
@@ -22,7 +22,7 @@ func main() {
 
 func run(args []string) error {
 	if len(args) < 2 {
-		return errors.New("expected the zip file to write and the programs for it")
+		return errors.New("usage: pack FILE.zip BINARY [BINARY ...]")
 	}
 	var packed bytes.Buffer
 	w := zip.NewWriter(&packed)
@@ -31,8 +31,8 @@ func run(args []string) error {
 		if err != nil {
 			return err
 		}
-		// Lambda runs a program as another user than the one that unpacks it. A zip knows no
-		// time before this one.
+		// Lambda unpacks and runs the binary as different users, so all users need execute
+		// permission. 1980 is the earliest date that zip supports.
 		header := &zip.FileHeader{Name: filepath.Base(program), Method: zip.Deflate, Modified: time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)}
 		header.SetMode(fs.FileMode(0o755))
 		file, err := w.CreateHeader(header)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-func TestThePackedBytesDependOnTheProgramOnly(t *testing.T) {
+func TestPackIsReproducible(t *testing.T) {
 	var all [][]byte
 	for _, when := range []time.Time{time.Now(), time.Now().Add(-time.Hour)} {
 		folder := t.TempDir()
@@ -31,21 +31,21 @@ func TestThePackedBytesDependOnTheProgramOnly(t *testing.T) {
 		all = append(all, packed)
 	}
 	if !bytes.Equal(all[0], all[1]) {
-		t.Error("the same program gives two zips")
+		t.Error("the same binary produced different archives")
 	}
 	z, err := zip.NewReader(bytes.NewReader(all[0]), int64(len(all[0])))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if len(z.File) != 1 || z.File[0].Name != "solotick" || z.File[0].Mode() != 0o755 {
-		t.Errorf("it has %+v, expected solotick, which everybody may start", z.File)
+		t.Errorf("archive contains %+v, want a world-executable solotick", z.File)
 	}
 }
 
-func TestWhatCannotBePackedIsSaid(t *testing.T) {
+func TestPackRejectsInvalidArguments(t *testing.T) {
 	for want, args := range map[string][]string{
-		"expected the zip file": {"layer.zip"},
-		"no such file":          {filepath.Join(t.TempDir(), "layer.zip"), filepath.Join(t.TempDir(), "solotick")},
+		"usage:":       {"layer.zip"},
+		"no such file": {filepath.Join(t.TempDir(), "layer.zip"), filepath.Join(t.TempDir(), "solotick")},
 	} {
 		if err := run(args); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, expected %s", args, err, want)

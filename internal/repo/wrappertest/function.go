@@ -1,5 +1,5 @@
-// Package wrappertest runs functions behind the wrapper in the local Lambda, with a
-// DynamoDB in memory that each of their environments can be cut off from.
+// Package wrappertest runs wrapped functions in the Lambda emulator with an in-memory
+// DynamoDB. Tests can disconnect each execution environment from DynamoDB separately.
 package wrappertest
 
 import (
@@ -19,25 +19,25 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// Table is the name of the table with the locks.
+// Table is the name of the lock table.
 const Table = "locks"
 
-// Function is one function of a local Lambda.
+// Function is a function in the Lambda emulator.
 type Function struct {
 	testing.TB
 	DB      *dynamotest.DB
 	Service *lambda.Service
 
-	over chan struct{} // the test is
+	over chan struct{} // closed when the test ends
 
 	mu      sync.Mutex
 	seen    []lambda.Event
-	servers []*httptest.Server // of DynamoDB, one for each environment
-	cut     map[string]bool    // the environments without a DynamoDB
+	servers []*httptest.Server // one DynamoDB server per environment
+	cut     map[string]bool    // disconnected environments
 }
 
-// New makes a function, whose Bootstrap is the wrapper. Its environment has what that needs
-// but for the job.
+// New creates a function whose Bootstrap must be the wrapper. It sets the wrapper's
+// environment variables, except for the job's settings.
 func New(tb testing.TB, of lambda.Function) *Function {
 	tb.Helper()
 	f := &Function{TB: tb, DB: dynamotest.New(), over: make(chan struct{}), cut: map[string]bool{}}
@@ -61,7 +61,7 @@ func New(tb testing.TB, of lambda.Function) *Function {
 	return f
 }
 
-// endpoint gives an environment an address of DynamoDB of its own.
+// endpoint starts a dedicated DynamoDB server for an environment.
 func (f *Function) endpoint(environment string) map[string]string {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		f.mu.Lock()
@@ -82,7 +82,7 @@ func (f *Function) endpoint(environment string) map[string]string {
 	return map[string]string{"AWS_ENDPOINT_URL_DYNAMODB": server.URL}
 }
 
-// Cut takes DynamoDB away from an environment: its requests get no answer any more.
+// Cut disconnects an environment from DynamoDB, so that its requests hang.
 func (f *Function) Cut(environment string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -95,14 +95,14 @@ func (f *Function) observe(e lambda.Event) {
 	f.seen = append(f.seen, e)
 }
 
-// Seen are the events of a kind so far.
+// Seen returns the events of the given kind so far.
 func (f *Function) Seen(kind lambda.EventKind) []lambda.Event {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(f.seen), func(e lambda.Event) bool { return e.Kind != kind })
 }
 
-// Await returns the first event that a condition holds for, once it is there.
+// Await waits for and returns the first matching event.
 func (f *Function) Await(what string, is func(lambda.Event) bool) lambda.Event {
 	f.Helper()
 	for begin := time.Now(); time.Since(begin) < time.Minute; time.Sleep(time.Millisecond) {
@@ -114,11 +114,11 @@ func (f *Function) Await(what string, is func(lambda.Event) bool) lambda.Event {
 		}
 		f.mu.Unlock()
 	}
-	f.Fatalf("%s: not within a minute; printed:\n%s", what, f.Printed())
+	f.Fatalf("%s: timed out after a minute; output:\n%s", what, f.Printed())
 	return lambda.Event{}
 }
 
-// Printed is what the function's processes have printed so far.
+// Printed returns the function's output so far.
 func (f *Function) Printed() string {
 	var text strings.Builder
 	for _, e := range f.Seen(lambda.EventLog) {
@@ -127,13 +127,13 @@ func (f *Function) Printed() string {
 	return text.String()
 }
 
-// Answer is the answer of a run that is no error.
+// Answer is the response of a successful invocation.
 type Answer struct {
 	singleton.Result
 	Response json.RawMessage `json:"response"`
 }
 
-// Invoke invokes the function with an event and returns what Lambda got.
+// Invoke invokes the function with an event and returns the result.
 func (f *Function) Invoke(event string) lambda.Result {
 	f.Helper()
 	told, err := f.Service.Invoke(f.Context(), "function", []byte(event))
@@ -143,7 +143,7 @@ func (f *Function) Invoke(event string) lambda.Result {
 	return told
 }
 
-// Answered is the answer to an event, of a run with this outcome.
+// Answered invokes the function, checks the run's outcome and returns the response.
 func (f *Function) Answered(event string, want singleton.Outcome) Answer {
 	f.Helper()
 	told := f.Invoke(event)
@@ -154,7 +154,7 @@ func (f *Function) Answered(event string, want singleton.Outcome) Answer {
 	return a
 }
 
-// Failed is the error of a run, of the type that Lambda got, with this text in its message.
+// Failed invokes the function and checks that the error has type kind and contains message.
 func (f *Function) Failed(event, kind, message string) lambda.Result {
 	f.Helper()
 	told := f.Invoke(event)
@@ -164,8 +164,8 @@ func (f *Function) Failed(event, kind, message string) lambda.Result {
 	return told
 }
 
-// Tick is an event for the tick of a minute, as EventBridge Scheduler sends it, with fields
-// of the function's own: "do" and whatever own has.
+// Tick returns a Scheduler event for the given minute. It adds the field "do" and the JSON
+// fields in own.
 func Tick(minute int, do, own string) string {
 	if own != "" {
 		own = ", " + own

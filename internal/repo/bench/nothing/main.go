@@ -1,5 +1,4 @@
-// Command nothing is the least that a Lambda function can be: the benchmark
-// compares the others with it.
+// Command nothing is an empty Lambda function, used as the benchmark's baseline.
 package main
 
 import (
