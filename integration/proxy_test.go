@@ -166,7 +166,7 @@ func (w *proxy) serve(c *proxyConn) {
 	}
 }
 
-// fault is what a proxy does to one request.
+// fault is a network failure that the proxy applies to one request.
 type fault int
 
 const (

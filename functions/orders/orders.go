@@ -83,7 +83,7 @@ func New(id string, placedAt time.Time, total int64) map[string]types.AttributeV
 // Day returns the [IndexByDay] partition key for an order placed at the given time.
 func Day(placedAt time.Time) string { return placedAt.UTC().Format(time.DateOnly) }
 
-// Read decodes an item. The error names the order and what is wrong with it.
+// Read decodes an order item.
 func Read(item map[string]types.AttributeValue) (Order, error) {
 	o := Order{ID: text(item[AttrID]), Status: text(item[AttrStatus])}
 	history, there := item[AttrHistory]

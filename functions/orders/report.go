@@ -44,8 +44,7 @@ func (r Report) Item() map[string]types.AttributeValue {
 	return item
 }
 
-// ReadReport decodes an item. The error names the report and what is wrong with
-// it.
+// ReadReport decodes a report item.
 func ReadReport(item map[string]types.AttributeValue) (Report, error) {
 	name := text(item[AttrReport])
 	tick, err := time.Parse(time.RFC3339Nano, name)

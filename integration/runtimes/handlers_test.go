@@ -43,7 +43,7 @@ func TestTickRunsOnce(t *testing.T) {
 		if second := response(t, f.Answered(tick(2, "work"), singleton.Completed)); second.PID != first.PID {
 			t.Errorf("the process was not reused: %+v, %+v", first, second)
 		}
-		if ran := strings.Count(f.Printed(), "at work"); ran != 2 {
+		if ran := strings.Count(f.Printed(), "handler started"); ran != 2 {
 			t.Errorf("the handler ran %d times", ran)
 		}
 	})
@@ -56,15 +56,15 @@ func TestRunsDoNotOverlap(t *testing.T) {
 		f := function(t, l, 12*time.Second)
 		first := make(chan lambda.Result)
 		go func() { first <- f.Invoke(tick(1, "sleep")) }()
-		f.Await("the first run", func(e lambda.Event) bool { return strings.Contains(e.Line, "at work") })
+		f.Await("the first run", func(e lambda.Event) bool { return strings.Contains(e.Line, "handler started") })
 		f.Answered(tick(1, "work"), singleton.Duplicate)
 		f.Answered(tick(2, "work"), singleton.Skipped)
-		if ran := strings.Count(f.Printed(), "at work"); ran != 1 {
+		if ran := strings.Count(f.Printed(), "handler started"); ran != 1 {
 			t.Errorf("the handler ran %d times", ran)
 		}
 		// The first run then times out. It is killed and the lock is released immediately.
-		if told := <-first; told.FunctionError != "OutcomeError" || !strings.Contains(told.ErrorMessage, ": out_of_time: the function's process was killed") || told.Duration >= 12*time.Second {
-			t.Errorf("after %s: %s", told.Duration, told.Payload)
+		if failure := <-first; failure.FunctionError != "OutcomeError" || !strings.Contains(failure.ErrorMessage, ": out_of_time: the function's process was killed") || failure.Duration >= 12*time.Second {
+			t.Errorf("after %s: %s", failure.Duration, failure.Payload)
 		}
 		if a := f.Answered(tick(1, "work"), singleton.Completed); a.Takeover != nil || a.WaitedMS > 1000 {
 			t.Errorf("%+v", a)
@@ -77,9 +77,9 @@ func TestHandlerErrorReachesLambda(t *testing.T) {
 	each(t, func(s scene) {
 		t, l := s.T, s.language
 		f := function(t, l, time.Minute)
-		told := f.Failed(tick(1, "fail"), l.raises, `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: `+l.raises+": no such customer")
-		if !strings.Contains(string(told.Payload), l.stack) {
-			t.Errorf("no stack trace in %s", told.Payload)
+		failure := f.Failed(tick(1, "fail"), l.raises, `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: `+l.raises+": no such customer")
+		if !strings.Contains(string(failure.Payload), l.stack) {
+			t.Errorf("no stack trace in %s", failure.Payload)
 		}
 		if _, err := f.Service.InvokeAsync("function", []byte(tick(2, "fail")), 1); err != nil {
 			t.Fatal(err)

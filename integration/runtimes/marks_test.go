@@ -45,7 +45,7 @@ func newMarking(t *testing.T, l language) *marking {
 	m := &marking{folder: t.TempDir(), ended: make(chan lambda.Result, 1)}
 	m.Function = function(t, l, time.Minute, "MARKS="+m.folder, "MARKER="+self)
 	go func() { m.ended <- m.Invoke(tick(1, "mark")) }()
-	m.first = m.Await("the first run", func(e lambda.Event) bool { return strings.Contains(e.Line, "at work") })
+	m.first = m.Await("the first run", func(e lambda.Event) bool { return strings.Contains(e.Line, "handler started") })
 	for _, name := range []string{"child", "grandchild"} {
 		for begin := time.Now(); m.last(name) == 0; time.Sleep(time.Millisecond) {
 			if time.Since(begin) > time.Minute {
@@ -93,8 +93,8 @@ func (m *marking) cutOff() time.Duration {
 		m.Errorf("no takeover from the first run: %+v", next.Result)
 	}
 	m.stopped()
-	if told := <-m.ended; told.FunctionError != "OutcomeError" || !strings.Contains(told.ErrorMessage, ": lost: ") {
-		m.Errorf("%s", told.Payload)
+	if failure := <-m.ended; failure.FunctionError != "OutcomeError" || !strings.Contains(failure.ErrorMessage, ": lost: ") {
+		m.Errorf("%s", failure.Payload)
 	}
 	return time.Duration(response(m.TB.(*testing.T), next).At - max(m.last("child"), m.last("grandchild")))
 }
@@ -133,8 +133,8 @@ func TestKillingWrapperStopsFunction(t *testing.T) {
 		if err := syscall.Kill(m.first.PID, syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}
-		if told := <-m.ended; told.FunctionError != lambda.ErrorExit {
-			t.Errorf("%s", told.Payload)
+		if failure := <-m.ended; failure.FunctionError != lambda.ErrorExit {
+			t.Errorf("%s", failure.Payload)
 		}
 		m.stopped()
 	})

@@ -12,7 +12,7 @@ const now = () => `${Date.now()}000000`;
  * @param {{getRemainingTimeInMillis(): number}} context
  */
 export const handler = async (event, context) => {
-  console.log("at work:", event.do);
+  console.log("handler started:", event.do);
   if (event.do === "fail") throw new TypeError("no such customer");
   if (event.do === "sleep") await sleep(3_600_000);
   if (event.do === "mark") {

@@ -16,7 +16,7 @@ def mark(name: str) -> None:
 
 def handler(event: dict[str, Any], context: Any) -> dict[str, Any]:
     """Do what the event asks for."""
-    print("at work:", event["do"], flush=True)
+    print("handler started:", event["do"], flush=True)
     if event["do"] == "fail":
         raise ValueError("no such customer")
     if event["do"] == "sleep":

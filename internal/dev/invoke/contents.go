@@ -69,7 +69,7 @@ func (c contents) values(of attribute) (all []string) {
 }
 
 func text(value any) string {
-	written, _ := json.Marshal(value) //nolint:errchkjson // what was read has a JSON form
+	written, _ := json.Marshal(value) //nolint:errchkjson // decoded values can always be encoded
 	return string(written)
 }
 

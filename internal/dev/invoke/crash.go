@@ -73,7 +73,7 @@ type trial struct {
 	tables contents
 }
 
-// crashAfter runs a tick and kills the process after write number kill to the user's tables.
+// crashAfter runs a tick and kills the process after the given number of writes to the user's tables.
 // If kill is 0, nothing is killed.
 func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w trial, err error) {
 	var mu sync.Mutex
@@ -113,7 +113,7 @@ func (o Options) finishTick(ctx context.Context, p *playground.Playground, input
 	spec := o.Functions[0].Spec
 	retries := spec.Retries
 	if crashes {
-		retries++ // waiting for the takeover can cost the next run its time
+		retries++ // the next run may yield because it waited for the takeover
 	}
 	// A run may skip the tick for as long as the killed holder could still be alive.
 	takeoverLimit := spec.Timeout + 3*spec.Lease

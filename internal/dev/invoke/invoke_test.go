@@ -145,7 +145,7 @@ func TestInput(t *testing.T) {
 	for event, want := range map[string]string{
 		"manual":                            "{}",
 		" {} ":                              "{}",
-		file:                                `{"tick":"2026-12-01T02:00:00Z"}`, // as it is
+		file:                                `{"tick":"2026-12-01T02:00:00Z"}`, // unchanged
 		`{"tick": "2026-12-01T02:00:00Z"}`:  `{"tick": "2026-12-01T02:00:00Z"}`,
 		"events/testdata/manual-force.json": `{"tick": "2026-12-01T02:00:00Z", "force": true}`,
 	} {
@@ -154,7 +154,7 @@ func TestInput(t *testing.T) {
 		}
 	}
 	if raw, err := Input("outbound/run-ended", due, 0); err != nil || !strings.Contains(string(raw), `"time": "2026-12-01T01:00:39Z"`) {
-		t.Errorf("an event that is no tick is changed: %s, %v", raw, err)
+		t.Errorf("a non-tick event was changed: %s, %v", raw, err)
 	}
 	large := filepath.Join(t.TempDir(), "large.json")
 	if err := os.WriteFile(large, []byte(`{"x":"`+strings.Repeat("x", 17<<20)+`"}`), 0o600); err != nil {

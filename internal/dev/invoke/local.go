@@ -40,7 +40,7 @@ func Local(ctx context.Context, o Options) (ok bool, err error) {
 	})
 }
 
-// input is the event as the function gets it.
+// input returns the payload to send to the function.
 func (o Options) input() ([]byte, error) {
 	spec := o.Functions[0].Spec
 	due, err := LastDue(spec, time.Now())

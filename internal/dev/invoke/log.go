@@ -45,7 +45,7 @@ func (p *logPrinter) observe(e lambda.Event) {
 	}
 }
 
-// flush prints the pending lines, except for what response repeats. The response may be nil.
+// flush prints the pending lines that do not repeat the response. The response may be nil.
 func (p *logPrinter) flush(response *lambda.Result) {
 	for _, raw := range p.pending {
 		line, _ := logline.Read(raw)

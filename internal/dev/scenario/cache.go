@@ -117,9 +117,9 @@ type documentServer struct {
 	observe        func(put)
 
 	mu      sync.Mutex
-	version int                                 // of the source's document
+	version int                                 // current version of the source's document
 	stored  string                              // the target's document
-	held    map[string]func() (answered func()) // wait until a document may arrive
+	held    map[string]func() (answered func()) // each function blocks until its document is released
 }
 
 // put is a document that was sent to the target.
@@ -149,7 +149,7 @@ func serveDocuments(ctx context.Context, ignoreTokens bool, observe func(put)) (
 	return s, nil
 }
 
-// document is the text of a version, and its ETag.
+// document returns a version's content, which is also its ETag.
 func document(version int) string { return fmt.Sprintf(`"v%d"`, version) }
 
 // publish makes a version the source's document.
@@ -190,7 +190,7 @@ func (s *documentServer) hold(document string) *endpoint.Hold {
 func (s *documentServer) holdPuts(target http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
-			return // the sender is gone
+			return // the client disconnected
 		}
 		document := r.Header.Get("ETag") // only a put has it
 		s.mu.Lock()

@@ -8,8 +8,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// goodPuts is a small result of cache-refresh: T1 is frozen with v1, and T2 has
-// put v2 when v1 comes.
+// goodPuts returns a correct result for cache-refresh. T1 freezes while uploading v1, which
+// arrives after T2 has uploaded v2.
 func goodPuts() cacheResult {
 	return cacheResult{
 		jobResult: jobResult{

@@ -24,7 +24,7 @@ type reportScenario struct {
 }
 
 // sale is an order for the reports. No two sets of sales have the same sum, so a report's
-// total tells which orders are in it.
+// total shows which orders are in it.
 type sale struct {
 	id    string
 	at    time.Time

@@ -49,7 +49,7 @@ func TestVerdictRejectsWrongReports(t *testing.T) {
 		want   string
 	}{
 		"a page counted twice": {func(e *reportResult) { e.reports[1].Orders, e.reports[1].Total = 5, 10 }, "the report of 11:10:00 says 5 orders of 10 cents, and there are 3 of 7"},
-		"a page left out":      {func(e *reportResult) { e.reports[1].Orders, e.reports[1].Total = 1, 4 }, "says 1 orders of 4 cents, and there are 3 of 7"},
+		"missing page":         {func(e *reportResult) { e.reports[1].Orders, e.reports[1].Total = 1, 4 }, "says 1 orders of 4 cents, and there are 3 of 7"},
 		"another's order":      {func(e *reportResult) { e.reports[1].Total = 8 }, "3 orders of 8 cents"},
 		"a gap": {func(e *reportResult) {
 			e.reports[1] = orders.Report{Tick: tick(2), After: tick(1), UpTo: tick(2), Orders: 1, Total: 4, Token: 102}

@@ -29,7 +29,7 @@ func TestRunHasNoVerdictIfEndpointFails(t *testing.T) {
 	}))
 	defer server.Close()
 	var out strings.Builder
-	idle := map[string]string{functions.CacheRefresh.Name: "exec sleep 60\n"} // it places nothing, so it may be the first to be started
+	idle := map[string]string{functions.CacheRefresh.Name: "exec sleep 60\n"} // this job needs no seed data, so it may start first
 	_, err := Run(t.Context(), Options{Functions: functionsOf(t, idle), Listen: "127.0.0.1:0", Endpoint: server.URL, Out: &out})
 	if err == nil || strings.Count(err.Error(), "stopped answering") != 1 || strings.Count(err.Error(), "left at") != 1 {
 		t.Errorf("got %v", err)

@@ -120,7 +120,7 @@ func TestVerdictRejectsWrongOrders(t *testing.T) {
 			func(e *sweeperResult) { e.orders["c"] = order("closed", change(101, at(12))) },
 			[]string{"c was written by token 101 (T1) after token 102 (T2) had closed b: a write of a stale holder"},
 		},
-		"closed by a token that nobody had": {
+		"closed by an unknown token": {
 			func(e *sweeperResult) { e.orders["c"] = order("closed", change(777, at(9))) },
 			[]string{"c was closed by token 777, which no run had"},
 		},

@@ -147,7 +147,7 @@ func TestNewAddsJobToModule(t *testing.T) {
 			has:   map[string]string{"go.mod": mod, "jobs/invoices.go": "package jobs\n", "infra/main.go": "package main\n", "Makefile": own["Makefile"], ".gitignore": own[".gitignore"]},
 			files: job, left: map[string]string{"infra/main.go": "jobs.Letters"},
 		},
-		"one with a CDK app of its own": {has: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, left: map[string]string{"your CDK app": "jobs.Letters"}},
+		"existing CDK app": {has: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, left: map[string]string{"your CDK app": "jobs.Letters"}},
 		"one that nothing deploys": {
 			has:   map[string]string{"go.mod": "module example.com/shop\n", "Makefile": "test:\n\tgo test ./...\n", ".gitignore": "/dist/\n"},
 			files: slices.Concat(job, app), left: map[string]string{"go.mod": "require solotick", "Makefile": "functions:\n", ".gitignore": ":\n/infra/cdk.out/"},

@@ -1,13 +1,11 @@
-// Package mutants holds no code. Its tests test the simulations of the lock and of whole
-// jobs: they plant one bug at a time in lockkit or in singleton, and expect the simulation
-// of that package, and nothing else, to fail.
+// Package mutants runs mutation tests on the lockkit and singleton simulations. It injects one
+// bug at a time and expects that package's simulation to find it.
 //
-//	make mutants                              all of them
-//	make mutants ARGS='-run Mutants/.*/wall'  those whose name contains "wall"
+//	make mutants                              all mutants
+//	make mutants ARGS='-run Mutants/.*/wall'  mutants with "wall" in their name
 //
-// A bug is a replacement of text that must occur exactly once, so a mutant whose
-// place is gone is an error and not a success. No file is touched: the go command
-// reads the changed text through an overlay. A mutant counts as caught when the
-// simulation names an invariant that is broken; one that does not compile, or that
-// ends in any other way, does not.
+// A mutant replaces source text that must occur exactly once, so an outdated mutant is an
+// error. The change is applied through a build overlay, and no file is modified. A mutant is
+// caught only if the simulation reports a broken invariant. Compile errors and other failures
+// do not count.
 package mutants

@@ -9,18 +9,16 @@ import (
 	"testing"
 )
 
-// mutant is one planted bug.
+// mutant is one injected bug.
 type mutant struct {
 	name  string
 	edits []edit
 }
 
-// edit replaces text that occurs exactly once in a file of lockkit, or of a
-// package below it.
+// edit replaces text that occurs exactly once in a file. The path is relative to lockkit.
 type edit struct{ file, old, replacement string }
 
-// apply returns the changed text of each file that the mutant touches, by its
-// path below the module's root.
+// apply returns the mutated source files, keyed by path relative to the module root.
 func (m mutant) apply(root string) (map[string]string, error) {
 	changed := map[string]string{}
 	for _, e := range m.edits {
@@ -34,14 +32,14 @@ func (m mutant) apply(root string) (map[string]string, error) {
 			text = string(b)
 		}
 		if n := strings.Count(text, e.old); n != 1 {
-			return nil, fmt.Errorf("mutant %q: its text occurs %d times in %s, expected once: the code has changed, adapt the mutant:\n%s", m.name, n, file, e.old)
+			return nil, fmt.Errorf("mutant %q: text occurs %d times in %s, want once; update the mutant to match the source:\n%s", m.name, n, file, e.old)
 		}
 		changed[file] = strings.Replace(text, e.old, e.replacement, 1)
 	}
 	return changed, nil
 }
 
-// one is a mutant of a single edit.
+// one returns a mutant with a single edit.
 func one(name, file, old, replacement string) mutant {
 	return mutant{name, []edit{{file, old, replacement}}}
 }
@@ -50,8 +48,8 @@ func mutants() []mutant {
 	return slices.Concat(holderMutants(), contenderMutants(), jobMutants())
 }
 
-// Code that changes must take its mutants along: each has its place, once.
-func TestEveryMutantHasItsPlace(t *testing.T) {
+// This test fails if a source change makes a mutant outdated.
+func TestEveryMutantApplies(t *testing.T) {
 	names := map[string]bool{}
 	for _, m := range mutants() {
 		if names[m.name] {
@@ -64,7 +62,7 @@ func TestEveryMutantHasItsPlace(t *testing.T) {
 	}
 }
 
-func TestApplyRefusesTextThatIsNotThereOnce(t *testing.T) {
+func TestApplyRequiresExactlyOneMatch(t *testing.T) {
 	root := t.TempDir()
 	if err := os.Mkdir(filepath.Join(root, "lockkit"), 0o700); err != nil {
 		t.Fatal(err)

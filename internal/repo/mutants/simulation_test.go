@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-var worlds = flag.Int("worlds", 10000, "how many worlds a mutant may survive before it counts as missed")
+var worlds = flag.Int("worlds", 10000, "number of simulations after which a surviving mutant fails the test")
 
 func TestMutants(t *testing.T) {
 	root, err := filepath.Abs(filepath.Join("..", "..", ".."))
@@ -48,8 +48,8 @@ func TestMutants(t *testing.T) {
 						t.Fatalf("%v\n%s", r.err, r.output())
 					case r.invariant == "":
 						t.Fatalf("survived %d worlds, %s", *worlds, took)
-					case r.passed == "": // rapid does not count those before one like that
-						t.Logf("caught by %q in a world that goes in several ways, %s", r.invariant, took)
+					case r.passed == "": // rapid prints no count for a failure that it cannot reproduce
+						t.Logf("caught by %q in a nondeterministic simulation, %s", r.invariant, took)
 					default:
 						t.Logf("caught by %q after %s worlds, %s", r.invariant, r.passed, took)
 					}
@@ -59,7 +59,7 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-// tests is the package whose simulation must find the bug: that of the file.
+// tests returns the mutated package, whose simulation must find the bug.
 func (m mutant) tests() string {
 	return "./" + path.Dir("lockkit/"+m.edits[0].file)
 }
@@ -77,24 +77,24 @@ func (m mutant) pattern() string {
 	return protocolTest
 }
 
-// simulation is that of a package, run against changed code.
+// simulation runs a package's simulation tests against mutated code.
 type simulation struct {
-	root    string            // of the module
+	root    string            // module root
 	tests   string            // the package
 	pattern string            // selects its tests
-	changed map[string]string // the text of each changed file, by its path below the root
+	changed map[string]string // mutated source, keyed by path relative to root
 }
 
 // result is how a run of the simulation ended.
 type result struct {
 	invariant  string // the invariant that failed, "" for none
-	passed     string // worlds that passed before; "" where that is not known
-	err        error  // it did not run to an end at all
+	passed     string // number of simulations that passed first; "" if unknown
+	err        error  // build error or unrelated failure
 	text       []byte
 	built, ran time.Duration
 }
 
-// output is the last part of what the run printed.
+// output returns the end of the run's output.
 func (r result) output() []byte { return r.text[max(0, len(r.text)-2000):] }
 
 var (
@@ -102,10 +102,9 @@ var (
 	passedWorlds    = regexp.MustCompile(`(?:after|OK, passed) (\d+) tests`)
 )
 
-// run builds the simulation, and plays up to so
-// many worlds: it stops at the first that breaks an invariant. Most mutants fall
-// within seconds, so that it is built quickly rather than well. A world is played on
-// one processor, since hardly two of its goroutines ever run at a time.
+// run builds the test binary and runs simulations until one breaks an invariant, up to the
+// given number. Most mutants are caught within seconds, so the flags favor build speed. One
+// CPU is enough, because a simulation's goroutines rarely run in parallel.
 func (s simulation) run(t *testing.T, worlds int) (r result) {
 	t.Helper()
 	ctx, dir := t.Context(), t.TempDir()
@@ -117,7 +116,7 @@ func (s simulation) run(t *testing.T, worlds int) (r result) {
 	r.text, r.built, err = command(ctx, s.root, "go", "test", "-c", "-o", program, "-overlay", overlay,
 		"-vet=off", "-gcflags=./lockkit/...=-l", "-ldflags=-s -w", s.tests)
 	if err != nil {
-		r.err = fmt.Errorf("the simulation was not built: %w", err)
+		r.err = fmt.Errorf("build the simulation: %w", err)
 		return r
 	}
 	r.text, r.ran, err = command(ctx, filepath.Join(s.root, s.tests), program, "-test.run="+s.pattern, "-test.timeout=30m",
@@ -129,24 +128,22 @@ func (s simulation) run(t *testing.T, worlds int) (r result) {
 		r.passed = string(m[1])
 	}
 	if err != nil && r.invariant == "" {
-		r.err = fmt.Errorf("the simulation did not run to its end: %w", err)
+		r.err = fmt.Errorf("the simulation failed without reporting an invariant: %w", err)
 	}
 	return r
 }
 
-// command runs a program on one processor and returns what it printed, and how long
-// it took.
+// command runs a binary on one CPU and returns its output and duration.
 func command(ctx context.Context, dir, name string, args ...string) ([]byte, time.Duration, error) {
 	began := time.Now()
 	cmd := exec.CommandContext(ctx, name, args...)
-	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // memory is cheaper here than time
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "GOMAXPROCS=1", "GOGC=400") // trade memory for speed
 	text, err := cmd.CombinedOutput()
 	return text, time.Since(began), err
 }
 
-// overlay writes the changed files and the file that tells the go command to
-// read them instead. It leaves out the package's other tests, which take longer to
-// compile than everything else together.
+// overlay writes the mutated files and the go command's overlay file. It omits the package's
+// other tests, which would dominate the compile time.
 func (s simulation) overlay(dir string) (string, error) {
 	replace := map[string]string{}
 	tests, err := filepath.Glob(filepath.Join(s.root, s.tests, "*_test.go"))
@@ -173,8 +170,7 @@ func (s simulation) overlay(dir string) (string, error) {
 	return path, os.WriteFile(path, text, 0o600)
 }
 
-// isSimulationFile reports whether a file of tests belongs to the simulation, or has what
-// all tests of its package share.
+// isSimulationFile reports whether a test file contains the simulation or shared test helpers.
 func isSimulationFile(file string) bool {
 	return strings.HasPrefix(file, "sim_") || file == "world_test.go" || file == "export_test.go"
 }

@@ -136,20 +136,20 @@ type Answer struct {
 // Invoke invokes the function with an event and returns the result.
 func (f *Function) Invoke(event string) lambda.Result {
 	f.Helper()
-	told, err := f.Service.Invoke(f.Context(), "function", []byte(event))
+	result, err := f.Service.Invoke(f.Context(), "function", []byte(event))
 	if err != nil {
 		f.Fatal(err)
 	}
-	return told
+	return result
 }
 
 // Answered invokes the function, checks the run's outcome and returns the response.
 func (f *Function) Answered(event string, want singleton.Outcome) Answer {
 	f.Helper()
-	told := f.Invoke(event)
+	result := f.Invoke(event)
 	var a Answer
-	if err := json.Unmarshal(told.Payload, &a); err != nil || told.FunctionError != "" || a.Outcome != want {
-		f.Fatalf("%s: %q, expected %q: %s: %s\n%s", event, a.Outcome, want, told.FunctionError, told.Payload, f.Printed())
+	if err := json.Unmarshal(result.Payload, &a); err != nil || result.FunctionError != "" || a.Outcome != want {
+		f.Fatalf("%s: %q, expected %q: %s: %s\n%s", event, a.Outcome, want, result.FunctionError, result.Payload, f.Printed())
 	}
 	return a
 }
@@ -157,11 +157,11 @@ func (f *Function) Answered(event string, want singleton.Outcome) Answer {
 // Failed invokes the function and checks that the error has type kind and contains message.
 func (f *Function) Failed(event, kind, message string) lambda.Result {
 	f.Helper()
-	told := f.Invoke(event)
-	if told.FunctionError != kind || !strings.Contains(told.ErrorMessage, message) {
-		f.Fatalf("%s: %s, expected %s with %q: %s\n%s", event, told.FunctionError, kind, message, told.Payload, f.Printed())
+	result := f.Invoke(event)
+	if result.FunctionError != kind || !strings.Contains(result.ErrorMessage, message) {
+		f.Fatalf("%s: %s, expected %s with %q: %s\n%s", event, result.FunctionError, kind, message, result.Payload, f.Printed())
 	}
-	return told
+	return result
 }
 
 // Tick returns a Scheduler event for the given minute. It adds the field "do" and the JSON

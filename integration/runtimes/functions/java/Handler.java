@@ -16,7 +16,7 @@ public class Handler implements RequestHandler<Map<String, Object>, Map<String, 
 
   @Override
   public Map<String, Object> handleRequest(Map<String, Object> event, Context context) {
-    System.out.println("at work: " + event.get("do"));
+    System.out.println("handler started: " + event.get("do"));
     try {
       switch (String.valueOf(event.get("do"))) {
         case "fail":

@@ -23,7 +23,7 @@ import (
 
 func main() {
 	s := sweeper{db: solotick.DynamoDB(), table: solotick.Table("SOLOTICK_ORDERS_TABLE", "with the orders"), logger: solotick.Logger()}
-	// The demo overrides the name and settings with those of order-sweeper.
+	// The demo runs this job with order-sweeper's name and settings.
 	solotick.Start(job.Spec{Name: "careless"}, s.sweep)
 }
 
