@@ -24,7 +24,7 @@ type Request struct {
 	// Operation is the name of the API call, such as "UpdateItem".
 	Operation string
 	// Table is the table name. For a transaction, it is the table of the first action. For a
-	// batch, it is the table name that sortKeys first.
+	// batch, it is the table name that sorts first.
 	Table string
 	// Error is the response's error code, such as "ConditionalCheckFailedException". It is empty
 	// if the request succeeded or has not been processed.
