@@ -273,6 +273,9 @@ func TestTheReferenceIsCurrent(t *testing.T) {
 			t.Errorf("%s is missing", command)
 		}
 	}
+	if field := regexp.MustCompile("(?m)^- `[^`]*[^a-z_`][^`]*`:").FindString(out.String()); field != "" {
+		t.Errorf("JSON field name is not snake_case: %s", field)
+	}
 	if strings.Contains(out.String(), "`: \n") {
 		t.Error("a field is not described")
 	}

@@ -34,7 +34,7 @@ type Status struct {
 	Runs    time.Time      `json:"runs_tick,omitzero" doc:"the running tick"`
 	Done    time.Time      `json:"done_tick,omitzero" doc:"the last completed tick"`
 	Gap     *control.Gap   `json:"gap,omitempty" doc:"latest uncovered interval (from, to); a first run has no from"`
-	Waits   time.Time      `json:"the tick waiting for the lock" doc:"waits for the holder"`
+	Waits   time.Time      `json:"queued_tick,omitzero" doc:"the tick waiting for the lock"`
 	Last    string         `json:"last_outcome,omitempty" doc:"previous run's outcome"`
 	Error   string         `json:"last_error,omitempty" doc:"previous run's error"`
 	Next    time.Time      `json:"next,omitzero" doc:"the next due time"`
