@@ -83,7 +83,7 @@ func TestStartNamesEverythingThatIsWrong(t *testing.T) {
 
 func TestNumbersCanBeReplaced(t *testing.T) {
 	long := deploy(t, "with a table", map[string]string{"STOCK_TABLE": "stock", "SOLOTICK_SPEC": `{"Lease": 50000000000}`})
-	if answer, _ := long.invoke(tick); !strings.Contains(answer.ErrorMessage, "waiting out a dead holder can take lease 50s") {
+	if answer, _ := long.invoke(tick); !strings.Contains(answer.ErrorMessage, "lease 50s") {
 		t.Errorf("a lease of 50 s in a function with a minute: %+v", answer)
 	}
 	for text, want := range map[string]string{

@@ -242,7 +242,7 @@ func TestNewSingletonJobRejectsInvalidProps(t *testing.T) {
 		{"nothing set", &cdk.SingletonJobProps{}, "Name is empty"},
 		{"nothing set", &cdk.SingletonJobProps{}, "Locks is nil"},
 		{"no schedule", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Schedule = "" }), Locks: w.locks, Code: w.code}, "Schedule is empty"},
-		{"a function without time to work", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 0 }), Locks: w.locks, Function: short}, "of the Timeout of 3s for the work: raise Timeout to 43s or more"},
+		{"a function without time to work", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 0 }), Locks: w.locks, Function: short}, "Timeout of 3s: raise Timeout to 43s or more"},
 		{"contending eats the time", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 40 * time.Second }), Locks: w.locks, Code: w.code}, "raise Timeout to 43s or more"},
 		{"an unknown zone", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.TimeZone = "Europe/Atlantis" }), Locks: w.locks, Code: w.code}, "Europe/Atlantis"},
 		{"never due", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Schedule = "cron(0 2 31 2 ? *)" }), Locks: w.locks, Code: w.code}, "it is never due"},

@@ -9,8 +9,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// firstPause is that before the second try of a request under the lease.
-const firstPause = 50 * time.Millisecond
+// initialBackoff is the delay before the first retry of a request made under the lease.
+const initialBackoff = 50 * time.Millisecond
 
 // budget divides a run's time. Each phase must end a part of the reserve before the deadline:
 //
@@ -26,26 +26,25 @@ type budget struct {
 	workTime time.Duration // minimum time that is worth starting the handler for
 }
 
-// newBudget refuses a deadline that waiting out a dead holder could use up: a run
-// would take over and have no time to work, at each of its ticks.
+// newBudget rejects a deadline that is too close for a takeover. With such a deadline, every
+// run could spend all of its time waiting for a dead holder's lease to expire.
 func newBudget(ctx context.Context, c clock.Clock, spec job.Spec, takeoverDelay time.Duration, now time.Time) (budget, error) {
 	b := budget{reserve: spec.Reserve, workTime: spec.WorkTime, clock: c}
 	deadline, ok := ctx.Deadline()
 	if ok && !deadline.After(now) {
-		return b, fmt.Errorf("singleton: job %q: the deadline passed %s ago, so nothing was started: %w", spec.Name, now.Sub(deadline), context.DeadlineExceeded)
+		return b, fmt.Errorf("singleton: job %q: not started: the deadline passed %s ago: %w", spec.Name, now.Sub(deadline), context.DeadlineExceeded)
 	}
 	if ctx.Err() != nil {
-		return b, fmt.Errorf("singleton: job %q: the context has ended, so nothing was started: %w", spec.Name, context.Cause(ctx))
+		return b, fmt.Errorf("singleton: job %q: not started: %w", spec.Name, context.Cause(ctx))
 	}
 	if !ok {
 		return b, nil
 	}
-	// MinWork less than the work is to have: it is the room for an invocation that
-	// begins a little after its deadline was set.
+	// Subtract MinWork, because an invocation starts slightly after its deadline is set.
 	work := spec.WorkTime - job.MinWork
 	need, left := spec.Overhead()+takeoverDelay+work, deadline.Sub(now)
 	if left <= need {
-		return b, fmt.Errorf("singleton: job %q: the deadline is %s away, and waiting out a dead holder can take lease %s + takeover delay %s + contend margin %s, giving the lock back reserve %s, and the work needs %s of its work time, %s in all: raise the function's timeout above that, or shorten the lease",
+		return b, fmt.Errorf("singleton: job %q: the deadline is %s away, but a takeover needs lease %s + takeover delay %s + contend margin %s + reserve %s + work time %s = %s: raise the function's timeout or shorten the lease",
 			spec.Name, left.Round(time.Millisecond), spec.Lease, takeoverDelay, spec.ContendMargin, spec.Reserve, work, need)
 	}
 	b.deadline = deadline.Add(-c.Now().Paused)

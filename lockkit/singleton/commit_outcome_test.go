@@ -25,11 +25,11 @@ func TestAfterACommitTheTickIsDone(t *testing.T) {
 	}{
 		"nil":             {func(*world, context.Context, *singleton.Run) error { return nil }, ""},
 		"an error":        {func(*world, context.Context, *singleton.Run) error { return errBoom }, "boom"},
-		"a second Commit": {func(_ *world, ctx context.Context, run *singleton.Run) error { return run.Commit(ctx, add("sum")) }, "all items into one"},
+		"a second Commit": {func(_ *world, ctx context.Context, run *singleton.Run) error { return run.Commit(ctx, add("sum")) }, singleton.ErrSecondCommit.Error()},
 		"a Checkpoint": {func(_ *world, ctx context.Context, run *singleton.Run) error {
 			return run.Checkpoint(ctx, "p2", add("sum"))
-		}, "which ends its tick"},
-		"a Yield":       {func(_ *world, _ context.Context, run *singleton.Run) error { return run.Yield() }, "which ends its tick"},
+		}, singleton.ErrAfterCommit.Error()},
+		"a Yield":       {func(_ *world, _ context.Context, run *singleton.Run) error { return run.Yield() }, singleton.ErrAfterCommit.Error()},
 		"out of time":   {func(_ *world, ctx context.Context, _ *singleton.Run) error { <-ctx.Done(); return ctx.Err() }, "context deadline exceeded"},
 		"nil, too late": {func(_ *world, ctx context.Context, _ *singleton.Run) error { <-ctx.Done(); return nil }, ""},
 		"taken over": {func(w *world, ctx context.Context, _ *singleton.Run) error {
@@ -74,7 +74,7 @@ func TestReleaseWithoutAnAnswerAfterACommitChangesNothing(t *testing.T) {
 			return err
 		})
 		w.want(res, err, singleton.Completed)
-		if !res.Marked || !res.Committed || !strings.Contains(res.Warning, "was not given back") || !w.held() {
+		if !res.Marked || !res.Committed || !strings.Contains(res.Warning, "release failed") || !w.held() {
 			t.Errorf("%+v", res)
 		}
 		w.wantSum("1", w.due)

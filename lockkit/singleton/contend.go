@@ -12,28 +12,25 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// errWatched is the cause of a wait that went past the holder's whole lease and
-// the margin without an acquire: DynamoDB does not answer as it should.
-var errWatched = errors.New("singleton: the holder's lease has passed without an answer that let this run take over")
+// errTakeoverTimeout cancels an acquire that is still undecided after the holder's lease and the
+// contend margin. It indicates that DynamoDB is slow or unavailable.
+var errTakeoverTimeout = errors.New("singleton: timed out waiting for DynamoDB to confirm the takeover")
 
-// contender is a run that waits for the lock. The wait for a holder is bounded by its
-// lease as it stands on the item, not by the job's own: a holder deployed with another
-// lease, or another client, must be waited out by what it promised. Where that does
-// not fit the run's time, the run watches until the time for the work ends: a renewal
-// that it sees by then still proves the holder alive.
+// contender is a run that is waiting for the lock. It waits for the lease duration stored on
+// the item, because the holder may use a different duration than this job. If that lease
+// outlasts the run, the contender polls until its time runs out, in case the holder renews.
 type contender struct {
 	*invocation
 	policy  policy
-	stop    context.CancelCauseFunc // ends the wait
-	timeout clock.Timer             // of the wait; nil for a patient policy, and until the lock is seen as held
-	lease   time.Duration           // of the first holder that was seen; 0: none was
-	seen    time.Time               // when it was
+	stop    context.CancelCauseFunc // cancels the wait
+	timeout clock.Timer             // starts when a holder is observed; nil for a patient policy
+	lease   time.Duration           // lease duration of the first observed holder, or 0
+	seen    time.Time               // when the first holder was observed
 	item    lockkit.Item            // as last observed
 }
 
-// contend acquires the job's lock, or returns the outcome that kept it from that. A tick that
-// is not due has no outcome, only an error. Whether the run gives up on a live holder is
-// decided by the policy.
+// contend acquires the job's lock. On failure it returns the run's outcome, or only an error
+// if the tick is not due. The policy decides when to stop waiting for a live holder.
 func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, error) {
 	c := &contender{invocation: inv, policy: inv.newPolicy()}
 	bounded, cancel := inv.budget.contendContext(ctx, c.policy.patient())
@@ -52,7 +49,7 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 	done, isDone := errors.AsType[*doneError](err)
 	paused, isPaused := errors.AsType[*pausedError](err)
 	if err == nil || isDone || isPaused {
-		inv.res.setHolder("", time.Time{}) // whoever was met is gone
+		inv.res.setHolder("", time.Time{}) // any observed holder is no longer relevant
 	}
 	switch {
 	case err == nil:
@@ -64,14 +61,14 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 	case isPaused:
 		inv.res.Paused = new(Pause(paused.pause))
 		return nil, Paused, nil
-	case inv.serverTime.until(inv.tick.Time) > maxEarly: // whatever else kept it from the lock
+	case inv.serverTime.until(inv.tick.Time) > maxEarly: // takes precedence over other errors
 		inv.res.setHolder("", time.Time{})
 		return nil, "", inv.notDue(inv.tick.Time)
 	case ctx.Err() != nil && !errors.Is(context.Cause(bounded), ErrOutOfTime):
-		return nil, OutOfTime, fmt.Errorf("the caller's context ended while the run contended for the lock: %w", err)
+		return nil, OutOfTime, fmt.Errorf("canceled while waiting for the lock: %w", err)
 	}
 	outOfTime := errors.Is(err, ErrOutOfTime)
-	if errors.Is(err, lockkit.ErrHeld) || outOfTime || errors.Is(err, errWatched) {
+	if errors.Is(err, lockkit.ErrHeld) || outOfTime || errors.Is(err, errTakeoverTimeout) {
 		switch outcome, why := c.policy.outcome(); {
 		case outcome.Err():
 			return nil, outcome, fmt.Errorf("%w: %w", why, err)
@@ -86,7 +83,7 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 	return nil, Blocked, fmt.Errorf("the lock could not be acquired: %w", err)
 }
 
-// onHeld is called by Acquire, on its goroutine, each time that it sees the lock as held.
+// onHeld runs on Acquire's goroutine each time Acquire finds the lock held.
 func (c *contender) onHeld(ctx context.Context, s lockkit.Sighting) (giveUp bool) {
 	early := c.serverTime.until(c.tick.Time) > 0
 	if early && !c.serverTime.waitUntilDue(ctx, c.tick.Time) {
@@ -95,15 +92,15 @@ func (c *contender) onHeld(ctx context.Context, s lockkit.Sighting) (giveUp bool
 	if c.lease == 0 {
 		c.seen, c.lease = time.Now(), min(s.Lease, maxLease)
 		if !c.policy.patient() {
-			c.timeout = c.clock.AfterFunc(c.lease+c.locks.TakeoverDelay()+c.spec.ContendMargin, func() { c.stop(errWatched) })
+			c.timeout = c.clock.AfterFunc(c.lease+c.locks.TakeoverDelay()+c.spec.ContendMargin, func() { c.stop(errTakeoverTimeout) })
 		}
 	}
-	// Since when it holds is noted too, where its record tells: whoever asks later why the
-	// tick was not run finds the records of later runs on the item.
+	// Record the holder's start time now. Later runs overwrite it on the item, and operators
+	// need it to explain a skipped tick.
 	run, _ := holderRun(s)
 	c.item = s.Item
 	c.res.setHolder(s.Holder, run.Started)
-	return !early && c.policy.onHeld(ctx, s) // what was seen before the wait is old
+	return !early && c.policy.onHeld(ctx, s) // s is stale after waiting for the tick
 }
 
 // warnIfShared warns a run that did not get its tick if another function completed the
@@ -116,10 +113,9 @@ func (inv *invocation) warnIfShared(item lockkit.Item) {
 	}
 }
 
-// pollEarly returns how soon to look at the holder again; 0: at its next renewal, as lockkit
-// does by itself. It is a moment where the delivery's very tick is being run: most
-// ticks are done long before the holder's next renewal, and the wait for that is billed.
-// Who comes for another tick keeps to the two requests that a live holder takes.
+// pollEarly returns the delay before the next poll, or 0 to poll at the holder's next renewal.
+// It polls early only if the holder is running the same tick. Most ticks finish long before a
+// renewal, and Lambda bills the wait.
 func (c *contender) pollEarly(s lockkit.Sighting) time.Duration {
 	if !runsTick(s, c.tick.Time) {
 		return 0
@@ -127,30 +123,29 @@ func (c *contender) pollEarly(s lockkit.Sighting) time.Duration {
 	return min(s.Lease/10, time.Second)
 }
 
-// maxLease keeps sums of durations from overflowing: a lease of another client
-// may be any number.
+// maxLease prevents overflow in sums of durations. Another client can store any lease.
 const maxLease = 100 * 365 * 24 * time.Hour
 
-// blocked says how to get past a holder that is silent and whose lease is longer
-// than the run's time. Skipping would say "somebody works" for as long as that
-// lease lasts, and then again at the next tick.
+// blocked returns the error for a holder that is not renewing and whose lease outlasts this
+// run. Reporting a skip would hide a dead holder at every tick.
 func (c *contender) blocked(err error) error {
 	need := c.lease + c.locks.TakeoverDelay() + c.spec.ContendMargin + c.spec.Reserve
-	return fmt.Errorf("the lock's holder gave no sign of life for the %s that this run could watch, and may be taken over only after its whole lease of %s: wait for that, or give a run more than %s (the function's timeout); if the holder is certainly dead, free lock %q in table %q with `solotick release` or package control: %w",
+	return fmt.Errorf("the holder did not renew for %s, and a takeover must wait for its whole lease of %s: raise the function's timeout to more than %s or, if the holder is certainly dead, free lock %q in table %q with `solotick release` or package control: %w",
 		time.Since(c.seen).Round(time.Millisecond), c.lease, (need + time.Second - 1).Truncate(time.Second), c.spec.Name, c.locks.Table(), err)
 }
 
-// errExiting is the cause of a wait in a process that ends.
-var errExiting = errors.New("singleton: a run beside this one in the same process has a work that ignores its context, so the process ends when its other invocations have: this one ends at once, and a retry runs in another process")
+// errExiting cancels the wait for the lock when the process is about to exit.
+var errExiting = errors.New("singleton: the process is exiting because another run's handler ignores its context; a retry will use a new process")
 
-// contenders are the invocations of one handler that wait for the lock: it serves several at
-// a time on Lambda's managed instances. The zero value has none.
+// contenders tracks the invocations that are waiting for the lock. On Lambda Managed
+// Instances, a process serves several invocations concurrently. The zero value is ready to
+// use.
 type contenders struct {
 	mu    sync.Mutex
 	stops map[*invocation]context.CancelCauseFunc
 }
 
-// add notes an invocation that contends, until it calls done.
+// add tracks inv until done is called.
 func (c *contenders) add(inv *invocation, stop context.CancelCauseFunc) (done func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -165,8 +160,8 @@ func (c *contenders) add(inv *invocation, stop context.CancelCauseFunc) (done fu
 	}
 }
 
-// stopAll ends the waits. Those runs wait for a lock that this process holds until it ends,
-// and it ends after them.
+// stopAll cancels all waits. Otherwise the process would deadlock: it holds the lock until it
+// exits, and it exits only after all invocations return.
 func (c *contenders) stopAll() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

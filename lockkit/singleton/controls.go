@@ -11,25 +11,29 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// Operators pause and stop a job by attributes of the lock's item; package
-// control writes them. This is how a run obeys them.
+// This file enforces the pauses and stop requests that package control writes to the lock
+// item. Other clients of the lock ignore them.
 
-// ErrStopped is the cause of the work's context when the run was asked to stop;
-// see [context.Cause]. A caller that ends the context of a run with a cause that
-// matches it stops the run as well: its outcome is then not [OutOfTime] but [Stopped].
+// ErrStopped is the [context.Cause] of the handler's context after a stop request. A run
+// notices the request at its next heartbeat or Checkpoint, within a third of the lease. The
+// run then rejects Commit and Checkpoint and does not complete its tick.
+//
+// A caller can also stop a run by canceling its context with a cause that matches ErrStopped.
+// The outcome is then [Stopped] instead of [OutOfTime].
 var ErrStopped = errors.New("singleton: the run was asked to stop")
 
-// Pause is the pause of a job that refused a run.
+// Pause describes the pause that prevented a run. A pause also applies to manual runs. It does
+// not affect a run in progress.
 type Pause struct {
 	ID    string    `json:"id"`
 	By    string    `json:"by,omitempty"`
 	Why   string    `json:"why,omitempty"`
 	At    time.Time `json:"at,omitzero"`
-	Until time.Time `json:"until,omitzero"` // zero: until somebody resumes the job
+	Until time.Time `json:"until,omitzero"` // zero if the pause is indefinite
 }
 
 func (p *Pause) attr() slog.Attr {
-	const maxID = 64 // bytes. One of ours is shorter; others may have written any
+	const maxID = 64 // bytes; other clients can write longer IDs
 	a := attrs{slog.String("id", wire.Truncate(p.ID, maxID))}
 	a.text("by", p.By)
 	a.text("why", p.Why)
@@ -38,13 +42,13 @@ func (p *Pause) attr() slog.Attr {
 	return slog.GroupAttrs("paused", a...)
 }
 
-// Stop says who asked a run to stop.
+// Stop identifies the sender of a stop request.
 type Stop struct {
-	By   string    `json:"by,omitempty"`  // the operator; "" when a newer run did
-	Tick time.Time `json:"tick,omitzero"` // of the newer run
+	By   string    `json:"by,omitempty"`  // the operator, if an operator sent it
+	Tick time.Time `json:"tick,omitzero"` // the newer run's tick, if a run sent it
 }
 
-// String names who asked.
+// String describes the sender.
 func (s *Stop) String() string {
 	if s.Tick.IsZero() {
 		return fmt.Sprintf("by %q", s.By)
@@ -59,17 +63,16 @@ func (s *Stop) attr() slog.Attr {
 	return slog.GroupAttrs("stopped", a...)
 }
 
-// pausedError refuses a run of a paused job.
+// pausedError rejects a run of a paused job.
 type pausedError struct{ pause wire.Pause }
 
 func (e *pausedError) Error() string {
 	return fmt.Sprintf("singleton: the job is paused by %q (%.64q): %q", e.pause.By, e.pause.ID, e.pause.Why)
 }
 
-// requireNotPaused adds the condition to a write that the job is not paused. The
-// time of a pause's end is compared with this process's wall clock, which decides
-// only when runs begin again. What is no pause at all refuses too: the path
-// leads nowhere then, and the comparison is false.
+// requireNotPaused makes a write fail if the job is paused. Expiry uses the local clock, which
+// is safe because it affects only when runs resume. A malformed pause attribute also fails the
+// condition.
 func requireNotPaused(add *lockkit.Addition, now time.Time) {
 	addCondition(add, "attribute_not_exists(#paused) OR #paused.#until <= :now")
 	add.Names["#paused"], add.Names["#until"] = lockkit.AttrPaused, wire.KeyUntil
@@ -91,7 +94,7 @@ func addCondition(add *lockkit.Addition, condition string) {
 	add.Condition = condition
 }
 
-// checkPaused is the judgement of an item by requireNotPaused's condition.
+// checkPaused evaluates the condition of requireNotPaused against item.
 func checkPaused(item lockkit.Item, now time.Time) error {
 	pause, paused, err := wire.Paused(item[lockkit.AttrPaused], now)
 	if err != nil {
@@ -103,10 +106,9 @@ func checkPaused(item lockkit.Item, now time.Time) error {
 	return nil
 }
 
-// noteStop notes a stop that is addressed to this lease, on an item that a write of
-// the lease was shown, and ends the work's context. A stop outlives the run it was meant for until the next
-// acquire removes it, so only the token tells whom it is for. Once a Commit is
-// under way it changes nothing: ending the ctx could only cost its answer.
+// noteStop cancels the handler's context if item has a stop request for this lease. It
+// compares tokens, because a request stays on the item until the next acquire. It ignores
+// requests once a Commit has started, because canceling could only lose the response.
 func (e *runExtension) noteStop(w lockkit.Write, item lockkit.Item) {
 	stop, err := wire.ReadStop(item[lockkit.AttrStop])
 	if err != nil || stop.Token != w.Token || e.stop != nil || e.transactions.committing() {
@@ -118,8 +120,8 @@ func (e *runExtension) noteStop(w lockkit.Write, item lockkit.Item) {
 	}
 }
 
-// onStop has endWork called once, with the cause, when the run is asked to stop, or
-// has been already.
+// onStop registers endWork to be called once when a stop request arrives. If a request has
+// already arrived, it calls endWork immediately.
 func (e *runExtension) onStop(endWork func(cause error)) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -129,7 +131,7 @@ func (e *runExtension) onStop(endWork func(cause error)) {
 	}
 }
 
-// stoppedBy returns who asked the run to stop, nil when nobody did.
+// stoppedBy returns the run's stop request, or nil.
 func (e *runExtension) stoppedBy() *Stop {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -9,49 +9,42 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
-// Whether a tick is due.
-//
-// A tick that is run before its time is done when that comes: the delivery of then is
-// a duplicate, and what has arrived in between is in no run's interval. So no work
-// begins before its tick, by the Date of DynamoDB's answers where they have one: a
-// process's own clock may be wrong.
+// A tick must not run early. Its scheduled delivery would be a duplicate, and no run would
+// process the data that arrived in between. The local clock may be wrong, so runs use the Date
+// header of DynamoDB's response if there is one.
 
-// maxEarly is how far ahead a tick may be that is waited for. Timers ring early by a
-// little, and a run is billed while it waits.
+// maxEarly is the longest that a run waits for its tick to become due. Timers can fire
+// slightly early, but Lambda bills the wait.
 const maxEarly = 5 * time.Second
 
-// Due returns the tick for [Do] of a timer that rang at the given time and rings at each
-// multiple of an interval in UTC, such as each full hour: the newest of those that is
-// past, or up to 5 seconds ahead. So replicas whose timers ring at 09:00:00.1 and
-// 09:00:00.3 run one tick, and one that rings at 08:59:57 runs that of nine o'clock, for
-// which Do waits. One by whose clock it is not yet time, or that comes late by a whole
-// interval, has another tick, which mostly is done.
+// Due converts the time at which a timer fired into a tick for [Do], so that all replicas use
+// the same tick. It returns the latest multiple of every, in UTC, that is at most 5 seconds
+// ahead. For example, hourly timers that fire at 08:59:57, 09:00:00.1 and 09:00:00.3 all get
+// the 09:00 tick. A timer that fires earlier gets the 08:00 tick.
 //
-// Take a minute, which is also what 0 or less means, for a process that cron or another
-// scheduler starts at any time of day: the tick is then the minute in which it began. A
-// scheduler that tells for which time it has started the process knows better: put that
-// into an [events.Tick].
-func Due(rang time.Time, every time.Duration) events.Tick {
+// If every is 0 or negative, Due uses one minute, which suits a process started by cron. If
+// your scheduler provides the scheduled time, put it in an [events.Tick] instead.
+func Due(fired time.Time, every time.Duration) events.Tick {
 	if every <= 0 {
 		every = time.Minute
 	}
-	return events.Tick{Time: rang.Add(min(maxEarly, every/2)).UTC().Truncate(every), Source: events.KindSchedule}
+	return events.Tick{Time: fired.Add(min(maxEarly, every/2)).UTC().Truncate(every), Source: events.KindSchedule}
 }
 
-// lastDay takes the place of now where an input is read: how far ahead a tick may be is
-// judged once DynamoDB has answered. It leaves room to the last time that JSON can write.
+// lastDay replaces the current time during input validation. This defers the check for future
+// ticks until DynamoDB's time is known. It is the last day that JSON can encode.
 var lastDay = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
 
 // serverTime estimates DynamoDB's time, which decides whether a tick is due. It is set before
 // the lease exists, so the heartbeat can read it without a lock.
 type serverTime struct {
-	wall     func() time.Time // this process's own
-	date     time.Time        // of DynamoDB's first answer to the run; zero: it had none
-	received time.Time        // when that answer came
-	offset   time.Duration    // what wall lacks
+	wall     func() time.Time // the local clock
+	date     time.Time        // Date header of DynamoDB's first response, or zero
+	received time.Time        // when that response arrived
+	offset   time.Duration    // correction to add to wall
 }
 
-// setDate notes the Date of DynamoDB's first answer.
+// setDate records the Date header of DynamoDB's first response.
 func (c *serverTime) setDate(date time.Time) {
 	c.date, c.received = date, time.Now()
 	if offset := date.Sub(c.wall()); offset.Abs() >= 2*time.Second { // Date has whole seconds
@@ -59,11 +52,11 @@ func (c *serverTime) setDate(date time.Time) {
 	}
 }
 
-// now is the process's time, or DynamoDB's where the two differ.
+// now returns the local time, corrected for clock skew.
 func (c *serverTime) now() time.Time { return c.wall().Add(c.offset) }
 
-// until is how long it is until a tick is due; 0 or less: it is. A tick within the
-// second that the Date names is due.
+// until returns the time until tick is due, or a value <= 0 if it is due. The Date header has
+// whole seconds, so a tick within the current second is due.
 func (c *serverTime) until(tick time.Time) time.Duration {
 	if c.date.IsZero() {
 		return tick.Sub(c.wall())
@@ -71,11 +64,11 @@ func (c *serverTime) until(tick time.Time) time.Duration {
 	return tick.Truncate(time.Second).Sub(c.atDynamoDB())
 }
 
-// atDynamoDB is the Date, and the time that has passed since.
+// atDynamoDB returns the Date header plus the time elapsed since it arrived.
 func (c *serverTime) atDynamoDB() time.Time { return c.date.Add(time.Since(c.received)) }
 
-// waitUntilDue waits for a tick that is not due, in the time that ctx leaves. It reports
-// false at once for one that is too far ahead for that.
+// waitUntilDue waits until tick is due or ctx is canceled. It returns false immediately if
+// tick is more than maxEarly ahead.
 func (c *serverTime) waitUntilDue(ctx context.Context, tick time.Time) bool {
 	left := c.until(tick)
 	if left > maxEarly {
@@ -87,24 +80,24 @@ func (c *serverTime) waitUntilDue(ctx context.Context, tick time.Time) bool {
 	return true
 }
 
-// notDue is the error of a run whose tick is too far ahead.
+// notDue returns the error for a tick that is too far in the future.
 func (inv *invocation) notDue(tick time.Time) error {
-	now, whose := inv.serverTime.wall(), "this process's clock"
+	now, whose := inv.serverTime.wall(), "the local clock"
 	if !inv.serverTime.date.IsZero() {
 		now, whose = inv.serverTime.atDynamoDB(), "DynamoDB's clock"
 	}
-	fix := "check its year" // nobody waits for that, and it may be more than a Duration holds
+	fix := "check its year" // probably a typo, and the wait could overflow a Duration
 	if tick.Before(now.AddDate(1, 0, 0)) {
 		fix = fmt.Sprintf("run it in %s, when it is due", max(inv.serverTime.until(tick), time.Second).Round(time.Second))
 	}
 	return fmt.Errorf("singleton: job %q: %w", inv.spec.Name, &events.InputError{
 		Got:  fmt.Sprintf("the tick is %s and now is %s by %s", tick.Format(time.RFC3339Nano), now.In(tick.Location()).Format(time.RFC3339), whose),
-		Want: "a tick that is due: run before its time it would be done when that comes, and what arrives until then would be in no run's interval",
+		Want: "a tick that is due, because an early run would miss data that has not arrived yet",
 		Fix:  fix + ", or run the job now with `--tick now`",
 	})
 }
 
-// tooOld reports whether a tick is past the job's age limit; 0: there is none.
+// tooOld reports whether tick is older than maxAge. A maxAge of 0 means no limit.
 func tooOld(tick time.Time, maxAge time.Duration, now time.Time) bool {
 	return maxAge > 0 && now.Sub(tick) > maxAge
 }

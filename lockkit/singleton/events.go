@@ -13,40 +13,47 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// Publisher takes the events of runs. *bus.Bus of package events/bus is one.
+// Publisher sends run events. The Bus type in package events/bus implements it.
 type Publisher interface {
-	// Publish sends the events and returns when they are accepted, or why some are
-	// not. It must return soon after ctx has ended and leave nothing behind that
-	// still sends: the run waits for it, because Lambda freezes a process whose
-	// handler has returned. Two calls may be under way at a time. An error that has the
-	// method Unpublished() int tells how many were not accepted; any other counts for
-	// all of the call.
+	// Publish sends the events and waits until they are accepted. It must be safe for concurrent
+	// use. It must stop sending and return promptly when ctx is canceled, because Lambda freezes
+	// the process after the invocation.
+	//
+	// To report a partial failure, return an error with the method Unpublished() int. Any other
+	// error counts all events in the call as unpublished.
 	Publish(ctx context.Context, details ...events.Detail) error
 }
 
-// WithPublisher publishes what becomes of each run; see Events in the package
-// comment. Without it, or with nil, nothing is published, and costs nothing.
+// WithPublisher publishes the events of each run to p. The default, nil, publishes nothing.
+//
+// A run publishes "run started" concurrently with the handler. After releasing the lock it
+// publishes "run ended", and "lock taken over" and "gap" if they apply. A killed run publishes
+// only its start. A run without an outcome publishes nothing.
+//
+// Publishing is best effort and never changes the outcome. It adds at most half a second to an
+// invocation. Events that are not sent by then are dropped, logged, and counted in
+// [Result.Unpublished].
 func WithPublisher(p Publisher) Option {
 	return func(r *runner) { r.publisher = p }
 }
 
-// maxPublishing bounds what events may add to a run once its lock is released.
+// maxPublishing limits the time spent publishing after the release.
 const maxPublishing = 500 * time.Millisecond
 
-var errPublishing = errors.New("the time for publishing is over")
+var errPublishing = errors.New("publishing timed out")
 
-// outbox holds the events of one invocation until they are sent. Its methods are
-// called by the run's own goroutine; a nil one takes no events.
+// outbox buffers the events of one invocation. Only the run's goroutine adds events. A nil
+// outbox discards them.
 type outbox struct {
 	publisher         Publisher
 	logger            *slog.Logger
 	holder, logStream string
 
-	began   time.Time // the run
+	began   time.Time // start of the current run
 	runID   string
 	started string // the last run ID whose start was published
 	unsent  []events.Detail
-	sending sync.WaitGroup // calls beside the work
+	sending sync.WaitGroup // Publish calls running in the background
 	stops   []context.CancelCauseFunc
 
 	mu          sync.Mutex
@@ -54,7 +61,7 @@ type outbox struct {
 	errs        []error
 }
 
-// header is what all events of a run have.
+// header returns the fields common to all events of a run.
 func (o *outbox) header(r *Result, at time.Time) events.Header {
 	return events.Header{
 		Job: r.Job, Tick: r.Tick, Token: r.Token, Holder: o.holder,
@@ -62,8 +69,8 @@ func (o *outbox) header(r *Result, at time.Time) events.Header {
 	}
 }
 
-// publishStarted says beside the work that it begins, and what became of the ticks
-// before it under the same lease.
+// publishStarted publishes "run started" in the background, along with any buffered events
+// from earlier ticks under this lease.
 func (o *outbox) publishStarted(ctx context.Context, r *Result) {
 	if o == nil {
 		return
@@ -85,8 +92,7 @@ func (o *outbox) publishStarted(ctx context.Context, r *Result) {
 	})
 }
 
-// runEnded makes the events of a run that has ended, or of a tick that waited and
-// was too old, from its result.
+// runEnded buffers the events for a finished run or an expired queued tick.
 func (o *outbox) runEnded(r *Result) {
 	if o == nil {
 		return
@@ -121,7 +127,7 @@ func (o *outbox) runEnded(r *Result) {
 		o.unsent = append(o.unsent, events.Gap{Header: h, From: g.From, To: g.To})
 	}
 	o.unsent = append(o.unsent, d)
-	o.runID = newRunID(now) // of the next tick under the same lease
+	o.runID = newRunID(now) // for the next tick under this lease
 }
 
 // backlogEnded makes the events of a completed backlog. They get a separate run ID, because
@@ -136,15 +142,15 @@ func (o *outbox) backlogEnded(r *Result) {
 	o.runID = delivered
 }
 
-// newRunID returns an id that sorts behind those of the runs that began before, so
-// that a history which is sorted by it shows the tries of a tick in their order.
+// newRunID returns an ID that sorts by start time, so that the history lists a tick's attempts
+// in order.
 func newRunID(began time.Time) string {
 	return strconv.FormatInt(began.UnixMilli(), 32) + "-" + rand.Text()[:16] // nine digits until the year 3084
 }
 
-// flush sends what is left, once the lock is released and the line of the run
-// is logged, and joins what was sent beside the work. ctx may have ended. It
-// returns how many events of the invocation were not published by the given time.
+// flush sends the buffered events and waits for background sends, even if ctx is canceled. It
+// returns the number of events that were not published by end. Call it after releasing the
+// lock and logging the result.
 func (o *outbox) flush(ctx context.Context, job string, end time.Time) (unpublished int) {
 	ctx = context.WithoutCancel(ctx)
 	bounded, cancel := context.WithDeadlineCause(ctx, end, errPublishing)

@@ -93,8 +93,8 @@ func TestGuaranteeEventsAddHalfASecondAtMostAndChangeNoOutcome(t *testing.T) {
 		takes time.Duration // of the whole run
 		want  string
 	}{
-		"a bus that hangs":             {&listener{takes: time.Hour}, 0, 500 * time.Millisecond, "the time for publishing is over"},
-		"it hangs beside a long work":  {&listener{takes: time.Hour}, time.Minute, time.Minute + 500*time.Millisecond, "the time for publishing is over"},
+		"a bus that hangs":             {&listener{takes: time.Hour}, 0, 500 * time.Millisecond, singleton.ErrPublishing.Error()},
+		"it hangs beside a long work":  {&listener{takes: time.Hour}, time.Minute, time.Minute + 500*time.Millisecond, singleton.ErrPublishing.Error()},
 		"a bus that refuses":           {&listener{err: errors.New("no such bus")}, 0, 0, "no such bus"},
 		"it is slow beside a long one": {&listener{takes: 4 * time.Second, err: errors.New("no such bus")}, 4 * time.Second, 4*time.Second + 500*time.Millisecond, "no such bus"},
 	} {

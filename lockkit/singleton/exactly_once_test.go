@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -164,7 +163,7 @@ func TestCheckpointThatWasAppliedAfterItFailedIsNotWrittenAgain(t *testing.T) {
 				t.Errorf("the copy: %v", err)
 			}
 			err := run.Checkpoint(ctx, "1", add("sum"))
-			if err == nil || !strings.Contains(err.Error(), "applied after all") {
+			if !errors.Is(err, singleton.ErrAppliedLate) {
 				t.Errorf("error %v", err)
 			}
 			return err

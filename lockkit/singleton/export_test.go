@@ -24,3 +24,14 @@ func (c skewedClock) Now() clock.Instant {
 	now.Wall = time.Duration(c.wall().UnixNano())
 	return now
 }
+
+// Unexported errors that tests match.
+var (
+	ErrAfterCommit  = errAfterCommit
+	ErrAppliedLate  = errAppliedLate
+	ErrExiting      = errExiting
+	ErrPublishing   = errPublishing
+	ErrSecondCommit = errSecondCommit
+	ErrStillWorking = errStillWorking
+	ErrUnresolved   = errUnresolved
+)

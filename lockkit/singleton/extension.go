@@ -13,10 +13,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// runExtension is what a run knows of the lock's item and what it puts there. It is the
-// extension of the lease: lockkit asks it before and after each write, so that the run's
-// record, its tick and its transactions are part of writes that are made anyway. It serves
-// one acquire and its lease.
+// runExtension is the [lockkit.Extension] that stores job state on the lock item. It adds run
+// records, ticks and cursors to the lease's writes, so they need no extra requests. It also
+// adds the conditions that let a single write decide whether a run may start. Each
+// runExtension serves one acquire and the resulting lease.
 type runExtension struct {
 	lockkit.NoExtension
 
@@ -25,34 +25,33 @@ type runExtension struct {
 	serverTime *serverTime
 
 	mu       sync.Mutex   // guards what follows
-	tick     events.Tick  // the run's own
-	began    time.Time    // when the run did: a tick that was too old then is not run
-	started  time.Time    // when the acquire was sent, or the tick taken on
-	found    lockkit.Item // what the acquire found, or left when its answer was lost
-	interval interval     // what the run covers
+	tick     events.Tick  // the current tick
+	began    time.Time    // start of the run, for the MaxAge check
+	started  time.Time    // when the acquire or handover was sent
+	found    lockkit.Item // the item before the acquire, or after it if the response was lost
+	interval interval
 	ending   ending
 
-	transactions *transactions     // of the run
-	stop         *Stop             // who asked the run to stop; nil: nobody
-	endWork      func(cause error) // ends the work's ctx
+	transactions *transactions
+	stop         *Stop             // the stop request, or nil
+	endWork      func(cause error) // cancels the handler's context
 
-	// doneSince is the last completed tick on an item that showed a release that the lock
-	// is another's.
+	// doneSince is the last completed tick, as observed by a release that found the lease gone.
 	doneSince time.Time
 
-	expired  time.Time    // the newest tick that waited and was too old when its turn came
-	handover *handover    // the renewal under way from one tick to the next
+	expired  time.Time    // the newest queued tick that exceeded MaxAge
+	handover *handover    // the handover in flight, or nil
 	rejected lockkit.Item // the item whose stop or pause rejected a handover
 }
 
-// ending is what the release is to write.
+// ending describes what the release writes.
 type ending struct {
 	at        time.Time
 	outcome   Outcome
 	err       string
-	committed bool // the tick is completed already
-	takesNext bool // the release is refused while a tick waits
-	restores  bool // the item is left as the acquire found it
+	committed bool // a Commit has already completed the tick
+	takesNext bool // the release fails if a tick is queued
+	restores  bool // the release undoes the acquire and records no outcome
 }
 
 func newRunExtension(spec job.Spec, tick events.Tick, req request, by *serverTime, began time.Time) *runExtension {
@@ -61,8 +60,7 @@ func newRunExtension(spec job.Spec, tick events.Tick, req request, by *serverTim
 	return e
 }
 
-// once reports whether the tick may run only if no newer one, and not itself, is
-// done.
+// once reports whether the tick must be newer than the last completed tick.
 func (e *runExtension) once() bool { return !e.tick.Time.IsZero() && !e.tick.Force }
 
 // Add implements [lockkit.Extension].
@@ -83,27 +81,26 @@ func (e *runExtension) Add(w lockkit.Write) lockkit.Addition {
 	}
 }
 
-// Refuse implements [lockkit.Extension]: it says whether what was added is the reason
-// for which the item refuses a write.
+// Refuse implements [lockkit.Extension]. It returns an error if item fails a condition that
+// Add contributed.
 func (e *runExtension) Refuse(w lockkit.Write, item lockkit.Item) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if w.Verb == lockkit.VerbAcquire {
-		return e.explainRefusedAcquire(item)
+		return e.explainRejectedAcquire(item)
 	}
 	e.noteStop(w, item)
 	switch w.Verb {
 	case lockkit.VerbTransact:
-		return e.transactions.explainRefusal(item)
+		return e.transactions.explainRejection(item)
 	case lockkit.VerbRelease:
-		return e.explainRefusedRelease(w, item)
+		return e.explainRejectedRelease(w, item)
 	default:
-		return e.explainRefusedRenewal(w, item)
+		return e.explainRejectedRenewal(w, item)
 	}
 }
 
-// Wrote implements [lockkit.Extension]: it notes what the acquire found, what the item
-// shows after each write of the lease, and who asks this run to stop.
+// Wrote implements [lockkit.Extension]. It records the state that a successful write observed.
 func (e *runExtension) Wrote(w lockkit.Write, item lockkit.Item) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -116,14 +113,14 @@ func (e *runExtension) Wrote(w lockkit.Write, item lockkit.Item) {
 		e.confirmHandover(w, item)
 	case lockkit.VerbTransact:
 		e.noteStop(w, item)
-	default: // a release is the end
+	default: // a release needs no further handling
 	}
 	e.transactions.observeStep(w.Owner, w.Token, item)
 }
 
-// Landed implements [lockkit.Extension]. It recognises this run's release by the record it
-// left, under whoever holds the lock now, or by the tick it completed while nobody has
-// acquired the lock since. It recognises a transaction by its step, under this lease.
+// Landed implements [lockkit.Extension]. It recognizes a transaction by its step, and a
+// release by the record it wrote. If the lock has not been acquired since, the completed tick
+// also identifies a release.
 func (e *runExtension) Landed(w lockkit.Write, item lockkit.Item) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -137,30 +134,29 @@ func (e *runExtension) Landed(w lockkit.Write, item lockkit.Item) bool {
 	if err == nil && w.Verb == lockkit.VerbRelease {
 		e.doneSince = done
 	}
-	// A lease that ran several ticks has left the record of each but the last before.
+	// Compare the tick too, because a lease that runs several ticks writes several records.
 	if prev, ok := wire.ReadRecord(item[lockkit.AttrPrev]); ok && prev.Owner == w.Owner {
 		return prev.Outcome == string(e.ending.outcome) && prev.Tick.Equal(e.ranTick())
 	}
 	return e.NoExtension.Landed(w, item) && e.completes() && err == nil && done.Equal(e.newestDone())
 }
 
-// addToAcquire has the acquire leave the run's record, on condition that the tick is not
-// done and the job not paused.
+// addToAcquire makes the acquire write the run record. The acquire fails if the tick is
+// completed or the job is paused.
 func (e *runExtension) addToAcquire(w lockkit.Write) lockkit.Addition {
 	e.started = w.Sent
 	add := newAddition()
 	set(&add, lockkit.AttrRun, e.workingRecord(e.record(w.Owner)))
-	// A record that is still in run is of a run that did not release. It is
-	// moved and not dropped, so that this acquire, sent again after its answer
-	// was lost, still finds it. Both clauses read the item before the write.
+	// A record left in run belongs to a run that never released. Move it to prev, so that a
+	// retry of this acquire can still read it. Both clauses see the item before the write.
 	add.Set = append(add.Set, "#prev = if_not_exists(#run, if_not_exists(#prev, :none))")
 	add.Names["#prev"] = lockkit.AttrPrev
 	add.Values[":none"] = &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{}}
-	remove(&add, lockkit.AttrStop) // it was addressed to a holder who is gone
+	remove(&add, lockkit.AttrStop) // addressed to an earlier holder
 	e.proposeStart(&add)
 	if e.once() {
 		newest, err := newestTick(e.tick, w.Seen, e.spec, e.serverTime, e.began)
-		if err != nil { // explainRefusedAcquire has said so, or will
+		if err != nil { // reported by explainRejectedAcquire
 			newest = e.tick.Time
 		}
 		add.Condition = "attribute_not_exists(#tick) OR #tick < :tick"
@@ -171,10 +167,9 @@ func (e *runExtension) addToAcquire(w lockkit.Write) lockkit.Addition {
 	return add
 }
 
-// explainRefusedAcquire says whether an item that the acquire was shown has the tick as done
-// or the job as paused. Such a delivery costs one request in all. A tick that is done is called so during a pause
-// too: there is nothing that the pause holds back.
-func (e *runExtension) explainRefusedAcquire(item lockkit.Item) error {
+// explainRejectedAcquire returns an error if the tick is completed or the job is paused. A
+// completed tick takes precedence, because it would not have run anyway.
+func (e *runExtension) explainRejectedAcquire(item lockkit.Item) error {
 	if item == nil {
 		return nil
 	}
@@ -194,7 +189,7 @@ func (e *runExtension) explainRefusedAcquire(item lockkit.Item) error {
 	return checkPaused(item, time.Now())
 }
 
-// beginRun works out what the run is to cover from what its acquire found.
+// beginRun computes the run's interval from the item that the acquire found.
 func (e *runExtension) beginRun() (interval, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -204,15 +199,14 @@ func (e *runExtension) beginRun() (interval, error) {
 	return e.interval, err
 }
 
-// setEnding says what the release is to write.
 func (e *runExtension) setEnding(end ending) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.ending = end
 }
 
-// addToRelease has the release leave the run's record with its outcome, and complete the
-// tick where no Commit has.
+// addToRelease makes the release record the outcome. After a successful run without a Commit,
+// the release also completes the tick.
 func (e *runExtension) addToRelease(w lockkit.Write) lockkit.Addition {
 	add := newAddition()
 	remove(&add, lockkit.AttrRun)
@@ -232,12 +226,12 @@ func (e *runExtension) addToRelease(w lockkit.Write) lockkit.Addition {
 	return add
 }
 
-// record is the run's on the item.
+// record returns the run record to store on the item.
 func (e *runExtension) record(owner string) wire.Record {
 	return wire.Record{Owner: owner, Tick: e.tick.Time, Started: e.started, RequestID: e.request.id, LogStream: e.request.logStream}
 }
 
-// workingRecord encodes the record of a run while it works.
+// workingRecord encodes the record of a run in progress.
 func (e *runExtension) workingRecord(r wire.Record) types.AttributeValue {
 	if e.spec.Policy == job.Queue {
 		return r.Queueing()
@@ -245,7 +239,7 @@ func (e *runExtension) workingRecord(r wire.Record) types.AttributeValue {
 	return r.Value()
 }
 
-// endedRecord is the run's once it has ended.
+// endedRecord returns the record of the finished run.
 func (e *runExtension) endedRecord(owner string) wire.Record {
 	r := e.record(owner)
 	r.Tick, r.Ended, r.Outcome, r.Err = e.ranTick(), e.ending.at, string(e.ending.outcome), e.ending.err
@@ -255,7 +249,7 @@ func (e *runExtension) endedRecord(owner string) wire.Record {
 	return r
 }
 
-// ranTick is the tick that the run was for, also where it could not begin.
+// ranTick returns the interval's tick, or the delivered tick if there is no interval.
 func (e *runExtension) ranTick() time.Time {
 	if e.interval.tick.IsZero() {
 		return e.tick.Time
@@ -268,9 +262,8 @@ func (e *runExtension) completes() bool {
 	return e.ending.outcome == Completed && !e.ending.committed && !e.interval.tick.IsZero()
 }
 
-// newestDone is the last completed tick once the run's is: never one before the one that is
-// done already, which force may re-run. Only the holder of the lock changes the
-// attribute, so what the acquire found is what is there now.
+// newestDone returns the value to store as the last completed tick. A forced rerun never moves
+// it backward. Only the holder writes the attribute, so the value in found is current.
 func (e *runExtension) newestDone() time.Time {
 	if done, err := doneTick(e.found); err == nil && done.After(e.interval.tick) {
 		return done
@@ -278,8 +271,8 @@ func (e *runExtension) newestDone() time.Time {
 	return e.interval.tick
 }
 
-// completeTick has a write complete the run's tick: the tick's cursor goes, and what the
-// interval leaves out is written with it. A process may die before its log line.
+// completeTick makes a write complete the tick and remove its cursor. The same write stores
+// any gap, because the process could crash before logging it.
 func (e *runExtension) completeTick(add *lockkit.Addition) {
 	set(add, lockkit.AttrTick, attribute.Number(e.newestDone().UnixMilli()))
 	c, known := &e.interval, wire.ReadGap(e.found)
@@ -293,14 +286,13 @@ func (e *runExtension) completeTick(add *lockkit.Addition) {
 	case c.first && !c.since.IsZero():
 		set(add, lockkit.AttrGap, wire.Gap{To: c.since}.Value())
 	case c.rerun && known != (wire.Gap{}) && !c.since.After(known.From) && !c.tick.Before(known.To):
-		remove(add, lockkit.AttrGap) // it is covered after all
+		remove(add, lockkit.AttrGap) // the rerun has covered the gap
 	}
 }
 
-// completedSince reports whether a release that found the lock another's was shown that
-// the run's tick, or a newer one, has been completed since the acquire. Where an
-// earlier try of the release had no answer, that may have been it, and a successor
-// that came and went has left no trace of who it was.
+// completedSince reports whether a rejected release found that this tick or a newer one was
+// completed after the acquire. The writer is unknown. It may be a successor, or an earlier
+// release attempt whose response was lost.
 func (e *runExtension) completedSince() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -308,9 +300,8 @@ func (e *runExtension) completedSince() bool {
 	return err == nil && e.completes() && before.Before(e.interval.tick) && !e.doneSince.Before(e.interval.tick)
 }
 
-// takeover describes the dead holder that the lock was taken over from, if there was one.
-// The record on the item is reported only if it is of that very holder: another client
-// leaves the record of whoever ran before it in place.
+// takeover describes the holder that this run took over from, or returns nil. It checks the
+// record's owner, because other lock clients leave older run records in place.
 func (e *runExtension) takeover(lease *lockkit.Lease) *Takeover {
 	former, ok := lease.Takeover()
 	if !ok {
@@ -320,7 +311,7 @@ func (e *runExtension) takeover(lease *lockkit.Lease) *Takeover {
 	defer e.mu.Unlock()
 	t := &Takeover{Holder: former.Holder, Token: former.Token}
 	r, ok := wire.ReadRecord(e.found[lockkit.AttrRun])
-	if !ok || r.Owner != former.Owner { // it is in prev where the item is the one that this run's own acquire made
+	if !ok || r.Owner != former.Owner { // found may show the item after the acquire moved the record
 		r, ok = wire.ReadRecord(e.found[lockkit.AttrPrev])
 	}
 	if !ok || r.Owner != former.Owner {
@@ -328,8 +319,8 @@ func (e *runExtension) takeover(lease *lockkit.Lease) *Takeover {
 		return t
 	}
 	if !r.Ended.IsZero() {
-		// It released just before the acquire that was to take the lock over was
-		// applied, and that one's answer, which would have told, was lost.
+		// The holder released just before the acquire was applied. This only looked like a
+		// takeover because the acquire's response was lost.
 		return nil
 	}
 	t.Tick, t.Started, t.RequestID, t.LogStream = r.Tick, r.Started, r.RequestID, r.LogStream
@@ -345,13 +336,13 @@ func newAddition() lockkit.Addition {
 	return lockkit.Addition{Names: map[string]string{}, Values: map[string]types.AttributeValue{}}
 }
 
-// set has a write set an attribute.
+// set adds a SET clause to a write.
 func set(add *lockkit.Addition, attr string, value types.AttributeValue) {
 	add.Set = append(add.Set, "#"+attr+" = :"+attr)
 	add.Names["#"+attr], add.Values[":"+attr] = attr, value
 }
 
-// remove has a write remove an attribute.
+// remove adds a REMOVE clause to a write.
 func remove(add *lockkit.Addition, attr string) {
 	add.Remove = append(add.Remove, "#"+attr)
 	add.Names["#"+attr] = attr

@@ -20,14 +20,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Option changes how jobs are run.
+// Option configures [Handler] and [Do].
 type Option func(*runner)
 
-// WithLogger writes one line per run, message "run ended", to the logger: at
-// level error for outcomes that are errors and for runs that were refused, as a
-// warning for others that have a warning, an error or a gap in their [Result], as
-// information otherwise. A line "events not published" tells of a [Publisher] that
-// failed. Without it, or with nil, nothing is logged.
+// WithLogger logs one "run ended" record per run. The default, nil, logs nothing.
+//
+// The level is Error if the run returns an error, Warn if its [Result] has a warning, error or
+// gap, and Info otherwise. A [Publisher] failure is logged as "events not published".
 func WithLogger(logger *slog.Logger) Option {
 	return func(r *runner) {
 		if logger != nil {
@@ -36,16 +35,12 @@ func WithLogger(logger *slog.Logger) Option {
 	}
 }
 
-// Handler returns the handler of a Lambda function that runs one job, for
-// lambda.Start. It decodes the tick with [events.Decode] and runs the job as
-// [Do] does.
+// Handler returns a Lambda handler to pass to lambda.Start. It decodes each event with
+// [events.Decode] and runs the job like [Do].
 //
-// A spec that is not valid, or an argument that is nil, is the error of every
-// invocation, before any request. It is not a panic: Lambda starts the process
-// only when an invocation waits for it, so that a panic would come no earlier,
-// and would be reported as "Runtime exited" instead of by the list of
-// faults. To fail before lambda.Start, call spec.Validate; the job's tests and
-// the program that deploys it should, too.
+// If spec is invalid or an argument is nil, every invocation returns an error without sending
+// a request. Handler does not panic, because Lambda would report only "Runtime exited". To
+// fail earlier, call [job.Spec.Validate] in main, in tests or at deployment.
 func Handler(locks *lockkit.LockTable, spec job.Spec, work Work, opts ...Option) func(context.Context, json.RawMessage) (Result, error) {
 	r, err := newRunner(locks, spec, work, opts)
 	return func(ctx context.Context, input json.RawMessage) (Result, error) {
@@ -62,15 +57,26 @@ func Handler(locks *lockkit.LockTable, spec job.Spec, work Work, opts ...Option)
 	}
 }
 
-// Do runs a job once for a tick, outside Lambda: in a container, from a cron
-// line, in a test. Replicas that are to run the job once between them must name the
-// same tick, which their own time of day is not: [Due] makes it of that. The tick's
-// time is truncated to milliseconds; the zero tick is a manual run. Without a deadline
-// in ctx there is no limit to the work, and Do returns only after the work has.
+// Do runs a job for one tick outside Lambda, for example in a container or a test. Concurrent
+// calls for the same job contend like separate processes.
 //
-// The error is an [OutcomeError] for the outcomes that are errors, and another
-// for a run that was refused before it began: an invalid spec, a tick that
-// [events.Tick.Check] refuses, a ctx that has ended or leaves too little time.
+// All replicas must pass the same tick, so use [Due] instead of the current time. The tick is
+// truncated to milliseconds. The zero tick starts a manual run that neither reads nor changes
+// the job's progress. A forced tick runs even if it is completed, and never moves progress
+// backward. Do waits for a tick that is up to 5 seconds ahead of DynamoDB's clock, and rejects
+// later ticks.
+//
+// If the lock is held, Do waits for up to the holder's lease plus the takeover delay and
+// ContendMargin. The Wait and Supersede policies wait until only WorkTime is left. Do retries
+// transient errors while it waits. If ctx has no deadline, the handler has no time limit, and
+// Do waits for it even after ctx is canceled.
+//
+// An uncontended run costs one write to acquire, one to release, and one for each third of the
+// lease that it runs. A completed tick or a paused job costs one rejected write.
+//
+// Do returns an [OutcomeError] if [Outcome.Err] is true. It returns a different error if the
+// run cannot start: the spec or tick is invalid, ctx is canceled, or the deadline is too
+// close.
 func Do(ctx context.Context, locks *lockkit.LockTable, spec job.Spec, tick events.Tick, work Work, opts ...Option) (Result, error) {
 	r, err := newRunner(locks, spec, work, opts)
 	if err != nil {
@@ -79,20 +85,20 @@ func Do(ctx context.Context, locks *lockkit.LockTable, spec job.Spec, tick event
 	return r.run(ctx, tick)
 }
 
-// runner is a job that is ready to run. It is not changed once it is made, but for the
-// list of the invocations that contend.
+// runner is a configured job. Only contenders changes after construction.
 type runner struct {
 	locks      *lockkit.LockTable
-	spec       job.Spec // with its defaults
+	spec       job.Spec // with defaults applied
 	work       Work
 	logger     *slog.Logger
 	clock      clock.Clock
 	publisher  Publisher // nil: no events are published
-	concurrent bool      // Lambda gives this process more than one invocation at a time
+	concurrent bool      // the process serves concurrent invocations
 	contenders contenders
 }
 
-// newRunner returns a runner that can at least log, also beside an error.
+// newRunner validates its arguments. It returns a runner even on error, so that the caller can
+// log the error.
 func newRunner(locks *lockkit.LockTable, spec job.Spec, work Work, opts []Option) (*runner, error) {
 	r := &runner{
 		locks: locks, spec: spec.WithDefaults(), work: work, logger: slog.New(slog.DiscardHandler), clock: clock.FromEnv(),
@@ -103,10 +109,10 @@ func newRunner(locks *lockkit.LockTable, spec job.Spec, work Work, opts []Option
 	}
 	err := spec.Validate()
 	if locks == nil {
-		err = errors.Join(err, errors.New("the lock table is nil: make one with lockkit.New"))
+		err = errors.Join(err, errors.New("the lock table is nil: create one with lockkit.New"))
 	}
 	if work == nil {
-		err = errors.Join(err, errors.New("the work is nil: pass the function that does the job"))
+		err = errors.Join(err, errors.New("work is nil: pass the job's handler"))
 	}
 	if err != nil {
 		return r, fmt.Errorf("singleton: cannot run job %q: %w", spec.Name, err)
@@ -116,8 +122,8 @@ func newRunner(locks *lockkit.LockTable, spec job.Spec, work Work, opts []Option
 
 func (r *runner) wall() time.Time { return time.Unix(0, int64(r.clock.Now().Wall)) }
 
-// invocation is one call of the handler. It may run several ticks in sequence, in which case
-// the fields describe the current one.
+// invocation is one Lambda invocation or call of Do. It may run several ticks in sequence, in
+// which case the fields describe the current tick.
 type invocation struct {
 	*runner
 	tick       events.Tick
@@ -126,19 +132,18 @@ type invocation struct {
 	ext        *runExtension // what the run adds to the lease's writes
 	outbox     *outbox       // nil: no events are published
 	res        Result
-	// expired are ticks that waited for this run and were too old when their turn came.
+	// expired lists queued ticks that exceeded MaxAge before they could run.
 	expired []time.Time
 
-	requests       atomic.Int64 // sent for the lock
-	requestsBefore int64        // of those, for the ticks before this one
+	requests       atomic.Int64 // lock requests sent so far
+	requestsBefore int64        // lock requests sent for earlier ticks
 }
 
-// run takes a tick through its phases, each of which has a file: contend for the lock,
-// work, release, and tell the result.
+// run acquires the lock, calls the handler, releases the lock and reports the result.
 func (r *runner) run(ctx context.Context, tick events.Tick) (res Result, err error) {
 	began := time.Now()
 	if !tick.Time.IsZero() {
-		tick.Time = tick.Time.UTC().Truncate(time.Millisecond) // as the item stores it
+		tick.Time = tick.Time.UTC().Truncate(time.Millisecond) // the precision stored on the item
 	}
 	if tick.Source == "" {
 		tick.Source = events.KindManual
@@ -148,7 +153,7 @@ func (r *runner) run(ctx context.Context, tick events.Tick) (res Result, err err
 	}
 	inv := r.newInvocation(ctx, tick, began)
 	if inv.outbox != nil {
-		defer func() { res.Unpublished = inv.outbox.flush(ctx, r.spec.Name, inv.budget.publishEnd(time.Now())) }() // also while a work's panic goes on
+		defer func() { res.Unpublished = inv.outbox.flush(ctx, r.spec.Name, inv.budget.publishEnd(time.Now())) }() // runs even if the handler panics
 	}
 	if !tick.Manual() && tooOld(tick.Time, r.spec.MaxAge, r.wall()) {
 		return inv.finish(ctx, Expired, nil, "")
@@ -185,8 +190,8 @@ func (r *runner) newInvocation(ctx context.Context, tick events.Tick, began time
 	return inv
 }
 
-// runTick runs the work for one tick under the lease, releases that, and tells the result.
-// next says that another tick follows under the same lease.
+// runTick calls the handler for one tick, releases the lock and reports the result. If next is
+// true, the lease is still held for another tick.
 func (inv *invocation) runTick(ctx context.Context, lease *lockkit.Lease) (_ Result, next bool, _ error) {
 	working, stop := inv.workContext(ctx, lease)
 	defer stop()
@@ -201,12 +206,12 @@ func (inv *invocation) runTick(ctx context.Context, lease *lockkit.Lease) (_ Res
 	res, err := inv.finish(ctx, outcome, err, w.stack)
 	inv.reportExpired(ctx)
 	if w.panicked {
-		panic(w.value) // as if nothing had recovered it; the stack is in the log
+		panic(w.value) // the original stack is in the log
 	}
 	return res, next, err
 }
 
-// request names the Lambda invocation; outside Lambda it is the zero value.
+// request identifies the Lambda invocation. It is zero outside Lambda.
 type request struct{ id, logStream, function string }
 
 func requestFrom(ctx context.Context) request {
@@ -219,11 +224,10 @@ func requestFrom(ctx context.Context) request {
 	return request{id: lc.AwsRequestID, logStream: lambdacontext.LogStreamName, function: cmp.Or(function, lambdacontext.FunctionName)}
 }
 
-// label is the holder label that operators see on the lock. Where the process has several
-// invocations at a time, the beginning of the request's id tells which one it is; the log
-// has the whole id.
+// label returns the holder label that operators see. If the process serves concurrent
+// invocations, the label ends with # and the first 8 characters of the request ID.
 func (inv *invocation) label() string {
-	const maxLabel = 256 // characters that lockkit takes
+	const maxLabel = 256 // lockkit's limit, in characters
 	label, id := inv.locks.HolderLabel(), inv.res.RequestID
 	if label == "" || id == "" || !inv.concurrent {
 		return label

@@ -14,27 +14,26 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Under the policy Queue a run that has completed its tick runs the one that waits
-// on the item before it gives the lock back. Its release is refused while a tick
-// waits, so that none is left behind between a look and the release; then a
-// renewal completes the finished tick and makes the waiting one the run's own, and
-// the work is called again under the same lease. What would keep the next run's
-// acquire from the tick keeps that renewal from it. The same renewal leads from an older
-// interval to the delivered tick under every policy; see backlog.go.
+// With the Queue policy, a successful run also runs any queued tick before releasing the lock.
+// The release is conditional on an empty queue, so it cannot miss a tick. If that condition
+// fails, the run performs a handover: a renewal that completes the current tick and starts the
+// queued tick. A pause or stop request rejects the handover.
+//
+// All policies use a handover to move from a backlog to the delivered tick; see backlog.go.
 
 // handover is the renewal from one tick to the next under one lease.
 type handover struct {
 	next    time.Time
 	started time.Time
-	item    lockkit.Item // as the renewal left it; nil: it is not known to be applied
+	item    lockkit.Item // the item after the renewal; nil until confirmed
 }
 
-// pendingError refuses the release of a run while a tick waits for it, or the renewal
-// that was to hand over to that tick.
+// pendingError rejects a release because a tick is queued, or rejects the handover to that
+// tick.
 type pendingError struct {
-	tick    time.Time // zero: it is to be left for the next run
-	expired bool      // it is too old to be run
-	invalid error     // instead of a tick: why what waits is none
+	tick    time.Time // zero if the tick must be left for the next run
+	expired bool      // the tick exceeds MaxAge
+	invalid error     // set if the pending attribute is invalid
 }
 
 func (e *pendingError) Error() string {
@@ -42,9 +41,9 @@ func (e *pendingError) Error() string {
 		return e.invalid.Error()
 	}
 	if e.tick.IsZero() {
-		return "singleton: a tick waits on the lock's item, and is left for the next run"
+		return "singleton: a queued tick is left for the next run"
 	}
-	return fmt.Sprintf("singleton: tick %s waits to be run before the lock is released", e.tick.Format(time.RFC3339Nano))
+	return fmt.Sprintf("singleton: queued tick %s must run before the lock is released", e.tick.Format(time.RFC3339Nano))
 }
 
 // mayRunNext reports whether another tick may follow the current one under the same lease.
@@ -52,9 +51,8 @@ func (inv *invocation) mayRunNext() bool {
 	return inv.spec.Policy == job.Queue || inv.ext.interval.backlog
 }
 
-// takeNext completes the finished tick and makes the next one the run's own, with one
-// renewal. It reports whether that is known to be on the item: it is not where the
-// next one may not begin.
+// takeNext completes the current tick and starts the next with one renewal. It reports whether
+// the renewal was confirmed.
 func (inv *invocation) takeNext(ctx context.Context, lease *lockkit.Lease, next time.Time) (taken bool) {
 	if next.IsZero() || !inv.budget.fitsWork(time.Now()) {
 		return false
@@ -65,7 +63,7 @@ func (inv *invocation) takeNext(ctx context.Context, lease *lockkit.Lease, next 
 	ext.mu.Unlock()
 	ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), inv.budget.releaseEnd(time.Now()))
 	defer cancel()
-	wait.Retry(ctx, firstPause, func() (done bool) {
+	wait.Retry(ctx, initialBackoff, func() (done bool) {
 		err := lease.Renew(ctx)
 		ext.mu.Lock()
 		defer ext.mu.Unlock()
@@ -77,7 +75,7 @@ func (inv *invocation) takeNext(ctx context.Context, lease *lockkit.Lease, next 
 	return taken
 }
 
-// beginNextTick makes the invocation that of the tick that it has taken on.
+// beginNextTick resets the invocation after a handover.
 func (inv *invocation) beginNextTick() {
 	inv.tick = inv.ext.beginNextTick()
 	if inv.ext.interval.backlog {
@@ -92,8 +90,8 @@ func (inv *invocation) beginNextTick() {
 	}
 }
 
-// reportExpired tells of the ticks that waited and were not run, because they were too old.
-// The answer to the invocation stays that of the run's own.
+// reportExpired logs and publishes the queued ticks that expired. It does not change the
+// invocation's result.
 func (inv *invocation) reportExpired(ctx context.Context) {
 	for _, tick := range inv.expired {
 		res := Result{
@@ -105,8 +103,8 @@ func (inv *invocation) reportExpired(ctx context.Context) {
 	inv.expired = nil
 }
 
-// requireNonePending adds to the release the condition that no tick waits which is newer
-// than what is done, and removes one that is not.
+// requireNonePending makes the release fail if a queued tick still needs to run. Otherwise the
+// release clears the queue.
 func (e *runExtension) requireNonePending(add *lockkit.Addition) {
 	remove(add, lockkit.AttrPending)
 	if e.interval.tick.IsZero() && e.expired.IsZero() {
@@ -118,8 +116,7 @@ func (e *runExtension) requireNonePending(add *lockkit.Addition) {
 	add.Values[":done"] = attribute.Number(e.newestHandled().UnixMilli())
 }
 
-// newestHandled is the newest tick of which nothing is left to do when this run's is
-// completed: older ones that wait are removed from the item.
+// newestHandled returns the newest tick that is completed or expired once this run completes.
 func (e *runExtension) newestHandled() time.Time {
 	if done := e.newestDone(); done.After(e.expired) {
 		return done
@@ -127,8 +124,8 @@ func (e *runExtension) newestHandled() time.Time {
 	return e.expired
 }
 
-// explainRefusedRelease finds the tick on an item for which requireNonePending refused the release.
-func (e *runExtension) explainRefusedRelease(w lockkit.Write, item lockkit.Item) error {
+// explainRejectedRelease returns a pendingError if item fails requireNonePending.
+func (e *runExtension) explainRejectedRelease(w lockkit.Write, item lockkit.Item) error {
 	if !e.ending.takesNext {
 		return nil
 	}
@@ -148,10 +145,9 @@ func (e *runExtension) explainRefusedRelease(w lockkit.Write, item lockkit.Item)
 	}
 }
 
-// addToRenewal is what the renewal carries that ends one tick and begins the next: the
-// condition is that another tick may begin under this lease. Nobody has asked its holder to
-// stop, also after a Commit, when that changes nothing for the tick that is done, and the
-// job is not paused.
+// addToRenewal adds the pending handover, if any, to a renewal. The renewal fails if the job
+// is paused or the holder was asked to stop. This includes a stop request that the finished
+// tick ignored because of its Commit.
 func (e *runExtension) addToRenewal(w lockkit.Write) lockkit.Addition {
 	if e.handover == nil || e.handover.item != nil {
 		return lockkit.Addition{}
@@ -169,14 +165,15 @@ func (e *runExtension) addToRenewal(w lockkit.Write) lockkit.Addition {
 	return add
 }
 
-// mayNotBegin is the judgement of an item by addToRenewal's condition.
+// mayNotBegin reports whether item fails the condition of addToRenewal.
 func mayNotBegin(w lockkit.Write, item lockkit.Item) bool {
 	stop, err := wire.ReadStop(item[lockkit.AttrStop])
 	return err == nil && stop.Token == w.Token || checkPaused(item, time.Now()) != nil
 }
 
-// explainRefusedRenewal says that the next tick may not begin, which refused a handover.
-func (e *runExtension) explainRefusedRenewal(w lockkit.Write, item lockkit.Item) error {
+// explainRejectedRenewal returns a pendingError if a pause or stop request rejected the
+// handover.
+func (e *runExtension) explainRejectedRenewal(w lockkit.Write, item lockkit.Item) error {
 	e.confirmHandover(w, item)
 	if e.handover != nil && e.handover.item == nil && mayNotBegin(w, item) {
 		e.rejected = item
@@ -198,14 +195,14 @@ func (e *runExtension) confirmHandover(w lockkit.Write, item lockkit.Item) {
 	}
 }
 
-// beginNextTick makes the state that of the next tick, after a handover, and returns it.
+// beginNextTick resets the extension after a handover and returns the new tick.
 func (e *runExtension) beginNextTick() events.Tick {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	h := e.handover
 	e.found, e.started, e.began = h.item, h.started, h.started
 	e.handover, e.ending, e.expired = nil, ending{}, time.Time{}
-	e.transactions = e.transactions.next() // a stop is for the next tick now
+	e.transactions = e.transactions.next() // stop requests now apply to the new tick
 	if e.interval.backlog {
 		e.tick.Time = h.next
 	} else {
@@ -214,15 +211,15 @@ func (e *runExtension) beginNextTick() events.Tick {
 	return e.tick
 }
 
-// dropPending has the release remove the tick that waits from the item: it is too old.
+// dropPending makes the release remove an expired queued tick.
 func (e *runExtension) dropPending(tick time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.expired = tick
 }
 
-// leavePending has the release leave the tick that waits on the item, and say what a
-// handover was to say that is not known to have been applied.
+// leavePending abandons any unconfirmed handover. The release then completes the current tick
+// and leaves the queued tick on the item.
 func (e *runExtension) leavePending() {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -12,14 +12,14 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Which interval a run covers, by the ticks that the lock's item has: the last completed one,
-// the one whose cursor is stored, and the one that waits.
+// This file derives a run's interval from the last completed tick, the cursor and the queued
+// tick.
 
-// Gap is a time that no run covers: the last completed tick lies further back
-// than the CatchUp that the job's spec sets.
+// Gap is a period that no run covers, because it is older than the job's CatchUp limit. It is
+// logged, published and stored on the lock item.
 type Gap struct {
 	From time.Time `json:"from"` // the last completed tick, or the start of the first interval
-	To   time.Time `json:"to"`   // where the run's interval begins
+	To   time.Time `json:"to"`   // the start of the run's interval
 }
 
 func (g *Gap) attr() slog.Attr {
@@ -71,7 +71,7 @@ func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, by *server
 
 	// A cursor is valid only in its own interval. In a wider one, a job that pages in key
 	// order would skip the additional rows that sort before the cursor.
-	if err := checkAhead(lockkit.AttrCursor, found.Tick, by.now(), "correct its tick, or remove the attribute to forget how far the job had come"); err != nil {
+	if err := checkAhead(lockkit.AttrCursor, found.Tick, by.now(), "correct its tick, or remove the attribute to restart the interval"); err != nil {
 		return interval{}, err
 	}
 	c, err := newInterval(found.Tick, done, item, spec)
@@ -155,8 +155,8 @@ func (c *interval) cursorAt(data string) wire.Cursor {
 	return cursor
 }
 
-// newestTick is the tick that a run covers: its own, or under the policy Queue a newer one
-// that waits on the item, is due and was not too old when the run began.
+// newestTick returns the tick to run. With the Queue policy, a newer queued tick replaces the
+// delivered tick if it is due and has not expired.
 func newestTick(own events.Tick, item lockkit.Item, spec job.Spec, by *serverTime, began time.Time) (time.Time, error) {
 	if spec.Policy != job.Queue || own.Time.IsZero() || own.Force {
 		return own.Time, nil
@@ -168,7 +168,7 @@ func newestTick(own events.Tick, item lockkit.Item, spec job.Spec, by *serverTim
 	return own.Time, err
 }
 
-// doneTick reads the last completed tick; zero when there is none.
+// doneTick returns the last completed tick, or zero.
 func doneTick(item lockkit.Item) (time.Time, error) {
 	done, err := wire.DoneTick(item)
 	if err != nil {
@@ -177,7 +177,7 @@ func doneTick(item lockkit.Item) (time.Time, error) {
 	return done, nil
 }
 
-// doneError refuses a tick that is not newer than the last completed one.
+// doneError rejects a tick that is not newer than the last completed tick.
 type doneError struct {
 	tick, done time.Time
 	item       lockkit.Item // the item that rejected the acquire, if any
@@ -187,8 +187,8 @@ func (e *doneError) Error() string {
 	return fmt.Sprintf("singleton: tick %s is not newer than the last completed one, %s", e.tick.Format(time.RFC3339Nano), e.done.Format(time.RFC3339Nano))
 }
 
-// outcome tells the tick itself from an older one, because a retried older tick that is
-// called a duplicate would look as if it had been run.
+// outcome distinguishes Duplicate from Superseded. Calling an older tick a duplicate would
+// suggest that it had run.
 func (e *doneError) outcome() Outcome {
 	if e.tick.Equal(e.done) {
 		return Duplicate
@@ -196,24 +196,21 @@ func (e *doneError) outcome() Outcome {
 	return Superseded
 }
 
-// pendingTick reads the tick that waits on an item; zero when there is none. It
-// may be one that is done, where whoever completed it did not come to remove it:
-// callers compare it with the last completed tick, or with one that is newer.
+// pendingTick is like [wire.PendingTick], but also rejects a tick too far in the future.
 func pendingTick(item lockkit.Item, now time.Time) (time.Time, error) {
 	at, err := wire.PendingTick(item)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("singleton: %w", err)
 	}
-	return at, checkAhead(lockkit.AttrPending, at, now, "correct it, or remove it to forget the tick that waits")
+	return at, checkAhead(lockkit.AttrPending, at, now, "correct it, or remove it to drop the queued tick")
 }
 
-// checkAhead refuses a tick on the item that lies too far ahead to be run, by the
-// rule for ticks that are delivered: completed, it would make every tick before it
-// look done.
+// checkAhead rejects a stored tick that is too far in the future. Completing it would
+// supersede every tick until then.
 func checkAhead(attr string, tick, now time.Time, fix string) error {
 	if tick.Sub(now) <= events.MaxAhead {
 		return nil
 	}
-	return fmt.Errorf("singleton: attribute %s of the lock's item has tick %s, expected one at most %s after now, because completing a later one would make every tick before it look done: %s",
+	return fmt.Errorf("singleton: attribute %s of the lock's item has tick %s, expected at most %s in the future: %s",
 		attr, tick.Format(time.RFC3339Nano), events.MaxAhead, fix)
 }

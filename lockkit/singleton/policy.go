@@ -13,24 +13,23 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// policy is what one run does about a live holder. Its methods are
-// called on the goroutine that contends, and a policy serves one run. All of them watch the
-// holder, and differ in when they give up on it:
+// policy decides what one run does about a live holder. Its methods run on Acquire's
+// goroutine. The policies differ in when they stop waiting:
 //
-//	skipWhenAlive  once it has written
-//	skipAtOnce     at the first look, if its newest write is young by its own time stamp
-//	waitToTheEnd   never
-//	queue          as skipWhenAlive, and leaves it the tick
-//	supersede      never, if its run is of an older tick: that one is asked to stop
+//	skipWhenAlive  when the holder renews
+//	skipAtOnce     immediately, if the holder's timestamp is recent
+//	waitForLock    never
+//	queue          when the holder renews, after queueing the tick
+//	supersede      never, if it has asked the holder to stop
 type policy interface {
-	// onHeld is called each time that the lock is seen as held. It may leave a request on the
-	// item for the holder, and returns whether to give up on it.
+	// onHeld is called each time the lock is found held, and reports whether to stop waiting. It
+	// may write a request for the holder to the item.
 	onHeld(ctx context.Context, s lockkit.Sighting) bool
-	// patient reports whether the run contends until too little time is left for
-	// the work, and not just until the holder's lease has passed.
+	// patient reports whether the run waits until only WorkTime is left, instead of for one
+	// lease.
 	patient() bool
-	// outcome is that of a run that has given up, or whose time to contend is over,
-	// with the cause of one that is an error. "": nothing has proved that anybody works.
+	// outcome returns the outcome of a run that did not get the lock, and the cause if it is a
+	// failure. It returns "" if there is no evidence of a live holder.
 	outcome() (Outcome, error)
 }
 
@@ -40,7 +39,7 @@ func (inv *invocation) newPolicy() policy {
 	case job.SkipAtOnce:
 		return &skipAtOnce{skipWhenAlive: watch}
 	case job.Wait:
-		return &waitToTheEnd{skipWhenAlive: watch}
+		return &waitForLock{skipWhenAlive: watch}
 	case job.Queue:
 		return &queue{skipWhenAlive: watch, inv: inv}
 	case job.Supersede:
@@ -50,12 +49,12 @@ func (inv *invocation) newPolicy() policy {
 	}
 }
 
-// skipWhenAlive watches the holder and gives up once that has proved alive: it has
-// written as the holder between two looks. The other policies build on it.
+// skipWhenAlive stops waiting when the holder renews between two polls. The other policies
+// embed it.
 type skipWhenAlive struct {
 	tick     events.Tick
-	alive    bool // the holder, or one before it, was seen to write
-	sameTick bool // the holder of the newest look runs this very tick
+	alive    bool // a renewal by any holder was observed
+	sameTick bool // the last observed holder is running this tick
 }
 
 func (p *skipWhenAlive) onHeld(_ context.Context, s lockkit.Sighting) bool {
@@ -77,15 +76,13 @@ func (p *skipWhenAlive) outcome() (Outcome, error) {
 	}
 }
 
-// skipAtOnce does not watch a holder whose newest write is young by its own time
-// stamp. That proves nothing: the holder may have died since. So whatever may be
-// the only retry of a crashed run watches as skipWhenAlive does, or nobody would
-// take the lock over before the next tick. Lambda's retries repeat the event as
-// it was, so a retry shows by its tick, which is the one that the item says is
-// being run; Scheduler's show by their count.
+// skipAtOnce skips immediately if the holder's timestamp is recent. The holder may have
+// crashed since, so a possible retry falls back to skipWhenAlive. Otherwise no run would take
+// over before the next tick. A Lambda retry has the same tick as the holder. A Scheduler retry
+// has an attempt number above 1.
 type skipAtOnce struct {
 	skipWhenAlive
-	onSchedule bool // gave up on a young time stamp
+	onSchedule bool // skipped because of a recent timestamp
 }
 
 func (p *skipAtOnce) onHeld(ctx context.Context, s lockkit.Sighting) bool {
@@ -103,53 +100,49 @@ func (p *skipAtOnce) outcome() (Outcome, error) {
 	return p.skipWhenAlive.outcome()
 }
 
-// waitToTheEnd never gives up on a holder: it contends for as long as enough time is left
-// for the work. Whether the holder lives matters only at the end, to tell
-// "somebody works" from "nobody does".
-type waitToTheEnd struct{ skipWhenAlive }
+// waitForLock waits until only WorkTime is left. It tracks renewals only to distinguish
+// Skipped from Blocked.
+type waitForLock struct{ skipWhenAlive }
 
-func (p *waitToTheEnd) onHeld(ctx context.Context, s lockkit.Sighting) bool {
+func (p *waitForLock) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 	p.skipWhenAlive.onHeld(ctx, s)
 	return false
 }
 
-func (p *waitToTheEnd) patient() bool { return true }
+func (p *waitForLock) patient() bool { return true }
 
-// queue leaves the tick on the item for the holder and then watches it as
-// skipWhenAlive does: alive, the tick is the holder's to run; silent, the holder
-// is taken over. What the holder does about it is in handover.go. A holder that would
-// not look for the tick (another client, a run under another policy) is only
-// watched: the tick is skipped, and not called queued.
+// queue stores the tick on the item and then behaves like skipWhenAlive. A live holder runs
+// the tick; see handover.go. If the holder does not accept queued ticks, the tick is skipped.
 type queue struct {
 	skipWhenAlive
 	inv   *invocation
-	asked string    // owner id of the holder that was last asked
-	waits bool      // this tick, or a newer one, waits on the item
-	done  time.Time // the last completed tick, where this one is not after it
+	asked string    // owner ID of the last holder that was offered the tick
+	waits bool      // this tick or a newer one is queued
+	done  time.Time // the last completed tick, if it covers this tick
 }
 
 func (p *queue) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 	alive := p.skipWhenAlive.onHeld(ctx, s)
 	if p.tick.Time.IsZero() || p.tick.Force {
-		return alive // there is no tick that another run could do
+		return alive // forced runs and runs without a tick cannot be queued
 	}
 	if done, err := doneTick(s.Item); err == nil && !done.Before(p.tick.Time) {
-		p.done = done // a delivery that came for the tick that waits
+		p.done = done // this run was contending only to run the queued tick
 		return alive
 	}
 	if _, ours := holderRun(s); !ours || !wire.IsQueueing(s.Item[lockkit.AttrRun]) {
-		p.waits = false // whatever was left to a holder before
+		p.waits = false // even if the tick was queued for an earlier holder
 		return alive
 	}
 	if s.Owner != p.asked && !p.leaveTick(ctx, s) {
-		return false // the next look decides anew
+		return false // retry at the next poll
 	}
 	return alive
 }
 
-// leaveTick puts the tick on the item, for the holder that was seen: on condition
-// that it still holds, and has not this tick or a newer one in hand already. It
-// reports whether that holder is known to be there still.
+// leaveTick queues the tick for the observed holder. It has no effect if this tick or a newer
+// one is already queued, running or completed. It reports whether the holder is confirmed to
+// still hold the lock.
 func (p *queue) leaveTick(ctx context.Context, s lockkit.Sighting) bool {
 	refused, err := p.inv.askHolder(ctx, s, wire.Update{
 		Expression: "SET #pending = :tick",
@@ -167,14 +160,14 @@ func (p *queue) leaveTick(ctx context.Context, s lockkit.Sighting) bool {
 	}
 	p.waits = false
 	if owner, ok := attribute.Text(refused[lockkit.AttrOwner]); !ok || owner != s.Owner {
-		return false // another holder, or none
+		return false // the holder has changed or released
 	}
 	p.asked = s.Owner
-	// A tick stays on the item while it is run.
+	// The pending attribute remains set while its tick is running.
 	pending, err := pendingTick(refused, p.inv.serverTime.now())
 	run, ours := wire.ReadRecord(refused[lockkit.AttrRun])
-	inHand := ours && run.Owner == s.Owner && !run.Tick.Before(p.tick.Time)
-	p.waits = err == nil && !pending.Before(p.tick.Time) && !inHand
+	running := ours && run.Owner == s.Owner && !run.Tick.Before(p.tick.Time)
+	p.waits = err == nil && !pending.Before(p.tick.Time) && !running
 	return true
 }
 
@@ -190,19 +183,17 @@ func (p *queue) outcome() (Outcome, error) {
 	}
 }
 
-// supersede asks the run of an older tick to stop, and then contends for as long
-// as there is time: the newer interval covers what the older run leaves undone. A
-// holder that may not be asked is watched as skipWhenAlive does. It must not be
-// the run of this tick or a newer one, nor one without a tick, nor another client,
-// which would not notice; and not a run whose predecessor was stopped: under a
-// steady overlap every run would be stopped by the next, and none would complete.
+// supersede asks a holder with an older tick to stop, and then waits for the lock. The newer
+// interval covers the unfinished work. All other holders are treated as in skipWhenAlive. A
+// run whose predecessor was stopped is also exempt, because otherwise constant overlap would
+// prevent any run from completing.
 type supersede struct {
 	skipWhenAlive
 	inv   *invocation
-	asked string // owner id of the newest holder that is known to have been asked
-	stops bool   // a run was asked, or may have been: the answer never came
-	newer bool   // the holder of the newest look runs a newer tick
-	err   error  // of the newest request, if it had no answer
+	asked string // owner ID of the last holder with a confirmed stop request
+	stops bool   // a stop request was written, or may have been
+	newer bool   // the last observed holder is running a newer tick
+	err   error  // error of the last stop request
 }
 
 func (p *supersede) onHeld(ctx context.Context, s lockkit.Sighting) bool {
@@ -218,13 +209,13 @@ func (p *supersede) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 	case p.sameTick, p.newer:
 		return alive
 	default:
-		// Who has asked a run to stop must see to it that another runs.
+		// After stopping a run, keep waiting so that its interval is still processed.
 		return alive && !p.stops
 	}
 }
 
-// mayAsk reports whether the holder may be asked to stop, as far as this look shows.
-// Who ran before it does not change while it holds the lock.
+// mayAsk reports whether the observed holder may be asked to stop. The predecessor's record
+// does not change while the holder runs its tick.
 func (p *supersede) mayAsk(s lockkit.Sighting) bool {
 	run, ours := holderRun(s)
 	before, _ := wire.ReadRecord(s.Item[lockkit.AttrPrev])
@@ -247,29 +238,29 @@ func (p *supersede) askToStop(ctx context.Context, s lockkit.Sighting) {
 	switch {
 	case err != nil:
 		p.stops = true
-	case refused == nil || stop.Token == s.Token: // by this run or another
+	case refused == nil || stop.Token == s.Token: // written by this run or another
 		p.asked, p.stops = s.Owner, true
 	}
-	// Unless it is known to have been asked, the next look decides anew.
+	// An unconfirmed request is reconsidered at the next poll.
 }
 
-// patient: a run that must stop first is waited for.
+// patient returns true, because the holder needs time to stop.
 func (p *supersede) patient() bool { return true }
 
 func (p *supersede) outcome() (Outcome, error) {
 	if !p.stops || !p.alive || p.sameTick || p.newer {
 		return p.skipWhenAlive.outcome()
 	}
-	// A skip would leave the tick to nobody.
+	// Fail instead of skipping, because no other run is processing this tick.
 	if p.err != nil {
-		return OutOfTime, fmt.Errorf("an older run was to be asked to stop: %w", p.err)
+		return OutOfTime, fmt.Errorf("cannot ask the older run to stop: %w", p.err)
 	}
-	return OutOfTime, errors.New("an older run was asked to stop, and the lock did not come free in time: the work must return soon after its context has ended, or after its Commit, which a stop does not end")
+	return OutOfTime, errors.New("an older run was asked to stop but did not release the lock in time: the handler must return promptly after cancellation or Commit")
 }
 
-// askHolder leaves a request on the item for the holder that was seen there, if it still
-// holds the lock. It returns the item that refused it, nil when it was applied. An answer
-// that is lost shows as a refusal by the request's own success.
+// askHolder applies u if the observed holder still holds the lock. It returns the item if the
+// condition failed, and nil on success. After a lost response, the retry fails its condition
+// because the first attempt was applied.
 func (inv *invocation) askHolder(ctx context.Context, s lockkit.Sighting, u wire.Update) (refused lockkit.Item, err error) {
 	if u.Key, err = inv.locks.Key(inv.spec.Name); err != nil {
 		return nil, err
@@ -279,15 +270,14 @@ func (inv *invocation) askHolder(ctx context.Context, s lockkit.Sighting, u wire
 	u.Values[":owner"], u.Values[":token"] = attribute.String(s.Owner), attribute.Number(s.Token)
 	u.Timeout, u.Requests = min(s.Lease/3, wire.Timeout), &inv.requests
 	answer, err := u.Send(ctx, inv.locks)
-	if answer.Refused && answer.Item == nil { // an endpoint that leaves it out: the next look tells
+	if answer.Refused && answer.Item == nil { // the endpoint omitted the item; rely on the next poll
 		return lockkit.Item{}, nil
 	}
 	return answer.Item, err
 }
 
-// holderRun returns the record of the run that holds the lock. ok is false for a
-// holder that is no run of this package: it leaves another's record in place. The
-// record is then the zero one.
+// holderRun returns the holder's run record. ok is false if the holder is a different kind of
+// lock client, in which case any record on the item is stale.
 func holderRun(s lockkit.Sighting) (r wire.Record, ok bool) {
 	r, ok = wire.ReadRecord(s.Item[lockkit.AttrRun])
 	if !ok || r.Owner != s.Owner {
@@ -296,7 +286,7 @@ func holderRun(s lockkit.Sighting) (r wire.Record, ok bool) {
 	return r, true
 }
 
-// runsTick reports whether the holder's run is for this very tick.
+// runsTick reports whether the holder is running tick.
 func runsTick(s lockkit.Sighting, tick time.Time) bool {
 	run, ok := holderRun(s)
 	return ok && !tick.IsZero() && run.Tick.Equal(tick)

@@ -222,7 +222,7 @@ func TestDeadlineThatLeavesTooLittleForTheWorkIsRefused(t *testing.T) {
 		}
 		// 30 s lease, 10 s margin, 2 s reserve, and a minute less the one second that
 		// an invocation may begin late.
-		if err := do(101 * time.Second); err == nil || !strings.Contains(err.Error(), "the work needs 59s of its work time, 1m41s in all") {
+		if err := do(101 * time.Second); err == nil || !strings.Contains(err.Error(), "work time 59s = 1m41s") {
 			t.Errorf("got %v", err)
 		}
 		w.requests("")

@@ -123,7 +123,7 @@ func TestAWorkThatIgnoresItsContextEndsTheWaitsInItsProcess(t *testing.T) {
 		if err, _ := first.panicked.(error); err == nil || !strings.Contains(err.Error(), "ignores its context") {
 			t.Errorf("panicked with %v", first.panicked)
 		}
-		if second.panicked != nil || second.res.Outcome != singleton.Blocked || !strings.Contains(second.err.Error(), "in the same process") || !second.at.Equal(first.at) {
+		if second.panicked != nil || second.res.Outcome != singleton.Blocked || !errors.Is(second.err, singleton.ErrExiting) || !second.at.Equal(first.at) {
 			t.Errorf("%+v, %s after the end of the other", second, second.at.Sub(first.at))
 		}
 	})

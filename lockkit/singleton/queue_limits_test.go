@@ -101,7 +101,7 @@ func TestPendingThatIsNoTickDoesNotKeepTheLock(t *testing.T) {
 		says    string
 	}{
 		"unreadable":    {func(*queued) types.AttributeValue { return s("soon") }, "expected a whole number"},
-		"far too early": {func(q *queued) types.AttributeValue { return n(q.due.Add(time.Hour).UnixMilli()) }, "at most 5m0s after now"},
+		"far too early": {func(q *queued) types.AttributeValue { return n(q.due.Add(time.Hour).UnixMilli()) }, "at most 5m0s"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inQueue(t, func(q *queued) {
@@ -113,7 +113,7 @@ func TestPendingThatIsNoTickDoesNotKeepTheLock(t *testing.T) {
 				if res.Outcome != singleton.Completed || !res.Marked || it["owner"] != nil || it["pending"] == nil || !q.doneTick().Equal(q.due) || res.Requests != 4 {
 					t.Errorf("%+v, item %v", res, it)
 				}
-				if !strings.Contains(res.Warning, "attribute pending") || !strings.Contains(res.Warning, c.says) || strings.Contains(res.Warning, "no answer") {
+				if !strings.Contains(res.Warning, "attribute pending") || !strings.Contains(res.Warning, c.says) || strings.Contains(res.Warning, "no response") {
 					t.Errorf("warning %q", res.Warning)
 				}
 			})

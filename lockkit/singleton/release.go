@@ -10,9 +10,9 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// release gives the lock back and, for a run that completed without a Commit,
-// completes its tick with the same write. It returns the outcome, which the answer may
-// have changed. next says that the lock is held on, for a tick that waited.
+// release releases the lock and returns the final outcome. After a successful run without a
+// Commit, the same write completes the tick. If next is true, the lease is still held for
+// another tick.
 func (inv *invocation) release(ctx context.Context, w workResult) (_ Outcome, next bool, _ error) {
 	end := inv.planEnding(w)
 	inv.ext.setEnding(end)
@@ -22,13 +22,13 @@ func (inv *invocation) release(ctx context.Context, w workResult) (_ Outcome, ne
 		w.run.transactions.resolve(false)
 	}
 	if err == nil && left != nil {
-		inv.res.Warning = "what waits on the lock's item to be run was left there: " + left.Error()
+		inv.res.Warning = "an invalid queued tick was left on the lock item: " + left.Error()
 	}
-	outcome, err := inv.judgeRelease(w, end, err, inv.requests.Load() > before+1)
+	outcome, err := inv.outcomeAfterRelease(w, end, err, inv.requests.Load() > before+1)
 	return outcome, next, err
 }
 
-// planEnding decides what the release is to write.
+// planEnding decides what the release writes.
 func (inv *invocation) planEnding(w workResult) ending {
 	if w.outcome == "" {
 		return ending{restores: true}
@@ -37,18 +37,17 @@ func (inv *invocation) planEnding(w workResult) ending {
 	if w.err != nil {
 		end.err = shortCause(w.err)
 	}
-	// A run that has completed its tick looks for one that waits, if there is time for
-	// another. Its transactions are closed then: they would count for the next tick.
+	// A successful run checks for a queued tick if time allows. Close its transactions first, so
+	// that a late call cannot be attributed to the next tick.
 	end.takesNext = inv.mayRunNext() && w.outcome == Completed && !w.panicked && inv.budget.fitsWork(time.Now()) && w.run.transactions.close()
 	return end
 }
 
-// judgeRelease returns the run's outcome and error after the release, which failed with err,
-// or nil. They are those of the work, but for two cases: a lease that turns out to have been
-// taken over is lost, whatever the work returned, and a Commit that turns out to have been
-// applied has completed the tick. retried says that the release was sent more than once, so
-// that an earlier request may have been applied although its answer was lost.
-func (inv *invocation) judgeRelease(w workResult, end ending, err error, retried bool) (Outcome, error) {
+// outcomeAfterRelease returns the final outcome, given the release's error. It keeps the
+// handler's outcome with two exceptions. A takeover changes Completed to Lost, and a Commit
+// that turns out to be applied changes any outcome to Completed. retried means that an earlier
+// release attempt may have been applied.
+func (inv *invocation) outcomeAfterRelease(w workResult, end ending, err error, retried bool) (Outcome, error) {
 	ended, gone := errors.AsType[*lockkit.EndedError](err)
 	committed := w.run.transactions.isCommitted()
 	if committed {
@@ -57,7 +56,7 @@ func (inv *invocation) judgeRelease(w workResult, end ending, err error, retried
 	outcome, hasTick := w.outcome, !w.run.Tick.IsZero()
 	switch {
 	case committed && !end.committed:
-		inv.res.Warning = fmt.Sprintf("the Commit had failed or had no answer, and the release found it applied: the tick is done, although `solotick status` shows this run as %s", outcome)
+		inv.res.Warning = fmt.Sprintf("the Commit returned an error but was applied: the tick is completed, although `solotick status` shows this run as %s", outcome)
 		return Completed, w.err
 	case err == nil:
 		inv.res.Marked = outcome == Completed && hasTick
@@ -66,13 +65,13 @@ func (inv *invocation) judgeRelease(w workResult, end ending, err error, retried
 			return outcome, ended
 		}
 	case outcome == Completed && gone && retried && inv.ext.completedSince():
-		inv.res.Warning = "the work is done and its tick is completed, by this run's release, whose answer was lost, or by a run that came after it: " + ended.Error()
+		inv.res.Warning = "the release got no response, but this run or a later one completed the tick: " + ended.Error()
 	case outcome == Completed && gone:
-		return Lost, fmt.Errorf("the work returned nil, and then the release found the lease gone: %w", ended)
+		return Lost, fmt.Errorf("the handler returned nil, but the lease was lost before the release: %w", ended)
 	case outcome == Completed && hasTick && !committed:
-		inv.res.Warning = "the work is done, and the release that marks its tick had no answer: if it was not applied, another delivery of the tick runs it again: " + err.Error()
+		inv.res.Warning = "the handler succeeded, but the release got no response, so the tick may run again: " + err.Error()
 	case !gone:
-		inv.res.Warning = "the lock was not given back, it is free after one lease: " + err.Error()
+		inv.res.Warning = "the release failed, so the lock stays held for one lease: " + err.Error()
 	}
 	return outcome, w.err
 }
@@ -89,7 +88,7 @@ func (inv *invocation) releaseOrTakeNext(ctx context.Context, lease *lockkit.Lea
 		}
 		inv.ext.leavePending()
 	}
-	deadline, pause := inv.budget.releaseEnd(time.Now()), firstPause
+	deadline, pause := inv.budget.releaseEnd(time.Now()), initialBackoff
 	for {
 		bounded, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
 		err = lease.Release(bounded)
@@ -112,6 +111,6 @@ func (inv *invocation) releaseOrTakeNext(ctx context.Context, lease *lockkit.Lea
 			left = pending.invalid
 			inv.ext.leavePending()
 		}
-		deadline, pause = inv.budget.releaseEnd(time.Now()), firstPause // the next write is a different one
+		deadline, pause = inv.budget.releaseEnd(time.Now()), initialBackoff // the next write is a different one
 	}
 }

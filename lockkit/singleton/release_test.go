@@ -85,7 +85,7 @@ func TestLostAnswerToTheReleaseWhenASuccessorHasGone(t *testing.T) {
 				}()
 				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
 				w.want(res, err, singleton.Completed)
-				if res.Marked || !strings.Contains(res.Warning, "its tick is completed, by this run's release") {
+				if res.Marked || !strings.Contains(res.Warning, "completed the tick") {
 					t.Errorf("%+v", res)
 				}
 				if got := <-next; got != c.next {
@@ -115,7 +115,7 @@ func TestReleaseWithoutAnyAnswerIsCompletedAndNotMarked(t *testing.T) {
 		begin := time.Now()
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(0), log.option())
 		w.want(res, err, singleton.Completed)
-		if res.Marked || !strings.Contains(res.Warning, "another delivery") {
+		if res.Marked || !strings.Contains(res.Warning, "may run again") {
 			t.Errorf("%+v", res)
 		}
 		if took := time.Since(begin); took != 2*time.Second {
@@ -152,7 +152,7 @@ func TestReleaseEndsBeforeTheDeadline(t *testing.T) {
 			return nil
 		})
 		w.want(res, err, singleton.OutOfTime)
-		if took := time.Since(begin); took != spec.Timeout-250*time.Millisecond || !strings.Contains(res.Warning, "after one lease") {
+		if took := time.Since(begin); took != spec.Timeout-250*time.Millisecond || !strings.Contains(res.Warning, "release failed") {
 			t.Errorf("after %s: %+v", took, res)
 		}
 	})

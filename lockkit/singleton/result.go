@@ -17,27 +17,31 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// Outcome says how a run ended. The package comment has the table of them.
+// Outcome describes how a run ended.
+//
+// After a successful [Run.Commit], the outcome is always Completed. Any later error appears in
+// [Result.Error]. If a run cannot determine whether its Commit was applied, the outcome is
+// Lost or OutOfTime.
 type Outcome string
 
 // The outcomes of a run.
 const (
-	Completed  Outcome = "completed"   // the work returned nil in time, under the lease
-	Skipped    Outcome = "skipped"     // another holder proved alive
-	Queued     Outcome = "queued"      // another holder proved alive, and this tick waits for it on the lock's item
-	Duplicate  Outcome = "duplicate"   // this very tick is done, or runs right now and its holder proved alive
-	Superseded Outcome = "superseded"  // a newer tick is done
+	Completed  Outcome = "completed"   // Commit succeeded, or the handler returned nil in time without calling it
+	Skipped    Outcome = "skipped"     // a live holder has the lock
+	Queued     Outcome = "queued"      // the tick was queued for a live holder
+	Duplicate  Outcome = "duplicate"   // this tick is completed, or a live holder is running it
+	Superseded Outcome = "superseded"  // a newer tick is completed
 	Paused     Outcome = "paused"      // an operator has paused the job
 	Expired    Outcome = "expired"     // the tick is older than the job's MaxAge
 	Stopped    Outcome = "stopped"     // an operator or a newer run asked this one to stop
-	Failed     Outcome = "failed"      // the work returned an error or panicked
-	Lost       Outcome = "lost"        // the lease ended before the work was done
-	OutOfTime  Outcome = "out_of_time" // the work's time, or the caller's context, ended before the work was done
-	Blocked    Outcome = "blocked"     // no lease, and no proof that anybody else works
+	Failed     Outcome = "failed"      // the handler returned an error or panicked
+	Lost       Outcome = "lost"        // the lease was lost before the run completed
+	OutOfTime  Outcome = "out_of_time" // the run timed out, was canceled or yielded, or a transaction got no response
+	Blocked    Outcome = "blocked"     // the lock was not acquired, and no live holder was observed
 )
 
-// Err reports whether an outcome is returned as an error, so that Lambda counts
-// it and tries again: the tick is not done and nobody is known to be at it.
+// Err reports whether the outcome is returned as an error, so that Lambda retries. This is
+// true for Failed, Lost, OutOfTime and Blocked.
 func (o Outcome) Err() bool {
 	switch o {
 	case Failed, Lost, OutOfTime, Blocked:
@@ -47,13 +51,12 @@ func (o Outcome) Err() bool {
 	}
 }
 
-// ErrOutOfTime is the cause of the work's context when the reserve before the
-// deadline begins; see [context.Cause].
-var ErrOutOfTime = errors.New("singleton: the time for the work is over")
+// ErrOutOfTime is the [context.Cause] of the handler's context when only the job's Reserve is
+// left before the deadline.
+var ErrOutOfTime = errors.New("singleton: the run is out of time")
 
-// OutcomeError is the error of a run with one of the outcomes that are errors.
-// What ended the run is behind it: the work's own error, the lease's
-// [lockkit.EndedError], [ErrOutOfTime], or what DynamoDB answered.
+// OutcomeError is returned for an outcome whose [Outcome.Err] is true. It wraps the cause: the
+// handler's error, a [lockkit.EndedError], [ErrOutOfTime] or a DynamoDB error.
 type OutcomeError struct {
 	Job     string
 	Tick    time.Time // zero for a run without a tick
@@ -62,7 +65,7 @@ type OutcomeError struct {
 	Err     error
 }
 
-// Error names the job, the tick, the outcome and what caused it.
+// Error returns the job, tick, outcome and cause.
 func (e *OutcomeError) Error() string {
 	tick := ""
 	if !e.Tick.IsZero() {
@@ -71,70 +74,65 @@ func (e *OutcomeError) Error() string {
 	return fmt.Sprintf("singleton: job %q%s: %s: %v", e.Job, tick, e.Outcome, e.Err)
 }
 
-// Unwrap returns what ended the run.
+// Unwrap returns the cause.
 func (e *OutcomeError) Unwrap() error { return e.Err }
 
-// Result says what became of one run. It is the response of the invocation,
-// except for outcomes that are errors: of those Lambda sends the error only, and
-// the log line has the result. A run that was refused before it began (an input
-// that is no tick, a deadline that leaves no time) has no outcome.
+// Result describes one run. It is logged and returned as the invocation's response. If the run
+// returns an error, Lambda sends only the error. A run that could not start has no outcome.
 type Result struct {
 	Job      string      `json:"job"`
 	Tick     time.Time   `json:"tick,omitzero"`         // the due time; absent for a manual run without one
-	RunsTick time.Time   `json:"runs_tick,omitzero"`    // the tick that was run, if another: the tick of a stored cursor, or a newer one that waited on the item (Queue)
-	Since    time.Time   `json:"since,omitzero"`        // where the run's interval began
-	Gap      *Gap        `json:"gap,omitempty"`         // a time that this run did not cover, and no other will
-	First    bool        `json:"first,omitempty"`       // no last completed tick was found: no run before this one is known, and its interval begins at Since
-	Source   events.Kind `json:"tick_source,omitempty"` // who asked for the run; "source" is slog's own key
-	Attempt  int         `json:"attempt,omitempty"`     // Scheduler's count of deliveries, where it counts
-	Forced   bool        `json:"forced,omitempty"`      // a done tick was to be run again
-	Queued   bool        `json:"queued,omitempty"`      // the tick had waited for the run before it, and ran under the same lease, or was too old then
+	RunsTick time.Time   `json:"runs_tick,omitzero"`    // the tick that ran instead of Tick: a cursor's tick or a newer queued tick
+	Since    time.Time   `json:"since,omitzero"`        // start of the run's interval
+	Gap      *Gap        `json:"gap,omitempty"`         // the period that CatchUp excluded
+	First    bool        `json:"first,omitempty"`       // the job had no completed tick
+	Source   events.Kind `json:"tick_source,omitempty"` // what triggered the run; slog reserves the key "source"
+	Attempt  int         `json:"attempt,omitempty"`     // EventBridge Scheduler's attempt number, if any
+	Forced   bool        `json:"forced,omitempty"`      // the tick was forced
+	Queued   bool        `json:"queued,omitempty"`      // the tick came from the queue
 	// Discards is the tick of an unfinished forced rerun. This run's first checkpoint or
 	// its completion discards that rerun's cursor.
 	Discards time.Time `json:"discards_rerun,omitzero"`
-	Outcome  Outcome   `json:"outcome,omitempty"` // how it ended
-	Marked   bool      `json:"marked"`            // the lock's item is known to say that this run completed its tick
-	// Committed: the tick was completed by [Run.Commit], or the items of a run
-	// without a tick were written by it. Error is then what came after.
+	Outcome  Outcome   `json:"outcome,omitempty"`
+	Marked   bool      `json:"marked"` // the tick's completion is confirmed on the lock item; otherwise it may run again
+	// Committed reports whether [Run.Commit] was applied. If so, Error describes a later
+	// failure.
 	Committed bool      `json:"committed,omitempty"`
 	Token     int64     `json:"token,omitempty"`     // the fencing token; absent for a run without a lease
-	Holder    string    `json:"holder,omitempty"`    // label of the other holder that was met
-	HeldSince time.Time `json:"held_since,omitzero"` // when its run acquired the lock, or took a tick on that had waited, by its clock; absent for a client that is no run
-	DoneTick  time.Time `json:"done_tick,omitzero"`  // duplicate and superseded: the newest tick that is done
-	WaitedMS  int64     `json:"waited_ms"`           // until the lock was acquired or given up
-	WorkedMS  int64     `json:"worked_ms"`           // in the work
+	Holder    string    `json:"holder,omitempty"`    // label of the holder that prevented this run
+	HeldSince time.Time `json:"held_since,omitzero"` // when that holder's run started, by its clock; absent for other lock clients
+	DoneTick  time.Time `json:"done_tick,omitzero"`  // the last completed tick, for Duplicate and Superseded
+	WaitedMS  int64     `json:"waited_ms"`           // time spent waiting for the lock
+	WorkedMS  int64     `json:"worked_ms"`           // time spent in the handler
 	Takeover  *Takeover `json:"takeover,omitempty"`  // the dead holder whose lock this run took over
-	Paused    *Pause    `json:"paused,omitempty"`    // paused: who paused the job, and why
-	Stopped   *Stop     `json:"stopped,omitempty"`   // stopped: who asked for it
-	Requests  int       `json:"requests"`            // sent to DynamoDB for the lock, each try counted
-	// Unpublished counts the events that the [Publisher] did not get accepted, for all
-	// ticks of the invocation. The log has a line of its own for them.
+	Paused    *Pause    `json:"paused,omitempty"`    // the pause that prevented this run
+	Stopped   *Stop     `json:"stopped,omitempty"`   // the request that stopped this run
+	Requests  int       `json:"requests"`            // DynamoDB requests for the lock, including retries
+	// Unpublished is the number of events that the [Publisher] failed to send during the whole
+	// invocation.
 	Unpublished int `json:"unpublished,omitempty"`
-	// Counts are what the work counted with [Run.Count].
+	// Counts holds the counters from [Run.Count].
 	Counts    map[string]int64 `json:"counts,omitempty"`
 	RequestID string           `json:"request_id,omitempty"`
 	Warning   string           `json:"warning,omitempty"`
-	// Error is what ended a run whose outcome is an error, or came after a Commit:
-	// up to 2048 bytes of it. The record on the lock's item has up to 120 bytes of
-	// its cause.
+	// Error is the run's error message, truncated to 2048 bytes. The lock item stores up to 120
+	// bytes of its cause.
 	Error string `json:"error,omitempty"`
 }
 
-// Takeover describes the holder that a lock was taken over from: it stopped
-// renewing its lease without a release. What comes after Token is from the
-// record that its run left on the item.
+// Takeover describes a previous holder that stopped renewing without releasing the lock. Tick
+// and the fields after it are unset if UnknownClient is true.
 type Takeover struct {
 	Holder        string    `json:"holder,omitempty"`         // its label
 	Token         int64     `json:"token"`                    // its fencing token
-	UnknownClient bool      `json:"unknown_client,omitempty"` // it was no run of this package, so it left no record
+	UnknownClient bool      `json:"unknown_client,omitempty"` // it was another kind of lock client and left no run record
 	Tick          time.Time `json:"tick,omitzero"`            // the tick it ran
-	Cursor        string    `json:"cursor,omitempty"`         // how far it had come, at most 120 bytes of it
-	Started       time.Time `json:"started,omitzero"`         // when it acquired the lock, or took the tick on that had waited (Queue), by its clock
+	Cursor        string    `json:"cursor,omitempty"`         // its cursor, truncated to 120 bytes
+	Started       time.Time `json:"started,omitzero"`         // when its run started, by its clock
 	RequestID     string    `json:"request_id,omitempty"`     // its Lambda request
-	LogStream     string    `json:"log_stream,omitempty"`     // where its log is; absent when the name was too long to keep
+	LogStream     string    `json:"log_stream,omitempty"`     // its log stream; absent if the name was too long to store
 }
 
-// setInterval notes what the run covers.
 func (r *Result) setInterval(c interval) {
 	r.Since, r.Gap, r.First, r.Discards = c.since, c.gap, c.first, c.discards
 	if !c.tick.Equal(r.Tick) {
@@ -150,14 +148,12 @@ func (r *Result) warn(text string) {
 	r.Warning += text
 }
 
-// setHolder notes who else holds the lock, and since when, where that is known.
 func (r *Result) setHolder(label string, since time.Time) { r.Holder, r.HeldSince = label, since }
 
-// setCommitted notes that the run's Commit was applied.
 func (r *Result) setCommitted(run *Run) { r.Committed, r.Marked = true, !run.Tick.IsZero() }
 
-// finish writes the log line, makes the events and returns the run's answer. A run whose tick
-// was not due has no outcome and no events. stack is that of a work that panicked.
+// finish logs the result, buffers its events and returns it. A tick that is not due has no
+// outcome and no events. stack is set if the handler panicked.
 func (inv *invocation) finish(ctx context.Context, outcome Outcome, err error, stack string) (Result, error) {
 	res := &inv.res
 	res.Outcome = outcome
@@ -180,14 +176,14 @@ func (inv *invocation) finish(ctx context.Context, outcome Outcome, err error, s
 	return *res, &OutcomeError{Job: res.Job, Tick: res.Tick, Outcome: outcome, Token: res.Token, Err: err}
 }
 
-// reject reports a run that did not begin.
+// reject logs and returns the error of a run that could not start.
 func (r *runner) reject(ctx context.Context, err error) (Result, error) {
 	res := Result{Job: r.spec.Name, RequestID: requestFrom(ctx).id, Error: errorText(err)}
 	res.log(ctx, r.logger, "")
 	return res, err
 }
 
-// log writes the one line of a run; stack is that of a work that panicked.
+// log writes the "run ended" record. stack is set if the handler panicked.
 func (r *Result) log(ctx context.Context, logger *slog.Logger, stack string) {
 	level := slog.LevelInfo
 	switch {
@@ -257,7 +253,7 @@ func (t *Takeover) attr() slog.Attr {
 	return slog.GroupAttrs("takeover", a...)
 }
 
-// attrs are those of a log line. Its methods leave zero values out, but for add.
+// attrs collects log attributes. All methods except add omit zero values.
 type attrs []slog.Attr
 
 func (a *attrs) add(more ...slog.Attr) { *a = append(*a, more...) }
@@ -286,23 +282,21 @@ func (a *attrs) flag(key string, on bool) {
 	}
 }
 
-// maxError bounds the errors of a result and its log line, in bytes: a work may
-// return one of any length, and Lambda cuts a log line that is too long, which is
-// no JSON then.
+// maxError limits error messages in results and logs, in bytes. Lambda cuts oversized log
+// lines, which would produce invalid JSON.
 const maxError = 2048
 
-// errorText is an error's text for the result: truncated.
+// errorText returns err's message, truncated to maxError.
 func errorText(err error) string { return wire.Truncate(err.Error(), maxError) }
 
-// shortCause is an error's text for the record on the lock's item, which has room for
-// little more than a sentence and says the job, the lock and the table already:
-// without what layers put before the cause only to name themselves and those.
+// shortCause returns a compact message for the run record, where space is limited. It removes
+// prefixes that only name a package, job, lock or table.
 func shortCause(err error) string {
 	text := err.Error()
-	if cancelled, ok := err.(*types.TransactionCanceledException); ok { //nolint:errorlint // each layer is looked at in its turn
+	if cancelled, ok := err.(*types.TransactionCanceledException); ok { //nolint:errorlint // unwraps one layer at a time
 		return cancellation(cancelled)
 	}
-	switch e := err.(type) { //nolint:errorlint // likewise
+	switch e := err.(type) { //nolint:errorlint // unwraps one layer at a time
 	case interface{ Unwrap() error }:
 		inner := e.Unwrap()
 		if inner == nil {
@@ -327,18 +321,16 @@ func shortCause(err error) string {
 	return text
 }
 
-// onlyNames reports whether what a layer puts before its cause is no more than its
-// name and that of the job, lock, table or request: it then ends with a quoted
-// name, or is the SDK's.
+// onlyNames reports whether an error prefix can be dropped. This applies to SDK prefixes, and
+// to this module's prefixes that end with a quoted name.
 func onlyNames(before string) bool {
 	ours := strings.HasPrefix(before, "singleton: ") || strings.HasPrefix(before, "lockkit: ")
 	return ours && strings.HasSuffix(before, `": `) ||
 		strings.HasPrefix(before, "operation error ") || strings.HasPrefix(before, "https response error ")
 }
 
-// cancellation names the first action that cancelled a transaction, by the index
-// that the caller's items have in the reasons: from 1. DynamoDB's own text names
-// no action, and begins with so many words that its list of reasons is cut off.
+// cancellation describes the first action that canceled a transaction. The caller's items
+// start at index 1. DynamoDB's message is so long that truncation would remove the reasons.
 func cancellation(e *types.TransactionCanceledException) string {
 	for i, reason := range e.CancellationReasons {
 		if code := aws.ToString(reason.Code); code != "" && code != "None" {

@@ -57,7 +57,7 @@ func TestRecordOfAFailedTransactionNamesItsCause(t *testing.T) {
 				_ = run.Commit(ctx, fresh("taken"))
 				return nil
 			},
-			false, "the work returned nil, but its Commit had failed: transaction cancelled by reason 1, ConditionalCheckFailed",
+			false, "the handler returned nil, but its Commit had failed: transaction cancelled by reason 1, ConditionalCheckFailed",
 		},
 		"Commit, joined with another": {
 			func(ctx context.Context, run *singleton.Run) error {

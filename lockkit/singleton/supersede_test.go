@@ -188,7 +188,7 @@ func TestSupersedeWhoseStopHadNoAnswerToTheEndIsNoSkip(t *testing.T) {
 		time.AfterFunc(spec.Lease/3+5*time.Second, p.kill)
 		res, err := w.invoke(p, with(job.Supersede), w.scheduled(time.Second), mustNotRun(t))
 		w.want(res, err, singleton.OutOfTime)
-		if !strings.Contains(err.Error(), "was to be asked to stop") {
+		if !strings.Contains(err.Error(), "cannot ask") {
 			t.Error(err)
 		}
 		if res := <-holder; res.Outcome != singleton.Stopped {
@@ -205,7 +205,7 @@ func TestSupersedeOfASilentHolderWithALongLeaseIsBlocked(t *testing.T) {
 		w.crash("pod-1", long, w.scheduled(0))
 		res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Second), mustNotRun(t))
 		w.want(res, err, singleton.Blocked)
-		if !strings.Contains(err.Error(), "gave no sign of life") {
+		if !strings.Contains(err.Error(), "did not renew") {
 			t.Error(err)
 		}
 	})

@@ -61,33 +61,33 @@ func (tx *transaction) name() string {
 	return "checkpoint"
 }
 
-// checkCursor refuses what cannot be stored.
+// checkCursor rejects a cursor that cannot be stored.
 func (tx *transaction) checkCursor(maxCursor int) error {
 	switch {
 	case tx.commit:
 		return nil
 	case tx.cursor == "":
-		return errors.New("the cursor is empty, which is no cursor to the next run: pass where to go on")
+		return errors.New("cursor must not be empty: pass the position to resume from")
 	case !utf8.ValidString(tx.cursor):
-		return errors.New("the cursor is not valid UTF-8, which DynamoDB's strings must be: encode it, for example with base64")
+		return errors.New("cursor is not valid UTF-8: encode it, for example with base64")
 	case len(tx.cursor) > maxCursor:
-		return fmt.Errorf("the cursor has %d bytes, expected at most %d: store a position and not the data, or raise MaxCursor in the job's spec", len(tx.cursor), maxCursor)
+		return fmt.Errorf("cursor has %d bytes, expected at most %d: store only a position, or raise MaxCursor in the job's spec", len(tx.cursor), maxCursor)
 	}
 	return nil
 }
 
 var (
-	errSecondCommit = errors.New("this run has sent its Commit already: put all items into one")
-	errAfterCommit  = errors.New("this run has sent its Commit, which ends its tick: do it before")
-	errAfterYield   = errors.New("this run has yielded: return what Yield returned")
-	errAppliedLate  = errors.New("an earlier transaction of this run, which had failed, was applied after all: return, so that the next run goes on from what is stored")
-	errUnresolved   = errors.New("an earlier transaction of this run had no answer and may have been applied: return, so that the next run goes on from what is stored")
+	errSecondCommit = errors.New("a run can call Commit only once: pass all items in one call")
+	errAfterCommit  = errors.New("not allowed after Commit")
+	errAfterYield   = errors.New("not allowed after Yield: return the error from Yield")
+	errAppliedLate  = errors.New("an earlier transaction reported a failure but was applied later: return this error so that the next run resumes from the stored state")
+	errUnresolved   = errors.New("an earlier transaction got no response and may have been applied: return this error so that the next run resumes from the stored state")
 	errNotReturned  = errors.New("the call has not returned")
 	// errYielded ends a run that leaves the rest of its tick to the next one.
-	errYielded = errors.New("singleton: the work yielded before it was done; the next run of the job goes on from its last checkpoint")
-	// errApplied says that the item, still under this lease, shows the step of the
-	// active call: a copy of it that was cancelled arrived once more.
-	errApplied = errors.New("singleton: it was applied before")
+	errYielded = errors.New("singleton: the handler yielded; the next run resumes from the last checkpoint")
+	// errApplied means that the item already has the active call's step. A delayed copy of a
+	// canceled attempt was applied.
+	errApplied = errors.New("singleton: transaction already applied")
 )
 
 // transactions sends a run's Commits and Checkpoints one at a time and tracks their results.
@@ -116,7 +116,7 @@ func (t *transactions) next() *transactions {
 	}
 }
 
-// send sends a Commit or Checkpoint and notes what became of it.
+// send sends a Commit or Checkpoint and records its result.
 func (t *transactions) send(ctx context.Context, run *Run, tx *transaction, items []types.TransactWriteItem) (err error) {
 	failed := func(err error) error {
 		return fmt.Errorf("singleton: %s of job %q: %w", tx.name(), run.lease.Name(), err)
@@ -131,7 +131,7 @@ func (t *transactions) send(ctx context.Context, run *Run, tx *transaction, item
 	select {
 	case t.queue <- struct{}{}:
 	case <-ctx.Done():
-		return failed(fmt.Errorf("not sent: the context has ended: %w", context.Cause(ctx)))
+		return failed(fmt.Errorf("not sent: %w", context.Cause(ctx)))
 	}
 	defer func() { <-t.queue }()
 	if err := t.begin(tx); err != nil {
@@ -228,8 +228,8 @@ func (t *transactions) add(token int64) lockkit.Addition {
 	if tx.state == txPreparing {
 		tx.state = txInFlight
 	}
-	// A request that was cancelled may still arrive once more, late, be it of this
-	// call or of one before that failed. Only one of them is ever applied.
+	// A delayed copy of a canceled request can still arrive, from this call or an earlier one.
+	// This condition lets at most one of them apply.
 	addCondition(&add, "attribute_not_exists(#step) OR #step <= :known")
 	add.Values[":known"] = attribute.Number(t.known)
 	set(&add, lockkit.AttrStep, attribute.Number(tx.step))
@@ -251,8 +251,8 @@ func (t *transactions) add(token int64) lockkit.Addition {
 	return add
 }
 
-// invalidTick returns what lies in the place of the last completed tick and is none: only
-// a forced run begins then, and puts its own tick there. nil: a tick, or nothing.
+// invalidTick returns the tick attribute if it is malformed, and nil otherwise. Only a forced
+// run can start with a malformed tick, and it overwrites the value.
 func (t *transactions) invalidTick() types.AttributeValue {
 	if _, err := doneTick(t.ext.found); err != nil {
 		return t.ext.found[lockkit.AttrTick]
@@ -260,9 +260,9 @@ func (t *transactions) invalidTick() types.AttributeValue {
 	return nil
 }
 
-// explainRefusal returns why the item rejected the active call, or nil if only a renewal of
+// explainRejection returns why the item rejected the active call, or nil if only a renewal of
 // this lease intervened. Callers hold ext.mu.
-func (t *transactions) explainRefusal(item lockkit.Item) error {
+func (t *transactions) explainRejection(item lockkit.Item) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	tx, covers := &t.last, &t.ext.interval
@@ -276,7 +276,7 @@ func (t *transactions) explainRefusal(item lockkit.Item) error {
 	case step == tx.step:
 		return errApplied
 	case step > tx.step:
-		return fmt.Errorf("attribute %s of the lock's item is %d, and this run's own count is %d: somebody else has changed it", lockkit.AttrStep, step, tx.step)
+		return fmt.Errorf("attribute %s of the lock's item is %d, but this run is at step %d: another client has changed it", lockkit.AttrStep, step, tx.step)
 	case step > t.known:
 		return errAppliedLate
 	case t.ext.stop != nil:
@@ -302,8 +302,7 @@ func (t *transactions) wasApplied(item lockkit.Item) bool {
 	return err == nil && t.active && step == t.last.step
 }
 
-// observeStep records the step of an item that is still this lease's, or that nobody has
-// acquired since its release.
+// observeStep records the item's step, unless another holder has acquired the lock since.
 func (t *transactions) observeStep(owner string, token int64, item lockkit.Item) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -376,7 +375,7 @@ func (t *transactions) unknown() error {
 	defer t.mu.Unlock()
 	switch t.last.state {
 	case txPreparing, txInFlight:
-		return fmt.Errorf("the work left a %s under way: %w", t.last.name(), lockkit.ErrUnknownOutcome)
+		return fmt.Errorf("the handler returned with a %s in flight: %w", t.last.name(), lockkit.ErrUnknownOutcome)
 	case txUnknown:
 		return t.last.err
 	default:
@@ -399,9 +398,9 @@ func (t *transactions) incomplete() (Outcome, error) {
 		if t.last.commit && t.last.err != nil { // more useful than the rejection of a second Commit
 			err = t.last.err
 		}
-		return Failed, fmt.Errorf("the work returned nil, but its Commit had failed: %w", err)
+		return Failed, fmt.Errorf("the handler returned nil, but its Commit had failed: %w", err)
 	case t.checkpointErr != nil:
-		return Failed, fmt.Errorf("the work returned nil, but its last Checkpoint had failed: %w", t.checkpointErr)
+		return Failed, fmt.Errorf("the handler returned nil, but its last Checkpoint had failed: %w", t.checkpointErr)
 	default:
 		return "", nil
 	}

@@ -14,28 +14,37 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// Work is a job. Its ctx ends when the lease is lost, when the run is asked to
-// stop, when the reserve before the deadline begins, or when the caller's does;
-// [context.Cause] tells which. It must return soon after that, and must not leave
-// goroutines behind that write: the lock is released when it returns. Returning
-// nil completes the tick, unless ctx had ended by then.
+// Work is a job's handler. Returning nil before ctx is canceled completes the tick.
 //
-// One invocation may call it more than once: first to finish an older tick that left a
-// cursor, then for the delivered tick, and under the policy Queue for ticks that waited.
+// ctx is canceled when the lease is lost, the run is asked to stop, only Reserve is left
+// before the deadline, or the caller cancels. [context.Cause] returns the reason. The handler
+// must then return promptly. It must also wait for any goroutines that write, because the lock
+// is released when it returns.
+//
+// The handler runs on a separate goroutine. If it panics, the run releases the lock and panics
+// with the same value. A panic on any other goroutine crashes the process without a release.
+//
+// If the handler is still running when a quarter of Reserve is left, the run keeps the lock
+// and panics to exit the process. Concurrent invocations finish first. Those waiting for this
+// lock end as [Blocked].
+//
+// One invocation may call the handler several times: to finish an older tick that left a
+// cursor, for the delivered tick, and for queued ticks. If less than WorkTime is left after
+// the older tick, the delivered tick ends as [OutOfTime].
 type Work func(ctx context.Context, run *Run) error
 
-// workResult is how a work ended.
+// workResult is the result of one handler call.
 type workResult struct {
 	run      *Run
-	outcome  Outcome // "": the tick is not due, and the work was not called
+	outcome  Outcome // empty if the tick is not due and the handler was not called
 	err      error
 	panicked bool
-	value    any    // what it panicked with
-	stack    string // where
+	value    any    // the panic value
+	stack    string // the panic's stack trace
 }
 
-// workContext returns the context of the work. It ends with the lease, with the time for
-// the work, and when the run is asked to stop.
+// workContext returns the handler's context. Lease loss, a timeout or a stop request cancels
+// it.
 func (inv *invocation) workContext(ctx context.Context, lease *lockkit.Lease) (working context.Context, stop func()) {
 	bounded, cancel := inv.budget.workContext(ctx)
 	stoppable, cancelWith := context.WithCancelCause(bounded)
@@ -44,9 +53,8 @@ func (inv *invocation) workContext(ctx context.Context, lease *lockkit.Lease) (w
 	return working, func() { leave(); cancelWith(nil); cancel() }
 }
 
-// runWork calls the work for one tick, and finds out how it ended. When it returns, the work
-// has returned, and it is known what became of its transactions. A tick that is not due has no
-// outcome, and its work is not called.
+// runWork calls the handler for one tick, resolves any transaction with an unknown result, and
+// determines the outcome. If the tick is not due, it returns no outcome.
 func (inv *invocation) runWork(ctx, working context.Context, lease *lockkit.Lease) workResult {
 	covers, err := inv.ext.beginRun()
 	r := workResult{run: inv.newRun(lease, covers), err: err}
@@ -63,16 +71,16 @@ func (inv *invocation) runWork(ctx, working context.Context, lease *lockkit.Leas
 		inv.res.WaitedMS += time.Since(began).Milliseconds()
 	}
 	inv.res.setInterval(covers)
-	if err == nil && working.Err() == nil && leaseErr(lease) == nil { // the acquire's answer may have come late
+	if err == nil && working.Err() == nil && leaseErr(lease) == nil { // the acquire's response may have been delayed
 		r = inv.callWork(ctx, working, r.run)
 	}
 	inv.resolveTransaction(ctx, r.run)
-	r.outcome, r.err = inv.judgeWork(working, r)
+	r.outcome, r.err = inv.workOutcome(working, r)
 	return r
 }
 
-// callWork waits for the work to return. One that ignores the end of its context is given
-// up, which ends the process.
+// callWork calls the handler and waits for it. It panics if the handler does not return in
+// time.
 func (inv *invocation) callWork(ctx, working context.Context, run *Run) (r workResult) {
 	inv.outbox.publishStarted(ctx, &inv.res)
 	begin := time.Now()
@@ -96,8 +104,8 @@ func (inv *invocation) callWork(ctx, working context.Context, run *Run) (r workR
 	return r
 }
 
-// startWork runs the work on a goroutine of its own, so that the run can outlive a
-// work that does not return. The channel gets exactly one value.
+// startWork calls work on a new goroutine, so that the run can abandon it. The channel
+// receives exactly one value.
 func startWork(ctx context.Context, work Work, run *Run) <-chan workResult {
 	out := make(chan workResult, 1)
 	go func() {
@@ -107,9 +115,9 @@ func startWork(ctx context.Context, work Work, run *Run) <-chan workResult {
 			if !normal {
 				// recover returns nil for runtime.Goexit, which t.FailNow calls.
 				if v := recover(); v != nil {
-					r.panicked, r.value, r.stack, r.err = true, v, string(debug.Stack()), fmt.Errorf("the work panicked: %v", v)
+					r.panicked, r.value, r.stack, r.err = true, v, string(debug.Stack()), fmt.Errorf("the handler panicked: %v", v)
 				} else {
-					r.err = errors.New("the work ended its goroutine with runtime.Goexit")
+					r.err = errors.New("the handler called runtime.Goexit")
 				}
 			}
 			out <- r
@@ -120,14 +128,14 @@ func startWork(ctx context.Context, work Work, run *Run) <-chan workResult {
 	return out
 }
 
-// errStillWorking is the cause of a run whose work did not return.
-var errStillWorking = errors.New("singleton: the work ignores its context and still runs: the process ends, after other invocations that it may have, so that no frozen environment can thaw it into a later one; the lock is free one lease after that")
+// errStillWorking reports a handler that did not return in time. The process must exit, or
+// Lambda could resume the handler during a later invocation.
+var errStillWorking = errors.New("singleton: the handler ignores its context and is still running: the process will exit after its other invocations finish, and the lock expires one lease later")
 
-// abandonWork ends a run whose work did not return: it does not release, because the
-// work may still write, and it panics, which aws-lambda-go reports and ends the
-// process on, once the invocations beside this one have ended. The lease's heartbeat ends
-// with the process. Where somebody recovers the panic, work and heartbeat both go on, so
-// the lock stays held while the work runs.
+// abandonWork reports a handler that did not return, and panics. It keeps the lock, because
+// the handler may still write. aws-lambda-go exits after concurrent invocations finish, which
+// stops the heartbeat. If a caller recovers the panic, the heartbeat continues and the lock
+// stays held.
 func (inv *invocation) abandonWork(ctx context.Context, run *Run) {
 	outcome, cause := OutOfTime, errStillWorking
 	if err := leaseErr(run.lease); err != nil {
@@ -148,11 +156,10 @@ func (inv *invocation) abandonWork(ctx context.Context, run *Run) {
 	panic(err)
 }
 
-// resolveTransaction finds out what became of a transaction whose answer never came, in half
-// of the time that the release has. A renewal is what tells: it shows the item as it
-// is, and no copy of the transaction is applied after it. A lease that has expired
-// has no renewals; then a read may show that it was applied, and the release
-// prevents what is still under way.
+// resolveTransaction determines whether a transaction without a response was applied. It uses
+// at most half of the release's time. A renewal gives a definite result, because it returns
+// the item and invalidates delayed copies of the transaction. An expired lease cannot renew,
+// so it reads the item instead and relies on the release to invalidate copies.
 func (inv *invocation) resolveTransaction(ctx context.Context, run *Run) {
 	if run.transactions.unknown() == nil {
 		return
@@ -161,7 +168,7 @@ func (inv *invocation) resolveTransaction(ctx context.Context, run *Run) {
 	half := inv.budget.releaseEnd(now).Sub(now) / 2
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), half)
 	defer cancel()
-	wait.Retry(ctx, firstPause, func() (done bool) {
+	wait.Retry(ctx, initialBackoff, func() (done bool) {
 		once, stop := context.WithTimeout(ctx, half/2)
 		defer stop()
 		over, err := leaseErr(run.lease), error(nil)
@@ -177,7 +184,7 @@ func (inv *invocation) resolveTransaction(ctx context.Context, run *Run) {
 	})
 }
 
-// readStep reads the item for the step that it shows of this lease.
+// readStep reads the lock item and records its step.
 func (inv *invocation) readStep(ctx context.Context, run *Run) error {
 	key, err := inv.locks.Key(run.lease.Name())
 	if err != nil {
@@ -192,11 +199,10 @@ func (inv *invocation) readStep(ctx context.Context, run *Run) error {
 	return nil
 }
 
-// judgeWork returns the outcome of a work that has ended. A Commit that was applied has
-// completed the tick, whatever came after it. Otherwise the end of its ctx counts more than
-// what it returned: a work that returns nil because it was told to stop has not
-// done the tick.
-func (inv *invocation) judgeWork(working context.Context, r workResult) (Outcome, error) {
+// workOutcome returns the outcome of a handler call. An applied Commit always means Completed.
+// Otherwise cancellation overrides the return value, because a canceled handler may return nil
+// without finishing.
+func (inv *invocation) workOutcome(working context.Context, r workResult) (Outcome, error) {
 	lost, transactions := leaseErr(r.run.lease), r.run.transactions
 	switch {
 	case transactions.isCommitted():
@@ -211,7 +217,7 @@ func (inv *invocation) judgeWork(working context.Context, r workResult) (Outcome
 	case errors.Is(context.Cause(working), ErrStopped):
 		inv.res.Stopped = inv.ext.stoppedBy()
 		if errors.Is(r.err, context.Canceled) || errors.Is(r.err, ErrStopped) {
-			return Stopped, nil // it says no more than that it stopped
+			return Stopped, nil // the error only repeats the stop request
 		}
 		return Stopped, r.err
 	case working.Err() != nil:
@@ -234,8 +240,7 @@ func (inv *invocation) judgeWork(working context.Context, r workResult) (Outcome
 	return Completed, nil
 }
 
-// withReturned says why a run ended and what its work returned, once where one says the
-// other.
+// withReturned combines cause with the handler's error, unless one already includes the other.
 func withReturned(cause, returned error) error {
 	switch {
 	case returned == nil || errors.Is(cause, returned):
@@ -243,11 +248,11 @@ func withReturned(cause, returned error) error {
 	case errors.Is(returned, cause) && strings.Contains(returned.Error(), cause.Error()):
 		return returned
 	default:
-		return fmt.Errorf("%w; the work returned: %w", cause, returned)
+		return fmt.Errorf("%w; the handler returned: %w", cause, returned)
 	}
 }
 
-// leaseErr returns why a lease has ended, or nil: by the clocks and exactly, where
-// its context may end late. It takes an interface because what a lease logs
-// about its own loss belongs to no request, so there is no ctx to pass on.
+// leaseErr returns why a lease ended, or nil. It checks the clocks directly, whereas the
+// lease's context can be canceled late. The interface parameter stops contextcheck from
+// requiring a context for the lease's logging.
 func leaseErr(lease interface{ Err() error }) error { return lease.Err() }

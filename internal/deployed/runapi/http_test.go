@@ -112,7 +112,7 @@ func TestPlainHTTPCommitsAndCounts(t *testing.T) {
 		w.want(http.StatusOK, http.MethodPost, "/count", `{"orders":7}`, "{}")
 		w.want(http.StatusOK, http.MethodPost, "/count/", `{"orders":1,"mails":2}`, "{}")
 		w.want(http.StatusOK, http.MethodPost, "/commit", `{"TransactItems":[`+addA+`]}`, "{}")
-		w.want(http.StatusBadRequest, http.MethodPost, "/commit", `{"TransactItems":[`+addA+`]}`, "has sent its Commit already")
+		w.want(http.StatusBadRequest, http.MethodPost, "/commit", `{"TransactItems":[`+addA+`]}`, "Commit only once")
 		return nil
 	})
 	if err != nil || res.Outcome != singleton.Completed || res.Counts["orders"] != 8 || res.Counts["mails"] != 2 || w.n("a") != "1" {
@@ -137,7 +137,7 @@ func TestMistakesAreTold(t *testing.T) {
 			{http.MethodPost, "/commit", `{"TransactItems":[{"Put":{"Key":{"a":{"S":"x"}}}}]}`, "the parameter Key"},
 			{http.MethodPost, "/commit", `{"TransactItems":[{"Put":{"Item":{"a":{"S":"x","N":"1"}}}}]}`, "more than one datatypes"},
 			{http.MethodPost, "/commit", `{"TransactItems":[` + strings.TrimSuffix(strings.Repeat(addA+",", 100), ",") + `]}`, "at most 99"},
-			{http.MethodPost, "/checkpoint", `{}`, "the cursor is empty"},
+			{http.MethodPost, "/checkpoint", `{}`, "cursor must not be empty"},
 			{http.MethodPost, "/checkpoint/" + strings.Repeat("x", 2000), `{}`, "2000 bytes"},
 			{http.MethodPost, "/count", `{"orders":"7"}`, "string"},
 			{http.MethodPost, "/count", `null`, "expected a JSON object"},

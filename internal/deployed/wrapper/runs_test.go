@@ -98,7 +98,7 @@ func TestARuntimeThatExits(t *testing.T) {
 
 func TestTheTimeIsUp(t *testing.T) {
 	f := function(t, "runtime", nil, 6*time.Second)
-	f.Failed(tick(1, "start others and sleep"), "OutcomeError", "s: singleton: the time for the work is over; raise its timeout, or do less")
+	f.Failed(tick(1, "start others and sleep"), "OutcomeError", "s: singleton: the run is out of time; raise its timeout, or do less")
 	noneLeft(t, f)
 	if a := f.Answered(tick(1, ""), singleton.Completed); a.Takeover != nil {
 		t.Errorf("its lock was not released: %+v", a)

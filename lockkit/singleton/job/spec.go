@@ -1,6 +1,5 @@
-// Package job holds the settings of a scheduled job as pure data, with the
-// standard library only: the handler runs by them, an infrastructure program
-// deploys by them, and both refuse the same mistakes.
+// Package job defines the settings of a scheduled job. The job's code and its deployment share
+// one [Spec] and the same validation. The package imports only the standard library.
 //
 //	var NightlyReport = job.Spec{
 //		Name:     "nightly-report",
@@ -8,65 +7,62 @@
 //		TimeZone: "Europe/Berlin",
 //	}
 //
-// That is a complete job: every other setting has a default, and is written down only
-// where another one is meant.
+// All other settings have defaults.
 //
-// # How the times depend on each other
+// # Timing
 //
-// A run that finds the lock held must watch its holder for the whole of the
-// holder's lease before it may take over, and it is billed meanwhile. So of a
-// function's timeout, Lease and ContendMargin can go by before the work starts,
-// and Reserve is kept free at the end for giving the lock back:
+// Before taking over from a crashed holder, a run must wait for the holder's full lease.
+// Lambda bills this wait. The function's timeout must therefore cover Lease and ContendMargin,
+// the work itself, and a Reserve for releasing the lock:
 //
 //	|<-- Lease -->|<- ContendMargin ->|<------ work ------>|<- Reserve ->|
 //	|<----------------------------- Timeout ---------------------------->|
 //
-// The work must get WorkTime of that at least. A run whose Policy waits for a
-// live holder contends until no more than WorkTime is left.
+// At least WorkTime must remain for the work.
 //
-// A short lease leaves more for the work and brings a crashed job back sooner;
-// it costs a renewal every third of it, and has to outlast the pauses of the
-// process and of DynamoDB.
+// A shorter lease leaves more time for the work and recovers from crashes sooner. It also
+// costs more writes, because the holder renews three times per lease. The lease must outlast
+// any stall of the process or DynamoDB.
 package job
 
 import "time"
 
-// Policy says what a run does that finds another one at work.
+// Policy determines what a run does if another run holds the lock.
 type Policy string
 
-// The policies. With each of them a holder that stays silent for its whole lease
-// is taken over, and a tick that is done already is not run.
+// Every policy skips completed ticks and takes over from a holder that stops renewing. Lambda
+// does not redeliver a skipped or queued tick. If the holder then fails, a later run covers
+// the interval.
 const (
-	// SkipWhenAlive watches the holder until it proves alive, and then skips the
-	// tick. It is the default.
+	// SkipWhenAlive skips the tick after it sees the holder renew. It is the default.
 	SkipWhenAlive Policy = "skip_when_alive"
-	// SkipAtOnce skips the tick without watching when the holder has written
-	// within the last half of its lease, by its own time stamp. What may be the
-	// retry of a crashed run watches all the same.
+	// SkipAtOnce skips the tick immediately if the holder's timestamp is less than half a lease
+	// old. If the delivery may be the retry of a crashed run, it behaves like SkipWhenAlive.
 	SkipAtOnce Policy = "skip_at_once"
-	// Wait contends until only WorkTime is left for the work, also with a live
-	// holder, and skips the tick only then.
+	// Wait waits for the lock until only WorkTime is left, and then skips the tick.
 	Wait Policy = "wait"
-	// Queue leaves the tick for the live holder to run before it gives the lock
-	// back, if WorkTime is left then; otherwise the next run covers it. Of several
-	// ticks that wait the newest is run: its interval covers the others.
+	// Queue stores the tick for the holder to run before it releases the lock. If the holder has
+	// less than WorkTime left, the next run covers the tick. Only the newest queued tick runs,
+	// because its interval includes the others. If the holder does not use Queue, the tick is
+	// skipped.
+	//
+	// Each tick is logged separately. The invocation returns the result of the last tick that
+	// ran.
 	Queue Policy = "queue"
-	// Supersede asks the run of an older tick to stop, contends until only WorkTime
-	// is left, and fails when that run does not stop in time. Any other live holder
-	// makes it skip, and so does one whose predecessor was stopped, so that under a
-	// steady overlap at least every second run ends by itself.
+	// Supersede asks a holder that is running an older tick to stop. It waits until only
+	// WorkTime is left, and fails if the holder has not stopped by then. It skips the tick for
+	// any other live holder. It never stops two runs in a row, so the job makes progress even if
+	// runs always overlap.
 	Supersede Policy = "supersede"
 )
 
-// The bounds of a Spec's settings. Those of Lease are the lock's own, those of
-// the others are set by AWS Lambda or EventBridge where a bound is not a matter
-// of sense.
+// Limits of the settings in a Spec. Most come from lockkit, Lambda or EventBridge.
 const (
 	MinLease    = time.Second
 	MaxLease    = 24 * time.Hour
-	MinMargin   = time.Second // of the default ContendMargin only
+	MinMargin   = time.Second // applies only to the default ContendMargin
 	MinReserve  = 100 * time.Millisecond
-	MinWork     = time.Second // the least WorkTime
+	MinWork     = time.Second // minimum WorkTime
 	MinTimeout  = time.Second
 	MaxTimeout  = 15 * time.Minute
 	MinMemoryMB = 128
@@ -75,27 +71,25 @@ const (
 	MinAge      = time.Minute
 	MaxAge      = 6 * time.Hour
 	MinInterval = time.Minute
-	MaxName     = 2043 // bytes: a DynamoDB partition key, less "LOCK#"
+	MaxName     = 2043 // bytes: DynamoDB's partition key limit minus "LOCK#"
 	// MaxCursorLimit bounds MaxCursor, in bytes.
 	MaxCursorLimit = 4096
 )
 
-// ConflictProofLease is the least Lease for a job that writes in transactions. DynamoDB
-// answers conflicts for about five seconds where a transaction has stalled that touches
-// the item, and one with the held check touches the lock's: no renewal gets through.
+// ConflictProofLease is the minimum Lease for a job that uses transactions. A stalled
+// transaction that checks the lease can block renewals for about five seconds.
 const ConflictProofLease = 7 * time.Second
 
-// LongestAlarm is the longest ExpectedInterval that an alarm on the metrics of
-// runs can watch, because CloudWatch looks back seven days at most. Who watches a
-// job with a longer one reads its last completed tick from the lock's item.
+// LongestAlarm is the longest ExpectedInterval that a metric alarm can monitor, because
+// CloudWatch evaluates at most seven days. To monitor a longer interval, read the last
+// completed tick from the lock item.
 const LongestAlarm = 6 * 24 * time.Hour
 
-// Defaults of a Spec's zero values. The default of ContendMargin is a third of
-// the lease, at least MinMargin.
+// Defaults for unset fields of a Spec.
 const (
 	DefaultLease = 30 * time.Second
-	// DefaultTimeout is for who makes or starts the function of a job without a Timeout.
-	// WithDefaults leaves it out, because a run elsewhere may have no limit.
+	// DefaultTimeout applies when a job without a Timeout is deployed or run locally.
+	// WithDefaults does not set it, because runs outside Lambda may have no time limit.
 	DefaultTimeout  = 5 * time.Minute
 	DefaultReserve  = 2 * time.Second
 	DefaultMemoryMB = 128
@@ -104,93 +98,101 @@ const (
 	DefaultPolicy    = SkipWhenAlive
 )
 
-// Spec is one job. Only Name is required everywhere; deploying a job needs Schedule
-// as well. A Spec is a value: copy it freely, change a copy for a test.
+// Spec holds the settings of a job. Name is required. Deployment also requires Schedule. A
+// Spec is safe to copy.
 type Spec struct {
-	// Name names the job and its lock: 1 to MaxName bytes of UTF-8 without
-	// control characters. Up to 32 bytes (23 with CatchUp or ExpectedInterval)
-	// the lock's item stays under 1 KB, which
-	// is one write unit. Renaming a job forgets which ticks it has completed.
+	// Name identifies the job and its lock. It must be 1 to MaxName bytes of UTF-8 without
+	// control characters. Renaming a job resets its progress.
+	//
+	// A name of up to 32 bytes keeps the lock item under 1 KB, which is one write unit. With
+	// CatchUp or ExpectedInterval, that limit is 23 bytes.
 	Name string
 
-	// Schedule is an EventBridge expression: rate(5 minutes), cron(0 2 * * ? *)
-	// or at(2026-12-01T02:00:00). Empty: something else starts the job.
+	// Schedule is an EventBridge expression: rate(5 minutes), cron(0 2 * * ? *) or
+	// at(2026-12-01T02:00:00). Leave it empty if something else triggers the job.
 	Schedule string
 
-	// TimeZone is the IANA name of the zone that Schedule is read in, such as
-	// Europe/Berlin. Empty: UTC.
+	// TimeZone is the IANA time zone of Schedule, such as Europe/Berlin. The default is UTC.
 	TimeZone string
 
-	// Lease is how long the lock outlives its holder's last sign of life, and so
-	// how long a crashed job blocks the next run. MinLease to MaxLease, in whole
-	// milliseconds; at least ConflictProofLease where the job writes in transactions.
-	// 0: DefaultLease.
+	// Lease is the time without a heartbeat before another run can take the lock. It must be
+	// between MinLease and MaxLease, in whole milliseconds. Use at least ConflictProofLease if
+	// the job uses transactions.
+	//
+	// The default is DefaultLease.
 	Lease time.Duration
 
-	// ContendMargin is how much longer than the holder's lease a run contends
-	// for the lock: room for the requests. 0: a third of the lease, at least
-	// MinMargin.
+	// ContendMargin is how long a run waits beyond the holder's lease, to allow for request
+	// latency.
+	//
+	// The default is a third of Lease, but at least MinMargin.
 	ContendMargin time.Duration
 
-	// Timeout is the function's: MinTimeout to MaxTimeout, in whole seconds. It
-	// must leave WorkTime for the work beside Lease, ContendMargin and Reserve. 0:
-	// unknown; then only the deadline that a run is given counts. Who makes a function
-	// for the job gives it DefaultTimeout.
+	// Timeout is the Lambda function's timeout, between MinTimeout and MaxTimeout in whole
+	// seconds. It must be at least Lease + ContendMargin + WorkTime + Reserve.
+	//
+	// If it is 0, deployment uses DefaultTimeout. Runs always use their context's deadline.
 	Timeout time.Duration
 
-	// Reserve is how long before the deadline the work's context ends, so that
-	// there is time to return and to give the lock back. At least MinReserve.
-	// 0: DefaultReserve.
+	// Reserve is how long before the deadline the handler's context is canceled. It leaves time
+	// to return and release the lock, and must be at least MinReserve.
+	//
+	// The default is DefaultReserve.
 	Reserve time.Duration
 
-	// MemoryMB is the function's memory in MB: MinMemoryMB to MaxMemoryMB. 0:
-	// DefaultMemoryMB.
+	// MemoryMB is the function's memory, between MinMemoryMB and MaxMemoryMB.
+	//
+	// The default is DefaultMemoryMB.
 	MemoryMB int
 
-	// Retries is how often Lambda tries a failed run again, after one and after
-	// two minutes: 0 to MaxRetries. 0 leaves a failed tick to the next one.
+	// Retries is the number of times that Lambda retries a failed run, up to MaxRetries. Lambda
+	// waits one minute before the first retry and two before the second.
+	//
+	// With the default of 0, the next tick covers a failed tick's interval.
 	Retries int
 
-	// MaxAge is how old a tick may be to be run at all: MinAge to MaxAge. 0: no
-	// limit. Manual runs have none.
+	// MaxAge is the age after which a tick expires instead of running. It must be between the
+	// constants MinAge and MaxAge. It does not apply to manual runs.
+	//
+	// The default is no limit.
 	MaxAge time.Duration
 
-	// ExpectedInterval is the longest time that should pass between two
-	// completed ticks; at least MinInterval. 0: the longest time between two due
-	// times, which whoever reads Schedule works out: the constructs, solotick up and
-	// the operator's commands. They warn of a shorter one. Runs do not read Schedule,
-	// so to them it is unknown then.
+	// ExpectedInterval is the longest expected time between completed ticks. It must be at least
+	// MinInterval.
+	//
+	// If it is 0, the CDK constructs and the CLI derive it from Schedule. They warn if it is
+	// shorter than the schedule allows. Runs do not read Schedule, so they treat 0 as unknown.
 	ExpectedInterval time.Duration
 
-	// CatchUp is how far before a run's tick its interval may begin, for a job that
-	// should rather leave out what it missed than work on it: what lies further back
-	// is reported as a gap and covered by nobody. It is also where the interval of the
-	// first run begins. At least MinInterval, and not less than ExpectedInterval. 0:
-	// nothing is left out, however long ago the last completed tick is, and the first
-	// run begins three times ExpectedInterval before its tick, or without that at the
-	// zero time.
+	// CatchUp limits how far before its tick a run's interval can start. Anything older is
+	// reported as a gap and is not processed. It also sets the length of the first interval. It
+	// must be at least MinInterval and at least ExpectedInterval.
+	//
+	// The default is no limit. The first interval is then three times ExpectedInterval, or
+	// starts at the zero time if ExpectedInterval is also 0.
 	CatchUp time.Duration
 
-	// MaxCursor is how many bytes the cursor of a checkpoint may have: 1 to
-	// MaxCursorLimit. It lies on the lock's item, and every write of the lock, the
-	// renewals too, costs one write unit for each KB of that, and a transaction
-	// two: with the default of DefaultMaxCursor that is up to 2 units for a write,
-	// with MaxCursorLimit up to 6. 0: DefaultMaxCursor.
+	// MaxCursor is the maximum size of a checkpoint's cursor in bytes, up to MaxCursorLimit. The
+	// cursor is stored on the lock item, so it adds to the cost of every renewal. A write costs
+	// up to 2 units at DefaultMaxCursor and up to 6 at MaxCursorLimit. Transactions cost double.
+	//
+	// The default is DefaultMaxCursor.
 	MaxCursor int
 
-	// Policy says what a run does that finds another one at work. "":
-	// SkipWhenAlive.
+	// Policy determines what a run does if another run holds the lock.
+	//
+	// The default is SkipWhenAlive.
 	Policy Policy
 
-	// WorkTime is the least time for the work with which it is worth starting:
-	// Timeout must leave it beside everything else, and a run with a Policy that
-	// waits for a live holder stops waiting when no more than that is left. MinWork
-	// to MaxTimeout. 0: MinWork.
+	// WorkTime is the minimum time that the handler needs, between MinWork and MaxTimeout.
+	// Policies that wait for a live holder give up when only WorkTime is left.
+	//
+	// The default is MinWork.
 	WorkTime time.Duration
 }
 
-// WithDefaults returns the spec with the defaults in the place of the zero
-// values that have one. It does not validate.
+// WithDefaults returns a copy of s with defaults applied to unset fields. It does not validate
+// s.
 func (s Spec) WithDefaults() Spec {
 	if s.Lease == 0 {
 		s.Lease = DefaultLease
@@ -216,17 +218,15 @@ func (s Spec) WithDefaults() Spec {
 	return s
 }
 
-// Contend is how long a run contends for a lock whose holder has this spec's
-// lease: Lease and ContendMargin. The lock table's takeover delay, if it has
-// one, comes on top.
+// Contend returns Lease + ContendMargin: how long a run waits for a holder with the same
+// lease. It excludes the lock table's takeover delay.
 func (s Spec) Contend() time.Duration {
 	s = s.WithDefaults()
 	return s.Lease + s.ContendMargin
 }
 
-// Overhead is the part of a run's time that the work cannot count on: Contend
-// and Reserve. A run whose deadline is no further away than that, and than what
-// WorkTime has more than MinWork, is refused.
+// Overhead returns Contend + Reserve: the time that may be unavailable to the handler. A run
+// is rejected unless its deadline is more than Overhead + WorkTime - MinWork away.
 func (s Spec) Overhead() time.Duration {
 	return s.Contend() + s.WithDefaults().Reserve
 }

@@ -11,68 +11,67 @@ import (
 	"unicode/utf8"
 )
 
-// Validate returns every fault of the spec at once, joined, each with the
-// number that is wrong and what to change; nil when there is none.
+// Validate returns all validation errors joined together, or nil if s is valid.
 func (s Spec) Validate() error {
-	var faults []error
-	fault := func(format string, args ...any) {
-		faults = append(faults, fmt.Errorf("job %s: "+format, append([]any{quoted(s.Name)}, args...)...))
+	var errs []error
+	report := func(format string, args ...any) {
+		errs = append(errs, fmt.Errorf("job %s: "+format, append([]any{quoted(s.Name)}, args...)...))
 	}
-	s.checkName(fault)
-	s.checkSchedule(fault)
-	if s.checkDurations(fault) {
-		s.checkBudget(fault)
+	s.checkName(report)
+	s.checkSchedule(report)
+	if s.checkDurations(report) {
+		s.checkBudget(report)
 	}
 	if m := s.WithDefaults().MemoryMB; m < MinMemoryMB || m > MaxMemoryMB {
-		fault("MemoryMB is %d: Lambda takes %d to %d", m, MinMemoryMB, MaxMemoryMB)
+		report("MemoryMB is %d: must be between %d and %d", m, MinMemoryMB, MaxMemoryMB)
 	}
 	if s.Retries < 0 || s.Retries > MaxRetries {
-		fault("Retries is %d: Lambda takes 0 to %d for an asynchronous invoke", s.Retries, MaxRetries)
+		report("Retries is %d: must be between 0 and %d", s.Retries, MaxRetries)
 	}
 	if c := s.MaxCursor; c < 0 || c > MaxCursorLimit {
-		fault("MaxCursor is %d: choose 0 for the default (%d bytes), or 1 to %d", c, DefaultMaxCursor, MaxCursorLimit)
+		report("MaxCursor is %d: choose 0 for the default (%d bytes), or 1 to %d", c, DefaultMaxCursor, MaxCursorLimit)
 	}
 	if p := s.WithDefaults().Policy; !slices.Contains(policies, p) {
-		fault("Policy is %s: use one of %q, or leave it empty", quoted(string(p)), policies)
+		report("Policy is %s: use one of %q, or leave it empty", quoted(string(p)), policies)
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 var policies = []Policy{SkipWhenAlive, SkipAtOnce, Wait, Queue, Supersede}
 
-// faultFunc notes a fault of the spec.
-type faultFunc func(format string, args ...any)
+// reportFunc records a validation error.
+type reportFunc func(format string, args ...any)
 
-func (s Spec) checkName(fault faultFunc) {
+func (s Spec) checkName(report reportFunc) {
 	switch {
 	case s.Name == "":
-		fault("Name is empty: give the job the name of its lock")
+		report("Name is empty: a job must have a name")
 	case len(s.Name) > MaxName:
-		fault("Name has %d bytes: DynamoDB's key has room for %d", len(s.Name), MaxName)
+		report("Name has %d bytes: must be at most %d", len(s.Name), MaxName)
 	case !utf8.ValidString(s.Name):
-		fault("Name is not valid UTF-8, which DynamoDB's key must be")
+		report("Name is not valid UTF-8")
 	case strings.ContainsFunc(s.Name, unicode.IsControl):
-		fault("Name has a control character: it would break every log line and terminal that shows it")
+		report("Name has a control character")
 	}
 }
 
-// checkDurations checks each duration by itself and reports whether their sums
-// make sense.
-func (s Spec) checkDurations(fault faultFunc) bool {
+// checkDurations validates each duration. It reports whether the durations that checkBudget
+// adds up are valid.
+func (s Spec) checkDurations(report reportFunc) bool {
 	ok := true
-	bad := func(format string, args ...any) { ok = false; fault(format, args...) }
+	bad := func(format string, args ...any) { ok = false; report(format, args...) }
 	switch {
 	case s.Lease == 0:
 	case s.Lease < MinLease || s.Lease > MaxLease:
 		bad("Lease is %s: choose %s to %s, or 0 for the default (%s)", s.Lease, MinLease, MaxLease, DefaultLease)
 	case s.Lease%time.Millisecond != 0:
-		bad("Lease is %s: the lock's item holds whole milliseconds, use %s", s.Lease, s.Lease.Round(time.Millisecond))
+		bad("Lease is %s: must be whole milliseconds, such as %s", s.Lease, s.Lease.Round(time.Millisecond))
 	}
 	if s.ContendMargin < 0 || s.ContendMargin > MaxLease {
 		bad("ContendMargin is %s: choose 0 for the default (a third of the lease, at least %s), or up to %s", s.ContendMargin, MinMargin, MaxLease)
 	}
 	if s.Reserve != 0 && (s.Reserve < MinReserve || s.Reserve > MaxTimeout) {
-		bad("Reserve is %s: giving the lock back is a request to DynamoDB; choose 0 for the default (%s), or %s to %s", s.Reserve, DefaultReserve, MinReserve, MaxTimeout)
+		bad("Reserve is %s: choose 0 for the default (%s), or %s to %s", s.Reserve, DefaultReserve, MinReserve, MaxTimeout)
 	}
 	if s.WorkTime != 0 && (s.WorkTime < MinWork || s.WorkTime > MaxTimeout) {
 		bad("WorkTime is %s: choose 0 for the default (%s), or %s to %s", s.WorkTime, MinWork, MinWork, MaxTimeout)
@@ -80,30 +79,28 @@ func (s Spec) checkDurations(fault faultFunc) bool {
 	switch {
 	case s.Timeout == 0:
 	case s.Timeout < MinTimeout || s.Timeout > MaxTimeout:
-		bad("Timeout is %s: Lambda takes %s to %s", s.Timeout, MinTimeout, MaxTimeout)
+		bad("Timeout is %s: must be between %s and %s", s.Timeout, MinTimeout, MaxTimeout)
 	case s.Timeout%time.Second != 0:
-		bad("Timeout is %s: Lambda takes whole seconds", s.Timeout)
+		bad("Timeout is %s: must be whole seconds", s.Timeout)
 	}
 	if s.MaxAge != 0 && (s.MaxAge < MinAge || s.MaxAge > MaxAge) {
-		fault("MaxAge is %s: Lambda keeps an event for %s to %s; choose 0 for no limit of the job's own", s.MaxAge, MinAge, MaxAge)
+		report("MaxAge is %s: choose %s to %s, or 0 for no limit", s.MaxAge, MinAge, MaxAge)
 	}
 	if s.ExpectedInterval != 0 && s.ExpectedInterval < MinInterval {
-		fault("ExpectedInterval is %s: no EventBridge schedule is due more often than every %s", s.ExpectedInterval, MinInterval)
+		report("ExpectedInterval is %s: must be at least %s", s.ExpectedInterval, MinInterval)
 	}
 	switch {
 	case s.CatchUp == 0:
 	case s.CatchUp < MinInterval:
-		fault("CatchUp is %s: an interval is %s at least; choose 0 to leave nothing out", s.CatchUp, MinInterval)
+		report("CatchUp is %s: must be at least %s, or 0 for no limit", s.CatchUp, MinInterval)
 	case s.CatchUp < s.ExpectedInterval:
-		fault("CatchUp is %s, shorter than the ExpectedInterval of %s: each run would leave a gap; choose 0 to leave nothing out", s.CatchUp, s.ExpectedInterval)
+		report("CatchUp is %s, shorter than the ExpectedInterval of %s: each run would leave a gap; raise it, or use 0 for no limit", s.CatchUp, s.ExpectedInterval)
 	}
 	return ok
 }
 
-// checkBudget refuses a timeout that contending for the lock can use up: such a
-// job would take a dead holder's lock over and then have no time to work, at
-// each of its ticks.
-func (s Spec) checkBudget(fault faultFunc) {
+// checkBudget rejects a timeout that leaves the handler too little time after a takeover.
+func (s Spec) checkBudget(report reportFunc) {
 	d := s.WithDefaults()
 	need := s.Overhead() + d.WorkTime
 	if s.Timeout == 0 || need <= s.Timeout {
@@ -112,38 +109,37 @@ func (s Spec) checkBudget(fault faultFunc) {
 	parts := fmt.Sprintf("Lease %s + ContendMargin %s + Reserve %s", d.Lease, d.ContendMargin, d.Reserve)
 	enough := (need + time.Second - 1).Truncate(time.Second)
 	if enough > MaxTimeout {
-		fault("waiting out a dead holder can take %s, which leaves less than %s of the Timeout of %s for the work, and no Lambda may run longer than %s: shorten the lease", parts, d.WorkTime, s.Timeout, MaxTimeout)
+		report("a takeover needs %s, which leaves less than WorkTime %s within the Timeout of %s: shorten the lease, because Lambda's maximum timeout is %s", parts, d.WorkTime, s.Timeout, MaxTimeout)
 		return
 	}
-	fault("waiting out a dead holder can take %s = %s, which leaves less than %s of the Timeout of %s for the work: raise Timeout to %s or more, or shorten the lease", parts, s.Overhead(), d.WorkTime, s.Timeout, enough)
+	report("a takeover needs %s = %s, which leaves less than WorkTime %s within the Timeout of %s: raise Timeout to %s or more, or shorten the lease", parts, s.Overhead(), d.WorkTime, s.Timeout, enough)
 }
 
 const wantSchedule = "write rate(5 minutes), cron(0 2 * * ? *) with its six fields (minute, hour, day of month, month, day of week, year), or at(2026-12-01T02:00:00)"
 
-// checkSchedule checks the form, which finds most typing mistakes. Whether every
-// value is one that EventBridge knows is the service's to say: the zone data
-// that could tell is not in a Lambda's file system.
-func (s Spec) checkSchedule(fault faultFunc) {
+// checkSchedule checks only syntax, which catches most typos. EventBridge validates the
+// values. Lambda's file system has no time zone database to check against.
+func (s Spec) checkSchedule(report reportFunc) {
 	if s.TimeZone != "" && (!isZone(s.TimeZone) || s.TimeZone == "Local") {
-		fault("TimeZone is %s: use the IANA name, such as Europe/Berlin, or leave it empty for UTC", quoted(s.TimeZone))
+		report("TimeZone is %s: use the IANA name, such as Europe/Berlin, or leave it empty for UTC", quoted(s.TimeZone))
 	}
 	if s.Schedule == "" {
 		return
 	}
-	wrong := func(why string) { fault("Schedule is %s: %s; %s", quoted(s.Schedule), why, wantSchedule) }
+	wrong := func(why string) { report("Schedule is %s: %s; %s", quoted(s.Schedule), why, wantSchedule) }
 	if inner, is := inside("cron", s.Schedule); is {
 		fields := strings.Fields(inner)
 		if len(fields) != 6 {
-			wrong("cron has " + fieldCount(len(fields)) + " and EventBridge's has six")
+			wrong("cron has " + fieldCount(len(fields)) + ", but EventBridge requires six")
 			return
 		}
 		for _, f := range fields {
 			if !isCronField(f) {
-				wrong("the field " + quoted(f) + " has a character that EventBridge does not know")
+				wrong("the field " + quoted(f) + " has an invalid character")
 				return
 			}
 		}
-		// EventBridge cannot take a day of the month and a day of the week at once.
+		// EventBridge does not accept both a day of month and a day of week.
 		if (fields[2] == "?") == (fields[4] == "?") {
 			wrong("exactly one of day of month and day of week must be \"?\"")
 		}
@@ -151,30 +147,30 @@ func (s Spec) checkSchedule(fault faultFunc) {
 	}
 	if inner, is := inside("at", s.Schedule); is {
 		if !isTime(inner) {
-			wrong("at takes a time without a zone (that is in TimeZone)")
+			wrong("at requires a time without a zone (set the zone in TimeZone)")
 		}
 		return
 	}
 	if !isRate(s.Schedule) {
-		wrong("EventBridge does not read it")
+		wrong("not a valid EventBridge expression")
 	}
 }
 
-// fieldCount says how many fields a cron expression has.
+// fieldCount describes a cron expression's field count for an error message.
 func fieldCount(n int) string {
 	switch n {
 	case 0:
-		return "no field"
+		return "no fields"
 	case 1:
 		return "one field"
 	case 5:
-		return "five fields, as on Unix,"
+		return "five fields, as on Unix"
 	default:
-		return "another number of fields"
+		return fmt.Sprintf("%d fields", n)
 	}
 }
 
-// inside is what a schedule of a kind has between its parentheses.
+// inside returns x if schedule has the form kind(x).
 func inside(kind, schedule string) (string, bool) {
 	inner, begins := strings.CutPrefix(schedule, kind+"(")
 	inner, ends := strings.CutSuffix(inner, ")")
@@ -185,10 +181,10 @@ var isCronField = regexp.MustCompile(`^[A-Za-z\d*?,/#-]+$`).MatchString
 
 var isRate = regexp.MustCompile(`^rate\([1-9]\d* (?i:minute|hour|day)[sS]?\)$`).MatchString
 
-// isTime reports whether s is a date and a time, of whose seconds alone may be left out.
+// isTime reports whether s is a date and time with optional seconds.
 func isTime(s string) bool {
 	for _, form := range []string{"2006-01-02T15:04:05", "2006-01-02T15:04"} {
-		// Parse takes one digit for an hour, and fractions of a second.
+		// The round trip rejects single-digit hours and fractional seconds, which Parse accepts.
 		if t, err := time.Parse(form, s); err == nil && t.Format(form) == s {
 			return true
 		}
@@ -199,7 +195,7 @@ func isTime(s string) bool {
 // isZone reports whether a string has the form of an IANA time zone name.
 var isZone = regexp.MustCompile(`^[A-Za-z][\w+-]*(/[\w+-]+)*$`).MatchString
 
-// quoted shows a text of the spec in an error, whatever is in it.
+// quoted quotes and truncates s for an error message.
 func quoted(s string) string {
 	const most = 80
 	if len(s) > most {

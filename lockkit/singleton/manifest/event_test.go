@@ -29,7 +29,7 @@ func TestAFunctionFindsItsOwnFieldsInEachEvent(t *testing.T) {
 			t.Errorf("%s becomes %s (%v), expected %s", test.tick, got, err, test.want)
 		}
 	}
-	for want, own := range map[string]map[string]any{`a field "tick" of its own`: {"tick": 1}, "no JSON form": {"f": func() {}}} {
+	for want, own := range map[string]map[string]any{`field "tick"`: {"tick": 1}, "unsupported type": {"f": func() {}}} {
 		if _, err := (manifest.Job{Event: own}).Input([]byte(`{}`)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: got %v, expected %s", own, err, want)
 		}

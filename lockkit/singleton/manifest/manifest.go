@@ -1,7 +1,6 @@
-// Package manifest is what a deployed stack says about itself: where its lock
-// table, functions and queues are. The stack writes it to parameters, and the
-// operator's commands read it, so that nobody types a physical name. Standard
-// library and a job's settings only.
+// Package manifest describes a deployed stack's lock table, functions and queues. The stack
+// stores its manifest in Parameter Store. The CLI reads it, so that operators do not need
+// physical resource names. The package imports only the standard library and package job.
 package manifest
 
 import (
@@ -17,14 +16,14 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Manifest is what the parameters say together, and the JSON in each of them. Fields
-// are added, never changed.
+// Manifest describes a stack. Each parameter holds a JSON Manifest with a subset of the jobs.
+// Fields may be added but never changed.
 type Manifest struct {
 	Table Table  `json:"table"`
 	Bus   string `json:"bus"` // name of the event bus, or its ARN if it is in another account; empty if none
 	Jobs  []Job  `json:"jobs"`
-	// Version is that of solotick's module which the stack was made with; "": one in a
-	// folder, or one that did not say.
+	// Version is the solotick version that built the stack. It is empty for a local checkout or
+	// if unknown.
 	Version string `json:"version,omitempty"`
 }
 
@@ -41,24 +40,22 @@ type Job struct {
 	Spec        job.Spec `json:"spec"`
 	Function    string   `json:"function"`    // name of the Lambda function
 	Schedule    string   `json:"schedule"`    // name of the schedule
-	Logs        string   `json:"logs"`        // name of the log group; "": nobody knows
-	Failed      string   `json:"failed"`      // URL of the queue with ticks that failed at every try
-	Undelivered string   `json:"undelivered"` // URL of the queue with ticks that did not reach Lambda
+	Logs        string   `json:"logs"`        // name of the log group; empty if unknown
+	Failed      string   `json:"failed"`      // URL of the queue for ticks that failed every attempt
+	Undelivered string   `json:"undelivered"` // URL of the queue for ticks that did not reach Lambda
 
-	// Window is how long after its due time a tick may be delivered, where the schedule is
-	// flexible.
+	// Window is the schedule's flexible time window: the maximum delay of a delivery.
 	Window time.Duration `json:"window,omitempty"`
-	// Language is that of a function which is no Go program, such as Python.
+	// Language is the function's language, such as Python. It is empty for Go.
 	Language string `json:"language,omitempty"`
-	// Event is a JSON object with what such a function finds in each event beside the tick, as
-	// a map[string]any; nil: nothing.
+	// Event is nil or a map[string]any of custom fields to add to each event of a non-Go
+	// function.
 	Event any `json:"event,omitempty"`
-	// Disabled: the schedule is deployed so that it does not fire.
+	// Disabled reports whether the schedule is deployed in the disabled state.
 	Disabled bool `json:"disabled,omitempty"`
 }
 
-// Input returns an event that tells a tick, with what the job's function finds there beside
-// it.
+// Input merges the fields of j.Event into the JSON event tick.
 func (j Job) Input(tick []byte) ([]byte, error) {
 	own, _ := j.Event.(map[string]any)
 	if len(own) == 0 {
@@ -68,29 +65,29 @@ func (j Job) Input(tick []byte) ([]byte, error) {
 	if err := json.Unmarshal(tick, &event); err != nil {
 		return nil, err
 	}
-	if len(event) == 0 { // by hand and without a tick: one field must say that it is such an event
+	if len(event) == 0 { // a manual run needs one known field to be recognized as a tick event
 		event["force"] = false
 	}
 	for name, value := range own {
 		switch name {
 		case "tick", "execution_id", "attempt", "force", "since":
-			return nil, fmt.Errorf("the function's event has a field %q of its own, which tells what to run: give it another name", name)
+			return nil, fmt.Errorf("event field %q is reserved: give it another name", name)
 		}
 		event[name] = value
 	}
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)
-	enc.SetEscapeHTML(false) // EventBridge Scheduler would not find its keywords
+	enc.SetEscapeHTML(false) // escaping would hide EventBridge Scheduler's <...> placeholders
 	if err := enc.Encode(event); err != nil {
-		return nil, fmt.Errorf("the function's own event has no JSON form: %w", err)
+		return nil, fmt.Errorf("encode the function's event as JSON: %w", err)
 	}
 	return bytes.TrimSpace(out.Bytes()), nil
 }
 
-// Root is the path above the parameters of all stacks.
+// Root is the Parameter Store path that contains all stacks.
 const Root = "/solotick"
 
-// Path is the path above the parameters of a stack in the Parameter Store.
+// Path returns the Parameter Store path of a stack's parameters.
 func Path(stack string) string { return Root + "/" + stack + "/jobs" }
 
 const (
@@ -102,10 +99,10 @@ const (
 // inside a string. Dynamic references are kept because CloudFormation resolves them first.
 var escapeBraces = strings.NewReplacer("{{resolve:", "{{resolve:", "{{", `\u007b\u007b`)
 
-// Parameter is one of those below a stack's Path.
+// Parameter is a Parameter Store entry under a stack's Path.
 type Parameter struct{ Name, Value string }
 
-// Parameters spreads the manifest over as many parameters as it needs, one at least.
+// Parameters splits the manifest into one or more parameters.
 func (m Manifest) Parameters(stack string) ([]Parameter, error) {
 	var all []Parameter
 	for jobs := m.Jobs; len(all) == 0 || len(jobs) > 0; {
@@ -126,7 +123,7 @@ func (m Manifest) Parameters(stack string) ([]Parameter, error) {
 	return all, nil
 }
 
-// Read puts together what the parameters of a stack say, in whatever order they come.
+// Read assembles a manifest from a stack's parameters, which may be in any order.
 func Read(all []Parameter) (Manifest, error) {
 	if len(all) == 0 {
 		return Manifest{}, errors.New("manifest: there are no parameters")
@@ -135,7 +132,7 @@ func Read(all []Parameter) (Manifest, error) {
 	for _, p := range slices.SortedFunc(slices.Values(all), func(a, b Parameter) int { return cmp.Compare(a.Name, b.Name) }) {
 		var part Manifest
 		if err := json.Unmarshal([]byte(p.Value), &part); err != nil || part.Table.Name == "" {
-			return Manifest{}, fmt.Errorf("manifest: the parameter %s is not what a stack writes: deploy the stack again", p.Name)
+			return Manifest{}, fmt.Errorf("manifest: parameter %s is not a valid manifest: deploy the stack again", p.Name)
 		}
 		part.Jobs = append(m.Jobs, part.Jobs...)
 		m = part

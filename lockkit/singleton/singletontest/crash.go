@@ -14,34 +14,26 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// CrashEverywhere runs a job and disturbs it at each of its requests, each time in
-// a world of its own: the process dies before the request is applied, or after;
-// the connection breaks before, or after; the process stands still before, or
-// after, is taken over, and goes on when its successor has finished. Then the tick
-// is delivered again, or the next one comes. In the end the first tick is delivered
-// once more, and check looks at the tables.
+// CrashEverywhere tests a job by injecting a fault before and after each of its requests. The
+// faults are a crash, a broken connection, and a stall that lasts until a successor has
+// finished. Each case runs in a new [World]:
 //
-// The job has a history: the tick before the first, as long before it as the next
-// comes after, was completed by a work that did nothing, before the world was set
-// up.
+//   - An empty handler completes the preceding tick, and then [Setup] runs.
+//   - The first tick is delivered, with the fault.
+//   - The same tick is retried, or the next tick is delivered.
+//   - The first tick is delivered once more, and check is called.
 //
-// check returns an error for what is wrong in the world's tables, nil when each
-// effect is there exactly once. It is called first for a run that nothing
-// disturbs. No request is being answered meanwhile, so that it may look at what the
-// handler of a [Server] keeps, too. A world may end with one tick completed or with both, see
-// [World.Completed]; a job covers the time since the last completed tick, so both
-// must come to the same for what was due at the first. Use [BetweenTicks] to add rows for
-// the second tick.
+// check must return an error unless every effect happened exactly once. No requests run
+// concurrently with check, so it can also read the state of a [Server]. Either one tick or
+// both may be completed; see [World.Completed]. Use [BetweenTicks] to add rows for the second
+// tick.
 //
-// One more world has no disturbance: when its tick is done, a run without a tick comes.
-// That run fails the test only if the job panics; see [CheckWithoutTick].
+// A case also fails if the job does not recover, a completed tick runs again, or a run wrongly
+// reports its tick as marked. Each failure is reported with the request, the fault and the
+// result of each delivery.
 //
-// Besides check it is wrong when what comes after the disturbance does not
-// complete, when a delivery of a tick that is done runs the work, or when a run
-// reports a tick as marked that the lock's item does not call completed.
-//
-// Every wrong world is an error of the test, with the request, the disturbance and
-// what each delivery said. A job that does not complete undisturbed ends the test.
+// Two cases have no fault. The first is a normal run, and its failure stops the test. The
+// second adds a run without a tick, which must not panic; see [CheckWithoutTick].
 func CrashEverywhere(t *testing.T, spec job.Spec, program Program, check func(w *World) error, opts ...Option) Report {
 	t.Helper()
 	r, err := enumerate(t, spec, program, check, opts...)
@@ -54,9 +46,9 @@ func CrashEverywhere(t *testing.T, spec job.Spec, program Program, check func(w 
 	return r
 }
 
-// Ticks says when the two ticks of CrashEverywhere are due. The default is
-// midnight 2000-01-02 UTC, and the spec's ExpectedInterval later, a day where it
-// has none. A time before 2000 is due at once.
+// Ticks sets the two ticks of CrashEverywhere. By default, first is midnight UTC on
+// 2000-01-02, and next is ExpectedInterval later, or one day if that is not set. Ticks before
+// 2000 are due immediately.
 func Ticks(first, next time.Time) Option {
 	return func(s *settings) { s.first, s.next = first, next }
 }
@@ -78,9 +70,9 @@ func CheckWithoutTick() Option {
 }
 
 const (
-	// mostDeliveries is how often an undisturbed tick may need to be delivered,
-	// for jobs that yield.
-	mostDeliveries = 10
+	// maxDeliveries limits the deliveries that a yielding job may need for one tick without
+	// faults.
+	maxDeliveries = 10
 	// retryAfter is how long Lambda waits before it delivers a failed event again.
 	retryAfter = time.Minute
 )
@@ -91,18 +83,18 @@ type crash struct {
 	spec    job.Spec
 	program Program
 	check   func(w *World) error
-	// deliveries is how many a tick needs undisturbed.
+	// deliveries is the number of deliveries that a tick needs without faults.
 	deliveries int
 }
 
-// enumerate tries all points. The error is that of the undisturbed run.
+// enumerate runs all crash points. It returns an error if the job fails without faults.
 func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World) error, opts ...Option) (Report, error) {
 	t.Helper()
 	switch {
 	case check == nil:
-		return Report{}, fmt.Errorf("singletontest: check of job %q is nil: give a function that looks whether each effect is there exactly once", spec.Name)
+		return Report{}, fmt.Errorf("singletontest: check of job %q is nil: pass a function that verifies the job's effects", spec.Name)
 	case program == nil:
-		return Report{}, fmt.Errorf("singletontest: the program of job %q is nil: give the function that makes its work", spec.Name)
+		return Report{}, fmt.Errorf("singletontest: the program of job %q is nil: pass a function that returns the handler", spec.Name)
 	}
 	c := crash{settings: newSettings(opts), spec: spec, program: program, check: check}
 	if c.first.IsZero() {
@@ -119,10 +111,10 @@ func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World
 	if !c.next.After(c.first) {
 		return r, fmt.Errorf("singletontest: the next tick, %s, is not after the first, %s: correct the option Ticks", c.next, c.first)
 	}
-	c.deliveries = mostDeliveries
+	c.deliveries = maxDeliveries
 	undisturbed := c.world(t, 0, disturbance{name: "undisturbed"}, (*scenario).redeliver)
 	if undisturbed.point.Err != nil {
-		return r, fmt.Errorf("singletontest: job %q goes wrong without any disturbance: %s", spec.Name, undisturbed.point)
+		return r, fmt.Errorf("singletontest: job %q fails without any injected fault: %s", spec.Name, undisturbed.point)
 	}
 	r.Requests, c.deliveries = undisturbed.requests, undisturbed.deliveries
 	r.WithoutTick = c.world(t, 0, disturbance{name: withoutTick}, (*scenario).withoutTick).point
@@ -138,7 +130,7 @@ func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World
 	return r, nil
 }
 
-// worldResult is what became of one world.
+// worldResult is the result of one case.
 type worldResult struct {
 	point      Point
 	injected   bool
@@ -146,8 +138,8 @@ type worldResult struct {
 	deliveries int
 }
 
-// world disturbs the nth request of a world of its own. after is how its story goes on
-// once the tick is done; it says whether there is anything for check to look at.
+// world runs one case, with fault d at request n. It calls after once the tick is completed,
+// and skips the check if after returns false.
 func (c *crash) world(t *testing.T, n int, d disturbance, after func(*scenario) bool) worldResult {
 	t.Helper()
 	got := worldResult{point: Point{Number: n, Disturbance: d.name, kind: d}}
@@ -162,51 +154,52 @@ func (c *crash) world(t *testing.T, n int, d disturbance, after func(*scenario) 
 		}
 		w.plannedFault = plannedFault{at: n, faultKind: d.faultKind}
 		s := scenario{crash: c, w: w, d: d}
-		got.deliveries = s.play()
+		got.deliveries = s.deliverUntilCompleted()
 		got.requests = w.Requests()
 		got.point.Request, got.injected = w.clearFault()
-		if c.between != nil && len(s.faults) == 0 {
+		if c.between != nil && len(s.errs) == 0 {
 			s.completeNext()
 		}
-		look := len(s.faults) > 0 || after(&s)
+		needsCheck := len(s.errs) > 0 || after(&s)
 		synctest.Wait()
-		if look {
+		if needsCheck {
 			if err := c.check(w); err != nil {
 				s.fail("check: %w", err)
 			}
 		}
-		got.point.Story, got.point.Err = s.log, errors.Join(s.faults...)
+		got.point.Story, got.point.Err = s.log, errors.Join(s.errs...)
 	})
 	return got
 }
 
-// completeEarlierTick completes the tick before the first, with a work that does nothing, so
-// that the first tick's interval begins where that one ended.
+// completeEarlierTick completes the preceding tick with an empty handler, so that the first
+// tick has a normal interval.
 func (c *crash) completeEarlierTick(w *World) {
-	earlier := events.Tick{Time: c.first.Add(c.first.Sub(c.next))} // by hand: no age limit applies
+	earlier := events.Tick{Time: c.first.Add(c.first.Sub(c.next))} // a manual tick, so MaxAge does not apply
 	doNothing := func(context.Context, *singleton.Run) error { return nil }
 	if _, err := singleton.Do(w.T.Context(), w.lockTable(w.Client(), "before"), c.spec, earlier, doNothing); err != nil {
 		w.T.Fatal(err)
 	}
 }
 
-// scenario is what happens in one world.
+// scenario is the state of one case.
 type scenario struct {
 	*crash
-	w      *World
-	d      disturbance
-	log    []string
-	faults []error
-	added  bool // the BetweenTicks function was called
+	w     *World
+	d     disturbance
+	log   []string
+	errs  []error
+	added bool // the BetweenTicks function was called
 }
 
 func (s *scenario) fail(format string, args ...any) {
-	s.faults = append(s.faults, fmt.Errorf(format, args...))
+	s.errs = append(s.errs, fmt.Errorf(format, args...))
 }
 
-// play delivers until the tick that is to be completed is, and returns how often.
-func (s *scenario) play() (deliveries int) {
-	// The disturbed delivery comes on top of those that a tick needs.
+// deliverUntilCompleted retries until the target tick is completed, and returns the number of
+// deliveries.
+func (s *scenario) deliverUntilCompleted() (deliveries int) {
+	// Allow one extra delivery for the fault.
 	limit, due, target := s.deliveries, s.first, s.first
 	if s.d.faultKind != noFault {
 		limit++
@@ -222,13 +215,13 @@ func (s *scenario) play() (deliveries int) {
 		case e := <-i.ended:
 			s.ended(i, e)
 			if e.Result.Outcome == singleton.Expired {
-				due, target, attempt = s.next, s.next, 0 // nobody else will do it
+				due, target, attempt = s.next, s.next, 0 // only the next tick can cover an expired tick
 				limit = deliveries + s.deliveriesForBoth()
 			}
 		case <-i.process.halted:
 			if s.d.faultKind.freezes() {
 				frozen, pause = append(frozen, i), 0
-				s.note(i, "stands still")
+				s.note(i, "stalls")
 			} else if v := i.process.panicked(); v != nil {
 				s.note(i, Ended{Panic: v}.String())
 			} else {
@@ -249,7 +242,7 @@ func (s *scenario) play() (deliveries int) {
 	for _, i := range frozen {
 		i.process.Thaw()
 		s.ended(i, <-i.ended)
-		synctest.Wait() // for a work that its run did not wait for
+		synctest.Wait() // wait for an abandoned handler
 	}
 	return deliveries
 }
@@ -257,7 +250,7 @@ func (s *scenario) play() (deliveries int) {
 // deliveriesForBoth is how many deliveries the two ticks may need together.
 func (s *scenario) deliveriesForBoth() int {
 	if s.between != nil { // the next tick may have more rows than the first
-		return s.deliveries + mostDeliveries
+		return s.deliveries + maxDeliveries
 	}
 	return 2 * s.deliveries
 }
@@ -265,8 +258,8 @@ func (s *scenario) deliveriesForBoth() int {
 // completeNext delivers the next tick, without faults, until it is completed.
 func (s *scenario) completeNext() {
 	for attempt := 1; s.w.Completed(s.spec.Name).Before(s.next); attempt++ {
-		if attempt > mostDeliveries {
-			s.fail("tick %s is not completed after %d deliveries", s.next.Format(time.RFC3339), mostDeliveries)
+		if attempt > maxDeliveries {
+			s.fail("tick %s is not completed after %d deliveries", s.next.Format(time.RFC3339), maxDeliveries)
 			return
 		}
 		i := s.deliver(s.next, attempt)
@@ -274,35 +267,35 @@ func (s *scenario) completeNext() {
 	}
 }
 
-// redeliver delivers the first tick once more, when it is done.
-func (s *scenario) redeliver() (look bool) {
+// redeliver checks that the completed first tick does not run again.
+func (s *scenario) redeliver() (needsCheck bool) {
 	i := s.deliver(s.first, 2)
 	e := <-i.ended
 	s.ended(i, e)
 	switch e.Result.Outcome {
 	case singleton.Duplicate, singleton.Superseded, singleton.Expired:
 	default:
-		s.fail("a tick that is done was delivered again, and its run ended as: %s", e)
+		s.fail("redelivery of a completed tick had an unexpected result: %s", e)
 	}
 	return true
 }
 
-// withoutTick runs the job as an event {} does. The work may refuse it, and what has
-// written nothing has repeated nothing: check may know of runs with a tick only.
-func (s *scenario) withoutTick() (look bool) {
+// withoutTick runs the job as the event {} does. The handler may return an error. The check is
+// skipped if the run wrote nothing, because it cannot have repeated an effect.
+func (s *scenario) withoutTick() (needsCheck bool) {
 	before := len(s.w.Requests())
 	p := s.w.Process()
 	i := invocation{p, events.Tick{}, p.Start(s.spec, s.program, events.Tick{Source: events.KindManual})}
 	e := <-i.ended
 	s.ended(i, e)
 	if e.Panic != nil {
-		s.fail("the work panicked where Tick and Since are zero: %v; let it go by the present time then, or return an error", e.Panic)
+		s.fail("the handler panicked when Tick and Since were zero: %v; use the current time in that case, or return an error", e.Panic)
 	}
 	lock := Request{Operation: "UpdateItem", Target: s.name}
 	return s.checkWithoutTick && slices.ContainsFunc(s.w.Requests()[before:], func(r Request) bool { return r != lock && r.writes() })
 }
 
-// invocation is one delivery under way.
+// invocation is a delivery in progress.
 type invocation struct {
 	process *Process
 	tick    events.Tick
@@ -330,14 +323,14 @@ func (s *scenario) note(i invocation, what string) {
 	s.log = append(s.log, fmt.Sprintf("%s, %s: %s", i.process.label, about, what))
 }
 
-// ended notes what a delivery said, and whether it is true.
+// ended logs a delivery's result and verifies it against the lock item.
 func (s *scenario) ended(i invocation, e Ended) {
 	log := e.String()
 	if gap := e.Result.Gap; gap != nil {
-		log += fmt.Sprintf(" (nothing covers the time from %s to %s, which lies further back than the job's CatchUp: choose other Ticks, or a longer CatchUp)", gap.From.Format(time.DateTime), gap.To.Format(time.DateTime))
+		log += fmt.Sprintf(" (CatchUp left a gap from %s to %s: choose other Ticks, or a longer CatchUp)", gap.From.Format(time.DateTime), gap.To.Format(time.DateTime))
 	}
 	s.note(i, log)
 	if e.Result.Outcome == singleton.Completed && e.Result.Marked && s.w.Completed(s.spec.Name).Before(i.tick.Time) {
-		s.fail("%s reported tick %s as completed and marked, and the lock's item does not call it completed", i.process.label, i.tick.Time.Format(time.RFC3339))
+		s.fail("%s reported tick %s as marked, but the lock item does not show it as completed", i.process.label, i.tick.Time.Format(time.RFC3339))
 	}
 }

@@ -127,7 +127,7 @@ func TestARedeliveryThatExpiresIsCoveredByTheNextTick(t *testing.T) {
 func TestAJobThatNeverCompletesIsRefused(t *testing.T) {
 	fails := func(context.Context, *dynamodb.Client, *singleton.Run) error { return fmt.Errorf("no paper") }
 	_, err := singletontest.Enumerate(t, spec, billing(fails), sentOnce, singletontest.Setup(billsTable))
-	for _, part := range []string{`"billing" goes wrong without any disturbance`, "not completed after 10 deliveries", "no paper"} {
+	for _, part := range []string{`"billing" fails without`, "not completed after 10 deliveries", "no paper"} {
 		if err == nil || !strings.Contains(err.Error(), part) {
 			t.Errorf("%v does not say %q", err, part)
 		}
@@ -163,12 +163,12 @@ func TestAWorkThatCannotDoWithoutATickIsFound(t *testing.T) {
 				panic("no price list for the year 1")
 			}
 			return repeatable(ctx, client, run)
-		}, "panicked where Tick and Since are zero: no price list for the year 1"},
+		}, "Since were zero: no price list for the year 1"},
 		"panics on a zero Since": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 			hours := make([]int, run.Tick.Sub(run.Since)/time.Hour) // one
 			hours[0]++
 			return repeatable(ctx, client, run)
-		}, "are zero: runtime error: index out of range"},
+		}, "were zero: runtime error: index out of range"},
 		"bills the last tick again": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 			if run.Tick.IsZero() {
 				run.Tick = time.Now().UTC().Truncate(time.Hour)
@@ -229,7 +229,7 @@ func TestAGapIsNamed(t *testing.T) {
 	fail := func(*singletontest.World) error { return fmt.Errorf("the first is missing") }
 	_, err := singletontest.Enumerate(t, short, billing(repeatable), fail, singletontest.Setup(billsTable), singletontest.Ticks(
 		time.Date(2000, 3, 1, 2, 0, 0, 0, time.UTC), time.Date(2000, 3, 2, 2, 0, 0, 0, time.UTC)))
-	if err == nil || !strings.Contains(err.Error(), "further back than the job's CatchUp") {
+	if err == nil || !strings.Contains(err.Error(), "CatchUp left a gap") {
 		t.Error(err)
 	}
 }
@@ -244,7 +244,7 @@ func TestADoneTickThatRunsAgainIsFound(t *testing.T) {
 		return billing(repeatable)(p)
 	}
 	_, err := singletontest.Enumerate(t, spec, forgets, sentOnce, singletontest.Setup(billsTable))
-	if err == nil || !strings.Contains(err.Error(), "done was delivered again, and its run ended as: completed") {
+	if err == nil || !strings.Contains(err.Error(), "unexpected result: completed") {
 		t.Error(err)
 	}
 }
@@ -252,7 +252,7 @@ func TestADoneTickThatRunsAgainIsFound(t *testing.T) {
 func TestATickReportedAndNotRecordedIsFound(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		log := singletontest.Ended{Result: singleton.Result{Outcome: singleton.Completed, Marked: true}}
-		if err := singletontest.Judge(w, spec, time.Unix(1, 0), log); err == nil || !strings.Contains(err.Error(), "does not call it completed") {
+		if err := singletontest.Judge(w, spec, time.Unix(1, 0), log); err == nil || !strings.Contains(err.Error(), "as marked") {
 			t.Error(err)
 		}
 		log.Result.Marked = false

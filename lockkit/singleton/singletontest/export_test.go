@@ -14,5 +14,5 @@ var Enumerate = enumerate
 func Judge(w *World, spec job.Spec, tick time.Time, e Ended) error {
 	s := scenario{crash: &crash{spec: spec}, w: w}
 	s.ended(invocation{process: w.Process(), tick: At(tick)}, e)
-	return errors.Join(s.faults...)
+	return errors.Join(s.errs...)
 }

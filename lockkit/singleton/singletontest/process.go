@@ -15,8 +15,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Process is one process with its own LockTable and its own way to the outside,
-// which can be cut off. It is safe for concurrent use.
+// Process is a simulated process with a separate LockTable and network connection. It is safe
+// for concurrent use.
 type Process struct {
 	w     *World
 	locks *lockkit.LockTable
@@ -25,16 +25,15 @@ type Process struct {
 	// Guarded by the world's mu.
 	dead      bool
 	thawed    chan struct{} // not nil while frozen; closed by Thaw
-	wasFrozen bool          // it was frozen before
+	wasFrozen bool
 	halted    chan struct{} // closed when it is first killed or frozen
-	panics    any           // what its run panicked with
+	panics    any           // the run's panic value
 }
 
-// errGone is what a request of a dead process ends with, when the world does.
+// errGone is returned to a dead process's requests when the test ends.
 var errGone = errors.New("singletontest: the process is dead")
 
-// Process starts a process. Its label as a lock's holder is "process-1" for the
-// first, and so on.
+// Process starts a process. The holder labels are "process-1", "process-2" and so on.
 func (w *World) Process() *Process {
 	w.T.Helper()
 	w.mu.Lock()
@@ -45,23 +44,22 @@ func (w *World) Process() *Process {
 	return p
 }
 
-// Client returns a client of the process for DynamoDB, with the SDK's own
-// retries unless the options say otherwise.
+// Client returns a DynamoDB client for the process. It uses the SDK's default retries unless
+// opts override them.
 func (p *Process) Client(opts ...func(*dynamodb.Options)) *dynamodb.Client {
 	return p.w.DB.Client(append([]func(*dynamodb.Options){func(o *dynamodb.Options) {
 		o.HTTPClient = connection{process: p, read: dynamoRequest, send: p.w.DB.Do}
 	}}, opts...)...)
 }
 
-// Locks returns the process's lock table, the one that its runs use.
+// Locks returns the lock table that the process's runs use.
 func (p *Process) Locks() *lockkit.LockTable { return p.locks }
 
-// World returns the world that the process lives in.
+// World returns the process's World.
 func (p *Process) World() *World { return p.w }
 
-// Kill ends the process at once, as kill -9 does: it never reaches anything again.
-// What it waits for goes on waiting until the world ends, so that none of its code
-// runs on. A second call does nothing.
+// Kill simulates kill -9. All of the process's requests block until the test ends, so its
+// error handling does not run. Kill is idempotent.
 func (p *Process) Kill() {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
@@ -69,8 +67,7 @@ func (p *Process) Kill() {
 	p.halt()
 }
 
-// Freeze stops whatever the process sends from now on, and the answers to what it
-// has sent, until Thaw. A second call does nothing.
+// Freeze blocks the process's requests and responses until Thaw. It is idempotent.
 func (p *Process) Freeze() {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
@@ -80,8 +77,8 @@ func (p *Process) Freeze() {
 	p.halt()
 }
 
-// Thaw lets a frozen process go on. What it was about to send is sent now, whether
-// or not it would still want that. Without a Freeze it does nothing.
+// Thaw resumes a frozen process. Blocked requests are sent even if their contexts have been
+// canceled. Thaw has no effect if the process is not frozen.
 func (p *Process) Thaw() {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
@@ -91,8 +88,8 @@ func (p *Process) Thaw() {
 	}
 }
 
-// freezeAndWait freezes the process and returns when it is thawed; false when the world
-// ended first.
+// freezeAndWait freezes the process and waits for Thaw. It returns false if the test ends
+// first.
 func (p *Process) freezeAndWait() bool {
 	p.Freeze()
 	p.w.mu.Lock()
@@ -109,7 +106,7 @@ func (p *Process) freezeAndWait() bool {
 	}
 }
 
-// halt closes halted, for the test that waits for it.
+// halt signals that the process was killed or frozen.
 func (p *Process) halt() {
 	select {
 	case <-p.halted:
@@ -118,8 +115,8 @@ func (p *Process) halt() {
 	}
 }
 
-// waitThawed blocks while the process is frozen or dead. stale says that it has been
-// frozen, so that it does not know what the time is.
+// waitThawed blocks while the process is frozen or dead. stale reports whether it was ever
+// frozen, in which case it may have missed a deadline.
 func (p *Process) waitThawed() (stale bool, err error) {
 	for {
 		p.w.mu.Lock()
@@ -140,18 +137,18 @@ func (p *Process) waitThawed() (stale bool, err error) {
 	}
 }
 
-// Ended is what became of a delivery.
+// Ended is the result of a delivery.
 type Ended struct {
 	Result singleton.Result // the zero Result when the run panicked
 	Err    error
-	// Panic is what the run panicked with, after which its process is dead: the
-	// work's own value, or singleton's for a work that ignored the end of its ctx.
+	// Panic is the run's panic value, or nil. A run panics if its handler panics or ignores
+	// cancellation. A panic kills the process.
 	Panic any
-	// World is where it happened.
+	// World is the World in which the run took place.
 	World *World
 }
 
-// String names the outcome in one line.
+// String describes the result in one line.
 func (e Ended) String() string {
 	switch {
 	case e.Panic != nil:
@@ -163,10 +160,11 @@ func (e Ended) String() string {
 	}
 }
 
-// Start runs a job for a tick in this process as Lambda does: when the tick is
-// due, with the deadline of the spec's Timeout (Lambda's longest, where it has
-// none) and with an id of the request. The channel gets one value when the run has
-// ended; that of a process that is dead by then, when the world ends.
+// Start invokes a job in this process when the tick is due. As in Lambda, the context has a
+// request ID and a deadline. The timeout is spec.Timeout, or 15 minutes if that is not set.
+//
+// The channel receives one value when the run ends. If the process is killed, the value
+// arrives when the test ends.
 func (p *Process) Start(spec job.Spec, program Program, tick events.Tick) <-chan Ended {
 	ended := make(chan Ended, 1)
 	p.w.mu.Lock()
@@ -193,7 +191,7 @@ func (p *Process) run(ctx context.Context, spec job.Spec, program Program, tick 
 	e.World = p.w
 	defer func() {
 		v := recover()
-		_, _ = p.waitThawed() // neither the dead nor the frozen say how it ended
+		_, _ = p.waitThawed() // a dead or frozen process cannot report a result
 		if v != nil {
 			p.w.mu.Lock()
 			p.panics = v
@@ -206,7 +204,7 @@ func (p *Process) run(ctx context.Context, spec job.Spec, program Program, tick 
 	return e
 }
 
-// panicked is what the run panicked with, nil for one that did not.
+// panicked returns the run's panic value, or nil.
 func (p *Process) panicked() any {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()

@@ -5,81 +5,80 @@ import (
 	"strings"
 )
 
-// Report says what CrashEverywhere tried.
+// Report lists the cases that CrashEverywhere ran.
 type Report struct {
 	Job      string
-	Requests []Request // what the deliveries send that nothing disturbs
-	Points   []Point   // each disturbed world, in the order in which they were tried
-	// WithoutTick is the world in which a run without a tick came after one that was done.
+	Requests []Request // the requests sent without faults
+	Points   []Point   // one per injected fault, in execution order
+	// WithoutTick is the case in which a run without a tick follows a completed tick.
 	WithoutTick Point
 }
 
-// withoutTick names the world of Report.WithoutTick.
+// withoutTick is the Disturbance of Report.WithoutTick.
 const withoutTick = "a run without a tick, after one that is done"
 
-// Point is one disturbed request.
+// Point is the result of injecting one fault at one request.
 type Point struct {
-	Number      int // which of the requests, from 1
+	Number      int // position of the request, starting at 1
 	Request     Request
 	Disturbance string
-	Story       []string // what each delivery said, in the order of their ends
-	Err         error    // what went wrong; nil: each effect is there exactly once
+	Story       []string // the result of each delivery, in order of completion
+	Err         error    // nil if the case passed
 
 	kind disturbance
 }
 
-// Wrong returns the points that went wrong, WithoutTick among them.
+// Wrong returns the failed points, including WithoutTick if it failed.
 func (r Report) Wrong() []Point {
-	var fail []Point
+	var failed []Point
 	if r.WithoutTick.Err != nil {
-		fail = append(fail, r.WithoutTick)
+		failed = append(failed, r.WithoutTick)
 	}
 	for _, p := range r.Points {
 		if p.Err != nil {
-			fail = append(fail, p)
+			failed = append(failed, p)
 		}
 	}
-	return fail
+	return failed
 }
 
-// String is a table: a line for each disturbance, with the number of requests that
-// it was tried at and the number of those worlds that ended right.
+// String returns a table with the number of tested and passed points for each kind of fault.
 func (r Report) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %d requests undisturbed:", r.Job, len(r.Requests))
+	fmt.Fprintf(&b, "%s: %d requests without faults:", r.Job, len(r.Requests))
 	for i, q := range r.Requests {
 		fmt.Fprintf(&b, " %d %s", i+1, q)
 		if i < len(r.Requests)-1 {
 			b.WriteByte(',')
 		}
 	}
-	fmt.Fprintf(&b, "\n%-62s %6s %6s\n", "at each request", "points", "right")
-	points, right := 0, 0
-	line := func(name string, points, right int) { fmt.Fprintf(&b, "%-62s %6d %6d\n", name, points, right) }
+	fmt.Fprintf(&b, "\n%-62s %6s %6s\n", "at each request", "points", "passed")
+	points, passed := 0, 0
+	line := func(name string, points, passed int) { fmt.Fprintf(&b, "%-62s %6d %6d\n", name, points, passed) }
 	for _, d := range disturbances() {
-		worldResult, ok := 0, 0
+		total, ok := 0, 0
 		for _, p := range r.Points {
 			if p.kind != d {
 				continue
 			}
-			worldResult++
+			total++
 			if p.Err == nil {
 				ok++
 			}
 		}
-		line(d.name, worldResult, ok)
-		points, right = points+worldResult, right+ok
+		line(d.name, total, ok)
+		points, passed = points+total, passed+ok
 	}
-	rightWithoutTick := 0
+	passedWithoutTick := 0
 	if r.WithoutTick.Err == nil {
-		rightWithoutTick = 1
+		passedWithoutTick = 1
 	}
-	line(withoutTick, 1, rightWithoutTick)
-	line("all", points+1, right+rightWithoutTick)
+	line(withoutTick, 1, passedWithoutTick)
+	line("all", points+1, passed+passedWithoutTick)
 	return b.String()
 }
 
-// String tells the point's story.
+// String describes the fault and lists the result of each delivery.
 func (p Point) String() string {
 	var b strings.Builder
 	if p.Number == 0 {
@@ -88,7 +87,7 @@ func (p Point) String() string {
 		fmt.Fprintf(&b, "request %d, %s: %s", p.Number, p.Request, p.Disturbance)
 	}
 	if p.Err == nil {
-		b.WriteString(": right")
+		b.WriteString(": passed")
 	} else {
 		fmt.Fprintf(&b, ": %s", strings.ReplaceAll(p.Err.Error(), "\n", "; "))
 	}

@@ -15,29 +15,29 @@ import (
 
 // Request is one request that a process sent.
 type Request struct {
-	Operation string // of DynamoDB, such as "UpdateItem"; else the HTTP method
-	Target    string // the tables it names; else host and path
+	Operation string // the DynamoDB operation, such as "UpdateItem", or the HTTP method
+	Target    string // the DynamoDB tables, or the host and path
 }
 
-// String is both parts, with a space.
+// String returns the operation and target, separated by a space.
 func (r Request) String() string { return r.Operation + " " + r.Target }
 
-// writes reports whether it may change something.
+// writes reports whether the request may modify data.
 func (r Request) writes() bool {
 	return !slices.Contains([]string{"GetItem", "BatchGetItem", "TransactGetItems", "Query", "Scan", http.MethodGet, http.MethodHead}, r.Operation)
 }
 
-// connection is that of one process to one endpoint.
+// connection connects one process to one endpoint.
 type connection struct {
 	process *Process
 	read    func(*http.Request) (Request, error)
 	send    func(*http.Request) (*http.Response, error)
 }
 
-// errBroken is a connection that was lost.
+// errBroken simulates a lost connection.
 var errBroken = errors.New("singletontest: connection reset by peer")
 
-// Do sends a request, with the fault that the world has planned for it.
+// Do sends a request and injects any fault planned for it.
 func (x connection) Do(req *http.Request) (*http.Response, error) {
 	if _, err := x.process.waitThawed(); err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (x connection) Do(req *http.Request) (*http.Response, error) {
 		if !x.process.freezeAndWait() {
 			return nil, errGone
 		}
-		// Whatever became of the process meanwhile, the request is on its way.
+		// The request was already in flight, so it arrives even if the process has died.
 		resp, err := x.sendDetached(req)
 		return x.answer(req, resp, err)
 	case requestLost:
@@ -75,7 +75,7 @@ func (x connection) Do(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if stale {
-		// It was about to send this, and has not looked at a clock since.
+		// A thawed process can send a request before it notices that its deadline has passed.
 		resp, err := x.sendDetached(req)
 		return x.answer(req, resp, err)
 	}
@@ -83,23 +83,23 @@ func (x connection) Do(req *http.Request) (*http.Response, error) {
 	return x.answer(req, resp, err)
 }
 
-// RoundTrip makes a connection the Transport of an http.Client.
+// RoundTrip implements http.RoundTripper.
 func (x connection) RoundTrip(req *http.Request) (*http.Response, error) { return x.Do(req) }
 
-// sendUnanswered sends a request whose answer nobody gets.
+// sendUnanswered sends a request and discards the response.
 func (x connection) sendUnanswered(req *http.Request) {
 	resp, err := x.sendDetached(req)
 	if err == nil {
-		_ = resp.Body.Close() // nobody reads it
+		_ = resp.Body.Close()
 	}
 }
 
-// sendDetached sends a request also when its caller's context has ended.
+// sendDetached sends a request even if its context is canceled.
 func (x connection) sendDetached(req *http.Request) (*http.Response, error) {
 	return x.send(req.WithContext(context.WithoutCancel(req.Context())))
 }
 
-// answer hands over an answer, if the process is still there to get it.
+// answer returns the response unless the process is dead or the request is canceled.
 func (x connection) answer(req *http.Request, resp *http.Response, err error) (*http.Response, error) {
 	_, gone := x.process.waitThawed()
 	if gone == nil {
@@ -109,20 +109,20 @@ func (x connection) answer(req *http.Request, resp *http.Response, err error) (*
 		return resp, err
 	}
 	if err == nil {
-		_ = resp.Body.Close() // nobody reads it
+		_ = resp.Body.Close()
 	}
 	return nil, gone
 }
 
-// Transport returns a transport for an http.Client of the process: what goes over
-// it is counted and disturbed as the requests to DynamoDB are. In a bubble no real
-// socket can be used, so base is usually a [Server].
+// Transport wraps base for use in the process's http.Client. Its requests are counted and
+// subject to faults, like DynamoDB requests. Real sockets do not work on virtual time, so base
+// is usually a [Server].
 func (p *Process) Transport(base http.RoundTripper) http.RoundTripper {
 	return connection{process: p, read: httpRequest, send: base.RoundTrip}
 }
 
-// Server returns a transport that answers by a handler, without sockets. Whatever
-// the host, the handler serves it. A handler that panics breaks the connection.
+// Server returns an in-memory transport that sends requests for any host to handler. A panic
+// in handler breaks the connection.
 func Server(handler http.Handler) http.RoundTripper { return server{handler} }
 
 type server struct{ handler http.Handler }
@@ -156,8 +156,7 @@ func httpRequest(req *http.Request) (Request, error) {
 	return Request{Operation: req.Method, Target: req.URL.Host + req.URL.Path}, nil
 }
 
-// dynamoRequest reads what a request to DynamoDB is about, and leaves it as it
-// was.
+// dynamoRequest extracts the operation and tables without consuming the request body.
 func dynamoRequest(req *http.Request) (Request, error) {
 	_, operation, _ := strings.Cut(req.Header.Get("X-Amz-Target"), ".")
 	r := Request{Operation: operation}
@@ -197,30 +196,30 @@ func dynamoRequest(req *http.Request) (Request, error) {
 	return r, nil
 }
 
-// faultKind is what happens to one request and to the process that sent it.
+// faultKind is a fault that can be injected at a request.
 type faultKind int
 
 const (
 	noFault       faultKind = iota
-	diesBefore              // the process dies, the request never leaves it
-	diesAfter               // the request is applied, the process is dead
-	requestLost             // the connection breaks, nothing is applied
-	answerLost              // the request is applied, the connection breaks
-	freezesBefore           // the process stands still; thawed, it sends the request
-	freezesAfter            // the request is applied; thawed, the process gets the answer
+	diesBefore              // the process dies before sending the request
+	diesAfter               // the process dies after the request is applied
+	requestLost             // the connection breaks before the request is applied
+	answerLost              // the connection breaks after the request is applied
+	freezesBefore           // the process stalls before sending the request
+	freezesAfter            // the process stalls before receiving the response
 )
 
-// freezes reports whether it goes on later.
 func (s faultKind) freezes() bool { return s == freezesBefore || s == freezesAfter }
 
-// disturbance is one way to disturb a run, and who comes after.
+// disturbance combines a fault with the delivery that follows it.
 type disturbance struct {
 	name      string
 	faultKind faultKind
-	next      bool // the next tick follows, not the same one again
+	next      bool // deliver the next tick instead of a retry
 }
 
-// disturbances are all that CrashEverywhere does to each request.
+// disturbances lists the faults injected at each request. The names are exported as
+// Point.Disturbance, so users' tests may depend on them.
 func disturbances() []disturbance {
 	return []disturbance{
 		{"the process dies before it, the tick is delivered again", diesBefore, false},
@@ -236,9 +235,9 @@ func disturbances() []disturbance {
 	}
 }
 
-// plannedFault is that of one of the requests that all processes send.
+// plannedFault is the fault to inject in a World.
 type plannedFault struct {
-	at        int // which one, from 1; 0: none
+	at        int // request number across all processes, starting at 1; 0 for no fault
 	faultKind faultKind
 	injected  bool
 	about     Request
@@ -256,7 +255,7 @@ func (w *World) nextFault(r Request) faultKind {
 	return w.plannedFault.faultKind
 }
 
-// clearFault removes the planned fault and returns the request that had it, if one did.
+// clearFault removes the planned fault and returns the affected request, if any.
 func (w *World) clearFault() (about Request, injected bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

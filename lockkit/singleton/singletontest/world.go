@@ -22,23 +22,21 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Program makes the work of one process, as the main of a job's program does:
-// with the clients of the process, and with nothing that another process has in
-// its memory. It is called once for each delivery.
+// Program builds a job's handler, as the job's main function does. It is called once per
+// delivery. It must use p's clients and must not share memory with other processes.
 type Program func(p *Process) singleton.Work
 
-// World is an in-memory DynamoDB with a table for locks, and the processes that
-// use it, in a bubble of virtual time. It is safe for concurrent use.
+// World is a test environment on virtual time. It contains an in-memory DynamoDB with a lock
+// table, and simulated processes. It is safe for concurrent use.
 type World struct {
-	// T is the test of the bubble.
+	// T is the test inside the synctest bubble.
 	T *testing.T
-	// DB holds the tables. Through its methods and Client nothing is counted or
-	// disturbed, except by faults that the test injects itself. It can still be
-	// read when the bubble has ended.
+	// DB holds the tables. Direct access bypasses request counting and the faults of
+	// CrashEverywhere. DB remains readable after the bubble ends.
 	DB *locktest.DB
 
 	table settings
-	over  chan struct{} // closed at the end: the dead may go
+	over  chan struct{} // closed at the end of the test to unblock dead processes
 	runs  sync.WaitGroup
 
 	mu           sync.Mutex // guards the rest, and the state of processes
@@ -46,51 +44,47 @@ type World struct {
 	deliveries   int
 	sent         []Request // by all processes
 	plannedFault plannedFault
-	works        []chan struct{} // one for each work, closed when it returns: it may outlive its run
+	works        []chan struct{} // each is closed when a handler returns, which can be after its run ends
 }
 
-// settings are what the options say.
+// settings holds the values of the options.
 type settings struct {
 	name, partitionKey, sortKey string
 	locks                       []lockkit.Option
 	setup                       func(w *World)
-	begin                       time.Time // of Test; zero: at once
-	first, next                 time.Time // of CrashEverywhere
+	begin                       time.Time // start time of Test; zero means immediately
+	first, next                 time.Time // ticks of CrashEverywhere
 	between                     func(w *World, due time.Time)
 	checkWithoutTick            bool
 }
 
-// Option changes the world of a test.
+// Option configures a [World].
 type Option func(*settings)
 
-// Setup is called when the table for the locks is there, before any delivery:
-// it makes tables and puts items, and fails w.T when it cannot. In Run and
-// CrashEverywhere that is when the first tick is due, so that time.Now is the time
-// to reckon from, and in CrashEverywhere it is called for each world anew.
+// Setup registers a function that creates tables and seed data. It runs once per World, after
+// the lock table is created and before any delivery. It should report errors to w.T. In Run
+// and CrashEverywhere, the clock has already advanced to the first tick.
 func Setup(setup func(w *World)) Option { return func(s *settings) { s.setup = setup } }
 
-// Table names the table with the locks and its keys, where a job has its own
-// items in the same one; an empty sortKey is a table without one. The default is
-// "locks" with "pk" and "sk".
+// Table sets the lock table's name and keys. Use it if the job stores its data in the same
+// table. An empty sortKey means no sort key. The default is "locks" with "pk" and "sk".
 func Table(name, partitionKey, sortKey string) Option {
 	return func(s *settings) { s.name, s.partitionKey, s.sortKey = name, partitionKey, sortKey }
 }
 
-// LockOptions are passed to lockkit.New for each process, behind the names of the
-// table's keys.
+// LockOptions adds options for each process's call of lockkit.New. They override the defaults.
 func LockOptions(opts ...lockkit.Option) Option {
 	return func(s *settings) { s.locks = append(s.locks, opts...) }
 }
 
-// At returns a tick that EventBridge Scheduler delivers for the first time, cut
-// to milliseconds.
+// At returns the first EventBridge Scheduler delivery of the tick at due, truncated to
+// milliseconds.
 func At(due time.Time) events.Tick {
 	return events.Tick{Time: due.UTC().Truncate(time.Millisecond), Source: events.KindSchedule, ID: "execution-1", Attempt: 1}
 }
 
-// Test runs a story in a world of its own. When it returns, processes that were
-// killed are let go and those that still run are waited for, as are works that
-// ignore the end of their ctx; one that never returns ends the test binary.
+// Test runs scenario in a new World. Afterward it unblocks killed processes and waits for all
+// runs and handlers. It panics if a handler never returns.
 func Test(t *testing.T, scenario func(w *World), opts ...Option) {
 	t.Helper()
 	s := newSettings(opts)
@@ -106,8 +100,8 @@ func Test(t *testing.T, scenario func(w *World), opts ...Option) {
 	})
 }
 
-// Run delivers one tick to a process in a world of its own and returns what
-// became of it; its World is there for checks.
+// Run delivers one tick in a new World and returns the result. Use [Ended.World] to inspect
+// the tables.
 func Run(t *testing.T, spec job.Spec, program Program, tick events.Tick, opts ...Option) Ended {
 	t.Helper()
 	var got Ended
@@ -131,7 +125,6 @@ func newWorld(t *testing.T, s settings) *World {
 	return w
 }
 
-// lockTable makes a lock table as the options say.
 func (w *World) lockTable(client lockkit.Client, label string) *lockkit.LockTable {
 	w.T.Helper()
 	opts := append([]lockkit.Option{lockkit.WithKeys(w.table.partitionKey, w.table.sortKey), lockkit.WithHolderLabel(label)}, w.table.locks...)
@@ -142,13 +135,13 @@ func (w *World) lockTable(client lockkit.Client, label string) *lockkit.LockTabl
 	return locks
 }
 
-// end lets go of who is dead or frozen and waits for every run, and for every work:
-// a bubble cannot end before those that ignore the end of their ctx.
+// end unblocks dead and frozen processes, and waits for all runs and handlers. A bubble cannot
+// end while any of its goroutines is running.
 func (w *World) end() {
 	close(w.over)
 	w.runs.Wait()
 	w.mu.Lock()
-	works := w.works // no run is left to begin another
+	works := w.works // final, because all runs have ended
 	w.mu.Unlock()
 	never := time.NewTimer(longestWork)
 	defer never.Stop()
@@ -156,18 +149,17 @@ func (w *World) end() {
 		select {
 		case <-returned:
 		case <-never.C:
-			panic(fmt.Sprintf("singletontest: test %s: a work has not returned %s after the end of its story: it ignores the end of its ctx, and nothing can end it from outside: let it wait for <-ctx.Done() too", w.T.Name(), longestWork))
+			panic(fmt.Sprintf("singletontest: test %s: a handler is still running %s after the scenario ended: it must return when ctx.Done() is closed", w.T.Name(), longestWork))
 		}
 	}
 }
 
-// longestWork is longer than any test has a work ignore its ctx for.
+// longestWork is how long end waits for a handler that ignores cancellation, in virtual time.
 const longestWork = 7 * 24 * time.Hour
 
-// tracked has the end of the world wait for a work. The deferred call keeps what
-// the work panics with as it is.
+// tracked wraps work so that end waits for it. Panics propagate unchanged.
 func (w *World) tracked(work singleton.Work) singleton.Work {
-	if work == nil { // for the run to refuse
+	if work == nil { // let singleton.Do reject it
 		return nil
 	}
 	return func(ctx context.Context, run *singleton.Run) error {
@@ -180,11 +172,12 @@ func (w *World) tracked(work singleton.Work) singleton.Work {
 	}
 }
 
-// Client returns a client of the test itself, which nothing disturbs.
+// Client returns a DynamoDB client for the test's own requests. It is not subject to process
+// faults.
 func (w *World) Client() *dynamodb.Client { return w.DB.Client() }
 
-// CreateTable makes a table with string keys; an empty sortKey is a table without
-// one. A table that exists already fails the test.
+// CreateTable creates a table with string keys. An empty sortKey means no sort key. It fails
+// the test if the table exists.
 func (w *World) CreateTable(name, partitionKey, sortKey string) {
 	w.T.Helper()
 	if err := locktest.CreateTable(context.WithoutCancel(w.T.Context()), w.Client(), name, partitionKey, sortKey); err != nil {
@@ -192,8 +185,7 @@ func (w *World) CreateTable(name, partitionKey, sortKey string) {
 	}
 }
 
-// Put stores an item without a request. An item that does not fit its table fails
-// the test.
+// Put stores an item directly. It fails the test if the item is invalid for the table.
 func (w *World) Put(table string, item map[string]types.AttributeValue) {
 	w.T.Helper()
 	if err := w.DB.Put(table, item); err != nil {
@@ -201,7 +193,7 @@ func (w *World) Put(table string, item map[string]types.AttributeValue) {
 	}
 }
 
-// Lock returns the item of a job's lock, nil when there is none.
+// Lock returns a job's lock item, or nil if it does not exist.
 func (w *World) Lock(job string) lockkit.Item {
 	key := lockkit.Item{w.table.partitionKey: &types.AttributeValueMemberS{Value: "LOCK#" + job}}
 	if w.table.sortKey != "" {
@@ -210,8 +202,7 @@ func (w *World) Lock(job string) lockkit.Item {
 	return w.DB.Item(w.table.name, key)
 }
 
-// Completed returns the last tick that the lock's item calls completed, zero when
-// it names none.
+// Completed returns a job's last completed tick, or zero.
 func (w *World) Completed(job string) time.Time {
 	v, ok := w.Lock(job)[lockkit.AttrTick].(*types.AttributeValueMemberN)
 	if !ok {
@@ -224,15 +215,14 @@ func (w *World) Completed(job string) time.Time {
 	return time.UnixMilli(ms).UTC()
 }
 
-// Requests returns what all processes have sent so far, oldest first. The caller
-// owns the slice.
+// Requests returns a copy of the requests that all processes have sent, oldest first.
 func (w *World) Requests() []Request {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return append([]Request(nil), w.sent...)
 }
 
-// Deliver runs a job for a tick in a process of its own, to its end.
+// Deliver runs a job for a tick in a new process and waits for the result.
 func (w *World) Deliver(spec job.Spec, program Program, tick events.Tick) Ended {
 	return <-w.Process().Start(spec, program, tick)
 }
@@ -240,8 +230,8 @@ func (w *World) Deliver(spec job.Spec, program Program, tick events.Tick) Ended 
 // bubble runs a test on virtual time.
 func bubble(t *testing.T, scenario func(t *testing.T)) {
 	t.Helper()
-	// A context makes its channel when somebody first waits for it. One that is made in the
-	// bubble cannot be closed from outside, when the test ends: the whole binary would die.
+	// Create the context's lazy Done channel outside the bubble. If it were created inside,
+	// closing it at the end of the test would crash the binary.
 	_ = t.Context().Done()
 	defer warnIfSlow(os.Stderr, t.Name(), slowAfter)()
 	synctest.Test(t, scenario)
@@ -250,10 +240,10 @@ func bubble(t *testing.T, scenario func(t *testing.T)) {
 // slowAfter is how long a test may take in real time before a warning.
 const slowAfter = 30 * time.Second
 
-// warnIfSlow says what may be wrong with a test that does not end, unless end is called
-// before. Go itself says only where it stood when its time was over.
+// warnIfSlow prints a hint unless end is called in time. Go's test timeout prints only stack
+// traces.
 func warnIfSlow(to io.Writer, name string, after time.Duration) (end func() bool) {
 	return time.AfterFunc(after, func() {
-		fmt.Fprintf(to, "singletontest: test %s has taken %s of real time. If it stands still, a work waits for something outside of its bubble, such as the context of the outer test, t.Context(), and virtual time cannot go on: let it use the ctx that it was given\n", name, after)
+		fmt.Fprintf(to, "singletontest: test %s has taken %s of real time. A handler may be blocking virtual time by waiting on something outside the synctest bubble, such as the outer t.Context(). Use the context passed to the handler.\n", name, after)
 	}).Stop
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
-// Keys of the controls on the item.
+// Map keys of the paused and stop attributes.
 const (
 	KeyID    = "id"
 	KeyBy    = "by"
@@ -20,20 +20,21 @@ const (
 	KeyTick  = "tick"
 )
 
-// Bounds in bytes of what people write into a control. With them, names of up to 32
-// bytes and Lambda's log streams as labels, an item without a cursor stays under 1 KB.
+// Size limits for operator input, in bytes. They keep an item without a cursor under 1 KB,
+// given a job name of up to 32 bytes and a Lambda log stream as the holder label.
 const (
 	MaxNote = 128
 	MaxBy   = 32
 )
 
-// Pause is the attribute paused. The zero value is none. Pauses are comparable.
+// Pause is the value of the paused attribute. The zero value means not paused. Pauses are
+// comparable.
 type Pause struct {
-	ID    string // names this pause, for the one who ends it
+	ID    string // identifies the pause to resume
 	By    string
 	Why   string
 	At    time.Time
-	Until time.Time // zero: until somebody ends it
+	Until time.Time // zero if the pause is indefinite
 }
 
 // Value encodes the pause.
@@ -51,21 +52,18 @@ func (p Pause) Value() types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: m}
 }
 
-// Paused reads the attribute paused and says whether it keeps runs from
-// beginning at this time, exactly as the condition of their acquires does: one that
-// is absent does not, nor does one whose end has come, whatever else it says.
-// Anything else does. What of that cannot be understood is an error and never "not
-// paused": somebody wanted the job to rest. The pause beside an error has what could
-// be read.
+// Paused decodes the paused attribute and reports whether it blocks runs at time now. It
+// matches the acquire's condition: only an absent or expired pause allows runs. A malformed
+// pause blocks runs, and Paused returns its readable fields with an error.
 func Paused(v types.AttributeValue, now time.Time) (p Pause, on bool, err error) {
 	if v == nil {
 		return Pause{}, false, nil
 	}
 	m, ok := v.(*types.AttributeValueMemberM)
 	if !ok {
-		return Pause{}, true, fmt.Errorf("attribute paused of the lock's item is %s, expected a map with the id of the pause: %s", attribute.Describe(v), pauseAnew)
+		return Pause{}, true, fmt.Errorf("attribute paused of the lock's item is %s, expected a map with the pause ID: %s", attribute.Describe(v), pauseRemedy)
 	}
-	id, _ := attribute.Text(m.Value[KeyID]) // compared, so it is not truncated
+	id, _ := attribute.Text(m.Value[KeyID]) // not truncated, because conditions compare it
 	p = Pause{ID: id, By: text(m.Value[KeyBy]), Why: text(m.Value[KeyWhy]), At: readTime(m.Value[KeyAt])}
 	until, ends := m.Value[KeyUntil]
 	if ends {
@@ -75,7 +73,7 @@ func Paused(v types.AttributeValue, now time.Time) (p Pause, on bool, err error)
 	case ends && ok && !now.Before(p.Until):
 		return p, false, nil
 	case p.ID == "":
-		return p, true, fmt.Errorf("%q in the attribute paused of the lock's item is %s, expected a string that names the pause: %s", KeyID, attribute.Describe(m.Value[KeyID]), pauseAnew)
+		return p, true, fmt.Errorf("%q in the attribute paused of the lock's item is %s, expected a string that identifies the pause: %s", KeyID, attribute.Describe(m.Value[KeyID]), pauseRemedy)
 	case !ok:
 		return p, true, fmt.Errorf("%q in the attribute paused of the lock's item is %s, expected a number of Unix milliseconds: replace the pause, or remove the attribute", KeyUntil, attribute.Describe(until))
 	default:
@@ -83,14 +81,14 @@ func Paused(v types.AttributeValue, now time.Time) (p Pause, on bool, err error)
 	}
 }
 
-const pauseAnew = "pause the job anew, or remove the attribute"
+const pauseRemedy = "pause the job again, or remove the attribute"
 
-// Stop is the attribute stop: it asks one holder to stop, and binds no other.
-// Stops are comparable.
+// Stop is the value of the stop attribute: a stop request for one specific holder. Stops are
+// comparable.
 type Stop struct {
-	Token int64     // of the holder it is addressed to
-	By    string    // the operator who asks; "" when a newer run does
-	Tick  time.Time // of the newer run that asks; zero when an operator does
+	Token int64     // fencing token of the holder to stop
+	By    string    // the operator, if an operator sent it
+	Tick  time.Time // the newer run's tick, if a run sent it
 }
 
 // Value encodes the stop.
@@ -105,24 +103,23 @@ func (s Stop) Value() types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: m}
 }
 
-// ReadStop decodes the attribute stop; it is the zero value, which is addressed to
-// nobody, for one that is absent. One that cannot be read is an error: somebody
-// wanted a run to stop, and none does.
+// ReadStop decodes the stop attribute. It returns the zero Stop if the attribute is absent. A
+// malformed request is an error, because it would otherwise be ignored silently.
 func ReadStop(v types.AttributeValue) (Stop, error) {
 	if v == nil {
 		return Stop{}, nil
 	}
 	m, ok := v.(*types.AttributeValueMemberM)
 	if !ok {
-		return Stop{}, fmt.Errorf("attribute stop of the lock's item is %s, expected a map with the holder's token: %s", attribute.Describe(v), stopAnew)
+		return Stop{}, fmt.Errorf("attribute stop of the lock's item is %s, expected a map with the holder's token: %s", attribute.Describe(v), stopRemedy)
 	}
 	s := Stop{By: text(m.Value[KeyBy]), Tick: readTime(m.Value[KeyTick])}
 	token, err := attribute.Integer(m.Value[KeyToken])
 	if err != nil {
-		return Stop{}, fmt.Errorf("%q in the attribute stop of the lock's item is %s, expected the holder's token: %s", KeyToken, attribute.Describe(m.Value[KeyToken]), stopAnew)
+		return Stop{}, fmt.Errorf("%q in the attribute stop of the lock's item is %s, expected the holder's token: %s", KeyToken, attribute.Describe(m.Value[KeyToken]), stopRemedy)
 	}
 	s.Token = token
 	return s, nil
 }
 
-const stopAnew = "ask the run anew to stop, or remove the attribute"
+const stopRemedy = "stop the run again, or remove the attribute"

@@ -12,9 +12,9 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// DoneTick reads the last completed tick; zero when there is none.
+// DoneTick returns the last completed tick, or zero.
 func DoneTick(item lockkit.Item) (time.Time, error) {
-	return tick(item, lockkit.AttrTick, "to forget which ticks are done")
+	return tick(item, lockkit.AttrTick, "to reset the job's progress")
 }
 
 // Start reads the start of the job's first interval, or zero if none is stored.
@@ -23,11 +23,10 @@ func Start(item lockkit.Item) (time.Time, error) {
 	return tick(item, lockkit.AttrStart, "to derive the first interval from the next tick")
 }
 
-// PendingTick reads the tick that waits for the holder; zero when there is none.
-// It may be one that is done, where whoever completed it did not come to remove
-// it: callers compare it with the last completed tick, or with one that is newer.
+// PendingTick returns the queued tick, or zero. The tick may already be completed, so callers
+// must compare it with the last completed tick.
 func PendingTick(item lockkit.Item) (time.Time, error) {
-	return tick(item, lockkit.AttrPending, "to forget the tick that waits")
+	return tick(item, lockkit.AttrPending, "to drop the queued tick")
 }
 
 func tick(item lockkit.Item, name, removed string) (time.Time, error) {
@@ -42,7 +41,7 @@ func tick(item lockkit.Item, name, removed string) (time.Time, error) {
 	return at, nil
 }
 
-// ReadStep reads the count of a job's transactions; 0 when there is none.
+// ReadStep returns the job's transaction counter, or 0 if it is absent.
 func ReadStep(item lockkit.Item) (int64, error) {
 	v, there := item[lockkit.AttrStep]
 	if !there {
@@ -50,34 +49,34 @@ func ReadStep(item lockkit.Item) (int64, error) {
 	}
 	n, err := attribute.Integer(v)
 	if err != nil || n < 0 {
-		return 0, fmt.Errorf("attribute %s of the lock's item is %s, expected a whole number from 0: remove it while no run works", lockkit.AttrStep, attribute.Describe(v))
+		return 0, fmt.Errorf("attribute %s of the lock's item is %s, expected a non-negative integer: remove it while the job is idle", lockkit.AttrStep, attribute.Describe(v))
 	}
 	return n, nil
 }
 
-// NextStep is the count that the next transaction of the job would have.
+// NextStep returns the counter value for the job's next transaction.
 func NextStep(item lockkit.Item) (int64, error) {
 	n, err := ReadStep(item)
 	if err != nil {
 		return 0, err
 	}
 	if n == math.MaxInt64 {
-		return 0, fmt.Errorf("attribute %s of the lock's item is %d, which cannot be raised: remove it while no run works", lockkit.AttrStep, n)
+		return 0, fmt.Errorf("attribute %s of the lock's item is %d and would overflow: remove it while the job is idle", lockkit.AttrStep, n)
 	}
 	return n + 1, nil
 }
 
-// Gap is a time that no run of a job covers, in whole seconds. The zero value is none.
+// Gap is a period that no run covers, in whole seconds. The zero value means no gap.
 type Gap struct {
 	From time.Time // zero: no completed tick was known
 	To   time.Time
 }
 
-// A gap is one number, the digits of From before the ten of To: as a map it would not fit
-// beside the longest of everything else that an item of 1 KB has.
+// A gap is stored as one number: From in Unix seconds, followed by To in ten digits. A map
+// could push the item over 1 KB.
 const gapDigits = 10
 
-// Value encodes the gap, to whole seconds that enclose it.
+// Value encodes the gap, rounded outward to whole seconds.
 func (g Gap) Value() types.AttributeValue {
 	to := g.To.Add(time.Second - time.Nanosecond).Unix()
 	if g.From.IsZero() {
@@ -86,8 +85,8 @@ func (g Gap) Value() types.AttributeValue {
 	return &types.AttributeValueMemberN{Value: fmt.Sprintf("%d%0*d", g.From.Unix(), gapDigits, to)}
 }
 
-// ReadGap reads the item's gap. What cannot be read is none: it is for people, and
-// nothing is decided by it.
+// ReadGap returns the item's gap. It ignores a malformed value, because gaps are only
+// informational.
 func ReadGap(item lockkit.Item) Gap {
 	n, ok := item[lockkit.AttrGap].(*types.AttributeValueMemberN)
 	if !ok {
@@ -104,7 +103,7 @@ func ReadGap(item lockkit.Item) Gap {
 	return g
 }
 
-// seconds reads a Unix time of up to ten digits; zero for whatever is none.
+// seconds parses a Unix time of up to ten digits. It returns zero for invalid input.
 func seconds(digits string) time.Time {
 	s, err := strconv.ParseUint(digits, 10, 64)
 	if err != nil || len(digits) > gapDigits {

@@ -1,7 +1,16 @@
-// Package wire is the form of what a job puts on its lock's item: the records of
-// its runs and the controls that operators set. The names are shared with items
-// that already exist, so they can never change. It decides nothing; the handler
-// of the job and the operator's controls do.
+// Package wire encodes and decodes the job state on a lock item. Existing items depend on the
+// attribute names and formats, so they must not change.
+//
+//	tick     last completed tick, in Unix milliseconds
+//	t0       start of the first interval
+//	gap      latest period that no run covers
+//	step     counter of Commits and Checkpoints
+//	cursor   position in an unfinished interval
+//	pending  queued tick
+//	run      record of the current run
+//	prev     record of the previous run
+//	paused   operator's pause
+//	stop     stop request
 package wire
 
 import (
@@ -13,15 +22,14 @@ import (
 	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
-// Keys of a record on the item. They are short because an item above 1 KB costs
-// a second write unit for every renewal; they are the wire form and cannot
-// change.
+// Map keys of a record. They are short because an item over 1 KB costs a second write unit for
+// every renewal.
 const (
-	KeyOwner     = "owner" // S, the lease it belongs to, as in the item's other maps
+	KeyOwner     = "owner" // S, the lease's owner ID
 	KeyRunTick   = "t"     // N, Unix ms; absent for a run without a tick
 	keyStarted   = "s"     // N, Unix ms
-	keyEnded     = "e"     // N, Unix ms; absent while it runs, and for a run that died
-	keyQueues    = "w"     // BOOL, true; absent for a run that runs no tick but its own
+	keyEnded     = "e"     // N, Unix ms; absent while running and after a crash
+	keyQueues    = "w"     // BOOL, true; present if the run accepts queued ticks
 	KeyOutcome   = "o"     // S
 	keyError     = "x"     // S, at most maxError bytes
 	keyRequestID = "q"     // S
@@ -29,39 +37,37 @@ const (
 	keyFunction  = "f"     // S; only for a run that completed a tick
 )
 
-// Bounds in DynamoDB's bytes, the attribute's name included. The acquire that
-// moves a record of a dead run and adds its own cannot see how long the old one
-// is, so each has its own share of the 395 bytes that both may have.
+// Size limits in bytes, including the attribute name. The two records share 395 bytes. Each
+// has a fixed share, because an acquire moves the old record without knowing its size.
 const (
-	maxRunning = 153 // of the record of a run that works
-	maxEnded   = 242 // of the record of a run that has ended
+	maxRunning = 153 // record of a run in progress
+	maxEnded   = 242 // record of a finished run
 	maxError   = 120
 	maxID      = 36 // a UUID
 )
 
-// Released is the outcome in the record of a run whose lock an operator freed.
+// Released is the recorded outcome if an operator released the run's lock.
 const Released = "released"
 
-// Record is what a run leaves on the lock's item: in the attribute run while it
-// holds the lock, in prev once it has ended or died. Records are comparable.
+// Record describes a run on the lock item. It is stored in the run attribute while the run
+// holds the lock, and in prev afterward. Records are comparable.
 type Record struct {
-	Owner     string    // the lease it belongs to; it counts for no other
-	Tick      time.Time // zero for a run without one
-	Started   time.Time // when it acquired the lock, or took a tick that waited on, by its clock
-	Ended     time.Time // zero while it runs, and for a run that died
-	Outcome   string    // "" while it runs, and for a run that died
-	Err       string    // cut to 120 bytes
+	Owner     string    // owner ID of the run's lease
+	Tick      time.Time // zero for a run without a tick
+	Started   time.Time // time of the acquire or handover, by the run's clock
+	Ended     time.Time // zero while running and after a crash
+	Outcome   string    // empty while running and after a crash
+	Err       string    // truncated to 120 bytes
 	RequestID string
-	LogStream string // "" also where it had no room
+	LogStream string // empty if unknown or too long
 	Function  string // the Lambda function that completed the tick; "" if unknown or too long
 }
 
-// Value encodes the record within its bound. The name of the log stream is what
-// yields: the request id finds the log too, and nothing else tells the error.
+// Value encodes the record within its size limit. It drops the log stream if necessary,
+// because the request ID also locates the log.
 func (r Record) Value() types.AttributeValue { return r.value(false) }
 
-// Queueing encodes the record of a run at work that runs a tick which waits on the
-// item before it releases.
+// Queueing is like Value, but marks the run as accepting queued ticks.
 func (r Record) Queueing() types.AttributeValue { return r.value(true) }
 
 // IsQueueing reports whether a record was encoded by Queueing.
@@ -110,8 +116,7 @@ func (r Record) value(queues bool) types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: m}
 }
 
-// ReadRecord decodes a record. ok is false for an attribute that is absent or
-// is not a record of this package.
+// ReadRecord decodes a record. ok is false if the attribute is absent or is not a record.
 func ReadRecord(v types.AttributeValue) (r Record, ok bool) {
 	m, ok := v.(*types.AttributeValueMemberM)
 	if !ok {
@@ -126,8 +131,8 @@ func ReadRecord(v types.AttributeValue) (r Record, ok bool) {
 	return r, r.Owner != ""
 }
 
-// mapSize counts as DynamoDB does: 3 bytes for the map, 1 for each entry, the
-// names, and a number as half its digits and one.
+// mapSize returns the size of m by DynamoDB's rules. A map takes 3 bytes plus 1 per entry. A
+// number takes 1 byte plus 1 per two digits.
 func mapSize(m map[string]types.AttributeValue) int {
 	size := 3
 	for key, v := range m {

@@ -16,38 +16,37 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// Update is a conditional write to the item of a lock by somebody who does not hold it.
-// It must leave alone what the lock lives by, above all the record version: a new one
-// would look like a sign of life of the holder.
+// Update is a conditional write to a lock item by a client that does not hold the lock. It
+// must not change the lease's attributes. In particular, a new record version would look like
+// a heartbeat.
 type Update struct {
 	Key                   lockkit.Item
 	Expression, Condition string
 	Names                 map[string]string
 	Values                lockkit.Item
-	Timeout               time.Duration // of one try; 0: [Timeout]
-	Requests              *atomic.Int64 // counts the tries; nil: nobody does
+	Timeout               time.Duration // per attempt; 0 means [Timeout]
+	Requests              *atomic.Int64 // optional counter of attempts
 }
 
-// Answer is what DynamoDB said to an Update.
+// Answer is the result of an Update.
 type Answer struct {
 	Refused bool
-	Item    lockkit.Item // that refused it; empty where there is none, or the endpoint leaves it out
-	// Unanswered: an earlier try had no answer, so it may have been applied, also when a
-	// later one was refused or failed.
+	Item    lockkit.Item // the item that failed the condition, if DynamoDB returned it
+	// Unanswered is true if any attempt got no response. The update may then have been applied,
+	// even if a later attempt failed.
 	Unanswered bool
 }
 
-// Tries and Timeout bound a request beside the holder: each is sent up to Tries times.
+// Tries is the maximum number of attempts per request. Timeout limits each attempt.
 const (
 	Tries   = 4
 	Timeout = 3 * time.Second
 )
 
-// errTimeout is the cause of a try that took longer than its timeout.
-var errTimeout = errors.New("no answer in time")
+var errTimeout = errors.New("request timed out")
 
-// Send sends the update until it is answered. The SDK does not send it again by itself: a
-// refusal after a try without an answer means something else than a refusal of the first.
+// Send sends the update and retries transient errors. It disables SDK retries, because the
+// caller must know whether an earlier attempt may have been applied.
 func (u Update) Send(ctx context.Context, locks *lockkit.LockTable) (a Answer, err error) {
 	in := &dynamodb.UpdateItemInput{
 		TableName: aws.String(locks.Table()), Key: u.Key,
@@ -72,7 +71,7 @@ func (u Update) Send(ctx context.Context, locks *lockkit.LockTable) (a Answer, e
 	return a, err
 }
 
-// Read reads the item with this key, strongly consistent.
+// Read gets an item with a strongly consistent read.
 func Read(ctx context.Context, locks *lockkit.LockTable, key lockkit.Item) (item lockkit.Item, err error) {
 	in := &dynamodb.GetItemInput{TableName: aws.String(locks.Table()), Key: key, ConsistentRead: aws.Bool(true)}
 	_, err = send(ctx, Timeout, func(ctx context.Context) error {
@@ -85,8 +84,8 @@ func Read(ctx context.Context, locks *lockkit.LockTable, key lockkit.Item) (item
 	return item, err
 }
 
-// send tries a request until it has an answer that another try would not change.
-// unanswered: a try failed in a way that leaves open whether DynamoDB has applied it.
+// send calls request and retries transient errors. unanswered reports whether a failed attempt
+// may have been applied.
 func send(ctx context.Context, timeout time.Duration, request func(ctx context.Context) error) (unanswered bool, err error) {
 	tries := 0
 	wait.Retry(ctx, 100*time.Millisecond, func() (done bool) {

@@ -11,8 +11,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
-// Truncate shortens text to n bytes on a rune border, and replaces what is not UTF-8,
-// which DynamoDB would refuse together with the write.
+// Truncate shortens s to at most n bytes at a rune boundary. It also replaces invalid UTF-8,
+// which DynamoDB would reject.
 func Truncate(s string, n int) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	if len(s) <= n {
@@ -24,26 +24,26 @@ func Truncate(s string, n int) string {
 	return s[:n]
 }
 
-// maxText bounds in bytes what is read of a text for people: others may write more
-// than we do, and it goes into errors, logs and events.
+// maxText limits stored strings that appear in errors, logs and events, in bytes. Other
+// clients can write strings of any length.
 const maxText = 512
 
-// text reads a text for people, truncated; "" for whatever is not a string.
+// text returns a truncated string for display, or "" if v is not a string.
 func text(v types.AttributeValue) string {
 	s, _ := attribute.Text(v)
 	return Truncate(s, maxText)
 }
 
-// The calendar ends where neither JSON nor RFC 3339 can write a time any more.
+// The range of times that JSON and RFC 3339 can represent.
 var (
-	firstMS = time.Date(1, 1, 1, 0, 0, 0, int(time.Millisecond), time.UTC).UnixMilli() // one above the zero time, which means none
+	firstMS = time.Date(1, 1, 1, 0, 0, 0, int(time.Millisecond), time.UTC).UnixMilli() // excludes the zero time, which means unset
 	lastMS  = time.Date(9999, 12, 31, 23, 59, 59, 999e6, time.UTC).UnixMilli()
 )
 
-// expectedTime is what an error expects of an attribute that is a time.
+// expectedTime describes a valid time attribute in error messages.
 const expectedTime = "a whole number of Unix milliseconds before the year 10000"
 
-// readTime reads Unix milliseconds; zero for whatever is not.
+// readTime decodes Unix milliseconds. It returns zero for an invalid value.
 func readTime(v types.AttributeValue) time.Time {
 	ms, err := attribute.Integer(v)
 	if err != nil || ms < firstMS || ms > lastMS {
@@ -52,9 +52,8 @@ func readTime(v types.AttributeValue) time.Time {
 	return time.UnixMilli(ms).UTC()
 }
 
-// readEnd reads the time from which on DynamoDB finds a number to be at most the
-// current whole millisecond: it compares any number, also one with a fraction. ok
-// is false for what is no number.
+// readEnd decodes the expiry time of a pause. It rounds fractions up to the next millisecond
+// to match DynamoDB's numeric comparison. ok is false if v is not a number.
 func readEnd(v types.AttributeValue) (at time.Time, ok bool) {
 	n, ok := v.(*types.AttributeValueMemberN)
 	if !ok {
@@ -64,8 +63,7 @@ func readEnd(v types.AttributeValue) (at time.Time, ok bool) {
 	if err != nil {
 		return time.Time{}, false
 	}
-	// Where it lies outside of the calendar it is long over, or holds as long as
-	// there is one.
+	// Clamp the value to the representable range.
 	switch {
 	case ms.Cmp(new(big.Float).SetInt64(lastMS)) > 0:
 		return time.UnixMilli(lastMS).UTC(), true
