@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// followChanges applies what is saved in the repository, until ctx ends.
+// followChanges applies changes to the project's files until ctx is canceled.
 func (p *Playground) followChanges(ctx context.Context) {
 	wrong := p.options.Problems
 	for {
@@ -19,7 +19,7 @@ func (p *Playground) followChanges(ctx context.Context) {
 		if err != nil {
 			return
 		}
-		if !slices.Equal(change.Problems, wrong) { // else it is shown already
+		if !slices.Equal(change.Problems, wrong) { // do not repeat the same problems
 			wrong = change.Problems
 			p.showBuildErrors(wrong)
 		}
@@ -36,17 +36,17 @@ func (p *Playground) followChanges(ctx context.Context) {
 	}
 }
 
-// showBuildErrors says why jobs are as they were before.
+// showBuildErrors reports a failed rebuild in the web UI and the terminal.
 func (p *Playground) showBuildErrors(errors []string) {
 	p.Board.SetBuildErrors(errors)
 	for _, text := range errors {
-		p.Board.Say("", "trouble", "the last program that was built goes on: "+text)
-		p.print(Message{Event: "broken", Text: "not built again: " + text})
+		p.Board.Say("", "trouble", "build failed, still running the previous version: "+text)
+		p.print(Message{Event: "broken", Text: "build failed, still running the previous version: " + text})
 	}
 }
 
-// applyChange updates the jobs for their next runs, and starts the schedules of new ones.
-// Runs in progress keep their program.
+// applyChange updates the jobs and starts the schedules of new jobs. Runs in progress keep
+// their old binary.
 func (p *Playground) applyChange(ctx context.Context, change project.Change) {
 	before := p.jobs()
 	now := before.replaceBy(change.Functions)
@@ -58,9 +58,9 @@ func (p *Playground) applyChange(ctx context.Context, change project.Change) {
 		if name := j.Spec.Name; now.byName[name].removed {
 			p.stopSchedule(name)
 			j.dates.stopAfterRun(errRemoved)
-			_ = p.Lambda.Delete(j.function) // it exists
+			_ = p.Lambda.Delete(j.function) // the function is known to exist
 			_ = p.Lambda.Delete(j.dates.function)
-			p.showChange(name, "is no longer there")
+			p.showChange(name, "removed")
 		}
 	}
 	for _, j := range now.current {
@@ -70,18 +70,18 @@ func (p *Playground) applyChange(ctx context.Context, change project.Change) {
 		if !isNew && !rebuilt && reflect.DeepEqual(former.Function, j.Function) {
 			continue
 		}
-		apply, what := p.Lambda.Update, "built again: the next run has the new program"
+		apply, what := p.Lambda.Update, "rebuilt: the next run uses the new binary"
 		switch {
 		case isNew:
 			apply, what = p.Lambda.Create, "is new"
 		case rebuilt && j.Runtime != nil:
-			what = "has changed: the next run has what was saved"
+			what = "changed: the next run uses the new version"
 		case !rebuilt:
-			what = "has other variables from the next run on"
+			what = "changed: the next run uses the new environment variables"
 		}
 		if err := p.deploy(j, apply); err != nil {
 			p.Board.SetUnscheduled(name, err.Error())
-			p.showChange(name, "is not as it was saved: "+err.Error())
+			p.showChange(name, "update failed: "+err.Error())
 			continue
 		}
 		if isNew {
@@ -103,7 +103,7 @@ func (p *Playground) showChange(job, what string) {
 	p.print(Message{Event: "changed", Job: job, Text: what})
 }
 
-// changedSettings names the settings of a job that have changed.
+// changedSettings lists the settings that differ between two specs.
 func changedSettings(before, now job.Spec) string {
 	var all []string
 	b, n := reflect.ValueOf(before), reflect.ValueOf(now)

@@ -23,24 +23,23 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// dateRunner runs a job for other dates than today's, by a function of its own with the same
-// program. Its locks are in another table, so that what the schedule's lock says of the job
-// does not change, whenever it ends. DynamoDB answers the function with the date that is
-// played, which is how a run knows that its tick is due.
+// dateRunner runs a job on simulated dates. It uses a second function with the same binary and
+// a separate lock table, so simulated runs never change the schedule's progress. DynamoDB
+// responses to that function carry the simulated date, which makes the tick appear due.
 type dateRunner struct {
 	function string
-	offset   atomic.Int64                // from the present to the date that is played
-	playing  atomic.Pointer[playedDates] // nil: none are
+	offset   atomic.Int64                   // simulated time minus real time
+	playing  atomic.Pointer[dateSimulation] // nil while idle
 }
 
-// playedDates are dates that are being played.
-type playedDates struct {
-	stop  context.CancelCauseFunc // lets the run in progress end and no other begin
+// dateSimulation is a date simulation in progress.
+type dateSimulation struct {
+	stop  context.CancelCauseFunc // stops after the current run
 	ended chan struct{}
 }
 
-// stopAfterRun lets the run in progress end and no other begin. It reports false if nothing
-// is played.
+// stopAfterRun stops the simulation after the current run. It reports false if no simulation
+// is in progress.
 func (r *dateRunner) stopAfterRun(cause error) bool {
 	dates := r.playing.Load()
 	if dates != nil {
@@ -49,7 +48,7 @@ func (r *dateRunner) stopAfterRun(cause error) bool {
 	return dates != nil
 }
 
-// awaitIdle waits for the end of what is played, and reports false if ctx ended first.
+// awaitIdle waits for the simulation to end. It reports false if ctx is canceled first.
 func (r *dateRunner) awaitIdle(ctx context.Context) bool {
 	dates := r.playing.Load()
 	if dates == nil {
@@ -65,21 +64,23 @@ func (r *dateRunner) awaitIdle(ctx context.Context) bool {
 
 func (r *dateRunner) setNow(tick time.Time) { r.offset.Store(int64(time.Until(tick))) }
 
-// dateLocks are the locks for played dates.
+// dateLocks manages the locks for simulated dates.
 type dateLocks struct {
 	client   *dynamodb.Client
-	table    *lockkit.LockTable // has the locks of played runs
-	controls *control.Controls  // of that table
-	// schedules has the locks of the schedules' runs, which are held while a date is played.
+	table    *lockkit.LockTable // locks of simulated runs
+	controls *control.Controls  // operates on table
+	// schedules is the regular lock table. A job's regular lock is held during each simulated
+	// run.
 	schedules *lockkit.LockTable
 
-	runners sync.Map // from a process's name at the endpoint to its *dateRunner
+	runners sync.Map // DynamoDB caller name to *dateRunner
 }
 
-// datesHolder is the holder of a schedule's lock while a date is played, as commands show it.
+// datesHolder labels the holder of the regular lock during a simulated run. Do not change it:
+// releaseDeadLocks matches it against tables saved by earlier releases.
 const datesHolder = "solotick up, which plays other dates of this job"
 
-// forDates is the name of the function, table or bus that is used for played dates.
+// forDates returns the name of the function, table or bus to use for simulated dates.
 func forDates(name string) string { return name + "-dates" }
 
 func (l *dateLocks) open(client *dynamodb.Client, locks string) (err error) {
@@ -92,7 +93,7 @@ func (l *dateLocks) open(client *dynamodb.Client, locks string) (err error) {
 	return err
 }
 
-// now is the date of DynamoDB's answers to a caller; zero: the present.
+// now returns the date for DynamoDB responses to caller. Zero means real time.
 func (l *dateLocks) now(caller string) time.Time {
 	found, _ := l.runners.Load(caller)
 	if r, is := found.(*dateRunner); is {
@@ -101,9 +102,8 @@ func (l *dateLocks) now(caller string) time.Time {
 	return time.Time{}
 }
 
-// prepareLock frees the lock of a job's played runs, with the last completed tick and the
-// last token. If that is the lock's tick already, its checkpoint stays, so that a run that
-// did not complete continues.
+// prepareLock frees a job's simulation lock and sets its last completed tick and token. If the
+// completed tick is unchanged, the checkpoint is kept so that an unfinished run can resume.
 func (l *dateLocks) prepareLock(ctx context.Context, job string, done time.Time, token int64) error {
 	key, err := l.table.Key(job)
 	if err != nil {
@@ -125,15 +125,14 @@ func (l *dateLocks) prepareLock(ctx context.Context, job string, done time.Time,
 	}
 	item := maps.Clone(key)
 	item[lockkit.AttrType], item[lockkit.AttrFence] = attribute.String("LOCK"), attribute.Number(token)
-	if !done.IsZero() { // else the first run begins like that of a new job
+	if !done.IsZero() { // otherwise the job starts as if it were new
 		item[lockkit.AttrTick] = attribute.Number(done.UnixMilli())
 	}
 	_, err = l.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: in.TableName, Item: item})
 	return err
 }
 
-// resolveHolder replaces the holder of a schedule's lock by the run of the date that is
-// played, for which the lock is held.
+// resolveHolder replaces datesHolder in state with the holder of the simulation lock.
 func (l *dateLocks) resolveHolder(ctx context.Context, state control.State) (control.State, error) {
 	if state.Holder != datesHolder {
 		return state, nil
@@ -143,7 +142,7 @@ func (l *dateLocks) resolveHolder(ctx context.Context, state control.State) (con
 	return state, err
 }
 
-// dateFunction is the function that runs a job's dates, made from that of its schedule.
+// dateFunction derives the function for simulated dates from the job's regular function.
 func (p *Playground) dateFunction(own lambda.Function, j *deployedJob) (lambda.Function, error) {
 	f := own
 	f.Name, f.Retries = j.dates.function, 0
@@ -157,7 +156,7 @@ func (p *Playground) dateFunction(own lambda.Function, j *deployedJob) (lambda.F
 	if j.Spec.MaxAge == 0 {
 		return f, nil
 	}
-	// By the function's own clock the tick may be years old.
+	// The function's clock is real, so the tick may appear years old.
 	spec := map[string]any{}
 	if given := f.Env[describe.Spec]; given != "" {
 		if err := json.Unmarshal([]byte(given), &spec); err != nil {

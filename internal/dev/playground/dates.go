@@ -16,22 +16,22 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Dates are a range of time, both ends included, whose ticks are played: run one after
-// another, as if each were due now. The ends are as people type times; see [when.Range].
+// Dates is an inclusive time range to simulate. Its ticks run in sequence, each as if it were
+// due now. See [when.Range] for the accepted formats.
 type Dates struct{ From, To string }
 
-// maxDates is how many ticks can be played at once: a year of a job that is due each hour,
-// and a week of one that is due each minute.
+// maxDates limits the ticks in one range. It allows a year of hourly ticks or a week of ticks
+// every minute.
 const maxDates = 10_080
 
 // The years that EventBridge's schedules support.
 const firstYear, lastYear = 1970, 2199
 
-// ErrDatesReachAccount refuses to play dates with a profile: the account would get the mails
-// and payments of a year within a minute.
-var ErrDatesReachAccount = errors.New("dates are not played with --profile, because each run would reach the real account: leave --profile away, or deliver a tick that is due now")
+// ErrDatesReachAccount rejects simulated dates when a profile is set. A simulation could
+// otherwise send a year of real emails or payments within a minute.
+var ErrDatesReachAccount = errors.New("cannot simulate dates with --profile, because each run would reach the real account: omit --profile, or deliver a tick that is due now")
 
-// ticks returns the times at which a job is due on these dates.
+// ticks returns the job's due times within d.
 func (d Dates) ticks(spec job.Spec) ([]time.Time, error) {
 	times, zone, err := parseSchedule(spec)
 	if err != nil {
@@ -42,25 +42,25 @@ func (d Dates) ticks(spec job.Spec) ([]time.Time, error) {
 	case err != nil:
 		return nil, err
 	case first.IsZero() || last.IsZero():
-		return nil, errors.New("dates have two ends: expected --from and --to, such as 2027-01-01 and 2027-12-31")
+		return nil, errors.New("incomplete date range: expected --from and --to, such as 2027-01-01 and 2027-12-31")
 	case first.Year() < firstYear || last.Year() > lastYear:
-		return nil, fmt.Errorf("the dates are from %s to %s: schedules know the years %d to %d", d.From, d.To, firstYear, lastYear)
+		return nil, fmt.Errorf("invalid date range %s to %s: schedules support the years %d to %d", d.From, d.To, firstYear, lastYear)
 	}
 	var all []time.Time
 	for t := times.Next(first.Add(-time.Millisecond)); !t.IsZero() && !t.After(last); t = times.Next(t) {
 		if len(all) == maxDates {
-			return nil, fmt.Errorf("%s is due more than %d times from %s to %s: play fewer at once, such as those to %s",
+			return nil, fmt.Errorf("%s is due more than %d times from %s to %s: shorten the range, for example to %s",
 				spec.Name, maxDates, d.From, d.To, show.Moment(all[maxDates-1], zone))
 		}
 		all = append(all, t)
 	}
 	if all == nil {
-		return nil, fmt.Errorf("%s, which has %s, is not due from %s to %s: choose other dates", spec.Name, spec.Schedule, d.From, d.To)
+		return nil, fmt.Errorf("%s with schedule %s is not due from %s to %s: choose other dates", spec.Name, spec.Schedule, d.From, d.To)
 	}
 	return all, nil
 }
 
-// startNext plays the next tick of a job's schedule, or the one after those that were played.
+// startNext simulates the job's next tick, continuing after any ticks already simulated.
 func (p *Playground) startNext(ctx context.Context, job string) error {
 	spec := p.job(job).Spec
 	times, _, err := parseSchedule(spec)
@@ -77,12 +77,12 @@ func (p *Playground) startNext(ctx context.Context, job string) error {
 	}
 	tick := times.Next(after)
 	if tick.IsZero() {
-		return fmt.Errorf("%s, which has %s, is never due again: play dates that are over", job, spec.Schedule)
+		return fmt.Errorf("%s with schedule %s is never due again: simulate past dates instead", job, spec.Schedule)
 	}
 	return p.startDates(job, []time.Time{tick})
 }
 
-// startDates plays ticks in the background, and shows on the page how it ended.
+// startDates simulates ticks in the background and reports the result in the web UI.
 func (p *Playground) startDates(job string, ticks []time.Time) error {
 	if p.options.Profile != nil {
 		return ErrDatesReachAccount
@@ -91,28 +91,28 @@ func (p *Playground) startDates(job string, ticks []time.Time) error {
 		return errBusy(job)
 	}
 	p.start(func(ctx context.Context) {
-		zone, _ := time.LoadLocation(p.job(job).Spec.TimeZone) // it was read with the schedule
+		zone, _ := time.LoadLocation(p.job(job).Spec.TimeZone) // validated with the schedule
 		what := "the tick of " + show.Moment(ticks[0], zone)
 		if n := len(ticks); n > 1 {
 			what = fmt.Sprintf("%d ticks from %s to %s", n, show.Moment(ticks[0], zone), show.Moment(ticks[n-1], zone))
 		}
-		p.Board.Say(job, "you", "to be played: "+what)
+		p.Board.Say(job, "you", "simulation requested: "+what)
 		err := p.playTicks(ctx, job, ticks, Progress{})
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
 			p.Board.Say(job, "trouble", err.Error())
 		case len(ticks) > 1:
-			p.Board.Say(job, "done", what+" were played")
+			p.Board.Say(job, "done", "simulated "+what)
 		}
 	})
 	return nil
 }
 
-// StoppedError says at which tick the playing of dates stopped.
+// StoppedError reports the tick at which a date simulation stopped.
 type StoppedError struct {
-	At  string // the tick as people read it
-	Err error  // why
+	At  string // the formatted tick
+	Err error  // the cause
 }
 
 func (e *StoppedError) Error() string {
@@ -124,25 +124,24 @@ func (e *StoppedError) Unwrap() error { return e.Err }
 // ErrIncomplete is the cause of a [StoppedError] if a run ended without completing its tick.
 var ErrIncomplete = errors.New("its run did not complete")
 
-// Why the playing of dates stops between two runs.
+// Causes for stopping a simulation between runs.
 var (
-	errStopped = errors.New("it was asked to")
-	errRemoved = errors.New("the job is no longer there")
+	errStopped = errors.New("stop requested")
+	errRemoved = errors.New("the job was removed")
 )
 
 func errBusy(job string) error {
-	return fmt.Errorf("dates of %s are played already: wait for their end, or stop them", job)
+	return fmt.Errorf("already simulating dates for %s: wait for the simulation to finish, or stop it", job)
 }
 
-// Progress is called while dates are played; nil functions are not.
+// Progress holds optional callbacks for a date simulation.
 type Progress struct {
-	Begins func(n, total int, tick string) // before each tick; n starts at 1
-	Ended  func(lambda.Result)             // with the result of each run
+	Begins func(n, total int, tick string) // called before each tick; n starts at 1
+	Ended  func(lambda.Result)             // called after each run
 }
 
-// PlayDates runs a job for the ticks of its schedule on some dates, with the command of
-// Options.With beside it. It stops at the first run that does not complete, with a
-// [StoppedError].
+// PlayDates runs the job for each tick in d while the Options.With command runs. It returns a
+// [StoppedError] at the first tick that does not complete.
 func (p *Playground) PlayDates(ctx context.Context, job string, d Dates, progress Progress) error {
 	if p.options.Profile != nil {
 		return ErrDatesReachAccount
@@ -162,7 +161,7 @@ func (p *Playground) playTicks(ctx context.Context, job string, ticks []time.Tim
 	}
 	stoppable, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	runner, dates := p.job(job).dates, &playedDates{stop, make(chan struct{})}
+	runner, dates := p.job(job).dates, &dateSimulation{stop, make(chan struct{})}
 	if !runner.playing.CompareAndSwap(nil, dates) {
 		return errBusy(job)
 	}
@@ -182,8 +181,8 @@ func (p *Playground) playTicks(ctx context.Context, job string, ticks []time.Tim
 	return nil
 }
 
-// playTick runs a tick until it is completed. A run that was out of time is retried, as by
-// Lambda, but at once.
+// playTick runs a tick to completion. If a run is out of time, playTick retries it as Lambda
+// would, but without a delay.
 func (p *Playground) playTick(ctx, stoppable context.Context, job string, before, tick time.Time, ended func(lambda.Result)) error {
 	for retries := 0; ; retries++ {
 		run, err := p.playOnce(ctx, stoppable, job, before, tick, ended)
@@ -200,9 +199,9 @@ func (p *Playground) playTick(ctx, stoppable context.Context, job string, before
 	}
 }
 
-// playOnce delivers a tick and waits for the end of its run. Meanwhile it holds the lock of
-// the job's schedule, so that no other run works on the same tables. The end of stoppable
-// does not end a run that has begun.
+// playOnce delivers a tick and waits for its run to end. It holds the job's regular lock so
+// that no other run uses the same tables. Canceling stoppable does not interrupt a run in
+// progress.
 func (p *Playground) playOnce(ctx, stoppable context.Context, job string, before, tick time.Time, ended func(lambda.Result)) (run board.Run, err error) {
 	spec, runner := p.job(job).Spec, p.job(job).dates
 	state, err := p.LockState(stoppable, job)
@@ -237,13 +236,13 @@ func (p *Playground) playOnce(ctx, stoppable context.Context, job string, before
 		ended(result)
 	}
 	run, err = p.Board.Await(ctx, func(r board.Run) bool { return r.Request == result.RequestID && r.Ended != 0 })
-	if result.FunctionError == "" && run.Result == nil { // the program does not use package singleton
+	if result.FunctionError == "" && run.Result == nil { // the function does not use package singleton
 		run.Outcome = string(singleton.Completed)
 	}
 	return run, err
 }
 
-// causeOf is the cause of ctx, if that has ended, and else err.
+// causeOf returns the cause of ctx if ctx is canceled, and err otherwise.
 func causeOf(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -15,21 +15,21 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// failures remember how the jobs fail, so that one that fails at each tick is told of once.
+// failures deduplicates job errors, so that an error repeated on every tick is printed once.
 type failures struct {
 	mu sync.Mutex
-	// known has each job that fails, with its errors since it last worked or was saved.
+	// known maps each failing job to its errors since the last success or source change.
 	known map[string][]string
 }
 
-// maxFailures is how many errors of a job are told of until it works: those of some jobs are
-// never the same.
+// maxFailures limits the errors printed per job until it recovers. Some jobs fail with a
+// different message every time.
 const maxFailures = 5
 
-// varying are the words of an error that may differ in the next run: ids, times, ports.
+// varying matches words that may differ between runs, such as IDs, times and ports.
 var varying = regexp.MustCompile(`\S*\d\S*`)
 
-// add takes an error of a job, and reports whether it is another one than before.
+// add records a job's error and reports whether to print it.
 func (f *failures) add(job, fault string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -44,7 +44,7 @@ func (f *failures) add(job, fault string) bool {
 	return true
 }
 
-// end takes a run of a job that worked, and reports whether the job failed before.
+// end records a successful run and reports whether the job was failing.
 func (f *failures) end(job string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -53,7 +53,7 @@ func (f *failures) end(job string) bool {
 	return failed
 }
 
-// forget has the next error of a job told of, also one that is known: it was to be mended.
+// forget clears a job's known errors, so that the user sees whether an edit fixed them.
 func (f *failures) forget(job string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -62,11 +62,11 @@ func (f *failures) forget(job string) {
 	}
 }
 
-// observeEnd takes a run that has ended, and whether Lambda got an error. It does not print by
-// itself: functions wait for the observer, which must not wait for a terminal.
+// observeEnd queues a failure or recovery message for a finished run. It does not print,
+// because a blocked terminal would then block the functions.
 func (p *Playground) observeEnd(run board.Run, failed bool) {
 	m := Message{Job: run.Job}
-	fault, _, _ := strings.Cut(strings.TrimSpace(cmp.Or(run.Why, run.Outcome)), "\n") // the page has the rest
+	fault, _, _ := strings.Cut(strings.TrimSpace(cmp.Or(run.Why, run.Outcome)), "\n") // the web UI shows the full error
 	switch {
 	case failed && p.failures.add(run.Job, fault):
 		m.Event = "failed"
@@ -78,11 +78,11 @@ func (p *Playground) observeEnd(run board.Run, failed bool) {
 	}
 	select {
 	case p.news <- m:
-	default: // nobody reads, or nobody prints
+	default: // drop the message if the queue is full
 	}
 }
 
-// atTick says for which tick a run was; "" if there was none.
+// atTick describes the run's tick, or returns "" if it has none.
 func (p *Playground) atTick(run board.Run) string {
 	if run.Tick == 0 {
 		return ""
@@ -91,10 +91,10 @@ func (p *Playground) atTick(run board.Run) string {
 	if err != nil {
 		zone = time.UTC
 	}
-	return " at its tick of " + show.Moment(time.UnixMilli(run.Tick).Truncate(time.Second), zone)
+	return " at tick " + show.Moment(time.UnixMilli(run.Tick).Truncate(time.Second), zone)
 }
 
-// printNews prints what becomes of the jobs' runs, until ctx ends.
+// printNews prints queued failure and recovery messages until ctx is canceled.
 func (p *Playground) printNews(ctx context.Context) {
 	for {
 		select {

@@ -9,27 +9,27 @@ import (
 	"github.com/solotick/solotick/internal/dev/endpoint"
 )
 
-// heldRequests are the requests to DynamoDB that are held back, by the fault for which they are.
+// heldRequests tracks the DynamoDB requests that injected faults are delaying.
 type heldRequests struct {
-	sync.Map // from a fault to its *endpoint.Hold
+	sync.Map // fault to *endpoint.Hold
 }
 
-// fault is one of the two that a process may have at a time.
+// fault identifies an injected fault. A process can have one of each kind.
 type fault struct{ environment, kind string }
 
 const (
-	frozen = "frozen"  // a write is on its way
-	cutOff = "cut off" // no request arrives
+	frozen = "frozen"  // delays one write
+	cutOff = "cut off" // delays all requests
 )
 
-// take removes the hold of a fault and returns it, nil if there is none.
+// take removes and returns the fault's hold, or nil.
 func (h *heldRequests) take(f fault) *endpoint.Hold {
 	found, _ := h.LoadAndDelete(f)
 	hold, _ := found.(*endpoint.Hold)
 	return hold
 }
 
-// add stores a hold, and releases one that is there already.
+// add stores a hold and releases any previous hold for f.
 func (h *heldRequests) add(f fault, hold *endpoint.Hold) {
 	h.release(f)
 	h.Store(f, hold)
@@ -43,9 +43,8 @@ func (h *heldRequests) release(faults ...fault) {
 	}
 }
 
-// freeze stops a process. If it is at work, it is stopped with a write on its way, where that
-// does the most harm: the write arrives when the process is thawed, before it can look at a
-// clock.
+// freeze suspends a process, if possible with a write in flight. This is the worst case for a
+// lock: the write arrives on thaw, before the process can check its lease.
 func (p *Playground) freeze(ctx context.Context, id string) error {
 	env, err := p.environment(id)
 	if err != nil {
@@ -53,12 +52,12 @@ func (p *Playground) freeze(ctx context.Context, id string) error {
 	}
 	caller := endpoint.CallerOf(env.LogStream)
 	write := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Caller == caller && c.Operation == "TransactWriteItems" })
-	// A job that does not write in transactions is not waited for.
+	// Wait for a write only if the job uses transactions.
 	sent := p.Board.CommitsNow(id) && isWithin(ctx, write.Arrived, 1500*time.Millisecond)
 	return p.freezeWith(id, write, sent)
 }
 
-// freezeWith stops a process whose next write is held back, or was sent already.
+// freezeWith suspends a process. sent reports whether write has already intercepted a request.
 func (p *Playground) freezeWith(id string, write *endpoint.Hold, sent bool) error {
 	if err := p.Lambda.Freeze(id); err != nil {
 		write.Release()
@@ -77,13 +76,13 @@ func (p *Playground) thaw(ctx context.Context, id string) error {
 		select {
 		case <-write.Arrived:
 			isWithin(ctx, write.Answered, endpoint.AnswerWithin)
-		default: // it had sent none
+		default: // no write was in flight
 		}
 	}
 	return p.Lambda.Thaw(id)
 }
 
-// disconnect holds back every request of a process to DynamoDB, until reconnect.
+// disconnect delays all of a process's DynamoDB requests until reconnect.
 func (p *Playground) disconnect(id string) error {
 	env, err := p.environment(id)
 	if err != nil {
@@ -98,14 +97,14 @@ func (p *Playground) disconnect(id string) error {
 func (p *Playground) reconnect(id string) error {
 	hold := p.held.take(fault{id, cutOff})
 	if hold == nil {
-		return fmt.Errorf("process %s is not cut off", id)
+		return fmt.Errorf("process %s is not disconnected", id)
 	}
 	p.Board.SetCutOff(id, false)
 	hold.Release()
 	return nil
 }
 
-// isWithin waits for an event, and reports false after the timeout.
+// isWithin reports whether event occurs before the timeout.
 func isWithin(ctx context.Context, event <-chan struct{}, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -24,26 +24,25 @@ const (
 	bus   = "solotick"
 )
 
-// jobs are the jobs of the repository with their functions. A value does not change; a change
-// of the repository replaces it.
+// jobs is an immutable snapshot of the project's jobs. Each project change replaces it.
 type jobs struct {
 	current []*deployedJob
-	// byName and jobOf, the names of jobs by those of their functions, also have removed
-	// jobs: the last run of one may be in progress.
+	// byName indexes jobs by name, and jobOf maps function names to job names. Both include
+	// removed jobs, which may still have a run in progress.
 	byName map[string]*deployedJob
 	jobOf  map[string]string
 }
 
-// deployedJob is a job with its two functions of the local Lambda. Their names may differ from
-// the job's, because a job may have a name that no function can have.
+// deployedJob is a job with its regular function and its date simulation function. Their names
+// may differ from the job's, because not every job name is a valid function name.
 type deployedJob struct {
 	project.Function
-	function string // that its schedule invokes
+	function string // the schedule's target
 	dates    *dateRunner
 	removed  bool
 }
 
-// tickInput is what the job's function is given for a tick.
+// tickInput returns the function's input event for a tick.
 func (j *deployedJob) tickInput(tick events.Tick, now time.Time) ([]byte, error) {
 	input, err := events.Encode(tick, now)
 	if err != nil {
@@ -56,10 +55,10 @@ func newJobs(functions []project.Function) *jobs { return new(jobs).replaceBy(fu
 
 func (p *Playground) jobs() *jobs { return p.current.Load() }
 
-// job returns a job, which may be removed, or nil.
+// job returns the named job, even if it was removed, or nil.
 func (p *Playground) job(name string) *deployedJob { return p.jobs().byName[name] }
 
-// replaceBy returns the jobs of these functions. A known job keeps the names of its functions.
+// replaceBy returns a new snapshot for functions. Existing jobs keep their function names.
 func (js *jobs) replaceBy(functions []project.Function) *jobs {
 	next := &jobs{byName: map[string]*deployedJob{}, jobOf: map[string]string{}}
 	maps.Copy(next.jobOf, js.jobOf)
@@ -78,7 +77,7 @@ func (js *jobs) replaceBy(functions []project.Function) *jobs {
 		next.byName[f.Spec.Name] = j
 		next.current = append(next.current, j)
 	}
-	for _, j := range next.current { // when each has its own name
+	for _, j := range next.current { // a second pass, so that regular functions get their names first
 		if j.dates == nil {
 			j.dates = &dateRunner{function: next.addFunction(j.Spec.Name, forDates(j.function[:min(len(j.function), 58)]))}
 		}
@@ -86,8 +85,8 @@ func (js *jobs) replaceBy(functions []project.Function) *jobs {
 	return next
 }
 
-// addFunction adds a function of a job, and returns its name: that which is wanted, with a
-// number if another function has it.
+// addFunction registers a function and returns its name. It appends a number if wanted is
+// taken.
 func (js *jobs) addFunction(job, wanted string) string {
 	name := wanted
 	for i := 2; js.jobOf[name] != ""; i++ {
@@ -97,7 +96,7 @@ func (js *jobs) addFunction(job, wanted string) string {
 	return name
 }
 
-// functionName replaces what Lambda does not accept in a name.
+// functionName replaces characters that are invalid in a Lambda function name.
 func functionName(job string) string {
 	name := strings.Map(func(r rune) rune {
 		if r < 128 && (r == '-' || r == '_' || '0' <= r && r <= '9' || 'a' <= r|0x20 && r|0x20 <= 'z') {
@@ -115,10 +114,10 @@ func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) e
 	if err != nil {
 		return err
 	}
-	if p.debugFolder != "" {
-		own.Standstill, dates.Standstill = filepath.Join(p.debugFolder, own.Name), filepath.Join(p.debugFolder, dates.Name)
+	if p.debugDir != "" {
+		own.Standstill, dates.Standstill = filepath.Join(p.debugDir, own.Name), filepath.Join(p.debugDir, dates.Name)
 	}
-	if err := apply(own); err != nil { // else the other one has the same error
+	if err := apply(own); err != nil { // the second function would fail the same way
 		return err
 	}
 	return apply(dates)
@@ -133,8 +132,7 @@ func (p *Playground) lambdaFunction(j *deployedJob) lambda.Function {
 	f := lambda.Function{
 		Name: j.function, Bootstrap: j.Bootstrap, Env: env, MemoryMB: j.Spec.MemoryMB, Timeout: j.Spec.Timeout,
 		MaxEnvironments: 4, Retries: j.Spec.Retries, RetryDelays: p.options.RetryDelays, MaxEventAge: j.Spec.MaxAge, AwaitDebugger: p.options.AwaitDebugger,
-		// Every AWS SDK sends this along, so that the endpoint can assign the requests of any
-		// client to a process.
+		// Every AWS SDK sends this value, which lets the endpoint attribute requests to a process.
 		EnvFor: func(id string) map[string]string {
 			return map[string]string{"AWS_SDK_UA_APP_ID": endpoint.CallerOf(p.logStream(id))}
 		},
@@ -147,13 +145,12 @@ func (p *Playground) lambdaFunction(j *deployedJob) lambda.Function {
 
 const logLevel = "AWS_LAMBDA_LOG_LEVEL"
 
-// wrap starts a function in another language by solotick's wrapper, with the variables that
-// it has when deployed.
+// wrap configures a non-Go function to start through the wrapper, as it does when deployed.
 func wrap(f *lambda.Function, own project.Function) {
 	r := own.Runtime
 	f.Args, f.Root, f.Handler = append([]string{project.WrapperCommand}, r.Command...), r.Folder, r.Handler
 	f.Env[describe.Spec] = describe.WriteSpec(schedule.WithInterval(own.Spec))
-	f.Env["PATH"] = filepath.Dir(r.Command[0]) + ":/usr/local/bin:/usr/bin:/bin:/opt/bin" // Lambda's begins with the language, too
+	f.Env["PATH"] = filepath.Dir(r.Command[0]) + ":/usr/local/bin:/usr/bin:/bin:/opt/bin" // Lambda also puts the runtime first
 	for variable, dirs := range r.Paths {
 		f.Env[variable] = strings.TrimPrefix(f.Env[variable]+":"+strings.Join(dirs, ":"), ":")
 	}
@@ -164,12 +161,12 @@ func wrap(f *lambda.Function, own project.Function) {
 		f.Env["SOLOTICK_FENCE"] = r.Fence
 	}
 	if own.Env[logLevel] == "" {
-		f.Env[logLevel] = "INFO" // Lambda's default: with DEBUG, Python's SDK logs each of its steps
+		f.Env[logLevel] = "INFO" // Lambda's default; the Python SDK is very verbose at DEBUG
 	}
 }
 
-// functionEnvironment are the variables of every function. They lead each AWS client to this
-// address, without the user's credentials, and ask for every log line.
+// functionEnvironment returns the variables common to all functions. They point AWS clients at
+// the playground, set dummy credentials and enable debug logging.
 func (p *Playground) functionEnvironment() map[string]string {
 	env := project.NoAccount()
 	maps.Copy(env, map[string]string{
@@ -190,13 +187,13 @@ func (p *Playground) region() string {
 	return endpoint.Region
 }
 
-// logStream is that of a process, or "".
+// logStream returns a process's log stream name, or "".
 func (p *Playground) logStream(id string) string {
 	env, _ := p.environment(id)
 	return env.LogStream
 }
 
-// Sender is the process that has sent a request; "": it is none of a job, or gone.
+// Sender returns the ID of the live job process that sent c, or "".
 func (p *Playground) Sender(c endpoint.Call) string {
 	env, _ := p.findProcess(func(env lambda.Environment) bool { return endpoint.CallerOf(env.LogStream) == c.Caller })
 	return env.ID
@@ -206,7 +203,7 @@ func (p *Playground) Sender(c endpoint.Call) string {
 func (p *Playground) environment(id string) (lambda.Environment, error) {
 	env, found := p.findProcess(func(env lambda.Environment) bool { return env.ID == id })
 	if !found {
-		return env, fmt.Errorf("there is no process %q: it may have ended meanwhile", id)
+		return env, fmt.Errorf("no process %q: it may have exited", id)
 	}
 	return env, nil
 }
@@ -221,13 +218,13 @@ func (p *Playground) findProcess(is func(lambda.Environment) bool) (env lambda.E
 	return env, false
 }
 
-// manifest is what the stack's parameters say.
+// manifest returns the manifest of the local stack.
 func (p *Playground) manifest() manifest.Manifest {
 	m := manifest.Manifest{Table: manifest.Table{Name: p.Locks, PartitionKey: partitionKey, SortKey: sortKey, TTLAttribute: ttlAttribute}, Bus: bus}
 	for _, j := range p.jobs().current {
 		spec := j.Spec
 		name := j.function
-		if p.options.Speed > 1 || p.options.unscheduled(j.Function) != "" { // it is due at other times, or never
+		if p.options.Speed > 1 || p.options.unscheduled(j.Function) != "" { // ticks do not follow the declared schedule
 			spec.Schedule, name = "", ""
 		}
 		language, event := "", any(nil)
@@ -246,14 +243,14 @@ func (p *Playground) manifest() manifest.Manifest {
 	return m
 }
 
-// Deliver sends a tick as EventBridge Scheduler does, in so many copies at once, and returns
-// Lambda's ids of the requests.
+// Deliver sends concurrent copies of a tick in EventBridge Scheduler's format. It returns the
+// Lambda request IDs.
 func (p *Playground) Deliver(job string, due time.Time, copies int) ([]string, error) {
 	return p.deliver(job, events.Tick{Time: due, Source: events.KindSchedule, ID: fmt.Sprintf("playground-%d", time.Now().UnixMilli()), Attempt: 1}, copies)
 }
 
-// deliverNow sends a tick that is due now and was requested by somebody, so it says nothing
-// about when the schedule is due.
+// deliverNow sends a manual tick that is due now. A manual tick implies nothing about the
+// schedule's due times.
 func (p *Playground) deliverNow(job string, copies int) error {
 	_, err := p.deliver(job, events.Tick{Time: time.Now(), Source: events.KindManual}, copies)
 	return err
@@ -269,14 +266,13 @@ func (p *Playground) deliver(job string, tick events.Tick, copies int) ([]string
 	return p.Lambda.InvokeAsync(j.function, payload, copies)
 }
 
-// Invoke runs a job's function with an input, with the command of Options.With beside it, and
-// returns its answer.
+// Invoke invokes a job's function while the Options.With command runs, and returns the result.
 func (p *Playground) Invoke(ctx context.Context, job string, input []byte) (result lambda.Result, err error) {
 	p.besideWith(ctx, func() { result, err = p.Lambda.Invoke(ctx, p.job(job).function, input) })
 	return result, err
 }
 
-// besideWith does something while the command of Options.With runs.
+// withSidecar calls do while the Options.With command runs.
 func (p *Playground) besideWith(ctx context.Context, do func()) {
 	working, stop := context.WithCancel(ctx)
 	var with sync.WaitGroup

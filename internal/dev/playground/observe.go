@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// observeLambda is the observer of the local Lambda.
+// observeLambda handles events from the Lambda emulator.
 func (p *Playground) observeLambda(e lambda.Event) {
 	stream := ""
 	switch e.Kind {
@@ -23,7 +23,7 @@ func (p *Playground) observeLambda(e lambda.Event) {
 	case lambda.EventInitDone:
 		if p.saved != nil {
 			if err := p.saved.AddProcess(e.PID, p.logStream(e.Environment)); err != nil {
-				p.Board.Say("", "trouble", "a process is not noted for the next time: "+err.Error())
+				p.Board.Say("", "trouble", "cannot save the process ID: "+err.Error())
 			}
 		}
 	case lambda.EventExited:
@@ -35,7 +35,7 @@ func (p *Playground) observeLambda(e lambda.Event) {
 	e.Function = j.Spec.Name
 	run := p.Board.ObserveLambda(e, stream, dates)
 	p.log(j.function, e, run)
-	if e.Kind == lambda.EventEnded && !dates && !p.Board.IsOnTour(run.Job) { // the page tells of those
+	if e.Kind == lambda.EventEnded && !dates && !p.Board.IsOnTour(run.Job) { // simulations and tours report their own results
 		p.observeEnd(run, e.Result.FunctionError != "")
 	}
 	if p.options.OnLambdaEvent != nil {
@@ -43,7 +43,7 @@ func (p *Playground) observeLambda(e lambda.Event) {
 	}
 }
 
-// openLogs opens the files for the jobs' log lines, before anything runs.
+// openLogs opens the job log files. Call it before any function starts.
 func (p *Playground) openLogs() (err error) {
 	if p.options.Logs == "" {
 		return nil
@@ -63,7 +63,7 @@ func (p *Playground) showLogFile(j *deployedJob) {
 	}
 }
 
-// log writes the event, the log lines and the end of a run to the log file of its function.
+// log appends a run's event, output or outcome to the function's log file.
 func (p *Playground) log(function string, e lambda.Event, run board.Run) {
 	var text string
 	switch e.Kind {
@@ -83,13 +83,13 @@ func (p *Playground) log(function string, e lambda.Event, run board.Run) {
 		return
 	}
 	if err := p.logs.Write(function, run.Name, e.Time, text); err != nil {
-		p.logsFailed = true // for all functions, so that it is reported once
-		p.Board.AddNote("The log files end here: " + err.Error())
+		p.logsFailed = true // disable all log files and report the error once
+		p.Board.AddNote("Cannot write log files, so file logging is disabled: " + err.Error())
 	}
 }
 
-// observeRequest is the observer of the endpoint. It returns before the sender has its answer,
-// so a lock that was written is shown by then.
+// observeRequest handles a completed DynamoDB request. It runs before the response is sent, so
+// the board shows a lock change by the time the sender learns of it.
 func (p *Playground) observeRequest(c endpoint.Call) {
 	if c.Caller == endpoint.Runner {
 		return
@@ -103,7 +103,7 @@ func (p *Playground) observeRequest(c endpoint.Call) {
 	}
 }
 
-// LockState reads the item of a job's lock.
+// LockState reads a job's lock item.
 func (p *Playground) LockState(ctx context.Context, job string) (control.State, error) {
 	return p.controls.Look(ctx, job)
 }
@@ -114,13 +114,13 @@ func (p *Playground) showLock(ctx context.Context, job string) {
 		p.recordToken(job, state.Token)
 		state, err = p.dates.resolveHolder(ctx, state)
 	}
-	if err == nil { // else it is read again soon
+	if err == nil { // watchLocks retries after an error
 		p.Board.SetLock(state)
 	}
 }
 
-// watchLocks reads every lock each second, until ctx ends: a program that is not of this
-// playground may have written it.
+// watchLocks polls every lock once per second to detect external writes, until ctx is
+// canceled.
 func (p *Playground) watchLocks(ctx context.Context) {
 	for wait.For(ctx, time.Second) {
 		for _, j := range p.jobs().current {
@@ -129,27 +129,27 @@ func (p *Playground) watchLocks(ctx context.Context) {
 	}
 }
 
-// addToHistory stores an event of the bus, as the observer of a stack does.
+// addToHistory stores a bus event, like the observer function of a deployed stack.
 func (p *Playground) addToHistory(event []byte) {
 	e, err := events.DecodeOutbound(event)
 	if err == nil {
 		_, err = p.history.Put(context.Background(), e)
 	}
 	if err != nil {
-		p.Board.Say("", "trouble", "an event is not in the history: "+err.Error())
+		p.Board.Say("", "trouble", "cannot add an event to the history: "+err.Error())
 		return
 	}
 	p.Board.CountHistory()
 }
 
-// retention is how long the history keeps an entry: for the ticks of a week, and not of
-// months, because they are in memory.
+// retention returns the lifetime of history entries. It covers only a week of ticks because
+// the entries are in memory.
 func (p *Playground) retention() time.Duration {
 	return time.Duration(7 * 24 * float64(time.Hour) / max(p.options.Speed, 1))
 }
 
-// expireItems deletes expired items of the tables in memory each minute, until ctx ends, and
-// keeps their file small. Another DynamoDB expires items itself.
+// expireItems deletes expired items and compacts the state file every minute until ctx is
+// canceled. It applies only to in-memory tables.
 func (p *Playground) expireItems(ctx context.Context) {
 	for wait.For(ctx, time.Minute) {
 		if db := p.Endpoint.Memory(); db != nil {
@@ -157,7 +157,7 @@ func (p *Playground) expireItems(ctx context.Context) {
 		}
 		if p.saved != nil {
 			if err := p.saved.Compact(); err != nil {
-				p.Board.Say("", "trouble", "the tables are not kept for the next time: "+err.Error())
+				p.Board.Say("", "trouble", "cannot save the tables: "+err.Error())
 			}
 		}
 	}

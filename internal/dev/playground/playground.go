@@ -1,12 +1,10 @@
-// Package playground is a small AWS on this machine, in which the functions of a
-// repository's jobs run as they do when deployed: as real processes behind the local Lambda,
-// with a DynamoDB, an event bus whose events are kept as history, and a page that shows them
-// and can do to them what happens in production.
+// Package playground runs a project's jobs locally. Functions run as real processes under a
+// Lambda emulator, with DynamoDB, an event bus and run history. A web UI displays the runs and
+// injects faults.
 //
-// One loopback address serves all of it: the page, DynamoDB, and the other services that AWS
-// clients use, so that the operator's commands work with AWS_ENDPOINT_URL set to it.
-// Requests to any other service are refused with its name. Nothing that a function sends
-// reaches the real AWS, unless the user has named a profile for it.
+// One loopback address serves the web UI and all emulated services. Operator commands work
+// against it if AWS_ENDPOINT_URL is set to that address. Requests for other AWS services are
+// rejected, unless the user chooses a profile to forward them to.
 package playground
 
 import (
@@ -33,61 +31,60 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Options of a playground.
+// Options configures a playground.
 type Options struct {
 	project.Project
-	// Root is the folder of the repository, which gives the page its name and its address.
+	// Root is the project directory. It determines the web UI's title and default port.
 	Root string
-	// Listen is the loopback address of everything; a port of 0 takes a free one. "": that of
-	// the repository, or another one if it is taken.
+	// Listen is the loopback address to serve on. Port 0 selects a free port. If empty, the
+	// project's default address is used, with a fallback if it is taken.
 	Listen string
-	// State is the folder in which the tables in memory are saved for the next playground,
-	// and Fresh ignores those that are there. "": nothing is saved.
+	// State is the directory that persists in-memory tables across restarts. If empty, nothing
+	// is saved. Fresh discards previously saved tables.
 	State string
 	Fresh bool
 	// Tokens is the directory of the project's [state.Tokens]. If empty, tokens are not shared.
 	Tokens string
-	// Endpoint is the URL of another DynamoDB to use; "": one in memory. Tables that are
-	// missing there are made, and deleted at the end.
+	// Endpoint is the URL of an external DynamoDB. Missing tables are created there and deleted
+	// on Close. If empty, tables are kept in memory.
 	Endpoint string
-	// Network is what lies between the functions and their tables.
+	// Network simulates network conditions between the functions and DynamoDB.
 	Network endpoint.Network
-	// Speed divides the time between ticks and the delays of Lambda's retries, not the
-	// lease: with 60 a job that is due every five minutes runs every five seconds.
-	// 0: 1.
+	// Speed divides tick intervals and Lambda retry delays, but not leases. At 60, a five-minute
+	// schedule fires every five seconds. The default is 1.
 	Speed float64
-	// RetryDelays are the delays before Lambda's retries; nil: Lambda's own.
+	// RetryDelays overrides Lambda's retry delays if not nil.
 	RetryDelays []time.Duration
-	// Off are the jobs whose schedules are not played; "all" is every one.
+	// Off lists the jobs whose schedules are disabled. "all" disables every schedule.
 	Off []string
-	// Debug stops a job's time while a debugger holds one of its processes.
+	// Debug stops a job's clock while one of its processes is paused in a debugger.
 	Debug bool
 	// AwaitDebugger delays the first tick of each process until a debugger is attached. It
 	// requires Debug.
 	AwaitDebugger bool
-	// Command is run when every job is ready, and ends the playground.
+	// Command runs once all jobs are ready. The playground stops when it exits.
 	Command Command
-	// Profile is the account whose other services the functions reach; nil: none. With one, no
-	// schedule is played: the account's own jobs run too, and do not use the locks here.
+	// Profile, if set, receives requests for services that are not emulated. It disables all
+	// schedules, because the account's deployed jobs do not share the local locks.
 	Profile *cloud.Profile
-	// With is a command that runs beside the jobs; "": none.
+	// With is an optional shell command that runs concurrently with the jobs.
 	With string
-	// OnLambdaEvent and OnRequest are called after the board is updated; nil: not at all.
+	// OnLambdaEvent and OnRequest, if set, are called after the board is updated.
 	OnLambdaEvent func(lambda.Event)
 	OnRequest     func(endpoint.Call)
-	// Out gets the address of the page, and what happens to the jobs, in a format.
+	// Out receives the web UI's address and job status messages.
 	Out    io.Writer
 	Format Format
-	// WithOut gets the output of the command of With; nil: Out.
+	// WithOut receives the output of the With command. The default is Out.
 	WithOut io.Writer
 }
 
-// Playground is a running one. Its exported fields do not change.
+// Playground is a running local environment. Its exported fields are read-only.
 type Playground struct {
 	URL    string
 	Board  *board.Board
 	Lambda *lambda.Service
-	// Endpoint passes on every request to DynamoDB, and Client is the playground's own.
+	// Endpoint proxies all DynamoDB requests. Client is the playground's DynamoDB client.
 	Endpoint *endpoint.Endpoint
 	Client   *dynamodb.Client
 	Locks    string // name of the lock table
@@ -97,7 +94,7 @@ type Playground struct {
 	server   *endpoint.Server
 	account  *cloud.Account
 	tables   tables
-	saved    *state.Store // nil: the tables are not saved
+	saved    *state.Store // nil if tables are not saved
 	controls *control.Controls
 	history  *history.Store
 	dates    dateLocks
@@ -105,25 +102,25 @@ type Playground struct {
 	held     heldRequests
 	failures failures
 	news     chan Message  // for printNews
-	ready    chan struct{} // closed when all requests can be answered
+	ready    chan struct{} // closed when startup completes
 	fail     context.CancelCauseFunc
 
-	// start runs work of the playground's own, also what a button of the page has begun: it
-	// outlasts the request, and ends with the playground.
+	// start runs a background task until the playground closes. Web UI actions use it to outlive
+	// their requests.
 	start   func(func(context.Context))
 	started sync.WaitGroup
 	touring sync.Mutex // held during the guided tour
 	tours   atomic.Int64
 
-	logs        *runlog.Files // nil: none
-	logsFailed  bool
-	debugFolder string                        // temporary; "": none
-	schedules   map[string]context.CancelFunc // those that are played, by job; of Run and then of followChanges
+	logs       *runlog.Files // nil if file logging is off
+	logsFailed bool
+	debugDir   string                        // optional temporary directory
+	schedules  map[string]context.CancelFunc // active schedules by job; owned by Run, then by followChanges
 }
 
-// Open starts everything but the schedules. The context that it returns ends with ctx, or
-// when the DynamoDB that was named stops answering; its cause says which. Close must be
-// called unless there is an error.
+// Open starts everything except the schedules. The returned context derives from ctx and is
+// also canceled, with a cause, if an external DynamoDB stops responding. If Open succeeds, the
+// caller must call Close.
 func Open(ctx context.Context, o Options) (*Playground, context.Context, error) {
 	o.Out = Shared(o.Out)
 	if o.WithOut == nil {
@@ -159,7 +156,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 		return err
 	}
 	if p.options.Debug && CanDebug {
-		if p.debugFolder, err = os.MkdirTemp("", "solotick-"); err != nil {
+		if p.debugDir, err = os.MkdirTemp("", "solotick-"); err != nil {
 			return err
 		}
 	}
@@ -167,7 +164,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 	p.account = &cloud.Account{Lambda: functions{p}, Stack: stack, Rule: p.addToHistory, Profile: p.options.Profile}
 	if profile := p.options.Profile; profile != nil {
 		profile.Used = func(address string) {
-			p.Board.Say("", "", "a function reaches "+address+" by your profile "+profile.Name)
+			p.Board.Say("", "", "a function is calling "+address+" with profile "+profile.Name)
 		}
 	}
 	if db := p.Endpoint.Memory(); db != nil {
@@ -213,8 +210,8 @@ func (p *Playground) open(ctx context.Context) (err error) {
 	return nil
 }
 
-// Close stops what was started, in the reverse order. Requests that are held back
-// are released first, so that whoever waits for them ends.
+// Close stops the components in reverse start order. It first releases delayed requests to
+// unblock their senders.
 func (p *Playground) Close(ctx context.Context) error {
 	p.fail(nil)
 	p.Board.End()
@@ -224,17 +221,17 @@ func (p *Playground) Close(ctx context.Context) error {
 		}
 	}
 	for _, j := range p.jobs().byName {
-		j.dates.awaitIdle(context.WithoutCancel(ctx)) // its context has ended
+		j.dates.awaitIdle(context.WithoutCancel(ctx)) // the simulation is already canceled
 	}
 	var err error
 	if p.Lambda != nil {
-		err = p.Lambda.Close() // after which its observer is not called
+		err = p.Lambda.Close() // no observer calls follow
 	}
 	if p.logs != nil {
 		err = errors.Join(err, p.logs.Close())
 	}
-	if p.debugFolder != "" {
-		err = errors.Join(err, os.RemoveAll(p.debugFolder))
+	if p.debugDir != "" {
+		err = errors.Join(err, os.RemoveAll(p.debugDir))
 	}
 	err = errors.Join(err, p.tables.drop(ctx, p.Client))
 	if p.server != nil {

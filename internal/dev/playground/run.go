@@ -25,17 +25,17 @@ import (
 
 const maxSpeed = 600
 
-// CheckSpeed refuses a speed that [Run] does not support.
+// CheckSpeed returns an error if [Run] does not support speed.
 func CheckSpeed(speed float64) error {
-	if valid := speed >= 1 && speed <= maxSpeed; !valid { // nor is NaN
-		return fmt.Errorf("--speed is %g: expected 1 to %d", speed, maxSpeed)
+	if valid := speed >= 1 && speed <= maxSpeed; !valid { // also rejects NaN
+		return fmt.Errorf("invalid --speed %g: expected 1 to %d", speed, maxSpeed)
 	}
 	return nil
 }
 
-// Run plays the schedules of the jobs and returns when ctx ends and everything that was
-// started is stopped, or when the command has ended; the error is then nil, or an
-// [ExitError]. Any other error says why there is no playground.
+// Run runs the jobs on their schedules until ctx is canceled or Options.Command exits, then
+// shuts down. It returns an [ExitError] if the command fails. Any other error means that the
+// playground itself failed.
 func Run(ctx context.Context, o Options) (err error) {
 	if err := errors.Join(CheckSpeed(o.Speed), o.checkOff()); err != nil {
 		return err
@@ -45,7 +45,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if left, is := errors.AsType[*leftTablesError](err); is && caller.Err() != nil {
 		return left
 	}
-	if err != nil && caller.Err() != nil { // it was stopped while it started
+	if err != nil && caller.Err() != nil { // canceled during startup
 		return nil
 	}
 	if err != nil {
@@ -54,12 +54,12 @@ func Run(ctx context.Context, o Options) (err error) {
 	var changes sync.WaitGroup
 	defer func() {
 		p.fail(nil)
-		changes.Wait() // it may have made a table that Close deletes
+		changes.Wait() // a change may create a table that Close must delete
 		err = errors.Join(err, p.Close(context.WithoutCancel(ctx)))
 	}()
 	p.start(p.expireItems)
 	p.start(p.watchLocks)
-	p.print(Message{Event: "ready", URL: p.URL, Text: fmt.Sprintf("The playground runs at %s\nCtrl-C stops it. `solotick --stack %s status` asks about its jobs, with AWS_ENDPOINT_URL set to that address.", p.URL, stack)})
+	p.print(Message{Event: "ready", URL: p.URL, Text: fmt.Sprintf("The playground runs at %s\nPress Ctrl-C to stop. To inspect jobs, set AWS_ENDPOINT_URL to that address and run `solotick --stack %s status`.", p.URL, stack)})
 	if hint := o.debugHint(); hint != "" {
 		p.printNote(hint)
 	}
@@ -70,13 +70,13 @@ func Run(ctx context.Context, o Options) (err error) {
 		p.printNote(note)
 	}
 	for _, text := range o.Problems {
-		p.printNote("not played: " + text)
+		p.printNote("skipped: " + text)
 	}
 	if o.DotEnvNote != "" {
 		p.printNote(o.DotEnvNote)
 	}
 	if o.Logs != "" {
-		p.printNote("What the jobs log is in files below " + o.Logs)
+		p.printNote("Job logs are in " + o.Logs)
 	}
 	p.start(p.printNews)
 	p.startWith(ctx, &p.started)
@@ -88,17 +88,17 @@ func Run(ctx context.Context, o Options) (err error) {
 		return p.runCommand(ctx)
 	}
 	<-ctx.Done()
-	p.print(Message{Event: "stopping", Text: "\nStopping what was started."})
-	if caller.Err() == nil { // its DynamoDB stopped answering
+	p.print(Message{Event: "stopping", Text: "\nShutting down."})
+	if caller.Err() == nil { // the external DynamoDB stopped responding
 		return context.Cause(ctx)
 	}
 	return nil
 }
 
-// CanDebug reports whether the local Lambda notices a debugger on this system.
+// CanDebug reports whether the Lambda emulator can detect a debugger on this platform.
 const CanDebug = runtime.GOOS == "linux"
 
-// debugHint says how to debug the jobs in Go; "": there are none.
+// debugHint explains how to debug Go jobs. It returns "" if there are no Go jobs.
 func (o Options) debugHint() string {
 	if !slices.ContainsFunc(o.Functions, func(f project.Function) bool { return f.Runtime == nil }) {
 		return ""
@@ -106,30 +106,30 @@ func (o Options) debugHint() string {
 	if !o.Debug {
 		return "To stop a job at a breakpoint, start with --debug."
 	}
-	time := "At a breakpoint its lease and its timeout stand still."
+	time := "The lease and timeout are paused at a breakpoint."
 	if !CanDebug {
-		time = "Its lease and its timeout go on at a breakpoint."
+		time = "The lease and timeout keep running at a breakpoint."
 	}
-	return "Debug a job with `dlv attach PID`, or attach your editor: the page has the PID of each process. " + time
+	return "Debug a job with `dlv attach PID`, or attach your editor. The web UI shows each PID. " + time
 }
 
 // Message is a line of output about the playground.
 type Message struct {
 	At    time.Time `json:"at" doc:"when it happened"`
-	Event string    `json:"event" doc:"ready, schedule (of a job), changed (a job, by what was saved), broken (what was saved, so the job is as before), failed (a run, and not as the ones before), recovered (a job that failed), note, or stopping"`
-	Job   string    `json:"job,omitempty" doc:"name"`
-	URL   string    `json:"url,omitempty" doc:"of the page, which is AWS_ENDPOINT_URL for the commands"`
+	Event string    `json:"event" doc:"ready, schedule, changed (a job was updated), broken (a rebuild failed), failed (a run failed with a new error), recovered (a failing job succeeded), note, or stopping"`
+	Job   string    `json:"job,omitempty" doc:"job name"`
+	URL   string    `json:"url,omitempty" doc:"address of the web UI, and the AWS_ENDPOINT_URL for commands"`
 	Text  string    `json:"text,omitempty" doc:"what happened"`
 }
 
-// Format is how the messages are written.
+// Format is the output format for messages.
 type Format int
 
-// The formats.
+// Output formats.
 const (
-	Prose Format = iota // for somebody at a terminal
-	Lines               // for a log: a line for each message, which begins with its event
-	JSON                // for programs: the same, with all fields
+	Prose Format = iota // for terminals
+	Lines               // for logs: one line per message, prefixed with its event
+	JSON                // one JSON object per line
 )
 
 func (p *Playground) print(m Message) {
@@ -137,7 +137,7 @@ func (p *Playground) print(m Message) {
 	switch p.options.Format {
 	case JSON:
 		m.Text = strings.TrimSpace(m.Text)
-		_ = show.JSONLine(p.options.Out, m) // the jobs run without a reader, too
+		_ = show.JSONLine(p.options.Out, m) // an output error must not stop the jobs
 	case Lines:
 		text := strings.TrimSpace(m.Job + " " + cmp.Or(m.URL, strings.TrimSpace(m.Text)))
 		fmt.Fprintf(p.options.Out, "%s: %s\n", m.Event, strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\t' }), " | "))
@@ -148,7 +148,8 @@ func (p *Playground) print(m Message) {
 
 func (p *Playground) printNote(text string) { p.print(Message{Event: "note", Text: text}) }
 
-// warn shows a warning on the page and prints it: during the start after the address.
+// warn shows a warning in the web UI and prints it. Startup warnings are printed after the
+// address.
 func (p *Playground) warn(text string) {
 	p.Board.AddNote(text)
 	select {
@@ -159,7 +160,7 @@ func (p *Playground) warn(text string) {
 	}
 }
 
-// Shared makes a writer safe for concurrent use; nil: one that discards everything.
+// Shared makes a writer safe for concurrent use. If to is nil, output is discarded.
 func Shared(to io.Writer) io.Writer {
 	if to == nil {
 		return io.Discard
@@ -178,17 +179,17 @@ func (s *sharedWriter) Write(p []byte) (int, error) {
 	return s.to.Write(p)
 }
 
-// Command is run when every job is ready, such as an end-to-end test.
+// Command is a command, such as an end-to-end test, to run once all jobs are ready.
 type Command struct {
-	Args     []string // none: the playground runs until it is stopped
+	Args     []string // if empty, the playground runs until canceled
 	In       io.Reader
 	Out, Err io.Writer
 }
 
-// ExitError has the exit code of the command, if it is not 0.
+// ExitError reports the command's nonzero exit code.
 type ExitError struct{ Code int }
 
-func (e *ExitError) Error() string { return fmt.Sprintf("the command ended with code %d", e.Code) }
+func (e *ExitError) Error() string { return fmt.Sprintf("the command exited with code %d", e.Code) }
 
 func (p *Playground) runCommand(ctx context.Context) error {
 	c := p.options.Command
@@ -198,7 +199,7 @@ func (p *Playground) runCommand(ctx context.Context) error {
 	cmd.WaitDelay = 10 * time.Second
 	err := cmd.Run()
 	if exit, is := errors.AsType[*exec.ExitError](err); is {
-		return &ExitError{max(exit.ExitCode(), 1)} // below 0 it was killed
+		return &ExitError{max(exit.ExitCode(), 1)} // ExitCode is -1 after a signal
 	}
 	if err != nil {
 		return fmt.Errorf("the command did not start: %w", err)
@@ -206,8 +207,8 @@ func (p *Playground) runCommand(ctx context.Context) error {
 	return nil
 }
 
-// commandEnvironment has the variables of the user and of the jobs for a command of the
-// user's, without access to the real AWS.
+// commandEnvironment returns the environment for a user command. It combines the user's and
+// the jobs' variables and removes access to real AWS.
 func (p *Playground) commandEnvironment() []string {
 	env := slices.DeleteFunc(os.Environ(), func(variable string) bool { return strings.HasPrefix(variable, "AWS_") })
 	for name, value := range p.functionEnvironment() {
@@ -223,12 +224,12 @@ func (p *Playground) commandEnvironment() []string {
 	return append(env, "SOLOTICK_STACK="+stack)
 }
 
-// withStartTimeout is how long the command beside the jobs has to start listening: it may have to
-// be compiled.
+// withStartTimeout is how long the With command has to start listening, including any compile
+// time.
 const withStartTimeout = 20 * time.Second
 
-// startWith starts the command beside the jobs, such as a mock of a service, which ends with
-// ctx. It returns when every address on this machine that the jobs' variables name answers.
+// startWith starts the With command, which runs until ctx is canceled. It waits until every
+// local address in the jobs' variables accepts connections.
 func (p *Playground) startWith(ctx context.Context, running *sync.WaitGroup) {
 	if p.options.With == "" {
 		return
@@ -237,7 +238,7 @@ func (p *Playground) startWith(ctx context.Context, running *sync.WaitGroup) {
 	defer stop()
 	running.Go(func() {
 		if err := p.runWith(ctx); err != nil && ctx.Err() == nil {
-			p.warn(fmt.Sprintf("the command beside the jobs, %s: %v", p.options.With, err))
+			p.warn(fmt.Sprintf("--with command %s: %v", p.options.With, err))
 			stop()
 		}
 	})
@@ -245,7 +246,7 @@ func (p *Playground) startWith(ctx context.Context, running *sync.WaitGroup) {
 		for !answers(waiting, address) {
 			if !wait.For(waiting, 50*time.Millisecond) {
 				if errors.Is(waiting.Err(), context.DeadlineExceeded) {
-					p.warn("nobody answers at " + address + ", which a variable of the jobs names")
+					p.warn("a job's environment refers to " + address + ", but nothing is listening there")
 				}
 				return
 			}
@@ -253,8 +254,8 @@ func (p *Playground) startWith(ctx context.Context, running *sync.WaitGroup) {
 	}
 }
 
-// keepGroup runs a command and, if that succeeds, goes on until it is killed: processes that
-// the command has left in the background are found by the process group of this shell.
+// keepGroup keeps the shell alive after a successful command. Any background processes can
+// then be stopped through the shell's process group.
 const keepGroup = `/bin/sh -c "$1" && exec sleep 2147483647`
 
 func (p *Playground) runWith(ctx context.Context) error {
@@ -266,12 +267,12 @@ func (p *Playground) runWith(ctx context.Context) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	defer group.Guard(cmd.Process.Pid)() // until the others of the group have ended, too
+	defer group.Guard(cmd.Process.Pid)() // guard until the whole group has exited
 	defer end()
 	return cmd.Wait()
 }
 
-// serviceAddresses are those on this machine that the functions' variables name.
+// serviceAddresses returns the local addresses found in the functions' variables.
 func (p *Playground) serviceAddresses() (all []string) {
 	for _, f := range p.options.Functions {
 		for _, value := range f.Env {
@@ -283,7 +284,7 @@ func (p *Playground) serviceAddresses() (all []string) {
 	return all
 }
 
-func answers(ctx context.Context, address string) bool {
+func isListening(ctx context.Context, address string) bool {
 	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return false

@@ -14,8 +14,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// checkOff refuses an unknown job, unless jobs are left out because of an error: it may be
-// one of those.
+// checkOff rejects unknown job names in o.Off. It skips the check if some jobs failed to load,
+// because their names are unknown.
 func (o Options) checkOff() error {
 	if len(o.Problems) > 0 {
 		return nil
@@ -29,14 +29,14 @@ func (o Options) checkOff() error {
 	}
 	for _, name := range o.Off {
 		if name != "all" && !slices.Contains(names, name) {
-			return fmt.Errorf("--off is %q: expected all, or one of %s", name, strings.Join(names, ", "))
+			return fmt.Errorf("invalid --off %q: expected all, or one of %s", name, strings.Join(names, ", "))
 		}
 	}
 	return nil
 }
 
-// unscheduled says why a job runs only when somebody delivers a tick; "": its schedule is
-// played.
+// unscheduled returns the reason that a job runs only on demand, or "" if its schedule is
+// active.
 func (o Options) unscheduled(f project.Function) string {
 	spec, adopted := f.Spec, f.Adopted()
 	switch {
@@ -55,10 +55,10 @@ func (o Options) unscheduled(f project.Function) string {
 	return ""
 }
 
-// parseSchedule returns when a job is due, and in which zone.
+// parseSchedule returns a job's schedule and time zone.
 func parseSchedule(spec job.Spec) (schedule.Schedule, *time.Location, error) {
 	if spec.Schedule == "" {
-		return schedule.Schedule{}, nil, fmt.Errorf("%s has no schedule, so there are no dates of it to play: deliver single ticks", spec.Name)
+		return schedule.Schedule{}, nil, fmt.Errorf("%s has no schedule, so dates cannot be simulated: deliver single ticks instead", spec.Name)
 	}
 	times, err := schedule.Parse(spec.Schedule, spec.TimeZone)
 	if err != nil {
@@ -68,8 +68,8 @@ func parseSchedule(spec job.Spec) (schedule.Schedule, *time.Location, error) {
 	return times, zone, err
 }
 
-// startSchedule plays a job's schedule until ctx ends, or until it is started again. With
-// runNow the first tick comes at once, so that there is something to see.
+// startSchedule starts or restarts a job's schedule, which runs until ctx is canceled. If
+// runNow is set, the first tick fires immediately.
 func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bool) {
 	p.stopSchedule(spec.Name)
 	why := p.options.unscheduled(p.job(spec.Name).Function)
@@ -89,7 +89,7 @@ func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bo
 		ticker{times, begin, p.options.Speed, wallClock}.run(ctx,
 			func(fires time.Time) { p.Board.SetNext(spec.Name, fires) },
 			func(due time.Time) {
-				if p.job(spec.Name).dates.awaitIdle(ctx) && !p.Board.IsOnTour(spec.Name) && !p.isDebugged(spec.Name) { // a tour delivers its own
+				if p.job(spec.Name).dates.awaitIdle(ctx) && !p.Board.IsOnTour(spec.Name) && !p.isDebugged(spec.Name) { // a tour delivers its own ticks
 					p.deliverDue(spec.Name, due)
 				}
 			})
@@ -106,7 +106,7 @@ func (p *Playground) printSchedule(spec job.Spec, times schedule.Schedule, zone 
 	}
 	switch next := nextTick(times, time.Now()); {
 	case next.IsZero():
-		text += " never again, by " + spec.Schedule
+		text += " never again under schedule " + spec.Schedule
 	case p.options.Speed > 1:
 		text += fmt.Sprintf(" %g times as often as %s", p.options.Speed, spec.Schedule)
 	default:
@@ -118,7 +118,7 @@ func (p *Playground) printSchedule(spec job.Spec, times schedule.Schedule, zone 
 	}
 }
 
-// stopSchedule stops the schedule of a job, if it is played.
+// stopSchedule stops a job's schedule if it is active.
 func (p *Playground) stopSchedule(job string) {
 	if stop := p.schedules[job]; stop != nil {
 		stop()
@@ -127,20 +127,20 @@ func (p *Playground) stopSchedule(job string) {
 	}
 }
 
-// isDebugged reports whether a debugger holds a job. No tick is delivered then: each of them
-// would wait for the lock.
+// isDebugged reports whether a job is paused in a debugger. Ticks are skipped during the pause
+// because they would all wait for the lock.
 func (p *Playground) isDebugged(job string) bool {
 	held := p.Lambda.Held(p.job(job).function)
 	if held {
-		p.Board.Say(job, "", "no tick is delivered while a debugger holds the job: the next one covers what was due")
+		p.Board.Say(job, "", "tick skipped while the job is paused in a debugger: the next tick covers its interval")
 	}
 	return held
 }
 
-// deliverDue delivers a tick of the schedule. With a higher speed it is due now: the schedule
-// is soon ahead of the clock, and a run accepts no tick in the future.
+// deliverDue delivers a scheduled tick. At speeds above 1 it uses the current time, because
+// the schedule runs ahead of the clock and runs reject future ticks.
 func (p *Playground) deliverDue(job string, due time.Time) {
-	due = due.Truncate(time.Second) // as EventBridge has them
+	due = due.Truncate(time.Second) // EventBridge uses whole seconds
 	if p.options.Speed > 1 {
 		due = time.Now()
 	}
@@ -149,7 +149,7 @@ func (p *Playground) deliverDue(job string, due time.Time) {
 	}
 }
 
-// ticker fires at the times of a schedule from a moment on, at a speed.
+// ticker fires at a schedule's due times, optionally accelerated.
 type ticker struct {
 	times schedule.Schedule
 	begin time.Time
@@ -157,12 +157,12 @@ type ticker struct {
 	now   func() time.Time
 }
 
-// wallClock has no monotonic time, which stands still while the machine sleeps.
+// wallClock strips the monotonic reading, which does not advance during system sleep.
 func wallClock() time.Time { return time.Now().Round(0) }
 
-// run calls fire with each tick when it is due, until ctx ends or none is left. Of the ticks
-// during a sleep of the machine it fires only the newest: a run covers all that its job has
-// missed. next is called with the time of the next tick, and with the zero time at the end.
+// run calls fire for each due tick until ctx is canceled or the schedule ends. After system
+// sleep it fires only the latest tick, whose run covers the missed ticks. It calls next with
+// each upcoming tick's time, and with the zero time at the end.
 func (t ticker) run(ctx context.Context, next, fire func(time.Time)) {
 	for due := nextTick(t.times, t.begin); !due.IsZero(); due = nextTick(t.times, due) {
 		fires := t.begin.Add(time.Duration(float64(due.Sub(t.begin)) / t.speed))
@@ -179,8 +179,8 @@ func (t ticker) run(ctx context.Context, next, fire func(time.Time)) {
 	next(time.Time{})
 }
 
-// waitUntil reports false if ctx ended before that time. It looks at the clock each second,
-// to notice a sleep of the machine.
+// waitUntil sleeps until at and reports false if ctx is canceled first. It checks the clock
+// every second to detect system sleep.
 func (t ticker) waitUntil(ctx context.Context, at time.Time) bool {
 	for {
 		left := at.Round(0).Sub(t.now())
@@ -193,8 +193,8 @@ func (t ticker) waitUntil(ctx context.Context, at time.Time) bool {
 	}
 }
 
-// nextTick returns the tick after one. Those of a rate are counted from the first, as
-// Scheduler does it: the second one comes a whole interval later.
+// nextTick returns the following tick. As in Scheduler, rate intervals count from the first
+// tick.
 func nextTick(times schedule.Schedule, tick time.Time) time.Time {
 	return times.From(tick).Next(tick)
 }

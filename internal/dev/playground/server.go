@@ -24,18 +24,17 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The ports of repositories are below those that systems assign, and browsers accept them.
+// Default ports are below the ephemeral range and are not blocked by browsers.
 const firstPort, ports = 20_000, 10_000
 
-// ownAddress is a repository's own address, the same each time, and rarely that of another
-// one. If it is taken, the next number gives another one.
+// ownAddress derives a stable default address from the project path. Increment number to get a
+// fallback address.
 func ownAddress(root string, number byte) string {
 	sum := sha256.Sum256(append([]byte(root), number))
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(firstPort+int(binary.BigEndian.Uint32(sum[:])%ports)))
 }
 
-// serve starts the server at the address that the user wants or, if he names none, at the
-// repository's own.
+// serve starts the server on Options.Listen or the project's default address.
 func (p *Playground) serve(ctx context.Context) (err error) {
 	if p.options.Listen != "" {
 		p.server, err = endpoint.Serve(ctx, p.options.Listen, p.handler())
@@ -46,7 +45,7 @@ func (p *Playground) serve(ctx context.Context) (err error) {
 		address := ownAddress(p.options.Root, number)
 		if p.server, err = endpoint.Serve(ctx, address, p.handler()); err == nil {
 			if address != own {
-				p.warn(fmt.Sprintf("%s, the address of this folder, is taken, so the page is at %s this time.", own, address))
+				p.warn(fmt.Sprintf("The default address %s is taken, so the web UI is at %s.", own, address))
 			}
 			return nil
 		}
@@ -54,11 +53,11 @@ func (p *Playground) serve(ctx context.Context) (err error) {
 	return err
 }
 
-// handler serves the page, DynamoDB and the other services at one address.
+// handler serves the web UI, DynamoDB and the other services.
 //
-// Anybody on this machine may use it, but no page of another site: browsers let such a page
-// send requests to loopback. Those are refused by the origin that browsers tell and, where
-// another name was made to lead here (DNS rebinding), by that name.
+// Any local client may connect, but other websites must not, and browsers let them send
+// requests to loopback. The handler therefore rejects cross-origin requests. It also checks
+// the Host header to prevent DNS rebinding.
 func (p *Playground) handler() http.Handler {
 	shown := page.Handler(p.Board, p.do)
 	route := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -81,14 +80,14 @@ func (p *Playground) handler() http.Handler {
 	sameOrigin := http.NewCrossOriginProtection().Handler(route)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isLoopback(r.Host) {
-			http.Error(w, "this address answers to localhost, 127.0.0.1 and [::1] only", http.StatusMisdirectedRequest)
+			http.Error(w, "invalid Host header: must be localhost, 127.0.0.1 or [::1]", http.StatusMisdirectedRequest)
 			return
 		}
 		sameOrigin.ServeHTTP(w, r)
 	})
 }
 
-// isLoopback reports whether a Host header names this machine's loopback.
+// isLoopback reports whether a Host header names a loopback address.
 func isLoopback(host string) bool {
 	name, _, err := net.SplitHostPort(host)
 	if err != nil {
@@ -97,16 +96,16 @@ func isLoopback(host string) bool {
 	return local.IsLoopback(name)
 }
 
-// do carries out an action of the page on the real processes.
+// do performs a web UI action.
 func (p *Playground) do(ctx context.Context, a page.Action) error {
-	var j *deployedJob // for those on a job
+	var j *deployedJob // set for job actions
 	onJob := map[string]func() error{
 		"deliver": func() error {
-			p.Board.Say(a.Job, "you", "a tick is delivered")
+			p.Board.Say(a.Job, "you", "delivering a tick")
 			return p.deliverNow(a.Job, 1)
 		},
 		"twice": func() error {
-			p.Board.Say(a.Job, "you", "one tick is delivered twice, at the same moment")
+			p.Board.Say(a.Job, "you", "delivering the same tick twice concurrently")
 			return p.deliverNow(a.Job, 2)
 		},
 		"pause":  func() error { return p.pause(ctx, a.Job) },
@@ -122,7 +121,7 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 		},
 		"stop": func() error {
 			if !j.dates.stopAfterRun(errStopped) {
-				return fmt.Errorf("no dates of %s are played", a.Job)
+				return fmt.Errorf("no date simulation is running for %s", a.Job)
 			}
 			return nil
 		},
@@ -137,7 +136,7 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 	}
 	maps.Copy(all, onJob)
 	if all[a.Do] == nil {
-		return fmt.Errorf("do is %q: expected one of %s", a.Do, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+		return fmt.Errorf("unknown action %q: expected one of %s", a.Do, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
 	if onJob[a.Do] != nil {
 		if j = p.job(a.Job); j == nil || j.removed {
@@ -146,14 +145,14 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 				names = append(names, other.Spec.Name)
 			}
 			slices.Sort(names)
-			return fmt.Errorf("job is %q: expected one of %s", a.Job, strings.Join(names, ", "))
+			return fmt.Errorf("unknown job %q: expected one of %s", a.Job, strings.Join(names, ", "))
 		}
 	}
 	return all[a.Do]()
 }
 
-// repeat delivers a run's event once more. If its tick is completed it is forced, as by
-// `solotick run --force`: else it would be a duplicate. A date that was played is played again.
+// repeat redelivers a run's event, or repeats its simulated date. A completed tick is forced,
+// as with `solotick run --force`, so that it is not skipped as a duplicate.
 func (p *Playground) repeat(ctx context.Context, id int64) error {
 	event, run, err := p.Board.Event(id)
 	if err != nil {
@@ -161,7 +160,7 @@ func (p *Playground) repeat(ctx context.Context, id int64) error {
 	}
 	j := p.job(run.Job)
 	if j == nil || j.removed {
-		return fmt.Errorf("job %s is no longer there, so its run %s cannot be repeated", run.Job, run.Name)
+		return fmt.Errorf("job %s was removed, so run %s cannot be repeated", run.Job, run.Name)
 	}
 	tick := time.UnixMilli(run.Tick).UTC()
 	if run.Played && run.Tick != 0 {
@@ -171,35 +170,35 @@ func (p *Playground) repeat(ctx context.Context, id int64) error {
 	if err != nil {
 		return err
 	}
-	text := "the event of run " + run.Name + " is delivered again"
+	text := "redelivering the event of run " + run.Name
 	if run.Tick != 0 && !state.Tick.Before(tick) {
 		forced := events.Tick{Time: tick, Source: events.KindManual, Force: true, Since: sinceOf(run, j.Spec)}
 		if event, err = j.tickInput(forced, time.Now()); err != nil {
 			return err
 		}
-		text += ", forced: its tick is done"
+		text += ", forced because its tick is completed"
 	}
 	p.Board.Say(run.Job, "you", text)
 	_, err = p.Lambda.InvokeAsync(j.function, event, 1)
 	return err
 }
 
-// sinceOf returns where a run's interval began: as the run said or, if it did not work, at the due
-// time before its tick.
+// sinceOf returns the start of a run's interval. If the run did not log one, it returns the
+// previous due time.
 func sinceOf(run board.Run, spec job.Spec) time.Time {
 	if r := run.Result; r != nil && (r.First || !r.Since.IsZero()) {
 		return r.Since
 	}
 	tick := time.UnixMilli(run.Tick)
-	s, _ := schedule.Parse(spec.Schedule, spec.TimeZone) // without a schedule there is none before
+	s, _ := schedule.Parse(spec.Schedule, spec.TimeZone) // without a schedule there is no previous tick
 	return s.Before(tick)
 }
 
 func (p *Playground) pause(ctx context.Context, job string) error {
 	defer p.showLock(ctx, job)
-	_, err := p.controls.Pause(ctx, job, control.Pause{By: "you", Why: "paused on the page"})
+	_, err := p.controls.Pause(ctx, job, control.Pause{By: "you", Why: "paused in the web UI"})
 	if err == nil {
-		p.Board.Say(job, "you", "paused: no run begins until it is resumed")
+		p.Board.Say(job, "you", "paused: no runs start until the job is resumed")
 	}
 	return err
 }
@@ -216,6 +215,6 @@ func (p *Playground) resume(ctx context.Context, job string) error {
 	if err := p.controls.Resume(ctx, job, state.Paused.ID); err != nil {
 		return err
 	}
-	p.Board.Say(job, "you", "resumed: the next tick covers what was due meanwhile")
+	p.Board.Say(job, "you", "resumed: the next tick covers the paused interval")
 	return nil
 }

@@ -32,15 +32,15 @@ const (
 
 var lockOptions = []lockkit.Option{lockkit.WithKeys(partitionKey, sortKey), lockkit.WithTTL(ttlAttribute, 0)}
 
-// tables are those that the functions use.
+// tables lists the tables that the functions use.
 type tables struct {
 	all      []dynamodb.CreateTableInput
 	endpoint string   // the URL of the user's DynamoDB, or ""
-	created  []string // at that endpoint, to be deleted at the end
+	created  []string // tables to delete from the endpoint on shutdown
 }
 
-// newTables adds the lock table to those of the jobs, and one for the locks of played dates.
-// They have unique names at the user's endpoint, which others may use too.
+// newTables adds the regular and simulation lock tables to the application tables. On an
+// external endpoint, which may be shared, the lock tables get unique names.
 func newTables(own []dynamodb.CreateTableInput, endpoint string) (t tables, locks string) {
 	locks = "locks"
 	if endpoint != "" {
@@ -64,18 +64,18 @@ func newTables(own []dynamodb.CreateTableInput, endpoint string) (t tables, lock
 	return t, locks
 }
 
-// create makes the missing ones of these tables at the user's endpoint.
+// create creates any missing tables at the external endpoint.
 func (t *tables) create(ctx context.Context, client *dynamodb.Client, tables []dynamodb.CreateTableInput) error {
 	for _, in := range tables {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		// A request without an answer would leave a table that is not deleted at the end.
+		// Canceling the request could create a table that is never recorded for cleanup.
 		sent, cancel := context.WithTimeout(context.WithoutCancel(ctx), endpoint.AnswerWithin)
 		_, err := client.CreateTable(sent, &in)
 		cancel()
 		if _, exists := errors.AsType[*types.ResourceInUseException](err); exists {
-			continue // the user's own, with its items
+			continue // leave an existing table untouched
 		}
 		if err == nil {
 			t.created = append(t.created, *in.TableName)
@@ -85,13 +85,13 @@ func (t *tables) create(ctx context.Context, client *dynamodb.Client, tables []d
 			err = wait.Wait(ctx, &dynamodb.DescribeTableInput{TableName: in.TableName}, time.Minute)
 		}
 		if err != nil {
-			return fmt.Errorf("create table %s at %s (DYNAMODB_ENDPOINT): %w; expected a DynamoDB that lets everybody make tables, such as DynamoDB Local", *in.TableName, t.endpoint, err)
+			return fmt.Errorf("create table %s at %s (DYNAMODB_ENDPOINT): %w; expected an emulator that accepts any credentials, such as DynamoDB Local", *in.TableName, t.endpoint, err)
 		}
 	}
 	return nil
 }
 
-// drop deletes the tables that create has made.
+// drop deletes the tables in t.created.
 func (t *tables) drop(ctx context.Context, client *dynamodb.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, endpoint.AnswerWithin)
 	defer cancel()
@@ -104,7 +104,7 @@ func (t *tables) drop(ctx context.Context, client *dynamodb.Client) error {
 		}
 	}
 	if why != nil {
-		return &leftTablesError{fmt.Sprintf("left at %s, unless it keeps tables in memory: %s (%s); delete what is there", t.endpoint, strings.Join(left, " and "), endpoint.ReasonOf(why))}
+		return &leftTablesError{fmt.Sprintf("tables may be left at %s: %s (%s); delete them manually", t.endpoint, strings.Join(left, " and "), endpoint.ReasonOf(why))}
 	}
 	return nil
 }
@@ -114,8 +114,8 @@ type leftTablesError struct{ text string }
 
 func (e *leftTablesError) Error() string { return e.text }
 
-// openTables makes the tables in memory, before any request is answered: the saved ones, and
-// new ones with the items that the repository has for them.
+// openTables restores the saved in-memory tables, then creates and seeds new tables. It runs
+// before any request is served.
 func (p *Playground) openTables(ctx context.Context, db *locktest.DB) error {
 	if err := p.loadTables(db); err != nil {
 		return err
@@ -135,12 +135,12 @@ func (p *Playground) openTables(ctx context.Context, db *locktest.DB) error {
 		return nil
 	}
 	err := p.saved.Save(func(err error) {
-		text := "From now on the tables are not kept for the next time: " + err.Error() + ". Make room, and they are within a minute."
+		text := "Cannot save the tables: " + err.Error() + ". Free some disk space; saving is retried every minute."
 		p.Board.AddNote(text)
-		p.printNote(text) // at once: this may come from beside the start, which has the notes
+		p.printNote(text) // not p.warn, which would race with startup
 	})
 	if err != nil {
-		p.warn("The tables are not kept for the next time: " + err.Error())
+		p.warn("Cannot save the tables: " + err.Error())
 		err = p.saved.Close()
 		p.saved = nil
 	}
@@ -157,20 +157,20 @@ func (p *Playground) loadTables(db *locktest.DB) (err error) {
 		return err
 	}
 	if used, is := errors.AsType[*state.InUseError](err); is {
-		p.warn(fmt.Sprintf("Here the tables begin anew, and are not kept for the next time: %v.", used))
+		p.warn(fmt.Sprintf("Using temporary tables: %v.", used))
 		return nil
 	}
-	if err != nil { // such as a home folder that is read-only
-		p.warn("The tables are not kept for the next time: " + err.Error())
+	if err != nil { // for example, a read-only home directory
+		p.warn("Cannot save the tables: " + err.Error())
 		return nil //nolint:nilerr // the playground works without them
 	}
 	if p.saved.Loaded {
-		p.warn(fmt.Sprintf("The tables go on from the last time, and began %s. `solotick up --fresh` begins anew.", p.saved.Since.Local().Format("on 2 January 2006 at 15:04")))
+		p.warn(fmt.Sprintf("Restored the saved tables, created %s. Run `solotick up --fresh` to reset them.", p.saved.Since.Local().Format("on 2 January 2006 at 15:04")))
 	}
 	return nil
 }
 
-// addTables makes tables that are new in the repository.
+// addTables creates tables that were added to the project.
 func (p *Playground) addTables(ctx context.Context, tables []dynamodb.CreateTableInput, items schema.Items) error {
 	db := p.Endpoint.Memory()
 	if db == nil {
@@ -183,20 +183,20 @@ func (p *Playground) addTables(ctx context.Context, tables []dynamodb.CreateTabl
 	return p.saved.Define(m.defined)
 }
 
-// releaseDeadLocks releases the locks of processes that ended with the playground before, so
-// that nobody waits for the end of their leases. Other holders may still be at work.
+// releaseDeadLocks releases locks held by the previous playground's dead processes, so that
+// new runs need not wait for lease expiry. Other holders may be alive and keep their locks.
 func (p *Playground) releaseDeadLocks(ctx context.Context) error {
 	if p.saved == nil || !p.saved.Loaded {
 		return nil
 	}
-	const why = "its process ended with the playground before"
-	until := time.Now().Add(time.Second) // for processes that were killed a moment ago
+	const why = "its holder exited with the previous playground"
+	until := time.Now().Add(time.Second) // recently killed processes need time to exit
 	for _, j := range p.jobs().current {
 		lock, err := p.controls.Look(ctx, j.Spec.Name)
 		if err != nil {
 			return err
 		}
-		// Whoever played dates has ended, because this playground has the folder.
+		// datesHolder is always dead, because this playground has locked the state directory.
 		if !lock.Held() || lock.Holder != datesHolder && !p.saved.IsDead(lock.Holder, until) {
 			continue
 		}
@@ -208,12 +208,12 @@ func (p *Playground) releaseDeadLocks(ctx context.Context) error {
 	return nil
 }
 
-// memoryTables gives the tables in memory the definitions that the repository has now.
+// memoryTables migrates the in-memory tables to the project's current definitions.
 type memoryTables struct {
 	db      *locktest.DB
 	client  *dynamodb.Client
-	items   schema.Items           // of new tables
-	defined map[string]state.Table // as the repository defined them before, and now
+	items   schema.Items           // seed data
+	defined map[string]state.Table // saved definitions, updated during migration
 	warn    func(string)
 }
 
@@ -226,7 +226,7 @@ func (m *memoryTables) defineAll(ctx context.Context, tables []dynamodb.CreateTa
 	return nil
 }
 
-// define makes a table that is new, or has another key than before. Any other one keeps its
+// define creates a new table or recreates a table whose key changed. Other tables keep their
 // items.
 func (m *memoryTables) define(ctx context.Context, in dynamodb.CreateTableInput) error {
 	name := *in.TableName
@@ -239,7 +239,7 @@ func (m *memoryTables) define(ctx context.Context, in dynamodb.CreateTableInput)
 		return err
 	case missing || known && before.Key != now.Key: // as on AWS
 		if !missing {
-			m.warn(fmt.Sprintf("Table %s has another key than before, so it begins anew: %s, and not %s.", name, now.Key, before.Key))
+			m.warn(fmt.Sprintf("Table %s was recreated because its key changed to %s from %s.", name, now.Key, before.Key))
 		}
 		now.Items = checksum(m.items[name])
 		err = errors.Join(m.create(ctx, in, !missing), m.items.Put(m.db, name))
@@ -250,7 +250,7 @@ func (m *memoryTables) define(ctx context.Context, in dynamodb.CreateTableInput)
 	return err
 }
 
-// create makes a table, in the place of one that exists.
+// create creates a table, replacing any existing table.
 func (m *memoryTables) create(ctx context.Context, in dynamodb.CreateTableInput, exists bool) error {
 	if exists {
 		if _, err := m.client.DeleteTable(ctx, &dynamodb.DeleteTableInput{TableName: in.TableName}); err != nil {
@@ -261,7 +261,8 @@ func (m *memoryTables) create(ctx context.Context, in dynamodb.CreateTableInput,
 	return err
 }
 
-// replaceIndexes makes a table anew with its items, without those that do not fit an index.
+// replaceIndexes recreates a table and copies its items, dropping items that a new index
+// rejects.
 func (m *memoryTables) replaceIndexes(ctx context.Context, in dynamodb.CreateTableInput) error {
 	ttl, err := m.client.DescribeTimeToLive(ctx, &dynamodb.DescribeTimeToLiveInput{TableName: in.TableName})
 	if err != nil {
@@ -290,7 +291,7 @@ func (m *memoryTables) replaceIndexes(ctx context.Context, in dynamodb.CreateTab
 		}
 	}
 	if misfits != nil {
-		m.warn(fmt.Sprintf("Table %s has other indexes than before, and %d of its %d items are left out, because they do not fit: %v", *in.TableName, len(misfits), len(items), misfits[0]))
+		m.warn(fmt.Sprintf("The indexes of table %s changed. Dropped %d of its %d items that are no longer valid: %v", *in.TableName, len(misfits), len(items), misfits[0]))
 	}
 	return nil
 }
@@ -306,8 +307,8 @@ func (m *memoryTables) enableTTL(ctx context.Context, table, attribute string) e
 	return err
 }
 
-// warnOfChanges says where saved tables differ from what the user may expect: the files have
-// other items than a table began with, or no schema has a table any more.
+// warnOfChanges warns about saved tables whose seed data changed or whose definition was
+// removed.
 func (m *memoryTables) warnOfChanges(tables []dynamodb.CreateTableInput) {
 	var changed, removed []string
 	for _, name := range slices.Sorted(maps.Keys(m.defined)) {
@@ -319,10 +320,10 @@ func (m *memoryTables) warnOfChanges(tables []dynamodb.CreateTableInput) {
 		}
 	}
 	if changed != nil {
-		m.warn(fmt.Sprintf("The file of --items has other items now than %s began with: `solotick up --fresh` begins with them.", strings.Join(changed, " and ")))
+		m.warn(fmt.Sprintf("The --items seed data for %s changed. Run `solotick up --fresh` to load it.", strings.Join(changed, " and ")))
 	}
 	if removed != nil {
-		m.warn(fmt.Sprintf("No schema has %s any more. What was there stays until `solotick up --fresh`.", strings.Join(removed, " and ")))
+		m.warn(fmt.Sprintf("No schema defines %s anymore. The data is kept until you run `solotick up --fresh`.", strings.Join(removed, " and ")))
 	}
 }
 
@@ -339,7 +340,7 @@ func keyOf(in dynamodb.CreateTableInput) string {
 	return strings.Join(parts, " and ")
 }
 
-// checksum tells a changed value from an unchanged one. It is saved with the tables.
+// checksum hashes a value for change detection. The result is saved with the tables.
 func checksum(value any) string {
 	text, err := json.Marshal(value)
 	if err != nil {

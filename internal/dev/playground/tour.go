@@ -12,27 +12,27 @@ import (
 )
 
 const (
-	tourTimeout = time.Minute      // of all steps, besides the lease
-	tourShown   = 45 * time.Second // after its end
+	tourTimeout = time.Minute      // for all steps, excluding lease waits
+	tourShown   = 45 * time.Second // how long a finished tour stays visible
 )
 
 var tourSteps = []string{
-	"A run takes the lock and works.",
-	"It is frozen while its next write is on the way. It cannot know that.",
-	"Its lease runs out, and the next run takes over, with a higher token.",
-	"It is thawed, and the late write arrives with the old token.",
+	"A run acquires the lock and starts working.",
+	"Its process is frozen with a write in flight.",
+	"Its lease expires. The next run takes over with a higher token.",
+	"The first run is thawed. Its write arrives with the old token.",
 }
 
 // startTour starts the guided tour of a job, which shows fencing on real processes.
 func (p *Playground) startTour(job string) error {
 	if !p.touring.TryLock() {
-		return errors.New("the tour is under way already")
+		return errors.New("the tour is already running")
 	}
 	p.start(func(ctx context.Context) {
 		number := p.tours.Add(1)
 		p.showTour(ctx, job)
 		p.touring.Unlock()
-		if wait.For(ctx, tourShown) && p.tours.Load() == number { // else another one is shown
+		if wait.For(ctx, tourShown) && p.tours.Load() == number { // do not clear a newer tour
 			p.Board.SetTour(nil)
 		}
 	})
@@ -40,7 +40,7 @@ func (p *Playground) startTour(job string) error {
 }
 
 func (p *Playground) showTour(ctx context.Context, job string) {
-	ctx, cancel := context.WithTimeoutCause(ctx, tourTimeout+2*p.job(job).Spec.Lease, errors.New("it took too long"))
+	ctx, cancel := context.WithTimeoutCause(ctx, tourTimeout+2*p.job(job).Spec.Lease, errors.New("timed out"))
 	defer cancel()
 	tour := board.Tour{Job: job, Steps: tourSteps}
 	err := p.runTour(ctx, job, func(step int) {
@@ -50,19 +50,19 @@ func (p *Playground) showTour(ctx context.Context, job string) {
 		p.Board.SetTour(&next)
 	})
 	if err != nil {
-		tour.Trouble = fmt.Sprintf("The tour did not get to its end: %v. Start it again.", err)
+		tour.Trouble = fmt.Sprintf("The tour did not finish: %v. Start it again.", err)
 		p.Board.SetTour(&tour)
 	}
 }
 
-// runTour runs the steps. Each begins when the effect of the one before was observed.
+// runTour runs the steps, waiting to observe each step's effect before starting the next.
 func (p *Playground) runTour(ctx context.Context, job string, step func(int)) error {
 	step(0)
 	if err := p.undoFaults(ctx, job); err != nil {
 		return err
 	}
 	if err := p.Board.AwaitIdle(ctx, job); err != nil {
-		return fmt.Errorf("a run of the schedule is still under way: %w", err)
+		return fmt.Errorf("a scheduled run is still in progress: %w", err)
 	}
 	write := p.Endpoint.Hold(func(c endpoint.Call) bool {
 		return c.Operation == "TransactWriteItems" && len(c.Writes) > 0 && p.Board.IsCaller(job, c.Caller)
@@ -76,7 +76,7 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 	if err := p.freezeWith(first.Environment, write, true); err != nil {
 		return err
 	}
-	wait.For(ctx, time.Second) // to be read
+	wait.For(ctx, time.Second) // give the user time to read
 	step(2)
 	if err := p.deliverNow(job, 1); err != nil {
 		return err
@@ -88,7 +88,7 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 		return fmt.Errorf("no run took over: %w", err)
 	}
 	if next.ID == first.ID {
-		return errors.New("somebody thawed or killed the frozen process before the next run had the lock")
+		return errors.New("the frozen process was thawed or killed before the takeover")
 	}
 	step(3)
 	wait.For(ctx, time.Second)
@@ -102,7 +102,7 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 	return nil
 }
 
-// runUntilWrite delivers a tick and returns its run once its write is held back.
+// runUntilWrite delivers a tick and returns its run once a write has been intercepted.
 func (p *Playground) runUntilWrite(ctx context.Context, job string, write *endpoint.Hold) (board.Run, error) {
 	delivered := time.Now().UnixMilli()
 	if err := p.deliverNow(job, 1); err != nil {
@@ -110,11 +110,11 @@ func (p *Playground) runUntilWrite(ctx context.Context, job string, write *endpo
 	}
 	run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Job == job && r.Began >= delivered && r.Acquired != 0 })
 	if err != nil {
-		return run, fmt.Errorf("no run got to work: %w", err)
+		return run, fmt.Errorf("no run acquired the lock: %w", err)
 	}
 	waiting, stop := context.WithCancel(ctx)
 	defer stop()
-	go func() { // ends with waiting
+	go func() { // exits when waiting is canceled
 		select {
 		case <-write.Arrived:
 			stop()
@@ -124,15 +124,15 @@ func (p *Playground) runUntilWrite(ctx context.Context, job string, write *endpo
 	ended, err := p.Board.Await(waiting, func(r board.Run) bool { return r.ID == run.ID && r.Ended != 0 })
 	switch {
 	case err == nil:
-		return run, fmt.Errorf("the run ended (%s) without a write that carries its token", ended.Outcome)
+		return run, fmt.Errorf("the run ended (%s) without a fenced write", ended.Outcome)
 	case ctx.Err() != nil:
 		return run, fmt.Errorf("the run has written nothing: %w", context.Cause(ctx))
 	}
 	return run, nil
 }
 
-// undoFaults thaws and reconnects the processes of a job and resumes it: else no run would
-// get to work.
+// undoFaults thaws and reconnects a job's processes and resumes the job, so that a run can
+// start.
 func (p *Playground) undoFaults(ctx context.Context, job string) error {
 	var failed []error
 	view := p.Board.Since(0)

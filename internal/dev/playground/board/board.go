@@ -1,10 +1,9 @@
-// Package board keeps the current state of the playground: its jobs with their locks, the
-// newest runs, and a log of what happened. It is updated with what was observed: events of
-// the local Lambda with the functions' log lines, requests to DynamoDB, and the locks' items.
-// So nothing is shown that did not happen. The page shows it, and tests wait on it.
+// Package board holds the playground's observed state: jobs, locks, recent runs and an
+// activity feed. Its inputs are Lambda emulator events, function logs, DynamoDB requests and
+// lock items. The web UI displays the board, and tests wait on it.
 //
-// A viewer asks for what has changed since a revision: a slow one misses no end of a run, and
-// gets no more than there is to see. The size of the board does not grow with time.
+// A viewer requests the changes since a revision, so a slow viewer gets fewer, larger updates.
+// The board's memory use is bounded.
 package board
 
 import (
@@ -18,60 +17,60 @@ import (
 	"github.com/solotick/solotick/internal/dev/project"
 )
 
-// What is kept at most. The page shows less.
+// Retention limits. The web UI displays less than this.
 const (
 	maxRuns       = 300
-	minRunsPerJob = 20 // are kept, however many the others have
+	minRunsPerJob = 20 // kept even if other jobs fill the board
 	maxLines      = 200
-	maxMarks      = 100 // of a run
+	maxMarks      = 100 // per run
 	goneFor       = 2 * time.Minute
 )
 
 // Board is safe for concurrent use.
 type Board struct {
-	// Name is what the repository is called. It does not change once somebody looks.
+	// Name is the project name. Set it before the first read.
 	Name string
 
 	mu        sync.Mutex
 	changed   chan struct{} // closed at the next change
 	ended     chan struct{}
-	view      View // without the lists of jobs, environments, runs and lines, which are:
+	view      View // excludes the four lists below
 	jobs      []*Job
 	processes []*process
-	runs      []*Run // in the order of their beginning
+	runs      []*Run // in start order
 	runID     int64
 	lines     []Line
 	lineID    int64
 }
 
-// process is a process of a function.
+// process is one execution environment of a function.
 type process struct {
 	Environment
 	logStream string
-	caller    string // its name at the endpoint
-	run       *Run   // in progress; nil: none
-	written   string // its last transaction that was applied
+	caller    string // identifies the process to the DynamoDB endpoint
+	run       *Run   // nil while idle
+	written   string // the last committed transaction
 }
 
-// New returns the board of these jobs, whose schedules are played at a speed.
+// New returns a board for jobs. speed is the schedule speed multiplier.
 func New(jobs []project.Function, speed float64) *Board {
 	b := &Board{view: View{Speed: speed}, changed: make(chan struct{}), ended: make(chan struct{})}
 	b.SetJobs(jobs)
 	return b
 }
 
-// ErrEnded says that the board does not change any more.
+// ErrEnded is returned to waiters after [Board.End].
 var ErrEnded = errors.New("the playground has ended")
 
-// End makes everybody who waits return with ErrEnded. Call it once.
+// End unblocks all waiters with ErrEnded. Call it once.
 func (b *Board) End() { close(b.ended) }
 
-// Wait returns when there is a newer revision, with ErrEnded, or with the cause of ctx.
+// Wait blocks until there is a newer revision. It fails with ErrEnded or the cause of ctx.
 func (b *Board) Wait(ctx context.Context, revision int64) error {
 	return b.await(ctx, func() bool { return b.view.Revision > revision })
 }
 
-// await returns when a condition holds, which is called with the mutex held.
+// await blocks until holds returns true. It calls holds with the mutex held.
 func (b *Board) await(ctx context.Context, holds func() bool) error {
 	for {
 		b.mu.Lock()
@@ -90,7 +89,7 @@ func (b *Board) await(ctx context.Context, holds func() bool) error {
 	}
 }
 
-// Since returns what has changed since a revision; 0 asks for all of it.
+// Since returns the changes after revision. Revision 0 returns the full state.
 func (b *Board) Since(revision int64) View {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -119,8 +118,8 @@ func (b *Board) Since(revision int64) View {
 	return v
 }
 
-// Await returns the first run that matches, once there is one, or the cause of ctx. matches is
-// called with the board locked, and must not use it.
+// Await blocks until a run matches and returns the first match. It calls matches with the
+// board locked, so matches must not use the board.
 func (b *Board) Await(ctx context.Context, matches func(Run) bool) (found Run, err error) {
 	err = b.await(ctx, func() bool {
 		i := slices.IndexFunc(b.runs, func(r *Run) bool { return matches(*r) })
@@ -132,13 +131,13 @@ func (b *Board) Await(ctx context.Context, matches func(Run) bool) (found Run, e
 	return found, err
 }
 
-// AwaitIdle returns when no run of a job is in progress, or with the cause of ctx.
+// AwaitIdle blocks until the job has no run in progress or ctx is canceled.
 func (b *Board) AwaitIdle(ctx context.Context, job string) error {
 	return b.await(ctx, func() bool { return !b.isRunning(job) })
 }
 
-// CommitsNow reports whether the run in an environment holds its job's lock, and the job has
-// been seen to write in transactions, which carry the held check.
+// CommitsNow reports whether the environment is likely to send a fenced transaction soon: it
+// holds the lock, and its job has committed transactions before.
 func (b *Board) CommitsNow(id string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -150,15 +149,14 @@ func (b *Board) CommitsNow(id string) bool {
 	return j != nil && j.commits > 0
 }
 
-// IsCaller reports whether a caller at the endpoint is a process of a job.
+// IsCaller reports whether the DynamoDB caller is one of the job's processes.
 func (b *Board) IsCaller(job, caller string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.findProcess(func(p *process) bool { return p.Job == job && p.caller == caller }) != nil
 }
 
-// SetJobs makes the board show these jobs. One that was removed is shown until its last run
-// has ended.
+// SetJobs replaces the job list. A removed job stays visible until its last run ends.
 func (b *Board) SetJobs(jobs []project.Function) {
 	b.change(func() {
 		former := b.jobs
@@ -179,7 +177,7 @@ func (b *Board) SetJobs(jobs []project.Function) {
 			b.jobs = append(b.jobs, j)
 		}
 		for _, j := range former {
-			j.About, j.Schedule, j.Next, j.removed = "is no longer there: its run ends as it began", "", 0, true
+			j.About, j.Schedule, j.Next, j.removed = "removed; the run in progress continues", "", 0, true
 			b.jobs = append(b.jobs, j)
 			b.dropIfRemoved(j)
 		}
@@ -191,27 +189,28 @@ func (b *Board) SetNext(job string, next time.Time) {
 	b.changeJob(job, func(j *Job) { j.Next = ms(next) })
 }
 
-// SetUnscheduled sets why a job's schedule is not played; "": it is.
+// SetUnscheduled records why a job's schedule is inactive. An empty reason means active.
 func (b *Board) SetUnscheduled(job, why string) {
 	b.changeJob(job, func(j *Job) { j.Trouble = why })
 }
 
-// SetLogFile sets the file with a job's log lines.
+// SetLogFile sets the path of a job's log file.
 func (b *Board) SetLogFile(job, path string) {
 	b.changeJob(job, func(j *Job) { j.Log = path })
 }
 
-// AddNote adds a warning that is shown until the end.
+// AddNote adds a permanent warning.
 func (b *Board) AddNote(text string) {
 	b.change(func() { b.view.Notes = append(slices.Clip(b.view.Notes), text) })
 }
 
-// SetBuildErrors sets why jobs could not be built again; nil: they could.
+// SetBuildErrors records the errors of the last rebuild. Pass nil to clear them.
 func (b *Board) SetBuildErrors(errors []string) {
 	b.change(func() { b.view.Broken = strings.Join(errors, "\n\n") })
 }
 
-// SetTour shows how far the guided tour is; nil: there is none. The value must not change any more.
+// SetTour records the guided tour's progress, or clears it if t is nil. The caller must not
+// modify t afterward.
 func (b *Board) SetTour(t *Tour) { b.change(func() { b.view.Tour = t }) }
 
 // IsOnTour reports whether the guided tour of a job is in progress.
@@ -221,15 +220,15 @@ func (b *Board) IsOnTour(job string) bool {
 	return b.view.Tour != nil && b.view.Tour.Job == job && !b.view.Tour.Over()
 }
 
-// CountHistory counts an event that was added to the history.
+// CountHistory increments the count of history events.
 func (b *Board) CountHistory() { b.change(func() { b.view.Counts.Events++ }) }
 
-// Say adds a line about a job, or "". See [Line] for the kinds.
+// Say adds a line to the activity feed. job may be empty. See [Line] for the kinds.
 func (b *Board) Say(job, kind, text string) {
 	b.change(func() { b.say(time.Now(), job, "", kind, text) })
 }
 
-// change makes a change, as the next revision.
+// change runs apply under the mutex and publishes a new revision.
 func (b *Board) change(apply func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -239,7 +238,7 @@ func (b *Board) change(apply func()) {
 	b.changed = make(chan struct{})
 }
 
-// changeJob changes a job, if it is still there.
+// changeJob updates a job if it still exists.
 func (b *Board) changeJob(name string, apply func(*Job)) {
 	b.change(func() {
 		if j := b.job(name); j != nil {
@@ -282,7 +281,7 @@ func (b *Board) lastRun(matches func(*Run) bool) *Run {
 	return nil
 }
 
-// touch has a run sent to the viewers again.
+// touch marks r as changed, so that viewers receive it again.
 func (b *Board) touch(r *Run) { r.revision = b.view.Revision }
 
 func (b *Board) mark(r *Run, kind string, at time.Time, text string) {
@@ -321,14 +320,14 @@ func (b *Board) dropOld(now time.Time) {
 	})
 }
 
-// dropIfRemoved removes a job that is no longer there, unless a run of it is in progress.
+// dropIfRemoved drops a removed job unless it has a run in progress.
 func (b *Board) dropIfRemoved(j *Job) {
 	if j.removed && !b.isRunning(j.Name) {
 		b.jobs = slices.DeleteFunc(b.jobs, func(other *Job) bool { return other == j })
 	}
 }
 
-// ms is a time as the page reads it.
+// ms converts t to Unix milliseconds. The zero time becomes 0.
 func ms(t time.Time) int64 {
 	if t.IsZero() {
 		return 0

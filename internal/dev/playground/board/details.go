@@ -10,44 +10,45 @@ import (
 )
 
 const (
-	// maxDetails is how many bytes of events and log lines are kept of a job's runs. The
-	// newest run always has its own.
+	// maxDetails limits the bytes of events and logs kept per job. The newest run's details are
+	// always kept.
 	maxDetails = 2 << 20
-	// maxEvent is how many bytes of an event are shown.
+	// maxEvent limits the displayed size of an event, in bytes.
 	maxEvent = 64 << 10
 )
 
-// details are what is kept of a run only while there is room.
+// details holds the large parts of a run, which are subject to maxDetails.
 type details struct {
 	event   []byte
 	log     runlog.Log
 	failure *Failure
-	dropped bool // event and log
+	dropped bool // the event and log were evicted
 }
 
-// Details are the event and the log of a run, with the lines after one that was seen.
+// Details holds a run's event and new log lines.
 type Details struct {
 	Run     Run       `json:"run"`
 	Event   string    `json:"event"`
-	Cut     bool      `json:"cut"`    // the event is longer
-	Dropped bool      `json:"forgot"` // event and lines are no longer kept here
+	Cut     bool      `json:"cut"`    // Event is truncated
+	Dropped bool      `json:"forgot"` // the event and log were evicted
 	Failure *Failure  `json:"fault,omitempty"`
 	Lines   []LogLine `json:"lines"`
-	From    int       `json:"from"`   // the first line that was left out
-	To      int       `json:"to"`     // the next one that is there; the same as From: none was
-	Newest  bool      `json:"newest"` // of its job
+	From    int       `json:"from"`   // the first omitted line
+	To      int       `json:"to"`     // the first line after the gap; equals From if there is no gap
+	Newest  bool      `json:"newest"` // this is the job's latest run
 }
 
 // LogLine is a line that a function logged.
 type LogLine struct {
-	Number int    `json:"number"` // from 1, in its run
+	Number int    `json:"number"` // 1-based within the run
 	At     int64  `json:"at"`
 	Level  string `json:"level"`
 	Text   string `json:"text"`
 	Cut    bool   `json:"cut"`
 }
 
-// Details returns those of a run, and false if the run is no longer known.
+// Details returns a run's details, with the log lines numbered above after. It reports false
+// if the run is unknown.
 func (b *Board) Details(id int64, after int) (Details, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -66,30 +67,30 @@ func (b *Board) Details(id int64, after int) (Details, bool) {
 	for _, line := range lines {
 		level, text := logline.Full(strings.ToValidUTF8(line.Text, "\uFFFD"))
 		if d.Failure != nil && logline.RepeatsError(line.Text) {
-			text = "(the error, as Lambda was told it)"
+			text = "(error reported to Lambda)"
 		}
 		d.Lines = append(d.Lines, LogLine{Number: line.Number, At: ms(line.Time), Level: level, Text: text, Cut: line.Cut})
 	}
 	return d, true
 }
 
-// Event returns the event of a run, and the run.
+// Event returns a run and its input event.
 func (b *Board) Event(id int64) (event []byte, run Run, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	found := b.lastRun(func(r *Run) bool { return r.ID == id })
 	switch {
 	case found == nil:
-		return nil, Run{}, fmt.Errorf("run %d is no longer known here", id)
+		return nil, Run{}, fmt.Errorf("run %d is no longer available", id)
 	case found.details.dropped:
 		return nil, Run{}, fmt.Errorf("the event of run %s is no longer kept", found.Name)
 	case found.Invoked == 0:
-		return nil, Run{}, fmt.Errorf("run %s was given no event: its process did not start", found.Name)
+		return nil, Run{}, fmt.Errorf("run %s has no event: its process did not start", found.Name)
 	}
 	return found.details.event, found.clone(), nil
 }
 
-// dropOldDetails drops those of the oldest runs of a job if there is no room for all.
+// dropOldDetails evicts the details of a job's oldest runs until the rest fit in maxDetails.
 func (b *Board) dropOldDetails(job string) {
 	size, newest := 0, true
 	for _, r := range slices.Backward(b.runs) {

@@ -9,11 +9,11 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// SetLock takes the state of a job's lock, as its item says.
+// SetLock records the observed state of a job's lock.
 func (b *Board) SetLock(s control.State) {
 	b.change(func() {
 		j := b.job(s.Job)
-		if j == nil || s.Token < j.Token { // read before a newer state that is shown already
+		if j == nil || s.Token < j.Token { // ignore a stale read
 			return
 		}
 		j.Token, j.Done, j.Cursor = s.Token, ms(s.Tick), s.Cursor
@@ -41,9 +41,9 @@ func (b *Board) setHolder(j *Job, s control.State) {
 	before := j.Holder
 	j.Holder = h
 	if p == nil || p.run == nil || p.run.Invoked == 0 || h.Since < p.run.Invoked {
-		return // it is the lock of an earlier run in this process, or of one that Lambda has not reported yet
+		return // the holder is an earlier run, or a run that Lambda has not reported yet
 	}
-	if s.Prev != nil && s.Prev.Ended.IsZero() && p.run.TookOver == 0 { // the former holder did not release it
+	if s.Prev != nil && s.Prev.Ended.IsZero() && p.run.TookOver == 0 { // the previous holder did not release the lock
 		b.touch(p.run)
 		if former := b.lastRun(func(r *Run) bool { return r.Job == s.Job && r.Token != 0 && r.Token < s.Token }); former != nil {
 			p.run.TookOver = former.Token
@@ -56,8 +56,8 @@ func (b *Board) setHolder(j *Job, s control.State) {
 	}
 }
 
-// setAcquired notes that a run holds the lock. Both the lock's item and the run's log say so;
-// the first one counts.
+// setAcquired records that r holds the lock. Both the lock item and the run's log report the
+// acquisition, so only the first call has an effect.
 func (b *Board) setAcquired(r *Run, token int64, at time.Time) {
 	if r.Acquired != 0 {
 		return
@@ -69,8 +69,8 @@ func (b *Board) setAcquired(r *Run, token int64, at time.Time) {
 	}
 }
 
-// ObserveRequest takes a request to DynamoDB that was answered. It belongs to the run that
-// sent it, which may have ended since.
+// ObserveRequest attributes a completed DynamoDB request to the run that sent it. That run may
+// already have ended.
 func (b *Board) ObserveRequest(c endpoint.Call) {
 	b.change(func() {
 		p := b.findProcess(func(p *process) bool { return p.caller == c.Caller })
@@ -82,19 +82,19 @@ func (b *Board) ObserveRequest(c endpoint.Call) {
 		case run == nil || len(c.Writes) == 0 && !c.Stale:
 		case c.Refused == "":
 			b.addWrite(p, run, c)
-		// The lease's own renewal may also come between a transaction and its answer: a
-		// write is stale only if there is a newer token.
+		// The holder's own renewal can also race with a transaction, so count the write as stale
+		// only if a newer token exists.
 		case c.Stale && j != nil && run.Token < j.Token:
-			what := cmp.Or(c.What(), "a place to go on from")
+			what := cmp.Or(c.What(), "a checkpoint")
 			b.view.Counts.Refused++
 			b.mark(run, "refused", c.At, what)
-			b.say(c.At, run.Job, run.Environment, "refused", fmt.Sprintf("the table REFUSED the write of %s: its token %d is not the newest", what, run.Token))
+			b.say(c.At, run.Job, run.Environment, "refused", fmt.Sprintf("the table REJECTED the write of %s: token %d is stale", what, run.Token))
 		}
 	})
 }
 
-// addWrite counts copies of a transaction once: a process that was cut off sends it again and
-// again, and then all of them arrive.
+// addWrite records a transaction and ignores duplicates. A disconnected process keeps
+// retrying, and all its attempts arrive when it reconnects.
 func (b *Board) addWrite(p *process, run *Run, c endpoint.Call) {
 	if c.Request != "" {
 		if c.Request == p.written {
@@ -110,7 +110,7 @@ func (b *Board) addWrite(p *process, run *Run, c endpoint.Call) {
 	b.mark(run, "wrote", c.At, c.What()+" written")
 }
 
-// SetCutOff notes that an environment is cut off from DynamoDB, or no longer is.
+// SetCutOff records whether an environment is disconnected from DynamoDB.
 func (b *Board) SetCutOff(id string, cut bool) {
 	b.change(func() {
 		p := b.process(id)
@@ -119,10 +119,10 @@ func (b *Board) SetCutOff(id string, cut bool) {
 		}
 		now := time.Now()
 		p.Cut = cut
-		text := "reached DynamoDB again: what it had sent arrives now"
+		text := "reconnected to DynamoDB: delayed requests arrive now"
 		if cut {
 			b.beginSpan(p, "cut", now)
-			text = "cut off from DynamoDB: its requests get no answer"
+			text = "disconnected from DynamoDB: requests get no response"
 		} else {
 			b.endSpan(p.run, "cut", now)
 		}
@@ -130,12 +130,12 @@ func (b *Board) SetCutOff(id string, cut bool) {
 	})
 }
 
-// AddSent notes that a process has sent a write that has not arrived.
+// AddSent records that a process has a write in flight.
 func (b *Board) AddSent(id, what string) {
 	b.change(func() {
 		if p := b.process(id); p != nil && p.run != nil {
 			b.mark(p.run, "sent", time.Now(), what)
-			b.say(time.Now(), p.Job, id, "", "has sent "+what+", which is still on its way")
+			b.say(time.Now(), p.Job, id, "", "write in flight: "+what)
 		}
 	})
 }

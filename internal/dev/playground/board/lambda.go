@@ -12,10 +12,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// ObserveLambda takes an event of the local Lambda, with the name of the job in the place of
-// its function. logStream is that of the environment, for the start of one, and dates reports
-// whether its runs are for played dates. It returns the run that the event belongs to,
-// without its marks; the zero value: none.
+// ObserveLambda records a Lambda emulator event. e.Function must be the job name. For a new
+// environment, logStream is its log stream and dates reports whether it runs simulated dates.
+//
+// ObserveLambda returns the event's run without spans and marks, or the zero Run.
 func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of Run) {
 	b.change(func() {
 		p := b.process(e.Environment)
@@ -32,19 +32,19 @@ func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of 
 			p.PID = max(p.PID, e.PID)
 			b.observeProcess(p, e)
 		case e.Kind == lambda.EventRetry:
-			b.say(e.Time, e.Function, "", "", fmt.Sprintf("Lambda will deliver the tick again in %s", e.Delay.Round(100*time.Millisecond)))
+			b.say(e.Time, e.Function, "", "", fmt.Sprintf("Lambda will retry the tick in %s", e.Delay.Round(100*time.Millisecond)))
 		case e.Kind == lambda.EventDeadLetter:
-			b.say(e.Time, e.Function, "", "trouble", "Lambda gave the delivery up after its last retry: it is in the dead letters")
+			b.say(e.Time, e.Function, "", "trouble", "retries exhausted: Lambda sent the event to the dead-letter queue")
 		}
 		if run := b.runOf(e); run != nil {
 			of = *run
-			of.Spans, of.Marks = nil, nil // which change later
+			of.Spans, of.Marks = nil, nil // the board keeps modifying these slices
 		}
 	})
 	return of
 }
 
-// runOf is the run that an event of a process belongs to, or nil.
+// runOf returns the run that e belongs to, or nil.
 func (b *Board) runOf(e lambda.Event) *Run {
 	return b.lastRun(func(r *Run) bool { return r.Environment == e.Environment && r.Request == e.RequestID })
 }
@@ -81,7 +81,7 @@ func (b *Board) observeProcess(p *process, e lambda.Event) {
 	case lambda.EventHeld:
 		p.Held = true
 		b.beginSpan(p, "debugged", e.Time)
-		say("", strings.TrimSpace("a debugger holds it: the job's time stands still "+e.Reason))
+		say("", strings.TrimSpace("paused in a debugger: the job's clock is stopped "+e.Reason))
 	case lambda.EventLetGo:
 		p.Held = false
 		b.endSpan(p.run, "debugged", e.Time)
@@ -93,7 +93,7 @@ func (b *Board) observeProcess(p *process, e lambda.Event) {
 	}
 }
 
-// beginRun adds a run, of a process that is about to start or one that is warm.
+// beginRun adds a run for a cold or warm start.
 func (b *Board) beginRun(p *process, e lambda.Event) {
 	b.runID++
 	p.Busy = true
@@ -120,35 +120,35 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 	b.touch(p.run)
 	p.run.Invoked, p.run.Handed, p.run.details.event = ms(e.Time), e.Time, e.Payload
 	if j := b.job(p.Job); j != nil && j.Holder != nil && j.Holder.Label == p.logStream && j.Holder.Since >= p.run.Invoked {
-		holder := *j.Holder // the lock's item was read before this event came
+		holder := *j.Holder // the lock was read before this event arrived
 		holder.Environment = p.ID
 		j.Holder = &holder
 		b.setAcquired(p.run, j.Token, time.UnixMilli(holder.Since))
 	}
 	now := e.Time
 	if p.Played {
-		now = now.AddDate(200, 0, 0) // a tick in the future is accepted
+		now = now.AddDate(200, 0, 0) // accept future ticks
 	}
 	tick, err := events.Decode(e.Payload, now)
 	if err != nil {
-		return // the function will report it
+		return // the function reports the invalid event
 	}
 	p.run.Tick = ms(tick.Time)
 	verb, what := "delivered", "an event without a tick"
 	if e.Attempt > 1 {
-		verb = "delivered again by Lambda's retry"
+		verb = "Lambda retried"
 	}
 	if !tick.Time.IsZero() {
 		what = "the tick of " + clock(p.run.Tick)
 	}
 	if p.Played {
-		verb, what = "played", "the tick of "+b.dueTime(p.run)
+		verb, what = "simulating", "the tick of "+b.dueTime(p.run)
 	}
 	b.say(e.Time, p.Job, p.ID, "", verb+": "+what)
 }
 
 func (b *Board) observeLog(p *process, e lambda.Event) {
-	if run := b.runOf(e); run != nil { // which may have ended
+	if run := b.runOf(e); run != nil { // the run may have ended
 		run.details.log.Add(e.Time, e.Line, e.Truncated)
 	}
 	kind := ""
@@ -164,7 +164,7 @@ func (b *Board) observeLog(p *process, e lambda.Event) {
 	}
 }
 
-// setResult takes the result that a run has logged.
+// setResult records the result that a run logged.
 func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
 	b.touch(r)
 	r.Result = result
@@ -184,13 +184,13 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 	r := p.run
 	b.touch(r)
 	r.details.failure = failureOf(r.Result, e.Result)
-	if r.Outcome == "" { // it has logged no result
+	if r.Outcome == "" { // the run logged no result
 		outcome, why := r.outcomeOf(e.Result)
 		setOutcome(r, outcome, why)
 		switch r.Outcome {
-		case NotStarted: // shown already
+		case NotStarted: // already reported
 		case Returned:
-			b.say(e.Time, p.Job, p.ID, "done", "returned, without a result of solotick's")
+			b.say(e.Time, p.Job, p.ID, "done", "returned without a solotick result")
 		case string(singleton.Failed):
 			b.say(e.Time, p.Job, p.ID, "trouble", "failed: "+r.Why)
 		default:
@@ -206,7 +206,7 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 	if j := b.job(p.Job); j != nil {
 		j.Last = &Ended{Run: r.ID, Tick: r.Tick, At: r.Ended, Outcome: r.Outcome, Why: r.Why, Look: r.Look}
 		if r.Played {
-			j.Last.Why = strings.TrimSpace("It was played for " + b.dueTime(r) + ". " + r.Why)
+			j.Last.Why = strings.TrimSpace("Simulated tick: " + b.dueTime(r) + ". " + r.Why)
 		}
 		j.Missed = j.Last
 		if r.Done() {
@@ -223,7 +223,7 @@ func (b *Board) beginSpan(p *process, kind string, at time.Time) {
 	}
 }
 
-// endSpan ends the spans of a kind; r may be nil.
+// endSpan closes r's open spans of the given kind. r may be nil.
 func (b *Board) endSpan(r *Run, kind string, at time.Time) {
 	if r == nil {
 		return

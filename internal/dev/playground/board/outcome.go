@@ -14,13 +14,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// explain says in a sentence why a run had its outcome; "" for an ordinary completed one.
+// explain describes the reason for a run's outcome. It returns "" for a normal completion.
 func (b *Board) explain(r *logline.Result) string {
 	at := func(t time.Time) string { return clock(ms(t)) }
 	became, because := show.Wording{Time: at, Tick: at, Label: b.holderName}.Outcome(r.Result)
 	switch {
 	case r.Outcome == singleton.Completed && r.Takeover != nil:
-		return fmt.Sprintf("It took the lock over from token %d, whose holder had been silent for a whole lease.", r.Takeover.Token)
+		return fmt.Sprintf("It took over the lock from token %d, whose lease had expired.", r.Takeover.Token)
 	case r.Outcome == singleton.Completed:
 		return ""
 	case because != "":
@@ -32,7 +32,7 @@ func (b *Board) explain(r *logline.Result) string {
 	}
 }
 
-// holderName is the name on the page of a holder, whose label is its log stream.
+// holderName maps a holder label, which is a log stream name, to its name in the web UI.
 func (b *Board) holderName(label string) string {
 	if p := b.findProcess(func(p *process) bool { return p.logStream == label }); p != nil {
 		return "Process " + p.Number
@@ -44,16 +44,16 @@ func (b *Board) holderName(label string) string {
 const (
 	Killed     = "killed"
 	TimedOut   = "timed out"   // killed by Lambda
-	Exited     = "exited"      // by itself, without an answer
-	NotStarted = "not started" // before it asked for the tick
-	Returned   = "returned"    // without an error: its program may not use solotick
+	Exited     = "exited"      // exited without a response
+	NotStarted = "not started" // failed before requesting an event
+	Returned   = "returned"    // succeeded; the function may not use solotick
 )
 
-// Look is how the page shows an outcome. It knows none by itself.
+// Look describes how to display an outcome, so the web UI needs no list of outcomes.
 type Look struct {
-	Kind string `json:"kind"` // "done", "failed" or "other", such as skipped; "": the run has not ended
-	Sign string `json:"sign"` // for those who see no colour
-	Text string `json:"text"` // in a word or two
+	Kind string `json:"kind"` // "done", "failed" or "other"; empty while running
+	Sign string `json:"sign"` // a symbol, so that color is not the only cue
+	Text string `json:"text"` // a short label
 }
 
 func lookOf(outcome string) Look {
@@ -74,15 +74,14 @@ func lookOf(outcome string) Look {
 	}
 }
 
-// setOutcome notes how the run has ended.
 func setOutcome(r *Run, outcome, why string) {
 	r.Outcome, r.Why, r.Look = outcome, why, lookOf(outcome)
 }
 
-// Done reports whether the run has done its work.
+// Done reports whether the run succeeded.
 func (r Run) Done() bool { return lookOf(r.Outcome).Kind == "done" }
 
-// outcomeOf is the outcome of a run that logged no result, by what Lambda says of it.
+// outcomeOf derives the outcome from Lambda's result, for a run that logged no result.
 func (r Run) outcomeOf(result *lambda.Result) (outcome, why string) {
 	if r.Invoked == 0 {
 		why := messageOf(result)
@@ -90,39 +89,39 @@ func (r Run) outcomeOf(result *lambda.Result) (outcome, why string) {
 		last := log[strings.LastIndex(log, "\n")+1:]
 		switch {
 		case result.FunctionError != lambda.ErrorExit && result.FunctionError != lambda.ErrorTimeout, strings.Contains(last, why):
-			// it told Lambda why, or there was no process, or it said the same
+			// The process's output would add nothing to the error.
 			return NotStarted, why
 		case last == "":
-			return NotStarted, why + ", and it said nothing"
+			return NotStarted, why + "; no output"
 		}
-		return NotStarted, why + ", and it said at last: " + last
+		return NotStarted, why + "; last output: " + last
 	}
 	held := ""
 	if r.Acquired != 0 {
-		held = " The lock stays held until its lease is over; then the next run takes over."
+		held = " The next run takes over after the lease expires."
 	}
 	switch result.FunctionError {
 	case "":
 		return Returned, ""
 	case lambda.ErrorExit:
 		if strings.Contains(result.ErrorMessage, "Runtime exited") && !strings.Contains(result.ErrorMessage, "signal: ") {
-			return Exited, "Its process ended without an answer." + held
+			return Exited, "Its process exited without a response." + held
 		}
 		return Killed, "Its process was killed." + held
 	case lambda.ErrorTimeout:
-		return TimedOut, "Lambda killed it when the function's time was over." + held
+		return TimedOut, "Lambda killed it at the function timeout." + held
 	default:
 		return string(singleton.Failed), result.ErrorMessage
 	}
 }
 
-// NumberOf is the end of an environment's id, which tells the processes of a job apart.
+// NumberOf returns the numeric suffix of an environment ID, which is unique within a job.
 func NumberOf(id string) string { return id[strings.LastIndex(id, "-")+1:] }
 
-// clock is a time of day as the functions log it.
+// clock formats a time of day in UTC, to match the function logs.
 func clock(at int64) string { return time.UnixMilli(at).UTC().Format(time.TimeOnly) + " UTC" }
 
-// dueTime is the tick of a run with its date, in the zone of its job.
+// dueTime formats a run's tick in its job's time zone.
 func (b *Board) dueTime(r *Run) string {
 	zone := time.UTC
 	if j := b.job(r.Job); j != nil {
@@ -133,21 +132,21 @@ func (b *Board) dueTime(r *Run) string {
 	return show.Moment(time.UnixMilli(r.Tick), zone)
 }
 
-// Failure is the error with which a run ended.
+// Failure is the error that ended a run.
 type Failure struct {
 	Type    string `json:"type"`
 	Message string `json:"message"`
-	Stack   string `json:"stack"` // "": unknown
+	Stack   string `json:"stack"` // empty if unknown
 }
 
-// maxStack is how many bytes of a stack are kept.
+// maxStack limits the size of a stored stack trace, in bytes.
 const maxStack = 32 << 10
 
-// plainTypes are Go's error types that only have a text, and are not worth showing.
+// plainTypes lists generic Go error types whose names are not worth showing.
 var plainTypes = []string{"errorString", "wrapError", "wrapErrors", "joinError", "plainError", "boundsError"}
 
-// failureOf is the error of a run, from the result that it logged (nil: none) and from what
-// Lambda reports; nil: it had none.
+// failureOf builds a run's error from its logged result, which may be nil, and Lambda's
+// result. It returns nil if the run had no error.
 func failureOf(logged *logline.Result, reported *lambda.Result) *Failure {
 	f := Failure{}
 	if logged != nil {
@@ -155,10 +154,10 @@ func failureOf(logged *logline.Result, reported *lambda.Result) *Failure {
 	}
 	if reported != nil && reported.FunctionError != "" {
 		var report struct {
-			Stack []json.RawMessage `json:"stackTrace"` // of Go, Python, Java, Ruby and .NET
-			Trace []string          `json:"trace"`      // of Node
+			Stack []json.RawMessage `json:"stackTrace"` // Go, Python, Java, Ruby and .NET
+			Trace []string          `json:"trace"`      // Node.js
 		}
-		_ = json.Unmarshal(reported.Payload, &report) // what is no report has no stack
+		_ = json.Unmarshal(reported.Payload, &report) // other payloads have no stack trace
 		f.Message = cmp.Or(f.Message, messageOf(reported))
 		if !slices.Contains(plainTypes, reported.FunctionError) {
 			f.Type = reported.FunctionError
@@ -172,7 +171,7 @@ func failureOf(logged *logline.Result, reported *lambda.Result) *Failure {
 	return &f
 }
 
-// formatStack formats the frames that a runtime reports: Go's are objects, the others texts.
+// formatStack formats stack frames. Go reports objects, and other runtimes report strings.
 func formatStack(frames []json.RawMessage) string {
 	var b strings.Builder
 	for _, raw := range frames {
@@ -193,7 +192,7 @@ func formatStack(frames []json.RawMessage) string {
 	return strings.TrimSpace(b.String())
 }
 
-// trimPanic leaves out the frames above a panic, which are about how it was recovered.
+// trimPanic removes the recovery frames above a panic.
 func trimPanic(stack string) string {
 	_, after, found := strings.Cut(stack, "\npanic(")
 	if !found {
@@ -205,7 +204,7 @@ func trimPanic(stack string) string {
 	return stack
 }
 
-// messageOf is the message of a result, without the id of the request before it.
+// messageOf returns the error message without its request ID prefix.
 func messageOf(r *lambda.Result) string {
 	if _, plain, is := strings.Cut(r.ErrorMessage, " Error: "); is && strings.HasPrefix(r.ErrorMessage, "RequestId: ") {
 		return plain

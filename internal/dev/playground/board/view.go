@@ -7,13 +7,13 @@ import (
 	"github.com/solotick/solotick/internal/dev/logline"
 )
 
-// View is the state of the board, with the runs and lines that have changed since the revision
-// that was asked for. All times are Unix milliseconds, 0 for none.
+// View is a snapshot of the board. Runs and Lines contain only changes since the requested
+// revision. All times are Unix milliseconds, or 0 if unset.
 type View struct {
-	Name         string        `json:"name"` // of the repository
+	Name         string        `json:"name"` // project name
 	Revision     int64         `json:"revision"`
 	Now          int64         `json:"now"`
-	Speed        float64       `json:"speed"` // of the schedules
+	Speed        float64       `json:"speed"` // schedule speed multiplier
 	Jobs         []Job         `json:"jobs"`
 	Environments []Environment `json:"environments"`
 	Runs         []Run         `json:"runs"`
@@ -22,51 +22,51 @@ type View struct {
 	Tour         *Tour         `json:"tour,omitempty"`
 	TourJob      string        `json:"tourJob,omitempty"` // the job for the guided tour
 	Notes        []string      `json:"notes,omitempty"`   // warnings
-	Broken       string        `json:"broken,omitempty"`  // why the last change could not be built
+	Broken       string        `json:"broken,omitempty"`  // errors of the last rebuild
 }
 
-// Job is a job with its lock, as the lock's item says.
+// Job describes a job and the observed state of its lock.
 type Job struct {
 	Name     string  `json:"name"`
-	About    string  `json:"about"`    // what it does, in a few words
-	Language string  `json:"language"` // of a function that is no Go program
-	Schedule string  `json:"schedule"` // as EventBridge reads it
-	TimeZone string  `json:"timeZone"` // that it is read in; "": UTC
-	Next     int64   `json:"next"`     // when its schedule fires next; 0: never
-	Trouble  string  `json:"trouble"`  // why its schedule is not played
-	Log      string  `json:"log"`      // the file with what its runs log; "": there is none
+	About    string  `json:"about"`    // short description
+	Language string  `json:"language"` // empty for Go
+	Schedule string  `json:"schedule"` // EventBridge schedule expression
+	TimeZone string  `json:"timeZone"` // empty means UTC
+	Next     int64   `json:"next"`     // time of the next tick, or 0
+	Trouble  string  `json:"trouble"`  // why the schedule is inactive
+	Log      string  `json:"log"`      // log file path, if any
 	Lease    int64   `json:"lease"`    // in milliseconds
-	Token    int64   `json:"token"`    // the newest
+	Token    int64   `json:"token"`    // latest fencing token
 	Done     int64   `json:"done"`     // the last completed tick
-	Cursor   string  `json:"cursor"`   // where the run of a tick that is not completed goes on
+	Cursor   string  `json:"cursor"`   // where an unfinished tick resumes
 	Holder   *Holder `json:"holder,omitempty"`
 	Paused   *Paused `json:"paused,omitempty"`
-	// Last is the newest run that has ended, and Missed the newest that ended
-	// without completing its tick, if no run has completed one since.
+	// Last is the latest finished run. Missed is the latest run that did not complete its tick,
+	// and is cleared when a run completes.
 	Last   *Ended `json:"last,omitempty"`
 	Missed *Ended `json:"missed,omitempty"`
 
 	removed bool
-	commits int // the most transactions of a run
+	commits int // highest transaction count of any run
 }
 
-// Holder is who holds a lock.
+// Holder describes the holder of a lock.
 type Holder struct {
-	Environment string `json:"environment"` // "" for one that is not of this playground
+	Environment string `json:"environment"` // empty for an external holder
 	Label       string `json:"label"`
 	Since       int64  `json:"since"`
 	Renewed     int64  `json:"renewed"`
-	Until       int64  `json:"until"` // when the lease ends if it is not renewed again
+	Until       int64  `json:"until"` // lease expiry
 }
 
-// Paused says who has paused a job.
+// Paused describes an operator's pause of a job.
 type Paused struct {
 	By  string `json:"by"`
 	Why string `json:"why"`
 	At  int64  `json:"at"`
 }
 
-// Ended is how a run has ended.
+// Ended summarizes a finished run.
 type Ended struct {
 	Run     int64  `json:"run"`
 	Tick    int64  `json:"tick"`
@@ -82,106 +82,105 @@ type Environment struct {
 	Job    string `json:"job"`
 	Number string `json:"number"`
 	PID    int    `json:"pid"`
-	Busy   bool   `json:"busy"`   // it runs an invocation
-	Frozen bool   `json:"frozen"` // by hand
-	Held   bool   `json:"held"`   // by a debugger: its job's time stands still
-	Cut    bool   `json:"cut"`    // off from DynamoDB
-	Gone   int64  `json:"gone"`   // when its process ended
-	Played bool   `json:"played"` // its runs are of dates that are played
+	Busy   bool   `json:"busy"`   // handling an invocation
+	Frozen bool   `json:"frozen"` // frozen by the user
+	Held   bool   `json:"held"`   // paused in a debugger
+	Cut    bool   `json:"cut"`    // disconnected from DynamoDB
+	Gone   int64  `json:"gone"`   // exit time
+	Played bool   `json:"played"` // runs simulated dates
 }
 
-// Run is one delivery of a tick. It waits for the lock from Invoked to Acquired,
-// and works from there to Ended.
+// Run is one delivery of a tick. It waits for the lock from Invoked to Acquired, and runs the
+// handler until Ended.
 type Run struct {
 	ID          int64  `json:"id"`
-	Name        string `json:"name"` // in the job's log file: the start of Lambda's id of the delivery, with a number for a retry
+	Name        string `json:"name"` // name in the log file: request ID prefix, plus a number for retries
 	Job         string `json:"job"`
 	Environment string `json:"environment"`
-	Attempt     int    `json:"attempt"` // above 1 it is Lambda's retry
+	Attempt     int    `json:"attempt"` // greater than 1 for a Lambda retry
 	Tick        int64  `json:"tick"`
-	Began       int64  `json:"began"` // with a new process, before Invoked
+	Began       int64  `json:"began"` // precedes Invoked on a cold start
 	Invoked     int64  `json:"invoked"`
 	Acquired    int64  `json:"acquired"`
 	Ended       int64  `json:"ended"`
 	Token       int64  `json:"token"`
-	TookOver    int64  `json:"tookOver"` // the token of the holder before, which had not released the lock
+	TookOver    int64  `json:"tookOver"` // the previous holder's token, after a takeover
 	Outcome     string `json:"outcome"`
 	Look        Look   `json:"look"`
 	Why         string `json:"why"`
 	Spans       []Span `json:"spans"`
 	Marks       []Mark `json:"marks"`
-	Played      bool   `json:"played"` // its tick is of a date that is played, as if that were now
+	Played      bool   `json:"played"` // the tick is a simulated date
 
-	// Not for the page:
-	Request string          `json:"-"` // Lambda's id of the delivery, the same for each attempt
-	Caller  string          `json:"-"` // the name of its process at the endpoint
-	Handed  time.Time       `json:"-"` // when its process got the tick
-	Result  *logline.Result `json:"-"` // that it has logged; nil: none
+	// The remaining fields are not sent to the web UI.
+	Request string          `json:"-"` // Lambda request ID, shared by all attempts
+	Caller  string          `json:"-"` // identifies the process to the DynamoDB endpoint
+	Handed  time.Time       `json:"-"` // when the process received the tick
+	Result  *logline.Result `json:"-"` // the logged result, or nil
 
 	revision int64
-	commits  int // transactions that were applied
+	commits  int // committed transactions
 	details  *details
 }
 
-// clone is a copy that does not change with the run.
+// clone returns a copy that later updates do not affect.
 func (r Run) clone() Run {
 	r.Spans, r.Marks = slices.Clone(r.Spans), slices.Clone(r.Marks)
 	return r
 }
 
-// Span is a time in which a run was "frozen", "cut" (off from DynamoDB) or "debugged".
+// Span is a period in which a run was "frozen", "cut" (disconnected) or "debugged".
 type Span struct {
 	Kind string `json:"kind"`
 	From int64  `json:"from"`
-	To   int64  `json:"to"` // 0: still
+	To   int64  `json:"to"` // 0 while ongoing
 }
 
-// Mark is something that a run did: "renewed", "wrote", "sent" (a write that has not
-// arrived) or "refused" (a stale write).
+// Mark is a point on a run's timeline: "renewed", "wrote", "sent" (a write in flight) or
+// "refused" (a stale write).
 type Mark struct {
 	Kind string `json:"kind"`
 	At   int64  `json:"at"`
 	Text string `json:"text"`
 }
 
-// Line is a line in the log of what happened.
+// Line is an entry in the activity feed.
 type Line struct {
 	ID          int64  `json:"id"`
 	At          int64  `json:"at"`
 	Job         string `json:"job"`
 	Environment string `json:"environment"`
-	Kind        string `json:"kind"` // "", "done", "refused", "trouble" or "you", for what was done on the page
+	Kind        string `json:"kind"` // "", "done", "refused", "trouble" or "you" (a user action)
 	Text        string `json:"text"`
 
 	revision int64
 }
 
-// Counts are totals since the beginning.
+// Counts holds totals since startup.
 type Counts struct {
 	Runs    int `json:"runs"`
-	Writes  int `json:"writes"`  // to the jobs' own tables
+	Writes  int `json:"writes"`  // writes to application tables
 	Refused int `json:"refused"` // stale writes
-	Events  int `json:"events"`  // in the history
+	Events  int `json:"events"`  // history events
 }
 
-// Tour is how far the guided tour is.
+// Tour is the progress of the guided tour.
 type Tour struct {
 	Job     string   `json:"job"`
 	Steps   []string `json:"steps"`
-	Step    int      `json:"step"`              // from 0; len(Steps): it is over
+	Step    int      `json:"step"`              // 0-based; len(Steps) when finished
 	Trouble string   `json:"trouble,omitempty"` // why it did not finish
 }
 
 // Over reports whether the tour has finished or failed.
 func (t *Tour) Over() bool { return t.Trouble != "" || t.Step >= len(t.Steps) }
 
-// HasMark reports whether a run has a mark of a kind.
+// HasMark reports whether r has a mark of the given kind.
 func (r Run) HasMark(kind string) bool {
 	return slices.ContainsFunc(r.Marks, func(m Mark) bool { return m.Kind == kind })
 }
 
-// Thawed reports whether a run was frozen and no longer is, because it was thawed or
-// has ended.
+// Thawed reports whether r was frozen and has since been thawed or ended.
 func (r Run) Thawed() bool {
 	return slices.ContainsFunc(r.Spans, func(s Span) bool { return s.Kind == "frozen" && s.To != 0 })
 }

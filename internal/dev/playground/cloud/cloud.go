@@ -1,8 +1,9 @@
-// Package cloud answers what AWS clients ask on this machine besides DynamoDB: PutEvents of
-// EventBridge, the reads of the Parameter Store, Invoke of Lambda, GetSchedule of EventBridge
-// Scheduler, and the SQS queues with the local Lambda's dead letters, which are read and purged. It supports the requests that
-// solotick's own functions and commands send. Any other request is refused with the name of its
-// service, or passed on to an account that the user has named. Signatures are not checked.
+// Package cloud emulates the AWS APIs, other than DynamoDB, that solotick's functions and
+// commands call: EventBridge PutEvents, Parameter Store reads, Lambda Invoke, Scheduler
+// GetSchedule, and reading and purging SQS dead-letter queues.
+//
+// Other requests are rejected with an error that names the service, or forwarded to a real
+// account if the user chose a [Profile]. Signatures are not verified.
 package cloud
 
 import (
@@ -24,48 +25,47 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Functions are what is behind Invoke and the dead-letter queues, such as a
-// [lambda.Service].
+// Functions backs Invoke and the dead-letter queues. [lambda.Service] implements it.
 type Functions interface {
 	Invoke(ctx context.Context, function string, payload []byte) (lambda.Result, error)
 	DeadLetters(function string) []lambda.DeadLetter
 }
 
-// Account is the small part of an AWS account that is supported. Its exported fields do
-// not change once it serves. It is safe for concurrent use.
+// Account is an emulated AWS account. It is safe for concurrent use. Do not modify its
+// exported fields after the first request.
 type Account struct {
 	Lambda   Functions
-	Stack    string                   // the name that --stack takes
-	Manifest func() manifest.Manifest // of the stack, as it is now
-	// Rule is called with each event of the bus, as EventBridge delivers it.
+	Stack    string                   // the value for --stack
+	Manifest func() manifest.Manifest // returns the current manifest
+	// Rule receives each event on the bus, in EventBridge's delivery format.
 	Rule func(event []byte)
-	// Profile is the account that gets the requests for other services; nil: they are refused.
+	// Profile receives requests for other services. If nil, those requests are rejected.
 	Profile *Profile
 
 	mu     sync.Mutex
-	hidden map[string]time.Time // until when somebody reads a message, by its receipt handle
-	purged map[string]time.Time // when a queue was, by its URL
+	hidden map[string]time.Time // end of the visibility timeout, by receipt handle
+	purged map[string]time.Time // time of the last purge, by queue URL
 }
 
 const invokePrefix = "/2015-03-31/functions/"
 
-// Serves reports whether a request is one of an AWS client's.
+// Serves reports whether r comes from an AWS client.
 func Serves(r *http.Request) bool {
 	return r.Header.Get("X-Amz-Target") != "" || strings.HasPrefix(r.URL.Path, invokePrefix) || strings.HasPrefix(r.URL.Path, schedulePrefix) || signatureOf(r).service != ""
 }
 
-// maxBody is above every limit of the services, in bytes.
+// maxBody limits a request body, in bytes. It exceeds the limits of all emulated services.
 const maxBody = 16 << 20
 
-// ServeHTTP answers a request that [Serves] knows.
+// ServeHTTP handles a request for which [Serves] is true.
 func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
-		answer(w, http.StatusRequestEntityTooLarge, newError("RequestEntityTooLargeException", "the request has more than %d bytes, which no service takes", maxBody))
+		respond(w, http.StatusRequestEntityTooLarge, newError("RequestEntityTooLargeException", "request body exceeds the limit of %d bytes", maxBody))
 		return
 	}
 	if err != nil {
-		return // the sender is gone
+		return // the client disconnected
 	}
 	if a.isForProfile(r, body) {
 		a.Profile.forward(w, r, body)
@@ -90,19 +90,19 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	target := r.Header.Get("X-Amz-Target")
 	run, known := operations[target]
 	if !known {
-		refuse(w, r, cmp.Or(target, signatureOf(r).service))
+		reject(w, r, cmp.Or(target, signatureOf(r).service))
 		return
 	}
 	out, err := run(body)
 	if refused, is := errors.AsType[*apiError](err); is {
-		answer(w, http.StatusBadRequest, refused)
+		respond(w, http.StatusBadRequest, refused)
 		return
 	}
 	if err != nil {
-		answer(w, http.StatusInternalServerError, newError("InternalFailure", "%v", err))
+		respond(w, http.StatusInternalServerError, newError("InternalFailure", "%v", err))
 		return
 	}
-	answer(w, http.StatusOK, out)
+	respond(w, http.StatusOK, out)
 }
 
 // apiError is an error in AWS's JSON protocols.
@@ -117,7 +117,7 @@ func newError(code, format string, args ...any) error {
 	return &apiError{Type: code, Message: fmt.Sprintf(format, args...)}
 }
 
-func answer(w http.ResponseWriter, status int, body any) {
+func respond(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/x-amz-json-1.1")
 	if e, is := body.(*apiError); is {
 		w.Header().Set("X-Amzn-Errortype", e.Type)
@@ -126,26 +126,26 @@ func answer(w http.ResponseWriter, status int, body any) {
 	_ = json.NewEncoder(w).Encode(body) // fails if the client is gone
 }
 
-// operation reads the parameters of one before it runs.
+// operation adapts run to take a JSON request body.
 func operation[In any](run func(In) (any, error)) func([]byte) (any, error) {
 	return func(body []byte) (any, error) {
 		var in In
 		if err := json.Unmarshal(body, &in); err != nil {
-			return nil, newError("SerializationException", "the request is no JSON of this operation: %v", err)
+			return nil, newError("SerializationException", "invalid JSON for this operation: %v", err)
 		}
 		return run(in)
 	}
 }
 
-// getParameters returns one parameter a page, so that clients must read several pages.
+// getParameters returns one parameter per page, to exercise pagination in clients.
 func (a *Account) getParameters(in struct{ Path, NextToken string }) (any, error) {
 	all, err := a.Manifest().Parameters(a.Stack)
 	if err != nil {
 		return nil, err
 	}
-	at, _ := strconv.Atoi(in.NextToken) // none: the first
+	at, _ := strconv.Atoi(in.NextToken) // no token selects the first page
 	if at < 0 || at >= len(all) {
-		return nil, newError("InvalidNextToken", "there is no page %q", in.NextToken)
+		return nil, newError("InvalidNextToken", "invalid NextToken %q", in.NextToken)
 	}
 	out := map[string]any{}
 	if p := all[at]; strings.HasPrefix(p.Name, strings.TrimSuffix(in.Path, "/")+"/") {
@@ -165,7 +165,7 @@ type putEventsInput struct {
 	}
 }
 
-// putEvents passes the events for the bus to the rule.
+// putEvents delivers the bus's events to a.Rule.
 func (a *Account) putEvents(in putEventsInput) (any, error) {
 	failed, entries := 0, []map[string]string{}
 	for _, e := range in.Entries {
@@ -178,7 +178,7 @@ func (a *Account) putEvents(in putEventsInput) (any, error) {
 			"version": "0", "id": id, "source": e.Source, "detail-type": e.DetailType, "detail": json.RawMessage(e.Detail),
 			"account": "000000000000", "region": "us-east-1", "time": at.UTC().Format(time.RFC3339), "resources": []string{},
 		})
-		if err != nil { // the detail is no JSON
+		if err != nil { // Detail is not valid JSON
 			failed++
 			entries = append(entries, map[string]string{"ErrorCode": "MalformedDetail", "ErrorMessage": "Detail is malformed."})
 			continue
@@ -191,13 +191,13 @@ func (a *Account) putEvents(in putEventsInput) (any, error) {
 	return map[string]any{"FailedEntryCount": failed, "Entries": entries}, nil
 }
 
-// invoke runs a function and waits for its answer, as solotick's commands do.
+// invoke invokes a function synchronously.
 func (a *Account) invoke(w http.ResponseWriter, r *http.Request, payload []byte) {
 	function, _ := strings.CutSuffix(strings.TrimPrefix(r.URL.Path, invokePrefix), "/invocations")
 	var result lambda.Result
 	var err error
 	if kind := r.Header.Get("X-Amz-Invocation-Type"); kind != "" && kind != "RequestResponse" {
-		err = fmt.Errorf("%w: the playground waits for a function that is invoked, so the type cannot be %s", lambda.ErrInvalid, kind)
+		err = fmt.Errorf("%w: unsupported invocation type %s: the playground supports only RequestResponse", lambda.ErrInvalid, kind)
 	} else {
 		result, err = a.Lambda.Invoke(r.Context(), function, payload)
 	}
@@ -211,7 +211,7 @@ func (a *Account) invoke(w http.ResponseWriter, r *http.Request, payload []byte)
 		case errors.Is(err, lambda.ErrInvalid):
 			status, code = http.StatusBadRequest, "InvalidRequestContentException"
 		}
-		answer(w, status, newError(code, "%v", err))
+		respond(w, status, newError(code, "%v", err))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -27,44 +27,44 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Profile is an AWS account that the user has named. It gets the requests for the services that
-// are not local, signed anew. No function has its credentials, so none of their clients can
-// reach a table or a bus of the account.
+// Profile is a real AWS account chosen by the user. Requests for services that are not
+// emulated are re-signed and forwarded to it. Functions never receive its credentials, so they
+// cannot reach its tables or event buses.
 type Profile struct {
-	Name   string     // of the profile
-	Config aws.Config // its credentials and Region, and its endpoint, if it has one
-	// Key is the access key of the functions. Without it, as for another user of this machine,
-	// no request is passed on.
+	Name   string     // AWS profile name
+	Config aws.Config // credentials, Region and optional endpoint
+	// Key is the random access key given to functions. Only requests with this key are
+	// forwarded, so other local users cannot use the account.
 	Key string
-	// Used is called with the address of each service, the first time only.
+	// Used is called once per service address, on first use.
 	Used func(address string)
 
 	used sync.Map
 	http http.Client
 }
 
-// NewProfile returns the account of a profile.
+// NewProfile returns a Profile with a new random Key.
 func NewProfile(name string, config aws.Config) *Profile {
-	return &Profile{Name: name, Config: config, Key: "LOCAL" + rand.Text(), Used: func(string) {}, http: http.Client{ // which changes no answer
+	return &Profile{Name: name, Config: config, Key: "LOCAL" + rand.Text(), Used: func(string) {}, http: http.Client{ // passes responses through unchanged
 		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, DisableCompression: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
-// String says which services are local, and which are the account's.
+// String describes which services are emulated and which are forwarded.
 func (p *Profile) String() string {
-	at := "the real ones"
+	at := "real"
 	if own := aws.ToString(p.Config.BaseEndpoint); own != "" {
 		at = "at " + own
 	}
-	return fmt.Sprintf("DynamoDB, EventBridge and Lambda are played here. All other AWS services are %s, in %s, by your profile %s.", at, p.Config.Region, p.Name)
+	return fmt.Sprintf("DynamoDB, EventBridge and Lambda are emulated. All other AWS services are %s (Region %s, profile %s).", at, p.Config.Region, p.Name)
 }
 
-// emulated are the services whose requests are never passed on.
+// emulated lists the services whose requests are never forwarded.
 var emulated = map[string]bool{"dynamodb": true, "dax": true, "events": true, "lambda": true}
 
-// isForProfile reports whether a request is passed on to the account: it is from a function,
-// and for nothing that is local.
+// isForProfile reports whether r comes from a function and targets a resource that is not
+// emulated.
 func (a *Account) isForProfile(r *http.Request, body []byte) bool {
 	signed := signatureOf(r)
 	if a.Profile == nil || emulated[signed.service] || subtle.ConstantTimeCompare([]byte(signed.key), []byte(a.Profile.Key)) != 1 {
@@ -86,13 +86,13 @@ func (a *Account) isForProfile(r *http.Request, body []byte) bool {
 	}
 }
 
-// prefixes are the services whose addresses begin with another name than their signature has.
+// prefixes maps signing names to host name prefixes, where they differ.
 var prefixes = map[string]string{"ses": "email", "bedrock": "bedrock-runtime", "mobiletargeting": "pinpoint", "ecr": "api.ecr"}
 
-// global are the services that have one address for all Regions.
+// global lists the services that have one endpoint for all Regions.
 var global = map[string]bool{"iam": true, "route53": true, "cloudfront": true, "organizations": true}
 
-// address is that of a service, with the Region for the signature.
+// address returns a service's endpoint and signing Region.
 func (p *Profile) address(service, region string) (host *url.URL, _ string, err error) {
 	if at := aws.ToString(p.Config.BaseEndpoint); at != "" {
 		host, err = url.Parse(at)
@@ -109,24 +109,24 @@ func (p *Profile) address(service, region string) (host *url.URL, _ string, err 
 	return &url.URL{Scheme: "https", Host: prefix + "." + region + "." + domain}, region, nil
 }
 
-// forward passes a request on and its answer back.
+// forward proxies r to the account.
 func (p *Profile) forward(w http.ResponseWriter, r *http.Request, body []byte) {
 	resp, err := p.send(r, body)
 	if err != nil {
-		answer(w, http.StatusBadGateway, newError("NotReached", "the profile %s was named for %s, and there is no answer: %v", p.Name, signatureOf(r).service, err))
+		respond(w, http.StatusBadGateway, newError("NotReached", "profile %s: cannot forward the request to %s: %v", p.Name, signatureOf(r).service, err))
 		return
 	}
 	defer resp.Body.Close()
 	maps.Copy(w.Header(), resp.Header)
 	w.WriteHeader(resp.StatusCode)
-	_, _ = io.Copy(w, resp.Body) // the client is gone, or notices by the length
+	_, _ = io.Copy(w, resp.Body) // the client detects a truncated body by its length
 }
 
-// send signs a request anew and sends it to the account.
+// send re-signs r and sends it to the account.
 func (p *Profile) send(r *http.Request, body []byte) (*http.Response, error) {
 	signed := signatureOf(r)
 	if strings.HasPrefix(r.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
-		return nil, errors.New("its client signs the body in pieces, which cannot be signed anew here: let it send the body as a whole")
+		return nil, errors.New("cannot re-sign a body with chunk signatures: disable chunked encoding in the client")
 	}
 	address, region, err := p.address(signed.service, signed.region)
 	if err != nil {
@@ -145,7 +145,7 @@ func (p *Profile) send(r *http.Request, body []byte) (*http.Response, error) {
 	}
 	credentials, err := p.Config.Credentials.Retrieve(r.Context())
 	if err != nil {
-		return nil, fmt.Errorf("its credentials: %w", err)
+		return nil, fmt.Errorf("retrieve credentials: %w", err)
 	}
 	signer := v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = signed.service == "s3" })
 	if err := signer.SignHTTP(r.Context(), credentials, out, hash, signed.service, region, time.Now()); err != nil {
@@ -157,11 +157,10 @@ func (p *Profile) send(r *http.Request, body []byte) (*http.Response, error) {
 	return p.http.Do(out)
 }
 
-// signature is what the signature of a request says about it; the zero value: it has none of
-// AWS's.
+// signature holds the credential scope of a request. It is zero for an unsigned request.
 type signature struct {
 	service, region string
-	key             string // the access key; "" for a URL that was signed for somebody else
+	key             string // the access key; empty for a presigned URL
 }
 
 func signatureOf(r *http.Request) signature {
@@ -177,17 +176,16 @@ func signatureOf(r *http.Request) signature {
 	return signature{service: parts[len(parts)-2], region: parts[2], key: key}
 }
 
-// variables are the services whose variable for an endpoint has another name than their
-// signature.
+// variables maps signing names to AWS_ENDPOINT_URL_ suffixes, where they differ.
 var variables = map[string]string{
 	"secretsmanager": "SECRETS_MANAGER", "states": "SFN", "email": "SES", "monitoring": "CLOUDWATCH", "logs": "CLOUDWATCH_LOGS",
 }
 
-// refuse answers a request for a service that is not supported, in the protocol of its client.
-func refuse(w http.ResponseWriter, r *http.Request, what string) {
+// reject responds to a request for an unsupported service, using the client's protocol.
+func reject(w http.ResponseWriter, r *http.Request, what string) {
 	const code, protocol, binary = local.NotEmulated, "Smithy-Protocol", "rpc-v2-cbor"
 	service := signatureOf(r).service
-	message := fmt.Sprintf("solotick plays no %s on this machine: say where one answers, such as --env AWS_ENDPOINT_URL_%s=http://127.0.0.1:9000",
+	message := fmt.Sprintf("solotick does not emulate %s: set an endpoint for it, for example --env AWS_ENDPOINT_URL_%s=http://127.0.0.1:9000",
 		what, cmp.Or(variables[service], strings.ToUpper(service), "SERVICE"))
 	type fault struct{ Code, Message string }
 	var body any
@@ -209,7 +207,7 @@ func refuse(w http.ResponseWriter, r *http.Request, what string) {
 			Error   fault
 		}{Error: fault{code, message}}
 	default:
-		answer(w, http.StatusBadRequest, &apiError{code, message})
+		respond(w, http.StatusBadRequest, &apiError{code, message})
 		return
 	}
 	w.Header().Set("Content-Type", "text/xml")

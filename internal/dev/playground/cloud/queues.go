@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-// deadLetters returns those in the queue at a URL. The queue of undelivered ticks is always
-// empty, because the playground's schedules reach its Lambda.
+// deadLetters returns the messages in the queue at url. The queue of undelivered ticks is
+// always empty, because local delivery cannot fail.
 func (a *Account) deadLetters(url string) ([]lambda.DeadLetter, error) {
 	for _, job := range a.Manifest().Jobs {
 		switch url {
@@ -26,7 +26,7 @@ func (a *Account) deadLetters(url string) ([]lambda.DeadLetter, error) {
 			return nil, nil
 		}
 	}
-	return nil, newError("QueueDoesNotExist", "the playground has no queue %q: the parameter of the stack names those there are", url)
+	return nil, newError("QueueDoesNotExist", "the playground has no queue %q: see the stack's manifest parameter for queue URLs", url)
 }
 
 type receiveMessageInput struct {
@@ -35,7 +35,7 @@ type receiveMessageInput struct {
 	VisibilityTimeout   int // seconds
 }
 
-// receiveMessage returns messages and hides them from other readers for a while.
+// receiveMessage returns messages and hides them for the visibility timeout.
 func (a *Account) receiveMessage(in receiveMessageInput) (any, error) {
 	letters, err := a.deadLetters(in.QueueURL)
 	if err != nil {
@@ -87,7 +87,7 @@ func (a *Account) changeVisibility(in changeVisibilityInput) (any, error) {
 	return map[string]any{"Successful": changed, "Failed": []string{}}, nil
 }
 
-// messageBody is what Lambda sends to the destination of a failed event.
+// messageBody builds the record that Lambda sends to an on-failure destination.
 func messageBody(l lambda.DeadLetter) ([]byte, error) {
 	return json.Marshal(map[string]any{
 		"version": "1.0", "timestamp": l.Time.UTC().Format(time.RFC3339Nano),
@@ -105,7 +105,7 @@ type queueInput struct {
 	QueueURL string `json:"QueueUrl"`
 }
 
-// purgeQueue deletes what is in a queue now, also messages that somebody reads.
+// purgeQueue deletes all current messages, including messages in flight.
 func (a *Account) purgeQueue(in queueInput) (any, error) {
 	if _, err := a.deadLetters(in.QueueURL); err != nil {
 		return nil, err

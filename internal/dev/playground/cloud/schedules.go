@@ -10,8 +10,7 @@ import (
 
 const schedulePrefix = "/schedules/"
 
-// getSchedule answers what EventBridge Scheduler knows of a job's schedule. Each is as the
-// manifest says: nobody can change one here.
+// getSchedule implements Scheduler's GetSchedule. Local schedules always match the manifest.
 func (a *Account) getSchedule(w http.ResponseWriter, name string) {
 	for _, j := range a.Manifest().Jobs {
 		if j.Schedule != name {
@@ -19,14 +18,14 @@ func (a *Account) getSchedule(w http.ResponseWriter, name string) {
 		}
 		input, err := j.Input([]byte(events.ScheduleInput))
 		if err != nil {
-			answer(w, http.StatusInternalServerError, newError("InternalServerException", "%v", err))
+			respond(w, http.StatusInternalServerError, newError("InternalServerException", "%v", err))
 			return
 		}
 		state := "ENABLED"
 		if j.Disabled {
 			state = "DISABLED"
 		}
-		answer(w, http.StatusOK, map[string]any{
+		respond(w, http.StatusOK, map[string]any{
 			"Arn": arn("scheduler", "schedule/default/"+name), "Name": name, "GroupName": "default", "State": state,
 			"ScheduleExpression": j.Spec.Schedule, "ScheduleExpressionTimezone": cmp.Or(j.Spec.TimeZone, "UTC"), "FlexibleTimeWindow": map[string]string{"Mode": "OFF"},
 			"Target": map[string]any{
@@ -36,10 +35,10 @@ func (a *Account) getSchedule(w http.ResponseWriter, name string) {
 		})
 		return
 	}
-	answer(w, http.StatusNotFound, newError("ResourceNotFoundException", "Schedule %s does not exist.", name))
+	respond(w, http.StatusNotFound, newError("ResourceNotFoundException", "Schedule %s does not exist.", name))
 }
 
-// arn is the name of a resource of the account.
+// arn returns the ARN of a resource in the emulated account.
 func arn(service, resource string) string {
 	return "arn:aws:" + service + ":us-east-1:000000000000:" + resource
 }

@@ -1,6 +1,5 @@
-// Package page serves the page of the playground: a few static files, a stream with the
-// state of the board, and an endpoint for its buttons. It has no build step and needs no
-// network.
+// Package page serves the playground's web UI: static files, a stream of board updates, and an
+// endpoint for actions. The UI has no build step and works offline.
 package page
 
 import (
@@ -24,21 +23,21 @@ import (
 //go:embed static
 var files embed.FS
 
-// Action is what a button asks for.
+// Action is the request that a button sends.
 type Action struct {
 	Do          string `json:"do"`
 	Job         string `json:"job"`
 	Environment string `json:"environment"`
 	Run         int64  `json:"run"`
-	From        string `json:"from"` // a day, for dates to be played
-	To          string `json:"to"`   // the last one
+	From        string `json:"from"` // first day to simulate
+	To          string `json:"to"`   // last day to simulate
 }
 
-// policy restricts the page to its own files and server. No text that is shown can run as a
-// script, even if it were inserted as HTML.
+// policy restricts the UI to its own origin. Displayed text cannot run as a script, even if it
+// is inserted as HTML.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// Handler serves the page. Its streams end with the board. do runs an action.
+// Handler serves the web UI and calls do for each action. Streams close when the board ends.
 func Handler(b *board.Board, do func(context.Context, Action) error) http.Handler {
 	static, err := fs.Sub(files, "static")
 	if err != nil {
@@ -60,7 +59,7 @@ func Handler(b *board.Board, do func(context.Context, Action) error) http.Handle
 	})
 }
 
-// version changes with the files of the page.
+// version returns a hash of the static files.
 var version = sync.OnceValue(func() []byte {
 	sum := sha256.New()
 	_ = fs.WalkDir(files, ".", func(path string, d fs.DirEntry, err error) error {
@@ -70,19 +69,19 @@ var version = sync.OnceValue(func() []byte {
 		text, err := files.ReadFile(path)
 		sum.Write(text)
 		return err
-	}) // cannot fail: the files are in the program
+	}) // reading embedded files cannot fail
 	return sum.Sum(nil)[:8]
 })
 
-// minInterval is the least time between two messages of a stream.
+// minInterval is the minimum time between stream messages.
 const minInterval = 50 * time.Millisecond
 
-// serveStream sends the changes of the board as server-sent events. Each has all changes since
-// the one before, so a slow viewer gets fewer.
+// serveStream sends board updates as server-sent events. Each event has all changes since the
+// previous event, so a slow viewer gets fewer events.
 func serveStream(ctx context.Context, w http.ResponseWriter, b *board.Board) {
 	w.Header().Set("Content-Type", "text/event-stream")
 	out := http.NewResponseController(w)
-	// A page that was open while solotick was updated loads its files anew.
+	// The version lets an open tab reload after solotick is upgraded.
 	if _, err := fmt.Fprintf(w, "retry: 1000\nevent: version\ndata: %x\n\n", version()); err != nil {
 		return
 	}
@@ -91,7 +90,7 @@ func serveStream(ctx context.Context, w http.ResponseWriter, b *board.Board) {
 		revision = view.Revision
 		data, err := json.Marshal(view)
 		if err != nil {
-			return // cannot be: it is text and numbers
+			return // unreachable: a View always encodes
 		}
 		if _, err := fmt.Fprintf(w, "data: %s\n\n", data); err != nil || out.Flush() != nil {
 			return // the viewer is gone
@@ -103,33 +102,33 @@ func serveStream(ctx context.Context, w http.ResponseWriter, b *board.Board) {
 	}
 }
 
-// serveRun sends the event and the log of a run, with the lines after one that was seen.
+// serveRun sends a run's event and new log lines.
 func serveRun(w http.ResponseWriter, r *http.Request, b *board.Board) {
 	id, err := strconv.ParseInt(r.FormValue("id"), 10, 64)
 	after, afterErr := strconv.Atoi(cmp.Or(r.FormValue("after"), "0"))
 	if err := errors.Join(err, afterErr); err != nil {
-		http.Error(w, "expected id and after as numbers: "+err.Error(), http.StatusBadRequest)
+		http.Error(w, "id and after must be integers: "+err.Error(), http.StatusBadRequest)
 		return
 	}
 	details, known := b.Details(id, after)
 	if !known {
-		http.Error(w, fmt.Sprintf("run %d is no longer known here", id), http.StatusNotFound)
+		http.Error(w, fmt.Sprintf("run %d is no longer available", id), http.StatusNotFound)
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(details) // else the viewer is gone
+	_ = json.NewEncoder(w).Encode(details) // fails only if the viewer disconnected
 }
 
-// serveAction runs an action of a button. An error is sent as the answer.
+// serveAction runs an action and sends any error as the response body.
 func serveAction(w http.ResponseWriter, r *http.Request, do func(context.Context, Action) error) {
-	// A form of another site cannot send this type without asking first.
+	// Cross-origin requests cannot use this content type without a CORS preflight.
 	if kind, _, err := mime.ParseMediaType(r.Header.Get("Content-Type")); err != nil || kind != "application/json" {
 		http.Error(w, "the Content-Type must be application/json", http.StatusUnsupportedMediaType)
 		return
 	}
 	var a Action
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 4096)).Decode(&a); err != nil {
-		http.Error(w, "the body is no action: "+err.Error(), http.StatusBadRequest)
+		http.Error(w, "invalid action: "+err.Error(), http.StatusBadRequest)
 		return
 	}
 	if err := do(r.Context(), a); err != nil {

@@ -1,6 +1,5 @@
-// Package runlog keeps the log lines of functions: those of each run in memory, for the page,
-// and those of each function in a file, for grep and tail. Both have a maximum size. Lines that
-// are left out are counted.
+// Package runlog stores function logs: per run in memory for the web UI, and per function in
+// files for grep and tail. Both stores are bounded. Omitted lines are counted.
 package runlog
 
 import (
@@ -12,20 +11,19 @@ import (
 	"time"
 )
 
-// What is kept of a run in memory: its first lines, which say how it began, and its last
-// ones, which say how it ended.
+// Limits per run. The first and last lines are kept, and the middle is dropped.
 const (
 	firstLines, firstBytes = 100, 64 << 10
 	lastLines, lastBytes   = 900, 192 << 10
-	maxLine                = 16 << 10 // bytes of a line
+	maxLine                = 16 << 10 // bytes per line
 )
 
 // Line is a log line of a function.
 type Line struct {
-	Number int // from 1, in its run
+	Number int // 1-based within the run
 	Time   time.Time
 	Text   string
-	Cut    bool // the line was longer
+	Cut    bool // the line was truncated
 }
 
 // Log has the lines of a run. The zero value is empty. It is not safe for concurrent use.
@@ -35,7 +33,7 @@ type Log struct {
 	count                 int
 }
 
-// Add adds a line. cut says that it was longer.
+// Add appends a line. cut reports whether the line is already truncated.
 func (l *Log) Add(at time.Time, text string, cut bool) {
 	if len(text) > maxLine {
 		text, cut = text[:maxLine], true
@@ -54,11 +52,11 @@ func (l *Log) Add(at time.Time, text string, cut bool) {
 	}
 }
 
-// Size is how many bytes of text it keeps.
+// Size returns the size of the stored text in bytes.
 func (l *Log) Size() int { return l.firstBytes + l.lastBytes }
 
-// After returns the lines after one, 0 for all, and which are missing: from is the number of
-// the first of them, and to that of the next line that is kept. They are equal if none is.
+// After returns the stored lines numbered above number. Lines in the range [from, to) were
+// dropped.
 func (l *Log) After(number int) (lines []Line, from, to int) {
 	for _, part := range [][]Line{l.first, l.last} {
 		for _, line := range part {
@@ -74,29 +72,29 @@ func (l *Log) After(number int) (lines []Line, from, to int) {
 	return lines, from, to
 }
 
-// maxFile is the maximum size of a file. Then it is renamed, with ".1" at its end, and replaces
-// the one that has this name: a function has at most twice as much.
+// maxFile is the size at which a log file is rotated. One old file is kept, with the suffix
+// ".1".
 const maxFile = 8 << 20
 
-// Files writes a file for each function in a folder. It is not safe for concurrent use.
+// Files writes one log file per function. It is not safe for concurrent use.
 type Files struct {
 	folder string
 	max    int64
 	open   map[string]*os.File // by function
 }
 
-// Open makes the folder. Existing files are appended to.
+// Open creates the log directory if needed. Existing files are appended to.
 func Open(folder string) (*Files, error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return nil, fmt.Errorf("no folder for log files: %w", err)
+		return nil, fmt.Errorf("create log directory: %w", err)
 	}
 	return &Files{folder: folder, max: maxFile, open: map[string]*os.File{}}, nil
 }
 
-// Path is where the lines of a function are.
+// Path returns the path of a function's log file.
 func (f *Files) Path(function string) string { return filepath.Join(f.folder, function+".log") }
 
-// Write adds a text. Each of its lines begins with the time and the name of the run.
+// Write appends text, prefixing each line with the time and the run name.
 func (f *Files) Write(function, run string, at time.Time, text string) error {
 	head := at.UTC().Format("2006-01-02T15:04:05.000Z ") + run + " "
 	entry := head + strings.ReplaceAll(text, "\n", "\n"+head) + "\n"
@@ -108,7 +106,7 @@ func (f *Files) Write(function, run string, at time.Time, text string) error {
 	return err
 }
 
-// file returns that of a function, which is empty or has room for so many bytes.
+// file returns a function's log file, rotating it first if room more bytes would not fit.
 func (f *Files) file(function string, room int64) (file *os.File, err error) {
 	path := f.Path(function)
 	if file = f.open[function]; file == nil {

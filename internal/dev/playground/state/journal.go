@@ -8,21 +8,21 @@ import (
 	"sync"
 )
 
-// journal is a file that has a line for each change.
+// journal is an append-only file with one line per change.
 type journal struct {
 	file *os.File
 
 	mu      sync.Mutex
 	pending []byte // lines that are not in the file yet
 
-	writing   sync.Mutex  // held by whoever writes to the file, also the lines of those who wait
-	lost      func(error) // nil before the end of begin, and after close
+	writing   sync.Mutex  // held during a write, which also flushes the waiters' lines
+	lost      func(error) // nil until begin finishes, and after close
 	size      int64
 	firstSize int64
-	err       error // why it is not complete
+	err       error // the write error that left the file incomplete
 }
 
-// journals get the same changes. They are a [locktest.Journal].
+// journals is a [locktest.Journal] that writes each change to several files.
 type journals []*journal
 
 func (all journals) Add(entry []byte) {
@@ -41,7 +41,7 @@ func (all journals) Flush() {
 	}
 }
 
-// flush writes what is pending. j.writing is held.
+// flush writes the pending lines. The caller must hold j.writing.
 func (j *journal) flush() {
 	if j.lost == nil {
 		return
@@ -50,7 +50,7 @@ func (j *journal) flush() {
 	lines := j.pending
 	j.pending = nil
 	j.mu.Unlock()
-	if len(lines) == 0 || j.err != nil { // a line after an incomplete one could not be read
+	if len(lines) == 0 || j.err != nil { // appending after a partial line would corrupt the file
 		return
 	}
 	n, err := j.file.Write(lines)
@@ -61,8 +61,7 @@ func (j *journal) flush() {
 	}
 }
 
-// begin writes the entries from before the first change, and then the changes since. When it
-// returns, the file is complete.
+// begin writes the header, the snapshot entries and any changes made since the snapshot.
 func (j *journal) begin(header []byte, entries iter.Seq[[]byte], lost func(error)) error {
 	out := bufio.NewWriterSize(j.file, 1<<16)
 	_, err := out.Write(append(header, '\n'))
@@ -88,7 +87,7 @@ func (j *journal) begin(header []byte, entries iter.Seq[[]byte], lost func(error
 	return errors.Join(err, j.file.Sync())
 }
 
-// close writes what is pending and closes the file. Later changes are in the one that follows.
+// close flushes and closes the file. Later changes go only to its replacement.
 func (j *journal) close() error {
 	j.writing.Lock()
 	defer j.writing.Unlock()
@@ -105,8 +104,8 @@ func (all journals) close() (err error) {
 }
 
 const (
-	minSize   = 8 << 20 // bytes, up to which a file is never rewritten
-	maxGrowth = 4       // times its first size
+	minSize   = 8 << 20 // smaller files are never compacted
+	maxGrowth = 4       // multiple of the initial size that triggers compaction
 )
 
 // isCompact reports whether the file needs no rewriting.

@@ -1,22 +1,20 @@
-// Package state saves the tables of a playground in a folder, so that the next one continues
-// with them.
+// Package state persists a playground's tables across restarts.
 //
 // # Guarantees
 //
-// A change is in the file before the request that made it is answered, all of a
-// transaction in one line. So the next playground has whatever was acknowledged, also
-// when this one is killed. An incomplete last line was not acknowledged, and is ignored. One
-// playground at a time has the folder.
+// Each change is written before its request is acknowledged, so acknowledged writes survive a
+// killed process. A transaction is written as one line, and a partial last line is ignored.
+// Only one playground can open a directory at a time.
 //
-// # Not guaranteed
+// # Limits
 //
-// The last changes may be lost when the machine itself fails: not each one is synced to disk.
+// Writes are not individually synced, so a system crash can lose the latest changes.
 //
-// # The file
+// # File format
 //
-// The first line of tables.jsonl is a [Header], and each other one is an entry of a
-// [locktest.Journal]. When the file has grown far beyond the size of the tables, a new one
-// replaces it; until then both get every change.
+// The first line of tables.jsonl is a [Header]. Every other line is a [locktest.Journal]
+// entry. A file that grows much larger than the tables is compacted into a new file. Both
+// files receive changes during compaction.
 package state
 
 import (
@@ -40,21 +38,21 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// Store is a folder, locked by this process, with the tables of a DB. After [Store.Save] its
-// methods are safe for concurrent use.
+// Store is a locked directory that holds a DB's tables. After [Store.Save], its methods are
+// safe for concurrent use.
 type Store struct {
 	Header
-	// Loaded reports whether the tables are those of an earlier playground.
+	// Loaded reports whether saved tables were restored.
 	Loaded bool
 
 	folder    string
 	lock      *os.File
 	db        *locktest.DB
-	processes *os.File       // a line with the PID and the holder's name for each
-	earlier   map[string]int // process groups of the earlier playground, by holder
+	processes *os.File       // one line per process: PID and holder label
+	earlier   map[string]int // the previous playground's process groups, by holder
 
 	rewriting sync.Mutex
-	current   journals // the file; none before Save
+	current   journals // empty before Save
 	lost      func(error)
 	closed    bool
 }
@@ -62,38 +60,38 @@ type Store struct {
 // Header is the first line of the file.
 type Header struct {
 	Format int       `json:"solotick_tables"`
-	Since  time.Time `json:"since"` // when the tables began
-	// Tables are those that the repository defined, by their names.
+	Since  time.Time `json:"since"` // when the tables were created
+	// Tables holds the project's table definitions by name.
 	Tables map[string]Table `json:"tables"`
 }
 
-// Table is how the repository defined a table, to be compared with its next definition.
+// Table summarizes a table definition, to detect later changes.
 type Table struct {
 	Key   string `json:"key"`
 	Form  string `json:"form"`  // a checksum of its definition
-	Items string `json:"items"` // a checksum of its first items
+	Items string `json:"items"` // a checksum of its seed data
 }
 
-// format changes when a program of today could not read the file.
+// format is the file format version. Increment it only for incompatible changes.
 const format = 1
 
-// InUseError says that another playground has the folder.
+// InUseError reports that another playground has locked the directory.
 type InUseError struct {
-	At string // its address; "": it has none yet
+	At string // that playground's address; empty while it starts
 }
 
 func (e *InUseError) Error() string {
 	if e.At == "" {
-		return "another solotick up of this folder has the tables"
+		return "the saved tables are in use by another solotick up"
 	}
-	return "the solotick up at " + e.At + " has the tables"
+	return "the saved tables are in use by solotick up at " + e.At
 }
 
-// ErrDamaged says that the saved tables cannot be read, and what to do.
-var ErrDamaged = errors.New("`solotick up --fresh` begins anew")
+// ErrDamaged is wrapped by errors for unreadable saved tables. Its text is the remedy.
+var ErrDamaged = errors.New("run `solotick up --fresh` to reset the tables")
 
-// FolderOf is where the tables of a repository are saved. It depends on the whole path,
-// because several checkouts may have the same name.
+// FolderOf returns a project's state directory. It depends on the full path because several
+// checkouts may share a name.
 func FolderOf(root string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
@@ -102,9 +100,9 @@ func FolderOf(root string) (string, error) {
 	return filepath.Join(cache, "solotick", "tables", fmt.Sprintf("%s-%.4x", filepath.Base(root), sha256.Sum256([]byte(root)))), nil
 }
 
-// Open locks a folder, which is made if it does not exist, and loads the saved tables into an
-// empty DB, unless fresh is set. The files do not change before [Store.Save]. The error is an
-// [InUseError], [ErrDamaged], or the system's.
+// Open creates and locks the directory. Unless fresh is set, it loads the saved tables into
+// db, which must be empty. The saved tables are not modified until [Store.Save]. Errors
+// include [InUseError] and [ErrDamaged].
 func Open(folder string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return nil, err
@@ -139,18 +137,18 @@ func Open(folder string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 	}
 	if err == nil {
 		err = s.load(file)
-		_ = file.Close() // it was only read
+		_ = file.Close() // read-only
 	}
 	if err != nil {
-		_ = s.processes.Close() // it is empty
-		return nil, fmt.Errorf("%s has the tables of the last time, and cannot be read: %w; %w", s.path(), err, ErrDamaged)
+		_ = s.processes.Close() // nothing was written
+		return nil, fmt.Errorf("cannot read the saved tables in %s: %w; %w", s.path(), err, ErrDamaged)
 	}
 	return s, nil
 }
 
 func (s *Store) path() string { return filepath.Join(s.folder, "tables.jsonl") }
 
-// load reads the file into the DB, without an incomplete last line.
+// load reads the file into the DB, ignoring a partial last line.
 func (s *Store) load(file io.Reader) error {
 	lines := bufio.NewReaderSize(file, 1<<16)
 	for n := 1; ; n++ {
@@ -178,7 +176,7 @@ func (s *Store) readHeader(line []byte) error {
 		return err
 	}
 	if h.Format != format {
-		return fmt.Errorf("another version of solotick has written it, in form %d, and this one reads form %d", h.Format, format)
+		return fmt.Errorf("written by another version of solotick in format %d, expected format %d", h.Format, format)
 	}
 	if h.Tables == nil {
 		h.Tables = map[string]Table{}
@@ -187,15 +185,15 @@ func (s *Store) readHeader(line []byte) error {
 	return nil
 }
 
-// Save writes the tables to the file, and every change from now on. lost is called if that
-// fails later, for want of space for example; [Store.Compact] tries again.
+// Save writes the tables and starts journaling changes. It calls lost if a later write fails,
+// for example on a full disk. [Store.Compact] recovers from such a failure.
 func (s *Store) Save(lost func(error)) error {
 	s.lost = lost
 	return s.rewrite()
 }
 
-// Compact rewrites the file if it has grown, or could not be written to. Requests are
-// answered meanwhile. Call it now and then; after Close it does nothing.
+// Compact rewrites the file if it has grown too large or a write has failed. It does not block
+// requests. Call it periodically. After Close it does nothing.
 func (s *Store) Compact() error {
 	s.rewriting.Lock()
 	defer s.rewriting.Unlock()
@@ -205,7 +203,7 @@ func (s *Store) Compact() error {
 	return s.rewrite()
 }
 
-// Define adds tables to those that the repository has defined. After Close it does nothing.
+// Define adds table definitions to the header. After Close it does nothing.
 func (s *Store) Define(tables map[string]Table) error {
 	s.rewriting.Lock()
 	defer s.rewriting.Unlock()
@@ -216,8 +214,8 @@ func (s *Store) Define(tables map[string]Table) error {
 	return s.rewrite()
 }
 
-// rewrite replaces the file by one with the tables of now. The former one is complete until
-// then.
+// rewrite replaces the file with a current snapshot. The old file stays complete until it is
+// replaced.
 func (s *Store) rewrite() (err error) {
 	header, err := json.Marshal(s.Header)
 	if err != nil {
@@ -242,7 +240,7 @@ func (s *Store) rewrite() (err error) {
 	return nil
 }
 
-// SetAddress tells others who find the folder locked where this playground is.
+// SetAddress records the playground's address in the lock file for other commands to read.
 func (s *Store) SetAddress(address string) error {
 	if err := s.lock.Truncate(0); err != nil {
 		return err
@@ -251,7 +249,7 @@ func (s *Store) SetAddress(address string) error {
 	return err
 }
 
-// Close unlocks the folder. The tables must not change any more.
+// Close unlocks the directory. The tables must not change afterward.
 func (s *Store) Close() error {
 	s.rewriting.Lock()
 	defer s.rewriting.Unlock()
@@ -259,7 +257,7 @@ func (s *Store) Close() error {
 	return errors.Join(s.current.close(), s.processes.Close(), s.lock.Close())
 }
 
-// openProcesses reads the processes of the earlier playground, and begins a new file.
+// openProcesses reads the previous playground's process list and starts a new list.
 func (s *Store) openProcesses() error {
 	path := filepath.Join(s.folder, "processes")
 	text, err := os.ReadFile(path)
@@ -270,7 +268,7 @@ func (s *Store) openProcesses() error {
 	for line := range strings.Lines(string(text)) {
 		var pid int
 		var holder string
-		if _, err := fmt.Sscan(line, &pid, &holder); err == nil { // else the line is incomplete
+		if _, err := fmt.Sscan(line, &pid, &holder); err == nil { // skip a partial line
 			s.earlier[holder] = pid
 		}
 	}
@@ -278,14 +276,14 @@ func (s *Store) openProcesses() error {
 	return err
 }
 
-// AddProcess saves the PID of a function's process, by the holder's name on its locks.
+// AddProcess records a function's PID and its lock holder label.
 func (s *Store) AddProcess(pid int, holder string) error {
 	_, err := fmt.Fprintln(s.processes, pid, holder)
 	return err
 }
 
-// IsDead reports whether a holder was a process of the earlier playground, and has ended with
-// all that it has started. It waits for that until a time.
+// IsDead reports whether holder belonged to the previous playground and its whole process
+// group has exited. It waits for the exit until the given time.
 func (s *Store) IsDead(holder string, until time.Time) bool {
 	pid, known := s.earlier[holder]
 	for known && !group.Gone(pid) {

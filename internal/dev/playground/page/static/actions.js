@@ -1,10 +1,10 @@
-// What the buttons do: they ask the server, and say what is wrong if it refuses.
+// Sends button actions to the server and displays any error.
 import { write } from "./dom.js";
 
 /** @type {ReturnType<typeof setTimeout> | undefined} */
 let timer;
 
-/** act asks the server to do something, and reports whether it did.
+/** act sends an action and reports whether it succeeded.
  * @param {{do: string, job?: string, environment?: string, run?: number, from?: string, to?: string}} action */
 export async function act(action) {
   let trouble = "";
@@ -12,7 +12,7 @@ export async function act(action) {
     const answer = await fetch("do", { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(action) });
     if (!answer.ok) trouble = await answer.text();
   } catch {
-    trouble = "The playground does not answer.";
+    trouble = "The playground is not responding.";
   }
   const place = /** @type {HTMLElement} */ (document.getElementById("trouble"));
   place.hidden = !trouble;
@@ -22,8 +22,8 @@ export async function act(action) {
   return !trouble;
 }
 
-/** button has a click wait for its answer before the next one counts. One that is of
- * no use now is aria-disabled: it keeps the focus of those who use the keyboard.
+/** button attaches a click handler and ignores clicks while it is pending. Disable the
+ * button with aria-disabled, which preserves keyboard focus.
  * @param {HTMLElement} made
  * @param {() => Promise<unknown>} click */
 export function button(made, click) {

@@ -1,4 +1,4 @@
-// A range of dates to be played, which opens below its button.
+// The drop-down form for simulating a date range.
 import { element } from "./dom.js";
 import { act } from "./actions.js";
 
@@ -9,7 +9,7 @@ function day(years) {
   return date.toLocaleDateString("sv-SE"); // 2026-12-31
 }
 
-/** dates is the button with its form.
+/** dates creates the button and its form.
  * @param {string} job */
 export function dates(job) {
   /** @param {number} years */
@@ -20,11 +20,11 @@ export function dates(job) {
   stop.addEventListener("click", () => act({ do: "stop", job }));
   const form = element("form", {},
     element("label", {}, "from ", from), element("label", {}, "to ", to),
-    element("button", { className: "primary", data: { do: "dates" } }, "Play"), stop);
+    element("button", { className: "primary", data: { do: "dates" } }, "Simulate"), stop);
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     act({ do: "dates", job, from: from.value, to: to.value });
   });
   return element("details", { className: "dates" },
-    element("summary", { title: "Plays the ticks of these days one after another." }, "Dates"), form);
+    element("summary", { title: "Runs each tick in a date range, in order." }, "Dates"), form);
 }

@@ -1,6 +1,6 @@
-// The page's only way to make elements. Text stays text, whatever is in it.
+// DOM helpers. They never interpret text as HTML.
 
-/** element makes one with properties; data and vars become data-* and --*.
+/** element creates an element. data sets data-* attributes, and vars sets CSS variables.
  * @param {string} tag
  * @param {{data?: Record<string, string>, vars?: Record<string, string | number>, [property: string]: unknown}} [properties]
  * @param {...(Node | string)} children
@@ -13,7 +13,7 @@ export function element(tag, { data = {}, vars = {}, ...properties } = {}, ...ch
   return made;
 }
 
-/** write sets a text, and leaves the document alone where nothing has changed.
+/** write sets an element's text if it has changed.
  * @param {Element} into
  * @param {string} text */
 export function write(into, text) {

@@ -1,10 +1,10 @@
-// Formats times, tokens and outcomes for people.
+// Formats times, tokens and outcomes for display.
 
 /** @import { Look } from "./view.js" */
 
 const day = new Intl.DateTimeFormat("sv-SE"); // 2026-12-31, in the reader's zone
 
-/** clock is a time of day where the reader is, with the date if that is another one.
+/** clock formats a local time of day, adding the date if it is not today.
  * @param {number} ms
  * @param {number} [now] */
 export function clock(ms, now = ms) {
@@ -12,10 +12,10 @@ export function clock(ms, now = ms) {
   return day.format(ms) === day.format(now) ? time : `${day.format(ms)} ${time}`;
 }
 
-/** moment says when something is in a zone, and beside it where the reader is, as the
- * commands do: 2026-12-17 02:00 CET (01:00 UTC).
+/** moment formats a time in the given zone and in local time, like the CLI:
+ * 2026-12-17 02:00 CET (01:00 UTC).
  * @param {number} ms
- * @param {string} [zone] "": UTC */
+ * @param {string} [zone] defaults to UTC */
 export function moment(ms, zone) {
   const there = inZone(ms, zone || "UTC");
   const here = inZone(ms);
@@ -23,13 +23,13 @@ export function moment(ms, zone) {
   return `${there.text} ${there.name} (${there.day === here.day ? here.time : here.text} ${here.name})`;
 }
 
-// Each of these locales has abbreviations for other zones; without one it is GMT+3.
+// Each locale abbreviates different time zones. The fallback is an offset such as GMT+3.
 const locales = ["en-GB", "en-US", "en-IN", "en-AU", "en-ZA"];
 /** @type {Map<string, Intl.DateTimeFormat>} */
-const formats = new Map(); // by locale and zone; making one is slow
+const formats = new Map(); // cached by locale and zone, because construction is slow
 
 /** @param {number} ms
- * @param {string} [zone] none: the reader's */
+ * @param {string} [zone] defaults to the local zone */
 function inZone(ms, zone) {
   /** @param {string} locale */
   const read = (locale) => {
@@ -52,7 +52,7 @@ function inZone(ms, zone) {
   return { day: days, time, text: `${days} ${time}`, name };
 }
 
-/** span is a time in words.
+/** span formats a duration in a suitable unit.
  * @param {number} ms */
 export function span(ms) {
   const s = Math.max(ms, 0) / 1000;
@@ -62,21 +62,21 @@ export function span(ms) {
   return s < 172_800 ? `${Math.round(s / 3600)} h` : `${Math.round(s / 86_400)} days`;
 }
 
-/** ago is how long ago something ended, in whole seconds: it is read while it changes.
+/** ago formats an age. It omits fractions of a second, which change too fast to read.
  * @param {number} ms */
 export function ago(ms) {
   const s = Math.floor(ms / 1000);
   return s < 2 ? "just now" : `${s < 10 ? `${s} s` : span(ms)} ago`;
 }
 
-/** duration is that of a run.
+/** duration formats a run's duration.
  * @param {number} ms */
 export const duration = (ms) => (ms < 1000 ? `${Math.max(ms, 0)} ms` : span(ms));
 
-/** shortToken is the end of a fencing token, the only part that changes.
+/** shortToken returns the last three digits of a fencing token.
  * @param {number} token */
 export const shortToken = (token) => `…${String(token).slice(-3)}`;
 
-/** endText is how a run ended, with a sign for those who see no colour.
+/** endText formats an outcome with a symbol, so that color is not the only cue.
  * @param {Look} look */
 export const endText = ({ sign, text }) => `${sign} ${text}`;

@@ -8,7 +8,7 @@ import { link } from "./run.js";
 
 /** @import { Environment, JobState, Run } from "./view.js" */
 
-const maxRuns = 20; // that can be opened
+const maxRuns = 20; // runs listed in the run panel
 
 export class Job {
   /** @param {string} name */
@@ -22,14 +22,15 @@ export class Job {
     this.environments = [];
     /** @type {Map<number, Run>} */
     this.runs = new Map(); // the newest, by id
-    this.seen = false; // it is on the screen
-    this.changed = false; // since it was drawn
+    this.seen = false; // in the viewport
+    this.changed = false; // updated since the last draw
     this.next = part("next", "span");
     this.language = part("language", "small");
     this.title = element("h2", {}, element("span", { className: "name" }, name, this.language), this.next);
     this.about = part("about");
     this.last = element("a", { className: "last", href: link(name) });
     this.why = part("why");
+    this.cursor = part("cursor");
     this.due = part("when");
     this.headline = part("headline");
     this.left = part("", "i");
@@ -45,17 +46,17 @@ export class Job {
       this.headline,
       element("div", { className: "lease", ariaHidden: "true" }, this.left),
       element("dl", {}, ...[
-        ["token", this.token, "It rises with each holder, and every write carries it."],
+        ["token", this.token, "The fencing token. It increases with each holder, and fenced writes carry it."],
         ["held for", this.since, "How long this holder has had the lock."],
-        ["ends in", this.ends, "What is left of its lease. A holder that works renews its lease before. One that is silent until then may be taken over from."],
-        ["last done", this.done, "The newest tick that is completed. No run does it, or an older one, again."],
+        ["ends in", this.ends, "Time left on the lease. If the holder does not renew it, another run can take over."],
+        ["last done", this.done, "The latest completed tick. Runs skip this tick and older ticks."],
       ].map(([term, value, title]) => element("div", { title }, element("dt", {}, term), value))),
-      element("div", { className: "buttons" }, ask("Deliver a tick twice", "twice", "As EventBridge may do it: one of the two runs finds that the tick is done, or somebody at work on it.")));
+      element("div", { className: "buttons" }, ask("Deliver a tick twice", "twice", "Simulates a duplicate EventBridge delivery. Only one of the two runs calls the handler.")));
     this.root = element("section", { className: "job", id: name, ariaLabel: name },
-      element("div", { className: "panel" }, this.title, this.about, this.last, this.why, this.due,
+      element("div", { className: "panel" }, this.title, this.about, this.last, this.why, this.cursor, this.due,
         element("div", { className: "buttons" },
           ask("Run now", "deliver", "Delivers a tick that is due now."), this.pause,
-          ask("Next tick", "next", "Plays the next tick of the schedule, as if it were due now."), dates(name)),
+          ask("Next tick", "next", "Simulates the next scheduled tick as if it were due now."), dates(name)),
         this.lock),
       this.timeline.root);
   }
@@ -65,10 +66,10 @@ export class Job {
     this.runs.clear();
   }
 
-  /** update takes the server's state. It is shown when the job is drawn next.
+  /** update stores the server's state for the next draw.
    * @param {JobState} state
-   * @param {Environment[]} environments all that the job has
-   * @param {Run[]} runs those that have changed
+   * @param {Environment[]} environments all of the job's processes
+   * @param {Run[]} runs changed runs
    * @param {number} now */
   update(state, environments, runs, now) {
     this.state = state;
@@ -79,13 +80,13 @@ export class Job {
     this.changed = true;
   }
 
-  /** newest is the run that began last. */
+  /** newest returns the most recently started run. */
   newest() { return [...this.runs.values()].at(-1); }
 
   /** failed reports whether the last run failed. */
   failed() { return this.state?.last?.look.kind === "failed"; }
 
-  /** draw shows what changes with time alone, and what has changed since it was called last.
+  /** draw renders pending updates and advances the timers.
    * @param {number} now */
   draw(now) {
     const { state } = this;
@@ -94,7 +95,7 @@ export class Job {
     this.timeline.draw(now);
     const { holder, last } = state;
     const run = this.newest();
-    write(this.next, run && !run.ended ? `runs for ${span(now - run.began)}` : state.paused ? "paused" : state.next ? `next in ${span(state.next - now)}` : "");
+    write(this.next, run && !run.ended ? `running for ${span(now - run.began)}` : state.paused ? "paused" : state.next ? `next in ${span(state.next - now)}` : "");
     if (last) {
       const was = this.runs.get(last.run);
       write(this.last, `${endText(last.look)} ${ago(now - last.at)}${was?.invoked ? `, took ${duration(was.ended - was.invoked)}` : ""}`);
@@ -102,7 +103,7 @@ export class Job {
     write(this.since, holder ? span(now - holder.since) : "–");
     const still = this.environments.some(({ held }) => held);
     const left = holder ? (still ? state.lease : holder.until - now) : 0;
-    write(this.ends, !holder ? "–" : still ? "stands still" : left > 0 ? span(left) : "over");
+    write(this.ends, !holder ? "–" : still ? "paused" : left > 0 ? span(left) : "expired");
     this.left.style.transform = `scaleX(${Math.min(Math.max(left / state.lease, 0), 1)})`;
     this.root.classList.toggle("silent", Boolean(holder) && left <= 0);
   }
@@ -122,8 +123,8 @@ export class Job {
     this.root.classList.toggle("held", Boolean(state.holder));
     this.last.dataset.end = state.last?.look.kind ?? "";
     if (!state.last) write(this.last, "No run has ended yet");
-    const cursor = state.cursor ? `The next run goes on at ${state.cursor}` : "";
-    write(this.why, [state.last?.why, cursor].filter(Boolean).join(" "));
+    write(this.why, state.last?.why ?? "");
+    write(this.cursor, state.cursor ? `The next run resumes from ${state.cursor}` : "");
     this.due.classList.toggle("unplayed", Boolean(state.trouble));
     write(this.due, whenDue(state));
   }

@@ -1,4 +1,4 @@
-// Keeps the page up to date with the server's stream. The page only draws the server's state.
+// Renders the state that the server streams.
 import { element, write } from "./dom.js";
 import { clock } from "./format.js";
 import { Job } from "./job.js";
@@ -12,18 +12,18 @@ const byId = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 /** @type {Map<string, Job>} */
 const jobs = new Map(); // by name
 const opened = new RunPanel(byId("run"), (name) => jobs.get(name));
-let ahead = -Infinity; // the server's clock less this page's, in ms
+let ahead = -Infinity; // server clock minus page clock, in ms
 let tourJob = "";
-let version = ""; // of the page's files
+let version = ""; // hash of the static files
 
 /** now is the server's time. */
 const now = () => performance.now() + ahead;
 
-/** connect reads the stream, also that of a server that was stopped and started again. */
+/** connect subscribes to the stream and reconnects after a server restart. */
 function connect() {
   const stream = new EventSource("watch");
   stream.onopen = () => {
-    for (const job of jobs.values()) job.clear(); // the first message has everything again
+    for (const job of jobs.values()) job.clear(); // the first message has the full state
     opened.clear();
     byId("lines").replaceChildren();
     ahead = -Infinity;
@@ -31,12 +31,12 @@ function connect() {
   };
   stream.onerror = () => {
     setConnected(false);
-    if (stream.readyState !== EventSource.CLOSED) return; // it tries again by itself
+    if (stream.readyState !== EventSource.CLOSED) return; // EventSource retries automatically
     setTimeout(connect, 1000);
   };
   stream.onmessage = ({ data }) => update(JSON.parse(data));
   stream.addEventListener("version", ({ data }) => {
-    if (version && version !== data) location.reload(); // another solotick answers now
+    if (version && version !== data) location.reload(); // solotick was upgraded
     version = data;
   });
 }
@@ -44,13 +44,13 @@ function connect() {
 /** @param {boolean} yes */
 function setConnected(yes) {
   document.body.classList.toggle("lost", !yes);
-  if (!yes) write(byId("connection"), "The playground has stopped. This page goes on when solotick up is started again.");
+  if (!yes) write(byId("connection"), "The playground has stopped. This page reconnects when you restart solotick up.");
 }
 
 /** @param {View} view */
 function update(view) {
-  // The message with the least delay tells the clock best. One that is far behind it means
-  // that one of the clocks was set.
+  // The least delayed message gives the best clock offset. A much smaller offset means that
+  // a clock was adjusted.
   const seen = view.now - performance.now();
   if (seen > ahead || ahead - seen > 1000) ahead = seen;
 
@@ -59,12 +59,12 @@ function update(view) {
   const runs = Map.groupBy(view.runs, ({ job }) => job);
   for (const job of view.jobs) jobs.get(job.name)?.update(job, processes.get(job.name) ?? [], runs.get(job.name) ?? [], now());
 
-  write(byId("connection"), view.speed > 1 ? `running, ${view.speed} times as many ticks` : "running");
+  write(byId("connection"), view.speed > 1 ? `running at ${view.speed}× speed` : "running");
   for (const count of /** @type {const} */ (["runs", "writes", "refused", "events"])) write(byId(count), String(view.counts[count] ?? 0));
   showNotes(view.notes ?? []);
   byId("broken").hidden = !view.broken;
   write(/** @type {HTMLElement} */ (byId("broken").lastElementChild), view.broken ?? "");
-  const wrong = showFailures() || view.broken; // which a tab in the background says, too
+  const wrong = showFailures() || view.broken; // flagged in the tab title
   document.title = (wrong ? "✕ " : "") + (view.name ? `${view.name} · solotick` : "solotick playground");
   opened.update();
   tourJob = view.tourJob ?? "";
@@ -73,7 +73,7 @@ function update(view) {
   view.lines.forEach(addLine);
 }
 
-/** syncJobs shows these jobs. A playground that was started again may have others.
+/** syncJobs adds and removes job cards to match names.
  * @param {string[]} names */
 function syncJobs(names) {
   for (const name of names) {
@@ -92,7 +92,7 @@ function syncJobs(names) {
   }
 }
 
-/** showFailures links to each last run that failed, wherever its job is on the page. */
+/** showFailures lists the jobs whose last run failed in the header. */
 function showFailures() {
   const list = byId("failed");
   const all = [...jobs.values()].filter((job) => job.failed());
@@ -139,10 +139,10 @@ function showTour(tour) {
   byId("pitch").hidden = Boolean(tour);
   if (!tour) return;
   const shown = jobs.get(tour.job)?.root;
-  if (shown && shown !== byId("jobs").firstElementChild) byId("jobs").prepend(shown); // below its steps
+  if (shown && shown !== byId("jobs").firstElementChild) byId("jobs").prepend(shown); // move the job next to the tour
   const texts = [...tour.steps];
   if (tour.trouble) texts.push(tour.trouble);
-  else if (over) texts.push("Refused. The table compares tokens, not clocks, so nothing was overwritten.");
+  else if (over) texts.push("Rejected. The table compares tokens, not clocks, so nothing was overwritten.");
   texts.forEach((text, i) => {
     const step = steps.children[i] ?? steps.appendChild(element("li"));
     write(step, text);
@@ -155,7 +155,7 @@ function showTour(tour) {
 button(byId("tour"), () => act({ do: "tour", job: tourJob }));
 byId("prove").addEventListener("click", () => showGuide(Boolean(byId("guide").hidden)));
 
-/** showGuide shows or hides what tests the lock, which is not needed every day.
+/** showGuide toggles the guided tour and the fault injection controls.
  * @param {boolean} yes */
 function showGuide(yes) {
   byId("guide").hidden = !yes;
@@ -163,9 +163,9 @@ function showGuide(yes) {
   document.body.classList.toggle("proving", yes);
 }
 
-// With each frame the jobs on the screen are drawn. The others have their nextHidden one by one,
-// ten a second, for those who search the page or have it read to them. So the work of a
-// frame does not grow with the jobs. Those who want less motion get all of it once a second.
+// Visible jobs are drawn every frame. Offscreen jobs take turns, ten per second, to stay
+// current for in-page search and screen readers. This bounds the cost of a frame. With reduced
+// motion, all jobs are drawn once per second.
 const visibility = new IntersectionObserver((entries) => {
   for (const { target, isIntersecting } of entries) {
     const job = jobs.get(target.id);
@@ -176,7 +176,7 @@ const visibility = new IntersectionObserver((entries) => {
   }
 });
 const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
-let drawn = 0; // when all were, or the last of the others
+let drawn = 0; // time of the last throttled draw
 let nextHidden = 0;
 
 /** @param {number} time */

@@ -1,5 +1,5 @@
-// The run that is opened: how it ended, its error, its log lines as they come, and its
-// event. The address says which one it is, so that it is there again after a reload.
+// The run panel shows a run's outcome, error, live log and event. The URL fragment selects the
+// run, so the selection survives a reload.
 import { element, write } from "./dom.js";
 import { act, button } from "./actions.js";
 import { clock, endText, moment, duration } from "./format.js";
@@ -7,12 +7,12 @@ import { clock, endText, moment, duration } from "./format.js";
 /** @import { Job } from "./job.js" */
 /** @import { LogLine, Run, RunDetails } from "./view.js" */
 
-/** link is the address of a run; without its name, of whichever is the job's newest.
+/** link returns the URL fragment for a run, or for the job's newest run if run is omitted.
  * @param {string} job
  * @param {string} [run] */
 export const link = (job, run) => `#run/${encodeURIComponent(job)}${run ? `/${encodeURIComponent(run)}` : ""}`;
 
-const pollDelay = 400; // ms between two requests for a run in progress
+const pollDelay = 400; // ms between polls of a run in progress
 const pollsAfterEnd = 3; // a process may log after the end of its run
 
 export class RunPanel {
@@ -21,18 +21,18 @@ export class RunPanel {
   constructor(root, jobOf) {
     this.root = root;
     this.jobOf = jobOf;
-    this.name = ""; // of the job
-    this.wanted = ""; // name of the run; "": the newest
+    this.name = ""; // job name
+    this.wanted = ""; // run name; empty follows the newest run
     /** @type {Run | undefined} */
-    this.run = undefined; // that is to be shown
-    this.shown = 0; // id of the one that is
+    this.run = undefined; // the selected run
+    this.shown = 0; // ID of the displayed run
     this.asking = false;
     this.read = 0; // number of the last line that is shown
     this.left = pollsAfterEnd;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
     this.timer = undefined;
     /** @type {Element | null} */
-    this.from = null; // what had the focus
+    this.from = null; // the previously focused element
 
     this.title = element("h2", { id: "run-title", tabIndex: -1 });
     const close = element("button", { className: "close", ariaLabel: "Close the run", title: "Close (Esc)" }, "×");
@@ -51,7 +51,7 @@ export class RunPanel {
     this.nothing = element("p", { className: "nothing" });
     this.event = element("pre", { tabIndex: 0, ariaLabel: "Event" });
     this.file = element("code");
-    this.where = element("p", { className: "where" }, "in a file, for grep and tail: ", this.file);
+    this.where = element("p", { className: "where" }, "Full log: ", this.file);
     root.append(element("header", {}, this.title, close), this.others, this.end, this.facts,
       element("p", { className: "buttons" }, this.again, this.meaning), this.fault, this.lines, this.nothing,
       element("details", {}, element("summary", {}, "Event"), this.event), this.where);
@@ -64,7 +64,7 @@ export class RunPanel {
     this.route();
   }
 
-  /** route opens what the address says. */
+  /** route opens the run that the URL fragment selects. */
   route() {
     const [place, job = "", run = ""] = location.hash.slice(1).split("/").map(decode);
     const open = place === "run" && Boolean(job);
@@ -80,10 +80,10 @@ export class RunPanel {
     }
   }
 
-  /** clear has the run loaded again: the playground was restarted. */
+  /** clear forces a reload of the run after a playground restart. */
   clear() { this.shown = 0; }
 
-  /** update shows the runs that there are now, and turns to another one if it is wanted. */
+  /** update refreshes the run list and loads the selected run if it changed. */
   update() {
     const job = this.jobOf(this.name);
     this.root.hidden = !job;
@@ -97,12 +97,12 @@ export class RunPanel {
     this.run = runs.find(({ name }) => name === this.wanted) ?? runs[0];
     write(this.title, job.name);
     this.list(runs, this.run);
-    if (!this.run) this.empty("No run has begun yet.");
+    if (!this.run) this.empty("No runs yet.");
     else if (this.run.id !== this.shown && !this.asking) this.load(this.run.id);
   }
 
-  /** empty makes room for another run.
-   * @param {string} [why] there is none */
+  /** empty resets the panel.
+   * @param {string} [why] placeholder text */
   empty(why = "") {
     this.shown = this.read = 0;
     this.left = pollsAfterEnd;
@@ -113,12 +113,12 @@ export class RunPanel {
     this.again.ariaDisabled = "true";
   }
 
-  /** list has a link to each run.
+  /** list renders a link to each run.
    * @param {Run[]} runs
    * @param {Run} [shown] */
   list(runs, shown) {
     const texts = [["newest", link(this.name), "follows the newest run"], ...runs.map((run) => [
-      `${run.ended ? run.look.sign : "●"} ${clock(run.began)}`, link(this.name, run.name), run.ended ? run.look.text : "at work",
+      `${run.ended ? run.look.sign : "●"} ${clock(run.began)}`, link(this.name, run.name), run.ended ? run.look.text : "running",
     ])];
     texts.forEach(([text, href, title], i) => {
       const item = this.others.children[i] ?? this.others.appendChild(element("li", {}, element("a")));
@@ -133,8 +133,8 @@ export class RunPanel {
     while (this.others.childElementCount > texts.length) this.others.lastElementChild?.remove();
   }
 
-  /** load asks what a run has logged since, until it has ended. The run before is there until
-   * the answer is, also where one follows the other faster than that.
+  /** load polls a run's log until the run ends. The previous run stays visible until the
+   * response arrives, so that the panel does not flicker.
    * @param {number} id */
   async load(id) {
     clearTimeout(this.timer);
@@ -142,7 +142,7 @@ export class RunPanel {
     /** @type {RunDetails | undefined} */
     let details;
     let gone = false;
-    let lost = false; // until the page is connected again, which clears what is shown
+    let lost = false; // stop polling until the stream reconnects
     try {
       const answer = await fetch(`run?id=${id}&after=${id === this.shown ? this.read : 0}`);
       gone = answer.status === 404;
@@ -151,7 +151,7 @@ export class RunPanel {
       lost = true;
     }
     this.asking = false;
-    if (!this.run) return; // it was closed meanwhile
+    if (!this.run) return; // the panel was closed during the request
     if (details?.run.job === this.name) {
       if (id !== this.shown) this.empty();
       this.shown = id;
@@ -159,7 +159,7 @@ export class RunPanel {
       if (details.run.ended) this.left--;
     }
     if (gone) {
-      this.empty("This run is no longer known here.");
+      this.empty("This run is no longer available.");
       this.shown = id;
     }
     const { id: next } = this.run;
@@ -173,27 +173,27 @@ export class RunPanel {
     const state = job?.state;
     const begin = run.invoked || run.began;
     this.end.dataset.end = run.look.kind;
-    write(this.end, run.ended ? `${endText(run.look)} after ${duration(run.ended - begin)}` : run.acquired ? "● at work" : "● begins");
+    write(this.end, run.ended ? `${endText(run.look)} after ${duration(run.ended - begin)}` : run.acquired ? "● running" : "● starting");
     const process = job?.environments.find(({ id }) => id === run.environment);
     write(this.facts, [
-      run.tick && `tick of ${moment(run.tick, state?.timeZone)}`, `run ${run.name}`,
+      run.tick && `tick of ${moment(run.tick, state?.timeZone)}`, run.since && `since ${moment(run.since, state?.timeZone)}`, `run ${run.name}`,
       (run.attempt ?? 1) > 1 && `attempt ${run.attempt}`, process && `process ${process.number}`, run.why && run.why !== fault?.message && run.why,
     ].filter(Boolean).join(" · "));
     this.again.ariaDisabled = String(!run.invoked || forgot);
-    write(this.meaning, !run.invoked ? "" : run.played ? "This date is played again." : run.tick && (state?.done ?? 0) >= run.tick
-      ? "This tick is done. It is forced: the work happens again." : "The same event is delivered again.");
+    write(this.meaning, !run.invoked ? "" : run.played ? "Simulates this date again." : run.tick && (state?.done ?? 0) >= run.tick
+      ? "This tick is completed. The run is forced and repeats the work." : "Redelivers the same event.");
     this.fault.hidden = !fault;
     write(this.message, fault ? [fault.type, fault.message].filter(Boolean).join(": ") : "");
     write(this.stack, fault?.stack ?? "");
     this.stack.hidden = !fault?.stack;
-    write(this.event, pretty(event) + (cut ? "\n… it is longer" : ""));
+    write(this.event, pretty(event) + (cut ? "\n… (truncated)" : ""));
     this.add(lines, from, to, begin);
-    write(this.nothing, forgot ? "What it was given and has logged is no longer kept here." : !this.read && run.ended ? "It logged nothing." : "");
+    write(this.nothing, forgot ? "The event and log are no longer in memory." : !this.read && run.ended ? "It logged nothing." : "");
     this.where.hidden = !state?.log;
     write(this.file, `grep ${run.name} ${quoted(state?.log ?? "")}`);
   }
 
-  /** add shows lines below those that are there, and says how many are left out between.
+  /** add appends log lines and marks the omitted range [from, to).
    * @param {LogLine[]} lines
    * @param {number} from
    * @param {number} to
@@ -207,13 +207,13 @@ export class RunPanel {
       gap.remove();
       list.insertBefore(gap, list.children[from - 1] ?? null);
       while (Number(/** @type {HTMLElement | null} */ (gap.nextElementSibling)?.dataset.number) < to) gap.nextElementSibling?.remove();
-      write(gap, `${to - from} lines are left out here`);
+      write(gap, `${to - from} lines omitted`);
     }
     if (atEnd && lines.length) list.scrollTop = list.scrollHeight;
   }
 
   async repeat() {
-    if (this.run && await act({ do: "again", run: this.run.id })) location.hash = link(this.name); // where it will be seen
+    if (this.run && await act({ do: "again", run: this.run.id })) location.hash = link(this.name); // follow the new run
   }
 }
 
@@ -222,10 +222,10 @@ export class RunPanel {
 function item({ number, at, level, text, cut }, begin) {
   return element("li", { data: { number: String(number), level } },
     element("time", { title: clock(at) }, `+${(Math.max(at - begin, 0) / 1000).toFixed(2)}`),
-    element("span", {}, level && level !== "INFO" ? element("b", {}, `${level} `) : "", text, cut ? " … it is longer" : ""));
+    element("span", {}, level && level !== "INFO" ? element("b", {}, `${level} `) : "", text, cut ? " … (truncated)" : ""));
 }
 
-/** pretty is JSON with a line for each field, and any other text as it is.
+/** pretty indents JSON and returns other text unchanged.
  * @param {string} text */
 function pretty(text) {
   try {
@@ -235,11 +235,11 @@ function pretty(text) {
   }
 }
 
-/** quoted is a path as a shell takes it.
+/** quoted quotes a path for the shell.
  * @param {string} path */
 const quoted = (path) => (/^[\w./@%+:,-]*$/.test(path) ? path : `'${path.replaceAll("'", `'\\''`)}'`);
 
-/** decode is a part of an address that anybody may have typed.
+/** decode decodes a URL component and tolerates malformed input.
  * @param {string} part */
 function decode(part) {
   try {

@@ -1,6 +1,5 @@
-// The timeline of a job: a lane for each process, and what its runs did. Elements
-// are placed once, in seconds; with time only their track moves, and whatever has
-// left the window is removed.
+// A job's timeline, with one lane per process. Elements are positioned once, in seconds, on a
+// track that scrolls. Old elements are removed.
 import { element, write } from "./dom.js";
 import { act, button } from "./actions.js";
 import { clock, endText, shortToken } from "./format.js";
@@ -8,14 +7,14 @@ import { link } from "./run.js";
 
 /** @import { Environment, JobState, Run } from "./view.js" */
 
-const maxAge = 75_000; // ms that runs are kept, more than the widest window shows
-const maxRuns = 150; // are kept, however many there are in that time
+const maxAge = 75_000; // run retention in ms; exceeds the widest timeline
+const maxRuns = 150; // applies even within maxAge
 /** @param {number} ms */
 const seconds = (ms) => ms / 1000;
 
-/** @typedef {{run: Run, parts: HTMLElement[], changed: boolean}} Entry a run and what is shown of it */
+/** @typedef {{run: Run, parts: HTMLElement[], changed: boolean}} Entry a run and its elements */
 
-/** @type {Record<string, string>} The texts of spans that differ from their kinds. */
+/** @type {Record<string, string>} Span labels. The default label is the kind. */
 const spanText = { cut: "no DynamoDB", debugged: "in the debugger" };
 
 export class Timeline {
@@ -28,16 +27,16 @@ export class Timeline {
     /** @type {Map<number, Entry>} */
     this.runs = new Map(); // by id
     /** @type {(string | null)[]} */
-    this.lanes = []; // ids of the environments that are in them now
+    this.lanes = []; // the environment ID in each lane
     /** @type {Map<string, number>} */
-    this.laneOf = new Map(); // by id of environment, also of one that has gone
+    this.laneOf = new Map(); // by environment ID, including exited processes
     /** @type {Map<string, ProcessHeader>} */
-    this.processes = new Map(); // by id of environment
+    this.processes = new Map(); // by environment ID
     /** @type {number | null} */
     this.origin = null;
     this.heads = element("div", { className: "heads" });
     this.track = element("div", { className: "track", ariaHidden: "true" });
-    this.track.addEventListener("click", ({ target }) => { // others get there by the job's links
+    this.track.addEventListener("click", ({ target }) => { // keyboard users use the job's links instead
       const name = target instanceof Element && target.closest(/** @type {"div"} */ ("[data-run]"))?.dataset.run;
       if (name) location.hash = link(job, name);
     });
@@ -49,7 +48,7 @@ export class Timeline {
       element("div", { className: "past" }, this.track), element("i", { className: "now", ariaHidden: "true" }), this.due, this.runway);
     this.root = element("div", { className: "lanes" }, this.heads, this.field);
     new ResizeObserver(([{ contentRect: { width } }]) => {
-      this.scale = Math.min(Math.max(width / 50, 9), 24); // px a second
+      this.scale = Math.min(Math.max(width / 50, 9), 24); // px per second
       this.root.style.setProperty("--scale", `${this.scale}px`);
     }).observe(this.field);
   }
@@ -64,7 +63,7 @@ export class Timeline {
     this.heads.replaceChildren();
   }
 
-  /** update takes what has changed, and forgets what is too old to be shown.
+  /** update stores changed runs and drops old runs.
    * @param {JobState} state
    * @param {Environment[]} environments
    * @param {Run[]} runs
@@ -81,7 +80,7 @@ export class Timeline {
     }
   }
 
-  /** render shows what has changed since it was called last. */
+  /** render redraws the changed runs. */
   render() {
     this.assign(this.environments);
     for (const entry of this.runs.values()) {
@@ -93,8 +92,8 @@ export class Timeline {
     }
   }
 
-  /** assign gives each process that has something to show a lane, and keeps it. One that has
-   * gone leaves its lane to the next, unless it still holds the lock: then both are seen.
+  /** assign gives each visible process a stable lane. An exited process's lane is reused
+   * unless that process still holds the lock.
    * @param {Environment[]} environments */
   assign(environments) {
     const busy = new Set([...this.runs.values()].map(({ run }) => run.environment));
@@ -131,11 +130,11 @@ export class Timeline {
   /** @param {number} ms */
   at(ms) { return seconds(ms - (this.origin ?? ms)); }
 
-  /** piece is an element from a time to another; one that goes on ends at "now".
+  /** piece creates an element that spans a time range.
    * @param {string} className
    * @param {Run} run
    * @param {number} from
-   * @param {number} to 0: it goes on
+   * @param {number} to 0 while ongoing
    * @param {...(Node | string)} children */
   piece(className, run, from, to, ...children) {
     const long = to ? seconds(to - from) : 100_000;
@@ -148,7 +147,7 @@ export class Timeline {
     const end = run.ended;
     const begin = run.invoked || end;
     if (!run.invoked || run.invoked - run.began > 100) parts.push(this.piece("bar starting", run, run.began, begin));
-    if (run.invoked && !this.state?.token) { // its program knows nothing of locks
+    if (run.invoked && !this.state?.token) { // the function does not use a lock
       parts.push(this.piece("bar working", run, run.invoked, end));
     } else if (run.invoked && !(run.acquired - run.invoked < 200 && run.acquired)) parts.push(this.piece("bar waiting", run, run.invoked, run.acquired || end));
     if (run.acquired) {
@@ -159,7 +158,7 @@ export class Timeline {
     for (const { kind, from, to } of run.spans) parts.push(this.piece(`bar ${kind}`, run, from, to || end, element("span", {}, spanText[kind] ?? kind)));
     for (const { kind, at, text } of run.marks) parts.push(this.mark(run, kind, at, text));
     if (run.tookOver) parts.push(this.handover(run));
-    const refused = run.marks.some(({ kind }) => kind === "refused"); // which says more than "lost"
+    const refused = run.marks.some(({ kind }) => kind === "refused"); // more specific than "lost"
     if (end && !(refused && run.outcome === "lost")) {
       const label = this.piece("outcome", run, end, end, endText(run.look));
       label.dataset.outcome = run.outcome;
@@ -177,11 +176,11 @@ export class Timeline {
   mark(run, kind, at, text) {
     const mark = this.piece(`mark ${kind}`, run, at, at);
     mark.title = text;
-    if (kind === "refused") mark.append(element("strong", {}, "✕ REFUSED"), element("span", {}, `token ${shortToken(run.token)}`));
+    if (kind === "refused") mark.append(element("strong", {}, "✕ REJECTED"), element("span", {}, `token ${shortToken(run.token)}`));
     return mark;
   }
 
-  /** handover leads from the lane of the holder that went silent to the next one's.
+  /** handover draws a takeover arrow from the previous holder's lane.
    * @param {Run} run */
   handover(run) {
     const former = [...this.runs.values()].find(({ run: other }) => other.token === run.tookOver)?.run;
@@ -211,7 +210,7 @@ export class Timeline {
   }
 }
 
-/** ProcessHeader names a process and has what can be done to it. */
+/** ProcessHeader shows a process's name and fault injection buttons. */
 class ProcessHeader {
   /** @param {string} id of the environment */
   constructor(id) {

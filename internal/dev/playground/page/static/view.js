@@ -1,12 +1,11 @@
-// What the server's stream says, for editors that check types. Nothing loads this file.
-// Times are Unix milliseconds, 0 for none. Servers of another version may leave out what
-// is optional here.
+// Type definitions for the server's messages. The browser does not load this file. Times are
+// Unix milliseconds, or 0 if unset. Other server versions may omit optional fields.
 
 /**
  * @typedef {object} View the state of the playground, with the runs and lines that have changed
- * @property {string} [name] of the repository
+ * @property {string} [name] project name
  * @property {number} now
- * @property {number} speed of the schedules, 1 as in production
+ * @property {number} speed schedule speed multiplier
  * @property {JobState[]} jobs
  * @property {Environment[]} environments
  * @property {Run[]} runs
@@ -15,18 +14,18 @@
  * @property {string[]} [notes]
  * @property {string} [broken] why the last change could not be built
  * @property {string} [tourJob] the job that the guided tour is about
- * @property {Tour} [tour] the last one
+ * @property {Tour} [tour] the latest tour
  */
 
 /**
  * @typedef {object} JobState a job with its lock
  * @property {string} name
  * @property {string} about
- * @property {string} [language] of a function that is no Go program
+ * @property {string} [language] empty for Go
  * @property {string} schedule
  * @property {string} [timeZone] of the schedule
- * @property {string} [trouble] why its schedule is not played
- * @property {string} [log] the file with what its runs log
+ * @property {string} [trouble] why its schedule is inactive
+ * @property {string} [log] log file path
  * @property {number} next when its schedule fires next; 0: it has none
  * @property {number} lease
  * @property {number} token
@@ -35,7 +34,7 @@
  * @property {{environment: string, label: string, since: number, renewed: number, until: number}} [holder]
  * @property {{by: string, why: string, at: number}} [paused]
  * @property {Ended} [last] the newest run that has ended
- * @property {Ended} [missed] the newest that did not complete its tick, if none has since
+ * @property {Ended} [missed] the latest incomplete run; cleared when a run completes
  */
 
 /** @typedef {{run: number, tick: number, at: number, outcome: string, look: Look, why: string}} Ended */
@@ -50,26 +49,27 @@
  * @property {number} pid
  * @property {boolean} busy
  * @property {boolean} frozen
- * @property {boolean} [held] by a debugger: the job's time stands still
+ * @property {boolean} [held] paused in a debugger
  * @property {boolean} cut
  * @property {number} gone when it ended
  */
 
 /**
- * @typedef {object} Run one delivery of a tick: it waits from invoked to acquired, and works from there to ended
+ * @typedef {object} Run one delivery of a tick.
  * @property {number} id
  * @property {string} [name] in the log file
  * @property {string} job
  * @property {string} environment
- * @property {number} [attempt] above 1 it is Lambda's retry
+ * @property {number} [attempt] greater than 1 for a Lambda retry
  * @property {number} tick
- * @property {boolean} [played] its tick is of a date that is played
- * @property {number} began with a new process, before invoked
+ * @property {number} [since] start of the run's interval, once the run has logged its result
+ * @property {boolean} [played] the tick is a simulated date
+ * @property {number} began precedes invoked on a cold start
  * @property {number} invoked
  * @property {number} acquired
  * @property {number} ended
  * @property {number} token
- * @property {number} tookOver the token of the holder before, which had not released the lock
+ * @property {number} tookOver the previous holder's token, after a takeover
  * @property {string} outcome
  * @property {Look} look
  * @property {string} why
@@ -81,12 +81,12 @@
  * @typedef {object} RunDetails the event and the log of a run
  * @property {Run} run
  * @property {string} event
- * @property {boolean} cut the event is longer
+ * @property {boolean} cut the event is truncated
  * @property {boolean} forgot event and lines are no longer kept
  * @property {{type: string, message: string, stack: string}} [fault]
- * @property {LogLine[]} lines those after the one that was asked for
- * @property {number} from the first line that was left out
- * @property {number} to the next one that is there; the same as from: none was
+ * @property {LogLine[]} lines new log lines
+ * @property {number} from the first omitted line
+ * @property {number} to the first line after the gap; equals from if there is no gap
  */
 
 /** @typedef {{number: number, at: number, level: string, text: string, cut: boolean}} LogLine */

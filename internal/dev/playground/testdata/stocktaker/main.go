@@ -1,5 +1,5 @@
-// Command stocktaker is a job to be stopped at work: it counts six shelves, one after the
-// other, and writes with each which run has counted it.
+// Command stocktaker is a job that tests interrupt. It counts six shelves in order and records
+// which run counted each shelf.
 package main
 
 import (
