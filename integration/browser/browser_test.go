@@ -27,10 +27,10 @@ import (
 	"github.com/solotick/solotick/internal/dev/project"
 )
 
-// patience is far above what any step takes, so that a loaded machine is only slow.
-const patience = 40 * time.Second
+// stepTimeout is the timeout per step. It is generous so that tests pass under load.
+const stepTimeout = 40 * time.Second
 
-// running plays this repository's jobs for a test, as `make up` does, and returns the URL.
+// running starts the sample jobs, like `make up`, and returns the web UI's URL.
 func running(t *testing.T, speed float64) string {
 	t.Helper()
 	t.Chdir("../..") // the sample jobs are in the root module
@@ -64,13 +64,13 @@ func running(t *testing.T, speed float64) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	go io.Copy(io.Discard, out) // ends with Run
+	go io.Copy(io.Discard, out) // exits when Run returns
 	_, url, _ := strings.Cut(string(said[:n]), "http://")
 	url, _, _ = strings.Cut(url, "\n")
 	return "http://" + url
 }
 
-// tab is a page in a real browser. It notes what no page of ours may do.
+// tab is a browser tab that records console errors and external requests.
 type tab struct {
 	*testing.T
 	ctx context.Context
@@ -79,8 +79,7 @@ type tab struct {
 	faults []string
 }
 
-// open starts a browser with a window of its own. CHROMIUM names one that is not on
-// the PATH under a usual name.
+// open starts a new browser. Set CHROMIUM to use a binary that is not on the PATH.
 func open(t *testing.T) *tab {
 	t.Helper()
 	browser := os.Getenv("CHROMIUM")
@@ -90,11 +89,11 @@ func open(t *testing.T) *tab {
 		}
 	}
 	if browser == "" {
-		t.Fatal("no Chromium on the PATH: install Debian's package chromium, or set CHROMIUM to the path of one")
+		t.Fatal("Chromium not found: install the chromium package or set CHROMIUM to its path")
 	}
 	options := append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.ExecPath(browser), chromedp.DisableGPU, chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
-	if os.Geteuid() == 0 { // where Chromium does not start otherwise
+	if os.Geteuid() == 0 { // Chromium's sandbox does not run as root
 		options = append(options, chromedp.NoSandbox)
 	}
 	started, end := chromedp.NewExecAllocator(t.Context(), options...)
@@ -110,13 +109,13 @@ func open(t *testing.T) *tab {
 	return p
 }
 
-// watch notes errors in the console, and requests that leave this machine.
+// watch records console errors and non-local requests.
 func (p *tab) watch(event any) {
 	fault := ""
 	switch e := event.(type) {
 	case *log.EventEntryAdded:
 		if e.Entry.Level == log.LevelError {
-			fault = "the console says: " + e.Entry.Text + " " + e.Entry.URL
+			fault = "console error: " + e.Entry.Text + " " + e.Entry.URL
 		}
 	case *runtime.EventExceptionThrown:
 		fault = "an exception: " + e.ExceptionDetails.Text
@@ -132,7 +131,7 @@ func (p *tab) watch(event any) {
 	}
 }
 
-// clean fails for what was noted since the last call.
+// clean fails the test if watch recorded anything since the last call.
 func (p *tab) clean() {
 	p.Helper()
 	p.mu.Lock()
@@ -145,7 +144,7 @@ func (p *tab) clean() {
 
 func (p *tab) do(steps ...chromedp.Action) {
 	p.Helper()
-	ctx, cancel := context.WithTimeout(p.ctx, patience)
+	ctx, cancel := context.WithTimeout(p.ctx, stepTimeout)
 	defer cancel()
 	if err := chromedp.Run(ctx, steps...); err != nil {
 		p.shoot("failed.png")
@@ -162,10 +161,10 @@ func (p *tab) click(selector string) {
 // until waits for an expression to be true in the page.
 func (p *tab) until(expression string) {
 	p.Helper()
-	for end := time.Now().Add(patience); !evaluate[bool](p, "Boolean("+expression+")"); time.Sleep(20 * time.Millisecond) {
+	for end := time.Now().Add(stepTimeout); !evaluate[bool](p, "Boolean("+expression+")"); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
 			p.shoot("failed.png")
-			p.Fatalf("waited %s for %s", patience, expression)
+			p.Fatalf("waited %s for %s", stepTimeout, expression)
 		}
 	}
 }
@@ -179,15 +178,15 @@ func evaluate[T any](p *tab, expression string) T {
 	return value
 }
 
-// look sets the size of the window and the colours that the user prefers.
-func (p *tab) look(width, height int64, colours string, options ...chromedp.EmulateViewportOption) {
+// look sets the viewport size and the preferred color scheme.
+func (p *tab) look(width, height int64, scheme string, options ...chromedp.EmulateViewportOption) {
 	p.Helper()
 	p.do(chromedp.EmulateViewport(width, height, options...),
-		emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: colours}}))
+		emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}))
 }
 
-// livesIn sets the reader's time zone.
-func (p *tab) livesIn(zone string) {
+// setTimeZone sets the browser's time zone.
+func (p *tab) setTimeZone(zone string) {
 	p.Helper()
 	p.do(emulation.SetTimezoneOverride(zone))
 }
@@ -195,7 +194,7 @@ func (p *tab) livesIn(zone string) {
 // screens is the directory for screenshots. It is absolute because tests change directory.
 var screens, _ = filepath.Abs("../../build/screens")
 
-// shoot keeps a picture of what is seen, in a file whose name says the format.
+// shoot saves a screenshot. The file extension selects the format.
 func (p *tab) shoot(name string) {
 	p.Helper()
 	format := page.CaptureScreenshotFormat(strings.TrimPrefix(filepath.Ext(name), "."))

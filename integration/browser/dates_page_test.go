@@ -30,9 +30,8 @@ func TestMain(m *testing.M) {
 	solotick.Start(monthly, func(context.Context, *solotick.Run) error { return nil })
 }
 
-// Somebody who looks at a monthly job sees a year of it, and what was played is not taken for
-// what the schedule has done.
-func TestAYearIsPlayedFromThePage(t *testing.T) {
+// Simulated runs must be distinguishable from scheduled runs.
+func TestSimulateYearFromUI(t *testing.T) {
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +53,7 @@ func TestAYearIsPlayedFromThePage(t *testing.T) {
 	year := time.Now().Year() + 1
 	evaluate[string](p, fmt.Sprintf(`document.querySelectorAll(".job input").forEach((field, i) => { field.value = ["%d-01-01", "%[1]d-12-31"][i]; }), ""`, year))
 	p.click(".job [data-do=dates]")
-	p.until(fmt.Sprintf(`document.querySelector(".job").textContent.includes("It was played for %d-12-01 02:00 CET")`, year))
+	p.until(fmt.Sprintf(`document.querySelector(".job").textContent.includes("Simulated tick: %d-12-01 02:00 CET")`, year))
 	p.until(`document.querySelector(".job .lanes").textContent.includes("1 (dates)")`)
 	p.until(`document.getElementById("lines").textContent.includes("12 ticks from")`)
 	p.shoot("played.png")

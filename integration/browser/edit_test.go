@@ -17,7 +17,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// reminder is a job as somebody writes it in a repository of his own.
+// reminder is the source of a job in a user's project.
 const reminder = `// Command reminder writes to the customers whose invoices have fallen due.
 package main
 
@@ -39,7 +39,7 @@ func remind(ctx context.Context, run *solotick.Run) error {
 }
 `
 
-// repository is a module of its own, outside of this one, and the command to play it with.
+// repository is a temporary Go module with a solotick binary to run it.
 type repository struct {
 	*testing.T
 	folder, command string
@@ -85,7 +85,7 @@ func (r repository) run(name string, args ...string) {
 	}
 }
 
-// up starts `solotick up` and returns the page's address, and what stops it.
+// up starts `solotick up` and returns the web UI's URL and a stop function.
 func (r repository) up(listen string) (url string, stop func()) {
 	r.Helper()
 	cmd := exec.CommandContext(r.Context(), r.command, "up", "--listen", listen)
@@ -105,7 +105,7 @@ func (r repository) up(listen string) (url string, stop func()) {
 		}
 	}
 	if url == "" {
-		r.Fatal("it says no address")
+		r.Fatal("solotick up printed no address")
 	}
 	read := make(chan struct{})
 	go func() {
@@ -126,7 +126,7 @@ func (r repository) up(listen string) (url string, stop func()) {
 	return url, stop
 }
 
-// goCache is where Go keeps what it has compiled, wherever the cache of a user is.
+// goCache returns the Go build cache directory.
 func goCache(t *testing.T) string {
 	t.Helper()
 	said, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
@@ -136,8 +136,8 @@ func goCache(t *testing.T) string {
 	return strings.TrimSpace(string(said))
 }
 
-// The page stays open all the time, as on the second screen of somebody who writes a job.
-func TestAJobIsWrittenBesideItsPage(t *testing.T) {
+// One tab stays open through edits, a build error and a restart.
+func TestUIFollowsEditsAndRestart(t *testing.T) {
 	r, p := newRepository(t), open(t)
 	url, stop := r.up("127.0.0.1:0")
 	p.do(chromedp.Navigate(url))
@@ -148,11 +148,11 @@ func TestAJobIsWrittenBesideItsPage(t *testing.T) {
 	p.until(said("the first text"))
 
 	r.save("reminder/main.go", strings.Replace(reminder, "the first text", "the second text", 1))
-	p.until(`[...document.querySelectorAll("#lines li")].some((line) => line.textContent.includes("built again"))`)
+	p.until(`[...document.querySelectorAll("#lines li")].some((line) => line.textContent.includes("rebuilt"))`)
 	p.click("#reminder [data-do=deliver]")
 	p.until(said("the second text"))
 	if evaluate[bool](p, said("the first text")) {
-		t.Error("the run has the lines of another one")
+		t.Error("the panel shows log lines from another run")
 	}
 
 	r.save("reminder/main.go", strings.Replace(reminder, "return nil", "return undefinedName", 1))
@@ -162,17 +162,17 @@ func TestAJobIsWrittenBesideItsPage(t *testing.T) {
 	p.until(fmt.Sprintf(`document.querySelector("#run .facts").textContent && document.querySelector("#run .facts").textContent !== %q && %s`, before, said("the second text")))
 	p.shoot("broken.png")
 
-	r.save("reminder/main.go", strings.Replace(reminder, "the first text", "mended", 1))
+	r.save("reminder/main.go", strings.Replace(reminder, "the first text", "fixed", 1))
 	p.until(`document.getElementById("broken").hidden`)
 	p.click("#reminder [data-do=deliver]")
-	p.until(said("mended"))
+	p.until(said("fixed"))
 	p.clean()
 
 	stop()
 	p.until(`document.querySelector(".lost")`)
 	if again, _ := r.up(strings.TrimPrefix(url, "http://")); again != url {
-		t.Fatalf("it is at %s, and was at %s", again, url)
+		t.Fatalf("URL after restart = %s, want %s", again, url)
 	}
 	p.until(`!document.querySelector(".lost")`)
-	p.until(said("mended")) // in the first run of this time
+	p.until(said("fixed")) // logged by the first run after the restart
 }

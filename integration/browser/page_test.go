@@ -13,22 +13,21 @@ import (
 	"github.com/chromedp/chromedp/kb"
 )
 
-// busy is where the buttons of a process at work are.
+// busy selects the header of a running process.
 const busy = "#order-sweeper .head:not(.idle, .gone) "
 
-// hiddenLabels lists the labels of the time line that pass below a process's name and
-// buttons as they move to the left.
+// hiddenLabels lists the timeline labels that a process header would cover as they scroll
+// left.
 const hiddenLabels = `(() => {
 	const box = (element) => element.getBoundingClientRect();
 	const heads = [...document.querySelectorAll("#order-sweeper .head")].map(box);
 	const labels = [...document.querySelectorAll("#order-sweeper :is(.handover span, .mark.refused strong)")];
-	if (labels.length < 2) return "nothing: the test has lost its labels";
+	if (labels.length < 2) return "no labels found";
 	return labels.filter((label) => heads.some(({ top, bottom }) => top < box(label).bottom && box(label).top < bottom)).map((label) => label.textContent).join(", ");
 })()`
 
-// One playground and one page, to which everything is done in turn: what a person
-// would do who has ten minutes.
-func TestThePageShowsWhatIsDoneToTheProcesses(t *testing.T) {
+// The steps run in order and share one playground and one tab.
+func TestUIActions(t *testing.T) {
 	url := running(t, 1)
 	p := open(t)
 	p.do(chromedp.Navigate(url))
@@ -36,7 +35,7 @@ func TestThePageShowsWhatIsDoneToTheProcesses(t *testing.T) {
 	p.until(`document.querySelectorAll("[data-outcome=completed].outcome").length >= 3`) // the first ticks
 	p.shoot("quiet.png")
 	if hidden := evaluate[bool](p, `[...document.querySelectorAll("[data-do=twice], [data-do=freeze], [data-do='cut off'], #tour")].every((button) => !button.checkVisibility())`); !hidden {
-		t.Error("what tests the lock stands among the everyday buttons")
+		t.Error("fault injection buttons are visible by default")
 	}
 	p.click("#prove")
 
@@ -57,20 +56,20 @@ func TestThePageShowsWhatIsDoneToTheProcesses(t *testing.T) {
 		p.click("#cache-refresh [data-do=twice]")
 		p.until(`document.querySelector("#cache-refresh [data-outcome=duplicate].outcome")`)
 	})
-	step("a killed holder is taken over from", func(p *tab) {
+	step("takeover after the holder is killed", func(p *tab) {
 		before := evaluate[int](p, `document.querySelectorAll("#order-sweeper .mark.wrote").length`)
 		p.click("#order-sweeper [data-do=deliver]")
 		p.until(fmt.Sprintf(`document.querySelectorAll("#order-sweeper .mark.wrote").length > %d`, before+3))
 		p.click(busy + "[data-do=kill]")
 		p.until(`document.querySelector("#order-sweeper [data-outcome=killed].outcome")`)
-		if why := evaluate[string](p, `document.querySelector("#order-sweeper .why").textContent`); !strings.Contains(why, "killed") || !strings.Contains(why, "until its lease is over") {
-			p.Errorf("the page says of the last run: %s", why)
+		if why := evaluate[string](p, `document.querySelector("#order-sweeper .why").textContent`); !strings.Contains(why, "killed") || !strings.Contains(why, "lease expires") {
+			p.Errorf("last run's explanation: %s", why)
 		}
 		p.click("#order-sweeper [data-do=deliver]")
 		p.until(`document.querySelector("#order-sweeper .handover")`)
 		p.shoot("killed.png")
 	})
-	step("the late write of a frozen holder is refused", func(p *tab) {
+	step("a frozen holder's late write is rejected", func(p *tab) {
 		before := evaluate[string](p, `document.getElementById("refused").textContent`)
 		p.click("#order-sweeper [data-do=deliver]")
 		p.until(`document.querySelector("#order-sweeper.held .mark.wrote")`)
@@ -84,27 +83,27 @@ func TestThePageShowsWhatIsDoneToTheProcesses(t *testing.T) {
 		p.until(fmt.Sprintf(`document.getElementById("refused").textContent > %q`, before))
 		p.shoot("refused.png")
 	})
-	step("a process that is cut off loses its lock and comes back", func(p *tab) {
+	step("a disconnected process loses its lease and reconnects", func(p *tab) {
 		p.click("#order-sweeper [data-do=deliver]")
 		p.until(`document.querySelector("#order-sweeper.held")`)
 		p.click(busy + `[data-do="cut off"]`)
 		p.until(`document.querySelector("#order-sweeper .bar.cut")`)
 		p.until(`document.querySelector("#order-sweeper.silent")`)
-		p.click(`#order-sweeper [data-do="cut off"].on`) // connects it again
+		p.click(`#order-sweeper [data-do="cut off"].on`) // reconnect
 	})
-	step("a paused job rests, and its page says why", func(p *tab) {
+	step("a paused job skips ticks and shows the reason", func(p *tab) {
 		p.click("#cache-refresh [data-do=pause]")
 		p.until(`document.querySelector("#cache-refresh .headline").textContent === "Paused by you"`)
 		p.click("#cache-refresh [data-do=deliver]")
 		p.until(`document.querySelector("#cache-refresh .why").textContent.includes("paused by you")`)
 		p.click("#cache-refresh [data-do=pause]")
 	})
-	step("the tour shows the refusal by itself, from the keyboard", func(p *tab) {
+	step("the tour starts from the keyboard and completes", func(p *tab) {
 		p.do(chromedp.Focus("#tour", chromedp.ByQuery), chromedp.KeyEvent(kb.Enter))
 		p.until(`document.querySelector("#steps .end")`)
 		p.shoot("tour.png")
 	})
-	step("the tour begins also where the job was paused and its process frozen", func(p *tab) {
+	step("the tour starts with a paused job and a frozen process", func(p *tab) {
 		p.click("#order-sweeper [data-do=deliver]")
 		p.until(`document.querySelector("#order-sweeper.held")`)
 		p.click(busy + "[data-do=freeze]")
@@ -115,33 +114,31 @@ func TestThePageShowsWhatIsDoneToTheProcesses(t *testing.T) {
 		p.until(`document.querySelector("#steps .current")`)
 		p.until(`document.querySelector("#steps .end")`)
 	})
-	step("a tour whose frozen process is thawed ends at once, and says why", func(p *tab) {
+	step("the tour reports an early thaw", func(p *tab) {
 		p.click("#tour")
 		p.until(`document.querySelector("#steps .current:nth-child(3)")`)
 		p.click(busy + "[data-do=freeze].primary")
-		p.until(`document.querySelector("#steps .trouble")?.textContent.includes("somebody thawed")`)
+		p.until(`document.querySelector("#steps .trouble")?.textContent.includes("thawed or killed")`)
 	})
-	for _, colours := range []string{"light", "dark"} {
+	for _, scheme := range []string{"light", "dark"} {
 		for _, size := range [][2]int64{{360, 740}, {1920, 1080}} {
-			p.look(size[0], size[1], colours)
+			p.look(size[0], size[1], scheme)
 			p.until(fmt.Sprintf(`innerWidth === %d`, size[0]))
 			if wide := evaluate[int](p, `document.documentElement.scrollWidth`); wide > int(size[0]) {
 				t.Errorf("at %d px the page is %d px wide", size[0], wide)
 			}
-			if size[0] == 360 { // where the processes' names are over the time line
+			if size[0] == 360 { // at this width, process headers overlay the timeline
 				if hidden := evaluate[string](p, hiddenLabels); hidden != "" {
-					t.Errorf("at %d px names of processes lie over %s", size[0], hidden)
+					t.Errorf("at %d px, process headers cover %s", size[0], hidden)
 				}
 			}
-			p.shoot(fmt.Sprintf("%s-%d.png", colours, size[0]))
+			p.shoot(fmt.Sprintf("%s-%d.png", scheme, size[0]))
 		}
 	}
 	p.clean()
 }
 
-// A page of another site cannot do anything, whatever it sends and however it is
-// called.
-func TestAnotherSiteCanDoNothing(t *testing.T) {
+func TestCrossSiteRequestsAreRejected(t *testing.T) {
 	url := running(t, 1)
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html")
@@ -153,7 +150,7 @@ func TestAnotherSiteCanDoNothing(t *testing.T) {
 		p.do(chromedp.Navigate(address))
 		sent := evaluate[string](p, fmt.Sprintf(`window.sent = "", fetch(%q, { method: "POST", mode: "no-cors", body: '{"do":"pause","job":"order-sweeper"}' }).then((r) => { window.sent = r.type }), ""`, url+"/do"))
 		_ = sent
-		p.until(`window.sent === "opaque"`) // it was sent, and the answer is not for this page
+		p.until(`window.sent === "opaque"`) // the request was sent, but its response is unreadable
 		p.do(chromedp.Submit("form", chromedp.ByQuery))
 		p.until(`document.body?.textContent.includes("cross-origin request detected")`)
 	}

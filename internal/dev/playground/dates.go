@@ -150,7 +150,7 @@ func (p *Playground) PlayDates(ctx context.Context, job string, d Dates, progres
 	if err != nil {
 		return err
 	}
-	p.besideWith(ctx, func() { err = p.playTicks(ctx, job, ticks, progress) })
+	p.withSidecar(ctx, func() { err = p.playTicks(ctx, job, ticks, progress) })
 	return err
 }
 

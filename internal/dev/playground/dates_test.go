@@ -27,14 +27,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// invoices is a job of every month. Its function is this test binary too.
+// invoices is a monthly job. The test binary serves as its function.
 var invoices = job.Spec{
 	Name: "acme.invoices", Schedule: "cron(0 2 1 * ? *)", TimeZone: "Europe/Berlin",
 	Lease: time.Second, Timeout: time.Minute, MaxAge: time.Hour, CatchUp: 40 * 24 * time.Hour,
 }
 
-// startInvoices writes an invoice for each interval, and none for the month that a variable
-// names.
+// startInvoices writes one invoice per interval. It fails for the month in $FAILS.
 func startInvoices() {
 	db, table, fails := solotick.DynamoDB(), solotick.Table("INVOICE_TABLE", "with the invoices"), solotick.Text("FAILS", "a month")
 	solotick.Start(invoices, func(ctx context.Context, run *solotick.Run) error {
@@ -57,7 +56,7 @@ func startInvoices() {
 	})
 }
 
-// monthly is a repository with that job.
+// monthly returns options for a project with the invoices job.
 func monthly(t *testing.T, fails string) Options {
 	t.Helper()
 	o := acme(t)
@@ -67,7 +66,7 @@ func monthly(t *testing.T, fails string) Options {
 	return o
 }
 
-// written are the intervals of the invoices, in order.
+// written returns the intervals of the stored invoices, in order.
 func written(ctx context.Context, t *testing.T, p *Playground) []string {
 	t.Helper()
 	out, err := p.Client.Scan(ctx, &dynamodb.ScanInput{TableName: aws.String("invoices")})
@@ -82,7 +81,7 @@ func written(ctx context.Context, t *testing.T, p *Playground) []string {
 	return all
 }
 
-// held keeps the next invoice of a process on its way, and waits until it is.
+// held calls begin and waits until the next invoice write is intercepted.
 func held(ctx context.Context, t *testing.T, p *Playground, begin func() error) (release func()) {
 	t.Helper()
 	hold := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Operation == "PutItem" && c.Caller != endpoint.Runner })
@@ -91,13 +90,13 @@ func held(ctx context.Context, t *testing.T, p *Playground, begin func() error) 
 		t.Fatal(err)
 	}
 	if !isWithin(ctx, hold.Arrived, time.Minute) {
-		t.Fatal("no run has got to its invoice")
+		t.Fatal("no run wrote an invoice")
 	}
 	return hold.Release
 }
 
-// A year of a monthly job is seen in seconds, with the intervals that it will have.
-func TestAYearOfAMonthlyJobIsPlayed(t *testing.T) {
+// Simulated runs get the same intervals as real runs would.
+func TestDatesSimulatesYearOfMonthlyJob(t *testing.T) {
 	p, ctx := opened(t, monthly(t, "never"))
 	for _, year := range []int{time.Now().Year() - 1, time.Now().Year() + 1} {
 		t.Run(fmt.Sprint(year), func(t *testing.T) {
@@ -123,26 +122,26 @@ func TestAYearOfAMonthlyJobIsPlayed(t *testing.T) {
 	}
 	state, err := p.LockState(ctx, invoices.Name)
 	if err != nil || !state.Tick.IsZero() || state.Held() || state.Prev != nil {
-		t.Errorf("the schedule's lock remembers %+v, %v", state, err)
+		t.Errorf("the regular lock changed: %+v, %v", state, err)
 	}
 	if entries, err := p.history.List(ctx, invoices.Name, history.Query{}); err != nil || len(entries) != 0 {
 		t.Errorf("the history has %d entries, %v", len(entries), err)
 	}
 }
 
-func TestDatesStopAtTheRunThatFails(t *testing.T) {
+func TestDatesStopsAtFailedRun(t *testing.T) {
 	p, ctx := opened(t, monthly(t, "2025-03"))
 	err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{})
 	if stopped, is := errors.AsType[*StoppedError](err); !is || stopped.At != "2025-03-01 02:00 CET (01:00 UTC)" || !errors.Is(err, ErrIncomplete) || !strings.Contains(err.Error(), "(failed): no paper.") {
 		t.Error(err)
 	}
 	if all := written(ctx, t, p); len(all) != 2 {
-		t.Errorf("written was %s", all)
+		t.Errorf("invoices = %s", all)
 	}
 }
 
-// A long run that leaves the rest to the next try gets that at once.
-func TestADateIsPlayedToItsEnd(t *testing.T) {
+// A run that is out of time is retried immediately.
+func TestDatesRetriesUnfinishedTick(t *testing.T) {
 	o := monthly(t, "2025-02 in two runs")
 	o.Functions[0].Spec.Retries = 1
 	p, ctx := opened(t, o)
@@ -153,9 +152,9 @@ func TestADateIsPlayedToItsEnd(t *testing.T) {
 	}
 }
 
-// No two runs of a job work on its tables, whatever date they are for, and their tokens rise
-// all the same: what is fenced takes the writes of each.
-func TestARunOfTheScheduleAndAPlayedOneAreNeverAtWorkTogether(t *testing.T) {
+// Scheduled and simulated runs never overlap. They share one increasing token sequence, so
+// fenced resources accept writes from both.
+func TestDatesExcludesScheduledRuns(t *testing.T) {
 	p, ctx := opened(t, monthly(t, "never"))
 	var playing sync.WaitGroup
 	defer playing.Wait()
@@ -171,10 +170,10 @@ func TestARunOfTheScheduleAndAPlayedOneAreNeverAtWorkTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 	if run, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Played && r.Ended != 0 }); err != nil || run.Outcome != "skipped" {
-		t.Errorf("beside a played run another one ended as %s, %v", run.Outcome, err)
+		t.Errorf("a run during the simulation ended as %s, %v", run.Outcome, err)
 	}
 	if holder := p.Board.Since(0).Jobs[0].Holder; holder == nil || !strings.HasPrefix(holder.Environment, "acme-invoices-dates-") {
-		t.Errorf("the page names the holder %+v", holder)
+		t.Errorf("holder = %+v", holder)
 	}
 	release()
 	playing.Wait()
@@ -187,28 +186,27 @@ func TestARunOfTheScheduleAndAPlayedOneAreNeverAtWorkTogether(t *testing.T) {
 	}
 	for _, r := range p.Board.Since(0).Runs {
 		if r.Played && (r.Token == 0 || r.Token >= last.Token) {
-			t.Errorf("a played run had the token %d, and the next one of the schedule %d", r.Token, last.Token)
+			t.Errorf("simulated run has token %d, later scheduled run has token %d", r.Token, last.Token)
 		}
 	}
 }
 
-// What the page asks for begins at once, and ends when it is asked to.
-func TestDatesArePlayedFromThePage(t *testing.T) {
+func TestDatesActionsStartAndStop(t *testing.T) {
 	p, ctx := opened(t, monthly(t, "never"))
 	year := page.Action{Do: "dates", Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"}
 	release := held(ctx, t, p, func() error { return p.do(ctx, year) })
 	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), "played already") {
-		t.Errorf("played twice at a time: %v", err)
+		t.Errorf("concurrent simulation: %v", err)
 	}
 	if err := p.do(ctx, page.Action{Do: "stop", Job: invoices.Name}); err != nil {
 		t.Error(err)
 	}
 	release()
 	if !p.job(invoices.Name).dates.awaitIdle(ctx) {
-		t.Fatal("it did not end")
+		t.Fatal("the simulation did not end")
 	}
 	if all := written(ctx, t, p); len(all) != 1 {
-		t.Errorf("written was %s", all)
+		t.Errorf("invoices = %s", all)
 	}
 	first, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 })
 	if err != nil {
@@ -218,14 +216,14 @@ func TestDatesArePlayedFromThePage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID > first.ID && r.Ended != 0 }); err != nil || !run.Played || run.Outcome != "completed" || run.Tick != first.Tick {
-		t.Errorf("run again was %+v, %v", run, err)
+		t.Errorf("repeated run = %+v, %v", run, err)
 	}
 	p.job(invoices.Name).dates.awaitIdle(ctx)
 	year.To = "2024-12-31"
 	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), "--to is 2024-12-31") {
 		t.Error(err)
 	}
-	for n := range 2 { // the next one is another each time
+	for n := range 2 { // each action advances to the following tick
 		if err := p.do(ctx, page.Action{Do: "next", Job: invoices.Name}); err != nil {
 			t.Fatal(err)
 		}
@@ -238,8 +236,8 @@ func TestDatesArePlayedFromThePage(t *testing.T) {
 	}
 }
 
-// The run that is at work ends as it began, and then it is said why no other one follows.
-func TestDatesOfAJobThatIsDeletedStop(t *testing.T) {
+// The run in progress finishes, and the feed explains why the simulation stopped.
+func TestDatesStopsWhenJobIsRemoved(t *testing.T) {
 	p, ctx := opened(t, monthly(t, "never"))
 	release := held(ctx, t, p, func() error {
 		return p.do(ctx, page.Action{Do: "dates", Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"})
@@ -247,17 +245,17 @@ func TestDatesOfAJobThatIsDeletedStop(t *testing.T) {
 	p.applyChange(ctx, project.Change{})
 	release()
 	if !p.job(invoices.Name).dates.awaitIdle(ctx) {
-		t.Fatal("it did not end")
+		t.Fatal("the simulation did not end")
 	}
 	run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 })
 	if err != nil || run.Outcome != "completed" {
 		t.Errorf("%+v, %v", run, err)
 	}
-	if err := p.do(ctx, page.Action{Do: "again", Run: run.ID}); err == nil || !strings.Contains(err.Error(), "job acme.invoices is no longer there") {
-		t.Errorf("played again: %v", err)
+	if err := p.do(ctx, page.Action{Do: "again", Run: run.ID}); err == nil || !strings.Contains(err.Error(), "job acme.invoices was removed") {
+		t.Errorf("repeat: %v", err)
 	}
 	for v := p.Board.Since(0); !slices.ContainsFunc(v.Lines, func(l board.Line) bool {
-		return strings.HasPrefix(l.Text, "stopped at the tick of 2025-02-01 02:00 CET (01:00 UTC): the job is no longer there")
+		return strings.HasPrefix(l.Text, "stopped at the tick of 2025-02-01 02:00 CET (01:00 UTC): "+errRemoved.Error())
 	}); v = p.Board.Since(0) {
 		if err := p.Board.Wait(ctx, v.Revision); err != nil {
 			t.Fatal(err, v.Lines)
@@ -265,8 +263,8 @@ func TestDatesOfAJobThatIsDeletedStop(t *testing.T) {
 	}
 }
 
-// A real account would get the mails of a year within a minute.
-func TestDatesReachNoAccount(t *testing.T) {
+// A simulation could send a year of real emails within a minute.
+func TestDatesRejectsProfile(t *testing.T) {
 	o := monthly(t, "never")
 	account := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the account got %s", r.URL) }))
 	defer account.Close()
@@ -283,7 +281,7 @@ func TestDatesReachNoAccount(t *testing.T) {
 	}
 }
 
-func TestAPausedJobIsNotPlayed(t *testing.T) {
+func TestDatesRejectsPausedJob(t *testing.T) {
 	p, ctx := opened(t, monthly(t, "never"))
 	if err := p.pause(ctx, invoices.Name); err != nil {
 		t.Fatal(err)
@@ -293,7 +291,7 @@ func TestAPausedJobIsNotPlayed(t *testing.T) {
 	}
 }
 
-func TestDaysAreThoseOfTheJobsZone(t *testing.T) {
+func TestDatesUsesJobTimeZone(t *testing.T) {
 	for _, test := range []struct {
 		schedule, zone, from, to string
 		n                        int
@@ -303,9 +301,9 @@ func TestDaysAreThoseOfTheJobsZone(t *testing.T) {
 		{"cron(0 0 * * ? *)", "Asia/Tokyo", "2026-01-01", "2026-01-01", 1, "2025-12-31T15:00:00Z", ""},
 		{"rate(1 hour)", "Europe/Berlin", "2026-03-29", "2026-03-29", 23, "2026-03-28T23:00:00Z", ""},
 		{"rate(1 hour)", "Europe/Berlin", "2026-10-25", "2026-10-25", 25, "2026-10-24T22:00:00Z", ""},
-		{"rate(1 hour)", "America/Havana", "2026-03-08", "2026-03-08", 23, "2026-03-08T05:00:00Z", ""}, // it has no midnight
+		{"rate(1 hour)", "America/Havana", "2026-03-08", "2026-03-08", 23, "2026-03-08T05:00:00Z", ""}, // daylight saving time skips midnight
 		{"rate(1 minute)", "", "2026-01-01", "2026-01-07", 7 * 24 * 60, "2026-01-01T00:00:00Z", ""},
-		{"rate(1 minute)", "", "2026-01-01", "2035-12-31", 0, "", "more than 10080 times from 2026-01-01 to 2035-12-31: play fewer at once, such as those to 2026-01-07 23:59 UTC"},
+		{"rate(1 minute)", "", "2026-01-01", "2035-12-31", 0, "", "more than 10080 times from 2026-01-01 to 2035-12-31: shorten the range, for example to 2026-01-07 23:59 UTC"},
 		{"cron(0 2 1 * ? *)", "", "2026-01-02", "2026-01-31", 0, "", "is not due from 2026-01-02 to 2026-01-31"},
 		{"", "", "2026-01-02", "2026-01-31", 0, "", "has no schedule"},
 	} {
@@ -322,13 +320,13 @@ func TestDaysAreThoseOfTheJobsZone(t *testing.T) {
 	}
 }
 
-func TestDatesThatAreNone(t *testing.T) {
+func TestDatesRejectsInvalidRange(t *testing.T) {
 	for _, test := range []struct{ from, to, err string }{
 		{"2026-01-01 09:00", "2026-02-01 02:00", ""},
 		{"", "2026-01-01", "expected --from and --to"},
 		{"2026-01-01", "", "expected --from and --to"},
 		{"2026-01-01", "2026-02-30", `--to: invalid time "2026-02-30"`},
-		{"1969-12-30", "2026-01-01", "from 1969-12-30 to 2026-01-01: schedules know the years 1970 to 2199"},
+		{"1969-12-30", "2026-01-01", "1969-12-30 to 2026-01-01: schedules support the years 1970 to 2199"},
 		{"2026-01-02", "2026-01-01", "--to is 2026-01-01"},
 	} {
 		if _, err := (Dates{test.from, test.to}).ticks(invoices); (err == nil) != (test.err == "") || err != nil && !strings.Contains(err.Error(), test.err) {

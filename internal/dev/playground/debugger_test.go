@@ -31,7 +31,7 @@ const (
 	shortLease = 5 * time.Second
 )
 
-// debugged is a playground with a job that was built for a debugger.
+// debugged starts a playground with a job built for debugging.
 func debugged(t *testing.T, timeout time.Duration, await bool) *Playground {
 	t.Helper()
 	built, err := project.Load(t.Context(), project.Options{
@@ -53,7 +53,7 @@ func debugged(t *testing.T, timeout time.Duration, await bool) *Playground {
 	return p
 }
 
-// tick delivers one and returns the run that it makes.
+// tick delivers a tick and returns its request ID.
 func (p *Playground) tick(t *testing.T) (request string) {
 	t.Helper()
 	ids, err := p.Deliver(stocktaker, time.Now(), 1)
@@ -63,14 +63,14 @@ func (p *Playground) tick(t *testing.T) (request string) {
 	return ids[0]
 }
 
-// await returns the run of a request once it is as wanted.
+// await waits until the request's run satisfies the predicate.
 func (p *Playground) await(t *testing.T, what, request string, is func(board.Run) bool) board.Run {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Request == request && is(r) })
 	if err != nil {
-		t.Fatalf("no sign of %s: %v; %+v", what, err, p.Board.Since(0).Lines)
+		t.Fatalf("waiting for %s: %v; %+v", what, err, p.Board.Since(0).Lines)
 	}
 	return run
 }
@@ -87,7 +87,7 @@ func (p *Playground) processOf(t *testing.T, r board.Run) lambda.Environment {
 	return env
 }
 
-// countedBy returns the tokens that are on the shelves.
+// countedBy returns the number of shelves written under each token.
 func (p *Playground) countedBy(t *testing.T) map[string]int {
 	t.Helper()
 	out, err := p.Client.Scan(t.Context(), &dynamodb.ScanInput{TableName: aws.String("stock"), ConsistentRead: aws.Bool(true)})
@@ -106,23 +106,23 @@ func (p *Playground) countedBy(t *testing.T) map[string]int {
 type delve struct {
 	t    *testing.T
 	in   io.Writer
-	read int // of what it said
+	read int // bytes of output consumed
 
-	mu   sync.Mutex
-	said strings.Builder
+	mu      sync.Mutex
+	printed strings.Builder
 }
 
 func (d *delve) Write(p []byte) (int, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.said.Write(p)
+	return d.printed.Write(p)
 }
 
 func attach(t *testing.T, pid int) *delve {
 	t.Helper()
 	program := os.Getenv("DLV")
 	if program == "" {
-		t.Fatal("DLV is not set: run `make test-debugger`, which installs delve and names it")
+		t.Fatal("DLV is not set: run `make test-debugger`, which installs Delve")
 	}
 	d := &delve{t: t}
 	cmd := exec.CommandContext(t.Context(), program, "attach", "--allow-non-terminal-interactive", strconv.Itoa(pid))
@@ -135,7 +135,7 @@ func attach(t *testing.T, pid int) *delve {
 		t.Fatal(err)
 	}
 	d.in = in
-	t.Cleanup(func() { _ = cmd.Wait() }) // it is told to quit, or is killed with the test
+	t.Cleanup(func() { _ = cmd.Wait() }) // Delve quits on command or is killed when the test ends
 	return d
 }
 
@@ -146,24 +146,24 @@ func (d *delve) tell(command string) {
 	}
 }
 
-// expect returns when delve has said something after what was expected before.
+// expect waits until Delve's unread output contains what.
 func (d *delve) expect(what string) {
 	d.t.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
 		d.mu.Lock()
-		said := d.said.String()
+		printed := d.printed.String()
 		d.mu.Unlock()
-		if at := strings.Index(said[d.read:], what); at >= 0 {
+		if at := strings.Index(printed[d.read:], what); at >= 0 {
 			d.read += at + len(what)
 			return
 		}
 		if time.Now().After(end) {
-			d.t.Fatalf("delve did not say %q:\n%s", what, said)
+			d.t.Fatalf("Delve did not print %q:\n%s", what, printed)
 		}
 	}
 }
 
-// stopAt has the process go on to a function.
+// stopAt continues the process to a breakpoint in function.
 func (d *delve) stopAt(function string) {
 	d.t.Helper()
 	d.tell("break " + function)
@@ -172,43 +172,44 @@ func (d *delve) stopAt(function string) {
 	d.expect("> [Breakpoint 1] " + function)
 }
 
-// leave has the process go on without a debugger.
+// leave detaches the debugger and resumes the process.
 func (d *delve) leave() {
 	d.t.Helper()
 	d.tell("clearall\nquit\nn")
 }
 
-// A job at a breakpoint keeps its lock and its time, whoever waits for it.
-func TestDebuggerHoldsARunForThreeLeases(t *testing.T) {
+// A job at a breakpoint keeps its lock and does not time out, even if another run is waiting.
+func TestDebuggerPauseOutlastsLease(t *testing.T) {
 	const timeout = 12 * time.Second
 	p := debugged(t, timeout, false)
 	first := p.tick(t)
-	run := p.await(t, "a run at work", first, wrote)
+	run := p.await(t, "the first write", first, wrote)
 	d := attach(t, p.processOf(t, run).PID)
 	d.stopAt("main.stock.count")
 	second := p.tick(t)
 	time.Sleep(max(3*shortLease, timeout) + time.Second)
 	if !p.isDebugged(stocktaker) {
-		t.Error("its schedule would go on")
+		t.Error("the schedule is not paused")
 	}
 	if p.await(t, "a second run", second, func(r board.Run) bool { return r.Invoked != 0 }).Acquired != 0 {
 		t.Error("the lock was taken from a job at a breakpoint")
 	}
 	d.tell("continue")
-	d.expect("> [Breakpoint 1] main.stock.count") // the write after the first stop was accepted, or the work would have ended
+	d.expect("> [Breakpoint 1] main.stock.count") // a second hit proves that the write after the first pause succeeded
 	d.leave()
 	run = p.await(t, "the end of the run", first, ended)
 	if run.Outcome != string(singleton.Completed) || len(run.Spans) == 0 {
 		t.Errorf("the run at the breakpoint: %+v", run)
 	}
-	// It has seen that the first one works, or its turn came when that had ended.
+	// The second run is skipped if it sees a renewal. Otherwise it runs after the first run
+	// ends.
 	if other := p.await(t, "the end of the second run", second, ended); other.TookOver != 0 || !slices.Contains([]singleton.Outcome{singleton.Skipped, singleton.Completed}, singleton.Outcome(other.Outcome)) {
 		t.Errorf("the run that waited: %+v", other)
 	}
 }
 
-// Between ticks a process is frozen, and the debugger stays for the next ones.
-func TestDebuggerAwaitsTheNextTick(t *testing.T) {
+// The debugger stays attached while the process is frozen between ticks.
+func TestDebuggerStaysAttachedBetweenTicks(t *testing.T) {
 	p := debugged(t, time.Minute, false)
 	run := p.await(t, "a first run", p.tick(t), ended)
 	d := attach(t, p.processOf(t, run).PID)
@@ -216,7 +217,7 @@ func TestDebuggerAwaitsTheNextTick(t *testing.T) {
 	d.expect("Breakpoint 1 set")
 	d.tell("continue")
 	for range 2 {
-		if err := p.Lambda.Idle(t.Context()); err != nil { // else another process gets the tick
+		if err := p.Lambda.Idle(t.Context()); err != nil { // otherwise another process gets the tick
 			t.Fatal(err)
 		}
 		next := p.tick(t)
@@ -229,7 +230,7 @@ func TestDebuggerAwaitsTheNextTick(t *testing.T) {
 	}
 }
 
-// The work of solotick invoke --debug does not begin before its breakpoints are set.
+// With solotick invoke --debug, the handler does not start until breakpoints are set.
 func TestDebuggerIsAwaited(t *testing.T) {
 	p := debugged(t, time.Minute, true)
 	first := p.tick(t)
@@ -238,7 +239,7 @@ func TestDebuggerIsAwaited(t *testing.T) {
 		if there := p.Lambda.Environments(stocktaker); len(there) > 0 && there[0].State == lambda.StateBusy {
 			d = attach(t, there[0].PID)
 		} else if time.Now().After(end) {
-			t.Fatalf("no process waits: %+v", there)
+			t.Fatalf("no process is waiting: %+v", there)
 		}
 	}
 	d.stopAt("main.stock.take")
@@ -248,11 +249,11 @@ func TestDebuggerIsAwaited(t *testing.T) {
 	}
 }
 
-// A process that stands still without a debugger is taken over from, as in production.
-func TestDebuggerIsNoStoppedProcess(t *testing.T) {
+// A process that stalls without a debugger loses its lock, as in production.
+func TestDebuggerModeAllowsTakeoverAfterSIGSTOP(t *testing.T) {
 	p := debugged(t, time.Minute, false)
 	first := p.tick(t)
-	run := p.await(t, "a run at work", first, wrote)
+	run := p.await(t, "the first write", first, wrote)
 	pid := p.processOf(t, run).PID
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)

@@ -14,56 +14,55 @@ import (
 	"github.com/solotick/solotick/internal/dev/project"
 )
 
-// A job may fail at each tick, and is told of when that is news.
-func TestAFailureIsToldOnce(t *testing.T) {
+func TestRepeatedFailureIsReportedOnce(t *testing.T) {
 	p := &Playground{URL: "http://127.0.0.1:7070", news: make(chan Message, 1)}
 	p.current.Store(newJobs([]project.Function{{Spec: spec}}))
 	const more = " (more: http://127.0.0.1:7070/#run/acme.stock/27a6c721)"
 	for i, step := range []struct{ outcome, why, want string }{
 		{"completed", "", ""},
-		{"failed", "order 17 has no price\nand more", "failed at its tick of 2026-12-01 02:00 UTC: order 17 has no price" + more},
+		{"failed", "order 17 has no price\nand more", "failed at tick 2026-12-01 02:00 UTC: order 17 has no price" + more},
 		{"failed", "order 18 has no price", ""},
 		{"skipped", "It was skipped.", ""},
-		{"exited", "Its process\x1b[2J ended.", `failed at its tick of 2026-12-01 02:00 UTC: Its process\x1b[2J ended` + more},
+		{"exited", "Its process\x1b[2J ended.", `failed at tick 2026-12-01 02:00 UTC: Its process\x1b[2J ended` + more},
 		{"failed", "order 17 has no price", ""},
 		{"saved", "", ""},
-		{"failed", "order 17 has no price", "failed at its tick of 2026-12-01 02:00 UTC: order 17 has no price" + more},
+		{"failed", "order 17 has no price", "failed at tick 2026-12-01 02:00 UTC: order 17 has no price" + more},
 		{"saved", "", ""},
 		{"completed", "", "works again"},
 		{"saved", "", ""},
 		{"returned", "", ""},
-		{"failed", "a", "failed at its tick of 2026-12-01 02:00 UTC: a" + more},
-		{"failed", "b", "failed at its tick of 2026-12-01 02:00 UTC: b" + more},
-		{"failed", "c", "failed at its tick of 2026-12-01 02:00 UTC: c" + more},
-		{"failed", "d", "failed at its tick of 2026-12-01 02:00 UTC: d" + more},
-		{"failed", "e", "failed at its tick of 2026-12-01 02:00 UTC: e" + more},
-		{"failed", "f", ""}, // and so on, at each tick
+		{"failed", "a", "failed at tick 2026-12-01 02:00 UTC: a" + more},
+		{"failed", "b", "failed at tick 2026-12-01 02:00 UTC: b" + more},
+		{"failed", "c", "failed at tick 2026-12-01 02:00 UTC: c" + more},
+		{"failed", "d", "failed at tick 2026-12-01 02:00 UTC: d" + more},
+		{"failed", "e", "failed at tick 2026-12-01 02:00 UTC: e" + more},
+		{"failed", "f", ""}, // exceeds maxFailures
 	} {
 		if step.outcome == "saved" {
 			p.failures.forget(spec.Name)
 			continue
 		}
 		p.observeEnd(board.Run{Job: spec.Name, Name: "27a6c721", Tick: 1796090400000, Outcome: step.outcome, Why: step.why}, step.outcome == "failed" || step.outcome == "exited")
-		var told Message
+		var output Message
 		select {
-		case told = <-p.news:
+		case output = <-p.news:
 		default:
 		}
-		if told.Text != step.want {
-			t.Errorf("step %d, %s: told was %q, expected %q", i, step.outcome, told.Text, step.want)
+		if output.Text != step.want {
+			t.Errorf("step %d, %s: got %q, want %q", i, step.outcome, output.Text, step.want)
 		}
 	}
 }
 
-func TestAFailureIsPrinted(t *testing.T) {
+func TestFailureIsPrinted(t *testing.T) {
 	o := acme(t)
 	o.Functions[0].Bootstrap = filepath.Join(t.TempDir(), "bootstrap")
-	if err := os.WriteFile(o.Functions[0].Bootstrap, []byte("#!/bin/sh\necho no such table\nexit 3\n"), 0o755); err != nil { //nolint:gosec // a program
+	if err := os.WriteFile(o.Functions[0].Bootstrap, []byte("#!/bin/sh\necho no such table\nexit 3\n"), 0o755); err != nil { //nolint:gosec // must be executable
 		t.Fatal(err)
 	}
 	out, in := io.Pipe()
 	o.Out, o.Format = in, Lines
-	ctx, stop := context.WithTimeout(t.Context(), time.Minute) // far above what it takes
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 	defer stop()
 	ended := make(chan error, 1)
 	go func() {

@@ -268,12 +268,12 @@ func (p *Playground) deliver(job string, tick events.Tick, copies int) ([]string
 
 // Invoke invokes a job's function while the Options.With command runs, and returns the result.
 func (p *Playground) Invoke(ctx context.Context, job string, input []byte) (result lambda.Result, err error) {
-	p.besideWith(ctx, func() { result, err = p.Lambda.Invoke(ctx, p.job(job).function, input) })
+	p.withSidecar(ctx, func() { result, err = p.Lambda.Invoke(ctx, p.job(job).function, input) })
 	return result, err
 }
 
 // withSidecar calls do while the Options.With command runs.
-func (p *Playground) besideWith(ctx context.Context, do func()) {
+func (p *Playground) withSidecar(ctx context.Context, do func()) {
 	working, stop := context.WithCancel(ctx)
 	var with sync.WaitGroup
 	defer with.Wait()

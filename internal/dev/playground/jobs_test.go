@@ -12,21 +12,21 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-func TestOnlyJobsInGoAreDebugged(t *testing.T) {
+func TestDebugHintRequiresGoJob(t *testing.T) {
 	digest := project.Function{Runtime: new(project.Runtime)}
 	o := Options{Project: project.Project{Functions: []project.Function{digest}}}
 	if hint := o.debugHint(); hint != "" {
-		t.Errorf("who has none is told: %s", hint)
+		t.Errorf("hint without Go jobs: %s", hint)
 	}
 	o.Functions = append(o.Functions, project.Function{})
 	if hint := o.debugHint(); !strings.Contains(hint, "start with --debug") {
-		t.Errorf("who has one is told: %s", hint)
+		t.Errorf("hint with a Go job: %s", hint)
 	}
 }
 
-// The wrapper finds what it has deployed: the whole job in a variable, and the runtime's
-// command line behind it.
-func TestAFunctionInAnotherLanguageIsWrapped(t *testing.T) {
+// As in a deployment, the wrapper gets the job spec in a variable and the runtime command as
+// its arguments.
+func TestNonGoFunctionIsWrapped(t *testing.T) {
 	f := lambda.Function{Env: map[string]string{"TABLE": "orders", logLevel: "DEBUG"}}
 	wrap(&f, project.Function{
 		Spec:    job.Spec{Name: "digest", Schedule: "rate(1 hour)", Lease: 5 * time.Second},
@@ -37,13 +37,13 @@ func TestAFunctionInAnotherLanguageIsWrapped(t *testing.T) {
 	}
 	spec, err := describe.ReadSpec(job.Spec{}, f.Env[describe.Spec])
 	if err != nil || spec.Name != "digest" || spec.Lease != 5*time.Second || spec.ExpectedInterval != time.Hour {
-		t.Errorf("its job is %+v, %v", spec, err)
+		t.Errorf("spec = %+v, %v", spec, err)
 	}
 	if f.Env["SOLOTICK_FENCE"] != "dynamodb" || f.Env["TABLE"] != "orders" || !strings.HasPrefix(f.Env["PATH"], "/venv/bin:/usr/") {
-		t.Errorf("it finds %v", f.Env)
+		t.Errorf("environment = %v", f.Env)
 	}
 	if level := f.Env[logLevel]; level != "INFO" {
-		t.Errorf("its runtime logs from %s on, and its SDK with it", level)
+		t.Errorf("default log level = %s", level)
 	}
 	own := map[string]string{logLevel: "DEBUG"}
 	f.Env = own

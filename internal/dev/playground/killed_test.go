@@ -23,16 +23,18 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// playgroundFolder is a variable that makes the test binary a playground, to be killed.
+// playgroundFolder names the variable that makes the test binary run a playground for the test
+// to kill.
 const playgroundFolder = "SOLOTICK_TEST_PLAY_IN"
 
-// writer is a job that writes all the time, and has a lease that nobody wants to wait for.
+// writer returns a job that writes continuously. Its lease is too long for the test to wait
+// out.
 func writer(n int) job.Spec {
 	return job.Spec{Name: fmt.Sprint("writer-", n), Schedule: "rate(1 hour)", Lease: 10 * time.Minute, Timeout: 15 * time.Minute}
 }
 
-// startWriter writes pairs of items, each in a transaction, and the number of each that was
-// acknowledged to a file.
+// startWriter writes pairs of items in transactions. It appends the number of each
+// acknowledged transaction to a file.
 func startWriter() {
 	n, _ := strconv.Atoi(os.Getenv("WRITER"))
 	stock := solotick.Table("STOCK_TABLE", "with the stock")
@@ -61,7 +63,7 @@ func startWriter() {
 
 const writers = 5
 
-// writing is a repository with jobs that write, and keeps its state in a folder.
+// writing returns options for a project with writer jobs and saved tables.
 func writing(folder string) (o Options, err error) {
 	self, err := os.Executable()
 	o.Listen, o.Speed, o.Out, o.State = "127.0.0.1:0", 1, io.Discard, folder
@@ -95,9 +97,9 @@ func playWriters(folder string) int {
 	return 1
 }
 
-// Whatever a playground has acknowledged before it was killed is there in the next one, a
-// transaction is there as a whole, and nobody waits for the locks of the dead.
-func TestAKilledPlaygroundGoesOn(t *testing.T) {
+// After a kill, the next playground has every acknowledged write and no partial transaction.
+// It also releases the locks of dead processes.
+func TestRestartAfterKill(t *testing.T) {
 	folder := t.TempDir()
 	self, err := os.Executable()
 	if err != nil {
@@ -109,7 +111,7 @@ func TestAKilledPlaygroundGoesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	numbers := func(n int) []string {
-		text, _ := os.ReadFile(acknowledged(folder, n)) // none yet
+		text, _ := os.ReadFile(acknowledged(folder, n)) // the file may not exist yet
 		return strings.Fields(string(text))
 	}
 	for n := range writers {
@@ -144,17 +146,17 @@ func TestAKilledPlaygroundGoesOn(t *testing.T) {
 		for _, i := range numbers(n) {
 			total++
 			if !there[fmt.Sprint(n, "-", i, "a")] {
-				t.Errorf("writer %d had its answer to %s, which is not there", n, i)
+				t.Errorf("writer %d: acknowledged write %s is missing", n, i)
 			}
 		}
 	}
 	for sku := range there {
 		if half := sku[:len(sku)-1]; !there[half+"a"] || !there[half+"b"] {
-			t.Errorf("of the transaction %s there is a part", half)
+			t.Errorf("transaction %s was partially applied", half)
 		}
 	}
 	if len(there) < 2*total || total < 20*writers {
-		t.Errorf("%d items are there, and %d transactions were acknowledged", len(there), total)
+		t.Errorf("found %d items for %d acknowledged transactions", len(there), total)
 	}
 	if _, err := p.Deliver("writer-0", time.Now(), 1); err != nil {
 		t.Fatal(err)
@@ -164,9 +166,7 @@ func TestAKilledPlaygroundGoesOn(t *testing.T) {
 	}
 }
 
-// Of the locks that are held at the end, the next playground frees those of which it knows
-// that nobody has them.
-func TestWhoseLocksAreFreed(t *testing.T) {
+func TestRestartReleasesOnlyDeadHoldersLocks(t *testing.T) {
 	folder := t.TempDir()
 	o := shelf(folder)
 	for n := range 2 {
@@ -176,7 +176,7 @@ func TestWhoseLocksAreFreed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger, err := lockkit.New(first.Client, first.Locks, lockkit.WithHolderLabel("a program of the user's"))
+	stranger, err := lockkit.New(first.Client, first.Locks, lockkit.WithHolderLabel("external holder"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,8 +9,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// The history has an end also where nobody ends the playground. The locks do not.
-func TestThePlaygroundForgets(t *testing.T) {
+// History entries expire in a long-running playground. Lock items do not.
+func TestHistoryExpires(t *testing.T) {
 	p, _, err := Open(t.Context(), Options{Listen: "127.0.0.1:0"})
 	if err != nil {
 		t.Fatal(err)
@@ -33,6 +33,6 @@ func TestThePlaygroundForgets(t *testing.T) {
 		}
 	}
 	if state, err := p.controls.Look(t.Context(), "job"); err != nil || state.Paused == nil {
-		t.Errorf("the lock's item is forgotten too: %+v, %v", state, err)
+		t.Errorf("the lock item expired: %+v, %v", state, err)
 	}
 }

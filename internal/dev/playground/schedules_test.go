@@ -21,7 +21,7 @@ func parsed(t *testing.T, expression string) schedule.Schedule {
 	return times
 }
 
-func TestTheSecondTickComesAWholeIntervalAfterTheFirst(t *testing.T) {
+func TestNextTickCountsRateFromFirstTick(t *testing.T) {
 	begin := time.Date(2026, 12, 17, 7, 34, 59, 0, time.UTC)
 	for expression, want := range map[string]time.Duration{"rate(5 minutes)": 5 * time.Minute, "cron(35 7 * * ? *)": time.Second} {
 		if got := nextTick(parsed(t, expression), begin).Sub(begin); got != want {
@@ -30,9 +30,9 @@ func TestTheSecondTickComesAWholeIntervalAfterTheFirst(t *testing.T) {
 	}
 }
 
-// While a laptop sleeps its timers stand still, and the clock on the wall does not. Each job
-// then gets its newest tick, once and soon, and goes on as before.
-func TestAfterASleepTheNewestTickComesOnce(t *testing.T) {
+// During system sleep, timers stop but the wall clock advances. After waking, each job
+// promptly gets its latest tick once and resumes its schedule.
+func TestTickerFiresLatestTickAfterSleep(t *testing.T) {
 	const slept = 3 * time.Hour
 	for expression, want := range map[string][]string{
 		"rate(5 minutes)":         {"00:05:00", "00:10:00", "03:10:00", "03:15:00"},
@@ -42,7 +42,7 @@ func TestAfterASleepTheNewestTickComesOnce(t *testing.T) {
 		"cron(0 12 * * ? *)":      nil,
 		"at(2000-01-01T01:30:00)": {"01:30:00"},
 	} {
-		synctest.Test(t, func(t *testing.T) { // where it is midnight of the year 2000
+		synctest.Test(t, func(t *testing.T) { // starts at midnight on 2000-01-01
 			var jump atomic.Int64
 			clock := func() time.Time { return time.Now().Round(0).Add(time.Duration(jump.Load())) }
 			ctx, cancel := context.WithTimeout(t.Context(), 16*time.Minute)
@@ -52,7 +52,7 @@ func TestAfterASleepTheNewestTickComesOnce(t *testing.T) {
 			ticker{parsed(t, expression), time.Now(), 1, clock}.run(ctx, func(time.Time) {}, func(due time.Time) {
 				got = append(got, due.UTC().Format(time.TimeOnly))
 				if after := time.Now().Minute(); jump.Load() > 0 && after != 12 && after != 15 {
-					t.Errorf("%s: the tick of %s comes only in minute %d", expression, due, after)
+					t.Errorf("%s: tick %s fired late, in minute %d", expression, due, after)
 				}
 			})
 			if !slices.Equal(got, want) {
@@ -62,8 +62,7 @@ func TestAfterASleepTheNewestTickComesOnce(t *testing.T) {
 	}
 }
 
-// A schedule that is sped up has its ticks by the same clock.
-func TestAFasterScheduleSleepsToo(t *testing.T) {
+func TestAcceleratedTickerHandlesSleep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 35*time.Second)
 		defer cancel()
@@ -83,11 +82,11 @@ func TestAFasterScheduleSleepsToo(t *testing.T) {
 	})
 }
 
-// A file of flags may leave the schedule of a job out that does not compile today.
-func TestOffTakesAJobThatIsLeftOut(t *testing.T) {
+// A flags file may disable the schedule of a job that currently does not compile.
+func TestOffAcceptsJobThatFailedToLoad(t *testing.T) {
 	o := Options{Off: []string{"invoices"}}
-	if err := o.checkOff(); err == nil || !strings.Contains(err.Error(), `--off is "invoices"`) {
-		t.Errorf("a job that nobody has: %v", err)
+	if err := o.checkOff(); err == nil || !strings.Contains(err.Error(), `--off "invoices"`) {
+		t.Errorf("unknown job: %v", err)
 	}
 	o.Problems = []string{"example.com/acme/invoices does not compile"}
 	if err := o.checkOff(); err != nil {
@@ -95,8 +94,8 @@ func TestOffTakesAJobThatIsLeftOut(t *testing.T) {
 	}
 }
 
-// The commands do not announce a tick that never comes.
-func TestAScheduleThatIsOffIsNoneToTheCommands(t *testing.T) {
+// Operator commands must not announce a tick that will never fire.
+func TestManifestOmitsDisabledSchedule(t *testing.T) {
 	o := monthly(t, "never")
 	p, _ := opened(t, o)
 	if m := p.manifest(); m.Jobs[0].Spec.Schedule != invoices.Schedule {
@@ -105,6 +104,6 @@ func TestAScheduleThatIsOffIsNoneToTheCommands(t *testing.T) {
 	o.Off = []string{invoices.Name}
 	p, _ = opened(t, o)
 	if m := p.manifest(); m.Jobs[0].Spec.Schedule != "" {
-		t.Errorf("it is off, and the schedule is %q", m.Jobs[0].Spec.Schedule)
+		t.Errorf("disabled schedule = %q, want empty", m.Jobs[0].Spec.Schedule)
 	}
 }

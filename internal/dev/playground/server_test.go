@@ -14,8 +14,8 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
 )
 
-// standing is a playground whose address answers, and in which nothing runs.
-func standing(t *testing.T) *httptest.Server {
+// idleServer serves a playground's handler without running any jobs.
+func idleServer(t *testing.T) *httptest.Server {
 	t.Helper()
 	p := &Playground{Board: board.New(nil, 1), Endpoint: endpoint.New(nil, "locks", func(endpoint.Call) {}), account: &cloud.Account{Stack: stack}, ready: make(chan struct{})}
 	close(p.ready)
@@ -24,24 +24,24 @@ func standing(t *testing.T) *httptest.Server {
 	return server
 }
 
-func TestOnlyThePageItselfCanDoSomething(t *testing.T) {
-	server := standing(t)
+func TestHandlerRejectsCrossOriginRequests(t *testing.T) {
+	server := idleServer(t)
 	for name, test := range map[string]struct {
 		path, host string
 		headers    map[string]string
 		status     int
 		says       string
 	}{
-		"the page":                     {"/do", "", map[string]string{"Content-Type": "application/json", "Origin": server.URL, "Sec-Fetch-Site": "same-origin"}, http.StatusConflict, "expected one of again, cut, "},
-		"a program":                    {"/do", "", map[string]string{"Content-Type": "application/json"}, http.StatusConflict, "expected one of"},
-		"another site":                 {"/do", "", map[string]string{"Content-Type": "application/json", "Sec-Fetch-Site": "cross-site"}, http.StatusForbidden, "cross-origin"},
-		"another port":                 {"/do", "", map[string]string{"Content-Type": "application/json", "Sec-Fetch-Site": "same-site"}, http.StatusForbidden, "cross-origin"},
-		"an old browser":               {"/do", "", map[string]string{"Content-Type": "application/json", "Origin": "http://example.com"}, http.StatusForbidden, "cross-origin"},
-		"a form":                       {"/do", "", map[string]string{"Content-Type": "text/plain"}, http.StatusUnsupportedMediaType, "application/json"},
-		"a name that rebinds":          {"/do", "example.com:7070", map[string]string{"Content-Type": "application/json", "Sec-Fetch-Site": "same-origin"}, http.StatusMisdirectedRequest, "127.0.0.1"},
-		"a function's invoke":          {"/2015-03-31/functions/order-sweeper/invocations", "", map[string]string{"Sec-Fetch-Site": "cross-site"}, http.StatusForbidden, "cross-origin"},
-		"a service that is not played": {"/", "", map[string]string{"Authorization": "AWS4-HMAC-SHA256 Credential=a/20261201/us-east-1/s3/aws4_request, SignedHeaders=host"}, http.StatusBadRequest, "plays no s3"},
-		"an unknown request":           {"/", "", map[string]string{"X-Amz-Target": "AmazonSNS.Publish"}, http.StatusBadRequest, "AmazonSNS.Publish"},
+		"web UI":              {"/do", "", map[string]string{"Content-Type": "application/json", "Origin": server.URL, "Sec-Fetch-Site": "same-origin"}, http.StatusConflict, "expected one of again, cut, "},
+		"non-browser client":  {"/do", "", map[string]string{"Content-Type": "application/json"}, http.StatusConflict, "expected one of"},
+		"another site":        {"/do", "", map[string]string{"Content-Type": "application/json", "Sec-Fetch-Site": "cross-site"}, http.StatusForbidden, "cross-origin"},
+		"another port":        {"/do", "", map[string]string{"Content-Type": "application/json", "Sec-Fetch-Site": "same-site"}, http.StatusForbidden, "cross-origin"},
+		"an old browser":      {"/do", "", map[string]string{"Content-Type": "application/json", "Origin": "http://example.com"}, http.StatusForbidden, "cross-origin"},
+		"a form":              {"/do", "", map[string]string{"Content-Type": "text/plain"}, http.StatusUnsupportedMediaType, "application/json"},
+		"DNS rebinding":       {"/do", "example.com:7070", map[string]string{"Content-Type": "application/json", "Sec-Fetch-Site": "same-origin"}, http.StatusMisdirectedRequest, "127.0.0.1"},
+		"cross-site invoke":   {"/2015-03-31/functions/order-sweeper/invocations", "", map[string]string{"Sec-Fetch-Site": "cross-site"}, http.StatusForbidden, "cross-origin"},
+		"unsupported service": {"/", "", map[string]string{"Authorization": "AWS4-HMAC-SHA256 Credential=a/20261201/us-east-1/s3/aws4_request, SignedHeaders=host"}, http.StatusBadRequest, "does not emulate s3"},
+		"an unknown request":  {"/", "", map[string]string{"X-Amz-Target": "AmazonSNS.Publish"}, http.StatusBadRequest, "AmazonSNS.Publish"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, server.URL+test.path, strings.NewReader(`{"do":"something"}`))
@@ -60,7 +60,7 @@ func TestOnlyThePageItselfCanDoSomething(t *testing.T) {
 	}
 }
 
-func TestLoopbackHasManyNames(t *testing.T) {
+func TestIsLoopback(t *testing.T) {
 	for host, want := range map[string]bool{
 		"127.0.0.1:7070": true, "localhost:7070": true, "localhost": true, "[::1]:7070": true, "[::1]": true, "127.0.0.2": true,
 		"": false, "example.com": false, "localhost.example.com:7070": false, "127.0.0.1.example.com": false, "192.168.0.1:7070": false, "0.0.0.0:7070": false,
@@ -71,17 +71,16 @@ func TestLoopbackHasManyNames(t *testing.T) {
 	}
 }
 
-// The page may load nothing and send nothing anywhere else, and the same address is
-// a DynamoDB.
-func TestOneAddressServesThePageAndDynamoDB(t *testing.T) {
-	server := standing(t)
+// The web UI must not refer to any other origin.
+func TestHandlerServesWebUIAndDynamoDB(t *testing.T) {
+	server := idleServer(t)
 	for _, path := range []string{"/", "/page.js", "/style.css", "/icon.svg"} {
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL+path, http.NoBody)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if status, body := send(t, r); status != http.StatusOK || strings.Contains(strings.ReplaceAll(body, "http://www.w3.org/2000/svg", ""), "://") {
-			t.Errorf("%s: status %d, or it names another address", path, status)
+			t.Errorf("%s: status %d; want 200 and no external URLs", path, status)
 		}
 	}
 	if _, err := endpoint.NewClient(server.URL).ListTables(t.Context(), &dynamodb.ListTablesInput{}); err != nil {

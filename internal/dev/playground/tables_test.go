@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/project/schema"
 )
 
-// shelf is a repository without jobs, whose tables are kept.
+// shelf returns options for a project with saved tables and no jobs.
 func shelf(folder string, tables ...dynamodb.CreateTableInput) Options {
 	o := Options{Listen: "127.0.0.1:0", State: folder}
 	o.Tables = tables
@@ -45,10 +45,10 @@ func items(skus ...string) (all []json.RawMessage) {
 	return all
 }
 
-// The tables are what the repository says today, with what was in them.
-func TestTablesThatAreDefinedAnew(t *testing.T) {
+// Saved tables follow the current definitions and keep their items where possible.
+func TestSavedTablesMigrate(t *testing.T) {
 	folder := t.TempDir()
-	// play opens a playground, checks what its stock has and what it says first, and writes.
+	// play opens a playground, checks the stock table and the startup notes, and writes an item.
 	play := func(o Options, want string, says ...string) {
 		t.Helper()
 		p, _, err := Open(t.Context(), o)
@@ -60,11 +60,11 @@ func TestTablesThatAreDefinedAnew(t *testing.T) {
 		}
 		notes := p.Board.Since(0).Notes
 		if len(notes) != len(says) {
-			t.Errorf("it says %q", notes)
+			t.Errorf("notes = %q", notes)
 		}
 		for i, text := range says[:min(len(notes), len(says))] {
 			if !strings.Contains(notes[i], text) {
-				t.Errorf("it says %q, expected %q", notes[i], text)
+				t.Errorf("note = %q, want %q", notes[i], text)
 			}
 		}
 		if _, err := p.Client.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: aws.String("stock"), Item: map[string]types.AttributeValue{
@@ -76,14 +76,14 @@ func TestTablesThatAreDefinedAnew(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	const goesOn = "The tables go on from the last time"
+	const restored = "Restored the saved tables"
 	o := shelf(folder, tableOf("stock", "sku"))
 	o.Items = schema.Items{"stock": items("a", "b")}
 	play(o, "a b")
-	play(o, "a b written", goesOn)
+	play(o, "a b written", restored)
 
 	o.Items = schema.Items{"stock": items("c")}
-	play(o, "a b written", goesOn, "--items has other items now than stock began with: `solotick up --fresh` begins with them")
+	play(o, "a b written", restored, "--items seed data for stock changed. Run `solotick up --fresh`")
 	o.Fresh = true
 	play(o, "c")
 	o.Fresh = false
@@ -98,20 +98,20 @@ func TestTablesThatAreDefinedAnew(t *testing.T) {
 		o.Tables = []dynamodb.CreateTableInput{in}
 	}
 	index("at", "N")
-	play(o, "c written", goesOn)
+	play(o, "c written", restored)
 	index("by", "S")
 	folderBefore := copied(t, folder)
-	play(o, "c", goesOn, "Table stock has other indexes than before, and 1 of its 2 items are left out")
+	play(o, "c", restored, "indexes of table stock changed. Dropped 1 of its 2 items")
 
 	o = shelf(folderBefore, tableOf("stock", "sku"), tableOf("orders", "sku"))
 	o.Tables[0].KeySchema = append(o.Tables[0].KeySchema, types.KeySchemaElement{AttributeName: aws.String("at"), KeyType: types.KeyTypeRange})
 	o.Tables[0].AttributeDefinitions = append(o.Tables[0].AttributeDefinitions, types.AttributeDefinition{AttributeName: aws.String("at"), AttributeType: "N"})
 	o.Items = schema.Items{"stock": items("d"), "orders": items("o")}
-	play(o, "d", goesOn, "Table stock has another key than before, so it begins anew: sku (S) and at (N), and not sku (S).")
+	play(o, "d", restored, "stock was recreated because its key changed to sku (S) and at (N) from sku (S).")
 
 	o = shelf(folderBefore)
-	play(o, "d written", goesOn, "No schema has orders and stock any more. What was there stays until `solotick up --fresh`.")
-	play(o, "d written", goesOn)
+	play(o, "d written", restored, "No schema defines orders and stock")
+	play(o, "d written", restored)
 }
 
 func copied(t *testing.T, folder string) string {
@@ -123,8 +123,7 @@ func copied(t *testing.T, folder string) string {
 	return to
 }
 
-// A table that is new while the jobs run begins as one that is new at the start.
-func TestANewTableHasItsItemsAtOnce(t *testing.T) {
+func TestTableAddedAtRuntimeIsSeeded(t *testing.T) {
 	folder := t.TempDir()
 	table := func(name string) dynamodb.CreateTableInput {
 		return dynamodb.CreateTableInput{
@@ -154,12 +153,12 @@ func TestANewTableHasItsItemsAtOnce(t *testing.T) {
 	}
 	defer p.Close(t.Context())
 	if notes := p.Board.Since(0).Notes; len(notes) != 1 || skus(t, p, "orders") != "A1 B1" {
-		t.Errorf("the next time it has %q, and the notes are %q", skus(t, p, "orders"), notes)
+		t.Errorf("after a restart: items %q, notes %q", skus(t, p, "orders"), notes)
 	}
 }
 
-// What was made at an endpoint of the user's is deleted there, whenever it was made.
-func TestANewTableIsNotLeftAtAnEndpoint(t *testing.T) {
+// Close deletes tables created at an external endpoint, including tables added after startup.
+func TestAddedTableIsDeletedFromEndpoint(t *testing.T) {
 	at, _, err := Open(t.Context(), shelf(""))
 	if err != nil {
 		t.Fatal(err)
@@ -177,19 +176,18 @@ func TestANewTableIsNotLeftAtAnEndpoint(t *testing.T) {
 		KeySchema:            []types.KeySchemaElement{{AttributeName: aws.String("sku"), KeyType: types.KeyTypeHash}},
 	}
 	if err := p.addTables(t.Context(), []dynamodb.CreateTableInput{table}, nil); err != nil || skus(t, at, "orders") != "" {
-		t.Errorf("it is not made: %v", err)
+		t.Errorf("the table was not created: %v", err)
 	}
 	if err := p.Close(t.Context()); err != nil {
 		t.Error(err)
 	}
 	if left, err := at.Client.ListTables(t.Context(), &dynamodb.ListTablesInput{}); err != nil || slices.Contains(left.TableNames, "orders") {
-		t.Errorf("left are %v, %v", left.TableNames, err)
+		t.Errorf("remaining tables: %v, %v", left.TableNames, err)
 	}
 }
 
-// A second playground of a repository leaves the tables of the first alone, and both have
-// an address.
-func TestTwoPlaygroundsOfOneRepository(t *testing.T) {
+// A second playground in the same project gets separate tables and another address.
+func TestTwoPlaygroundsInOneProject(t *testing.T) {
 	o := shelf(t.TempDir(), tableOf("stock", "sku"))
 	o.Listen, o.Root = "", filepath.Join(t.TempDir(), "acme")
 	o.Items = schema.Items{"stock": items("a")}
@@ -203,12 +201,12 @@ func TestTwoPlaygroundsOfOneRepository(t *testing.T) {
 	second, _ := opened(t, o)
 	notes := strings.Join(second.Board.Since(0).Notes, "\n")
 	if skus(t, second, "stock") != "a" || skus(t, first, "stock") != "" || second.URL == first.URL ||
-		!strings.Contains(notes, "the solotick up at "+first.URL+" has the tables") || !strings.Contains(notes, "is taken, so the page is at "+second.server.URL[7:]) {
-		t.Errorf("%s has %q and says %s", second.URL, skus(t, second, "stock"), notes)
+		!strings.Contains(notes, "in use by solotick up at "+first.URL) || !strings.Contains(notes, "is taken, so the web UI is at "+second.server.URL[7:]) {
+		t.Errorf("%s: items %q, notes %s", second.URL, skus(t, second, "stock"), notes)
 	}
 }
 
-func TestAddressesOfRepositories(t *testing.T) {
+func TestOwnAddress(t *testing.T) {
 	seen := map[string]bool{}
 	for _, root := range []string{"/src/acme", "/src/acme-fix", "/src/other"} {
 		address := ownAddress(root, 0)

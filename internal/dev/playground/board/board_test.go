@@ -13,18 +13,18 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// fixture is a board with one job, and a clock of its own.
+// fixture is a board with one job and a fake clock.
 type fixture struct {
 	*Board
 	at    time.Time
-	dates bool // the processes are for played dates
+	dates bool // processes run simulated dates
 }
 
 func newFixture() *fixture {
 	return &fixture{Board: New([]project.Function{{Spec: job.Spec{Name: "job", Lease: 5 * time.Second}}}, 1), at: time.UnixMilli(1_000_000)}
 }
 
-// see tells of an event of process n, a second after the one before.
+// see advances the clock by one second and reports an event for process n.
 func (s *fixture) see(n int, kind lambda.EventKind, change func(*lambda.Event)) {
 	s.at = s.at.Add(time.Second)
 	e := lambda.Event{Time: s.at, Kind: kind, Function: "job", Environment: fmt.Sprintf("job-%d", n), PID: 40 + n, RequestID: fmt.Sprintf("r%d", n), Attempt: 1}
@@ -38,7 +38,7 @@ func (s *fixture) say(n int, line string) {
 	s.see(n, lambda.EventLog, func(e *lambda.Event) { e.Line = fmt.Sprintf(line, n) })
 }
 
-// begin has process n take the lock with token 100 + n.
+// begin starts a run in process n that acquires the lock with token 100+n.
 func (s *fixture) begin(n int) {
 	s.see(n, lambda.EventStarting, nil)
 	s.see(n, lambda.EventInvocation, func(e *lambda.Event) {
@@ -48,12 +48,12 @@ func (s *fixture) begin(n int) {
 	s.SetLock(s.held(n))
 }
 
-// held is what the lock's item says while process n has it.
+// held returns the lock state while process n holds the lock.
 func (s *fixture) held(n int) control.State {
 	return control.State{Job: "job", Exists: true, Owner: "x", Holder: fmt.Sprintf("2026/12/01/[$LATEST]%d", n), Token: int64(100 + n), Lease: 5 * time.Second, Renewed: s.at}
 }
 
-// order is a write of an order in a transaction.
+// order returns a transaction that writes an order.
 func (s *fixture) order(caller, request string) endpoint.Call {
 	return endpoint.Call{Sent: s.at, At: s.at, Caller: caller, Operation: "TransactWriteItems", Writes: []endpoint.Item{{Table: "orders", Key: "a"}}, Request: request}
 }
@@ -69,7 +69,7 @@ func (s *fixture) run(t *testing.T, n int) Run {
 	return Run{}
 }
 
-func TestARunIsFollowedToItsEnd(t *testing.T) {
+func TestBoardTracksRunLifecycle(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
 	caller := endpoint.CallerOf("2026/12/01/[$LATEST]1")
@@ -90,51 +90,51 @@ func TestARunIsFollowedToItsEnd(t *testing.T) {
 	}
 }
 
-// A stale write is one that a newer token is in the way of. The refusal of a
-// transaction that only came too late for its own renewal is none.
-func TestOnlyAStaleWriteCountsAsRefused(t *testing.T) {
+// A rejected write is stale only if a newer token exists. A race with the holder's own renewal
+// does not count.
+func TestOnlyStaleWritesCountAsRejected(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
 	refused := s.order(endpoint.CallerOf("2026/12/01/[$LATEST]1"), "x")
 	refused.Refused, refused.Stale = "TransactionCanceledException", true
 	s.ObserveRequest(refused)
 	if s.run(t, 1).HasMark("refused") {
-		t.Error("refused while it has the newest token")
+		t.Error("a write with the latest token was counted as stale")
 	}
 	s.begin(2)
 	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
-	s.see(1, lambda.EventInvocation, nil) // the write is still that of the run before
+	s.see(1, lambda.EventInvocation, nil) // the write still belongs to the previous run
 	s.ObserveRequest(refused)
 	view := s.Since(0)
 	if !s.run(t, 1).HasMark("refused") || s.run(t, 2).HasMark("refused") || view.Counts.Refused != 1 || view.Counts.Writes != 0 {
 		t.Errorf("%+v", view)
 	}
-	if last := view.Lines[len(view.Lines)-1]; last.Kind != "refused" || !strings.Contains(last.Text, "the table REFUSED the write of a: its token 101") {
+	if last := view.Lines[len(view.Lines)-1]; last.Kind != "refused" || !strings.Contains(last.Text, "REJECTED the write of a: token 101") {
 		t.Errorf("%+v", last)
 	}
 }
 
-func TestAProcessThatDiesIsShownWithWhatFollows(t *testing.T) {
+func TestBoardExplainsKilledRun(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
 	s.see(1, lambda.EventFrozen, func(e *lambda.Event) { e.Reason = lambda.ReasonByHand })
 	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{FunctionError: lambda.ErrorExit} })
 	s.see(1, lambda.EventExited, nil)
 	r, env := s.run(t, 1), s.Since(0).Environments[0]
-	if r.Outcome != "killed" || !strings.Contains(r.Why, "until its lease is over") || len(r.Spans) != 1 || r.Spans[0].To != r.Ended {
+	if r.Outcome != "killed" || !strings.Contains(r.Why, "lease expires") || len(r.Spans) != 1 || r.Spans[0].To != r.Ended {
 		t.Errorf("%+v", r)
 	}
 	if env.Gone == 0 || env.Busy || env.Frozen {
 		t.Errorf("%+v", env)
 	}
 	if s.Since(0).Jobs[0].Missed.Outcome != "killed" {
-		t.Error("the job does not say what became of its last tick")
+		t.Error("the job does not report its last outcome")
 	}
 }
 
-func TestWhatFollowsOnAFailureIsSaid(t *testing.T) {
+func TestFeedShowsRetriesAndDeadLetters(t *testing.T) {
 	s := newFixture()
-	for kind, want := range map[lambda.EventKind]string{lambda.EventRetry: "again in 1m0s", lambda.EventDeadLetter: "in the dead letters"} {
+	for kind, want := range map[lambda.EventKind]string{lambda.EventRetry: "in 1m0s", lambda.EventDeadLetter: "dead-letter queue"} {
 		s.see(1, kind, func(e *lambda.Event) { e.Environment, e.Delay = "", time.Minute })
 		if lines := s.Since(0).Lines; !strings.Contains(lines[len(lines)-1].Text, want) {
 			t.Errorf("%s: %+v", kind, lines)
@@ -142,10 +142,10 @@ func TestWhatFollowsOnAFailureIsSaid(t *testing.T) {
 	}
 }
 
-func TestAProcessThatDoesNotStartIsNoKilledRun(t *testing.T) {
+func TestInitFailureIsReportedAsNotStarted(t *testing.T) {
 	for log, want := range map[string]string{
-		"":                       "Runtime exited with error: exit status 3, and it said nothing",
-		"starting\nno table X\n": "Runtime exited with error: exit status 3, and it said at last: no table X",
+		"":                       "Runtime exited with error: exit status 3; no output",
+		"starting\nno table X\n": "Runtime exited with error: exit status 3; last output: no table X",
 		`{"errorMessage": "Runtime exited with error: exit status 3"}`: "Runtime exited with error: exit status 3",
 	} {
 		s := newFixture()
@@ -163,12 +163,12 @@ func TestAProcessThatDoesNotStartIsNoKilledRun(t *testing.T) {
 		e.Result = &lambda.Result{FunctionError: "KeyError", ErrorMessage: "KeyError: 'ORDERS'", Log: []byte(`{"errorMessage": "'ORDERS'"}`)}
 	})
 	if r := s.run(t, 1); r.Outcome != NotStarted || r.Why != "KeyError: 'ORDERS'" {
-		t.Errorf("one that told why: %+v", r)
+		t.Errorf("run with a reported init error: %+v", r)
 	}
 }
 
-// On a loaded machine the lock tells of a run before the local Lambda does.
-func TestALockThatWasSeenBeforeItsRunIsTheRuns(t *testing.T) {
+// Under load, the lock can be read before the Lambda emulator reports the invocation.
+func TestLockObservedBeforeInvocation(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
 	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
@@ -176,20 +176,20 @@ func TestALockThatWasSeenBeforeItsRunIsTheRuns(t *testing.T) {
 	state := s.held(1)
 	state.Token, state.Run = 105, &control.Record{Started: started}
 	s.SetLock(state)
-	s.see(1, lambda.EventInvocation, nil) // at a second after the last
+	s.see(1, lambda.EventInvocation, nil) // one second later
 	runs := s.Since(0).Runs
 	if r := runs[len(runs)-1]; r.Token != 105 || r.Acquired != ms(started) || runs[0].Token != 101 {
 		t.Errorf("%+v", runs)
 	}
 	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
-	s.see(1, lambda.EventInvocation, nil) // the lock is still that of the run before
+	s.see(1, lambda.EventInvocation, nil) // the lock still belongs to the previous run
 	runs = s.Since(0).Runs
 	if r := runs[len(runs)-1]; r.Token != 0 {
 		t.Errorf("%+v", r)
 	}
 }
 
-func TestTheHolderIsWhoTheLockSays(t *testing.T) {
+func TestHolderFollowsLockItem(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
 	state := s.held(1)
@@ -200,7 +200,7 @@ func TestTheHolderIsWhoTheLockSays(t *testing.T) {
 		t.Errorf("%+v", h)
 	}
 	if s.run(t, 1).TookOver != 0 {
-		t.Error("a takeover from nobody")
+		t.Error("takeover reported without a previous holder")
 	}
 	s.begin(2)
 	s.SetLock(control.State{Job: "job", Exists: true, Owner: "y", Holder: "2026/12/01/[$LATEST]2", Token: 102, Lease: 5 * time.Second, Renewed: s.at, Prev: &control.Record{}})
@@ -212,29 +212,29 @@ func TestTheHolderIsWhoTheLockSays(t *testing.T) {
 	older.Token, older.Owner = 100, ""
 	s.SetLock(older)
 	if s.Since(0).Jobs[0].Holder == nil {
-		t.Error("an older look took the holder away")
+		t.Error("a stale read cleared the holder")
 	}
 	state.Owner = ""
 	s.SetLock(state)
 	if s.Since(0).Jobs[0].Holder != nil {
-		t.Error("the lock is free, and has a holder")
+		t.Error("a free lock has a holder")
 	}
 }
 
-// Whoever asks gets what has changed, and nothing grows with the number of runs.
-func TestTheBoardStaysSmall(t *testing.T) {
+// Since returns only changes, and memory use does not grow with the number of runs.
+func TestBoardSizeIsBounded(t *testing.T) {
 	s := newFixture()
 	ends := func(n int) {
 		s.say(n, `{"message":"run ended","requestId":"r%d","outcome":"completed"}`)
 		s.see(n, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
 	}
-	for n := range 2 * maxRuns { // each in a process of its own
+	for n := range 2 * maxRuns { // one process per run
 		s.begin(n)
 		ends(n)
 		s.see(n, lambda.EventExited, nil)
 	}
 	s.begin(2 * maxRuns)
-	for range 2 * maxRuns { // all in this one
+	for range 2 * maxRuns { // all runs in one process
 		ends(2 * maxRuns)
 		s.see(2*maxRuns, lambda.EventInvocation, nil)
 	}
@@ -254,9 +254,9 @@ func TestTheBoardStaysSmall(t *testing.T) {
 	}
 }
 
-// A process that lost its lock and is warm may begin a run while the lock's item still has
-// what the run before has left there.
-func TestARunHasNothingOfTheOneBefore(t *testing.T) {
+// A warm process that lost its lease can start a new run while the lock item still describes
+// its previous run.
+func TestRunDoesNotInheritPreviousLock(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
 	former := s.held(1)
@@ -277,11 +277,11 @@ func TestARunHasNothingOfTheOneBefore(t *testing.T) {
 	}
 }
 
-// What was handed out does not change any more: the page's stream writes it meanwhile.
-func TestAViewIsOnesOwn(t *testing.T) {
+// A returned View must not change, because the stream encodes it without the mutex.
+func TestViewIsSnapshot(t *testing.T) {
 	s := newFixture()
 	s.at = s.at.Add(time.Hour)
-	s.SetLock(s.held(1)) // seen before anything was told of the process
+	s.SetLock(s.held(1)) // observed before any event from the process
 	s.at = s.at.Add(-time.Hour)
 	s.see(1, lambda.EventStarting, nil)
 	seen := *s.Since(0).Jobs[0].Holder
@@ -292,8 +292,8 @@ func TestAViewIsOnesOwn(t *testing.T) {
 	}
 }
 
-// A job that is no longer there stays on the board while its last run is at work.
-func TestTheBoardFollowsTheJobs(t *testing.T) {
+// A removed job stays on the board until its last run ends.
+func TestSetJobsAddsAndRemovesJobs(t *testing.T) {
 	a, b, c := job.Spec{Name: "a"}, job.Spec{Name: "b"}, job.Spec{Name: "c", Lease: time.Minute}
 	board := New([]project.Function{{Spec: a}, {Spec: b}}, 1)
 	names := func() string {
@@ -314,12 +314,11 @@ func TestTheBoardFollowsTheJobs(t *testing.T) {
 	if names() != "c" {
 		t.Errorf("after its last run the board shows %s", names())
 	}
-	board.SetNext("a", time.Now()) // as somebody says who does not know yet
+	board.SetNext("a", time.Now()) // a late update for the removed job
 	board.ObserveRequest(endpoint.Call{Caller: endpoint.CallerOf("stream"), Stale: true, Refused: "x", Sent: time.Now()})
 }
 
-// A run of a date that is played says so wherever its tick is shown.
-func TestAPlayedRunIsNotTakenForOneOfTheSchedule(t *testing.T) {
+func TestSimulatedRunIsLabeled(t *testing.T) {
 	s := newFixture()
 	s.dates = true
 	s.see(1, lambda.EventStarting, nil)
@@ -335,10 +334,10 @@ func TestAPlayedRunIsNotTakenForOneOfTheSchedule(t *testing.T) {
 	if e := view.Environments[0]; !e.Played || e.Number != "1 (dates)" {
 		t.Errorf("%+v", e)
 	}
-	if why := view.Jobs[0].Last.Why; !strings.HasPrefix(why, "It was played for 2031-05-01 02:00 UTC") {
-		t.Errorf("the page says: %s", why)
+	if why := view.Jobs[0].Last.Why; !strings.HasPrefix(why, "Simulated tick: 2031-05-01 02:00 UTC") {
+		t.Errorf("Last.Why = %s", why)
 	}
-	if text := view.Lines[0].Text; !strings.HasPrefix(text, "played: the tick of 2031-05-01 02:00 UTC") {
-		t.Errorf("the log says: %s", text)
+	if text := view.Lines[0].Text; !strings.HasPrefix(text, "simulating: the tick of 2031-05-01 02:00 UTC") {
+		t.Errorf("feed line = %s", text)
 	}
 }

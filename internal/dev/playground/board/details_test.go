@@ -12,19 +12,19 @@ import (
 
 func (s *fixture) details(t *testing.T, n, after int) Details {
 	t.Helper()
-	told, known := s.Details(s.run(t, n).ID, after)
+	got, known := s.Details(s.run(t, n).ID, after)
 	if !known {
 		t.Fatalf("the run of process %d is unknown", n)
 	}
-	return told
+	return got
 }
 
-func TestARunOpensToItsEventItsLinesAndItsError(t *testing.T) {
+func TestDetailsIncludeEventLogAndError(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
 	s.say(1, `{"msg":"counting","level":"WARN","shop":"north","request_id":"r%d"}`)
 	s.begin(2)
-	s.say(2, "somebody else's %d")
+	s.say(2, "from another process %d")
 	ended, err := json.Marshal(map[string]any{
 		"msg": "run ended", "request_id": "r1", "outcome": "failed", "error": "the work panicked: no luck",
 		"stack": "goroutine 7 [running]:\nruntime/debug.Stack()\n\t/go/stack.go:26\npanic({0x1, 0x2})\n\t/go/panic.go:785\nmain.count()\n\t/acme/main.go:7",
@@ -39,17 +39,17 @@ func TestARunOpensToItsEventItsLinesAndItsError(t *testing.T) {
 	s.say(1, `2026/12/20 10:36:41 {"errorMessage":"no luck","errorType":"errorString %d"}`)
 	s.say(1, "a last word %d")
 
-	told := s.details(t, 1, 0)
-	if len(told.Lines) != 4 || told.Lines[0].Level != "WARN" || told.Lines[0].Text != "counting shop=north" || told.Lines[2].Text != "(the error, as Lambda was told it)" || told.Lines[3].Text != "a last word 1" {
-		t.Errorf("%+v", told.Lines)
+	got := s.details(t, 1, 0)
+	if len(got.Lines) != 4 || got.Lines[0].Level != "WARN" || got.Lines[0].Text != "counting shop=north" || got.Lines[2].Text != "(error reported to Lambda)" || got.Lines[3].Text != "a last word 1" {
+		t.Errorf("%+v", got.Lines)
 	}
-	if want := (Failure{"", "the work panicked: no luck", "main.count()\n\t/acme/main.go:7"}); told.Failure == nil || *told.Failure != want {
-		t.Errorf("%+v", told.Failure)
+	if want := (Failure{"", "the work panicked: no luck", "main.count()\n\t/acme/main.go:7"}); got.Failure == nil || *got.Failure != want {
+		t.Errorf("%+v", got.Failure)
 	}
-	if !strings.Contains(told.Event, `"execution_id":"x"`) || told.Newest || told.Run.Name != "r1" {
-		t.Errorf("%+v", told)
+	if !strings.Contains(got.Event, `"execution_id":"x"`) || got.Newest || got.Run.Name != "r1" {
+		t.Errorf("%+v", got)
 	}
-	if event, run, err := s.Event(told.Run.ID); err != nil || string(event) != told.Event || run.Job != "job" {
+	if event, run, err := s.Event(got.Run.ID); err != nil || string(event) != got.Event || run.Job != "job" {
 		t.Errorf("%s, %+v, %v", event, run, err)
 	}
 	if news := s.details(t, 1, 3); len(news.Lines) != 1 || news.Lines[0].Number != 4 {
@@ -57,8 +57,8 @@ func TestARunOpensToItsEventItsLinesAndItsError(t *testing.T) {
 	}
 }
 
-// What the runtimes of other languages report is shown as their users know it.
-func TestAStackIsThatOfTheFunction(t *testing.T) {
+// Each runtime's stack trace keeps its native format.
+func TestFailureStackFormats(t *testing.T) {
 	for name, c := range map[string]struct{ report, stack string }{
 		"Python": {`{"errorMessage":"x","errorType":"KeyError","stackTrace":["  File \"main.py\", line 7, in handler\n    return a[b]\n"]}`, "File \"main.py\", line 7, in handler\n    return a[b]"},
 		"Node":   {`{"errorMessage":"x","errorType":"KeyError","trace":["TypeError: x","    at handler (/var/task/index.js:7:3)"]}`, "TypeError: x\n    at handler (/var/task/index.js:7:3)"},
@@ -72,8 +72,8 @@ func TestAStackIsThatOfTheFunction(t *testing.T) {
 	}
 }
 
-// A program may know nothing of solotick, and its run ends all the same.
-func TestARunWithoutAResultIsWhatLambdaSaysOfIt(t *testing.T) {
+// A function that does not use solotick logs no result.
+func TestOutcomeFallsBackToLambdaResult(t *testing.T) {
 	for outcome, result := range map[string]lambda.Result{
 		Returned:    {},
 		"failed":    {FunctionError: "KeyError", ErrorMessage: "no luck"},
@@ -84,18 +84,18 @@ func TestARunWithoutAResultIsWhatLambdaSaysOfIt(t *testing.T) {
 		s := newFixture()
 		s.begin(1)
 		s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &result })
-		told := s.details(t, 1, 0)
-		if told.Run.Outcome != outcome || (told.Failure == nil) != (outcome == Returned) || (s.Since(0).Jobs[0].Missed == nil) != (outcome == Returned) {
-			t.Errorf("%s: %+v, %+v", outcome, told.Run, told.Failure)
+		got := s.details(t, 1, 0)
+		if got.Run.Outcome != outcome || (got.Failure == nil) != (outcome == Returned) || (s.Since(0).Jobs[0].Missed == nil) != (outcome == Returned) {
+			t.Errorf("%s: %+v, %+v", outcome, got.Run, got.Failure)
 		}
-		if told.Failure != nil && strings.Contains(told.Failure.Message, "RequestId") {
-			t.Errorf("the error is %q", told.Failure.Message)
+		if got.Failure != nil && strings.Contains(got.Failure.Message, "RequestId") {
+			t.Errorf("the error is %q", got.Failure.Message)
 		}
 	}
 }
 
-// What runs log does not fill the memory, and what is no longer there is said.
-func TestTheNewestDetailsAreKept(t *testing.T) {
+// Log memory is bounded, and evicted details are reported as dropped.
+func TestOldestDetailsAreEvicted(t *testing.T) {
 	s := newFixture()
 	const runs = 30
 	for n := range runs {
@@ -116,15 +116,15 @@ func TestTheNewestDetailsAreKept(t *testing.T) {
 		t.Errorf("%d bytes, %d of %d details are dropped", size, forgotten, runs)
 	}
 	if !s.details(t, 0, 0).Dropped || s.details(t, runs-1, 0).Dropped {
-		t.Error("the newest is forgotten, or the first is not")
+		t.Error("want the oldest details evicted and the newest kept")
 	}
 	if _, _, err := s.Event(s.run(t, 0).ID); err == nil || !strings.Contains(err.Error(), "no longer kept") {
 		t.Error(err)
 	}
 }
 
-// A job that runs once a day keeps its last runs beside one that runs each second.
-func TestARareRunStaysBesideManyOthers(t *testing.T) {
+// A job that runs every second must not evict the runs of a daily job.
+func TestInfrequentJobKeepsItsRuns(t *testing.T) {
 	s := newFixture()
 	s.jobs = append(s.jobs, &Job{Name: "rare"})
 	for n := range 2 * maxRuns {
@@ -147,8 +147,8 @@ func TestARareRunStaysBesideManyOthers(t *testing.T) {
 	}
 }
 
-// The page knows no outcome by itself, so each needs a kind and a sign here.
-func TestHowOutcomesLook(t *testing.T) {
+// The web UI has no list of outcomes, so each outcome needs a kind and a symbol here.
+func TestLookOf(t *testing.T) {
 	for kind, outcomes := range map[string][]string{
 		"done":   {string(singleton.Completed), Returned},
 		"failed": {string(singleton.Failed), string(singleton.Lost), string(singleton.OutOfTime), string(singleton.Blocked), Killed, TimedOut, Exited, NotStarted},
@@ -161,6 +161,21 @@ func TestHowOutcomesLook(t *testing.T) {
 			if look := lookOf(outcome); look.Kind != kind || look.Sign == "" || look.Text == "" || strings.Contains(look.Text, "_") {
 				t.Errorf("%s: %+v, expected the kind %s", outcome, look, kind)
 			}
+		}
+	}
+}
+
+func TestLoggedResultSetsFeedKindAndSince(t *testing.T) {
+	for outcome, kind := range map[string]string{"completed": "done", "failed": "trouble", "duplicate": ""} {
+		s := newFixture()
+		s.begin(1)
+		s.say(1, `{"message":"run ended","requestId":"r%d","since":"1970-01-01T00:01:00Z","outcome":"`+outcome+`"}`)
+		lines := s.Since(0).Lines
+		if got := lines[len(lines)-1].Kind; got != kind {
+			t.Errorf("%s: feed kind = %q, want %q", outcome, got, kind)
+		}
+		if got := s.run(t, 1).Since; got != 60_000 {
+			t.Errorf("%s: Since = %d, want 60000", outcome, got)
 		}
 	}
 }

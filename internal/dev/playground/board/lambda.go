@@ -155,8 +155,11 @@ func (b *Board) observeLog(p *process, e lambda.Event) {
 	l, _ := logline.Read(e.Line)
 	if l.Result != nil && p.run != nil && l.RequestID == p.run.Request {
 		b.setResult(p.run, l.Result, e.Time)
-		if l.Result.Outcome == singleton.Completed {
+		switch p.run.Look.Kind {
+		case "done":
 			kind = "done"
+		case "failed":
+			kind = "trouble"
 		}
 	}
 	if text := logline.Summary(e.Line); text != "" {
@@ -167,7 +170,7 @@ func (b *Board) observeLog(p *process, e lambda.Event) {
 // setResult records the result that a run logged.
 func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
 	b.touch(r)
-	r.Result = result
+	r.Result, r.Since = result, ms(result.Since)
 	if r.Tick == 0 { // only the wrapper can read the tick from a function's own event
 		r.Tick = ms(result.Tick)
 	}

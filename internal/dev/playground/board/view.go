@@ -99,7 +99,8 @@ type Run struct {
 	Environment string `json:"environment"`
 	Attempt     int    `json:"attempt"` // greater than 1 for a Lambda retry
 	Tick        int64  `json:"tick"`
-	Began       int64  `json:"began"` // precedes Invoked on a cold start
+	Since       int64  `json:"since,omitempty"` // start of the interval, once the run has logged its result
+	Began       int64  `json:"began"`           // precedes Invoked on a cold start
 	Invoked     int64  `json:"invoked"`
 	Acquired    int64  `json:"acquired"`
 	Ended       int64  `json:"ended"`

@@ -30,8 +30,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// opened is an account with a function that always fails, and AWS's own
-// configuration to reach it.
+// opened returns an account with a function that always fails, and an SDK configuration for
+// that account.
 func opened(t *testing.T, rule func([]byte)) (*Account, aws.Config) {
 	t.Helper()
 	bootstrap := filepath.Join(t.TempDir(), "bootstrap")
@@ -50,7 +50,7 @@ func opened(t *testing.T, rule func([]byte)) (*Account, aws.Config) {
 	return a, aws.Config{Region: "us-east-1", BaseEndpoint: &server.URL, Credentials: credentials.NewStaticCredentialsProvider("a", "b", "")}
 }
 
-func TestAStackIsFoundByItsParameters(t *testing.T) {
+func TestParametersDescribeStack(t *testing.T) {
 	a, config := opened(t, nil)
 	is := a.Manifest()
 	is.Table.Name = "locks"
@@ -69,14 +69,14 @@ func TestAStackIsFoundByItsParameters(t *testing.T) {
 		t.Errorf("%+v, %v", m, err)
 	}
 	if all := read(manifest.Root); len(all) != 1 {
-		t.Errorf("below the root of all stacks: %v", all)
+		t.Errorf("parameters under the root path: %v", all)
 	}
 	if all := read(manifest.Path("loc")); len(all) != 0 {
-		t.Errorf("of another stack: %v", all)
+		t.Errorf("parameters of another stack: %v", all)
 	}
 }
 
-func TestEventsReachTheRuleAsEventBridgeDeliversThem(t *testing.T) {
+func TestPutEventsDeliversToRule(t *testing.T) {
 	var delivered [][]byte
 	_, config := opened(t, func(event []byte) { delivered = append(delivered, event) })
 	client := func() bus.Client { return eventbridge.NewFromConfig(config) }
@@ -91,14 +91,14 @@ func TestEventsReachTheRuleAsEventBridgeDeliversThem(t *testing.T) {
 		}
 	}
 	if len(delivered) != 1 {
-		t.Fatalf("%d events reached the rule, expected that of our bus", len(delivered))
+		t.Fatalf("%d events reached the rule, want only the event for our bus", len(delivered))
 	}
 	if e, err := events.DecodeOutbound(delivered[0]); err != nil || e.Detail.About().Job != "ours" || !e.Time.Equal(at) {
 		t.Errorf("%+v, %v", e, err)
 	}
 }
 
-func TestAnInvokeTellsWhatBecameOfIt(t *testing.T) {
+func TestInvokeReportsErrorAndLog(t *testing.T) {
 	_, config := opened(t, nil)
 	client := awslambda.NewFromConfig(config)
 	out, err := client.Invoke(t.Context(), &awslambda.InvokeInput{FunctionName: aws.String("job"), Payload: []byte(`{}`), LogType: lambdatypes.LogTypeTail})
@@ -110,8 +110,8 @@ func TestAnInvokeTellsWhatBecameOfIt(t *testing.T) {
 	}
 }
 
-// Whoever reads a dead letter hides it from others until he puts it back.
-func TestDeadLettersAreRead(t *testing.T) {
+// A received message stays hidden until its visibility is reset.
+func TestReceiveDeadLetters(t *testing.T) {
 	a, config := opened(t, nil)
 	client := sqs.NewFromConfig(config)
 	functions, is := a.Lambda.(*lambda.Service)
@@ -138,13 +138,13 @@ func TestDeadLettersAreRead(t *testing.T) {
 		t.Fatalf("%+v", letters)
 	}
 	if again := receive("http://x/failed"); len(again) != 0 {
-		t.Errorf("%d are read twice", len(again))
+		t.Errorf("%d messages were received twice", len(again))
 	}
 	if _, err := client.ChangeMessageVisibilityBatch(t.Context(), &sqs.ChangeMessageVisibilityBatchInput{QueueUrl: aws.String("http://x/failed"), Entries: []sqstypes.ChangeMessageVisibilityBatchRequestEntry{{Id: aws.String("0"), ReceiptHandle: letters[0].ReceiptHandle}}}); err != nil {
 		t.Fatal(err)
 	}
 	if again := receive("http://x/failed"); len(again) != 1 {
-		t.Errorf("%d are there again, expected one", len(again))
+		t.Errorf("%d messages are visible again, want 1", len(again))
 	}
 	if none := receive("http://x/undelivered"); len(none) != 0 {
 		t.Errorf("%+v", none)
@@ -154,8 +154,8 @@ func TestDeadLettersAreRead(t *testing.T) {
 	}
 }
 
-// A queue is emptied by the command that `solotick why` prints, and what comes later is in it.
-func TestDeadLettersArePurged(t *testing.T) {
+// `solotick why` suggests purging the queue. Messages sent after the purge must be kept.
+func TestPurgeDeadLetters(t *testing.T) {
 	a, config := opened(t, nil)
 	client, queue := sqs.NewFromConfig(config), aws.String("http://x/failed")
 	functions, is := a.Lambda.(*lambda.Service)
@@ -184,9 +184,9 @@ func TestDeadLettersArePurged(t *testing.T) {
 	}
 }
 
-// `solotick check` asks for it, and so does the command that `solotick why` prints, which signs
-// nothing.
-func TestAScheduleIsShown(t *testing.T) {
+// GetSchedule is called by `solotick check` and, unsigned, by a command that `solotick why`
+// suggests.
+func TestGetSchedule(t *testing.T) {
 	a, config := opened(t, nil)
 	is := a.Manifest()
 	is.Jobs[0].Schedule, is.Jobs[0].Spec.Schedule, is.Jobs[0].Disabled = "job-due", "rate(5 minutes)", true
@@ -200,13 +200,13 @@ func TestAScheduleIsShown(t *testing.T) {
 		}
 		_, err = client.GetSchedule(t.Context(), &scheduler.GetScheduleInput{Name: aws.String("other")})
 		if _, missing := errors.AsType[*schedulertypes.ResourceNotFoundException](err); !missing {
-			t.Errorf("one that is not there: %v", err)
+			t.Errorf("unknown schedule: %v", err)
 		}
 	}
 }
 
-// Its client reads binary answers, where those of most services read JSON or XML.
-func TestCloudWatchIsRefusedByItsName(t *testing.T) {
+// The CloudWatch client expects CBOR responses instead of JSON or XML.
+func TestCloudWatchRejectionNamesService(t *testing.T) {
 	_, config := opened(t, nil)
 	_, err := cloudwatch.NewFromConfig(config).DescribeAlarms(t.Context(), &cloudwatch.DescribeAlarmsInput{})
 	if api, is := errors.AsType[smithy.APIError](err); !is || api.ErrorCode() != "NotPlayedHere" || !strings.Contains(api.ErrorMessage(), "AWS_ENDPOINT_URL_CLOUDWATCH=") {

@@ -19,15 +19,15 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Only what is not played gets to the account, from functions only, and with credentials that
-// they do not have.
-func TestWhatGoesToTheRealAccount(t *testing.T) {
+// A request is forwarded only if a function sent it and its target is not emulated. It is
+// re-signed with the profile's credentials.
+func TestProfileForwarding(t *testing.T) {
 	var came []string
 	account := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		signed := r.Header.Get("Authorization")
 		if !strings.Contains(signed, "Credential=AKIAREAL/") || r.Header.Get("X-Amz-Security-Token") != "token" || strings.Contains(signed+string(body), "LOCAL") {
-			t.Errorf("it is signed by %s", signed)
+			t.Errorf("request signed by %s", signed)
 		}
 		came = append(came, signatureOf(r).service+" "+signatureOf(r).region+" "+r.Header.Get("X-Amz-Target"))
 		w.Header().Set("Content-Type", "application/x-amz-json-1.0")
@@ -76,25 +76,25 @@ func TestWhatGoesToTheRealAccount(t *testing.T) {
 		return failed
 	}
 	if failed := send(config); len(came) > 0 || !slices.Contains(failed, "sqs") {
-		t.Errorf("somebody else reaches the account: %v, refused are %v", came, failed)
+		t.Errorf("with the wrong key: forwarded %v, rejected %v", came, failed)
 	}
 	config.Credentials = credentials.NewStaticCredentialsProvider(a.Profile.Key, "local", "")
 	failed := send(config)
 	slices.Sort(came)
 	if want := []string{"sqs eu-central-1 AmazonSQS.SendMessage", "ssm eu-central-1 AmazonSSM.GetParametersByPath"}; !slices.Equal(came, want) || !slices.Equal(failed, []string{"dynamodb", "events"}) {
-		t.Errorf("to the account went %v, refused are %v", came, failed)
+		t.Errorf("forwarded %v, rejected %v", came, failed)
 	}
 	if len(used) != 1 {
-		t.Errorf("told was %v", used)
+		t.Errorf("Used was called with %v", used)
 	}
 }
 
-func TestWhereAServiceAnswers(t *testing.T) {
+func TestProfileServiceAddress(t *testing.T) {
 	for service, want := range map[string]string{
 		"sqs": "https://sqs.eu-west-1.amazonaws.com", "ses": "https://email.eu-west-1.amazonaws.com", "iam": "https://iam.amazonaws.com",
 	} {
 		if at, _, err := NewProfile("dev", aws.Config{}).address(service, "eu-west-1"); err != nil || at.String() != want {
-			t.Errorf("%s answers at %v, %v, expected %s", service, at, err, want)
+			t.Errorf("address(%s) = %v, %v, want %s", service, at, err, want)
 		}
 	}
 }

@@ -11,8 +11,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Whatever a run logs, each of its lines is there or counted among those left out, and what
-// is kept is bounded.
+// Every line is either stored or counted as omitted, and the stored size is bounded.
 func TestLinesAreKeptOrCounted(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var log Log
@@ -44,10 +43,10 @@ func TestLinesAreKeptOrCounted(t *testing.T) {
 	})
 }
 
-func TestAFileHasEachLineBehindItsRun(t *testing.T) {
+func TestFilePrefixesLinesWithRun(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "logs")
 	at := time.Date(2026, 12, 1, 2, 0, 0, 5e6, time.FixedZone("", 3600))
-	for _, text := range []string{`{"level":"INFO","msg":"sent"}`, "END failed: no luck\nat main.go:7"} { // of two times
+	for _, text := range []string{`{"level":"INFO","msg":"sent"}`, "END failed: no luck\nat main.go:7"} { // reopen the file for each write
 		files, err := Open(folder)
 		if err != nil {
 			t.Fatal(err)
@@ -63,7 +62,7 @@ func TestAFileHasEachLineBehindItsRun(t *testing.T) {
 	}
 }
 
-func TestAFileIsBoundedAndTheNewestLinesAreThere(t *testing.T) {
+func TestFileRotationKeepsNewestLines(t *testing.T) {
 	files, err := Open(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -83,9 +82,9 @@ func TestAFileIsBoundedAndTheNewestLinesAreThere(t *testing.T) {
 		all += string(text)
 	}
 	if lines := strings.Count(all, "\n"); lines < 30 || !strings.HasSuffix(all, " 199\n") || !strings.Contains(all, " "+strconv.Itoa(200-lines)+"\n") {
-		t.Errorf("%d lines, the last is not the newest, or one is missing: %s", lines, all)
+		t.Errorf("got %d lines, want the newest lines without gaps: %s", lines, all)
 	}
 	if long := strings.Repeat("x", 2000); files.Write("daily", "run", time.Now(), long) != nil {
-		t.Error("a line that is longer than a file was refused")
+		t.Error("a line larger than the file limit was rejected")
 	}
 }

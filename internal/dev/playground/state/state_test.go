@@ -38,7 +38,7 @@ func opened(t *testing.T, folder string) *Store {
 	return s
 }
 
-// keeping has a table whose changes are kept.
+// keeping returns a store that journals changes to one table.
 func keeping(t *testing.T, folder string) *Store {
 	t.Helper()
 	s := opened(t, folder)
@@ -66,7 +66,7 @@ func countOf(db *locktest.DB, sku string) int {
 	return count
 }
 
-// loaded is what a file of this content leads to.
+// loaded returns a store loaded from the given file contents.
 func loaded(t *testing.T, file []byte) *Store {
 	t.Helper()
 	s := &Store{db: locktest.New()}
@@ -76,11 +76,11 @@ func loaded(t *testing.T, file []byte) *Store {
 	return s
 }
 
-func TestTheTablesGoOn(t *testing.T) {
+func TestTablesPersistAcrossRestarts(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "acme")
 	first := keeping(t, folder)
 	if first.Loaded {
-		t.Error("the first goes on")
+		t.Error("a new store reports Loaded")
 	}
 	first.Tables["stock"] = Table{Key: "sku (S)"}
 	if err := first.rewrite(); err != nil {
@@ -94,7 +94,7 @@ func TestTheTablesGoOn(t *testing.T) {
 	}
 	_, err := Open(folder, locktest.New(), false)
 	if used, is := errors.AsType[*InUseError](err); !is || used.At != "http://127.0.0.1:7" {
-		t.Errorf("a second one at a time: %v", err)
+		t.Errorf("concurrent Open: %v", err)
 	}
 	want := content(first.db)
 	if err := first.Close(); err != nil {
@@ -109,25 +109,25 @@ func TestTheTablesGoOn(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// Whoever begins anew and does not get to keep anything has destroyed nothing.
-	anew, err := Open(folder, locktest.New(), true)
-	if err != nil || anew.Loaded || content(anew.db) != nil {
-		t.Fatalf("anew: %v, %+v", err, anew)
+	// A fresh Open must not destroy the saved tables before Save is called.
+	fresh, err := Open(folder, locktest.New(), true)
+	if err != nil || fresh.Loaded || content(fresh.db) != nil {
+		t.Fatalf("fresh Open: %v, %+v", err, fresh)
 	}
-	if err := anew.Close(); err != nil {
+	if err := fresh.Close(); err != nil {
 		t.Fatal(err)
 	}
 	third := opened(t, folder)
 	if got := content(third.db); !reflect.DeepEqual(got, want) {
-		t.Errorf("left was %s", got)
+		t.Errorf("saved tables = %s", got)
 	}
 	if err := third.Close(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// A file that was cut off at any byte has every whole transaction, and none in part.
-func TestAFileThatWasCutOff(t *testing.T) {
+// A file truncated at any byte yields every complete transaction and no partial transaction.
+func TestLoadTruncatedFile(t *testing.T) {
 	folder := t.TempDir()
 	s := keeping(t, folder)
 	const transactions = 4
@@ -156,12 +156,12 @@ func TestAFileThatWasCutOff(t *testing.T) {
 		}
 	}
 	if last := countOf(loaded(t, file).db, "a"); last != transactions {
-		t.Errorf("the whole file has %d", last)
+		t.Errorf("count in the complete file = %d", last)
 	}
 }
 
-// At any moment, also while it is written anew, the file has what was answered before.
-func TestTheFileHasWhatWasAcknowledged(t *testing.T) {
+// The file always contains every acknowledged write, even during compaction.
+func TestFileContainsAcknowledgedWrites(t *testing.T) {
 	s := keeping(t, t.TempDir())
 	var writers sync.WaitGroup
 	var acknowledged [5]atomic.Int64
@@ -196,7 +196,7 @@ func TestTheFileHasWhatWasAcknowledged(t *testing.T) {
 		now := loaded(t, file)
 		for w, n := range before {
 			if got := countOf(now.db, fmt.Sprint(w)); got < n {
-				t.Fatalf("the file has %d of writer %d, which had its answer to %d", got, w, n)
+				t.Fatalf("saved count is %d for writer %d, but %d was acknowledged", got, w, n)
 			}
 		}
 		if err := s.rewrite(); err != nil {
@@ -208,7 +208,7 @@ func TestTheFileHasWhatWasAcknowledged(t *testing.T) {
 	}
 }
 
-func TestTheFileDoesNotGrowForEver(t *testing.T) {
+func TestCompactBoundsFileSize(t *testing.T) {
 	s := keeping(t, t.TempDir())
 	long := item("a", 1)
 	long["text"] = &types.AttributeValueMemberS{Value: strings.Repeat("x", 300<<10)}
@@ -225,31 +225,31 @@ func TestTheFileDoesNotGrowForEver(t *testing.T) {
 		most = max(most, info.Size())
 	}
 	if most > minSize+1<<20 || most < minSize/2 {
-		t.Errorf("it grew to %d bytes", most)
+		t.Errorf("the file grew to %d bytes", most)
 	}
 	if err := s.Close(); err != nil {
 		t.Error(err)
 	}
 	s.current[0].size = minSize + 1
 	if err := s.Compact(); err != nil || s.current[0].size != minSize+1 {
-		t.Errorf("what another playground may have by now was written to: %v", err)
+		t.Errorf("the file was written after Close: %v", err)
 	}
 }
 
-// A disk that is full for a while keeps nobody from playing, and then all is kept again.
-func TestAFileThatCannotBeWrittenTo(t *testing.T) {
+// Requests succeed while the disk is full, and saving recovers afterward.
+func TestCompactRecoversFromWriteError(t *testing.T) {
 	folder := t.TempDir()
 	s := keeping(t, folder)
-	told := 0
-	s.current[0].lost = func(error) { told++ }
+	reports := 0
+	s.current[0].lost = func(error) { reports++ }
 	s.current[0].file.Close()
 	for n := range 3 {
 		if err := s.db.Put("stock", item("a", n)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if told != 1 {
-		t.Errorf("it was told %d times", told)
+	if reports != 1 {
+		t.Errorf("lost was called %d times", reports)
 	}
 	if err := s.Compact(); err != nil {
 		t.Error(err)
@@ -260,22 +260,22 @@ func TestAFileThatCannotBeWrittenTo(t *testing.T) {
 	again := opened(t, folder)
 	defer again.Close()
 	if n := countOf(again.db, "a"); n != 7 {
-		t.Errorf("kept is %d", n)
+		t.Errorf("saved count = %d", n)
 	}
 }
 
-func TestAFileThatCannotBeRead(t *testing.T) {
+func TestOpenRejectsDamagedFile(t *testing.T) {
 	for text, want := range map[string]string{
 		"dog\n":                     "line 1: invalid character",
-		"{\"solotick_tables\":9}\n": "form 9, and this one reads form 1",
+		"{\"solotick_tables\":9}\n": "format 9, expected format 1",
 		"{\"solotick_tables\":1}\n{\"BatchWriteItem\":{\"stock\":[]}}\nx\n{}\n": "line 3: ",
 	} {
 		folder := t.TempDir()
 		if err := os.WriteFile(filepath.Join(folder, "tables.jsonl"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		for range 2 { // it is still there
-			if _, err := Open(folder, locktest.New(), false); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "`solotick up --fresh` begins anew") {
+		for range 2 { // a failed Open leaves the file unchanged
+			if _, err := Open(folder, locktest.New(), false); err == nil || !strings.Contains(err.Error(), want) || !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "--fresh") {
 				t.Errorf("%q: %v", text, err)
 			}
 		}
@@ -292,7 +292,7 @@ func TestAFileThatCannotBeRead(t *testing.T) {
 	}
 }
 
-// What a file says comes back as it is, or is refused; nothing else happens.
+// Every file is either rejected or survives a round trip.
 func FuzzLoad(f *testing.F) {
 	f.Add([]byte("{\"solotick_tables\":1}\n{\"CreateTable\":{\"TableName\":\"stock\",\"AttributeDefinitions\":[{\"AttributeName\":\"sku\",\"AttributeType\":\"S\"}],\"KeySchema\":[{\"AttributeName\":\"sku\",\"KeyType\":\"HASH\"}],\"BillingMode\":\"PAY_PER_REQUEST\"}}\n{\"BatchWriteItem\":{\"stock\":[{\"PutRequest\":{\"Item\":{\"sku\":{\"S\":\"a\"},\"n\":{\"N\":\"1e3\"}}}}]}}\n{\"BatchWriteItem\":{\"stock\":[{\"DeleteRequest\":{\"Key\":{\"sku\":{\"S\":\"a\"}}}}]}}\n{\"DeleteTable\":{\"TableName\":\"stock\"}}\n"))
 	f.Add([]byte("{\"solotick_tables\":1}\n{\"CreateTable\":null}\n{\"BatchWriteItem\":{\"a\":[{}]}}\n"))

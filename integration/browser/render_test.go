@@ -22,8 +22,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/project"
 )
 
-// What the page keeps does not grow with the runs that it has shown.
-func TestAThousandRunsLeaveThePageSmall(t *testing.T) {
+func TestDOMSizeIsBounded(t *testing.T) {
 	var jobs []project.Function
 	for _, spec := range functions.Jobs() {
 		jobs = append(jobs, project.Function{Spec: spec})
@@ -43,22 +42,22 @@ func TestAThousandRunsLeaveThePageSmall(t *testing.T) {
 	runs := func(from, to int) {
 		for n := from; n < to; n++ {
 			e := lambda.Event{Function: job, Environment: fmt.Sprintf("%s-%d", job, n%4+1), RequestID: fmt.Sprint(n), Attempt: 1}
-			tell := func(kind lambda.EventKind) {
+			emit := func(kind lambda.EventKind) {
 				e.Kind, e.Time = kind, time.Now()
 				b.ObserveLambda(e, fmt.Sprintf("log]%d", n%4), false)
 			}
 			if n < 4 {
-				tell(lambda.EventStarting)
+				emit(lambda.EventStarting)
 			}
 			e.Payload = []byte("{}")
-			tell(lambda.EventInvocation)
+			emit(lambda.EventInvocation)
 			for _, line := range []string{`{"message":"sweep started","requestId":"%d","token":7}`, `{"message":"page counted","requestId":"%d"}`, `{"message":"run ended","requestId":"%d","outcome":"completed"}`} {
 				e.Line = fmt.Sprintf(line, n)
-				tell(lambda.EventLog)
+				emit(lambda.EventLog)
 			}
 			e.Result = &lambda.Result{}
-			tell(lambda.EventEnded)
-			time.Sleep(time.Millisecond) // the page sees them come, not all at once
+			emit(lambda.EventEnded)
+			time.Sleep(time.Millisecond) // spread the runs over several stream messages
 		}
 	}
 	shown := func(total int) int {
@@ -75,13 +74,13 @@ func TestAThousandRunsLeaveThePageSmall(t *testing.T) {
 	p.clean()
 }
 
-// message is what the server's stream tells the page, and part an object in it.
+// message is a stream message, and part is an object within it.
 type (
 	message map[string]any
 	part    = map[string]any
 )
 
-// script is a server of the page that says what a test wants it to say.
+// script serves the web UI with a stream that the test controls.
 type script struct {
 	*httptest.Server
 	says chan message
@@ -127,7 +126,7 @@ func newScript(t *testing.T) script {
 	return s
 }
 
-// crowd is so many jobs, which are all free.
+// crowd returns n idle jobs.
 func crowd(n int) []part {
 	var jobs []part
 	for i := range n {
@@ -136,23 +135,24 @@ func crowd(n int) []part {
 	return jobs
 }
 
-// notesFrames has the page note which jobs were drawn in each frame: their track moves.
-const notesFrames = `window.drawn = [], new MutationObserver((changes) => {
+// recordFrames is a script that records which jobs each frame draws, by watching their tracks
+// move.
+const recordFrames = `window.drawn = [], new MutationObserver((changes) => {
 	const tracks = changes.filter(({ target }) => target.className === "track");
 	if (tracks.length) drawn.push(new Set(tracks.map(({ target }) => target.closest(".job").id)));
 }).observe(document.getElementById("jobs"), { subtree: true, attributes: true, attributeFilter: ["style"] }), ""`
 
-// However many jobs a repository has, a frame draws those on the screen and one more.
-func TestAFrameDrawsTheJobsOnTheScreen(t *testing.T) {
+// Each frame draws the visible jobs and at most one other job.
+func TestFrameDrawsOnlyVisibleJobs(t *testing.T) {
 	const n = 30
 	s, p := newScript(t), open(t)
 	p.do(chromedp.Navigate(s.URL))
 	jobs := crowd(n)
 	s.says <- message{"jobs": jobs}
-	// Jobs are lower until they are drawn first, and more of them are on the screen.
+	// Wait for the layout to settle. Job cards are shorter before their first draw.
 	p.until(`document.querySelector(".job.seen") && document.querySelectorAll(".job.seen").length === [...document.querySelectorAll(".job")].filter((job) => job.getBoundingClientRect().top < innerHeight).length`)
-	evaluate[string](p, notesFrames)
-	p.until(`new Set(drawn.flatMap((jobs) => [...jobs])).size === 30`) // each of the others has its turn
+	evaluate[string](p, recordFrames)
+	p.until(`new Set(drawn.flatMap((jobs) => [...jobs])).size === 30`) // offscreen jobs are eventually drawn
 	onScreen := evaluate[int](p, `[...document.querySelectorAll(".job")].filter((job) => job.getBoundingClientRect().top < innerHeight).length`)
 	most := evaluate[int](p, `Math.max(...drawn.map(({ size }) => size))`)
 	if onScreen < 2 || onScreen > n/3 || most > onScreen+1 {
@@ -165,17 +165,17 @@ func TestAFrameDrawsTheJobsOnTheScreen(t *testing.T) {
 	evaluate[string](p, `document.getElementById("job-29").scrollIntoView(), ""`)
 	p.until(`document.querySelector("#job-29.seen")`)
 	if token := evaluate[string](p, `document.querySelector("#job-29 dd").textContent`); token != "77" {
-		t.Errorf("a job comes into sight with the token %s", token)
+		t.Errorf("token after scrolling into view = %s", token)
 	}
-	// What comes into sight is drawn at once, between two frames: they count once the page stands still.
+	// Scrolling triggers extra draws between frames, so check only the latest frames.
 	p.until(`(last => last.length === 20 && last.every((jobs) => jobs.has("job-29")) && !last.every((jobs) => jobs.has("job-0")))(drawn.slice(-20))`)
 	p.clean()
 }
 
-// What the page shows is what the server knows, whosever jobs they are.
-func TestThePageKnowsNoJobsOfItsOwn(t *testing.T) {
+// The web UI must not hard-code anything about the sample jobs.
+func TestUIRendersServerState(t *testing.T) {
 	s, p := newScript(t), open(t)
-	p.livesIn("UTC")
+	p.setTimeZone("UTC")
 	p.do(chromedp.Navigate(s.URL))
 	p.click("#prove")
 	says := func(m message, want map[string]string) {
@@ -189,7 +189,7 @@ func TestThePageKnowsNoJobsOfItsOwn(t *testing.T) {
 		}
 	}
 	jobs := crowd(3)
-	// An older server leaves out what is new.
+	// An older server omits newer fields.
 	says(message{"jobs": jobs}, map[string]string{"#notes": "", "#broken": "", "#tour": "", "#writes": "0", "#job-1 .unplayed": "", "#job-1 .headline": "The lock is free", "#job-1 .last": "No run has ended yet"})
 	const trouble = "its schedule is off"
 	jobs[0]["next"], jobs[0]["timeZone"] = time.Date(2027, 1, 1, 1, 0, 7, 0, time.UTC).UnixMilli(), "Europe/Berlin"
@@ -205,7 +205,7 @@ func TestThePageKnowsNoJobsOfItsOwn(t *testing.T) {
 		t.Errorf("the schedule is %q", title)
 	}
 	if text := evaluate[string](p, `document.body.innerText`); strings.Contains(text, "order") {
-		t.Errorf("the page speaks of orders: %s", text)
+		t.Errorf("the web UI mentions the sample's orders: %s", text)
 	}
 	p.shoot("trouble.png")
 	jobs[1]["trouble"] = ""

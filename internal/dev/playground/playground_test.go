@@ -24,7 +24,7 @@ import (
 // spec is a job whose function is this test binary.
 var spec = job.Spec{Name: "acme.stock", Schedule: "rate(1 minute)", Lease: time.Second, Timeout: time.Minute, Retries: 1}
 
-// TestMain makes the test binary the function, in the place of a test.
+// TestMain lets the test binary also serve as a Lambda function.
 func TestMain(m *testing.M) {
 	if folder := os.Getenv(playgroundFolder); folder != "" {
 		os.Exit(playWriters(folder))
@@ -56,7 +56,7 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// acme is a repository with that job and its table.
+// acme returns options for a project with the spec job and its table.
 func acme(t *testing.T) Options {
 	t.Helper()
 	self, err := os.Executable()
@@ -85,12 +85,12 @@ func opened(t *testing.T, o Options) (*Playground, context.Context) {
 			t.Error(err)
 		}
 	})
-	ctx, cancel := context.WithTimeout(ctx, time.Minute) // far above what anything takes
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	t.Cleanup(cancel)
 	return p, ctx
 }
 
-func TestATickIsRunAndRemembered(t *testing.T) {
+func TestTickRunsAndIsRecorded(t *testing.T) {
 	p, ctx := opened(t, acme(t))
 	due := time.Now().Truncate(time.Second)
 	if _, err := p.Deliver(spec.Name, due, 1); err != nil {
@@ -109,59 +109,59 @@ func TestATickIsRunAndRemembered(t *testing.T) {
 	}
 }
 
-// The tour shows what a late write meets, with any job that writes by its run.
-func TestTheTourGetsToItsEnd(t *testing.T) {
+// The tour works with any job that makes fenced writes.
+func TestTourCompletes(t *testing.T) {
 	p, ctx := opened(t, acme(t))
 	at := -1
 	if err := p.runTour(ctx, spec.Name, func(step int) { at = step }); err != nil || at != len(tourSteps) {
-		t.Fatalf("it ended at step %d of %d: %v", at, len(tourSteps), err)
+		t.Fatalf("the tour ended at step %d of %d: %v", at, len(tourSteps), err)
 	}
 	if n := p.Board.Since(0).Counts.Refused; n != 1 {
-		t.Errorf("%d stale writes were refused", n)
+		t.Errorf("%d stale writes were rejected", n)
 	}
 }
 
-func TestACompanionStartsBeforeTheJobsAndEndsWithThem(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "said")
+func TestWithCommandLifecycle(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "printed")
 	o := acme(t)
 	o.With = "echo $STOCK_TABLE $AWS_ENDPOINT_URL $AWS_PROFILE >" + file + "; sleep 300 & wait"
 	t.Setenv("AWS_PROFILE", "production")
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- Run(ctx, o) }()
-	var said []byte
-	for begin := time.Now(); len(said) == 0 && time.Since(begin) < time.Minute; time.Sleep(10 * time.Millisecond) {
-		said, _ = os.ReadFile(file)
+	var printed []byte
+	for begin := time.Now(); len(printed) == 0 && time.Since(begin) < time.Minute; time.Sleep(10 * time.Millisecond) {
+		printed, _ = os.ReadFile(file)
 	}
 	stop()
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
-	if !strings.HasPrefix(string(said), "stock http://127.0.0.1:") || strings.Contains(string(said), "production") {
-		t.Errorf("it found %s", said)
+	if !strings.HasPrefix(string(printed), "stock http://127.0.0.1:") || strings.Contains(string(printed), "production") {
+		t.Errorf("command environment = %s", printed)
 	}
 }
 
-// A test of the whole finds the jobs as they are played, and decides how it ends.
-func TestACommandEndsThePlayground(t *testing.T) {
+// The command gets the jobs' environment, and Run returns its exit code.
+func TestCommandExitStopsPlayground(t *testing.T) {
 	o := acme(t)
 	o.Off = []string{"all"}
-	var said, told strings.Builder
-	o.Out = &told
-	o.Command = Command{Args: []string{"/bin/sh", "-c", "echo $STOCK_TABLE $SOLOTICK_STACK $AWS_REGION $AWS_DEFAULT_REGION $AWS_ENDPOINT_URL; exit 7"}, Out: &said, Err: t.Output()}
+	var printed, output strings.Builder
+	o.Out = &output
+	o.Command = Command{Args: []string{"/bin/sh", "-c", "echo $STOCK_TABLE $SOLOTICK_STACK $AWS_REGION $AWS_DEFAULT_REGION $AWS_ENDPOINT_URL; exit 7"}, Out: &printed, Err: t.Output()}
 	err := Run(t.Context(), o)
-	if ended, is := errors.AsType[*ExitError](err); !is || ended.Code != 7 || !strings.HasPrefix(said.String(), "stock local us-east-1 us-east-1 http://127.0.0.1:") {
-		t.Errorf("%v, it said %s", err, &said)
+	if ended, is := errors.AsType[*ExitError](err); !is || ended.Code != 7 || !strings.HasPrefix(printed.String(), "stock local us-east-1 us-east-1 http://127.0.0.1:") {
+		t.Errorf("Run = %v, command output: %s", err, &printed)
 	}
-	if !strings.Contains(told.String(), "acme.stock runs when you deliver a tick: its schedule is off") {
-		t.Errorf("told was %s", &told)
+	if !strings.Contains(output.String(), "acme.stock runs when you deliver a tick: its schedule is off") {
+		t.Errorf("output: %s", &output)
 	}
 	o.Command.Args = []string{"true"}
 	if err := Run(t.Context(), o); err != nil {
 		t.Error(err)
 	}
 	o.Off = []string{"stok"}
-	if err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), `--off is "stok": expected all, or one of acme.stock`) {
+	if err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), `--off "stok": expected all, or one of acme.stock`) {
 		t.Error(err)
 	}
 }

@@ -20,20 +20,20 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// told is a page whose board is told by a test what happens.
-type told struct {
+// scriptedUI is a web UI whose board the test drives directly.
+type scriptedUI struct {
 	*board.Board
 	url   string
 	asked chan page.Action
 }
 
-func newTold(t *testing.T, jobs ...string) told {
+func newScriptedUI(t *testing.T, jobs ...string) scriptedUI {
 	t.Helper()
 	var all []project.Function
 	for _, name := range jobs {
 		all = append(all, project.Function{Spec: job.Spec{Name: name, Schedule: "rate(1 minute)"}})
 	}
-	b := told{Board: board.New(all, 1), asked: make(chan page.Action, 10)}
+	b := scriptedUI{Board: board.New(all, 1), asked: make(chan page.Action, 10)}
 	server, err := endpoint.Serve(t.Context(), "127.0.0.1:0", page.Handler(b.Board, func(_ context.Context, a page.Action) error {
 		b.asked <- a
 		if a.Do == "next" {
@@ -54,8 +54,8 @@ func newTold(t *testing.T, jobs ...string) told {
 	return b
 }
 
-// run is one of a job, in a process of its own.
-func (b told) run(job string, n int) (tell func(lambda.EventKind, lambda.Event)) {
+// run starts a new process for job and returns a function that reports its events.
+func (b scriptedUI) run(job string, n int) (emit func(lambda.EventKind, lambda.Event)) {
 	return func(kind lambda.EventKind, e lambda.Event) {
 		e.Kind, e.Time, e.Function, e.Environment = kind, time.Now(), job, fmt.Sprint(job, "-", n)
 		e.RequestID, e.Attempt = fmt.Sprintf("%08d-0000", n), 1
@@ -63,23 +63,23 @@ func (b told) run(job string, n int) (tell func(lambda.EventKind, lambda.Event))
 	}
 }
 
-func TestARunOpensOnThePage(t *testing.T) {
-	b, p := newTold(t, "daily", "other"), open(t)
-	p.livesIn("Europe/Berlin")
+func TestRunPanel(t *testing.T) {
+	b, p := newScriptedUI(t, "daily", "other"), open(t)
+	p.setTimeZone("Europe/Berlin")
 	b.SetLogFile("daily", "/cache/it's here/daily.log")
 	p.do(chromedp.Navigate(b.url))
-	tell := b.run("daily", 1)
-	tell(lambda.EventStarting, lambda.Event{})
-	tell(lambda.EventInvocation, lambda.Event{Payload: []byte(`{"tick":"2026-12-01T02:00:00Z"}`)})
-	tell(lambda.EventLog, lambda.Event{Line: `{"msg":"<img src=x onerror=alert(1)>","level":"WARN","shop":"north"}`})
+	emit := b.run("daily", 1)
+	emit(lambda.EventStarting, lambda.Event{})
+	emit(lambda.EventInvocation, lambda.Event{Payload: []byte(`{"tick":"2026-12-01T02:00:00Z"}`)})
+	emit(lambda.EventLog, lambda.Event{Line: `{"msg":"<img src=x onerror=alert(1)>","level":"WARN","shop":"north"}`})
 
 	p.do(chromedp.Focus("#daily .last", chromedp.ByQuery), chromedp.KeyEvent(kb.Enter))
 	p.until(`document.querySelector("#run .said")?.textContent.includes("WARN <img src=x onerror=alert(1)> shop=north")`)
 	p.until(`document.activeElement.id === "run-title"`)
-	tell(lambda.EventLog, lambda.Event{Line: "it goes on"}) // while it is read
-	p.until(`document.querySelector("#run .said li:nth-child(2)")?.textContent.includes("it goes on")`)
+	emit(lambda.EventLog, lambda.Event{Line: "second line"}) // logged while the panel is open
+	p.until(`document.querySelector("#run .said li:nth-child(2)")?.textContent.includes("second line")`)
 
-	tell(lambda.EventEnded, lambda.Event{Result: &lambda.Result{
+	emit(lambda.EventEnded, lambda.Event{Result: &lambda.Result{
 		FunctionError: "KeyError", ErrorMessage: "no shop is called north", Payload: []byte(`{"stackTrace":["  File \"main.py\", line 7, in handler\n    return shops[name]\n"]}`),
 	}})
 	p.until(`document.querySelector("#run .end").textContent.startsWith("✕ failed after")`)
@@ -94,62 +94,82 @@ func TestARunOpensOnThePage(t *testing.T) {
 
 	p.click("#run [data-do=again]")
 	if a := <-b.asked; a.Do != "again" || a.Run != 1 {
-		t.Errorf("asked was %+v", a)
+		t.Errorf("action = %+v", a)
 	}
 	next := b.run("daily", 2)
 	next(lambda.EventStarting, lambda.Event{})
-	p.until(`document.querySelector("#run .facts").textContent.includes("run 00000002")`) // the newest is followed
+	p.until(`document.querySelector("#run .facts").textContent.includes("run 00000002")`) // the panel follows the newest run
 	next(lambda.EventEnded, lambda.Event{Result: &lambda.Result{FunctionError: lambda.ErrorExit, ErrorMessage: "RequestId: x Error: Runtime exited with error: exit status 3"}})
 	p.until(`document.querySelector("#run .end").textContent.startsWith("✕ not started")`)
 	p.until(`document.querySelector("#run .nothing").textContent === "It logged nothing."`)
 	p.click("#run .others li:nth-child(3) a")
 	p.until(`document.querySelector("#run .message").textContent.startsWith("KeyError")`)
-	p.do(chromedp.Reload()) // the address knows what was opened
+	p.do(chromedp.Reload()) // the URL preserves the selection
 	p.until(`document.querySelector("#run .message")?.textContent.startsWith("KeyError")`)
 	p.do(chromedp.Focus("#run .said", chromedp.ByQuery), chromedp.KeyEvent(kb.Escape))
 	p.until(`document.getElementById("run").hidden`)
 	p.clean()
 }
 
-// A run that logs without end is read all the same, and what is missing is said.
-func TestManyLinesAreShownInPart(t *testing.T) {
-	b, p := newTold(t, "daily"), open(t)
+func TestRunPanelOmitsMiddleOfLongLog(t *testing.T) {
+	b, p := newScriptedUI(t, "daily"), open(t)
 	p.do(chromedp.Navigate(b.url + "/#run/daily"))
-	tell := b.run("daily", 1)
-	tell(lambda.EventStarting, lambda.Event{})
-	tell(lambda.EventInvocation, lambda.Event{Payload: []byte("{}")})
+	emit := b.run("daily", 1)
+	emit(lambda.EventStarting, lambda.Event{})
+	emit(lambda.EventInvocation, lambda.Event{Payload: []byte("{}")})
 	const lines = 5000
 	for n := 1; n <= lines; n++ {
 		if n == lines/2 {
-			p.until(`document.querySelector("#run .said li")`) // so that some have come before
+			p.until(`document.querySelector("#run .said li")`) // display some lines before the rest arrive
 		}
-		tell(lambda.EventLog, lambda.Event{Line: fmt.Sprint("line ", n)})
+		emit(lambda.EventLog, lambda.Event{Line: fmt.Sprint("line ", n)})
 	}
 	p.until(fmt.Sprintf(`document.querySelector("#run .said li:last-child")?.textContent.endsWith("line %d")`, lines))
-	p.until(`document.querySelector("#run .gap")?.textContent === "4000 lines are left out here"`)
+	p.until(`document.querySelector("#run .gap")?.textContent === "4000 lines omitted"`)
 	order := evaluate[string](p, `(() => {
 		const all = [...document.querySelectorAll("#run .said li")], gap = all.findIndex(({ className }) => className === "gap");
 		return [all.length, gap, all[gap - 1].dataset.number, all[gap + 1].dataset.number].join(" ");
 	})()`)
 	if order != "1001 100 100 4101" {
-		t.Errorf("lines, the place of the gap, the lines around it: %s", order)
+		t.Errorf("line count, gap index and adjacent line numbers = %s", order)
 	}
 	p.clean()
 }
 
-func TestDatesAreAskedForByTheirDays(t *testing.T) {
-	b, p := newTold(t, "monthly"), open(t)
+func TestDatesFormSendsRange(t *testing.T) {
+	b, p := newScriptedUI(t, "monthly"), open(t)
 	p.do(chromedp.Navigate(b.url))
 	p.click("#monthly [data-do=next]")
 	if a := <-b.asked; a != (page.Action{Do: "next", Job: "monthly"}) {
-		t.Errorf("asked was %+v", a)
+		t.Errorf("action = %+v", a)
 	}
 	p.until(`document.getElementById("trouble").textContent.includes("next is not known here")`)
 	p.click("#monthly .dates summary")
 	evaluate[string](p, `document.querySelectorAll("#monthly input").forEach((field, i) => { field.value = ["2026-01-01", "2026-12-31"][i]; }), ""`)
 	p.click("#monthly [data-do=dates]")
 	if a := <-b.asked; a != (page.Action{Do: "dates", Job: "monthly", From: "2026-01-01", To: "2026-12-31"}) {
-		t.Errorf("asked was %+v", a)
+		t.Errorf("action = %+v", a)
 	}
 	p.shoot("dates.png")
+}
+
+func TestUIShowsFailedRun(t *testing.T) {
+	p := newScriptedUI(t, "daily")
+	p.look(1280, 1000, "light")
+	emit := p.run("daily", 1)
+	emit(lambda.EventInvocation, lambda.Event{Payload: []byte(`{"tick":"2026-12-01T02:00:00Z"}`)})
+	emit(lambda.EventLog, lambda.Event{Line: `{"msg":"run ended","request_id":"REQID","outcome":"failed","error":"no price","since":"2026-11-30T02:00:00Z"}`})
+	emit(lambda.EventEnded, lambda.Event{Result: &lambda.Result{FunctionError: "errorString", ErrorMessage: "no price"}})
+	p.board.SetLock(control.State{Job: "daily", Token: 1, Cursor: "order-17"})
+
+	p.until(`document.querySelector("#daily .cursor")?.textContent.includes("order-17")`)
+	p.until(`document.querySelector("#daily .why").textContent === "no price"`)
+	p.until(`getComputedStyle(document.querySelector("#lines [data-kind=trouble] span")).color === getComputedStyle(document.querySelector("#failed a")).color`)
+	if gap := evaluate[float64](p.tab, `innerHeight - document.querySelector("footer").getBoundingClientRect().bottom`); gap < 0 || gap > 50 {
+		t.Errorf("%g px below the footer, want the feed to fill the window", gap)
+	}
+	p.click("#daily .last")
+	p.until(`document.querySelector("#run .facts").textContent.includes("since 2026-11-30 02:00 UTC")`)
+	p.shoot("failed-run.png")
+	p.clean()
 }

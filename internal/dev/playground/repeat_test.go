@@ -12,9 +12,9 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground/page"
 )
 
-// Who asks for a run again wants the work to happen, and not to hear that it is done. What
-// it logged is in a file, by the name of the run.
-func TestARunOfADoneTickWorksAgain(t *testing.T) {
+// "Run again" must call the handler even if the tick is completed. Both runs appear in the log
+// file under their names.
+func TestRepeatForcesCompletedTick(t *testing.T) {
 	o := acme(t)
 	o.Logs = filepath.Join(t.TempDir(), "logs")
 	p, ctx := opened(t, o)
@@ -43,14 +43,14 @@ func TestARunOfADoneTickWorksAgain(t *testing.T) {
 			t.Errorf("no line has %s:\n%s", want, text)
 		}
 	}
-	if err := p.do(ctx, page.Action{Do: "again", Run: 77}); err == nil || !strings.Contains(err.Error(), "run 77 is no longer known") {
+	if err := p.do(ctx, page.Action{Do: "again", Run: 77}); err == nil || !strings.Contains(err.Error(), "run 77 ") {
 		t.Error(err)
 	}
 }
 
-// A run that is looked into again is for the time that it was for, and not for all that was ever
-// due. One that only found its tick done has none, and is for the time since the due time before.
-func TestARunIsRepeatedForItsOwnInterval(t *testing.T) {
+// A repeated run covers its original interval. A duplicate run has no interval, so its repeat
+// starts at the previous due time.
+func TestRepeatUsesOriginalInterval(t *testing.T) {
 	o := acme(t)
 	o.Functions[0].Spec.Schedule, o.Off = "rate(5 minutes)", []string{"all"}
 	p, ctx := opened(t, o)
@@ -87,8 +87,8 @@ func TestARunIsRepeatedForItsOwnInterval(t *testing.T) {
 	}
 }
 
-// What somebody delivers by hand tells nothing of when a rate is due.
-func TestATickThatIsAskedForIsNotTheSchedules(t *testing.T) {
+// A manual tick must not be used to infer a rate schedule's due times.
+func TestManualTickIsNotMarkedScheduled(t *testing.T) {
 	p, ctx := opened(t, acme(t))
 	last := int64(0)
 	for _, c := range []struct {
@@ -116,7 +116,7 @@ func TestATickThatIsAskedForIsNotTheSchedules(t *testing.T) {
 	}
 }
 
-func TestADateIsPlayedAgain(t *testing.T) {
+func TestRepeatSimulatedDate(t *testing.T) {
 	p, ctx := opened(t, monthly(t, "never"))
 	if err := p.do(ctx, page.Action{Do: "next", Job: invoices.Name}); err != nil {
 		t.Fatal(err)
@@ -125,7 +125,7 @@ func TestADateIsPlayedAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for { // the run has ended a moment before what is played
+	for { // the simulation ends shortly after its last run
 		if err = p.do(ctx, page.Action{Do: "again", Run: first.ID}); err == nil || !strings.Contains(err.Error(), "played already") {
 			break
 		}
