@@ -59,7 +59,7 @@ func TestModuleRunsAndReloadsJobs(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(m.dir, "jobs/first")); err != nil {
 		t.Fatal(err)
 	}
-	m.shows(address, "is no longer there")
+	m.shows(address, `"text":"removed"`)
 	if status := m.solotick(address, "status"); strings.Contains(status, "first") {
 		t.Errorf("status says:\n%s", status)
 	}
@@ -187,11 +187,11 @@ func TestModuleRequiresProfileForAWSAccess(t *testing.T) {
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", os.DevNull)
 	t.Setenv("AWS_PROFILE", "dev")
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
-	if out, said, code := m.run("invoke", "mail"); code != 1 || !strings.Contains(out, "solotick plays no AmazonSQS.SendMessage") || len(came) > 0 {
+	if out, said, code := m.run("invoke", "mail"); code != 1 || !strings.Contains(out, "does not emulate AmazonSQS.SendMessage") || len(came) > 0 {
 		t.Errorf("code %d: %s%s", code, out, said)
 	}
 	out, said, code := m.run("invoke", "mail", "--profile", "dev")
-	if code != 0 || !strings.Contains(said, "All other AWS services are at "+account.URL+", in eu-west-1, by your profile dev.") || len(came) != 1 {
+	if code != 0 || !strings.Contains(said, "All other AWS services are at "+account.URL+" (Region eu-west-1, profile dev).") || len(came) != 1 {
 		t.Fatalf("code %d: %s%s", code, out, said)
 	}
 	if sent := <-came; !strings.Contains(sent, "Credential=AKIADEV/") || strings.Contains(sent, "secret-of-dev") {

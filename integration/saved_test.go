@@ -30,7 +30,7 @@ func BenchmarkSavedChange(b *testing.B) {
 				text := fmt.Sprint("edit-", n)
 				m.write("jobs/job-0/main.go", strings.Replace(source, "error { return nil }", "error { println(`"+text+"`); return nil }", 1))
 				saved := time.Now()
-				for strings.Count(said.String(), "changed: job-0 built again") < n {
+				for strings.Count(said.String(), "changed: job-0 rebuilt") < n {
 					time.Sleep(5 * time.Millisecond)
 				}
 				ready += time.Since(saved)

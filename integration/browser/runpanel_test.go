@@ -17,6 +17,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/dev/playground/page"
 	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -154,18 +155,19 @@ func TestDatesFormSendsRange(t *testing.T) {
 }
 
 func TestUIShowsFailedRun(t *testing.T) {
-	p := newScriptedUI(t, "daily")
+	b, p := newScriptedUI(t, "daily"), open(t)
+	p.do(chromedp.Navigate(b.url))
 	p.look(1280, 1000, "light")
-	emit := p.run("daily", 1)
+	emit := b.run("daily", 1)
 	emit(lambda.EventInvocation, lambda.Event{Payload: []byte(`{"tick":"2026-12-01T02:00:00Z"}`)})
-	emit(lambda.EventLog, lambda.Event{Line: `{"msg":"run ended","request_id":"REQID","outcome":"failed","error":"no price","since":"2026-11-30T02:00:00Z"}`})
+	emit(lambda.EventLog, lambda.Event{Line: `{"msg":"run ended","request_id":"00000001-0000","outcome":"failed","error":"no price","since":"2026-11-30T02:00:00Z"}`})
 	emit(lambda.EventEnded, lambda.Event{Result: &lambda.Result{FunctionError: "errorString", ErrorMessage: "no price"}})
-	p.board.SetLock(control.State{Job: "daily", Token: 1, Cursor: "order-17"})
+	b.SetLock(control.State{Job: "daily", Token: 1, Cursor: "order-17"})
 
 	p.until(`document.querySelector("#daily .cursor")?.textContent.includes("order-17")`)
 	p.until(`document.querySelector("#daily .why").textContent === "no price"`)
 	p.until(`getComputedStyle(document.querySelector("#lines [data-kind=trouble] span")).color === getComputedStyle(document.querySelector("#failed a")).color`)
-	if gap := evaluate[float64](p.tab, `innerHeight - document.querySelector("footer").getBoundingClientRect().bottom`); gap < 0 || gap > 50 {
+	if gap := evaluate[float64](p, `innerHeight - document.querySelector("footer").getBoundingClientRect().bottom`); gap < 0 || gap > 50 {
 		t.Errorf("%g px below the footer, want the feed to fill the window", gap)
 	}
 	p.click("#daily .last")

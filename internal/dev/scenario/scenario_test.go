@@ -45,7 +45,7 @@ func TestRunReportsFunctionThatCannotStart(t *testing.T) {
 	})
 	var out strings.Builder
 	_, err := Run(t.Context(), Options{Functions: folder, Listen: "127.0.0.1:0", KeepLogs: t.TempDir(), Out: &out})
-	want := "function order-sweeper, " + folder + "/order-sweeper/bootstrap: step \"two normal ticks\": it does not start: Runtime exited with error: exit status 3, and it said nothing; build it with"
+	want := "function order-sweeper, " + folder + "/order-sweeper/bootstrap: step \"two normal ticks\": it does not start: Runtime exited with error: exit status 3; no output; build it with"
 	if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(out.String(), "verdict") {
 		t.Errorf("got %v\nwant %s", err, want)
 	}
