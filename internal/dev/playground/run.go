@@ -243,7 +243,7 @@ func (p *Playground) startWith(ctx context.Context, running *sync.WaitGroup) {
 		}
 	})
 	for _, address := range p.serviceAddresses() {
-		for !answers(waiting, address) {
+		for !isListening(waiting, address) {
 			if !wait.For(waiting, 50*time.Millisecond) {
 				if errors.Is(waiting.Err(), context.DeadlineExceeded) {
 					p.warn("a job's environment refers to " + address + ", but nothing is listening there")
