@@ -13,10 +13,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The numbers of a job, for its function and for the program that deploys it.
+// The function and the CDK app share these settings.
 var invoiceReminder = job.Spec{Name: "invoice-reminder", Schedule: "rate(1 hour)"}
 
-// The work of the job. The whole main of its function is
+// remind is the job's handler. A deployed function needs only this main:
 //
 //	func main() { solotick.Start(invoiceReminder, remind) }
 func remind(_ context.Context, run *solotick.Run) error {
@@ -24,10 +24,10 @@ func remind(_ context.Context, run *solotick.Run) error {
 	return nil
 }
 
-// Lambda would run the job like this, each time that it is due.
+// This example invokes the job once for each tick, as Lambda would.
 func Example() {
 	ctx := context.Background()
-	client := locktest.New().Client() // a DynamoDB in memory
+	client := locktest.New().Client() // in-memory DynamoDB
 	if err := locktest.CreateTable(ctx, client, "locks", "pk", "sk"); err != nil {
 		panic(err)
 	}
@@ -36,7 +36,7 @@ func Example() {
 		panic(err)
 	}
 	nine := time.Date(2026, 1, 2, 9, 0, 0, 0, time.UTC)
-	for _, due := range []time.Time{nine, nine.Add(time.Hour), nine.Add(time.Hour)} { // the last is delivered twice
+	for _, due := range []time.Time{nine, nine.Add(time.Hour), nine.Add(time.Hour)} { // the last tick is a duplicate
 		result, err := singleton.Do(ctx, locks, invoiceReminder, events.Tick{Time: due}, remind)
 		fmt.Println(result.Outcome, err)
 	}

@@ -19,45 +19,45 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// runtimeAPI is the variable that a process has in Lambda only.
+// runtimeAPI names a variable that is set only in Lambda.
 const runtimeAPI = "AWS_LAMBDA_RUNTIME_API"
 
-// program is that of a function, with the variables that it has read before it starts.
+// program records the environment variables that main reads before it calls Start.
 type program struct {
 	dynamoDB  func() *dynamodb.Client
 	variables []wiring.Variable
 	described []describe.Variable
 }
 
-// read returns a variable's value, and keeps the variable for start to check. The placeholder is
-// its value where it cannot be used: start then ends the process before anything uses it.
+// read returns a variable's value and records the variable for start to validate. If the value
+// is missing or invalid, read returns placeholder.
 func (p *program) read(kind describe.Kind, variable func(name, what string, into *string) wiring.Variable, name, what, placeholder string) string {
 	value := placeholder
 	v := variable(name, what, &value)
 	if set := os.Getenv(name); set != "" {
-		_ = v.Set(set) // start says what is wrong with it
+		_ = v.Set(set) // start reports the error
 	}
-	if d := (describe.Variable{Name: name, Kind: kind, Want: v.Want}); !slices.Contains(p.described, d) { // two parts of a job may need one table
+	if d := (describe.Variable{Name: name, Kind: kind, Want: v.Want}); !slices.Contains(p.described, d) { // a job may read the same variable twice
 		p.variables, p.described = append(p.variables, v), append(p.described, d)
 	}
 	return value
 }
 
-// start serves invocations for as long as the process lives. Outside Lambda, and where
-// something is wrong, it returns the process's exit code.
+// start serves invocations until the process exits. It returns an exit code only outside
+// Lambda or if the configuration is invalid.
 func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (code int) {
 	changed, err := spec, error(nil)
 	if numbers := os.Getenv(describe.Spec); numbers != "" {
 		if changed, err = describe.ReadSpec(spec, numbers); err != nil {
-			err = fmt.Errorf("%w; correct it, or remove it to run with the job's own numbers", err)
+			err = fmt.Errorf("%w; fix it, or remove it to use the job's own settings", err)
 		}
 	}
 	err = errors.Join(err, changed.Validate())
 	if work == nil {
-		err = errors.Join(err, errors.New("the work is nil: pass the function that does the job"))
+		err = errors.Join(err, errors.New("the handler is nil: pass the job's function to Start"))
 	}
 	if os.Getenv(runtimeAPI) == "" {
-		if err == nil || os.Getenv(describe.File) != "" && work != nil { // a tool checks the numbers itself
+		if err == nil || os.Getenv(describe.File) != "" && work != nil { // the CLI validates the settings itself
 			return p.describe(changed, stderr)
 		}
 		return fail(stderr, spec, err)
@@ -72,12 +72,12 @@ func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (c
 }
 
 func fail(stderr io.Writer, spec job.Spec, err error) int {
-	_, _ = fmt.Fprintf(stderr, "solotick: the function of job %q cannot start: %v\n", spec.Name, err)
+	_, _ = fmt.Fprintf(stderr, "solotick: job %q cannot start: %v\n", spec.Name, err)
 	return 1
 }
 
-// describe tells a tool, or a person who has started the program by hand, what it is, and
-// returns its exit code.
+// describe writes the job's description for the CLI, or prints usage help if a user ran the
+// binary. It returns the exit code.
 func (p *program) describe(spec job.Spec, stderr io.Writer) int {
 	if file := os.Getenv(describe.File); file != "" {
 		text, err := json.Marshal(describe.Program{Version: describe.Version, Job: spec, Variables: p.described})
@@ -85,7 +85,7 @@ func (p *program) describe(spec job.Spec, stderr io.Writer) int {
 			err = os.WriteFile(file, append(text, '\n'), 0o600)
 		}
 		if err != nil {
-			_, _ = fmt.Fprintf(stderr, "solotick: job %q cannot be described in the file of %s: %v\n", spec.Name, describe.File, err)
+			_, _ = fmt.Fprintf(stderr, "solotick: job %q: write description to %s: %v\n", spec.Name, describe.File, err)
 			return 1
 		}
 		return 0
@@ -94,10 +94,10 @@ func (p *program) describe(spec job.Spec, stderr io.Writer) int {
 	if spec.Schedule != "" {
 		due = strings.TrimSpace(spec.Schedule + " " + spec.TimeZone)
 	}
-	_, _ = fmt.Fprintf(stderr, `This is the Lambda function of the job %s, %s, and it runs in Lambda only.
-To play it on this machine, type in the folder of its module:
-  solotick up               all jobs there, with their schedules
-  solotick invoke %s        this one, once
+	_, _ = fmt.Fprintf(stderr, `This is the Lambda function for job %s, %s.
+To run it locally, use one of these commands in the module's directory:
+  solotick up               run all jobs on their schedules
+  solotick invoke %s        run this job once
 `, spec.Name, due, spec.Name)
 	return 1
 }

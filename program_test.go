@@ -24,10 +24,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// whichMain is the variable that makes the test binary the program of a function.
+// whichMain names the variable that makes the test binary run an entry of mains.
 const whichMain = "START_TEST_MAIN"
 
-// mains are those programs. Each ends with the call of Start.
+// mains holds the main functions under test. Each one ends by calling Start.
 var mains = map[string]func(){
 	"without data": func() {
 		solotick.Start(job.Spec{Name: "reminder", Schedule: "rate(1 hour)"}, func(context.Context, *solotick.Run) error { return nil })
@@ -40,7 +40,7 @@ var mains = map[string]func(){
 		_ = solotick.Table("STOCK_TABLE", "with the stock")
 		_ = solotick.Table("STOCK_TABLE", "with the stock")
 		if solotick.URL("SUPPLIER_URL", "of the supplier's prices") == "" || solotick.Text("SENDER", "the sender of the reminders") == "" {
-			panic("a variable that is not set is read as nothing")
+			panic("an unset variable returned no placeholder")
 		}
 		solotick.Start(stockCount, func(context.Context, *solotick.Run) error { return nil })
 	},
@@ -87,8 +87,8 @@ func (c counter) count(ctx context.Context, run *solotick.Run) error {
 	}})
 }
 
-// started runs a program outside Lambda, with these variables and no others.
-func started(t *testing.T, program string, env ...string) (code int, said string) {
+// started runs a main function outside Lambda, with env as its entire environment.
+func started(t *testing.T, program string, env ...string) (code int, output string) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -103,7 +103,7 @@ func started(t *testing.T, program string, env ...string) (code int, said string
 	return command.ProcessState.ExitCode(), string(out)
 }
 
-// function is a program behind the local Lambda, with a DynamoDB.
+// function is a test binary that runs on the Lambda and DynamoDB emulators.
 type function struct {
 	*testing.T
 	db      *locktest.DB
@@ -114,7 +114,7 @@ type function struct {
 	peers map[string]bool // the connections to DynamoDB
 }
 
-// deploy makes a function of a program.
+// deploy registers an entry of mains with the Lambda emulator.
 func deploy(t *testing.T, program string, env map[string]string) *function {
 	t.Helper()
 	self, err := os.Executable()
@@ -145,15 +145,14 @@ func deploy(t *testing.T, program string, env map[string]string) *function {
 	return f
 }
 
-// invoke runs the function for a tick, and returns its answer and what it has said by
-// its end.
-func (f *function) invoke(tick string) (answer lambda.Result, said []string) {
+// invoke runs the function for a tick and returns its response and log lines.
+func (f *function) invoke(tick string) (answer lambda.Result, output []string) {
 	f.Helper()
 	answer, err := f.service.Invoke(f.Context(), "function", []byte(`{"tick":"`+tick+`"}`))
 	if err != nil {
 		f.Fatal(err)
 	}
-	if err := f.service.Close(); err != nil { // every line has come
+	if err := f.service.Close(); err != nil { // flushes the log
 		f.Fatal(err)
 	}
 	f.mu.Lock()

@@ -1,5 +1,4 @@
-// Package attribute makes, reads and describes the attribute values of DynamoDB that
-// solotick's items are made of.
+// Package attribute builds, reads and describes DynamoDB attribute values.
 package attribute
 
 import (
@@ -9,15 +8,15 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 )
 
-// String makes a string.
+// String returns a string attribute.
 func String(s string) types.AttributeValue { return &types.AttributeValueMemberS{Value: s} }
 
-// Number makes a whole number; its digits are exact.
+// Number returns a number attribute.
 func Number(n int64) types.AttributeValue {
 	return &types.AttributeValueMemberN{Value: strconv.FormatInt(n, 10)}
 }
 
-// Text reads a string; ok is false for whatever is none.
+// Text returns the string in v. It reports false if v is not a string.
 func Text(v types.AttributeValue) (text string, ok bool) {
 	s, ok := v.(*types.AttributeValueMemberS)
 	if !ok {
@@ -26,8 +25,7 @@ func Text(v types.AttributeValue) (text string, ok bool) {
 	return s.Value, true
 }
 
-// Integer reads a whole number without a float on the way: tokens are exact up to the
-// largest int64.
+// Integer parses v as an int64. It avoids floating point, so large fencing tokens stay exact.
 func Integer(v types.AttributeValue) (int64, error) {
 	n, ok := v.(*types.AttributeValueMemberN)
 	if !ok {
@@ -36,8 +34,8 @@ func Integer(v types.AttributeValue) (int64, error) {
 	return strconv.ParseInt(n.Value, 10, 64)
 }
 
-// Describe says for people what a value is: a number with its digits, and of anything else
-// the kind only, because it may be anybody's data.
+// Describe formats v for an error message. It shows the contents of numbers only, because
+// other values may be sensitive.
 func Describe(v types.AttributeValue) string {
 	switch v := v.(type) {
 	case nil:
@@ -64,5 +62,5 @@ func Describe(v types.AttributeValue) string {
 	}
 }
 
-// maxDigits is more than the 38 digits of DynamoDB, a sign, a point and an exponent.
+// maxDigits allows for DynamoDB's 38 digits plus a sign, a decimal point and an exponent.
 const maxDigits = 48

@@ -58,7 +58,7 @@ func TestNowLeavesOutWhatWasHeld(t *testing.T) {
 			{func() { time.Sleep(time.Second) }, time.Second, 0},
 			{func() { j.held(time.Hour) }, time.Second, time.Hour},
 			{func() { time.Sleep(time.Second) }, 2 * time.Second, time.Hour},
-			{func() { j.hold(); time.Sleep(time.Minute) }, 2 * time.Second, time.Hour + time.Minute}, // let go, and nobody has noticed it yet
+			{func() { j.hold(); time.Sleep(time.Minute) }, 2 * time.Second, time.Hour + time.Minute}, // resumed, but not yet recorded
 			{func() { j.letGo(); time.Sleep(time.Second) }, 3 * time.Second, time.Hour + time.Minute},
 		} {
 			step.do()
@@ -82,7 +82,7 @@ func TestNowNeverGoesBack(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if now := c.Now().Mono; now-before != time.Second {
-			t.Errorf("the job's time goes on by %s in a second", now-before)
+			t.Errorf("the clock advanced by %s in a second", now-before)
 		}
 	})
 }
@@ -212,6 +212,6 @@ func TestADeployedProcessHasTheSystemsTime(t *testing.T) {
 	}
 	t.Setenv(PauseFile, "somewhere")
 	if c, ok := FromEnv().(*pausable); !ok || c.Now().Paused != 0 {
-		t.Error("there is no clock, or nobody has held the job and it stood still")
+		t.Error("the clock is missing or reports a pause that did not happen")
 	}
 }

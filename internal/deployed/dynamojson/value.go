@@ -6,11 +6,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 )
 
-// MaxDepth is how deep lists and maps may nest.
+// MaxDepth is the maximum nesting depth of lists and maps.
 const MaxDepth = 32
 
 // Value is an attribute value. Exactly one member must be set. Decoding into typed
-// fields refuses values of the wrong JSON type.
+// fields rejects values of the wrong JSON type.
 type Value struct {
 	S    *string           `json:",omitempty"`
 	N    *string           `json:",omitempty"`
@@ -27,14 +27,14 @@ type Value struct {
 // Item is an item, a key, or the values of an expression.
 type Item map[string]*Value
 
-// ValueError is what DynamoDB says of a value that is none.
+// ValueError is DynamoDB's error message for a malformed value.
 type ValueError string
 
-// Error is DynamoDB's own text.
+// Error returns the message.
 func (f ValueError) Error() string { return string(f) }
 
-// The faults of a value's form. What it means, such as whether a number is one, is
-// DynamoDB's to check.
+// These errors concern a value's structure. DynamoDB validates the contents, such as number
+// syntax.
 const (
 	ErrEmpty   ValueError = "Supplied AttributeValue is empty, must contain exactly one of the supported datatypes"
 	ErrSeveral ValueError = "Supplied AttributeValue has more than one datatypes set, must contain exactly one of the supported datatypes"
@@ -42,7 +42,7 @@ const (
 	ErrUnnamed ValueError = "Empty attribute name"
 )
 
-// Check looks at the form of one value, and not at those within it. depth counts from 1.
+// Check validates the structure of v, but not of nested values. The top level has depth 1.
 func (v *Value) Check(depth int) error {
 	n := 0
 	if v != nil {
@@ -66,12 +66,13 @@ func (v *Value) Check(depth int) error {
 	return nil
 }
 
-// SDK returns the item as the SDK has it; nil stays nil. The error is a [ValueError].
+// SDK converts the item to the SDK's types. It returns nil for a nil item. Any error is a
+// [ValueError].
 func (i Item) SDK() (map[string]types.AttributeValue, error) { return i.sdk(1) }
 
 func (i Item) sdk(depth int) (map[string]types.AttributeValue, error) {
 	if i == nil {
-		return nil, nil // a parameter that is not there stays away
+		return nil, nil // an omitted parameter stays omitted
 	}
 	out := make(map[string]types.AttributeValue, len(i))
 	for name, v := range i {
@@ -123,7 +124,7 @@ func (v *Value) sdk(depth int) (types.AttributeValue, error) {
 	}
 }
 
-// FromSDK returns an item that the SDK has read or made; nil stays nil.
+// FromSDK converts an item from the SDK's types. It returns nil for a nil item.
 func FromSDK(attributes map[string]types.AttributeValue) Item {
 	if attributes == nil {
 		return nil

@@ -20,8 +20,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
 )
 
-// echo is a DynamoDB that reads the item of each PutItem and answers with it, as a
-// GetItem does: the SDK itself is on both sides of this package.
+// echo is a fake DynamoDB that returns the item of each PutItem. This tests the package
+// against the SDK's encoder and decoder.
 type echo struct {
 	got map[string]types.AttributeValue
 }
@@ -39,7 +39,7 @@ func (e *echo) Do(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Body: io.NopCloser(bytes.NewReader(out)), Request: r}, err
 }
 
-func TestTheSDKWritesAndReadsTheSame(t *testing.T) {
+func TestRoundTripThroughSDK(t *testing.T) {
 	e := &echo{}
 	client := dynamodb.New(dynamodb.Options{Region: "eu-central-1", Credentials: credentials.NewStaticCredentialsProvider("a", "b", ""), HTTPClient: e, Retryer: aws.NopRetryer{}})
 	rapid.Check(t, func(rt *rapid.T) {
@@ -49,15 +49,15 @@ func TestTheSDKWritesAndReadsTheSame(t *testing.T) {
 			rt.Fatal(err)
 		}
 		if !reflect.DeepEqual(e.got, item) {
-			rt.Fatalf("was read as %s", shown(e.got))
+			rt.Fatalf("request decoded as %s", shown(e.got))
 		}
 		if !reflect.DeepEqual(out.Attributes, item) {
-			rt.Fatalf("was answered as %s", shown(out.Attributes))
+			rt.Fatalf("response decoded as %s", shown(out.Attributes))
 		}
 	})
 }
 
-// values are attribute values of any type, as deep as asked for.
+// values generates attribute values of any type, nested up to depth.
 func values(depth int) *rapid.Generator[types.AttributeValue] {
 	text, binary := rapid.String(), rapid.SliceOfN(rapid.Byte(), 0, 8)
 	number := rapid.Map(rapid.Float64(), func(f float64) string { return fmt.Sprint(f) })
@@ -93,7 +93,7 @@ func shown(item map[string]types.AttributeValue) []byte {
 	return text
 }
 
-func TestWhatIsNoValueIsRefused(t *testing.T) {
+func TestSDKRejectsMalformedValues(t *testing.T) {
 	for text, want := range map[string]dynamojson.ValueError{
 		`{"a":{}}`:                      dynamojson.ErrEmpty,
 		`{"a":null}`:                    dynamojson.ErrEmpty,
@@ -104,7 +104,7 @@ func TestWhatIsNoValueIsRefused(t *testing.T) {
 		`{"a":{"M":{"":{"S":"x"}}}}`:    dynamojson.ErrUnnamed,
 		`{"a":` + nested(33) + `}`:      dynamojson.ErrTooDeep,
 		`{"a":` + nested(32) + `}`:      "",
-		`{"a":{"SS":[]},"b":{"B":""}}`:  "", // what it means is DynamoDB's to judge
+		`{"a":{"SS":[]},"b":{"B":""}}`:  "", // DynamoDB validates the contents
 		`{"a":{"N":"1e400"},"b":null }`: dynamojson.ErrEmpty,
 	} {
 		var item dynamojson.Item
@@ -119,12 +119,12 @@ func TestWhatIsNoValueIsRefused(t *testing.T) {
 	}
 }
 
-// nested is a text in lists, so many values deep.
+// nested returns a string value inside lists, at the given depth.
 func nested(depth int) string {
 	return strings.Repeat(`{"L":[`, depth-1) + `{"S":"x"}` + strings.Repeat(`]}`, depth-1)
 }
 
-// FuzzItem reads any text as an item. What is one comes back as it was.
+// FuzzItem checks that every valid item survives a round trip.
 func FuzzItem(f *testing.F) {
 	for _, seed := range []string{
 		`{"a":{"S":"x"},"b":{"N":"1"},"c":{"B":"eA=="},"d":{"BOOL":false},"e":{"NULL":true}}`,

@@ -1,4 +1,4 @@
-// Package httpclient has the AWS SDK send a request once, and keep its connections.
+// Package httpclient controls the AWS SDK's retries and connection reuse.
 package httpclient
 
 import (
@@ -10,24 +10,23 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 )
 
-// Once has an operation send a single request, for callers that try again themselves: they
-// must know when each write was first sent, bound every try, and not be starved by the budget
-// for retries that all users of the client share.
+// Once disables the SDK's retries for an operation. Use it if the caller retries by itself.
+// The caller then knows when a write was first sent, can set a timeout for each attempt, and
+// does not depend on the client's shared retry quota.
 func Once(o *dynamodb.Options) {
 	o.Retryer = once
 	o.HTTPClient = PlainBodies(o.HTTPClient)
 }
 
-// once is the SDK's own retryer, which every program with a client has in it. No error is worth another try to it.
+// once retries nothing. It uses the standard retryer, which is already linked into the binary.
 var once = retry.NewStandard(func(o *retry.StandardOptions) { o.Retryables = nil })
 
-// PlainBodies returns a client that shows net/http nothing of a request's body but Read and Close.
+// PlainBodies returns a client whose request bodies expose only Read and Close to net/http.
 //
-// The SDK closes the body as soon as the headers of an answer are there. If net/http
-// still looks for the body's end through its WriteTo at that moment, it takes that for
-// a failed write and drops the connection: with an endpoint that is near, a quarter of
-// the requests have to open a new one, and now and then an answer is lost. The SDK sends
-// the request again, which a write that is conditional on its own absence does not survive.
+// The SDK closes a request body as soon as the response headers arrive. If net/http is still
+// calling the body's WriteTo, it sees a failed write and drops the connection. With a nearby
+// endpoint, this affects a quarter of requests and sometimes loses the response. The SDK then
+// retries, and a conditional write fails because it was already applied.
 func PlainBodies(client aws.HTTPClient) aws.HTTPClient {
 	if _, is := client.(plainBodies); is {
 		return client
@@ -37,7 +36,7 @@ func PlainBodies(client aws.HTTPClient) aws.HTTPClient {
 
 type plainBodies struct{ aws.HTTPClient }
 
-// Do sends the request, which the SDK has made for this one call.
+// Do sends r. It may modify r, because the SDK builds a new request for each call.
 func (p plainBodies) Do(r *http.Request) (*http.Response, error) {
 	if r.Body != nil && r.Body != http.NoBody {
 		r.Body = struct{ io.ReadCloser }{r.Body}

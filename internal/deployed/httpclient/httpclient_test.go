@@ -17,7 +17,7 @@ func TestPlainBodiesHideTheirWriteTo(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, is := r.Body.(io.WriterTo); !is {
-		t.Fatal("the test's own body has no WriteTo, so it shows nothing")
+		t.Fatal("the test needs a body that implements WriteTo")
 	}
 	_, err = PlainBodies(client(func(r *http.Request) (*http.Response, error) {
 		if _, is := r.Body.(io.WriterTo); is {
@@ -26,7 +26,7 @@ func TestPlainBodiesHideTheirWriteTo(t *testing.T) {
 		if body, err := io.ReadAll(r.Body); string(body) != "{}" || err != nil {
 			t.Errorf("the body is %q, %v", body, err)
 		}
-		return nil, nil //nolint:nilnil // nobody reads the answer
+		return nil, nil //nolint:nilnil // the response is unused
 	})).Do(r)
 	if err != nil {
 		t.Fatal(err)

@@ -9,8 +9,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-func TestAnSDKCommits(t *testing.T) {
-	w := newWorld(t)
+func TestCommitThroughSDK(t *testing.T) {
+	w := newFixture(t)
 	for _, want := range []singleton.Outcome{singleton.Completed, singleton.Duplicate} {
 		res, err := w.run(noon, func(*singleton.Run) error {
 			_, err := w.sdk("/commit").TransactWriteItems(t.Context(), &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{add("a")}})
@@ -20,7 +20,7 @@ func TestAnSDKCommits(t *testing.T) {
 			t.Errorf("%s, %v", res.Outcome, err)
 		}
 		if n := w.n("a"); n != "1" {
-			t.Errorf("it was written %q times", n)
+			t.Errorf("item written %q times", n)
 		}
 	}
 }

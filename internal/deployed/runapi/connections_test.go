@@ -12,7 +12,7 @@ import (
 
 func TestConnectionsAboveTheLimitWaitAndAreServed(t *testing.T) {
 	const limit = 4
-	w := newWorld(t, func(c *Config) { c.MaxConnections = limit })
+	w := newFixture(t, func(c *Config) { c.MaxConnections = limit })
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, w.server.url+"/run", nil)
 	if err != nil {
 		t.Fatal(err)

@@ -1,41 +1,35 @@
-// Package runapi is the address by which a program in any language takes part in its
-// run: it asks what the run is for, and its writes are protected as those of a job in
-// Go are. The program is a child of a process that holds the job's lock.
+// Package runapi serves the run API, which gives a job in any language its run's details and
+// fenced writes. The server runs in the process that holds the lock, and the job is a child
+// process.
 //
-// The address is in the child's variable SOLOTICK_RUN. It is on loopback and has a
-// random path, which other users of the machine do not know.
+// The child finds the URL in SOLOTICK_RUN. The server listens on loopback and uses a random
+// path to keep other local users out.
 //
-//	GET  /run         tick, since, cursor, token, and the held check
-//	POST /commit      these writes and "tick done", or neither
-//	POST /checkpoint  these writes and the cursor, or neither
-//	POST /count       numbers for the run's result
-//	POST /            DynamoDB
+//	GET  /run         return the tick, since, cursor, token and lease condition check
+//	POST /commit      apply writes and complete the tick, atomically
+//	POST /checkpoint  apply writes and save the cursor, atomically
+//	POST /count       add counts to the run's result
+//	POST /            proxy a DynamoDB request
 //
-// # DynamoDB's own protocol
+// # AWS SDKs
 //
-// The address itself speaks it, and so do /commit and /checkpoint/CURSOR for
-// TransactWriteItems. So the AWS SDK of any language is the client, with its own types
-// and exceptions: it is given the address as the endpoint of DynamoDB. Where the fence
-// is asked for, a variable of the SDKs does that for all their clients, and a program
-// is fenced without a changed line.
+// Any AWS SDK can use the base URL as its DynamoDB endpoint. The /commit and
+// /checkpoint/CURSOR paths accept TransactWriteItems. With [Config.Fence], an environment
+// variable redirects all of the child's DynamoDB clients, so its code needs no change.
 //
 // # The fence
 //
-// PutItem, UpdateItem, DeleteItem, TransactWriteItems and BatchWriteItem become one
-// transaction each with the held check, by [singleton.Run.Write]: it is applied only
-// while the run holds the lock. Reads are signed anew and passed on. What cannot be
-// fenced is refused, unless it is named in [Config.Unfenced]; the refusal has the name.
-// Nothing is written outside of a run.
-//
-// What differs from DynamoDB, besides that:
-//
-//   - A write costs twice the units, and two for the check.
-//   - The answer to a write has no ConsumedCapacity and no ItemCollectionMetrics.
-//   - A transaction has 99 actions, not 100.
-//   - A ClientRequestToken is known to the run that it came to, and to no other.
+// PutItem, UpdateItem, DeleteItem, TransactWriteItems and BatchWriteItem go through
+// [singleton.Run.Write], so they succeed only while the run holds the lock. Reads are signed
+// again and forwarded. A write that cannot be fenced is rejected unless [Config.Unfenced]
+// lists it. Writes outside a run are rejected.
 //
 // # Limits
 //
-// A request has up to 16 MB, as for DynamoDB. More than [maxRequests] at once are refused
-// with DynamoDB's ThrottlingException, after which SDKs try again.
+//   - A write costs twice the capacity units, plus two units for the lease check.
+//   - Write responses omit ConsumedCapacity and ItemCollectionMetrics.
+//   - A transaction can have 99 actions instead of 100.
+//   - A ClientRequestToken deduplicates requests only within one run.
+//   - A request can be up to 16 MB, as in DynamoDB.
+//   - Concurrent requests above [maxRequests] get a ThrottlingException, which SDKs retry.
 package runapi

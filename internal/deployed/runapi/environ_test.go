@@ -6,19 +6,19 @@ import (
 	"testing"
 )
 
-func TestTheChildsVariables(t *testing.T) {
-	w := newWorld(t)
+func TestEnviron(t *testing.T) {
+	w := newFixture(t)
 	if got := w.server.Environ(); len(got) != 1 || !strings.HasPrefix(got[0], "SOLOTICK_RUN=http://127.0.0.1:") {
 		t.Error(got)
 	}
-	fenced := newWorld(t, func(c *Config) { c.Fence = true })
+	fenced := newFixture(t, func(c *Config) { c.Fence = true })
 	if got, want := fenced.server.Environ(), "AWS_ENDPOINT_URL_DYNAMODB="+fenced.server.url; !slices.Contains(got, want) {
 		t.Errorf("%v, expected %s", got, want)
 	}
 }
 
-// A request for this machine that went to a proxy would not come back.
-func TestTheAddressIsNotBehindAProxy(t *testing.T) {
+// A proxy cannot reach the run API on loopback.
+func TestNoProxyIncludesLoopback(t *testing.T) {
 	for name, c := range map[string]struct {
 		env  map[string]string
 		want []string
@@ -33,7 +33,7 @@ func TestTheAddressIsNotBehindAProxy(t *testing.T) {
 	}
 }
 
-func TestTheFenceIsConfigured(t *testing.T) {
+func TestSetFence(t *testing.T) {
 	for value, want := range map[string]Config{
 		"":                                     {},
 		"dynamodb":                             {Fence: true},
@@ -50,7 +50,7 @@ func TestTheFenceIsConfigured(t *testing.T) {
 		}
 	}
 	t.Setenv(ignoresEndpoints, "True")
-	if _, err := Listen(t.Context(), Config{Client: newWorld(t).db.Client(), Fence: true}); err == nil || !strings.Contains(err.Error(), ignoresEndpoints) {
+	if _, err := Listen(t.Context(), Config{Client: newFixture(t).db.Client(), Fence: true}); err == nil || !strings.Contains(err.Error(), ignoresEndpoints) {
 		t.Error(err)
 	}
 }

@@ -19,18 +19,18 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// fault is the answer to a request that was refused, in DynamoDB's form, of which SDKs make
-// an exception. Cancelled transactions have another case of the message, and reasons.
-type fault struct {
-	Type                string          `json:"__type"` // a code of ours or of DynamoDB's
+// apiError is an error response in DynamoDB's format. A canceled transaction uses "Message"
+// instead of "message" and adds cancellation reasons.
+type apiError struct {
+	Type                string          `json:"__type"` // error code
 	Text                string          `json:"message,omitempty"`
 	Canceled            string          `json:"Message,omitempty"`
-	Item                dynamojson.Item `json:"Item,omitempty"` // that refused the condition, where the sender wants it
+	Item                dynamojson.Item `json:"Item,omitempty"` // the item that failed the condition, if requested
 	CancellationReasons []reason        `json:",omitempty"`
 
-	ours     bool   // DynamoDB did not say so itself
+	ours     bool   // the error comes from solotick, not DynamoDB
 	status   int    // 0: 400
-	unfenced string // the name in [unfenceable] by which the write may do without the fence
+	unfenced string // the entry in [unfenceable] that would allow the write
 }
 
 type reason struct {
@@ -39,21 +39,21 @@ type reason struct {
 	Item    dynamojson.Item `json:",omitempty"`
 }
 
-func (f *fault) Error() string { return f.Text + f.Canceled }
+func (f *apiError) Error() string { return f.Text + f.Canceled }
 
-// refusal is a fault that we have found.
-func refusal(code, text string) *fault { return &fault{Type: code, Text: text, ours: true} }
+// reject returns an error that originates in this server.
+func reject(code, text string) *apiError { return &apiError{Type: code, Text: text, ours: true} }
 
-func invalid(text string) *fault { return refusal("ValidationException", text) }
+func invalid(text string) *apiError { return reject("ValidationException", text) }
 
 var (
-	errNoRun = refusal("NoRun", "no run is under way, so nothing may be written: do it in the handler, before it returns, and not while its module is loaded")
+	errNoRun = reject("NoRun", "no run is in progress: write inside the handler, not during initialization or after the handler returns")
 	errLost  = lockkit.ErrLeaseLost
 )
 
-// transactionCancelled is a transaction that DynamoDB cancelled, with the sender's reasons only.
-func transactionCancelled(reasons []types.CancellationReason) *fault {
-	f := &fault{Type: "TransactionCanceledException"}
+// transactionCancelled builds a cancellation error from the reasons for the client's actions.
+func transactionCancelled(reasons []types.CancellationReason) *apiError {
+	f := &apiError{Type: "TransactionCanceledException"}
 	codes := make([]string, len(reasons))
 	for i, r := range reasons {
 		codes[i] = aws.ToString(r.Code)
@@ -63,9 +63,9 @@ func transactionCancelled(reasons []types.CancellationReason) *fault {
 	return f
 }
 
-// faultOf finds DynamoDB's words for an error, or ours.
-func faultOf(err error) fault {
-	if f, ok := errors.AsType[*fault](err); ok {
+// toAPIError converts err to a response. It preserves DynamoDB's code and message, if any.
+func toAPIError(err error) apiError {
+	if f, ok := errors.AsType[*apiError](err); ok {
 		return *f
 	}
 	code := "RunRefused"
@@ -80,21 +80,20 @@ func faultOf(err error) fault {
 	case errors.Is(err, lockkit.ErrUnknownOutcome):
 		code = "OutcomeUnknown"
 	case answered:
-		return fault{Type: api.ErrorCode(), Text: api.ErrorMessage()}
+		return apiError{Type: api.ErrorCode(), Text: api.ErrorMessage()}
 	}
-	return *refusal(code, err.Error())
+	return *reject(code, err.Error())
 }
 
-// writeError answers with an error as DynamoDB does. SDKs try again what is throttled, and where
-// DynamoDB did not answer.
+// writeError sends an error in DynamoDB's format. SDKs retry throttling and network errors.
 func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
-	f := faultOf(err)
+	f := toAPIError(err)
 	if f.ours {
 		_, operation, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 		if operation == "" {
 			operation = r.Method + " " + strings.TrimPrefix(r.URL.Path, s.path)
 		}
-		s.cfg.Logger.LogAttrs(r.Context(), slog.LevelWarn, "request of the program refused",
+		s.cfg.Logger.LogAttrs(r.Context(), slog.LevelWarn, "run API request rejected",
 			slog.String("operation", operation), slog.String("code", f.Type), slog.String("error", f.Text))
 	}
 	if strings.HasSuffix(f.Type, "Exception") || f.Type == "InternalServerError" {
@@ -103,15 +102,15 @@ func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
 	write(w, cmp.Or(f.status, http.StatusBadRequest), f)
 }
 
-// write sends an answer with the checksum that DynamoDB gives.
+// write sends a response with DynamoDB's checksum header.
 func write(w http.ResponseWriter, status int, answer any) {
 	body, err := json.Marshal(answer)
-	if err != nil { // cannot happen: every part encodes itself
+	if err != nil { // unreachable: all response types can be encoded
 		status, body = http.StatusInternalServerError, []byte(`{"__type":"InternalServerError"}`)
 	}
 	w.Header().Set("Content-Type", "application/x-amz-json-1.0")
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	w.Header().Set("X-Amz-Crc32", strconv.FormatUint(uint64(crc32.ChecksumIEEE(body)), 10))
 	w.WriteHeader(status)
-	_, _ = w.Write(body) // or the sender is gone
+	_, _ = w.Write(body) // fails only if the client disconnected
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
 )
 
-// unfenceable is what no transaction can do, so that it is refused unless its name is in
-// [Config.Unfenced]: parameters, writes to another Region, and operations.
+// unfenceable lists the parameters and operations that a transaction does not support.
+// "Region" means a cross-Region write. Each is rejected unless [Config.Unfenced] lists it.
 const unfenceable = `ReturnValues Expected AttributeUpdates ConditionalOperator UpdateExpression Region
 	ExecuteStatement BatchExecuteStatement ExecuteTransaction StartBulkPutItems CancelBulkOperation
 	CreateBackup CreateGlobalTable CreateTable DeleteBackup DeleteResourcePolicy DeleteTable
@@ -26,9 +26,10 @@ const unfenceable = `ReturnValues Expected AttributeUpdates ConditionalOperator 
 	UpdateGlobalTableSettings UpdateKinesisStreamingDestination UpdateTable
 	UpdateTableReplicaAutoScaling UpdateTimeToLive`
 
-// notFenced is a write that cannot be fenced. why says what to use; name is in [unfenceable].
-func notFenced(name, why string) *fault {
-	f := refusal("NotFenced", fmt.Sprintf("solotick: %s; or let it be written without the lock's protection: %s=dynamodb,%s", why, FenceVariable, name))
+// notFenced returns the error for a write that cannot be fenced. name must be in
+// [unfenceable].
+func notFenced(name, why string) *apiError {
+	f := reject("NotFenced", fmt.Sprintf("solotick: %s; to allow the write without fencing, set %s=dynamodb,%s", why, FenceVariable, name))
 	f.unfenced = name
 	return f
 }
@@ -62,16 +63,15 @@ func (s *Server) reportFence(ended *activeRun) {
 	}
 }
 
-// dynamoDB answers a request for DynamoDB: a write under the lock, anything else as
-// DynamoDB does.
+// dynamoDB handles a DynamoDB request. It fences writes and forwards reads.
 //
-//nolint:contextcheck // a write belongs to its run, and not to its connection
+//nolint:contextcheck // a write uses the run's context, not the connection's
 func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation string, body []byte) error {
 	switch {
 	case operation == "":
-		return refusal("UnknownOperationException", "this is DynamoDB for AWS SDKs; what the run is for is at /run behind it")
+		return reject("UnknownOperationException", "this path expects a DynamoDB request from an AWS SDK: for the run's details, append /run")
 	case operation == "DescribeEndpoints":
-		return refusal("UnknownOperationException", "there is no other endpoint: clients that found one would write without the lock")
+		return reject("UnknownOperationException", "endpoint discovery is disabled because it would bypass the fence")
 	}
 	s.countRequest()
 	if s.bypass.Load() || reads(operation, body) {
@@ -87,20 +87,20 @@ func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation stri
 		write(w, http.StatusOK, answer)
 		return nil
 	}
-	if f, is := errors.AsType[*fault](err); !is || !slices.Contains(s.cfg.Unfenced, f.unfenced) {
+	if f, is := errors.AsType[*apiError](err); !is || !slices.Contains(s.cfg.Unfenced, f.unfenced) {
 		return err
 	}
-	// A program that stood still is found out at least here.
+	// Check the lease first, to detect a process that stalled and lost the lock.
 	if err := run.run.Write(run.ctx); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	defer context.AfterFunc(run.ctx, cancel)() // the run's end waits for it
+	defer context.AfterFunc(run.ctx, cancel)() // the run cannot end until this request does
 	return s.upstream.forward(w, r.WithContext(ctx), body)
 }
 
-// reads reports whether a request changes nothing.
+// reads reports whether a request is read-only.
 func reads(operation string, body []byte) bool {
 	for _, begin := range []string{"Get", "BatchGet", "TransactGet", "Query", "Scan", "Search", "Describe", "List"} {
 		if strings.HasPrefix(operation, begin) {
@@ -125,14 +125,14 @@ func reads(operation string, body []byte) bool {
 	})
 }
 
-// write does a write in a transaction with the held check.
+// write applies a write in a transaction with the lease condition check.
 //
 //nolint:contextcheck // as in dynamoDB
 func (s *Server) write(r *http.Request, run *activeRun, operation string, body []byte) (answer any, err error) {
 	if region := s.otherRegion(r); region != "" {
-		return nil, notFenced("Region", fmt.Sprintf("this %s is for Region %s and the lock is in %s, which no transaction spans: write it with a fencing token", operation, region, s.upstream.Region))
+		return nil, notFenced("Region", fmt.Sprintf("%s in Region %s cannot be fenced by a lock in %s: use a condition on the fencing token", operation, region, s.upstream.Region))
 	}
-	// A write whose sender has given up need not be tried any longer.
+	// Stop retrying if the client disconnects.
 	ctx, cancel := context.WithCancel(run.ctx)
 	defer cancel()
 	defer context.AfterFunc(r.Context(), cancel)()
@@ -146,7 +146,7 @@ func (s *Server) write(r *http.Request, run *activeRun, operation string, body [
 	case "ExecuteStatement", "BatchExecuteStatement", "ExecuteTransaction":
 		return nil, notFenced(operation, "a PartiQL statement that writes cannot be fenced: use PutItem, UpdateItem, DeleteItem or TransactWriteItems")
 	default:
-		return nil, notFenced(operation, operation+" cannot be fenced: no transaction has it")
+		return nil, notFenced(operation, operation+" cannot be fenced: transactions do not support it")
 	}
 }
 
@@ -156,11 +156,11 @@ type singleWrite struct {
 	ignored
 
 	ReturnValues types.ReturnValue
-	// From before there were expressions.
+	// Legacy parameters.
 	Expected, AttributeUpdates, ConditionalOperator json.RawMessage
 }
 
-// single is a fenced write of one item.
+// single performs a fenced write of one item.
 func (s *activeRun) single(ctx context.Context, operation string, body []byte) error {
 	var in singleWrite
 	if err := decode(body, &in); err != nil {
@@ -177,7 +177,7 @@ func (s *activeRun) single(ctx context.Context, operation string, body []byte) e
 	}
 	switch {
 	case in.ReturnValues != "" && in.ReturnValues != types.ReturnValueNone:
-		return notFenced("ReturnValues", fmt.Sprintf("%s with ReturnValues=%s cannot be fenced, because no transaction returns values: leave ReturnValues out and read the item", operation, in.ReturnValues))
+		return notFenced("ReturnValues", fmt.Sprintf("%s with ReturnValues=%s cannot be fenced, because transactions do not return values: omit ReturnValues and read the item", operation, in.ReturnValues))
 	case in.Expected != nil:
 		return notFenced("Expected", operation+" with Expected cannot be fenced: use ConditionExpression")
 	case in.AttributeUpdates != nil:
@@ -185,7 +185,7 @@ func (s *activeRun) single(ctx context.Context, operation string, body []byte) e
 	case in.ConditionalOperator != nil:
 		return notFenced("ConditionalOperator", operation+" with ConditionalOperator cannot be fenced: use ConditionExpression")
 	case t.Update != nil && in.UpdateExpression == nil:
-		return notFenced("UpdateExpression", "UpdateItem without an UpdateExpression cannot be fenced: set an attribute with one, or use PutItem")
+		return notFenced("UpdateExpression", "UpdateItem without an UpdateExpression cannot be fenced: add an UpdateExpression or use PutItem")
 	}
 	item, err := t.sdk()
 	if err != nil {
@@ -194,15 +194,15 @@ func (s *activeRun) single(ctx context.Context, operation string, body []byte) e
 	return singleError(s.run.Write(ctx, item))
 }
 
-// singleError turns the error of a transaction into that of the writes without one.
+// singleError converts a transaction error to the error that a plain write would return.
 func singleError(err error) error {
 	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
 	if !ok || errors.Is(err, errLost) {
 		return err
 	}
-	for _, r := range cancelled.CancellationReasons[min(1, len(cancelled.CancellationReasons)):] { // the first is the lock's
+	for _, r := range cancelled.CancellationReasons[min(1, len(cancelled.CancellationReasons)):] { // skip the lease check
 		if code := aws.ToString(r.Code); code != "" && code != "None" {
-			return &fault{Type: strings.TrimSuffix(code, "Error") + "Exception", Text: aws.ToString(r.Message), Item: dynamojson.FromSDK(r.Item)}
+			return &apiError{Type: strings.TrimSuffix(code, "Error") + "Exception", Text: aws.ToString(r.Message), Item: dynamojson.FromSDK(r.Item)}
 		}
 	}
 	return err

@@ -23,7 +23,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// code is that of an error of the SDK, "" for none.
+// code returns the SDK error code, or "" if err is nil.
 func code(err error) string {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		return api.ErrorCode()
@@ -34,15 +34,15 @@ func code(err error) string {
 	return ""
 }
 
-// takeOver makes somebody else hold the lock, of which the run does not know yet.
-func (w *world) takeOver() {
+// takeOver gives the lock to another holder without notifying the run.
+func (w *fixture) takeOver() {
 	w.Helper()
 	if _, err := locktest.SimulateHolder(w.Context(), w.db.Client(), locks, spec.Name, time.Minute, "successor"); err != nil {
 		w.Fatal(err)
 	}
 }
 
-// each write that the fence knows, by the SDK.
+// writesOf returns an SDK call for each kind of write.
 func writesOf(t *testing.T, client *dynamodb.Client, id string) map[string]func() error {
 	t.Helper()
 	u := add(id).Update
@@ -74,20 +74,20 @@ func writesOf(t *testing.T, client *dynamodb.Client, id string) map[string]func(
 	}
 }
 
-func TestAFencedWriteIsRefusedAfterATakeover(t *testing.T) {
+func TestFenceRejectsWriteAfterTakeover(t *testing.T) {
 	for name := range writesOf(t, nil, "a") {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t, func(c *Config) { c.Unfenced = []string{"ReturnValues"} })
+			w := newFixture(t, func(c *Config) { c.Unfenced = []string{"ReturnValues"} })
 			w.put("old")
 			res, err := w.run(noon, func(*singleton.Run) error {
 				w.takeOver()
 				before := w.db.Item(data, key("old"))
 				err := writesOf(t, w.sdk(""), "old")[name]()
 				if code(err) != "LeaseLost" || !strings.Contains(err.Error(), "taken_over") {
-					t.Errorf("it ended with %v", err)
+					t.Errorf("got error %v", err)
 				}
 				if after := w.db.Item(data, key("old")); !reflect.DeepEqual(after, before) {
-					t.Errorf("it was written: %v", after)
+					t.Errorf("the write was applied: %v", after)
 				}
 				return err
 			})
@@ -98,12 +98,12 @@ func TestAFencedWriteIsRefusedAfterATakeover(t *testing.T) {
 	}
 }
 
-// Before its run and after it a program reads, and does not write.
-func TestOutsideOfARunNothingIsWritten(t *testing.T) {
-	w := newWorld(t)
+// Reads still succeed before and after a run.
+func TestFenceRejectsWriteOutsideRun(t *testing.T) {
+	w := newFixture(t)
 	outside := func() {
 		for name, write := range writesOf(t, w.sdk(""), "a") {
-			if err := write(); code(err) != "NoRun" || !strings.Contains(err.Error(), "no run is under way") {
+			if err := write(); code(err) != "NoRun" {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
@@ -117,8 +117,8 @@ func TestOutsideOfARunNothingIsWritten(t *testing.T) {
 	outside()
 }
 
-func TestABatchIsOneTransaction(t *testing.T) {
-	w := newWorld(t)
+func TestBatchUsesOneTransaction(t *testing.T) {
+	w := newFixture(t)
 	batch := func(n, size int) []types.WriteRequest {
 		var out []types.WriteRequest
 		for i := range n {
@@ -140,7 +140,7 @@ func TestABatchIsOneTransaction(t *testing.T) {
 				t.Errorf("%d items of %d bytes were sent as %v", c.items, c.size, sent)
 			}
 			if it := w.db.Item(data, key(fmt.Sprint(c.items-1))); it == nil {
-				t.Error("the last one is missing")
+				t.Error("the last item is missing")
 			}
 		}
 		if _, err := w.sdk("").BatchWriteItem(t.Context(), &dynamodb.BatchWriteItemInput{RequestItems: map[string][]types.WriteRequest{data: batch(26, 1)}}); code(err) != "ValidationException" {
@@ -149,9 +149,9 @@ func TestABatchIsOneTransaction(t *testing.T) {
 	})
 }
 
-// What no transaction can do says so, with the way out; and goes through where it is
-// named.
-func TestWhatCannotBeFencedIsRefusedByName(t *testing.T) {
+// The error names the setting that allows the write. With that setting, the write is
+// forwarded.
+func TestUnfenceableWriteRequiresOptIn(t *testing.T) {
 	u := add("a").Update
 	old := map[string]types.AttributeValueUpdate{"n": {Action: types.AttributeActionPut, Value: &types.AttributeValueMemberN{Value: "2"}}}
 	cases := map[string]func(ctx context.Context, c *dynamodb.Client) error{
@@ -189,7 +189,7 @@ func TestWhatCannotBeFencedIsRefusedByName(t *testing.T) {
 	}
 	for name, send := range cases {
 		for _, named := range []bool{false, true} {
-			w := newWorld(t, func(c *Config) {
+			w := newFixture(t, func(c *Config) {
 				if !named {
 					return
 				}
@@ -202,17 +202,17 @@ func TestWhatCannotBeFencedIsRefusedByName(t *testing.T) {
 				switch {
 				case !named && (code(err) != "NotFenced" || !strings.Contains(err.Error(), "SOLOTICK_FENCE=dynamodb,"+name)):
 					t.Errorf("%s: %v", name, err)
-				// The DynamoDB in memory does not know what is old, and says so itself.
+				// The emulator itself rejects legacy parameters.
 				case named && code(err) != "" && (code(err) == "NotFenced" || !strings.Contains(err.Error(), "legacy") && code(err) != "UnknownOperationException"):
-					t.Errorf("%s, which is named: %v", name, err)
+					t.Errorf("%s listed in Unfenced: %v", name, err)
 				}
 			})
 		}
 	}
 }
 
-// Every operation of the SDK either reads, or is fenced, or can be named.
-func TestNoOperationIsForgotten(t *testing.T) {
+// Every SDK operation must be read-only, fenced or listed in unfenceable.
+func TestEveryOperationIsClassified(t *testing.T) {
 	fenced := []string{"PutItem", "UpdateItem", "DeleteItem", "TransactWriteItems", "BatchWriteItem"}
 	client := reflect.TypeFor[*dynamodb.Client]()
 	known := 0
@@ -227,7 +227,7 @@ func TestNoOperationIsForgotten(t *testing.T) {
 			}
 		}
 		if n != 1 {
-			t.Errorf("%s has %d places", m.Name, n)
+			t.Errorf("%s is in %d categories, want 1", m.Name, n)
 		}
 		known++
 	}
@@ -236,7 +236,7 @@ func TestNoOperationIsForgotten(t *testing.T) {
 	}
 }
 
-func TestStatementsThatReadPass(t *testing.T) {
+func TestReadsClassifiesPartiQL(t *testing.T) {
 	for body, want := range map[string]bool{
 		`{"Statement":"SELECT * FROM t"}`:                                          true,
 		`{"Statement":"  select\n* FROM t"}`:                                       true,
@@ -254,9 +254,9 @@ func TestStatementsThatReadPass(t *testing.T) {
 	}
 }
 
-// A program that writes from many threads does not cost the lease its renewals.
-func TestThreadsWriteAtOnce(t *testing.T) {
-	w := newWorld(t)
+// Concurrent writes must not starve lease renewals.
+func TestConcurrentWrites(t *testing.T) {
+	w := newFixture(t)
 	short := job.Spec{Name: "busy", Lease: time.Second}
 	res, err := singleton.Do(t.Context(), w.locks, short, events.Tick{}, func(ctx context.Context, run *singleton.Run) error {
 		defer w.server.Serve(run)()
@@ -264,7 +264,7 @@ func TestThreadsWriteAtOnce(t *testing.T) {
 		var threads sync.WaitGroup
 		fail := make(chan error, 30)
 		for i := range 30 {
-			threads.Go(func() { //nolint:contextcheck // the program knows nothing of the run's
+			threads.Go(func() { //nolint:contextcheck // a client has no access to the run's context
 				for time.Now().Before(end) {
 					if err := writesOf(t, client, fmt.Sprint(i%7))["UpdateItem"](); err != nil {
 						fail <- err
@@ -282,11 +282,10 @@ func TestThreadsWriteAtOnce(t *testing.T) {
 	}
 }
 
-// A client of another service, account or role is not DynamoDB's with the run's own
-// rights.
-func TestAnothersRequestIsRefusedByName(t *testing.T) {
+// A request for another service, account or role must not get the run's permissions.
+func TestRejectsForeignRequest(t *testing.T) {
 	const own = "AKIAQNZGKIQY56JQ7WML"
-	w := newWorld(t, func(c *Config) {
+	w := newFixture(t, func(c *Config) {
 		c.Client = dynamodb.New(c.Client.Options(), func(o *dynamodb.Options) {
 			o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 				return aws.Credentials{AccessKeyID: own, SecretAccessKey: "x"}, nil
@@ -307,10 +306,10 @@ func TestAnothersRequestIsRefusedByName(t *testing.T) {
 	})
 }
 
-func TestAKeyIsAsGoodAsTheRunsOwn(t *testing.T) {
+func TestSameCredentials(t *testing.T) {
 	const own, sibling, stranger = "ASIAQNZGKIQY56JQ7WML", "ASIAQNZGKIQYXXXXXXXX", "ASIAY34FZKBOKMUTVV7A"
 	if got := account(own); got != 29608264753 {
-		t.Errorf("the key is of account %d", got)
+		t.Errorf("got account %d", got)
 	}
 	for _, c := range []struct {
 		own     string
@@ -319,8 +318,8 @@ func TestAKeyIsAsGoodAsTheRunsOwn(t *testing.T) {
 		want    bool
 	}{
 		{own, false, own, true},
-		{own, false, sibling, false}, // a role that the program took on, with rights of its own
-		{own, true, sibling, true},   // the program has asked for credentials itself
+		{own, false, sibling, false}, // an assumed role with different permissions
+		{own, true, sibling, true},   // the child fetched its own credentials
 		{own, true, stranger, false},
 		{"local", false, "test", true},
 	} {
@@ -330,8 +329,8 @@ func TestAKeyIsAsGoodAsTheRunsOwn(t *testing.T) {
 	}
 }
 
-func TestTheSendersOwnHeldCheckIsKnown(t *testing.T) {
-	w := newWorld(t)
+func TestRecognizesClientLeaseCheck(t *testing.T) {
+	w := newFixture(t)
 	w.put("there")
 	res, err := w.run(noon, func(run *singleton.Run) error {
 		fresh := types.TransactWriteItem{Put: &types.Put{TableName: aws.String(data), Item: key("there"), ConditionExpression: aws.String("attribute_not_exists(pk)")}}

@@ -18,8 +18,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// ask sends plain HTTP, as a program without an SDK does.
-func (w *world) ask(method, at, body string) (status int, answer string) {
+// ask sends a plain HTTP request, without an SDK.
+func (w *fixture) ask(method, at, body string) (status int, answer string) {
 	w.Helper()
 	r, err := http.NewRequestWithContext(w.Context(), method, w.server.url+at, strings.NewReader(body))
 	if err != nil {
@@ -40,8 +40,8 @@ func (w *world) ask(method, at, body string) (status int, answer string) {
 
 const addA = `{"Update":{"TableName":"data","Key":{"pk":{"S":"a"},"sk":{"S":"x"}},"UpdateExpression":"ADD n :one","ExpressionAttributeValues":{":one":{"N":"1"}}}}`
 
-func TestARunTellsWhatItIsFor(t *testing.T) {
-	w := newWorld(t)
+func TestGetRun(t *testing.T) {
+	w := newFixture(t)
 	for _, first := range []bool{true, false} {
 		_, err := w.run(noon, func(run *singleton.Run) error {
 			_, text := w.ask(http.MethodGet, "/run", "")
@@ -60,13 +60,13 @@ func TestARunTellsWhatItIsFor(t *testing.T) {
 			if since, there := got["since"]; !there || since != nil {
 				t.Error(text)
 			}
-			// The check is the first of a transaction that goes to DynamoDB itself.
+			// The returned check must work in a transaction sent directly to DynamoDB.
 			held, err := json.Marshal(got["held"])
 			if err != nil {
 				t.Error(err)
 			}
 			if res := w.direct("TransactWriteItems", `{"TransactItems":[`+string(held)+`,`+addA+`]}`); res != http.StatusOK {
-				t.Errorf("the held check: %d", res)
+				t.Errorf("lease condition check: status %d", res)
 			}
 			if first {
 				w.want(http.StatusOK, http.MethodPost, "/checkpoint", `{"Cursor":"page 2","TransactItems":[`+addA+`]}`, "{}")
@@ -83,8 +83,8 @@ func TestARunTellsWhatItIsFor(t *testing.T) {
 	}
 }
 
-// direct sends a request around the server.
-func (w *world) direct(operation, body string) (status int) {
+// direct sends a request to DynamoDB, bypassing the server.
+func (w *fixture) direct(operation, body string) (status int) {
 	w.Helper()
 	r, err := http.NewRequestWithContext(w.Context(), http.MethodPost, "http://db/", strings.NewReader(body))
 	if err != nil {
@@ -99,7 +99,7 @@ func (w *world) direct(operation, body string) (status int) {
 	return res.StatusCode
 }
 
-func (w *world) want(status int, method, at, body, part string) {
+func (w *fixture) want(status int, method, at, body, part string) {
 	w.Helper()
 	if got, answer := w.ask(method, at, body); got != status || !strings.Contains(answer, part) {
 		w.Errorf("%s %s %.80s: %d %s, expected %d and %q", method, at, body, got, answer, status, part)
@@ -107,7 +107,7 @@ func (w *world) want(status int, method, at, body, part string) {
 }
 
 func TestPlainHTTPCommitsAndCounts(t *testing.T) {
-	w := newWorld(t)
+	w := newFixture(t)
 	res, err := w.run(noon, func(*singleton.Run) error {
 		w.want(http.StatusOK, http.MethodPost, "/count", `{"orders":7}`, "{}")
 		w.want(http.StatusOK, http.MethodPost, "/count/", `{"orders":1,"mails":2}`, "{}")
@@ -120,11 +120,11 @@ func TestPlainHTTPCommitsAndCounts(t *testing.T) {
 	}
 }
 
-// A mistake is told, and changes nothing: a commit without what was meant to be in it
-// would complete the tick.
-func TestMistakesAreTold(t *testing.T) {
-	w := newWorld(t)
-	w.want(http.StatusBadRequest, http.MethodGet, "/run", "", "no run is under way")
+// An invalid request must change nothing. For example, ignoring a misspelled field in a commit
+// would complete the tick without its writes.
+func TestRejectsInvalidRequests(t *testing.T) {
+	w := newFixture(t)
+	w.want(http.StatusBadRequest, http.MethodGet, "/run", "", "NoRun")
 	res, err := w.run(noon, func(*singleton.Run) error {
 		const bad = http.StatusBadRequest
 		for _, c := range []struct{ method, at, body, part string }{
@@ -132,7 +132,7 @@ func TestMistakesAreTold(t *testing.T) {
 			{http.MethodPost, "/commit", `{"TransactItems":[{"Update":{"ConditionExpresion":"x"}}]}`, "ConditionExpresion"},
 			{http.MethodPost, "/commit", "", "the body is empty"},
 			{http.MethodPost, "/commit", "{} {}", "something follows"},
-			{http.MethodPost, "/commit", `{"Cursor":"1"}`, "Cursor is for a checkpoint"},
+			{http.MethodPost, "/commit", `{"Cursor":"1"}`, "/checkpoint"},
 			{http.MethodPost, "/commit", `{"TransactItems":[{}]}`, "can only contain one of"},
 			{http.MethodPost, "/commit", `{"TransactItems":[{"Put":{"Key":{"a":{"S":"x"}}}}]}`, "the parameter Key"},
 			{http.MethodPost, "/commit", `{"TransactItems":[{"Put":{"Item":{"a":{"S":"x","N":"1"}}}}]}`, "more than one datatypes"},
@@ -157,9 +157,9 @@ func TestMistakesAreTold(t *testing.T) {
 	}
 }
 
-// An SDK that waits for long sends its call again, under the same token.
-func TestACallThatIsSentAgainIsDoneOnce(t *testing.T) {
-	w := newWorld(t)
+// After a timeout, an SDK retries with the same request token.
+func TestRetriedRequestIsAppliedOnce(t *testing.T) {
+	w := newFixture(t)
 	w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultDelay, Wait: 100 * time.Millisecond, Count: -1})
 	w.completes(func(*singleton.Run) {
 		send := func(token, items string) (int, string) {
@@ -188,9 +188,9 @@ func TestACallThatIsSentAgainIsDoneOnce(t *testing.T) {
 		}
 		threads.Wait()
 		if status, text := send("one", strings.ReplaceAll(addA, `"a"`, `"b"`)); status != http.StatusBadRequest || !strings.Contains(text, "IdempotentParameterMismatchException") {
-			t.Errorf("another one under the same token: %d %s", status, text)
+			t.Errorf("different request with the same token: %d %s", status, text)
 		}
-		// One that failed may be sent again.
+		// A failed request can be retried.
 		fresh := strings.Replace(addA, `"UpdateExpression"`, `"ConditionExpression":"attribute_not_exists(pk)","UpdateExpression"`, 1)
 		if status, _ := send("two", fresh); status != http.StatusBadRequest {
 			t.Error(status)
@@ -207,7 +207,7 @@ func TestACallThatIsSentAgainIsDoneOnce(t *testing.T) {
 	}
 }
 
-func TestOldTokensAreForgotten(t *testing.T) {
+func TestOldTokensAreEvicted(t *testing.T) {
 	var kept tokens
 	for i := range maxTokens + 5 {
 		if err := kept.once(string(rune('a'+i)), i, func() error { return nil }); err != nil {
@@ -219,16 +219,16 @@ func TestOldTokensAreForgotten(t *testing.T) {
 	}
 }
 
-// What a program has under way when it returns is not cut off at once, and does not keep
-// its run from ending.
-func TestTheEndWaitsForWhatIsUnderWay(t *testing.T) {
+// Requests in flight get a grace period when the handler returns. They cannot block the run
+// for longer.
+func TestEndDrainsRequests(t *testing.T) {
 	for name, c := range map[string]struct {
 		wait    time.Duration
 		outcome singleton.Outcome
 		written string
 	}{"a moment": {50 * time.Millisecond, singleton.Completed, "1"}, "for long": {time.Minute, singleton.Failed, ""}} {
 		t.Run(name, func(t *testing.T) {
-			w := newWorld(t)
+			w := newFixture(t)
 			began, arrived := time.Now(), make(chan struct{})
 			w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultDelay, Wait: c.wait, Match: func(locktest.FaultRequest) bool {
 				close(arrived)
@@ -251,20 +251,20 @@ func TestTheEndWaitsForWhatIsUnderWay(t *testing.T) {
 	}
 }
 
-func TestTheLogIsToldWhatWasRefused(t *testing.T) {
+func TestLogsRejectedWrite(t *testing.T) {
 	var log bytes.Buffer
-	w := newWorld(t, func(c *Config) { c.Logger = slog.New(slog.NewJSONHandler(&log, nil)) })
+	w := newFixture(t, func(c *Config) { c.Logger = slog.New(slog.NewJSONHandler(&log, nil)) })
 	if err := writesOf(t, w.sdk(""), "a")["PutItem"](); err == nil {
-		t.Error("it was written")
+		t.Error("the write succeeded")
 	}
-	if text := log.String(); !strings.Contains(text, `"operation":"PutItem"`) || !strings.Contains(text, "no run is under way") {
+	if text := log.String(); !strings.Contains(text, `"operation":"PutItem"`) || !strings.Contains(text, "no run is in progress") {
 		t.Error(text)
 	}
 }
 
-// An SDK tries again what DynamoDB did not answer, as it would without us.
-func TestAReadThatHasNoAnswerIsTriedAgain(t *testing.T) {
-	w := newWorld(t)
+// The SDK must retry a network error, as it would without the proxy.
+func TestReadIsRetriedAfterNetworkError(t *testing.T) {
+	w := newFixture(t)
 	for _, kind := range []locktest.FaultKind{locktest.FaultFailBefore, locktest.FaultDropAnswer} {
 		w.db.ResetRequests()
 		w.db.Inject(locktest.Fault{Operation: "Scan", Kind: kind})

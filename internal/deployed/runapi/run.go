@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// runInfo is what a program may know of its run. What there is not is null.
+// runInfo is the response to GET /run. Absent values are null.
 type runInfo struct {
 	Tick       *time.Time `json:"tick"`
 	Since      *time.Time `json:"since"`
@@ -22,7 +22,7 @@ type runInfo struct {
 	CursorTick *time.Time `json:"cursor_tick"`
 	Attempt    int        `json:"attempt"` // 0: unknown
 	Token      int64      `json:"token"`
-	// Held is ready to be the first of one's own TransactItems.
+	// Held is the lease condition check, for use in the client's own TransactItems.
 	Held transactItem `json:"held"`
 }
 
@@ -43,22 +43,22 @@ func newRunInfo(run *singleton.Run) *runInfo {
 	return f
 }
 
-// writes are the body of a commit, a checkpoint or a TransactWriteItems.
+// writes is the request body of a commit, checkpoint or TransactWriteItems call.
 type writes struct {
 	TransactItems []transactItem
-	// Cursor is where the next run goes on after a checkpoint.
+	// Cursor is the position that the next run resumes from.
 	Cursor             string `json:",omitempty"`
 	ClientRequestToken string `json:",omitempty"`
 	ignored
 }
 
-// ignored are parameters that ask for more in an answer than can be known.
+// ignored holds parameters that request metrics which the server cannot provide.
 type ignored struct {
 	ReturnConsumedCapacity      string `json:",omitempty"`
 	ReturnItemCollectionMetrics string `json:",omitempty"`
 }
 
-// serve does what a request for a run asks for, and returns the answer.
+// serve handles a run API request and returns the response.
 func (s *activeRun) serve(what, cursor string, body []byte) (any, error) {
 	switch what {
 	case "run":
@@ -70,8 +70,8 @@ func (s *activeRun) serve(what, cursor string, body []byte) (any, error) {
 	}
 }
 
-// transact is a fenced transaction: a commit, a checkpoint, or a TransactWriteItems for
-// DynamoDB. It goes on when its sender has given up: an SDK asks again under the same token.
+// transact performs a fenced commit, checkpoint or TransactWriteItems call. It continues if
+// the client disconnects, because an SDK will retry with the same token.
 func (s *activeRun) transact(what, cursor string, body []byte) error {
 	var in writes
 	if err := decode(body, &in); err != nil {
@@ -80,7 +80,7 @@ func (s *activeRun) transact(what, cursor string, body []byte) error {
 	if what != "checkpoint" && in.Cursor != "" {
 		return errCursor
 	}
-	in.Cursor = cmp.Or(in.Cursor, cursor) // that of an SDK, whose requests have no place for it
+	in.Cursor = cmp.Or(in.Cursor, cursor) // SDK clients pass the cursor in the path
 	t, err := newTransaction(s.run, in.TransactItems)
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (s *activeRun) transact(what, cursor string, body []byte) error {
 	})
 }
 
-var errCursor = invalid("Cursor is for a checkpoint, which has an address of its own")
+var errCursor = invalid("Cursor is valid only in a request to /checkpoint")
 
 // count adds to the run's counts.
 func (s *activeRun) count(body []byte) error {
@@ -114,49 +114,49 @@ func (s *activeRun) count(body []byte) error {
 	return nil
 }
 
-// decode reads a request. An unknown parameter is refused: without its items,
-// or without a condition, a write would be another one.
+// decode parses a request and rejects unknown parameters. Ignoring a misspelled condition or
+// item list would change the write's meaning.
 func decode(body []byte, into any) error {
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.DisallowUnknownFields()
 	err := d.Decode(into)
 	if err == nil {
 		if _, more := d.Token(); !errors.Is(more, io.EOF) {
-			err = errors.New("something follows the JSON object")
+			err = errors.New("unexpected data after the JSON object")
 		}
 	}
 	if errors.Is(err, io.EOF) {
 		err = errors.New("the body is empty: expected a JSON object")
 	}
 	if err != nil {
-		return refusal("SerializationException", fmt.Sprintf("the request cannot be read: %v", err))
+		return reject("SerializationException", fmt.Sprintf("invalid request: %v", err))
 	}
 	return nil
 }
 
 const (
-	// tokenLife is how long DynamoDB knows a request token.
+	// tokenLife is how long DynamoDB remembers a request token.
 	tokenLife = 10 * time.Minute
-	// maxTokens is how many of them are kept; the oldest go first.
+	// maxTokens limits the stored tokens. The oldest are evicted first.
 	maxTokens = 10_000
 )
 
-// tokens are the transactions of a run by their request tokens. An SDK sends a call that
-// takes long once more under the same token: that one gets the answer to the first.
+// tokens deduplicates a run's transactions by request token. A retry receives the result of
+// the original request.
 type tokens struct {
 	mu    sync.Mutex
 	of    map[string]*call
-	order []string // of those that succeeded, oldest first
+	order []string // tokens of successful calls, oldest first
 }
 
 // call is one transaction.
 type call struct {
-	sum    [sha256.Size]byte // of what it asked for
-	answer func() error      // does it once, and waits where that is under way
+	sum    [sha256.Size]byte // hash of the request
+	answer func() error      // runs the transaction once; concurrent callers wait
 	at     time.Time         // when it succeeded
 }
 
-// once does what a call asks for, unless one with the same token does, or has done, so.
+// once calls do, unless a call with the same token is in flight or has succeeded.
 func (t *tokens) once(token string, asked any, do func() error) error {
 	if token == "" {
 		return do()
@@ -178,13 +178,13 @@ func (t *tokens) once(token string, asked any, do func() error) error {
 	}
 	t.mu.Unlock()
 	if c.sum != sum {
-		return refusal("IdempotentParameterMismatchException", "The provided client token was already used with a different request")
+		return reject("IdempotentParameterMismatchException", "The provided client token was already used with a different request")
 	}
 	return c.answer()
 }
 
-// answered keeps a call that succeeded for as long as DynamoDB would, and forgets one that
-// failed, as DynamoDB does. It returns the call's error.
+// answered records a call's result and returns err. Like DynamoDB, it remembers only
+// successful calls.
 func (t *tokens) answered(token string, c *call, err error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -22,32 +22,31 @@ import (
 )
 
 const (
-	// maxBody is the longest request: DynamoDB's own limit.
+	// maxBody is DynamoDB's request size limit.
 	maxBody = 16 << 20
-	// maxRequests is how many requests are served at once.
+	// maxRequests limits concurrent requests.
 	maxRequests = 1000
-	// drainTimeout is how long requests that are under way when their run ends may take.
+	// drainTimeout is the grace period for requests in flight when a run ends.
 	drainTimeout = 500 * time.Millisecond
 )
 
-// Config is what a [Server] needs to know.
+// Config configures a [Server].
 type Config struct {
-	// Client is the lock's own client for DynamoDB. What is not a write goes to the same
-	// endpoint, signed with the same credentials.
+	// Client is the lock's DynamoDB client. Forwarded requests use its endpoint and credentials.
 	Client *dynamodb.Client
 	// Fence sends every DynamoDB client of the child through the server.
 	Fence bool
-	// Unfenced are the writes that go to DynamoDB without the held check, by the names
-	// that [Config.SetFence] takes.
+	// Unfenced lists the kinds of writes that are allowed without fencing. See
+	// [Config.SetFence].
 	Unfenced []string
-	// Logger gets each write that was refused because of the run or the fence: the child may
-	// not log it. nil: nothing is logged.
+	// Logger records writes that the server rejects, because the child might not log them. If
+	// Logger is nil, nothing is logged.
 	Logger *slog.Logger
 	// MaxConnections limits open connections; further clients wait. Zero means no limit.
 	MaxConnections int
 }
 
-// Server is the address of a run. It is safe for concurrent use.
+// Server serves the run API. It is safe for concurrent use.
 type Server struct {
 	cfg      Config
 	upstream *upstream
@@ -56,21 +55,21 @@ type Server struct {
 
 	server      *http.Server
 	serving     sync.WaitGroup
-	slots       chan struct{}    // one for each request that is served
+	slots       chan struct{}    // one element for each request in flight
 	connections *connectionLimit // nil: no limit
 
 	bypass    atomic.Bool
 	fenceUsed atomic.Bool
 
 	mu      sync.Mutex
-	current *activeRun // nil: no run is under way
+	current *activeRun // nil between runs
 }
 
-// Listen starts a server on a free port of 127.0.0.1. Until [Server.Serve] is called it
-// only reads. The server ends by [Server.Close], and not with ctx.
+// Listen starts a server on a free port of 127.0.0.1. The server allows only reads until
+// [Server.Serve] is called. Canceling ctx does not stop it: call [Server.Close].
 func Listen(ctx context.Context, cfg Config) (*Server, error) {
 	if cfg.Client == nil {
-		return nil, errors.New("runapi: no client for DynamoDB: pass the lock's own")
+		return nil, errors.New("runapi: Config.Client is nil: pass the lock's DynamoDB client")
 	}
 	if err := cfg.checkEndpoints(); err != nil {
 		return nil, err
@@ -80,7 +79,7 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 	}
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp4", "127.0.0.1:0")
 	if err != nil {
-		return nil, fmt.Errorf("runapi: no port for the run's address: %w", err)
+		return nil, fmt.Errorf("runapi: listen: %w", err)
 	}
 	path := "/" + rand.Text()
 	s := &Server{
@@ -92,30 +91,30 @@ func Listen(ctx context.Context, cfg Config) (*Server, error) {
 		s.connections = newConnectionLimit(listener, cfg.MaxConnections)
 		listener, s.server.ConnState = s.connections, s.connections.track
 	}
-	s.serving.Go(func() { _ = s.server.Serve(listener) }) // ends by Close
+	s.serving.Go(func() { _ = s.server.Serve(listener) }) // Close stops it
 	return s, nil
 }
 
-// Close ends the server. Requests that are under way break off.
+// Close stops the server and aborts requests in flight.
 func (s *Server) Close() error {
 	err := s.server.Close()
 	s.serving.Wait()
 	return err
 }
 
-// activeRun is one run while it is served.
+// activeRun is the run that the server is serving.
 type activeRun struct {
 	run    *singleton.Run
-	ctx    context.Context // of the requests for the run, which end with it and not with their connections
+	ctx    context.Context // canceled when the run ends, not when a client disconnects
 	calls  sync.WaitGroup
 	tokens tokens
 	fenced atomic.Int64 // DynamoDB requests that reached the fence
 }
 
-// Serve takes requests for a run, until end is called: outside of that nothing is
-// written. Runs are served one after the other. end waits for what is under way, up to
-// half a second, and breaks off what is left, so that nothing uses the run when its work
-// has returned. It may be called again.
+// Serve accepts requests for run until end is called. The server handles one run at a time.
+//
+// The end function waits up to half a second for requests in flight and then cancels them. No
+// request uses the run after end returns. Calling end again is safe.
 func (s *Server) Serve(run *singleton.Run) (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	current := &activeRun{run: run, ctx: ctx}
@@ -135,8 +134,7 @@ func (s *Server) Serve(run *singleton.Run) (end func()) {
 	})
 }
 
-// acquireRun returns the run that a request is for, nil for none, and what to call when the
-// request is answered.
+// acquireRun returns the current run, or nil. Call leave after sending the response.
 func (s *Server) acquireRun() (run *activeRun, leave func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -147,37 +145,37 @@ func (s *Server) acquireRun() (run *activeRun, leave func()) {
 	return s.current, s.current.calls.Done
 }
 
-// ServeHTTP answers one request. It does not redirect: to an SDK that is an error.
+// ServeHTTP handles a request. It never redirects, because SDKs treat a redirect as an error.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.connections.crowded() {
 		w.Header().Set("Connection", "close")
 	}
 	path, ours := strings.CutPrefix(r.URL.Path, s.path)
 	if !ours || path != "" && path[0] != '/' {
-		http.Error(w, "solotick: there is nothing at this address: the run's is in the variable "+variable, http.StatusNotFound)
+		http.Error(w, "solotick: not found: use the URL in "+variable, http.StatusNotFound)
 		return
 	}
 	select {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()
 	default:
-		s.writeError(w, r, refusal("ThrottlingException", fmt.Sprintf("more than %d requests at once: try again", maxRequests)))
+		s.writeError(w, r, reject("ThrottlingException", fmt.Sprintf("more than %d concurrent requests: retry later", maxRequests)))
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxBody))
 	if _, long := errors.AsType[*http.MaxBytesError](err); long {
-		s.writeError(w, r, refusal("SerializationException", "the request has more than 16 MB, which DynamoDB does not take"))
+		s.writeError(w, r, reject("SerializationException", "the request exceeds DynamoDB's 16 MB limit"))
 		return
 	}
 	if err != nil {
-		return // the sender is gone
+		return // the client disconnected
 	}
 	if err := s.answer(w, r, strings.Trim(path, "/"), body); err != nil {
 		s.writeError(w, r, err)
 	}
 }
 
-// answer serves a path below the address. The caller answers with the error.
+// answer routes a request by its path. The caller sends any error to the client.
 func (s *Server) answer(w http.ResponseWriter, r *http.Request, at string, body []byte) error {
 	operation, err := s.operation(r)
 	if err != nil {
@@ -189,20 +187,20 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, at string, body 
 		return s.dynamoDB(w, r, operation, body)
 	case "run", "commit", "checkpoint", "count":
 	default:
-		return refusal("UnknownOperationException", fmt.Sprintf("there is no %q at the run's address: expected run, commit, checkpoint, count, or nothing for DynamoDB", at))
+		return reject("UnknownOperationException", fmt.Sprintf("unknown path %q: expected run, commit, checkpoint, count, or the base URL for DynamoDB", at))
 	}
 	want := http.MethodPost
 	if at == "run" {
 		want = http.MethodGet
 	}
 	if r.Method != want {
-		return refusal("UnknownOperationException", fmt.Sprintf("%s %s: expected %s", r.Method, at, want))
+		return reject("UnknownOperationException", fmt.Sprintf("%s %s: expected %s", r.Method, at, want))
 	}
 	if operation != "" && operation != "TransactWriteItems" {
-		return refusal("UnknownOperationException", fmt.Sprintf("%s was sent to %s, which takes TransactWriteItems only: use a client with another endpoint for the rest", operation, at))
+		return reject("UnknownOperationException", fmt.Sprintf("%s was sent to %s, which accepts only TransactWriteItems: use a separate client for other operations", operation, at))
 	}
 	if region := s.otherRegion(r); region != "" {
-		return invalid(fmt.Sprintf("the request is for Region %s and the run's lock is in %s, which no transaction spans", region, s.upstream.Region))
+		return invalid(fmt.Sprintf("the request is for Region %s but the lock is in %s: a transaction cannot span Regions", region, s.upstream.Region))
 	}
 	run, leave := s.acquireRun()
 	defer leave()
@@ -218,12 +216,12 @@ func (s *Server) answer(w http.ResponseWriter, r *http.Request, at string, body 
 }
 
 const (
-	// variable has the address for the child.
+	// variable passes the server's URL to the child.
 	variable = "SOLOTICK_RUN"
-	// FenceVariable has what [Config.SetFence] takes.
+	// FenceVariable names the environment variable that [Config.SetFence] parses.
 	FenceVariable = "SOLOTICK_FENCE"
-	// FenceWant says what that is, as part of a sentence.
-	FenceWant = `"dynamodb", which sends the program's own DynamoDB clients through the lock, and behind commas what may be written without it, such as "dynamodb,ReturnValues"`
+	// FenceWant describes the valid values of FenceVariable for error messages.
+	FenceWant = `"dynamodb" to fence the job's DynamoDB writes, optionally followed by exemptions, such as "dynamodb,ReturnValues"`
 
 	ignoresEndpoints = "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"
 )
@@ -231,8 +229,8 @@ const (
 // Variable returns the environment entry with the server's URL, which is unique to this server.
 func (s *Server) Variable() string { return variable + "=" + s.url }
 
-// Environ returns the variables that the child needs besides those of this process. They
-// come behind them: of two with one name, the last counts.
+// Environ returns the child's additional environment variables. Append them to the inherited
+// environment so that they take precedence.
 func (s *Server) Environ() []string {
 	env := []string{s.Variable()}
 	if s.cfg.Fence {
@@ -241,8 +239,7 @@ func (s *Server) Environ() []string {
 	return append(env, noProxy(os.Getenv)...)
 }
 
-// noProxy keeps requests for this machine away from a proxy, which some clients would
-// send them to.
+// noProxy exempts loopback from the HTTP proxy, because some clients do not do so by default.
 func noProxy(getenv func(string) string) (env []string) {
 	proxied := func(name string) bool { return getenv(name) != "" || getenv(strings.ToLower(name)) != "" }
 	if !proxied("HTTP_PROXY") && !proxied("ALL_PROXY") {
@@ -259,16 +256,17 @@ func noProxy(getenv func(string) string) (env []string) {
 	return env
 }
 
-// checkEndpoints refuses a fence that the child's SDK would walk past.
+// checkEndpoints returns an error if the child's SDK is configured to ignore the fence's
+// endpoint.
 func (c *Config) checkEndpoints() error {
 	if set := os.Getenv(ignoresEndpoints); c.Fence && strings.EqualFold(set, "true") {
-		return fmt.Errorf("%s is %q, so the program's AWS SDK would not find the fence that %s asks for: remove one of the two", ignoresEndpoints, set, FenceVariable)
+		return fmt.Errorf("%s is %q, so the AWS SDK would bypass %s: unset one of these variables", ignoresEndpoints, set, FenceVariable)
 	}
 	return nil
 }
 
-// SetFence reads the value of [FenceVariable]; "" is no fence. Its error need not repeat
-// [FenceWant].
+// SetFence parses the value of [FenceVariable]. An empty value means no fence. The caller adds
+// [FenceWant] to any error.
 func (c *Config) SetFence(value string) error {
 	c.Fence, c.Unfenced = false, nil
 	if value == "" {
@@ -276,7 +274,7 @@ func (c *Config) SetFence(value string) error {
 	}
 	service, unfenced, _ := strings.Cut(value, ",")
 	if strings.TrimSpace(service) != "dynamodb" {
-		return errors.New(`it does not begin with "dynamodb"`)
+		return errors.New(`must begin with "dynamodb"`)
 	}
 	c.Fence = true
 	for name := range strings.SplitSeq(unfenced, ",") {
@@ -285,7 +283,7 @@ func (c *Config) SetFence(value string) error {
 			continue
 		}
 		if !slices.Contains(strings.Fields(unfenceable), name) {
-			return fmt.Errorf("%q is nothing that can do without the fence: expected some of %s", name, strings.Join(strings.Fields(unfenceable), ", "))
+			return fmt.Errorf("unknown fence exemption %q: expected any of %s", name, strings.Join(strings.Fields(unfenceable), ", "))
 		}
 		c.Unfenced = append(c.Unfenced, name)
 	}

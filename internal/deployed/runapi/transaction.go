@@ -16,8 +16,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// action is one of a transaction, of any kind: DynamoDB finds out what does not belong
-// to it, because an action of the SDK has no place for that either.
+// action holds the parameters of every kind of transaction action. copyTo rejects parameters
+// that do not apply to the kind.
 type action struct {
 	TableName                           *string
 	Item                                dynamojson.Item                           `json:",omitempty"`
@@ -37,7 +37,7 @@ type transactItem struct {
 	Delete         *action `json:",omitempty"`
 }
 
-// sdk is the action as the SDK has it, where kinds and parameters have the same names.
+// sdk converts the action to the SDK's type by matching field names.
 func (t transactItem) sdk() (out types.TransactWriteItem, err error) {
 	kinds := 0
 	for kind, of := range reflect.ValueOf(t).Fields() {
@@ -54,7 +54,7 @@ func (t transactItem) sdk() (out types.TransactWriteItem, err error) {
 	return out, err
 }
 
-// copyTo sets the parameters of an action of the SDK.
+// copyTo copies the parameters to an SDK action.
 func (a *action) copyTo(to reflect.Value) error {
 	for parameter, value := range reflect.ValueOf(*a).Fields() {
 		if value.IsZero() {
@@ -69,7 +69,7 @@ func (a *action) copyTo(to reflect.Value) error {
 		}
 		field := to.FieldByName(parameter.Name)
 		if !field.IsValid() {
-			return invalid(fmt.Sprintf("an action has the parameter %s, which belongs to another kind", parameter.Name))
+			return invalid(fmt.Sprintf("the parameter %s is not valid for this kind of action", parameter.Name))
 		}
 		field.Set(value)
 	}
@@ -78,7 +78,7 @@ func (a *action) copyTo(to reflect.Value) error {
 
 var errActions = invalid("TransactItems can only contain one of Check, Put, Update or Delete")
 
-// held is the run's held check.
+// held returns the run's lease condition check.
 func held(run *singleton.Run) transactItem {
 	c := run.ConditionCheck().ConditionCheck
 	return transactItem{ConditionCheck: &action{
@@ -87,11 +87,11 @@ func held(run *singleton.Run) transactItem {
 	}}
 }
 
-// transaction is what goes to the run: the actions that the sender wrote, without its own
-// held check, which the run adds to each transaction.
+// transaction holds the client's actions. It omits the client's lease condition check, because
+// the run adds that check itself.
 type transaction struct {
 	items   []types.TransactWriteItem
-	checked int // where the sender has the held check; -1: nowhere
+	checked int // index of the client's lease check, or -1
 }
 
 func newTransaction(run *singleton.Run, sent []transactItem) (*transaction, error) {
@@ -115,8 +115,7 @@ func newTransaction(run *singleton.Run, sent []transactItem) (*transaction, erro
 	return t, nil
 }
 
-// error is that of a transaction of the run, as the sender's own would be: without the
-// lock's action, which comes first.
+// error adjusts the cancellation reasons in err to match the actions that the client sent.
 func (t *transaction) error(err error) error {
 	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
 	if !ok || len(cancelled.CancellationReasons) != len(t.items)+1 || errors.Is(err, errLost) {
@@ -131,7 +130,7 @@ func (t *transaction) error(err error) error {
 
 const (
 	maxBatch = 25
-	// maxTransaction is the size of a transaction's items, 4 MB. A batch may have 16.
+	// maxTransaction is DynamoDB's 4 MB transaction limit. A batch can be up to 16 MB.
 	maxTransaction = 4 << 20
 )
 
@@ -146,13 +145,13 @@ type batchAction struct {
 	DeleteRequest *struct{ Key dynamojson.Item }  `json:",omitempty"`
 }
 
-// batchAnswer says that nothing is left to do.
+// batchAnswer is a BatchWriteItem response with no unprocessed items.
 type batchAnswer struct {
 	UnprocessedItems struct{}
 }
 
-// batch is a fenced BatchWriteItem: one transaction, or as many as its size needs, which
-// a batch may be done in.
+// batch performs a fenced BatchWriteItem. It splits a large batch into several transactions,
+// because a batch need not be atomic.
 func (s *activeRun) batch(ctx context.Context, body []byte) (*batchAnswer, error) {
 	var in batchWrite
 	if err := decode(body, &in); err != nil {
@@ -196,10 +195,10 @@ func (a batchAction) transactItem(table string) (t transactItem) {
 	return t
 }
 
-// size is no less than what DynamoDB counts: its JSON has all that and more.
+// size returns the action's JSON length, an upper bound on its size in DynamoDB.
 func (a batchAction) size() int {
 	text, err := json.Marshal(a)
-	if err != nil { // cannot happen: it was read from JSON
+	if err != nil { // unreachable: the action was decoded from JSON
 		return maxTransaction
 	}
 	return len(text)

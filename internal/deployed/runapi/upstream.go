@@ -19,11 +19,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 )
 
-// upstream is DynamoDB as the lock's client reaches it.
+// upstream sends requests to DynamoDB with the options of the lock's client.
 type upstream struct{ dynamodb.Options }
 
-// forward sends a request on and passes the answer back as it is. The signature is made
-// anew, because the host is another one.
+// forward proxies a request and returns the response unchanged. It signs the request again
+// because the host changes.
 func (u *upstream) forward(w http.ResponseWriter, r *http.Request, body []byte) error {
 	signature := signatureOf(r)
 	if signature.region == "" {
@@ -37,7 +37,7 @@ func (u *upstream) forward(w http.ResponseWriter, r *http.Request, body []byte) 
 	if err != nil {
 		return err
 	}
-	out.Header.Set("Accept-Encoding", "identity") // or the answer would be unpacked on its way
+	out.Header.Set("Accept-Encoding", "identity") // prevents transparent decompression
 	for _, name := range []string{"X-Amz-Target", "Content-Type", "User-Agent", "X-Amz-User-Agent", "Accept-Encoding", "Amz-Sdk-Invocation-Id", "Amz-Sdk-Request"} {
 		if v := r.Header.Get(name); v != "" {
 			out.Header.Set(name, v)
@@ -53,9 +53,9 @@ func (u *upstream) forward(w http.ResponseWriter, r *http.Request, body []byte) 
 	}
 	answer, err := u.HTTPClient.Do(out)
 	if err != nil {
-		return noAnswer(err)
+		return networkError(err)
 	}
-	defer func() { _ = answer.Body.Close() }() // it was read, or the sender is gone
+	defer func() { _ = answer.Body.Close() }()
 	for name, values := range answer.Header {
 		if name != "Connection" && name != "Keep-Alive" && name != "Transfer-Encoding" {
 			w.Header()[name] = values
@@ -63,12 +63,12 @@ func (u *upstream) forward(w http.ResponseWriter, r *http.Request, body []byte) 
 	}
 	w.WriteHeader(answer.StatusCode)
 	if _, err := io.Copy(w, answer.Body); err != nil {
-		panic(http.ErrAbortHandler) // net/http's own way to break off, as the answer did
+		panic(http.ErrAbortHandler) // pass the truncation on to the client
 	}
 	return nil
 }
 
-// endpoint is where DynamoDB is in a Region.
+// endpoint returns DynamoDB's URL in a Region.
 func (u *upstream) endpoint(ctx context.Context, region string) (string, error) {
 	if u.BaseEndpoint != nil {
 		return strings.TrimSuffix(*u.BaseEndpoint, "/") + "/", nil
@@ -85,24 +85,24 @@ func (u *upstream) endpoint(ctx context.Context, region string) (string, error) 
 	return at.URI.JoinPath("/").String(), nil
 }
 
-// noAnswer is a request that had no answer.
-func noAnswer(err error) *fault {
-	if sending, ok := err.(*url.Error); ok { //nolint:errorlint // the outermost names our own address, the inner one the cause
+// networkError converts a transport failure to an error that SDKs retry.
+func networkError(err error) *apiError {
+	if sending, ok := err.(*url.Error); ok { //nolint:errorlint // strip only the outer error, which adds the URL
 		err = sending.Err
 	}
-	return &fault{Type: "InternalServerError", Text: "DynamoDB does not answer: " + err.Error(), ours: true, status: http.StatusBadGateway}
+	return &apiError{Type: "InternalServerError", Text: "no response from DynamoDB: " + err.Error(), ours: true, status: http.StatusBadGateway}
 }
 
-// signature is who signed a request, for what and when.
+// signature holds a request's credential scope and signing time.
 type signature struct {
 	key, region, service string // "": not signed
 	time                 time.Time
 }
 
-// signatureOf reads the signature of an SDK, as in
+// signatureOf parses an Authorization header such as
 // "AWS4-HMAC-SHA256 Credential=AKIA…/20261231/eu-central-1/dynamodb/aws4_request, …".
 func signatureOf(r *http.Request) signature {
-	// Where a clock is wrong, the sender has found out by how much.
+	// Prefer the client's timestamp, which its SDK corrects for clock skew.
 	s := signature{time: time.Now()}
 	if at, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date")); err == nil {
 		s.time = at
@@ -121,9 +121,8 @@ func signatureOf(r *http.Request) signature {
 
 const target = "DynamoDB_20120810."
 
-// operation returns the operation of DynamoDB that a request is for, "" for plain HTTP.
-// It refuses what is not meant for the DynamoDB of the run: another service, or another
-// account.
+// operation returns the request's DynamoDB operation, or "" for plain HTTP. It rejects
+// requests for another service or account.
 func (s *Server) operation(r *http.Request) (string, error) {
 	full, signed := r.Header.Get("X-Amz-Target"), signatureOf(r)
 	operation, ours := strings.CutPrefix(full, target)
@@ -132,7 +131,7 @@ func (s *Server) operation(r *http.Request) (string, error) {
 		service, _, _ = strings.Cut(full, ".")
 	}
 	if full != "" && !ours || service != "" && service != "dynamodb" {
-		return "", refusal("UnknownOperationException", fmt.Sprintf("the request is for %s, and this address is the DynamoDB of a run: give that client an endpoint of its own", service))
+		return "", reject("UnknownOperationException", fmt.Sprintf("the request is for %s, but this endpoint serves only DynamoDB: give that client a separate endpoint", service))
 	}
 	if signed.key == "" {
 		return operation, nil
@@ -142,14 +141,14 @@ func (s *Server) operation(r *http.Request) (string, error) {
 		return "", fmt.Errorf("no credentials for DynamoDB: %w", err)
 	}
 	if !same(signed.key, own) {
-		return "", refusal("UnrecognizedClientException", fmt.Sprintf("the request is signed with the access key %s of another role or account, and this address writes as the run's own, %s: give that client the endpoint of its Region, such as https://dynamodb.%s.amazonaws.com",
+		return "", reject("UnrecognizedClientException", fmt.Sprintf("access key %s belongs to a different role or account than the run's key %s: give that client a Regional endpoint, such as https://dynamodb.%s.amazonaws.com",
 			signed.key, own.AccessKeyID, s.upstream.Region))
 	}
 	return operation, nil
 }
 
-// otherRegion returns the Region that a request is for, if it is not that of the lock. An
-// endpoint that the user has named is the same for all.
+// otherRegion returns the request's Region if it differs from the lock's Region. A custom
+// endpoint serves all Regions.
 func (s *Server) otherRegion(r *http.Request) string {
 	region := signatureOf(r).region
 	if region == s.upstream.Region || s.upstream.BaseEndpoint != nil {
@@ -158,16 +157,16 @@ func (s *Server) otherRegion(r *http.Request) string {
 	return region
 }
 
-// same reports whether a key is as good as the run's own. Where those are renewed from
-// time to time, a program that finds its own has others of the same account.
+// same reports whether key is equivalent to the run's credentials. If those credentials
+// expire, any key in the same account matches, because the child fetches its own.
 func same(key string, own aws.Credentials) bool {
-	if key == own.AccessKeyID || account(own.AccessKeyID) == 0 { // an emulator's
+	if key == own.AccessKeyID || account(own.AccessKeyID) == 0 { // emulator keys have no account
 		return true
 	}
 	return own.CanExpire && account(key) == account(own.AccessKeyID)
 }
 
-// account returns the number of the account that is written in a key's id; 0: none is.
+// account returns the account number encoded in an access key ID, or 0.
 func account(key string) uint64 {
 	if len(key) != 20 || !strings.HasPrefix(key, "AKIA") && !strings.HasPrefix(key, "ASIA") {
 		return 0

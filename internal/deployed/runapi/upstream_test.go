@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// watched keeps the last request on its way.
+// watched records the last request.
 type watched struct {
 	*locktest.DB
 	last *http.Request
@@ -24,10 +24,10 @@ func (w *watched) Do(r *http.Request) (*http.Response, error) {
 	return w.DB.Do(r)
 }
 
-// A read goes where it went before, with the run's own signature.
-func TestAReadIsSignedAnew(t *testing.T) {
+// A read keeps its destination but is signed with the run's credentials.
+func TestForwardSignsRequestAgain(t *testing.T) {
 	db := &watched{}
-	w := newWorld(t, func(c *Config) {
+	w := newFixture(t, func(c *Config) {
 		o := c.Client.Options()
 		db.DB, _ = o.HTTPClient.(*locktest.DB)
 		c.Client = dynamodb.New(o, func(o *dynamodb.Options) {
@@ -51,7 +51,7 @@ func TestAReadIsSignedAnew(t *testing.T) {
 	}
 }
 
-func TestSignaturesAreRead(t *testing.T) {
+func TestSignatureOf(t *testing.T) {
 	for header, want := range map[string]signature{
 		"": {},
 		"AWS4-HMAC-SHA256 Credential=AKIA/20261231/eu-central-1/dynamodb/aws4_request, SignedHeaders=host, Signature=00": {key: "AKIA", region: "eu-central-1", service: "dynamodb"},
@@ -69,8 +69,8 @@ func TestSignaturesAreRead(t *testing.T) {
 	}
 }
 
-func TestAnotherServiceIsRefusedByName(t *testing.T) {
-	w := newWorld(t)
+func TestRejectsOtherService(t *testing.T) {
+	w := newFixture(t)
 	for name, header := range map[string]http.Header{
 		"sqs":              {"Authorization": {"AWS4-HMAC-SHA256 Credential=locktest/20261231/us-east-1/sqs/aws4_request, SignedHeaders=host"}},
 		"DynamoDBStreams_": {"X-Amz-Target": {"DynamoDBStreams_20120810.GetRecords"}},

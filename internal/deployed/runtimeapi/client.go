@@ -1,9 +1,8 @@
-// Package runtimeapi is both sides of Lambda's Runtime API for a process that stands
-// between Lambda and a function's own runtime: a [Client] of Lambda's, and the [Server]
-// that the runtime takes for Lambda's.
+// Package runtimeapi proxies the Lambda Runtime API. [Client] talks to Lambda, and [Server]
+// serves the function's runtime.
 //
-// What is not about an invocation passes through: extensions inside of the runtime, and what
-// Lambda may add. So does the error of an init, under a message that has its type.
+// Requests unrelated to an invocation, such as extension calls, are forwarded unchanged. Init
+// errors are forwarded with their type added to the message.
 package runtimeapi
 
 import (
@@ -21,14 +20,14 @@ import (
 )
 
 const (
-	// Prefix is the beginning of all paths.
+	// Prefix is the common prefix of Runtime API paths.
 	Prefix = "/2018-06-01/runtime/"
 
-	headers      = "Lambda-Runtime-" // how all those of the API begin
+	headers      = "Lambda-Runtime-" // common prefix
 	requestID    = headers + "Aws-Request-Id"
 	deadline     = headers + "Deadline-Ms"
 	functionARN  = headers + "Invoked-Function-Arn"
-	invocationID = headers + "Invocation-Id" // to be sent back with the answer
+	invocationID = headers + "Invocation-Id" // must be echoed in the response
 	errorType    = headers + "Function-Error-Type"
 	errorBody    = headers + "Function-Error-Body" // in trailers, as base64
 	errorCause   = headers + "Function-Xray-Error-Cause"
@@ -36,32 +35,32 @@ const (
 	asJSON       = "application/json"
 )
 
-// Invocation is an event to work on, as Lambda sent it.
+// Invocation is an event received from Lambda.
 type Invocation struct {
 	ID       string
-	Function string // its ARN, as it was invoked
+	Function string // invoked ARN
 	Deadline time.Time
 	Event    []byte
 
 	header http.Header
 }
 
-// Failure is an error as the Runtime API takes it.
+// Failure is an error in the Runtime API's format.
 type Failure struct {
-	Type   string // "": the report has one
-	Report []byte // JSON with errorMessage, errorType and a stack in the runtime's own form
+	Type   string // if empty, the type in Report applies
+	Report []byte // JSON with errorMessage, errorType and a runtime-specific stack trace
 
-	cause string // for X-Ray, as the runtime wrote it
+	cause string // the runtime's X-Ray error cause
 }
 
-// Report is what all reports of errors have.
+// Report holds the fields common to all error reports.
 type Report struct {
 	Message string `json:"errorMessage"`
 	Type    string `json:"errorType"`
 }
 
-// Text is what a person has to know of the error: the message alone may be no more than a name,
-// as that of a KeyError in Python.
+// Text returns the error's type and message. The message alone can be unclear: for a Python
+// KeyError, it is only the key.
 func (f Failure) Text() string {
 	var said Report
 	switch {
@@ -73,13 +72,13 @@ func (f Failure) Text() string {
 	return said.Type + ": " + said.Message
 }
 
-// NewFailure makes a Failure of a type and a message.
+// NewFailure returns a Failure with the given type and message.
 func NewFailure(kind, message string) Failure {
-	report, _ := json.Marshal(Report{message, kind}) //nolint:errchkjson // two texts have a JSON form
+	report, _ := json.Marshal(Report{message, kind}) //nolint:errchkjson // strings always encode
 	return Failure{Type: kind, Report: report}
 }
 
-// WithMessage returns the failure with another message, and all else that the runtime reported.
+// WithMessage returns a copy of f with the message replaced.
 func (f Failure) WithMessage(message string) Failure {
 	var report map[string]json.RawMessage
 	if json.Unmarshal(f.Report, &report) != nil || report == nil {
@@ -87,15 +86,15 @@ func (f Failure) WithMessage(message string) Failure {
 		other.cause = f.cause
 		return other
 	}
-	report["errorMessage"], _ = json.Marshal(message) //nolint:errchkjson // a text has a JSON form
+	report["errorMessage"], _ = json.Marshal(message) //nolint:errchkjson // strings always encode
 	if said, err := json.Marshal(report); err == nil {
 		f.Report = said
 	}
 	return f
 }
 
-// Client speaks with Lambda. Its methods are for one goroutine at a time, but for what the
-// [Server] passes on.
+// Client calls Lambda's Runtime API. Its methods are not safe for concurrent use, but a
+// [Server] can forward requests at any time.
 type Client struct {
 	address   string
 	transport *http.Transport
@@ -103,13 +102,13 @@ type Client struct {
 
 // NewClient returns the client for the address in AWS_LAMBDA_RUNTIME_API.
 func NewClient(address string) *Client {
-	// Nothing here has a timeout: an event may take as long as the environment is idle or
-	// frozen, and Lambda ends the process when an answer is late.
+	// There are no timeouts. An idle or frozen environment can wait indefinitely for an event,
+	// and Lambda enforces the function's timeout.
 	return &Client{address: address, transport: &http.Transport{DisableCompression: true}}
 }
 
-// Next waits for an event. Lambda takes the call for the end of the init or of the
-// invocation before.
+// Next waits for an event. The call tells Lambda that init or the previous invocation has
+// finished.
 func (c *Client) Next(ctx context.Context) (*Invocation, error) {
 	res, body, err := c.send(ctx, http.MethodGet, "invocation/next", nil, http.Header{})
 	if err != nil {
@@ -117,7 +116,7 @@ func (c *Client) Next(ctx context.Context) (*Invocation, error) {
 	}
 	ms, err := strconv.ParseInt(res.Header.Get(deadline), 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("runtime API: an event with the deadline %q, expected milliseconds", res.Header.Get(deadline))
+		return nil, fmt.Errorf("runtime API: invalid event deadline %q, expected milliseconds", res.Header.Get(deadline))
 	}
 	return &Invocation{
 		ID: res.Header.Get(requestID), Function: res.Header.Get(functionARN), Deadline: time.UnixMilli(ms), Event: body, header: res.Header,
@@ -138,7 +137,7 @@ func (c *Client) Fail(ctx context.Context, inv *Invocation, f Failure) error {
 	return err
 }
 
-// FailInit tells that the process cannot work, before it has asked for an event.
+// FailInit reports an init error. It is valid only before the first call to Next.
 func (c *Client) FailInit(ctx context.Context, f Failure) error {
 	_, _, err := c.send(ctx, http.MethodPost, "init/error", f.Report, f.addTo(http.Header{}))
 	return err
@@ -180,12 +179,12 @@ func (c *Client) send(ctx context.Context, method, path string, body []byte, hea
 		return nil, nil, fmt.Errorf("runtime API: %s: %w", path, err)
 	}
 	if res.StatusCode != http.StatusOK && res.StatusCode != http.StatusAccepted {
-		return nil, nil, fmt.Errorf("runtime API: %s: Lambda answers %s: %s", path, res.Status, strings.TrimSpace(string(said)))
+		return nil, nil, fmt.Errorf("runtime API: %s: Lambda returned %s: %s", path, res.Status, strings.TrimSpace(string(said)))
 	}
 	return res, said, nil
 }
 
-// read reads a body of which the length may be known; -1: it is not.
+// read reads a body. A length of -1 means unknown.
 func read(body io.Reader, length int64) ([]byte, error) {
 	if length < 0 {
 		return io.ReadAll(body)
@@ -195,7 +194,7 @@ func read(body io.Reader, length int64) ([]byte, error) {
 	return all, err
 }
 
-// passthrough passes requests on to Lambda as they are.
+// passthrough returns a handler that forwards requests to Lambda unchanged.
 func (c *Client) passthrough() http.Handler {
 	return &httputil.ReverseProxy{Transport: c.transport, Rewrite: func(r *httputil.ProxyRequest) {
 		r.SetURL(&url.URL{Scheme: "http", Host: c.address})

@@ -16,10 +16,10 @@ import (
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 )
 
-// service is Lambda, which has one event.
+// service is a fake Lambda with one event.
 type service struct {
 	*testing.T
-	said chan string // what it was told, with the headers that matter
+	said chan string // received requests, with the relevant headers
 }
 
 const event = `{"a":  "<b>"}`
@@ -46,7 +46,7 @@ func (s *service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusAccepted)
 }
 
-// open returns the client of a Lambda, and the address of a runtime's server.
+// open starts a fake Lambda and a proxy in front of it.
 func open(t *testing.T) (s *service, client *runtimeapi.Client, server *runtimeapi.Server, address string) {
 	t.Helper()
 	s = &service{T: t, said: make(chan string, 1)}
@@ -59,7 +59,7 @@ func open(t *testing.T) (s *service, client *runtimeapi.Client, server *runtimea
 	return s, client, server, runtime.URL + "/2018-06-01/runtime/"
 }
 
-// send is a call of the runtime.
+// send makes a request as the runtime.
 func send(ctx context.Context, t *testing.T, method, url, body string, change func(*http.Request)) (*http.Response, string, error) {
 	t.Helper()
 	req, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(body))
@@ -78,8 +78,7 @@ func send(ctx context.Context, t *testing.T, method, url, body string, change fu
 	return res, string(said), err
 }
 
-// A runtime that gets an event, and answers with what its test wants.
-func TestAnEventAndItsAnswer(t *testing.T) {
+func TestInvokeReturnsRuntimeResponse(t *testing.T) {
 	long := strings.Repeat("x", runtimeapi.MaxResponse+1)
 	for name, c := range map[string]struct {
 		verb, body string
@@ -90,7 +89,7 @@ func TestAnEventAndItsAnswer(t *testing.T) {
 		"nothing":  {"response", "", nil, ` 0`},
 		"long":     {"response", long, nil, fmt.Sprintf(` %d`, len(long))},
 		"error":    {"error", `{"errorMessage": "m"}`, func(r *http.Request) { r.Header.Set("Lambda-Runtime-Function-Error-Type", "E") }, ` 0 E {"errorMessage": "m"}`},
-		"a stream that breaks off": {"response", "half", func(r *http.Request) {
+		"interrupted stream": {"response", "half", func(r *http.Request) {
 			r.ContentLength = -1
 			r.Trailer = http.Header{
 				"Lambda-Runtime-Function-Error-Type": {"E"},
@@ -112,7 +111,7 @@ func TestAnEventAndItsAnswer(t *testing.T) {
 					t.Errorf("the runtime got %s, %v, %v", got, res, err)
 				}
 				if res, _, err := send(t.Context(), t, http.MethodPost, api+"invocation/r0/response", "{}", nil); err != nil || res.StatusCode != http.StatusBadRequest {
-					t.Errorf("the answer to another event: %v, %v", res, err)
+					t.Errorf("response with the wrong request ID: %v, %v", res, err)
 				}
 				if res, _, err := send(t.Context(), t, http.MethodPost, api+"invocation/r1/"+c.verb, c.body, c.change); err != nil || res.StatusCode != http.StatusAccepted {
 					t.Errorf("%v, %v", res, err)
@@ -135,8 +134,8 @@ func TestAnEventAndItsAnswer(t *testing.T) {
 	}
 }
 
-// Who has asked for an event and is gone does not get it.
-func TestARuntimeThatAsksAgain(t *testing.T) {
+// A canceled request for an event must not consume the event.
+func TestCanceledNextDoesNotConsumeEvent(t *testing.T) {
 	_, client, server, api := open(t)
 	inv, err := client.Next(t.Context())
 	if err != nil {
@@ -147,7 +146,7 @@ func TestARuntimeThatAsksAgain(t *testing.T) {
 	go func() {
 		defer close(gone)
 		if _, _, err := send(ctx, t, http.MethodGet, api+"invocation/next", "", nil); err == nil {
-			t.Error("it got an event")
+			t.Error("the canceled request received an event")
 		}
 	}()
 	if err := server.Await(t.Context()); err != nil {
@@ -172,11 +171,11 @@ func TestARuntimeThatAsksAgain(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	if res, _, err := send(t.Context(), t, http.MethodPost, api+"invocation/r1/response", "{}", nil); err != nil || res.StatusCode != http.StatusBadRequest {
-		t.Errorf("a late answer: %v, %v", res, err)
+		t.Errorf("late response: %v, %v", res, err)
 	}
 }
 
-func TestWhatLambdaIsTold(t *testing.T) {
+func TestClientRequests(t *testing.T) {
 	s, client, _, api := open(t)
 	ctx := t.Context()
 	inv, err := client.Next(ctx)

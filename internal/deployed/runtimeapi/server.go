@@ -21,28 +21,28 @@ const (
 	MaxPayload = 6<<20 + 100
 )
 
-// Answer is what a runtime made of an event.
+// Answer is the runtime's response or error for an event.
 type Answer struct {
 	Response []byte // nil after a failure, or if Size exceeds the limit
-	Size     int64  // of the whole response
+	Size     int64  // full response size in bytes
 	Failure  *Failure
 
 	contentType string
 }
 
-// Server is the Runtime API of one runtime, which works on one event at a time. Await and
-// Invoke are for one goroutine at a time.
+// Server serves the Runtime API to one runtime, one event at a time. Await and Invoke are not
+// safe for concurrent use.
 type Server struct {
 	lambda      *Client
 	limit       int64
 	passthrough http.Handler
-	tasks       chan *task // taken by a request for an event; nil only finds out whether there is one
+	tasks       chan *task // received by next; a nil task only checks that the runtime is waiting
 
 	mu      sync.Mutex
 	current *task
 }
 
-// task is an event that the runtime works on.
+// task is an event that the runtime is handling.
 type task struct {
 	*Invocation
 	until  time.Time
@@ -50,13 +50,14 @@ type task struct {
 	direct bool // the response goes straight to Lambda
 }
 
-// NewServer returns a Server that passes on to Lambda what is not about an invocation.
-// Invoke keeps responses of up to limit bytes.
+// NewServer returns a Server that forwards unrelated requests to lambda. Invoke keeps
+// responses of up to limit bytes.
 func NewServer(lambda *Client, limit int64) *Server {
 	return &Server{lambda: lambda, limit: limit, passthrough: lambda.passthrough(), tasks: make(chan *task)}
 }
 
-// Await returns once the runtime waits for an event, or with the cause of ctx.
+// Await blocks until the runtime asks for an event. It returns the cause of ctx if ctx is
+// canceled first.
 func (s *Server) Await(ctx context.Context) error { return s.hand(ctx, nil) }
 
 // hand gives a task to the runtime once it asks for one.
@@ -69,8 +70,8 @@ func (s *Server) hand(ctx context.Context, t *task) error {
 	}
 }
 
-// Invoke hands an event to the runtime and returns its answer, or the cause of ctx if that
-// ends before. The runtime is told that it has time until then.
+// Invoke passes an event to the runtime and returns the response. The runtime receives the
+// deadline of ctx. If ctx is canceled first, Invoke returns its cause.
 func (s *Server) Invoke(ctx context.Context, inv *Invocation) (Answer, error) {
 	t := &task{Invocation: inv, until: inv.Deadline, answer: make(chan Answer, 1)}
 	if end, limited := ctx.Deadline(); limited {
@@ -106,7 +107,7 @@ func (s *Server) setCurrent(on *task) {
 	s.current = on
 }
 
-// finish takes the task off that has this id, so that it gets one answer.
+// finish removes the task with this ID, so that it accepts only one response.
 func (s *Server) finish(id string, direct bool) *task {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -151,7 +152,7 @@ func (s *Server) next(w http.ResponseWriter, r *http.Request) {
 	}
 	h.Set(deadline, strconv.FormatInt(t.until.UnixMilli(), 10))
 	h.Set("Content-Length", strconv.Itoa(len(t.Event)))
-	_, _ = w.Write(t.Event) // a runtime that is gone by now is noticed by its end
+	_, _ = w.Write(t.Event) // a runtime exit is detected separately
 }
 
 func (s *Server) takeAnswer(w http.ResponseWriter, r *http.Request, id string) {
@@ -184,8 +185,8 @@ func (s *Server) failInit(w http.ResponseWriter, r *http.Request) {
 	Reply(w, wrong)
 }
 
-// ReadAnswer reads the response or the error that a runtime sends, and keeps a response of at
-// most so many bytes.
+// ReadAnswer reads a runtime's response or error. It discards the body of a response that
+// exceeds the size limit.
 func ReadAnswer(r *http.Request, most int64) (a Answer, wrong *Refusal) {
 	var err error
 	if strings.HasSuffix(r.URL.Path, "/error") {
@@ -200,30 +201,30 @@ func ReadAnswer(r *http.Request, most int64) (a Answer, wrong *Refusal) {
 		}
 	}
 	if err != nil {
-		return a, NewRefusal(http.StatusBadRequest, "InvalidRequest", "the body broke off: "+err.Error())
+		return a, NewRefusal(http.StatusBadRequest, "InvalidRequest", "read request body: "+err.Error())
 	}
-	if kind := r.Trailer.Get(errorType); kind != "" { // a response that was streamed, and broke off by an error
+	if kind := r.Trailer.Get(errorType); kind != "" { // a streamed response ended with an error
 		report, err := base64.StdEncoding.DecodeString(r.Trailer.Get(errorBody))
 		if err != nil || len(report) == 0 {
-			report = NewFailure(kind, cmp.Or(r.Trailer.Get(errorBody), "the response broke off")).Report
+			report = NewFailure(kind, cmp.Or(r.Trailer.Get(errorBody), "the response stream was interrupted")).Report
 		}
 		a = Answer{Failure: &Failure{Type: kind, Report: report}}
 	}
 	return a, nil
 }
 
-// Refusal is how the API refuses a call.
+// Refusal is an error response from the Runtime API.
 type Refusal struct {
 	Status int `json:"-"`
 	Report
 }
 
-// NewRefusal makes a Refusal with a status of HTTP.
+// NewRefusal returns a Refusal with the given HTTP status.
 func NewRefusal(status int, kind, message string) *Refusal {
 	return &Refusal{status, Report{message, kind}}
 }
 
-// Reply accepts a call, or refuses it. A client that is gone is not told.
+// Reply sends refusal, or a success response if refusal is nil. It ignores write errors.
 func Reply(w http.ResponseWriter, refusal *Refusal) {
 	status, body := http.StatusAccepted, any(map[string]string{"status": "OK"})
 	if refusal != nil {

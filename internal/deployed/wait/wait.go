@@ -1,4 +1,4 @@
-// Package wait lets time pass for as long as a context allows.
+// Package wait provides cancelable sleeps and retries.
 package wait
 
 import (
@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// For waits for d, and reports whether ctx goes on; at its end it returns at once.
+// For sleeps for d or until ctx is canceled. It reports whether ctx is still active.
 func For(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
@@ -18,8 +18,8 @@ func For(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Retry calls try until it reports that it is done or ctx ends. It pauses before each
-// further call, twice as long every time.
+// Retry calls try until it returns true or ctx is canceled. The delay starts at pause and
+// doubles after each attempt.
 func Retry(ctx context.Context, pause time.Duration, try func() (done bool)) {
 	for !try() && For(ctx, pause) {
 		pause *= 2

@@ -19,10 +19,9 @@ import (
 	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
 
-// Client makes the client for DynamoDB that the environment describes. It sends
-// nothing by itself, and where the environment lacks something that it needs, it
-// refuses each request with that: one that went to AWS in the place of a mistyped
-// endpoint would do harm.
+// Client creates a DynamoDB client from the environment without sending a request. If a
+// variable is invalid, every request fails with that error. This keeps a mistyped endpoint
+// from falling back to AWS.
 func Client() *dynamodb.Client { return client(os.LookupEnv) }
 
 func client(lookup func(string) (string, bool)) *dynamodb.Client {
@@ -33,7 +32,7 @@ func client(lookup func(string) (string, bool)) *dynamodb.Client {
 		cfg, err = s.awsConfig()
 	}
 	if err != nil {
-		return dynamodb.New(dynamodb.Options{APIOptions: []func(*middleware.Stack) error{refusing(err)}})
+		return dynamodb.New(dynamodb.Options{APIOptions: []func(*middleware.Stack) error{failRequests(err)}})
 	}
 	if !strings.HasPrefix(s.dynamoDB, "http://") {
 		// Load the root certificates during init. In a small function this can take longer
@@ -84,8 +83,8 @@ func forEndpoint(cfg aws.Config, endpoint string) aws.Config {
 	return cfg
 }
 
-// refusing answers each request with an error, before anything tries again.
-func refusing(err error) func(*middleware.Stack) error {
+// failRequests returns middleware that fails every request with err, without retries.
+func failRequests(err error) func(*middleware.Stack) error {
 	return func(stack *middleware.Stack) error {
 		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Refusing", func(context.Context, middleware.InitializeInput, middleware.InitializeHandler) (out middleware.InitializeOutput, _ middleware.Metadata, _ error) {
 			return out, middleware.Metadata{}, err
@@ -93,9 +92,8 @@ func refusing(err error) func(*middleware.Stack) error {
 	}
 }
 
-// withoutHeaders keeps the session token out of errors, and so out of logs and events:
-// some services answer a request whose signature does not match with all the headers
-// that it should have signed, the token among them.
+// withoutHeaders keeps the session token out of errors, logs and events. Some services include
+// all signed headers in a signature mismatch error.
 func withoutHeaders(stack *middleware.Stack) error {
 	return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("WithoutHeaders", func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
 		out, metadata, err := next.HandleInitialize(ctx, in)
@@ -108,13 +106,13 @@ func withoutHeaders(stack *middleware.Stack) error {
 
 func base(endpoint string) *string {
 	if endpoint == "" {
-		return nil // AWS's own
+		return nil // use the default endpoint
 	}
 	return &endpoint
 }
 
-// appID tells in the user agent, and so in CloudTrail, which of a function's
-// environments sent a request: the random end of its log stream's name.
+// appID identifies the execution environment in the user agent, which CloudTrail records. It
+// uses the random suffix of the log stream name.
 func appID(logStream string) string {
 	_, instance, found := strings.Cut(logStream, "]")
 	if !found || len(instance) > 40 {

@@ -18,8 +18,8 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// A service that finds a signature wrong may repeat all that it should have signed.
-func TestAnErrorHasNoSessionToken(t *testing.T) {
+// A signature mismatch error can contain all the signed headers.
+func TestErrorOmitsSessionToken(t *testing.T) {
 	sent := 0
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("X-Amz-Security-Token") == "hunter2" && strings.Contains(r.Header.Get("Authorization"), "Signature=") {
@@ -46,7 +46,7 @@ func TestAnErrorHasNoSessionToken(t *testing.T) {
 		}
 	}
 	if sent < 2 {
-		t.Errorf("%d requests had a token to repeat", sent)
+		t.Errorf("%d requests included the token", sent)
 	}
 }
 

@@ -9,12 +9,13 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 )
 
-// Logger writes lines to standard output as the function's logging configuration says.
+// Logger returns a logger for standard output that follows the function's logging
+// configuration.
 func Logger() *slog.Logger {
 	return newLoggerFor(os.Stdout, os.Getenv("AWS_LAMBDA_LOG_FORMAT"), os.Getenv("AWS_LAMBDA_LOG_LEVEL"))
 }
 
-// newLoggerFor writes lines in a format and from a level on, as Lambda names both.
+// newLoggerFor returns a logger for a Lambda log format and level.
 func newLoggerFor(w io.Writer, format, level string) *slog.Logger {
 	opts := &slog.HandlerOptions{Level: threshold(level), ReplaceAttr: lambdaKeys}
 	if format == "JSON" {
@@ -38,7 +39,7 @@ func threshold(level string) slog.Level {
 	return slog.LevelInfo
 }
 
-// lambdaKeys gives the time and the message of a line the keys that Lambda reads.
+// lambdaKeys renames the time and message keys to the names that Lambda expects.
 func lambdaKeys(groups []string, a slog.Attr) slog.Attr {
 	if len(groups) == 0 {
 		switch a.Key {
@@ -51,12 +52,10 @@ func lambdaKeys(groups []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// newRunLogger writes lines as those of [Logger] are, but always in JSON, because
-// metrics and alarms are made of them. level is the function's, as Lambda names it.
+// newRunLogger is like [Logger] but always writes JSON, which metric filters require.
 //
-// Lambda drops each line below that level. A line of information is written with the
-// function's level where that is higher, or nobody would hear of the runs that went
-// well, and an alarm would rise.
+// Lambda drops lines below the function's log level, so INFO records are raised to that level.
+// Otherwise successful runs would not be counted, and an alarm would fire.
 func newRunLogger(w io.Writer, level string) *slog.Logger {
 	written, least := min(threshold(level), slog.LevelInfo), max(threshold(level), slog.LevelInfo)
 	raise := func(groups []string, a slog.Attr) slog.Attr {
@@ -80,13 +79,13 @@ func (f freshLine) Write(record []byte) (int, error) {
 	return max(n-1, 0), err
 }
 
-// withRequestID puts the request's id on each line that gets the handler's context.
+// withRequestID adds the request ID to records logged with the handler's context.
 type withRequestID struct{ slog.Handler }
 
 // Handle implements [slog.Handler].
 func (h withRequestID) Handle(ctx context.Context, r slog.Record) error {
 	if lc, ok := lambdacontext.FromContext(ctx); ok {
-		r.AddAttrs(slog.String("requestId", lc.AwsRequestID)) //nolint:sloglint // the key that Lambda's own lines have
+		r.AddAttrs(slog.String("requestId", lc.AwsRequestID)) //nolint:sloglint // matches Lambda's key
 	}
 	return h.Handler.Handle(ctx, r)
 }

@@ -13,9 +13,8 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 )
 
-// Whatever Lambda drops below the function's level, a line of information gets through,
-// and in the same form.
-func TestALineOfInformationPassesAtEachLevel(t *testing.T) {
+// INFO records must pass Lambda's filter at every log level.
+func TestRunLoggerRaisesInfoLevel(t *testing.T) {
 	ctx := lambdacontext.NewContext(t.Context(), &lambdacontext.LambdaContext{AwsRequestID: "request-1"})
 	for level, want := range map[string]struct {
 		information, fault string
@@ -35,24 +34,23 @@ func TestALineOfInformationPassesAtEachLevel(t *testing.T) {
 				t.Errorf("%q: a line of level %s is %v, expected level %s", level, said, line, want)
 			}
 			if _, err := time.Parse(time.RFC3339Nano, line["timestamp"].(string)); err != nil {
-				t.Errorf("%q: %v: Lambda takes a line with another time for INFO", level, err)
+				t.Errorf("%q: %v: Lambda treats a line with an invalid timestamp as INFO", level, err)
 			}
 		}
 		if got := logged(ctx, t, level, slog.LevelDebug); (got != nil) != want.details {
-			t.Errorf("%q: a detail is written as %v", level, got)
+			t.Errorf("%q: debug record written as %v", level, got)
 		}
 	}
 }
 
-func TestALineWithoutARequestHasNoID(t *testing.T) {
+func TestLogOmitsIDOutsideRequest(t *testing.T) {
 	line := logged(t.Context(), t, "", slog.LevelWarn)
 	if _, has := line["requestId"]; has || line["level"] != "WARN" {
 		t.Errorf("got %v", line)
 	}
 }
 
-// The function's own lines go by its logging configuration, in the keys that Lambda reads.
-func TestTheFunctionsOwnLogIsAsConfigured(t *testing.T) {
+func TestLoggerFollowsConfiguration(t *testing.T) {
 	ctx := lambdacontext.NewContext(t.Context(), &lambdacontext.LambdaContext{AwsRequestID: "request-1"})
 	for _, c := range []struct{ format, level, want string }{
 		{"", "", "level=INFO message=information requestId=request-1\nlevel=ERROR message=fault requestId=request-1\n"},
@@ -73,7 +71,7 @@ func TestTheFunctionsOwnLogIsAsConfigured(t *testing.T) {
 	}
 }
 
-// logged returns the line that a logger writes, nil for none.
+// logged returns the record that the run logger writes, or nil.
 func logged(ctx context.Context, t *testing.T, function string, level slog.Level) (line map[string]any) {
 	t.Helper()
 	var out bytes.Buffer

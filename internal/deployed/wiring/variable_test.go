@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestForms(t *testing.T) {
+func TestVariableFormats(t *testing.T) {
 	for name, form := range map[string]struct {
 		is        func(string) bool
 		yes, noes []string
@@ -31,18 +31,18 @@ func TestForms(t *testing.T) {
 	} {
 		for _, value := range form.yes {
 			if !form.is(value) {
-				t.Errorf("%q is no %s", value, name)
+				t.Errorf("%q was rejected as a %s", value, name)
 			}
 		}
 		for _, value := range form.noes {
 			if form.is(value) {
-				t.Errorf("%q is a %s", value, name)
+				t.Errorf("%q was accepted as a %s", value, name)
 			}
 		}
 	}
 }
 
-func TestAUserIsHidden(t *testing.T) {
+func TestWithoutUserRedactsCredentials(t *testing.T) {
 	for value, want := range map[string]string{
 		"http://user:hunter2@a:1":      "http://***@a:1",
 		"http://user:hunt@er2@a:1/x@y": "http://***@y",

@@ -1,7 +1,6 @@
-// Package wiring makes, once at cold start, what a function needs to run a job or to
-// look after jobs: a client for DynamoDB, the lock table, an event bus and the log of
-// runs. What it reads from the environment is described in the package comment of
-// solotick, the module's root, through which the functions of jobs come here.
+// Package wiring builds a function's dependencies at cold start: the DynamoDB client, lock
+// table, event bus and run logger. Package solotick documents the environment variables that
+// it reads.
 package wiring
 
 import (
@@ -16,26 +15,24 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// App is what a function is wired from. Its parts are safe for concurrent use and
-// live as long as the process.
+// App holds a function's dependencies. They are safe for concurrent use and last as long as
+// the process.
 type App struct {
 	Locks *lockkit.LockTable
-	// PartitionKey and SortKey are the key attributes of the lock table; no sort
-	// key: "".
+	// PartitionKey and SortKey name the lock table's key attributes. SortKey is empty if the
+	// table has none.
 	PartitionKey, SortKey string
-	// Bus is where runs publish their events; nil: nowhere. Its client is made at the
-	// first publish.
+	// Bus receives run events, or is nil if events are disabled. Its client is created on first
+	// use.
 	Bus *bus.Bus
-	// Logger is for the lines that metrics are made of: JSON on standard output,
-	// whatever the function's logging configuration is. Lines that get the handler's
-	// context have the request's id.
+	// Logger writes the lines that metric filters match. It always writes JSON to standard
+	// output. Records logged with the handler's context include the request ID.
 	Logger *slog.Logger
 }
 
-// Load reads the environment and makes the App. It sends no request. The client is
-// that of [Client]. own are the function's own variables, which are read together
-// with those of the package, so that one error names all that is wrong. locks are further
-// options of the lock table.
+// Load builds an App from the environment without sending a request. Pass the client from
+// [Client]. Load also reads the caller's variables in own, so that one error lists every
+// invalid value.
 func Load(client *dynamodb.Client, own []Variable, locks ...lockkit.Option) (*App, error) {
 	return load(os.LookupEnv, client, own, locks...)
 }
@@ -62,7 +59,7 @@ func load(lookup func(string) (string, bool), client *dynamodb.Client, own []Var
 	return app, nil
 }
 
-// Options are those of a job's handler: its log, and its events where there is a bus.
+// Options returns the handler options for the logger and, if configured, the event bus.
 func (a *App) Options() []singleton.Option {
 	opts := []singleton.Option{singleton.WithLogger(a.Logger)}
 	if a.Bus != nil {
@@ -71,7 +68,7 @@ func (a *App) Options() []singleton.Option {
 	return opts
 }
 
-// lockOptions turns what was read into options of the lock table.
+// lockOptions converts the settings to lock table options.
 func (s *settings) lockOptions() []lockkit.Option {
 	opts := []lockkit.Option{lockkit.WithKeys(s.partitionKey, s.sortKey)}
 	if label := s.label(); label != "" {
@@ -83,8 +80,8 @@ func (s *settings) lockOptions() []lockkit.Option {
 	return opts
 }
 
-// label is what operators know this process by: its log stream tells them where
-// to read on.
+// label returns the holder label. It prefers the log stream name, which leads operators to the
+// holder's logs.
 func (s *settings) label() string {
 	if s.logStream != "" {
 		return s.logStream

@@ -29,13 +29,13 @@ func environment(changes map[string]string) func(string) (string, bool) {
 	}
 }
 
-// wired is the App of an environment, with its client.
+// wired loads an App from the test environment with the given changes.
 func wired(changes map[string]string, own ...Variable) (*App, error) {
 	lookup := environment(changes)
 	return load(lookup, client(lookup), own)
 }
 
-func TestLoadMakesTheParts(t *testing.T) {
+func TestLoadBuildsApp(t *testing.T) {
 	var orders string
 	_, err := wired(nil, Table("ORDERS", "with the orders", &orders))
 	if err == nil || !strings.Contains(err.Error(), "ORDERS is not set") {
@@ -76,7 +76,7 @@ func TestEventsGoToTheBus(t *testing.T) {
 	}
 }
 
-func TestOneErrorNamesEverythingThatIsWrong(t *testing.T) {
+func TestLoadReportsAllInvalidVariables(t *testing.T) {
 	_, err := wired(map[string]string{
 		"SOLOTICK_LOCK_TABLE":         "",
 		"SOLOTICK_LOCK_PARTITION_KEY": "with space",
@@ -101,16 +101,16 @@ func TestOneErrorNamesEverythingThatIsWrong(t *testing.T) {
 	}
 }
 
-func TestAWrongValueIsRefusedWithWhatToDo(t *testing.T) {
+func TestLoadRejectsInvalidValue(t *testing.T) {
 	for _, test := range []struct{ name, value, want string }{
-		{"AWS_LAMBDA_LOG_LEVEL", "LOUD", `AWS_LAMBDA_LOG_LEVEL is "LOUD" (it has another form): expected TRACE, DEBUG, INFO, WARN, ERROR or FATAL, in capitals; correct the function's logging configuration`},
+		{"AWS_LAMBDA_LOG_LEVEL", "LOUD", `AWS_LAMBDA_LOG_LEVEL is "LOUD" (invalid format): expected TRACE, DEBUG, INFO, WARN, ERROR or FATAL`},
 		{"AWS_LAMBDA_LOG_LEVEL", "debug", `AWS_LAMBDA_LOG_LEVEL is "debug"`},
-		{"AWS_LAMBDA_LOG_FORMAT", "XML", `AWS_LAMBDA_LOG_FORMAT is "XML" (it has another form): expected JSON or Text; correct the function's logging configuration`},
+		{"AWS_LAMBDA_LOG_FORMAT", "XML", `AWS_LAMBDA_LOG_FORMAT is "XML" (invalid format): expected JSON or Text; ` + byLogging},
 		{"AWS_LAMBDA_LOG_FORMAT", "json", `AWS_LAMBDA_LOG_FORMAT is "json"`},
-		{"DYNAMODB_ENDPOINT", "http://a:1/?x=y", `DYNAMODB_ENDPOINT is "http://a:1/?x=y" (it has a query or a fragment, which no request would carry): expected a URL such as http://127.0.0.1:8000, without user, query or fragment; correct it`},
-		{"DYNAMODB_ENDPOINT", "http://a:1?", `DYNAMODB_ENDPOINT is "http://a:1?" (it has a query`},
-		{"AWS_ENDPOINT_URL_DYNAMODB", "http://a:1/#x", `AWS_ENDPOINT_URL_DYNAMODB is "http://a:1/#x" (it has a query or a fragment`},
-		{"AWS_ENDPOINT_URL", "http://user:hunter2@a:1", `AWS_ENDPOINT_URL is "http://***@a:1" (it has a user, and requests are signed`},
+		{"DYNAMODB_ENDPOINT", "http://a:1/?x=y", `DYNAMODB_ENDPOINT is "http://a:1/?x=y" (contains a query`},
+		{"DYNAMODB_ENDPOINT", "http://a:1?", `DYNAMODB_ENDPOINT is "http://a:1?" (contains a query`},
+		{"AWS_ENDPOINT_URL_DYNAMODB", "http://a:1/#x", `AWS_ENDPOINT_URL_DYNAMODB is "http://a:1/#x" (contains a query or fragment`},
+		{"AWS_ENDPOINT_URL", "http://user:hunter2@a:1", `AWS_ENDPOINT_URL is "http://***@a:1" (contains credentials`},
 		{"DYNAMODB_ENDPOINT", "http://user:hunter2%@a:1", `DYNAMODB_ENDPOINT is "http://***@a:1" (not a URL`},
 		{"DYNAMODB_ENDPOINT", "http://:8000", `DYNAMODB_ENDPOINT is "http://:8000" (not a URL with http or https and a host)`},
 	} {
@@ -121,7 +121,7 @@ func TestAWrongValueIsRefusedWithWhatToDo(t *testing.T) {
 	}
 }
 
-func TestWhatLambdaSetsForLoggingIsTaken(t *testing.T) {
+func TestLoadAcceptsLambdaLogSettings(t *testing.T) {
 	for name, values := range map[string][]string{
 		"AWS_LAMBDA_LOG_LEVEL":  {"", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"},
 		"AWS_LAMBDA_LOG_FORMAT": {"", "JSON", "Text", "TEXT"},
@@ -134,7 +134,7 @@ func TestWhatLambdaSetsForLoggingIsTaken(t *testing.T) {
 	}
 }
 
-func TestASecretIsNotShown(t *testing.T) {
+func TestErrorOmitsSecret(t *testing.T) {
 	refuse := Variable{Name: "SECRET", Want: "another", Fix: "change it", Secret: true, Set: func(string) error { return io.EOF }}
 	_, err := wired(map[string]string{"SECRET": "hunter2"}, refuse)
 	if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), "SECRET is a value of 7 bytes") {
@@ -152,7 +152,7 @@ func TestSettings(t *testing.T) {
 		"no sort key":                {map[string]string{"SOLOTICK_LOCK_SORT_KEY": "none"}, func(s settings) bool { return s.sortKey == "" }},
 		"time to live":               {map[string]string{"SOLOTICK_LOCK_TTL_ATTRIBUTE": "ttl"}, func(s settings) bool { return s.ttl == "ttl" }},
 		"no endpoint":                {nil, func(s settings) bool { return s.dynamoDB == "" && s.eventBridge == "" }},
-		"the first endpoint counts":  {map[string]string{"AWS_ENDPOINT_URL": "http://a:1", "AWS_ENDPOINT_URL_DYNAMODB": "http://b:2/", "DYNAMODB_ENDPOINT": "http://c:3"}, func(s settings) bool { return s.dynamoDB == "http://c:3" && s.eventBridge == "http://a:1" }},
+		"endpoint precedence":        {map[string]string{"AWS_ENDPOINT_URL": "http://a:1", "AWS_ENDPOINT_URL_DYNAMODB": "http://b:2/", "DYNAMODB_ENDPOINT": "http://c:3"}, func(s settings) bool { return s.dynamoDB == "http://c:3" && s.eventBridge == "http://a:1" }},
 		"the service's endpoint":     {map[string]string{"AWS_ENDPOINT_URL": "http://a:1", "AWS_ENDPOINT_URL_DYNAMODB": "http://b:2/"}, func(s settings) bool { return s.dynamoDB == "http://b:2" }},
 		"the general endpoint":       {map[string]string{"AWS_ENDPOINT_URL": "http://a:1"}, func(s settings) bool { return s.dynamoDB == "http://a:1" && s.eventBridge == "http://a:1" }},
 		"the bus's endpoint":         {map[string]string{"AWS_ENDPOINT_URL_EVENTBRIDGE": "http://b:2/"}, func(s settings) bool { return s.dynamoDB == "" && s.eventBridge == "http://b:2" }},
@@ -175,15 +175,15 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-func TestAURLIsTakenWithAQueryAndWithoutAUser(t *testing.T) {
+func TestURLVariable(t *testing.T) {
 	for value, want := range map[string]string{
 		"https://example.com/document?key=x": "",
 		"http://127.0.0.1:8000":              "",
 		"example.com":                        "not a URL",
 		"ftp://example.com":                  "not a URL",
 		"https://:8000/":                     "not a URL",
-		"https://user:hunter2@example.com":   "it has a user",
-		"https://example.com/#part":          "it has a fragment",
+		"https://user:hunter2@example.com":   "contains credentials",
+		"https://example.com/#part":          "contains a fragment",
 	} {
 		var got string
 		_, err := wired(map[string]string{"SOURCE": value}, URL("SOURCE", "to read from", &got))
@@ -199,7 +199,7 @@ func TestAURLIsTakenWithAQueryAndWithoutAUser(t *testing.T) {
 	}
 }
 
-func TestTheClientNamesItsEnvironment(t *testing.T) {
+func TestUserAgentIdentifiesEnvironment(t *testing.T) {
 	var agent string
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { agent = r.UserAgent() }))
 	defer server.Close()
@@ -214,8 +214,8 @@ func TestTheClientNamesItsEnvironment(t *testing.T) {
 	}
 }
 
-// A request must not go to AWS because the endpoint is mistyped.
-func TestAClientThatLacksSomethingSendsNothing(t *testing.T) {
+// A mistyped endpoint must not fall back to AWS.
+func TestMisconfiguredClientSendsNothing(t *testing.T) {
 	requests := 0
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { requests++ }))
 	defer server.Close()
@@ -224,9 +224,9 @@ func TestAClientThatLacksSomethingSendsNothing(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), `AWS_ENDPOINT_URL is "127.0.0.1:8000"`) || requests > 0 {
 		t.Errorf("%d requests, %v", requests, err)
 	}
-	// What it does not need is for Load to say.
+	// The client ignores variables that it does not use. Load reports those.
 	lookup = environment(map[string]string{"DYNAMODB_ENDPOINT": server.URL, "SOLOTICK_LOCK_TABLE": ""})
 	if _, _ = client(lookup).ListTables(t.Context(), nil); requests == 0 {
-		t.Error("without a lock table nothing is sent")
+		t.Error("a missing lock table blocked the request")
 	}
 }

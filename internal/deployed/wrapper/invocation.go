@@ -45,7 +45,7 @@ func (w *wrapper) serveNext() error {
 		return nil
 	}
 	if !i.succeeded {
-		return fmt.Errorf("the environment ends: %w", context.Cause(w.runtime.ended))
+		return fmt.Errorf("shutting down: %w", context.Cause(w.runtime.ended))
 	}
 	// If the wrapper exited now, Lambda might count a failure and retry a stopped run.
 	w.runtime.kill()
@@ -99,7 +99,7 @@ func (i *invocation) runNamed(ctx context.Context) (singleton.Result, error) {
 
 // work calls the handler under the lock. If ctx is canceled first, work kills the runtime.
 //
-//nolint:contextcheck // the end of the runtime is no part of the run's context
+//nolint:contextcheck // the runtime's lifetime is independent of the run's context
 func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
 	defer i.address.Serve(run)()
 	ctx, end := context.WithCancelCause(ctx)
@@ -130,7 +130,7 @@ func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
 func killedError(after time.Duration, why error) error {
 	err := fmt.Errorf("the function's process was killed after %s: %w", after.Round(100*time.Millisecond), why)
 	if errors.Is(why, singleton.ErrOutOfTime) {
-		err = fmt.Errorf("%w; raise its timeout, or do less", err)
+		err = fmt.Errorf("%w; raise its timeout or reduce the work per run", err)
 	}
 	return err
 }
@@ -142,7 +142,7 @@ func (i *invocation) respond(res singleton.Result, err error) error {
 	}
 	body, err := json.Marshal(i.result(res))
 	if err != nil {
-		return fmt.Errorf("the result of the run cannot be written: %w", err)
+		return fmt.Errorf("encode run result: %w", err)
 	}
 	return i.succeed(runtimeapi.Answer{Response: body})
 }
@@ -168,9 +168,9 @@ func (i *invocation) result(res singleton.Result) result {
 	switch a := i.answer; {
 	case a.Size == 0:
 	case a.Response == nil:
-		left = fmt.Sprintf("the function returned %d bytes, which is more than the %d that an answer has room for: they are left out", a.Size, runtimeapi.MaxResponse)
+		left = fmt.Sprintf("response omitted: the function returned %d bytes, and the limit is %d", a.Size, runtimeapi.MaxResponse)
 	case !json.Valid(a.Response):
-		left = "the function returned something else than JSON: it is left out"
+		left = "response omitted: the function did not return valid JSON"
 	default:
 		r.Response = a.Response
 	}
@@ -195,9 +195,9 @@ func (i *invocation) failure(err error) runtimeapi.Failure {
 		return own.WithMessage(err.Error())
 	}
 	if _, is := errors.AsType[*events.InputError](err); is && !i.config.Adopted() {
-		return runtimeapi.NewFailure("InputError", err.Error()+"; fields of the function's own may stand beside the tick's")
+		return runtimeapi.NewFailure("InputError", err.Error()+"; custom fields are allowed in an event that has a tick")
 	}
-	kind := "errorString" // as a function in Go reports what is nothing but a text
+	kind := "errorString" // the type that a Go function reports for errors.New
 	if i.exited {
 		kind = "Runtime.ExitError"
 	} else if _, is := errors.AsType[*singleton.OutcomeError](err); is {

@@ -23,7 +23,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// job is that of the functions here.
+// job is the default SOLOTICK_SPEC in these tests.
 const job = `{"name": "mail-digest", "lease": "1s"}`
 
 func function(t *testing.T, runtime string, env map[string]string, timeout time.Duration, changes ...func(*lambda.Function)) *wrappertest.Function {
@@ -47,7 +47,7 @@ func ofKind(kind lambda.EventKind) func(lambda.Event) bool {
 
 func tick(minute int, do string) string { return wrappertest.Tick(minute, do, "") }
 
-func TestAnUnchangedHandlerRunsOncePerTick(t *testing.T) {
+func TestUnchangedHandlerRunsOncePerTick(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	event := wrappertest.Tick(1, "", `"report":   "<daily>", "source": "crm"`)
 	first := f.Answered(event, singleton.Completed)
@@ -66,18 +66,18 @@ func TestAnUnchangedHandlerRunsOncePerTick(t *testing.T) {
 	second := f.Answered(tick(2, ""), singleton.Completed)
 	was := got
 	if err := json.Unmarshal(second.Response, &got); err != nil || got.Seen != 2 || got.PID != was.PID {
-		t.Errorf("what is not run has reached the handler: %+v, %v", got, err)
+		t.Errorf("a skipped tick reached the handler: %+v, %v", got, err)
 	}
 	if f.Answered(tick(3, "nothing"), singleton.Completed); strings.Count(f.Printed(), `"message":"run ended"`) != 5 {
-		t.Errorf("not one line for each run:\n%s", f.Printed())
+		t.Errorf("want one log line for each run:\n%s", f.Printed())
 	}
 }
 
-func TestAFailureKeepsItsTypeAndStack(t *testing.T) {
+func TestFailureKeepsTypeAndStack(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
-	told := f.Failed(tick(1, "fail"), "CustomerError", `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: CustomerError: no such customer`)
-	if !strings.Contains(string(told.Payload), `"stackTrace":[{"path":"app.go","line":7,"label":"find"}]`) {
-		t.Errorf("%s", told.Payload)
+	res := f.Failed(tick(1, "fail"), "CustomerError", `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: CustomerError: no such customer`)
+	if !strings.Contains(string(res.Payload), `"stackTrace":[{"path":"app.go","line":7,"label":"find"}]`) {
+		t.Errorf("%s", res.Payload)
 	}
 	f.Answered(tick(1, ""), singleton.Completed)
 	if started := len(f.Seen(lambda.EventStarting)); started != 1 {
@@ -85,7 +85,7 @@ func TestAFailureKeepsItsTypeAndStack(t *testing.T) {
 	}
 }
 
-func TestARuntimeThatExits(t *testing.T) {
+func TestRuntimeExitFailsRun(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	f.Failed(tick(1, "exit"), "Runtime.ExitError", `: failed: the runtime exited: exit status 9`)
 	if exited := f.Await("its end", ofKind(lambda.EventExited)); exited.Reason != "exit status 9" {
@@ -96,9 +96,9 @@ func TestARuntimeThatExits(t *testing.T) {
 	}
 }
 
-func TestTheTimeIsUp(t *testing.T) {
+func TestTimeoutKillsRuntime(t *testing.T) {
 	f := function(t, "runtime", nil, 6*time.Second)
-	f.Failed(tick(1, "start others and sleep"), "OutcomeError", "s: singleton: the run is out of time; raise its timeout, or do less")
+	f.Failed(tick(1, "start others and sleep"), "OutcomeError", "s: singleton: the run is out of time; raise its timeout")
 	noneLeft(t, f)
 	if a := f.Answered(tick(1, ""), singleton.Completed); a.Takeover != nil {
 		t.Errorf("its lock was not released: %+v", a)
@@ -107,12 +107,12 @@ func TestTheTimeIsUp(t *testing.T) {
 
 var started = regexp.MustCompile(`started (\d+)`)
 
-// noneLeft checks that what the function has started is gone.
+// noneLeft checks that all of the function's child processes have exited.
 func noneLeft(t *testing.T, f *wrappertest.Function) {
 	t.Helper()
 	found := started.FindAllStringSubmatch(f.Printed(), -1)
 	if len(found) == 0 {
-		t.Fatalf("it has started nothing:\n%s", f.Printed())
+		t.Fatalf("the function started no processes:\n%s", f.Printed())
 	}
 	for _, one := range found {
 		var pid int
@@ -122,12 +122,12 @@ func noneLeft(t *testing.T, f *wrappertest.Function) {
 		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if zombie := strings.Contains(string(stat), ") Z "); !zombie && syscall.Kill(pid, 0) == nil {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
-			t.Errorf("process %d is left", pid)
+			t.Errorf("process %d is still running", pid)
 		}
 	}
 }
 
-func TestALostLeaseEndsTheRuntimeBeforeTheNextRun(t *testing.T) {
+func TestLostLeaseKillsRuntimeBeforeNextRun(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	lost := make(chan lambda.Result)
 	go func() { lost <- f.Invoke(tick(1, "start others and sleep")) }()
@@ -137,12 +137,12 @@ func TestALostLeaseEndsTheRuntimeBeforeTheNextRun(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 	noneLeft(t, f)
-	if told := <-lost; told.FunctionError != "OutcomeError" || !strings.Contains(told.ErrorMessage, ": lost: ") {
-		t.Errorf("%s", told.Payload)
+	if res := <-lost; res.FunctionError != "OutcomeError" || !strings.Contains(res.ErrorMessage, ": lost: ") {
+		t.Errorf("%s", res.Payload)
 	}
 }
 
-func TestAKilledWrapperTakesTheRuntimeWithIt(t *testing.T) {
+func TestRuntimeDiesWithWrapper(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "sleep")) }()
@@ -150,12 +150,12 @@ func TestAKilledWrapperTakesTheRuntimeWithIt(t *testing.T) {
 	if err := syscall.Kill(at.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	if told := <-done; told.FunctionError != lambda.ErrorExit {
-		t.Errorf("%s", told.Payload)
+	if res := <-done; res.FunctionError != lambda.ErrorExit {
+		t.Errorf("%s", res.Payload)
 	}
 }
 
-func TestTheRuntimeIsToldThatTheEnvironmentEnds(t *testing.T) {
+func TestForwardsSIGTERM(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "sleep")) }()
@@ -163,31 +163,31 @@ func TestTheRuntimeIsToldThatTheEnvironmentEnds(t *testing.T) {
 	if err := syscall.Kill(at.PID, syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	if told := <-done; !strings.Contains(told.ErrorMessage, "the runtime exited: exit status 4") || !strings.Contains(f.Printed(), "cleaned up") {
-		t.Errorf("%s\n%s", told.Payload, f.Printed())
+	if res := <-done; !strings.Contains(res.ErrorMessage, "the runtime exited: exit status 4") || !strings.Contains(f.Printed(), "cleaned up") {
+		t.Errorf("%s\n%s", res.Payload, f.Printed())
 	}
 }
 
-// A second wrapper is started first, and gets this one as a part of its command line.
-func TestAnotherWrapper(t *testing.T) {
+// The other wrapper starts first and receives this wrapper's command line as arguments.
+func TestChainedWrapper(t *testing.T) {
 	other := filepath.Join(t.TempDir(), "other")
 	if err := os.WriteFile(other, []byte("#!/bin/sh\necho \"other: $*\"\nexec \"$@\"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	f := function(t, "runtime", map[string]string{wrapper.Other: other}, time.Minute)
 	f.Answered(tick(1, ""), singleton.Completed)
-	if said := f.Printed(); strings.Count(said, "other: ") != 1 || !strings.Contains(said, " wrapper ") {
-		t.Errorf("printed:\n%s", said)
+	if output := f.Printed(); strings.Count(output, "other: ") != 1 || !strings.Contains(output, " wrapper ") {
+		t.Errorf("printed:\n%s", output)
 	}
 	f = function(t, "runtime", map[string]string{wrapper.Other: "/nowhere"}, time.Minute)
 	f.Failed(tick(1, ""), lambda.ErrorExit, "exit status 127")
-	if said := f.Printed(); !strings.Contains(said, `SOLOTICK_WRAPPER is "/nowhere", which cannot be started`) {
-		t.Errorf("printed:\n%s", said)
+	if output := f.Printed(); !strings.Contains(output, `SOLOTICK_WRAPPER is "/nowhere", which cannot be started`) {
+		t.Errorf("printed:\n%s", output)
 	}
 }
 
 // The wrapper outlives a stopped run, because Lambda might retry the event if it exited.
-func TestAStoppedRun(t *testing.T) {
+func TestStoppedRun(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "sleep")) }()
@@ -204,8 +204,8 @@ func TestAStoppedRun(t *testing.T) {
 	if err := controls.Stop(t.Context(), "mail-digest", state.Token, "me"); err != nil {
 		t.Fatal(err)
 	}
-	if told := <-done; told.FunctionError != "" || !strings.Contains(string(told.Payload), `"outcome":"stopped"`) {
-		t.Errorf("%s: %s", told.FunctionError, told.Payload)
+	if res := <-done; res.FunctionError != "" || !strings.Contains(string(res.Payload), `"outcome":"stopped"`) {
+		t.Errorf("%s: %s", res.FunctionError, res.Payload)
 	}
 	f.Answered(tick(2, ""), singleton.Completed)
 	if started := len(f.Seen(lambda.EventStarting)); started != 1 {
@@ -213,27 +213,27 @@ func TestAStoppedRun(t *testing.T) {
 	}
 }
 
-// A newer tick ends the process of the older one's run, under the policy for that.
-func TestASupersededRun(t *testing.T) {
+// Under the supersede policy, a newer tick kills the older run's process.
+func TestSupersededRun(t *testing.T) {
 	f := function(t, "runtime", map[string]string{"SOLOTICK_SPEC": `{"name": "mail-digest", "lease": "1s", "policy": "supersede"}`}, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "start others and sleep")) }()
 	f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "started") })
 	f.Answered(tick(2, ""), singleton.Completed)
 	noneLeft(t, f)
-	if told := <-done; told.FunctionError != "" || !strings.Contains(string(told.Payload), `"outcome":"stopped"`) {
-		t.Errorf("%s: %s", told.FunctionError, told.Payload)
+	if res := <-done; res.FunctionError != "" || !strings.Contains(string(res.Payload), `"outcome":"stopped"`) {
+		t.Errorf("%s: %s", res.FunctionError, res.Payload)
 	}
 }
 
-func TestALongResponseIsLeftOut(t *testing.T) {
+func TestLargeResponseIsOmitted(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	if a := f.Answered(tick(1, "long"), singleton.Completed); a.Response != nil || !strings.Contains(a.Warning, "the function returned 200002 bytes") {
 		t.Errorf("%+v, response %.10s", a.Result, a.Response)
 	}
 }
 
-func TestAnInitErrorOfTheRuntimeIsLambdas(t *testing.T) {
+func TestForwardsRuntimeInitError(t *testing.T) {
 	f := function(t, "broken runtime", nil, time.Minute)
 	f.Failed(tick(1, ""), "KeyError", "KeyError: 'ORDERS'")
 	if exited := f.Await("its end", ofKind(lambda.EventExited)); exited.Reason != "exit status 3" {
@@ -241,10 +241,10 @@ func TestAnInitErrorOfTheRuntimeIsLambdas(t *testing.T) {
 	}
 }
 
-func TestAnEventThatIsNoTick(t *testing.T) {
+func TestRejectsEventWithoutTick(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	for event, want := range map[string]string{
-		`{"report": "daily"}`: "fields of the function's own may stand beside the tick's",
+		`{"report": "daily"}`: "custom fields",
 		`{"Records": []}`:     "take this function off that source",
 		`[1]`:                 "expected a JSON object",
 		`{"report": "daily", "tick": 1764554400}`:                          "seconds or milliseconds",
@@ -257,11 +257,11 @@ func TestAnEventThatIsNoTick(t *testing.T) {
 	}
 }
 
-// A function may read its tick without asking whether there is one.
-func TestEachEventHasATick(t *testing.T) {
+// The tick field is always present, so a handler can read it unconditionally.
+func TestEventAlwaysHasTickField(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	const ofRule = `"source": "aws.events", "detail-type": "Scheduled Event", "time": "2026-12-01T03:00:00Z", "id": "x"}`
-	// In the order of their ticks: a later tick supersedes an earlier one.
+	// The cases are sorted by tick, because a later tick supersedes an earlier one.
 	for _, c := range []struct{ event, want string }{
 		{`{}`, `{"tick":null}`},
 		{` { "report": "daily", "force": false}`, `{"tick":null, "report": "daily", "force": false}`},
@@ -275,35 +275,35 @@ func TestEachEventHasATick(t *testing.T) {
 	}
 }
 
-func TestWhatIsWrongIsAnInitErrorWithItsName(t *testing.T) {
+func TestInvalidConfigurationFailsInit(t *testing.T) {
 	for name, c := range map[string]struct {
 		env  map[string]string
 		want []string
 	}{
-		"inputs":       {map[string]string{"SOLOTICK_SPEC": "", "SOLOTICK_INPUTS": "{}"}, []string{"invalid SOLOTICK_INPUTS"}},
-		"another form": {map[string]string{"SOLOTICK_SPEC": `{"lease": "half"}`, "SOLOTICK_LOCK_TABLE": "a b"}, []string{`lease is "half", expected a duration such as "30s"`, `SOLOTICK_LOCK_TABLE is "a b"`}},
-		"numbers":      {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "lease": "30s", "timeout": "20s"}`}, []string{`SOLOTICK_SPEC is "{\"name\"`, "raise Timeout to"}},
-		"queue":        {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "policy": "queue"}`}, []string{`the policy "queue"`, `choose "wait"`}},
-		"fence":        {map[string]string{"SOLOTICK_FENCE": "s3"}, []string{`SOLOTICK_FENCE is "s3" (it does not begin with "dynamodb"): expected`}},
-		"endpoints":    {map[string]string{"AWS_ENDPOINT_URL": "localhost"}, []string{`AWS_ENDPOINT_URL is "localhost"`, "http://127.0.0.1:8000"}},
+		"inputs":    {map[string]string{"SOLOTICK_SPEC": "", "SOLOTICK_INPUTS": "{}"}, []string{"invalid SOLOTICK_INPUTS"}},
+		"malformed": {map[string]string{"SOLOTICK_SPEC": `{"lease": "half"}`, "SOLOTICK_LOCK_TABLE": "a b"}, []string{`lease is "half", expected a duration such as "30s"`, `SOLOTICK_LOCK_TABLE is "a b"`}},
+		"settings":  {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "lease": "30s", "timeout": "20s"}`}, []string{`SOLOTICK_SPEC is "{\"name\"`, "raise Timeout to"}},
+		"queue":     {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "policy": "queue"}`}, []string{`the policy "queue"`, `choose "wait"`}},
+		"fence":     {map[string]string{"SOLOTICK_FENCE": "s3"}, []string{`SOLOTICK_FENCE is "s3" (must begin with "dynamodb"): expected`}},
+		"endpoints": {map[string]string{"AWS_ENDPOINT_URL": "localhost"}, []string{`AWS_ENDPOINT_URL is "localhost"`, "http://127.0.0.1:8000"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := function(t, "runtime", c.env, time.Minute)
 			f.Failed(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
 			for _, want := range c.want {
 				if !strings.Contains(f.Printed(), want) {
-					t.Errorf("nothing says %s:\n%s", want, f.Printed())
+					t.Errorf("output lacks %s:\n%s", want, f.Printed())
 				}
 			}
 		})
 	}
 }
 
-func TestAFunctionWithSeveralInvocationsAtOnceCannotStart(t *testing.T) {
+func TestRejectsConcurrentEnvironment(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute, func(f *lambda.Function) { f.MaxConcurrency = 10 })
 	f.Failed(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
 	if want := `AWS_LAMBDA_MAX_CONCURRENCY is "10": expected 1`; !strings.Contains(f.Printed(), want) {
-		t.Errorf("nothing says %s:\n%s", want, f.Printed())
+		t.Errorf("output lacks %s:\n%s", want, f.Printed())
 	}
 }
 

@@ -34,8 +34,8 @@ const (
 	maxConnections = 400
 )
 
-// Main is a wrapper's program. command is the runtime's command line, and the end of the
-// process's own. It returns the exit code.
+// Main runs the wrapper and returns its exit code. command is the runtime's command line and
+// must be a suffix of os.Args.
 func Main(command []string) int {
 	code, err := run(command)
 	if err != nil {
@@ -46,19 +46,20 @@ func Main(command []string) int {
 
 func run(command []string) (code int, err error) {
 	if len(command) == 0 {
-		return 2, errors.New("the runtime's command line is missing: set AWS_LAMBDA_EXEC_WRAPPER=/opt/solotick in the function's environment, or in an image write this program in front of its entry point")
+		return 2, errors.New("the runtime's command line is missing: set AWS_LAMBDA_EXEC_WRAPPER=/opt/solotick in the function's environment, or prepend this binary to the image's entry point")
 	}
 	if other := os.Getenv(Other); other != "" {
 		return 127, execOther(other)
 	}
 	address := os.Getenv(runtimeAPI)
 	if address == "" {
-		return 2, fmt.Errorf("%s is not set: this program runs in Lambda; elsewhere `solotick exec` runs a command alone", runtimeAPI)
+		return 2, fmt.Errorf("%s is not set: the wrapper runs only in Lambda; elsewhere, use `solotick exec`", runtimeAPI)
 	}
 	return serve(command, runtimeapi.NewClient(address))
 }
 
-// execOther replaces this process by another wrapper, which comes back to this one.
+// execOther replaces this process with another wrapper, which then starts solotick's wrapper
+// again.
 func execOther(other string) error {
 	self, err := os.Executable()
 	if err == nil {
@@ -70,23 +71,23 @@ func execOther(other string) error {
 	return fmt.Errorf("%s is %q, which cannot be started (%w): expected the path of another wrapper", Other, other, err)
 }
 
-// wrapper is one environment of the function.
+// wrapper holds the state of one execution environment.
 type wrapper struct {
-	command []string // of the runtime
-	environ []string // of the runtime
+	command []string // the runtime's command line
+	environ []string // the runtime's environment
 	config  trigger.Config
 	client  *dynamodb.Client
 	margin  float64 // safety margin of app.Locks
 	app     *wiring.App
 	lambda  *runtimeapi.Client
-	api     *runtimeapi.Server // of the runtime
-	address *runapi.Server     // of the run, for the function's code
+	api     *runtimeapi.Server // Runtime API proxy
+	address *runapi.Server     // run API for the handler
 	runtime *process
 	restart bool  // the next event needs a new runtime
 	stuck   error // set if the runtime could not be killed
 }
 
-// serve runs the function in front of its runtime until the environment has to end.
+// serve starts the runtime and handles events until the environment must shut down.
 func serve(command []string, lambda *runtimeapi.Client) (code int, err error) {
 	w := &wrapper{command: command, environ: os.Environ(), lambda: lambda}
 	if err := w.open(); err != nil {
@@ -202,11 +203,11 @@ func configure(getenv func(string) string) (config trigger.Config, run runapi.Co
 		fault("%s is %q (%w): expected %s", runapi.FenceVariable, fence, run.SetFence(fence), runapi.FenceWant)
 	}
 	if i := getenv(initialised); i == "snap-start" {
-		fault("%s is %q: expected a function without SnapStart, whose copies would begin with one and the same state of the lock's client; turn SnapStart off", initialised, i)
+		fault("%s is %q: SnapStart is not supported, because restored environments would share the lock client's state; turn SnapStart off", initialised, i)
 	}
 	if n := getenv(concurrency); n != "" {
 		if most, err := strconv.Atoi(n); err != nil || most > 1 {
-			fault("%s is %q: expected 1, because a job runs once at a time; set the concurrency of each environment to 1", concurrency, n)
+			fault("%s is %q: expected 1; the wrapper supports only one invocation at a time in each environment", concurrency, n)
 		}
 	}
 	return config, run, errors.Join(faults...)

@@ -26,7 +26,7 @@ import (
 	"github.com/solotick/solotick/internal/repo/wrappertest"
 )
 
-// The test's binary is the wrapper as well, and the function's runtime.
+// The test binary also acts as the wrapper and as the function's runtime.
 func TestMain(m *testing.M) {
 	if err := wrappertest.ExecSandboxed(); err != nil {
 		fmt.Println(err)
@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// cleanUp is what some functions do when Lambda ends their environment.
+// cleanUp simulates a function that handles SIGTERM.
 func cleanUp() {
 	told := make(chan os.Signal, 1)
 	signal.Notify(told, syscall.SIGTERM)
@@ -71,7 +71,7 @@ func reportInit() int {
 	return 3
 }
 
-// returned is what the handler says of what it got.
+// returned is the test handler's response, which echoes its input.
 type returned struct {
 	Event string
 	ID    string
@@ -83,7 +83,7 @@ type returned struct {
 
 var seen int
 
-// handle is an existing handler, which knows nothing of jobs.
+// handle is an ordinary Lambda handler that does not use solotick.
 func handle(ctx context.Context, event json.RawMessage) (any, error) {
 	seen++
 	lc, _ := lambdacontext.FromContext(ctx)

@@ -27,18 +27,17 @@ var (
 	noon = time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 )
 
-// world is a DynamoDB with a lock table and one for data, and the address of runs before
-// it.
-type world struct {
+// fixture is a run API server with an emulated lock table and data table.
+type fixture struct {
 	*testing.T
 	db     *locktest.DB
 	locks  *lockkit.LockTable
 	server *Server
 }
 
-func newWorld(t *testing.T, change ...func(*Config)) *world {
+func newFixture(t *testing.T, change ...func(*Config)) *fixture {
 	t.Helper()
-	w := &world{T: t, db: locktest.New()}
+	w := &fixture{T: t, db: locktest.New()}
 	for _, table := range []string{locks, data} {
 		if err := locktest.CreateTable(t.Context(), w.db.Client(), table, "pk", "sk"); err != nil {
 			t.Fatal(err)
@@ -59,15 +58,15 @@ func newWorld(t *testing.T, change ...func(*Config)) *world {
 	return w
 }
 
-// sdk is the program's client at a place below the address.
-func (w *world) sdk(at string, change ...func(*dynamodb.Options)) *dynamodb.Client {
+// sdk returns a DynamoDB client for a path of the run API.
+func (w *fixture) sdk(at string, change ...func(*dynamodb.Options)) *dynamodb.Client {
 	return w.db.Client(append([]func(*dynamodb.Options){func(o *dynamodb.Options) {
 		o.HTTPClient, o.BaseEndpoint = awshttp.NewBuildableClient(), aws.String(w.server.url+at)
 	}}, change...)...)
 }
 
-// run has a program take part in a run for a tick.
-func (w *world) run(tick time.Time, program func(run *singleton.Run) error) (singleton.Result, error) {
+// run calls program during a run for tick.
+func (w *fixture) run(tick time.Time, program func(run *singleton.Run) error) (singleton.Result, error) {
 	w.Helper()
 	return singleton.Do(w.Context(), w.locks, spec, events.Tick{Time: tick}, func(_ context.Context, run *singleton.Run) error {
 		defer w.server.Serve(run)()
@@ -75,8 +74,8 @@ func (w *world) run(tick time.Time, program func(run *singleton.Run) error) (sin
 	})
 }
 
-// completes is run for a program that must do its tick.
-func (w *world) completes(program func(run *singleton.Run)) singleton.Result {
+// completes is like run, but fails the test unless the tick completes.
+func (w *fixture) completes(program func(run *singleton.Run)) singleton.Result {
 	w.Helper()
 	res, err := w.run(time.Time{}, func(run *singleton.Run) error {
 		program(run)
@@ -92,7 +91,7 @@ func key(id string) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: id}, "sk": &types.AttributeValueMemberS{Value: "x"}}
 }
 
-// add raises the number n of an item.
+// add increments an item's attribute n.
 func add(id string) types.TransactWriteItem {
 	return types.TransactWriteItem{Update: &types.Update{
 		TableName: aws.String(data), Key: key(id), UpdateExpression: aws.String("ADD n :one"),
@@ -100,16 +99,16 @@ func add(id string) types.TransactWriteItem {
 	}}
 }
 
-// put stores an item without a number.
-func (w *world) put(id string) {
+// put stores an item without the attribute n.
+func (w *fixture) put(id string) {
 	w.Helper()
 	if err := w.db.Put(data, key(id)); err != nil {
 		w.Fatal(err)
 	}
 }
 
-// n is the number of an item, "" for none.
-func (w *world) n(id string) string {
+// n returns an item's attribute n, or "" if it is absent.
+func (w *fixture) n(id string) string {
 	v, _ := w.db.Item(data, key(id))["n"].(*types.AttributeValueMemberN)
 	if v == nil {
 		return ""

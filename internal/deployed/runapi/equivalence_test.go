@@ -16,10 +16,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// A program that holds the lock notices nothing of the fence: whatever it writes has the
-// same answer, and leaves the same items, as without it.
-func TestAFencedProgramNoticesNothing(t *testing.T) {
-	w, plain := newWorld(t), locktest.New()
+// While the run holds the lock, fenced and direct writes must produce the same responses and
+// items.
+func TestFencedWritesMatchDirectWrites(t *testing.T) {
+	w, plain := newFixture(t), locktest.New()
 	if err := locktest.CreateTable(t.Context(), plain.Client(), data, "pk", "sk"); err != nil {
 		t.Fatal(err)
 	}
@@ -34,9 +34,9 @@ func TestAFencedProgramNoticesNothing(t *testing.T) {
 			}
 			for range rapid.IntRange(1, 6).Draw(rt, "writes") {
 				send := request(rt)
-				got, want := told(send(t, fenced)), told(send(t, direct))
+				got, want := summarize(send(t, fenced)), summarize(send(t, direct))
 				if got != want {
-					rt.Fatalf("the answer is\n%s, without the fence\n%s", got, want)
+					rt.Fatalf("the response is\n%s, without the fence\n%s", got, want)
 				}
 				for _, id := range ids {
 					if got, want := w.db.Item(data, key(id)), plain.Item(data, key(id)); !reflect.DeepEqual(got, want) {
@@ -50,7 +50,7 @@ func TestAFencedProgramNoticesNothing(t *testing.T) {
 
 var ids = []string{"a", "b", "c"}
 
-// request draws a write that may as well be refused.
+// request generates a random write, which may be invalid.
 func request(rt *rapid.T) func(*testing.T, *dynamodb.Client) (any, error) {
 	kind := rapid.SampledFrom([]string{"put", "update", "delete", "transact", "batch"}).Draw(rt, "kind")
 	switch kind {
@@ -153,11 +153,11 @@ func refused(rt *rapid.T) types.ReturnValuesOnConditionCheckFailure {
 	return rapid.SampledFrom([]types.ReturnValuesOnConditionCheckFailure{"", types.ReturnValuesOnConditionCheckFailureAllOld, types.ReturnValuesOnConditionCheckFailureNone}).Draw(rt, "refused")
 }
 
-// told is what a program can learn from an answer.
-func told(out any, err error) string {
+// summarize formats the parts of a response that a client can observe.
+func summarize(out any, err error) string {
 	if err == nil {
 		if b, ok := out.(*dynamodb.BatchWriteItemOutput); ok {
-			return fmt.Sprintf("done, and %v is left", b.UnprocessedItems)
+			return fmt.Sprintf("ok, unprocessed: %v", b.UnprocessedItems)
 		}
 		return "done"
 	}
