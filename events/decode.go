@@ -10,21 +10,20 @@ import (
 	"time"
 )
 
-// The forms an input may have, for the errors.
+// Shared parts of error messages.
 const (
-	wantForms    = `what EventBridge Scheduler sends for the input ` + ScheduleInput + `, an EventBridge rule's "Scheduled Event", or a manual {}, {"tick": "2026-12-01T02:00:00Z"} or {"tick": "2026-12-01T02:00:00Z", "force": true}`
-	fixForms     = `set the schedule's input to the one above, or invoke by hand with {}`
+	wantForms    = `an EventBridge Scheduler event with the input ` + ScheduleInput + `, an EventBridge rule's "Scheduled Event", or a manual {}, {"tick": "2026-12-01T02:00:00Z"} or {"tick": "2026-12-01T02:00:00Z", "force": true}`
+	fixForms     = `use that input in the schedule, or invoke manually with {}`
 	fixSchedule  = `set the schedule's input to ` + ScheduleInput
-	wantTime     = `a time in RFC 3339 with its zone, such as "2026-12-01T02:00:00Z"`
+	wantTime     = `an RFC 3339 time with a zone, such as "2026-12-01T02:00:00Z"`
 	fixTime      = `write it as a string in UTC, such as "2026-12-01T02:00:00Z"`
-	wantSchedule = "the three fields tick, execution_id and attempt, as EventBridge Scheduler fills them in"
+	wantSchedule = "the fields tick, execution_id and attempt from EventBridge Scheduler"
 )
 
 type fields = map[string]json.RawMessage
 
-// Decode reads the tick from the input of an invocation. The time is judged by
-// now, which must come from the caller's clock: a tick more than [MaxAhead]
-// after it is refused. Every error is an [InputError]. Decode keeps no part of
+// Decode parses a tick from an invocation's input. It rejects a tick more than [MaxAhead]
+// after now, the caller's current time. Every error is an [InputError]. Decode does not retain
 // input.
 func Decode(input []byte, now time.Time) (Tick, error) {
 	f, err := object(input)
@@ -43,8 +42,8 @@ func Decode(input []byte, now time.Time) (Tick, error) {
 	return decodeManual(f, now)
 }
 
-// checkFilled refuses text in which EventBridge Scheduler should have put a value and did
-// not. JSON encoders escape the "<" of its keywords, which is what keeps it from doing so.
+// checkFilled rejects keywords that EventBridge Scheduler did not substitute. A common cause
+// is a JSON encoder that escapes "<".
 func checkFilled(text []byte) error {
 	first := len(text)
 	for _, open := range []string{"<", `\u003c`, `\u003C`} {
@@ -61,15 +60,15 @@ func checkFilled(text []byte) error {
 	}
 	return &InputError{
 		Got:  "the input still has the keyword " + quote(keyword),
-		Want: "the value that EventBridge Scheduler puts in its place",
+		Want: "the value substituted by EventBridge Scheduler",
 		Fix:  "check the keyword's spelling and that \"<\" is not written as an escape; outside a schedule, send " + `{} or {"tick": "2026-12-01T02:00:00Z"}`,
 	}
 }
 
-// object splits the input into its fields. A map and not a struct: it tells
-// "absent" from "null", and its keys are exact.
+// object splits the input into fields. Unlike a struct, a map has case-sensitive keys and
+// distinguishes absent from null.
 func object(input []byte) (fields, error) {
-	text := bytes.Trim(input, " \t\r\n") // all that JSON counts as white space; package bytes knows more
+	text := bytes.Trim(input, " \t\r\n") // bytes.TrimSpace would also trim invalid JSON whitespace
 	bad := &InputError{Want: "a JSON object: " + wantForms, Fix: fixForms}
 	switch err := json.Unmarshal(text, new(json.RawMessage)); {
 	case len(text) == 0:
@@ -87,8 +86,8 @@ func object(input []byte) (fields, error) {
 	return nil, bad
 }
 
-// distinctFields reads the fields of a JSON object, and refuses a name that is there more
-// than once, however it is escaped: package json takes the last one and says nothing.
+// distinctFields parses a JSON object and rejects duplicate names, even escaped ones. Package
+// json would silently keep the last value.
 func distinctFields(object []byte) (fields, error) {
 	dec := json.NewDecoder(bytes.NewReader(object))
 	_, err := dec.Token() // the brace
@@ -101,24 +100,24 @@ func distinctFields(object []byte) (fields, error) {
 		}
 		name, _ := key.(string)
 		if has(f, name) {
-			return nil, &InputError{Got: "the field " + quote(name) + " is there more than once", Want: "each field once, because readers differ in which one they take", Fix: "leave one of them"}
+			return nil, &InputError{Got: "the field " + quote(name) + " appears more than once", Want: "unique field names", Fix: "remove the duplicate"}
 		}
 		err = dec.Decode(&value)
 		f[name] = value
 	}
-	if err != nil { // cannot be: the object is valid
+	if err != nil { // unreachable: the object was validated
 		return nil, &InputError{Got: "the input is not JSON (" + err.Error() + ")", Want: wantForms, Fix: fixForms}
 	}
 	return f, nil
 }
 
 func decodeSchedule(f fields, now time.Time) (Tick, error) {
-	if err := refuseUnknown(f, "tick", "execution_id", "attempt"); err != nil {
+	if err := rejectUnknown(f, "tick", "execution_id", "attempt"); err != nil {
 		return Tick{}, err
 	}
 	for _, name := range []string{"tick", "execution_id", "attempt"} {
 		if !has(f, name) {
-			return Tick{}, &InputError{Got: "the field " + name + " is missing beside " + names(f), Want: wantSchedule, Fix: fixSchedule}
+			return Tick{}, &InputError{Got: "the field " + name + " is missing from an input with " + names(f), Want: wantSchedule, Fix: fixSchedule}
 		}
 	}
 	t, err := decodeDelivery(f, "tick", "execution_id", now)
@@ -128,14 +127,14 @@ func decodeSchedule(f fields, now time.Time) (Tick, error) {
 	attempt, ok := text(f["attempt"])
 	n, err := strconv.Atoi(attempt)
 	if !ok || err != nil || n < 1 || attempt != strconv.Itoa(n) {
-		return Tick{}, &InputError{Got: "attempt is " + show(f["attempt"]), Want: `a whole number from 1 in a string, such as "1"`, Fix: fixSchedule}
+		return Tick{}, &InputError{Got: "attempt is " + show(f["attempt"]), Want: `a positive integer in a string, such as "1"`, Fix: fixSchedule}
 	}
 	t.Source, t.Attempt = KindSchedule, n
 	return t, nil
 }
 
-// decodeRule reads an EventBridge envelope. Fields that it does not know are
-// the service's to add, with whatever text in them.
+// decodeRule parses an EventBridge envelope. It ignores unknown fields, because AWS may add
+// some.
 func decodeRule(f fields, now time.Time) (Tick, error) {
 	source, _ := text(f["source"])
 	kind, _ := text(f["detail-type"])
@@ -143,7 +142,7 @@ func decodeRule(f fields, now time.Time) (Tick, error) {
 		bad := &InputError{
 			Got:  "an EventBridge event with source " + shown(f, "source") + " and detail-type " + shown(f, "detail-type"),
 			Want: `source "aws.events" and detail-type "Scheduled Event", which a rule with a schedule expression sends`,
-			Fix:  "take this function off the rule that sent it: other events have no due time",
+			Fix:  "remove this function from the rule's targets: only scheduled events have a due time",
 		}
 		if source == "aws.scheduler" {
 			bad.Fix = "the schedule has no input: " + fixSchedule
@@ -163,21 +162,21 @@ func decodeRule(f fields, now time.Time) (Tick, error) {
 	return t, nil
 }
 
-// decodeDelivery reads what a service says of each delivery: the due time, and an id.
+// decodeDelivery parses a delivery's due time and ID.
 func decodeDelivery(f fields, at, id string, now time.Time) (t Tick, err error) {
 	if t.Time, err = decodeTime(f, at, now); err != nil {
 		return Tick{}, err
 	}
 	s, ok := text(f[id])
 	if !ok || s == "" || len(s) > maxID {
-		return Tick{}, &InputError{Got: id + " is " + shown(f, id), Want: "a string of 1 to " + strconv.Itoa(maxID) + " bytes", Fix: "send the event as the service made it"}
+		return Tick{}, &InputError{Got: id + " is " + shown(f, id), Want: "a string of 1 to " + strconv.Itoa(maxID) + " bytes", Fix: "forward the event unchanged"}
 	}
 	t.ID = s
 	return t, nil
 }
 
 func decodeManual(f fields, now time.Time) (Tick, error) {
-	if err := refuseUnknown(f, "tick", "force", "since"); err != nil {
+	if err := rejectUnknown(f, "tick", "force", "since"); err != nil {
 		return Tick{}, err
 	}
 	t := Tick{Source: KindManual}
@@ -216,16 +215,16 @@ func decodeTime(f fields, name string, now time.Time) (time.Time, error) {
 		return time.Time{}, bad
 	}
 	at, err := time.Parse(time.RFC3339, s)
-	// Package time takes one digit for the hour as well, and a decimal comma.
+	// time.Parse accepts a one-digit hour and a decimal comma, but RFC 3339 does not.
 	if err != nil || s[len("2026-12-01T02")] != ':' || strings.Contains(s, ",") {
 		return time.Time{}, bad
 	}
 	return at.UTC(), checkTime(name, at, now)
 }
 
-// refuseUnknown refuses fields that a form does not have: a misspelt "force" or a tick
-// under another name must not be passed over.
-func refuseUnknown(f fields, known ...string) error {
+// rejectUnknown rejects unexpected fields, so that a misspelled "force" or "tick" is not
+// ignored.
+func rejectUnknown(f fields, known ...string) error {
 	unknown := fields{}
 	for name := range f {
 		if !slices.Contains(known, name) {
@@ -239,10 +238,10 @@ func refuseUnknown(f fields, known ...string) error {
 	switch {
 	case has(f, "requestContext"), has(f, "httpMethod"), has(f, "rawPath"):
 		bad.Got = "an HTTP request (fields " + names(f) + ")"
-		bad.Fix = "take this function off the API or the function URL; to start a run by hand, invoke it with {}"
+		bad.Fix = "remove the API or function URL trigger; to run the job manually, invoke it with {}"
 	case has(f, "Records"):
-		bad.Got = "a batch of records (fields " + names(f) + "), as S3, SNS, SQS and streams send them"
-		bad.Fix = "take this function off that source: records have no due time"
+		bad.Got = "a batch of records (fields " + names(f) + ") from a source such as S3, SNS, SQS or a stream"
+		bad.Fix = "remove the event source: records have no due time"
 	}
 	return bad
 }
@@ -258,7 +257,7 @@ func shown(f fields, name string) string {
 	return show(f[name])
 }
 
-// names lists field names in order, a few of them.
+// names lists the first few field names in sorted order.
 func names(f fields) string {
 	all := slices.Sorted(maps.Keys(f))
 	const most = 6

@@ -44,7 +44,7 @@ func TestDecodeAcceptsEachForm(t *testing.T) {
 	}
 }
 
-func TestScheduleInputIsWhatDecodeReads(t *testing.T) {
+func TestDecodeAcceptsScheduleInput(t *testing.T) {
 	filled := strings.NewReplacer(
 		"<aws.scheduler.scheduled-time>", "2026-12-01T02:00:00Z",
 		"<aws.scheduler.execution-id>", "d32c5kddcf5bb8c3",
@@ -63,16 +63,15 @@ func TestDecodeConvertsZones(t *testing.T) {
 	}
 }
 
-func TestDecodeCutsTheWhiteSpaceOfJSON(t *testing.T) {
+func TestDecodeTrimsWhitespace(t *testing.T) {
 	got, err := events.Decode([]byte(" \t\r\n{ \"tick\" : \"2026-12-01T02:00:00Z\" } \t\r\n"), now)
 	if want := (events.Tick{Time: due, Source: events.KindManual}); err != nil || got != want {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}
 }
 
-// What a rule's event carries beside its time and id is nobody's business here,
-// be it a keyword or a name that stands twice.
-func TestDecodeLeavesTheRestOfARulesEventAlone(t *testing.T) {
+// A rule's detail is not validated, even if it has a keyword or a duplicate field.
+func TestDecodeIgnoresRuleDetail(t *testing.T) {
 	for _, detail := range []string{`{"note":"<aws.scheduler.scheduled-time>"}`, `{"note":"\u003caws.scheduler.x>"}`, `{"a":1,"a":2}`} {
 		got, err := events.Decode([]byte(`{"id":"x","detail-type":"Scheduled Event","source":"aws.events","time":"2026-12-01T02:00:00Z","detail":`+detail+`}`), now)
 		if want := (events.Tick{Time: due, Source: events.KindRule, ID: "x"}); err != nil || got != want {
@@ -81,7 +80,7 @@ func TestDecodeLeavesTheRestOfARulesEventAlone(t *testing.T) {
 	}
 }
 
-// bad inputs, each with words that its error must have: what came and what to do.
+// bad lists invalid inputs and the substrings that each error must contain.
 var bad = map[string]struct {
 	input string
 	words []string
@@ -98,7 +97,7 @@ var bad = map[string]struct {
 	"no-break space":         {"\u00a0{}", []string{"not JSON"}},
 	"next line at the end":   {"{}\u0085", []string{"not JSON"}},
 	"form feed alone":        {"\f", []string{"not JSON"}},
-	"two ticks":              {`{"tick":"2026-12-01T01:00:00Z","tick":"2026-12-01T02:00:00Z"}`, []string{`"tick" is there more than once`, "leave one"}},
+	"two ticks":              {`{"tick":"2026-12-01T01:00:00Z","tick":"2026-12-01T02:00:00Z"}`, []string{`"tick"`, "more than once", "duplicate"}},
 	"the same tick twice":    {`{"tick":"2026-12-01T02:00:00Z","tick":"2026-12-01T02:00:00Z"}`, []string{`"tick"`, "more than once"}},
 	"two ticks, one escaped": {`{"tick":"2026-12-01T01:00:00Z","t\u0069ck":"2026-12-01T02:00:00Z"}`, []string{`"tick"`, "more than once"}},
 	"two forces":             {`{"tick":"2026-12-01T02:00:00Z","force":false,"force":true}`, []string{`"force"`, "more than once"}},
@@ -150,19 +149,19 @@ var bad = map[string]struct {
 	"empty id":               {`{"tick":"2026-12-01T02:00:00Z","execution_id":"","attempt":"1"}`, []string{`execution_id is the string ""`}},
 	"long id":                {`{"tick":"2026-12-01T02:00:00Z","execution_id":"` + strings.Repeat("x", 257) + `","attempt":"1"}`, []string{"1 to 256 bytes"}},
 	"Scheduler's default":    {`{"version":"0","id":"x","detail-type":"Scheduled Event","source":"aws.scheduler","account":"1","time":"2026-12-01T02:00:00Z","region":"eu-central-1","resources":[],"detail":"{}"}`, []string{"no input", "execution_id"}},
-	"S3 event":               {`{"version":"0","id":"x","detail-type":"Object Created","source":"aws.s3","time":"2026-12-01T02:00:00Z","detail":{}}`, []string{`"aws.s3"`, `"Object Created"`, "off the rule"}},
-	"S3 notification":        {`{"Records":[{"eventSource":"aws:s3"}]}`, []string{"Records", "off that source"}},
-	"HTTP API":               {`{"version":"2.0","routeKey":"$default","rawPath":"/","requestContext":{"http":{"method":"GET"}},"isBase64Encoded":false}`, []string{"HTTP request", "off the API"}},
+	"S3 event":               {`{"version":"0","id":"x","detail-type":"Object Created","source":"aws.s3","time":"2026-12-01T02:00:00Z","detail":{}}`, []string{`"aws.s3"`, `"Object Created"`, "rule's targets"}},
+	"S3 notification":        {`{"Records":[{"eventSource":"aws:s3"}]}`, []string{"Records", "event source"}},
+	"HTTP API":               {`{"version":"2.0","routeKey":"$default","rawPath":"/","requestContext":{"http":{"method":"GET"}},"isBase64Encoded":false}`, []string{"HTTP request", "function URL"}},
 	"REST API":               {`{"resource":"/","path":"/","httpMethod":"GET","headers":null,"body":null}`, []string{"HTTP request"}},
 	"rule without time":      {`{"id":"x","detail-type":"Scheduled Event","source":"aws.events"}`, []string{"time is missing"}},
 	"rule without id":        {`{"detail-type":"Scheduled Event","source":"aws.events","time":"2026-12-01T02:00:00Z"}`, []string{"id is missing"}},
 	"rule without source":    {`{"id":"x","detail-type":"Scheduled Event","time":"2026-12-01T02:00:00Z"}`, []string{"source missing"}},
 	"rule with number time":  {`{"id":"x","detail-type":"Scheduled Event","source":"aws.events","time":1764554400}`, []string{"time is the number", "seconds or milliseconds"}},
-	"emoji on the border":    {`{"tick":"` + strings.Repeat("é🙂", 50) + `"}`, []string{"é🙂", "…"}},
+	"emoji at the limit":     {`{"tick":"` + strings.Repeat("é🙂", 50) + `"}`, []string{"é🙂", "…"}},
 	"control characters":     {`{"tick":"a\nb\u0000\u001b[31m"}`, []string{`"a\nb\x00\x1b[31m"`}},
 }
 
-func TestDecodeRefusesEverythingElse(t *testing.T) {
+func TestDecodeRejectsInvalidInput(t *testing.T) {
 	for name, c := range bad {
 		t.Run(name, func(t *testing.T) {
 			got, err := events.Decode([]byte(c.input), now)
@@ -171,7 +170,7 @@ func TestDecodeRefusesEverythingElse(t *testing.T) {
 			}
 			in, ok := errors.AsType[*events.InputError](err)
 			if !ok || !errors.Is(err, events.ErrInput) || in.Got == "" || in.Want == "" || in.Fix == "" {
-				t.Errorf("error lacks what came, what was expected or what to do: %#v", err)
+				t.Errorf("error lacks Got, Want or Fix: %#v", err)
 			}
 			for _, w := range c.words {
 				if !strings.Contains(err.Error(), w) {
@@ -180,13 +179,13 @@ func TestDecodeRefusesEverythingElse(t *testing.T) {
 			}
 			checkText(t, err)
 			if got != (events.Tick{}) {
-				t.Errorf("a tick beside the error: %+v", got)
+				t.Errorf("nonzero tick returned with an error: %+v", got)
 			}
 		})
 	}
 }
 
-// checkText asserts that an error is safe to print wherever it came from.
+// checkText asserts that an error is safe to print.
 func checkText(tb testing.TB, err error) {
 	tb.Helper()
 	s := err.Error()
@@ -195,7 +194,7 @@ func checkText(tb testing.TB, err error) {
 	}
 }
 
-func TestDecodeAllowsAnHonestClockDifference(t *testing.T) {
+func TestDecodeAllowsClockSkew(t *testing.T) {
 	at := now.Add(events.MaxAhead)
 	if _, err := events.Decode([]byte(`{"tick":"`+at.Format(time.RFC3339)+`"}`), now); err != nil {
 		t.Error(err)
@@ -216,10 +215,10 @@ func FuzzDecode(f *testing.F) {
 			return
 		}
 		if err := tick.Check(now); err != nil {
-			t.Fatalf("Decode returned a tick that Check refuses: %v", err)
+			t.Fatalf("Decode returned a tick that Check rejects: %v", err)
 		}
 		if !json.Valid(input) {
-			t.Fatalf("accepted what is not JSON")
+			t.Fatalf("accepted invalid JSON")
 		}
 		again, err := events.Encode(tick, now)
 		if err != nil {

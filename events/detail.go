@@ -11,27 +11,24 @@ import (
 	"time"
 )
 
-// The bounds of what is sent: an event must fit EventBridge's limit for a whole
-// call, whatever a label, a note or an error holds.
+// These limits keep every event within EventBridge's request size limit.
 const (
-	MaxText   = 1024 // bytes of UTF-8 of each text; longer ones are cut
-	MaxCounts = 20   // entries of Counts; those after the first 20 by name are dropped
+	MaxText   = 1024 // maximum bytes in a string; longer strings are truncated
+	MaxCounts = 20   // maximum entries in Counts; the first 20 by name are kept
 )
 
-// EncodeDetail returns the detail as the JSON object that is published, with the
-// schema version set, times in UTC and every text within [MaxText]: a text that
-// is longer is cut before a rune that would not fit, and bytes that are not UTF-8
-// become U+FFFD. It fails for a detail without a job or a time, which no consumer
-// could place, and for nil.
+// EncodeDetail returns the JSON to publish for d. It sets the schema version and converts
+// times to UTC. It truncates strings to [MaxText] at a rune boundary and replaces invalid
+// UTF-8 with U+FFFD. It returns an error if d is nil or has no job or time.
 func EncodeDetail(d Detail) ([]byte, error) {
 	if d == nil {
 		return nil, fmt.Errorf("events: the detail is nil: expected one of %s", strings.Join([]string{TypeRunStarted, TypeRunEnded, TypeLockTakenOver, TypeControlChanged, TypeGap}, ", "))
 	}
 	switch h := d.About(); {
 	case h.Job == "":
-		return nil, fmt.Errorf("events: a %q event without a job: set its Job", d.DetailType())
+		return nil, fmt.Errorf("events: a %q event without a job: set Job", d.DetailType())
 	case h.At.IsZero():
-		return nil, fmt.Errorf("events: a %q event of job %q without a time: set its At", d.DetailType(), h.Job)
+		return nil, fmt.Errorf("events: a %q event of job %q without a time: set At", d.DetailType(), h.Job)
 	}
 	given := reflect.Indirect(reflect.ValueOf(d))
 	sent := reflect.New(given.Type()).Elem()
@@ -45,8 +42,8 @@ func EncodeDetail(d Detail) ([]byte, error) {
 	return b, nil
 }
 
-// bound prepares what is sent: texts within their bound, and times in UTC. What a pointer or
-// a map leads to is copied before.
+// bound truncates strings and converts times to UTC. It copies maps and pointed-to values
+// before changing them.
 func bound(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.String:
@@ -78,20 +75,19 @@ func bound(v reflect.Value) {
 	}
 }
 
-// truncate cuts a text before a rune that would not fit.
+// truncate shortens s to MaxText at a rune boundary.
 func truncate(s string) string {
 	return head(strings.ToValidUTF8(s, "\uFFFD"), MaxText)
 }
 
-// ErrUnknownType says that an event of ours has a detail-type that this version
-// does not know. A consumer ignores it: a newer producer says something that had
-// no name yet.
-var ErrUnknownType = errors.New("events: the detail-type is not known to this version")
+// ErrUnknownType means that an event's detail-type comes from a newer version of solotick.
+// Consumers should ignore such events.
+var ErrUnknownType = errors.New("events: unknown detail-type")
 
 // Envelope is an event as EventBridge delivers it to a consumer.
 type Envelope struct {
-	// ID is the event's own. EventBridge delivers at least once and in no order:
-	// dedupe by it.
+	// ID identifies the event. Use it to deduplicate, because EventBridge delivers at least
+	// once.
 	ID      string
 	Time    time.Time
 	Account string
@@ -99,11 +95,11 @@ type Envelope struct {
 	Detail  Detail
 }
 
-// DecodeOutbound reads one of our events from its EventBridge envelope, for
-// consumers. It ignores fields that it does not know, because newer versions add
-// some, and keeps no part of input. An event of another source, one without an
-// id, and a detail without its job or time are an [InputError]; a detail-type that
-// is new matches [ErrUnknownType].
+// DecodeOutbound parses a solotick event from its EventBridge envelope. It ignores unknown
+// fields and does not retain input.
+//
+// It returns an [InputError] if the event has another source or lacks an ID, job or time. For
+// an unknown detail-type, the error matches [ErrUnknownType].
 func DecodeOutbound(input []byte) (Envelope, error) {
 	var raw struct {
 		ID         string          `json:"id"`
@@ -115,7 +111,7 @@ func DecodeOutbound(input []byte) (Envelope, error) {
 		Detail     json.RawMessage `json:"detail"`
 	}
 	if err := json.Unmarshal(input, &raw); err != nil {
-		return Envelope{}, &InputError{Got: "the input is no EventBridge envelope (" + reason(err) + "): " + quote(string(input)), Want: wantEnvelope, Fix: fixEnvelope}
+		return Envelope{}, &InputError{Got: "invalid EventBridge envelope (" + reason(err) + "): " + quote(string(input)), Want: wantEnvelope, Fix: fixEnvelope}
 	}
 	if raw.Source != Source {
 		return Envelope{}, &InputError{Got: "an event with source " + quote(raw.Source), Want: wantEnvelope, Fix: fixEnvelope}
@@ -135,8 +131,8 @@ const (
 	fixEnvelope  = `give the rule the event pattern {"source": ["` + Source + `"]}`
 )
 
-// DecodeDetail reads a detail without its envelope, such as one that was stored.
-// Its errors are those of [DecodeOutbound].
+// DecodeDetail parses a detail without its envelope, such as a stored one. It returns the same
+// errors as [DecodeOutbound].
 func DecodeDetail(kind string, raw json.RawMessage) (Detail, error) {
 	switch kind {
 	case TypeRunStarted:
@@ -156,18 +152,18 @@ func DecodeDetail(kind string, raw json.RawMessage) (Detail, error) {
 
 func read[D Detail](kind string, raw json.RawMessage) (Detail, error) {
 	bad := func(got string) (Detail, error) {
-		return nil, &InputError{Got: "a " + quote(kind) + " event, " + got, Want: "a detail object with version, job and at, as schema/ says", Fix: "correct its producer"}
+		return nil, &InputError{Got: "a " + quote(kind) + " event, " + got, Want: "a detail object with version, job and at (see events/schema)", Fix: "correct its producer"}
 	}
 	if len(raw) == 0 {
 		return bad("without a detail")
 	}
 	var d D
 	if err := json.Unmarshal(raw, &d); err != nil {
-		return bad("whose detail cannot be read (" + reason(err) + ")")
+		return bad("with an invalid detail (" + reason(err) + ")")
 	}
 	switch h := d.About(); {
 	case h.Version < 1:
-		return bad(fmt.Sprintf("whose version is %d", h.Version))
+		return bad(fmt.Sprintf("with invalid version %d", h.Version))
 	case h.Job == "":
 		return bad("without a job")
 	case h.At.IsZero():

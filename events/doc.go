@@ -1,45 +1,30 @@
-// Package events holds the types of what comes into a scheduled job and what
-// goes out of it, with the standard library only, so that a producer or a
-// consumer in another repository can import it without the rest.
+// Package events defines a job's input and the events that it publishes. It imports only the
+// standard library, so other services can use it without the rest of solotick.
 //
-// # What comes in
+// # Input
 //
-// A [Tick] is one due time of a job. [Decode] reads it from one of three inputs:
+// A [Tick] is one scheduled time of a job. [Decode] accepts three formats:
 //
-//   - what EventBridge Scheduler sends when its target's input is
-//     [ScheduleInput]: {"tick": "2026-12-01T02:00:00Z", "execution_id": "d32c5kddcf5bb8c3", "attempt": "1"}
-//   - what an EventBridge rule with a schedule expression sends: the envelope
-//     with source "aws.events", detail-type "Scheduled Event", time and id
-//   - a manual invoke: {}, {"tick": "2026-12-01T02:00:00Z"} or
-//     {"tick": "2026-12-01T02:00:00Z", "force": true}, to which "since" may say where
-//     the interval of the run begins
+//   - An EventBridge Scheduler event whose target input is [ScheduleInput].
+//   - A "Scheduled Event" from an EventBridge rule.
+//   - A manual invocation: {} or {"tick": "2026-12-01T02:00:00Z"}. Add "force": true to rerun
+//     a completed tick. A forced run can set the start of its interval with "since".
 //
-// testdata/ has a sample of each.
+// The testdata directory has a sample of each format. Any other input is an [InputError].
+// Decode is strict because a job skips ticks older than its last completed tick. A time
+// misread as far in the future would block all later ticks.
 //
-// # What is refused
+// # Published events
 //
-// Everything else is an [InputError] that says what came, what was expected and
-// what to do. Decode guesses nothing, because a job remembers the newest tick
-// it has completed and refuses older ones: a time read wrongly (milliseconds
-// taken for seconds, "now" in the place of a keyword that was not filled in)
-// would make every later, correct tick look done.
+// Runs publish [RunStarted], [RunEnded], [LockTakenOver] and [Gap]. Operator commands publish
+// [ControlChanged]. Package bus sends the events, and consumers parse them with
+// [DecodeOutbound]. The schema directory has JSON schemas, and testdata/outbound has samples.
 //
-// # What goes out
+// # Delivery
 //
-// A run publishes what it did: [RunStarted], [RunEnded], [LockTakenOver] and
-// [Gap]; an operator's command publishes [ControlChanged]. [EncodeDetail] makes
-// the detail of an event, bus/ publishes it, and [DecodeOutbound] reads the
-// envelope that a consumer's rule delivers. schema/ describes the details to
-// consumers in other languages, and testdata/outbound/ has one whole envelope of
-// each.
+// EventBridge delivers events at least once and in any order. Deduplicate by envelope ID and
+// order by timestamp. Events are not replayed, so a consumer depends on its rule's retries.
 //
-// # What the bus is, and what it is not
-//
-// The bus is a convenience for coordination between services: what is published
-// here, the observer and anybody's rule may consume. It is no queue and no log.
-// EventBridge delivers an event at least once and in no order, so a consumer
-// dedupes by the envelope's id and looks at the times. A consumer that is down
-// relies on the retries of its own rule; nothing is replayed. A run that cannot
-// publish goes on without: what is true of a job is on its lock's item, and an
-// event that was lost costs its line in the history.
+// A run continues if it cannot publish. The lock item holds the job's state, so a lost event
+// only leaves a gap in the history.
 package events

@@ -7,18 +7,18 @@ import (
 	"unicode/utf8"
 )
 
-// ErrInput is what every [InputError] matches with errors.Is.
+// ErrInput matches every [InputError] with errors.Is.
 var ErrInput = errors.New("events: not a tick")
 
-// InputError says that an input is not a tick. It matches [ErrInput]. Text from
-// the input is quoted and cut in it, so that it is safe to print.
+// InputError reports invalid input and matches [ErrInput]. It quotes and truncates input text,
+// so it is safe to print.
 type InputError struct {
-	Got  string // what came, with the value
+	Got  string // the invalid input
 	Want string // what was expected
-	Fix  string // what to do about it
+	Fix  string // the remedy
 }
 
-// Error says what came, what was expected and what to do.
+// Error combines Got, Want and Fix.
 func (e *InputError) Error() string {
 	return "events: " + e.Got + "; expected " + e.Want + "; to fix it: " + e.Fix
 }
@@ -26,11 +26,10 @@ func (e *InputError) Error() string {
 // Is matches [ErrInput].
 func (e *InputError) Is(target error) bool { return target == ErrInput }
 
-// maxShown bounds the bytes of the input that one error repeats.
+// maxShown limits the input bytes quoted in an error.
 const maxShown = 80
 
-// quote shows text from the input: cut on a rune border, quoted, without
-// control characters.
+// quote truncates and quotes input text, escaping control characters.
 func quote(s string) string {
 	short := head(s, maxShown)
 	if len(short) == len(s) {
@@ -39,7 +38,7 @@ func quote(s string) string {
 	return strconv.Quote(short) + "…"
 }
 
-// head is the beginning of s, within so many bytes and whole runes.
+// head truncates s to a byte limit, at a rune boundary.
 func head(s string, most int) string {
 	if len(s) <= most {
 		return s
@@ -50,8 +49,7 @@ func head(s string, most int) string {
 	return s[:most]
 }
 
-// reason is what package json says of an input, cut: it repeats numbers and times at
-// their full length.
+// reason truncates a JSON error, which can contain arbitrarily long input.
 func reason(err error) string {
 	text := err.Error()
 	if short := head(text, 2*maxShown); len(short) < len(text) {
@@ -60,8 +58,8 @@ func reason(err error) string {
 	return text
 }
 
-// show names a JSON value without white space around it: its type, and the value
-// as far as it fits.
+// show describes a JSON value by its type and truncated contents. raw must have no surrounding
+// whitespace.
 func show(raw json.RawMessage) string {
 	text := string(raw)
 	if text == "" {

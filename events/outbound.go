@@ -2,17 +2,15 @@ package events
 
 import "time"
 
-// Source is the source of every event that solotick publishes. No rule of ours
-// that starts a job may match it, or jobs would start each other for ever.
+// Source is the source of every event that solotick publishes. A rule that starts a job must
+// not match it, or jobs would trigger each other in a loop.
 const Source = "solotick"
 
-// SchemaVersion is the version in every detail. It rises when a field is added.
-// A field never changes its meaning and is never removed: a new meaning is a new
-// detail-type, so that a consumer may ignore what it does not know.
+// SchemaVersion is the version in every detail. It increases when a field is added. Fields are
+// never removed or redefined, so consumers can ignore unknown fields and detail-types.
 const SchemaVersion = 3
 
-// The detail-types of the events that solotick publishes. They are the wire
-// form, which rules match, and cannot change.
+// The detail-types that solotick publishes. Rules match these values, so they never change.
 const (
 	TypeRunStarted     = "run started"
 	TypeRunEnded       = "run ended"
@@ -21,43 +19,42 @@ const (
 	TypeGap            = "gap"
 )
 
-// Detail is one of [RunStarted], [RunEnded], [LockTakenOver], [ControlChanged]
-// and [Gap]: what an event says, without the envelope that EventBridge puts
-// around it.
+// Detail is an event's payload without the EventBridge envelope. It is a [RunStarted],
+// [RunEnded], [LockTakenOver], [ControlChanged] or [Gap].
 type Detail interface {
 	// DetailType returns the detail-type of the event.
 	DetailType() string
-	// About returns what every detail has.
+	// About returns the common fields.
 	About() Header
-	detail() // there are no others
+	detail() // seals the interface
 }
 
-// Header is what every detail has. Fields that do not apply are absent.
+// Header holds the fields common to all details. Fields that do not apply are omitted.
 type Header struct {
 	Version   int       `json:"version"`              // SchemaVersion; EncodeDetail sets it
 	Job       string    `json:"job"`                  // name of the job and of its lock
 	Tick      time.Time `json:"tick,omitzero"`        // the due time; absent for a manual run without one
-	Token     int64     `json:"token,omitempty"`      // the fencing token, where there was a lease
+	Token     int64     `json:"token,omitempty"`      // fencing token, if the run acquired a lease
 	Holder    string    `json:"holder,omitempty"`     // label of the process that the event is about
-	RequestID string    `json:"request_id,omitempty"` // Lambda's; a retry has the same one
-	RunID     string    `json:"run_id,omitempty"`     // one for each run, a retry's is another
-	At        time.Time `json:"at"`                   // when it happened, by the clock of who says so
+	RequestID string    `json:"request_id,omitempty"` // Lambda request ID; retries reuse it
+	RunID     string    `json:"run_id,omitempty"`     // unique to each run, including retries
+	At        time.Time `json:"at"`                   // event time, by the publisher's clock
 }
 
-// RunStarted says that a run acquired its job's lock and begins to work.
+// RunStarted reports that a run acquired its job's lock.
 type RunStarted struct {
 	Header
-	Began      time.Time `json:"began"`                 // when the run began to contend; the same in both events of a run
-	TickSource Kind      `json:"tick_source,omitempty"` // who asked for the run
-	Attempt    int       `json:"attempt,omitempty"`     // Scheduler's count of deliveries, where it counts
-	Forced     bool      `json:"forced,omitempty"`      // a done tick is run again
+	Began      time.Time `json:"began"`                 // when the run first tried to acquire the lock; also in RunEnded
+	TickSource Kind      `json:"tick_source,omitempty"` // what triggered the run
+	Attempt    int       `json:"attempt,omitempty"`     // EventBridge Scheduler's delivery attempt, if any
+	Forced     bool      `json:"forced,omitempty"`      // the run was forced to repeat a tick
 	Since      time.Time `json:"since,omitzero"`        // the interval of the run is (since, tick]
-	RunsTick   time.Time `json:"runs_tick,omitzero"`    // the tick that is run, if another than the one that was due
-	Queued     bool      `json:"queued,omitempty"`      // the tick had waited for the run before it
-	LogStream  string    `json:"log_stream,omitempty"`  // where the run's log is
+	RunsTick   time.Time `json:"runs_tick,omitzero"`    // the tick being processed, if it differs from the delivered tick
+	Queued     bool      `json:"queued,omitempty"`      // the tick waited for the previous run
+	LogStream  string    `json:"log_stream,omitempty"`  // the run's log stream
 }
 
-// RunEnded says how a run ended, also one that never had the lock.
+// RunEnded reports a run's outcome, even if the run never acquired the lock.
 type RunEnded struct {
 	Header
 	Began       time.Time        `json:"began"`
@@ -68,55 +65,53 @@ type RunEnded struct {
 	Since       time.Time        `json:"since,omitzero"`
 	RunsTick    time.Time        `json:"runs_tick,omitzero"`
 	Queued      bool             `json:"queued,omitempty"`
-	Marked      bool             `json:"marked"`                // the lock's item is known to say that the tick is done
-	Committed   bool             `json:"committed,omitempty"`   // Commit completed the tick; Error is then what came after it
-	HeldBy      string           `json:"held_by,omitempty"`     // label of the other holder, for a run that met one
-	HeldSince   time.Time        `json:"held_since,omitzero"`   // when that holder began, by its clock
-	DoneTick    time.Time        `json:"done_tick,omitzero"`    // the newest tick that was done already
-	PausedBy    string           `json:"paused_by,omitempty"`   // who paused the job, for a run that was refused by that
-	PausedWhy   string           `json:"paused_why,omitempty"`  // what for
-	PausedAt    time.Time        `json:"paused_at,omitzero"`    // when
-	PausedUntil time.Time        `json:"paused_until,omitzero"` // absent: until somebody resumes the job
+	Marked      bool             `json:"marked"`                // the lock item is known to record the tick as completed
+	Committed   bool             `json:"committed,omitempty"`   // Commit completed the tick; any Error occurred later
+	HeldBy      string           `json:"held_by,omitempty"`     // the holder's label, if another process held the lock
+	HeldSince   time.Time        `json:"held_since,omitzero"`   // when that holder started, by its own clock
+	DoneTick    time.Time        `json:"done_tick,omitzero"`    // the latest completed tick
+	PausedBy    string           `json:"paused_by,omitempty"`   // who paused the job, if a pause blocked the run
+	PausedWhy   string           `json:"paused_why,omitempty"`  // the reason for the pause
+	PausedAt    time.Time        `json:"paused_at,omitzero"`    // when the pause started
+	PausedUntil time.Time        `json:"paused_until,omitzero"` // when the pause expires; zero if indefinite
 	StoppedBy   string           `json:"stopped_by,omitempty"`  // the operator who asked the run to stop
-	StoppedFor  time.Time        `json:"stopped_for,omitzero"`  // the newer tick whose run asked it to stop
-	Takeover    *Takeover        `json:"takeover,omitempty"`    // the dead holder that the lock was taken over from
-	WaitedMS    int64            `json:"waited_ms"`             // until the lock was acquired or given up
-	WorkedMS    int64            `json:"worked_ms"`             // in the work
-	Requests    int              `json:"requests"`              // sent to DynamoDB for the lock
-	Counts      map[string]int64 `json:"counts,omitempty"`      // what the job counted
-	LogStream   string           `json:"log_stream,omitempty"`  // where the run's log is
+	StoppedFor  time.Time        `json:"stopped_for,omitzero"`  // the newer tick that requested the stop
+	Takeover    *Takeover        `json:"takeover,omitempty"`    // the previous holder, after a takeover
+	WaitedMS    int64            `json:"waited_ms"`             // time spent waiting for the lock
+	WorkedMS    int64            `json:"worked_ms"`             // time spent in the handler
+	Requests    int              `json:"requests"`              // DynamoDB requests for the lock
+	Counts      map[string]int64 `json:"counts,omitempty"`      // counters reported by the handler
+	LogStream   string           `json:"log_stream,omitempty"`  // the run's log stream
 	Warning     string           `json:"warning,omitempty"`
 	Error       string           `json:"error,omitempty"`
 }
 
-// Takeover describes a holder that had been silent for its whole lease, in the
-// [RunEnded] of the run that took its lock over. [LockTakenOver] says the same as
-// an event of its own.
+// Takeover describes a previous holder whose lease expired. [LockTakenOver] publishes the same
+// data as a separate event.
 type Takeover struct {
 	Holder        string    `json:"holder,omitempty"`
 	Token         int64     `json:"token"`
-	UnknownClient bool      `json:"unknown_client,omitempty"` // it was no run, so it left no record
+	UnknownClient bool      `json:"unknown_client,omitempty"` // the holder was not a job, so there is no run record
 	Tick          time.Time `json:"tick,omitzero"`
 	Started       time.Time `json:"started,omitzero"`
 	RequestID     string    `json:"request_id,omitempty"`
 	LogStream     string    `json:"log_stream,omitempty"`
 }
 
-// LockTakenOver says that a run took the lock from a holder that had been silent
-// for its whole lease. What comes after FormerToken is from the record that the
-// dead run left, and absent where another client held the lock.
+// LockTakenOver reports that a run took the lock from a holder whose lease expired. The former
+// tick, start time, request ID and log stream are absent if UnknownClient is true.
 type LockTakenOver struct {
 	Header
 	FormerHolder    string    `json:"former_holder,omitempty"`
 	FormerToken     int64     `json:"former_token"`
-	UnknownClient   bool      `json:"unknown_client,omitempty"` // it was no run, so it left no record
+	UnknownClient   bool      `json:"unknown_client,omitempty"` // the holder was not a job, so there is no run record
 	FormerTick      time.Time `json:"former_tick,omitzero"`
 	FormerStarted   time.Time `json:"former_started,omitzero"`
 	FormerRequestID string    `json:"former_request_id,omitempty"`
 	FormerLogStream string    `json:"former_log_stream,omitempty"`
 }
 
-// Control names what an operator did to a job.
+// Control identifies an operator's action on a job.
 type Control string
 
 // The controls of a job.
@@ -134,31 +129,30 @@ const (
 	ControlStartFrom   Control = "start_from"
 )
 
-// ControlChanged says that an operator changed a control of a job, or ran it by hand. Of a
-// run there are two, with the same ControlID and the same At: one when it was asked for, and
-// one with its Outcome, which has everything that the first one has.
+// ControlChanged reports an operator's action on a job. A manual run produces two events with
+// the same ControlID and At. The first records the request, and the second adds the Outcome.
 type ControlChanged struct {
 	Header
 	Control   Control   `json:"control"`
-	ControlID string    `json:"control_id,omitempty"` // of the pause that was set or lifted, or of the run
+	ControlID string    `json:"control_id,omitempty"` // identifies the pause or manual run
 	By        string    `json:"by"`
 	Why       string    `json:"why,omitempty"`
-	Until     time.Time `json:"until,omitzero"`    // when a pause ends by itself
-	Forced    bool      `json:"forced,omitempty"`  // of a run: its tick was to be run although it is done
-	Outcome   string    `json:"outcome,omitempty"` // of a run that has ended: one of package singleton's, or error
-	Error     string    `json:"error,omitempty"`   // of a run: why it failed
+	Until     time.Time `json:"until,omitzero"`    // when the pause expires
+	Forced    bool      `json:"forced,omitempty"`  // the manual run was forced
+	Outcome   string    `json:"outcome,omitempty"` // the manual run's singleton outcome, or "error"
+	Error     string    `json:"error,omitempty"`   // why the manual run failed
 }
 
-// Gap says that no run has covered the ticks in (From, To], and none will: the
-// job's limit for catching up cut them off, or an operator skipped them. For a skip,
-// Tick equals To, and a [ControlChanged] event has the reason.
+// Gap reports that no run will cover the ticks in (From, To]. Either they exceeded the job's
+// catch-up limit or an operator skipped them. For a skip, Tick equals To, and a
+// [ControlChanged] event has the reason.
 type Gap struct {
 	Header
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 }
 
-// About returns what every detail has.
+// About returns h.
 func (h Header) About() Header { return h }
 
 func (RunStarted) detail()     {}

@@ -19,15 +19,14 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// kinds are the names of the files of each detail-type, in schema/ and in
-// testdata/outbound/.
+// kinds maps each detail-type to its file name in schema/ and testdata/outbound/.
 var kinds = map[string]string{
 	events.TypeRunStarted: "run-started", events.TypeRunEnded: "run-ended", events.TypeLockTakenOver: "lock-taken-over",
 	events.TypeControlChanged: "control-changed", events.TypeGap: "gap",
 }
 
-// full has a value in every field of each detail, so that a field that a schema
-// or an encoder forgets is found.
+// full returns each detail with every field set, to detect fields that a schema or encoder
+// omits.
 func full() []events.Detail {
 	at := func(s string) time.Time {
 		parsed, err := time.Parse(time.RFC3339Nano, s)
@@ -77,7 +76,7 @@ func envelope(t *testing.T, d events.Detail) []byte {
 	return b
 }
 
-func TestEveryDetailSurvivesItsWay(t *testing.T) {
+func TestDetailRoundTrip(t *testing.T) {
 	for _, d := range full() {
 		got, err := events.DecodeOutbound(envelope(t, d))
 		if err != nil || !reflect.DeepEqual(got.Detail, d) {
@@ -86,7 +85,7 @@ func TestEveryDetailSurvivesItsWay(t *testing.T) {
 	}
 }
 
-func TestTheEnvelopesOnRecordStayReadable(t *testing.T) {
+func TestDecodeOutboundReadsGoldenEnvelopes(t *testing.T) {
 	for kind, file := range kinds {
 		raw := golden(t, "testdata/outbound", file)
 		got, err := events.DecodeOutbound(raw)
@@ -103,13 +102,13 @@ func TestTheEnvelopesOnRecordStayReadable(t *testing.T) {
 		}
 		again, err := events.EncodeDetail(got.Detail)
 		if err != nil || !sameJSON(t, again, env.Detail) {
-			t.Errorf("%s: encoded again it is %s, %v\nand was %s", file, again, err, env.Detail)
+			t.Errorf("%s: re-encoded as %s, %v\nwant %s", file, again, err, env.Detail)
 		}
 	}
 }
 
-// What an earlier version published may still wait in somebody's queue.
-func TestAnEventOfAnEarlierVersionStaysReadable(t *testing.T) {
+// A consumer's queue may still hold events from an earlier version.
+func TestDecodeOutboundReadsEarlierVersions(t *testing.T) {
 	old, err := events.DecodeOutbound(golden(t, "testdata/outbound/v1", "run-ended"))
 	if err != nil {
 		t.Fatal(err)
@@ -127,7 +126,7 @@ func TestAnEventOfAnEarlierVersionStaysReadable(t *testing.T) {
 	}
 }
 
-func TestTheSchemasDescribeEveryField(t *testing.T) {
+func TestSchemasDescribeEveryField(t *testing.T) {
 	for _, d := range full() {
 		file := kinds[d.DetailType()]
 		c := jsonschema.NewCompiler()
@@ -162,7 +161,7 @@ func TestTheSchemasDescribeEveryField(t *testing.T) {
 			t.Fatal(err)
 		}
 		doc.compare(t, file, fields)
-		for _, name := range doc.Required { // a detail without it must be found
+		for _, name := range doc.Required { // validation must fail without the field
 			short := maps.Clone(fields)
 			delete(short, name)
 			if schema.Validate(short) == nil {
@@ -191,7 +190,7 @@ func (d description) compare(t *testing.T, of string, fields map[string]any) {
 	}
 }
 
-func TestTextsAreCutOnARuneAndStayUTF8(t *testing.T) {
+func TestEncodeDetailTruncatesAtRuneBoundary(t *testing.T) {
 	emoji := strings.Repeat("🦊", 75_000) // 300 KB
 	d := events.RunEnded{
 		Header:  events.Header{Job: "j", Holder: emoji, RequestID: "a\xffb\"\n\x00", At: time.Unix(1, 0)},
@@ -219,7 +218,7 @@ func TestTextsAreCutOnARuneAndStayUTF8(t *testing.T) {
 	}
 }
 
-func TestADetailIsSentWithoutBeingChanged(t *testing.T) {
+func TestEncodeDetailDoesNotModifyArgument(t *testing.T) {
 	long := strings.Repeat("x", events.MaxText+1)
 	d := &events.RunEnded{Header: events.Header{Job: "j", At: time.Now()}, Error: long, Takeover: &events.Takeover{Holder: long}, Counts: map[string]int64{long: 1}}
 	sent, err := events.EncodeDetail(d)
@@ -231,7 +230,7 @@ func TestADetailIsSentWithoutBeingChanged(t *testing.T) {
 	}
 }
 
-func TestADetailThatNobodyCouldPlaceIsRefused(t *testing.T) {
+func TestEncodeDetailRejectsInvalidDetail(t *testing.T) {
 	for _, test := range []struct {
 		d    events.Detail
 		want string
@@ -247,18 +246,18 @@ func TestADetailThatNobodyCouldPlaceIsRefused(t *testing.T) {
 	}
 }
 
-func TestAConsumerIsToldWhatIsWrong(t *testing.T) {
+func TestDecodeOutboundRejectsInvalidInput(t *testing.T) {
 	for input, want := range map[string]string{
-		``:                      "the input is no EventBridge envelope",
-		`[]`:                    "the input is no EventBridge envelope",
+		``:                      "invalid EventBridge envelope",
+		`[]`:                    "invalid EventBridge envelope",
 		`{"source":"aws.s3"}`:   `an event with source "aws.s3"; expected an EventBridge event with source "solotick"`,
 		`{"source":"solotick"}`: "an event without an id",
 		`{"source":"solotick","id":"1","detail-type":"gap"}`:                                                    `a "gap" event, without a detail`,
-		`{"source":"solotick","id":"1","detail-type":"gap","detail":[]}`:                                        `whose detail cannot be read`,
-		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"job":"j","at":"2026-12-01T01:00:00Z"}}`:   "whose version is 0",
+		`{"source":"solotick","id":"1","detail-type":"gap","detail":[]}`:                                        `invalid detail`,
+		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"job":"j","at":"2026-12-01T01:00:00Z"}}`:   "version 0",
 		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"at":"2026-12-01T01:00:00Z"}}`: "without a job",
 		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"job":"j"}}`:                   "without a time",
-		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"job":"j","at":1}}`:            "whose detail cannot be read",
+		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"job":"j","at":1}}`:            "invalid detail",
 	} {
 		_, err := events.DecodeOutbound([]byte(input))
 		if _, typed := errors.AsType[*events.InputError](err); !typed || !strings.Contains(err.Error(), want) {
@@ -269,17 +268,17 @@ func TestAConsumerIsToldWhatIsWrong(t *testing.T) {
 	if !errors.Is(err, events.ErrUnknownType) || !strings.Contains(err.Error(), "run paused") {
 		t.Errorf("a new detail-type: got %v", err)
 	}
-	// A field that is new, in a later version of the detail, is no reason to fail.
+	// Unknown fields from a later version must be ignored.
 	got, err := events.DecodeOutbound([]byte(`{"source":"solotick","id":"1","detail-type":"gap","new":1,"detail":{"version":99,"job":"j","at":"2026-12-01T01:00:00Z","also":{}}}`))
 	if err != nil || got.Detail.About().Version != 99 {
 		t.Errorf("a later version: got %+v, %v", got, err)
 	}
 }
 
-func TestOurOwnEventsStartNoJob(t *testing.T) {
+func TestDecodeRejectsOutboundEvents(t *testing.T) {
 	for _, d := range full() {
 		if tick, err := events.Decode(envelope(t, d), time.Now()); err == nil {
-			t.Errorf("%s is taken for the tick %+v", d.DetailType(), tick)
+			t.Errorf("%s was accepted as tick %+v", d.DetailType(), tick)
 		}
 	}
 }
@@ -302,8 +301,7 @@ func sameJSON(t *testing.T, a, b []byte) bool {
 	return reflect.DeepEqual(x, y)
 }
 
-// FuzzDecodeOutbound: what a consumer's queue holds may be anybody's. Whatever is
-// accepted can be published again as the same event.
+// FuzzDecodeOutbound checks that every accepted event survives a round trip.
 func FuzzDecodeOutbound(f *testing.F) {
 	for _, file := range kinds {
 		f.Add(golden(f, "testdata/outbound", file))
@@ -326,7 +324,7 @@ func FuzzDecodeOutbound(f *testing.F) {
 		if err != nil {
 			checkText(t, err)
 			if got != (events.Envelope{}) {
-				t.Errorf("an event beside the error: %+v", got)
+				t.Errorf("nonzero event returned with an error: %+v", got)
 			}
 			return
 		}
@@ -338,7 +336,7 @@ func FuzzDecodeOutbound(f *testing.F) {
 		if err != nil {
 			t.Fatalf("%+v became %s: %v", got.Detail, encoded, err)
 		}
-		// Encoding bounds texts and counts; what went through it once stays.
+		// The first encoding may truncate. A second encoding must change nothing.
 		again, err := events.EncodeDetail(back)
 		if err != nil || !bytes.Equal(encoded, again) {
 			t.Fatalf("%s became %s (%v)", encoded, again, err)

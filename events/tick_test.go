@@ -9,7 +9,7 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-func TestCheckRefusesTicksAProgramMadeWrongly(t *testing.T) {
+func TestCheckRejectsInvalidTicks(t *testing.T) {
 	for name, c := range map[string]struct {
 		tick events.Tick
 		word string

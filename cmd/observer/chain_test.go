@@ -49,7 +49,7 @@ func (b *eventBridge) PutEvents(_ context.Context, in *eventbridge.PutEventsInpu
 	return out, nil
 }
 
-// chain is a job whose runs publish, minute by minute.
+// chain runs a job once a minute and publishes its events.
 type chain struct {
 	*world
 	bus    *bus.Bus
@@ -75,7 +75,7 @@ func (c *chain) runAt(ctx context.Context, due time.Time, want singleton.Outcome
 	}
 }
 
-// another process holds the lock while f runs, and renews it.
+// held calls f while another process holds and renews the lock.
 func (c *chain) held(f func()) {
 	c.Helper()
 	other, err := lockkit.New(c.locks.Client(), "locks", lockkit.WithHolderLabel("another"))

@@ -61,7 +61,7 @@ func (o *observer) handle(ctx context.Context, input json.RawMessage) error {
 	}
 	e, err := events.DecodeOutbound(input)
 	if errors.Is(err, events.ErrUnknownType) {
-		o.logger.LogAttrs(ctx, slog.LevelWarn, "event left out", slog.String("error", err.Error()))
+		o.logger.LogAttrs(ctx, slog.LevelWarn, "unknown event skipped", slog.String("error", err.Error()))
 		return nil
 	}
 	if err != nil {
@@ -98,8 +98,8 @@ func (o *observer) checkJobs(ctx context.Context, input json.RawMessage, now tim
 	err := json.Unmarshal(input, &jobs)
 	switch {
 	case json.Unmarshal(input, &names) == nil, slices.ContainsFunc(jobs, func(j overdue.Job) bool { return j.Schedule == "" }):
-		// Older stacks send these, until their deployment is complete.
-		o.logger.LogAttrs(ctx, slog.LevelWarn, "jobs not looked after: deploy the stack again, which says when each is due", slog.String("jobs", string(input)))
+		// Older stacks send this format until they are redeployed.
+		o.logger.LogAttrs(ctx, slog.LevelWarn, "jobs not monitored: deploy the stack again to pass their schedules", slog.String("jobs", string(input)))
 		return nil
 	case err != nil:
 		return fmt.Errorf("observer: invalid job list %s (%w): expected a list of objects with job, schedule and takes_s; deploy the stack and its functions together", input, err)

@@ -70,7 +70,7 @@ func (w *world) send(input string) error {
 	return w.o.handle(w.Context(), json.RawMessage(input))
 }
 
-// complete runs a job to the end of a tick.
+// complete runs a job and completes a tick.
 func (w *world) complete(spec job.Spec) {
 	w.Helper()
 	tick := events.Tick{Time: time.Now().Truncate(time.Second), Source: events.KindSchedule}
@@ -93,7 +93,7 @@ func (w *world) look(spec job.Spec, disabled bool) string {
 	lines := strings.Split(strings.TrimSpace(w.log.String()), "\n")
 	last := len(lines) - 1
 	if !strings.Contains(lines[last], `msg="jobs looked after" jobs=1`) {
-		w.Errorf("a look ends with %q", lines[last])
+		w.Errorf("the poll's last log line is %q", lines[last])
 	}
 	return strings.Join(lines[:last], "\n")
 }
@@ -130,7 +130,7 @@ func TestObserverStoresEachEventOnce(t *testing.T) {
 			}
 		}
 		entries, err := w.o.history.List(w.Context(), "nightly-report", history.Query{})
-		if err != nil || len(entries) != 4 { // the start of the run is in its end
+		if err != nil || len(entries) != 4 { // a run's end replaces its start
 			w.Errorf("%d entries, %v", len(entries), err)
 		}
 	})
@@ -144,38 +144,38 @@ func TestObserverRejectsInvalidInput(t *testing.T) {
 			`{"overdue":7}`:       `job list 7`,
 			`{"overdue":[{"job":"j","schedule":"rate(1 day)"}]}`:         `job "j" has a takes_s of 0`,
 			`{"overdue":[{"job":"j","schedule":"@daily","takes_s":60}]}`: `"@daily": invalid expression`,
-			`7`: "no EventBridge envelope",
+			`7`: "invalid EventBridge envelope",
 		} {
 			if err := w.send(input); err == nil || !strings.Contains(err.Error(), want) {
 				w.Errorf("%s: got %v, expected %s", input, err, want)
 			}
 		}
-		if err := w.send(`{"source":"solotick","id":"1","detail-type":"of tomorrow","detail":{}}`); err != nil || !strings.Contains(w.log.String(), "event left out") {
-			w.Errorf("an event of a newer producer: %v, %s", err, w.log.String())
+		if err := w.send(`{"source":"solotick","id":"1","detail-type":"of tomorrow","detail":{}}`); err != nil || !strings.Contains(w.log.String(), "event skipped") {
+			w.Errorf("event from a newer producer: %v, %s", err, w.log.String())
 		}
 		for _, older := range []string{`{"overdue":["weekly"]}`, `{"overdue":[{"job":"weekly","expected_interval_s":691200}]}`} {
 			if err := w.send(older); err != nil || !strings.Contains(w.log.String(), "deploy the stack again") {
-				w.Errorf("what an older stack asks for: %v, %s", err, w.log.String())
+				w.Errorf("input from an older stack: %v, %s", err, w.log.String())
 			}
 		}
 	})
 }
 
 func TestObserverReportsMissedTick(t *testing.T) {
-	inWorld(t, func(w *world) { // which begins on a Saturday, 2000-01-01 at midnight
+	inWorld(t, func(w *world) { // starts at midnight on Saturday, 2000-01-01
 		if said, at := w.until(time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC), weekly); !strings.Contains(said, `level=ERROR msg="job overdue" job=weekly due=2000-01-01T02:00:00.000Z`) || !at.Equal(time.Date(2000, 1, 1, 2, 10, 0, 0, time.UTC)) {
 			w.Errorf("it never ran: %q at %s", said, at)
 		}
-		w.complete(weekly) // by hand
+		w.complete(weekly) // manual run
 		if said, at := w.until(time.Date(2000, 1, 8, 2, 6, 0, 0, time.UTC), weekly); said != "" {
-			w.Errorf("after that: %q at %s", said, at)
+			w.Errorf("after the manual run: %q at %s", said, at)
 		}
 		if said, _ := w.until(time.Date(2000, 1, 9, 0, 0, 0, 0, time.UTC), weekly); !strings.Contains(said, "due=2000-01-08T02:00:00.000Z last_completed=2000-01-01T02:10:00.000Z") {
 			w.Errorf("a week later: %q", said)
 		}
 		w.complete(weekly)
 		if said := w.look(weekly, false); said != "" {
-			w.Errorf("when it has completed one: %q", said)
+			w.Errorf("after a completed tick: %q", said)
 		}
 	})
 }
@@ -216,7 +216,7 @@ func TestPausedJobIsNotOverdue(t *testing.T) {
 				w.Fatalf("while it is paused: %s", got)
 			}
 		}
-		// The pause ends by itself, and the next tick must come.
+		// The next tick is expected after the pause expires.
 		if said, at := w.until(end.AddDate(0, 0, 3), daily); !strings.Contains(said, "job overdue") || !at.Equal(time.Date(2000, 1, 6, 2, 10, 0, 0, time.UTC)) {
 			w.Errorf("after the pause: %q at %s", said, at)
 		}
@@ -227,8 +227,8 @@ func TestPausedJobIsNotOverdue(t *testing.T) {
 func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 	due := time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
-		begin, end time.Duration // of the pause, from the due time
-		missed     time.Time     // the first tick that is
+		begin, end time.Duration // pause bounds, relative to the due time
+		missed     time.Time     // the first missed tick
 	}{
 		{-4 * time.Minute, 3 * time.Minute, due.AddDate(0, 0, 1)},
 		{-time.Hour, time.Hour, due.AddDate(0, 0, 1)},
@@ -239,7 +239,7 @@ func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 				daily := weekly
 				daily.Schedule = "cron(0 2 * * ? *)"
 				time.Sleep(time.Until(due.AddDate(0, 0, -1)))
-				w.complete(daily) // for the last time
+				w.complete(daily) // the job's last run
 				p, said := control.Pause{By: "ana", Why: "moving"}, ""
 				if byItself {
 					p.Until = due.Add(c.end)
@@ -258,7 +258,7 @@ func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 					}
 				}
 				if want := "due=" + c.missed.Format("2006-01-02T15:04:05"); !strings.Contains(said, want) {
-					w.Errorf("paused from %s to %s, by itself until then %t: %q, expected %s", c.begin, c.end, byItself, said, want)
+					w.Errorf("paused from %s to %s, expires %t: %q, expected %s", c.begin, c.end, byItself, said, want)
 				}
 			})
 		}
@@ -303,7 +303,7 @@ func TestManualRunDoesNotShiftRate(t *testing.T) {
 	})
 }
 
-// No run can begin, so its ticks are missed.
+// A corrupt lock blocks every run, so the job misses its ticks.
 func TestJobWithCorruptLockIsOverdue(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.look(weekly, false)

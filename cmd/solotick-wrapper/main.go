@@ -1,5 +1,5 @@
-// Command solotick-wrapper makes a singleton job of a function in any language. Lambda
-// starts it in front of the function's runtime where AWS_LAMBDA_EXEC_WRAPPER names it.
+// Command solotick-wrapper runs a Lambda function in any language under a lock. Set
+// AWS_LAMBDA_EXEC_WRAPPER to its path so that Lambda starts it before the runtime.
 package main
 
 import (

@@ -2,12 +2,9 @@
 //
 // # Guarantees
 //
-//   - Each request has at most 10 entries and fits EventBridge's size limit
-//     (TestGuaranteeCallsStayWithinTheLimits).
-//   - Only failed entries are retried, for a bounded time
-//     (TestGuaranteeOnlyFailedEntriesAreSentAgain).
-//   - Publish returns nil only if EventBridge assigned an ID to every event
-//     (TestGuaranteeNilMeansAccepted).
+//   - Each request has at most 10 entries and fits EventBridge's size limit.
+//   - Only failed entries are retried, for a bounded time.
+//   - Publish returns nil only if EventBridge assigned an ID to every event.
 //
 // # Limits
 //
@@ -40,7 +37,7 @@ import (
 const MaxTime = 5 * time.Second
 
 // ErrNoBus means that the event bus does not exist.
-var ErrNoBus = errors.New("bus: no event bus of this name exists in this account and Region")
+var ErrNoBus = errors.New("bus: event bus not found in this account and Region")
 
 // Client is the part of EventBridge that a Bus uses. *eventbridge.Client
 // implements it.
@@ -60,7 +57,7 @@ type Bus struct {
 // the cold start.
 func New(name string, connect func() Client) (*Bus, error) {
 	if name == "" {
-		return nil, errors.New("bus: the name of the event bus is empty: pass the name or the ARN that the stack gave it")
+		return nil, errors.New("bus: the name of the event bus is empty: pass its name or ARN")
 	}
 	if connect == nil {
 		return nil, fmt.Errorf("bus: connect is nil for bus %q: pass a function that returns an EventBridge client", name)
@@ -171,7 +168,7 @@ func (b *Bus) deliver(ctx context.Context, entries []types.PutEventsRequestEntry
 	}
 }
 
-var errNoID = errors.New("the service gave an event neither an id nor an error")
+var errNoID = errors.New("EventBridge returned neither an id nor an error for an event")
 
 // put sends the entries once and returns an error or nil for each.
 func (b *Bus) put(ctx context.Context, entries []types.PutEventsRequestEntry) []error {

@@ -30,7 +30,7 @@ type service struct {
 	calls    [][]types.PutEventsRequestEntry
 	accepted []string // jobs, in the order they were accepted
 	fails    func(call int, job string) (code string)
-	err      func(call int) error // of a whole call
+	err      func(call int) error // fails an entire call
 }
 
 func (s *service) PutEvents(ctx context.Context, in *eventbridge.PutEventsInput, _ ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
@@ -97,7 +97,7 @@ func TestGuaranteeCallsStayWithinTheLimits(t *testing.T) {
 				t.Errorf("%d events in %d calls, expected %d", n, len(s.calls), want)
 			}
 		}
-		// Texts of the largest size that can be sent, each byte escaped to six.
+		// Use maximum-length strings in which every byte needs a six-byte escape.
 		s := &service{}
 		big := strings.Repeat("\x01", 2*events.MaxText)
 		counts := map[string]int64{}
@@ -170,15 +170,15 @@ func TestGuaranteeNilMeansAccepted(t *testing.T) {
 		calls   int
 		want    string
 	}{
-		{name: "an outage that passes", err: func(call int) error { return map[int]error{0: errors.New("reset"), 1: throttled}[call] }, calls: 3},
-		{name: "an outage that stays", err: func(int) error { return errors.New("reset") }, missing: 3, calls: 4, want: "tried 4 times: reset"},
+		{name: "temporary outage", err: func(call int) error { return map[int]error{0: errors.New("reset"), 1: throttled}[call] }, calls: 3},
+		{name: "persistent outage", err: func(int) error { return errors.New("reset") }, missing: 3, calls: 4, want: "tried 4 times: reset"},
 		{name: "an entry that is always throttled", fails: func(_ int, job string) string { return map[string]string{"job-01": "ThrottlingException"}[job] }, missing: 1, calls: 4, want: "ThrottlingException: said no"},
-		{name: "not allowed to call", err: func(int) error { return denied }, missing: 3, calls: 1, want: "AccessDeniedException"},
-		{name: "not allowed to send this", fails: func(_ int, job string) string {
+		{name: "not allowed to call", err: func(int) error { return denied }, missing: 3, calls: 1, want: "access denied"},
+		{name: "entry not authorized", fails: func(_ int, job string) string {
 			return map[string]string{"job-02": "NotAuthorizedForSourceException"}[job]
 		}, missing: 1, calls: 1, want: "NotAuthorizedForSourceException: said no"},
 		{name: "no such bus", err: func(int) error { return noBus }, missing: 3, calls: 1, want: bus.ErrNoBus.Error()},
-		{name: "no such bus, told by the entry", fails: func(int, string) string { return "ResourceNotFoundException" }, missing: 3, calls: 1, want: bus.ErrNoBus.Error()},
+		{name: "no such bus, reported in the entry", fails: func(int, string) string { return "ResourceNotFoundException" }, missing: 3, calls: 1, want: bus.ErrNoBus.Error()},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := &service{fails: test.fails, err: test.err}

@@ -1,21 +1,16 @@
-// Package history keeps what became of every run of a job, beside the job's lock
-// in the same table: one item for each run and one for whatever else happened to
-// the job, until they expire. The observer writes it, operators' commands read it, and
-// no run ever does: losing it loses no correctness.
+// Package history stores a job's runs and other events in the lock table. The observer writes
+// the history and the CLI reads it. Runs never read it, so losing it does not affect
+// correctness.
 //
-// # Table
+// Events can arrive more than once and in any order without changing the result. Each run has
+// one item: its end replaces its start, but never the reverse. The same applies to the two
+// control events of a manual run.
 //
-// The partition key is "RUN#" and the name of the job. The sort key begins with
-// a time of fixed width, so that a query reads in the order of time: the due time
-// of a run, the time a manual run without one began, or the time of another event.
-// Nobody has to find a run by its key, so its form may change.
+// # Table layout
 //
-// # Order and repetition
-//
-// Events come at least once and in any order. The item of a run is put if there
-// is none, and the end of a run replaces its start, never the other way round, so
-// the history is the same whatever the order (TestAnyOrderGivesTheSameHistory). So
-// it is with what an operator's command says of a run that it asked for.
+// The partition key is "RUN#" plus the job name. The sort key starts with a fixed-width
+// timestamp: the run's tick, the start of a run without a tick, or the time of another event.
+// The key format may change.
 package history
 
 import (
@@ -38,17 +33,17 @@ import (
 // Retention is how long an item is kept.
 const Retention = 90 * 24 * time.Hour
 
-// The attributes of an item, besides its keys and its time-to-live.
+// Item attributes, in addition to the keys and TTL.
 const (
 	attrKind    = "event"   // S, the detail-type
 	attrID      = "id"      // S, the event's id
 	attrDetail  = "detail"  // S, the detail as it was published
-	attrOutcome = "outcome" // S, of a run that has ended; absent for one that was asked for or has started
+	attrOutcome = "outcome" // S, set only after the run has ended
 )
 
 const prefix = "RUN#"
 
-// Store is a history in a table. It is safe for concurrent use.
+// Store reads and writes job history. It is safe for concurrent use.
 type Store struct {
 	client                  *dynamodb.Client
 	table                   string
@@ -56,22 +51,22 @@ type Store struct {
 	retention               time.Duration
 }
 
-// Config names the table and its attributes. The first three are required.
+// Config names the table and its attributes. The table and both keys are required.
 type Config struct {
 	Table, PartitionKey, SortKey string
-	// TTLAttribute is the table's time-to-live attribute. "": items never expire.
+	// TTLAttribute is the table's TTL attribute. If it is empty, items never expire.
 	TTLAttribute string
-	// Retention is how long an item is kept; 0: [Retention].
+	// Retention is how long an item is kept. The default is [Retention].
 	Retention time.Duration
 }
 
-// New returns the history in a table. It sends no request.
+// New returns a Store for a table. It sends no request.
 func New(client *dynamodb.Client, c Config) (*Store, error) {
 	if client == nil || c.Table == "" || c.PartitionKey == "" {
-		return nil, errors.New("history: the client is nil, or the table or its partition key has no name: pass all three")
+		return nil, errors.New("history: a client, table name and partition key are required")
 	}
 	if c.SortKey == "" {
-		return nil, fmt.Errorf("history: table %q has no sort key, so it has room for one run of each job: keep the history in a table that has one", c.Table)
+		return nil, fmt.Errorf("history: table %q has no sort key: history requires a table with a sort key", c.Table)
 	}
 	return &Store{client: client, table: c.Table, partition: c.PartitionKey, sort: c.SortKey, expiry: c.TTLAttribute, retention: cmp.Or(c.Retention, Retention)}, nil
 }
@@ -80,12 +75,11 @@ func (s *Store) key(job, sort string) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{s.partition: attribute.String(prefix + job), s.sort: attribute.String(sort)}
 }
 
-// sortable writes a time so that its text sorts as the time does.
+// sortable formats a time so that string order matches time order.
 func sortable(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// Put keeps an event. It reports false for one that the history has already, or
-// that a later one of the same run has replaced. The error is DynamoDB's, or says
-// what an event lacks. It may be called for one event any number of times.
+// Put stores an event and is idempotent. It returns false if the event is already stored or a
+// later event of the same run has replaced it.
 func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err error) {
 	if e.ID == "" || e.Detail == nil {
 		return false, errors.New("history: an event without an id or a detail: pass what events.DecodeOutbound returned")
@@ -114,12 +108,12 @@ func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err erro
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("history: keep event %s (%s of job %q) in table %q: %w", e.ID, e.Detail.DetailType(), h.Job, s.table, err)
+		return false, fmt.Errorf("history: store event %s (%s of job %q) in table %q: %w", e.ID, e.Detail.DetailType(), h.Job, s.table, err)
 	}
 	return true, nil
 }
 
-// outcomeOf returns how a run ended, from what tells that.
+// outcomeOf returns the run outcome in d, if any.
 func outcomeOf(d events.Detail) (outcome string, ended bool) {
 	switch d := d.(type) {
 	case events.RunEnded:
@@ -131,8 +125,8 @@ func outcomeOf(d events.Detail) (outcome string, ended bool) {
 	}
 }
 
-// sortKey is the same for both events of a run and for both of its operator's, and an own one
-// for any other.
+// sortKey returns an event's sort key. A run's start and end share a key, as do the two
+// control events of a manual run.
 func sortKey(e events.Envelope) string {
 	h := e.Detail.About()
 	at, id := h.At, e.ID
@@ -155,7 +149,7 @@ type Entry struct {
 	Detail  events.Detail // RunStarted for a run that has not ended, or whose end was lost
 }
 
-// decode reads an item; what it does not know is an error.
+// decode parses an item. An unknown event type is an error.
 func (s *Store) decode(item map[string]types.AttributeValue) (Entry, error) {
 	get := func(name string) string {
 		text, _ := attribute.Text(item[name])
@@ -168,16 +162,15 @@ func (s *Store) decode(item map[string]types.AttributeValue) (Entry, error) {
 	return Entry{EventID: get(attrID), Detail: d}, nil
 }
 
-// Query bounds a list. The zero value lists all.
+// Query selects history entries. The zero value selects all of them.
 type Query struct {
-	From, To    time.Time // both included; zero: open
-	Limit       int       // of entries; 0: all
-	OldestFirst bool      // and not the newest
+	From, To    time.Time // inclusive; zero means unbounded
+	Limit       int       // maximum entries; zero means no limit
+	OldestFirst bool      // the default is newest first
 }
 
-// List returns the history of a job, newest first unless the query wants it the other
-// way. Entries of a kind that this version does not know are left out. A job without a
-// history has none; that is no error. The read is eventually consistent.
+// List returns a job's history, newest first by default. It skips unknown event types. An
+// empty history is not an error. The read is eventually consistent.
 func (s *Store) List(ctx context.Context, job string, q Query) ([]Entry, error) {
 	var entries []Entry
 	for e, err := range s.All(ctx, job, q) {
@@ -189,8 +182,8 @@ func (s *Store) List(ctx context.Context, job string, q Query) ([]Entry, error) 
 	return entries, nil
 }
 
-// All is [Store.List] for a history of any length: it reads a page when the one before has
-// been gone through, and keeps none. An error is the last pair, and has no entry.
+// All is like [Store.List] but reads one page at a time, on demand. Iteration stops after the
+// first error.
 func (s *Store) All(ctx context.Context, job string, q Query) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		entries := 0
@@ -223,7 +216,7 @@ func (s *Store) query(job string, q Query) *dynamodb.QueryInput {
 		ScanIndexForward:          aws.Bool(q.OldestFirst),
 	}
 	if !q.From.IsZero() || !q.To.IsZero() {
-		from, to := "0", ":" // before and after every digit
+		from, to := "0", ":" // these sort before and after every timestamp
 		if !q.From.IsZero() {
 			from = sortable(q.From)
 		}
@@ -234,8 +227,8 @@ func (s *Store) query(job string, q Query) *dynamodb.QueryInput {
 		in.ExpressionAttributeNames["#sk"] = s.sort
 		in.ExpressionAttributeValues[":from"], in.ExpressionAttributeValues[":to"] = attribute.String(from), attribute.String(to)
 	}
-	if q.Limit > 0 { // a page is a megabyte otherwise, and billed
-		in.Limit = aws.Int32(int32(min(q.Limit, 1000) + 1)) // with the item of WatchedSince
+	if q.Limit > 0 { // avoid paying for a full 1 MB page
+		in.Limit = aws.Int32(int32(min(q.Limit, 1000) + 1)) // one extra for the monitoring item
 	}
 	return in
 }

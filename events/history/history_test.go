@@ -51,7 +51,8 @@ func control(id string, at time.Time) events.Envelope {
 	}}
 }
 
-// asked is what an operator's command says of a run that it asked for; "": it works still.
+// asked returns a manual run's control event. An empty outcome means that the run is in
+// progress.
 func asked(id, run string, at time.Time, outcome string) events.Envelope {
 	return events.Envelope{ID: id, Detail: events.ControlChanged{
 		Header:  events.Header{Version: events.SchemaVersion, Job: "j", Tick: noon.Add(-time.Hour), At: at},
@@ -59,7 +60,7 @@ func asked(id, run string, at time.Time, outcome string) events.Envelope {
 	}}
 }
 
-// line shows what an entry tells.
+// line summarizes an entry.
 func line(e history.Entry) string {
 	switch d := e.Detail.(type) {
 	case events.RunStarted:
@@ -95,7 +96,7 @@ func TestAnyOrderGivesTheSameHistory(t *testing.T) {
 		started("7", "m", time.Time{}), ended("8", "m", time.Time{}, "completed"), // without a tick
 		control("9", noon.Add(30*time.Minute)),
 		asked("10", "a", noon.Add(40*time.Minute), ""), asked("11", "a", noon.Add(40*time.Minute), "failed"),
-		asked("12", "b", noon.Add(50*time.Minute), ""), // nobody waited for its end
+		asked("12", "b", noon.Add(50*time.Minute), ""), // the operator did not wait for the outcome
 	}
 	want := []string{"r4 skipped", "r3 started", "run b", "run a failed", "pause", "r2 lost", "r1 completed", "m completed"}
 	rapid.Check(t, func(r *rapid.T) {
@@ -115,12 +116,12 @@ func TestAnyOrderGivesTheSameHistory(t *testing.T) {
 			r.Fatalf("got %v, expected %v", got, want)
 		}
 		if kept < 8 || kept > 12 {
-			r.Fatalf("%d of 12 events were kept at first sight", kept)
+			r.Fatalf("Put stored %d of 12 events", kept)
 		}
 	})
 }
 
-func TestAListIsBounded(t *testing.T) {
+func TestListAppliesQuery(t *testing.T) {
 	_, s := store(t)
 	for i := range 30 {
 		if _, err := s.Put(t.Context(), ended(fmt.Sprint(i), fmt.Sprintf("r%02d", i), noon.Add(time.Duration(i)*time.Minute), "completed")); err != nil {
@@ -151,7 +152,7 @@ func TestAListIsBounded(t *testing.T) {
 	}
 }
 
-func TestAnEntryIsTheEventAndExpires(t *testing.T) {
+func TestPutStoresEventWithTTL(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, s := store(t)
 		e := ended("1", "r", noon, "failed")
@@ -170,7 +171,7 @@ func TestAnEntryIsTheEventAndExpires(t *testing.T) {
 	})
 }
 
-func TestWhatCannotBeKeptIsRefused(t *testing.T) {
+func TestStoreReportsErrors(t *testing.T) {
 	_, s := store(t)
 	for want, e := range map[string]events.Envelope{
 		"without an id or a detail": {},
@@ -189,7 +190,7 @@ func TestWhatCannotBeKeptIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := missing.Put(t.Context(), ended("1", "r", noon, "failed")); err == nil || !strings.Contains(err.Error(), `keep event 1 (run ended of job "j") in table "none"`) {
+	if _, err := missing.Put(t.Context(), ended("1", "r", noon, "failed")); err == nil || !strings.Contains(err.Error(), `event 1 (run ended of job "j") in table "none"`) {
 		t.Errorf("a missing table: %v", err)
 	}
 	if _, err := missing.List(t.Context(), "j", history.Query{}); err == nil || !strings.Contains(err.Error(), `the history of job "j" in table "none"`) {
@@ -197,12 +198,12 @@ func TestWhatCannotBeKeptIsRefused(t *testing.T) {
 	}
 }
 
-func TestWhatIsNotedOfAJobStays(t *testing.T) {
+func TestWatchedRoundTrip(t *testing.T) {
 	_, s := store(t)
 	if w, err := s.Watched(t.Context(), "j"); err != nil || w != (history.Watched{}) {
-		t.Errorf("before anything is noted: %+v, %v", w, err)
+		t.Errorf("initial state: %+v, %v", w, err)
 	}
-	since, err := s.WatchedSince(t.Context(), "j") // as an older observer notes it
+	since, err := s.WatchedSince(t.Context(), "j") // older observers use this method
 	if w, err2 := s.Watched(t.Context(), "j"); err != nil || err2 != nil || !w.Since.Equal(since) || w.Rhythm != "" {
 		t.Errorf("%+v, %v, %v, expected %s", w, err, err2, since)
 	}
@@ -214,11 +215,11 @@ func TestWhatIsNotedOfAJobStays(t *testing.T) {
 		t.Errorf("%+v, %v, expected %+v", w, err, want)
 	}
 	if got := list(t, s, history.Query{}); len(got) != 0 {
-		t.Errorf("it shows in the history: %v", got)
+		t.Errorf("the monitoring item appears in the history: %v", got)
 	}
 }
 
-func TestTheNewestDeliveredTickIsFoundAmongOthers(t *testing.T) {
+func TestDeliveredReturnsNewestScheduledTick(t *testing.T) {
 	_, s := store(t)
 	put := func(id string, tick time.Time, source events.Kind) {
 		e := ended(id, id, tick, "completed")
@@ -241,10 +242,9 @@ func TestTheNewestDeliveredTickIsFoundAmongOthers(t *testing.T) {
 	}
 }
 
-// A long history is read page by page, as far as somebody goes through it.
-func TestAllReadsAsFarAsItIsAsked(t *testing.T) {
+func TestAllReadsPagesOnDemand(t *testing.T) {
 	db, s := store(t)
-	const entries = 4000 // more than a page has room for
+	const entries = 4000 // more than one page
 	for i := range entries {
 		if _, err := s.Put(t.Context(), ended(fmt.Sprint(i), fmt.Sprint(i), noon.Add(time.Duration(i)*time.Minute), "failed")); err != nil {
 			t.Fatal(err)

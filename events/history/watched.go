@@ -14,9 +14,9 @@ import (
 	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
-const watchedSort = "watched" // after every time
+const watchedSort = "watched" // sorts after every timestamp
 
-// The attributes of the item that says since when a job is watched.
+// Attributes of a job's monitoring item.
 const (
 	attrSince   = "since"   // N, Unix ms
 	attrRhythm  = "rhythm"  // S
@@ -24,20 +24,20 @@ const (
 	attrRests   = "rests"   // BOOL
 )
 
-// Watched is what whoever looks after a job notes of it, to know which ticks to expect. It
-// is kept for ever.
+// Watched is the observer's monitoring state for a job. It determines which ticks to expect
+// and never expires.
 type Watched struct {
-	Rhythm  string    // when the job is due, in words that change with that
-	Changed time.Time // when the rhythm was seen first
-	Since   time.Time // ticks that were due before do not count: the job had another rhythm, or was paused
-	Rests   bool      // it was paused when somebody looked last
+	Rhythm  string    // identifies the job's schedule
+	Changed time.Time // when this schedule was first seen
+	Since   time.Time // earlier ticks are ignored, because of a schedule change or pause
+	Rests   bool      // the job was paused at the last poll
 }
 
-// Watched returns what is noted of a job; the zero value if that is nothing.
+// Watched returns a job's monitoring state, or the zero value if there is none.
 func (s *Store) Watched(ctx context.Context, job string) (Watched, error) {
 	out, err := s.client.GetItem(ctx, &dynamodb.GetItemInput{TableName: aws.String(s.table), Key: s.key(job, watchedSort)})
 	if err != nil {
-		return Watched{}, fmt.Errorf("history: read in table %q since when job %q is watched: %w", s.table, job, err)
+		return Watched{}, fmt.Errorf("history: table %q: read monitoring state of job %q: %w", s.table, job, err)
 	}
 	w := Watched{Since: timeOf(out.Item[attrSince]), Changed: timeOf(out.Item[attrChanged])}
 	w.Rhythm, _ = attribute.Text(out.Item[attrRhythm])
@@ -47,7 +47,7 @@ func (s *Store) Watched(ctx context.Context, job string) (Watched, error) {
 	return w, nil
 }
 
-// timeOf reads Unix milliseconds; anything else is the zero time, as if it were not there.
+// timeOf parses Unix milliseconds. It returns the zero time for any other value.
 func timeOf(v types.AttributeValue) time.Time {
 	ms, err := attribute.Integer(v)
 	if err != nil {
@@ -56,7 +56,7 @@ func timeOf(v types.AttributeValue) time.Time {
 	return time.UnixMilli(ms).UTC()
 }
 
-// Watch notes something else of a job.
+// Watch replaces a job's monitoring state.
 func (s *Store) Watch(ctx context.Context, job string, w Watched) error {
 	item := s.watched(job, w.Since)
 	item[attrChanged] = attribute.Number(w.Changed.UnixMilli())
@@ -74,28 +74,26 @@ func (s *Store) watched(job string, since time.Time) map[string]types.AttributeV
 
 func (s *Store) putWatched(ctx context.Context, job string, item map[string]types.AttributeValue) error {
 	if _, err := s.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: aws.String(s.table), Item: item}); err != nil {
-		return fmt.Errorf("history: note in table %q since when job %q is watched: %w", s.table, job, err)
+		return fmt.Errorf("history: table %q: write monitoring state of job %q: %w", s.table, job, err)
 	}
 	return nil
 }
 
-// WatchAnew makes now the time since when a job has been looked after: one that has
-// been paused is not late because it did not run meanwhile.
-// [Store.Watch] also notes what has changed.
+// WatchAnew restarts monitoring at the current time, so that ticks skipped during a pause are
+// not overdue. Use [Store.Watch] to record the schedule as well.
 func (s *Store) WatchAnew(ctx context.Context, job string) error {
 	return s.putWatched(ctx, job, s.watched(job, time.Now()))
 }
 
-// WatchedSince returns since when a job has been looked after, which is now when
-// nobody has asked before. A job that was deployed yesterday is not late because
-// it has never run. The time is kept for ever, in an item of its own.
+// WatchedSince returns when monitoring of a job started. The first call stores the current
+// time permanently, so that a newly deployed job is not overdue.
 func (s *Store) WatchedSince(ctx context.Context, job string) (time.Time, error) {
 	now := time.Now().Truncate(time.Millisecond)
 	_, err := s.client.PutItem(ctx, &dynamodb.PutItemInput{
 		TableName: aws.String(s.table), Item: s.watched(job, now),
 		ConditionExpression:      aws.String("attribute_not_exists(#pk)"),
 		ExpressionAttributeNames: map[string]string{"#pk": s.partition},
-		// The refusal brings the item along, so that no permission to read is needed.
+		// A failed condition returns the item, so no read permission is needed.
 		ReturnValuesOnConditionCheckFailure: types.ReturnValuesOnConditionCheckFailureAllOld,
 	})
 	if err == nil {
@@ -103,7 +101,7 @@ func (s *Store) WatchedSince(ctx context.Context, job string) (time.Time, error)
 	}
 	refused, there := errors.AsType[*types.ConditionalCheckFailedException](err)
 	if !there {
-		return time.Time{}, fmt.Errorf("history: note in table %q that job %q is watched: %w", s.table, job, err)
+		return time.Time{}, fmt.Errorf("history: table %q: start monitoring job %q: %w", s.table, job, err)
 	}
 	since := refused.Item[attrSince]
 	ms, err := attribute.Integer(since)
@@ -113,11 +111,10 @@ func (s *Store) WatchedSince(ctx context.Context, job string) (time.Time, error)
 	return time.UnixMilli(ms), nil
 }
 
-// Delivered returns the newest tick after a time that a schedule has delivered, whatever
-// became of it; zero if there is none among the newest hundred entries. What somebody ran
-// by hand tells nothing of when a job is due.
+// Delivered returns the newest scheduled tick after the given time, regardless of outcome. It
+// ignores manual runs. It returns the zero time if the newest 100 entries have no such tick.
 func (s *Store) Delivered(ctx context.Context, job string, after time.Time) (newest time.Time, err error) {
-	for _, limit := range []int{10, 100} { // the newest few tell, as a rule
+	for _, limit := range []int{10, 100} { // the first query is usually enough
 		entries, err := s.List(ctx, job, Query{From: after, Limit: limit})
 		if err != nil {
 			return time.Time{}, err

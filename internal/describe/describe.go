@@ -158,7 +158,7 @@ func WriteSpec(spec job.Spec) string {
 		if d, is := value.(time.Duration); is {
 			value = FormatDuration(d)
 		}
-		text, _ := json.Marshal(value) //nolint:errchkjson // texts and numbers have a JSON form
+		text, _ := json.Marshal(value) //nolint:errchkjson // strings and numbers always encode
 		fields = append(fields, fmt.Sprintf("%q: %s", name, text))
 	}
 	return "{" + strings.Join(fields, ", ") + "}"

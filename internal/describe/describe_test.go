@@ -74,7 +74,7 @@ func TestSpecRoundTripsEveryField(t *testing.T) {
 		case reflect.Int, reflect.Int64:
 			f.SetInt(int64(time.Hour) + int64(i))
 		default:
-			t.Fatalf("%s is a %s: ReadSpec has to say what was expected", v.Type().Field(i).Name, f.Type())
+			t.Fatalf("%s is a %s, which ReadSpec does not support", v.Type().Field(i).Name, f.Type())
 		}
 	}
 	if got, err := describe.ReadSpec(job.Spec{}, describe.WriteSpec(all)); err != nil || got != all {

@@ -79,7 +79,7 @@ type Job struct {
 	MaxAge  float64 `json:"max_age_s,omitempty"`
 }
 
-// NewJob returns what the observer needs to know of a job.
+// NewJob returns the observer's input entry for a job.
 func NewJob(spec job.Spec, window time.Duration, disabled bool) Job {
 	return Job{Name: spec.Name, Schedule: spec.Schedule, TimeZone: spec.TimeZone, Takes: Takes(spec, window).Seconds(), Disabled: disabled}
 }

@@ -36,9 +36,9 @@ func watch(t *testing.T, expression string, retries int) overdue.Watch {
 	return w
 }
 
-// play simulates a job that completes each tick as late as allowed and then stops. It polls
+// firstOverdue simulates a job that completes each tick as late as allowed and then stops. It polls
 // every ten minutes and returns the first time that the job is overdue.
-func play(w overdue.Watch, from, last, end time.Time) time.Time {
+func firstOverdue(w overdue.Watch, from, last, end time.Time) time.Time {
 	w.Since = from
 	due := w.Schedule.Next(from)
 	for now := from; now.Before(end); now = now.Add(overdue.Every) {
@@ -57,9 +57,9 @@ func play(w overdue.Watch, from, last, end time.Time) time.Time {
 func TestOverdueOnlyAfterMissedTick(t *testing.T) {
 	for expression, want := range map[string]struct {
 		missed string        // the first tick that does not complete
-		after  time.Duration // it is found overdue
+		after  time.Duration // delay until the job is reported overdue
 	}{
-		"rate(1 minute)":            {"2028-12-31T12:01:00Z", 19 * minute}, // six others may have been skipped
+		"rate(1 minute)":            {"2028-12-31T12:01:00Z", 19 * minute}, // up to six ticks may be skipped during a run
 		"cron(0 2 * * ? *)":         {"2029-01-01T01:00:00Z", 10 * minute},
 		"cron(0 2 ? * MON-FRI *)":   {"2029-01-01T01:00:00Z", 10 * minute}, // a Monday
 		"cron(0 2 1 * ? *)":         {"2029-01-01T01:00:00Z", 10 * minute},
@@ -71,16 +71,16 @@ func TestOverdueOnlyAfterMissedTick(t *testing.T) {
 	} {
 		w := watch(t, expression, 0)
 		from, last := at(t, "2027-12-20T00:00:00Z"), at(t, "2028-12-31T12:00:00Z")
-		rang := play(w, from, last, at(t, "2029-02-10T00:00:00Z"))
+		rang := firstOverdue(w, from, last, at(t, "2029-02-10T00:00:00Z"))
 		if want.missed == "" {
 			if !rang.IsZero() {
-				t.Errorf("%s is over, and rings at %s", expression, rang)
+				t.Errorf("%s has expired but is overdue at %s", expression, rang)
 			}
 			continue
 		}
 		missed := w.Schedule.Next(last)
 		if !missed.Equal(at(t, want.missed)) || rang.Sub(missed) != want.after {
-			t.Errorf("%s misses %s first and rings at %s, %s later: expected %s and %s", expression, missed, rang, rang.Sub(missed), want.missed, want.after)
+			t.Errorf("%s first misses %s and is overdue at %s, %s later: expected %s and %s", expression, missed, rang, rang.Sub(missed), want.missed, want.after)
 		}
 	}
 }
@@ -91,11 +91,11 @@ func TestTakes(t *testing.T) {
 		window time.Duration
 		want   time.Duration
 	}{
-		"one try":              {job.Spec{Timeout: 5 * minute}, 0, 6 * minute},
-		"three tries":          {job.Spec{Timeout: 5 * minute, Retries: 2}, 0, 19 * minute}, // and one minute, and two
-		"a window":             {job.Spec{Timeout: 5 * minute, Retries: 1}, hour, hour + 12*minute},
-		"too old to try again": {job.Spec{Timeout: 15 * minute, Retries: 2, MaxAge: 10 * minute}, 0, 26 * minute},
-		"the default timeout":  {job.Spec{}, 0, 6 * minute},
+		"one try":             {job.Spec{Timeout: 5 * minute}, 0, 6 * minute},
+		"three tries":         {job.Spec{Timeout: 5 * minute, Retries: 2}, 0, 19 * minute}, // includes retry delays of one and two minutes
+		"a window":            {job.Spec{Timeout: 5 * minute, Retries: 1}, hour, hour + 12*minute},
+		"limited by MaxAge":   {job.Spec{Timeout: 15 * minute, Retries: 2, MaxAge: 10 * minute}, 0, 26 * minute},
+		"the default timeout": {job.Spec{}, 0, 6 * minute},
 	} {
 		if got := overdue.Takes(c.spec, c.window); got != c.want {
 			t.Errorf("%s: %s, expected %s", name, got, c.want)
@@ -106,7 +106,7 @@ func TestTakes(t *testing.T) {
 		// The standalone template passes the raw settings.
 		parts := overdue.Job{Name: name, Schedule: "rate(1 hour)", Timeout: c.spec.Timeout.Seconds(), Retries: c.spec.Retries, MaxAge: c.spec.MaxAge.Seconds()}
 		if got, err := parts.Watch(); err != nil || got.Takes != c.want {
-			t.Errorf("%s, of its parts: %s (%v), expected %s", name, got.Takes, err, c.want)
+			t.Errorf("%s, from raw settings: %s (%v), expected %s", name, got.Takes, err, c.want)
 		}
 	}
 }
@@ -117,17 +117,17 @@ func TestAwaited(t *testing.T) {
 		since, done, delivered string
 		want                   string
 	}{
-		"after the last one":                    {"cron(0 2 * * ? *)", "", "2026-12-16T01:00:00Z", "", "2026-12-17T01:00:00Z"},
-		"after one by hand":                     {"cron(0 2 * * ? *)", "", "2026-12-16T14:37:00Z", "", "2026-12-17T01:00:00Z"},
-		"the one that was due while it ran":     {"cron(* * * * ? *)", "", "2026-12-16T01:00:00Z", "", "2026-12-16T01:07:00Z"},
+		"after a scheduled tick":                {"cron(0 2 * * ? *)", "", "2026-12-16T01:00:00Z", "", "2026-12-17T01:00:00Z"},
+		"after a manual tick":                   {"cron(0 2 * * ? *)", "", "2026-12-16T14:37:00Z", "", "2026-12-17T01:00:00Z"},
+		"ticks skipped during a run":            {"cron(* * * * ? *)", "", "2026-12-16T01:00:00Z", "", "2026-12-16T01:07:00Z"},
 		"monthly was made daily on the 20th":    {"cron(0 2 * * ? *)", "2026-12-20T12:00:00Z", "2026-12-01T01:00:00Z", "", "2026-12-21T01:00:00Z"},
 		"it never ran":                          {"cron(0 2 * * ? *)", "2026-12-20T12:00:00Z", "", "", "2026-12-21T01:00:00Z"},
-		"it never ran, and nobody knows since":  {"cron(0 2 * * ? *)", "", "", "", ""},
+		"never ran, unknown start":              {"cron(0 2 * * ? *)", "", "", "", ""},
 		"a rate":                                {"rate(1 day)", "", "2026-12-16T09:03:17Z", "2026-12-16T09:03:17Z", "2026-12-17T09:03:17Z"},
-		"a rate after a tick by hand":           {"rate(1 day)", "", "2026-12-16T14:37:00Z", "2026-12-16T09:03:17Z", "2026-12-17T09:03:17Z"},
+		"rate after a manual tick":              {"rate(1 day)", "", "2026-12-16T14:37:00Z", "2026-12-16T09:03:17Z", "2026-12-17T09:03:17Z"},
 		"a rate that has delivered nothing yet": {"rate(1 day)", "2026-12-16T12:00:00Z", "", "", "2026-12-17T12:00:00Z"},
 		"a rate that never ran":                 {"rate(1 day)", "", "", "", ""},
-		"once, and it is over":                  {"at(2026-12-16T02:00:00)", "2026-12-16T12:00:00Z", "", "", ""},
+		"expired one-time schedule":             {"at(2026-12-16T02:00:00)", "2026-12-16T12:00:00Z", "", "", ""},
 	} {
 		w := watch(t, c.schedule, 0)
 		for into, text := range map[*time.Time]string{&w.Since: c.since, &w.Done: c.done, &w.Delivered: c.delivered} {
@@ -153,11 +153,11 @@ func TestSkippedAndRepeatedTicksAreNotMissed(t *testing.T) {
 		w := watch(t, rapid.SampledFrom(schedules).Draw(r, "schedule"), retries)
 		begin := time.Unix(rapid.Int64Range(1.77e9, 1.86e9).Draw(r, "begin"), 0).UTC()
 		w.Since = begin
-		free := begin // when the run before has ended
+		free := begin // when the previous run ends
 		for due := w.Schedule.Next(begin); due.Before(begin.Add(day)); due = w.Schedule.Next(due) {
 			w.Delivered = due
 			if due.Before(free) {
-				continue // skipped, and Lambda tries none of these again
+				continue // Lambda does not retry a skipped tick
 			}
 			took := time.Duration(rapid.Int64Range(0, int64(w.Takes)).Draw(r, "took"))
 			free = due.Add(took)

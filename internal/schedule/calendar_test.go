@@ -16,7 +16,7 @@ type part struct {
 	has  func(local time.Time, value int) bool
 }
 
-// list draws the items of a field whose values are first to last.
+// list generates a cron field with values from first to last.
 func list(t *rapid.T, name string, first, last int, special ...part) (string, func(time.Time, int) bool) {
 	size := last - first + 1
 	value := rapid.IntRange(first, last)
@@ -82,7 +82,7 @@ func ofWeek(t *rapid.T) (string, func(time.Time, int) bool) {
 	)
 }
 
-// isSecond reports whether the clocks have shown this time before.
+// isSecond reports whether local is the second occurrence of a wall-clock time.
 func isSecond(local time.Time) bool {
 	for _, back := range []time.Duration{30 * time.Minute, time.Hour} {
 		if local.Add(-back).Format(time.DateTime) == local.Format(time.DateTime) {
@@ -129,7 +129,7 @@ func TestNextMatchesBruteForceSearch(t *testing.T) {
 			}
 		}
 		if !got.IsZero() && got.Sub(start) < 200*day {
-			t.Fatalf("%s in %s after %s: %s, which does not fit", expression, zone, start, got)
+			t.Fatalf("%s in %s after %s: %s, which does not match", expression, zone, start, got)
 		}
 	})
 }
@@ -141,17 +141,17 @@ func TestLongestBoundsAllIntervals(t *testing.T) {
 	}{
 		{"cron(0 2 * * ? *)", "", day},
 		{"cron(0 4 * * ? *)", "Europe/Berlin", 25 * time.Hour},
-		{"cron(30 2 * * ? *)", "Europe/Berlin", 47 * time.Hour}, // left out in spring
+		{"cron(30 2 * * ? *)", "Europe/Berlin", 47 * time.Hour}, // skipped in spring
 		{"cron(0 4 ? * MON-FRI *)", "Europe/Berlin", 73 * time.Hour},
 		{"cron(0 0 1 * ? *)", "", 31 * day},
 		{"cron(0 0 L * ? *)", "", 31 * day},
 		{"cron(0 0 31 * ? *)", "", 61 * day},
 		{"cron(0 0 1 1 ? *)", "", 366 * day},
-		{"cron(0 0 29 2 ? *)", "", (8*365 + 1) * day}, // 2100 is no leap year
+		{"cron(0 0 29 2 ? *)", "", (8*365 + 1) * day}, // 2100 is not a leap year
 		{"cron(0/20 8-17 * * ? *)", "", 14*time.Hour + 20*time.Minute},
 		{"cron(0/20 8-17 * * ? *)", "Asia/Tokyo", 14*time.Hour + 20*time.Minute},
 		{"cron(0/5 * * * ? *)", "", 5 * time.Minute},
-		{"cron(0 * * * ? *)", "Europe/Berlin", 2 * time.Hour}, // the hour that comes twice counts once
+		{"cron(0 * * * ? *)", "Europe/Berlin", 2 * time.Hour}, // the repeated hour counts once
 		{"cron(0 0 1 1 ? 2027,2030)", "", 1096 * day},
 		{"cron(0 0 1 1 ? 2027)", "", 0},
 		{"cron(0 0 31 2 ? *)", "", 0},
@@ -172,7 +172,7 @@ func TestLongestBoundsAllIntervals(t *testing.T) {
 				break
 			}
 			if next.Sub(before) > c.want {
-				t.Fatalf("%s in %q: %s follows on %s", c.expression, c.zone, next, before)
+				t.Fatalf("%s in %q: %s follows %s", c.expression, c.zone, next, before)
 			}
 			before = next
 		}
@@ -195,13 +195,13 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		if !next.After(now) {
-			t.Fatalf("%q in %q: %s follows on %s", expression, zone, next, now)
+			t.Fatalf("%q in %q: %s follows %s", expression, zone, next, now)
 		}
 		if again := s.Next(next.Add(-time.Second)); !again.Equal(next) {
-			t.Fatalf("%q in %q: %s, and a second before it %s", expression, zone, next, again)
+			t.Fatalf("%q in %q: due at %s, but Next from one second earlier is %s", expression, zone, next, again)
 		}
 		if second := s.Next(next); s.Longest() == 0 && !second.IsZero() && second.Year() < century.Year()+maxYears && next.After(century) {
-			t.Fatalf("%q in %q is due at %s and %s, and has no longest time", expression, zone, next, second)
+			t.Fatalf("%q in %q is due at %s and %s, but Longest is zero", expression, zone, next, second)
 		}
 	})
 }

@@ -146,7 +146,7 @@ func (c cron) longest() time.Duration {
 			break
 		}
 		ahead := offset(date.Add(-day), c.location)
-		if ahead == offset(date.Add(day-ahead), c.location) { // no change until it ends
+		if ahead == offset(date.Add(day-ahead), c.location) { // no clock change on this day
 			begins, ends := date.Add(times[0]-ahead), date.Add(times[len(times)-1]-ahead)
 			longest = max(longest, within, since(before, begins))
 			before = ends

@@ -116,7 +116,7 @@ func number(text string) (int, error) {
 // month describes the calendar layout of a month.
 type month struct {
 	begins int // weekday of the first day; Sunday is 0
-	last   int // day
+	last   int // last day of the month
 }
 
 func newMonth(year int, m time.Month) month {

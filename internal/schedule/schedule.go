@@ -29,9 +29,9 @@
 //
 // # Daylight saving time
 //
-// A cron time that the clocks skip in spring is not due that day. One that comes
-// twice in autumn is due the first time only. A rate counts hours of real time,
-// so a day of it is always 24 hours.
+// A cron time that is skipped in spring is not due that day. A time that repeats in autumn is
+// due only once, at its first occurrence. A rate uses elapsed time, so its days always have 24
+// hours.
 package schedule
 
 import (
@@ -114,13 +114,13 @@ func (s Schedule) Next(t time.Time) time.Time {
 	return s.expression.next(t)
 }
 
-// Last returns the newest time that is due at t or before, in UTC; the zero time
-// when there is none since 1970.
+// Last returns the latest due time at or before t, in UTC. It returns the zero time if there
+// is none since 1970.
 func (s Schedule) Last(t time.Time) time.Time {
 	if every, rate := s.Every(); rate {
 		return s.Next(t.Add(-every))
 	}
-	due := func(after time.Time) bool { // whether a tick lies in (after, t]
+	due := func(after time.Time) bool { // reports whether (after, t] contains a tick
 		next := s.Next(after)
 		return !next.IsZero() && !next.After(t)
 	}
@@ -231,7 +231,7 @@ func newOnce(inner string, location *time.Location) (expression, error) {
 	wall, is := time.Time{}, false
 	for _, form := range []string{"2006-01-02T15:04:05", "2006-01-02T15:04"} {
 		t, err := time.Parse(form, inner)
-		if err == nil && t.Format(form) == inner { // Parse takes one digit for an hour, and fractions
+		if err == nil && t.Format(form) == inner { // time.Parse also accepts a one-digit hour and fractional seconds
 			wall, is = t, true
 		}
 	}

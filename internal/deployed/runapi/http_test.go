@@ -131,7 +131,7 @@ func TestRejectsInvalidRequests(t *testing.T) {
 			{http.MethodPost, "/commit", `{"TransactItem":[` + addA + `]}`, `unknown field \"TransactItem\"`},
 			{http.MethodPost, "/commit", `{"TransactItems":[{"Update":{"ConditionExpresion":"x"}}]}`, "ConditionExpresion"},
 			{http.MethodPost, "/commit", "", "the body is empty"},
-			{http.MethodPost, "/commit", "{} {}", "something follows"},
+			{http.MethodPost, "/commit", "{} {}", "unexpected data"},
 			{http.MethodPost, "/commit", `{"Cursor":"1"}`, "/checkpoint"},
 			{http.MethodPost, "/commit", `{"TransactItems":[{}]}`, "can only contain one of"},
 			{http.MethodPost, "/commit", `{"TransactItems":[{"Put":{"Key":{"a":{"S":"x"}}}}]}`, "the parameter Key"},

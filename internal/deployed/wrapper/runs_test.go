@@ -245,7 +245,7 @@ func TestRejectsEventWithoutTick(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	for event, want := range map[string]string{
 		`{"report": "daily"}`: "custom fields",
-		`{"Records": []}`:     "take this function off that source",
+		`{"Records": []}`:     "event source",
 		`[1]`:                 "expected a JSON object",
 		`{"report": "daily", "tick": 1764554400}`:                          "seconds or milliseconds",
 		`{"tick": "2026-12-01T02:00:00Z", "tick": "2026-12-01T03:00:00Z"}`: "more than once",

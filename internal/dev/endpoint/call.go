@@ -9,27 +9,27 @@ import (
 	"time"
 )
 
-// Call is one request as the endpoint saw it.
+// Call records one request to the endpoint.
 type Call struct {
-	Sent      time.Time `json:"sent"`   // when it came here
-	At        time.Time `json:"at"`     // when it went on to the table, later if it was kept back
+	Sent      time.Time `json:"sent"`   // when the endpoint received it
+	At        time.Time `json:"at"`     // when it reached the table, after any delay
 	Caller    string    `json:"caller"` // the environment that sent it
 	Operation string    `json:"operation"`
-	OnLock    bool      `json:"on_lock"`           // it is a request for a lock's item, or a transaction that renews it
+	OnLock    bool      `json:"on_lock"`           // it targets a lock item or renews a lease in a transaction
 	Lock      string    `json:"lock,omitempty"`    // the name of a lock that it writes
-	Writes    []Item    `json:"writes,omitempty"`  // what it writes to other tables
-	Request   string    `json:"request,omitempty"` // the token of a transaction: copies have the same, and count once
-	Refused   string    `json:"refused,omitempty"` // the code of the error that it was answered
-	Stale     bool      `json:"stale,omitempty"`   // a transaction whose held check or renewal failed
+	Writes    []Item    `json:"writes,omitempty"`  // writes to other tables
+	Request   string    `json:"request,omitempty"` // transaction request token, shared by retries
+	Refused   string    `json:"refused,omitempty"` // error code in the response
+	Stale     bool      `json:"stale,omitempty"`   // the transaction's lease check or renewal failed
 }
 
-// Item is what a request writes.
+// Item identifies an item that a request writes.
 type Item struct {
 	Table string `json:"table"`
-	Key   string `json:"key,omitempty"` // the values of its key; "" where the request does not tell them from the others
+	Key   string `json:"key,omitempty"` // key values; empty if the request does not identify them
 }
 
-// String names the item, or its table where the key is not known.
+// String names the item, or its table if the key is unknown.
 func (i Item) String() string {
 	if i.Key == "" {
 		return "an item of " + i.Table
@@ -37,7 +37,7 @@ func (i Item) String() string {
 	return i.Key
 }
 
-// What names what a request writes, in a few words; "" for one that writes nothing but
+// What summarizes the items that the request writes. It returns "" if the request writes only
 // a lock.
 func (c *Call) What() string {
 	switch len(c.Writes) {
@@ -55,15 +55,15 @@ func (c *Call) What() string {
 	}
 }
 
-// CallerOf is what a function's environment calls itself in the user agent: the
-// random end of its log stream's name.
+// CallerOf returns an environment's name in the user agent, which is based on its log stream's
+// random suffix.
 func CallerOf(logStream string) string {
 	_, instance, _ := strings.Cut(logStream, "]")
 	return "solotick-" + instance
 }
 
-// fromFunction reports whether a request is a function's, and not one of somebody who
-// looks on or places orders.
+// fromFunction reports whether a function sent the request, as opposed to the runner or
+// another client.
 func (c *Call) fromFunction() bool {
 	return c.Caller != Runner && strings.HasPrefix(c.Caller, CallerOf(""))
 }
@@ -71,26 +71,26 @@ func (c *Call) fromFunction() bool {
 // lockPrefix begins the partition key of a lock's item.
 const lockPrefix = "LOCK#"
 
-// action is a write, by itself or in a transaction.
+// action is a single write or one action of a transaction.
 type action struct {
 	TableName string
-	Key       map[string]value // a Put has an Item, which does not tell its key
+	Key       map[string]value // absent in a Put
 }
 
-// value is a key's: text or a number. One of bytes is shown as it is sent.
+// value is a key attribute. Binary values stay in base64.
 type value struct{ S, N, B string }
 
 func (v value) String() string { return v.S + v.N + v.B }
 
-// request is what is read of one; the rest is for DynamoDB alone.
+// request holds the request fields that the endpoint inspects.
 type request struct {
 	action
 	ClientRequestToken string
 	TransactItems      []struct{ Update, Put, Delete *action }
-	RequestItems       map[string]json.RawMessage // of a batch, by table
+	RequestItems       map[string]json.RawMessage // batch writes, by table
 }
 
-// readCall reads what it needs of a request and leaves the rest to DynamoDB.
+// readCall builds a Call from a request. It leaves validation to DynamoDB.
 func readCall(r *http.Request, body []byte, locks []string) Call {
 	c := Call{}
 	for field := range strings.FieldsSeq(r.UserAgent()) {
@@ -120,7 +120,7 @@ func readCall(r *http.Request, body []byte, locks []string) Call {
 	return c
 }
 
-// writes notes one write.
+// writes records one write.
 func (c *Call) writes(a *action, locks []string) {
 	if a == nil {
 		return
@@ -141,7 +141,7 @@ func (c *Call) writes(a *action, locks []string) {
 	}
 }
 
-// readError notes the error of an answer, if it is one.
+// readError records the error in a response, if any.
 func (c *Call) readError(status int, body []byte) {
 	if status < http.StatusBadRequest {
 		return
@@ -157,6 +157,6 @@ func (c *Call) readError(status int, body []byte) {
 	if i := strings.LastIndex(fault.Type, "#"); fault.Type != "" {
 		c.Refused = fault.Type[i+1:]
 	}
-	// The held check, or the renewal, is the first action of a run's transactions.
+	// A run's transactions start with the lease check or renewal.
 	c.Stale = (len(c.Writes) > 0 || c.OnLock) && len(fault.CancellationReasons) > 0 && fault.CancellationReasons[0].Code == "ConditionalCheckFailed"
 }

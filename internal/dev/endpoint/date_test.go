@@ -10,9 +10,9 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// Whoever plays another date finds it in the answers, also where another DynamoDB has set
-// its own; for anybody else it is now.
-func TestAnAnswerHasTheDateOfItsCaller(t *testing.T) {
+// A caller's simulated date overrides the Date header, even from an external DynamoDB. Other
+// callers get the real time.
+func TestResponseUsesCallerDate(t *testing.T) {
 	server := httptest.NewServer(dynamotest.New())
 	defer server.Close()
 	other, err := Find(t.Context(), server.URL, "locks", nil)

@@ -1,7 +1,6 @@
-// Package endpoint is the DynamoDB that function processes on this machine talk
-// to, seen from the network: each request is told to an observer with what became
-// of it, and can be kept back on its way, as a slow network would. Behind it is a
-// DynamoDB in memory, or another that the user named.
+// Package endpoint is the DynamoDB proxy for local functions. It reports each request and its
+// result to an observer, and can delay requests to simulate a slow network. The backend is the
+// in-memory emulator or an external DynamoDB.
 package endpoint
 
 import (
@@ -16,23 +15,22 @@ import (
 )
 
 const (
-	// Region is what functions and clients are told.
+	// Region is the Region that local functions and clients use.
 	Region = "us-east-1"
-	// Runner is the runner's own name at the endpoint.
+	// Runner is the caller name of the process that runs the functions.
 	Runner = "solotick-runner"
 )
 
-// Endpoint answers DynamoDB's requests. It is safe for concurrent use.
+// Endpoint serves DynamoDB requests. It is safe for concurrent use.
 type Endpoint struct {
-	Kind string // what is behind it, in words
+	Kind string // describes the backend
 
-	// Network is what the functions find between them and the tables. Set it before the
-	// first request.
+	// Network sets the simulated latency and page size. Set it before the first request.
 	Network Network
-	// Locks are the tables with locks. Add others before the first request.
+	// Locks lists the lock tables. Do not change it after the first request.
 	Locks []string
-	// Now is what the Date of an answer says to a caller; nil, or the zero time: the time it
-	// is. Set it before the first request.
+	// Now returns the Date header for a caller. If Now is nil or returns zero, the real time is
+	// used. Set it before the first request.
 	Now func(caller string) time.Time
 
 	next    http.Handler
@@ -42,8 +40,8 @@ type Endpoint struct {
 	holds []*Hold
 }
 
-// Open returns the endpoint before the DynamoDB at a URL, once that has answered;
-// "" is one in memory. observe is as for [New], lost as for [Find].
+// Open returns an endpoint for the DynamoDB at a URL, after checking that it responds. An
+// empty URL selects the emulator. See [New] for observe and [Find] for lost.
 func Open(ctx context.Context, at, lockTable string, observe func(Call), lost func(error)) (*Endpoint, error) {
 	if at == "" {
 		return New(nil, lockTable, observe), nil
@@ -55,8 +53,8 @@ func Open(ctx context.Context, at, lockTable string, observe func(Call), lost fu
 	return New(other, lockTable, observe), nil
 }
 
-// New returns the endpoint before other or, if that is nil, before a DynamoDB in
-// memory. observe is told each call once it is answered, from several goroutines.
+// New returns an endpoint backed by other, or by the emulator if other is nil. It calls
+// observe after each request, possibly concurrently.
 func New(other *Upstream, lockTable string, observe func(Call)) *Endpoint {
 	e := &Endpoint{Kind: "in memory", Locks: []string{lockTable}, observe: observe}
 	if other == nil {
@@ -68,28 +66,28 @@ func New(other *Upstream, lockTable string, observe func(Call)) *Endpoint {
 	return e
 }
 
-// Memory is the DynamoDB in memory; nil: it is another one.
+// Memory returns the emulator, or nil if the backend is external.
 func (e *Endpoint) Memory() *dynamotest.DB {
 	db, _ := e.next.(*dynamotest.DB)
 	return db
 }
 
-// ServeHTTP passes a request on and keeps a record of it. The observer returns before
-// the sender has its answer, as long as that fits the server's buffer: what it learns of
-// a lock it knows before the holder's next request.
+// ServeHTTP forwards and records a request. If the response fits in the server's buffer, the
+// observer finishes before the client receives it. The observer therefore sees a lock change
+// before the holder's next request.
 func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	sent := time.Now()
 	arrived := sent
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		return // the sender is gone
+		return // the client disconnected
 	}
 	c := readCall(r, body, e.Locks)
 	if c.fromFunction() {
 		body = e.Network.page(c, body)
 		if wait := e.Network.delay(c); wait > 0 {
 			time.Sleep(wait)
-			r, arrived = r.WithContext(context.WithoutCancel(r.Context())), time.Now() // what is on its way arrives
+			r, arrived = r.WithContext(context.WithoutCancel(r.Context())), time.Now() // deliver it even if the client disconnects
 		}
 	}
 	if answered := e.waitForHold(c); answered != nil {
@@ -108,21 +106,21 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e.observe(c)
 }
 
-// Answer is a ResponseWriter that keeps what became of a request.
+// Answer is a ResponseWriter that records the status and any error body.
 type Answer struct {
 	http.ResponseWriter
 	Status      int
-	body        bytes.Buffer // of an error
-	date        time.Time    // zero: what the server says
+	body        bytes.Buffer // error responses only
+	date        time.Time    // overrides the Date header if nonzero
 	wroteHeader bool
 }
 
-// NewAnswer returns an Answer that passes everything on.
+// NewAnswer wraps w.
 func NewAnswer(w http.ResponseWriter) *Answer {
 	return &Answer{ResponseWriter: w, Status: http.StatusOK}
 }
 
-// WriteHeader notes the status.
+// WriteHeader records the status.
 func (a *Answer) WriteHeader(status int) {
 	a.Status, a.wroteHeader = status, true
 	if !a.date.IsZero() {
@@ -131,7 +129,7 @@ func (a *Answer) WriteHeader(status int) {
 	a.ResponseWriter.WriteHeader(status)
 }
 
-// Write keeps the body of an error.
+// Write forwards p and records it if the response is an error.
 func (a *Answer) Write(p []byte) (int, error) {
 	if !a.wroteHeader {
 		a.WriteHeader(http.StatusOK)
@@ -142,5 +140,5 @@ func (a *Answer) Write(p []byte) (int, error) {
 	return a.ResponseWriter.Write(p)
 }
 
-// Unwrap lets the server's own writer be found, which can break a connection off.
+// Unwrap returns the underlying writer, so that handlers can abort the connection.
 func (a *Answer) Unwrap() http.ResponseWriter { return a.ResponseWriter }

@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// callLog keeps what an endpoint tells.
+// callLog records the calls that an endpoint reports.
 type callLog struct {
 	mu    sync.Mutex
 	calls []Call
@@ -52,7 +52,7 @@ func serve(t *testing.T, other *Upstream) (*Server, *callLog) {
 	return server, log
 }
 
-func TestTheEndpointCountsRequestsByTheirSender(t *testing.T) {
+func TestEndpointRecordsCallsBySender(t *testing.T) {
 	for name, there := range map[string]bool{"in memory": false, "another": true} {
 		t.Run(name, func(t *testing.T) {
 			var other *Upstream
@@ -118,7 +118,7 @@ func TestTheEndpointCountsRequestsByTheirSender(t *testing.T) {
 	}
 }
 
-func TestOnlyLoopbackIsListenedOn(t *testing.T) {
+func TestServeRequiresLoopback(t *testing.T) {
 	for address, ok := range map[string]bool{
 		"127.0.0.1:0": true, "localhost:8000": true, "[::1]:0": true, "127.1.2.3:5": true,
 		"0.0.0.0:0": false, ":8000": false, "[::]:0": false, "192.168.1.1:0": false, "example.com:80": false, "8000": false, "": false,
@@ -128,7 +128,7 @@ func TestOnlyLoopbackIsListenedOn(t *testing.T) {
 			t.Errorf("%q: %v", address, err)
 		}
 		if err != nil && (!strings.Contains(err.Error(), `"`+address+`"`) || !strings.Contains(err.Error(), "such as 127.0.0.1:0")) {
-			t.Errorf("%q: the error names neither value nor way out: %v", address, err)
+			t.Errorf("%q: the error lacks the value or the remedy: %v", address, err)
 		}
 	}
 }

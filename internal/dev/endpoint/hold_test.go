@@ -12,8 +12,9 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// The writes of the first sender wait, the repeated one too; another's pass.
-func TestAHoldKeepsOneSendersWritesBack(t *testing.T) {
+// The hold delays the first sender's writes, including retries. Other senders are not
+// affected.
+func TestHoldDelaysFirstSender(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &Endpoint{}
 		h := e.Hold(func(c Call) bool { return c.What() == "a" })
@@ -38,7 +39,7 @@ func TestAHoldKeepsOneSendersWritesBack(t *testing.T) {
 		<-h.Arrived
 		select {
 		case <-h.Answered:
-			t.Error("answered before it was released")
+			t.Error("got a response before Release")
 		default:
 		}
 		h.Release()
@@ -52,9 +53,8 @@ func TestAHoldKeepsOneSendersWritesBack(t *testing.T) {
 	})
 }
 
-// A write that is held reaches the table when it is released, although its sender
-// has given up, and not before.
-func TestAHeldWriteReachesTheTableWhenItIsReleased(t *testing.T) {
+// A held write reaches the table on Release, even if its sender has disconnected.
+func TestHeldWriteArrivesAfterRelease(t *testing.T) {
 	log := &callLog{}
 	e := New(nil, "locks", log.add)
 	server, err := Serve(t.Context(), "127.0.0.1:0", e)
@@ -86,10 +86,10 @@ func TestAHeldWriteReachesTheTableWhenItIsReleased(t *testing.T) {
 	<-h.Arrived
 	giveUp()
 	if err := <-sent; err == nil {
-		t.Error("the sender was answered")
+		t.Error("the held write got a response")
 	}
 	if err := write(t.Context(), "solotick-b", "order-8b"); err != nil {
-		t.Errorf("another's write is held too: %v", err)
+		t.Errorf("another sender's write was also held: %v", err)
 	}
 	before := len(log.of("solotick-a"))
 	h.Release()

@@ -7,18 +7,17 @@ import (
 	"time"
 )
 
-// Network is how far away the tables seem to the functions, and how large. The zero value
-// is a table next door with little in it.
+// Network simulates latency and pagination for functions. The zero value changes nothing.
 type Network struct {
-	// Slow is what a request to a job's own tables takes on its way. Those for a lock
-	// alone are as fast as ever, or nothing could be seen for all the leases that are lost.
+	// Slow delays requests to a job's data tables. Lock-only requests are not delayed, because
+	// runs would keep losing their leases.
 	Slow time.Duration
-	// Page is how many items an answer to Query or Scan has at most, as that of a large
-	// table has its megabyte at most; 0: as many as the function asks for.
+	// Page limits the items in a Query or Scan response, to simulate a large table. Zero means
+	// no limit.
 	Page int
 }
 
-// delay is what a request takes to arrive.
+// delay returns the simulated latency of a request.
 func (n Network) delay(c Call) time.Duration {
 	if c.OnLock && len(c.Writes) == 0 {
 		return 0
@@ -26,20 +25,20 @@ func (n Network) delay(c Call) time.Duration {
 	return n.Slow
 }
 
-// page bounds the answer to a request.
+// page lowers a request's Limit to the page size.
 func (n Network) page(c Call, body []byte) []byte {
 	if n.Page == 0 || c.Operation != "Query" && c.Operation != "Scan" {
 		return body
 	}
 	var fields map[string]json.RawMessage
 	if json.Unmarshal(body, &fields) != nil || fields == nil {
-		return body // DynamoDB says so
+		return body // DynamoDB reports the error
 	}
 	var limit int
 	if json.Unmarshal(fields["Limit"], &limit) == nil && limit != 0 && limit <= n.Page {
 		return body
 	}
-	fields["Limit"], _ = json.Marshal(n.Page) // a number can be written
+	fields["Limit"], _ = json.Marshal(n.Page) // an int always encodes
 	changed, err := json.Marshal(fields)
 	if err != nil {
 		return body
@@ -47,20 +46,19 @@ func (n Network) page(c Call, body []byte) []byte {
 	return changed
 }
 
-// Hold keeps requests back on their way to the table, as a slow network would:
-// those of the first sender. All others pass.
+// Hold delays requests from the first sender that matches. Other senders are not affected.
 type Hold struct {
-	Arrived  chan struct{} // closed when the first is here
-	Answered chan struct{} // closed when the table has answered the first
-	Release  func()        // lets them go on; may be called again
+	Arrived  chan struct{} // closed when the first request arrives
+	Answered chan struct{} // closed when the table responds to the first request
+	Release  func()        // forwards the held requests; idempotent
 
 	matches func(Call) bool
 	gone    chan struct{} // closed by Release
 	sender  string        // guarded by the endpoint's mu
 }
 
-// Hold begins to keep back the requests that match. matches is called with the
-// endpoint locked, and must return at once.
+// Hold starts delaying requests that match. The matches function runs under the endpoint's
+// mutex and must not block.
 func (e *Endpoint) Hold(matches func(Call) bool) *Hold {
 	h := &Hold{matches: matches, Arrived: make(chan struct{}), Answered: make(chan struct{}), gone: make(chan struct{})}
 	h.Release = sync.OnceFunc(func() {
@@ -75,9 +73,8 @@ func (e *Endpoint) Hold(matches func(Call) bool) *Hold {
 	return h
 }
 
-// waitForHold waits while a request is to be kept back, and returns what it has to tell
-// about the answer, or nil. The request goes on also if its sender has given it up
-// meanwhile: what is on its way arrives.
+// waitForHold blocks while a request is held, even if its sender disconnects. If the result is
+// not nil, call it after the response.
 func (e *Endpoint) waitForHold(c Call) (answered func()) {
 	e.mu.Lock()
 	i := slices.IndexFunc(e.holds, func(h *Hold) bool { return (h.sender == "" || h.sender == c.Caller) && h.matches(c) })

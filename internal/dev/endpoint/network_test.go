@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestASlowNetworkSparesTheLocks(t *testing.T) {
+func TestSlowNetworkExemptsLocks(t *testing.T) {
 	n := Network{Slow: time.Second}
 	for _, test := range []struct {
 		call Call
@@ -22,15 +22,15 @@ func TestASlowNetworkSparesTheLocks(t *testing.T) {
 	}
 }
 
-func TestOnlyFunctionsAreFarAway(t *testing.T) {
+func TestFromFunction(t *testing.T) {
 	for caller, want := range map[string]bool{CallerOf("2026/12/01/[$LATEST]0123"): true, Runner: false, "": false, "shop": false} {
 		if c := (Call{Caller: caller}); c.fromFunction() != want {
-			t.Errorf("%q is a function's: %v", caller, !want)
+			t.Errorf("fromFunction(%q) = %v", caller, !want)
 		}
 	}
 }
 
-func TestAPageIsNeverLargerThanAskedFor(t *testing.T) {
+func TestPageNeverRaisesLimit(t *testing.T) {
 	for body, want := range map[string]int{`{"TableName":"a"}`: 4, `{"Limit":500}`: 4, `{"Limit":3}`: 3} {
 		var sent struct{ Limit int }
 		if err := json.Unmarshal(Network{Page: 4}.page(Call{Operation: "Query"}, []byte(body)), &sent); err != nil || sent.Limit != want {

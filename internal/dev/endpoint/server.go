@@ -20,8 +20,7 @@ type Server struct {
 	serving sync.WaitGroup
 }
 
-// Serve starts a server. Its error names the flag --listen, from which the
-// address comes.
+// Serve starts a server. Its errors refer to the address as --listen.
 func Serve(ctx context.Context, address string, handler http.Handler) (*Server, error) {
 	if err := CheckAddress(address); err != nil {
 		return nil, err
@@ -31,16 +30,15 @@ func Serve(ctx context.Context, address string, handler http.Handler) (*Server, 
 		return nil, fmt.Errorf("cannot listen on %s (--listen): %w; choose another port, or 0 for a free one", address, err)
 	}
 	s := &Server{URL: "http://" + listener.Addr().String(), server: &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}}
-	s.serving.Go(func() { _ = s.server.Serve(listener) }) // ends by Close
+	s.serving.Go(func() { _ = s.server.Serve(listener) }) // Close stops it
 	return s, nil
 }
 
-// CheckAddress refuses an address that others could reach, in the words of the flag
-// --listen.
+// CheckAddress rejects a --listen value that is not a loopback address.
 func CheckAddress(address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
-		return fmt.Errorf("--listen is %q: expected an address and a port of this machine, such as 127.0.0.1:0", address)
+		return fmt.Errorf("--listen is %q: expected a local address and port, such as 127.0.0.1:0", address)
 	}
 	if !local.IsLoopback(host) {
 		return fmt.Errorf("--listen is %q: there is no access control, so only loopback is allowed, such as 127.0.0.1:0", address)
@@ -48,12 +46,12 @@ func CheckAddress(address string) error {
 	return nil
 }
 
-// Close ends the server. Requests under way have a second to be answered.
+// Close stops the server. Requests in flight get one second to finish.
 func (s *Server) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	err := s.server.Shutdown(ctx)
-	if err != nil { // a request that hangs
+	if err != nil { // a request is still running
 		err = s.server.Close()
 	}
 	s.serving.Wait()

@@ -23,27 +23,27 @@ import (
 )
 
 const (
-	// AnswerWithin is far above what any request of a demonstration takes.
+	// AnswerWithin is the timeout for requests to an external DynamoDB.
 	AnswerWithin = 10 * time.Second
-	// maxFailures is how many requests in a row may fail: as many as the SDK tries
-	// for one call, so that what a retry can mend does not end it.
+	// maxFailures is the number of consecutive failures that marks the upstream as lost. It
+	// matches the SDK's attempts per call, so transient errors are tolerated.
 	maxFailures = 3
-	// urlHint is what to do about an endpoint that will not do.
-	urlHint = "expected the URL of a DynamoDB, such as http://127.0.0.1:8000 of DynamoDB Local; start one there, correct the variable, or unset it to use a DynamoDB in memory"
+	// urlHint is the remedy for an unusable endpoint.
+	urlHint = "expected a DynamoDB URL such as http://127.0.0.1:8000; start DynamoDB Local there, correct the variable, or unset it to use the in-memory emulator"
 )
 
-// Upstream is a DynamoDB that the user named by DYNAMODB_ENDPOINT.
+// Upstream is the external DynamoDB at DYNAMODB_ENDPOINT.
 type Upstream struct {
 	url    *url.URL
-	lost   func(error)  // called with the reason when it stops answering
-	failed atomic.Int32 // requests in a row
+	lost   func(error)  // called when the upstream stops responding
+	failed atomic.Int32 // consecutive failures
 }
 
-// Find checks that a DynamoDB answers at the URL, by asking for a table. lost is
-// called once when it stops answering.
+// Find checks that the URL serves DynamoDB by describing a table. If the upstream later stops
+// responding, lost is called once.
 func Find(ctx context.Context, value, table string, lost func(error)) (*Upstream, error) {
-	if strings.Contains(value, "@") { // not shown, a password may be in it
-		return nil, errors.New("DYNAMODB_ENDPOINT has an @, as a URL with a user name or a password: it takes neither; " + urlHint)
+	if strings.Contains(value, "@") { // omit the value, which may contain a password
+		return nil, errors.New("DYNAMODB_ENDPOINT has an @: credentials in the URL are not supported; " + urlHint)
 	}
 	target, err := url.Parse(value)
 	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
@@ -57,10 +57,10 @@ func Find(ctx context.Context, value, table string, lost func(error)) (*Upstream
 	if _, absent := errors.AsType[*types.ResourceNotFoundException](err); absent || err == nil && out.Table != nil {
 		return &Upstream{url: target, lost: lost}, nil
 	}
-	return nil, fmt.Errorf("DYNAMODB_ENDPOINT is %s, and what is there does not answer as a DynamoDB (%s): %s", value, ReasonOf(err), urlHint)
+	return nil, fmt.Errorf("DYNAMODB_ENDPOINT is %s, which does not respond like DynamoDB (%s): %s", value, ReasonOf(err), urlHint)
 }
 
-// NewClient is the runner's own.
+// NewClient returns the runner's DynamoDB client.
 func NewClient(endpoint string) *dynamodb.Client {
 	return dynamodb.New(dynamodb.Options{
 		Region: Region, BaseEndpoint: aws.String(endpoint), AppID: Runner,
@@ -68,8 +68,7 @@ func NewClient(endpoint string) *dynamodb.Client {
 	})
 }
 
-// ReasonOf says in a few words why a request failed: the SDK's own sentence is
-// about the SDK.
+// ReasonOf returns a short reason for a failed request, without the SDK's wrapping.
 func ReasonOf(err error) string {
 	if api, ok := errors.AsType[smithy.APIError](err); ok && api.ErrorCode() != "UnknownError" {
 		return api.ErrorCode() + ": " + api.ErrorMessage()
@@ -78,16 +77,16 @@ func ReasonOf(err error) string {
 		return sending.Err.Error()
 	}
 	if response, ok := errors.AsType[*smithyhttp.ResponseError](err); ok {
-		return fmt.Sprintf("its answer has status %d and is of another kind", response.HTTPStatusCode())
+		return fmt.Sprintf("unexpected response with status %d", response.HTTPStatusCode())
 	}
 	if err == nil {
-		return "its answer is empty"
+		return "empty response"
 	}
 	return err.Error()
 }
 
-// handler passes requests on. What comes back is read to its end here, so that
-// an endpoint that dies within an answer fails like one that gives none, and one that hangs too.
+// handler returns a proxy for the upstream. It buffers each response, so a truncated or
+// stalled response counts as a failure.
 func (u *Upstream) handler() http.Handler {
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(u.url) },
@@ -109,12 +108,12 @@ func (u *Upstream) handler() http.Handler {
 	}
 }
 
-// answerFailure tells the sender as DynamoDB would that its request failed.
+// answerFailure reports an upstream failure to the client as a DynamoDB error.
 func (u *Upstream) answerFailure(w http.ResponseWriter, r *http.Request, err error) {
-	if r.Context().Err() == nil && u.failed.Add(1) == maxFailures { // else the sender is gone, killed perhaps
-		u.lost(fmt.Errorf("DYNAMODB_ENDPOINT is %s, which has stopped answering (%w): start it again and then this, or unset the variable to use a DynamoDB in memory", u.url, err))
+	if r.Context().Err() == nil && u.failed.Add(1) == maxFailures { // client disconnects do not count
+		u.lost(fmt.Errorf("DYNAMODB_ENDPOINT is %s, which has stopped responding (%w): restart it and then solotick, or unset the variable to use the in-memory emulator", u.url, err))
 	}
 	w.Header().Set("Content-Type", "application/x-amz-json-1.0")
 	w.WriteHeader(http.StatusBadGateway)
-	_, _ = io.WriteString(w, `{"__type":"com.amazonaws.dynamodb.v20120810#InternalServerError","message":"the endpoint behind this one does not answer"}`) // or the sender is gone
+	_, _ = io.WriteString(w, `{"__type":"com.amazonaws.dynamodb.v20120810#InternalServerError","message":"no response from the upstream endpoint"}`)
 }

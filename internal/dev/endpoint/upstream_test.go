@@ -16,7 +16,7 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-func TestOnlyADynamoDBIsTakenAsOne(t *testing.T) {
+func TestFindAcceptsOnlyDynamoDB(t *testing.T) {
 	answer := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(status)
@@ -25,7 +25,7 @@ func TestOnlyADynamoDBIsTakenAsOne(t *testing.T) {
 	}
 	for name, test := range map[string]struct {
 		handler http.Handler
-		want    string // "": it is one
+		want    string // empty if Find succeeds
 	}{
 		"DynamoDB":     {dynamotest.New(), ""},
 		"web page":     {answer(200, "<html>"), "status 200"},
@@ -34,7 +34,7 @@ func TestOnlyADynamoDBIsTakenAsOne(t *testing.T) {
 		"no POST":      {answer(501, "<html>Unsupported method"), "status 501"},
 		"JSON error":   {answer(404, `{"message":"no such page"}`), "status 404"},
 		"another door": {http.RedirectHandler("/login", http.StatusFound), "status 302"},
-		"no entry":     {answer(400, `{"__type":"x#UnrecognizedClientException","message":"who are you"}`), "UnrecognizedClientException: who are you"},
+		"unauthorized": {answer(400, `{"__type":"x#UnrecognizedClientException","message":"who are you"}`), "UnrecognizedClientException: who are you"},
 		"breaks off":   {http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }), "EOF"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -48,7 +48,7 @@ func TestOnlyADynamoDBIsTakenAsOne(t *testing.T) {
 				return
 			}
 			if err == nil {
-				t.Fatal("taken as a DynamoDB")
+				t.Fatal("Find accepted the server")
 			}
 			for _, want := range []string{"DYNAMODB_ENDPOINT is " + server.URL, test.want, urlHint} {
 				if !strings.Contains(err.Error(), want) {
@@ -59,15 +59,14 @@ func TestOnlyADynamoDBIsTakenAsOne(t *testing.T) {
 	}
 }
 
-// mortal is a DynamoDB that breaks every connection while it is dead.
-type mortal struct {
+// flakyDB is a DynamoDB that drops every connection while it is down.
+type flakyDB struct {
 	http.Handler
 	dead   atomic.Bool
-	within bool // it dies within the answer
+	within bool // fail in the middle of the response
 }
 
-// ServeHTTP answers while it lives.
-func (m *mortal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (m *flakyDB) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !m.dead.Load() {
 		m.Handler.ServeHTTP(w, r)
 		return
@@ -79,14 +78,14 @@ func (m *mortal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	panic(http.ErrAbortHandler)
 }
 
-func TestAnEndpointThatStopsAnsweringIsToldOnce(t *testing.T) {
-	for name, within := range map[string]bool{"before an answer": false, "within an answer": true} {
+func TestLostUpstreamIsReportedOnce(t *testing.T) {
+	for name, within := range map[string]bool{"before the response": false, "during the response": true} {
 		t.Run(name, func(t *testing.T) {
-			m := &mortal{Handler: dynamotest.New(), within: within}
+			m := &flakyDB{Handler: dynamotest.New(), within: within}
 			behind := httptest.NewServer(m)
 			defer behind.Close()
-			var told []error
-			other, err := Find(t.Context(), behind.URL, "locks", func(err error) { told = append(told, err) })
+			var reported []error
+			other, err := Find(t.Context(), behind.URL, "locks", func(err error) { reported = append(reported, err) })
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -96,7 +95,7 @@ func TestAnEndpointThatStopsAnsweringIsToldOnce(t *testing.T) {
 				_, err := NewClient(server.URL).ListTables(t.Context(), &dynamodb.ListTablesInput{}, func(o *dynamodb.Options) { o.Retryer = aws.NopRetryer{} })
 				return err
 			}
-			for _, step := range []struct{ failures, told int }{{maxFailures - 1, 0}, {maxFailures + 1, 1}} {
+			for _, step := range []struct{ failures, reported int }{{maxFailures - 1, 0}, {maxFailures + 1, 1}} {
 				m.dead.Store(true)
 				for range step.failures {
 					err := ask()
@@ -104,24 +103,22 @@ func TestAnEndpointThatStopsAnsweringIsToldOnce(t *testing.T) {
 						t.Errorf("expected DynamoDB's own error, got %v", err)
 					}
 				}
-				if len(told) != step.told {
-					t.Errorf("told %v, expected %d", told, step.told)
+				if len(reported) != step.reported {
+					t.Errorf("reported %v, expected %d", reported, step.reported)
 				}
 				m.dead.Store(false)
 				if err := ask(); err != nil {
 					t.Error(err)
 				}
 			}
-			if len(told) == 1 && !strings.HasPrefix(told[0].Error(), "DYNAMODB_ENDPOINT is "+behind.URL+", which has stopped answering") {
-				t.Errorf("got %v", told[0])
+			if len(reported) == 1 && !strings.HasPrefix(reported[0].Error(), "DYNAMODB_ENDPOINT is "+behind.URL+", which has stopped") {
+				t.Errorf("got %v", reported[0])
 			}
 		})
 	}
 }
 
-// A sender that was killed in the middle of a request says nothing about the
-// endpoint.
-func TestASenderThatIsGoneIsNoFailureOfTheEndpoint(t *testing.T) {
+func TestClientDisconnectIsNotUpstreamFailure(t *testing.T) {
 	u := &Upstream{lost: func(err error) { t.Error(err) }}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()

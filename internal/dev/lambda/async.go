@@ -6,42 +6,43 @@ import (
 	"time"
 )
 
-// Why an event was given up.
+// Reasons for discarding an event.
 const (
 	RetriesExhausted = "RetriesExhausted"
 	EventAgeExceeded = "EventAgeExceeded"
 )
 
-// DeadLetter is an asynchronous event that was given up.
+// DeadLetter is an asynchronous event that the service discarded.
 type DeadLetter struct {
 	Function  string `json:"function"`
 	RequestID string `json:"request_id"`
 	Payload   []byte `json:"payload"`
 	// Reason is RetriesExhausted or EventAgeExceeded.
 	Reason string `json:"reason"`
-	// Attempts is 0 for an event that never found an environment.
+	// Attempts is 0 if no environment was ever available.
 	Attempts     int       `json:"attempts"`
-	ErrorType    string    `json:"error_type,omitempty"` // of the last attempt
+	ErrorType    string    `json:"error_type,omitempty"` // from the last attempt
 	ErrorMessage string    `json:"error_message,omitempty"`
 	Accepted     time.Time `json:"accepted"`
 	Time         time.Time `json:"time"`
 }
 
-// asyncEvent is an event on its way through the attempts. Service.mu guards it.
+// asyncEvent tracks an event across its attempts. Service.mu guards it.
 type asyncEvent struct {
-	DeadLetter // what it is if it is given up, but for the end
+	DeadLetter // giveUp fills in the remaining fields
 
 	fn        *function
 	expires   time.Time
-	notBefore time.Time // of the next attempt
-	throttled bool      // which the observer has been told
-	hurried   bool      // the next attempt waits for nothing
+	notBefore time.Time // earliest time of the next attempt
+	throttled bool      // EventThrottled was emitted
+	hurried   bool      // skip the next retry delay
 }
 
-// InvokeAsync accepts an event for copies independent deliveries at one instant
-// and returns their request ids at once. More than one is what an at-least-once
-// sender may do. The error is ErrUnknownFunction, ErrClosed or ErrInvalid (copies
-// below 1, a payload that is not JSON or above 1 MB).
+// InvokeAsync queues copies of an event and returns their request IDs immediately. Several
+// copies simulate duplicate delivery.
+//
+// It returns ErrInvalid if copies is less than 1, or if the payload is not JSON or exceeds 1
+// MB. Other errors are ErrUnknownFunction and ErrClosed.
 func (s *Service) InvokeAsync(function string, payload []byte, copies int) ([]string, error) {
 	if copies < 1 {
 		return nil, fmt.Errorf("lambda: invoke %q: %w: copies is %d, expected 1 or more", function, ErrInvalid, copies)
@@ -65,13 +66,13 @@ func (s *Service) InvokeAsync(function string, payload []byte, copies int) ([]st
 			fn:         fn, expires: now.Add(s.scaled(fn.MaxEventAge)), notBefore: now,
 		})
 	}
-	s.more(copies)
+	s.addPending(copies)
 	s.wakeQueue()
 	return ids, nil
 }
 
-// Hurry spares an asynchronous event the wait before its next attempt, also where the one
-// before has not failed yet. Without an event of that id on its way it is ErrState.
+// Hurry skips an event's next retry delay, even if the current attempt has not failed yet. It
+// returns ErrState if the event is not pending.
 func (s *Service) Hurry(requestID string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,14 +93,14 @@ func (s *Service) Hurry(requestID string) error {
 			}
 		}
 	}
-	return fmt.Errorf("lambda: hurry request %q: %w: it is over, or was never accepted", requestID, ErrState)
+	return fmt.Errorf("lambda: hurry request %q: %w: the event is not pending", requestID, ErrState)
 }
 
-// maxDeadLetters are kept of a function. The real service drops them after days.
+// maxDeadLetters limits the dead letters kept for each function.
 const maxDeadLetters = 1000
 
-// DeadLetters lists the events of a function that were given up, oldest first, and of
-// more than a thousand the newest. It is empty for an unknown function.
+// DeadLetters returns a function's last 1,000 discarded events, oldest first. The list is
+// empty for an unknown function.
 func (s *Service) DeadLetters(function string) []DeadLetter {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,7 +117,7 @@ func (s *Service) scaled(d time.Duration) time.Duration {
 
 func (s *Service) wakeQueue() { wake(s.queueWake) }
 
-// wake wakes the receiver of a signal without blocking. The channel has room for one.
+// wake signals a channel of capacity one without blocking.
 func wake(signal chan<- struct{}) {
 	select {
 	case signal <- struct{}{}:
@@ -139,7 +140,7 @@ func (s *Service) runQueue() {
 	}
 }
 
-// startDue goes once through the queue and returns how long nothing is due.
+// startDue starts the attempts that are due and returns the time until the next one.
 func (s *Service) startDue() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -186,12 +187,12 @@ func (s *Service) attempt(event *asyncEvent) bool {
 	return true
 }
 
-// attempted decides what follows on an attempt; s.mu is held.
+// attempted finishes, retries or discards an event after an attempt. s.mu must be held.
 func (s *Service) attempted(event *asyncEvent, result Result) {
 	event.ErrorType, event.ErrorMessage = result.FunctionError, result.ErrorMessage
 	switch {
 	case result.FunctionError == "" || s.closed || event.fn.deleted:
-		s.less()
+		s.donePending()
 	case event.Attempts > event.fn.Retries:
 		s.giveUp(event, RetriesExhausted)
 	default:
@@ -219,5 +220,5 @@ func (s *Service) giveUp(event *asyncEvent, reason string) {
 		Kind: EventDeadLetter, Function: event.Function, RequestID: event.RequestID,
 		Attempt: event.Attempts, Reason: reason, DeadLetter: &letter,
 	})
-	s.less()
+	s.donePending()
 }

@@ -10,14 +10,14 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-// fast makes a minute of Lambda's waits 60 ms.
+// fast shortens a one-minute delay to 60 ms.
 var fast = lambda.Options{Speed: 1000}
 
 func retries(n int) func(*lambda.Function) {
 	return func(f *lambda.Function) { f.Retries = n }
 }
 
-func TestAnEventIsRetriedUnderItsRequestID(t *testing.T) {
+func TestRetryKeepsRequestID(t *testing.T) {
 	r := newRig(t, fast)
 	r.create(retries(2))
 	ids := r.send(command{Do: "fail times", Number: 2}, 1)
@@ -45,8 +45,8 @@ func TestAnEventIsRetriedUnderItsRequestID(t *testing.T) {
 	}
 }
 
-// The delays are an hour: without the hurry the test would not end.
-func TestARetryThatIsHurriedComesAtOnce(t *testing.T) {
+// The retry delay is one hour, so the test times out if Hurry has no effect.
+func TestHurrySkipsRetryDelay(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(retries(2), func(f *lambda.Function) { f.RetryDelays = []time.Duration{time.Hour} })
 	id := r.send(command{Do: "sleep", Millis: 60_000}, 1)[0]
@@ -73,11 +73,11 @@ func TestARetryThatIsHurriedComesAtOnce(t *testing.T) {
 	kill()
 	r.idle()
 	if err := r.Hurry(id); !errors.Is(err, lambda.ErrState) {
-		t.Errorf("an event that is over: %v", err)
+		t.Errorf("finished event: %v", err)
 	}
 }
 
-func TestAnEventThatKeepsFailingIsADeadLetter(t *testing.T) {
+func TestExhaustedEventIsDeadLettered(t *testing.T) {
 	for n := range 3 {
 		r := newRig(t, fast)
 		r.create(retries(n), func(f *lambda.Function) { f.RetryDelays = []time.Duration{0} })
@@ -102,8 +102,8 @@ func TestAnEventThatKeepsFailingIsADeadLetter(t *testing.T) {
 	}
 }
 
-func TestAnOldEventIsADeadLetter(t *testing.T) {
-	r := newRig(t, lambda.Options{Speed: 600}) // an age limit of 100 ms, before the retry
+func TestExpiredEventIsDeadLettered(t *testing.T) {
+	r := newRig(t, lambda.Options{Speed: 600}) // the event expires after 100 ms, before its retry
 	r.create(retries(1), func(f *lambda.Function) {
 		f.MaxEventAge = time.Minute
 		f.RetryDelays = []time.Duration{10 * time.Minute}
@@ -116,7 +116,7 @@ func TestAnOldEventIsADeadLetter(t *testing.T) {
 	}
 }
 
-func TestAThrottledEventWaits(t *testing.T) {
+func TestThrottledEventWaits(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.MaxEnvironments = 1 })
 	ids := r.send(command{Do: "sleep", Millis: 20}, 4)
@@ -136,7 +136,7 @@ func TestAThrottledEventWaits(t *testing.T) {
 	}
 }
 
-func TestAThrottledEventGetsTooOld(t *testing.T) {
+func TestThrottledEventExpires(t *testing.T) {
 	r := newRig(t, lambda.Options{Speed: 1000})
 	r.create(func(f *lambda.Function) { f.MaxEnvironments, f.MaxEventAge = 1, time.Minute })
 	running := r.background(command{Do: "sleep", Millis: 300})
@@ -149,7 +149,7 @@ func TestAThrottledEventGetsTooOld(t *testing.T) {
 	}
 }
 
-func TestCopiesAreDeliveredAtOneInstant(t *testing.T) {
+func TestCopiesAreDeliveredConcurrently(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, lambda.Options{})
 	r.create()
@@ -165,7 +165,7 @@ func TestCopiesAreDeliveredAtOneInstant(t *testing.T) {
 	}
 }
 
-func TestIdleEndsWithItsContext(t *testing.T) {
+func TestIdleReturnsOnCancellation(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(retries(1)) // after a minute
 	r.send(command{Do: "fail"}, 1)

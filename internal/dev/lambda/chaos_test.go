@@ -11,20 +11,22 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-// TestChaos kills, freezes and thaws at random while events of all sorts come
-// in, and then accounts for every one of them.
+// TestChaos randomly kills, freezes and thaws processes under load, and checks that no event
+// is lost.
 func TestChaos(t *testing.T) {
 	t.Parallel()
 	chaos(t, 1, 60_000)
 }
 
-// The handlers that time out go on there, and end their process with their late answer.
-func TestChaosWithSeveralInvocationsAtOnce(t *testing.T) {
+// In this mode a handler continues after its timeout, and its late response makes the process
+// exit.
+func TestChaosWithConcurrentInvocations(t *testing.T) {
 	t.Parallel()
 	chaos(t, 3, 200)
 }
 
-// chaos gives processes so many invocations at once, some of which sleep past their timeout.
+// chaos runs the test with a given concurrency per process. Some invocations sleep past their
+// timeout.
 func chaos(t *testing.T, most, tooLong int) {
 	t.Helper()
 	seed := time.Now().UnixNano()
@@ -57,12 +59,12 @@ func chaos(t *testing.T, most, tooLong int) {
 				continue
 			}
 			act := []func(string) error{r.Kill, r.Freeze, r.Thaw, r.Thaw}[random.IntN(4)]
-			_ = act(environments[random.IntN(len(environments))].ID) // a wrong state is no harm
+			_ = act(environments[random.IntN(len(environments))].ID) // ErrState is harmless here
 		}
 	}
 	direct.Wait()
 	for _, e := range r.Environments("f") {
-		_ = r.Thaw(e.ID) // an idle one that stays frozen would keep its place
+		_ = r.Thaw(e.ID) // a frozen environment would occupy a slot forever
 	}
 	r.idle()
 
@@ -108,15 +110,15 @@ func chaos(t *testing.T, most, tooLong int) {
 	}
 }
 
-// TestAnEnvironmentOutlivesTheThreadThatAskedForIt guards the one thread that
-// forks: on Linux a child ends with the thread that started it.
-func TestAnEnvironmentOutlivesTheThreadThatAskedForIt(t *testing.T) {
+// On Linux a child dies with the thread that started it, so all forks must use the dedicated
+// thread.
+func TestEnvironmentOutlivesCallerThread(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	var pid int
 	var caller sync.WaitGroup
 	caller.Go(func() {
-		runtime.LockOSThread() // and no unlock: the thread ends with the goroutine
+		runtime.LockOSThread() // never unlocked, so the thread exits with the goroutine
 		result, err := r.Invoke(t.Context(), "f", nil)
 		if err != nil || result.FunctionError != "" {
 			t.Errorf("%+v, %v", result, err)
@@ -126,6 +128,6 @@ func TestAnEnvironmentOutlivesTheThreadThatAskedForIt(t *testing.T) {
 	pid = r.Environments("f")[0].PID
 	time.Sleep(50 * time.Millisecond)
 	if again := r.ask(command{}).PID; again != pid {
-		t.Errorf("process %d, expected %d to live on", again, pid)
+		t.Errorf("process %d, expected %d to survive", again, pid)
 	}
 }

@@ -20,13 +20,13 @@ func concurrency(n int) func(*lambda.Function) {
 	return func(f *lambda.Function) { f.MaxConcurrency = n }
 }
 
-// started waits until that many invocations were handed over.
+// started waits until n invocations have started.
 func (r *rig) started(n int) {
 	r.t.Helper()
 	eventually(r.t, "the invocations", func() bool { return len(r.of(lambda.EventInvocation)) == n })
 }
 
-func TestAProcessRunsSeveralInvocationsAtOnce(t *testing.T) {
+func TestProcessRunsConcurrentInvocations(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(concurrency(3))
 	var results []<-chan lambda.Result
@@ -35,7 +35,7 @@ func TestAProcessRunsSeveralInvocationsAtOnce(t *testing.T) {
 	}
 	r.started(3)
 	if other := r.do(command{}); other.Environment != "f-2" {
-		t.Errorf("a fourth one ran in %s, expected a second environment", other.Environment)
+		t.Errorf("the fourth invocation ran in %s, expected a second environment", other.Environment)
 	}
 	for _, result := range results {
 		if result := <-result; decode(t, result).PID != r.Environments("f")[0].PID || result.Environment != "f-1" {
@@ -54,7 +54,7 @@ func TestAProcessRunsSeveralInvocationsAtOnce(t *testing.T) {
 	}
 }
 
-func TestLinesBelongToTheInvocationThatTheyName(t *testing.T) {
+func TestLogLinesAreAttributedByRequestID(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(concurrency(2))
 	one, two := r.background(command{Do: "log", Text: "one", Millis: 300}), r.background(command{Do: "log", Text: "two", Millis: 300})
@@ -71,7 +71,7 @@ func TestLinesBelongToTheInvocationThatTheyName(t *testing.T) {
 }
 
 // Lambda does not enforce the timeout on managed instances.
-func TestATimeoutLeavesTheInvocationsBesideItAlone(t *testing.T) {
+func TestTimeoutSparesConcurrentInvocations(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, lambda.Options{})
 	r.create(concurrency(3), retries(1), func(f *lambda.Function) { f.Timeout, f.RetryDelays = 2*time.Second, []time.Duration{0} })
@@ -80,22 +80,23 @@ func TestATimeoutLeavesTheInvocationsBesideItAlone(t *testing.T) {
 	beside := r.background(command{Do: "sleep", Millis: 1200})
 	eventually(t, "the retry", func() bool { return len(r.of(lambda.EventInvocation)) == 3 })
 	if result := <-beside; result.FunctionError != "" {
-		t.Errorf("beside it: %+v", result)
+		t.Errorf("concurrent invocation: %+v", result)
 	}
 	ended, started := r.of(lambda.EventEnded), r.of(lambda.EventInvocation)
 	if ended[0].RequestID != id || ended[0].Result.FunctionError != lambda.ErrorTimeout || len(r.of(lambda.EventKilled)) != 0 {
 		t.Errorf("ended %+v, killed %+v", ended, r.of(lambda.EventKilled))
 	}
-	for _, event := range started { // the answer of the handler that is left there must not count for the retry
+	for _, event := range started { // the first attempt's late response must not count for the retry
 		if event.RequestID == id && event.Attempt == 2 && event.Environment == started[0].Environment {
-			t.Errorf("the retry runs beside its first attempt: %+v", event)
+			t.Errorf("the retry shares a process with its first attempt: %+v", event)
 		}
 	}
-	// aws-lambda-go takes the refusal of its late answer for a reason to exit, after the others.
+	// When its late response is rejected, aws-lambda-go finishes the other invocations and
+	// exits.
 	eventually(t, "the end of its process", func() bool { return len(r.of(lambda.EventExited)) > 0 })
 }
 
-func TestTheEndOfAProcessEndsAllInvocationsInIt(t *testing.T) {
+func TestProcessExitEndsAllInvocations(t *testing.T) {
 	for _, c := range []struct {
 		end             command
 		kind, besideHas string
@@ -111,7 +112,7 @@ func TestTheEndOfAProcessEndsAllInvocationsInIt(t *testing.T) {
 			t.Errorf("%s: %+v", c.end.Do, result)
 		}
 		if result := <-beside; result.FunctionError != c.besideHas || result.Environment != "f-1" {
-			t.Errorf("beside %s: %+v", c.end.Do, result)
+			t.Errorf("concurrent with %s: %+v", c.end.Do, result)
 		}
 		eventually(t, "the end of the process", func() bool { return len(r.Environments("f")) == 0 })
 		if next := r.do(command{}); next.Environment != "f-2" {
@@ -120,15 +121,15 @@ func TestTheEndOfAProcessEndsAllInvocationsInIt(t *testing.T) {
 	}
 }
 
-// report is the work of a job. It takes a few renewals of the lease, by which the run beside
-// it sees that somebody is at work.
+// report is a job handler. It runs for several heartbeats, so that a concurrent run sees a
+// live holder.
 func report(ctx context.Context, _ *solotick.Run) error {
-	slog.InfoContext(ctx, "at work") //nolint:sloglint // the logger that a handler has
+	slog.InfoContext(ctx, "at work") //nolint:sloglint // handlers commonly use the default logger
 	time.Sleep(1200 * time.Millisecond)
 	return nil
 }
 
-func TestOneOfSeveralRunsInAProcessDoesTheWork(t *testing.T) {
+func TestRunsInOneProcessAreExclusive(t *testing.T) {
 	db := locktest.New()
 	if err := locktest.CreateTable(t.Context(), db.Client(), "locks", "pk", "sk"); err != nil {
 		t.Fatal(err)
@@ -178,7 +179,7 @@ func TestOneOfSeveralRunsInAProcessDoesTheWork(t *testing.T) {
 		t.Fatal(err)
 	}
 	if all := outcomes(); !slices.Equal(all, []string{"skipped", "completed"}) {
-		t.Errorf("a run by hand beside a tick: %q", all)
+		t.Errorf("manual run during a tick: %q", all)
 	}
 	atWork(2)
 }

@@ -3,17 +3,17 @@ package lambda
 import "time"
 
 const (
-	// pollInterval is how often a process at work is checked for a debugger.
+	// pollInterval is how often a busy process is checked for a debugger.
 	pollInterval = 100 * time.Millisecond
-	// attachedPollInterval is the same once a debugger is attached.
+	// attachedPollInterval replaces pollInterval after a debugger attaches.
 	attachedPollInterval = 10 * time.Millisecond
-	// minRun is how long a process that was held must run until it counts as released. Steps
-	// from line to line are one standstill, in which no lease has to be renewed.
+	// minRun is how long a process must run before its debugger pause ends. Single-stepping
+	// therefore counts as one pause, during which leases need no renewal.
 	minRun = 100 * time.Millisecond
 )
 
-// checkDebugger notes what a debugger does with a process that has an invocation, and
-// returns the time until the next check.
+// checkDebugger updates a busy process's debugger state and returns the time until the next
+// check.
 func (s *Service) checkDebugger(e *environment, process *process) time.Duration {
 	if e.config.Standstill == "" {
 		return time.Hour
@@ -30,7 +30,7 @@ func (s *Service) checkDebugger(e *environment, process *process) time.Duration 
 		e.debugged, e.runsSince = attached, now
 	}
 	switch runs := now.Sub(e.runsSince) >= minRun; {
-	case stopped && !e.frozen: // one that was frozen by hand is to run into its timeout
+	case stopped && !e.frozen: // a manually frozen process must still time out
 		s.hold(e, now)
 	case runs && e.initialised && e.handedOver == 0: // its invocations await a debugger
 		if attached {
@@ -45,7 +45,7 @@ func (s *Service) checkDebugger(e *environment, process *process) time.Duration 
 	return pollInterval
 }
 
-// hold has the function's time stand still; s.mu is held.
+// hold pauses the function's clock. s.mu must be held.
 func (s *Service) hold(e *environment, now time.Time) {
 	if e.held {
 		return
@@ -54,11 +54,11 @@ func (s *Service) hold(e *environment, now time.Time) {
 	if still := &e.fn.standstill; still.Since.IsZero() {
 		still.Since = now
 	}
-	s.writeStandstill(e, EventHeld)
+	s.writePauses(e, EventHeld)
 }
 
-// letGo ends what hold began, unless a debugger holds another process of the function too;
-// s.mu is held.
+// letGo resumes the function's clock, unless a debugger has paused another of its processes.
+// s.mu must be held.
 func (s *Service) letGo(e *environment) {
 	if !e.held {
 		return
@@ -67,20 +67,19 @@ func (s *Service) letGo(e *environment) {
 	if still := &e.fn.standstill; !e.fn.held() {
 		still.Past, still.Since = still.Total(time.Now()), time.Time{}
 	}
-	s.writeStandstill(e, EventLetGo)
+	s.writePauses(e, EventLetGo)
 }
 
-// writeStandstill writes the record where the function's processes read it. One that is held finds
-// it there when it is let go.
-func (s *Service) writeStandstill(e *environment, kind EventKind) {
+// writePauses updates the pause file, which a process reads when it resumes.
+func (s *Service) writePauses(e *environment, kind EventKind) {
 	reason := ""
 	if err := e.fn.standstill.Write(e.fn.Standstill); err != nil {
-		reason = "its lease goes on: " + err.Error()
+		reason = "its lease can still expire: " + err.Error()
 	}
 	s.emit(e, nil, Event{Kind: kind, Reason: reason})
 }
 
-// held reports whether a debugger holds a process of the function.
+// held reports whether a debugger has paused any of the function's processes.
 func (fn *function) held() bool {
 	for _, e := range fn.environments {
 		if e.held {
@@ -90,8 +89,8 @@ func (fn *function) held() bool {
 	return false
 }
 
-// Held reports whether a debugger holds a process of a function, whose time stands still
-// then. It is false for an unknown function.
+// Held reports whether a debugger has paused any of a function's processes. It returns false
+// for an unknown function.
 func (s *Service) Held(function string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,7 +98,7 @@ func (s *Service) Held(function string) bool {
 	return known && fn.held()
 }
 
-// awaitsDebugger reports whether invocations are kept back until a debugger is attached.
+// awaitsDebugger reports whether invocations must wait for a debugger to attach.
 func (e *environment) awaitsDebugger() bool {
 	return e.config.AwaitDebugger && e.handedOver == 0 && !e.debugged
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-// debugger is a process that is attached to another one and holds it.
+// debugger is a helper process that attaches to a target and pauses it.
 type debugger struct {
-	letGo io.Closer // the process runs, and the debugger stays
+	letGo io.Closer // resumes the target without detaching
 }
 
 func attach(t *testing.T, pid int) debugger {
@@ -43,9 +43,9 @@ func attach(t *testing.T, pid int) debugger {
 	return debugger{in}
 }
 
-// debug is what the process does.
+// debug is the helper's main function.
 func debug() {
-	runtime.LockOSThread() // the thread is the debugger
+	runtime.LockOSThread() // ptrace calls must come from one thread
 	check := func(err error) {
 		if err != nil {
 			fmt.Fprintln(os.Stderr, "debugger:", err)
@@ -78,7 +78,7 @@ func debug() {
 	}
 }
 
-func TestADebuggerHoldsTheTimeout(t *testing.T) {
+func TestDebuggerPausesTimeout(t *testing.T) {
 	const timeout = 5 * time.Second // enough for a debugger to start on a busy machine
 	record := filepath.Join(t.TempDir(), "standstill")
 	r := newRig(t, lambda.Options{})
@@ -88,7 +88,7 @@ func TestADebuggerHoldsTheTimeout(t *testing.T) {
 	d := attach(t, r.environment(lambda.StateBusy).PID)
 	eventually(t, "the standstill", func() bool { return r.Held("f") })
 	if text, err := os.ReadFile(record); err != nil || !strings.HasPrefix(string(text), "0 1") {
-		t.Errorf("one that goes on is written as %q, %v", text, err)
+		t.Errorf("ongoing pause recorded as %q, %v", text, err)
 	}
 	time.Sleep(timeout + time.Second)
 	if err := d.letGo.Close(); err != nil {
@@ -97,16 +97,16 @@ func TestADebuggerHoldsTheTimeout(t *testing.T) {
 	if got := <-result; got.FunctionError != "" || time.Since(began) < timeout {
 		t.Errorf("after %s: %s %s", time.Since(began), got.FunctionError, got.ErrorMessage)
 	}
-	eventually(t, "the end of the standstill", func() bool { return len(r.of(lambda.EventLetGo)) > 0 })
+	eventually(t, "the debugger pause to end", func() bool { return len(r.of(lambda.EventLetGo)) > 0 })
 	if text, err := os.ReadFile(record); err != nil || r.Held("f") || !strings.HasSuffix(string(text), " 0\n") {
-		t.Errorf("one that is over is written as %q, %v", text, err)
+		t.Errorf("finished pause recorded as %q, %v", text, err)
 	}
 	if held := len(r.of(lambda.EventHeld)); held != 1 {
-		t.Errorf("told %d times", held)
+		t.Errorf("pause reported %d times", held)
 	}
 }
 
-func TestAStoppedProcessIsNotHeld(t *testing.T) {
+func TestFreezeIsNotDebuggerPause(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) {
 		f.Timeout, f.Standstill = time.Second, filepath.Join(t.TempDir(), "standstill")
@@ -122,14 +122,14 @@ func TestAStoppedProcessIsNotHeld(t *testing.T) {
 	}
 }
 
-func TestTheInvocationAwaitsADebugger(t *testing.T) {
+func TestInvocationAwaitsDebugger(t *testing.T) {
 	r := newRig(t, lambda.Options{InitTimeout: 2 * time.Second})
 	r.create(func(f *lambda.Function) {
 		f.AwaitDebugger, f.Standstill = true, filepath.Join(t.TempDir(), "standstill")
 	})
 	result := r.background(command{Do: "sleep"})
 	eventually(t, "a process that awaits a debugger", func() bool { return len(r.of(lambda.EventAwaits)) == 1 })
-	time.Sleep(2 * time.Second) // the time for the start does not count
+	time.Sleep(2 * time.Second) // waiting for a debugger must not cause a timeout
 	d := attach(t, r.of(lambda.EventAwaits)[0].PID)
 	eventually(t, "the standstill", func() bool { return r.Held("f") })
 	if len(r.of(lambda.EventInvocation)) != 0 {

@@ -2,4 +2,4 @@
 
 package lambda_test
 
-func debug() {} // nothing here asks for it
+func debug() {} // used only on Linux

@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-// State is what an environment does.
+// State is an environment's lifecycle state.
 type State string
 
 // The states of an environment.
 const (
-	StateStarting State = "starting" // the process starts or is in its init phase
-	StateBusy     State = "busy"     // it runs an invocation
-	StateIdle     State = "idle"     // it waits for one, frozen unless it takes several at once
-	StateFrozen   State = "frozen"   // it was frozen by hand
-	StateEnding   State = "ending"   // it was killed or has exited, and is not yet gone
+	StateStarting State = "starting" // starting or in the init phase
+	StateBusy     State = "busy"     // running an invocation
+	StateIdle     State = "idle"     // waiting; suspended unless MaxConcurrency exceeds 1
+	StateFrozen   State = "frozen"   // stopped by Freeze
+	StateEnding   State = "ending"   // killed or exited, but not yet removed
 )
 
 // Environment is a snapshot of one environment.
@@ -24,19 +24,19 @@ type Environment struct {
 	Function string `json:"function"`
 	PID      int    `json:"pid"` // 0 until the process has started
 	State    State  `json:"state"`
-	// RequestID is that of the running invocation, of several the oldest; empty without one.
+	// RequestID identifies the oldest running invocation, if any.
 	RequestID   string    `json:"request_id,omitempty"`
 	LogStream   string    `json:"log_stream"`
 	Started     time.Time `json:"started"`
-	Invocations int       `json:"invocations"` // handed over so far
+	Invocations int       `json:"invocations"` // number started so far
 }
 
-// environment is one process and its place behind the Runtime API. Service.mu guards it
-// from process on.
+// environment is a function process and its Runtime API state. Service.mu guards the process
+// field and all later fields.
 type environment struct {
 	id         string
 	fn         *function
-	config     Function // as it was when the process was started
+	config     Function // snapshot from when the process started
 	logStream  string
 	started    time.Time
 	initLimit  time.Duration
@@ -46,21 +46,21 @@ type environment struct {
 
 	process     *process // nil until started
 	initialised bool     // it has asked for an invocation
-	initFailed  bool     // it has reported an error instead
+	initFailed  bool     // it reported an init error
 	initEnds    time.Time
-	invocations []*invocation      // what it was given, the oldest first; up to MaxConcurrency
-	requests    []chan *invocation // unanswered requests for the next invocation, the oldest first
-	handlers    int                // the most seen at one time, at work or asking
+	invocations []*invocation      // oldest first; up to MaxConcurrency
+	requests    []chan *invocation // pending requests for the next invocation, oldest first
+	handlers    int                // peak number of running and waiting handlers
 	debugged    bool               // a debugger is attached
-	runsSince   time.Time          // as far as the debugger goes
-	held        bool               // by the debugger
+	runsSince   time.Time          // when the debugger last resumed the process
+	held        bool               // paused by the debugger
 	suspended   bool               // SIGSTOP between invocations
-	frozen      bool               // SIGSTOP by hand
+	frozen      bool               // SIGSTOP from Freeze
 	killed      string             // the reason, once it was killed
-	exited      bool               // the process has ended by itself or was killed
+	exited      bool               // the process exited or was killed
 	lastUsed    time.Time
 	lastRequest string // for log lines
-	handedOver  int    // invocations
+	handedOver  int    // number of invocations started
 }
 
 func (e *environment) pid() int {
@@ -95,10 +95,9 @@ func (e *environment) current() *invocation {
 	return nil
 }
 
-// hasRoom reports whether the environment takes the invocation. A process that takes
-// several at once has room while one of its handlers waits, or is still to ask for the first
-// time. A retry has the request id of the attempt before, whose handler may still run after
-// its timeout, and whose answer would be taken for the retry's.
+// hasRoom reports whether the environment can accept inv. A concurrent process has room if a
+// handler is waiting or has not started yet. A retry must avoid the process that still runs
+// its timed-out attempt, because the two share a request ID.
 func (e *environment) hasRoom(inv *invocation) bool {
 	most := e.config.MaxConcurrency
 	if state := e.state(); state == StateEnding || state == StateFrozen || most > 1 && e.handlers == most && len(e.requests) == 0 {
@@ -107,11 +106,9 @@ func (e *environment) hasRoom(inv *invocation) bool {
 	return len(e.invocations) < most && !slices.ContainsFunc(e.invocations, func(other *invocation) bool { return other.id == inv.id })
 }
 
-// The methods below are steps of an environment's life. Service.mu is held;
-// none of them blocks: a signal is sent, not waited for.
+// The methods below are state transitions. They require Service.mu and never block.
 
-// emit tells the observer of an event in an environment, which belongs to the invocation;
-// nil: to the current one.
+// emit sends the observer an event about inv, or about the current invocation if inv is nil.
 func (s *Service) emit(e *environment, inv *invocation, event Event) {
 	event.Function, event.Environment, event.PID = e.fn.Name, e.id, e.pid()
 	if inv == nil {
@@ -123,8 +120,7 @@ func (s *Service) emit(e *environment, inv *invocation, event Event) {
 	s.events.put(event)
 }
 
-// assign gives the invocation to the environment with room for it that was used last, or
-// to a new one.
+// assign gives inv to the most recently used environment that has room, or starts a new one.
 func (s *Service) assign(fn *function, inv *invocation) error {
 	var warm *environment
 	for _, e := range fn.environments {
@@ -137,7 +133,7 @@ func (s *Service) assign(fn *function, inv *invocation) error {
 	}
 	if warm == nil {
 		if len(fn.environments) >= fn.MaxEnvironments {
-			return fmt.Errorf("%w: all %d environments are taken; try again later or raise MaxEnvironments", ErrThrottled, fn.MaxEnvironments)
+			return fmt.Errorf("%w: all %d environments are busy; retry later or raise MaxEnvironments", ErrThrottled, fn.MaxEnvironments)
 		}
 		s.startEnvironment(fn, inv)
 		return nil
@@ -175,7 +171,7 @@ func (s *Service) startEnvironment(fn *function, inv *invocation) {
 	s.environments.Go(func() { s.supervise(e) })
 }
 
-// dispatch answers the process's requests with the invocations that wait for one.
+// dispatch matches waiting invocations with the process's pending requests.
 func (s *Service) dispatch(e *environment) {
 	if e.awaitsDebugger() {
 		return
@@ -185,14 +181,14 @@ func (s *Service) dispatch(e *environment) {
 		case !inv.started.IsZero():
 		case len(e.requests) > 0:
 			s.handOver(e, inv)
-		case e.initialised && inv.ends.IsZero() && !e.config.IgnoreTimeout: // the request broke off or is still to come: it has the timeout for that
+		case e.initialised && inv.ends.IsZero() && !e.config.IgnoreTimeout: // start the timeout in case the process never asks
 			inv.ends = e.fn.now().Add(e.config.Timeout)
 			wake(e.changed)
 		}
 	}
 }
 
-// handOver answers the oldest request with the invocation.
+// handOver sends inv in response to the oldest pending request.
 func (s *Service) handOver(e *environment, inv *invocation) {
 	inv.started = time.Now()
 	left := e.config.Timeout - inv.initTime
@@ -208,7 +204,7 @@ func (s *Service) handOver(e *environment, inv *invocation) {
 	e.requests = e.requests[1:]
 }
 
-// finish fixes the invocation's result; only the first one counts.
+// finish sets the invocation's result. Later calls have no effect.
 func (s *Service) finish(e *environment, inv *invocation, result Result) {
 	if inv.answered {
 		return
@@ -236,7 +232,7 @@ func (s *Service) fail(e *environment, errorOf func(*invocation) Result) {
 	}
 }
 
-// release takes a finished invocation off the environment.
+// release removes a finished invocation from the environment.
 func (s *Service) release(e *environment, inv *invocation) {
 	e.invocations = slices.DeleteFunc(e.invocations, func(other *invocation) bool { return other == inv })
 	e.lastUsed = time.Now()
@@ -248,19 +244,19 @@ func (s *Service) release(e *environment, inv *invocation) {
 	}
 }
 
-// conclude tells the caller that the invocation is over, and has a failed event retried.
+// conclude wakes the caller, or schedules a retry for a failed asynchronous event.
 func (s *Service) conclude(inv *invocation) {
 	if inv.event != nil {
 		s.attempted(inv.event, inv.result)
 	} else {
-		s.less()
+		s.donePending()
 	}
 	close(inv.done)
 	s.wakeQueue()
 }
 
-// suspend is the freeze between invocations. Managed instances have none, and a debugger
-// that is attached would not let go of a process that was stopped.
+// suspend freezes a process between invocations. It skips managed instances, which Lambda
+// never freezes. It also skips debugged processes, which the debugger would leave stopped.
 func (s *Service) suspend(e *environment) {
 	if e.config.MaxConcurrency == 1 && e.state() != StateEnding && !e.suspended && !e.debugged && e.process.stop() == nil {
 		e.suspended = true
@@ -268,7 +264,7 @@ func (s *Service) suspend(e *environment) {
 	}
 }
 
-// resume undoes the freeze with that reason.
+// resume undoes the freeze that was made for reason.
 func (s *Service) resume(e *environment, reason string) {
 	if reason == ReasonByHand {
 		e.frozen = false
@@ -280,7 +276,7 @@ func (s *Service) resume(e *environment, reason string) {
 	}
 }
 
-// kill ends the process without any clean-up; its supervisor does the rest.
+// kill sends SIGKILL. The supervisor cleans up.
 func (s *Service) kill(e *environment, reason string) {
 	if e.killed != "" {
 		return
@@ -292,8 +288,8 @@ func (s *Service) kill(e *environment, reason string) {
 	}
 }
 
-// Environments lists a function's environments in the order of their start.
-// It is empty for an unknown function.
+// Environments lists a function's environments, oldest first. The list is empty for an unknown
+// function.
 func (s *Service) Environments(function string) []Environment {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -315,9 +311,9 @@ func (s *Service) Environments(function string) []Environment {
 	return list
 }
 
-// Kill ends an environment's process with SIGKILL, whatever it does. A running
-// invocation fails with Runtime.ExitError. It returns at once; a second call is
-// ErrState or, when the process is gone, ErrUnknownEnvironment.
+// Kill sends SIGKILL to an environment and returns immediately. A running invocation fails
+// with Runtime.ExitError. A second call returns ErrState, or ErrUnknownEnvironment after the
+// process has exited.
 func (s *Service) Kill(id string) error {
 	return s.fault("kill", id, func(e *environment) error {
 		s.kill(e, ReasonByHand)
@@ -325,16 +321,16 @@ func (s *Service) Kill(id string) error {
 	})
 }
 
-// Freeze stops an environment's process with SIGSTOP in the middle of its
-// invocation or init. Its deadline goes on and may kill it; see
-// Function.IgnoreTimeout. An idle environment is frozen anyway: ErrState.
+// Freeze sends SIGSTOP to an environment during init or an invocation. The timeout still
+// applies unless Function.IgnoreTimeout is set. Freeze returns ErrState for an idle
+// environment.
 func (s *Service) Freeze(id string) error {
 	return s.fault("freeze", id, func(e *environment) error {
 		if state := e.state(); state != StateBusy && state != StateStarting {
-			return fmt.Errorf("%w: it is %s, expected it to run an invocation", ErrState, state)
+			return fmt.Errorf("%w: it is %s, expected a running invocation", ErrState, state)
 		}
 		if e.process == nil {
-			return fmt.Errorf("%w: its process is about to start; try again", ErrState)
+			return fmt.Errorf("%w: its process has not started yet; retry", ErrState)
 		}
 		if err := e.process.stop(); err != nil {
 			return err
@@ -345,11 +341,11 @@ func (s *Service) Freeze(id string) error {
 	})
 }
 
-// Thaw lets a process that Freeze stopped go on; without that it is ErrState.
+// Thaw resumes a process that Freeze stopped. It returns ErrState for any other process.
 func (s *Service) Thaw(id string) error {
 	return s.fault("thaw", id, func(e *environment) error {
 		if !e.frozen {
-			return fmt.Errorf("%w: it is %s, expected it to be frozen by hand", ErrState, e.state())
+			return fmt.Errorf("%w: it is %s, expected frozen", ErrState, e.state())
 		}
 		s.resume(e, ReasonByHand)
 		s.wakeQueue() // it may be idle by now
@@ -366,7 +362,7 @@ func (s *Service) fault(verb, id string, act func(*environment) error) error {
 				continue
 			}
 			if e.state() == StateEnding {
-				return fmt.Errorf("lambda: %s environment %q: %w: it is ending already", verb, id, ErrState)
+				return fmt.Errorf("lambda: %s environment %q: %w: it is already shutting down", verb, id, ErrState)
 			}
 			if err := act(e); err != nil {
 				return fmt.Errorf("lambda: %s environment %q: %w", verb, id, err)
@@ -374,5 +370,5 @@ func (s *Service) fault(verb, id string, act func(*environment) error) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("lambda: %s environment %q: %w; Environments lists those that are there", verb, id, ErrUnknownEnvironment)
+	return fmt.Errorf("lambda: %s environment %q: %w", verb, id, ErrUnknownEnvironment)
 }

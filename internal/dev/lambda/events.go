@@ -5,25 +5,25 @@ import (
 	"time"
 )
 
-// EventKind says what an Event tells.
+// EventKind is the type of an Event.
 type EventKind string
 
-// What an observer is told.
+// Event kinds. The comments name the Event fields that each kind sets.
 const (
 	EventStarting   EventKind = "environment_starting"
 	EventInitDone   EventKind = "init_done"
 	EventInitFailed EventKind = "init_failed" // Reason: the error
 	EventInvocation EventKind = "invocation_started"
 	EventEnded      EventKind = "invocation_ended" // Result
-	EventFrozen     EventKind = "frozen"           // Reason: between invocations, by hand
-	EventThawed     EventKind = "thawed"           // Reason: the same
-	EventKilled     EventKind = "killed"           // Reason: timeout, by hand, ...
-	EventLeft       EventKind = "left_running"     // the invocation has timed out, and its handler goes on
+	EventFrozen     EventKind = "frozen"           // Reason: why it was frozen
+	EventThawed     EventKind = "thawed"           // Reason: why it was frozen
+	EventKilled     EventKind = "killed"           // Reason: why it was killed
+	EventLeft       EventKind = "left_running"     // the handler continues after its timeout
 	EventExited     EventKind = "exited"           // Reason: the exit status
 	EventLog        EventKind = "log"              // Line
-	EventAwaits     EventKind = "awaits_debugger"  // the invocation comes when one is attached
-	EventHeld       EventKind = "held"             // a debugger has stopped the process; Reason: a fault
-	EventLetGo      EventKind = "let_go"           // it runs again; Reason: a fault
+	EventAwaits     EventKind = "awaits_debugger"  // the invocation waits for a debugger
+	EventHeld       EventKind = "held"             // a debugger paused the process; Reason: any error
+	EventLetGo      EventKind = "let_go"           // the debugger resumed it; Reason: any error
 	EventThrottled  EventKind = "throttled"        // an asynchronous event waits for an environment
 	EventRetry      EventKind = "retry_scheduled"  // Delay; Reason: the error
 	EventDeadLetter EventKind = "dead_lettered"    // DeadLetter
@@ -37,11 +37,11 @@ const (
 	ReasonInitTimeout = "init timeout"
 	ReasonInitError   = "init error"
 	ReasonClosed      = "service closed"
-	ReasonRenewed     = "the program is another one now"
+	ReasonRenewed     = "function updated"
 )
 
-// Event is one observation. Fields that do not belong to the kind are zero.
-// Its slices and pointers are shared: do not change what they point to.
+// Event is a notification to the observer. Fields that do not apply to its kind are zero. Do
+// not modify its slices or pointers, which are shared.
 type Event struct {
 	// Seq counts the events of a Service from 1, in the order of delivery.
 	Seq  int64     `json:"seq"`
@@ -56,14 +56,13 @@ type Event struct {
 	// Attempt counts the deliveries of an asynchronous event from 1; it is 1
 	// for a synchronous one.
 	Attempt int `json:"attempt,omitempty"`
-	// Payload is what the function was given (EventInvocation, EventThrottled).
+	// Payload is the function's input, for EventInvocation and EventThrottled.
 	Payload []byte  `json:"payload,omitempty"`
 	Result  *Result `json:"result,omitempty"`
 	Reason  string  `json:"reason,omitempty"`
-	// Line is one line of the process's standard output or error without its
-	// end, cut at 64 KiB. Its RequestID is that of the invocation that runs or
-	// ran last when the line is read; of several at once the one that the line
-	// names as requestId, and "" if it names none.
+	// Line is a line of stdout or stderr without the newline, truncated to 64 KiB. It is
+	// attributed to the current or most recent invocation. In a concurrent process, RequestID
+	// comes from the line's requestId field, if any.
 	Line      string `json:"line,omitempty"`
 	Truncated bool   `json:"truncated,omitempty"`
 	// Delay is the scaled wait before the next attempt.
@@ -71,19 +70,18 @@ type Event struct {
 	DeadLetter *DeadLetter   `json:"dead_letter,omitempty"`
 }
 
-// maxQueuedEvents is where log lines begin to wait for the observer, so that
-// a noisy function is slowed and does not fill the memory.
+// maxQueuedEvents is the queue length at which logging blocks. It keeps a noisy function from
+// exhausting memory.
 const maxQueuedEvents = 4096
 
-// eventQueue hands events to the observer in order without making the
-// service's own steps wait for it.
+// eventQueue delivers events to the observer in order, without blocking the service.
 type eventQueue struct {
-	observer func(Event) // nil: nobody
+	observer func(Event) // may be nil
 
 	mu      sync.Mutex
 	changed sync.Cond
-	queue   []func() // the calls of the observer; nil ends run
-	seq     int64    // of the last event put
+	queue   []func() // pending observer calls; nil stops run
+	seq     int64    // sequence number of the last event
 }
 
 func newEventQueue(observer func(Event)) *eventQueue {
@@ -92,7 +90,7 @@ func newEventQueue(observer func(Event)) *eventQueue {
 	return q
 }
 
-// putLine is put for log lines: it waits while the observer lags.
+// putLine is like put, but blocks while the queue is full.
 func (q *eventQueue) putLine(event Event) {
 	q.mu.Lock()
 	for len(q.queue) >= maxQueuedEvents {
@@ -102,7 +100,7 @@ func (q *eventQueue) putLine(event Event) {
 	q.put(event)
 }
 
-// put appends an event and stamps it; it never waits for the observer.
+// put sets an event's sequence number and time, and queues it without blocking.
 func (q *eventQueue) put(event Event) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -114,7 +112,7 @@ func (q *eventQueue) put(event Event) {
 	}
 }
 
-// then has next called when the observer has seen everything put before.
+// then calls next after the observer has seen all queued events.
 func (q *eventQueue) then(next func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -122,7 +120,7 @@ func (q *eventQueue) then(next func()) {
 	q.changed.Broadcast()
 }
 
-// run delivers until it comes to nil.
+// run delivers events until it reaches a nil entry.
 func (q *eventQueue) run() {
 	for {
 		q.mu.Lock()

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-func TestAnErrorLeavesTheEnvironmentWarm(t *testing.T) {
+func TestErrorKeepsEnvironmentWarm(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	failed := r.do(command{Do: "fail", Text: "no such table"})
@@ -25,7 +25,7 @@ func TestAnErrorLeavesTheEnvironmentWarm(t *testing.T) {
 	}
 }
 
-func TestAPanicIsReportedAndEndsTheEnvironment(t *testing.T) {
+func TestPanicEndsEnvironment(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	result := r.do(command{Do: "panic", Text: "out of luck"})
@@ -45,7 +45,7 @@ func TestAPanicIsReportedAndEndsTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestAnExitFailsTheInvocation(t *testing.T) {
+func TestExitFailsInvocation(t *testing.T) {
 	for status, want := range map[int]string{
 		3: "Runtime exited with error: exit status 3",
 		0: "Runtime exited without providing a reason",
@@ -62,7 +62,7 @@ func TestAnExitFailsTheInvocation(t *testing.T) {
 	}
 }
 
-func TestAProcessIsKilledAtItsTimeout(t *testing.T) {
+func TestTimeoutKillsProcess(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Timeout = 400 * time.Millisecond })
 	result := r.do(command{Do: "sleep", Millis: 60_000})
@@ -78,15 +78,15 @@ func TestAProcessIsKilledAtItsTimeout(t *testing.T) {
 		t.Errorf("killed %+v, exited %+v", killed, exited)
 	}
 	if lines := r.lines(); !slices.Equal(lines, []string{"sleeping"}) {
-		t.Errorf("lines %q: it was to be killed in its sleep", lines)
+		t.Errorf("lines %q: the process should have been killed while sleeping", lines)
 	}
 	if next := r.do(command{}); next.Environment != "f-2" {
 		t.Errorf("environment %s, expected a new one", next.Environment)
 	}
 }
 
-// Lambda may also answer at the timeout and leave the process as it is.
-func TestAHandlerIsLeftRunningAtItsTimeout(t *testing.T) {
+// Lambda can report a timeout without killing the process.
+func TestLeaveRunningSurvivesTimeout(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Timeout, f.LeaveRunning = 400*time.Millisecond, true })
 	result := r.do(command{Do: "sleep", Millis: 1500})
@@ -97,20 +97,20 @@ func TestAHandlerIsLeftRunningAtItsTimeout(t *testing.T) {
 		t.Errorf("%+v is busy", left)
 	}
 	if next := r.do(command{}); next.FunctionError != "" || next.Environment != "f-2" {
-		t.Errorf("beside it: %+v", next)
+		t.Errorf("concurrent invocation: %+v", next)
 	}
-	// aws-lambda-go takes the refusal of its answer for a reason to exit.
+	// aws-lambda-go exits when its response is rejected.
 	eventually(t, "its end", func() bool { return len(r.of(lambda.EventExited)) > 0 })
 	left, exited := r.of(lambda.EventLeft), r.of(lambda.EventExited)
 	if len(left) != 1 || left[0].RequestID != result.RequestID || exited[0].Environment != "f-1" || exited[0].Reason != "exit status 1" || len(r.of(lambda.EventKilled)) > 0 {
 		t.Errorf("left %+v, exited %+v, killed %+v", left, exited, r.of(lambda.EventKilled))
 	}
 	if lines := r.lines(); len(lines) < 2 || lines[1] != "slept" {
-		t.Errorf("lines %q: it was to work on", lines)
+		t.Errorf("lines %q: the handler should have continued", lines)
 	}
 }
 
-func TestAnInitThatFailsFailsTheInvocation(t *testing.T) {
+func TestInitFailureFailsInvocation(t *testing.T) {
 	t.Parallel()
 	for name, want := range map[string]struct{ kind, message, killed string }{
 		"init error":          {"Config.Missing", "TABLE is not set", ""},
@@ -142,13 +142,13 @@ func TestAnInitThatFailsFailsTheInvocation(t *testing.T) {
 				}
 			}
 			if len(r.of(lambda.EventInvocation)) != 0 {
-				t.Error("an invocation was handed over")
+				t.Error("an invocation started")
 			}
 		})
 	}
 }
 
-func TestTheRuntimeAPIRefusesWhatDoesNotFit(t *testing.T) {
+func TestRuntimeAPIRejectsInvalidCalls(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(as("exit after answer"))
 	result := r.do(command{})
@@ -168,7 +168,7 @@ func TestTheRuntimeAPIRefusesWhatDoesNotFit(t *testing.T) {
 	}
 }
 
-func TestLateAnswersAreRefused(t *testing.T) {
+func TestLateResponseIsRejected(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	first := r.ask(command{Do: "describe"})
@@ -193,11 +193,11 @@ func TestLateAnswersAreRefused(t *testing.T) {
 		}
 	}
 	if got := decode(t, <-running); got.Text != "own" || got.PID != first.PID {
-		t.Errorf("answer %+v was changed by a late one", got)
+		t.Errorf("a late response changed the result to %+v", got)
 	}
 }
 
-func TestAnOversizedAnswerIsRefused(t *testing.T) {
+func TestOversizedResponseIsRejected(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, lambda.Options{})
 	r.create()
@@ -210,7 +210,7 @@ func TestAnOversizedAnswerIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheProcessGroupEndsWithItsLeader(t *testing.T) {
+func TestProcessGroupDiesWithLeader(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	child := r.ask(command{Do: "child"}).Calls
@@ -219,21 +219,21 @@ func TestTheProcessGroupEndsWithItsLeader(t *testing.T) {
 	eventually(t, "the end of the child", func() bool { return procState(child) == "" })
 }
 
-func TestADescendantOutsideTheGroupDoesNotHoldTheEnvironment(t *testing.T) {
+func TestDaemonDoesNotBlockShutdown(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, lambda.Options{})
 	r.create()
 	start := time.Now()
 	result := r.do(command{Do: "daemon"})
 	if took := time.Since(start); result.FunctionError != lambda.ErrorExit || took > 2900*time.Millisecond {
-		t.Errorf("%s after %v, expected it without waiting for the output's end", result.FunctionError, took)
+		t.Errorf("%s after %v: the result must not wait for the log pipe to close", result.FunctionError, took)
 	}
 	var daemon int
 	if _, err := fmt.Sscanf(string(result.Log), "daemon %d", &daemon); err != nil {
 		t.Fatalf("%v: %s", err, result.Log)
 	}
 	if runtime.GOOS == "linux" && procState(daemon) != "" {
-		t.Errorf("the daemon is left: %s", procState(daemon))
+		t.Errorf("the daemon survived: %s", procState(daemon))
 	}
 }
 
@@ -261,7 +261,7 @@ func TestServiceErrors(t *testing.T) {
 		}
 	}
 	if r.Environments("g") != nil || r.DeadLetters("g") != nil {
-		t.Error("an unknown function has something")
+		t.Error("an unknown function has environments or dead letters")
 	}
 	r.ask(command{Do: ""})
 	if result, err := r.Invoke(t.Context(), "f", nil); err != nil || result.FunctionError != "" {

@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-func TestKillByHand(t *testing.T) {
+func TestKill(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	running := r.background(command{Do: "sleep", Millis: 60_000})
@@ -30,7 +30,7 @@ func TestKillByHand(t *testing.T) {
 	if err := r.Kill(idle); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the end of the idle one", func() bool { return len(r.Environments("f")) == 0 })
+	eventually(t, "the idle environment to exit", func() bool { return len(r.Environments("f")) == 0 })
 	if next := r.do(command{}).Environment; next != "f-3" {
 		t.Errorf("environment %s, expected f-3", next)
 	}
@@ -45,20 +45,20 @@ func TestKillBeforeTheProcessRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := r.Kill("f-1"); err == nil {
-		t.Error("a second kill is no error")
+		t.Error("a second Kill succeeded")
 	}
 	if result := <-running; result.FunctionError != lambda.ErrorExit {
 		t.Errorf("result %+v", result)
 	}
 }
 
-func TestFreezeAndThawByHand(t *testing.T) {
+func TestFreezeAndThaw(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	running := r.background(command{Do: "sleep", Millis: 100, Text: "late"})
 	busy := r.environment(lambda.StateBusy)
 	if err := r.Thaw(busy.ID); !errors.Is(err, lambda.ErrState) {
-		t.Errorf("thaw of a running one: %v", err)
+		t.Errorf("Thaw while running: %v", err)
 	}
 	if err := r.Freeze(busy.ID); err != nil {
 		t.Fatal(err)
@@ -76,7 +76,7 @@ func TestFreezeAndThawByHand(t *testing.T) {
 	case <-time.After(300 * time.Millisecond):
 	}
 	if other := r.do(command{}); other.Environment != "f-2" {
-		t.Errorf("environment %s, expected another one meanwhile", other.Environment)
+		t.Errorf("environment %s, expected a different one during the freeze", other.Environment)
 	}
 	if err := r.Thaw(busy.ID); err != nil {
 		t.Fatal(err)
@@ -85,7 +85,7 @@ func TestFreezeAndThawByHand(t *testing.T) {
 		t.Errorf("answer %+v", got)
 	}
 	if err := r.Freeze(busy.ID); !errors.Is(err, lambda.ErrState) {
-		t.Errorf("freeze of an idle one: %v", err)
+		t.Errorf("Freeze while idle: %v", err)
 	}
 	r.idle()
 	var reasons []string
@@ -99,7 +99,7 @@ func TestFreezeAndThawByHand(t *testing.T) {
 	}
 }
 
-func TestTheTimeoutKillsAFrozenProcess(t *testing.T) {
+func TestTimeoutKillsFrozenProcess(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Timeout = 500 * time.Millisecond })
@@ -113,7 +113,7 @@ func TestTheTimeoutKillsAFrozenProcess(t *testing.T) {
 	}
 }
 
-func TestAFrozenProcessOutlivesAnIgnoredTimeout(t *testing.T) {
+func TestIgnoreTimeoutSparesFrozenProcess(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Timeout, f.IgnoreTimeout = 100*time.Millisecond, true })
@@ -131,7 +131,7 @@ func TestAFrozenProcessOutlivesAnIgnoredTimeout(t *testing.T) {
 	}
 }
 
-func TestTheObserverMayInjectFaults(t *testing.T) {
+func TestObserverCanInjectFaults(t *testing.T) {
 	var s *lambda.Service
 	s = lambda.New(lambda.Options{Observer: func(event lambda.Event) {
 		if event.Kind == lambda.EventInvocation && event.Attempt == 1 {
@@ -160,7 +160,7 @@ func TestTheObserverMayInjectFaults(t *testing.T) {
 	}
 }
 
-func TestAKillFromOutsideIsNoticed(t *testing.T) {
+func TestExternalKillIsDetected(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	first := r.ask(command{})

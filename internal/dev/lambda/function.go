@@ -35,78 +35,73 @@ const (
 	maxEnvBytes     = 4096
 )
 
-// Function describes a function to run. The zero value of every field but Name
-// and Bootstrap is usable.
+// Function describes a function to run. Only Name and Bootstrap are required.
 type Function struct {
 	// Name has 1 to 64 letters, digits, hyphens or underscores.
 	Name string
-	// Bootstrap is the path of the executable, and Args are what it is started with: none
-	// for a program that is the function itself.
+	// Bootstrap is the path of the executable, and Args are its arguments.
 	Bootstrap string
 	Args      []string
-	// Root is the folder with the function's files, its task root and working directory;
-	// "": that of the Bootstrap.
+	// Root is the task root and working directory. The default is the directory of Bootstrap.
 	Root string
-	// Handler is what a runtime client calls in those files; "": "bootstrap".
+	// Handler is the handler name passed to the runtime. The default is "bootstrap".
 	Handler string
-	// Env is what the function finds in its environment besides Lambda's own
-	// variables. Those are reserved and refused, the credentials excepted.
+	// Env holds additional environment variables. It can override the credentials, but not
+	// Lambda's other reserved variables.
 	Env map[string]string
-	// EnvFor, where it is set, adds variables for one environment, such as an
-	// endpoint of its own that can be cut off. It is called once per process,
-	// from several goroutines, with the environment's id, and must not block;
-	// what Create would refuse fails the invocation.
+	// EnvFor, if set, returns extra variables for one environment, such as a dedicated endpoint.
+	// It is called once per process, possibly concurrently, and must not block. Invalid
+	// variables fail the invocation.
 	EnvFor func(environment string) map[string]string
-	// Timeout is what an invocation may take before its process is killed;
-	// 0 means 3 s, at most 15 minutes. Init does not count.
+	// Timeout limits an invocation, excluding init. The default is 3 seconds and the maximum is
+	// 15 minutes.
 	Timeout time.Duration
-	// IgnoreTimeout only announces the deadline and does not kill at it, so
-	// that a process frozen by hand can outlive it.
+	// IgnoreTimeout reports the deadline to the function but does not enforce it. This lets a
+	// frozen process resume after its deadline.
 	IgnoreTimeout bool
-	// LeaveRunning answers an invocation at its Timeout and leaves its process as it is, which
-	// Lambda may do too. The handler works on; its answer is refused, and the process gets
-	// another invocation when it asks for one.
+	// LeaveRunning fails an invocation at its timeout without killing the process, as Lambda
+	// sometimes does. The handler's late response is rejected, but the process can be reused.
 	LeaveRunning bool
-	// MaxConcurrency is how many invocations a process is given at once. Above 1 the function
-	// runs as on Lambda's managed instances; see the package comment. 0 means 1.
+	// MaxConcurrency limits concurrent invocations in a process. The default is 1.
+	//
+	// A higher value emulates managed instances and sets AWS_LAMBDA_MAX_CONCURRENCY. The process
+	// is not frozen between invocations. A timeout fails one invocation and leaves all handlers
+	// running. An exit fails all of the process's invocations.
 	MaxConcurrency int
-	// MemoryMB is told to the function and not enforced; 0 means 128.
+	// MemoryMB is reported to the function but not enforced. The default is 128.
 	MemoryMB int
-	// MaxEnvironments bounds the environments at one time;
-	// 0 means 10.
+	// MaxEnvironments limits the number of processes. The default is 10.
 	MaxEnvironments int
-	// Retries is how often a failed asynchronous event is tried again, 0 to 2.
-	// Unlike in Lambda 0 means none.
+	// Retries is the number of retries for a failed asynchronous event, from 0 to 2. Unlike in
+	// Lambda, the default is 0.
 	Retries int
-	// RetryDelays are the waits before the retries; nil means 1 and 2 minutes,
-	// and the last is repeated where they are too few. See Options.Speed.
+	// RetryDelays are the delays before retries. The last delay repeats if needed. The default
+	// is 1 and 2 minutes. See Options.Speed.
 	RetryDelays []time.Duration
-	// Standstill is a file of this function's own. With it the function's time stands still
-	// while a debugger holds one of its processes: its timeouts wait, and by the file its
-	// processes know, as package clock has it. "": a debugger changes nothing.
+	// Standstill is the path of this function's pause file; see package clock. If it is set,
+	// debugger pauses are recorded there and do not count toward timeouts.
 	Standstill string
-	// AwaitDebugger keeps the first invocation of each process back until a debugger is
-	// attached to it and lets it run. It wants a Standstill.
+	// AwaitDebugger delays each process's first invocation until a debugger attaches and resumes
+	// it. It requires Standstill.
 	AwaitDebugger bool
 	// MaxEventAge is how long an asynchronous event may wait, 1 minute to 6
 	// hours; 0 means 6 hours. See Options.Speed.
 	MaxEventAge time.Duration
 }
 
-// function is a Function in operation. Service.mu guards what follows the
-// Function.
+// function is a Function with its runtime state, which Service.mu guards.
 type function struct {
 	Function
 	arn          string
 	environments []*environment
 	numbered     int
 	deadLetters  []DeadLetter
-	updated      time.Time // environments from before have the former program and numbers
+	updated      time.Time // older environments have outdated code or settings
 	deleted      bool
 	standstill   clock.Pauses
 }
 
-// now is the time without the function's standstills. Its deadlines are of this time.
+// now returns the time excluding debugger pauses. The function's deadlines use this clock.
 func (fn *function) now() time.Time {
 	now := time.Now()
 	return now.Add(-fn.standstill.Total(now))
@@ -114,7 +109,7 @@ func (fn *function) now() time.Time {
 
 var namePattern = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
 
-// prepare checks a Function and returns a copy that shares nothing with it, with its defaults.
+// prepare validates f and returns a deep copy with defaults applied.
 func (f Function) prepare() (Function, error) {
 	if err := supported(); err != nil {
 		return f, fmt.Errorf("lambda: function %q: %w", f.Name, err)
@@ -134,7 +129,7 @@ func (f Function) prepare() (Function, error) {
 	}
 	bootstrap, err := filepath.Abs(f.Bootstrap)
 	root, wrong := filepath.Abs(cmp.Or(f.Root, filepath.Dir(bootstrap)))
-	if err := errors.Join(err, wrong); err != nil { // there is no current folder
+	if err := errors.Join(err, wrong); err != nil { // the working directory does not exist
 		return f, fmt.Errorf("lambda: function %q: %w", f.Name, err)
 	}
 	f.Bootstrap, f.Root = bootstrap, root
@@ -143,32 +138,32 @@ func (f Function) prepare() (Function, error) {
 
 // validate checks a Function with its defaults filled in.
 func (f Function) validate() error {
-	refuse := func(field, format string, args ...any) error { return fmt.Errorf(field+" "+format, args...) }
+	invalid := func(field, format string, args ...any) error { return fmt.Errorf(field+" "+format, args...) }
 	switch {
 	case !namePattern.MatchString(f.Name):
-		return refuse("Name", "must have 1 to 64 letters, digits, hyphens or underscores")
+		return invalid("Name", "must have 1 to 64 letters, digits, hyphens or underscores")
 	case f.Timeout < 0 || f.Timeout > maxTimeout:
-		return refuse("Timeout", "is %v, expected more than 0 and at most %v; set IgnoreTimeout to run longer", f.Timeout, maxTimeout)
+		return invalid("Timeout", "is %v, expected more than 0 and at most %v; set IgnoreTimeout to run longer", f.Timeout, maxTimeout)
 	case f.MemoryMB < DefaultMemoryMB || f.MemoryMB > maxMemoryMB:
-		return refuse("MemoryMB", "is %d, expected %d to %d; leave it 0 for %d", f.MemoryMB, DefaultMemoryMB, maxMemoryMB, DefaultMemoryMB)
+		return invalid("MemoryMB", "is %d, expected %d to %d; leave it 0 for %d", f.MemoryMB, DefaultMemoryMB, maxMemoryMB, DefaultMemoryMB)
 	case f.MaxEnvironments < 0 || f.MaxEnvironments > maxEnvironments:
-		return refuse("MaxEnvironments", "is %d, expected 1 to %d; leave it 0 for %d", f.MaxEnvironments, maxEnvironments, DefaultMaxEnvironments)
+		return invalid("MaxEnvironments", "is %d, expected 1 to %d; leave it 0 for %d", f.MaxEnvironments, maxEnvironments, DefaultMaxEnvironments)
 	case f.MaxConcurrency < 0 || f.MaxConcurrency > maxConcurrency:
-		return refuse("MaxConcurrency", "is %d, expected 1 to %d; leave it 0 for 1", f.MaxConcurrency, maxConcurrency)
+		return invalid("MaxConcurrency", "is %d, expected 1 to %d; leave it 0 for 1", f.MaxConcurrency, maxConcurrency)
 	case f.Retries < 0 || f.Retries > maxRetries:
-		return refuse("Retries", "is %d, expected 0 to %d", f.Retries, maxRetries)
+		return invalid("Retries", "is %d, expected 0 to %d", f.Retries, maxRetries)
 	case len(f.RetryDelays) == 0 && f.Retries > 0:
-		return refuse("RetryDelays", "is empty while Retries is %d; give a delay or leave it nil for 1 and 2 minutes", f.Retries)
+		return invalid("RetryDelays", "is empty while Retries is %d; give a delay or leave it nil for 1 and 2 minutes", f.Retries)
 	case f.MaxEventAge < minEventAge || f.MaxEventAge > DefaultMaxEventAge:
-		return refuse("MaxEventAge", "is %v, expected %v to %v; to see it sooner raise Options.Speed", f.MaxEventAge, minEventAge, DefaultMaxEventAge)
+		return invalid("MaxEventAge", "is %v, expected %v to %v; for faster expiry, raise Options.Speed", f.MaxEventAge, minEventAge, DefaultMaxEventAge)
 	}
 	for _, delay := range f.RetryDelays {
 		if delay < 0 {
-			return refuse("RetryDelays", "has %v, expected 0 or more", delay)
+			return invalid("RetryDelays", "has %v, expected 0 or more", delay)
 		}
 	}
 	if info, err := os.Stat(f.Root); f.Root != "" && (err != nil || !info.IsDir()) {
-		return refuse("Root", "%q is no folder, expected the one with the function's files", f.Root)
+		return invalid("Root", "%q is not a directory", f.Root)
 	}
 	return cmp.Or(validateEnv(f.Env), checkBootstrap(f.Bootstrap))
 }
@@ -180,11 +175,11 @@ func (f Function) retryDelay(attempts int) time.Duration {
 
 var keyPattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9_]+$`)
 
-// logStreamVariable names an environment's log stream, which no other has.
+// logStreamVariable holds the log stream name, which is unique to an environment.
 const logStreamVariable = "AWS_LAMBDA_LOG_STREAM_NAME"
 
-// reserved are the variables that Lambda sets itself. The credentials are
-// not here: a function under test may need those of its endpoint.
+// reserved lists the variables that Lambda sets. It omits the credentials, because a function
+// may need different ones for its endpoint.
 var reserved = []string{
 	"_HANDLER", "_X_AMZN_TRACE_ID", "AWS_DEFAULT_REGION", "AWS_REGION", "AWS_EXECUTION_ENV",
 	"AWS_LAMBDA_FUNCTION_NAME", "AWS_LAMBDA_FUNCTION_MEMORY_SIZE", "AWS_LAMBDA_FUNCTION_VERSION",
@@ -197,7 +192,7 @@ func validateEnv(env map[string]string) error {
 	for key, value := range env {
 		switch {
 		case slices.Contains(reserved, key):
-			return fmt.Errorf("environment variable %s is reserved by Lambda, which sets it itself: remove it", key)
+			return fmt.Errorf("environment variable %s is reserved by Lambda: remove it", key)
 		case !keyPattern.MatchString(key):
 			return fmt.Errorf("environment variable %q: expected a name of two or more letters, digits and underscores that begins with a letter", key)
 		case slices.Contains([]byte(value), 0):
@@ -211,8 +206,7 @@ func validateEnv(env map[string]string) error {
 	return nil
 }
 
-// environ is the whole environment of a process: Lambda's variables and the
-// function's own, nothing of the runner's.
+// environ returns a process's environment variables. Nothing is inherited from the runner.
 func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, error) {
 	own := f.Env
 	if f.EnvFor != nil {
@@ -250,7 +244,7 @@ func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, e
 		vars["AWS_LAMBDA_LOG_FORMAT"] = "JSON"
 	}
 	if own["AWS_ACCESS_KEY_ID"] != "" {
-		delete(vars, "AWS_SESSION_TOKEN") // the dummy belongs to the dummy key
+		delete(vars, "AWS_SESSION_TOKEN") // the dummy token is valid only with the dummy key
 	}
 	maps.Copy(vars, own)
 	if f.Standstill != "" {
@@ -264,8 +258,7 @@ func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, e
 	return list, nil
 }
 
-// checkBootstrap finds before the first invocation what would make every one
-// fail: no file, no permission, built for another machine.
+// checkBootstrap checks that the file exists, is executable and was built for this platform.
 func checkBootstrap(path string) error {
 	if path == "" {
 		return errors.New("the path of the bootstrap is empty, expected the function's executable")
@@ -299,20 +292,20 @@ func buildHint() string {
 	return fmt.Sprintf("build it with GOOS=%s GOARCH=%s", runtime.GOOS, runtime.GOARCH)
 }
 
-// explainStart adds to the error of a start what to do about it. Create has
-// checked the file and the folder, but they may have been replaced since.
+// explainStart adds a remedy to a start error. The files may have changed since Create checked
+// them.
 func explainStart(f Function, err error) error {
 	isGone := func(path string) bool {
 		_, err := os.Stat(path)
 		return errors.Is(err, fs.ErrNotExist)
 	}
 	switch {
-	case isGone(f.Root) && !isGone(f.Bootstrap): // the system's error names the program all the same
-		return fmt.Errorf("the function's folder %s does not exist any more: move it back, or start anew with the folder that has its files now", f.Root)
+	case isGone(f.Root) && !isGone(f.Bootstrap): // the OS error misleadingly names the executable
+		return fmt.Errorf("the function's directory %s no longer exists: restore it, or restart with the new path", f.Root)
 	case errors.Is(err, syscall.ENOEXEC):
-		return fmt.Errorf("%w: it is not for this machine; %s", err, buildHint())
+		return fmt.Errorf("%w: built for another platform; %s", err, buildHint())
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%w: it, or the interpreter that it names, does not exist; build it again", err)
+		return fmt.Errorf("%w: the executable or its interpreter does not exist; rebuild it", err)
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("%w: run `chmod +x %s`", err, f.Bootstrap)
 	default:

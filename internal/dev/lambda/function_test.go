@@ -24,8 +24,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// role makes the test binary something else than a test: the function under
-// test, or a runner that gets killed.
+// role names the variable that makes the test binary act as a function or a runner.
 const role = "TEST_ROLE"
 
 func TestMain(m *testing.M) {
@@ -59,7 +58,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// command is what the function is asked to do.
+// command is the test function's input.
 type command struct {
 	Do     string
 	Text   string
@@ -67,11 +66,11 @@ type command struct {
 	Millis int
 }
 
-// answer is what it answers.
+// answer is the test function's response.
 type answer struct {
 	PID      int
 	Text     string
-	Calls    int // of this process
+	Calls    int // invocations handled by this process
 	Env      []string
 	Args     []string
 	Function string
@@ -109,7 +108,7 @@ func handle(ctx context.Context, c command) (answer, error) {
 		os.Exit(c.Number)
 	case "fail":
 		return a, errors.New(c.Text)
-	case "fail times": // by request id: a retry has that of the first attempt
+	case "fail times": // counted by request ID, which retries share
 		seen, _ := callsByID.LoadOrStore(request.AwsRequestID, new(int))
 		count := seen.(*int)
 		*count++
@@ -149,7 +148,7 @@ func handle(ctx context.Context, c command) (answer, error) {
 
 const runtimePath = "/2018-06-01/runtime/"
 
-// request is one call of a Runtime API; without an answer it is nil.
+// request calls the Runtime API. It returns nil if there is no response.
 func request(method, address, path, body string) *http.Response {
 	r, err := http.NewRequestWithContext(context.Background(), method, "http://"+address+runtimePath+path, strings.NewReader(body))
 	if err != nil {
@@ -164,7 +163,7 @@ func request(method, address, path, body string) *http.Response {
 	return response
 }
 
-// post returns the status, or 0 if there is no answer.
+// post returns the status, or 0 if there is no response.
 func post(address, path, body string) int {
 	if response := request(http.MethodPost, address, path, body); response != nil {
 		return response.StatusCode
@@ -184,7 +183,7 @@ func reportInitError() {
 	fmt.Println("init error answered with", runtimePost("init/error", `{"errorType":"Config.Missing","errorMessage":"TABLE is not set"}`))
 }
 
-// answerAndExit is a runtime that ends after its answer.
+// answerAndExit is a runtime that exits after one invocation.
 func answerAndExit() {
 	id := runtimeNext().Header.Get("Lambda-Runtime-Aws-Request-Id")
 	fmt.Println("answer to a stranger:", runtimePost("invocation/stranger/response", `{}`))

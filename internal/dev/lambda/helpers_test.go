@@ -16,7 +16,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-// recorder is an observer that keeps what it is told.
+// recorder is an observer that stores all events.
 type recorder struct {
 	mu     sync.Mutex
 	events []lambda.Event
@@ -38,7 +38,7 @@ func (r *recorder) of(kind lambda.EventKind) []lambda.Event {
 	return slices.DeleteFunc(r.all(), func(e lambda.Event) bool { return e.Kind != kind })
 }
 
-// kinds lists the kinds in order, log lines excepted.
+// kinds lists the event kinds in order, excluding log lines.
 func (r *recorder) kinds() []lambda.EventKind {
 	var list []lambda.EventKind
 	for _, e := range r.all() {
@@ -57,8 +57,8 @@ func (r *recorder) lines() []string {
 	return list
 }
 
-// rig is a Service with a recorder, closed at the end of the test, after which
-// none of the processes that it ever had may be left.
+// rig is a Service with a recorder. Test cleanup closes it and checks that no process
+// survives.
 type rig struct {
 	*lambda.Service
 	*recorder
@@ -76,7 +76,7 @@ func newRig(t *testing.T, options lambda.Options) *rig {
 		}
 		for _, event := range r.all() {
 			if event.PID != 0 && procState(event.PID) != "" {
-				t.Errorf("process %d of %s is left", event.PID, event.Environment)
+				t.Errorf("process %d of %s survived", event.PID, event.Environment)
 			}
 		}
 	})
@@ -121,7 +121,7 @@ func (r *rig) do(c command) lambda.Result {
 	return result
 }
 
-// ask is do for a command that succeeds.
+// ask is like do, but requires success and decodes the response.
 func (r *rig) ask(c command) answer {
 	r.t.Helper()
 	return decode(r.t, r.do(c))
@@ -155,7 +155,7 @@ func (r *rig) idle() {
 	}
 }
 
-// background starts an invocation and returns where its result comes.
+// background starts an invocation and returns a channel for its result.
 func (r *rig) background(c command) <-chan lambda.Result {
 	results := make(chan lambda.Result, 1)
 	go func() {
@@ -184,12 +184,12 @@ func (r *rig) environment(state lambda.State) lambda.Environment {
 	return found
 }
 
-// eventually polls; the bound is for a loaded machine only.
+// eventually polls until ok returns true. The timeout is generous to allow for a busy machine.
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
 	for end := time.Now().Add(20 * time.Second); !ok(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatalf("no sign of %s", what)
+			t.Fatalf("timed out waiting for %s", what)
 		}
 	}
 }

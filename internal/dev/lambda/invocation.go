@@ -11,22 +11,21 @@ import (
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 )
 
-// Result is what became of an invocation.
+// Result is the outcome of an invocation.
 type Result struct {
 	RequestID   string `json:"request_id"`
 	Environment string `json:"environment"`
-	// Payload is the function's answer, or the error as Lambda renders it.
+	// Payload is the function's response, or the error in Lambda's format.
 	Payload []byte `json:"payload,omitempty"`
-	// FunctionError is the type of the error, empty if there was none. Lambda's
-	// own are Sandbox.Timedout, Runtime.ExitError, Runtime.InvalidEntrypoint and
-	// Function.ResponseSizeTooLarge; any other comes from the function.
+	// FunctionError is the error type, or empty on success. Lambda itself reports
+	// Sandbox.Timedout, Runtime.ExitError, Runtime.InvalidEntrypoint and
+	// Function.ResponseSizeTooLarge.
 	FunctionError string `json:"function_error,omitempty"`
 	// ErrorMessage is the message of the error, empty if there was none.
 	ErrorMessage string `json:"error_message,omitempty"`
-	// Duration is the time from the hand-over to the answer, init not counted.
+	// Duration is the invocation's running time, excluding init.
 	Duration time.Duration `json:"duration"`
-	// Log is the end of what the process said from its start or hand-over to the answer, at
-	// most 4 KB.
+	// Log is the last 4 KB of the invocation's output, including init on a cold start.
 	Log []byte `json:"-"`
 }
 
@@ -40,8 +39,8 @@ const (
 	errorUnknownReport = "Runtime.UnknownReason"
 )
 
-// invocation is one delivery to an environment. Service.mu guards it from
-// answered on; done is closed once the environment is at rest or gone.
+// invocation is one delivery to an environment. Service.mu guards its mutable fields. The done
+// channel closes when the environment becomes idle or exits.
 type invocation struct {
 	id      string
 	traceID string
@@ -50,36 +49,36 @@ type invocation struct {
 	event   *asyncEvent // nil: synchronous
 	done    chan struct{}
 
-	started     time.Time     // when it was handed over; zero: not yet
-	deadline    time.Time     // that the function is told
-	ends        time.Time     // when it times out, as function.now has it; zero: never
-	log         []byte        // the end of it
+	started     time.Time     // zero until the process receives it
+	deadline    time.Time     // deadline reported to the function
+	ends        time.Time     // timeout on the function.now clock; zero for none
+	log         []byte        // tail of the output
 	retriesInit bool          // its first init timed out
-	initTime    time.Duration // of the second init, which counts toward the timeout
+	initTime    time.Duration // duration of the second init, which counts toward the timeout
 	answered    bool
 	leftRunning bool // it has timed out, and its handler still runs
 	result      Result
-	interrupted bool // Close came first
+	interrupted bool // interrupted by Close
 }
 
 func newInvocation(id string, payload []byte) *invocation {
 	return &invocation{id: id, traceID: newTraceID(), payload: payload, attempt: 1, done: make(chan struct{})}
 }
 
-// failure renders an error of Lambda's own as Lambda does.
+// failure builds the result for an error that Lambda itself reports.
 func failure(inv *invocation, kind, message string) Result {
 	message = fmt.Sprintf("RequestId: %s Error: %s", inv.id, message)
 	return Result{Payload: runtimeapi.NewFailure(kind, message).Report, FunctionError: kind, ErrorMessage: message}
 }
 
-// reported takes over an error that the function reported.
+// reported builds the result for an error that the function reported.
 func reported(f *runtimeapi.Failure) Result {
 	var report runtimeapi.Report
-	_ = json.Unmarshal(f.Report, &report) // else the type is all there is
+	_ = json.Unmarshal(f.Report, &report) // if the report is malformed, only the type is used
 	return Result{Payload: f.Report, FunctionError: cmp.Or(report.Type, f.Type, errorUnknownReport), ErrorMessage: report.Message}
 }
 
-// newRequestID is a random UUID, as Lambda's are.
+// newRequestID returns a random UUID.
 func newRequestID() string {
 	b := make([]byte, 16)
 	rand.Read(b)

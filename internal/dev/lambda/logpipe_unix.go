@@ -12,10 +12,9 @@ import (
 	"unsafe"
 )
 
-// logPipe carries a process's output. Unlike a plain pipe it can tell when all
-// that was written up to now has been read and handled, so that a function's
-// lines come before the end of the invocation that wrote them. It counts bytes,
-// so that lines that keep coming do not matter.
+// logPipe carries a process's output and tracks how much has been handled. This lets the
+// service deliver an invocation's log lines before its result, even if the process keeps
+// writing.
 type logPipe struct {
 	reader, writer *os.File
 	raw            syscall.RawConn
@@ -23,7 +22,7 @@ type logPipe struct {
 	mu      sync.Mutex
 	changed *sync.Cond
 	read    int64 // bytes taken out of the pipe
-	handled int64 // bytes of these that are dealt with
+	handled int64 // bytes that the reader has processed
 	ended   bool
 }
 
@@ -41,8 +40,7 @@ func newLogPipe() (*logPipe, error) {
 	return p, nil
 }
 
-// Read reads what the process wrote. A call says that what the one before
-// returned is handled.
+// Read reads the process's output. Each call marks the previously returned bytes as handled.
 func (p *logPipe) Read(buffer []byte) (int, error) {
 	p.mu.Lock()
 	p.handled = p.read
@@ -51,7 +49,7 @@ func (p *logPipe) Read(buffer []byte) (int, error) {
 	var n int
 	var err error
 	waitErr := p.raw.Read(func(fd uintptr) bool {
-		p.mu.Lock() // the read does not block; it and the count are one step
+		p.mu.Lock() // makes the nonblocking read and the count atomic
 		defer p.mu.Unlock()
 		for {
 			if n, err = syscall.Read(int(fd), buffer); err != syscall.EINTR {
@@ -76,7 +74,7 @@ func (p *logPipe) Read(buffer []byte) (int, error) {
 	return 0, waitErr
 }
 
-// drain waits until what the process had written is handled, at most that long.
+// drain waits up to limit until all output written so far has been handled.
 func (p *logPipe) drain(limit time.Duration) {
 	late := false
 	timer := time.AfterFunc(limit, func() {
@@ -93,7 +91,7 @@ func (p *logPipe) drain(limit time.Duration) {
 	}
 }
 
-// unread is how many bytes wait in the pipe.
+// unread returns the number of bytes buffered in the pipe.
 func (p *logPipe) unread() int64 {
 	var count int32
 	err := p.raw.Control(func(fd uintptr) {
@@ -107,12 +105,12 @@ func (p *logPipe) unread() int64 {
 	return int64(count)
 }
 
-// closeWriter gives up the runner's end for writing, so that reading ends with
-// the process.
+// closeWriter closes the runner's write end, so that the reader gets EOF when the process
+// exits.
 func (p *logPipe) closeWriter() { _ = p.writer.Close() }
 
-// end lets the reader finish what is left. A descendant of the process that
-// left its group may hold the pipe open: after the limit reading ends anyway.
+// end sets a deadline for reading the remaining output. A descendant outside the process group
+// could otherwise keep the pipe open forever.
 func (p *logPipe) end(limit time.Duration) {
 	_ = p.reader.SetReadDeadline(time.Now().Add(limit))
 }

@@ -2,20 +2,20 @@ package lambda
 
 import "syscall"
 
-// unreadRequest asks how many bytes wait in a pipe (FIONREAD).
+// unreadRequest is the FIONREAD ioctl.
 const unreadRequest = 0x4004667f
 
-// processAttributes only make a process group: macOS has no signal for the
-// death of a parent. See the package comment for what ends orphans there.
+// processAttributes creates a process group. macOS has no parent-death signal; see the package
+// comment.
 func processAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true}
 }
 
-// debugged finds no debugger: macOS has no /proc to see one in.
+// debugged always returns false, because detection requires /proc.
 func (p *process) debugged() (attached, held bool) { return false, false }
 
-// wait returns the exit status once the process has ended. Unlike on Linux
-// what is left of its group goes on. Call it once.
+// wait waits for the process and returns its exit status. Unlike on Linux, it does not kill
+// the rest of the group. Call it once.
 func (p *process) wait() string {
 	state, err := p.handle.Wait()
 	p.mu.Lock()
@@ -23,5 +23,5 @@ func (p *process) wait() string {
 	return p.reap(state, err)
 }
 
-// killStrays does nothing: macOS has no /proc to find them in.
+// killStrays does nothing, because finding descendants requires /proc.
 func killStrays(string) {}

@@ -10,7 +10,7 @@ import (
 	"unsafe"
 )
 
-// unreadRequest asks how many bytes wait in a pipe (FIONREAD).
+// unreadRequest is the FIONREAD ioctl.
 const unreadRequest = syscall.TIOCINQ
 
 // processAttributes ask the kernel to kill the process when the thread that
@@ -19,9 +19,8 @@ func processAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// wait returns the exit status once the process has ended, and ends what is
-// left of its group before: until the leader is reaped, the group's id cannot
-// belong to a stranger. Call it once.
+// wait waits for the process and returns its exit status. It kills the rest of the group
+// before reaping the leader, while the group ID cannot be reused. Call it once.
 func (p *process) wait() string {
 	awaitZombie(p.pid)
 	p.kill()
@@ -30,8 +29,8 @@ func (p *process) wait() string {
 	return p.reap(p.handle.Wait())
 }
 
-// debugged reports whether a debugger is attached, and whether it holds the process now. A
-// process that was stopped by a signal alone is not held.
+// debugged reports whether a debugger is attached and whether it has paused the process.
+// SIGSTOP alone is not a debugger pause.
 func (p *process) debugged() (attached, held bool) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid))
 	if err != nil {
@@ -41,8 +40,8 @@ func (p *process) debugged() (attached, held bool) {
 	return attached, attached && bytes.Contains(status, []byte("\nState:\tt"))
 }
 
-// awaitZombie waits for the end of a child without reaping it. Should the
-// kernel refuse, reaping waits instead.
+// awaitZombie waits for a child to exit without reaping it. It returns early if the system
+// call fails.
 func awaitZombie(pid int) {
 	const (
 		byPID  = 1 // P_PID
@@ -59,10 +58,8 @@ func awaitZombie(pid int) {
 	}
 }
 
-// killStrays ends what an environment's process has started outside of its group, and
-// returns when none is left. Lambda ends everything there is in an environment. The
-// variable that names the log stream is in that environment only, and each process inherits
-// it.
+// killStrays kills an environment's descendants outside its process group, as Lambda does, and
+// waits for them. It finds them by their inherited log stream variable.
 func killStrays(logStream string) {
 	mark := []byte(logStreamVariable + "=" + logStream + "\x00")
 	for found := true; found; {
@@ -73,8 +70,8 @@ func killStrays(logStream string) {
 			if err != nil {
 				continue
 			}
-			if stray, err := os.FindProcess(pid); err == nil { // by a handle: its number may be another's next
-				if environ, _ := os.ReadFile(path); bytes.Contains(environ, mark) { // one that has ended has none
+			if stray, err := os.FindProcess(pid); err == nil { // the handle protects against PID reuse
+				if environ, _ := os.ReadFile(path); bytes.Contains(environ, mark) { // empty after the process exits
 					found = true
 					_ = stray.Kill()
 				}

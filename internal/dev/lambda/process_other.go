@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// supported refuses: without process groups, SIGSTOP and SIGKILL there is no
-// local Lambda. What follows makes the package compile.
+// supported returns an error, because the emulator needs process groups and Unix signals. The
+// stubs below let the package compile.
 func supported() error {
-	return fmt.Errorf("the local Lambda runs on linux and darwin and not on %s: %w", runtime.GOOS, errors.ErrUnsupported)
+	return fmt.Errorf("the Lambda emulator supports linux and darwin, not %s: %w", runtime.GOOS, errors.ErrUnsupported)
 }
 
 type process struct{ pid int }

@@ -15,13 +15,12 @@ type process struct {
 	handle *os.Process
 
 	mu     sync.Mutex
-	reaped bool // the id may belong to a stranger by now
+	reaped bool // the PID may have been reused
 }
 
 func supported() error { return nil }
 
-// startProcess starts a function's program in a process group of its own. Its output goes
-// to output, its input is empty.
+// startProcess starts a function in a new process group, with empty standard input.
 func startProcess(by forker, f Function, env []string, output *os.File) (*process, error) {
 	input, err := os.Open(os.DevNull)
 	if err != nil {
@@ -43,7 +42,7 @@ func startProcess(by forker, f Function, env []string, output *os.File) (*proces
 func (p *process) stop() error   { return p.signal(syscall.SIGSTOP) }
 func (p *process) resume() error { return p.signal(syscall.SIGCONT) }
 
-// kill ends the group; one that has ended already is no error.
+// kill kills the process group if it still exists.
 func (p *process) kill() { _ = p.signal(syscall.SIGKILL) }
 
 func (p *process) signal(signal syscall.Signal) error {
@@ -58,8 +57,7 @@ func (p *process) signal(signal syscall.Signal) error {
 	return nil
 }
 
-// reap notes the end, after which no signal is sent any more, and returns the
-// exit status in the words of os.ProcessState. p.mu is held.
+// reap disables further signals and returns the formatted exit status. p.mu must be held.
 func (p *process) reap(state *os.ProcessState, err error) string {
 	p.reaped = true
 	if err != nil {

@@ -14,11 +14,10 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-// orphans are the processes of the runner that gets killed.
+// orphans holds the PIDs of the killed runner's functions.
 type orphans struct{ Running, Frozen, Idle int }
 
-// runRunner is the runner: it starts three environments, tells their ids and
-// waits to be killed.
+// runRunner starts three environments, prints their PIDs and waits to be killed.
 func runRunner() {
 	self, err := os.Executable()
 	if err != nil {
@@ -83,10 +82,10 @@ func TestFunctionsEndWithAKilledRunner(t *testing.T) {
 	runner.Process.Kill()
 	runner.Wait()
 	if err != nil {
-		t.Fatal("the runner said nothing:", err)
+		t.Fatal("no output from the runner:", err)
 	}
 	killed := time.Now()
-	if runtime.GOOS != "linux" { // there it ends with its invocation
+	if runtime.GOOS != "linux" { // on macOS, a busy process first finishes its invocation
 		syscall.Kill(o.Running, syscall.SIGKILL)
 	}
 	for name, pid := range map[string]int{"running": o.Running, "frozen": o.Frozen, "idle": o.Idle} {

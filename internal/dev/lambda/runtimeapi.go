@@ -17,10 +17,9 @@ import (
 )
 
 const (
-	// maxResponse is the service's own limit in bytes, with its own slack.
+	// maxResponse is Lambda's response size limit in bytes.
 	maxResponse = MaxPayload + 100
-	// drainLimit bounds the wait for log lines before an answer is taken; it is
-	// reached only if the observer lags that much.
+	// drainLimit is how long a response waits for a slow observer to handle earlier log lines.
 	drainLimit = 10 * time.Second
 )
 
@@ -55,7 +54,7 @@ func (a *runtimeAPI) serve(listener net.Listener) {
 	}
 }
 
-// close ends the connections and waits for the calls; the environment is gone.
+// close closes the connections and waits for their handlers.
 func (a *runtimeAPI) close() {
 	ctx, cancel := context.WithTimeout(context.Background(), leftovers)
 	defer cancel()
@@ -89,7 +88,7 @@ func wrongRequestID(format, id string) *runtimeapi.Refusal {
 	return runtimeapi.NewRefusal(http.StatusBadRequest, "InvalidRequestID", fmt.Sprintf(format, id))
 }
 
-// next answers with an invocation once there is one.
+// next blocks until an invocation is available and sends it.
 func (a *runtimeAPI) next(w http.ResponseWriter, r *http.Request) {
 	a.logs.drain(drainLimit)
 	request, err := a.service.requestNext(a.e)
@@ -100,7 +99,7 @@ func (a *runtimeAPI) next(w http.ResponseWriter, r *http.Request) {
 	select {
 	case inv, ok := <-request:
 		if !ok {
-			runtimeapi.Reply(w, wrongState("another request for the next invocation came later"))
+			runtimeapi.Reply(w, wrongState("superseded by a newer request for the next invocation"))
 			return
 		}
 		header := w.Header()
@@ -109,21 +108,21 @@ func (a *runtimeAPI) next(w http.ResponseWriter, r *http.Request) {
 		header.Set("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(inv.deadline.UnixMilli(), 10))
 		header.Set("Lambda-Runtime-Invoked-Function-Arn", a.e.fn.arn)
 		header.Set("Lambda-Runtime-Trace-Id", inv.traceID)
-		_, _ = w.Write(inv.payload) // a process that is gone by now is noticed by its exit or timeout
+		_, _ = w.Write(inv.payload) // an exit or timeout is detected separately
 	case <-r.Context().Done():
 		a.service.withdraw(a.e, request)
 	case <-a.e.gone:
 	}
 }
 
-// answer takes the response or the error of an invocation.
+// answer handles an invocation's response or error.
 func (a *runtimeAPI) answer(w http.ResponseWriter, r *http.Request) {
 	id := r.PathValue("id")
 	a.service.mu.Lock()
 	_, wrong := a.e.expects(id)
 	a.service.mu.Unlock()
 	if wrong != nil {
-		runtimeapi.Reply(w, wrong) // at once, before a large body
+		runtimeapi.Reply(w, wrong) // reject before reading a large body
 		return
 	}
 	if result, size, ok := readResult(w, r); ok {
@@ -132,7 +131,7 @@ func (a *runtimeAPI) answer(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// initError takes the report of an init that failed.
+// initError handles an init error report.
 func (a *runtimeAPI) initError(w http.ResponseWriter, r *http.Request) {
 	if result, _, ok := readResult(w, r); ok {
 		a.logs.drain(drainLimit)
@@ -140,9 +139,9 @@ func (a *runtimeAPI) initError(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// readResult reads an answer, and its size. It refuses a call whose body breaks off.
+// readResult returns a response and its size. It rejects a truncated body.
 func readResult(w http.ResponseWriter, r *http.Request) (result Result, size int64, ok bool) {
-	// One byte more than is allowed is enough to tell: a function may send without an end.
+	// Read at most one byte past the limit, because the body could be endless.
 	r.Body, r.ContentLength = io.NopCloser(io.LimitReader(r.Body, maxResponse+1)), min(r.ContentLength, maxResponse+1)
 	answer, wrong := runtimeapi.ReadAnswer(r, maxResponse)
 	if wrong != nil {
@@ -155,12 +154,12 @@ func readResult(w http.ResponseWriter, r *http.Request) (result Result, size int
 	return Result{Payload: answer.Response}, answer.Size, true
 }
 
-// The steps behind the calls. Each takes the service's lock for one step between states; the
-// waiting is left to the call.
+// The methods below perform state transitions under Service.mu. The HTTP handlers do any
+// waiting.
 
-// requestNext notes a request for the next invocation. It ends the init, or an invocation
-// whose handler has returned. The channel delivers the next one. It is closed when there are
-// more requests than the process takes invocations: then a later one has replaced it.
+// requestNext registers a request for the next invocation, which ends init or the previous
+// invocation. The channel delivers the invocation. It is closed if newer requests exceed the
+// process's concurrency and replace this one.
 func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Refusal) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -177,7 +176,7 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Ref
 	most := e.config.MaxConcurrency
 	switch {
 	case len(running) >= most:
-		return nil, wrongState("invocation " + running[0].id + " was not answered yet")
+		return nil, wrongState("invocation " + running[0].id + " has no response yet")
 	case e.initFailed:
 		return nil, wrongState("the init has failed")
 	case e.killed != "":
@@ -212,14 +211,14 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Ref
 	return request, nil
 }
 
-// withdraw forgets a request whose connection broke off.
+// withdraw removes a request whose client disconnected.
 func (s *Service) withdraw(e *environment, request chan *invocation) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e.requests = slices.DeleteFunc(e.requests, func(other chan *invocation) bool { return other == request })
 }
 
-// expects returns the invocation if an answer to it is taken now.
+// expects returns the invocation with this ID if it can still accept a response.
 func (e *environment) expects(id string) (*invocation, *runtimeapi.Refusal) {
 	for _, inv := range e.invocations {
 		switch {
@@ -227,7 +226,7 @@ func (e *environment) expects(id string) (*invocation, *runtimeapi.Refusal) {
 		case inv.leftRunning:
 			return nil, runtimeapi.NewRefusal(http.StatusGone, "InvokeTimeout", fmt.Sprintf("invocation %q has timed out", id))
 		case inv.answered:
-			return nil, wrongRequestID("invocation %q is over", id)
+			return nil, wrongRequestID("invocation %q has finished", id)
 		default:
 			return inv, nil
 		}
@@ -235,7 +234,7 @@ func (e *environment) expects(id string) (*invocation, *runtimeapi.Refusal) {
 	return nil, wrongRequestID("invocation %q is not running here", id)
 }
 
-// takeResult fixes the result of a running invocation.
+// takeResult sets the result of a running invocation.
 func (s *Service) takeResult(e *environment, id string, result Result, tooLarge bool) *runtimeapi.Refusal {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -249,7 +248,7 @@ func (s *Service) takeResult(e *environment, id string, result Result, tooLarge 
 		err = runtimeapi.NewRefusal(http.StatusRequestEntityTooLarge, "RequestEntityTooLarge", message)
 	}
 	s.finish(e, inv, result)
-	if e.config.MaxConcurrency > 1 { // else the caller waits until the environment is at rest
+	if e.config.MaxConcurrency > 1 { // otherwise the caller waits until the environment is idle
 		s.release(e, inv)
 	}
 	return err
@@ -261,7 +260,7 @@ func (s *Service) takeInitError(e *environment, result Result) *runtimeapi.Refus
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e.initialised || e.initFailed {
-		return wrongState("the init is over")
+		return wrongState("init has already finished")
 	}
 	s.fail(e, func(*invocation) Result { return result })
 	e.initFailed = true

@@ -20,45 +20,44 @@ const (
 	MaxAsyncPayload = 1 << 20
 )
 
-// DefaultInitTimeout is Lambda's bound of the init phase.
+// DefaultInitTimeout is Lambda's time limit for the init phase.
 const DefaultInitTimeout = 10 * time.Second
 
-// Service errors, to be tested with [errors.Is]. Errors of functions are not
-// among them: those are part of a [Result].
+// Service errors, for use with [errors.Is]. Function errors are reported in a [Result]
+// instead.
 var (
 	// ErrUnknownFunction is returned for a name that was not created.
 	ErrUnknownFunction = errors.New("unknown function")
-	// ErrUnknownEnvironment is returned for an environment that never was or is gone.
+	// ErrUnknownEnvironment is returned for an environment that does not exist.
 	ErrUnknownEnvironment = errors.New("unknown environment")
-	// ErrThrottled is returned by Invoke when all of a function's environments are taken.
+	// ErrThrottled is returned by Invoke when all of a function's environments are busy.
 	ErrThrottled = errors.New("throttled")
-	// ErrInvalid is returned for a function, a payload or a number that Lambda would refuse.
+	// ErrInvalid is returned for a setting or payload that Lambda would reject.
 	ErrInvalid = errors.New("invalid")
-	// ErrState is returned for a fault that does not fit the environment's state.
+	// ErrState is returned for an operation that is invalid in the current state.
 	ErrState = errors.New("wrong state")
-	// ErrClosed is returned after Close, and by what Close interrupted.
+	// ErrClosed is returned by calls that follow Close or are interrupted by it.
 	ErrClosed = errors.New("service is closed")
 )
 
-// Options of a Service; the zero value is ready.
+// Options configures a Service. The zero value is ready to use.
 type Options struct {
-	// Observer is told everything that happens; nil: nobody. It is called from
-	// one goroutine, one event at a time; it may inject faults and events, but
-	// must not call Invoke, Idle or Close. While it lags, the functions' log
-	// output and so their answers wait.
+	// Observer, if set, receives every event in order, on one goroutine. It can inject faults
+	// and events, but must not call Invoke, Idle or Close. A slow observer delays log output and
+	// responses.
 	Observer func(Event)
 	// InitTimeout bounds the time from the start of a process until it asks for
 	// its first invocation; 0 means 10 s.
 	InitTimeout time.Duration
-	// Region is what functions are told; empty means us-east-1.
+	// Region is the functions' Region. The default is us-east-1.
 	Region string
-	// Speed divides Lambda's own waits, which are retry delays and the age
-	// limit of asynchronous events: with 60 a minute takes a second. 0 means 1.
+	// Speed divides retry delays and the maximum event age. At 60, a minute takes one second.
+	// The default is 1.
 	Speed float64
 }
 
-// Service runs functions. It is safe for concurrent use; make it with [New]
-// and end it with Close.
+// Service runs functions. It is safe for concurrent use. Create it with [New] and stop it with
+// Close.
 type Service struct {
 	options      Options
 	events       *eventQueue
@@ -71,11 +70,11 @@ type Service struct {
 
 	observing sync.WaitGroup
 
-	mu        sync.Mutex // held for steps between states, never while waiting
+	mu        sync.Mutex // held for state transitions, never while waiting
 	closed    bool
 	functions map[string]*function
 	queue     []*asyncEvent // waiting, in order of arrival
-	pending   int           // invocations and events that are not over
+	pending   int           // unfinished invocations and events
 	quiet     chan struct{} // closed while pending is 0
 }
 
@@ -105,9 +104,8 @@ func New(options Options) *Service {
 	return s
 }
 
-// Create adds a function. Nothing is started before its first invocation. The
-// error wraps ErrInvalid, ErrClosed or, where the local Lambda does not run,
-// errors.ErrUnsupported. A name can be created once.
+// Create adds a function with a unique name. No process starts until the first invocation. Any
+// error wraps ErrInvalid, ErrClosed or, on an unsupported system, errors.ErrUnsupported.
 func (s *Service) Create(f Function) error {
 	f, err := f.prepare()
 	if err != nil {
@@ -118,11 +116,11 @@ func (s *Service) Create(f Function) error {
 	if s.closed {
 		return fmt.Errorf("lambda: function %q: %w", f.Name, ErrClosed)
 	}
-	if fn, taken := s.functions[f.Name]; taken && fn.deleted { // its last runs may still be at work
+	if fn, taken := s.functions[f.Name]; taken && fn.deleted { // its last invocations may still be running
 		fn.replace(f)
 		return nil
 	} else if taken {
-		return fmt.Errorf("lambda: function %q: %w: it was created already; choose another Name", f.Name, ErrInvalid)
+		return fmt.Errorf("lambda: function %q: %w: it already exists; choose another Name", f.Name, ErrInvalid)
 	}
 	s.functions[f.Name] = &function{
 		Function: f,
@@ -131,8 +129,8 @@ func (s *Service) Create(f Function) error {
 	return nil
 }
 
-// Update has each further invocation of a function start its program anew, as after a
-// deploy, with these numbers. What runs now ends as it began.
+// Update replaces a function's code and settings, like a deployment. Later invocations use new
+// processes. Running invocations are not affected.
 func (s *Service) Update(f Function) error {
 	f, err := f.prepare()
 	if err != nil {
@@ -152,8 +150,8 @@ func (fn *function) replace(f Function) {
 	fn.Function, fn.updated, fn.deleted = f, time.Now(), false
 }
 
-// Delete removes a function with what is queued for it. What runs now ends as it began, and
-// is not tried again.
+// Delete removes a function and its queued events. Running invocations finish but are not
+// retried.
 func (s *Service) Delete(function string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -164,7 +162,7 @@ func (s *Service) Delete(function string) error {
 	fn.deleted = true
 	s.queue = slices.DeleteFunc(s.queue, func(event *asyncEvent) bool {
 		if event.fn == fn {
-			s.less()
+			s.donePending()
 		}
 		return event.fn == fn
 	})
@@ -176,11 +174,12 @@ func (s *Service) Delete(function string) error {
 	return nil
 }
 
-// Invoke runs a function and waits for it: until it has answered and its
-// environment is at rest or gone. An error of the function is in the Result. The
-// error is of the service: ErrUnknownFunction, ErrInvalid (the payload is not
-// JSON or above 6 MB), ErrThrottled, ErrClosed, or the cause of ctx, after
-// which the invocation goes on, as in Lambda. An empty payload means {}.
+// Invoke runs a function and waits until it has responded and its environment is idle or has
+// exited. An empty payload means {}. Function errors are reported in the Result.
+//
+// Invoke returns ErrInvalid if the payload is not JSON or exceeds 6 MB. Other errors are
+// ErrUnknownFunction, ErrThrottled and ErrClosed. If ctx is canceled, Invoke returns its cause
+// and the invocation continues, as in Lambda.
 func (s *Service) Invoke(ctx context.Context, function string, payload []byte) (Result, error) {
 	if err := ctx.Err(); err != nil {
 		return Result{}, fmt.Errorf("lambda: invoke %q: %w", function, context.Cause(ctx))
@@ -196,7 +195,7 @@ func (s *Service) Invoke(ctx context.Context, function string, payload []byte) (
 	select {
 	case <-inv.done:
 	case <-ctx.Done():
-		return Result{}, fmt.Errorf("lambda: invoke %q, request %s (it goes on): %w", function, inv.id, context.Cause(ctx))
+		return Result{}, fmt.Errorf("lambda: invoke %q, request %s (still running): %w", function, inv.id, context.Cause(ctx))
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -216,7 +215,7 @@ func (s *Service) begin(function string, inv *invocation) error {
 	if err := s.assign(fn, inv); err != nil {
 		return err
 	}
-	s.more(1)
+	s.addPending(1)
 	return nil
 }
 
@@ -240,14 +239,13 @@ func checkPayload(payload []byte, limit int) ([]byte, error) {
 	case len(payload) > limit:
 		return nil, fmt.Errorf("%w: the payload has %d bytes, expected at most %d", ErrInvalid, len(payload), limit)
 	case !json.Valid(payload):
-		return nil, fmt.Errorf("%w: the payload %.60q is not JSON; a string needs its quotes", ErrInvalid, payload)
+		return nil, fmt.Errorf("%w: the payload %.60q is not JSON; strings must be quoted", ErrInvalid, payload)
 	}
 	return slices.Clone(payload), nil
 }
 
-// Idle waits until no invocation runs, is queued or waits for a retry, and the
-// observer has seen what happened until then. It returns the cause of ctx, or
-// ErrClosed.
+// Idle waits until no invocation is running, queued or awaiting a retry, and the observer has
+// caught up. It fails with the cause of ctx or with ErrClosed.
 func (s *Service) Idle(ctx context.Context) error {
 	s.mu.Lock()
 	quiet := s.quiet
@@ -274,31 +272,30 @@ func (s *Service) Idle(ctx context.Context) error {
 	}
 }
 
-// more and less count what Idle waits for; s.mu is held.
-func (s *Service) more(n int) {
+// addPending increases the count that Idle waits on. s.mu must be held.
+func (s *Service) addPending(n int) {
 	if s.pending == 0 && n > 0 {
 		s.quiet = make(chan struct{})
 	}
 	s.pending += n
 }
 
-func (s *Service) less() {
+func (s *Service) donePending() {
 	if s.pending--; s.pending == 0 {
 		close(s.quiet)
 	}
 }
 
-// Close kills what the Service started, drops what is queued, and returns when
-// every process and goroutine has ended and the observer has seen all events.
-// Running Invoke calls return ErrClosed. A second call waits for the first. The
-// error is always nil.
+// Close kills all processes and drops queued events. It waits for all goroutines and for the
+// observer to catch up. Running Invoke calls return ErrClosed. Close can be called more than
+// once and always returns nil.
 func (s *Service) Close() error {
 	s.closeOnce.Do(func() {
 		s.mu.Lock()
 		s.closed = true
 		close(s.closing)
 		for range s.queue {
-			s.less()
+			s.donePending()
 		}
 		s.queue = nil
 		for _, fn := range s.functions {
@@ -319,13 +316,12 @@ func (s *Service) Close() error {
 	return nil
 }
 
-// forker starts all processes from one operating system thread, because the
-// kernel's kill of orphans (PR_SET_PDEATHSIG) watches the thread that forked
-// and not its process: on any other thread it would fire when the Go runtime
-// ends that thread, or be lost with it. Close it when every process has ended.
+// forker starts all processes from one OS thread. PR_SET_PDEATHSIG fires when the forking
+// thread exits, so that thread must outlive the children. Close the forker only after every
+// process has exited.
 type forker chan func()
 
-// run serves until the forker is closed. It keeps the thread to itself to the end.
+// run serves on a locked thread until the forker is closed.
 func (f forker) run() {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
@@ -334,7 +330,7 @@ func (f forker) run() {
 	}
 }
 
-// do returns when fork has been called; run must be running.
+// do calls fork on the forker's thread and waits for it.
 func (f forker) do(fork func()) {
 	done := make(chan struct{})
 	f <- func() { fork(); close(done) }

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-func TestInvokeAnswersAndReusesTheEnvironment(t *testing.T) {
+func TestInvokeReusesEnvironment(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	first, second := r.ask(command{Text: "one"}), r.ask(command{Text: "two"})
@@ -42,7 +42,7 @@ func TestInvokeAnswersAndReusesTheEnvironment(t *testing.T) {
 	}
 }
 
-func TestAnEnvironmentIsFrozenBetweenInvocations(t *testing.T) {
+func TestEnvironmentIsFrozenBetweenInvocations(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	pid := r.ask(command{}).PID
@@ -56,7 +56,7 @@ func TestAnEnvironmentIsFrozenBetweenInvocations(t *testing.T) {
 	stopped(t, pid)
 }
 
-func TestEnvironmentsRunOneInvocationEachAtOneTime(t *testing.T) {
+func TestEnvironmentRunsOneInvocationAtATime(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.MaxEnvironments = 3 })
 	var results []<-chan lambda.Result
@@ -89,7 +89,7 @@ func TestEnvironmentsRunOneInvocationEachAtOneTime(t *testing.T) {
 	}
 }
 
-func TestInvokeAboveTheBoundIsThrottled(t *testing.T) {
+func TestInvokeThrottlesAtLimit(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.MaxEnvironments = 1 })
 	running := r.background(command{Do: "sleep", Millis: 200})
@@ -102,7 +102,7 @@ func TestInvokeAboveTheBoundIsThrottled(t *testing.T) {
 	r.ask(command{})
 }
 
-func TestAnAbandonedInvocationGoesOn(t *testing.T) {
+func TestAbandonedInvocationContinues(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	ctx, cancel := context.WithCancelCause(t.Context())
@@ -122,11 +122,11 @@ func TestAnAbandonedInvocationGoesOn(t *testing.T) {
 		t.Errorf("ended %+v", ended)
 	}
 	if _, err := r.Invoke(ctx, "f", nil); !errors.Is(err, reason) {
-		t.Errorf("error %v with an ended ctx, expected the cause", err)
+		t.Errorf("error %v with a canceled ctx, expected the cause", err)
 	}
 }
 
-func TestTheRunnersEnvironmentDoesNotLeak(t *testing.T) {
+func TestRunnerEnvironmentDoesNotLeak(t *testing.T) {
 	t.Setenv("RUNNER_SECRET", "leaked")
 	t.Setenv("AWS_PROFILE", "production")
 	r := newRig(t, lambda.Options{Region: "eu-central-1"})
@@ -168,7 +168,7 @@ func TestTheRunnersEnvironmentDoesNotLeak(t *testing.T) {
 	}
 }
 
-func TestLogLinesComeBeforeTheEndOfTheirInvocation(t *testing.T) {
+func TestLogLinesPrecedeResult(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	const lines = 3000
@@ -182,7 +182,7 @@ func TestLogLinesComeBeforeTheEndOfTheirInvocation(t *testing.T) {
 		case lambda.EventLog:
 			seen++
 			if ended || event.RequestID != result.RequestID || event.PID == 0 {
-				t.Fatalf("line %d after the end, or of a stranger: %+v", seen, event)
+				t.Fatalf("line %d is late or has the wrong request ID: %+v", seen, event)
 			}
 		default:
 		}
@@ -195,7 +195,7 @@ func TestLogLinesComeBeforeTheEndOfTheirInvocation(t *testing.T) {
 	}
 }
 
-func TestLongLogLinesAreCut(t *testing.T) {
+func TestLongLogLinesAreTruncated(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	e := r.do(command{Do: "print long", Number: 200_000}).Environment
@@ -210,7 +210,7 @@ func TestLongLogLinesAreCut(t *testing.T) {
 	}
 }
 
-func TestALaggingObserverSlowsLogsAndLosesNothing(t *testing.T) {
+func TestSlowObserverLosesNoLogs(t *testing.T) {
 	hold := make(chan struct{})
 	var seen []lambda.Event
 	s := lambda.New(lambda.Options{Observer: func(event lambda.Event) {
@@ -227,7 +227,7 @@ func TestALaggingObserverSlowsLogsAndLosesNothing(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if err := s.Idle(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("Idle: %v, expected the end of ctx", err)
+		t.Errorf("Idle: %v, expected a context error", err)
 	}
 	close(hold)
 	if err := s.Idle(t.Context()); err != nil {
@@ -245,7 +245,7 @@ func TestALaggingObserverSlowsLogsAndLosesNothing(t *testing.T) {
 	}
 }
 
-func TestCloseEndsEverythingAndCanBeRepeated(t *testing.T) {
+func TestCloseStopsEverythingAndIsIdempotent(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Retries, f.MaxEnvironments = 2, 3 })
 	idle := r.ask(command{}).PID
@@ -299,7 +299,7 @@ func TestCloseEndsEverythingAndCanBeRepeated(t *testing.T) {
 func second[T any](_ T, err error) error { return err }
 
 // A managed runtime starts an interpreter, which finds the function in its task root.
-func TestAFunctionMayBeACommandInAFolderOfItsOwn(t *testing.T) {
+func TestFunctionUsesArgsAndRoot(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	root := t.TempDir()
 	r.create(func(f *lambda.Function) {
@@ -313,6 +313,6 @@ func TestAFunctionMayBeACommandInAFolderOfItsOwn(t *testing.T) {
 		}
 	}
 	if !slices.Equal(a.Args, []string{"a word"}) || a.Text != root {
-		t.Errorf("started with %q in %s, expected one word, in %s", a.Args, a.Text, root)
+		t.Errorf("started with %q in %s, expected one argument, in %s", a.Args, a.Text, root)
 	}
 }

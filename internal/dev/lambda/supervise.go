@@ -18,8 +18,8 @@ import (
 const (
 	// exitTime is how long a process that reported a failed init may take to exit.
 	exitTime = time.Second
-	// leftovers is how long output and connections may outlive their process,
-	// held open by a descendant that left the process group.
+	// leftovers is how long a descendant can keep output and connections open after the
+	// function's process exits.
 	leftovers = time.Second
 )
 
@@ -28,7 +28,7 @@ func (s *Service) supervise(e *environment) {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
 
-	// Not the context of whoever came first: the environment serves others later.
+	// The environment outlives its first caller, so it cannot use that caller's context.
 	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp4", "127.0.0.1:0")
 	if err != nil {
 		s.unstarted(e, errorSandbox, err)
@@ -74,7 +74,7 @@ func (s *Service) supervise(e *environment) {
 	s.ended(e, status)
 }
 
-// running makes the process known, to a kill that came before it too.
+// running records the started process and applies any pending kill.
 func (s *Service) running(e *environment, process *process) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -100,7 +100,7 @@ func (s *Service) watch(e *environment, process *process, exited <-chan string) 
 	}
 }
 
-// checkDeadlines ends what is over its time and returns the time until the next check.
+// checkDeadlines enforces timeouts and returns the time until the next check.
 func (s *Service) checkDeadlines(e *environment) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -122,7 +122,7 @@ func (s *Service) checkDeadlines(e *environment) time.Duration {
 	case e.initFailed: // it has reported the error and did not exit
 		s.kill(e, ReasonInitError)
 	case !e.secondInit && e.config.MaxConcurrency == 1:
-		s.kill(e, ReasonInitTimeout) // ended retries the init
+		s.kill(e, ReasonInitTimeout) // Service.ended retries the init
 	default:
 		s.fail(e, func(inv *invocation) Result {
 			return failure(inv, ErrorTimeout, fmt.Sprintf("Init timed out after %.2f seconds", e.initLimit.Seconds()))
@@ -132,7 +132,8 @@ func (s *Service) checkDeadlines(e *environment) time.Duration {
 	return next
 }
 
-// timeOut ends an invocation at its timeout, and its process unless that is left running.
+// timeOut fails a timed-out invocation. It kills the process unless the function is configured
+// to keep running.
 func (s *Service) timeOut(e *environment, inv *invocation) {
 	s.finish(e, inv, failure(inv, ErrorTimeout, fmt.Sprintf("Task timed out after %.2f seconds", e.config.Timeout.Seconds())))
 	switch several := e.config.MaxConcurrency > 1; {
@@ -147,7 +148,7 @@ func (s *Service) timeOut(e *environment, inv *invocation) {
 	}
 }
 
-// exited keeps invocations off an environment that is about to go.
+// exited marks an environment so that it receives no more invocations.
 func (s *Service) exited(e *environment) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -155,7 +156,7 @@ func (s *Service) exited(e *environment) {
 	s.letGo(e)
 }
 
-// unstarted is the end of an environment whose process never ran.
+// unstarted cleans up an environment whose process failed to start.
 func (s *Service) unstarted(e *environment, kind string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -163,7 +164,7 @@ func (s *Service) unstarted(e *environment, kind string, err error) {
 	s.remove(e)
 }
 
-// ended is the end of an environment whose process is gone.
+// ended cleans up an environment whose process has exited.
 func (s *Service) ended(e *environment, status string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -190,13 +191,13 @@ func (s *Service) remove(e *environment) {
 	s.wakeQueue()
 }
 
-// maxLine is where log lines are cut, in bytes.
+// maxLine is the maximum length of a log line in bytes.
 const maxLine = 64 << 10
 
-// maxTail is what a Result has of the log, in bytes.
+// maxTail is the maximum size of Result.Log in bytes.
 const maxTail = 4 << 10
 
-// readLogs passes a process's output on, line by line, until it ends.
+// readLogs forwards a process's output line by line until EOF.
 func (s *Service) readLogs(e *environment, output io.Reader) {
 	reader := bufio.NewReaderSize(output, maxLine)
 	for {
@@ -237,8 +238,8 @@ func (s *Service) logLine(e *environment, line []byte, truncated bool) {
 	s.events.putLine(event)
 }
 
-// requestOf is the id of the invocation that a line belongs to. Among several it is the one
-// that the line itself names, as runtimes log on managed instances; "": it names none.
+// requestOf returns the request ID for a log line. In a concurrent process the ID must appear
+// in the line; otherwise the result is empty.
 func (e *environment) requestOf(line string) string {
 	if e.config.MaxConcurrency == 1 {
 		return e.lastRequest

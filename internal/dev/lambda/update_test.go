@@ -9,7 +9,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-func TestAnUpdatedFunctionStartsAnew(t *testing.T) {
+func TestUpdateStartsNewProcess(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	former := r.ask(command{}).PID
@@ -25,13 +25,13 @@ func TestAnUpdatedFunctionStartsAnew(t *testing.T) {
 		t.Errorf("process %d after %d, call %d, %v: expected a new one", next.PID, former, next.Calls, next.Env)
 	}
 	if result := <-working; result.FunctionError != "" {
-		t.Errorf("the run at work ended with %s", result.ErrorMessage)
+		t.Errorf("the running invocation ended with %s", result.ErrorMessage)
 	}
 	if again := r.ask(command{}); again.PID != next.PID {
 		t.Errorf("process %d, expected %d, which is warm", again.PID, next.PID)
 	}
 	if result := r.do(command{Do: "sleep", Millis: 60_000}); result.FunctionError != lambda.ErrorTimeout {
-		t.Errorf("the new timeout does not count: %+v", result)
+		t.Errorf("the new timeout was not applied: %+v", result)
 	}
 	f.Name = "g"
 	if err := r.Update(f); !errors.Is(err, lambda.ErrUnknownFunction) {
@@ -39,14 +39,14 @@ func TestAnUpdatedFunctionStartsAnew(t *testing.T) {
 	}
 }
 
-// A run at work ends as it began, and is the last; the name may be taken again.
-func TestADeletedFunction(t *testing.T) {
+// A running invocation finishes without retries, and the function's name can be reused.
+func TestDelete(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Retries, f.MaxEnvironments = 2, 2 })
 	r.ask(command{})
 	working := r.background(command{Do: "sleep", Millis: 300})
 	r.environment(lambda.StateBusy)
-	r.send(command{Do: "fail"}, 1) // and waits for its retry
+	r.send(command{Do: "fail"}, 1) // this event waits for a retry
 	eventually(t, "a retry", func() bool { return len(r.of(lambda.EventRetry)) == 1 })
 	if err := r.Delete("f"); err != nil {
 		t.Fatal(err)
@@ -58,12 +58,12 @@ func TestADeletedFunction(t *testing.T) {
 		t.Error(err)
 	}
 	if result := <-working; result.FunctionError != "" {
-		t.Errorf("the run at work ended with %s", result.ErrorMessage)
+		t.Errorf("the running invocation ended with %s", result.ErrorMessage)
 	}
-	r.idle() // nothing is tried again
+	r.idle() // nothing is retried
 	eventually(t, "the end of its processes", func() bool { return len(r.Environments("f")) == 0 })
 	r.create()
 	if again := r.ask(command{}); again.Calls != 1 {
-		t.Errorf("a process of the former answers, call %d", again.Calls)
+		t.Errorf("the deleted function's process responded, call %d", again.Calls)
 	}
 }

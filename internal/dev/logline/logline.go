@@ -1,5 +1,4 @@
-// Package logline reads the log lines of functions, whatever logger wrote them, and shortens
-// them for people.
+// Package logline parses log lines from common loggers and formats them for display.
 package logline
 
 import (
@@ -13,28 +12,29 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// Line is what is read of a line that a function logged as JSON.
+// Line is a parsed JSON log line.
 type Line struct {
-	Message   string // whatever its logger calls it
+	Message   string
 	RequestID string // also from "request_id"
-	Level     string // in capitals; "": it does not say
-	Details   string // what else it says, as key=value
-	Blocks    string // what has several lines, such as a stack, each behind its key
+	Level     string // uppercase; empty if absent
+	Details   string // other fields, as key=value
+	Blocks    string // multiline fields such as stack traces, each after its key
 
-	// Result is that of the run, in the one line that has it.
+	// Result is set only for a "run ended" line.
 	Result *Result
 }
 
-// Result is what a run logs of its result. Without an outcome it was refused before it began.
+// Result is a run's logged result. An empty outcome means that the run was rejected before it
+// started.
 type Result struct {
 	singleton.Result
-	Stack string `json:"stack"` // of a work that panicked
+	Stack string `json:"stack"` // set if the handler panicked
 }
 
 // ended is the message of the line with a run's result.
 const ended = "run ended"
 
-// Read reads a line, and reports false for one that is no JSON object.
+// Read parses a line. It reports false if the line is not a JSON object.
 func Read(raw string) (Line, bool) {
 	all, is := fields(raw)
 	if !is {
@@ -44,11 +44,11 @@ func Read(raw string) (Line, bool) {
 		Message: all.take("message", "msg", "event", "@m"), RequestID: all.take("requestId", "request_id"),
 		Level: level(all.take("level", "severity", "@l")),
 	}
-	all.take("time", "timestamp", "@timestamp", "@t", "ts") // whoever shows the line knows when it came
+	all.take("time", "timestamp", "@timestamp", "@t", "ts") // callers show their own timestamp
 	l.Details, l.Blocks = all.rest()
 	if l.Message == ended {
 		l.Result = &Result{}
-		_ = json.Unmarshal([]byte(raw), l.Result) // a line of somebody else's that is called so has what it has
+		_ = json.Unmarshal([]byte(raw), l.Result) // best effort: a handler could log the same message
 	}
 	return l, true
 }
@@ -67,7 +67,7 @@ func fields(raw string) (all object, is bool) {
 	}
 	d := json.NewDecoder(strings.NewReader(raw))
 	_, _ = d.Token() // the brace
-	for d.More() {   // without errors: it is valid
+	for d.More() {   // the JSON was already validated
 		name, _ := d.Token()
 		f := field{name: fmt.Sprint(name)}
 		_ = d.Decode(&f.value)
@@ -76,8 +76,7 @@ func fields(raw string) (all object, is bool) {
 	return all, true
 }
 
-// take returns the value of the first of these names that there is, and leaves out all of
-// them.
+// take removes all the named fields and returns the value of the first name that is present.
 func (o *object) take(names ...string) (value string) {
 	for _, name := range names {
 		if i := slices.IndexFunc(*o, func(f field) bool { return f.name == name }); i >= 0 && value == "" {
@@ -100,7 +99,7 @@ func (o *object) rest() (details, blocks string) {
 	return strings.Join(parts, " "), strings.TrimPrefix(blocks, "\n")
 }
 
-// text is a value that may be a string.
+// text formats a JSON value, unquoting strings.
 func text(value json.RawMessage) string {
 	var said string
 	if json.Unmarshal(value, &said) == nil {
@@ -109,13 +108,13 @@ func text(value json.RawMessage) string {
 	return string(value)
 }
 
-// level is how serious a line is. Some loggers of Node write 30 for INFO.
+// level normalizes a log level. Some Node.js loggers use numbers, such as 30 for INFO.
 func level(said string) string {
 	names := map[string]string{"10": "TRACE", "20": "DEBUG", "30": "INFO", "40": "WARN", "50": "ERROR", "60": "FATAL"}
 	return cmp.Or(names[said], strings.ToUpper(said))
 }
 
-// plain is a value without the quotes that it does not need.
+// plain formats a value without unnecessary quotes.
 func plain(value json.RawMessage) string {
 	if said := text(value); said != "" && !strings.ContainsAny(said, " =\"\n") {
 		return said
@@ -126,7 +125,7 @@ func plain(value json.RawMessage) string {
 // maxSummary is how much of a line is shown, in bytes.
 const maxSummary = 500
 
-// Summary shortens a line of a function's log; "" for one that repeats another.
+// Summary shortens a log line. It returns "" if the line only repeats the run's error.
 func Summary(raw string) string {
 	l, _ := Read(raw)
 	switch {
@@ -150,7 +149,7 @@ func RepeatsError(raw string) bool {
 	return l.Message == "" && strings.Contains(raw, `{"errorMessage":`)
 }
 
-// Full formats all of a line but its time and its request. It may return several lines.
+// Full formats a line without its timestamp and request ID. The text can span several lines.
 func Full(raw string) (level, text string) {
 	l, structured := Read(raw)
 	switch {
@@ -173,7 +172,7 @@ func truncate(text string) string {
 	return text
 }
 
-// text is the sentence of a run's result.
+// text summarizes a run's result.
 func (r *Result) text() string {
 	if r.Outcome == "" {
 		return "refused: " + r.Error

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestWhateverLoggerWroteIt(t *testing.T) {
+func TestSummary(t *testing.T) {
 	for raw, want := range map[string]string{
 		`{"time":"2026-12-01T02:00:00Z","level":"INFO","msg":"sent","request_id":"r1","count":3,"to":"a b"}`:   `sent count=3 to="a b"`,
 		`{"timestamp":"x","level":"WARN","message":"stale write refused","requestId":"r1","order":"order-8b"}`: "stale write refused order=order-8b",
@@ -33,8 +33,8 @@ func TestWhateverLoggerWroteIt(t *testing.T) {
 	}
 }
 
-// Loggers of other languages have names of their own for the same things.
-func TestALineIsReadWhole(t *testing.T) {
+// Loggers in other languages use different field names.
+func TestFull(t *testing.T) {
 	for raw, want := range map[string][2]string{
 		"  plain text":      {"", "  plain text"},
 		`{"level":"INFO"`:   {"", `{"level":"INFO"`},
@@ -52,7 +52,7 @@ func TestALineIsReadWhole(t *testing.T) {
 	}
 }
 
-// Whatever a function writes, it is read without harm.
+// FuzzRead checks that arbitrary function output can be formatted.
 func FuzzRead(f *testing.F) {
 	for _, seed := range []string{`{"msg":"a\nb","level":30,"x":[1,{"y":null}]}`, `{"message":"run ended","outcome":7}`, "{", `{"a":1}{"b":2}`, "\x00"} {
 		f.Add(seed)
@@ -64,7 +64,7 @@ func FuzzRead(f *testing.F) {
 			}
 		}
 		if spoken := Summary(raw); len(spoken) > maxSummary+len("…") && !strings.Contains(raw, ended) {
-			t.Errorf("%d bytes are spoken", len(spoken))
+			t.Errorf("the summary has %d bytes", len(spoken))
 		}
 	})
 }

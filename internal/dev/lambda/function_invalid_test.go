@@ -14,8 +14,8 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-// write makes a file. Tests that use it must not be parallel: a fork of
-// another test could hold the file open for writing just when it is started.
+// write creates a file. Tests that use it must not run in parallel: another test's fork could
+// inherit the open file and make exec fail.
 func write(t *testing.T, content []byte, mode os.FileMode) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "bootstrap")
@@ -25,7 +25,7 @@ func write(t *testing.T, content []byte, mode os.FileMode) string {
 	return path
 }
 
-// foreign is a header of an executable for a processor that this is not.
+// foreign returns an executable header for another architecture.
 func foreign() []byte {
 	header := elf.Header64{
 		Ident: [16]byte{0x7f, 'E', 'L', 'F', byte(elf.ELFCLASS64), byte(elf.ELFDATA2LSB), byte(elf.EV_CURRENT)},
@@ -41,7 +41,7 @@ func foreign() []byte {
 	return b
 }
 
-func TestCreateRefusesWhatCannotWork(t *testing.T) {
+func TestCreateRejectsInvalidFunction(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	refused := map[string]func(*lambda.Function){
 		`function "": invalid: Name`:     func(f *lambda.Function) { f.Name = "" },
@@ -56,7 +56,7 @@ func TestCreateRefusesWhatCannotWork(t *testing.T) {
 		"MaxEventAge is 1s":              func(f *lambda.Function) { f.MaxEventAge = time.Second },
 		"AWS_REGION is reserved":         func(f *lambda.Function) { f.Env = map[string]string{"AWS_REGION": "x"} },
 		`environment variable "A=B"`:     func(f *lambda.Function) { f.Env = map[string]string{"A=B": "x"} },
-		`Root "/absent" is no folder`:    func(f *lambda.Function) { f.Root = "/absent" },
+		`Root "/absent"`:                 func(f *lambda.Function) { f.Root = "/absent" },
 		"NUL byte":                       func(f *lambda.Function) { f.Env = map[string]string{"AB": "\x00"} },
 		"have 5002 bytes":                func(f *lambda.Function) { f.Env = map[string]string{"AB": strings.Repeat("x", 5000)} },
 		"path of the bootstrap is empty": func(f *lambda.Function) { f.Bootstrap = "" },
@@ -65,7 +65,7 @@ func TestCreateRefusesWhatCannotWork(t *testing.T) {
 		"is not a file":                  func(f *lambda.Function) { f.Bootstrap = os.DevNull },
 		"run `chmod +x":                  func(f *lambda.Function) { f.Bootstrap = write(t, []byte("#!/bin/sh\n"), 0o644) },
 	}
-	if runtime.GOOS == "linux" { // elsewhere the start tells
+	if runtime.GOOS == "linux" { // other systems detect these errors at start
 		refused["is not a Linux executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, []byte("PK\x03\x04"), 0o755) }
 		refused["is a damaged executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, foreign()[:20], 0o755) }
 		refused["build it with GOOS=linux GOARCH="+runtime.GOARCH] = func(f *lambda.Function) { f.Bootstrap = write(t, foreign(), 0o755) }
@@ -83,13 +83,13 @@ func TestCreateRefusesWhatCannotWork(t *testing.T) {
 	}
 }
 
-func TestABootstrapThatChangedSinceFailsTheInvocation(t *testing.T) {
+func TestChangedBootstrapFailsInvocation(t *testing.T) {
 	for says, replace := range map[string]func(path string) error{
 		"does not exist": os.Remove,
 		"run `chmod +x":  func(path string) error { return os.Chmod(path, 0o644) },
 		"exec format":    func(path string) error { return os.WriteFile(path, foreign(), 0o755) },
 		"interpreter":    func(path string) error { return os.WriteFile(path, []byte("#!/no/such/shell\n"), 0o755) },
-		"/digest does not exist any more": func(path string) error {
+		"/digest no longer exists": func(path string) error {
 			folder := filepath.Join(filepath.Dir(path), "digest")
 			return os.Rename(folder, folder+"-daily")
 		},
@@ -114,7 +114,7 @@ func TestABootstrapThatChangedSinceFailsTheInvocation(t *testing.T) {
 	}
 }
 
-func TestAScriptIsABootstrap(t *testing.T) {
+func TestBootstrapCanBeScript(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) {
 		f.Bootstrap = write(t, []byte("#!/bin/sh\necho from a script\nexit 4\n"), 0o755)

@@ -6,12 +6,12 @@ import (
 	"testing"
 )
 
-// endless is the body of a function that never stops sending.
+// endless is a response body that never ends.
 type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
-func TestAnAnswerWithoutAnEndIsTooLarge(t *testing.T) {
+func TestEndlessResponseIsTooLarge(t *testing.T) {
 	for _, call := range []string{"response", "error"} {
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "/2018-06-01/runtime/invocation/1/"+call, endless{})
 		if _, size, ok := readResult(httptest.NewRecorder(), r); !ok || size != maxResponse+1 {
