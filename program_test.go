@@ -54,7 +54,7 @@ var mains = map[string]func(){
 			os.Exit(3)
 		}
 	},
-	"with a logger of its own": func() {
+	"with a custom logger": func() {
 		logger := slog.New(slog.NewTextHandler(os.Stdout, nil))
 		solotick.Start(stockCount, func(ctx context.Context, _ *solotick.Run) error {
 			logger.LogAttrs(ctx, slog.LevelInfo, "counting")
@@ -146,9 +146,9 @@ func deploy(t *testing.T, program string, env map[string]string) *function {
 }
 
 // invoke runs the function for a tick and returns its response and log lines.
-func (f *function) invoke(tick string) (answer lambda.Result, output []string) {
+func (f *function) invoke(tick string) (res lambda.Result, output []string) {
 	f.Helper()
-	answer, err := f.service.Invoke(f.Context(), "function", []byte(`{"tick":"`+tick+`"}`))
+	res, err := f.service.Invoke(f.Context(), "function", []byte(`{"tick":"`+tick+`"}`))
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -157,7 +157,7 @@ func (f *function) invoke(tick string) (answer lambda.Result, output []string) {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return answer, f.lines
+	return res, f.lines
 }
 
 func has(t *testing.T, text string, parts ...string) {

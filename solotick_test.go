@@ -27,9 +27,9 @@ func (f *function) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func TestStartRunsJob(t *testing.T) {
 	f := deploy(t, "with a table", map[string]string{"STOCK_TABLE": "stock"})
-	answer, output := f.invoke(tick)
-	if answer.FunctionError != "" || !strings.Contains(string(answer.Payload), `"outcome":"completed"`) {
-		t.Fatalf("%s %s\n%s", answer.Payload, answer.ErrorMessage, strings.Join(output, "\n"))
+	res, output := f.invoke(tick)
+	if res.FunctionError != "" || !strings.Contains(string(res.Payload), `"outcome":"completed"`) {
+		t.Fatalf("%s %s\n%s", res.Payload, res.ErrorMessage, strings.Join(output, "\n"))
 	}
 	counted := f.db.Item("stock", map[string]types.AttributeValue{"id": &types.AttributeValueMemberS{Value: "runs"}})
 	if runs, is := counted["runs"].(*types.AttributeValueMemberN); !is || runs.Value != "1" {
@@ -46,16 +46,16 @@ func TestRunLineIgnoresLoggerSettings(t *testing.T) {
 		{"AWS_LAMBDA_LOG_FORMAT": "Text"},
 		{"AWS_LAMBDA_LOG_FORMAT": "JSON", "AWS_LAMBDA_LOG_LEVEL": "ERROR"},
 	} {
-		answer, output := deploy(t, "with a logger of its own", env).invoke(tick)
-		if !strings.Contains(answer.ErrorMessage, "no ladder") {
-			t.Fatalf("%+v", answer)
+		res, output := deploy(t, "with a custom logger", env).invoke(tick)
+		if !strings.Contains(res.ErrorMessage, "no ladder") {
+			t.Fatalf("%+v", res)
 		}
 		found := 0
 		for _, raw := range output {
 			var line map[string]any
 			if json.Unmarshal([]byte(raw), &line) == nil && line["message"] == "run ended" {
 				found++
-				if line["outcome"] != "failed" || line["job"] != "stock-count" || line["requestId"] != answer.RequestID || line["level"] == nil {
+				if line["outcome"] != "failed" || line["job"] != "stock-count" || line["requestId"] != res.RequestID || line["level"] == nil {
 					t.Errorf("%v: %s", env, raw)
 				}
 			}
@@ -69,11 +69,11 @@ func TestRunLineIgnoresLoggerSettings(t *testing.T) {
 }
 
 func TestStartReportsAllErrors(t *testing.T) {
-	answer, output := deploy(t, "with mistakes", map[string]string{
+	res, output := deploy(t, "with mistakes", map[string]string{
 		"SOLOTICK_LOCK_TABLE": "", "SUPPLIER_URL": "supplier.example", "SOLOTICK_SPEC": `{"Leas": 1}`,
 	}).invoke(tick)
-	if answer.FunctionError == "" {
-		t.Errorf("the invalid job ran: %+v", answer)
+	if res.FunctionError == "" {
+		t.Errorf("the invalid job ran: %+v", res)
 	}
 	has(t, strings.Join(output, "\n"), `"stock-count"`,
 		`Schedule is "daily"`, "handler is nil", "SOLOTICK_LOCK_TABLE is not set",
@@ -83,8 +83,8 @@ func TestStartReportsAllErrors(t *testing.T) {
 
 func TestSpecVariableOverridesSettings(t *testing.T) {
 	long := deploy(t, "with a table", map[string]string{"STOCK_TABLE": "stock", "SOLOTICK_SPEC": `{"Lease": 50000000000}`})
-	if answer, _ := long.invoke(tick); !strings.Contains(answer.ErrorMessage, "lease 50s") {
-		t.Errorf("50s lease with a 1m timeout: %+v", answer)
+	if res, _ := long.invoke(tick); !strings.Contains(res.ErrorMessage, "lease 50s") {
+		t.Errorf("50s lease with a 1m timeout: %+v", res)
 	}
 	for text, want := range map[string]string{
 		`{"lease": "5 s"}`: "expected a duration", `{"lease": "1ns"}`: "Lease is 1ns", `{}x`: "or remove it",

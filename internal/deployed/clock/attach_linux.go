@@ -5,11 +5,11 @@ import (
 	"syscall"
 )
 
-// AllowDebugger lets any debugger of the user's attach to this process, where the system
-// allows that to its parent only (Yama). It does nothing in a deployed process.
+// AllowDebugger lets any of the user's debuggers attach, even if Yama normally allows only a
+// parent. It does nothing in a deployed process.
 func AllowDebugger() {
 	if os.Getenv(PauseFile) != "" {
 		const anybody = ^uintptr(0)
-		_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_SET_PTRACER, anybody, 0) // without Yama there is nothing to allow
+		_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_SET_PTRACER, anybody, 0) // fails harmlessly without Yama
 	}
 }

@@ -2,5 +2,5 @@
 
 package clock
 
-// AllowDebugger does nothing here.
+// AllowDebugger does nothing on this system.
 func AllowDebugger() {}

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// job is a job on virtual time that a debugger may hold.
+// job simulates debugger pauses in virtual time.
 type job struct {
 	*testing.T
 	file   string
@@ -41,14 +41,14 @@ func (j *job) letGo() {
 	j.write()
 }
 
-// held holds the job's time for d.
+// held pauses the job's clock for d.
 func (j *job) held(d time.Duration) {
 	j.hold()
 	time.Sleep(d)
 	j.letGo()
 }
 
-func TestNowLeavesOutWhatWasHeld(t *testing.T) {
+func TestNowExcludesPauses(t *testing.T) {
 	inWorld(t, func(j *job, c Clock) {
 		begin := c.Now().Mono
 		for _, step := range []struct {
@@ -63,14 +63,14 @@ func TestNowLeavesOutWhatWasHeld(t *testing.T) {
 		} {
 			step.do()
 			if now, still := c.Now().Mono, c.Now().Paused; now-begin != step.job || still != step.still {
-				t.Errorf("%s of the job's time and %s of standstills, expected %s and %s", now-begin, still, step.job, step.still)
+				t.Errorf("%s elapsed and %s paused, expected %s and %s", now-begin, still, step.job, step.still)
 			}
 		}
 	})
 }
 
-// A machine that was suspended while a debugger held the job has wall time that the
-// monotonic clock has not.
+// If the machine is suspended during a debugger pause, wall time advances but monotonic time
+// does not.
 func TestNowNeverGoesBack(t *testing.T) {
 	inWorld(t, func(j *job, c Clock) {
 		before := c.Now().Mono
@@ -87,7 +87,7 @@ func TestNowNeverGoesBack(t *testing.T) {
 	})
 }
 
-func TestWhatWaitsWaitsLonger(t *testing.T) {
+func TestPauseExtendsWaits(t *testing.T) {
 	waits := map[string]func(ctx context.Context, c Clock, d time.Duration) (over <-chan struct{}){
 		"AfterFunc": func(_ context.Context, c Clock, d time.Duration) <-chan struct{} {
 			over := make(chan struct{})
@@ -122,7 +122,7 @@ func TestWhatWaitsWaitsLonger(t *testing.T) {
 				j.held(time.Minute)
 				<-over
 				if took := time.Since(begin); took < 70*time.Second || took > 70*time.Second+minPoll {
-					t.Errorf("10 s with a minute of standstill took %s", took)
+					t.Errorf("10s with a one-minute pause took %s", took)
 				}
 				begin = time.Now()
 				<-wait(j.Context(), System(), 10*time.Second)
@@ -134,18 +134,18 @@ func TestWhatWaitsWaitsLonger(t *testing.T) {
 	}
 }
 
-func TestWhatIsStoppedNeverComes(t *testing.T) {
+func TestStoppedTimerNeverFires(t *testing.T) {
 	inWorld(t, func(j *job, c Clock) {
-		timer := c.AfterFunc(time.Second, func() { t.Error("it was called") })
+		timer := c.AfterFunc(time.Second, func() { t.Error("a stopped timer fired") })
 		j.held(time.Minute)
 		if !timer.Stop() || timer.Stop() {
-			t.Error("Stop does not say whether it stopped anything")
+			t.Error("Stop returned the wrong result")
 		}
 		ctx, cancel := context.WithTimeout(j.Context(), time.Second)
 		defer cancel()
 		j.hold()
 		if c.Sleep(ctx, 100*time.Millisecond) {
-			t.Error("a sleep ended while time stood still")
+			t.Error("Sleep finished during a pause")
 		}
 		time.Sleep(time.Hour)
 	})
@@ -167,7 +167,7 @@ func TestDeadline(t *testing.T) {
 		defer cancel()
 		j.held(time.Hour)
 		if caller.Err() == nil || ctx.Err() != nil || work.Err() != nil || inner.Err() != nil {
-			t.Errorf("after the standstill: %v, %v, %v", ctx.Err(), work.Err(), inner.Err())
+			t.Errorf("after the pause: %v, %v, %v", ctx.Err(), work.Err(), inner.Err())
 		}
 		if d, is := work.Deadline(); !is || d.Sub(begin) != time.Hour+50*time.Second {
 			t.Errorf("the deadline is after %s", d.Sub(begin))
@@ -188,7 +188,7 @@ func TestDeadline(t *testing.T) {
 	})
 }
 
-func TestAContextEndsWithItsParent(t *testing.T) {
+func TestContextIsCanceledWithParent(t *testing.T) {
 	cause := errors.New("stopped")
 	inWorld(t, func(j *job, c Clock) {
 		parent, stop := context.WithCancelCause(j.Context())
@@ -206,9 +206,9 @@ func TestAContextEndsWithItsParent(t *testing.T) {
 	})
 }
 
-func TestADeployedProcessHasTheSystemsTime(t *testing.T) {
+func TestFromEnvDefaultsToSystemClock(t *testing.T) {
 	if _, ok := FromEnv().(system); !ok {
-		t.Error("there is a clock without the variable")
+		t.Error("got a pausable clock without the variable")
 	}
 	t.Setenv(PauseFile, "somewhere")
 	if c, ok := FromEnv().(*pausable); !ok || c.Now().Paused != 0 {

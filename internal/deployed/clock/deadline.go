@@ -27,11 +27,11 @@ func (c *pausable) Adopt(ctx context.Context) (context.Context, context.CancelFu
 
 // pausableContext is a context whose deadline moves while the clock is paused.
 type pausableContext struct {
-	context.Context // ends with this one, and has the cause
+	context.Context // canceled with this context; holds the cause
 	stop            context.CancelCauseFunc
 	clock           *pausable
 	deadline        time.Time
-	paused          time.Duration // of the clock when the deadline was set
+	paused          time.Duration // total paused time when the deadline was set
 
 	once sync.Once
 	done chan struct{} // closed when err is set
@@ -49,7 +49,7 @@ func (l *pausableContext) end(err, cause error) {
 	})
 }
 
-// Deadline returns the deadline as it is now.
+// Deadline returns the current deadline, including pauses so far.
 func (l *pausableContext) Deadline() (time.Time, bool) {
 	d := l.deadline.Add(l.clock.Now().Paused - l.paused)
 	if of, is := l.Context.Deadline(); is && of.Before(d) {
@@ -58,8 +58,8 @@ func (l *pausableContext) Deadline() (time.Time, bool) {
 	return d, true
 }
 
-// Done implements [context.Context]. It is not the inner context's, so that those made of
-// this one end with its error.
+// Done implements [context.Context]. It returns a separate channel, so that child contexts get
+// this context's error instead of the embedded context's.
 func (l *pausableContext) Done() <-chan struct{} { return l.done }
 
 // Err implements [context.Context].

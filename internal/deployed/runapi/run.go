@@ -170,7 +170,7 @@ func (t *tokens) once(token string, asked any, do func() error) error {
 	c := t.of[token]
 	if c == nil {
 		c = &call{sum: sum}
-		c.answer = sync.OnceValue(func() error { return t.answered(token, c, do()) })
+		c.answer = sync.OnceValue(func() error { return t.finish(token, c, do()) })
 		if t.of == nil {
 			t.of = map[string]*call{}
 		}
@@ -183,9 +183,9 @@ func (t *tokens) once(token string, asked any, do func() error) error {
 	return c.answer()
 }
 
-// answered records a call's result and returns err. Like DynamoDB, it remembers only
+// finish records a call's result and returns err. Like DynamoDB, it remembers only
 // successful calls.
-func (t *tokens) answered(token string, c *call, err error) error {
+func (t *tokens) finish(token string, c *call, err error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err != nil {

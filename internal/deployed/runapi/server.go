@@ -170,13 +170,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		return // the client disconnected
 	}
-	if err := s.answer(w, r, strings.Trim(path, "/"), body); err != nil {
+	if err := s.route(w, r, strings.Trim(path, "/"), body); err != nil {
 		s.writeError(w, r, err)
 	}
 }
 
-// answer routes a request by its path. The caller sends any error to the client.
-func (s *Server) answer(w http.ResponseWriter, r *http.Request, at string, body []byte) error {
+// route routes a request by its path. The caller sends any error to the client.
+func (s *Server) route(w http.ResponseWriter, r *http.Request, at string, body []byte) error {
 	operation, err := s.operation(r)
 	if err != nil {
 		return err

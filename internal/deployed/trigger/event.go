@@ -15,7 +15,7 @@ import (
 	"github.com/solotick/solotick/events"
 )
 
-// Guarantee is what the wrapper ensures for an event.
+// Guarantee is the protection that the wrapper gives an event.
 type Guarantee string
 
 // The guarantees, from weakest to strongest.

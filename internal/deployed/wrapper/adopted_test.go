@@ -64,7 +64,7 @@ func inBackground(f *wrappertest.Function, event, do string) <-chan lambda.Resul
 	f.Helper()
 	done := make(chan lambda.Result, 1)
 	go func() { done <- f.Invoke(event) }()
-	f.Await("the run", func(e lambda.Event) bool { return e.Line == "at work: "+do })
+	f.Await("the run", func(e lambda.Event) bool { return e.Line == "handling: "+do })
 	return done
 }
 
@@ -142,7 +142,7 @@ func TestOverlappingEventWaits(t *testing.T) {
 				t.Errorf("first run: %s", res.Payload)
 			}
 			loggedRun(f, second.ID)
-			if log := f.Printed(); strings.LastIndex(log, "at work") < strings.Index(log, "awake") {
+			if log := f.Printed(); strings.LastIndex(log, "handling") < strings.Index(log, "awake") {
 				t.Errorf("the runs overlapped:\n%s", log)
 			}
 		})

@@ -146,7 +146,7 @@ func TestRuntimeDiesWithWrapper(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "sleep")) }()
-	at := f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "at work") })
+	at := f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "handling") })
 	if err := syscall.Kill(at.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
@@ -159,7 +159,7 @@ func TestForwardsSIGTERM(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "sleep")) }()
-	at := f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "at work") })
+	at := f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "handling") })
 	if err := syscall.Kill(at.PID, syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
@@ -191,7 +191,7 @@ func TestStoppedRun(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "sleep")) }()
-	f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "at work") })
+	f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "handling") })
 	locks, err := lockkit.New(f.DB.Client(), wrappertest.Table)
 	if err != nil {
 		t.Fatal(err)
@@ -252,7 +252,7 @@ func TestRejectsEventWithoutTick(t *testing.T) {
 	} {
 		f.Failed(event, "InputError", want)
 	}
-	if strings.Contains(f.Printed(), "at work") {
+	if strings.Contains(f.Printed(), "handling") {
 		t.Errorf("the handler has run:\n%s", f.Printed())
 	}
 }

@@ -91,7 +91,7 @@ func handle(ctx context.Context, event json.RawMessage) (any, error) {
 	var asked struct{ Do, ID string }
 	_ = json.Unmarshal(event, &asked) // an event need not be an object
 	asked.Do = cmp.Or(asked.Do, strings.TrimPrefix(asked.ID, "do "))
-	fmt.Println("at work:", asked.Do)
+	fmt.Println("handling:", asked.Do)
 	switch asked.Do {
 	case "fail":
 		return nil, messages.InvokeResponse_Error{

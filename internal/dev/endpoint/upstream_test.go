@@ -17,7 +17,7 @@ import (
 )
 
 func TestFindAcceptsOnlyDynamoDB(t *testing.T) {
-	answer := func(status int, body string) http.HandlerFunc {
+	respond := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(status)
 			_, _ = w.Write([]byte(body))
@@ -28,13 +28,13 @@ func TestFindAcceptsOnlyDynamoDB(t *testing.T) {
 		want    string // empty if Find succeeds
 	}{
 		"DynamoDB":     {dynamotest.New(), ""},
-		"web page":     {answer(200, "<html>"), "status 200"},
-		"empty":        {answer(200, ""), "empty"},
-		"other JSON":   {answer(200, `{"ok":true}`), "empty"},
-		"no POST":      {answer(501, "<html>Unsupported method"), "status 501"},
-		"JSON error":   {answer(404, `{"message":"no such page"}`), "status 404"},
+		"web page":     {respond(200, "<html>"), "status 200"},
+		"empty":        {respond(200, ""), "empty"},
+		"other JSON":   {respond(200, `{"ok":true}`), "empty"},
+		"no POST":      {respond(501, "<html>Unsupported method"), "status 501"},
+		"JSON error":   {respond(404, `{"message":"no such page"}`), "status 404"},
 		"another door": {http.RedirectHandler("/login", http.StatusFound), "status 302"},
-		"unauthorized": {answer(400, `{"__type":"x#UnrecognizedClientException","message":"who are you"}`), "UnrecognizedClientException: who are you"},
+		"unauthorized": {respond(400, `{"__type":"x#UnrecognizedClientException","message":"who are you"}`), "UnrecognizedClientException: who are you"},
 		"breaks off":   {http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }), "EOF"},
 	} {
 		t.Run(name, func(t *testing.T) {

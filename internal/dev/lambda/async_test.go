@@ -94,7 +94,7 @@ func TestExhaustedEventIsDeadLettered(t *testing.T) {
 			t.Errorf("%d retries: %+v", n, letter)
 		}
 		if told := r.of(lambda.EventDeadLetter); len(told) != 1 || told[0].DeadLetter.RequestID != ids[0] {
-			t.Errorf("told %+v", told)
+			t.Errorf("reported %+v", told)
 		}
 		if got := len(r.of(lambda.EventInvocation)); got != n+1 {
 			t.Errorf("%d retries: %d attempts", n, got)

@@ -124,7 +124,7 @@ func TestProcessExitEndsAllInvocations(t *testing.T) {
 // report is a job handler. It runs for several heartbeats, so that a concurrent run sees a
 // live holder.
 func report(ctx context.Context, _ *solotick.Run) error {
-	slog.InfoContext(ctx, "at work") //nolint:sloglint // handlers commonly use the default logger
+	slog.InfoContext(ctx, "handling") //nolint:sloglint // handlers commonly use the default logger
 	time.Sleep(1200 * time.Millisecond)
 	return nil
 }
@@ -161,7 +161,7 @@ func TestRunsInOneProcessAreExclusive(t *testing.T) {
 	atWork := func(times int) {
 		t.Helper()
 		eventually(t, "the work", func() bool {
-			return strings.Count(strings.Join(r.lines(), "\n"), "at work") == times
+			return strings.Count(strings.Join(r.lines(), "\n"), "handling") == times
 		})
 	}
 	if _, err := r.InvokeAsync("f", []byte(`{"tick": "2026-12-01T02:00:00Z"}`), 2); err != nil {

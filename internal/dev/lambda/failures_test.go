@@ -150,15 +150,15 @@ func TestInitFailureFailsInvocation(t *testing.T) {
 
 func TestRuntimeAPIRejectsInvalidCalls(t *testing.T) {
 	r := newRig(t, lambda.Options{})
-	r.create(as("exit after answer"))
+	r.create(as("exit after response"))
 	result := r.do(command{})
 	if string(result.Payload) != `"first"` || result.FunctionError != "" {
 		t.Errorf("result %+v", result)
 	}
 	r.idle()
 	want := []string{
-		"answer to a stranger: 400", "init error: 403", "next before the answer: 403",
-		"answer: 202", "second answer: 400", "error after the answer: 400",
+		"unknown request: 400", "init error: 403", "next before the response: 403",
+		"response: 202", "second response: 400", "error after the response: 400",
 	}
 	if lines := r.lines(); !slices.Equal(lines, want) {
 		t.Errorf("lines %q,\nexpected %q", lines, want)
@@ -201,12 +201,12 @@ func TestOversizedResponseIsRejected(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, lambda.Options{})
 	r.create()
-	result := r.do(command{Do: "answer large", Number: lambda.MaxPayload + 200})
+	result := r.do(command{Do: "large response", Number: lambda.MaxPayload + 200})
 	if result.FunctionError != lambda.ErrorResponseSize {
 		t.Errorf("error %q, payload of %d bytes", result.FunctionError, len(result.Payload))
 	}
-	if text := r.ask(command{Do: "answer large", Number: lambda.MaxPayload - 1000}).Text; len(text) != lambda.MaxPayload-1000 {
-		t.Errorf("answer of %d bytes", len(text))
+	if text := r.ask(command{Do: "large response", Number: lambda.MaxPayload - 1000}).Text; len(text) != lambda.MaxPayload-1000 {
+		t.Errorf("response of %d bytes", len(text))
 	}
 }
 

@@ -72,7 +72,7 @@ func TestFreezeAndThaw(t *testing.T) {
 	}
 	select {
 	case result := <-running:
-		t.Errorf("a frozen process answered %+v", result)
+		t.Errorf("a frozen process responded %+v", result)
 	case <-time.After(300 * time.Millisecond):
 	}
 	if other := r.do(command{}); other.Environment != "f-2" {
@@ -82,7 +82,7 @@ func TestFreezeAndThaw(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := decode(t, <-running); got.Text != "late" {
-		t.Errorf("answer %+v", got)
+		t.Errorf("response %+v", got)
 	}
 	if err := r.Freeze(busy.ID); !errors.Is(err, lambda.ErrState) {
 		t.Errorf("Freeze while idle: %v", err)
@@ -127,7 +127,7 @@ func TestIgnoreTimeoutSparesFrozenProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := decode(t, <-running); got.Text != "woken" {
-		t.Errorf("answer %+v", got)
+		t.Errorf("response %+v", got)
 	}
 }
 

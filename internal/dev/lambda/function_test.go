@@ -43,7 +43,7 @@ func TestMain(m *testing.M) {
 		reportInitError()
 		select {}
 	case "init exit":
-		fmt.Println("cannot go on")
+		fmt.Println("init failed")
 		os.Exit(7)
 	case "init hang":
 		time.Sleep(time.Hour)
@@ -51,8 +51,8 @@ func TestMain(m *testing.M) {
 		debug()
 	case "job":
 		solotick.Start(job.Spec{Name: "report", Lease: time.Second}, report)
-	case "exit after answer":
-		answerAndExit()
+	case "exit after response":
+		respondAndExit()
 	default:
 		os.Exit(99)
 	}
@@ -66,8 +66,8 @@ type command struct {
 	Millis int
 }
 
-// answer is the test function's response.
-type answer struct {
+// response is the test function's response.
+type response struct {
 	PID      int
 	Text     string
 	Calls    int // invocations handled by this process
@@ -84,10 +84,10 @@ var (
 	callsByID sync.Map
 )
 
-func handle(ctx context.Context, c command) (answer, error) {
+func handle(ctx context.Context, c command) (response, error) {
 	call := int(calls.Add(1))
 	request, _ := lambdacontext.FromContext(ctx)
-	a := answer{PID: os.Getpid(), Text: c.Text, Calls: call, Request: request.AwsRequestID}
+	a := response{PID: os.Getpid(), Text: c.Text, Calls: call, Request: request.AwsRequestID}
 	switch c.Do {
 	case "", "echo":
 	case "describe":
@@ -123,7 +123,7 @@ func handle(ctx context.Context, c command) (answer, error) {
 	case "print long":
 		fmt.Println(strings.Repeat("x", c.Number))
 		fmt.Print("no end of line")
-	case "answer large":
+	case "large response":
 		a.Text = strings.Repeat("x", c.Number)
 	case "child":
 		child := exec.CommandContext(context.WithoutCancel(ctx), "/bin/sleep", "3600")
@@ -180,18 +180,18 @@ func runtimeNext() *http.Response {
 }
 
 func reportInitError() {
-	fmt.Println("init error answered with", runtimePost("init/error", `{"errorType":"Config.Missing","errorMessage":"TABLE is not set"}`))
+	fmt.Println("init error responded with", runtimePost("init/error", `{"errorType":"Config.Missing","errorMessage":"TABLE is not set"}`))
 }
 
-// answerAndExit is a runtime that exits after one invocation.
-func answerAndExit() {
+// respondAndExit is a runtime that exits after one invocation.
+func respondAndExit() {
 	id := runtimeNext().Header.Get("Lambda-Runtime-Aws-Request-Id")
-	fmt.Println("answer to a stranger:", runtimePost("invocation/stranger/response", `{}`))
+	fmt.Println("unknown request:", runtimePost("invocation/stranger/response", `{}`))
 	fmt.Println("init error:", runtimePost("init/error", `{}`))
-	fmt.Println("next before the answer:", runtimeNext().StatusCode)
-	fmt.Println("answer:", runtimePost("invocation/"+id+"/response", `"first"`))
-	fmt.Println("second answer:", runtimePost("invocation/"+id+"/response", `"second"`))
-	fmt.Println("error after the answer:", runtimePost("invocation/"+id+"/error", `{}`))
+	fmt.Println("next before the response:", runtimeNext().StatusCode)
+	fmt.Println("response:", runtimePost("invocation/"+id+"/response", `"first"`))
+	fmt.Println("second response:", runtimePost("invocation/"+id+"/response", `"second"`))
+	fmt.Println("error after the response:", runtimePost("invocation/"+id+"/error", `{}`))
 	os.Exit(0)
 }
 

@@ -122,17 +122,17 @@ func (r *rig) do(c command) lambda.Result {
 }
 
 // ask is like do, but requires success and decodes the response.
-func (r *rig) ask(c command) answer {
+func (r *rig) ask(c command) response {
 	r.t.Helper()
 	return decode(r.t, r.do(c))
 }
 
-func decode(t *testing.T, result lambda.Result) answer {
+func decode(t *testing.T, result lambda.Result) response {
 	t.Helper()
 	if result.FunctionError != "" {
 		t.Fatalf("function error %s: %s", result.FunctionError, result.ErrorMessage)
 	}
-	var a answer
+	var a response
 	if err := json.Unmarshal(result.Payload, &a); err != nil {
 		t.Fatalf("%v in %q", err, result.Payload)
 	}

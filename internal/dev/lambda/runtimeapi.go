@@ -36,8 +36,8 @@ type runtimeAPI struct {
 func newRuntimeAPI(s *Service, e *environment) *runtimeAPI {
 	a := &runtimeAPI{service: s, e: e}
 	a.routes.HandleFunc("GET "+runtimeapi.Prefix+"invocation/next", a.next)
-	a.routes.HandleFunc("POST "+runtimeapi.Prefix+"invocation/{id}/response", a.answer)
-	a.routes.HandleFunc("POST "+runtimeapi.Prefix+"invocation/{id}/error", a.answer)
+	a.routes.HandleFunc("POST "+runtimeapi.Prefix+"invocation/{id}/response", a.handleResponse)
+	a.routes.HandleFunc("POST "+runtimeapi.Prefix+"invocation/{id}/error", a.handleResponse)
 	a.routes.HandleFunc("POST "+runtimeapi.Prefix+"init/error", a.initError)
 	a.server = &http.Server{
 		Handler:           a,
@@ -115,8 +115,8 @@ func (a *runtimeAPI) next(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// answer handles an invocation's response or error.
-func (a *runtimeAPI) answer(w http.ResponseWriter, r *http.Request) {
+// handleResponse handles an invocation's response or error.
+func (a *runtimeAPI) handleResponse(w http.ResponseWriter, r *http.Request) {
 	id := r.PathValue("id")
 	a.service.mu.Lock()
 	_, wrong := a.e.expects(id)

@@ -18,7 +18,7 @@ func TestInvokeReusesEnvironment(t *testing.T) {
 	r.create()
 	first, second := r.ask(command{Text: "one"}), r.ask(command{Text: "two"})
 	if first.Text != "one" || second.Text != "two" {
-		t.Errorf("answers %q and %q", first.Text, second.Text)
+		t.Errorf("responses %q and %q", first.Text, second.Text)
 	}
 	if first.PID != second.PID || second.Calls != 2 {
 		t.Errorf("processes %d and %d, call %d: expected a warm one", first.PID, second.PID, second.Calls)
@@ -73,7 +73,7 @@ func TestEnvironmentRunsOneInvocationAtATime(t *testing.T) {
 		return busy == 3
 	})
 	pids := map[int]bool{}
-	var last answer
+	var last response
 	for _, result := range results {
 		last = decode(t, <-result)
 		pids[last.PID] = true

@@ -175,7 +175,7 @@ func truncate(text string) string {
 // text summarizes a run's result.
 func (r *Result) text() string {
 	if r.Outcome == "" {
-		return "refused: " + r.Error
+		return "rejected: " + r.Error
 	}
 	var b strings.Builder
 	b.WriteString(strings.ToUpper(string(r.Outcome)))

@@ -18,7 +18,7 @@ func TestSummary(t *testing.T) {
 		`{"errorMessage":"out of luck","errorType":"errorString"}`:                                                                              "",
 		`{"msg":"run ended","request_id":"r1","outcome":"completed","waited_ms":2,"worked_ms":3,"requests":2}`:                                  "COMPLETED; waited 2 ms, worked 3 ms, lock requests: 2",
 		`{"message":"run ended","requestId":"r1","outcome":"failed","error":"no luck","requests":2}`:                                            "FAILED; waited 0 ms, worked 0 ms, lock requests: 2; no luck",
-		`{"message":"run ended","error":"it is no tick"}`:                                                                                       "refused: it is no tick",
+		`{"message":"run ended","error":"not a tick"}`:                                                                                          "rejected: not a tick",
 		`{"message":"run ended","outcome":"completed","takeover":{"token":7,"tick":"2026-12-01T02:00:00Z"},"done_tick":"2026-12-01T02:05:00Z"}`: "COMPLETED, taken over from the run of 02:00:00 that held token 7, 02:05:00 is done; waited 0 ms, worked 0 ms, lock requests: 0",
 	} {
 		if got := Summary(raw); got != want {

@@ -31,7 +31,7 @@ func TestRunHasNoVerdictIfEndpointFails(t *testing.T) {
 	var out strings.Builder
 	idle := map[string]string{functions.CacheRefresh.Name: "exec sleep 60\n"} // this job needs no seed data, so it may start first
 	_, err := Run(t.Context(), Options{Functions: functionsOf(t, idle), Listen: "127.0.0.1:0", Endpoint: server.URL, Out: &out})
-	if err == nil || strings.Count(err.Error(), "stopped answering") != 1 || strings.Count(err.Error(), "left at") != 1 {
+	if err == nil || strings.Count(err.Error(), "stopped responding") != 1 || strings.Count(err.Error(), "left at") != 1 {
 		t.Errorf("got %v", err)
 	}
 	if strings.Contains(out.String(), "verdict") {
