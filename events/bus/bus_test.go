@@ -173,7 +173,7 @@ func TestGuaranteeNilMeansAccepted(t *testing.T) {
 		{name: "temporary outage", err: func(call int) error { return map[int]error{0: errors.New("reset"), 1: throttled}[call] }, calls: 3},
 		{name: "persistent outage", err: func(int) error { return errors.New("reset") }, missing: 3, calls: 4, want: "tried 4 times: reset"},
 		{name: "an entry that is always throttled", fails: func(_ int, job string) string { return map[string]string{"job-01": "ThrottlingException"}[job] }, missing: 1, calls: 4, want: "ThrottlingException: said no"},
-		{name: "not allowed to call", err: func(int) error { return denied }, missing: 3, calls: 1, want: "access denied"},
+		{name: "access denied", err: func(int) error { return denied }, missing: 3, calls: 1, want: "AccessDeniedException"},
 		{name: "entry not authorized", fails: func(_ int, job string) string {
 			return map[string]string{"job-02": "NotAuthorizedForSourceException"}[job]
 		}, missing: 1, calls: 1, want: "NotAuthorizedForSourceException: said no"},

@@ -36,7 +36,7 @@ func TestNext(t *testing.T) {
 		"second Monday by name":      {"cron(0 0 ? * MON#2 *)", "", "2026-12-01T00:00:00Z", []string{"2026-12-14T00:00:00Z"}},
 		"weekday nearest to the 1st": {"cron(0 0 1W * ? *)", "", "2026-07-15T00:00:00Z", []string{"2026-08-03T00:00:00Z"}},
 		"29th of February":           {"cron(0 0 29 2 ? *)", "", "2024-03-01T00:00:00Z", []string{"2028-02-29T00:00:00Z"}},
-		"a year that is over":        {"past year", "", "2026-01-01T00:00:00Z", []string{""}},
+		"past year":                  {"cron(0 0 1 1 ? 2020)", "", "2026-01-01T00:00:00Z", []string{""}},
 		"a day that does not exist":  {"cron(0 0 31 2 ? *)", "", "2026-01-01T00:00:00Z", []string{""}},
 		"rate":                       {"rate(5 minutes)", "Europe/Berlin", "2026-12-16T09:32:10Z", []string{"2026-12-16T09:35:00Z", "2026-12-16T09:40:00Z"}},
 		"rate days have 24 hours":    {"rate(1 day)", "Europe/Berlin", "2026-10-24T12:00:00Z", []string{"2026-10-25T00:00:00Z", "2026-10-26T00:00:00Z"}},
