@@ -1,0 +1,29 @@
+// Package installation names the resources that `solotick install` creates in an account and
+// Region. Users' templates refer to these names, so they never change.
+package installation
+
+// Resource names.
+const (
+	Name     = "solotick" // the stack, lock table, event bus and layer
+	Observer = "solotick-observer"
+)
+
+// Parameter Store entries. Each holds an ARN.
+const (
+	LayerParameter  = "/solotick/layer" // the current layer version
+	PolicyParameter = "/solotick/policy"
+	TopicParameter  = "/solotick/topic"
+)
+
+// The observer's environment variables.
+const (
+	// LayerVariable enables discovery. Its value is the layer's ARN without a version.
+	LayerVariable = "SOLOTICK_DISCOVER_LAYER"
+	// TopicVariable enables alerts. Its value is the ARN of an SNS topic.
+	TopicVariable = "SOLOTICK_ALERT_TOPIC"
+	// CommandVariable is the command prefix in alerts, such as "solotick --stack shop".
+	CommandVariable = "SOLOTICK_COMMAND"
+)
+
+// Policy returns the name of the managed policy. IAM is global, so the name includes the Region.
+func Policy(region string) string { return Name + "-" + region }
