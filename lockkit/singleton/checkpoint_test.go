@@ -15,8 +15,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// pages is a work of some pages that each raise its counter: it goes on where the
-// cursor is, and ends as last says after as many pages as it may do.
+// pages returns a handler that resumes from the cursor and increments one counter per page. If
+// it reaches its page limit, it returns the result of last.
 func pages(total, most int, last func(context.Context, *singleton.Run) error) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
 		page, _ := strconv.Atoi(run.Cursor)
@@ -45,7 +45,7 @@ func (w *world) wantPages(total int) {
 	}
 }
 
-// cursor is what the item has: data and tick.
+// cursor returns the stored cursor's data and tick.
 func (w *world) cursor() (data string, tick time.Time) {
 	m, ok := w.item()["cursor"].(*types.AttributeValueMemberM)
 	if !ok {
@@ -55,7 +55,7 @@ func (w *world) cursor() (data string, tick time.Time) {
 	return m.Value["data"].(*types.AttributeValueMemberS).Value, time.UnixMilli(ms).UTC()
 }
 
-func TestGuaranteeLongJobGoesOnAtItsCursor(t *testing.T) {
+func TestGuaranteeLongJobResumesFromCursor(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		for i := range 2 {
@@ -100,9 +100,9 @@ func TestNextTickFinishesTheStartedIntervalFirst(t *testing.T) {
 	}
 }
 
-// A tick that comes late, after a newer one was begun, finishes that one: its
-// pages are written already.
-func TestLateTickFinishesANewerOneThatWasBegun(t *testing.T) {
+// A late tick must finish a newer tick that has a cursor, because some of that tick's pages
+// are already written.
+func TestLateTickFinishesStartedNewerTick(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		_, _ = w.invoke(p, spec, w.scheduled(2*time.Minute), pages(3, 2, yields))
@@ -154,19 +154,18 @@ func TestCheckpointsAreWrittenOnceThroughFaults(t *testing.T) {
 	}
 }
 
-// A checkpoint whose answer never came stops the run's further transactions, so
-// that nobody writes its page a second time, and the next run begins at what is
-// stored.
-func TestGuaranteeLateCheckpointIsNeitherDoubledNorBroughtBack(t *testing.T) {
+// After a checkpoint gets no response, the run rejects further transactions to avoid writing
+// the page twice. The next run resumes from the stored cursor.
+func TestGuaranteeLateCheckpointAppliesAtMostOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault  locktest.Fault
-		cursor string // that the next run gets
-		page   string // times that the page is there before the next run
+		cursor string // the cursor that the next run receives
+		page   string // the page's counter before the next run
 	}{
-		"applied":             {locktest.Fault{Operation: transaction, Kind: locktest.FaultDropAnswer, Wait: time.Minute}, "1", "1"},
-		"never applied":       {locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1}, "", "0"},
-		"on its way for long": {locktest.Fault{Operation: transaction, Kind: locktest.FaultLate, Count: -1, Wait: time.Minute}, "", "0"},
-		"arrives meanwhile":   {locktest.Fault{Operation: transaction, Kind: locktest.FaultLate, Count: -1, Wait: 3 * time.Second}, "1", "1"},
+		"applied":           {locktest.Fault{Operation: transaction, Kind: locktest.FaultDropAnswer, Wait: time.Minute}, "1", "1"},
+		"never applied":     {locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1}, "", "0"},
+		"delayed in flight": {locktest.Fault{Operation: transaction, Kind: locktest.FaultLate, Count: -1, Wait: time.Minute}, "", "0"},
+		"arrives meanwhile": {locktest.Fault{Operation: transaction, Kind: locktest.FaultLate, Count: -1, Wait: 3 * time.Second}, "1", "1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -179,11 +178,11 @@ func TestGuaranteeLateCheckpointIsNeitherDoubledNorBroughtBack(t *testing.T) {
 						t.Errorf("error %v", err)
 					}
 					remove()
-					if err := run.Checkpoint(ctx, "1", add("page1")); err == nil || !strings.Contains(err.Error(), "may have been applied") {
+					if err := run.Checkpoint(ctx, "1", add("page1")); !errors.Is(err, singleton.ErrUnresolved) {
 						t.Errorf("the page could be written twice: %v", err)
 					}
-					if err := run.Commit(ctx, add("sum")); err == nil || !strings.Contains(err.Error(), "may have been applied") {
-						t.Errorf("committed after it: %v", err)
+					if err := run.Commit(ctx, add("sum")); !errors.Is(err, singleton.ErrUnresolved) {
+						t.Errorf("Commit = %v, want ErrUnresolved", err)
 					}
 					time.Sleep(4 * time.Second)
 					return run.Yield()
@@ -191,7 +190,7 @@ func TestGuaranteeLateCheckpointIsNeitherDoubledNorBroughtBack(t *testing.T) {
 				w.want(res, err, singleton.OutOfTime)
 				time.Sleep(2 * time.Minute)
 				if got := w.added("page1"); got != c.page {
-					t.Errorf("the page is there %s times, want %s", got, c.page)
+					t.Errorf("the page was written %s times, want %s", got, c.page)
 				}
 				res, err = w.invoke(p, spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 					if run.Cursor != c.cursor {
@@ -207,9 +206,8 @@ func TestGuaranteeLateCheckpointIsNeitherDoubledNorBroughtBack(t *testing.T) {
 	}
 }
 
-// A work that returns nil after a checkpoint whose page was not written has not
-// done its tick; after one that turns out to have been written it has.
-func TestNilAfterACheckpointWithoutAnAnswer(t *testing.T) {
+// Returning nil completes the tick only if the checkpoint turns out to be applied.
+func TestNilAfterCheckpointWithUnknownOutcome(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind    locktest.FaultKind
 		outcome singleton.Outcome
@@ -232,17 +230,16 @@ func TestNilAfterACheckpointWithoutAnAnswer(t *testing.T) {
 	}
 }
 
-// TestGuaranteeCheckpointThatFailedIsNotPassedOver is about works that ignore the
-// error of a Checkpoint and return nil.
-func TestGuaranteeCheckpointThatFailedIsNotPassedOver(t *testing.T) {
+// The handlers in this test ignore a Checkpoint error and return nil.
+func TestGuaranteeFailedCheckpointPreventsCompletion(t *testing.T) {
 	fails := func(ctx context.Context, run *singleton.Run) error { return run.Checkpoint(ctx, "1", fresh("taken")) }
 	for name, c := range map[string]struct {
 		first, then func(ctx context.Context, run *singleton.Run) error
 		want        singleton.Outcome
 	}{
-		"its own condition failed": {fails, nil, singleton.Failed},
-		"no cursor":                {func(ctx context.Context, run *singleton.Run) error { return run.Checkpoint(ctx, "") }, nil, singleton.Failed},
-		"its ctx had ended": {func(ctx context.Context, run *singleton.Run) error {
+		"item condition failed": {fails, nil, singleton.Failed},
+		"no cursor":             {func(ctx context.Context, run *singleton.Run) error { return run.Checkpoint(ctx, "") }, nil, singleton.Failed},
+		"context canceled": {func(ctx context.Context, run *singleton.Run) error {
 			ctx, cancel := context.WithCancel(ctx)
 			cancel()
 			return run.Checkpoint(ctx, "1")

@@ -17,8 +17,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// What a work returns or does after its Commit is reported and changes nothing.
-func TestAfterACommitTheTickIsDone(t *testing.T) {
+// Errors after a successful Commit are reported but do not change the outcome.
+func TestOutcomeAfterCommitIsCompleted(t *testing.T) {
 	for name, c := range map[string]struct {
 		then  func(w *world, ctx context.Context, run *singleton.Run) error
 		error string
@@ -66,7 +66,7 @@ func TestAfterACommitTheTickIsDone(t *testing.T) {
 	}
 }
 
-func TestReleaseWithoutAnAnswerAfterACommitChangesNothing(t *testing.T) {
+func TestReleaseTimeoutAfterCommitKeepsOutcome(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			err := commits(ctx, run)
@@ -81,7 +81,7 @@ func TestReleaseWithoutAnAnswerAfterACommitChangesNothing(t *testing.T) {
 	})
 }
 
-func TestPanicAfterACommitIsCompletedAndGoesOn(t *testing.T) {
+func TestPanicAfterCommitCompletesAndPropagates(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log lines
 		value := func() (v any) {
@@ -102,7 +102,7 @@ func TestPanicAfterACommitIsCompletedAndGoesOn(t *testing.T) {
 	})
 }
 
-func TestWorkThatIgnoresItsContextAfterACommitEndsTheProcess(t *testing.T) {
+func TestStuckHandlerAfterCommitExitsProcess(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log lines
 		free := make(chan struct{})
@@ -117,14 +117,14 @@ func TestWorkThatIgnoresItsContextAfterACommitEndsTheProcess(t *testing.T) {
 			return nil
 		}()
 		err, _ := value.(error)
-		if line := log.one(t); err == nil || !strings.Contains(err.Error(), "ignores its context") || line["outcome"] != "completed" || line["committed"] != true || line["marked"] != true {
+		if line := log.one(t); !errors.Is(err, singleton.ErrStillWorking) || line["outcome"] != "completed" || line["committed"] != true || line["marked"] != true {
 			t.Errorf("panicked with %v, line %v", value, line)
 		}
 		w.wantSum("1", w.due)
 	})
 }
 
-func TestTransactionAfterTheRunIsRefusedWithoutARequest(t *testing.T) {
+func TestTransactionAfterRunIsRejectedLocally(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var kept *singleton.Run
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(_ context.Context, run *singleton.Run) error { kept = run; return nil })
@@ -139,23 +139,22 @@ func TestTransactionAfterTheRunIsRefusedWithoutARequest(t *testing.T) {
 	})
 }
 
-// A Commit that was cut off before its answer is looked up before the outcome is
-// decided.
-func TestCommitWithoutAnAnswerIsResolved(t *testing.T) {
+// If a Commit gets no response, the run checks the item before deciding the outcome.
+func TestCommitWithoutResponseIsResolved(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault   locktest.Fault
 		outcome singleton.Outcome
 		sum     string
 	}{
-		"applied":     {locktest.Fault{Operation: transaction, Kind: locktest.FaultDropAnswer, Wait: time.Minute}, singleton.Completed, "1"},
-		"not applied": {locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1}, singleton.OutOfTime, "0"},
-		"still to come, which the release prevents": {locktest.Fault{Operation: transaction, Kind: locktest.FaultLate, Count: -1, Wait: time.Minute}, singleton.OutOfTime, "0"},
+		"applied":                         {locktest.Fault{Operation: transaction, Kind: locktest.FaultDropAnswer, Wait: time.Minute}, singleton.Completed, "1"},
+		"not applied":                     {locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1}, singleton.OutOfTime, "0"},
+		"delayed until after the release": {locktest.Fault{Operation: transaction, Kind: locktest.FaultLate, Count: -1, Wait: time.Minute}, singleton.OutOfTime, "0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				w.db.Inject(c.fault)
 				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-					time.Sleep(spec.Timeout - 3*time.Second) // a second before its time is over
+					time.Sleep(spec.Timeout - 3*time.Second) // one second before the handler's deadline
 					err := commits(ctx, run)
 					if !errors.Is(err, lockkit.ErrUnknownOutcome) {
 						t.Errorf("error %v", err)
@@ -177,11 +176,11 @@ func TestCommitWithoutAnAnswerIsResolved(t *testing.T) {
 	}
 }
 
-// The lease expires while the answer to an applied Commit is out, and nobody
-// takes over: a read shows the step, or else the release does.
+// The lease expires before an applied Commit gets its response, and no run takes over. Either
+// a read or the release then observes the step.
 func TestCommitWhoseLeaseExpiredIsResolved(t *testing.T) {
 	for name, c := range map[string]struct {
-		then   locktest.Fault // once the lease has expired
+		then   locktest.Fault // injected after the lease expires
 		record string
 	}{
 		"by a read":      {locktest.Fault{Operation: "Scan"}, "completed"},
@@ -212,10 +211,9 @@ func TestCommitWhoseLeaseExpiredIsResolved(t *testing.T) {
 	}
 }
 
-// A Commit was applied, its answer is lost, and another client takes the lock over
-// before anybody can look: the run is lost, and the next delivery finds the tick
-// done.
-func TestCommitThatNobodyCouldLookUpIsFoundByTheNextDelivery(t *testing.T) {
+// Another client takes over before the run can confirm its applied Commit. The outcome is
+// Lost, and the next delivery finds the tick completed.
+func TestUnconfirmedCommitIsFoundByNextDelivery(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultDropAnswer, Wait: time.Hour, Count: -1})
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
@@ -232,9 +230,8 @@ func TestCommitThatNobodyCouldLookUpIsFoundByTheNextDelivery(t *testing.T) {
 	})
 }
 
-// A work that leaves its Commit under way and returns nil has not completed the
-// tick by that; the run looks what became of it.
-func TestCommitLeftUnderWayIsResolved(t *testing.T) {
+// If the handler returns nil with a Commit in flight, the Commit's result decides the outcome.
+func TestCommitLeftInFlightIsResolved(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind    locktest.FaultKind
 		outcome singleton.Outcome
@@ -262,9 +259,9 @@ func TestCommitLeftUnderWayIsResolved(t *testing.T) {
 	}
 }
 
-// A Commit was refused for a conflict until the work waited no longer, and a copy
-// of it was applied after that: the release shows it.
-func TestCommitThatIsAppliedAfterItFailedIsFound(t *testing.T) {
+// A Commit times out on conflicts, and a delayed copy is then applied. The release must detect
+// it.
+func TestReleaseDetectsLateCommit(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultConflict})
@@ -293,10 +290,9 @@ func TestCommitThatIsAppliedAfterItFailedIsFound(t *testing.T) {
 	})
 }
 
-// The release was applied and its answer lost, and the item that its second try
-// meets is a successor's, who has committed meanwhile: that is no proof for the
-// Commit that never arrived.
-func TestSuccessorsCommitIsNotTakenForOnesOwn(t *testing.T) {
+// The release's response is lost, and its retry sees a successor's Commit. The run must not
+// mistake that Commit for its own, which never arrived.
+func TestSuccessorCommitIsNotMisattributed(t *testing.T) {
 	inWorld(t, func(w *world) {
 		calm := w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1})
 		second := make(chan singleton.Result, 1)
@@ -305,9 +301,9 @@ func TestSuccessorsCommitIsNotTakenForOnesOwn(t *testing.T) {
 			defer cancel()
 			err := commits(short, run)
 			calm()
-			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultBlackHole, Count: 2}) // the looks
+			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultBlackHole, Count: 2}) // the renewals that would resolve the Commit
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Wait: 400 * time.Millisecond})
-			go func() { //nolint:contextcheck // another invocation, which does not end with this one
+			go func() { //nolint:contextcheck // an independent invocation
 				time.Sleep(1100 * time.Millisecond)
 				res, _ := w.invoke(w.process("b"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 					return errors.Join(commits(ctx, run), does(10*time.Second)(ctx, run))

@@ -18,7 +18,7 @@ import (
 
 const transaction = "TransactWriteItems"
 
-// add is an action that raises a counter: applied twice, it shows.
+// add returns an action that increments a counter, so that duplicates are visible.
 func add(name string) types.TransactWriteItem {
 	return types.TransactWriteItem{Update: &types.Update{
 		TableName: new(table), Key: map[string]av{"pk": s(name), "sk": s("counter")},
@@ -28,14 +28,14 @@ func add(name string) types.TransactWriteItem {
 	}}
 }
 
-// fresh is an action that is applied once: its own condition fails the second time.
+// fresh returns an action whose condition fails if it was already applied.
 func fresh(name string) types.TransactWriteItem {
 	return types.TransactWriteItem{Put: &types.Put{
 		TableName: new(table), Item: map[string]av{"pk": s(name), "sk": s("counter"), "n": n(1)}, ConditionExpression: new("attribute_not_exists(pk)"),
 	}}
 }
 
-// added is how often add was applied.
+// added returns the number of times that add was applied.
 func (w *world) added(name string) string {
 	v, ok := w.db.Item(table, map[string]av{"pk": s(name), "sk": s("counter")})["n"].(*types.AttributeValueMemberN)
 	if !ok {
@@ -44,10 +44,10 @@ func (w *world) added(name string) string {
 	return v.Value
 }
 
-// commits is a work that commits and returns what Commit did.
+// commits is a handler that returns the result of one Commit.
 func commits(ctx context.Context, run *singleton.Run) error { return run.Commit(ctx, add("sum")) }
 
-// wantSum checks that the effect is there as often as given and the tick done.
+// wantSum checks the "sum" counter and the last completed tick.
 func (w *world) wantSum(times string, done time.Time) {
 	w.Helper()
 	if got := w.added("sum"); got != times || !w.doneTick().Equal(done) {
@@ -73,9 +73,8 @@ func TestCommitWritesTheItemsAndCompletesTheTick(t *testing.T) {
 	})
 }
 
-// TestGuaranteeOnlyACommitThatSucceededCompletes is about works that ignore the
-// error of their Commit and return nil.
-func TestGuaranteeOnlyACommitThatSucceededCompletes(t *testing.T) {
+// The handlers in this test ignore a Commit error and return nil.
+func TestGuaranteeFailedCommitPreventsCompletion(t *testing.T) {
 	many := make([]types.TransactWriteItem, 100)
 	for i := range many {
 		many[i] = add("many" + string(rune('a'+i%26)) + string(rune('a'+i/26)))
@@ -84,11 +83,11 @@ func TestGuaranteeOnlyACommitThatSucceededCompletes(t *testing.T) {
 		return types.TransactWriteItem{ConditionCheck: &types.ConditionCheck{TableName: new(table), Key: w.key(), ConditionExpression: new("attribute_exists(pk)")}}
 	}
 	for name, c := range map[string]struct {
-		work     func(w *world, ctx context.Context, run *singleton.Run) error // its Commit's error
+		work     func(w *world, ctx context.Context, run *singleton.Run) error // returns the Commit's error
 		outcome  singleton.Outcome
 		requests string
 	}{
-		"its own condition failed": {func(w *world, ctx context.Context, run *singleton.Run) error {
+		"item condition failed": {func(w *world, ctx context.Context, run *singleton.Run) error {
 			w.put(nil) // so that the test's item below exists
 			if err := w.db.Put(table, map[string]av{"pk": s("there"), "sk": s("counter")}); err != nil {
 				w.Error(err)
@@ -100,10 +99,10 @@ func TestGuaranteeOnlyACommitThatSucceededCompletes(t *testing.T) {
 			return err
 		}, singleton.Failed, "WwW"},
 		"too many items": {func(_ *world, ctx context.Context, run *singleton.Run) error { return run.Commit(ctx, many...) }, singleton.Failed, "WW"},
-		"an item on the lock": {func(w *world, ctx context.Context, run *singleton.Run) error {
+		"item targets the lock": {func(w *world, ctx context.Context, run *singleton.Run) error {
 			return run.Commit(ctx, add("sum"), onLock(w))
 		}, singleton.Failed, "WW"},
-		"its ctx had ended": {func(_ *world, ctx context.Context, run *singleton.Run) error {
+		"context canceled": {func(_ *world, ctx context.Context, run *singleton.Run) error {
 			ctx, cancel := context.WithCancel(ctx)
 			cancel()
 			return run.Commit(ctx, add("sum"))
@@ -116,22 +115,22 @@ func TestGuaranteeOnlyACommitThatSucceededCompletes(t *testing.T) {
 			w.foreign(time.Minute)
 			return run.Commit(ctx, add("sum"))
 		}, singleton.Lost, "Ww"},
-		"no answer, and then taken over": {func(w *world, ctx context.Context, run *singleton.Run) error {
+		"no response, then takeover": {func(w *world, ctx context.Context, run *singleton.Run) error {
 			w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1})
 			time.AfterFunc(time.Second, func() { w.foreign(time.Minute) })
 			return run.Commit(ctx, add("sum"))
 		}, singleton.Lost, ""},
-		"no answer until its time was over": {func(w *world, ctx context.Context, run *singleton.Run) error {
+		"no response before the run's deadline": {func(w *world, ctx context.Context, run *singleton.Run) error {
 			w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1})
 			return run.Commit(ctx, add("sum"))
 		}, singleton.OutOfTime, ""},
-		"no answer in the time it was given": {func(w *world, ctx context.Context, run *singleton.Run) error {
+		"no response before the call's deadline": {func(w *world, ctx context.Context, run *singleton.Run) error {
 			w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1})
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			return run.Commit(ctx, add("sum"))
 		}, singleton.Failed, "WWWW"},
-		"no answer to anything any more": {func(w *world, ctx context.Context, run *singleton.Run) error {
+		"permanent outage": {func(w *world, ctx context.Context, run *singleton.Run) error {
 			w.db.Inject(locktest.Fault{Kind: locktest.FaultBlackHole, Count: -1})
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
@@ -159,7 +158,7 @@ func TestGuaranteeOnlyACommitThatSucceededCompletes(t *testing.T) {
 	}
 }
 
-func TestCommitThatWasRefusedBeforeSendingMayBeCorrected(t *testing.T) {
+func TestCommitCanBeRetriedAfterValidationError(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			if run.Commit(ctx, make([]types.TransactWriteItem, 100)...) == nil {
@@ -172,7 +171,7 @@ func TestCommitThatWasRefusedBeforeSendingMayBeCorrected(t *testing.T) {
 	})
 }
 
-func TestCommitOfARunWithoutATickLeavesTicksAlone(t *testing.T) {
+func TestCommitWithoutTickKeepsProgress(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		_, _ = w.invoke(p, spec, w.scheduled(0), commits)
@@ -203,8 +202,7 @@ func TestCommitOfAForcedRunNeverMovesTheTickBack(t *testing.T) {
 	})
 }
 
-// A forced run puts its tick in the place of what is none, whichever way it completes.
-func TestForcedRunReplacesATickThatCannotBeRead(t *testing.T) {
+func TestForcedRunReplacesInvalidTick(t *testing.T) {
 	for name, work := range map[string]singleton.Work{"with Commit": commits, "by returning nil": does(0)} {
 		for _, odd := range []av{s("yesterday"), &types.AttributeValueMemberN{Value: "1e30"}} {
 			t.Run(name, func(t *testing.T) {
@@ -221,7 +219,7 @@ func TestForcedRunReplacesATickThatCannotBeRead(t *testing.T) {
 	}
 }
 
-func TestCommitAfterSomebodyMovedTheTickIsRefused(t *testing.T) {
+func TestCommitFailsAfterExternalTickChange(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			w.put(map[string]av{"tick": n(w.due.Add(time.Hour).UnixMilli())})
@@ -235,7 +233,7 @@ func TestCommitAfterSomebodyMovedTheTickIsRefused(t *testing.T) {
 	})
 }
 
-func TestStepThatIsNoNumberIsRefusedBeforeSending(t *testing.T) {
+func TestInvalidStepIsRejectedBeforeSending(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.put(map[string]av{"_type": s("LOCK"), "fence": n(3), "rvn": s("v"), "step": s("x")})
 		w.db.ResetRequests()
@@ -248,7 +246,7 @@ func TestStepThatIsNoNumberIsRefusedBeforeSending(t *testing.T) {
 	})
 }
 
-func TestTransactionsOfManyGoroutinesTakeTurns(t *testing.T) {
+func TestConcurrentTransactionsAreSerialized(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultDelayAnswer, Wait: 100 * time.Millisecond, Count: -1})
@@ -271,7 +269,7 @@ func TestTransactionsOfManyGoroutinesTakeTurns(t *testing.T) {
 	})
 }
 
-func TestStepThatSomebodyElseRaisedIsAnError(t *testing.T) {
+func TestExternalStepChangeIsAnError(t *testing.T) {
 	inWorld(t, func(w *world) {
 		begin := time.Now()
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
@@ -286,7 +284,7 @@ func TestStepThatSomebodyElseRaisedIsAnError(t *testing.T) {
 	})
 }
 
-func TestErrorNamesTheCommitThatFailedAndNotTheSecond(t *testing.T) {
+func TestErrorReportsFirstFailedCommit(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultError, Code: "AccessDeniedException"})
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {

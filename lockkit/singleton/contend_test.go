@@ -20,16 +20,16 @@ import (
 
 type av = types.AttributeValue
 
-// hold starts a run that works for d, and returns once it works.
+// hold starts a run whose handler takes d, and waits for the handler to start.
 func (w *world) hold(label string, tick, d time.Duration) (result <-chan singleton.Result) {
 	return w.holdFor(label, spec, w.scheduled(tick), does(d))
 }
 
-// holdFor starts a run, and returns once it works.
+// holdFor starts a run and waits for its handler to start.
 func (w *world) holdFor(label string, j job.Spec, tick events.Tick, work singleton.Work) (result <-chan singleton.Result) {
 	p, started, out := w.process(label), make(chan struct{}), make(chan singleton.Result, 1)
 	j.Timeout = 15 * time.Minute
-	works := sync.OnceFunc(func() { close(started) }) // for each tick that it takes on
+	works := sync.OnceFunc(func() { close(started) }) // the handler may be called for several ticks
 	go func() {
 		res, _ := w.invoke(p, j, tick, func(ctx context.Context, run *singleton.Run) error {
 			works()
@@ -41,9 +41,9 @@ func (w *world) holdFor(label string, j job.Spec, tick events.Tick, work singlet
 	return out
 }
 
-func TestGuaranteeSkipSawARenewal(t *testing.T) {
-	// A run that arrives with a renewal's first instants looks a third of the lease
-	// later, which is just too early, and needs a second read: hence from 1 s on.
+func TestGuaranteeSkipRequiresRenewal(t *testing.T) {
+	// Start at 1s. A run that arrives right after a renewal polls just before the next renewal
+	// and needs a second read.
 	for _, after := range []time.Duration{time.Second, 3 * time.Second, 5 * time.Second, 7 * time.Second, 9 * time.Second} {
 		inWorld(t, func(w *world) {
 			holder := w.hold("pod-1", 0, time.Minute)
@@ -57,7 +57,7 @@ func TestGuaranteeSkipSawARenewal(t *testing.T) {
 				t.Errorf("after %s: waited %s, %+v", after, waited, res)
 			}
 			if got := strings.ReplaceAll(w.sent(), "W", ""); got != "wR" { // W: the holder's renewal
-				t.Errorf("requests %s, want one refused write and one read", got)
+				t.Errorf("requests %s, want one rejected write and one read", got)
 			}
 			if res := <-holder; res.Outcome != singleton.Completed {
 				t.Errorf("holder: %+v", res)
@@ -69,7 +69,7 @@ func TestGuaranteeSkipSawARenewal(t *testing.T) {
 func TestLiveHolderOfAnotherClientIsSkippedToo(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(spec.Lease)
-		go func() { // renews every third, and stamps nothing
+		go func() { // renews three times per lease, without a timestamp
 			for i := range 3 {
 				time.Sleep(spec.Lease / 3)
 				w.put(map[string]av{"rvn": s("v" + strconv.Itoa(i+2))})
@@ -86,7 +86,7 @@ func TestLiveHolderOfAnotherClientIsSkippedToo(t *testing.T) {
 	})
 }
 
-func TestSameTickAtWorkIsADuplicateOnceItsHolderProvedAlive(t *testing.T) {
+func TestTickRunningOnLiveHolderIsDuplicate(t *testing.T) {
 	inWorld(t, func(w *world) {
 		holder := w.hold("pod-1", 0, time.Minute)
 		time.Sleep(2 * time.Second)
@@ -94,16 +94,16 @@ func TestSameTickAtWorkIsADuplicateOnceItsHolderProvedAlive(t *testing.T) {
 		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), mustNotRun(t))
 		w.want(res, err, singleton.Duplicate)
 		if time.Since(begin) == 0 || res.Holder != "pod-1" || !res.DoneTick.IsZero() {
-			t.Errorf("without proof: %+v", res)
+			t.Errorf("reported a duplicate without observing a renewal: %+v", res)
 		}
 		<-holder
 	})
 }
 
-func TestOldRecordUnderAnotherClientIsNoDuplicate(t *testing.T) {
+func TestStaleRunRecordDoesNotCauseDuplicate(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
-		w.foreign(spec.Lease) // it took over, and left run in place
+		w.foreign(spec.Lease) // takes over and leaves the old run record
 		time.AfterFunc(5*time.Second, func() { w.put(map[string]av{"rvn": s("v2")}) })
 		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), mustNotRun(t))
 		w.want(res, err, singleton.Skipped)
@@ -114,7 +114,7 @@ func TestGuaranteeCrashedRunIsTakenOver(t *testing.T) {
 	inWorld(t, func(w *world) {
 		crashed := time.Now().UTC()
 		w.crash("pod-1", spec, w.scheduled(0))
-		time.Sleep(time.Minute) // silent for long, and still watched for a whole lease
+		time.Sleep(time.Minute) // even an old lock must be observed for a full lease
 		begin := time.Now()
 		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), does(0))
 		w.want(res, err, singleton.Completed)
@@ -131,10 +131,10 @@ func TestGuaranteeCrashedRunIsTakenOver(t *testing.T) {
 	})
 }
 
-func TestDeadRecordIsFoundWhenTheAcquiresAnswerIsLost(t *testing.T) {
+func TestTakeoverFindsRecordAfterLostResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
-		// The first write is refused; the second is the takeover.
+		// The first write is rejected; the second is the takeover.
 		w.db.Inject(faultDrop("UpdateItem", 1))
 		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), does(0))
 		w.want(res, err, singleton.Completed)
@@ -144,9 +144,9 @@ func TestDeadRecordIsFoundWhenTheAcquiresAnswerIsLost(t *testing.T) {
 	})
 }
 
-// The write that was to take the lock over finds it released, and its answer, which
-// would have told, is lost.
-func TestAHolderThatReleasedInTimeWasNotTakenOver(t *testing.T) {
+// The holder releases just before the takeover is applied, and the takeover's response is
+// lost.
+func TestLastMomentReleaseIsNotATakeover(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Kind: locktest.FaultLate, Wait: 2 * time.Second})
@@ -171,7 +171,7 @@ func TestAHolderThatReleasedInTimeWasNotTakenOver(t *testing.T) {
 func TestTakeoverFromAnotherClientIsNotAttributedToOurOldRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
-		w.foreign(spec.Lease) // it took over, and left run in place
+		w.foreign(spec.Lease) // takes over and leaves the old run record
 		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), does(0))
 		w.want(res, err, singleton.Completed)
 		if got := res.Takeover; got == nil || !got.UnknownClient || got.Holder != "dotnet" || got.Token != 7 || got.RequestID != "" || !got.Tick.IsZero() {
@@ -180,7 +180,7 @@ func TestTakeoverFromAnotherClientIsNotAttributedToOurOldRun(t *testing.T) {
 	})
 }
 
-func TestTheItemsLeaseIsWaitedOutAndNotTheJobsOwn(t *testing.T) {
+func TestTakeoverUsesStoredLeaseDuration(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(2 * time.Minute)
 		begin := time.Now()
@@ -192,14 +192,14 @@ func TestTheItemsLeaseIsWaitedOutAndNotTheJobsOwn(t *testing.T) {
 	})
 }
 
-func TestGuaranteeSilentHolderIsNoSkip(t *testing.T) {
+func TestGuaranteeDeadHolderDoesNotCauseSkip(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(24 * time.Hour)
 		begin := time.Now()
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), mustNotRun(t))
 		w.want(res, err, singleton.Blocked)
 		if waited := time.Since(begin); waited != spec.Timeout-2*time.Second {
-			t.Errorf("watched for %s, want to the end of the time for work", waited)
+			t.Errorf("waited %s, want until the handler's deadline", waited)
 		}
 		for _, word := range []string{"24h0m0s", `"dotnet"`, "4m58s", "`solotick release`", table, "certainly dead", "24h0m12s"} {
 			if !strings.Contains(err.Error(), word) {
@@ -212,7 +212,7 @@ func TestGuaranteeSilentHolderIsNoSkip(t *testing.T) {
 	})
 }
 
-func TestLiveHolderBeyondTheRunsTimeIsSkipped(t *testing.T) {
+func TestLiveHolderWithLongLeaseCausesSkip(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(30 * time.Minute)
 		go func() {
@@ -224,7 +224,7 @@ func TestLiveHolderBeyondTheRunsTimeIsSkipped(t *testing.T) {
 	})
 }
 
-func TestTakeoverDelayIsWaitedOutToo(t *testing.T) {
+func TestTakeoverWaitsForTakeoverDelay(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(spec.Lease)
 		begin := time.Now()
@@ -236,7 +236,7 @@ func TestTakeoverDelayIsWaitedOutToo(t *testing.T) {
 	})
 }
 
-func TestAcquireForgetsAStopAndTheTimeToLive(t *testing.T) {
+func TestAcquireRemovesStopAndTTL(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a", lockkit.WithTTL("expires", 0))
 		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
@@ -254,7 +254,7 @@ func TestAcquireForgetsAStopAndTheTimeToLive(t *testing.T) {
 	})
 }
 
-func TestSomethingElseAtTheKeyBlocks(t *testing.T) {
+func TestInvalidLockItemBlocksRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.put(map[string]av{"_type": s("ORDER")})
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), mustNotRun(t))

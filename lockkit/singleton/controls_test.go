@@ -18,7 +18,7 @@ import (
 
 func m(attrs lockkit.Item) types.AttributeValue { return &types.AttributeValueMemberM{Value: attrs} }
 
-// pause puts a pause on the item of a job that may never have run.
+// pause writes a pause to the lock item, creating the item if necessary.
 func (w *world) pause(more lockkit.Item) {
 	w.Helper()
 	p := lockkit.Item{"id": s("p1"), "by": s("jane"), "why": s("the database moves"), "at": n(time.Now().UnixMilli())}
@@ -27,7 +27,7 @@ func (w *world) pause(more lockkit.Item) {
 	w.db.ResetRequests()
 }
 
-// askToStop puts a stop for the holder with this token on the item.
+// askToStop writes a stop request for the holder of token.
 func (w *world) askToStop(token int64) {
 	w.Helper()
 	w.put(lockkit.Item{"stop": m(lockkit.Item{"token": n(token), "by": s("jane")})})
@@ -47,7 +47,7 @@ func TestGuaranteePausedJobDoesNotRun(t *testing.T) {
 		if p, _ := line["paused"].(map[string]any); line["outcome"] != "paused" || line["level"] != "INFO" || p["by"] != "jane" || p["id"] != "p1" {
 			t.Errorf("line %v", line)
 		}
-		// A person's invoke is a run like any other.
+		// The pause also applies to manual runs.
 		for _, tick := range manual(w) {
 			res, err := w.invoke(w.process("a"), spec, tick, mustNotRun(t))
 			w.want(res, err, singleton.Paused)
@@ -61,7 +61,7 @@ func TestGuaranteePausedJobDoesNotRun(t *testing.T) {
 	})
 }
 
-func TestPauseEndsByItself(t *testing.T) {
+func TestPauseExpires(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.pause(lockkit.Item{"until": n(time.Now().Add(time.Hour).UnixMilli())})
 		time.Sleep(time.Hour - time.Millisecond)
@@ -78,7 +78,7 @@ func TestPauseEndsByItself(t *testing.T) {
 	})
 }
 
-func TestPauseThatCannotBeUnderstoodRunsNothing(t *testing.T) {
+func TestMalformedPauseBlocksRuns(t *testing.T) {
 	for name, v := range map[string]types.AttributeValue{
 		"no map": s("yes"), "no id": m(lockkit.Item{"by": s("jane")}), "odd end": m(lockkit.Item{"id": s("p1"), "until": s("tomorrow")}),
 	} {
@@ -97,7 +97,7 @@ func TestPauseThatCannotBeUnderstoodRunsNothing(t *testing.T) {
 	}
 }
 
-func TestDoneTickIsDoneDuringAPauseToo(t *testing.T) {
+func TestCompletedTickTakesPrecedenceOverPause(t *testing.T) {
 	inWorld(t, func(w *world) {
 		_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
 		w.pause(nil)
@@ -111,14 +111,14 @@ func TestDoneTickIsDoneDuringAPauseToo(t *testing.T) {
 	})
 }
 
-func TestPauseStopsNoRunningHolder(t *testing.T) {
+func TestPauseDoesNotStopRunningHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		holder := w.hold("pod-1", 0, time.Minute)
 		time.Sleep(time.Second)
 		w.put(lockkit.Item{"paused": m(lockkit.Item{"id": s("p1")})})
 		w.db.ResetRequests()
 		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(time.Second), mustNotRun(t))
-		w.want(res, err, singleton.Paused) // and is not watched
+		w.want(res, err, singleton.Paused) // without waiting for the holder
 		w.requests("w")
 		if res := <-holder; res.Outcome != singleton.Completed || !res.Marked {
 			t.Errorf("holder: %+v", res)
@@ -129,7 +129,7 @@ func TestPauseStopsNoRunningHolder(t *testing.T) {
 	})
 }
 
-func TestPauseIsSeenWhileADeadHolderIsWatched(t *testing.T) {
+func TestPauseInterruptsTakeoverWait(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		time.AfterFunc(12*time.Second, func() { w.put(lockkit.Item{"paused": m(lockkit.Item{"id": s("p1")})}) })
@@ -142,7 +142,7 @@ func TestPauseIsSeenWhileADeadHolderIsWatched(t *testing.T) {
 	})
 }
 
-func TestPauseBindsRunsAndNotTheLock(t *testing.T) {
+func TestPauseDoesNotAffectOtherLockClients(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.pause(nil)
 		lease, err := w.process("a").locks.Acquire(w.Context(), spec.Name, spec.Lease)
@@ -155,15 +155,15 @@ func TestPauseBindsRunsAndNotTheLock(t *testing.T) {
 	})
 }
 
-func TestGuaranteeStopEndsTheWork(t *testing.T) {
+func TestGuaranteeStopCancelsHandler(t *testing.T) {
 	for name, c := range map[string]struct {
 		returns func(ctx context.Context) error
-		shows   string // in the result's error
+		shows   string // expected in the result's error
 	}{
-		"its ctx's cause": {context.Cause, ""},
-		"its ctx's error": {context.Context.Err, ""},
-		"nil":             {func(context.Context) error { return nil }, ""},
-		"its own error":   {func(context.Context) error { return errBoom }, "boom"},
+		"context cause": {context.Cause, ""},
+		"context error": {context.Context.Err, ""},
+		"nil":           {func(context.Context) error { return nil }, ""},
+		"handler error": {func(context.Context) error { return errBoom }, "boom"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -180,9 +180,9 @@ func TestGuaranteeStopEndsTheWork(t *testing.T) {
 					return c.returns(ctx)
 				}, log.option())
 				w.want(res, err, singleton.Stopped)
-				w.requests("WWW") // acquire, the renewal that brings the stop, release
+				w.requests("WWW") // acquire, the renewal that observes the stop, release
 				if took := ended.Sub(began); took != spec.Lease/3 {
-					t.Errorf("the work was told after %s, want the next renewal", took)
+					t.Errorf("the handler was canceled after %s, want at the next renewal", took)
 				}
 				if res.Stopped == nil || res.Stopped.By != "jane" || res.Error != c.shows || res.Marked || w.held() || !w.doneTick().IsZero() {
 					t.Errorf("%+v, stopped %+v, item %v", res, res.Stopped, w.item())
@@ -194,7 +194,7 @@ func TestGuaranteeStopEndsTheWork(t *testing.T) {
 				if line := log.one(t); line["outcome"] != "stopped" || line["level"] != level || line["stopped"].(map[string]any)["by"] != "jane" {
 					t.Errorf("line %v", line)
 				}
-				// The next run is another holder, and its acquire has removed the stop.
+				// The next run's acquire removes the stop request.
 				res, err = w.invoke(w.process("b"), spec, w.scheduled(0), does(35*time.Second))
 				w.want(res, err, singleton.Completed)
 			})
@@ -202,7 +202,7 @@ func TestGuaranteeStopEndsTheWork(t *testing.T) {
 	}
 }
 
-func TestStopForAnotherTokenIsNoStop(t *testing.T) {
+func TestStopForAnotherTokenIsIgnored(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			w.askToStop(run.Token() - 1)
@@ -215,7 +215,7 @@ func TestStopForAnotherTokenIsNoStop(t *testing.T) {
 	})
 }
 
-func TestRenewBringsAStopAtOnce(t *testing.T) {
+func TestRenewObservesStop(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			w.askToStop(run.Token())
@@ -228,8 +228,8 @@ func TestRenewBringsAStopAtOnce(t *testing.T) {
 	})
 }
 
-// A work that returned before it was told has done its tick.
-func TestStopAfterTheWorkChangesNothing(t *testing.T) {
+// The tick completes if the handler returns before the run observes the stop request.
+func TestUnobservedStopChangesNothing(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(_ context.Context, run *singleton.Run) error {
 			w.askToStop(run.Token())
@@ -258,8 +258,8 @@ func TestStopAfterCommitChangesNothing(t *testing.T) {
 	})
 }
 
-// A Commit that waits for its answer when the stop comes gets it, and counts.
-func TestStopDuringCommitCostsNoAnswer(t *testing.T) {
+// A stop request must not cancel a Commit that is waiting for its response.
+func TestStopDuringCommitKeepsResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultThrottle, Count: 60})
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
@@ -294,8 +294,8 @@ func TestStopBetweenCheckpointsKeepsTheCursor(t *testing.T) {
 	})
 }
 
-// TestGuaranteeStoppedRunCompletesNothing is about works that were told to stop
-// and go on under a context that does not end.
+// The handlers in this test continue after a stop request, using a context without
+// cancellation.
 func TestGuaranteeStoppedRunCompletesNothing(t *testing.T) {
 	for name, call := range map[string]func(ctx context.Context, run *singleton.Run) error{
 		"Commit":     commits,
@@ -317,7 +317,7 @@ func TestGuaranteeStoppedRunCompletesNothing(t *testing.T) {
 						return err
 					})
 					w.want(res, err, singleton.Stopped)
-					w.requests("WWW") // acquire, the renewal that brings the stop, release
+					w.requests("WWW") // acquire, the renewal that observes the stop, release
 					if res.Stopped == nil || res.Committed || res.Error != "" || w.item()["cursor"] != nil {
 						t.Errorf("%+v, item %v", res, w.item())
 					}
@@ -328,7 +328,7 @@ func TestGuaranteeStoppedRunCompletesNothing(t *testing.T) {
 	}
 }
 
-func TestStopDoesNotEndACommitThatWasSentBefore(t *testing.T) {
+func TestStopDoesNotCancelSentCommit(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultThrottle, Count: 3})
@@ -340,9 +340,8 @@ func TestStopDoesNotEndACommitThatWasSentBefore(t *testing.T) {
 	})
 }
 
-// Whoever runs a work elsewhere than on Lambda can be asked to stop in other ways, such as
-// by a signal.
-func TestACallerStopsItsRun(t *testing.T) {
+// Outside Lambda, a caller may stop the run itself, for example after a signal.
+func TestCallerCanStopRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ctx, stop := context.WithCancelCause(w.Context())
 		res, err := singleton.Do(ctx, w.process("a").locks, spec, w.scheduled(0), func(ctx context.Context, _ *singleton.Run) error {

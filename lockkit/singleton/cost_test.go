@@ -23,9 +23,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// TestItemStaysUnderOneKilobyte takes the longest of everything that the
-// documented bound covers: a crashed run before a failed one, the records at
-// their bound, and every control of an operator at once.
+// TestItemStaysUnderOneKilobyte builds the largest item within the documented limits. It has
+// maximum-size run records and every operator control.
 func TestItemStaysUnderOneKilobyte(t *testing.T) {
 	checkItemSize(t, 32, 0)
 	checkItemSize(t, 23, time.Hour) // the acquire also stores the start of the first interval
@@ -36,7 +35,7 @@ func checkItemSize(t *testing.T, nameLength int, catchUp time.Duration) {
 	inWorld(t, func(w *world) {
 		j := spec
 		j.Name, j.CatchUp = strings.Repeat("n", nameLength), catchUp
-		// The log stream of a function that has a log group of its own, and the longest name.
+		// The longest log stream name: a custom log group and a 64-character function name.
 		label := "2026/12/01/" + strings.Repeat("f", 64) + "[$LATEST]58419525dade4d17a495dceeeed44708"
 		ctx := lambdacontext.NewContext(w.Context(), &lambdacontext.LambdaContext{AwsRequestID: "6f0ad0e7-7c44-4bfa-9e5f-2b8f5b3f6a01"})
 		key := map[string]types.AttributeValue{"pk": s("LOCK#" + j.Name), "sk": s("LOCK")}
@@ -69,7 +68,7 @@ func checkItemSize(t *testing.T, nameLength int, catchUp time.Duration) {
 			t.Errorf("the item has up to %d bytes", most)
 		}
 		t.Logf("at most %d bytes", most)
-		// Each KB that was begun is a write unit; a cursor comes on top.
+		// Write units are the size in KB, rounded up. A cursor adds to the size.
 		for cursor, units := range map[int]int{512: 2, 4096: 6} {
 			with := most + size(lockkit.Item{"cursor": m(lockkit.Item{"tick": n(time.Now().UnixMilli()), "data": s(strings.Repeat("c", cursor))})})
 			if got := (with + 1023) / 1024; got != units {
@@ -79,7 +78,7 @@ func checkItemSize(t *testing.T, nameLength int, catchUp time.Duration) {
 	})
 }
 
-// size counts an item as DynamoDB bills it.
+// size returns an item's size as DynamoDB bills it.
 func size(it lockkit.Item) int {
 	sum := 0
 	for name, v := range it {
@@ -101,9 +100,8 @@ func valueSize(v types.AttributeValue) int {
 	}
 }
 
-// TestTickOnAReleasedLockCostsTwoRequestsAndADuplicateOrAPausedOneOne counts what
-// the schedule causes day by day: one write to know, and one to tell.
-func TestTickOnAReleasedLockCostsTwoRequestsAndADuplicateOrAPausedOneOne(t *testing.T) {
+// A normal tick costs two requests. A duplicate or paused tick costs one.
+func TestRequestsPerTick(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		tick := func(after time.Duration, work singleton.Work, outcome singleton.Outcome, requests string) {
@@ -116,7 +114,7 @@ func TestTickOnAReleasedLockCostsTwoRequestsAndADuplicateOrAPausedOneOne(t *test
 				t.Errorf("%q: %d requests in the result, want %d", outcome, res.Requests, len(requests))
 			}
 		}
-		tick(0, does(0), singleton.Completed, "WW") // the first of all makes the item
+		tick(0, does(0), singleton.Completed, "WW") // the first tick creates the item
 		time.Sleep(time.Hour)
 		tick(time.Hour, does(0), singleton.Completed, "WW")
 		tick(time.Hour, mustNotRun(t), singleton.Duplicate, "w")
@@ -128,7 +126,7 @@ func TestTickOnAReleasedLockCostsTwoRequestsAndADuplicateOrAPausedOneOne(t *test
 	})
 }
 
-func TestEachThirdOfALeaseWorkedCostsOneWrite(t *testing.T) {
+func TestHeartbeatCostsThreeWritesPerLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(35*time.Second))
 		w.want(res, err, singleton.Completed)
@@ -160,7 +158,7 @@ func TestCheckpointAndCommitCostOneTransactionEach(t *testing.T) {
 	})
 }
 
-func TestDeadHolderCostsAFewReadsAndOneWriteMore(t *testing.T) {
+func TestTakeoverRequestCount(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		time.Sleep(time.Hour)
@@ -172,7 +170,7 @@ func TestDeadHolderCostsAFewReadsAndOneWriteMore(t *testing.T) {
 	})
 }
 
-func TestEndpointThatLeavesTheItemOutOfRefusalsWorksToo(t *testing.T) {
+func TestConditionFailureWithoutItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
@@ -182,10 +180,9 @@ func TestEndpointThatLeavesTheItemOutOfRefusalsWorksToo(t *testing.T) {
 	})
 }
 
-// meter is a client that counts what its requests cost, by the rules of DynamoDB:
-// a write costs a unit for each KB of the item begun, also when it is refused, and
-// a strongly consistent read one for each 4 KB. What is answered is counted by the
-// in-memory DynamoDB, what is refused by the item that the refusal brings.
+// meter is a client that counts capacity units by DynamoDB's rules. A write costs one unit per
+// KB, even if it is rejected. A strongly consistent read costs one unit per 4 KB. For rejected
+// writes, meter measures the item returned with the error.
 type meter struct {
 	lockkit.Client
 	requests      int
@@ -216,22 +213,21 @@ func (m *meter) GetItem(ctx context.Context, in *dynamodb.GetItemInput, o ...fun
 	return out, err
 }
 
-// sample is what one run cost that met a holder.
+// sample is the cost of one contended run.
 type sample struct {
 	outcome                 singleton.Outcome
 	requests, writes, reads float64
-	waited                  float64 // in leases of the holder
+	waited                  float64 // as a multiple of the holder's lease
 }
 
-// meet measures a run under a policy that meets a holder, at a moment between two
-// renewals of that holder.
+// meet measures a run that arrives at the given phase of the holder's renewal period.
 func meet(w *world, p job.Policy, holder string, phase time.Duration) sample {
 	j := with(p)
 	_, _ = w.invoke(w.process("before"), j, w.scheduled(-time.Minute), does(0))
 	var result <-chan singleton.Result
 	measured := make(chan struct{})
 	switch holder {
-	case "alive": // for ten minutes, or until there is nothing left to measure
+	case "alive": // runs for ten minutes, or until the measurement ends
 		result = w.holdFor("pod-1", j, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			select {
 			case <-measured:
@@ -267,7 +263,7 @@ func meet(w *world, p job.Policy, holder string, phase time.Duration) sample {
 	return sample{res.Outcome, float64(m.requests), m.writes, m.reads, float64(res.WaitedMS) / float64(spec.Lease.Milliseconds())}
 }
 
-// spread is a value's median and highest over all moments.
+// spread is the median and maximum of a value across all samples.
 type spread struct{ median, most float64 }
 
 func over(all []sample, of func(sample) float64) spread {
@@ -279,11 +275,10 @@ func over(all []sample, of func(sample) float64) spread {
 	return spread{values[len(values)/2], values[len(values)-1]}
 }
 
-// TestPoliciesCostWhatTheirTableSays measures the table in docs/jobs.md: each
-// policy against a live holder, a dead one and one that has just released, at 20
-// moments between two renewals of it, or 4. Where a waiter looks is random within bounds, so
-// what is compared has a little room.
-func TestPoliciesCostWhatTheirTableSays(t *testing.T) {
+// TestPolicyCostsMatchDocs verifies the documented cost table. It runs each policy against a
+// live holder, a dead holder and a released lock, at up to 20 arrival times. Polling has
+// random jitter, so the comparison allows a tolerance.
+func TestPolicyCostsMatchDocs(t *testing.T) {
 	rows := documented(t)
 	for _, p := range []job.Policy{job.SkipWhenAlive, job.SkipAtOnce, job.Wait, job.Queue, job.Supersede} {
 		for _, holder := range []string{"alive", "dead", "just gone"} {
@@ -291,7 +286,7 @@ func TestPoliciesCostWhatTheirTableSays(t *testing.T) {
 				var all []sample
 				moments := 20
 				if holder != "alive" {
-					moments = 4 // it renews nothing, so they hardly differ
+					moments = 4 // without renewals, the arrival time hardly matters
 				}
 				for i := range moments {
 					inWorld(t, func(w *world) {
@@ -327,7 +322,7 @@ func near(a, b spread, room float64) bool {
 	return math.Abs(a.median-b.median) <= room && math.Abs(a.most-b.most) <= room
 }
 
-// row is one of the table's.
+// row is a row of the documented cost table.
 type row struct {
 	outcome                         string
 	requests, writes, reads, waited spread

@@ -51,7 +51,7 @@ func TestCursorIsCheckedBeforeAnyRequest(t *testing.T) {
 	})
 }
 
-func TestRunsOutsideTheTicksKeepNoCursor(t *testing.T) {
+func TestManualRunsPreserveStoredCursor(t *testing.T) {
 	for name, tick := range map[string]func(w *world) events.Tick{
 		"without a tick":        func(*world) events.Tick { return events.Tick{} },
 		"a done tick, forced":   func(w *world) events.Tick { return events.Tick{Time: w.due, Force: true} },
@@ -90,7 +90,7 @@ func TestRunsOutsideTheTicksKeepNoCursor(t *testing.T) {
 	}
 }
 
-func TestForcedRunOfADoneTickGoesOnAtItsOwnCursor(t *testing.T) {
+func TestForcedRerunResumesItsCursor(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
@@ -101,7 +101,7 @@ func TestForcedRunOfADoneTickGoesOnAtItsOwnCursor(t *testing.T) {
 		w.want(res, err, singleton.Completed)
 		w.wantPages(3)
 		w.wantSum("1", w.due)
-		// What such a run left is no cursor of the ticks after it.
+		// Later ticks must not inherit the rerun's cursor.
 		_, _ = w.invoke(p, spec, forced, pages(5, 1, yields))
 		_, _ = w.invoke(p, spec, w.scheduled(time.Minute), func(_ context.Context, run *singleton.Run) error {
 			if run.Cursor != "" {
@@ -146,7 +146,7 @@ func TestTakeoverReportsTheDeadRunsCursor(t *testing.T) {
 	})
 }
 
-func TestCursorThatCannotBeReadFailsBeforeTheWork(t *testing.T) {
+func TestInvalidCursorFailsBeforeHandler(t *testing.T) {
 	for _, bad := range []av{s("x"), &types.AttributeValueMemberM{Value: map[string]av{"tick": n(1)}}, &types.AttributeValueMemberM{Value: map[string]av{"tick": s("1"), "data": s("x")}}} {
 		inWorld(t, func(w *world) {
 			p := w.process("a")

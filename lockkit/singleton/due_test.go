@@ -18,24 +18,24 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// apart is DynamoDB for a process whose own clock lacks something.
-type apart struct {
+// skewedDB is a DynamoDB endpoint whose clock differs from the local clock.
+type skewedDB struct {
 	dynamodb.HTTPClient
-	lacks time.Duration
+	behind time.Duration
 }
 
-func (a apart) Do(r *http.Request) (*http.Response, error) {
+func (a skewedDB) Do(r *http.Request) (*http.Response, error) {
 	answer, err := a.HTTPClient.Do(r)
 	if err == nil {
-		answer.Header.Set("Date", time.Now().Add(a.lacks).UTC().Format(http.TimeFormat))
+		answer.Header.Set("Date", time.Now().Add(a.behind).UTC().Format(http.TimeFormat))
 	}
 	return answer, err
 }
 
-// lacks makes a process by whose clock it is earlier than by DynamoDB's.
-func (w *world) lacks(d time.Duration) *process {
+// behind returns a process whose clock is d behind DynamoDB's.
+func (w *world) behind(d time.Duration) *process {
 	w.Helper()
-	p := &process{Client: w.db.Client(func(o *dynamodb.Options) { o.HTTPClient = apart{w.db, d} })}
+	p := &process{Client: w.db.Client(func(o *dynamodb.Options) { o.HTTPClient = skewedDB{w.db, d} })}
 	var err error
 	if p.locks, err = lockkit.New(p, table); err != nil {
 		w.Fatal(err)
@@ -43,26 +43,26 @@ func (w *world) lacks(d time.Duration) *process {
 	return p
 }
 
-// What runs a tick before its time would make the delivery of then a duplicate, and
-// leave out what arrives until then.
-func TestGuaranteeNoWorkBeginsBeforeItsTick(t *testing.T) {
+// An early run would miss data that arrives before the tick, because the scheduled delivery
+// would be a duplicate.
+func TestGuaranteeHandlerNeverStartsEarly(t *testing.T) {
 	for name, c := range map[string]struct {
-		lacks time.Duration // the own clock, of what DynamoDB's Date says
-		ahead time.Duration // the tick, of the own clock
-		waits time.Duration // less than 0: refused
+		behind time.Duration // how far the local clock is behind DynamoDB's
+		ahead  time.Duration // how far the tick is ahead of the local clock
+		waits  time.Duration // negative if the tick is rejected
 	}{
-		"now":                                     {0, 0, 0},
-		"within this second":                      {0, 999 * time.Millisecond, 0},
-		"next second":                             {0, time.Second, time.Second},
-		"a timer that rings early":                {0, 5 * time.Second, 5 * time.Second},
-		"further ahead":                           {0, 6 * time.Second, -1},
-		"four minutes ahead":                      {0, 4 * time.Minute, -1},
-		"next year":                               {0, 365 * 24 * time.Hour, -1},
-		"own clock ahead by an hour":              {-time.Hour, 0, -1},
-		"own clock ahead by 3 s":                  {-3 * time.Second, 0, 3 * time.Second},
-		"own clock behind by an hour":             {time.Hour, time.Hour, 0},
-		"behind, and early all the same":          {time.Hour, time.Hour + 2*time.Second, 2 * time.Second},
-		"next year, and so is what DynamoDB says": {365 * 24 * time.Hour, 365 * 24 * time.Hour, 0},
+		"now":                          {0, 0, 0},
+		"within this second":           {0, 999 * time.Millisecond, 0},
+		"next second":                  {0, time.Second, time.Second},
+		"timer fires early":            {0, 5 * time.Second, 5 * time.Second},
+		"further ahead":                {0, 6 * time.Second, -1},
+		"four minutes ahead":           {0, 4 * time.Minute, -1},
+		"next year":                    {0, 365 * 24 * time.Hour, -1},
+		"own clock ahead by an hour":   {-time.Hour, 0, -1},
+		"own clock ahead by 3 s":       {-3 * time.Second, 0, 3 * time.Second},
+		"own clock behind by an hour":  {time.Hour, time.Hour, 0},
+		"slow clock and early tick":    {time.Hour, time.Hour + 2*time.Second, 2 * time.Second},
+		"local clock behind by a year": {365 * 24 * time.Hour, 365 * 24 * time.Hour, 0},
 	} {
 		for _, held := range []bool{false, true} {
 			if held {
@@ -78,7 +78,7 @@ func TestGuaranteeNoWorkBeginsBeforeItsTick(t *testing.T) {
 					tick := events.Tick{Time: begin.Add(c.ahead)}
 					var log lines
 					var began time.Time
-					res, err := w.invoke(w.lacks(c.lacks), spec, tick, func(context.Context, *singleton.Run) error {
+					res, err := w.invoke(w.behind(c.behind), spec, tick, func(context.Context, *singleton.Run) error {
 						began = time.Now()
 						return nil
 					}, log.option())
@@ -87,7 +87,7 @@ func TestGuaranteeNoWorkBeginsBeforeItsTick(t *testing.T) {
 							t.Errorf("%v, %+v", err, res)
 						}
 						if !w.doneTick().IsZero() || w.held() != held || w.item()["run"] != nil && !held || w.item()["prev"] != nil && before["prev"] == nil && !empty(w.item()["prev"]) {
-							t.Errorf("refused, and the item is %v", w.item())
+							t.Errorf("the rejected run left item %v", w.item())
 						}
 						return
 					}
@@ -101,11 +101,11 @@ func TestGuaranteeNoWorkBeginsBeforeItsTick(t *testing.T) {
 	}
 }
 
-func TestATickAheadIsRefusedWithThePresentTime(t *testing.T) {
+func TestFutureTickErrorShowsCurrentTime(t *testing.T) {
 	inWorld(t, func(w *world) {
 		now := time.Now().UTC()
 		for tick, fix := range map[time.Time]string{now.Add(time.Hour): "run it in 1h0m0s", now.AddDate(900, 0, 0): "check its year"} {
-			_, err := w.invoke(w.lacks(0), spec, events.Tick{Time: tick}, mustNotRun(t))
+			_, err := w.invoke(w.behind(0), spec, events.Tick{Time: tick}, mustNotRun(t))
 			if err == nil || !strings.Contains(err.Error(), "now is "+now.Format(time.RFC3339)) || !strings.Contains(err.Error(), fix) {
 				t.Errorf("%s: %v, expected the time %s and %q", tick, err, now, fix)
 			}
@@ -115,8 +115,8 @@ func TestATickAheadIsRefusedWithThePresentTime(t *testing.T) {
 
 func empty(v av) bool { r, ok := v.(*types.AttributeValueMemberM); return ok && len(r.Value) == 0 }
 
-// A holder is asked for nothing on behalf of a tick that is not due.
-func TestNothingIsAskedOfAHolderBeforeTheTick(t *testing.T) {
+// A tick that is not due must not be queued or stop the holder.
+func TestEarlyTickDoesNotAffectHolder(t *testing.T) {
 	for _, policy := range []job.Policy{job.Queue, job.Supersede} {
 		t.Run(string(policy), func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -130,7 +130,7 @@ func TestNothingIsAskedOfAHolderBeforeTheTick(t *testing.T) {
 				}()
 				time.Sleep(3900 * time.Millisecond)
 				if it := w.item(); it["pending"] != nil || it["stop"] != nil {
-					t.Errorf("asked before the tick: %v", it)
+					t.Errorf("the item changed before the tick was due: %v", it)
 				}
 				<-done
 				if _, err := w.invoke(w.process("early"), j, events.Tick{Time: time.Now().Add(time.Minute)}, does(0)); !errors.Is(err, events.ErrInput) {
@@ -144,7 +144,7 @@ func TestNothingIsAskedOfAHolderBeforeTheTick(t *testing.T) {
 func TestDue(t *testing.T) {
 	nine := time.Date(2026, 12, 1, 9, 0, 0, 0, time.UTC)
 	for _, c := range []struct {
-		rang  time.Duration // after nine
+		fired time.Duration // offset from 09:00
 		every time.Duration
 		want  time.Duration
 	}{
@@ -159,14 +159,14 @@ func TestDue(t *testing.T) {
 		{-900 * time.Millisecond, 2 * time.Second, 0},
 		{-1100 * time.Millisecond, 2 * time.Second, -2 * time.Second},
 	} {
-		got := singleton.Due(nine.Add(c.rang).In(time.FixedZone("", 3600)), c.every)
+		got := singleton.Due(nine.Add(c.fired).In(time.FixedZone("", 3600)), c.every)
 		if want := nine.Add(c.want); got.Time != want || got.Check(want) != nil || got.Manual() {
-			t.Errorf("%s after nine, every %s: %+v, want %s", c.rang, c.every, got, want)
+			t.Errorf("%s after nine, every %s: %+v, want %s", c.fired, c.every, got, want)
 		}
 	}
 }
 
-// Three replicas wake up for nine o'clock, one of them early.
+// Three replicas fire for the 09:00 tick. One of them fires early.
 func TestReplicasRunATickOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		time.Sleep(time.Hour - 5*time.Second)

@@ -15,8 +15,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// listener is a publisher that notes what it gets, and whether the lock was held
-// then. Each call takes so long, or until its ctx ends; err is what it returns.
+// listener is a Publisher that records each event and whether the lock was held at the time.
+// Each call waits for the configured delay or for cancellation, and can return an error.
 type listener struct {
 	w     *world
 	takes time.Duration
@@ -25,7 +25,7 @@ type listener struct {
 	mu   sync.Mutex
 	got  []events.Detail
 	held map[string]bool // by detail-type
-	busy int             // calls under way
+	busy int             // calls in flight
 }
 
 func (l *listener) Publish(ctx context.Context, details ...events.Detail) error {
@@ -53,8 +53,8 @@ func (l *listener) Publish(ctx context.Context, details ...events.Detail) error 
 
 func (l *listener) option() singleton.Option { return singleton.WithPublisher(l) }
 
-// told are the events that arrived, without their order.
-func (l *listener) told() string {
+// received returns a sorted summary of the recorded events.
+func (l *listener) received() string {
 	var all []string
 	for _, d := range l.got {
 		kind := d.DetailType()
@@ -67,36 +67,36 @@ func (l *listener) told() string {
 	return strings.Join(all, ", ")
 }
 
-func TestGuaranteeEventsDelayNoWorkAndFollowTheRelease(t *testing.T) {
+func TestGuaranteeEventsDoNotDelayHandlerOrRelease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		l := &listener{w: w, takes: 200 * time.Millisecond}
 		began := time.Now()
-		var atWork time.Duration
+		var startDelay time.Duration
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-			atWork = time.Since(began)
+			startDelay = time.Since(began)
 			return does(time.Minute)(ctx, run)
 		}, l.option())
 		w.want(res, err, singleton.Completed)
-		if took := time.Since(began); atWork != 0 || took != time.Minute+l.takes || res.Unpublished != 0 {
-			t.Errorf("the work began after %s, the run took %s, %d events are not published", atWork, took, res.Unpublished)
+		if took := time.Since(began); startDelay != 0 || took != time.Minute+l.takes || res.Unpublished != 0 {
+			t.Errorf("the handler started after %s, the run took %s, %d events are unpublished", startDelay, took, res.Unpublished)
 		}
-		if l.told() != "run ended completed, run started" || !l.held[events.TypeRunStarted] || l.held[events.TypeRunEnded] {
-			t.Errorf("%s; held at: %v", l.told(), l.held)
+		if l.received() != "run ended completed, run started" || !l.held[events.TypeRunStarted] || l.held[events.TypeRunEnded] {
+			t.Errorf("%s; held at: %v", l.received(), l.held)
 		}
 	})
 }
 
-func TestGuaranteeEventsAddHalfASecondAtMostAndChangeNoOutcome(t *testing.T) {
+func TestGuaranteePublishFailureIsBoundedAndHarmless(t *testing.T) {
 	for name, test := range map[string]struct {
 		l     *listener
 		work  time.Duration
-		takes time.Duration // of the whole run
+		takes time.Duration // duration of the whole run
 		want  string
 	}{
-		"a bus that hangs":             {&listener{takes: time.Hour}, 0, 500 * time.Millisecond, singleton.ErrPublishing.Error()},
-		"it hangs beside a long work":  {&listener{takes: time.Hour}, time.Minute, time.Minute + 500*time.Millisecond, singleton.ErrPublishing.Error()},
-		"a bus that refuses":           {&listener{err: errors.New("no such bus")}, 0, 0, "no such bus"},
-		"it is slow beside a long one": {&listener{takes: 4 * time.Second, err: errors.New("no such bus")}, 4 * time.Second, 4*time.Second + 500*time.Millisecond, "no such bus"},
+		"a bus that hangs":                   {&listener{takes: time.Hour}, 0, 500 * time.Millisecond, singleton.ErrPublishing.Error()},
+		"bus hangs during a long run":        {&listener{takes: time.Hour}, time.Minute, time.Minute + 500*time.Millisecond, singleton.ErrPublishing.Error()},
+		"bus rejects events":                 {&listener{err: errors.New("no such bus")}, 0, 0, "no such bus"},
+		"bus fails slowly during a long run": {&listener{takes: 4 * time.Second, err: errors.New("no such bus")}, 4 * time.Second, 4*time.Second + 500*time.Millisecond, "no such bus"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -105,7 +105,7 @@ func TestGuaranteeEventsAddHalfASecondAtMostAndChangeNoOutcome(t *testing.T) {
 				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(test.work), l.option(), log.option())
 				w.want(res, err, singleton.Completed)
 				if took := time.Since(began); took != test.takes || !res.Marked || res.Unpublished != 2 || l.busy != 0 {
-					t.Errorf("took %s, %d calls under way: %+v", took, l.busy, res)
+					t.Errorf("took %s, %d calls in flight: %+v", took, l.busy, res)
 				}
 				if !strings.Contains(log.String(), `"msg":"events not published","job":"report","events":2,"error":"`) || !strings.Contains(log.String(), test.want) {
 					t.Errorf("the log has no %q:\n%s", test.want, log)
@@ -115,20 +115,18 @@ func TestGuaranteeEventsAddHalfASecondAtMostAndChangeNoOutcome(t *testing.T) {
 	}
 }
 
-// missingError is the error of a publisher that says how many events were refused, as
-// *bus.PublishError does.
+// missingError reports a partial failure, like *bus.PublishError.
 type missingError int
 
-func (e missingError) Error() string    { return "some were refused" }
+func (e missingError) Error() string    { return "some events were rejected" }
 func (e missingError) Unpublished() int { return int(e) }
 
-// A bus that refuses one of two events has published the other.
-func TestOnlyEventsThatWereNotPublishedCount(t *testing.T) {
+func TestPartialPublishCountsOnlyRejectedEvents(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		l, log := &listener{w: w}, &lines{}
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(context.Context, *singleton.Run) error {
-			time.Sleep(time.Second) // the first event is out
+			time.Sleep(time.Second) // wait for the first event to be sent
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			l.err = missingError(1)
@@ -141,7 +139,7 @@ func TestOnlyEventsThatWereNotPublishedCount(t *testing.T) {
 	})
 }
 
-func TestEventsGoOutAlthoughTheCallerIsGone(t *testing.T) {
+func TestEventsArePublishedAfterCancellation(t *testing.T) {
 	inWorld(t, func(w *world) {
 		l := &listener{w: w, takes: 100 * time.Millisecond}
 		ctx, cancel := context.WithCancel(w.lambda("req-1"))
@@ -150,13 +148,13 @@ func TestEventsGoOutAlthoughTheCallerIsGone(t *testing.T) {
 			return nil
 		}, l.option())
 		w.want(res, err, singleton.OutOfTime)
-		if l.told() != "run ended out_of_time, run started" || res.Unpublished != 0 {
-			t.Errorf("%s, %+v", l.told(), res)
+		if l.received() != "run ended out_of_time, run started" || res.Unpublished != 0 {
+			t.Errorf("%s, %+v", l.received(), res)
 		}
 	})
 }
 
-func TestEventsLeaveTimeForTheAnswer(t *testing.T) {
+func TestEventsLeaveTimeForResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := spec
 		j.Reserve = 400 * time.Millisecond
@@ -170,10 +168,10 @@ func TestEventsLeaveTimeForTheAnswer(t *testing.T) {
 	})
 }
 
-func TestEventsOfARunThatPanicsGoOutFirst(t *testing.T) {
+func TestEventsArePublishedBeforePanic(t *testing.T) {
 	for name, work := range map[string]singleton.Work{
 		"run ended failed, run started":      func(context.Context, *singleton.Run) error { panic("out of luck") },
-		"run ended out_of_time, run started": nil, // it ignores its ctx
+		"run ended out_of_time, run started": nil, // the handler ignores its context
 	} {
 		inWorld(t, func(w *world) {
 			l, end := &listener{w: w, takes: 50 * time.Millisecond}, make(chan struct{})
@@ -182,8 +180,8 @@ func TestEventsOfARunThatPanicsGoOutFirst(t *testing.T) {
 			}
 			defer close(end)
 			defer func() {
-				if recover() == nil || l.told() != name {
-					t.Errorf("got %s, want %s", l.told(), name)
+				if recover() == nil || l.received() != name {
+					t.Errorf("got %s, want %s", l.received(), name)
 				}
 			}()
 			_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), work, l.option())
@@ -191,7 +189,7 @@ func TestEventsOfARunThatPanicsGoOutFirst(t *testing.T) {
 	}
 }
 
-func TestEventsSayWhatTheResultSays(t *testing.T) {
+func TestEventsMatchResult(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := spec
 		j.CatchUp = 3 * time.Hour
@@ -205,8 +203,8 @@ func TestEventsSayWhatTheResultSays(t *testing.T) {
 			return errors.New("out of luck")
 		}, l.option())
 		w.want(res, err, singleton.Failed)
-		if l.told() != "gap, lock taken over, run ended failed, run started" {
-			t.Fatal(l.told())
+		if l.received() != "gap, lock taken over, run ended failed, run started" {
+			t.Fatal(l.received())
 		}
 		acquired := began.Add(time.Duration(res.WaitedMS) * time.Millisecond)
 		for _, d := range l.got {
@@ -215,7 +213,7 @@ func TestEventsSayWhatTheResultSays(t *testing.T) {
 				t.Errorf("%s: %+v", d.DetailType(), h)
 			}
 			if h.At.Sub(acquired) > time.Second || h.At.Before(acquired) {
-				t.Errorf("%s is of %s, the lock was acquired at %s", d.DetailType(), h.At, acquired)
+				t.Errorf("%s has time %s, but the lock was acquired at %s", d.DetailType(), h.At, acquired)
 			}
 			switch d := d.(type) {
 			case events.RunStarted:
@@ -242,7 +240,7 @@ func TestEventsSayWhatTheResultSays(t *testing.T) {
 	})
 }
 
-// Each tick that one invocation runs is a run of its own to whoever listens.
+// Subscribers see each tick of an invocation as a separate run.
 func TestEachQueuedTickHasItsEvents(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := with(job.Queue)
@@ -270,8 +268,8 @@ func TestEachQueuedTickHasItsEvents(t *testing.T) {
 			byRun[h.RunID] += fmt.Sprintf("%s of %s, queued: %v; ", d.DetailType(), h.Tick.Sub(w.due), queued)
 		}
 		var all []string
-		for _, told := range byRun {
-			all = append(all, told)
+		for _, received := range byRun {
+			all = append(all, received)
 		}
 		slices.Sort(all)
 		if want := []string{

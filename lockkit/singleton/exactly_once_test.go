@@ -21,23 +21,22 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// disturbances are what may befall the transaction of a Commit that succeeds in
-// the end.
+// disturbances lists faults that a Commit must survive.
 var disturbances = map[string][]locktest.Fault{
-	"nothing":                        nil,
-	"lost answer":                    {{Operation: transaction, Kind: locktest.FaultDropAnswer}},
-	"three lost answers":             {{Operation: transaction, Kind: locktest.FaultDropAnswer, Count: 3}},
-	"lost, answered late":            {{Operation: transaction, Kind: locktest.FaultDropAnswer, Wait: 4 * time.Second}},
-	"arrives late":                   {{Operation: transaction, Kind: locktest.FaultLate, Wait: time.Second}},
-	"arrives after a lease":          {{Operation: transaction, Kind: locktest.FaultLate, Wait: 31 * time.Second}},
-	"arrives late, then conflicts":   {{Operation: transaction, Kind: locktest.FaultLate, Wait: time.Second}, {Operation: transaction, Kind: locktest.FaultConflict, Count: 5}},
-	"conflicts":                      {{Operation: transaction, Kind: locktest.FaultConflict, Count: 4}},
-	"throttled":                      {{Operation: transaction, Kind: locktest.FaultThrottle, Count: 4}},
-	"fails":                          {{Operation: transaction, Kind: locktest.FaultFailBefore, Count: 3}},
-	"in progress":                    {{Operation: transaction, Kind: locktest.FaultDropAnswer}, {Operation: transaction, Kind: locktest.FaultError, Code: "TransactionInProgressException", Count: 3}},
-	"lost, and the release's, too":   {{Operation: transaction, Kind: locktest.FaultDropAnswer}, {Operation: "UpdateItem", Skip: 1, Kind: locktest.FaultDropAnswer}},
-	"a black hole":                   {{Operation: transaction, Kind: locktest.FaultBlackHole}},
-	"everything is slow for a while": {{Kind: locktest.FaultDelay, Wait: 1500 * time.Millisecond, Count: 6}},
+	"nothing":                           nil,
+	"lost response":                     {{Operation: transaction, Kind: locktest.FaultDropAnswer}},
+	"three lost responses":              {{Operation: transaction, Kind: locktest.FaultDropAnswer, Count: 3}},
+	"response lost after a delay":       {{Operation: transaction, Kind: locktest.FaultDropAnswer, Wait: 4 * time.Second}},
+	"arrives late":                      {{Operation: transaction, Kind: locktest.FaultLate, Wait: time.Second}},
+	"arrives after a lease":             {{Operation: transaction, Kind: locktest.FaultLate, Wait: 31 * time.Second}},
+	"arrives late, then conflicts":      {{Operation: transaction, Kind: locktest.FaultLate, Wait: time.Second}, {Operation: transaction, Kind: locktest.FaultConflict, Count: 5}},
+	"conflicts":                         {{Operation: transaction, Kind: locktest.FaultConflict, Count: 4}},
+	"throttled":                         {{Operation: transaction, Kind: locktest.FaultThrottle, Count: 4}},
+	"fails":                             {{Operation: transaction, Kind: locktest.FaultFailBefore, Count: 3}},
+	"in progress":                       {{Operation: transaction, Kind: locktest.FaultDropAnswer}, {Operation: transaction, Kind: locktest.FaultError, Code: "TransactionInProgressException", Count: 3}},
+	"commit and release responses lost": {{Operation: transaction, Kind: locktest.FaultDropAnswer}, {Operation: "UpdateItem", Skip: 1, Kind: locktest.FaultDropAnswer}},
+	"a black hole":                      {{Operation: transaction, Kind: locktest.FaultBlackHole}},
+	"everything is slow for a while":    {{Kind: locktest.FaultDelay, Wait: 1500 * time.Millisecond, Count: 6}},
 }
 
 func TestGuaranteeExactlyOnceWithCommit(t *testing.T) {
@@ -48,7 +47,7 @@ func TestGuaranteeExactlyOnceWithCommit(t *testing.T) {
 					w.db.Inject(f)
 				}
 				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-					time.Sleep(9 * time.Second) // a renewal comes between
+					time.Sleep(9 * time.Second) // so that a renewal is due during the Commit
 					return commits(ctx, run)
 				})
 				w.want(res, err, singleton.Completed)
@@ -92,10 +91,9 @@ func TestGuaranteeExactlyOnceWithCommit(t *testing.T) {
 	})
 }
 
-// A body that was cancelled is delivered once more, as networks do, after the
-// next body of the same call was made: the step lets one of them be applied, and
-// the refusal of the other is read as the success that it shows.
-func TestGuaranteeCopyOfACancelledBodyIsNoSecondEffect(t *testing.T) {
+// The network redelivers a canceled attempt while the call is retrying. The step condition
+// lets only one attempt apply, and the call must report success.
+func TestGuaranteeDelayedAttemptAppliesOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		tick func(w *world) events.Tick
 		work singleton.Work
@@ -119,7 +117,7 @@ func TestGuaranteeCopyOfACancelledBodyIsNoSecondEffect(t *testing.T) {
 					case !copied:
 						copied = true
 						if *first.ClientRequestToken == *in.ClientRequestToken {
-							t.Error("the cancelled body was sent again")
+							t.Error("the canceled request was reused")
 						}
 						if _, err := p.Client.TransactWriteItems(ctx, first); err != nil {
 							t.Errorf("the copy: %v", err)
@@ -131,7 +129,7 @@ func TestGuaranteeCopyOfACancelledBodyIsNoSecondEffect(t *testing.T) {
 				res, err := w.invoke(p, spec, tick, c.work)
 				w.want(res, err, singleton.Completed)
 				if !copied {
-					t.Error("there was no second body")
+					t.Error("the call was not retried")
 				}
 				w.wantSum("1", tick.Time)
 			})
@@ -139,10 +137,9 @@ func TestGuaranteeCopyOfACancelledBodyIsNoSecondEffect(t *testing.T) {
 	}
 }
 
-// A checkpoint is refused for a conflict until the work waits no longer, and a copy
-// of it is applied before the work calls it again: that writes the page once, and the
-// next run goes on behind it.
-func TestCheckpointThatWasAppliedAfterItFailedIsNotWrittenAgain(t *testing.T) {
+// A checkpoint times out on conflicts, and a delayed copy is applied before the handler
+// retries. The page must be written once, and the next run must resume after it.
+func TestLateCheckpointIsNotWrittenAgain(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		var first *dynamodb.TransactWriteItemsInput
@@ -176,8 +173,7 @@ func TestCheckpointThatWasAppliedAfterItFailedIsNotWrittenAgain(t *testing.T) {
 	})
 }
 
-// A checkpoint that was cancelled arrives once more after a newer one was
-// applied, and is refused.
+// A delayed copy of a canceled checkpoint must be rejected after a newer checkpoint.
 func TestGuaranteeOlderCheckpointDoesNotLandAfterANewerOne(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
@@ -213,8 +209,8 @@ func TestGuaranteeOlderCheckpointDoesNotLandAfterANewerOne(t *testing.T) {
 	})
 }
 
-// orders come in one after another, and the job of the property handles those of
-// its interval: two a page, the last page with the Commit.
+// The property test's job processes the orders in its interval, two per page. It writes the
+// last page with Commit.
 const (
 	orderEvery = 10 * time.Second
 	orderCount = 30
@@ -222,24 +218,24 @@ const (
 
 func order(i int) string { return "order" + strconv.Itoa(i) }
 
-// shift is one invocation of that job, and what befalls it.
-type shift struct {
+// orderRun describes one invocation of the order job and its faults.
+type orderRun struct {
 	at, tick time.Duration
 	pause    time.Duration // before each page
-	most     int           // pages that it does before it yields
-	killed   time.Duration // after its beginning; 0: never
-	replays  int           // which copy of a transaction arrives once more; 0: none
-	late     time.Duration // how much later
+	most     int           // pages to process before yielding
+	killed   time.Duration // delay before the process is killed; 0 for never
+	replays  int           // number of the transaction to redeliver; 0 for none
+	late     time.Duration // delay of the redelivery
 	careless bool          // ignores the error of its Commit
 	panics   bool          // after its Commit
 }
 
-func (s shift) String() string {
+func (s orderRun) String() string {
 	return fmt.Sprintf("at %s tick %s pause %s most %d killed %s replays %d late %s careless %v panics %v", s.at, s.tick, s.pause, s.most, s.killed, s.replays, s.late, s.careless, s.panics)
 }
 
-// work handles the orders of its interval that no page before has handled.
-func (s shift) work(w *world) singleton.Work {
+// work returns a handler that processes the interval's remaining orders.
+func (s orderRun) work(w *world) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
 		from := run.Since
 		if run.Cursor != "" {
@@ -282,8 +278,8 @@ func (s shift) work(w *world) singleton.Work {
 	}
 }
 
-// deliver runs the shift in a process of its own.
-func (s shift) deliver(w *world) (res singleton.Result) {
+// deliver runs the invocation in a new process.
+func (s orderRun) deliver(w *world) (res singleton.Result) {
 	time.Sleep(s.at)
 	p := w.process("")
 	if s.killed > 0 {
@@ -292,8 +288,7 @@ func (s shift) deliver(w *world) (res singleton.Result) {
 	calls := 0
 	p.transact = func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
 		if calls++; calls == s.replays {
-			// A copy on its way through the network, for so long that DynamoDB has
-			// forgotten the request token.
+			// Simulate a copy that arrives after DynamoDB's idempotency window.
 			again := *in
 			again.ClientRequestToken = nil
 			time.AfterFunc(s.late, func() {
@@ -309,17 +304,16 @@ func (s shift) deliver(w *world) (res singleton.Result) {
 	return res
 }
 
-// TestGuaranteeEveryEffectOnce delivers ticks in any order and number to a job of
-// several pages, kills its processes at any moment, disturbs its requests and
-// delivers copies of its transactions late: in the end every order was handled
-// exactly once, and no tick was committed twice.
+// TestGuaranteeEveryEffectOnce runs a paging job with random deliveries, crashes, network
+// faults and delayed transactions. Every order must be processed exactly once, and no tick may
+// be committed twice.
 func TestGuaranteeEveryEffectOnce(t *testing.T) {
 	trial.Few(t, 30)
 	tenths := func(most int) *rapid.Generator[time.Duration] {
 		return rapid.Map(rapid.IntRange(0, most*10), func(n int) time.Duration { return time.Duration(n) * 100 * time.Millisecond })
 	}
-	shifts := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) shift {
-		s := shift{
+	orderRuns := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) orderRun {
+		s := orderRun{
 			at: tenths(240).Draw(t, "at"), tick: time.Duration(rapid.IntRange(0, 5).Draw(t, "tick")) * 40 * time.Second,
 			pause: tenths(12).Draw(t, "pause"), most: rapid.IntRange(1, 6).Draw(t, "most"),
 			replays: rapid.IntRange(0, 5).Draw(t, "replays"), late: rapid.OneOf(tenths(20), rapid.Map(rapid.IntRange(0, 40), func(n int) time.Duration { return time.Duration(n) * 5 * time.Millisecond })).Draw(t, "late"),
@@ -340,7 +334,7 @@ func TestGuaranteeEveryEffectOnce(t *testing.T) {
 		}
 	}), 0, 8)
 	rapid.Check(t, func(rt *rapid.T) {
-		plan, disturb := shifts.Draw(rt, "shifts"), faults.Draw(rt, "faults")
+		plan, disturb := orderRuns.Draw(rt, "orderRuns"), faults.Draw(rt, "faults")
 		var wrong []string
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
@@ -364,8 +358,8 @@ func TestGuaranteeEveryEffectOnce(t *testing.T) {
 				stop()
 			}
 			time.Sleep(time.Minute)
-			// Whatever happened, the next tick does what is left.
-			last := shift{tick: 5 * time.Minute, most: orderCount}.deliver(w)
+			// A final tick without faults must finish the remaining work.
+			last := orderRun{tick: 5 * time.Minute, most: orderCount}.deliver(w)
 			if last.Outcome != singleton.Completed || !last.Committed || !w.doneTick().Equal(last.Tick) {
 				wrong = append(wrong, fmt.Sprintf("the last tick: %+v, done %v", last, w.doneTick()))
 			}

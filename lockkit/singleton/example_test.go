@@ -18,7 +18,7 @@ import (
 
 func ExampleDo() {
 	ctx := context.Background()
-	client := locktest.New().Client() // or dynamodb.NewFromConfig(cfg), and a table that exists
+	client := locktest.New().Client() // in production, use dynamodb.NewFromConfig(cfg) and an existing table
 	if err := locktest.CreateTable(ctx, client, "locks", "pk", "sk"); err != nil {
 		panic(err)
 	}
@@ -43,13 +43,12 @@ func ExampleDo() {
 	// duplicate <nil>
 }
 
-// A job that sums up the orders of its interval, two a page. The first invocation
-// has time for two pages; the next one goes on there, and the last page and "tick
-// done" are one transaction.
+// This job sums the orders in its interval, two per page. The first invocation yields after
+// two pages. The second resumes from the cursor and commits the last page.
 func ExampleRun_Checkpoint() {
 	ctx := context.Background()
 	db := locktest.New()
-	client := db.Client() // or dynamodb.NewFromConfig(cfg), and a table that exists
+	client := db.Client() // in production, use dynamodb.NewFromConfig(cfg) and an existing table
 	if err := locktest.CreateTable(ctx, client, "shop", "pk", "sk"); err != nil {
 		panic(err)
 	}
@@ -59,7 +58,7 @@ func ExampleRun_Checkpoint() {
 	}
 	amounts := []int{10, 20, 30, 40, 50}
 	total := map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "REPORT"}, "sk": &types.AttributeValueMemberS{Value: "TOTAL"}}
-	// Adding is not repeatable: each page must be written exactly once.
+	// ADD is not idempotent, so each page must be written exactly once.
 	plus := func(amount int) types.TransactWriteItem {
 		return types.TransactWriteItem{Update: &types.Update{
 			TableName: aws.String("shop"), Key: total, UpdateExpression: aws.String("ADD amount :a"),
@@ -68,7 +67,7 @@ func ExampleRun_Checkpoint() {
 	}
 	const page, perInvocation = 2, 2
 	report := func(ctx context.Context, run *singleton.Run) error {
-		next, _ := strconv.Atoi(run.Cursor) // "" is the beginning
+		next, _ := strconv.Atoi(run.Cursor) // an empty cursor starts at 0
 		for pages := 1; ; pages++ {
 			end, sum := min(next+page, len(amounts)), 0
 			for _, a := range amounts[next:end] {
@@ -81,7 +80,7 @@ func ExampleRun_Checkpoint() {
 			if err := run.Checkpoint(ctx, strconv.Itoa(next), plus(sum)); err != nil {
 				return err
 			}
-			if pages == perInvocation { // better: when the ctx's deadline is near
+			if pages == perInvocation { // a real job would check ctx.Deadline
 				return run.Yield()
 			}
 		}

@@ -6,10 +6,11 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// OfSeveral makes a run one of those that Lambda gives a process at a time.
-func OfSeveral() Option { return func(r *runner) { r.concurrent = true } }
+// WithConcurrency simulates a process that serves concurrent invocations.
+func WithConcurrency() Option { return func(r *runner) { r.concurrent = true } }
 
-// WithClock gives a run a clock of its own: in a bubble all processes have one.
+// WithClock overrides a run's wall clock. By default, all runs in a synctest bubble share one
+// clock.
 func WithClock(now func() time.Time) Option {
 	return func(r *runner) { r.clock = skewedClock{r.clock, now} }
 }

@@ -17,10 +17,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Here are the guarantees about every way in which a run can end; the other
-// guarantees have their tests beside those of the same concept.
+// This file tests guarantees that span all outcomes. Other guarantees are tested with their
+// features.
 
-// ends are runs whose work does not complete the tick, each in its own way.
+// ends lists the ways in which a run can end without completing its tick.
 var ends = map[string]func(w *world){
 	"error": func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(context.Context, *singleton.Run) error { return errBoom })
@@ -29,7 +29,7 @@ var ends = map[string]func(w *world){
 	"panic": func(w *world) {
 		defer func() {
 			if recover() == nil {
-				w.Error("the panic did not go on")
+				w.Error("the panic did not propagate")
 			}
 		}()
 		_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), func(context.Context, *singleton.Run) error { panic("boom") })
@@ -94,7 +94,7 @@ func TestGuaranteeLeaseEndsWithTheHandler(t *testing.T) {
 				w.db.ResetRequests()
 				res, err := w.invoke(w.process("b"), spec, w.scheduled(time.Minute), does(0))
 				w.want(res, err, singleton.Completed)
-				w.requests("WW") // free at once: no wait, and nobody renews any more
+				w.requests("WW") // no takeover wait and no leftover heartbeat
 				if res.WaitedMS != 0 || res.Takeover != nil {
 					t.Errorf("%+v", res)
 				}
@@ -103,14 +103,13 @@ func TestGuaranteeLeaseEndsWithTheHandler(t *testing.T) {
 	}
 }
 
-// short is the job of the property: it may be taken over after 10 s, and has 45 s
-// of work at most.
+// short is the property test's job. Its short lease and timeout make takeovers frequent.
 var short = job.Spec{Name: spec.Name, Lease: 10 * time.Second, Timeout: time.Minute}
 
-// delivery is one invocation with its own process, and what befalls it.
+// delivery describes one invocation in a new process and its faults.
 type delivery struct {
 	at, tick, work time.Duration
-	killed         time.Duration // after its beginning; 0: never
+	killed         time.Duration // delay before the process is killed; 0 for never
 	fails          bool
 }
 
@@ -118,13 +117,13 @@ func (d delivery) String() string {
 	return fmt.Sprintf("at %s tick %s work %s killed %s fails %v", d.at, d.tick, d.work, d.killed, d.fails)
 }
 
-// history checks, while they happen, what must be true of all runs together.
+// history checks invariants across all runs as they execute.
 type history struct {
 	mu      sync.Mutex
 	working int
 	token   int64
-	marked  time.Time          // newest tick that a run was told is marked
-	done    map[time.Time]bool // ticks whose work returned nil before its ctx ended
+	marked  time.Time          // the newest tick reported as marked
+	done    map[time.Time]bool // ticks whose handler returned nil before cancellation
 	queues  bool               // a run may have several ticks under one token
 	faults  []string
 }
@@ -168,10 +167,9 @@ func (h *history) answered(res singleton.Result) {
 	}
 }
 
-// TestGuaranteeOneRunAtATime delivers ticks in any order and number, kills
-// processes at any moment and disturbs requests: runs are one at a time, and no
-// marked tick runs again. No process is paused here and resumed, which is what
-// only fencing helps against.
+// TestGuaranteeOneRunAtATime uses random deliveries, crashes and network faults. Runs must not
+// overlap, and a marked tick must not run again. It does not stall processes, because stalled
+// runs can overlap.
 func TestGuaranteeOneRunAtATime(t *testing.T) {
 	trial.Few(t, 40)
 	seconds := func(most int) *rapid.Generator[time.Duration] {
@@ -218,7 +216,7 @@ func TestGuaranteeOneRunAtATime(t *testing.T) {
 				stop()
 			}
 			time.Sleep(time.Minute)
-			// Whatever happened before, a newer tick is run, after a lease at most.
+			// A final tick without faults must run within one lease.
 			last, lastErr = w.invoke(w.process("last"), j, w.scheduled(5*time.Minute), does(0))
 			done = w.doneTick()
 		})

@@ -19,12 +19,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-func TestHandlerRunsWhatSchedulerSends(t *testing.T) {
+func TestHandlerRunsSchedulerEvent(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log lines
 		var seen *singleton.Run
 		handler := singleton.Handler(w.process("a").locks, spec, func(_ context.Context, run *singleton.Run) error { seen = run; return nil }, log.option())
-		w.requests("") // nothing is locked in the init phase
+		w.requests("") // constructing the handler sends no requests
 		input := strings.NewReplacer(
 			"<aws.scheduler.scheduled-time>", w.due.Format(time.RFC3339),
 			"<aws.scheduler.execution-id>", "d32c5kddcf5bb8c3", "<aws.scheduler.attempt-number>", "2",
@@ -44,7 +44,7 @@ func TestHandlerRunsWhatSchedulerSends(t *testing.T) {
 	})
 }
 
-// asJSON is the response that Lambda sends.
+// asJSON returns the result as Lambda would encode it.
 func asJSON(t *testing.T, res singleton.Result) map[string]any {
 	t.Helper()
 	b, err := json.Marshal(res)
@@ -72,7 +72,7 @@ func sameFacts(t *testing.T, line, response map[string]any) {
 	}
 }
 
-func TestHandlerFitsLambdaStart(t *testing.T) {
+func TestHandlerWorksWithLambdaStart(t *testing.T) {
 	inWorld(t, func(w *world) {
 		handler := lambda.NewHandler(singleton.Handler(w.process("a").locks, spec, does(0)))
 		answer, err := handler.Invoke(w.lambda("req-1"), []byte(`{"tick":"`+w.due.Format(time.RFC3339)+`"}`))
@@ -103,7 +103,7 @@ func TestTakeoverIsInResponseAndLog(t *testing.T) {
 	}
 }
 
-func TestHandlerRefusesWhatIsNoTickBeforeAnyRequest(t *testing.T) {
+func TestHandlerRejectsInvalidEvent(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, input := range []string{``, `null`, `[]`, `1764554400`, `{"tick":1764554400}`, events.ScheduleInput, `{"Records":[]}`} {
 			var log lines
@@ -119,7 +119,7 @@ func TestHandlerRefusesWhatIsNoTickBeforeAnyRequest(t *testing.T) {
 	})
 }
 
-func TestInvalidSpecIsTheErrorOfEveryInvocation(t *testing.T) {
+func TestInvalidSpecFailsEveryInvocation(t *testing.T) {
 	inWorld(t, func(w *world) {
 		handler := singleton.Handler(w.process("a").locks, job.Spec{Name: "report", Lease: 500 * time.Millisecond, Retries: 9}, mustNotRun(t))
 		for range 2 {
@@ -136,7 +136,7 @@ func TestInvalidSpecIsTheErrorOfEveryInvocation(t *testing.T) {
 	})
 }
 
-func TestDeadlineWithoutRoomIsRefusedBeforeAnyRequest(t *testing.T) {
+func TestShortDeadlineIsRejected(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		for _, c := range []struct {
@@ -178,7 +178,7 @@ func TestDeadlineWithoutRoomIsRefusedBeforeAnyRequest(t *testing.T) {
 	})
 }
 
-func TestDoCutsATickToMillisecondsAndChecksIt(t *testing.T) {
+func TestDoTruncatesAndValidatesTick(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		var ran time.Time
@@ -218,22 +218,22 @@ func TestEachRunIsOneLogLine(t *testing.T) {
 func TestOutcomesThatAreErrors(t *testing.T) {
 	for _, o := range []singleton.Outcome{singleton.Failed, singleton.Lost, singleton.OutOfTime, singleton.Blocked} {
 		if !o.Err() {
-			t.Errorf("%s is no error", o)
+			t.Errorf("%s: Err() = false, want true", o)
 		}
 	}
 	for _, o := range []singleton.Outcome{singleton.Completed, singleton.Skipped, singleton.Duplicate, singleton.Superseded, singleton.Expired} {
 		if o.Err() {
-			t.Errorf("%s is an error", o)
+			t.Errorf("%s: Err() = true, want false", o)
 		}
 	}
 }
 
-// A run's time goes on when the debugger lets it go, and ends as it would have.
-func TestADebuggerHoldsTheTimeOfARun(t *testing.T) {
+// Time spent at a breakpoint does not count toward the run's deadline.
+func TestBreakpointExtendsDeadline(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "standstill")
 	t.Setenv(clock.PauseFile, file)
 	for name, test := range map[string]struct {
-		after time.Duration // that the work takes after the breakpoint
+		after time.Duration // the handler's duration after the breakpoint
 		want  singleton.Outcome
 	}{
 		"in time":  {spec.Timeout / 2, singleton.Completed},
@@ -268,14 +268,14 @@ func TestADebuggerHoldsTheTimeOfARun(t *testing.T) {
 				if err != nil {
 					w.Fatal(err)
 				}
-				ctx, cancel := context.WithTimeout(w.lambda("req-1"), spec.Timeout) // as aws-lambda-go makes it
+				ctx, cancel := context.WithTimeout(w.lambda("req-1"), spec.Timeout) // as in aws-lambda-go
 				defer cancel()
 				res, err := handler(ctx, json.RawMessage(input))
 				if res.Outcome != test.want || (err != nil) != test.want.Err() {
 					t.Errorf("%s, %v; expected %s", res.Outcome, err, test.want)
 				}
 				if left := spec.Timeout - worked; test.want == singleton.OutOfTime && (!errors.Is(err, singleton.ErrOutOfTime) || left < time.Second || left > 5*time.Second) {
-					t.Errorf("the work was ended %s before the end of the timeout: %v", left, err)
+					t.Errorf("the handler was canceled %s before the timeout: %v", left, err)
 				}
 			})
 		})

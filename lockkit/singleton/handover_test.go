@@ -32,18 +32,18 @@ func TestHolderWithoutATickRunsTheQueuedOne(t *testing.T) {
 		if res := <-out; !res.Marked || !res.Queued || len(q.ran) != 2 || q.ran[1] != (interval{-time.Minute, time.Second}) {
 			t.Errorf("%+v, ran %v", res, q.ran)
 		}
-		q.nothingWaits()
+		q.wantEmptyQueue()
 	})
 }
 
-// What keeps the holder from running a tick that waits leaves it to the next run.
+// If the holder cannot run a queued tick, the next run must cover it.
 func TestGuaranteeQueuedTickIsNotForgotten(t *testing.T) {
 	for name, c := range map[string]struct {
 		spec func(*job.Spec)
 		work func(q *queued) singleton.Work
 		then func(q *queued, p *process)
-		want singleton.Outcome // of the holder
-		done time.Duration     // by the holder
+		want singleton.Outcome // the holder's outcome
+		done time.Duration     // the last completed tick after the holder's run
 	}{
 		"the holder fails": {
 			work: func(q *queued) singleton.Work {
@@ -95,7 +95,7 @@ func TestGuaranteeQueuedTickIsNotForgotten(t *testing.T) {
 					t.Errorf("done %v, item %v", q.doneTick(), it)
 				}
 				q.put(lockkit.Item{"paused": nil})
-				// The holder's own retry, or the next tick: both cover what waits.
+				// Both the holder's retry and the next tick must cover the queued tick.
 				q.ran = nil
 				res, err := q.invoke(q.process("pod-3"), q.job, q.scheduled(0), q.work(0))
 				q.want(res, err, singleton.Completed)
@@ -103,14 +103,15 @@ func TestGuaranteeQueuedTickIsNotForgotten(t *testing.T) {
 				if !res.RunsTick.Equal(q.due.Add(5*time.Second)) || !q.doneTick().Equal(res.RunsTick) {
 					t.Errorf("%+v", res)
 				}
-				q.nothingWaits()
+				q.wantEmptyQueue()
 			})
 		})
 	}
 }
 
-// A failed queued tick is tried again by the retry of the delivery that ran it.
-func TestRetryOfADoneTickRunsTheOneThatFailed(t *testing.T) {
+// If a queued tick fails, Lambda retries the original delivery. That retry must run the queued
+// tick.
+func TestRetryRunsFailedQueuedTick(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		calls := 0
 		_, holder := q.hold(func(ctx context.Context, run *singleton.Run) error {
@@ -129,11 +130,11 @@ func TestRetryOfADoneTickRunsTheOneThatFailed(t *testing.T) {
 		q.want(res, err, singleton.Completed)
 		q.covered(interval{0, time.Second})
 		q.requests("wWW")
-		q.deliver(0, singleton.Superseded) // nothing waits any more
+		q.deliver(0, singleton.Superseded) // the queue is now empty
 	})
 }
 
-func TestHandoverWhoseAnswerIsLost(t *testing.T) {
+func TestHandoverSurvivesLostResponse(t *testing.T) {
 	for name, fault := range map[string]locktest.Fault{
 		"applied":     {Kind: locktest.FaultDropAnswer},
 		"not applied": {Kind: locktest.FaultFailBefore},
@@ -143,7 +144,7 @@ func TestHandoverWhoseAnswerIsLost(t *testing.T) {
 			inQueue(t, func(q *queued) {
 				_, holder := q.hold(q.work(15*time.Second, 15*time.Second))
 				q.deliver(time.Second, singleton.Queued)
-				// Acquire, renewals and the refused release are behind it then.
+				// Match only the handover.
 				fault.Operation, fault.Match = "UpdateItem", func(r locktest.FaultRequest) bool {
 					return strings.Contains(string(r.Body), "#prev = :prev, #run = :run")
 				}
@@ -153,15 +154,14 @@ func TestHandoverWhoseAnswerIsLost(t *testing.T) {
 				if res.Outcome != singleton.Completed || !res.Marked || res.Warning != "" {
 					t.Errorf("%+v", res)
 				}
-				q.nothingWaits()
+				q.wantEmptyQueue()
 			})
 		})
 	}
 }
 
-// A handover that never gets an answer is given up, and the release says what it was
-// to say.
-func TestHandoverThatStaysUnansweredLeavesTheTick(t *testing.T) {
+// If the handover times out, the release completes the first tick instead.
+func TestHandoverTimeoutLeavesTickQueued(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		_, holder := q.hold(q.work(15 * time.Second))
 		q.deliver(time.Second, singleton.Queued)
@@ -177,7 +177,7 @@ func TestHandoverThatStaysUnansweredLeavesTheTick(t *testing.T) {
 }
 
 // Each tick has its own Commit and its own cursor.
-func TestQueuedTickBeginsAnew(t *testing.T) {
+func TestQueuedTickStartsWithFreshState(t *testing.T) {
 	for name, commits := range map[string]bool{"after Commit": true, "after returning nil": false} {
 		t.Run(name, func(t *testing.T) {
 			inQueue(t, func(q *queued) {
@@ -187,7 +187,7 @@ func TestQueuedTickBeginsAnew(t *testing.T) {
 						t.Errorf("cursor %q of tick %v, item %v", run.Cursor, run.Tick, q.item())
 					}
 					if before != nil && before.Checkpoint(ctx, "a stray of the finished tick") == nil {
-						t.Error("a finished tick's checkpoint went through")
+						t.Error("a finished tick's checkpoint succeeded")
 					}
 					before = run
 					if err := run.Checkpoint(ctx, "page 2"); err != nil {
@@ -206,7 +206,7 @@ func TestQueuedTickBeginsAnew(t *testing.T) {
 				if res.Committed != commits || !res.Marked || q.item()["cursor"] != nil {
 					t.Errorf("%+v, item %v", res, q.item())
 				}
-				q.nothingWaits()
+				q.wantEmptyQueue()
 			})
 		})
 	}
@@ -236,9 +236,8 @@ func TestPanicOfAHolderLeavesTheQueuedTick(t *testing.T) {
 	})
 }
 
-// An acquire refuses a job that is paused, and no stop outlives it. What begins under
-// the lease of the tick before is held back by the same.
-func TestStoppedOrPausedRunBeginsNoQueuedTick(t *testing.T) {
+// A handover has no acquire, so it must check for pauses and stop requests itself.
+func TestStopOrPausePreventsHandover(t *testing.T) {
 	stop := func(q *queued) { q.askToStop(numberIn(q.item()["fence"])) }
 	pause := func(q *queued) { q.put(lockkit.Item{"paused": m(lockkit.Item{"id": s("p1")})}) }
 	commits := func(ctx context.Context, run *singleton.Run) error { return run.Commit(ctx) }
@@ -246,12 +245,12 @@ func TestStoppedOrPausedRunBeginsNoQueuedTick(t *testing.T) {
 	for name, c := range map[string]struct {
 		ends   singleton.Work
 		happen func(q *queued)
-		late   bool // not before the tick is about to begin
+		late   bool // write the control just before the handover
 	}{
-		"stopped after its Commit":              {commits, stop, false},
-		"stopped at the last moment":            {returns, stop, true},
-		"stopped after its Commit, at the last": {commits, stop, true},
-		"paused at the last moment":             {returns, pause, true},
+		"stopped after its Commit":                       {commits, stop, false},
+		"stopped at the last moment":                     {returns, stop, true},
+		"stopped after Commit, just before the handover": {commits, stop, true},
+		"paused at the last moment":                      {returns, pause, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inQueue(t, func(q *queued) {
@@ -280,9 +279,9 @@ func TestStoppedOrPausedRunBeginsNoQueuedTick(t *testing.T) {
 	}
 }
 
-// The record of the tick before is this lease's own, and no proof that the release of
-// this one was applied.
-func TestQueuedTickThatIsLostIsNotTakenForTheOneBefore(t *testing.T) {
+// The previous tick's record has the same owner. It must not count as proof that the queued
+// tick's release was applied.
+func TestLostQueuedTickIgnoresPreviousRecord(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		work := q.work(15 * time.Second)
 		_, holder := q.hold(func(ctx context.Context, run *singleton.Run) error {
@@ -299,9 +298,8 @@ func TestQueuedTickThatIsLostIsNotTakenForTheOneBefore(t *testing.T) {
 	})
 }
 
-// What keeps a run from its work is on record for its own tick, not for the one
-// before.
-func TestRunThatCannotBeginIsOnRecordForItsTick(t *testing.T) {
+// A failure to start must be recorded for the queued tick, not the previous tick.
+func TestStartFailureIsRecordedForQueuedTick(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		q.put(lockkit.Item{"cursor": s("x")})
 		res, err := q.invoke(q.process("a"), q.job, q.scheduled(0), mustNotRun(t))
@@ -323,8 +321,7 @@ func TestRunThatCannotBeginIsOnRecordForItsTick(t *testing.T) {
 	})
 }
 
-// However long a handover without an answer takes, the run ends within its invocation.
-func TestReleaseAfterAnUnansweredHandoverEndsBeforeTheDeadline(t *testing.T) {
+func TestHandoverTimeoutRespectsDeadline(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		q.job.Reserve = 10 * time.Second
 		begin, out := time.Now(), make(chan time.Duration, 1)
@@ -332,7 +329,7 @@ func TestReleaseAfterAnUnansweredHandoverEndsBeforeTheDeadline(t *testing.T) {
 		go func() {
 			_, _ = q.invoke(q.process("pod-1"), q.job, q.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 				err := work(ctx, run)
-				q.db.Inject(locktest.Fault{Skip: 1, Count: -1, Kind: locktest.FaultBlackHole}) // from the refused release on
+				q.db.Inject(locktest.Fault{Skip: 1, Count: -1, Kind: locktest.FaultBlackHole}) // everything after the rejected release
 				return err
 			})
 			out <- time.Since(begin)
@@ -345,8 +342,7 @@ func TestReleaseAfterAnUnansweredHandoverEndsBeforeTheDeadline(t *testing.T) {
 	})
 }
 
-// atHandover disturbs the renewal from one tick to the next, and has something happen
-// before it is sent again.
+// atHandover injects a fault into the handover and calls then before the retry.
 func (q *queued) atHandover(kind locktest.FaultKind, then func()) {
 	q.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: kind, Match: func(r locktest.FaultRequest) bool {
 		is := strings.Contains(string(r.Body), "#prev = :prev, #run = :run")
@@ -362,6 +358,6 @@ func (w *world) recorded(tick time.Time, outcome singleton.Outcome) {
 	w.Helper()
 	prev := w.item()["prev"].(*types.AttributeValueMemberM).Value
 	if got := numberIn(prev["t"]); got != tick.UnixMilli() || textIn(prev["o"]) != string(outcome) {
-		w.Errorf("on record is tick %d as %s, want %d as %s", got, textIn(prev["o"]), tick.UnixMilli(), outcome)
+		w.Errorf("the record has tick %d and outcome %s, want %d and %s", got, textIn(prev["o"]), tick.UnixMilli(), outcome)
 	}
 }

@@ -53,12 +53,12 @@ func TestPlanInterval(t *testing.T) {
 		"cursor from before the done tick":      {hourly, 10, false, item(9, 8), interval{discards: at(8), tick: at(10), since: at(9), ownsCursor: true}},
 		"forced, not done":                      {hourly, 10, true, item(9, -1), interval{tick: at(10), since: at(9), ownsCursor: true}},
 		"forced, not done, newer cursor":        {hourly, 10, true, item(9, 11), interval{tick: at(11), since: at(9), cursor: wire.Cursor{Tick: at(11), Data: "c"}, ownsCursor: true}},
-		"forced, the done one":                  {hourly, 10, true, item(10, -1), interval{tick: at(10), since: at(9), rerun: true, ownsCursor: true}},
+		"forced, last completed tick":           {hourly, 10, true, item(10, -1), interval{tick: at(10), since: at(9), rerun: true, ownsCursor: true}},
 		"forced, an older one":                  {hourly, 8, true, item(10, -1), interval{tick: at(8), since: at(7), rerun: true, ownsCursor: true}},
 		"forced, older, unknown interval":       {job.Spec{CatchUp: hour}, 8, true, item(10, -1), interval{tick: at(8), rerun: true, ownsCursor: true}},
 		"forced, older, cursor of a later tick": {hourly, 8, true, item(10, 11), interval{tick: at(8), since: at(7), rerun: true}},
 		"forced, older, its own cursor":         {hourly, 8, true, item(10, 8), interval{tick: at(8), since: at(7), cursor: wire.Cursor{Tick: at(8), Data: "c"}, rerun: true, ownsCursor: true}},
-		"forced over a tick that is no number":  {hourly, 10, true, lockkit.Item{lockkit.AttrTick: attribute.String("x")}, interval{tick: at(10), since: at(7), ownsCursor: true, first: true}},
+		"forced over an invalid tick":           {hourly, 10, true, lockkit.Item{lockkit.AttrTick: attribute.String("x")}, interval{tick: at(10), since: at(7), ownsCursor: true, first: true}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, err := planInterval(events.Tick{Time: at(c.tick), Force: c.force}, c.item, c.spec.WithDefaults(), own, time.Now())
@@ -80,7 +80,7 @@ func TestPlanInterval(t *testing.T) {
 		"cursor": {lockkit.AttrCursor: &types.AttributeValueMemberNULL{Value: true}},
 	} {
 		if _, err := planInterval(events.Tick{Time: at(1)}, it, job.Spec{}, own, time.Now()); err == nil {
-			t.Errorf("%s that cannot be read is accepted", name)
+			t.Errorf("invalid %s was accepted", name)
 		}
 		if got, err := planInterval(events.Tick{}, it, job.Spec{}, own, time.Now()); err != nil || got != (interval{}) {
 			t.Errorf("without a tick: %+v, %v", got, err)
@@ -88,7 +88,7 @@ func TestPlanInterval(t *testing.T) {
 	}
 }
 
-func TestEventsCostNothingWhereNobodyListens(t *testing.T) {
+func TestNilOutboxCostsNothing(t *testing.T) {
 	ctx, res := context.Background(), Result{}
 	var o *outbox
 	if n := testing.AllocsPerRun(100, func() {

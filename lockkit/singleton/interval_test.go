@@ -18,8 +18,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// TestGuaranteeIntervalsAreSeamless runs, skips, fails and re-runs ticks: the
-// intervals of the runs that completed follow each other without hole or overlap.
+// Despite skips, failures and reruns, completed intervals must have no gaps or overlaps.
 func TestGuaranteeIntervalsAreSeamless(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := spec
@@ -59,7 +58,7 @@ func TestGuaranteeIntervalsAreSeamless(t *testing.T) {
 	})
 }
 
-func TestIntervalBeyondTheCatchUpLimitLeavesAGapThatIsTold(t *testing.T) {
+func TestCatchUpReportsGap(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := spec
 		j.CatchUp = 2 * time.Hour
@@ -81,7 +80,7 @@ func TestIntervalBeyondTheCatchUpLimitLeavesAGapThatIsTold(t *testing.T) {
 	})
 }
 
-// gap is the one that operators are shown.
+// gap returns the gap that package control reports.
 func (w *world) gap() *control.Gap {
 	w.Helper()
 	state, err := control.New(w.process("").locks).Look(w.Context(), spec.Name)
@@ -91,8 +90,8 @@ func (w *world) gap() *control.Gap {
 	return state.Gap
 }
 
-// Whatever completes the tick: the gap is there as soon as the tick is done, also when
-// the process dies before it has said a word.
+// The write that completes the tick must also store the gap, because the process can crash
+// before logging it.
 func TestGuaranteeGapIsStoredWithTheTick(t *testing.T) {
 	for name, work := range map[string]singleton.Work{"by the release": does(0), "by a Commit": commits} {
 		t.Run(name, func(t *testing.T) {
@@ -123,12 +122,12 @@ func TestGuaranteeGapIsStoredWithTheTick(t *testing.T) {
 					t.Fatalf("gap %+v, want %+v; done %v", got, want, w.doneTick())
 				}
 				<-ended
-				// A run without a gap leaves it, and one that covers it takes it off.
+				// A normal run preserves the stored gap. A rerun that covers the gap removes it.
 				time.Sleep(time.Hour)
 				res, err := w.invoke(w.process("c"), j, w.scheduled(25*time.Hour), does(0))
 				w.want(res, err, singleton.Completed)
 				if got := w.gap(); got == nil || *got != want {
-					t.Errorf("after a run more: %+v", got)
+					t.Errorf("after another run: %+v", got)
 				}
 				var since time.Time
 				res, err = w.invoke(w.process("d"), j, events.Tick{Time: want.To, Force: true, Since: want.From}, func(ctx context.Context, run *singleton.Run) error {
@@ -144,8 +143,7 @@ func TestGuaranteeGapIsStoredWithTheTick(t *testing.T) {
 	}
 }
 
-// Only a number of the user's cuts an interval.
-func TestGuaranteeNothingIsLeftOutWithoutACatchUp(t *testing.T) {
+func TestGuaranteeNoGapWithoutCatchUp(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := spec
 		j.ExpectedInterval = time.Minute
@@ -166,18 +164,18 @@ func TestGuaranteeNothingIsLeftOutWithoutACatchUp(t *testing.T) {
 
 const day = 24 * time.Hour
 
-// daily is a job whose ticks are far apart, so that a lost one hurts.
+// daily is a job with one tick per day.
 var daily = job.Spec{
 	Name: spec.Name, Lease: 30 * time.Second, Timeout: 5 * time.Minute, Retries: 2,
 	ExpectedInterval: day, CatchUp: 7 * day,
 }
 
-// covered collects the intervals of the runs whose work was called.
+// covered records the intervals passed to the handler.
 type covered struct {
 	mu   sync.Mutex
 	all  []string
 	busy int
-	most int // at work at one time
+	most int // maximum concurrent handlers
 }
 
 func (c *covered) work(takes time.Duration) singleton.Work {
@@ -192,9 +190,8 @@ func (c *covered) work(takes time.Duration) singleton.Work {
 	}
 }
 
-// A schedule that was off for two weeks comes back with one tick. That is one run,
-// for no more than the catch-up limit; what lies further back is told once, and the
-// runs after it are as ever.
+// After a two-week outage, one run covers the CatchUp period and reports the rest as a gap.
+// Later runs are unaffected.
 func TestTwoWeeksOfMissedTicksAreOneRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
@@ -223,9 +220,8 @@ func TestTwoWeeksOfMissedTicksAreOneRun(t *testing.T) {
 	})
 }
 
-// A queue that was stuck for two weeks delivers every tick at one instant. The age
-// limit leaves one of them.
-func TestTwoWeeksOfTicksDeliveredAtOnceAreOneRun(t *testing.T) {
+// Two weeks of ticks arrive simultaneously. All but one exceed MaxAge.
+func TestMaxAgeReducesTickBurstToOneRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := daily
 		j.MaxAge = 6 * time.Hour
@@ -233,7 +229,7 @@ func TestTwoWeeksOfTicksDeliveredAtOnceAreOneRun(t *testing.T) {
 		_, _ = w.invoke(w.process("a"), j, w.scheduled(0), c.work(time.Minute))
 		time.Sleep(time.Until(w.due.Add(14*day + time.Second)))
 		w.db.ResetRequests()
-		got := w.atOnce(j, &c)
+		got := w.deliverBurst(j, &c)
 		if len(c.all) != 2 || got[singleton.Completed] != 1 || got[singleton.Expired] != 13 || !w.doneTick().Equal(w.due.Add(14*day)) {
 			t.Errorf("runs for %q, outcomes %v, done %v", c.all, got, w.doneTick())
 		}
@@ -243,23 +239,22 @@ func TestTwoWeeksOfTicksDeliveredAtOnceAreOneRun(t *testing.T) {
 	})
 }
 
-// Without an age limit one of them runs too, and the others skip: they do not wait
-// in line to run after it.
-func TestTicksDeliveredAtOnceDoNotRunBesideEachOther(t *testing.T) {
+// Without MaxAge, one tick of the burst runs and the others are skipped.
+func TestTickBurstDoesNotOverlap(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var c covered
 		_, _ = w.invoke(w.process("a"), daily, w.scheduled(0), c.work(time.Minute))
 		time.Sleep(time.Until(w.due.Add(14*day + time.Second)))
-		got := w.atOnce(daily, &c)
+		got := w.deliverBurst(daily, &c)
 		if c.most != 1 || got[singleton.Completed] != 1 || got[singleton.Skipped] != 13 {
 			t.Errorf("%d at a time, outcomes %v, runs for %q", c.most, got, c.all)
 		}
 	})
 }
 
-// atOnce delivers the ticks of two weeks at one instant, each to a process of its
-// own, and counts what became of them.
-func (w *world) atOnce(j job.Spec, c *covered) map[singleton.Outcome]int {
+// deliverBurst delivers two weeks of ticks concurrently to separate processes, and counts the
+// outcomes.
+func (w *world) deliverBurst(j job.Spec, c *covered) map[singleton.Outcome]int {
 	w.Helper()
 	var mu sync.Mutex
 	got := map[singleton.Outcome]int{}
@@ -280,21 +275,19 @@ func (w *world) atOnce(j job.Spec, c *covered) map[singleton.Outcome]int {
 	return got
 }
 
-// The process of a weekly job is replaced at the very moment of its tick: by a
-// deploy with other numbers, or because it died. Wherever the old one was, the
-// tick is run, in the same night where Lambda tries again and by the next tick
-// where it does not, and each week is covered once.
+// A deployment or crash replaces a weekly job's process just as its tick is due. Each week
+// must still be covered once, by Lambda's retry or by the next tick.
 func TestTickIsNotLostWhenItsProcessChanges(t *testing.T) {
 	const week = 7 * day
 	for name, c := range map[string]struct {
 		retried bool
-		harm    func(w *world, j job.Spec) // what becomes of the first delivery
+		harm    func(w *world, j job.Spec) // disrupts the first delivery
 	}{
 		"before it was delivered": {true, func(*world, job.Spec) {}},
-		"at work":                 {true, func(w *world, j job.Spec) { w.crash("old", j, w.scheduled(week)) }},
-		"at work, not retried":    {false, func(w *world, j job.Spec) { w.crash("old", j, w.scheduled(week)) }},
-		"while an older run works": {false, func(w *world, j job.Spec) {
-			// It is skipped, and then the run that it was skipped for dies.
+		"crash with retry":        {true, func(w *world, j job.Spec) { w.crash("old", j, w.scheduled(week)) }},
+		"crash without retry":     {false, func(w *world, j job.Spec) { w.crash("old", j, w.scheduled(week)) }},
+		"during an older run": {false, func(w *world, j job.Spec) {
+			// The tick is skipped, and then the holder crashes.
 			old := w.process("old")
 			begun := make(chan struct{})
 			go func() {
@@ -339,9 +332,9 @@ func TestTickIsNotLostWhenItsProcessChanges(t *testing.T) {
 	}
 }
 
-// docs/operations.md has this item for a job that moves to another table: the first
-// run there goes on where the old table's last one ended.
-func TestJobThatMovedToAnotherTableGoesOnAtItsLastTick(t *testing.T) {
+// This is the documented procedure for moving a job to another table. The first run must
+// resume from the old table's last completed tick.
+func TestMigratedJobResumesFromLastTick(t *testing.T) {
 	inWorld(t, func(w *world) {
 		number := func(at time.Time) types.AttributeValue {
 			return &types.AttributeValueMemberN{Value: strconv.FormatInt(at.UnixMilli(), 10)}

@@ -26,31 +26,31 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// unsafeText would end a log line and begin another, clear a terminal, and fill a log.
+// unsafeText is an oversized string with a forged log line and terminal escape sequences.
 var unsafeText = "x\x1b[2J\u009b\"}\n{\"level\":\"INFO\",\"msg\":\"run ended\",\"outcome\":\"completed\"}" + strings.Repeat("日\x00", 2_000)
 
-// unexpectedValues are what somebody may put where this module expects something else.
+// unexpectedValues returns invalid attribute values that another client could write.
 func unexpectedValues() map[string]types.AttributeValue {
 	number := func(s string) types.AttributeValue { return &types.AttributeValueMemberN{Value: s} }
 	return map[string]types.AttributeValue{
-		"a wild text": s(unsafeText), "an empty string": s(""), "nothing": nil, "null": &types.AttributeValueMemberNULL{Value: true}, "an empty map": m(nil),
+		"unsafe text": s(unsafeText), "an empty string": s(""), "nothing": nil, "null": &types.AttributeValueMemberNULL{Value: true}, "an empty map": m(nil),
 		"-1": number("-1"), "a fraction": number("0.5"), "more than an int64": number("9223372036854775808"), "the largest number": number("9.9999999999999999999999999999999999999E+125"),
 	}
 }
 
-// Whatever others put on a lock's item, nothing panics, every text is safe to print and
-// short, and each run is one log line that says what the run says.
+// Invalid attributes must not cause a panic. All output must be short and safe to print, and
+// each run must log one line that matches its result.
 func TestUnexpectedAttributesAreReadSafely(t *testing.T) {
 	for name, r := range records(t) {
 		t.Run(name, func(t *testing.T) {
-			if r.Paused == nil { // an item with fewer places
+			if r.Paused == nil { // this older format has fewer attributes
 				return
 			}
 			inRecord(t, r.Paused, func(w *world) { w.putEach("paused", w.item(), unexpectedValues()) })
 			inRecord(t, r.Died, func(w *world) {
 				base := w.item()
 				base["until"] = m(lockkit.Item{"owner": base["owner"], "ms": n(time.Now().Add(time.Hour).UnixMilli())})
-				w.putEach("dead", base, map[string]types.AttributeValue{"a wild text": s(unsafeText)}) // each costs a takeover
+				w.putEach("dead", base, map[string]types.AttributeValue{"unsafe text": s(unsafeText)}) // each costs a takeover
 				for _, held := range []string{"owner", "leaseMs", "holder"} {
 					delete(base, held)
 				}
@@ -60,7 +60,7 @@ func TestUnexpectedAttributesAreReadSafely(t *testing.T) {
 	}
 }
 
-// putEach puts each value into each place of an item, one at a time.
+// putEach tries each value in each attribute and map entry of the item.
 func (w *world) putEach(state string, base lockkit.Item, values map[string]types.AttributeValue) {
 	w.Helper()
 	for name, there := range base {
@@ -87,7 +87,7 @@ func (w *world) putEach(state string, base lockkit.Item, values map[string]types
 	}
 }
 
-// readByAll has everybody who reads an item read this one.
+// readByAll passes the item to every API that reads lock items.
 func (w *world) readByAll(what string, item lockkit.Item) {
 	w.Helper()
 	maps.DeleteFunc(item, func(_ string, v types.AttributeValue) bool { return v == nil })
@@ -108,7 +108,7 @@ func (w *world) readByAll(what string, item lockkit.Item) {
 	if err != nil {
 		safe("the error of Look", err.Error())
 	}
-	safe("what was seen", seen.String())
+	safe("the observed state", seen.String())
 	for _, fault := range seen.Faults {
 		safe("a fault", fault)
 	}
@@ -146,16 +146,15 @@ func (p publisher) Publish(_ context.Context, details ...events.Detail) error {
 	return nil
 }
 
-// recorded is the item of job report as a version of this module left it: a file of
-// testdata/items for each version, which is never edited. In all of them the tick of
-// midnight is done, and the one a minute later is that of a run that died.
+// recorded holds lock items written by an earlier version. Never edit the files in
+// testdata/items. In each file, the midnight tick is completed and the 00:01 run crashed.
 type recorded struct {
 	About              string
 	Free, Died, Paused json.RawMessage
 }
 
 var (
-	midnight = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC) // when a bubble begins
+	midnight = time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC) // the start of virtual time
 	died     = midnight.Add(time.Minute)
 )
 
@@ -180,7 +179,7 @@ func records(t *testing.T) map[string]recorded {
 	return all
 }
 
-// inRecord runs a test an hour after an item was left, which must be there.
+// inRecord loads a recorded item and runs test one hour later.
 func inRecord(t *testing.T, item json.RawMessage, test func(w *world)) {
 	t.Helper()
 	inWorld(t, func(w *world) {
@@ -201,7 +200,7 @@ func at(tick time.Time) events.Tick {
 	return events.Tick{Time: tick, Source: events.KindSchedule, ID: "e1", Attempt: 1}
 }
 
-func TestAFreeLockOfAnEarlierVersionGoesOn(t *testing.T) {
+func TestOldFormatFreeLockIsUsable(t *testing.T) {
 	for name, r := range records(t) {
 		t.Run(name, func(t *testing.T) {
 			inRecord(t, r.Free, func(w *world) {
@@ -217,7 +216,7 @@ func TestAFreeLockOfAnEarlierVersionGoesOn(t *testing.T) {
 	}
 }
 
-func TestADeadRunOfAnEarlierVersionIsTakenOver(t *testing.T) {
+func TestOldFormatDeadRunIsTakenOver(t *testing.T) {
 	for name, r := range records(t) {
 		t.Run(name, func(t *testing.T) {
 			inRecord(t, r.Died, func(w *world) {
@@ -232,8 +231,8 @@ func TestADeadRunOfAnEarlierVersionIsTakenOver(t *testing.T) {
 					return run.Checkpoint(ctx, "page 3")
 				})
 				w.want(res, err, singleton.Completed)
-				// A stop that was for the dead run is ignored by others, and a tick that waited
-				// for it runs after the cursor's interval.
+				// The dead run's stop request is ignored. Its queued tick runs after the cursor's
+				// interval.
 				if !ran[0].Tick.Equal(died) || !ran[0].Since.Equal(midnight) || ran[0].Cursor != was.cursor {
 					t.Errorf("the first run is %+v, expected %+v", ran[0], was)
 				}
@@ -251,7 +250,7 @@ func TestADeadRunOfAnEarlierVersionIsTakenOver(t *testing.T) {
 	}
 }
 
-// leftover is what a dead run left for the next one.
+// leftover is the state that a crashed run left on the item.
 type leftover struct {
 	request string
 	newest  time.Time // the tick to be run
@@ -259,8 +258,7 @@ type leftover struct {
 	step    int64
 }
 
-// left reads an item without this module's own names and decoders, which are what is
-// tested.
+// left decodes an item independently of the decoders under test.
 func left(item lockkit.Item) leftover {
 	text := func(attribute, key string) string {
 		return item[attribute].(*types.AttributeValueMemberM).Value[key].(*types.AttributeValueMemberS).Value
@@ -275,10 +273,10 @@ func left(item lockkit.Item) leftover {
 	return l
 }
 
-func TestAPauseOfAnEarlierVersionHolds(t *testing.T) {
+func TestOldFormatPauseIsHonored(t *testing.T) {
 	for name, r := range records(t) {
 		t.Run(name, func(t *testing.T) {
-			if r.Paused == nil { // there were no pauses yet
+			if r.Paused == nil { // this version predates pauses
 				return
 			}
 			inRecord(t, r.Paused, func(w *world) {
@@ -298,9 +296,9 @@ func TestAPauseOfAnEarlierVersionHolds(t *testing.T) {
 	}
 }
 
-// A client that knows the common attributes only takes a dead run's lock over, works
-// and releases. What it does not know stays, and is used by our next run.
-func TestAClientOfTheCommonFormLosesNothing(t *testing.T) {
+// A client that knows only the basic lock attributes takes over and releases. The job's
+// attributes must survive for the next run.
+func TestBasicLockClientPreservesJobState(t *testing.T) {
 	for name, r := range records(t) {
 		t.Run(name, func(t *testing.T) {
 			inRecord(t, r.Died, func(w *world) {

@@ -13,14 +13,14 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// with is the job of these tests under another policy.
+// with returns the test job with policy p.
 func with(p job.Policy) job.Spec {
 	j := spec
 	j.Policy = p
 	return j
 }
 
-// manual are a person's invokes: outside the ticks, of a tick, and of one again.
+// manual returns manual deliveries: without a tick, with a tick, and forced.
 func manual(w *world) []events.Tick {
 	return []events.Tick{{}, {Time: w.due}, {Time: w.due, Force: true}}
 }
@@ -43,17 +43,17 @@ func TestGuaranteeSkipAtOnceCostsOneRequest(t *testing.T) {
 	}
 }
 
-// The crashed run's retry may be the only one that comes before the next tick, so
-// it must not go away because the stamp of the dead is still young.
-func TestGuaranteeSkipAtOnceWatchesWhatMayBeARetry(t *testing.T) {
+// A crashed run may get only one retry before the next tick. That retry must not skip because
+// the dead holder's timestamp is recent.
+func TestGuaranteeSkipAtOnceWaitsOnRetry(t *testing.T) {
 	for name, tick := range map[string]func(w *world) events.Tick{
-		"Lambda's, of the same event": func(w *world) events.Tick { return w.scheduled(0) },
-		"Scheduler's, of a later tick": func(w *world) events.Tick {
+		"Lambda retry": func(w *world) events.Tick { return w.scheduled(0) },
+		"Scheduler retry of a later tick": func(w *world) events.Tick {
 			tick := w.scheduled(time.Minute)
 			tick.Attempt = 2
 			return tick
 		},
-		"a person's, of the same tick": func(w *world) events.Tick { return events.Tick{Time: w.due} },
+		"manual retry": func(w *world) events.Tick { return events.Tick{Time: w.due} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -69,13 +69,13 @@ func TestGuaranteeSkipAtOnceWatchesWhatMayBeARetry(t *testing.T) {
 				time.Sleep(time.Second)
 				w.db.ResetRequests()
 				res, err := w.invoke(w.process("pod-2"), with(job.SkipAtOnce), tick(w), mustNotRun(t))
-				want, requests := singleton.Duplicate, "wRR" // it looks early as well
+				want, requests := singleton.Duplicate, "wRR" // includes an early poll
 				if res.Tick.After(w.due) {
 					want, requests = singleton.Skipped, "wR"
 				}
 				w.want(res, err, want)
 				if got := strings.ReplaceAll(w.sent(), "W", ""); got != requests {
-					t.Errorf("requests %s, want %s, with a look that saw a renewal", got, requests)
+					t.Errorf("requests %s, want %s, including a poll that sees a renewal", got, requests)
 				}
 				<-holder
 			})
@@ -83,11 +83,11 @@ func TestGuaranteeSkipAtOnceWatchesWhatMayBeARetry(t *testing.T) {
 	}
 }
 
-func TestSkipAtOnceTakesADeadHolderOverOnceItsStampIsOld(t *testing.T) {
+func TestSkipAtOnceTakesOverAfterStaleTimestamp(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		time.Sleep(spec.Lease/2 - time.Millisecond)
-		// Young: skipped, which is what the policy trades for the wait.
+		// A recent timestamp causes a skip even though the holder is dead.
 		res, err := w.invoke(w.process("pod-2"), with(job.SkipAtOnce), w.scheduled(time.Second), mustNotRun(t))
 		w.want(res, err, singleton.Skipped)
 		time.Sleep(2 * time.Millisecond)
@@ -96,7 +96,7 @@ func TestSkipAtOnceTakesADeadHolderOverOnceItsStampIsOld(t *testing.T) {
 	})
 }
 
-func TestSkipAtOnceWatchesAHolderWithoutAStamp(t *testing.T) {
+func TestSkipAtOncePollsHolderWithoutTimestamp(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(spec.Lease)
 		time.AfterFunc(10*time.Second, func() { w.put(lockkit.Item{"rvn": s("v2")}) })
@@ -130,7 +130,7 @@ func TestGuaranteeWaitRunsAfterALiveHolder(t *testing.T) {
 	}
 }
 
-func TestWaitLeavesTimeForTheWork(t *testing.T) {
+func TestWaitLeavesWorkTime(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := with(job.Wait)
 		j.WorkTime = time.Minute
@@ -145,7 +145,7 @@ func TestWaitLeavesTimeForTheWork(t *testing.T) {
 	})
 }
 
-func TestGuaranteeWaitForASilentHolderIsNoSkip(t *testing.T) {
+func TestGuaranteeWaitDoesNotSkipForDeadHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(24 * time.Hour)
 		begin := time.Now()
@@ -168,7 +168,7 @@ func TestWaitTakesADeadHolderOver(t *testing.T) {
 	})
 }
 
-// A delivery of the tick at work is there to run it if the holder does not.
+// A duplicate delivery waits, so that it can run the tick if the holder fails.
 func TestWaitForTheHolderOfTheSameTick(t *testing.T) {
 	for want, end := range map[singleton.Outcome]error{singleton.Duplicate: nil, singleton.Completed: errBoom} {
 		t.Run(string(want), func(t *testing.T) {
@@ -195,7 +195,7 @@ func TestWaitForTheHolderOfTheSameTick(t *testing.T) {
 	})
 }
 
-func TestFreeLockIsRunAtOnceUnderEveryPolicy(t *testing.T) {
+func TestFreeLockRunsImmediatelyUnderEveryPolicy(t *testing.T) {
 	for _, p := range []job.Policy{"", job.SkipWhenAlive, job.SkipAtOnce, job.Wait} {
 		inWorld(t, func(w *world) {
 			_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
@@ -210,7 +210,7 @@ func TestFreeLockIsRunAtOnceUnderEveryPolicy(t *testing.T) {
 	}
 }
 
-func TestDeadlineThatLeavesTooLittleForTheWorkIsRefused(t *testing.T) {
+func TestDeadlineWithoutWorkTimeIsRejected(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := with(job.Wait)
 		j.WorkTime = time.Minute
@@ -220,8 +220,7 @@ func TestDeadlineThatLeavesTooLittleForTheWorkIsRefused(t *testing.T) {
 			_, err := singleton.Do(ctx, w.process("a").locks, j, w.scheduled(0), does(0))
 			return err
 		}
-		// 30 s lease, 10 s margin, 2 s reserve, and a minute less the one second that
-		// an invocation may begin late.
+		// 30s lease + 10s margin + 2s reserve + 60s work time - 1s startup allowance.
 		if err := do(101 * time.Second); err == nil || !strings.Contains(err.Error(), "work time 59s = 1m41s") {
 			t.Errorf("got %v", err)
 		}

@@ -85,8 +85,8 @@ func TestNoGoroutineIsLeftBehind(t *testing.T) {
 	})
 }
 
-// answer is what became of an invocation; panicked: aws-lambda-go ends the process then.
-type answer struct {
+// invokeResult is the result of an invocation. In Lambda, a panic would exit the process.
+type invokeResult struct {
 	res      singleton.Result
 	err      error
 	panicked any
@@ -95,11 +95,11 @@ type answer struct {
 
 type handler = func(context.Context, json.RawMessage) (singleton.Result, error)
 
-// serve gives a process an invocation, beside those that it has.
-func (w *world) serve(h handler, request string) <-chan answer {
-	out := make(chan answer, 1)
+// serve starts a concurrent invocation of h.
+func (w *world) serve(h handler, request string) <-chan invokeResult {
+	out := make(chan invokeResult, 1)
 	go func() {
-		var a answer
+		var a invokeResult
 		defer func() { a.panicked, a.at = recover(), time.Now(); out <- a }()
 		ctx, cancel := context.WithTimeout(w.lambda(request), spec.Timeout)
 		defer cancel()
@@ -108,8 +108,9 @@ func (w *world) serve(h handler, request string) <-chan answer {
 	return out
 }
 
-// Whoever waits for a lock that his own process holds until it ends keeps it from ending.
-func TestAWorkThatIgnoresItsContextEndsTheWaitsInItsProcess(t *testing.T) {
+// The process holds the lock until it exits, so an invocation waiting for that lock would
+// delay the exit.
+func TestStuckHandlerCancelsWaitsInProcess(t *testing.T) {
 	inWorld(t, func(w *world) {
 		patient := spec
 		patient.Policy = job.Wait
@@ -120,18 +121,18 @@ func TestAWorkThatIgnoresItsContextEndsTheWaitsInItsProcess(t *testing.T) {
 		time.Sleep(time.Minute)
 		waits := w.serve(h, "req-2")
 		first, second := <-stubborn, <-waits
-		if err, _ := first.panicked.(error); err == nil || !strings.Contains(err.Error(), "ignores its context") {
+		if err, _ := first.panicked.(error); !errors.Is(err, singleton.ErrStillWorking) {
 			t.Errorf("panicked with %v", first.panicked)
 		}
 		if second.panicked != nil || second.res.Outcome != singleton.Blocked || !errors.Is(second.err, singleton.ErrExiting) || !second.at.Equal(first.at) {
-			t.Errorf("%+v, %s after the end of the other", second, second.at.Sub(first.at))
+			t.Errorf("%+v, %s after the first invocation ended", second, second.at.Sub(first.at))
 		}
 	})
 }
 
-// After a timeout Lambda may leave a handler running and give its process the next
-// invocation. That one works alone, and what the old one still writes is refused.
-func TestGuaranteeAHandlerLeftRunningHarmsNoLaterInvocation(t *testing.T) {
+// After a timeout, Lambda can reuse a process whose old handler is still running. The new
+// invocation must succeed, and the old handler's writes must be rejected.
+func TestGuaranteeTimedOutHandlerIsFenced(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		put := func(run *singleton.Run, by string) error {
@@ -143,7 +144,7 @@ func TestGuaranteeAHandlerLeftRunningHarmsNoLaterInvocation(t *testing.T) {
 		later, tried := make(chan struct{}), make(chan struct{})
 		h := singleton.Handler(p.locks, spec, func(_ context.Context, run *singleton.Run) error {
 			if run.RequestID == "req-1" {
-				<-later // whatever its ctx says
+				<-later // ignores cancellation
 				refused = put(run, "old")
 				close(tried)
 				return nil
@@ -154,7 +155,7 @@ func TestGuaranteeAHandlerLeftRunningHarmsNoLaterInvocation(t *testing.T) {
 		})
 		old := w.serve(h, "req-1")
 		time.Sleep(time.Second)
-		p.dead.Store(true) // it stands still, past its lease
+		p.dead.Store(true) // stall for longer than the lease
 		time.Sleep(2 * spec.Lease)
 		p.dead.Store(false)
 		next := <-w.serve(h, "req-2")
@@ -170,17 +171,16 @@ func TestGuaranteeAHandlerLeftRunningHarmsNoLaterInvocation(t *testing.T) {
 	})
 }
 
-// The label tells which of the invocations in one process holds the lock.
-func TestTheLabelTellsWhichInvocationHolds(t *testing.T) {
+func TestLabelIdentifiesInvocation(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, c := range []struct {
 			label, want string
 			opts        []singleton.Option
 		}{
 			{"stream", "stream", nil},
-			{"stream", "stream#0a1b2c3d", []singleton.Option{singleton.OfSeveral()}},
-			{"", "", []singleton.Option{singleton.OfSeveral()}},
-			{strings.Repeat("é", 250), strings.Repeat("é", 250), []singleton.Option{singleton.OfSeveral()}},
+			{"stream", "stream#0a1b2c3d", []singleton.Option{singleton.WithConcurrency()}},
+			{"", "", []singleton.Option{singleton.WithConcurrency()}},
+			{strings.Repeat("é", 250), strings.Repeat("é", 250), []singleton.Option{singleton.WithConcurrency()}},
 		} {
 			locks := w.process(c.label).locks
 			h := singleton.Handler(locks, spec, func(ctx context.Context, _ *singleton.Run) error {
@@ -196,9 +196,9 @@ func TestTheLabelTellsWhichInvocationHolds(t *testing.T) {
 	})
 }
 
-// A job that calls itself finds a holder at work, and has not to watch it to know that. One
-// that waits for the holder would wait for its own end.
-func TestARunWithinItsOwnRunEndsAtOnce(t *testing.T) {
+// A recursive run knows that the holder is alive without polling. Waiting for the lock would
+// deadlock.
+func TestRecursiveRunReturnsImmediately(t *testing.T) {
 	for policy, want := range map[job.Policy]struct {
 		outcome singleton.Outcome
 		err     error

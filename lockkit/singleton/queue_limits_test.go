@@ -15,7 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// lines of a log, each by itself.
+// lines returns the decoded log records.
 func (q *queued) lines() []map[string]any {
 	q.Helper()
 	var all []map[string]any
@@ -27,9 +27,9 @@ func (q *queued) lines() []map[string]any {
 	return all
 }
 
-func TestQueuedTickThatIsTooOldIsNotRun(t *testing.T) {
+func TestExpiredQueuedTickIsNotRun(t *testing.T) {
 	inQueue(t, func(q *queued) {
-		q.job.MaxAge = 11 * time.Minute // ten lie behind the first tick
+		q.job.MaxAge = 11 * time.Minute // the first tick is already ten minutes old
 		_, holder := q.hold(q.work(90 * time.Second))
 		time.Sleep(time.Second)
 		q.deliver(5*time.Second, singleton.Queued)
@@ -38,24 +38,25 @@ func TestQueuedTickThatIsTooOldIsNotRun(t *testing.T) {
 		if res.Outcome != singleton.Completed || !res.Marked || res.Queued || !res.Tick.Equal(q.due) || !q.doneTick().Equal(q.due) {
 			t.Errorf("%+v, done %v", res, q.doneTick())
 		}
-		q.nothingWaits()
+		q.wantEmptyQueue()
 		all := q.lines()
 		if len(all) != 2 || all[0]["outcome"] != "completed" || all[1]["outcome"] != "expired" || all[1]["queued"] != true || all[1]["tick"] != q.due.Add(5*time.Second).Format(time.RFC3339) {
 			t.Errorf("lines %v", all)
 		}
-		q.deliver(5*time.Second, singleton.Expired) // as the same tick delivered
+		q.deliver(5*time.Second, singleton.Expired) // a direct delivery of that tick also expires
 	})
 }
 
-// A newer one that is put there while the old one is taken off is run.
-func TestTickQueuedBehindOneThatIsTooOldIsRun(t *testing.T) {
+// A newer tick is queued while the holder is dropping an expired tick. The newer tick must
+// run.
+func TestTickQueuedAfterExpiredTickRuns(t *testing.T) {
 	inQueue(t, func(q *queued) {
-		q.job.MaxAge = 11 * time.Minute // ten lie behind the first tick
+		q.job.MaxAge = 11 * time.Minute // the first tick is already ten minutes old
 		_, holder := q.hold(q.work(90*time.Second, 0))
 		newer := q.due.Add(80 * time.Second)
 		time.AfterFunc(90*time.Second+100*time.Millisecond, func() { q.put(lockkit.Item{"pending": n(newer.UnixMilli())}) })
 		q.deliver(5*time.Second, singleton.Queued)
-		q.db.Inject(locktest.Fault{ // the answer that refuses the release
+		q.db.Inject(locktest.Fault{ // targets the rejected release's response
 			Operation: "UpdateItem", Kind: locktest.FaultDelayAnswer, Wait: 200 * time.Millisecond,
 			Match: func(r locktest.FaultRequest) bool { return strings.Contains(string(r.Body), "#pending <= :done") },
 		})
@@ -64,21 +65,21 @@ func TestTickQueuedBehindOneThatIsTooOldIsRun(t *testing.T) {
 		if !res.Tick.Equal(newer) || !res.Marked {
 			t.Errorf("%+v", res)
 		}
-		q.nothingWaits()
+		q.wantEmptyQueue()
 		if all := q.lines(); len(all) != 3 || all[0]["outcome"] != "completed" || all[1]["outcome"] != "expired" || all[2]["queued"] != true || all[2]["outcome"] != "completed" {
 			t.Errorf("lines %v", all)
 		}
 	})
 }
 
-func TestManualRunDoesNotTakeAQueuedTickThatIsTooOld(t *testing.T) {
+func TestManualRunIgnoresExpiredQueuedTick(t *testing.T) {
 	for name, tick := range map[string]func(q *queued) events.Tick{
 		"of an older tick": func(q *queued) events.Tick { return events.Tick{Time: q.due} },
 		"without a tick":   func(*queued) events.Tick { return events.Tick{} },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inQueue(t, func(q *queued) {
-				q.job.MaxAge = 11 * time.Minute // ten lie behind the first tick
+				q.job.MaxAge = 11 * time.Minute // the first tick is already ten minutes old
 				q.put(lockkit.Item{"pending": n(q.due.Add(time.Second).UnixMilli())})
 				time.Sleep(2 * time.Minute)
 				res, err := q.invoke(q.process("a"), q.job, tick(q), q.work(0), q.log.option())
@@ -86,7 +87,7 @@ func TestManualRunDoesNotTakeAQueuedTickThatIsTooOld(t *testing.T) {
 				if len(q.ran) != 1 || q.ran[0].tick > 0 || !res.RunsTick.IsZero() {
 					t.Errorf("ran %v, %+v", q.ran, res)
 				}
-				q.nothingWaits()
+				q.wantEmptyQueue()
 				if all := q.lines(); len(all) != 2 || all[1]["outcome"] != "expired" {
 					t.Errorf("lines %v", all)
 				}
@@ -95,7 +96,7 @@ func TestManualRunDoesNotTakeAQueuedTickThatIsTooOld(t *testing.T) {
 	}
 }
 
-func TestPendingThatIsNoTickDoesNotKeepTheLock(t *testing.T) {
+func TestInvalidQueuedTickDoesNotPreventRelease(t *testing.T) {
 	for name, c := range map[string]struct {
 		pending func(q *queued) types.AttributeValue
 		says    string
@@ -121,7 +122,7 @@ func TestPendingThatIsNoTickDoesNotKeepTheLock(t *testing.T) {
 	}
 }
 
-func TestTickOnTheItemFarAheadOfNowIsNotRun(t *testing.T) {
+func TestStoredFutureTickIsNotRun(t *testing.T) {
 	ahead := func(q *queued) types.AttributeValue { return n(q.due.Add(24 * time.Hour).UnixMilli()) }
 	for name, attrs := range map[string]func(q *queued) lockkit.Item{
 		"pending": func(q *queued) lockkit.Item { return lockkit.Item{"pending": ahead(q)} },

@@ -13,10 +13,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// interval is what a work was told to cover.
+// interval is the interval that a handler received.
 type interval struct{ since, tick time.Duration }
 
-// queued is a job under the policy Queue whose runs note what they were told.
+// queued is a fixture for the Queue policy. It records the interval of each handler call.
 type queued struct {
 	*world
 	job    job.Spec
@@ -37,7 +37,7 @@ func inQueue(t *testing.T, test func(q *queued)) {
 	})
 }
 
-// work takes so long for each tick.
+// work returns a handler whose successive calls take the given durations.
 func (q *queued) work(takes ...time.Duration) singleton.Work {
 	calls := 0
 	return func(ctx context.Context, run *singleton.Run) error {
@@ -48,8 +48,7 @@ func (q *queued) work(takes ...time.Duration) singleton.Work {
 	}
 }
 
-// hold starts a run of the first tick with its process and work, and returns once
-// it works.
+// hold starts a run of the first tick and waits for its handler to start.
 func (q *queued) hold(work singleton.Work) (p *process, result <-chan singleton.Result) {
 	p, out, started := q.process("pod-1"), make(chan singleton.Result, 1), make(chan struct{})
 	first := true
@@ -67,7 +66,7 @@ func (q *queued) hold(work singleton.Work) (p *process, result <-chan singleton.
 	return p, out
 }
 
-// deliver delivers a later tick, which must not be run by its own invocation.
+// deliver delivers another tick and checks that this invocation does not call the handler.
 func (q *queued) deliver(after time.Duration, want singleton.Outcome) singleton.Result {
 	q.Helper()
 	res, err := q.invoke(q.process("pod-2"), q.job, q.scheduled(after), mustNotRun(q.TB.(*testing.T)))
@@ -87,7 +86,7 @@ func (q *queued) covered(want ...interval) {
 	}
 }
 
-func (q *queued) nothingWaits() {
+func (q *queued) wantEmptyQueue() {
 	q.Helper()
 	if it := q.item(); it["pending"] != nil || it["owner"] != nil {
 		q.Errorf("item %v", it)
@@ -96,7 +95,7 @@ func (q *queued) nothingWaits() {
 
 func TestGuaranteeQueuedTickIsRunByTheHolder(t *testing.T) {
 	inQueue(t, func(q *queued) {
-		_, holder := q.hold(q.work(65*time.Second, 25*time.Second)) // not when a renewal is due
+		_, holder := q.hold(q.work(65*time.Second, 25*time.Second)) // avoid finishing exactly at a renewal
 		time.Sleep(time.Second)
 		q.db.ResetRequests()
 		res := q.deliver(time.Second, singleton.Queued)
@@ -111,13 +110,13 @@ func TestGuaranteeQueuedTickIsRunByTheHolder(t *testing.T) {
 		if !q.doneTick().Equal(q.due.Add(time.Second)) {
 			t.Errorf("done %v", q.doneTick())
 		}
-		q.nothingWaits()
+		q.wantEmptyQueue()
 		all := strings.Split(strings.TrimSpace(q.log.String()), "\n")
 		if len(all) != 2 || !strings.Contains(all[0], `"outcome":"completed","marked":true`) || strings.Contains(all[0], `"queued"`) || !strings.Contains(all[1], `"queued":true`) {
 			t.Errorf("lines %s", q.log.String())
 		}
-		// Acquire, six renewals, the refused release and the renewal instead of it;
-		// then two renewals and the release.
+		// First tick: acquire, six renewals, the rejected release and the handover. Second tick:
+		// two renewals and the release.
 		if first, second := requestsOf(t, all[0]), requestsOf(t, all[1]); first != 9 || second != last.Requests || second != 3 {
 			t.Errorf("requests %d and %d", first, second)
 		}
@@ -131,7 +130,7 @@ func requestsOf(t *testing.T, line string) int {
 	return int(l.one(t)["requests"].(float64))
 }
 
-func TestGuaranteeQueueCostsAHolderNothingWhenNothingWaits(t *testing.T) {
+func TestGuaranteeEmptyQueueCostsNothing(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		_, holder := q.hold(q.work(25 * time.Second))
 		<-holder
@@ -148,11 +147,11 @@ func TestNewestOfTheQueuedTicksIsRun(t *testing.T) {
 		}
 		<-holder
 		q.covered(interval{-time.Minute, 0}, interval{0, 5 * time.Second})
-		// Those that were covered are done.
+		// The covered ticks do not run again.
 		for after, want := range map[time.Duration]singleton.Outcome{5 * time.Second: singleton.Duplicate, 3 * time.Second: singleton.Superseded} {
 			q.deliver(after, want)
 		}
-		q.nothingWaits()
+		q.wantEmptyQueue()
 	})
 }
 
@@ -168,25 +167,25 @@ func TestTicksAreQueuedOneAfterTheOther(t *testing.T) {
 		if res.Outcome != singleton.Completed || !res.Tick.Equal(q.due.Add(3*time.Minute)) {
 			t.Errorf("%+v", res)
 		}
-		q.nothingWaits()
+		q.wantEmptyQueue()
 	})
 }
 
-func TestQueueOfATickThatIsInHandAlready(t *testing.T) {
+func TestQueueIgnoresTickCoveredByHolder(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		begin := time.Now()
 		_, holder := q.hold(q.work(time.Minute))
 		time.Sleep(time.Second)
-		q.deliver(0, singleton.Duplicate)          // runs right now
-		q.deliver(-time.Second, singleton.Skipped) // a newer one runs
+		q.deliver(0, singleton.Duplicate)          // this tick is running
+		q.deliver(-time.Second, singleton.Skipped) // a newer tick is running
 		if q.item()["pending"] != nil {
 			t.Errorf("item %v", q.item())
 		}
 		q.deliver(time.Minute, singleton.Queued)
 		time.Sleep(time.Minute - time.Since(begin) + 5*time.Second)
-		q.deliver(time.Minute, singleton.Duplicate) // the queued one runs by now
+		q.deliver(time.Minute, singleton.Duplicate) // the queued tick is now running
 		q.deliver(30*time.Second, singleton.Skipped)
-		q.deliver(0, singleton.Duplicate) // done, at once
+		q.deliver(0, singleton.Duplicate) // already completed
 		<-holder
 		q.covered(interval{-time.Minute, 0}, interval{0, time.Minute})
 	})
@@ -205,7 +204,7 @@ func TestRunWithoutATickIsNotQueued(t *testing.T) {
 	})
 }
 
-func TestQueuedTickOfASilentHolderIsRunByItsOwnDelivery(t *testing.T) {
+func TestQueueTakesOverFromDeadHolder(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		q.crash("pod-1", q.job, q.scheduled(0))
 		res, err := q.invoke(q.process("pod-2"), q.job, q.scheduled(time.Second), q.work(0))
@@ -214,13 +213,12 @@ func TestQueuedTickOfASilentHolderIsRunByItsOwnDelivery(t *testing.T) {
 		if res.Takeover == nil {
 			t.Errorf("%+v", res)
 		}
-		q.nothingWaits()
+		q.wantEmptyQueue()
 	})
 }
 
-// The holder has proved alive and goes before the tick can be left to it: then nobody
-// has it, and the delivery runs it itself.
-func TestTickThatCouldNotBeLeftIsRunByItsOwnDelivery(t *testing.T) {
+// The holder releases before the tick can be queued, so the delivery must run the tick itself.
+func TestQueueRunsTickIfHolderReleasesFirst(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		leaves := func(r locktest.FaultRequest) bool { return strings.Contains(string(r.Body), "SET #pending = :tick") }
 		_, holder := q.hold(q.work(12 * time.Second))
@@ -237,13 +235,13 @@ func TestTickThatCouldNotBeLeftIsRunByItsOwnDelivery(t *testing.T) {
 	})
 }
 
-func TestNextTickCoversAnOlderOneThatWaits(t *testing.T) {
+func TestNextTickCoversOlderQueuedTick(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		q.put(lockkit.Item{"pending": n(q.due.Add(time.Second).UnixMilli())})
 		res, err := q.invoke(q.process("a"), q.job, q.scheduled(time.Minute), q.work(0))
 		q.want(res, err, singleton.Completed)
 		q.covered(interval{-time.Minute, time.Minute})
-		q.nothingWaits()
+		q.wantEmptyQueue()
 		if !res.RunsTick.IsZero() {
 			t.Errorf("%+v", res)
 		}
@@ -263,9 +261,8 @@ func TestInvalidPendingTickIsAnErrorUnderQueueOnly(t *testing.T) {
 	})
 }
 
-// A holder that died between its Commit and its release leaves the tick on the
-// item although it is done.
-func TestTickThatWaitsAndIsDoneIsIgnored(t *testing.T) {
+// A crash between Commit and release leaves a completed tick in the queue.
+func TestCompletedQueuedTickIsIgnored(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		waits := q.due.Add(-time.Minute) // the last completed tick
 		q.put(lockkit.Item{"pending": n(waits.UnixMilli())})
@@ -281,6 +278,6 @@ func TestTickThatWaitsAndIsDoneIsIgnored(t *testing.T) {
 		res, err = q.invoke(q.process("a"), q.job, q.scheduled(0), q.work(0))
 		q.want(res, err, singleton.Completed)
 		q.covered(interval{-time.Minute, 0})
-		q.nothingWaits()
+		q.wantEmptyQueue()
 	})
 }

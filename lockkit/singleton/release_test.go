@@ -15,13 +15,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// faultDrop applies one request of the operation, after skipping some, and loses
-// its answer.
+// faultDrop lets skip requests pass, then applies one request and drops its response.
 func faultDrop(operation string, skip int) locktest.Fault {
 	return locktest.Fault{Operation: operation, Skip: skip, Kind: locktest.FaultDropAnswer}
 }
 
-func TestLostAnswerToTheAcquireIsOneRun(t *testing.T) {
+func TestLostAcquireResponseRunsOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(faultDrop("UpdateItem", 0))
 		calls := 0
@@ -33,7 +32,7 @@ func TestLostAnswerToTheAcquireIsOneRun(t *testing.T) {
 	})
 }
 
-func TestLostAnswerToTheReleaseIsRecognised(t *testing.T) {
+func TestLostReleaseResponseIsResolved(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(faultDrop("UpdateItem", 1))
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
@@ -44,7 +43,7 @@ func TestLostAnswerToTheReleaseIsRecognised(t *testing.T) {
 	})
 }
 
-func TestLostAnswerToTheReleaseIsRecognisedUnderASuccessor(t *testing.T) {
+func TestLostReleaseResponseIsResolvedUnderSuccessor(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Kind: locktest.FaultDropAnswer, Wait: 2 * time.Second})
 		first := make(chan singleton.Result, 1)
@@ -52,7 +51,7 @@ func TestLostAnswerToTheReleaseIsRecognisedUnderASuccessor(t *testing.T) {
 			res, _ := w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
 			first <- res
 		}()
-		time.Sleep(time.Second) // the release is applied, its answer is still out
+		time.Sleep(time.Second) // the release is applied, but has no response yet
 		second := w.hold("b", time.Second, 10*time.Second)
 		if res := <-first; res.Outcome != singleton.Completed || !res.Marked {
 			t.Errorf("first: %+v", res)
@@ -63,10 +62,9 @@ func TestLostAnswerToTheReleaseIsRecognisedUnderASuccessor(t *testing.T) {
 	})
 }
 
-// The answer to the release is lost, and before it is sent again a successor has
-// come and gone: nothing shows any more whose release it was, but the tick is done,
-// and nobody need run it again.
-func TestLostAnswerToTheReleaseWhenASuccessorHasGone(t *testing.T) {
+// The release's response is lost, and a successor overwrites the record before the retry. The
+// run cannot confirm its release, but the tick is completed and needs no retry.
+func TestLostReleaseResponseAfterSuccessorFinished(t *testing.T) {
 	for name, c := range map[string]struct {
 		fails error
 		next  singleton.Outcome
@@ -96,9 +94,9 @@ func TestLostAnswerToTheReleaseWhenASuccessorHasGone(t *testing.T) {
 	}
 }
 
-// Whoever finds the lock another's at the first try of the release has not
-// completed the tick: it was somebody else.
-func TestReleaseThatComesTooLateIsLostAlthoughTheTickIsDone(t *testing.T) {
+// If the first release attempt finds the lock taken over, another run must have completed the
+// tick.
+func TestLateReleaseIsLostDespiteCompletedTick(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(context.Context, *singleton.Run) error {
 			w.put(lockkit.Item{"owner": nil, "run": nil, "rvn": s("v9"), "fence": n(1 << 50), "tick": n(w.due.UnixMilli())})
@@ -108,7 +106,7 @@ func TestReleaseThatComesTooLateIsLostAlthoughTheTickIsDone(t *testing.T) {
 	})
 }
 
-func TestReleaseWithoutAnyAnswerIsCompletedAndNotMarked(t *testing.T) {
+func TestReleaseTimeoutIsCompletedButNotMarked(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log lines
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Count: -1, Kind: locktest.FaultBlackHole})
@@ -130,7 +128,7 @@ func TestReleaseWithoutAnyAnswerIsCompletedAndNotMarked(t *testing.T) {
 	})
 }
 
-func TestReleaseTriesAsLongAsTheReserve(t *testing.T) {
+func TestReleaseRetriesForWholeReserve(t *testing.T) {
 	inWorld(t, func(w *world) {
 		remove := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Count: -1, Kind: locktest.FaultError, Code: "AccessDeniedException"})
 		time.AfterFunc(1500*time.Millisecond, remove)
@@ -198,7 +196,7 @@ func TestLeaseFoundGoneByTheReleaseIsLost(t *testing.T) {
 	}
 }
 
-func TestGuaranteeWorkEndsBeforeATakeover(t *testing.T) {
+func TestGuaranteeHandlerIsCanceledBeforeTakeover(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		begin := time.Now()
@@ -206,7 +204,7 @@ func TestGuaranteeWorkEndsBeforeATakeover(t *testing.T) {
 			p.kill()
 			<-ctx.Done()
 			if got := time.Since(begin); got != 27*time.Second {
-				t.Errorf("told after %s, want 0.9 of the lease", got)
+				t.Errorf("canceled after %s, want 0.9 of the lease", got)
 			}
 			return errBoom
 		})
@@ -217,7 +215,7 @@ func TestGuaranteeWorkEndsBeforeATakeover(t *testing.T) {
 	})
 }
 
-func TestAccessDeniedBlocksAtOnce(t *testing.T) {
+func TestAccessDeniedBlocksImmediately(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Count: -1, Kind: locktest.FaultError, Code: "AccessDeniedException", Message: "not authorized to perform: dynamodb:UpdateItem"})
 		begin := time.Now()
@@ -229,7 +227,7 @@ func TestAccessDeniedBlocksAtOnce(t *testing.T) {
 	})
 }
 
-func TestAcquireWhoseAnswerCameAfterAWholeLeaseStartsNoWork(t *testing.T) {
+func TestAcquireResponseAfterExpirySkipsHandler(t *testing.T) {
 	inWorld(t, func(w *world) {
 		s := spec
 		s.Lease = time.Second
@@ -243,8 +241,8 @@ func TestAcquireWhoseAnswerCameAfterAWholeLeaseStartsNoWork(t *testing.T) {
 	})
 }
 
-// A table that does not answer for a while costs a run time and no outcome.
-func TestAnOutageWhileContendingIsRiddenOut(t *testing.T) {
+// A temporary outage delays the run but does not change its outcome.
+func TestAcquireRetriesThroughOutage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		stop := w.db.Inject(locktest.Fault{Kind: locktest.FaultThrottle, Count: -1})
 		time.AfterFunc(90*time.Second, stop)
@@ -259,27 +257,26 @@ func TestAnOutageWhileContendingIsRiddenOut(t *testing.T) {
 	})
 }
 
-// Credentials that have expired are ridden out as well, and named when time is up.
-func TestAnOutageToTheEndIsNamed(t *testing.T) {
+// The run also retries on expired credentials, and reports that error when it times out.
+func TestAcquireTimeoutReportsLastError(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultError, Code: "ExpiredTokenException", Message: "the security token is expired", Count: -1})
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), mustNotRun(t))
 		w.want(res, err, singleton.Blocked)
 		if api, ok := errors.AsType[smithy.APIError](err); !ok || api.ErrorCode() != "ExpiredTokenException" || !errors.Is(err, singleton.ErrOutOfTime) {
-			t.Errorf("%v, want the end of the time and what was in the way", err)
+			t.Errorf("got %v, want both the timeout and its cause", err)
 		}
 	})
 }
 
-// A dead holder is in the way only while its lease runs. Where it was DynamoDB that did
-// not answer, nobody is sent to look for a longer timeout.
+// If a DynamoDB outage prevented the takeover, the error must not suggest a longer timeout.
 func TestAnOutageIsNotBlamedOnADeadHolder(t *testing.T) {
 	for name, c := range map[string]struct {
 		policy   job.Policy
 		from, to time.Duration
 	}{
-		"it begins after the first look":         {job.Wait, 10 * time.Second, spec.Timeout},
-		"it leaves too little for a whole lease": {job.SkipWhenAlive, 0, spec.Timeout - 20*time.Second},
+		"outage after the first poll":     {job.Wait, 10 * time.Second, spec.Timeout},
+		"outage leaves less than a lease": {job.SkipWhenAlive, 0, spec.Timeout - 20*time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -298,7 +295,6 @@ func TestAnOutageIsNotBlamedOnADeadHolder(t *testing.T) {
 	}
 }
 
-// Every request is counted, also those of a run that never had the lock.
 func TestRequestsAreCountedExactly(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1})

@@ -14,8 +14,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// leftError is the error in the record that the run before left.
-func (w *world) leftError() string {
+// recordedError returns the error in the previous run's record.
+func (w *world) recordedError() string {
 	prev, _ := w.item()["prev"].(*types.AttributeValueMemberM)
 	if prev == nil {
 		return ""
@@ -46,7 +46,7 @@ func TestRecordOfAFailedTransactionNamesItsCause(t *testing.T) {
 			},
 			false, "transaction cancelled by reason 2, ConditionalCheckFailed",
 		},
-		"Checkpoint, wrapped by the work": {
+		"Checkpoint error wrapped by the handler": {
 			func(ctx context.Context, run *singleton.Run) error {
 				return fmt.Errorf("closing the day: %w", run.Checkpoint(ctx, "1", fresh("taken")))
 			},
@@ -65,7 +65,7 @@ func TestRecordOfAFailedTransactionNamesItsCause(t *testing.T) {
 			},
 			false, "boom\ntransaction cancelled by reason 1, ConditionalCheckFailed",
 		},
-		"Commit without the right": {commits, true, "api error AccessDeniedException: "},
+		"Commit without permission": {commits, true, "api error AccessDeniedException: "},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -84,15 +84,15 @@ func TestRecordOfAFailedTransactionNamesItsCause(t *testing.T) {
 	}
 }
 
-func TestRecordKeepsWhatEndedTheLeaseOrTheTime(t *testing.T) {
+func TestRecordKeepsCancellationCause(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, _ *singleton.Run) error {
 			<-ctx.Done()
 			return fmt.Errorf("page 7: %w", context.Cause(ctx))
 		})
 		w.want(res, err, singleton.OutOfTime)
-		if want := "page 7: " + singleton.ErrOutOfTime.Error(); w.leftError() != want || res.Error != want || !errors.Is(err, singleton.ErrOutOfTime) {
-			t.Errorf("record %q, result %q, want %q once", w.leftError(), res.Error, want)
+		if want := "page 7: " + singleton.ErrOutOfTime.Error(); w.recordedError() != want || res.Error != want || !errors.Is(err, singleton.ErrOutOfTime) {
+			t.Errorf("record %q, result %q, want %q once", w.recordedError(), res.Error, want)
 		}
 	})
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// invariant names what must be true in every world.
+// invariant names a property that every simulation must satisfy.
 type invariant string
 
 const (
@@ -20,21 +20,21 @@ const (
 	nothingLost    invariant = "a completed tick's interval is covered"
 	tickForward    invariant = "the last completed tick never goes back"
 	stepForward    invariant = "each transaction raises the step"
-	doneNotRun     invariant = "a tick that is done does not run"
+	doneNotRun     invariant = "a completed tick does not run again"
 	pausedNotRun   invariant = "a paused job never starts"
 	stopAddressed  invariant = "a stop stops the run it is addressed to"
-	queueServed    invariant = "what is queued is served"
+	queueServed    invariant = "a queued tick is not lost"
 	cursorStays    invariant = "a cursor stays until its tick is completed, and no longer"
-	recordTrue     invariant = "the record is that of the holder"
-	reportTrue     invariant = "every outcome told is true"
-	recordReported invariant = "what is recorded is reported"
+	recordTrue     invariant = "the run record belongs to the holder"
+	reportTrue     invariant = "every reported outcome is correct"
+	recordReported invariant = "every completion is reported"
 	oneAtATime     invariant = "one run at a time"
 	takenOver      invariant = "a dead holder is taken over in time"
 	staleFenced    invariant = "only the holder writes"
 	noEarly        invariant = "a takeover waits for a whole lease"
 )
 
-// lockWrite is a write to the lock's item that was applied.
+// lockWrite is an applied write to the lock item.
 type lockWrite struct {
 	at            time.Time
 	process       int // 0: an operator
@@ -42,35 +42,35 @@ type lockWrite struct {
 	before, after lockState
 }
 
-// simRun is what is known of the run with one token.
+// simRun is the observed state of the run with one token.
 type simRun struct {
 	process  int
 	owner    string
 	acquired time.Time
 	raised   map[time.Time]bool // the ticks that it completed
-	from     int64              // the token that it was taken over from; 0: the lock was free
+	from     int64              // the previous holder's token after a takeover, or 0
 	forced   bool
-	released bool               // by an operator
-	begun    bool               // its work
-	tick     time.Time          // which its record names now
-	named    map[time.Time]bool // and has named: under the policy Queue a run may have several
+	released bool               // an operator released its lock
+	begun    bool               // its handler was called
+	tick     time.Time          // the tick currently in its record
+	named    map[time.Time]bool // all ticks that its record has contained
 	how      string             // the outcome that its release wrote
 	backlog  bool               // its release recorded an older tick, which it completed
 }
 
-// checker remembers what happened to the lock, and checks each write against the invariants.
+// checker records the lock's history and checks each write against the invariants.
 type checker struct {
 	policy       job.Policy
-	maxAge       time.Duration // of a tick; 0: any
+	maxAge       time.Duration // the job's MaxAge
 	found        []violation
 	byToken      map[int64]*simRun
 	stops        map[int64]bool            // tokens that a stop was addressed to
-	stopRequests map[time.Time]stopRequest // by the tick of the run that asked an older one to stop
+	stopRequests map[time.Time]stopRequest // keyed by the requesting run's tick
 	pendings     map[time.Time]bool
 	pauses       []span
 	renewals     []renewal // writes by holders, oldest first
 	state        lockState
-	versions     map[string]time.Time // when each was first written
+	versions     map[string]time.Time // when each record version was first written
 	done         map[time.Time]bool   // completed ticks
 }
 
@@ -81,13 +81,13 @@ type violation struct {
 
 type span struct{ from, to time.Time }
 
-// stopRequest is that of a run which asked another one to stop.
+// stopRequest is a stop request sent by a run.
 type stopRequest struct {
 	process int
 	at      time.Time
 }
 
-// renewal is a write by which a holder proves alive.
+// renewal is a write that shows that a holder is alive.
 type renewal struct {
 	at    time.Time
 	token int64
@@ -104,7 +104,7 @@ func (l *checker) broken(of invariant, format string, args ...any) {
 	l.found = append(l.found, violation{of, fmt.Sprintf(format, args...)})
 }
 
-// checkWrite checks what a write did, and notes it.
+// checkWrite checks a write and records it.
 func (l *checker) checkWrite(w lockWrite) {
 	b, a := w.before, w.after
 	defer l.note(w)
@@ -130,7 +130,7 @@ func (l *checker) checkWrite(w lockWrite) {
 	}
 	t := l.byToken[a.token]
 	if t == nil {
-		l.broken(recordTrue, "process %d writes under the token %d, which nobody acquired", w.process, a.token)
+		l.broken(recordTrue, "process %d wrote with token %d, which was never acquired", w.process, a.token)
 		return
 	}
 	if a.tick.After(b.tick) {
@@ -156,11 +156,11 @@ func (l *checker) checkWrite(w lockWrite) {
 		l.broken(queueServed, "process %d removed the queued tick %s, and %s is the last completed one", w.process, hour(b.pending), hour(a.tick))
 	}
 	if a.owner != "" && a.runOwner != a.owner {
-		l.broken(recordTrue, "process %d holds the lock, and the record of the run is of %.4s", w.process, a.runOwner)
+		l.broken(recordTrue, "process %d holds the lock, but the run record belongs to %.4s", w.process, a.runOwner)
 	}
 }
 
-// checkStop checks a write by which a run asks the holder to stop.
+// checkStop checks a stop request sent by a run.
 func (l *checker) checkStop(w lockWrite) {
 	a := w.after
 	l.stopRequests[a.stopTick] = stopRequest{w.process, w.at}
@@ -181,7 +181,7 @@ func (l *checker) checkAcquire(w lockWrite) {
 	if b.owner != "" {
 		t.from = b.token
 		if stood := w.at.Sub(l.versions[b.version]); stood < b.lease {
-			l.broken(noEarly, "process %d took over %s after the version was written, of a lease of %s", w.process, stood, b.lease)
+			l.broken(noEarly, "process %d took over %s after the last renewal, but the lease is %s", w.process, stood, b.lease)
 		}
 	}
 	l.byToken[a.token] = t
@@ -203,9 +203,8 @@ func (l *checker) checkHandover(w lockWrite) {
 	}
 }
 
-// checkRelease checks a write that freed the lock. A release writes the record of its run;
-// an acquire that was given up and had landed takes the lock back, before any work,
-// and leaves the record of the run before as it is.
+// checkRelease checks a write that freed the lock. A normal release writes its run record. The
+// cleanup of an abandoned acquire leaves the previous record unchanged.
 func (l *checker) checkRelease(w lockWrite, t *simRun) {
 	b, a := w.before, w.after
 	if a.prevOwner == b.owner {
@@ -217,11 +216,10 @@ func (l *checker) checkRelease(w lockWrite, t *simRun) {
 	}
 }
 
-// note keeps what later checks need.
+// note records state for later checks.
 func (l *checker) note(w lockWrite) {
-	// A copy of an acquire that arrives after the release has the version that the
-	// first one had, and no process renews it: a contender that has seen that version for
-	// a whole lease need not wait for another.
+	// Keep the first time that a version was written. A delayed copy of an acquire reuses its
+	// version, so it does not restart a contender's wait.
 	if _, known := l.versions[w.after.version]; !known {
 		l.versions[w.after.version] = w.at
 	}
@@ -251,8 +249,8 @@ func (l *checker) note(w lockWrite) {
 	l.state = w.after
 }
 
-// checkCovered checks that each unit up to a completed tick was counted. gone is the last
-// unit that the job's CatchUp lets it leave out.
+// checkCovered checks that every unit up to a completed tick was counted. Units up to gone are
+// exempt because of CatchUp.
 func (l *checker) checkCovered(tick time.Time, gone, last int, counts func(n int) (normal, forced int64)) {
 	for n := 1; n <= last; n++ {
 		normal, forced := counts(n)
@@ -277,30 +275,30 @@ func (l *checker) checkHolderWrote(token int64) {
 	}
 }
 
-// checkOverlap checks two runs that work at a time. One that an operator has released, and
-// that lives after all, may go on until its next renewal.
+// checkOverlap reports two concurrent handlers as a violation, unless an operator released one
+// of them. A released run may continue until its next renewal.
 func (l *checker) checkOverlap(one, other int64) {
 	for _, token := range []int64{one, other} {
 		if t := l.byToken[token]; t != nil && t.released {
 			return
 		}
 	}
-	l.broken(oneAtATime, "the runs of tokens %d and %d work at a time", one, other)
+	l.broken(oneAtATime, "the runs with tokens %d and %d overlap", one, other)
 }
 
-// workBegins checks that the work of a tick may begin.
+// workBegins checks that a handler may start for the tick.
 func (l *checker) workBegins(token int64, tick time.Time, forced bool) {
 	if t := l.byToken[token]; t != nil {
 		t.forced, t.begun = forced, true
 	}
 	if !forced && !tick.IsZero() && l.done[tick] {
-		l.broken(doneNotRun, "token %d works on tick %s, which is done", token, hour(tick))
+		l.broken(doneNotRun, "token %d runs the completed tick %s", token, hour(tick))
 	}
 }
 
 func hour(t time.Time) string { return t.Format("15:04:05") }
 
-// lockState is the lock's item as far as the invariants look at it.
+// lockState holds the lock item attributes that the invariants use.
 type lockState struct {
 	exists                 bool
 	owner, version         string
@@ -310,9 +308,9 @@ type lockState struct {
 	pending                time.Time
 	cursor                 string
 	paused                 bool
-	until                  time.Time // of the pause; zero: without an end
+	until                  time.Time // the pause's expiry; zero if indefinite
 	stop                   int64     // the token that a stop is addressed to
-	stopTick               time.Time // of the newer run that asks for it; zero: an operator does
+	stopTick               time.Time // the requesting run's tick; zero for an operator's request
 	runOwner               string
 	runTick, prevTick      time.Time
 	prevOwner, prevOutcome string

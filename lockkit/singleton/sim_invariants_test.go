@@ -9,15 +9,15 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// plantedAt is a time after the beginning of planted histories.
+// plantedAt returns the time d after the start of a synthetic history.
 func plantedAt(d time.Duration) time.Time { return time.Unix(1_000_000_000, 0).UTC().Add(d) }
 
-// heldFor is a lock that a run holds for a tick.
+// heldFor returns the state of a lock that is held for a tick.
 func heldFor(owner, version string, token int64, tick time.Time) lockState {
 	return lockState{exists: true, owner: owner, version: version, token: token, lease: simLease, tick: plantedAt(0), runOwner: owner, runTick: tick}
 }
 
-// after changes a copy of a state.
+// after returns a modified copy of the state.
 func (l lockState) after(change func(l *lockState)) lockState {
 	change(&l)
 	return l
@@ -32,7 +32,7 @@ var (
 	})
 )
 
-// heldHistory is a history in which process 1 has just taken the free lock.
+// heldHistory returns a history in which process 1 has just acquired a free lock.
 func heldHistory() *checker {
 	l := newChecker(job.SkipWhenAlive, 0)
 	l.checkWrite(lockWrite{at: plantedAt(time.Minute), process: 1, before: plantedFree, after: plantedHeld})
@@ -40,7 +40,7 @@ func heldHistory() *checker {
 	return l
 }
 
-// completedReport is that of the planted run when it completes its tick.
+// completedReport returns a successful report for the run in heldHistory.
 func completedReport() report {
 	return report{
 		res:   singleton.Result{Tick: plantedTick, Token: 7, Outcome: singleton.Completed, Marked: true},
@@ -48,8 +48,7 @@ func completedReport() report {
 	}
 }
 
-// Each invariant can fail: a planted history breaks it, and the same history
-// without the last fact breaks none.
+// Each case adds a violation to a valid history. The matching invariant must detect it.
 func TestInvariantsCatchBadHistories(t *testing.T) {
 	at := plantedAt(61 * time.Second)
 	write := func(l *checker, change func(l *lockState)) {
@@ -61,7 +60,7 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		change(&s)
 		l.checkReport(s)
 	}
-	// asks has a run of a tick an hour later ask the holder to stop.
+	// asks writes a stop request from a run whose tick is one hour later.
 	asks := func(l *checker, change func(l *lockState)) {
 		write(l, func(l *lockState) { l.stop, l.stopTick = 7, plantedAt(time.Hour); change(l) })
 	}
@@ -71,7 +70,7 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		last func(*checker)
 	}{
 		{"an effect twice", effectOnce, func(l *checker) { l.checkCounted(3, 2) }},
-		{"an effect left out", nothingLost, func(l *checker) {
+		{"missing effect", nothingLost, func(l *checker) {
 			l.checkCovered(plantedTick, 0, 3, func(n int) (int64, int64) { return int64(n % 2), 0 })
 		}},
 		{"the tick goes back", tickForward, func(l *checker) { write(l, func(l *lockState) { l.tick = plantedAt(-time.Hour) }) }},
@@ -93,14 +92,14 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 			stopped := plantedHeld.after(func(l *lockState) { l.stop = 7 })
 			l.checkWrite(lockWrite{at: at, process: 1, before: stopped, after: stopped.after(func(l *lockState) { l.runTick = at })})
 		}},
-		{"stopped by nobody", stopAddressed, func(l *checker) { reports(l, func(s *report) { s.res.Outcome = singleton.Stopped }) }},
-		{"a stop stays for the next", stopAddressed, func(l *checker) {
+		{"stopped without a request", stopAddressed, func(l *checker) { reports(l, func(s *report) { s.res.Outcome = singleton.Stopped }) }},
+		{"acquire keeps an old stop request", stopAddressed, func(l *checker) {
 			l.checkWrite(lockWrite{at: at, process: 2, before: plantedDone, after: heldFor("b", "b1", 8, at).after(func(l *lockState) { l.tick, l.stop = plantedTick, 7 })})
 		}},
-		{"a stop is for another than the holder", stopAddressed, func(l *checker) { asks(l, func(l *lockState) { l.stop = 8 }) }},
+		{"stop request has the wrong token", stopAddressed, func(l *checker) { asks(l, func(l *lockState) { l.stop = 8 }) }},
 		{"a newer run is asked to stop", stopAddressed, func(l *checker) { asks(l, func(l *lockState) { l.stopTick = plantedAt(0) }) }},
 		{"one run after the other is stopped", stopAddressed, func(l *checker) { asks(l, func(l *lockState) { l.prevOutcome = "stopped" }) }},
-		{"asked to stop for nobody", reportTrue, func(l *checker) {
+		{"skipped after stopping the holder", reportTrue, func(l *checker) {
 			asks(l, func(*lockState) {})
 			reports(l, func(s *report) {
 				s.res.Outcome, s.res.Tick, s.res.Token, s.begin = singleton.Skipped, plantedAt(time.Hour), 0, plantedAt(0)
@@ -116,24 +115,24 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		{"a cursor is left", cursorStays, func(l *checker) {
 			write(l, func(l *lockState) { l.cursor, l.tick = "3", plantedTick })
 		}},
-		{"the record is another's", recordTrue, func(l *checker) { write(l, func(l *lockState) { l.runOwner = "b" }) }},
+		{"record has the wrong owner", recordTrue, func(l *checker) { write(l, func(l *lockState) { l.runOwner = "b" }) }},
 		{"the token changes", recordTrue, func(l *checker) { write(l, func(l *lockState) { l.token = 9 }) }},
-		{"a release records another", recordTrue, func(l *checker) {
+		{"release records the wrong owner", recordTrue, func(l *checker) {
 			l.checkWrite(lockWrite{at: at, process: 1, before: plantedHeld, after: plantedDone.after(func(l *lockState) { l.prevOwner = "b" })})
 		}},
 		{"a release leaves the record of the run before", recordTrue, func(l *checker) {
 			before := func(l *lockState) { l.prevOwner, l.prevOutcome = "z", "failed" }
 			l.checkWrite(lockWrite{at: at, process: 1, before: plantedHeld.after(before), after: plantedDone.after(before)})
 		}},
-		{"recorded in another way than told", recordTrue, func(l *checker) {
+		{"record differs from report", recordTrue, func(l *checker) {
 			l.checkWrite(lockWrite{at: at, process: 1, before: plantedHeld, after: plantedDone.after(func(l *lockState) { l.prevOutcome, l.tick = "failed", plantedAt(0) })})
 			l.checkRecords(map[int64]tokenReport{7: {outcome: singleton.OutOfTime}})
 		}},
-		{"completed and told as failed", recordReported, func(l *checker) {
+		{"completed but reported as failed", recordReported, func(l *checker) {
 			l.checkWrite(lockWrite{at: at, process: 1, before: plantedHeld, after: plantedDone.after(func(l *lockState) { l.prevOutcome = "" })})
 			l.checkRecords(map[int64]tokenReport{7: {outcome: singleton.Failed, unknown: true}})
 		}},
-		{"completed and told as unknown, although the release showed it", recordReported, func(l *checker) {
+		{"confirmed completion reported as unknown", recordReported, func(l *checker) {
 			committed := plantedHeld.after(func(l *lockState) { l.step, l.tick = 1, plantedTick })
 			l.checkWrite(lockWrite{at: at, process: 1, transaction: true, before: plantedHeld, after: committed})
 			l.checkWrite(lockWrite{at: at, process: 1, before: committed, after: plantedDone.after(func(l *lockState) { l.step, l.prevOutcome = 1, "out_of_time" })})
@@ -142,21 +141,21 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		{"marked and not on the item", reportTrue, func(l *checker) { l.checkReport(completedReport()) }},
 		{"neither marked nor warned", reportTrue, func(l *checker) { reports(l, func(*report) {}) }},
 		{"marked and lost", reportTrue, func(l *checker) { reports(l, func(s *report) { s.res.Outcome, s.res.Marked = singleton.Lost, true }) }},
-		{"skipped without a sign of life", reportTrue, func(l *checker) {
+		{"skipped without a renewal", reportTrue, func(l *checker) {
 			reports(l, func(s *report) { s.res.Outcome, s.res.Token, s.begin = singleton.Skipped, 0, at })
 		}},
-		{"a duplicate of nothing", reportTrue, func(l *checker) {
+		{"duplicate without an earlier run", reportTrue, func(l *checker) {
 			reports(l, func(s *report) { s.res.Outcome, s.res.Tick = singleton.Duplicate, plantedAt(time.Hour) })
 		}},
-		{"superseded by nothing", reportTrue, func(l *checker) { reports(l, func(s *report) { s.res.Outcome = singleton.Superseded }) }},
-		{"paused by nobody", reportTrue, func(l *checker) { reports(l, func(s *report) { s.res.Outcome = singleton.Paused }) }},
-		{"expired while young", reportTrue, func(l *checker) {
+		{"superseded without a newer tick", reportTrue, func(l *checker) { reports(l, func(s *report) { s.res.Outcome = singleton.Superseded }) }},
+		{"paused without a pause", reportTrue, func(l *checker) { reports(l, func(s *report) { s.res.Outcome = singleton.Paused }) }},
+		{"expired within MaxAge", reportTrue, func(l *checker) {
 			reports(l, func(s *report) { s.res.Outcome, s.maxAge = singleton.Expired, time.Minute })
 		}},
-		{"blocked by nothing", reportTrue, func(l *checker) {
+		{"blocked without a fault", reportTrue, func(l *checker) {
 			reports(l, func(s *report) { s.res.Outcome, s.err = singleton.Blocked, errors.New("blocked") })
 		}},
-		{"taken over from nobody", reportTrue, func(l *checker) {
+		{"takeover of a free lock", reportTrue, func(l *checker) {
 			reports(l, func(s *report) { s.res.Outcome, s.res.Takeover = singleton.Failed, &singleton.Takeover{Token: 6} })
 		}},
 		{"two at a time", oneAtATime, func(l *checker) { l.checkOverlap(7, 8) }},
@@ -171,22 +170,21 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 	} {
 		l := heldHistory()
 		if len(l.found) > 0 {
-			t.Fatalf("the good beginning breaks %q: %s", l.found[0].of, l.found[0].text)
+			t.Fatalf("the valid prefix violates %q: %s", l.found[0].of, l.found[0].text)
 		}
 		c.last(l)
 		if len(l.found) == 0 {
-			t.Errorf("%s: nothing caught it", c.name)
+			t.Errorf("%s: no violation detected", c.name)
 		} else if l.found[0].of != c.of {
 			t.Errorf("%s: caught by %q (%s), want %q", c.name, l.found[0].of, l.found[0].text, c.of)
 		}
 	}
 }
 
-// Histories that are allowed break no invariant.
 func TestInvariantsAllowGoodHistories(t *testing.T) {
 	at := plantedAt(61 * time.Second)
 	for name, story := range map[string]func(*checker){
-		"completed, marked and told": func(l *checker) {
+		"completed, marked and reported": func(l *checker) {
 			l.checkWrite(lockWrite{at: at, process: 1, before: plantedHeld, after: plantedDone})
 			l.checkReport(completedReport())
 			l.checkRecords(map[int64]tokenReport{7: {outcome: singleton.Completed}})
@@ -196,7 +194,7 @@ func TestInvariantsAllowGoodHistories(t *testing.T) {
 			s.res = singleton.Result{Tick: plantedAt(time.Second), Outcome: singleton.Superseded}
 			l.checkReport(s)
 		},
-		"an operator releases a run that lives": func(l *checker) {
+		"operator releases a live run": func(l *checker) {
 			free := plantedHeld.after(func(l *lockState) { l.owner, l.runOwner, l.token = "", "", 8 })
 			l.checkWrite(lockWrite{at: at, process: 0, before: plantedHeld, after: free})
 			l.checkOverlap(7, 9)
@@ -220,7 +218,7 @@ func TestInvariantsAllowGoodHistories(t *testing.T) {
 			s.res = singleton.Result{Tick: plantedTick, Outcome: singleton.Paused}
 			l.checkReport(s)
 		},
-		"an acquire is given up that had landed": func(l *checker) {
+		"abandoned acquire was applied": func(l *checker) {
 			before := func(l *lockState) { l.prevOwner, l.prevOutcome = "a", "completed" }
 			free := plantedDone.after(before)
 			taken := heldFor("b", "b1", 8, at).after(before).after(func(l *lockState) { l.tick = plantedTick })
@@ -239,11 +237,11 @@ func TestInvariantsAllowGoodHistories(t *testing.T) {
 			next := heldFor("b", "b1", 9, plantedAt(time.Hour)).after(func(l *lockState) { l.tick = plantedTick })
 			l.checkWrite(lockWrite{at: plantedAt(time.Minute + simLease), process: 2, before: copied, after: next})
 		},
-		"it may not know what became of its Commit": func(l *checker) {
+		"unknown Commit outcome": func(l *checker) {
 			l.checkWrite(lockWrite{at: at, process: 1, transaction: true, before: plantedHeld, after: plantedHeld.after(func(l *lockState) { l.step, l.tick = 1, plantedTick })})
 			l.checkRecords(map[int64]tokenReport{7: {outcome: singleton.Lost, unknown: true}})
 		},
-		"the answers to its Commit and its release are lost, and then a successor holds the lock": func(l *checker) {
+		"lost Commit and release responses, then a successor": func(l *checker) {
 			committed := plantedHeld.after(func(l *lockState) { l.step, l.tick = 1, plantedTick })
 			free := committed.after(func(l *lockState) { l.owner, l.runOwner, l.prevOwner, l.prevOutcome = "", "", "a", "out_of_time" })
 			l.checkWrite(lockWrite{at: at, process: 1, transaction: true, before: plantedHeld, after: committed})
@@ -252,7 +250,7 @@ func TestInvariantsAllowGoodHistories(t *testing.T) {
 			l.checkWrite(lockWrite{at: at.Add(time.Second), process: 2, before: free, after: next})
 			l.checkRecords(map[int64]tokenReport{7: {outcome: singleton.OutOfTime, unknown: true, disturbed: true, at: at.Add(2 * time.Second)}})
 		},
-		"a Commit is applied after it failed, and the release has no answer": func(l *checker) {
+		"late Commit and unconfirmed release": func(l *checker) {
 			committed := plantedHeld.after(func(l *lockState) { l.step, l.tick = 1, plantedTick })
 			l.checkWrite(lockWrite{at: at, process: 1, transaction: true, before: plantedHeld, after: committed})
 			l.checkRecords(map[int64]tokenReport{7: {outcome: singleton.Failed, disturbed: true, warned: true}})

@@ -17,31 +17,31 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// simFaultKind is what goes wrong with a request.
+// simFaultKind is a kind of request fault.
 type simFaultKind int
 
 const (
-	noFault     simFaultKind = iota
-	fails                    // 500, nothing is applied
-	throttled                // nothing is applied
-	conflicts                // as if another transaction were under way on the item
-	swallowed                // never answered, nothing is applied
-	unanswered               // applied, never answered
-	broken                   // applied, and the connection breaks
-	slowRequest              // applied later
-	slowAnswer               // applied, answered later
-	late                     // the connection breaks at once, and it is applied later
-	comesBack                // refused for a conflict, and a copy of it is applied later; for transactions
+	noFault             simFaultKind = iota
+	fails                            // HTTP 500; not applied
+	throttled                        // not applied
+	conflicts                        // transaction conflict; not applied
+	swallowed                        // not applied; no response
+	unanswered                       // applied; no response
+	broken                           // applied, and the connection breaks
+	slowRequest                      // applied later
+	slowResponse                     // applied; the response is delayed
+	late                             // the connection breaks, and the request is applied later
+	conflictThenApplied              // transaction conflict, but a copy is applied later
 )
 
-var simFaultKinds = []simFaultKind{fails, throttled, conflicts, swallowed, unanswered, broken, slowRequest, slowAnswer, late, broken, late, late, comesBack, comesBack}
+var simFaultKinds = []simFaultKind{fails, throttled, conflicts, swallowed, unanswered, broken, slowRequest, slowResponse, late, broken, late, late, conflictThenApplied, conflictThenApplied}
 
 func (f simFaultKind) String() string {
 	return [...]string{"fine", "fails", "throttled", "conflicts", "swallowed", "unanswered", "broken", "slow request", "slow answer", "late", "comes back"}[f]
 }
 
-// simProcess is one process: its LockTable and its way to the endpoint, of which
-// it is the HTTP client. It may be killed, and frozen and thawed.
+// simProcess is a simulated process that can be killed or frozen. It acts as the HTTP client
+// of its LockTable.
 type simProcess struct {
 	w     *simWorld
 	id    int
@@ -50,7 +50,7 @@ type simProcess struct {
 	// Guarded by the world's mu.
 	dead      bool
 	thawed    chan struct{} // not nil while frozen
-	disturbed time.Time     // when something was last in its way
+	disturbed time.Time     // time of the last fault
 }
 
 var (
@@ -88,20 +88,20 @@ func (p *simProcess) freeze(d time.Duration) {
 	if p.thawed != nil || p.dead {
 		return
 	}
-	p.w.tracef("process %d stands still for %s", p.id, d)
+	p.w.tracef("process %d stalls for %s", p.id, d)
 	thawed := make(chan struct{})
 	p.thawed = thawed
 	time.AfterFunc(d, func() {
 		p.w.mu.Lock()
 		defer p.w.mu.Unlock()
-		p.w.tracef("process %d goes on", p.id)
+		p.w.tracef("process %d resumes", p.id)
 		p.thawed, p.disturbed = nil, time.Now()
 		close(thawed)
 	})
 }
 
-// waitThawed blocks while the process is frozen. It reports false for one that was killed,
-// at the end of the simulation.
+// waitThawed blocks while the process is frozen. If the process was killed, it blocks until
+// the simulation ends and returns false.
 func (p *simProcess) waitThawed() bool {
 	for {
 		p.w.mu.Lock()
@@ -118,13 +118,12 @@ func (p *simProcess) waitThawed() bool {
 	}
 }
 
-type simAnswer struct {
+type simResponse struct {
 	resp *http.Response
 	err  error
 }
 
-// Do sends one request, on a goroutine of its own: the process waits for the answer only
-// as long as the request's ctx lasts.
+// Do sends a request on a separate goroutine, so that the request can outlive its context.
 func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 	if !p.waitThawed() {
 		return nil, errGone
@@ -135,9 +134,9 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	fault := p.w.nextFault(p, operation)
-	answers := make(chan simAnswer, 1)
+	answers := make(chan simResponse, 1)
 	p.w.inFlight.Go(func() { answers <- p.roundTrip(req, operation, body, fault) })
-	var a simAnswer
+	var a simResponse
 	select {
 	case a = <-answers:
 	case <-req.Context().Done():
@@ -156,17 +155,17 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 
 const simLatency = 5 * time.Millisecond
 
-// roundTrip takes a request to the endpoint, and its answer back.
-func (p *simProcess) roundTrip(req *http.Request, operation string, body []byte, fault simFault) simAnswer {
+// roundTrip sends a request with the given fault and returns the response.
+func (p *simProcess) roundTrip(req *http.Request, operation string, body []byte, fault simFault) simResponse {
 	time.Sleep(simLatency)
-	never := func() simAnswer {
+	never := func() simResponse {
 		select {
 		case <-req.Context().Done():
 		case <-p.w.over:
 		}
-		return simAnswer{err: errBroken}
+		return simResponse{err: errBroken}
 	}
-	apply := func() simAnswer { return p.w.apply(p, req, operation, body) }
+	apply := func() simResponse { return p.w.apply(p, req, operation, body) }
 	switch fault.Kind {
 	case fails:
 		return failure(http.StatusInternalServerError, "InternalServerError", "")
@@ -181,14 +180,14 @@ func (p *simProcess) roundTrip(req *http.Request, operation string, body []byte,
 		return never()
 	case broken:
 		apply()
-		return simAnswer{err: errBroken}
+		return simResponse{err: errBroken}
 	case late:
 		p.w.inFlight.Go(func() {
 			time.Sleep(fault.Wait)
 			apply()
 		})
-		return simAnswer{err: errBroken}
-	case comesBack:
+		return simResponse{err: errBroken}
+	case conflictThenApplied:
 		if operation != "TransactWriteItems" {
 			break
 		}
@@ -202,23 +201,23 @@ func (p *simProcess) roundTrip(req *http.Request, operation string, body []byte,
 	default:
 	}
 	a := apply()
-	if fault.Kind == slowAnswer {
+	if fault.Kind == slowResponse {
 		time.Sleep(fault.Wait)
 	}
 	time.Sleep(simLatency)
 	return a
 }
 
-func failure(status int, code, more string) simAnswer {
+func failure(status int, code, more string) simResponse {
 	body := `{"__type":"com.amazonaws.dynamodb.v20120810#` + code + `","message":"simulated"` + more + `}`
-	return simAnswer{resp: &http.Response{
+	return simResponse{resp: &http.Response{
 		StatusCode: status, Header: http.Header{"Content-Type": {"application/x-amz-json-1.0"}},
 		Body: io.NopCloser(strings.NewReader(body)), ContentLength: int64(len(body)),
 	}}
 }
 
-// conflictWith is the answer while another transaction is under way on the item.
-func conflictWith(operation string, body []byte) simAnswer {
+// conflictWith returns DynamoDB's response for a transaction conflict.
+func conflictWith(operation string, body []byte) simResponse {
 	switch operation {
 	case "UpdateItem":
 		return failure(http.StatusBadRequest, "TransactionConflictException", "")
@@ -234,7 +233,7 @@ func conflictWith(operation string, body []byte) simAnswer {
 	}
 }
 
-// copyRequest returns a copy that does not end with its sender's context.
+// copyRequest returns a copy of req that ignores the sender's cancellation.
 func copyRequest(req *http.Request, body []byte) *http.Request {
 	copied := req.Clone(context.WithoutCancel(req.Context()))
 	copied.Body = io.NopCloser(bytes.NewReader(body))

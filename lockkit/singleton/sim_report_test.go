@@ -8,17 +8,17 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// report is the result of a delivery, and when it came.
+// report is the result of a delivery, with its timing.
 type report struct {
 	res        singleton.Result
 	err        error
 	process    int
 	begin, end time.Time
-	disturbed  bool // something was in its way
+	disturbed  bool // a fault affected the delivery
 	maxAge     time.Duration
 }
 
-// ranTick is the tick that the run was for.
+// ranTick returns the tick that actually ran.
 func (s report) ranTick() time.Time {
 	if !s.res.RunsTick.IsZero() {
 		return s.res.RunsTick
@@ -29,29 +29,29 @@ func (s report) ranTick() time.Time {
 // checkReport checks the result that a live process returned.
 func (l *checker) checkReport(s report) {
 	untrue := func(why string) {
-		l.broken(reportTrue, "process %d told of tick %s, token %d: %s; %s", s.process, hour(s.res.Tick), s.res.Token, s.res.Outcome, why)
+		l.broken(reportTrue, "process %d reported tick %s, token %d: %s; %s", s.process, hour(s.res.Tick), s.res.Token, s.res.Outcome, why)
 	}
 	switch s.res.Outcome {
 	case singleton.Completed:
 		l.checkCompleted(s, untrue)
 	case singleton.Skipped:
 		if !l.sawRenewal(s) {
-			untrue("no other run proved alive")
+			untrue("no other holder renewed")
 		}
 		if l.leftUndone(s) {
-			untrue("it has asked an older run to stop, and nobody runs what that one leaves")
+			untrue("it stopped an older run, and no run covered that interval")
 		}
 	case singleton.Duplicate:
 		if !l.done[s.res.Tick] && !l.wasRun(s.res.Tick, s.end) {
-			untrue("it is neither done nor run by anybody")
+			untrue("the tick is neither completed nor running")
 		}
 	case singleton.Queued:
-		if !l.waitedOnItem(s.res.Tick) {
-			untrue("neither it nor a newer one ever waited on the item")
+		if !l.wasQueued(s.res.Tick) {
+			untrue("neither this tick nor a newer one was queued")
 		}
 	case singleton.Superseded:
 		if !l.doneAfter(s.res.Tick) {
-			untrue("no newer one is done")
+			untrue("no newer tick is completed")
 		}
 	case singleton.Paused:
 		if !l.pausedIn(s.begin, s.end) {
@@ -63,28 +63,28 @@ func (l *checker) checkReport(s report) {
 		}
 	case singleton.Expired:
 		if s.maxAge == 0 || s.begin.Sub(s.res.Tick) <= s.maxAge {
-			untrue("it is not too old")
+			untrue("the tick is within MaxAge")
 		}
 	case singleton.Blocked:
 		if !s.disturbed {
-			untrue("nothing was in its way: " + s.err.Error())
+			untrue("no fault was injected: " + s.err.Error())
 		}
-	default: // failed, lost, out of time: whatever happened to the work
+	default: // failed, lost and out_of_time depend on the handler
 	}
 	if s.res.Outcome != singleton.Completed && (s.res.Marked || s.res.Committed) {
-		untrue("and says that the tick is completed")
+		untrue("it also reports the tick as completed")
 	}
-	// The first tick under a lease tells whom it was taken over from.
+	// Only the first tick under a lease reports the takeover.
 	if t := l.byToken[s.res.Token]; t != nil && (s.res.Takeover != nil) != (t.from != 0 && !s.res.Queued) {
-		untrue(fmt.Sprintf("it took over from token %d, and says from %+v", t.from, s.res.Takeover))
+		untrue(fmt.Sprintf("it took over from token %d, but reports %+v", t.from, s.res.Takeover))
 	} else if t != nil && s.res.Takeover != nil {
 		if from := l.byToken[t.from]; s.res.Takeover.Token != t.from || from != nil && !s.res.Takeover.Tick.Equal(from.tick) {
-			untrue("the lock was taken over from another run than it says")
+			untrue("it reports the wrong previous holder")
 		}
 	}
 }
 
-// checkCompleted checks a run that says it has completed its tick.
+// checkCompleted verifies a Completed outcome.
 func (l *checker) checkCompleted(s report, untrue func(string)) {
 	if s.ranTick().Before(s.res.Tick) {
 		untrue("it completed only an older tick")
@@ -98,15 +98,15 @@ func (l *checker) checkCompleted(s report, untrue func(string)) {
 		untrue("it never held the lock")
 	case s.res.Marked || s.res.Committed:
 		if !t.raised[s.ranTick()] {
-			untrue(fmt.Sprintf("what it wrote has completed %v", t.raised))
+			untrue(fmt.Sprintf("its writes completed %v", t.raised))
 		}
 	case s.res.Warning == "":
-		untrue("and neither marked nor warned")
+		untrue("it is not marked and has no warning")
 	}
 }
 
-// sawRenewal reports whether another holder has given a sign of life while a run
-// contended, or is on schedule where that is enough.
+// sawRenewal reports whether another holder renewed while the run was waiting. With
+// SkipAtOnce, a recent renewal also counts.
 func (l *checker) sawRenewal(s report) bool {
 	for _, renewal := range l.renewals {
 		since := s.begin
@@ -120,8 +120,8 @@ func (l *checker) sawRenewal(s report) bool {
 	return false
 }
 
-// leftUndone reports whether a run that asked an older one to stop has left its interval
-// to nobody: no run of its tick or a newer one has begun until it ended.
+// leftUndone reports whether a run sent a stop request and then returned before any run
+// started its tick or a newer tick.
 func (l *checker) leftUndone(s report) bool {
 	a, stopRequests := l.stopRequests[s.res.Tick]
 	if !stopRequests || a.process != s.process || a.at.Before(s.begin) || a.at.After(s.end) {
@@ -137,7 +137,7 @@ func (l *checker) leftUndone(s report) bool {
 	return true
 }
 
-// wasRun reports whether a run of the tick has begun until then.
+// wasRun reports whether a run of tick had started by the given time.
 func (l *checker) wasRun(tick, until time.Time) bool {
 	for _, t := range l.byToken {
 		if t.named[tick] && !t.acquired.After(until) {
@@ -147,8 +147,8 @@ func (l *checker) wasRun(tick, until time.Time) bool {
 	return false
 }
 
-// waitedOnItem reports whether the tick, or a newer one, was left for a holder.
-func (l *checker) waitedOnItem(tick time.Time) bool {
+// wasQueued reports whether the tick or a newer one was queued.
+func (l *checker) wasQueued(tick time.Time) bool {
 	for pending := range l.pendings {
 		if !pending.Before(tick) {
 			return true
@@ -175,18 +175,15 @@ func (l *checker) pausedIn(from, to time.Time) bool {
 	return false
 }
 
-// undecided reports whether the run left open whether its tick is done: the tick is a
-// duplicate when it is delivered again. A careless work ignores the error of its
-// Commit, and then only the lease is reported as lost. Of a Commit
-// that was refused for a conflict a copy may be applied later, which only a release
-// with an answer shows.
+// undecided reports whether the run may be unaware that it completed its tick. A careless
+// handler can hide an unknown Commit result behind a lost lease. A delayed copy of a
+// conflicting Commit also goes unnoticed if the release gets no response.
 func (e tokenReport) undecided() bool {
 	lost, late := e.outcome == singleton.Lost, e.outcome == singleton.OutOfTime
 	return lost && e.disturbed || e.unknown && (lost || late) || e.warned && e.disturbed
 }
 
-// hasSuccessor reports whether somebody acquired the lock after the run of a token, until
-// then.
+// hasSuccessor reports whether a later token was acquired by the given time.
 func (l *checker) hasSuccessor(token int64, until time.Time) bool {
 	for later, t := range l.byToken {
 		if later > token && !t.acquired.After(until) {
@@ -196,28 +193,26 @@ func (l *checker) hasSuccessor(token int64, until time.Time) bool {
 	return false
 }
 
-// checkRecords checks, when nothing is under way any more, that every run has reported
-// what it has written.
+// checkRecords checks that each run's report matches its writes. Call it after all runs and
+// requests have finished.
 func (l *checker) checkRecords(reports map[int64]tokenReport) {
 	for token, t := range l.byToken {
 		reports, ok := reports[token]
 		if !ok {
-			continue // it died
+			continue // the run crashed
 		}
-		// A run whose release was answered has seen the item, and so what became of
-		// its tick. Where the first answer was lost, the next may show the item under
-		// a successor, who may have completed the tick just as well.
+		// A release's response shows whether the run completed its tick. The exception is a
+		// retried release that sees a successor, which could also have completed the tick.
 		knows := t.how != "" && !reports.warned && (!reports.disturbed || !l.hasSuccessor(token, reports.at))
 		if t.raised[t.tick] && reports.outcome != singleton.Completed && (knows || !reports.undecided()) {
-			l.broken(recordReported, "token %d completed tick %s and told: %s", token, hour(t.tick), reports.outcome)
+			l.broken(recordReported, "token %d completed tick %s but reported %s", token, hour(t.tick), reports.outcome)
 		}
-		// A Commit without an answer may turn out by the release's to have been
-		// applied, when that has written what was known until then.
-		// So may a release, and where the run completes no tick, nothing on the item
-		// tells once a successor has come and gone: then the lease is lost.
+		// The record and the report can differ in two cases. The release can discover an applied
+		// Commit after writing the record. A run can also report Lost if its release's response is
+		// lost and a successor overwrites the record.
 		lost := reports.outcome == singleton.Lost && reports.disturbed
 		if t.how != "" && t.how != string(reports.outcome) && !reports.committed && !lost && !t.backlog {
-			l.broken(recordTrue, "token %d told %s and recorded %s", token, reports.outcome, t.how)
+			l.broken(recordTrue, "token %d reported %s but recorded %s", token, reports.outcome, t.how)
 		}
 	}
 }

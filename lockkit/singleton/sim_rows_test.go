@@ -55,7 +55,7 @@ func rowsTick(n int) time.Time {
 	return time.Date(2000, 1, 1, 1, 0, 0, 0, time.UTC).Add(time.Duration(n) * rowsPeriod)
 }
 
-// dataRow is a record of the user's. It arrives when it is due.
+// dataRow is a row of user data. It arrives at its due time.
 type dataRow struct {
 	key string
 	due time.Time

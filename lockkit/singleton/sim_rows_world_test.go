@@ -27,7 +27,7 @@ type rowsWorld struct {
 
 	mu      sync.Mutex
 	started bool
-	floor   time.Time // the job owes every row after it: the Since of its first attempt
+	floor   time.Time // the Since of the first attempt; all later rows must be handled
 	gaps    []span    // all gaps that the lock item has shown
 	edits   rowsEdits
 	trace   []string

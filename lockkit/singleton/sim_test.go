@@ -13,21 +13,19 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// TestSimulation runs random histories of one job in virtual time: deliveries,
-// duplicates, retries and manual runs of its ticks to several processes, which
-// fail, yield, are killed and frozen, while the network loses, delays and repeats
-// requests, and operators pause and stop. What must be true of all of them is
-// checked at every write to the lock's item and at everything that a run tells.
+// TestSimulation runs random histories of one job on virtual time. Ticks are duplicated,
+// retried and run manually. Processes fail, yield, crash and stall. The network drops, delays
+// and repeats requests, and operators pause and stop the job. The invariants are checked after
+// every lock write and every result.
 //
-// The job counts units of time, each run those of its interval, so that an effect
-// that happens twice shows, and one that is left out, too.
+// The job increments a counter for each unit of time in its interval, which exposes both
+// repeated and missing effects.
 //
 // For a long run: go test ./lockkit/singleton -run TestSimulation -rapid.checks=20000.
 //
-// A failure prints the plan of a history, made small, what happened in it, and the
-// flag that plays it again. Goroutines that are ready at the same moment may go in
-// any order, so that once a history has failed, the others are played twice before
-// they count as such that do not fail.
+// A failure prints the minimized plan, its trace and the flag to replay it. Goroutine
+// scheduling is not deterministic, so during shrinking a plan must pass twice to count as
+// passing.
 func TestSimulation(t *testing.T) {
 	trial.Few(t, 50)
 	tries := 1
@@ -47,57 +45,55 @@ func TestSimulation(t *testing.T) {
 	})
 }
 
-// jobPlan is all that a world is made of; rapid draws it and makes it smaller.
+// jobPlan describes one simulation. Rapid generates and shrinks it.
 type jobPlan struct {
 	Policy     job.Policy
 	CatchUp    time.Duration
 	MaxAge     time.Duration
 	Style      simStyle
-	Slow       int // how many times longer than planned each page takes: then runs outlast their ticks
+	Slow       int // multiplies the time per page, so that runs overlap later ticks
 	Deliveries []simDelivery
 	Faults     []simFault
 	Controls   []simControl
 }
 
-// simStyle is how the job of a world writes.
+// simStyle determines how the simulated job writes.
 type simStyle int
 
 const (
 	paging simStyle = iota // page by page with Checkpoint, the last one with Commit
 	whole                  // everything with Commit
 	stored                 // page by page with Checkpoint, and the release marks the tick
-	marked                 // nothing: the release marks the tick
+	marked                 // no writes; the release marks the tick
 )
 
-// simDelivery is one invocation, and what befalls it.
+// simDelivery describes one invocation and its faults.
 type simDelivery struct {
 	At   time.Duration
-	Tick int // which tick; -1: a manual run without one
-	// Process is the environment; one that was killed is replaced by a new one.
+	Tick int // tick index; -1 for a manual run without a tick
+	// Process selects the execution environment. A killed process is replaced.
 	Process int
 	Attempt int
 	Force   bool
-	Page    int           // its units
-	Nap     time.Duration // before each page
+	Page    int           // units per page
+	Nap     time.Duration // delay before each page
 	Stamps  bool          // each page begins with a Write
-	After   time.Duration // after the Commit
-	Lingers time.Duration // after the end of its ctx
-	FailAt  int           // the page at which the work fails; -1: never
+	After   time.Duration // delay after the Commit
+	Lingers time.Duration // delay after cancellation
+	FailAt  int           // the page at which the handler fails; -1 for never
 	YieldAt int
-	// RefusedAt is the page whose transaction has a condition that does not hold.
+	// RefusedAt is the page whose transaction fails its condition.
 	RefusedAt int
-	Patience  time.Duration // how long the work waits for a transaction; 0: as long as it has
-	Again     bool          // it calls a Checkpoint that failed once more, with all its patience
-	// Careless: the work returns nil when its ctx has ended, and when a transaction
-	// of it has failed.
+	Patience  time.Duration // timeout per transaction; 0 for none
+	Again     bool          // retry a failed Checkpoint once, without the timeout
+	// Careless makes the handler return nil after cancellation or a failed transaction.
 	Careless bool
-	Killed   time.Duration // after its beginning; 0: never
+	Killed   time.Duration // delay before the process is killed; 0 for never
 	Frozen   time.Duration
 	For      time.Duration
 }
 
-// simFault befalls the requests of all processes, or their transactions, counted
-// from 1.
+// simFault is a fault at the nth request or transaction, counted from 1 across all processes.
 type simFault struct {
 	Transactions bool
 	At, Count    int
@@ -107,12 +103,12 @@ type simFault struct {
 
 const (
 	simTicks = 6
-	lastTick = 15               // due when everything is quiet
+	lastTick = 15               // due after all faults have ended
 	tickStep = 40 * time.Second // between two ticks
-	unit     = 20 * time.Second // of the time that a tick covers
+	unit     = 20 * time.Second // the time that one counter represents
 )
 
-// The world's job: it may be taken over after 10 s, and has 45 s of work at most.
+// Settings of the simulated job.
 const (
 	simLease   = 10 * time.Second
 	simTimeout = time.Minute
@@ -140,13 +136,12 @@ func (p jobPlan) String() string {
 	return b.String()
 }
 
-// upTo draws a multiple of the grain, more often a small one.
+// upTo draws a multiple of grain, biased toward small values.
 func upTo(t *rapid.T, name string, most, grain time.Duration) time.Duration {
 	return time.Duration(rapid.IntRange(0, int(most/grain)).Draw(t, name)) * grain
 }
 
-// aroundTick draws a time at or after a tick, more often one soon after it, when its
-// runs are at work.
+// aroundTick draws a time at or after a tick, biased toward the time when the tick is running.
 func aroundTick(t *rapid.T, tick int) time.Duration {
 	return time.Duration(tick+1)*tickStep + upTo(t, "at", time.Minute, 100*time.Millisecond)
 }
@@ -175,7 +170,7 @@ func drawJobPlan(t *rapid.T) jobPlan {
 		if f.Transactions {
 			most = 15
 			if oneIn(t, "comes back", 3) {
-				f.Kind = comesBack
+				f.Kind = conflictThenApplied
 			}
 		}
 		f.At = rapid.IntRange(1, most).Draw(t, "at")
@@ -183,7 +178,7 @@ func drawJobPlan(t *rapid.T) jobPlan {
 	}), 0, 8).Draw(t, "faults")
 	p.Controls = rapid.SliceOfN(rapid.Custom(func(t *rapid.T) simControl {
 		c := simControl{At: aroundTick(t, rapid.IntRange(0, simTicks-1).Draw(t, "around")), Kind: rapid.SampledFrom(simControlKinds).Draw(t, "kind")}
-		if c.Kind == controlPause && !oneIn(t, "endless", 4) { // after that one nothing runs any more
+		if c.Kind == controlPause && !oneIn(t, "endless", 4) { // rare, because an indefinite pause blocks all later runs
 			c.For = upTo(t, "for", 90*time.Second, time.Second) + time.Second
 		}
 		return c

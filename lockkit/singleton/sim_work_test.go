@@ -14,15 +14,15 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// effects is the table with one item for each unit of time. In n is how often a run
-// of its tick has counted it, in forced how often a forced one has.
+// effects is a table with one item per unit of time. Normal runs increment the attribute n,
+// and forced runs increment the attribute forced.
 const effects = "effects"
 
 func unitKey(n int) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": s("UNIT#" + strconv.Itoa(n))}
 }
 
-// unitsUpTo is how many units have passed by a tick.
+// unitsUpTo returns the number of units up to tick.
 func (w *simWorld) unitsUpTo(tick time.Time) int {
 	if tick.Before(w.base) {
 		return 0
@@ -33,7 +33,7 @@ func (w *simWorld) unitsUpTo(tick time.Time) int {
 // tickAt is the time of the nth tick.
 func (w *simWorld) tickAt(n int) time.Time { return w.base.Add(time.Duration(n+1) * tickStep) }
 
-// count is the action that counts a unit.
+// count returns an action that increments a unit's counter.
 func count(n int, forced bool) types.TransactWriteItem {
 	attribute := "n"
 	if forced {
@@ -46,12 +46,12 @@ func count(n int, forced bool) types.TransactWriteItem {
 	}}
 }
 
-// stampKey is the key of an item that says which run was the last to write it.
+// stampKey returns the key of the item that stores its last writer's token.
 func stampKey() map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": s("STAMP")}
 }
 
-// stamp is the action that writes a run's token there.
+// stamp returns an action that writes token to the stampKey item.
 func stamp(token int64) types.TransactWriteItem {
 	return types.TransactWriteItem{Update: &types.Update{
 		TableName: aws.String(effects), Key: stampKey(), UpdateExpression: aws.String("SET #token = :token ADD #n :one"),
@@ -60,11 +60,10 @@ func stamp(token int64) types.TransactWriteItem {
 	}}
 }
 
-// work counts the units of its interval, each once, as the plan of its delivery
-// says.
+// work returns a handler that counts each unit in its interval, with the faults in d.
 func (w *simWorld) work(d simDelivery) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
-		w.runs.Add(1) // a run does not wait for a work that lingers too long
+		w.runs.Add(1) // the handler can outlive its run
 		defer w.runs.Done()
 		ends := w.workBegins(ctx, run, d)
 		defer ends()
@@ -79,11 +78,10 @@ func (w *simWorld) work(d simDelivery) singleton.Work {
 	}
 }
 
-// errIgnored is the error of a Commit or Checkpoint that a careless work ignores.
+// errIgnored marks a transaction error that a careless handler ignores.
 var errIgnored = errors.New("the transaction failed")
 
-// failingCondition is an action whose condition does not hold, of a page that finds its data
-// changed.
+// failingCondition returns an action whose condition always fails.
 func failingCondition() types.TransactWriteItem {
 	return types.TransactWriteItem{ConditionCheck: &types.ConditionCheck{
 		TableName: aws.String(effects), Key: unitKey(0), ConditionExpression: aws.String("attribute_exists(pk)"),
@@ -136,7 +134,7 @@ func (w *simWorld) count(ctx context.Context, run *singleton.Run, d simDelivery)
 		switch {
 		case err == nil:
 		case next < last && errors.Is(err, lockkit.ErrUnknownOutcome):
-			return err // if the page was written after all, nil would say that it was the last one
+			return err // if the page was applied, returning nil would complete the tick early
 		default:
 			return fmt.Errorf("%w: %w", errIgnored, err)
 		}
@@ -157,8 +155,7 @@ func (d simDelivery) transact(ctx context.Context, run *singleton.Run, upTo int,
 	return transact(ctx, run, upTo, completes, items)
 }
 
-// transact writes the items up to a unit, and completes the tick or stores how far
-// the work has come.
+// transact writes the items with a Commit or with a Checkpoint at unit upTo.
 func transact(ctx context.Context, run *singleton.Run, upTo int, completes bool, items []types.TransactWriteItem) error {
 	if completes {
 		return run.Commit(ctx, items...)

@@ -21,45 +21,44 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// simPolicies are those that are simulated.
 var simPolicies = []job.Policy{job.SkipWhenAlive, job.SkipAtOnce, job.Wait, job.Queue, job.Supersede}
 
-// simWorld plays a plan. Its processes live until they are killed.
+// simWorld executes a plan. It reuses processes until they are killed.
 type simWorld struct {
 	plan     jobPlan
 	base     time.Time // where the first tick's interval begins
 	db       *locktest.DB
-	inFlight sync.WaitGroup // requests under way
-	runs     sync.WaitGroup // deliveries under way
-	over     chan struct{}  // closed at the end: the dead may go
+	inFlight sync.WaitGroup // requests in flight
+	runs     sync.WaitGroup // deliveries in progress
+	over     chan struct{}  // closed at the end to unblock dead processes
 
 	mu        sync.Mutex // guards the rest, the endpoint and the processes' state
-	quiet     bool       // no faults any more
-	made      int        // processes
-	sent      int        // requests
-	transacts int        // of them
+	quiet     bool       // fault injection has ended
+	made      int        // processes created
+	sent      int        // requests sent
+	transacts int        // transactions sent
 	stamps    int64      // writes by Run.Write
 	processes map[int]*simProcess
-	working   map[int64]func() error // the Err of each work's ctx, by token
-	reports   map[int64]tokenReport  // what was told of a token
+	working   map[int64]func() error // the ctx.Err of each running handler, by token
+	reports   map[int64]tokenReport  // by token
 	checker   *checker
 	trace     []string
 }
 
-// tokenReport is what the run with a token reported.
+// tokenReport is the result that a run reported.
 type tokenReport struct {
 	outcome   singleton.Outcome
 	committed bool
-	unknown   bool      // it says that it does not know what became of a transaction
-	disturbed bool      // an answer of its may have been lost
-	warned    bool      // its release had no answer, or one that says little
-	at        time.Time // when it said so
+	unknown   bool      // a transaction's outcome was unknown
+	disturbed bool      // a response may have been lost
+	warned    bool      // the release was not confirmed
+	at        time.Time // when the run returned
 }
 
-// simEnd is when every run of a plan has ended, and every request of it too.
+// simEnd is the time by which all runs and requests of a plan have ended.
 const simEnd = 10 * time.Minute
 
-// simulate plays a plan in a bubble.
+// simulate executes a plan. Call it inside a synctest bubble.
 func simulate(ctx context.Context, p jobPlan) *simWorld {
 	w := &simWorld{
 		plan: p, base: time.Now().UTC(), db: locktest.New(), over: make(chan struct{}),
@@ -85,8 +84,8 @@ func simulate(ctx context.Context, p jobPlan) *simWorld {
 	return w
 }
 
-// finalTick delivers a newer tick when there are no faults any more: whatever happened before,
-// it completes, after a lease at most.
+// finalTick delivers a new tick after all faults have ended. The tick must complete after
+// waiting at most one lease.
 func (w *simWorld) finalTick(ctx context.Context) {
 	w.control(ctx, simControl{Kind: controlResume})
 	w.mu.Lock()
@@ -100,10 +99,10 @@ func (w *simWorld) finalTick(ctx context.Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if res.Outcome != singleton.Completed {
-		w.checker.broken(takenOver, "in quiet times the tick %s ended as %s: %v", hour(tick), res.Outcome, err)
+		w.checker.broken(takenOver, "without faults, tick %s ended as %s: %v", hour(tick), res.Outcome, err)
 	}
 	if waited := time.Duration(res.WaitedMS) * time.Millisecond; waited > simLease+2*time.Second {
-		w.checker.broken(takenOver, "in quiet times the lock was taken over after %s of waiting", waited)
+		w.checker.broken(takenOver, "without faults, the takeover took %s", waited)
 	}
 }
 
@@ -112,8 +111,7 @@ func (w *simWorld) tracef(format string, args ...any) {
 	w.trace = append(w.trace, fmt.Sprintf("%12s ", at)+fmt.Sprintf(format, args...))
 }
 
-// process returns the environment of a slot, a new one in the place of one that
-// was killed.
+// process returns the slot's process, replacing it if it was killed.
 func (w *simWorld) process(slot int) *simProcess {
 	w.mu.Lock()
 	p := w.processes[slot]
@@ -180,7 +178,7 @@ func (w *simWorld) invoke(ctx context.Context, p *simProcess, d simDelivery, due
 	return res, err
 }
 
-// workBegins is called by a work when it begins, and the function that it returns when it ends.
+// workBegins records the start of a handler call. The returned function records its end.
 func (w *simWorld) workBegins(ctx context.Context, run *singleton.Run, d simDelivery) (ends func()) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -229,8 +227,8 @@ func (w *simWorld) nextFault(p *simProcess, operation string) simFault {
 	return simFault{}
 }
 
-// apply hands a request to the endpoint, and to the checker what it did.
-func (w *simWorld) apply(p *simProcess, req *http.Request, operation string, body []byte) simAnswer {
+// apply sends a request to the endpoint and checks its effects.
+func (w *simWorld) apply(p *simProcess, req *http.Request, operation string, body []byte) simResponse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	before := w.lock()
@@ -240,7 +238,7 @@ func (w *simWorld) apply(p *simProcess, req *http.Request, operation string, bod
 		w.stamps = numberIn(stamped["n"])
 		w.checker.checkHolderWrote(numberIn(stamped["token"]))
 	}
-	return simAnswer{resp, err}
+	return simResponse{resp, err}
 }
 
 func (w *simWorld) lock() lockkit.Item {
@@ -280,32 +278,31 @@ func (w *simWorld) counts(n int) (normal, forced int64) {
 	return numberIn(item["n"]), numberIn(item["forced"])
 }
 
-// simControl is what an operator does.
+// simControl is an operator action.
 type simControl struct {
 	At   time.Duration
 	Kind simControlKind
-	For  time.Duration // of a pause; 0: until it is ended
+	For  time.Duration // duration of a pause; 0 if indefinite
 }
 
-// simControlKind is a kind of control.
 type simControlKind int
 
 const (
 	controlPause simControlKind = iota
 	controlResume
-	controlStop       // the holder of that moment
-	controlStopFormer // a holder before that
-	controlRelease    // the lock of a holder that the operator takes for dead
+	controlStop       // stop the current holder
+	controlStopFormer // stop an earlier holder
+	controlRelease    // release the lock, even if its holder is alive
 )
 
 func (o simControlKind) String() string {
 	return [...]string{"pause", "resume", "stop", "stop a former holder", "release"}[o]
 }
 
-// simControlKinds are those that a plan draws from.
+// simControlKinds lists the actions to draw from. Repeated entries are more likely.
 var simControlKinds = []simControlKind{controlPause, controlResume, controlStop, controlStop, controlStopFormer, controlRelease, controlRelease}
 
-// control does what an operator does, in one step.
+// control applies an operator action atomically.
 func (w *simWorld) control(ctx context.Context, c simControl) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -346,7 +343,7 @@ func (w *simWorld) control(ctx context.Context, c simControl) {
 	w.checkItem(0, c.Kind.String(), item)
 }
 
-// release frees the lock with the operators' own control, without the faults of the processes.
+// release frees the lock through package control, bypassing fault injection.
 func (w *simWorld) release(ctx context.Context) {
 	locks, err := lockkit.New(w.db.Client(), table)
 	if err != nil {

@@ -27,7 +27,7 @@ func TestGuaranteeSupersedeStopsAnOlderRunAndCoversIt(t *testing.T) {
 			begin := time.Now()
 			res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Minute), func(_ context.Context, run *singleton.Run) error {
 				if !run.Since.Equal(w.due.Add(-time.Minute)) {
-					t.Errorf("since %v: what the stopped run left undone is not covered", run.Since)
+					t.Errorf("since %v does not cover the stopped run's interval", run.Since)
 				}
 				return nil
 			})
@@ -35,7 +35,8 @@ func TestGuaranteeSupersedeStopsAnOlderRunAndCoversIt(t *testing.T) {
 			if waited := time.Since(begin); waited > spec.Lease*2/5 || res.Takeover != nil {
 				t.Errorf("after %s: waited %s, %+v", after, waited, res)
 			}
-			// Refused, the stop; the holder's renewal and release; a look; a run.
+			// Rejected acquire, stop request, the holder's renewal and release, poll, acquire,
+			// release.
 			if got := w.sent(); got != "wWWWRWW" {
 				t.Errorf("requests %s", got)
 			}
@@ -50,18 +51,18 @@ func TestGuaranteeSupersedeStopsAnOlderRunAndCoversIt(t *testing.T) {
 	}
 }
 
-func TestSupersedeAsksNobodyElse(t *testing.T) {
+func TestSupersedeStopsOnlyEligibleHolders(t *testing.T) {
 	other := func(w *world) { w.put(lockkit.Item{"owner": s("foreign"), "rvn": s("v1"), "at": nil}) }
 	for name, c := range map[string]struct {
 		tick   func(w *world) events.Tick
 		change func(w *world)
 		want   singleton.Outcome
 	}{
-		"the run of this tick":    {func(w *world) events.Tick { return w.scheduled(0) }, nil, singleton.Duplicate},
-		"the run of a newer tick": {func(w *world) events.Tick { return w.scheduled(-time.Second) }, nil, singleton.Skipped},
-		"anybody, without a tick": {func(*world) events.Tick { return events.Tick{} }, nil, singleton.Skipped},
-		"another client":          {func(w *world) events.Tick { return w.scheduled(time.Second) }, other, singleton.Skipped},
-		"a run without a tick":    {func(w *world) events.Tick { return w.scheduled(time.Second) }, func(w *world) { w.running(nil) }, singleton.Skipped},
+		"the run of this tick":     {func(w *world) events.Tick { return w.scheduled(0) }, nil, singleton.Duplicate},
+		"the run of a newer tick":  {func(w *world) events.Tick { return w.scheduled(-time.Second) }, nil, singleton.Skipped},
+		"contender without a tick": {func(*world) events.Tick { return events.Tick{} }, nil, singleton.Skipped},
+		"another client":           {func(w *world) events.Tick { return w.scheduled(time.Second) }, other, singleton.Skipped},
+		"a run without a tick":     {func(w *world) events.Tick { return w.scheduled(time.Second) }, func(w *world) { w.running(nil) }, singleton.Skipped},
 		"the run after a stopped one": {func(w *world) events.Tick { return w.scheduled(time.Second) }, func(w *world) {
 			w.put(lockkit.Item{"prev": m(lockkit.Item{"owner": s("x"), "o": s("stopped")})})
 		}, singleton.Skipped},
@@ -92,7 +93,7 @@ func TestSupersedeAsksNobodyElse(t *testing.T) {
 	}
 }
 
-// running changes the tick of the record of the run that works; nil: it has none.
+// running sets the tick in the holder's run record, or removes it if tick is nil.
 func (w *world) running(tick *time.Time) {
 	it := w.item()
 	run := it["run"].(*types.AttributeValueMemberM).Value
@@ -102,7 +103,7 @@ func (w *world) running(tick *time.Time) {
 	w.put(lockkit.Item{"run": m(run)})
 }
 
-func TestSupersedeFailsWhereTheOlderRunDoesNotStop(t *testing.T) {
+func TestSupersedeFailsIfOlderRunDoesNotStop(t *testing.T) {
 	inWorld(t, func(w *world) {
 		free := make(chan struct{})
 		holder := w.holdFor("pod-1", spec, w.scheduled(0), func(context.Context, *singleton.Run) error { <-free; return nil })
@@ -119,7 +120,7 @@ func TestSupersedeFailsWhereTheOlderRunDoesNotStop(t *testing.T) {
 	})
 }
 
-func TestSupersedeTakesASilentHolderOver(t *testing.T) {
+func TestSupersedeTakesOverFromDeadHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Second), does(0))
@@ -130,7 +131,7 @@ func TestSupersedeTakesASilentHolderOver(t *testing.T) {
 	})
 }
 
-// What the older run has committed stays, and the newer one covers the rest.
+// The older run's Commit stands, and the newer run covers the remaining interval.
 func TestSupersedeAfterCommitWaitsForTheRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		holder := w.holdFor("pod-1", spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
@@ -153,7 +154,7 @@ func TestSupersedeAfterCommitWaitsForTheRun(t *testing.T) {
 	})
 }
 
-func TestSupersedeWhoseStopHasNoAnswerStopsAllTheSame(t *testing.T) {
+func TestSupersedeSurvivesLostStopResponse(t *testing.T) {
 	for name, fault := range map[string]locktest.Fault{
 		"lost":      {Operation: "UpdateItem", Skip: 1, Kind: locktest.FaultDropAnswer},
 		"throttled": {Operation: "UpdateItem", Skip: 1, Kind: locktest.FaultThrottle, Count: 6},
@@ -172,13 +173,13 @@ func TestSupersedeWhoseStopHasNoAnswerStopsAllTheSame(t *testing.T) {
 	}
 }
 
-// The stop was applied, and its answer lost together with the network: the older run
-// ends without an error, so this one must not.
-func TestSupersedeWhoseStopHadNoAnswerToTheEndIsNoSkip(t *testing.T) {
+// The stop request is applied but never confirmed. The older run returns no error, so the
+// newer run must fail to trigger a retry.
+func TestSupersedeFailsAfterUnconfirmedStop(t *testing.T) {
 	inWorld(t, func(w *world) {
 		holder := w.holdFor("pod-1", spec, w.scheduled(0), func(ctx context.Context, _ *singleton.Run) error {
 			<-ctx.Done()
-			time.Sleep(20 * time.Second) // so that it is seen to live after the stop
+			time.Sleep(20 * time.Second) // keep renewing after the stop request
 			return context.Cause(ctx)
 		})
 		asks := func(r locktest.FaultRequest) bool { return strings.Contains(string(r.Body), "#stop = :stop") }
@@ -197,8 +198,8 @@ func TestSupersedeWhoseStopHadNoAnswerToTheEndIsNoSkip(t *testing.T) {
 	})
 }
 
-// Who was asked and gives no sign of life is dead, and no work that ignores its ctx.
-func TestSupersedeOfASilentHolderWithALongLeaseIsBlocked(t *testing.T) {
+// The holder never renews, so the error must report a dead holder instead of a slow handler.
+func TestSupersedeIsBlockedByDeadHolderWithLongLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		long := spec
 		long.Lease, long.Timeout = 10*time.Minute, 15*time.Minute
@@ -211,9 +212,9 @@ func TestSupersedeOfASilentHolderWithALongLeaseIsBlocked(t *testing.T) {
 	})
 }
 
-// Every run is due before the one before it is done. Without the rule for the
-// run after a stopped one, none would ever complete.
-func TestGuaranteeSupersedeStarvesNobodyUnderSteadyOverlap(t *testing.T) {
+// Each tick is due before the previous run finishes. No run would complete if Supersede could
+// stop two runs in a row.
+func TestGuaranteeSupersedeProgressesUnderConstantOverlap(t *testing.T) {
 	inWorld(t, func(w *world) {
 		results := make(chan singleton.Result, 20)
 		for i := range 20 {
@@ -233,13 +234,13 @@ func TestGuaranteeSupersedeStarvesNobodyUnderSteadyOverlap(t *testing.T) {
 	})
 }
 
-// Who has stopped a run sees to it that its tick is run, also when an older
-// delivery is quicker to take the lock.
-func TestSupersedeWaitsForTheQuickerOneToo(t *testing.T) {
+// After stopping a run, the contender must keep waiting even if an older delivery gets the
+// lock first.
+func TestSupersedeWaitsForInterveningHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		first := w.hold("pod-1", 0, 10*time.Minute)
 		quicker := make(chan singleton.Result, 1)
-		time.AfterFunc(spec.Lease/3+50*time.Millisecond, func() { // the first has just stopped, and nobody has looked yet
+		time.AfterFunc(spec.Lease/3+50*time.Millisecond, func() { // after the first run stops, before the next poll
 			res, _ := w.invoke(w.process("pod-3"), spec, w.scheduled(time.Second), does(time.Minute))
 			quicker <- res
 		})

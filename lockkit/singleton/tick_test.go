@@ -68,7 +68,7 @@ func TestGuaranteeOlderTickIsNotRun(t *testing.T) {
 func mustNotRun(t *testing.T) singleton.Work {
 	t.Helper()
 	return func(context.Context, *singleton.Run) error {
-		t.Error("the work was called")
+		t.Error("the handler was called")
 		return nil
 	}
 }
@@ -107,9 +107,9 @@ func TestManyDeliveriesOfOneTickAreOneRun(t *testing.T) {
 	})
 }
 
-// A delivery that comes while its tick is being run is billed until it knows that the tick
-// is done, which most are long before the holder would renew its lease.
-func TestADuplicateOfAQuickTickWaitsAMoment(t *testing.T) {
+// Lambda bills a duplicate delivery while it waits. Most ticks finish long before the next
+// renewal, so the duplicate polls early.
+func TestDuplicatePollsEarly(t *testing.T) {
 	for _, policy := range []job.Policy{job.SkipWhenAlive, job.SkipAtOnce, job.Wait, job.Queue, job.Supersede} {
 		inWorld(t, func(w *world) {
 			holder := w.hold("pod-1", 0, 300*time.Millisecond)
@@ -127,7 +127,7 @@ func TestADuplicateOfAQuickTickWaitsAMoment(t *testing.T) {
 
 func TestScheduleFasterThanTheJobDoesNotPileUp(t *testing.T) {
 	inWorld(t, func(w *world) {
-		const ticks = 10 // one a minute, of 80 s of work
+		const ticks = 10 // one per minute, each taking 80s
 		got := make([]singleton.Outcome, ticks)
 		var working, most atomic.Int64
 		var all sync.WaitGroup
@@ -154,10 +154,9 @@ func TestScheduleFasterThanTheJobDoesNotPileUp(t *testing.T) {
 	})
 }
 
-// Where ticks queue up for the only process, because they come faster than the job
-// works, the age limit keeps the queue short: what is too old is dropped without a
-// request, and each has its line, so that they can be counted.
-func TestTicksThatQueueUpAreDroppedAndCounted(t *testing.T) {
+// Ticks arrive faster than a single process can run them. MaxAge limits the backlog. Each
+// expired tick is logged and sends no request.
+func TestMaxAgeLimitsBacklog(t *testing.T) {
 	inWorld(t, func(w *world) {
 		const ticks = 60
 		p, j := w.process("a"), spec
@@ -186,12 +185,12 @@ func TestTicksThatQueueUpAreDroppedAndCounted(t *testing.T) {
 		if late := time.Since(w.due.Add(ticks * time.Minute)); late > j.MaxAge+80*time.Second {
 			t.Errorf("the queue is %s behind", late)
 		}
-		// Of 60 minutes each run takes 80 seconds.
+		// At 80 seconds per run, about 45 runs fit in an hour.
 		if got[singleton.Completed] < 44 || got[singleton.Expired] < 10 || got[singleton.Completed]+got[singleton.Expired] != ticks {
 			t.Errorf("outcomes %v", got)
 		}
 		if n := strings.Count(log.String(), `"outcome":"expired"`); n != got[singleton.Expired] {
-			t.Errorf("%d lines of %d ticks that were dropped", n, got[singleton.Expired])
+			t.Errorf("%d log lines for %d expired ticks", n, got[singleton.Expired])
 		}
 	})
 }
@@ -201,7 +200,7 @@ func TestTickOlderThanTheAgeLimitIsExpiredWithoutARequest(t *testing.T) {
 		p, s := w.process("a"), spec
 		s.MaxAge = time.Minute
 		w.justDue()
-		time.Sleep(59 * time.Second) // due one second before
+		time.Sleep(59 * time.Second) // the tick was already one second old
 		if res, err := w.invoke(p, s, w.scheduled(0), does(0)); res.Outcome != singleton.Completed {
 			t.Errorf("at the limit: %+v, %v", res, err)
 		}
@@ -212,7 +211,7 @@ func TestTickOlderThanTheAgeLimitIsExpiredWithoutARequest(t *testing.T) {
 		w.requests("")
 		time.Sleep(24 * time.Hour)
 		res, err = w.invoke(p, s, events.Tick{Time: w.due.Add(time.Millisecond)}, does(0))
-		w.want(res, err, singleton.Completed) // manual: no limit
+		w.want(res, err, singleton.Completed) // MaxAge does not apply to manual runs
 	})
 }
 
@@ -264,7 +263,7 @@ func TestFailedTickStaysOpen(t *testing.T) {
 	})
 }
 
-func TestTickAttributeThatIsNoNumberBlocksAndSaysSo(t *testing.T) {
+func TestInvalidTickAttributeBlocksRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
 		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))

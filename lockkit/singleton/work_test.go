@@ -23,7 +23,7 @@ func TestGuaranteeLateNilCompletesNothing(t *testing.T) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, _ *singleton.Run) error {
 			<-ctx.Done()
 			if got := time.Since(begin); got != spec.Timeout-2*time.Second {
-				t.Errorf("the work's time ended after %s, want the reserve before the deadline", got)
+				t.Errorf("the handler was canceled after %s, want Reserve before the deadline", got)
 			}
 			if !errors.Is(context.Cause(ctx), singleton.ErrOutOfTime) {
 				t.Errorf("cause %v", context.Cause(ctx))
@@ -52,7 +52,7 @@ func TestWorkMayReturnWithinTheReserve(t *testing.T) {
 	})
 }
 
-func TestGuaranteeStubbornWorkEndsTheProcess(t *testing.T) {
+func TestGuaranteeStuckHandlerExitsProcess(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log lines
 		p, begin := w.process("a"), time.Now()
@@ -67,10 +67,10 @@ func TestGuaranteeStubbornWorkEndsTheProcess(t *testing.T) {
 			return nil
 		}()
 		if got := time.Since(begin); got != spec.Timeout-500*time.Millisecond {
-			t.Errorf("given up after %s, want a quarter of the reserve before the deadline", got)
+			t.Errorf("abandoned after %s, want a quarter of the reserve before the deadline", got)
 		}
 		err, _ := value.(error)
-		if out, ok := errors.AsType[*singleton.OutcomeError](err); !ok || out.Outcome != singleton.OutOfTime || !strings.Contains(err.Error(), "ignores its context") {
+		if out, ok := errors.AsType[*singleton.OutcomeError](err); !ok || out.Outcome != singleton.OutOfTime || !errors.Is(err, singleton.ErrStillWorking) {
 			t.Fatalf("panicked with %v", value)
 		}
 		if line := log.one(t); line["outcome"] != "out_of_time" || line["worked_ms"] != float64(299500) || !strings.Contains(line["error"].(string), "ignores") {
@@ -79,12 +79,12 @@ func TestGuaranteeStubbornWorkEndsTheProcess(t *testing.T) {
 		if !w.held() || !w.doneTick().IsZero() {
 			t.Errorf("item %v", w.item())
 		}
-		// Nothing ended this process, so the lease is kept while the work runs.
+		// The test recovered the panic, so the heartbeat keeps the lease.
 		time.Sleep(2 * spec.Lease)
 		if res, err := w.invoke(w.process("b"), spec, w.scheduled(0), mustNotRun(t)); res.Outcome != singleton.Duplicate {
 			t.Errorf("%+v, %v", res, err)
 		}
-		// The end of the process, which is what aws-lambda-go makes of a panic.
+		// Exit the process, as aws-lambda-go does after a panic.
 		p.kill()
 		res, err := w.invoke(w.process("b"), spec, w.scheduled(0), does(0))
 		w.want(res, err, singleton.Completed)
@@ -94,7 +94,7 @@ func TestGuaranteeStubbornWorkEndsTheProcess(t *testing.T) {
 	})
 }
 
-func TestPanicReleasesAndGoesOn(t *testing.T) {
+func TestPanicReleasesAndPropagates(t *testing.T) {
 	inWorld(t, func(w *world) {
 		var log lines
 		type custom struct{ n int }
@@ -107,7 +107,7 @@ func TestPanicReleasesAndGoesOn(t *testing.T) {
 			return nil
 		}()
 		if value != any(custom{7}) {
-			t.Errorf("panicked with %v, want the work's own value", value)
+			t.Errorf("panicked with %v, want the handler's panic value", value)
 		}
 		if w.held() || !w.doneTick().IsZero() {
 			t.Errorf("item %v", w.item())
@@ -127,7 +127,7 @@ func TestPanicReleasesAndGoesOn(t *testing.T) {
 //go:noinline
 func explode(v any) { panic(v) }
 
-func TestGoexitInTheWorkIsAFailure(t *testing.T) {
+func TestGoexitFailsRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(context.Context, *singleton.Run) error {
 			runtime.Goexit()
@@ -140,7 +140,7 @@ func TestGoexitInTheWorkIsAFailure(t *testing.T) {
 	})
 }
 
-func TestRunProtectsItsWrites(t *testing.T) {
+func TestRunFencesWrites(t *testing.T) {
 	inWorld(t, func(w *world) {
 		client := w.db.Client()
 		put := func(name string) types.TransactWriteItem {
@@ -171,7 +171,7 @@ func TestRunProtectsItsWrites(t *testing.T) {
 			t.Errorf("token %d, %d in the result", kept.Token(), res.Token)
 		}
 		if write(kept, "outside") == nil {
-			t.Error("a write after the run went through")
+			t.Error("a write succeeded after the run ended")
 		}
 		if w.db.Item(table, map[string]av{"pk": s("by Write"), "sk": s("x")}) == nil {
 			t.Error("Write wrote nothing")
@@ -185,7 +185,7 @@ func TestRunProtectsItsWrites(t *testing.T) {
 	})
 }
 
-func TestWithoutADeadlineTheRunWaitsForItsWork(t *testing.T) {
+func TestRunWithoutDeadlineWaitsForHandler(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := singleton.Do(w.Context(), w.process("a").locks, spec, w.scheduled(0), does(3*time.Hour))
 		w.want(res, err, singleton.Completed)
@@ -195,13 +195,13 @@ func TestWithoutADeadlineTheRunWaitsForItsWork(t *testing.T) {
 	})
 }
 
-func TestCallersCancelStopsTheWorkAndReleases(t *testing.T) {
+func TestCancelStopsHandlerAndReleases(t *testing.T) {
 	inWorld(t, func(w *world) {
 		ctx, cancel := context.WithCancelCause(w.Context())
 		time.AfterFunc(time.Minute, func() { cancel(errBoom) })
 		res, err := singleton.Do(ctx, w.process("a").locks, spec, w.scheduled(0), func(ctx context.Context, _ *singleton.Run) error {
 			<-ctx.Done()
-			time.Sleep(time.Minute) // slow to stop, and waited for
+			time.Sleep(time.Minute) // the run must wait for a slow shutdown
 			return nil
 		})
 		w.want(res, err, singleton.OutOfTime)
@@ -211,7 +211,7 @@ func TestCallersCancelStopsTheWorkAndReleases(t *testing.T) {
 	})
 }
 
-func TestCallersCancelEndsTheWaitAtOnce(t *testing.T) {
+func TestCancelInterruptsLockWait(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(spec.Lease)
 		ctx, cancel := context.WithCancel(w.Context())
@@ -225,8 +225,7 @@ func TestCallersCancelEndsTheWaitAtOnce(t *testing.T) {
 	})
 }
 
-// The counts of a work are in the result and in the log line, whatever the
-// outcome.
+// Counters appear in the result and the log, regardless of the outcome.
 func TestCounts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(_ context.Context, run *singleton.Run) error {

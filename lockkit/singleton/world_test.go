@@ -25,20 +25,20 @@ import (
 
 const table = "locks"
 
-// spec is the job of these tests: it contends for 40 s and releases within 2 s.
+// spec is the default test job. It waits up to 40s for the lock and has a 2s reserve.
 var spec = job.Spec{Name: "report", Lease: 30 * time.Second, Timeout: 5 * time.Minute, Retries: 2}
 
-// errBoom is the error of a work that fails.
+// errBoom is returned by failing handlers.
 var errBoom = errors.New("boom")
 
-// world is an in-memory DynamoDB in a bubble of virtual time.
+// world is a test fixture with an in-memory DynamoDB on virtual time.
 type world struct {
 	testing.TB
 	db  *locktest.DB
-	due time.Time // of the first tick: ten minutes before the test began
+	due time.Time // the first tick, ten minutes before the test starts
 }
 
-// justDue makes the first tick one of a second ago.
+// justDue sets the first tick to one second ago.
 func (w *world) justDue() { w.due = time.Now().UTC().Add(-time.Second).Truncate(time.Second) }
 
 func inWorld(t *testing.T, test func(w *world)) {
@@ -56,13 +56,13 @@ func newWorld(tb testing.TB) *world {
 	return w
 }
 
-// process is one process with its own LockTable. Killed, it never reaches
-// DynamoDB again, the way a frozen or crashed process does.
+// process simulates a process with a separate LockTable. After kill, its requests never reach
+// DynamoDB.
 type process struct {
 	*dynamodb.Client
 	dead  atomic.Bool
 	locks *lockkit.LockTable
-	// transact takes the place of the client's call, if a test sets it.
+	// transact, if set, overrides TransactWriteItems.
 	transact func(context.Context, *dynamodb.TransactWriteItemsInput, ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error)
 }
 
@@ -108,12 +108,12 @@ func (p *process) TransactWriteItems(ctx context.Context, in *dynamodb.TransactW
 	return p.Client.TransactWriteItems(ctx, in, o...)
 }
 
-// scheduled is a delivery of the tick that was due after the first one.
+// scheduled returns a Scheduler delivery at the given offset from the first tick.
 func (w *world) scheduled(after time.Duration) events.Tick {
 	return events.Tick{Time: w.due.Add(after), Source: events.KindSchedule, ID: "e1", Attempt: 1}
 }
 
-// invoke runs a job as Lambda does: with the function's deadline and a request.
+// invoke runs a job with a deadline and a request ID, as Lambda does.
 func (w *world) invoke(p *process, s job.Spec, tick events.Tick, work singleton.Work, opts ...singleton.Option) (singleton.Result, error) {
 	ctx, cancel := context.WithTimeout(w.lambda("req-1"), s.Timeout)
 	defer cancel()
@@ -124,8 +124,8 @@ func (w *world) lambda(request string) context.Context {
 	return lambdacontext.NewContext(w.Context(), &lambdacontext.LambdaContext{AwsRequestID: request})
 }
 
-// crash starts a run of the tick and kills its process while it works. The run
-// itself still exists and ends when it notices, at the latest with the test.
+// crash starts a run and kills its process while the handler is running. The run's goroutines
+// exit by the end of the test.
 func (w *world) crash(label string, s job.Spec, tick events.Tick) {
 	w.Helper()
 	p := w.process(label)
@@ -154,8 +154,8 @@ func (w *world) want(res singleton.Result, err error, outcome singleton.Outcome)
 	}
 }
 
-// requests checks what was sent since the last reset, as letters: W a write, w a
-// refused one, R a read.
+// requests checks the requests since the last reset. W is a write, w is a rejected write, and
+// R is a read.
 func (w *world) requests(want string) {
 	w.Helper()
 	if got := w.sent(); got != want {
@@ -217,7 +217,7 @@ func n(v int64) types.AttributeValue {
 	return &types.AttributeValueMemberN{Value: string(b)}
 }
 
-// doneTick is the tick that the item calls completed; zero for none.
+// doneTick returns the last completed tick, or zero.
 func (w *world) doneTick() time.Time {
 	v, ok := w.item()["tick"].(*types.AttributeValueMemberN)
 	if !ok {
@@ -232,7 +232,7 @@ func (w *world) doneTick() time.Time {
 
 func (w *world) held() bool { return w.item()["owner"] != nil }
 
-// does is a work that takes some time, unless it is told to stop.
+// does returns a handler that runs for d or until it is canceled.
 func does(d time.Duration) singleton.Work {
 	return func(ctx context.Context, _ *singleton.Run) error {
 		select {

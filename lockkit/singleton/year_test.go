@@ -21,9 +21,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// year is that of a job: its schedules, and what else happens to it.
+// year is a plan for one simulated year of a job.
 type year struct {
-	Rules     []rule // the first, and what deploys replace it by
+	Rules     []rule // the initial schedule, then its replacements
 	Policy    job.Policy
 	Lease     time.Duration
 	CatchUp   time.Duration
@@ -34,15 +34,15 @@ type year struct {
 // rule is a schedule with its zone.
 type rule struct{ Schedule, Zone string }
 
-// incident is something that happens at a time of the year.
+// incident is a fault or an operator action during the year.
 type incident struct {
 	At   time.Duration
 	What incidentKind
-	For  time.Duration // how long it lasts, or how far the tick is from now
-	N    int           // which of several
+	For  time.Duration // the duration, or the tick's offset from now
+	N    int           // selects a variant
 }
 
-// incidentKind is that of an incident. The first ones happen to the next run that works.
+// incidentKind identifies an incident. The kinds listed first apply to the next run.
 type incidentKind int
 
 const (
@@ -63,13 +63,13 @@ const (
 	pausedFor
 	silentFor
 	deployed
-	allIncidentKinds // how many there are
+	allIncidentKinds // the number of kinds
 )
 
 func (e incidentKind) String() string {
 	return [...]string{
-		"fails once", "fails at every try", "dies at work", "dies after its Commit", "dies after a checkpoint", "works for", "clock ahead by", "clock behind by",
-		"tick run by hand, ahead by", "tick run by hand, late by", "run by hand now", "forced", "run without a tick", "delivered twice", "paused for", "no delivery for", "deployed",
+		"fails once", "fails every attempt", "dies while running", "dies after its Commit", "dies after a checkpoint", "works for", "clock ahead by", "clock behind by",
+		"manual tick, early by", "manual tick, late by", "manual run now", "forced", "run without a tick", "delivered twice", "paused for", "no delivery for", "deployed",
 	}[e]
 }
 
@@ -90,7 +90,7 @@ var (
 	zones = []string{"UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kolkata"}
 )
 
-// Sampled and not drawn from a range, of which rapid prefers the small numbers.
+// Sample from lists, because rapid biases ranges toward small numbers.
 var (
 	incidentKinds = numbers[incidentKind](int(allIncidentKinds))
 	days          = numbers[int](365)
@@ -133,15 +133,15 @@ func drawYear(t *rapid.T) year {
 	return y
 }
 
-// TestGuaranteeNoMomentWithoutARun plays years of a job: each moment lies in the interval
-// of a run that began after it and completed, or in a gap that was reported; and no moment in
-// two of them, unless somebody forced a run. For a longer look: -rapid.checks=1000.
+// TestGuaranteeNoMomentWithoutARun simulates years of a job. Every instant must be in a
+// reported gap, or in the interval of a completed run that started after that instant. Only
+// forced runs may overlap other intervals. For a long run, pass -rapid.checks=1000.
 func TestGuaranteeNoMomentWithoutARun(t *testing.T) {
 	trial.Few(t, 2)
 	rapid.Check(t, func(rt *rapid.T) {
 		y := drawYear(rt)
 		var faults []string
-		synctest.Test(t, func(t *testing.T) { faults = playYear(t, y) })
+		synctest.Test(t, func(t *testing.T) { faults = simulateYear(t, y) })
 		for _, f := range faults {
 			rt.Error(f)
 		}
@@ -154,25 +154,25 @@ func TestGuaranteeNoMomentWithoutARun(t *testing.T) {
 // period is the time (from, to].
 type period struct{ from, to time.Time }
 
-// yearWorld is a year under way. The bubble's clock is the right one.
+// yearWorld is the state of a simulated year. The synctest clock is the true time.
 type yearWorld struct {
 	*world
 	year
 	rules []schedule.Schedule
-	rule  schedule.Schedule // the one that is deployed
+	rule  schedule.Schedule // the deployed schedule
 	runs  sync.WaitGroup
 
 	mu           sync.Mutex // guards the rest
-	next         []incident // what befalls the next runs
-	covered      []period   // by runs that completed
-	reportedGaps []period   // gaps, as an operator or a reader of the log is told
-	begins       time.Time  // where the first interval does
-	done         time.Time  // the newest tick of a run that completed
+	next         []incident // incidents for upcoming runs
+	covered      []period   // intervals of completed runs
+	reportedGaps []period   // gaps shown in the status or the log
+	begins       time.Time  // start of the first interval
+	done         time.Time  // the last completed tick
 	faults       []string
 }
 
-// playYear plays a year and returns what is wrong with it.
-func playYear(t *testing.T, y year) []string {
+// simulateYear executes a plan and returns its violations.
+func simulateYear(t *testing.T, y year) []string {
 	t.Helper()
 	l := &yearWorld{world: newWorld(t), year: y}
 	for _, r := range y.Rules {
@@ -196,7 +196,7 @@ func playYear(t *testing.T, y year) []string {
 			if i.What == silentFor {
 				silent = time.Now().Add(i.For)
 			}
-			l.play(i)
+			l.apply(i)
 			continue
 		}
 		if due.After(end) {
@@ -208,24 +208,24 @@ func playYear(t *testing.T, y year) []string {
 		}
 	}
 	l.runs.Wait()
-	// Whatever happened, the next tick in quiet times completes.
+	// A final tick without faults must complete.
 	l.next = nil
 	controls := control.New(l.process("").locks)
 	if state, err := controls.Look(l.Context(), spec.Name); err == nil && state.Rests {
-		_ = controls.Resume(l.Context(), spec.Name, state.Paused.ID) // or the last tick is not done
+		_ = controls.Resume(l.Context(), spec.Name, state.Paused.ID) // a failure is detected by the final tick's check
 	}
 	last := l.rule.Next(time.Now())
 	time.Sleep(time.Until(last))
 	l.deliver(last, 0)
 	if !l.doneTick().Equal(last) {
-		l.faults = append(l.faults, fmt.Sprintf("in quiet times the tick %s is not done, but %s", last, l.doneTick()))
+		l.faults = append(l.faults, fmt.Sprintf("without faults, tick %s did not complete; the last completed tick is %s", last, l.doneTick()))
 	}
 	l.checkCovered()
 	return l.faults
 }
 
-// play plays an incident, or keeps it for the next run that works.
-func (l *yearWorld) play(i incident) {
+// apply applies an incident, or saves it for the next run.
+func (l *yearWorld) apply(i incident) {
 	now := time.Now()
 	start := func(tick events.Tick) { l.runs.Go(func() { _ = l.run(tick) }) }
 	switch i.What {
@@ -258,7 +258,7 @@ func (l *yearWorld) play(i incident) {
 	}
 }
 
-// deliver runs a tick as Lambda does for EventBridge: again after one and two minutes.
+// deliver runs a tick with Lambda's retries after one and two minutes.
 func (l *yearWorld) deliver(tick time.Time, late time.Duration) {
 	time.Sleep(late)
 	for try := 1; ; try++ {
@@ -269,7 +269,7 @@ func (l *yearWorld) deliver(tick time.Time, late time.Duration) {
 	}
 }
 
-// nextIncident takes an incident for a run that begins.
+// nextIncident removes and returns the next pending incident.
 func (l *yearWorld) nextIncident() (i incident, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -283,7 +283,7 @@ func (l *yearWorld) nextIncident() (i incident, ok bool) {
 	return i, true
 }
 
-// run is one invocation in a process of its own.
+// run invokes the job in a new process.
 func (l *yearWorld) run(tick events.Tick) error {
 	p, fate, off := l.process("pod"), incident{What: -1}, time.Duration(0)
 	if i, ok := l.nextIncident(); ok {
@@ -295,14 +295,14 @@ func (l *yearWorld) run(tick events.Tick) error {
 		default:
 		}
 	}
-	var open *singleton.Run // one that returned nil, and whose tick is not known to be done
+	var open *singleton.Run // a run that returned nil but whose completion is unconfirmed
 	var began time.Time
 	j := job.Spec{Name: spec.Name, Policy: l.Policy, Lease: l.Lease, CatchUp: l.CatchUp, MaxAge: l.MaxAge}
 	ctx, cancel := context.WithTimeout(l.Context(), 5*day)
 	defer cancel()
 	res, err := singleton.Do(ctx, p.locks, j, tick, func(ctx context.Context, run *singleton.Run) error {
 		if open != nil { // another tick under the same lease
-			l.completed(open, began, tick.Force) //nolint:contextcheck // an operator looks, whose context is the test
+			l.completed(open, began, tick.Force) //nolint:contextcheck // reads the status with the test's context
 		}
 		open, began = run, time.Now()
 		this := fate
@@ -314,7 +314,7 @@ func (l *yearWorld) run(tick events.Tick) error {
 			p.kill()
 			return errBoom
 		case worksLong:
-			if err := does(min(this.For, 60*l.Lease))(ctx, run); err != nil { // each renewal costs
+			if err := does(min(this.For, 60*l.Lease))(ctx, run); err != nil { // limit renewals to keep the test fast
 				return err
 			}
 		case diesAfterCheckpoint:
@@ -331,7 +331,7 @@ func (l *yearWorld) run(tick events.Tick) error {
 		if err := run.Commit(ctx); err != nil {
 			return err
 		}
-		l.completed(run, began, tick.Force) //nolint:contextcheck // likewise
+		l.completed(run, began, tick.Force) //nolint:contextcheck // reads the status with the test's context
 		open = nil
 		if this.What == diesAfterCommit {
 			p.kill()
@@ -341,7 +341,7 @@ func (l *yearWorld) run(tick events.Tick) error {
 	if open != nil && res.Outcome == singleton.Completed && res.Marked {
 		l.completed(open, began, tick.Force)
 	}
-	if gap := res.Gap; gap != nil && !p.dead.Load() { // or its log line was never written
+	if gap := res.Gap; gap != nil && !p.dead.Load() { // a dead process logs nothing
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.reportedGaps = append(l.reportedGaps, period{gap.From, gap.To})
@@ -349,7 +349,7 @@ func (l *yearWorld) run(tick events.Tick) error {
 	return err
 }
 
-// completed notes what a run has covered, and what status tells from then on.
+// completed records a run's interval and any gap that the status shows.
 func (l *yearWorld) completed(run *singleton.Run, began time.Time, forced bool) {
 	if run.Tick.IsZero() {
 		return
@@ -378,26 +378,26 @@ func (l *yearWorld) completed(run *singleton.Run, began time.Time, forced bool) 
 		fault("%s was done", l.done)
 	}
 	to := run.Tick
-	if to.After(began) { // it has not seen what came later
+	if to.After(began) { // a run cannot cover data that arrived after it started
 		to = began
 	}
 	l.covered = append(l.covered, period{run.Since, to})
 }
 
-// checkCovered looks for moments that no run covers and no gap was reported for.
+// checkCovered reports periods that are in neither a completed interval nor a reported gap.
 func (l *yearWorld) checkCovered() {
 	all := slices.Concat(l.covered, l.reportedGaps)
 	slices.SortFunc(all, func(a, b period) int { return a.from.Compare(b.from) })
 	until := l.begins
 	for _, s := range all {
 		if s.from.After(until) {
-			l.faults = append(l.faults, fmt.Sprintf("no run covers the time from %s to %s, and nobody was told", until, s.from))
+			l.faults = append(l.faults, fmt.Sprintf("unreported gap from %s to %s", until, s.from))
 		}
 		if s.to.After(until) {
 			until = s.to
 		}
 	}
 	if until.Before(l.done) {
-		l.faults = append(l.faults, fmt.Sprintf("no run covers the time from %s to %s, and nobody was told", until, l.done))
+		l.faults = append(l.faults, fmt.Sprintf("unreported gap from %s to %s", until, l.done))
 	}
 }

@@ -14,7 +14,7 @@ var good = job.Spec{
 	MaxAge: time.Hour, ExpectedInterval: 24 * time.Hour,
 }
 
-func TestValidateAcceptsWhatTheNumbersAllow(t *testing.T) {
+func TestValidateAcceptsValidSpecs(t *testing.T) {
 	for name, change := range map[string]func(*job.Spec){
 		"as it is":       func(*job.Spec) {},
 		"only a name":    func(s *job.Spec) { *s = job.Spec{Name: "x"} },
@@ -30,7 +30,7 @@ func TestValidateAcceptsWhatTheNumbersAllow(t *testing.T) {
 			// 30 s lease, 10 s margin, 2 s reserve, 4 min 18 s of work.
 			s.Policy, s.WorkTime = job.Wait, 258*time.Second
 		},
-		"name of other letters":        func(s *job.Spec) { s.Name = "日本/ü#:." },
+		"non-ASCII name":               func(s *job.Spec) { s.Name = "日本/ü#:." },
 		"rate":                         func(s *job.Spec) { s.Schedule = "rate(1 minute)" },
 		"at":                           func(s *job.Spec) { s.Schedule = "at(2026-12-01T02:00:00)" },
 		"week days":                    func(s *job.Spec) { s.Schedule = "cron(0/15 8-18 ? * MON-FRI *)" },
@@ -52,7 +52,7 @@ func TestValidateAcceptsWhatTheNumbersAllow(t *testing.T) {
 	}
 }
 
-func TestValidateNamesTheNumberAndTheWayOut(t *testing.T) {
+func TestValidateReportsValueAndRemedy(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*job.Spec)
 		words  []string
@@ -71,7 +71,7 @@ func TestValidateNamesTheNumberAndTheWayOut(t *testing.T) {
 		"tiny reserve":         {func(s *job.Spec) { s.Reserve = 2 }, []string{"Reserve is 2ns", "100ms"}},
 		"long timeout":         {func(s *job.Spec) { s.Timeout = time.Hour }, []string{"Timeout is 1h0m0s", "15m0s"}},
 		"fraction of a second": {func(s *job.Spec) { s.Timeout = 90500 * time.Millisecond }, []string{"1m30.5s", "whole seconds"}},
-		"timeout all eaten": {
+		"overhead equals timeout": {
 			func(s *job.Spec) { s.Timeout = 42 * time.Second },
 			[]string{"Lease 30s + ContendMargin 10s + Reserve 2s = 42s", "Timeout of 42s", "raise Timeout to 43s"},
 		},
@@ -123,13 +123,13 @@ func TestValidateNamesTheNumberAndTheWayOut(t *testing.T) {
 				}
 			}
 			if strings.Count(err.Error(), "\n") > 0 {
-				t.Errorf("one mistake, several faults:\n%v", err)
+				t.Errorf("got several errors for one invalid field:\n%v", err)
 			}
 		})
 	}
 }
 
-func TestValidateReturnsAllFaultsAtOnce(t *testing.T) {
+func TestValidateReturnsAllErrors(t *testing.T) {
 	err := job.Spec{Lease: time.Minute, Timeout: time.Minute, Retries: 3, MemoryMB: 1, MaxAge: 1, Policy: "x", Schedule: "daily", TimeZone: "?"}.Validate()
 	if err == nil {
 		t.Fatal("accepted")
@@ -147,7 +147,7 @@ func TestDefaults(t *testing.T) {
 		t.Errorf("defaults are %+v", d)
 	}
 	if d := (job.Spec{ExpectedInterval: time.Hour}).WithDefaults(); d.CatchUp != 0 {
-		t.Errorf("catch-up %s: only a number of the user's may cut an interval", d.CatchUp)
+		t.Errorf("default CatchUp = %s, want 0", d.CatchUp)
 	}
 	if d := (job.Spec{Name: "x"}).WithDefaults(); d.Lease != 30*time.Second || d.ContendMargin != 10*time.Second || d.Timeout != 0 {
 		t.Errorf("without a lease the defaults are %+v", d)
@@ -158,8 +158,8 @@ func TestDefaults(t *testing.T) {
 	}
 }
 
-// What the constructs make of a name and a schedule.
-func TestAFunctionWithTheDefaultTimeoutHasTimeToWork(t *testing.T) {
+// The CDK constructs apply DefaultTimeout to a spec that has only a name and a schedule.
+func TestDefaultTimeoutIsValid(t *testing.T) {
 	s := job.Spec{Name: "x", Schedule: "rate(5 minutes)", Timeout: job.DefaultTimeout}
 	if err := s.Validate(); err != nil {
 		t.Error(err)

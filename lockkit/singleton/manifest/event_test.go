@@ -9,7 +9,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-func TestAFunctionFindsItsOwnFieldsInEachEvent(t *testing.T) {
+func TestInputMergesCustomFields(t *testing.T) {
 	due := events.Tick{Time: time.Now().Truncate(time.Second)}
 	asked, err := events.Encode(due, time.Now())
 	if err != nil {

@@ -12,10 +12,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// A newer command reads the parameters of a stack that was deployed before it, and an
-// older command those of a newer stack. The records in testdata are never edited; the
-// one of 17 December 2026 has every field there was.
-func TestTheParameterOfAnEarlierStackKeepsItsMeaning(t *testing.T) {
+// The CLI must be able to read manifests from both older and newer stacks. Never edit the
+// files in testdata. The 2026-12-17 file sets every field that existed then.
+func TestManifestCompatibility(t *testing.T) {
 	text, err := os.ReadFile("testdata/2026-12-17.json")
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +37,7 @@ func TestTheParameterOfAnEarlierStackKeepsItsMeaning(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v\nexpected %+v", got, err, want)
 	}
-	// What is written today still has all that an older command looks for.
+	// The current encoding must contain every field that an older CLI reads.
 	now, err := json.Marshal(want)
 	if err != nil {
 		t.Fatal(err)
@@ -59,7 +58,7 @@ func TestTheParameterOfAnEarlierStackKeepsItsMeaning(t *testing.T) {
 	}
 }
 
-// within reports whether all of an older value is in a newer one.
+// within reports whether older is a subset of newer.
 func within(older, newer any) bool {
 	switch older := older.(type) {
 	case map[string]any:

@@ -11,13 +11,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// name is as long as the physical name that CloudFormation makes for a job with the
-// longest name that can be deployed.
+// name returns a placeholder for a physical resource name of the given length.
 func name(most int) string { return strings.Repeat("n", most) }
 
-// The free tier of the Parameter Store takes 4096 characters, and no tier more than
-// 8192, which a dozen jobs would exceed.
-func TestEveryParameterIsFreeAlsoWithTheLongestNames(t *testing.T) {
+// Parameter Store allows 4096 characters in the free tier and 8192 in the advanced tier. A
+// dozen jobs in one parameter would exceed both.
+func TestParametersFitStandardTier(t *testing.T) {
 	queue := "https://sqs.ap-southeast-2.amazonaws.com/123456789012/"
 	m := manifest.Manifest{Table: manifest.Table{Name: name(50), PartitionKey: "pk", SortKey: "sk", TTLAttribute: "expires"}, Bus: name(50), Version: "v0.12.1-0.20261220132837-b012a3ba5375"}
 	for i := range 50 {
@@ -40,7 +39,7 @@ func TestEveryParameterIsFreeAlsoWithTheLongestNames(t *testing.T) {
 	}
 	slices.Reverse(all)
 	if got, err := manifest.Read(all); err != nil || !reflect.DeepEqual(got, m) {
-		t.Errorf("%d parameters say %d jobs, expected %d in their order: %v", len(all), len(got.Jobs), len(m.Jobs), err)
+		t.Errorf("%d parameters contain %d jobs, want %d in the original order: %v", len(all), len(got.Jobs), len(m.Jobs), err)
 	}
 }
 

@@ -19,12 +19,11 @@ func committing(ctx context.Context, _ *dynamodb.Client, run *singleton.Run) err
 	return run.Commit(ctx, types.TransactWriteItem{Update: sendUpdate(run)})
 }
 
-func TestAJobThatCommitsIsRightAtEveryPoint(t *testing.T) {
+func TestCommittingJobPassesEveryPoint(t *testing.T) {
 	t.Log(singletontest.CrashEverywhere(t, spec, billing(committing), sentOnce, singletontest.Setup(billsTable)))
 }
 
-// meter counts the hours of its interval, two at a time, each in the transaction
-// that stores how far it has come.
+// meter is a job that counts the hours in its interval, two per checkpoint.
 func meter(yieldAfter int) singletontest.Program {
 	return func(*singletontest.Process) singleton.Work {
 		return func(ctx context.Context, run *singleton.Run) error {
@@ -71,8 +70,8 @@ func countHour(hour int) types.TransactWriteItem {
 	}}
 }
 
-// hoursOnce is the check: the hours up to the last completed tick were counted
-// once, and no later ones.
+// hoursOnce checks that each hour up to the last completed tick was counted once, and that no
+// later hour was counted.
 func hoursOnce(first time.Time) func(w *singletontest.World) error {
 	return func(w *singletontest.World) error {
 		last := hourOf(w.Completed(spec.Name))
@@ -89,12 +88,12 @@ func hoursOnce(first time.Time) func(w *singletontest.World) error {
 	}
 }
 
-// Three hours at first, in two pages; the next tick has three more.
-func TestAJobInPagesIsRightAtEveryPoint(t *testing.T) {
+// Each tick covers three hours, which take two pages.
+func TestPagingJobPassesEveryPoint(t *testing.T) {
 	first := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	paged := spec
 	paged.ExpectedInterval = 3 * time.Hour
-	for name, yieldAfter := range map[string]int{"in one run": -1, "in as many runs as it has pages": 1} {
+	for name, yieldAfter := range map[string]int{"in one run": -1, "one run per page": 1} {
 		t.Run(name, func(t *testing.T) {
 			r := singletontest.CrashEverywhere(t, paged, meter(yieldAfter), hoursOnce(first), singletontest.Setup(billsTable),
 				singletontest.Ticks(first, first.Add(3*time.Hour)))

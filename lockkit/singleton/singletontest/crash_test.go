@@ -19,7 +19,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
-func TestARepeatableJobIsRightAtEveryPoint(t *testing.T) {
+func TestIdempotentJobPassesEveryPoint(t *testing.T) {
 	r := singletontest.CrashEverywhere(t, spec, billing(repeatable), sentOnce, singletontest.Setup(billsTable))
 	t.Log(r)
 	const requests, disturbances = 3, 10 // acquire, transaction, release
@@ -28,9 +28,8 @@ func TestARepeatableJobIsRightAtEveryPoint(t *testing.T) {
 	}
 }
 
-// wrongAt lists the points that went wrong: the number of the request and the
-// first words of the disturbance.
-func wrongAt(r singletontest.Report) []string {
+// failedAt lists the failed points by request number and abbreviated fault name.
+func failedAt(r singletontest.Report) []string {
 	var at []string
 	for _, p := range r.Wrong() {
 		name, rest, _ := strings.Cut(p.Disturbance, ",")
@@ -42,26 +41,24 @@ func wrongAt(r singletontest.Report) []string {
 	return at
 }
 
-// Each job here is wrong in a way of its own, and is found where that shows and
-// nowhere else.
-func TestJobsThatAreWrongAreFoundWhereTheyAre(t *testing.T) {
+// Each job has a different bug, which must be reported at exactly the expected points.
+func TestCrashEverywhereReportsFailingCrashPoints(t *testing.T) {
 	for name, test := range map[string]struct {
 		program singletontest.Program
 		check   func(*singletontest.World) error
 		at      []string
 	}{
-		"an effect that is fenced and not committed is repeated": {billing(fenced), sentOnce, []string{
+		"fenced write without Commit repeats": {billing(fenced), sentOnce, []string{
 			"3 the process dies before it", "2 the process dies after it",
 			"3 taken over before it by the same tick", "2 taken over after it by the same tick",
 		}},
-		// The SDK tries again after a lost connection, and a plain write has no
-		// request token that would make the second try the same as the first.
-		"an effect that nothing protects is repeated, and by a stale run too": {billing(plain), sentOnce, []string{
+		// The SDK retries after a lost connection, and a plain write has no idempotency token.
+		"unfenced write repeats": {billing(plain), sentOnce, []string{
 			"3 the process dies before it", "2 the process dies after it", "2 its answer is lost",
 			"2 taken over before it by the same tick", "3 taken over before it by the same tick", "2 taken over after it by the same tick",
 		}},
-		"a write that is not fenced replaces that of a newer run": {billing(overwriting), sentByTheNewest, []string{
-			"0 a run without a tick", // puts a bill for no tick
+		"unfenced write overwrites newer data": {billing(overwriting), sentByTheNewest, []string{
+			"0 a run without a tick", // writes a bill for the zero tick
 			"2 taken over before it by the same tick",
 		}},
 	} {
@@ -70,15 +67,14 @@ func TestJobsThatAreWrongAreFoundWhereTheyAre(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := wrongAt(r); !slices.Equal(got, test.at) {
+			if got := failedAt(r); !slices.Equal(got, test.at) {
 				t.Errorf("found at %q, want %q", got, test.at)
 			}
 		})
 	}
 }
 
-// overwriting puts a bill that is the same however often it is put, apart from the
-// run that put it.
+// overwriting writes the bill and the run's token with an unfenced Put.
 func overwriting(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 	bill := maps.Clone(billOf(run.Tick))
 	bill["by"] = number(run.Token())
@@ -90,12 +86,11 @@ func sentByTheNewest(w *singletontest.World) error {
 	by, _ := w.DB.Item(bills, billOf(w.Completed(spec.Name)))["by"].(*types.AttributeValueMemberN)
 	newest, _ := w.Lock(spec.Name)[lockkit.AttrFence].(*types.AttributeValueMemberN)
 	if by == nil || by.Value != newest.Value {
-		return fmt.Errorf("the bill is by %v, the newest token is %v", by, newest)
+		return fmt.Errorf("the bill was written by token %v, but the newest token is %v", by, newest)
 	}
 	return nil
 }
 
-// Requests of the heartbeat are requests too.
 func TestEachRenewalIsAPoint(t *testing.T) {
 	slow := func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 		select {
@@ -111,8 +106,7 @@ func TestEachRenewalIsAPoint(t *testing.T) {
 	}
 }
 
-// A tick that is too old when Lambda tries again is left to the next one.
-func TestARedeliveryThatExpiresIsCoveredByTheNextTick(t *testing.T) {
+func TestNextTickCoversExpiredRetry(t *testing.T) {
 	young := spec
 	young.MaxAge = time.Minute
 	r := singletontest.CrashEverywhere(t, young, billing(repeatable), sentOnce, singletontest.Setup(billsTable), singletontest.Ticks(
@@ -124,7 +118,7 @@ func TestARedeliveryThatExpiresIsCoveredByTheNextTick(t *testing.T) {
 	}
 }
 
-func TestAJobThatNeverCompletesIsRefused(t *testing.T) {
+func TestJobThatNeverCompletesIsRejected(t *testing.T) {
 	fails := func(context.Context, *dynamodb.Client, *singleton.Run) error { return fmt.Errorf("no paper") }
 	_, err := singletontest.Enumerate(t, spec, billing(fails), sentOnce, singletontest.Setup(billsTable))
 	for _, part := range []string{`"billing" fails without`, "not completed after 10 deliveries", "no paper"} {
@@ -138,7 +132,7 @@ func TestAJobThatNeverCompletesIsRefused(t *testing.T) {
 	}
 }
 
-func TestAPanicIsNamed(t *testing.T) {
+func TestPanicIsReported(t *testing.T) {
 	panics := func(context.Context, *dynamodb.Client, *singleton.Run) error { panic("a nil map") }
 	_, err := singletontest.Enumerate(t, spec, billing(panics), sentOnce, singletontest.Setup(billsTable))
 	if err == nil || !strings.Contains(err.Error(), "panicked: a nil map") || strings.Contains(err.Error(), "dies") {
@@ -146,11 +140,11 @@ func TestAPanicIsNamed(t *testing.T) {
 	}
 }
 
-// What an event {} does to a work that was written for ticks only.
-func TestAWorkThatCannotDoWithoutATickIsFound(t *testing.T) {
+// These handlers assume a tick, but the event {} has none.
+func TestRunWithoutTickExposesBugs(t *testing.T) {
 	for name, test := range map[string]struct {
 		write func(context.Context, *dynamodb.Client, *singleton.Run) error
-		want  string // "": right
+		want  string // empty if the case passes
 	}{
 		"refuses": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 			if run.Tick.IsZero() {
@@ -165,7 +159,7 @@ func TestAWorkThatCannotDoWithoutATickIsFound(t *testing.T) {
 			return repeatable(ctx, client, run)
 		}, "Since were zero: no price list for the year 1"},
 		"panics on a zero Since": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
-			hours := make([]int, run.Tick.Sub(run.Since)/time.Hour) // one
+			hours := make([]int, run.Tick.Sub(run.Since)/time.Hour) // length 1 for a normal tick
 			hours[0]++
 			return repeatable(ctx, client, run)
 		}, "were zero: runtime error: index out of range"},
@@ -191,14 +185,14 @@ func TestAWorkThatCannotDoWithoutATickIsFound(t *testing.T) {
 				t.Errorf("expected %q, got %s", test.want, log)
 			}
 			if found := len(r.Wrong()) > 0; found != (test.want != "") {
-				t.Errorf("wrong are %v", r.Wrong())
+				t.Errorf("failed points: %v", r.Wrong())
 			}
 		})
 	}
 }
 
-// A check that knows of runs with a tick only is not asked about one that wrote nothing.
-func TestARunWithoutATickThatWritesNothingIsRight(t *testing.T) {
+// The check is skipped if the run without a tick wrote nothing.
+func TestReadOnlyRunWithoutTickPasses(t *testing.T) {
 	reads := func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 		if run.Tick.IsZero() {
 			_, err := client.Scan(ctx, &dynamodb.ScanInput{TableName: aws.String(bills)})
@@ -212,7 +206,7 @@ func TestARunWithoutATickThatWritesNothingIsRight(t *testing.T) {
 	}
 }
 
-func TestWithoutACheckNothingIsTried(t *testing.T) {
+func TestNilCheckOrProgramIsRejected(t *testing.T) {
 	if _, err := singletontest.Enumerate(t, spec, billing(repeatable), nil); err == nil || !strings.Contains(err.Error(), "check of job") {
 		t.Error(err)
 	}
@@ -221,9 +215,9 @@ func TestWithoutACheckNothingIsTried(t *testing.T) {
 	}
 }
 
-// Ticks further apart than the CatchUp leave a time that no run covers: the story
-// says so, where it is what makes the check fail.
-func TestAGapIsNamed(t *testing.T) {
+// Ticks that are more than CatchUp apart leave a gap. The failure must mention the gap,
+// because it is the likely cause.
+func TestGapIsReported(t *testing.T) {
 	short := spec
 	short.CatchUp = time.Hour
 	fail := func(*singletontest.World) error { return fmt.Errorf("the first is missing") }
@@ -234,8 +228,8 @@ func TestAGapIsNamed(t *testing.T) {
 	}
 }
 
-// What the kit checks by itself: a table that forgets which ticks are done.
-func TestADoneTickThatRunsAgainIsFound(t *testing.T) {
+// The built-in checks must detect a table that loses the last completed tick.
+func TestRepeatedTickIsDetected(t *testing.T) {
 	forgets := func(p *singletontest.Process) singleton.Work {
 		if lock := p.World().Lock(spec.Name); lock != nil {
 			delete(lock, lockkit.AttrTick)
@@ -249,15 +243,15 @@ func TestADoneTickThatRunsAgainIsFound(t *testing.T) {
 	}
 }
 
-func TestATickReportedAndNotRecordedIsFound(t *testing.T) {
+func TestFalselyMarkedTickIsDetected(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		log := singletontest.Ended{Result: singleton.Result{Outcome: singleton.Completed, Marked: true}}
-		if err := singletontest.Judge(w, spec, time.Unix(1, 0), log); err == nil || !strings.Contains(err.Error(), "as marked") {
+		if err := singletontest.VerifyResult(w, spec, time.Unix(1, 0), log); err == nil || !strings.Contains(err.Error(), "as marked") {
 			t.Error(err)
 		}
 		log.Result.Marked = false
-		if err := singletontest.Judge(w, spec, time.Unix(1, 0), log); err != nil {
-			t.Errorf("a run that says it did not mark: %v", err)
+		if err := singletontest.VerifyResult(w, spec, time.Unix(1, 0), log); err != nil {
+			t.Errorf("an unmarked result was rejected: %v", err)
 		}
 	})
 }

@@ -7,11 +7,11 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Enumerate is CrashEverywhere for a job that is meant to go wrong.
+// Enumerate is like CrashEverywhere, but returns failures instead of failing the test.
 var Enumerate = enumerate
 
-// Judge returns what is wrong in what a delivery said.
-func Judge(w *World, spec job.Spec, tick time.Time, e Ended) error {
+// VerifyResult checks a delivery's result against the lock item.
+func VerifyResult(w *World, spec job.Spec, tick time.Time, e Ended) error {
 	s := scenario{crash: &crash{spec: spec}, w: w}
 	s.ended(invocation{process: w.Process(), tick: At(tick)}, e)
 	return errors.Join(s.errs...)

@@ -16,7 +16,6 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
-// spec is the job of these tests.
 var spec = job.Spec{Name: "billing", Lease: 10 * time.Second, Timeout: 5 * time.Minute, ExpectedInterval: time.Hour}
 
 const bills = "bills"
@@ -34,8 +33,8 @@ func billOf(tick time.Time) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"id": text(tick.Format(time.RFC3339))}
 }
 
-// billing writes a bill for each tick: in sent is how often it was sent, in by the
-// token of who sent it last.
+// billing is a job that writes one bill per tick. The attribute "sent" counts the writes, and
+// "by" holds the last writer's token.
 func billing(write func(context.Context, *dynamodb.Client, *singleton.Run) error) singletontest.Program {
 	return func(p *singletontest.Process) singleton.Work {
 		client := p.Client()
@@ -51,7 +50,7 @@ func sendUpdate(run *singleton.Run) *types.Update {
 	}
 }
 
-// plain sends the bill and protects it by nothing.
+// plain sends the bill without fencing.
 func plain(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 	u := sendUpdate(run)
 	_, err := client.UpdateItem(ctx, &dynamodb.UpdateItemInput{
@@ -61,8 +60,8 @@ func plain(ctx context.Context, client *dynamodb.Client, run *singleton.Run) err
 	return err
 }
 
-// fenced sends the bill under the held check: no stale run does, and yet it is sent
-// again after a crash.
+// fenced sends the bill with the lease condition check. This stops stale runs, but a crash can
+// still repeat the bill.
 func fenced(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 	_, err := client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{
 		TransactItems: []types.TransactWriteItem{run.ConditionCheck(), {Update: sendUpdate(run)}},
@@ -70,7 +69,7 @@ func fenced(ctx context.Context, client *dynamodb.Client, run *singleton.Run) er
 	return err
 }
 
-// repeatable sends a bill only if it is not there, under the held check.
+// repeatable is like fenced, but skips a bill that already exists.
 func repeatable(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 	u := sendUpdate(run)
 	u.ConditionExpression = aws.String("attribute_not_exists(id)")
@@ -84,8 +83,7 @@ func repeatable(ctx context.Context, client *dynamodb.Client, run *singleton.Run
 	return err
 }
 
-// sentOnce is the check: no bill was sent twice, and that of the last completed
-// tick was sent.
+// sentOnce checks that the last completed tick has a bill and that no bill was sent twice.
 func sentOnce(w *singletontest.World) error {
 	out, err := w.Client().Scan(w.T.Context(), &dynamodb.ScanInput{TableName: aws.String(bills)})
 	if err != nil {

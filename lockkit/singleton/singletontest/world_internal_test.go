@@ -13,9 +13,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// A work that is written within the test has its t at hand. When the test ends, so does
-// that context, from outside of the bubble.
-func TestAWorkMayUseTheContextOfItsTest(t *testing.T) {
+// A handler can capture the outer test's context, which is later canceled from outside the
+// bubble.
+func TestHandlerCanUseOuterTestContext(t *testing.T) {
 	spec := job.Spec{Name: "report", Lease: 10 * time.Second, Timeout: time.Minute}
 	for name, use := range map[string]func(t *testing.T, p *Process) error{
 		"for a request": func(t *testing.T, p *Process) error {
@@ -42,7 +42,7 @@ func TestAWorkMayUseTheContextOfItsTest(t *testing.T) {
 	}
 }
 
-func TestWhoStandsStillIsToldWhy(t *testing.T) {
+func TestSlowTestPrintsHint(t *testing.T) {
 	said, to := io.Pipe()
 	end := warnIfSlow(to, "TestReport", time.Millisecond)
 	defer end()

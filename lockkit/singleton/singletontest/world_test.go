@@ -45,8 +45,8 @@ func TestRunSetsUpWhenItsTickIsDue(t *testing.T) {
 	}))
 }
 
-// works until its ctx ends, and says that it works.
-func untilTold(working chan<- struct{}) singletontest.Program {
+// untilCanceled signals working and then blocks until its context is canceled.
+func untilCanceled(working chan<- struct{}) singletontest.Program {
 	return func(*singletontest.Process) singleton.Work {
 		return func(ctx context.Context, _ *singleton.Run) error {
 			close(working)
@@ -56,16 +56,16 @@ func untilTold(working chan<- struct{}) singletontest.Program {
 	}
 }
 
-func TestAKilledProcessReachesNothingAndIsTakenOver(t *testing.T) {
+func TestKilledProcessSendsNothingAndIsTakenOver(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		working, p := make(chan struct{}), w.Process()
-		ended := p.Start(spec, untilTold(working), singletontest.At(time.Now()))
+		ended := p.Start(spec, untilCanceled(working), singletontest.At(time.Now()))
 		<-working
 		p.Kill()
 		sent := len(w.Requests())
 		time.Sleep(time.Minute)
 		if now := len(w.Requests()); now != sent {
-			t.Errorf("%d requests of the dead", now-sent)
+			t.Errorf("the dead process sent %d requests", now-sent)
 		}
 		got := w.Deliver(spec, billing(repeatable), singletontest.At(time.Now()))
 		if got.Result.Outcome != singleton.Completed || got.Result.Takeover == nil || got.Result.Takeover.Holder != "process-1" {
@@ -79,10 +79,10 @@ func TestAKilledProcessReachesNothingAndIsTakenOver(t *testing.T) {
 	}, singletontest.Setup(billsTable))
 }
 
-func TestAFrozenProcessGoesOnWhenItIsThawed(t *testing.T) {
+func TestFrozenProcessResumesAfterThaw(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		working, p := make(chan struct{}), w.Process()
-		ended := p.Start(spec, untilTold(working), singletontest.At(time.Now()))
+		ended := p.Start(spec, untilCanceled(working), singletontest.At(time.Now()))
 		<-working
 		p.Freeze()
 		p.Freeze()
@@ -121,7 +121,7 @@ func TestAPanicEndsTheProcess(t *testing.T) {
 	})
 }
 
-func TestAnotherTable(t *testing.T) {
+func TestCustomTable(t *testing.T) {
 	got := singletontest.Run(t, spec, billing(overwriting), singletontest.At(time.Unix(1_000_000_000, 0)),
 		singletontest.Setup(billsTable), singletontest.Table("app", "key", ""), singletontest.LockOptions(lockkit.WithTTL("expires", 0)))
 	if got.Err != nil || got.World.Completed(spec.Name).Unix() != 1_000_000_000 || got.World.Lock("other") != nil {
@@ -129,8 +129,7 @@ func TestAnotherTable(t *testing.T) {
 	}
 }
 
-// mailer is a job whose effect is a request to a server: one mail for each key that
-// the server has not seen.
+// mailer is a job that sends mail through an HTTP server. The server deduplicates by key.
 func mailer(server http.Handler) singletontest.Program {
 	return func(p *singletontest.Process) singleton.Work {
 		client := &http.Client{Transport: p.Transport(singletontest.Server(server))}
@@ -152,13 +151,13 @@ func mailer(server http.Handler) singletontest.Program {
 	}
 }
 
-func TestRequestsToOtherServersAreDisturbedToo(t *testing.T) {
-	var mu sync.Mutex // a handler is called by many at a time; the check by nobody else
+func TestTransportInjectsFaults(t *testing.T) {
+	var mu sync.Mutex // the HTTP handler runs concurrently, but never during the check
 	var mails, keys map[string]int
 	reset := func(*singletontest.World) { mails, keys = map[string]int{}, map[string]int{} }
 	check := func(w *singletontest.World) error {
 		if n := mails[w.Completed(spec.Name).String()]; n != 1 {
-			return errors.New("not one mail")
+			return errors.New("want exactly one mail")
 		}
 		return nil
 	}
@@ -194,9 +193,9 @@ func TestAHandlerThatPanicsBreaksTheConnection(t *testing.T) {
 	})
 }
 
-// A work that ignores its ctx is reported as the panic that ends its process, and
-// the bubble ends when the work has.
-func TestAWorkThatIgnoresItsCtxIsReported(t *testing.T) {
+// A handler that ignores cancellation is reported as a panic. The test still waits for it to
+// return.
+func TestStuckHandlerIsReported(t *testing.T) {
 	var returned time.Time
 	ignores := func(*singletontest.Process) singleton.Work {
 		return func(context.Context, *singleton.Run) error {
@@ -210,6 +209,6 @@ func TestAWorkThatIgnoresItsCtxIsReported(t *testing.T) {
 		t.Errorf("panic %v, %s", got.Panic, got)
 	}
 	if returned.IsZero() {
-		t.Error("the test ended before the work")
+		t.Error("the test ended before the handler returned")
 	}
 }

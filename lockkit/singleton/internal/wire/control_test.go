@@ -10,7 +10,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
-func TestControlsSurviveTheItem(t *testing.T) {
+func TestControlsRoundTrip(t *testing.T) {
 	at := time.UnixMilli(1764554400123).UTC()
 	for _, p := range []Pause{
 		{ID: "a", At: at},
@@ -27,7 +27,7 @@ func TestControlsSurviveTheItem(t *testing.T) {
 	}
 }
 
-func TestPauseEndsAtItsTime(t *testing.T) {
+func TestPauseExpiry(t *testing.T) {
 	now := time.UnixMilli(1764554400123).UTC()
 	for name, c := range map[string]struct {
 		p    Pause
@@ -44,7 +44,7 @@ func TestPauseEndsAtItsTime(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoPauseIsAnErrorAndNotTheLackOfOne(t *testing.T) {
+func TestPausedRejectsMalformedValue(t *testing.T) {
 	m := func(m map[string]types.AttributeValue) types.AttributeValue {
 		return &types.AttributeValueMemberM{Value: m}
 	}
@@ -65,11 +65,11 @@ func TestWhatIsNoPauseIsAnErrorAndNotTheLackOfOne(t *testing.T) {
 		t.Errorf("%+v, %v, %v", p, on, err)
 	}
 	if p, on, err := Paused(m(map[string]types.AttributeValue{KeyUntil: attribute.Number(now.UnixMilli())}), now); err != nil || on {
-		t.Errorf("one without an id that is over: %+v, %v, %v", p, on, err)
+		t.Errorf("expired pause without an ID: %+v, %v, %v", p, on, err)
 	}
 }
 
-func TestEndOfAPauseIsComparedAsDynamoDBCompares(t *testing.T) {
+func TestPauseExpiryMatchesDynamoDBComparison(t *testing.T) {
 	now := time.UnixMilli(1764554400123).UTC()
 	for until, on := range map[string]bool{
 		"1764554400122.5": false, "1764554400123": false, "1764554400123.0": false, "1.764554400123e12": false, "-1": false, "-1e125": false, "0.5": false,
@@ -86,7 +86,7 @@ func TestEndOfAPauseIsComparedAsDynamoDBCompares(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoStopIsAnError(t *testing.T) {
+func TestReadStopRejectsMalformedValue(t *testing.T) {
 	if s, err := ReadStop(nil); err != nil || s != (Stop{}) {
 		t.Errorf("%+v, %v", s, err)
 	}

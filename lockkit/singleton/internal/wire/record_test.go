@@ -61,7 +61,7 @@ func TestRecordKeepsTheLogStreamWhereItFits(t *testing.T) {
 	}
 }
 
-func TestReadRecordTakesWhateverIsThere(t *testing.T) {
+func TestReadRecordToleratesMalformedValues(t *testing.T) {
 	for _, v := range []types.AttributeValue{
 		nil, attribute.String("x"), &types.AttributeValueMemberM{}, &types.AttributeValueMemberNULL{Value: true},
 		&types.AttributeValueMemberM{Value: map[string]types.AttributeValue{KeyOwner: attribute.Number(1), KeyRunTick: attribute.String("x")}},
@@ -78,7 +78,7 @@ func TestReadRecordTakesWhateverIsThere(t *testing.T) {
 	}
 }
 
-func TestCutKeepsRunesWhole(t *testing.T) {
+func TestTruncateKeepsRunesWhole(t *testing.T) {
 	for range 1000 {
 		b := make([]byte, rand.IntN(200))
 		for i := range b {
