@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/events/bus"
@@ -28,6 +29,8 @@ type App struct {
 	// Logger writes the lines that metric filters match. It always writes JSON to standard
 	// output. Records logged with the handler's context include the request ID.
 	Logger *slog.Logger
+	// AWS configures clients for other services.
+	AWS aws.Config
 }
 
 // Load builds an App from the environment without sending a request. Pass the client from
@@ -47,6 +50,7 @@ func load(lookup func(string) (string, bool), client *dynamodb.Client, own []Var
 	if err != nil {
 		return nil, err
 	}
+	app.AWS = cfg
 	if app.Locks, err = lockkit.New(client, s.lockTable, append(s.lockOptions(), locks...)...); err != nil {
 		return nil, fmt.Errorf("wiring: %w", err)
 	}
