@@ -195,7 +195,7 @@ func TestDatesActionsStartAndStop(t *testing.T) {
 	p, ctx := opened(t, monthly(t, "never"))
 	year := page.Action{Do: "dates", Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"}
 	release := held(ctx, t, p, func() error { return p.do(ctx, year) })
-	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), "played already") {
+	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), errBusy(invoices.Name).Error()) {
 		t.Errorf("concurrent simulation: %v", err)
 	}
 	if err := p.do(ctx, page.Action{Do: "stop", Job: invoices.Name}); err != nil {
@@ -220,7 +220,7 @@ func TestDatesActionsStartAndStop(t *testing.T) {
 	}
 	p.job(invoices.Name).dates.awaitIdle(ctx)
 	year.To = "2024-12-31"
-	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), "--to is 2024-12-31") {
+	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), "--to 2024-12-31") {
 		t.Error(err)
 	}
 	for n := range 2 { // each action advances to the following tick
@@ -327,7 +327,7 @@ func TestDatesRejectsInvalidRange(t *testing.T) {
 		{"2026-01-01", "", "expected --from and --to"},
 		{"2026-01-01", "2026-02-30", `--to: invalid time "2026-02-30"`},
 		{"1969-12-30", "2026-01-01", "1969-12-30 to 2026-01-01: schedules support the years 1970 to 2199"},
-		{"2026-01-02", "2026-01-01", "--to is 2026-01-01"},
+		{"2026-01-02", "2026-01-01", "--to 2026-01-01"},
 	} {
 		if _, err := (Dates{test.from, test.to}).ticks(invoices); (err == nil) != (test.err == "") || err != nil && !strings.Contains(err.Error(), test.err) {
 			t.Errorf("%+v: %v", test, err)

@@ -126,7 +126,7 @@ func TestRepeatSimulatedDate(t *testing.T) {
 		t.Fatal(err)
 	}
 	for { // the simulation ends shortly after its last run
-		if err = p.do(ctx, page.Action{Do: "again", Run: first.ID}); err == nil || !strings.Contains(err.Error(), "played already") {
+		if err = p.do(ctx, page.Action{Do: "again", Run: first.ID}); err == nil || !strings.Contains(err.Error(), errBusy(invoices.Name).Error()) {
 			break
 		}
 		time.Sleep(time.Millisecond)
