@@ -11,8 +11,8 @@ import (
 	"github.com/solotick/solotick/internal/version"
 )
 
-// JobsOf returns where the jobs are that a CDK app deploys, if that is a module of its own below
-// theirs, as in the repositories of `solotick new`; "": the module in this folder is no such app.
+// JobsOf returns the directory of the jobs module that the CDK app in folder deploys. It
+// recognizes the nested module that `solotick new` creates, and returns "" for anything else.
 func JobsOf(folder string) string {
 	above := moduleRoot(filepath.Dir(folder))
 	if above == "" || above == folder {
@@ -21,7 +21,7 @@ func JobsOf(folder string) string {
 	app, err := readModule(folder)
 	jobs, aboveErr := readModule(above)
 	if err != nil || aboveErr != nil || jobs.Module == nil {
-		return "" // go says what is wrong
+		return "" // the go command reports the error
 	}
 	requires := func(path string) bool {
 		return slices.ContainsFunc(app.Require, func(r *modfile.Require) bool { return r.Mod.Path == path || strings.HasPrefix(r.Mod.Path, path+"/") })

@@ -23,10 +23,9 @@ import (
 	"github.com/solotick/solotick/internal/version"
 )
 
-// moduleJobs builds the programs of the module, and has the jobs among them describe themselves
-// where they are other ones than before. One that does not compile has a note in the place of a
-// description. Jobs that keep their names come first: a copy of a job's folder does not take its
-// name away.
+// moduleJobs builds the module's programs and describes any that changed. A program that does
+// not compile gets a note instead of a description. Jobs with unchanged names come first, so
+// that a copy of a job's directory cannot take the original's name.
 func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 	found, jobs, err := l.findPackages(ctx)
 	if err != nil {
@@ -34,7 +33,7 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 	}
 	first := l.current == nil
 	if first {
-		// The folder of a module, and not its path, which several checkouts have in common.
+		// Key the cache by directory, because several checkouts can share a module path.
 		module := found[0].Module
 		if err := l.lockDir(path.Base(module.Path), module.Dir); err != nil {
 			return nil, err
@@ -60,7 +59,7 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 		case l.canStart(binary):
 			changed = append(changed, p)
 		case first && p.named:
-			return nil, fmt.Errorf("%s is not started, because it is no job: it does not call solotick.Start", p.name)
+			return nil, fmt.Errorf("%s is not a job: it does not call solotick.Start", p.name)
 		}
 	}
 	if first && changed == nil && !l.hasCommands {
@@ -80,29 +79,29 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 	return jobs, nil
 }
 
-// canStart reports whether a program can get to the call of Start: the linker leaves out what a
-// program cannot get to, and keeps the names of all the rest. It tells a job that makes the call
-// through a package of its own from a program that the user named by mistake.
+// canStart reports whether a binary contains the Start symbol, which the linker drops if it is
+// unreachable. This distinguishes a job that calls Start indirectly from a program that the
+// user named by mistake.
 func (l *loader) canStart(binary []byte) bool {
 	return bytes.Contains(binary, []byte("\x00"+l.startPackage+".Start\x00"))
 }
 
-const noFolder = "no folder to keep the programs in: %w"
+const cacheDirError = "cannot create the build cache directory: %w"
 
-// cache is the folder for what is kept of all modules.
+// cache returns the cache directory shared by all modules.
 func (l *loader) cache() (string, error) {
 	if l.Cache != "" {
 		return l.Cache, nil
 	}
 	user, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf(noFolder, err)
+		return "", fmt.Errorf(cacheDirError, err)
 	}
 	return filepath.Join(user, "solotick", "programs"), nil
 }
 
-// keep writes a file that is the same for all modules, and returns its path. Each version of it
-// has its own, because a process of another solotick may be about to read it.
+// keep writes a file to the shared cache and returns its path. Each version has a separate
+// path, because another solotick process may be using an older version.
 func (l *loader) keep(name string, content []byte) (string, error) {
 	cache, err := l.cache()
 	if err != nil {
@@ -113,11 +112,11 @@ func (l *loader) keep(name string, content []byte) (string, error) {
 		return path, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return "", fmt.Errorf(noFolder, err)
+		return "", fmt.Errorf(cacheDirError, err)
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), name)
 	if err != nil {
-		return "", fmt.Errorf(noFolder, err)
+		return "", fmt.Errorf(cacheDirError, err)
 	}
 	_, err = file.Write(content)
 	if err = errors.Join(err, file.Close()); err == nil {
@@ -126,9 +125,9 @@ func (l *loader) keep(name string, content []byte) (string, error) {
 	return path, err
 }
 
-// lockDir takes a folder in the cache for the programs of a module, or of a folder, and for
-// their logs. It stays, so that Go links again only what has changed. Another process that works
-// on the same module takes the next one; the system gives back what a killed process had.
+// lockDir locks a cache directory for a project's binaries and logs. The directory persists so
+// that Go relinks only changed binaries. If another process has locked it, lockDir tries the
+// next numbered directory. The OS releases the lock if this process is killed.
 func (l *loader) lockDir(name, root string) error {
 	cache, err := l.cache()
 	if err != nil {
@@ -137,11 +136,11 @@ func (l *loader) lockDir(name, root string) error {
 	for n := 1; ; n++ {
 		dir := filepath.Join(cache, fmt.Sprintf("%s-%.4x", name, sha256.Sum256([]byte(root))), strconv.Itoa(n))
 		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return fmt.Errorf(noFolder, err)
+			return fmt.Errorf(cacheDirError, err)
 		}
 		lock, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o600)
 		if err != nil {
-			return fmt.Errorf(noFolder, err)
+			return fmt.Errorf(cacheDirError, err)
 		}
 		free, err := local.TryLock(lock)
 		if free {
@@ -155,10 +154,10 @@ func (l *loader) lockDir(name, root string) error {
 	}
 }
 
-// build builds packages. The error is the compiler's where there is no program to go on with.
+// build compiles packages. It returns the compiler's error only if no usable program remains.
 func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken []program, err error) {
-	// One command builds a round: of two programs of the same name, Go would keep one without a
-	// word.
+	// Build same-named programs in separate rounds. A single go build would silently keep only
+	// one of them.
 	var rounds [][]goPackage
 	sameName := map[string]int{}
 	for _, p := range packages {
@@ -169,18 +168,18 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 		rounds[sameName[name]] = append(rounds[sameName[name]], p)
 		sameName[name]++
 	}
-	var faults []error
+	var errs []error
 	for i, round := range rounds {
 		folder := filepath.Join(l.dir, strconv.Itoa(i+1))
 		together := l.compile(ctx, folder, round...)
 		for _, p := range round {
-			if together != nil { // perhaps not because of this one
+			if together != nil { // another package may have caused the failure
 				if err := l.compile(ctx, folder, p); err != nil {
-					broken, faults = append(broken, brokenProgram(p.ImportPath, err)), append(faults, err)
+					broken, errs = append(broken, brokenProgram(p.ImportPath, err)), append(errs, err)
 					continue
 				}
 			}
-			// A folder of its own, which stays the same when other jobs come and go.
+			// Use a directory per package, so that its path is stable as jobs are added and removed.
 			own, name := fmt.Sprintf("%.4x", sha256.Sum256([]byte(p.ImportPath))), executable(p.ImportPath)
 			built = append(built, program{
 				name: p.ImportPath, named: p.named(), dir: p.Dir, about: packagePreamble.ReplaceAllString(p.Doc, ""),
@@ -192,18 +191,18 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 		return nil, nil, context.Cause(ctx)
 	}
 	if built == nil && l.current == nil && !l.hasCommands {
-		return nil, nil, errors.Join(faults...)
+		return nil, nil, errors.Join(errs...)
 	}
 	return built, broken, nil
 }
 
-// packagePreamble is how Go's package comments begin, which says nothing about the job.
+// packagePreamble matches the conventional opening of a package comment.
 var packagePreamble = regexp.MustCompile(`^(Command \S+|Package main) `)
 
 func (l *loader) compile(ctx context.Context, folder string, packages ...goPackage) error {
-	// Without the state of the repository, a commit changes no program.
+	// Omit VCS stamping so that a commit does not change the binaries.
 	args := []string{"build", "-buildvcs=false", "-ldflags=-s -w"}
-	if l.Debug { // what others have written is built once, and stays optimised
+	if l.Debug { // dependencies stay optimized, which reuses the build cache
 		args[2] = "-gcflags=" + l.module.Path + "/...=-N -l"
 	}
 	args = append(args, "-o", folder+string(filepath.Separator), "--")
@@ -216,7 +215,7 @@ func (l *loader) compile(ctx context.Context, folder string, packages ...goPacka
 
 var majorVersion = regexp.MustCompile(`^v([2-9]|[1-9][0-9]+)$`)
 
-// executable is the name that Go gives a package's program.
+// executable returns the binary name that go build uses for a package.
 func executable(importPath string) string {
 	if dir, last := path.Split(importPath); dir != "" && majorVersion.MatchString(last) {
 		return path.Base(dir)
@@ -224,8 +223,8 @@ func executable(importPath string) string {
 	return path.Base(importPath)
 }
 
-// read returns the program that was built last, and reports whether it is the one that runs: Go
-// touches what is up to date.
+// read returns the latest build and reports whether it is already installed. It compares
+// contents because go build updates the modification time of an unchanged binary.
 func (p *program) read() (binary []byte, isInstalled bool, err error) {
 	if binary, err = os.ReadFile(p.built); err != nil {
 		return nil, false, err
@@ -237,8 +236,8 @@ func (p *program) read() (binary []byte, isInstalled bool, err error) {
 	return binary, bytes.Equal(binary, installed), nil
 }
 
-// install has the next process run the program that was built last, and reports whether it is
-// another one than before. A process that runs the former keeps it.
+// install makes new processes use the latest build, and reports whether the binary changed.
+// Running processes keep the old binary.
 func (p *program) install() (changed bool, err error) {
 	if p.installed == "" {
 		return false, nil
@@ -250,34 +249,33 @@ func (p *program) install() (changed bool, err error) {
 	next := p.installed + ".next"
 	err = os.MkdirAll(filepath.Dir(next), 0o700)
 	if err == nil {
-		err = os.WriteFile(next, binary, 0o755) //nolint:gosec // a program
+		err = os.WriteFile(next, binary, 0o755) //nolint:gosec // must be executable
 	}
 	if err == nil {
 		err = os.Rename(next, p.installed)
 	}
 	if err != nil {
-		_ = os.Remove(next) // a full disk needs the room
+		_ = os.Remove(next) // free the space in case the disk is full
 	}
 	return err == nil, err
 }
 
-// newerRelease warns of a function that is built with a later release than the tool that plays
-// it, which may not know what the function says; "": none is.
+// newerRelease returns a warning if a function was built with a newer solotick release than
+// the CLI, and "" otherwise.
 func newerRelease(functions []Function, own string) string {
 	for _, f := range functions {
 		info, err := buildinfo.ReadFile(f.Bootstrap)
 		if err != nil {
-			continue // in another language
+			continue // not a Go binary
 		}
 		if of := version.Of(info, version.Module); version.Older(own, of) {
-			return fmt.Sprintf("This solotick is %s, and %s is built with %s, which it may not know all of: type go install %s/cmd/solotick@%s", own, f.Spec.Name, of, version.Module, of)
+			return fmt.Sprintf("This solotick is %s, but %s is built with %s. To upgrade, run: go install %s/cmd/solotick@%s", own, f.Spec.Name, of, version.Module, of)
 		}
 	}
 	return ""
 }
 
-// logSlow says what is going on if it goes on for a second, until the function that it returns
-// is called.
+// logSlow logs a progress message unless done is called within one second.
 func (l *loader) logSlow(what string) (done func()) {
 	if l.Log == nil {
 		return func() {}

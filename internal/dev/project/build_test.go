@@ -8,8 +8,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// A job of a later release may say what this program does not know.
-func TestAJobOfALaterReleaseIsNoted(t *testing.T) {
+func TestNewerReleaseWarning(t *testing.T) {
 	root := module(t, map[string]string{
 		"go.mod":             "module example.com/shop\n\ngo 1.26\n\nrequire github.com/solotick/solotick v0.9.0\n",
 		"vendor/modules.txt": "# github.com/solotick/solotick v0.9.0\n## explicit; go 1.26\ngithub.com/solotick/solotick\n",
@@ -26,7 +25,7 @@ func TestAJobOfALaterReleaseIsNoted(t *testing.T) {
 		"v0.9.4": "", "v0.10.0": "", "": "",
 	} {
 		if got := newerRelease(functions, own); !strings.HasSuffix(got, want) || (want == "") != (got == "") {
-			t.Errorf("%q says %q, expected %q", own, got, want)
+			t.Errorf("CLI version %q: got %q, want %q", own, got, want)
 		}
 	}
 }

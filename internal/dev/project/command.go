@@ -25,14 +25,14 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Runtime is what runs a function that is written in another language than Go.
+// Runtime describes how to run a non-Go function.
 type Runtime struct {
-	Language string   // as people write it, such as Python
-	Command  []string // starts the language's runtime client, by its path
+	Language string   // display name, such as Python
+	Command  []string // runtime client path and arguments
 	Handler  string
-	Folder   string // with the function's files
-	Fence    string // the value of SOLOTICK_FENCE; "": the function's writes go their own way
-	// Event is what the function finds in each event beside the tick; nil: nothing.
+	Folder   string // code directory
+	Fence    string // value of SOLOTICK_FENCE; empty if writes are not fenced
+	// Event holds optional fields to add to each tick event.
 	Event map[string]any
 	// Adopted is set if the function keeps its own trigger, event and response.
 	Adopted *Adopted
@@ -52,11 +52,10 @@ func (f Function) Input(tick []byte) ([]byte, error) {
 	return manifest.Job{Event: f.Runtime.Event}.Input(tick)
 }
 
-// WrapperCommand is the first argument by which a [Options.Wrapper] knows that the others
-// are a Runtime's command.
+// WrapperCommand is the subcommand of [Options.Wrapper]. A Runtime's command follows it.
 const WrapperCommand = "wrapper"
 
-// The clients that AWS has made for its own runtimes, and what installs them.
+// AWS's runtime interface clients.
 const (
 	pythonClient = "awslambdaric"
 	nodeClient   = "aws-lambda-ric"
@@ -67,15 +66,16 @@ var installs = map[string]string{
 	"node":       "install Node.js 20 or newer",
 }
 
-// nodeStandIn does what the client for Node.js does, which few have: it is compiled for minutes.
+// builtinNodeClient replaces AWS's Node.js client, which takes minutes to compile and is
+// rarely installed.
 //
 //go:embed node/client.mjs
-var nodeStandIn []byte
+var builtinNodeClient []byte
 
-// languages are known by how their programs, and Lambda's runtimes, begin.
+// languages identifies a language by the prefix of an executable or Lambda runtime name.
 var languages = []struct {
 	prefix, name string
-	client       []string // starts the handler that follows; nil: it is not the same everywhere
+	client       []string // takes the handler as its next argument; nil if there is no standard command
 }{
 	{"python", "Python", []string{"python3", "-m", pythonClient}},
 	{"node", "Node.js", []string{nodeClient}},
@@ -85,8 +85,8 @@ var languages = []struct {
 	{"dotnet", ".NET", nil},
 }
 
-// languageOf is that of a program or of one of Lambda's runtimes, such as python3.12, with what
-// starts a handler of it. An unknown one is named as it is.
+// languageOf returns the language and runtime client for an executable or a Lambda runtime
+// such as python3.12. An unknown name is returned as the language.
 func languageOf(name string) (language string, client []string) {
 	for _, l := range languages {
 		if strings.HasPrefix(name, l.prefix) {
@@ -96,13 +96,12 @@ func languageOf(name string) (language string, client []string) {
 	return name, nil
 }
 
-// command is a job in another language than Go: what starts the language's runtime client,
-// with the handler as its last word.
+// command is a non-Go job. Its command line starts a runtime client and ends with the handler.
 type command struct {
 	spec    job.Spec
 	words   []string       // nil if the runtime client is unknown
 	typed   bool           // from --command
-	folder  string         // with the function's files
+	folder  string         // code directory
 	code    schema.Wrapped // from the template, if any
 	event   map[string]any
 	adopted *Adopted
@@ -117,15 +116,15 @@ func (c command) named(name string) bool {
 
 const wantCommand = "expected NAME=COMMAND or FILE=COMMAND, such as functions/digest/job.json=python3 -m awslambdaric app.handler"
 
-// parseCommand reads what was typed behind --command. In the place of the job's name may stand
-// the file with its numbers, in whose folder the function is then.
+// parseCommand parses a --command value. The part before "=" is either a job name or a
+// settings file. A settings file also selects the code directory.
 func parseCommand(text string) (c command, err error) {
 	of, line, _ := strings.Cut(text, "=")
 	if of = strings.TrimSpace(of); of == "" || strings.TrimSpace(line) == "" {
-		return c, fmt.Errorf("--command is %q: %s", text, wantCommand)
+		return c, fmt.Errorf("invalid --command %q: %s", text, wantCommand)
 	}
 	if c.words, err = shellwords.Parse(line); err != nil || len(c.words) == 0 {
-		return c, fmt.Errorf("--command has %q, whose quotes do not end, or which is more than one command: %s", line, wantCommand)
+		return c, fmt.Errorf("invalid --command %q: unclosed quote or multiple commands; %s", line, wantCommand)
 	}
 	c.spec.Name, c.typed = of, true
 	if filepath.Ext(of) == ".json" {
@@ -140,11 +139,11 @@ func parseCommand(text string) (c command, err error) {
 	return c, err
 }
 
-// readSpec reads the file with a job's numbers.
+// readSpec reads a job's settings file.
 func readSpec(path string) (spec job.Spec, err error) {
 	err = readFile(path, func(text []byte) (err error) {
 		if err := json.Unmarshal(text, new(any)); err != nil {
-			return fmt.Errorf("it is no JSON, %w", textfile.JSONFault(string(text), err))
+			return fmt.Errorf("invalid JSON: %w", textfile.JSONFault(string(text), err))
 		}
 		spec, err = describe.DecodeSpec(spec, string(text))
 		return err
@@ -154,14 +153,14 @@ func readSpec(path string) (spec job.Spec, err error) {
 
 // readCommands combines --command with the templates' functions. A command's own settings win.
 func (in *input) readCommands(o Options) error {
-	var faults []error
+	var errs []error
 	all := map[string]command{}
 	for _, text := range o.Commands {
 		c, err := parseCommand(text)
 		if _, twice := all[c.spec.Name]; twice && err == nil {
-			err = fmt.Errorf("--command has the job %s twice: leave one out, or give it another name", c.spec.Name)
+			err = fmt.Errorf("--command defines job %s twice: remove or rename one", c.spec.Name)
 		}
-		faults = append(faults, err)
+		errs = append(errs, err)
 		all[c.spec.Name] = c
 	}
 	inGo := o.Folder != "" || checkInModule() == nil
@@ -194,10 +193,10 @@ func (in *input) readCommands(o Options) error {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		in.commands = append(in.commands, in.applyTriggers(all[name], o)...)
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
-// deployedCommand is the command that Lambda has for a function of a template.
+// deployedCommand returns the command that Lambda would run for a template's function.
 func deployedCommand(name string, j schema.Job) command {
 	c := command{spec: j.Spec, folder: j.Wrapped.Code, err: j.Wrapped.Err}
 	c.spec.Name = name
@@ -207,8 +206,8 @@ func deployedCommand(name string, j schema.Job) command {
 	return c
 }
 
-// commands makes programs of the commands among the packages that the user has named, or of
-// all. A note says why one is left out.
+// commands returns a program for each command that matches the package patterns. A command
+// that cannot run gets a note with the reason.
 func (l *loader) commands(ctx context.Context) (all []program) {
 	for _, c := range l.input.commands {
 		if len(l.Packages) > 0 && !slices.ContainsFunc(l.Packages, func(pattern string) bool { return matchesFolder(pattern, c.folder) }) {
@@ -217,10 +216,10 @@ func (l *loader) commands(ctx context.Context) (all []program) {
 		p := program{name: c.spec.Name, dir: c.folder, built: l.Wrapper, files: snapshot{}}
 		p.files.addFunction(c)
 		p.selected = c.named(l.Only)
-		if l.Only == "" || p.selected { // the others need not be able to run
+		if l.Only == "" || p.selected { // check only the runtimes that will be used
 			var err error
 			if p.runtime, err = l.findRuntime(ctx, c); err != nil {
-				p.note = fmt.Sprintf("%s is left out: %v", c.spec.Name, err)
+				p.note = fmt.Sprintf("%s is skipped: %v", c.spec.Name, err)
 			}
 		}
 		if p.note == "" {
@@ -231,15 +230,15 @@ func (l *loader) commands(ctx context.Context) (all []program) {
 	return all
 }
 
-// matchesFolder reports whether a folder is among the packages of a pattern.
+// matchesFolder reports whether a package pattern matches a directory.
 func matchesFolder(pattern, folder string) bool {
 	root, below := strings.CutSuffix(pattern, "...")
 	root, err := filepath.Abs(root)
 	return err == nil && (root == folder || below && strings.HasPrefix(folder, strings.TrimSuffix(root, "/")+"/"))
 }
 
-// wantsPackages reports whether the job may also be a program of the module. It leaves out of
-// the packages the folders that have a command and no Go file.
+// wantsPackages reports whether Go packages must also be searched. It removes directories that
+// have a command but no Go files from the package list.
 func (l *loader) wantsPackages(commands []program) bool {
 	if slices.ContainsFunc(commands, func(p program) bool { return p.selected }) {
 		return false
@@ -250,14 +249,14 @@ func (l *loader) wantsPackages(commands []program) bool {
 	}
 	l.goPackages = slices.DeleteFunc(slices.Clone(l.Packages), func(pattern string) bool {
 		return slices.ContainsFunc(commands, func(p program) bool {
-			programs, _ := filepath.Glob(filepath.Join(p.dir, "*.go")) // a folder with a strange name may have none
+			programs, _ := filepath.Glob(filepath.Join(p.dir, "*.go")) // a directory name that is an invalid pattern matches nothing
 			return !strings.HasSuffix(pattern, "...") && matchesFolder(pattern, p.dir) && programs == nil
 		})
 	})
 	return len(l.goPackages) > 0
 }
 
-// findRuntime finds what a command needs on this machine. The error says what to install.
+// findRuntime locates a command's runtime. The error says what to install.
 func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 	if err := errors.Join(c.err, l.findCode(&c)); err != nil {
 		if c.adopted != nil { // report everything in one pass
@@ -273,7 +272,7 @@ func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 	if err != nil && name == nodeClient {
 		name = "node"
 		if program, err = findProgram(name, search); err == nil {
-			client, err := l.keep("client.mjs", nodeStandIn)
+			client, err := l.keep("client.mjs", builtinNodeClient)
 			if err != nil {
 				return nil, err
 			}
@@ -284,7 +283,7 @@ func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("there is no program %s: %s", name, cmp.Or(installs[name], "install it, or name another one by --command"))
+		return nil, fmt.Errorf("cannot find executable %s: %s", name, cmp.Or(installs[name], "install it, or choose another with --command"))
 	}
 	words := withInterpreter(program, search)
 	if slices.Contains(c.words, pythonClient) && !l.hasPythonClient(ctx, words) {
@@ -298,7 +297,8 @@ func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 	}, nil
 }
 
-// hasPythonClient reports whether a Python has the runtime client, and remembers it if so.
+// hasPythonClient reports whether an interpreter has the runtime client. It caches positive
+// results.
 func (l *loader) hasPythonClient(ctx context.Context, python []string) bool {
 	key := strings.Join(python, " ")
 	if l.pythons[key] {
@@ -316,8 +316,8 @@ func (l *loader) hasPythonClient(ctx context.Context, python []string) bool {
 	return true
 }
 
-// findProgram finds a program as people do who work in a folder: by its path from there, among
-// what is installed for the project, or as the shell does.
+// findProgram resolves an executable as a path relative to folder, in the project's installed
+// tools, or on the PATH.
 func findProgram(name, folder string) (string, error) {
 	if strings.Contains(name, "/") {
 		if !filepath.IsAbs(name) {
@@ -339,8 +339,8 @@ func findProgram(name, folder string) (string, error) {
 	return filepath.Abs(path)
 }
 
-// withInterpreter is a program behind its interpreter, if that is looked for in the PATH:
-// Lambda's has only the system's.
+// withInterpreter prepends a script's interpreter if the shebang would search the PATH. The
+// function's PATH contains only system directories.
 func withInterpreter(program, folder string) []string {
 	file, err := os.Open(program)
 	if err != nil {
@@ -348,7 +348,7 @@ func withInterpreter(program, folder string) []string {
 	}
 	defer file.Close()
 	begin := make([]byte, 128)
-	n, _ := file.Read(begin) // an empty one fails when it is started
+	n, _ := file.Read(begin) // an empty file fails later, at startup
 	first, _, _ := bytes.Cut(begin[:n], []byte("\n"))
 	if name, is := bytes.CutPrefix(first, []byte("#!/usr/bin/env ")); is {
 		if interpreter, err := findProgram(string(bytes.TrimSpace(name)), folder); err == nil {

@@ -13,13 +13,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// installed makes programs that a shell can find, and nothing else but the system's.
+// installed creates executables and limits the PATH to them and the system directories.
 func installed(t *testing.T, programs map[string]string) (folder string) {
 	t.Helper()
 	folder = t.TempDir()
 	write(t, folder, programs)
 	for name := range programs {
-		if err := os.Chmod(filepath.Join(folder, name), 0o755); err != nil { //nolint:gosec // to be started
+		if err := os.Chmod(filepath.Join(folder, name), 0o755); err != nil { //nolint:gosec // must be executable
 			t.Fatal(err)
 		}
 	}
@@ -27,7 +27,7 @@ func installed(t *testing.T, programs map[string]string) (folder string) {
 	return folder
 }
 
-// elsewhere is a repository without Go.
+// elsewhere creates a project without a Go module.
 func elsewhere(t *testing.T, files map[string]string) (root string) {
 	t.Helper()
 	root, err := filepath.EvalSymlinks(t.TempDir())
@@ -41,7 +41,7 @@ func elsewhere(t *testing.T, files map[string]string) (root string) {
 
 const digest = `{"name": "digest", "schedule": "rate(1 hour)", "lease": "10s"}`
 
-func TestAJobInAnotherLanguageNeedsNoGo(t *testing.T) {
+func TestCommandLoadsWithoutGo(t *testing.T) {
 	programs := installed(t, map[string]string{"python3": "#!/bin/sh\n", "snake": "#!/usr/bin/env python3\n"})
 	root := elsewhere(t, map[string]string{"digest/job.json": digest})
 	for typed, want := range map[string]Function{
@@ -67,12 +67,12 @@ func TestAJobInAnotherLanguageNeedsNoGo(t *testing.T) {
 			t.Errorf("%s: got %+v, expected %+v", typed, r, want.Runtime)
 		}
 		if len(p.Notes) > 0 || len(p.Problems) > 0 || p.Logs == "" {
-			t.Errorf("%s: notes %q, wrong %q, logs in %q", typed, p.Notes, p.Problems, p.Logs)
+			t.Errorf("%s: notes %q, problems %q, logs in %q", typed, p.Notes, p.Problems, p.Logs)
 		}
 	}
 }
 
-func TestWhatIsMissingForALanguageIsSaid(t *testing.T) {
+func TestCommandReportsMissingRuntime(t *testing.T) {
 	t.Setenv("PATH", installed(t, map[string]string{"python3": "#!/bin/sh\nexit 1\n", "sound": "#!/bin/sh\n"}))
 	elsewhere(t, map[string]string{"cdk.out/acme.template.json": `{"Resources":{
 		"J":{"Type":"AWS::Lambda::Function","Properties":{"Runtime":"java21","Handler":"a.B","Code":{"S3Key":"ab.zip"},"Environment":{"Variables":{"AWS_LAMBDA_EXEC_WRAPPER":"/opt/solotick","SOLOTICK_SPEC":"{\"name\": \"invoices\"}"}}}},
@@ -84,28 +84,27 @@ func TestWhatIsMissingForALanguageIsSaid(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{
-		"digest is left out: python3 has no module awslambdaric: pip install awslambdaric",
-		"export is left out: there is no program node: install Node.js 20 or newer",
+		"digest is skipped: python3 has no module awslambdaric: pip install awslambdaric",
+		"export is skipped: cannot find executable node: install Node.js 20 or newer",
 		"--command 'in-bucket=python3 -m awslambdaric a.b'",
 		"runtime.api.client.AWSLambda a.B'",
-		"other is left out: there is no program bin/other: install it, or name another one by --command",
+		"other is skipped: cannot find executable bin/other: install it, or choose another with --command",
 	}
 	if !slices.EqualFunc(p.Problems, want, strings.HasSuffix) || len(p.Functions) != 1 {
 		t.Errorf("got %q\nexpected %q, and one job of %d", p.Problems, want, len(p.Functions))
 	}
 	if _, err := load(t, Options{Only: "digest", Commands: []string{"digest=python3 -m awslambdaric app.handler"}}); !errors.Is(err, ErrNoJob) || err.Error() != want[0] {
-		t.Errorf("the only one: %v", err)
+		t.Errorf("with Only: %v", err)
 	}
 }
 
-// Few have AWS's client for Node.js, which has to be compiled. Ours takes its place, and not that
-// of one that is there.
-func TestNodeNeedsNothingButItself(t *testing.T) {
+// The built-in Node.js client is used only if AWS's client is not installed.
+func TestNodeFallsBackToBuiltinClient(t *testing.T) {
 	programs := installed(t, map[string]string{"node": "#!/bin/sh\n"})
 	elsewhere(t, nil)
 	o, cache := Options{Commands: []string{"export=aws-lambda-ric src/app.handler"}}, t.TempDir()
 	o.Cache = cache
-	for range 2 { // the second finds the file
+	for range 2 { // the second load uses the cached file
 		p, err := load(t, o)
 		if err != nil {
 			t.Fatal(err)
@@ -114,31 +113,31 @@ func TestNodeNeedsNothingButItself(t *testing.T) {
 		if len(r.Command) != 3 || r.Command[0] != programs+"/node" || !strings.HasPrefix(r.Command[1], cache) || r.Command[2] != "src/app.handler" || r.Language != "Node.js" {
 			t.Fatalf("got %+v", r)
 		}
-		if client, err := os.ReadFile(r.Command[1]); err != nil || !bytes.Equal(client, nodeStandIn) {
-			t.Errorf("its client is %s, %v", client, err)
+		if client, err := os.ReadFile(r.Command[1]); err != nil || !bytes.Equal(client, builtinNodeClient) {
+			t.Errorf("client = %s, %v", client, err)
 		}
 	}
 	client := installed(t, map[string]string{"aws-lambda-ric": "#!/bin/sh\n"}) + "/aws-lambda-ric"
 	if p, err := load(t, o); err != nil || p.Functions[0].Runtime.Command[0] != client {
-		t.Errorf("beside AWS's client: %+v, %v", p, err)
+		t.Errorf("with AWS's client installed: %+v, %v", p, err)
 	}
 }
 
-func TestACommandThatIsNoneIsRefused(t *testing.T) {
+func TestLoadRejectsInvalidCommand(t *testing.T) {
 	elsewhere(t, map[string]string{"a.json": `{"lease": "long"}`, "b.json": `{}`, "c.json": digest, "d.json": "{\n\"name\": \"d\",\n}"})
 	for _, c := range []struct {
 		typed []string
 		want  string
 	}{
-		{[]string{"python3 app.py"}, `--command is "python3 app.py": expected NAME=COMMAND`},
-		{[]string{"=python3"}, `--command is "=python3"`},
-		{[]string{"digest= "}, `--command is "digest= "`},
-		{[]string{`digest=python3 "x`}, "whose quotes do not end"},
+		{[]string{"python3 app.py"}, `invalid --command "python3 app.py": expected NAME=COMMAND`},
+		{[]string{"=python3"}, `invalid --command "=python3"`},
+		{[]string{"digest= "}, `invalid --command "digest= "`},
+		{[]string{`digest=python3 "x`}, "unclosed quote"},
 		{[]string{"absent.json=python3"}, "absent.json: no such file"},
 		{[]string{"a.json=python3"}, `a.json: lease is "long", expected a duration such as "30s"`},
-		{[]string{"d.json=python3"}, "d.json: it is no JSON, line 3: remove the comma before }"},
+		{[]string{"d.json=python3"}, "d.json: invalid JSON: line 3: remove the comma before }"},
 		{[]string{"b.json=python3"}, "b.json has no name"},
-		{[]string{"c.json=python3", "digest=python3"}, "--command has the job digest twice"},
+		{[]string{"c.json=python3", "digest=python3"}, "--command defines job digest twice"},
 	} {
 		if _, err := load(t, Options{Commands: c.typed}); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: got %v\nexpected %s", c.typed, err, c.want)
@@ -146,9 +145,9 @@ func TestACommandThatIsNoneIsRefused(t *testing.T) {
 	}
 }
 
-// What Lambda has is played: the runtime's client, the handler, and the folder with the code.
-// A command that somebody types takes the place of that, and the template's numbers stay.
-func TestATemplateSaysWhatStartsAFunction(t *testing.T) {
+// The template supplies the runtime client, handler and code directory. --command overrides
+// those but keeps the template's settings.
+func TestTemplateSelectsRuntime(t *testing.T) {
 	programs := installed(t, map[string]string{"python3": "#!/bin/sh\n"})
 	root := elsewhere(t, map[string]string{
 		"cdk.out/asset.0ab1/app.py": "", ".venv/bin/own": "",
@@ -158,7 +157,7 @@ func TestATemplateSaysWhatStartsAFunction(t *testing.T) {
 				"Environment":{"Variables":{"STOCK":{"Ref":"Stock"},"SENDER":"shop@example.com","AWS_LAMBDA_EXEC_WRAPPER":"/opt/solotick","SOLOTICK_FENCE":"dynamodb","SOLOTICK_SPEC":"{\"name\": \"digest\", \"lease\": \"20s\"}"}}}},
 			"Ticks":{"Type":"AWS::Scheduler::Schedule","Properties":{"ScheduleExpression":"rate(2 hours)","Target":{"Arn":{"Fn::GetAtt":["Digest","Arn"]}}}}}}`,
 	})
-	if err := os.Chmod(".venv/bin/own", 0o755); err != nil { //nolint:gosec // to be started
+	if err := os.Chmod(".venv/bin/own", 0o755); err != nil { //nolint:gosec // must be executable
 		t.Fatal(err)
 	}
 	for typed, want := range map[string]Runtime{
@@ -180,15 +179,15 @@ func TestATemplateSaysWhatStartsAFunction(t *testing.T) {
 		if s := f.Spec; s.Schedule != "rate(2 hours)" || s.Lease != 5*time.Second || s.Timeout != 2*time.Minute || f.Env["STOCK"] != "stock" || len(f.Env) != 1 {
 			t.Errorf("%q: got %+v with %v", typed, s, f.Env)
 		}
-		if len(p.Notes) != 1 || !strings.HasPrefix(p.Notes[0], "digest has no SENDER here") {
+		if len(p.Notes) != 1 || !strings.HasPrefix(p.Notes[0], "digest has no SENDER locally") {
 			t.Errorf("%q: got the notes %q", typed, p.Notes)
 		}
 	}
 }
 
-// Before anything is deployed, a scheduled function is played as the job that it can become,
-// with what its schedule has in the event, and one that cannot become a job is told why.
-func TestAScheduledFunctionIsPlayedAsAJob(t *testing.T) {
+// A scheduled function runs locally with its schedule's input. A function that cannot run is
+// reported with the reason.
+func TestScheduledFunctionLoadsAsJob(t *testing.T) {
 	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
 	root := elsewhere(t, map[string]string{"reports/app.py": "", "template.yaml": `
 Globals: {Function: {Runtime: python3.13, Handler: app.handler, CodeUri: reports/}}
@@ -212,19 +211,18 @@ Resources:
 		t.Errorf("got %+v", p.Functions)
 	}
 	if input, err := f.Input([]byte(sampleEvent)); err != nil || string(input) != `{"of": "orders"}` {
-		t.Errorf("it gets %s, %v", input, err)
+		t.Errorf("Input = %s, %v", input, err)
 	}
 	if len(p.Problems) != 1 || !strings.HasPrefix(p.Problems[0], "Quick") || !strings.Contains(p.Problems[0], "6 seconds") {
 		t.Errorf("got %q", p.Problems)
 	}
 }
 
-// Nothing that is wrong with a Go job keeps anybody from the others, and a folder that is
-// named is played alone.
-func TestCommandsBesideTheJobsOfAModule(t *testing.T) {
+// A broken Go job does not block other jobs. Naming a directory loads only its job.
+func TestLoadCombinesCommandsAndGoJobs(t *testing.T) {
 	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
 	root := module(t, map[string]string{
-		"report/main.go":  says("", named("report")),
+		"report/main.go":  mainSource("", named("report")),
 		"digest/job.json": digest, "digest/app.py": "",
 	})
 	commands := []string{"digest/job.json=python3 app.handler"}
@@ -247,21 +245,21 @@ func TestCommandsBesideTheJobsOfAModule(t *testing.T) {
 		}
 	}
 	_, err := load(t, Options{Only: "absent", Commands: commands, Cache: cache})
-	if !errors.Is(err, ErrNoJob) || !strings.Contains(err.Error(), `no job is named "absent"; there is digest, report`) {
-		t.Errorf("a name that nobody has: %v", err)
+	if !errors.Is(err, ErrNoJob) || !strings.Contains(err.Error(), `no job is named "absent"; available: digest, report`) {
+		t.Errorf("unknown job name: %v", err)
 	}
 	write(t, root, map[string]string{"report/main.go": "package main\n\nimport \"example.com/shop/start\"\n\nfunc main() { start.Start(1) }\n"})
 	p, err := load(t, Options{Commands: commands, Cache: cache})
 	if err != nil || names(p) != "digest" || len(p.Problems) != 1 || !strings.Contains(p.Problems[0], "report does not compile") {
 		t.Fatalf("got %+v, %v", p, err)
 	}
-	write(t, root, map[string]string{"report/main.go": says("", named("report"))})
+	write(t, root, map[string]string{"report/main.go": mainSource("", named("report"))})
 	if c, jobs := after(t, p); jobs != "digest report" || c.Renewed != nil || c.Problems != nil {
-		t.Errorf("mended: got %s and %+v", jobs, c)
+		t.Errorf("after the fix: got %s and %+v", jobs, c)
 	}
 }
 
-func TestASavedFileOfAnotherLanguageIsInTheNextRun(t *testing.T) {
+func TestRebuildDetectsNonGoChanges(t *testing.T) {
 	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
 	root := elsewhere(t, map[string]string{"digest/job.json": digest, "digest/app.py": "one", "export/app.py": "one"})
 	p, err := load(t, Options{Commands: []string{"digest/job.json=python3 app.handler", "export=python3 export/app.handler"}})
@@ -279,12 +277,12 @@ func TestASavedFileOfAnotherLanguageIsInTheNextRun(t *testing.T) {
 	}
 	write(t, root, map[string]string{"digest/app.py": "the third"})
 	if _, jobs := after(t, alone); jobs != "digest" {
-		t.Errorf("the only one that was named: got %s", jobs)
+		t.Errorf("with Only: got %s", jobs)
 	}
 	if _, jobs := after(t, p); jobs != "digest export" {
 		t.Errorf("got %s", jobs)
 	}
-	for _, wrong := range [][2]string{ // of each only its own fault is told
+	for _, wrong := range [][2]string{ // each rebuild reports only the current error
 		{`"schedule": "hourly"`, `Schedule is "hourly"`},
 		{`"lease": "long"`, "expected a duration"},
 	} {
@@ -297,10 +295,10 @@ func TestASavedFileOfAnotherLanguageIsInTheNextRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c, jobs = after(t, p); jobs != "digest export" || len(c.Problems) != 1 || !strings.Contains(c.Problems[0], "open digest/job.json") || slices.Contains(c.Renewed, "digest") {
-		t.Errorf("without its folder: got %s and %+v", jobs, c)
+		t.Errorf("after deleting the directory: got %s and %+v", jobs, c)
 	}
 	write(t, root, map[string]string{"digest/job.json": `{"name": "digest", "schedule": "rate(3 hours)"}`})
 	if c, jobs = after(t, p); jobs != "digest export" || c.Problems != nil || c.Functions[0].Spec.Schedule != "rate(3 hours)" {
-		t.Errorf("mended: got %s and %+v", jobs, c)
+		t.Errorf("after the fix: got %s and %+v", jobs, c)
 	}
 }

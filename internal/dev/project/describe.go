@@ -19,7 +19,7 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/group"
 )
 
-// describeAll starts all programs at once, and has each say which job it is.
+// describeAll runs all programs concurrently to get their job descriptions.
 func (l *loader) describeAll(ctx context.Context, programs []program) error {
 	scratch, err := os.MkdirTemp("", "solotick-")
 	if err != nil {
@@ -43,8 +43,8 @@ func (l *loader) describeAll(ctx context.Context, programs []program) error {
 	return context.Cause(ctx)
 }
 
-// deadEndpoint is a port of this machine that closes each connection unread, so that a request
-// fails at once, and no other process can take it, until it is closed.
+// deadEndpoint listens on a local port and closes every connection, so requests fail
+// immediately. Listening also prevents other processes from taking the port.
 func deadEndpoint(ctx context.Context) (url string, closePort func(), err error) {
 	port, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -59,8 +59,8 @@ func deadEndpoint(ctx context.Context) (url string, closePort func(), err error)
 	return "http://" + port.Addr().String(), func() { _ = port.Close(); accepting.Wait() }, nil
 }
 
-// isolatedEnv is an environment in which a program reaches no AWS and knows no credentials,
-// with what the user gives it and nothing else of his shell.
+// isolatedEnv returns an environment without AWS access or credentials. It includes the
+// variables that the user passed explicitly and inherits nothing from the shell.
 func (l *loader) isolatedEnv(endpoint string) map[string]string {
 	env := map[string]string{}
 	for _, name := range []string{"PATH", "HOME", "TMPDIR", "USER", "LANG", "TZ"} {
@@ -69,7 +69,7 @@ func (l *loader) isolatedEnv(endpoint string) map[string]string {
 		}
 	}
 	maps.Copy(env, l.input.env)
-	// The endpoint of a single service is meant for the job's work.
+	// Service-specific endpoints are meant only for real runs.
 	maps.DeleteFunc(env, func(name, _ string) bool { return strings.HasPrefix(name, "AWS_ENDPOINT_URL_") })
 	maps.Copy(env, NoAccount())
 	env["AWS_ENDPOINT_URL"] = endpoint
@@ -77,12 +77,12 @@ func (l *loader) isolatedEnv(endpoint string) map[string]string {
 	return env
 }
 
-// NoAccount are the variables by which a program finds no credentials and no profile of the
-// user's, whatever AWS SDK it uses, and follows the endpoint that it is given.
+// NoAccount returns variables that hide the user's credentials and profiles from any AWS SDK,
+// and make the SDK honor the configured endpoint.
 func NoAccount() map[string]string {
 	return map[string]string{
 		"AWS_REGION":                          "us-east-1",
-		"AWS_DEFAULT_REGION":                  "us-east-1", // boto3 reads no other
+		"AWS_DEFAULT_REGION":                  "us-east-1", // boto3 ignores AWS_REGION
 		"AWS_ACCESS_KEY_ID":                   "local",
 		"AWS_SECRET_ACCESS_KEY":               "local",
 		"AWS_CONFIG_FILE":                     os.DevNull,
@@ -92,7 +92,7 @@ func NoAccount() map[string]string {
 	}
 }
 
-// specVariable tells a program of the lease that counts in the place of its own.
+// specVariable returns the variable that overrides a program's lease.
 func (l *loader) specVariable() map[string]string {
 	if l.Lease == 0 {
 		return nil
@@ -100,14 +100,13 @@ func (l *loader) specVariable() map[string]string {
 	return map[string]string{describe.Spec: fmt.Sprintf(`{"Lease":%d}`, l.Lease)}
 }
 
-// describe starts a program and ends it with all that it has started. It returns what the
-// program says, or else a note why it is left out. scratch is the beginning of the names of
-// two files.
+// describe runs a program and then kills its process group. It returns the job description, or
+// a note that explains the failure. scratch is the path prefix for two temporary files.
 func (l *loader) describe(ctx context.Context, p *program, scratch string, env map[string]string) (description *describe.Program, note string) {
 	answer := scratch + ".json"
-	output, err := os.Create(scratch + ".log") // a pipe would stay open in a child of the program
+	output, err := os.Create(scratch + ".log") // a child process could keep a pipe open
 	if err != nil {
-		return nil, fmt.Sprintf("%s is left out: %v", p.name, err)
+		return nil, fmt.Sprintf("%s is skipped: %v", p.name, err)
 	}
 	defer output.Close()
 	ctx, cancel := context.WithTimeout(ctx, l.describeTimeout)
@@ -121,7 +120,7 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	killAll := group.Own(cmd)
 	began := time.Now()
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Sprintf("%s is left out, because it cannot be started: %v; build it for this machine", p.name, err)
+		return nil, fmt.Sprintf("%s is skipped: cannot start the binary: %v; build it for the local platform", p.name, err)
 	}
 	p.started = true
 	err = cmd.Wait()
@@ -129,7 +128,7 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	killAll()
 	if text, err := os.ReadFile(answer); err == nil {
 		if json.Unmarshal(text, &description) != nil || description == nil || description.Version < 1 {
-			return nil, fmt.Sprintf("%s is left out: it says what it is in a form that this solotick does not know; build both from the same version", p.name)
+			return nil, fmt.Sprintf("%s is skipped: unsupported job description format; build the job and the CLI from the same solotick version", p.name)
 		}
 		return description, ""
 	}
@@ -139,12 +138,12 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	} else if is {
 		end = "ended with " + exit.Error()
 	}
-	return nil, fmt.Sprintf(`%s is left out: it %s after %s, and has not said what it is. %s
-	It must get to solotick.Start: connect in the work, and not before; give the variables that it reads by --env NAME=VALUE.`,
+	return nil, fmt.Sprintf(`%s is skipped: it %s after %s without calling solotick.Start. %s
+	Open connections in the handler, not before solotick.Start. Set required variables with --env NAME=VALUE.`,
 		p.name, end, time.Since(began).Round(10*time.Millisecond), lastLines(output.Name()))
 }
 
-// lastLines are what a program printed at last, to stand below a sentence.
+// lastLines formats the end of a program's output for an error message.
 func lastLines(path string) string {
 	const most = 5
 	text, err := os.ReadFile(path)

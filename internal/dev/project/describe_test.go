@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// scripts are programs that were built before, each by its text for the shell.
+// scripts creates a directory of prebuilt functions from shell scripts.
 func scripts(t *testing.T, texts map[string]string) (folder string) {
 	t.Helper()
 	folder = t.TempDir()
@@ -28,8 +28,8 @@ func scripts(t *testing.T, texts map[string]string) (folder string) {
 
 func answer(text string) string { return "cat >$SOLOTICK_DESCRIBE <<'END'\n" + text + "\nEND" }
 
-// What is asked must not reach a real account, whatever the shell or the user has set.
-func TestAskedAProgramKnowsNoAccount(t *testing.T) {
+// Discovery must not reach a real account, regardless of the user's variables.
+func TestDescribeIsolatesEnvironment(t *testing.T) {
 	for _, name := range []string{"AWS_PROFILE", "AWS_SESSION_TOKEN", "AWS_ENDPOINT_URL_DYNAMODB", "TOKEN_OF_THE_SHELL"} {
 		t.Setenv(name, "of the shell")
 	}
@@ -48,19 +48,19 @@ func TestAskedAProgramKnowsNoAccount(t *testing.T) {
 	env := "\n" + string(text)
 	for _, never := range []string{"of the shell", "production", "4566", "locks"} {
 		if strings.Contains(env, never) {
-			t.Errorf("it was told %q:\n%s", never, env)
+			t.Errorf("environment contains %q:\n%s", never, env)
 		}
 	}
 	for _, always := range []string{"\nGIVEN=a,b = 'c'\nd\n", "\nGIVEN_TWICE=2\n", "\nAWS_CONFIG_FILE=" + os.DevNull + "\n", "\nAWS_EC2_METADATA_DISABLED=true\n", "\nAWS_ENDPOINT_URL=http://127.0.0.1:"} {
 		if !strings.Contains(env, always) {
-			t.Errorf("it was not told %q:\n%s", always, env)
+			t.Errorf("environment lacks %q:\n%s", always, env)
 		}
 	}
 	if got := p.Functions[0].Env; len(got) != 3 || got["GIVEN"] != "a,b = 'c'\nd" || got["AWS_ENDPOINT_URL_SQS"] == "" {
 		t.Errorf("the function gets %v", got)
 	}
 	if len(p.Notes) != 1 || !strings.HasSuffix(p.Notes[0], ": AWS_PROFILE, SOLOTICK_LOCK_TABLE") {
-		t.Errorf("got the notes %q, expected one about what was left out", p.Notes)
+		t.Errorf("notes = %q, want one about ignored variables", p.Notes)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestOverridesSelectLockTableButNotAccount(t *testing.T) {
 	}
 }
 
-func TestARequestToTheDeadEndpointFails(t *testing.T) {
+func TestDeadEndpointFailsRequests(t *testing.T) {
 	endpoint, closeEndpoint, err := deadEndpoint(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -93,14 +93,14 @@ func TestARequestToTheDeadEndpointFails(t *testing.T) {
 	}
 }
 
-// A program that connects before the call hangs, and what it has started outlives it.
-func TestWhoDoesNotAnswerIsEndedWithItsChildren(t *testing.T) {
+// A program may hang or exit before calling Start. Its children must not outlive it.
+func TestDescribeKillsProcessGroup(t *testing.T) {
 	for _, c := range []struct {
 		script, want string
 		timeout      time.Duration
 	}{
-		{"sleep 60 >$PIPE & wait", "hangs/bootstrap is left out: it was still running after ", 200 * time.Millisecond},
-		{"sleep 60 >$PIPE & echo 'no such secret' >&2; exit 3", "hangs/bootstrap is left out: it ended with exit status 3 after ", time.Minute},
+		{"sleep 60 >$PIPE & wait", "hangs/bootstrap is skipped: it was still running after ", 200 * time.Millisecond},
+		{"sleep 60 >$PIPE & echo 'no such secret' >&2; exit 3", "hangs/bootstrap is skipped: it ended with exit status 3 after ", time.Minute},
 	} {
 		pipe := filepath.Join(t.TempDir(), "pipe")
 		if err := syscall.Mkfifo(pipe, 0o600); err != nil {
@@ -108,10 +108,10 @@ func TestWhoDoesNotAnswerIsEndedWithItsChildren(t *testing.T) {
 		}
 		ended := make(chan error, 1)
 		go func() {
-			_, err := os.ReadFile(pipe) // until nobody has it open for writing
+			_, err := os.ReadFile(pipe) // blocks until all writers close the pipe
 			ended <- err
 		}()
-		programs, err := builtBefore(scripts(t, map[string]string{"hangs": c.script}))
+		programs, err := prebuilt(scripts(t, map[string]string{"hangs": c.script}))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -119,10 +119,10 @@ func TestWhoDoesNotAnswerIsEndedWithItsChildren(t *testing.T) {
 		if err := l.describeAll(t.Context(), programs); err != nil {
 			t.Fatal(err)
 		}
-		if p := programs[0]; p.description != nil || !strings.Contains(p.note, c.want) || !strings.Contains(p.note, "connect in the work") {
+		if p := programs[0]; p.description != nil || !strings.Contains(p.note, c.want) || !strings.Contains(p.note, "in the handler") {
 			t.Errorf("got %+v\nexpected %q", p, c.want)
 		}
-		// It may have come to its end before the child opened the pipe.
+		// Unblock the reader if the child was killed before it opened the pipe.
 		if own, err := os.OpenFile(pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
 			own.Close()
 		}
@@ -132,33 +132,33 @@ func TestWhoDoesNotAnswerIsEndedWithItsChildren(t *testing.T) {
 				t.Error(err)
 			}
 		case <-time.After(10 * time.Second):
-			t.Error("a child of the program goes on")
+			t.Error("a child process is still running")
 		}
 	}
 }
 
-func TestOneThatDoesNotAnswerDoesNotStopTheOthers(t *testing.T) {
-	good, bad := program{name: "good", description: answered(t, named("good"))}, program{name: "bad", note: "bad is left out"}
+func TestChooseSkipsUndescribedPrograms(t *testing.T) {
+	good, bad := program{name: "good", description: parseDescription(t, named("good"))}, program{name: "bad", note: "bad is skipped"}
 	l := loader{}
 	if chosen, notes, err := l.choose([]program{bad, good}, nil); err != nil || len(chosen) != 1 || chosen[0].name != "good" || len(notes) != 1 {
 		t.Errorf("got %+v, %q, %v", chosen, notes, err)
 	}
 	if _, _, err := l.choose([]program{bad}, nil); err == nil || err.Error() != bad.note {
-		t.Errorf("got %v where nobody is left", err)
+		t.Errorf("with no usable program: got %v", err)
 	}
 	l.Only = "good"
 	if _, notes, err := l.choose([]program{bad, good}, nil); err != nil || notes != nil {
-		t.Errorf("got %q, %v, where nobody has asked for the other one", notes, err)
+		t.Errorf("with Only: got %q, %v, want no notes", notes, err)
 	}
 	l.Only = "god"
-	if _, _, err := l.choose([]program{bad, good}, nil); err == nil || err.Error() != "no job is named \"god\"; there is good\nbad is left out" {
+	if _, _, err := l.choose([]program{bad, good}, nil); err == nil || err.Error() != "no job is named \"god\"; available: good\nbad is skipped" {
 		t.Errorf("got %v", err)
 	}
 }
 
-// A program that knows nothing of the start package is the job of its folder, with the
-// numbers of the template where there is one.
-func TestProgramsThatWereBuiltBefore(t *testing.T) {
+// A binary that does not use solotick.Start is named after its directory and gets its settings
+// from the template, if any.
+func TestLoadPrebuiltFunctions(t *testing.T) {
 	folder := scripts(t, map[string]string{"report": "exit 1", "old": "exit 1", "new": answer(named("acme.daily"))})
 	write(t, folder, map[string]string{"README": "no function", "template.json": `{"Resources":{
 		"F":{"Type":"AWS::Lambda::Function","Properties":{"Description":"singleton job report","Timeout":60,"MemorySize":256}},
@@ -180,16 +180,16 @@ func TestProgramsThatWereBuiltBefore(t *testing.T) {
 	if report.Name != "report" || report.Schedule != "cron(0 2 * * ? *)" || report.TimeZone != "Europe/Berlin" || report.Timeout != time.Minute || report.MemoryMB != 256 {
 		t.Errorf("got %+v", report)
 	}
-	if len(p.Notes) != 1 || !strings.HasSuffix(p.Notes[0], "old/bootstrap does not say what it is: it is the job old here, without a schedule") {
+	if len(p.Notes) != 1 || !strings.HasSuffix(p.Notes[0], "old/bootstrap does not call solotick.Start: running it as job old without a schedule") {
 		t.Errorf("got the notes %q", p.Notes)
 	}
 
 	broken := scripts(t, nil)
 	if _, err := load(t, Options{Folder: broken}); err == nil || !strings.Contains(err.Error(), "expected NAME/bootstrap for each") {
-		t.Errorf("got %v for an empty folder", err)
+		t.Errorf("empty directory: got %v", err)
 	}
 	write(t, broken, map[string]string{"report/bootstrap": "\x7fELF of another machine"})
-	if _, err := load(t, Options{Folder: broken}); err == nil || !strings.Contains(err.Error(), "report/bootstrap is left out, because it cannot be started: ") {
-		t.Errorf("got %v for a program that is none", err)
+	if _, err := load(t, Options{Folder: broken}); err == nil || !strings.Contains(err.Error(), "report/bootstrap is skipped: cannot start the binary: ") {
+		t.Errorf("invalid binary: got %v", err)
 	}
 }

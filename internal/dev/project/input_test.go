@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-func TestMistakesShowBeforeAnythingIsBuilt(t *testing.T) {
+func TestLoadReportsAllInputErrors(t *testing.T) {
 	root := t.TempDir()
 	write(t, root, map[string]string{"bad.env": "A1=x\nnonsense\n", "latin.env": "A1=\xe4\n", "odd.json": "\xff\xfe{", "stock.json": stock, "same.json": stock + stock, "template.yaml": "Resources:\n  Stock: [\n"})
 	t.Chdir(root)
@@ -19,19 +19,19 @@ func TestMistakesShowBeforeAnythingIsBuilt(t *testing.T) {
 		Schemas:  []string{"odd.json", "stock.json", "same.json", "template.yaml", "."},
 	})
 	if err == nil {
-		t.Fatal("nothing is wrong")
+		t.Fatal("got nil, want an error")
 	}
 	want := []string{
-		"the lease is 1ms: expected 1s to 24h0m0s, in whole milliseconds",
+		"invalid lease 1ms: expected 1s to 24h0m0s, in whole milliseconds",
 		"bad.env: line 2: expected NAME=VALUE",
 		"latin.env: line 1 is not UTF-8",
 		"open none.env: no such file or directory",
-		`--env has "STOCK", without a value: expected NAME=VALUE`,
-		`--env has the name "1X": Lambda takes only names of two or more letters, digits and underscores that begin with a letter`,
-		`--env has the name "": Lambda takes only names of`,
+		`invalid --env "STOCK": expected NAME=VALUE`,
+		`invalid --env name "1X": Lambda requires names of two or more letters, digits and underscores that begin with a letter`,
+		`invalid --env name "": Lambda requires names of`,
 		"odd.json: truncated UTF-16",
-		`same.json: table "stock" is there twice`,
-		"template.yaml: line 2: did not find expected node content; expected the JSON that",
+		`same.json: table "stock" is defined twice`,
+		"template.yaml: line 2: did not find expected node content; expected `aws dynamodb create-table",
 		"read .: is a directory",
 	}
 	got := strings.Split(err.Error(), "\n")
@@ -45,8 +45,8 @@ func TestMistakesShowBeforeAnythingIsBuilt(t *testing.T) {
 	}
 }
 
-// An env file is often another tool's, which needs what no function can have.
-func TestAnEnvFileOfAnotherTool(t *testing.T) {
+// Environment files are often shared with other tools.
+func TestEnvFileIgnoresUnsupportedNames(t *testing.T) {
 	path := filepath.Join(t.TempDir(), ".env")
 	if err := os.WriteFile(path, []byte("AWS_PROFILE=production\n_PRIVATE=1\nmy-name=x\nSHOP_URL='http://shop.test'\nSENDER=file\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -60,45 +60,43 @@ func TestAnEnvFileOfAnotherTool(t *testing.T) {
 	}
 }
 
-// The file that is read unasked stands behind all that was named, and keeps nobody from his
-// jobs.
-func TestTheFileThatIsReadUnasked(t *testing.T) {
+// The default .env file has the lowest precedence, and errors in it are only warnings.
+func TestDefaultDotEnv(t *testing.T) {
 	root := t.TempDir()
 	t.Chdir(root)
 	write(t, root, map[string]string{"shared.env": "SHOP_URL=http://127.0.0.1:1\n", ".env": "SHOP_URL=http://mine\nTOKEN=a\nAWS_PROFILE=production\nSENDER=${HOME:-x}\n"})
 	o := Options{DotEnv: ".env", EnvFiles: []string{"shared.env"}, Env: []string{"SENDER=flag"}}
 	in, err := o.readInput()
-	if err != nil || in.env["SHOP_URL"] != "http://127.0.0.1:1" || in.env["TOKEN"] != "a" || in.env["SENDER"] != "flag" || len(in.env) != 3 || in.dotEnvNote(".env") != "The jobs get 1 variable of .env." {
+	if err != nil || in.env["SHOP_URL"] != "http://127.0.0.1:1" || in.env["TOKEN"] != "a" || in.env["SENDER"] != "flag" || len(in.env) != 3 || in.dotEnvNote(".env") != "Loaded 1 variable from .env." {
 		t.Errorf("%+v, %v", in, err)
 	}
 	write(t, root, map[string]string{".env": "TOKEN=a\nBIG=" + strings.Repeat("x", 4096)})
 	if in, err = o.readInput(); err != nil {
 		t.Fatal(err)
 	}
-	env, _ := in.variables(answered(t, named("job", variable("TOKEN", "text", "the token"))), new(missingVariables))
+	env, _ := in.variables(parseDescription(t, named("job", variable("TOKEN", "text", "the token"))), new(missingVariables))
 	if len(env) != 3 || env["TOKEN"] != "a" {
-		t.Errorf("what is too much for Lambda is %v", env)
+		t.Errorf("environment with an oversized .env = %v", env)
 	}
 	write(t, root, map[string]string{".env": "nonsense"})
-	if in, err := o.readInput(); err != nil || in.dotEnvNote(".env") != "" || len(in.notes) != 1 || in.notes[0] != "Nothing is taken from .env: .env: line 1: expected NAME=VALUE" {
+	if in, err := o.readInput(); err != nil || in.dotEnvNote(".env") != "" || len(in.notes) != 1 || in.notes[0] != "Ignoring .env: .env: line 1: expected NAME=VALUE" {
 		t.Errorf("%+v, %v", in, err)
 	}
 	if err := errors.Join(os.Remove(".env"), os.Mkdir(".env", 0o700)); err != nil {
 		t.Fatal(err)
 	}
 	if in, err := o.readInput(); err != nil || in.notes != nil {
-		t.Errorf("a folder of Python's: %+v, %v", in, err)
+		t.Errorf(".env is a directory: %+v, %v", in, err)
 	}
 }
 
-// What Lambda takes is taken, and the error says what is wrong.
-func TestNamesOfVariables(t *testing.T) {
+func TestParseVariable(t *testing.T) {
 	for pair, want := range map[string]string{
 		"AB=": "", "A1=x=y": "", "a_b=c": "",
-		"A=B":     `--env has the name "A": Lambda takes only names of two characters or more`,
-		"_AB=x":   `--env has the name "_AB": Lambda takes only names of two or more letters, digits and underscores that begin with a letter`,
-		"A-B=x":   `--env has the name "A-B": Lambda takes only names of two or more`,
-		"AB":      `--env has "AB", without a value: expected NAME=VALUE`,
+		"A=B":     `invalid --env name "A": Lambda requires names of two characters or more`,
+		"_AB=x":   `invalid --env name "_AB": Lambda requires names of two or more letters, digits and underscores that begin with a letter`,
+		"A-B=x":   `invalid --env name "A-B": Lambda requires names of two or more`,
+		"AB":      `invalid --env "AB": expected NAME=VALUE`,
 		"AB=\x00": "--env AB has a NUL byte",
 	} {
 		_, _, err := parseVariable(pair)
@@ -108,22 +106,22 @@ func TestNamesOfVariables(t *testing.T) {
 	}
 }
 
-func TestAFolderWithoutAModule(t *testing.T) {
+func TestLoadOutsideModule(t *testing.T) {
 	root := t.TempDir()
 	t.Setenv("GOFLAGS", "")
 	t.Chdir(root)
 	_, err := load(t, Options{})
-	if !errors.Is(err, ErrNoModule) || !strings.HasSuffix(err.Error(), "has a go.mod; cd to your repository, or begin one: solotick new letters; jobs in other languages need none, but a template: solotick up --schema FILE") {
+	if !errors.Is(err, ErrNoModule) || !strings.Contains(err.Error(), "solotick new letters") || !strings.HasSuffix(err.Error(), "solotick up --schema FILE") {
 		t.Errorf("got %v", err)
 	}
 	write(t, root, map[string]string{"stock.json": stock})
-	if _, err := load(t, Options{Schemas: []string{"stock.json"}}); !errors.Is(err, ErrNoJob) || !strings.HasPrefix(err.Error(), "no job is in stock.json") {
+	if _, err := load(t, Options{Schemas: []string{"stock.json"}}); !errors.Is(err, ErrNoJob) || !strings.HasPrefix(err.Error(), "no job found in stock.json") {
 		t.Errorf("got %v with tables alone", err)
 	}
 	write(t, root, map[string]string{"billing/go.mod": "module billing\n", "shop/api/go.mod": "module api\n", "node_modules/x/go.mod": "module x\n"})
 	for _, packages := range [][]string{nil, {"./billing"}, {"./billing/..."}} {
 		_, err = load(t, Options{Packages: packages})
-		if !errors.Is(err, ErrNoModule) || !strings.HasSuffix(err.Error(), "there is a go.mod in billing, shop/api; type cd billing first") {
+		if !errors.Is(err, ErrNoModule) || !strings.HasSuffix(err.Error(), "there is a go.mod in billing, shop/api; run cd billing first") {
 			t.Errorf("%v: got %v", packages, err)
 		}
 	}
@@ -132,14 +130,14 @@ func TestAFolderWithoutAModule(t *testing.T) {
 		t.Errorf("got %v without Go and a module", err)
 	}
 	write(t, root, map[string]string{"go.mod": "module shop\n"})
-	if _, err = load(t, Options{}); err == nil || !strings.HasPrefix(err.Error(), "jobs of your own are built by Go (") || strings.Contains(err.Error(), "\n") {
+	if _, err = load(t, Options{}); err == nil || !strings.HasPrefix(err.Error(), "building jobs requires Go (") || strings.Contains(err.Error(), "\n") {
 		t.Errorf("got %v without Go", err)
 	}
 }
 
-func TestAJobThatDoesNotCompile(t *testing.T) {
+func TestLoadReportsCompileErrors(t *testing.T) {
 	module(t, map[string]string{
-		"report/main.go": strings.Replace(says("", named("report")), "start.Start", "start.Begin", 1),
+		"report/main.go": strings.Replace(mainSource("", named("report")), "start.Start", "start.Begin", 1),
 		"import/main.go": "package main\n\nimport (\n\t\"example.com/shop/start\n)\n",
 	})
 	_, err := load(t, Options{Packages: []string{"./report"}})
@@ -147,7 +145,7 @@ func TestAJobThatDoesNotCompile(t *testing.T) {
 		t.Errorf("got %v, expected the compiler's lines", err)
 	}
 	_, err = load(t, Options{Packages: []string{"./import/..."}})
-	if err == nil || !strings.HasPrefix(err.Error(), "no job is in ./import/...") || !strings.HasSuffix(err.Error(), "import/main.go:4:2: string literal not terminated") {
-		t.Errorf("got %v, expected what Go cannot read", err)
+	if err == nil || !strings.HasPrefix(err.Error(), "no job found in ./import/...") || !strings.HasSuffix(err.Error(), "import/main.go:4:2: string literal not terminated") {
+		t.Errorf("got %v, want the syntax error", err)
 	}
 }

@@ -9,18 +9,18 @@ import (
 	"time"
 )
 
-// A migration that shares a package with the jobs must not run, and neither must a program
-// that the user names by mistake.
-func TestOnlyJobsAreEverStarted(t *testing.T) {
+// Load must not run a migration that shares a package with the jobs, or a program that the
+// user named by mistake.
+func TestLoadRunsOnlyJobs(t *testing.T) {
 	marker := filepath.Join(t.TempDir(), "migrated")
 	migrate := "func main() { os.WriteFile(`" + marker + "`, nil, 0o600) }\n"
 	module(t, map[string]string{
-		"functions/report/main.go": says("Command report counts what was sold.", named("report")),
+		"functions/report/main.go": mainSource("Command report counts what was sold.", named("report")),
 		"data/data.go":             "package data\n\nimport \"example.com/shop/start\"\n\nfunc Check() {}\n\nfunc Run() { start.Start(`" + named("data") + "`) }\n",
 		"cmd/shares/main.go":       "package main\n\nimport (\n\t\"os\"\n\n\t\"example.com/shop/data\"\n)\n\nfunc init() { data.Check() }\n\n" + migrate,
 		"cmd/imports/main.go":      "package main\n\nimport (\n\t\"os\"\n\n\t\"example.com/shop/start\"\n)\n\nvar table = start.Table()\n\n" + migrate,
 		"cmd/plain/main.go":        "package main\n\nimport \"os\"\n\n" + migrate,
-		// What the CDK's command line brings along is no package, and no news.
+		// The CDK CLI ships invalid Go templates, which must be ignored silently.
 		"node_modules/aws-cdk/lib/%name%/%name%.template.go": "package %name%\n",
 	})
 	p, err := load(t, Options{})
@@ -36,31 +36,31 @@ func TestOnlyJobsAreEverStarted(t *testing.T) {
 		t.Errorf("got %+v", f)
 	}
 	for argument, want := range map[string]string{
-		"./cmd/plain":   "example.com/shop/cmd/plain is not started, because it is no job",
-		"./cmd/shares":  "example.com/shop/cmd/shares is not started, because it is no job",
-		"./cmd/imports": "example.com/shop/cmd/imports is not started, because it is no job",
-		"./data":        "example.com/shop/data is a package and no program",
+		"./cmd/plain":   "example.com/shop/cmd/plain is not a job",
+		"./cmd/shares":  "example.com/shop/cmd/shares is not a job",
+		"./cmd/imports": "example.com/shop/cmd/imports is not a job",
+		"./data":        "example.com/shop/data is not a main package",
 		"./nowhere":     "nowhere: directory not found",
-		"./cmd/...":     "no job is in ./cmd/...: a job is a program whose main calls solotick.Start(",
-		"main.go":       `"main.go" is no package`,
-		"-toolexec=x":   `"-toolexec=x" is no package`,
+		"./cmd/...":     "no job found in ./cmd/...: a job is a program whose main calls solotick.Start(",
+		"main.go":       `"main.go" is not a package`,
+		"-toolexec=x":   `"-toolexec=x" is not a package`,
 	} {
 		if _, err := load(t, Options{Packages: []string{argument}}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v\nexpected %q", argument, err, want)
 		}
 	}
 	if _, err := os.Stat(marker); err == nil {
-		t.Error("a program was started that is no job")
+		t.Error("Load ran a program that is not a job")
 	}
 }
 
-// Go gives programs of one base name the same file; and one may make the call through a
-// package of the user's, if he names it.
+// Programs with the same base name must not overwrite each other. An explicitly named program
+// may call Start indirectly.
 func TestEveryProgramIsBuiltOnce(t *testing.T) {
 	module(t, map[string]string{
-		"a/daily/main.go":    says("", named("a")),
-		"b/daily/main.go":    says("", named("b")),
-		"b/daily/v2/main.go": says("", named("b2")),
+		"a/daily/main.go":    mainSource("", named("a")),
+		"b/daily/main.go":    mainSource("", named("b")),
+		"b/daily/v2/main.go": mainSource("", named("b2")),
 		"own/own.go":         "package own\n\nimport \"example.com/shop/start\"\n\nfunc Main() { start.Start(`" + named("own") + "`) }\n",
 		"through/main.go":    "package main\n\nimport \"example.com/shop/own\"\n\nfunc main() { own.Main() }\n",
 	})
@@ -80,8 +80,7 @@ func TestEveryProgramIsBuiltOnce(t *testing.T) {
 		t.Errorf("got %v", got)
 	}
 
-	// Another process that works on the module has a folder of its own, until this one
-	// lets go.
+	// A concurrent load of the same module gets a separate build directory.
 	var log strings.Builder
 	again, err := load(t, Options{Packages: []string{"./a/daily"}, Cache: cache, Log: &log})
 	if err != nil {
@@ -95,15 +94,14 @@ func TestEveryProgramIsBuiltOnce(t *testing.T) {
 	}
 }
 
-// One job that is broken keeps nobody from the others, and what is wrong with it is said.
-func TestTheOthersArePlayed(t *testing.T) {
+func TestLoadSkipsAndReportsBrokenJobs(t *testing.T) {
 	module(t, map[string]string{
-		"good/main.go":     says("", named("good")),
+		"good/main.go":     mainSource("", named("good")),
 		"broken/main.go":   "package main\n\nimport \"example.com/shop/start\"\n\nfunc main() { start.Start(1) }\n",
-		"lacks/main.go":    says("", named("lacks", variable("STOCK_TABLE", "table", "the table with the stock"))),
-		"my job/main.go":   says("", named("spaced")),
-		"schedule/main.go": says("", `{"version":1,"job":{"Name":"odd","Schedule":"daily"}}`),
-		// A migration whose only use for the start package is its client, with a call that reflection keeps in the program.
+		"lacks/main.go":    mainSource("", named("lacks", variable("STOCK_TABLE", "table", "the table with the stock"))),
+		"my job/main.go":   mainSource("", named("spaced")),
+		"schedule/main.go": mainSource("", `{"version":1,"job":{"Name":"odd","Schedule":"daily"}}`),
+		// This migration imports the start package but does not call Start.
 		"migrate/main.go": "package main\n\nimport (\n\t\"os\"\n\n\t\"example.com/shop/start\"\n)\n\nvar keep = start.Table\n\nfunc main() { _ = keep; os.WriteFile(\"migrated\", nil, 0o600) }\n",
 	})
 	p, err := load(t, Options{})
@@ -111,22 +109,22 @@ func TestTheOthersArePlayed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(p.Functions) != 1 || p.Functions[0].Spec.Name != "good" {
-		t.Errorf("played are %+v", p.Functions)
+		t.Errorf("functions = %+v", p.Functions)
 	}
 	notes := strings.Join(p.Problems, "\n")
-	for _, want := range []string{"example.com/shop/broken does not compile", "cannot use 1", `invalid char ' ': give its folder another name`, "STOCK_TABLE= # of lacks", `job "odd": Schedule is "daily"`} {
+	for _, want := range []string{"example.com/shop/broken does not compile", "cannot use 1", `invalid char ' ': rename its directory`, "STOCK_TABLE= # for lacks", `job "odd": Schedule is "daily"`} {
 		if !strings.Contains(notes, want) {
-			t.Errorf("%q is missing in what is wrong:\n%s", want, notes)
+			t.Errorf("problems do not contain %q:\n%s", want, notes)
 		}
 	}
 	if _, err := os.Stat("migrate/migrated"); err == nil || strings.Contains(notes, "migrate") {
 		t.Errorf("the migration was started: %v", notes)
 	}
-	if _, err := load(t, Options{Only: "lacks"}); err == nil || !strings.Contains(err.Error(), "STOCK_TABLE= # of lacks") {
-		t.Errorf("the one that was asked for: %v", err)
+	if _, err := load(t, Options{Only: "lacks"}); err == nil || !strings.Contains(err.Error(), "STOCK_TABLE= # for lacks") {
+		t.Errorf("with Only: %v", err)
 	}
 	t.Chdir("good")
 	if p, err := load(t, Options{Only: "good"}); err != nil || len(p.Functions) != 1 {
-		t.Errorf("from another folder of the module: %v", err)
+		t.Errorf("from a subdirectory: %v", err)
 	}
 }

@@ -25,19 +25,19 @@ import (
 	"github.com/solotick/solotick/internal/shell"
 )
 
-// ErrNoModule says that the folder is in no Go module.
-var ErrNoModule = errors.New("no Go module is here")
+// ErrNoModule reports that the current directory is not in a Go module.
+var ErrNoModule = errors.New("not in a Go module")
 
-// ErrNoJob says that there is no job, or none of the name that was asked for.
+// ErrNoJob reports that no job was found, or that the requested job does not exist.
 var ErrNoJob = errors.New("there is no such job")
 
-// noJobError matches ErrNoJob, and says where was looked.
+// noJobError matches ErrNoJob and describes where the loader searched.
 type noJobError string
 
 func (e noJobError) Error() string        { return string(e) }
 func (e noJobError) Is(target error) bool { return target == ErrNoJob }
 
-// goPackage is what `go list` says of a package, or of a pattern without one.
+// goPackage is a `go list` result for a package or an unmatched pattern.
 type goPackage struct {
 	ImportPath, Name, Dir, Doc string
 	Imports, Match, GoFiles    []string
@@ -52,7 +52,7 @@ type goModule struct {
 	Replace            *goModule
 }
 
-// named reports whether the user has typed the package itself, and no pattern.
+// named reports whether the user named the package explicitly, without a wildcard.
 func (p goPackage) named() bool {
 	return slices.ContainsFunc(p.Match, func(pattern string) bool {
 		return !strings.Contains(pattern, "...") && !slices.Contains([]string{"all", "std", "cmd", "tool", "work"}, pattern)
@@ -66,26 +66,26 @@ func (p goPackage) err() error {
 	return fmt.Errorf("%s: %s", p.Error.Pos, p.Error.Err)
 }
 
-// brokenProgram is one that cannot be read or does not compile.
+// brokenProgram returns a placeholder for a package that does not compile.
 func brokenProgram(importPath string, err error) program {
 	return program{name: importPath, note: fmt.Sprintf("%s does not compile: %v", importPath, err)}
 }
 
-// findPackages lists the programs that may be a job's: those whose own files import the start
-// package, and those that the user has named. [loader.canStart] says which are, once they are
-// built. Those that cannot be read are there beside the error, too.
+// findPackages lists candidate jobs: programs that import the start package directly, and
+// programs that the user named. [loader.canStart] confirms them after the build. Unreadable
+// packages are returned in unread even if err is not nil.
 func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []program, err error) {
 	patterns := l.patterns()
 	for _, p := range patterns {
 		if strings.HasPrefix(p, "-") || strings.HasSuffix(p, ".go") || strings.TrimSpace(p) == "" {
-			return nil, nil, fmt.Errorf("%q is no package: expected a folder such as ./functions/report, or a pattern such as ./... for all", p)
+			return nil, nil, fmt.Errorf("%q is not a package: expected a directory such as ./functions/report, or a pattern such as ./... for all", p)
 		}
 	}
 	if _, err := exec.LookPath("go"); err != nil {
 		if err := checkInModule(); err != nil {
 			return nil, nil, err
 		}
-		return nil, nil, fmt.Errorf("jobs of your own are built by Go (%w): install it from https://go.dev/dl", err)
+		return nil, nil, fmt.Errorf("building jobs requires Go (%w): install it from https://go.dev/dl", err)
 	}
 	all, err := goList(ctx, "ImportPath,Name,Dir,Doc,Imports,Match,GoFiles,Module,Error", patterns)
 	if ctx.Err() != nil {
@@ -107,15 +107,15 @@ func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []
 		_, known := l.current[p.ImportPath]
 		switch {
 		case p.Name == "main" && (known || slices.Contains(p.Imports, l.startPackage) && (p.named() || l.callsStart(p))):
-			found = append(found, p) // what is wrong with it, the compiler says better
+			found = append(found, p) // the compiler gives a better error
 		case p.Error != nil && (p.named() || slices.Contains(p.Match, p.ImportPath)):
 			return nil, nil, p.err()
-		case p.Error != nil && (p.Name == "main" || known): // what it imports is not known
+		case p.Error != nil && (p.Name == "main" || known): // its imports are unknown
 			unread = append(unread, brokenProgram(p.ImportPath, p.err()))
-		case p.Error != nil && p.Name == "" && l.isMisnamedJob(p, all): // which Go says nothing more of
-			unread = append(unread, brokenProgram(p.ImportPath, fmt.Errorf("%s: give its folder another name", strings.TrimSpace(p.Error.Err))))
+		case p.Error != nil && p.Name == "" && l.isMisnamedJob(p, all): // go list gives no package details
+			unread = append(unread, brokenProgram(p.ImportPath, fmt.Errorf("%s: rename its directory", strings.TrimSpace(p.Error.Err))))
 		case p.named() && p.Name != "main":
-			return nil, nil, fmt.Errorf("%s is a package and no program: name the folder of a job's main.go", p.ImportPath)
+			return nil, nil, fmt.Errorf("%s is not a main package: name the directory of a job's main.go", p.ImportPath)
 		case p.named():
 			found = append(found, p)
 		}
@@ -130,13 +130,13 @@ func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []
 	return found, unread, nil
 }
 
-// callsStart reports whether a program's own files call the start package's Start. A migration
-// may import the package too, for its client, and must never run.
+// callsStart reports whether a program's own files call Start. An import is not enough: a
+// migration may import the package for its client, and must never be run.
 func (l *loader) callsStart(p goPackage) bool {
 	return slices.ContainsFunc(p.GoFiles, func(name string) bool {
 		file, err := parser.ParseFile(token.NewFileSet(), filepath.Join(p.Dir, name), nil, parser.SkipObjectResolution)
 		if file == nil || err != nil {
-			return file != nil // the compiler says what is wrong with it
+			return file != nil // the compiler reports the syntax error
 		}
 		importName := ""
 		for _, i := range file.Imports {
@@ -159,8 +159,8 @@ func (l *loader) callsStart(p goPackage) bool {
 	})
 }
 
-// isMisnamedJob reports whether a job is in a folder whose name Go does not take, such as one
-// with a space.
+// isMisnamedJob reports whether a job's directory name is invalid in an import path, for
+// example because it contains a space.
 func (l *loader) isMisnamedJob(p goPackage, all []goPackage) bool {
 	if !strings.HasPrefix(p.Error.Err, "malformed import path") {
 		return false
@@ -172,7 +172,7 @@ func (l *loader) isMisnamedJob(p goPackage, all []goPackage) bool {
 		return false
 	}
 	p.Dir = filepath.Join(all[i].Module.Dir, filepath.FromSlash(strings.TrimPrefix(p.ImportPath, all[i].Module.Path)))
-	files, _ := os.ReadDir(p.Dir) // else there is no job
+	files, _ := os.ReadDir(p.Dir) // an unreadable directory has no job
 	for _, f := range files {
 		if name := f.Name(); filepath.Ext(name) == ".go" && !strings.HasSuffix(name, "_test.go") {
 			p.GoFiles = append(p.GoFiles, name)
@@ -181,12 +181,12 @@ func (l *loader) isMisnamedJob(p goPackage, all []goPackage) bool {
 	return l.callsStart(p)
 }
 
-// patterns are those of the packages to look at, for `go list`.
+// patterns returns the package patterns for `go list`.
 func (l *loader) patterns() []string {
 	if len(l.goPackages) > 0 {
 		return l.goPackages
 	}
-	if here, err := os.Getwd(); err == nil && l.Only != "" { // wherever in the module the job is
+	if here, err := os.Getwd(); err == nil && l.Only != "" { // search the whole module
 		if root := moduleRoot(here); root != "" && root != here {
 			if up, err := filepath.Rel(here, root); err == nil {
 				return []string{filepath.ToSlash(up) + "/..."}
@@ -196,23 +196,23 @@ func (l *loader) patterns() []string {
 	return []string{"./..."}
 }
 
-// noJob is the error where no job was found. It says what a job is.
+// noJob returns an error that explains how to define a job.
 func (l *loader) noJob() error {
 	where := strings.Join(l.patterns(), " ")
 	if here, err := os.Getwd(); err == nil {
 		root := moduleRoot(here)
 		if jobs := JobsOf(root); jobs != "" {
-			return noJobError(fmt.Sprintf("no job is in %s, which is the module of a CDK app: the jobs that it deploys are in that of %s; type %s first", root, jobs, shell.Line("cd", jobs)))
+			return noJobError(fmt.Sprintf("no job found in %s, which is a CDK app module: its jobs are in %s; run %s first", root, jobs, shell.Line("cd", jobs)))
 		}
 		if root != here {
-			where += " of " + here + " (the module begins in " + root + ")"
+			where += " of " + here + " (module root: " + root + ")"
 		}
 	}
-	return noJobError(fmt.Sprintf("no job is in %s: a job is a program whose main calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, work), and imports %s",
+	return noJobError(fmt.Sprintf("no job found in %s: a job is a program whose main calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, work), and imports %s",
 		where, l.startPackage))
 }
 
-// moduleRoot is the nearest folder with a go.mod, from one upwards; "" is none.
+// moduleRoot returns the nearest directory at or above folder that has a go.mod, or "".
 func moduleRoot(folder string) string {
 	for {
 		if exists(filepath.Join(folder, "go.mod")) {
@@ -231,13 +231,13 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// Root is the folder of the module that the user is in or, in none, the current one.
+// Root returns the current module's root, or the current directory outside a module.
 func Root() (string, error) {
 	folder, err := os.Getwd()
 	return cmp.Or(moduleRoot(folder), folder), err
 }
 
-// checkInModule explains what to do in a folder that is in no module.
+// checkInModule returns an error with a remedy if the current directory is outside a module.
 func checkInModule() error {
 	folder, err := os.Getwd()
 	if err != nil || moduleRoot(folder) != "" {
@@ -245,12 +245,12 @@ func checkInModule() error {
 	}
 	below := modulesBelow(folder)
 	if below == nil {
-		return fmt.Errorf("%w: neither %s nor a folder above it has a go.mod; cd to your repository, or begin one: solotick new letters; jobs in other languages need none, but a template: solotick up --schema FILE", ErrNoModule, folder)
+		return fmt.Errorf("%w: neither %s nor any parent directory has a go.mod; cd to your project, or create one with: solotick new letters; for other languages, run: solotick up --schema FILE", ErrNoModule, folder)
 	}
-	return fmt.Errorf("%w: there is a go.mod in %s; type cd %s first", ErrNoModule, strings.Join(below, ", "), below[0])
+	return fmt.Errorf("%w: there is a go.mod in %s; run cd %s first", ErrNoModule, strings.Join(below, ", "), below[0])
 }
 
-// modulesBelow are the first folders with a go.mod, not far below another one.
+// modulesBelow returns the first few module directories near the top of folder.
 func modulesBelow(folder string) (found []string) {
 	const maxDepth, maxFound = 3, 5
 	_ = filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
@@ -289,12 +289,12 @@ func goList(ctx context.Context, fields string, patterns []string, flags ...stri
 	}
 }
 
-// runGo runs a command of Go for this machine, whatever the shell is set to build for, and
-// returns what it prints. Its error has the command's own lines.
+// runGo runs the go command for the host platform, ignoring GOOS and GOARCH, and returns its
+// output. An error contains the command's messages.
 func runGo(ctx context.Context, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Env = append(os.Environ(), "GOOS="+runtime.GOOS, "GOARCH="+runtime.GOARCH)
-	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // it removes its files then
+	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) } // lets go remove its temporary files
 	cmd.WaitDelay = time.Second
 	var out, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &stderr

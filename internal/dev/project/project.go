@@ -1,20 +1,17 @@
-// Package project finds what a repository has for solotick to run: the functions of its
-// jobs, and the tables that they work on.
+// Package project discovers and builds a project's jobs, and reads its table definitions.
 //
-// [Load] reads what the user gives the functions (input.go), finds the programs of a Go
-// module that call solotick.Start (packages.go), builds them for this machine (build.go),
-// starts each once to ask which job it is (describe.go), and gives it its variables
-// (variables.go). It never starts a program of the module that cannot get to the call.
-// [Project.Rebuild] does the same again when a file is saved.
+// [Load] finds the Go programs that call solotick.Start and builds them for the host. It runs
+// each binary once to get its job description. [Project.Rebuild] repeats these steps when a
+// file changes.
 //
-// A function in another language is a command that starts the language's runtime client
-// (command.go). It was typed, or a template says which one Lambda has. solotick's wrapper
-// stands in front of it, as it does deployed.
+// A non-Go job is a runtime client command, taken from --command or from a template. It runs
+// under solotick's wrapper, as it does when deployed.
 //
-// # What a program may do when it is asked
+// # Isolation
 //
-// It has no credentials, AWS's endpoint closes every connection, and it has five seconds to
-// get to the call. One that does not is left out, and a note says what became of it.
+// Load never runs a program of the module that cannot reach solotick.Start. During discovery,
+// a program has no credentials and its AWS endpoint closes every connection. A program that
+// does not call Start within five seconds is skipped and reported.
 package project
 
 import (
@@ -37,36 +34,35 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Project is what was found.
+// Project is the result of [Load].
 type Project struct {
 	Functions []Function
 	Tables    []dynamodb.CreateTableInput
-	Items     schema.Items // that the tables begin with
-	// Notes are what the user should know although the rest works. One may have several lines.
+	Items     schema.Items // seed data
+	// Notes are warnings for the user. A note may span several lines.
 	Notes []string
-	// Problems are why programs are left out, until [Project.Rebuild] says what is still wrong.
+	// Problems explains why programs were skipped at startup. [Change] has later problems.
 	Problems []string
-	// DotEnvNote says in a line which variables come from the file that is read unasked; "":
-	// none.
+	// DotEnvNote summarizes the variables loaded from Options.DotEnv, if any.
 	DotEnvNote string
-	// Logs is the folder for the jobs' logs, locked until Close; "": there is none.
+	// Logs is the log directory, which is locked until Close. It may be empty.
 	Logs string
 
-	lock   *os.File // on the folder with the programs and the logs
-	loader *loader  // nil: nothing is built again
+	lock   *os.File // locks the directory of binaries and logs
+	loader *loader  // nil if rebuilding is not possible
 }
 
 // Function is the program that runs a job.
 type Function struct {
-	Spec      job.Spec          // the numbers that it runs by, with the defaults
-	About     string            // what the job does, in a few words; "": unknown
-	Bootstrap string            // the program, built for this machine; with a Runtime the wrapper
-	Env       map[string]string // its own variables
-	Runtime   *Runtime          // nil: the program is the function
+	Spec      job.Spec          // settings, with defaults applied
+	About     string            // optional short description
+	Bootstrap string            // path of the binary, or of the wrapper if Runtime is set
+	Env       map[string]string // job-specific variables
+	Runtime   *Runtime          // nil for a Go job
 }
 
-// Close unlocks the folder with the programs. They stay, so that the next build is quick. A
-// second call does nothing.
+// Close unlocks the build directory and keeps the binaries for the next build. It is
+// idempotent.
 func (p *Project) Close() error {
 	if p.lock == nil {
 		return nil
@@ -75,15 +71,14 @@ func (p *Project) Close() error {
 	return p.lock.Close()
 }
 
-// Options say where the functions are and what they get. The zero value finds those of the
-// module in the current folder.
+// Options configures [Load]. The zero value loads the Go jobs under the current directory.
 type Options struct {
-	Packages []string // as `go list` takes them; none: ./...
-	// Folder has <name>/bootstrap built for this machine, in the place of packages. A
-	// program that does not say what it is, is a job named as its folder.
+	Packages []string // `go list` patterns; the default is ./...
+	// Folder replaces Packages with prebuilt binaries at <name>/bootstrap. A binary that gives
+	// no job description is named after its directory.
 	Folder string
-	// Commands are jobs in other languages, NAME=COMMAND each. They are played beside those of
-	// the packages, if none are named that they are not in.
+	// Commands lists non-Go jobs as NAME=COMMAND. They are loaded in addition to Go jobs. If
+	// Packages is set, only commands in matching directories are loaded.
 	Commands []string
 	// KeepEvent gives Commands the original event and returns the handler's own response.
 	KeepEvent bool
@@ -91,66 +86,65 @@ type Options struct {
 	Parameters []string
 	// Timeout overrides the timeout of a function with a [Runtime] if it is not zero.
 	Timeout time.Duration
-	// Wrapper is the program that stands between the local Lambda and such a command.
+	// Wrapper is the path of the binary that wraps non-Go jobs.
 	Wrapper string
-	// Only is the name of the only job to load; the variables of others may be missing then.
+	// Only selects a single job by name. Other jobs may then lack variables.
 	Only     string
-	Schemas  []string // files with tables, as package schema reads them
-	Items    []string // files with what the tables begin with, likewise; the last one wins
-	Env      []string // NAME=VALUE, each one variable, taken as it stands
-	EnvFiles []string // files of variables, as package dotenv reads them; Env wins
+	Schemas  []string // table definitions or templates; see package schema
+	Items    []string // seed data files; later files take precedence
+	Env      []string // literal NAME=VALUE pairs
+	EnvFiles []string // dotenv files; Env takes precedence
 	// Overrides lists the entries of Env that may replace the local lock table and event bus.
 	Overrides []string
-	DotEnv    string        // another one, which may be absent, and over which all others win; "": none
-	Lease     time.Duration // in the place of each job's own; 0: theirs
-	Flags     string        // the file that these options were read from, which [Project.Rebuild] tells of; "": none
+	DotEnv    string        // optional dotenv file with the lowest precedence
+	Lease     time.Duration // overrides every job's lease if not zero
+	Flags     string        // optional flags file; [Project.Rebuild] reports changes to it
 	Debug     bool          // build the programs for a debugger
-	Cache     string        // the folder to keep built programs in; "": solotick/programs in the user's cache
-	Log       io.Writer     // is told what takes time; may be nil
+	Cache     string        // build cache; the default is solotick/programs in the user cache
+	Log       io.Writer     // optional; receives progress messages
 }
 
-// Load finds out what there is. It fails when the user's input is wrong or no function is
-// left. The caller closes the project when no function is started any more.
+// Load loads the project. It fails if the input is invalid or no job is usable. Close the
+// project after the last function has been started.
 func Load(ctx context.Context, o Options) (*Project, error) {
 	l := loader{Options: o, startPackage: "github.com/solotick/solotick", describeTimeout: 5 * time.Second}
 	return l.load(ctx)
 }
 
-// loader makes the functions of a project from its files, for [Load] and again for each
-// [Project.Rebuild].
+// loader holds the state shared by [Load] and [Project.Rebuild].
 type loader struct {
 	Options
-	startPackage    string        // whose import makes a program a job's
-	describeTimeout time.Duration // for a program to get to the call of it
+	startPackage    string        // import path of the package that defines Start
+	describeTimeout time.Duration // time limit for a program to call Start
 
 	input       *input
-	hasCommands bool            // so there are jobs without a program of the module
-	goPackages  []string        // Packages without the folders that have a command and no program
-	module      goModule        // of the programs that are built; zero: there are none
-	dir         string          // has the programs and the logs
+	hasCommands bool            // the project has non-Go jobs
+	goPackages  []string        // Packages, minus directories with only a command
+	module      goModule        // zero if there are no Go jobs
+	dir         string          // holds binaries and logs
 	lock        *os.File        // on dir
-	pythons     map[string]bool // those that have the runtime client
+	pythons     map[string]bool // interpreters known to have the runtime client
 
-	current      map[string]program // the functions as they are, by their programs' names
-	seen         snapshot           // the files that they are made of
-	dependencies map[string]bool    // files among those that only `go list` knows of
+	current      map[string]program // loaded functions, by program name
+	seen         snapshot           // source files at the last build
+	dependencies map[string]bool    // watched files found through `go list`
 }
 
-// program is one that may be a job's function.
+// program is a candidate job function.
 type program struct {
 	name        string // for messages: the import path, or the path of the file
 	selected    bool   // a command that Only names
-	named       bool   // by the user, not by a pattern
-	dir         string // with its sources, or where it was built before
+	named       bool   // named explicitly, without a wildcard
+	dir         string // directory of the source or prebuilt binary
 	about       string
 	built       string            // the file that Go writes
-	installed   string            // the file that runs, apart from where the next one is built; "": built
-	runtime     *Runtime          // nil: the program is the function
-	files       snapshot          // of a function with a runtime
-	started     bool              // to describe itself
-	description *describe.Program // nil: it did not get to the call
-	note        string            // what the user should know of it
-	function    Function          // once it has its variables
+	installed   string            // the copy that runs; empty if built runs directly
+	runtime     *Runtime          // nil for a Go job
+	files       snapshot          // source files of a non-Go job
+	started     bool              // the discovery process started
+	description *describe.Program // nil if the program did not call Start
+	note        string            // message for the user
+	function    Function          // set by assignVariables
 }
 
 func (l *loader) load(ctx context.Context) (_ *Project, err error) {
@@ -196,7 +190,7 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	}
 	if l.Folder == "" || l.hasCommands {
 		p.loader, p.Problems = l, problems
-	} else { // they are not built again
+	} else { // prebuilt binaries are never rebuilt
 		p.Notes = append(p.Notes, problems...)
 	}
 	l.current, l.dependencies = map[string]program{}, map[string]bool{}
@@ -214,13 +208,13 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	return p, nil
 }
 
-// programs finds them, builds what must be built, and says what is wrong with others. Beside
-// commands, only what the user has typed is an error.
+// programs finds and builds the programs, and reports the unusable ones as problems. If the
+// project has commands, only an explicitly named package can cause an error.
 func (l *loader) programs(ctx context.Context, commands []program) (programs []program, problems []string, err error) {
 	l.hasCommands, l.goPackages = len(commands) > 0, l.Packages
 	switch {
 	case l.Folder != "":
-		if programs, err = builtBefore(l.Folder); err == nil {
+		if programs, err = prebuilt(l.Folder); err == nil {
 			err = l.describeAll(ctx, programs)
 		}
 	case !l.hasCommands || l.wantsPackages(commands):
@@ -230,7 +224,7 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 	case ctx.Err() != nil:
 		return nil, nil, context.Cause(ctx)
 	case errors.Is(err, ErrNoModule) && len(l.Schemas) > 0 && !l.hasCommands && len(l.Packages) == 0:
-		return nil, nil, noJobError(fmt.Sprintf("no job is in %s: found no scheduled function; to run another function, add --keep-event --command 'JOB=python3 -m awslambdaric app.handler'",
+		return nil, nil, noJobError(fmt.Sprintf("no job found in %s: found no scheduled function; to run another function, add --keep-event --command 'JOB=python3 -m awslambdaric app.handler'",
 			strings.Join(l.Schemas, " and ")))
 	case err != nil && (!l.hasCommands || len(l.goPackages) > 0 || l.Folder != ""):
 		return nil, nil, err
@@ -240,25 +234,25 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 	if l.seen == nil {
 		l.seen = l.snapshot()
 	}
-	if l.lock == nil { // nothing was built, and what the jobs log needs a folder, too
+	if l.lock == nil { // nothing was built, but logs still need a directory
 		root, err := filepath.Abs(l.Folder)
 		if err == nil {
 			err = l.lockDir(filepath.Base(root), root)
 		}
 		if err != nil {
-			problems = append(problems, "What the jobs log is in no file: "+err.Error())
+			problems = append(problems, "Cannot write job logs to files: "+err.Error())
 		}
 	}
 	return programs, problems, nil
 }
 
-// builtBefore lists the programs <name>/bootstrap in a folder.
-func builtBefore(folder string) ([]program, error) {
+// prebuilt lists the <name>/bootstrap binaries in a directory.
+func prebuilt(folder string) ([]program, error) {
 	entries, err := os.ReadDir(folder)
 	if err != nil {
-		return nil, fmt.Errorf("--functions is %q: %w; expected a folder with NAME/bootstrap for each function, built for this machine", folder, errors.Unwrap(err))
+		return nil, fmt.Errorf("invalid --functions %q: %w; expected a directory with NAME/bootstrap for each function, built for the local platform", folder, errors.Unwrap(err))
 	}
-	root, err := filepath.Abs(folder) // each program starts in its own folder
+	root, err := filepath.Abs(folder) // each program runs in its own directory
 	if err != nil {
 		return nil, err
 	}
@@ -271,13 +265,13 @@ func builtBefore(folder string) ([]program, error) {
 		}
 	}
 	if all == nil {
-		return nil, fmt.Errorf("--functions is %q, which has no functions: expected NAME/bootstrap for each, built for this machine", root)
+		return nil, fmt.Errorf("invalid --functions %q: no functions found; expected NAME/bootstrap for each, built for the local platform", root)
 	}
 	return all, nil
 }
 
-// assumeJob makes the job of its folder's name of a program that was started and did not say
-// what it is: it may know nothing of the start package.
+// assumeJob names a job after its directory if the binary started but gave no description.
+// Such a binary may not use solotick.Start.
 func (p *program) assumeJob(jobs map[string]schema.Job) {
 	if p.description != nil || !p.started {
 		return
@@ -287,12 +281,12 @@ func (p *program) assumeJob(jobs map[string]schema.Job) {
 	p.description = &describe.Program{Job: job.Spec{Name: name, Schedule: j.Schedule, TimeZone: j.TimeZone, Timeout: j.Timeout, MemoryMB: j.MemoryMB}}
 	p.note = ""
 	if !known {
-		p.note = fmt.Sprintf("%s does not say what it is: it is the job %s here, without a schedule", p.name, name)
+		p.note = fmt.Sprintf("%s does not call solotick.Start: running it as job %s without a schedule", p.name, name)
 	}
 }
 
-// choose leaves out the programs that have not said what they are, with a note for each. Of
-// the others it takes all, or the one of Only, without notes on others.
+// choose returns the programs that have a description, and a note for each skipped program. If
+// Only is set, it returns just that job and omits notes about the others.
 func (l *loader) choose(programs []program, notes []string) (chosen []program, _ []string, err error) {
 	var names []string
 	for _, p := range programs {
@@ -315,13 +309,13 @@ func (l *loader) choose(programs []program, notes []string) (chosen []program, _
 		return chosen, notes, nil
 	case len(names) > 0:
 		slices.Sort(names)
-		notes = slices.Insert(notes, 0, fmt.Sprintf("no job is named %q; there is %s", l.Only, strings.Join(names, ", ")))
+		notes = slices.Insert(notes, 0, fmt.Sprintf("no job is named %q; available: %s", l.Only, strings.Join(names, ", ")))
 	}
 	return nil, nil, noJobError(strings.Join(notes, "\n"))
 }
 
-// validate leaves out the jobs with invalid numbers, and says what is wrong with them. Two jobs of
-// one name are an error, because it is unknown which is meant.
+// validate separates the jobs with invalid settings. A duplicate job name fails the whole
+// load, because the name is ambiguous.
 func (l *loader) validate(programs []program) (valid []program, invalid []error, err error) {
 	byJob := map[string]string{}
 	for _, p := range programs {
@@ -331,7 +325,7 @@ func (l *loader) validate(programs []program) (valid []program, invalid []error,
 		}
 		name := p.description.Job.Name
 		if other := byJob[name]; other != "" {
-			return nil, nil, fmt.Errorf("%s and %s have one job, %q: they would take each other's ticks for done; give one another name, or name the packages to run", other, p.name, name)
+			return nil, nil, fmt.Errorf("%s and %s both define job %q and would skip each other's ticks: rename one, or name the packages to run", other, p.name, name)
 		}
 		byJob[name] = p.name
 		valid = append(valid, p)
@@ -339,7 +333,7 @@ func (l *loader) validate(programs []program) (valid []program, invalid []error,
 	return valid, invalid, nil
 }
 
-// validateSpec checks a job's numbers, and fills in those that it leaves to defaults.
+// validateSpec validates a job's settings and applies defaults.
 func (l *loader) validateSpec(p program) error {
 	spec := &p.description.Job
 	spec.Lease = cmp.Or(l.Lease, spec.Lease, job.DefaultLease)

@@ -13,36 +13,36 @@ import (
 	"github.com/solotick/solotick/internal/dev/project/schema"
 )
 
-// Change is what a project is after a file was saved.
+// Change is the result of [Project.Rebuild].
 type Change struct {
-	Functions []Function                  // all that there are now
-	Renewed   []string                    // jobs that were there, and whose program is another one
-	Tables    []dynamodb.CreateTableInput // that were not there
-	Items     schema.Items                // that they begin with
-	// Problems are why a job is as it was before, or is left out: the compiler's words, or what
-	// else is to be mended.
+	Functions []Function                  // all current functions
+	Renewed   []string                    // existing jobs whose code changed
+	Tables    []dynamodb.CreateTableInput // new tables
+	Items     schema.Items                // seed data for the new tables
+	// Problems lists the compiler and validation errors of jobs that were skipped or not
+	// updated.
 	Problems []string
-	Notes    []string // what was saved and counts from the next start, or not at all
+	Notes    []string // changes that are ignored or need a restart
 }
 
-// Rebuild waits until a file that the functions depend on is saved, and makes of it what
-// [Load] would. A job whose new program is wrong keeps the one that it has. Runs that are at
-// work keep theirs in any case. The error is that of ctx. Where nothing can be built again, as
-// for programs that were built before, it waits for ctx.
+// Rebuild waits for a watched file to change and reloads the project. If a job's new version
+// is invalid, the job keeps its previous version. Runs in progress are not affected.
+//
+// Rebuild fails only if ctx is canceled. With prebuilt binaries, it blocks until then.
 func (p *Project) Rebuild(ctx context.Context) (Change, error) {
 	l := p.loader
 	if l == nil {
 		<-ctx.Done()
 		return Change{}, context.Cause(ctx)
 	}
-	l.watchDependencies(ctx) // listing takes time: not while a change waits
+	l.watchDependencies(ctx) // slow, so do it before a change arrives
 	before := l.seen
 	if err := l.awaitChange(ctx); err != nil {
 		return Change{}, err
 	}
 	var c Change
 	if l.seen[l.Flags] != before[l.Flags] {
-		c.Notes = append(c.Notes, l.Flags+" was saved: its flags count from the next start")
+		c.Notes = append(c.Notes, l.Flags+" changed: restart to apply the new flags")
 	}
 	known := l.functionNotes()
 	isRead := l.rereadInput(&c)
@@ -61,8 +61,8 @@ func (p *Project) Rebuild(ctx context.Context) (Change, error) {
 	return c, nil
 }
 
-// rereadInput reads again what the user gives the functions. A mistake in it leaves it as it was,
-// and is reported by false.
+// rereadInput reloads the input. If the input is invalid, it keeps the old input and reports
+// false.
 func (l *loader) rereadInput(c *Change) bool {
 	in, err := l.readInput()
 	if err != nil {
@@ -75,10 +75,10 @@ func (l *loader) rereadInput(c *Change) bool {
 		case i < 0:
 			c.Tables = append(c.Tables, t)
 		case !reflect.DeepEqual(l.input.schema.Tables[i], t):
-			c.Notes = append(c.Notes, fmt.Sprintf("the table %s has other keys or indexes: they count from the next start", *t.TableName))
+			c.Notes = append(c.Notes, fmt.Sprintf("table %s has different keys or indexes: restart to apply them", *t.TableName))
 		}
 	}
-	for _, note := range in.notes { // such as that .env cannot be read
+	for _, note := range in.notes { // for example, an unreadable .env
 		if !slices.Contains(l.input.notes, note) {
 			c.Notes = append(c.Notes, note)
 		}
@@ -87,8 +87,8 @@ func (l *loader) rereadInput(c *Change) bool {
 	return true
 }
 
-// rebuild builds everything again, and replaces the functions whose programs are right. Where the
-// input is not read, it says nothing of faults in the former, which may no longer be in the files.
+// rebuild rebuilds all programs and installs the valid ones. If isRead is false, the input is
+// stale, so rebuild does not report errors in it.
 func (l *loader) rebuild(ctx context.Context, c *Change, isRead bool) {
 	next := map[string]program{}
 	var programs []program
@@ -101,7 +101,7 @@ func (l *loader) rebuild(ctx context.Context, c *Change, isRead bool) {
 			c.Problems = append(c.Problems, err.Error())
 		}
 	}
-	if keep { // each program stays as it was
+	if keep { // keep all previous versions
 		for name, p := range l.current {
 			if p.runtime == nil {
 				next[name] = p
@@ -128,8 +128,7 @@ func (l *loader) rebuild(ctx context.Context, c *Change, isRead bool) {
 	l.current = next
 }
 
-// replace makes a function of a program, which its next run has then, and reports whether it is
-// another one than before. The error is whatever would keep it from running.
+// replace validates and installs a program for its next run, and reports whether it changed.
 func (l *loader) replace(p program, others map[string]program) (now program, changed bool, err error) {
 	if p.description == nil {
 		return now, false, errors.New(p.note)
@@ -139,7 +138,7 @@ func (l *loader) replace(p program, others map[string]program) (now program, cha
 	}
 	name := p.description.Job.Name
 	if other := programOf(others, name); other != "" {
-		return now, false, fmt.Errorf("%s is left out, because its job is called %q, as that of %s: give it another name", p.name, name, other)
+		return now, false, fmt.Errorf("%s is skipped: job name %q is already used by %s; rename one of the jobs", p.name, name, other)
 	}
 	complete, err := l.assignVariables([]program{p})
 	if err != nil {
@@ -149,7 +148,7 @@ func (l *loader) replace(p program, others map[string]program) (now program, cha
 	return complete[0], changed || !maps.Equal(p.files, l.current[p.name].files), err
 }
 
-// programOf is the name of the program that has a job; "": none.
+// programOf returns the name of the program that defines job, or "".
 func programOf(all map[string]program, job string) string {
 	for name, p := range all {
 		if p.function.Spec.Name == job {

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/internal/describe"
 )
 
-// after waits for what was saved, and returns the change with the names of its jobs.
+// after waits for a rebuild and returns the change and its job names.
 func after(t *testing.T, p *Project) (c Change, jobs string) {
 	t.Helper()
 	c, err := p.Rebuild(t.Context())
@@ -27,33 +27,33 @@ func after(t *testing.T, p *Project) (c Change, jobs string) {
 	return c, strings.Join(names, " ")
 }
 
-// What is saved is in the next program, and what is wrong changes nothing.
-func TestASavedFileIsBuilt(t *testing.T) {
-	root := module(t, map[string]string{"a/main.go": says("", named("a")), "b/main.go": says("", named("b"))})
+// A valid edit replaces the binary. An invalid edit keeps the previous binary.
+func TestRebuildInstallsOnlyValidVersions(t *testing.T) {
+	root := module(t, map[string]string{"a/main.go": mainSource("", named("a")), "b/main.go": mainSource("", named("b"))})
 	p, err := load(t, Options{})
 	if err != nil || len(p.Functions) != 2 {
 		t.Fatalf("%+v, %v", p, err)
 	}
 	program := p.Functions[0].Bootstrap
 	for name, c := range map[string]struct{ source, want string }{
-		"does not compile":   {"package main\n\nfunc main() { nonsense() }\n", "undefined: nonsense"},
-		"cannot be read":     {"package", "a/main.go:1:8: expected 'IDENT'"},
-		"is not complete":    {"", "a/main.go:1:1: expected 'package'"},
-		"ends before":        {strings.Replace(says("", named("a")), "{ start", "{ var m map[int]int; m[1]++; start", 1), "assignment to entry in nil map"},
-		"is not valid":       {says("", `{"version":1,"job":{"Name":"a","Schedule":"daily"}}`), `Schedule is "daily"`},
-		"lacks a variable":   {says("", named("a", variable("SENDER", "text", "who sends"))), "SENDER"},
-		"has another's name": {says("", named("b")), `its job is called "b", as that of example.com/shop/b`},
+		"does not compile":     {"package main\n\nfunc main() { nonsense() }\n", "undefined: nonsense"},
+		"cannot be read":       {"package", "a/main.go:1:8: expected 'IDENT'"},
+		"is not complete":      {"", "a/main.go:1:1: expected 'package'"},
+		"panics before Start":  {strings.Replace(mainSource("", named("a")), "{ start", "{ var m map[int]int; m[1]++; start", 1), "assignment to entry in nil map"},
+		"is not valid":         {mainSource("", `{"version":1,"job":{"Name":"a","Schedule":"daily"}}`), `Schedule is "daily"`},
+		"lacks a variable":     {mainSource("", named("a", variable("SENDER", "text", "who sends"))), "SENDER"},
+		"has a duplicate name": {mainSource("", named("b")), `"b" is already used by example.com/shop/b`},
 	} {
 		write(t, root, map[string]string{"a/main.go": c.source})
 		change, jobs := after(t, p)
 		if wrong := strings.Join(change.Problems, "\n"); jobs != "a b" || change.Renewed != nil || !strings.Contains(wrong, c.want) {
-			t.Errorf("a program that %s: jobs %s, renewed %v, wrong %s\nexpected %s", name, jobs, change.Renewed, wrong, c.want)
+			t.Errorf("a program that %s: jobs %s, renewed %v, problems %s\nexpected %s", name, jobs, change.Renewed, wrong, c.want)
 		}
 		if said := output(t, program); !strings.Contains(said, `"Name":"a"`) || strings.Contains(said, "SENDER") {
-			t.Errorf("after one that %s, the program is %s", name, said)
+			t.Errorf("after a version that %s, the description is %s", name, said)
 		}
 	}
-	write(t, root, map[string]string{"a/main.go": says("", strings.Replace(named("a"), "5 minutes", "7 minutes", 1))})
+	write(t, root, map[string]string{"a/main.go": mainSource("", strings.Replace(named("a"), "5 minutes", "7 minutes", 1))})
 	change, jobs := after(t, p)
 	if jobs != "a b" || !slices.Equal(change.Renewed, []string{"a"}) || change.Problems != nil || change.Functions[0].Spec.Schedule != "rate(7 minutes)" || change.Functions[0].Bootstrap != program {
 		t.Errorf("%+v", change)
@@ -61,25 +61,24 @@ func TestASavedFileIsBuilt(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 2*pollInterval)
 	defer cancel()
 	if c, err := p.Rebuild(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("nothing was saved: %v, %v", c, err)
+		t.Errorf("Rebuild without a change: %v, %v", c, err)
 	}
 }
 
-// Jobs come, go and get other names while the others are played.
-func TestTheJobsFollowTheirFolders(t *testing.T) {
+func TestRebuildAddsRenamesAndRemovesJobs(t *testing.T) {
 	broken := "package main\n\nimport \"example.com/shop/start\"\n\nfunc main() { start.Start(1) }\n"
-	root := module(t, map[string]string{"a/daily/main.go": says("", named("a")), "b/daily/main.go": broken})
+	root := module(t, map[string]string{"a/daily/main.go": mainSource("", named("a")), "b/daily/main.go": broken})
 	p, err := load(t, Options{})
 	if err != nil || len(p.Functions) != 1 {
 		t.Fatalf("%+v, %v", p, err)
 	}
-	// One that did not compile at the start, a copy of a folder, and a program that is no job.
-	write(t, root, map[string]string{"b/daily/main.go": says("", named("b")), "0/daily/main.go": says("", named("a")), "cmd/main.go": "package main\n\nfunc main() {}\n"})
+	// Fix the broken job, copy a job's directory, and add a program that is not a job.
+	write(t, root, map[string]string{"b/daily/main.go": mainSource("", named("b")), "0/daily/main.go": mainSource("", named("a")), "cmd/main.go": "package main\n\nfunc main() {}\n"})
 	change, jobs := after(t, p)
-	if jobs != "a b" || change.Renewed != nil || len(change.Problems) != 1 || !strings.HasPrefix(change.Problems[0], `example.com/shop/0/daily is left out, because its job is called "a"`) {
+	if jobs != "a b" || change.Renewed != nil || len(change.Problems) != 1 || !strings.HasPrefix(change.Problems[0], `example.com/shop/0/daily is skipped: job name "a"`) {
 		t.Errorf("%s: %+v", jobs, change)
 	}
-	write(t, root, map[string]string{"0/daily/main.go": says("", named("zero")), "a/daily/main.go": says("", named("one"))})
+	write(t, root, map[string]string{"0/daily/main.go": mainSource("", named("zero")), "a/daily/main.go": mainSource("", named("one"))})
 	if change, jobs = after(t, p); jobs != "zero one b" || change.Problems != nil {
 		t.Errorf("%s: %+v", jobs, change)
 	}
@@ -96,16 +95,16 @@ func TestTheJobsFollowTheirFolders(t *testing.T) {
 			t.Errorf("without %s: %s, %+v", step[0], jobs, change)
 		}
 	}
-	write(t, root, map[string]string{"a/daily/main.go": says("", named("a"))})
+	write(t, root, map[string]string{"a/daily/main.go": mainSource("", named("a"))})
 	if change, jobs = after(t, p); jobs != "a" || change.Problems != nil {
 		t.Errorf("%s: %+v", jobs, change)
 	}
 }
 
-// What the user gives counts from the next run on, but for what is read once.
-func TestWhatTheUserGivesIsReadAgain(t *testing.T) {
+// Input changes apply to the next run, except for flags and existing table definitions.
+func TestRebuildRereadsInput(t *testing.T) {
 	root := module(t, map[string]string{
-		"a/main.go": says("", named("a", variable("SENDER", "text", "who sends"))), "local.env": "SENDER=me\n", "tables.json": stock, "items.json": `{"stock": [{"sku": "A1"}]}`, "flags": "--x\n",
+		"a/main.go": mainSource("", named("a", variable("SENDER", "text", "who sends"))), "local.env": "SENDER=me\n", "tables.json": stock, "items.json": `{"stock": [{"sku": "A1"}]}`, "flags": "--x\n",
 	})
 	p, err := load(t, Options{EnvFiles: []string{"local.env"}, Schemas: []string{"tables.json"}, Items: []string{"items.json"}, Flags: "flags"})
 	if err != nil {
@@ -127,17 +126,15 @@ func TestWhatTheUserGivesIsReadAgain(t *testing.T) {
 	}
 	write(t, root, map[string]string{"tables.json": strings.Replace(stock, `"S"`, `"N"`, 1) + orders, "flags": "--y \n"})
 	c, _ := after(t, p)
-	if len(c.Tables) != 1 || len(c.Items["shop-orders"]) != 1 || *c.Tables[0].TableName != "shop-orders" || len(c.Notes) != 2 || !strings.HasPrefix(c.Notes[0], "flags was saved") || !strings.HasPrefix(c.Notes[1], "the table stock has other keys") {
+	if len(c.Tables) != 1 || len(c.Items["shop-orders"]) != 1 || *c.Tables[0].TableName != "shop-orders" || len(c.Notes) != 2 || !strings.HasPrefix(c.Notes[0], "flags changed") || !strings.HasPrefix(c.Notes[1], "table stock has different keys") {
 		t.Errorf("%+v", c)
 	}
 }
 
-// What a program embeds is a part of it, and so is a module beside it that go.mod names by its
-// folder.
-func TestWhatAProgramIsMadeOfIsWatched(t *testing.T) {
+func TestRebuildWatchesEmbedsAndLocalModules(t *testing.T) {
 	other := t.TempDir()
 	write(t, other, map[string]string{"go.mod": "module example.com/other\n\ngo 1.26\n", "other.go": "package other\n\nconst Text = `one`\n"})
-	source := strings.Replace(says("", named("a")), "import \"example.com/shop/start\"", "import (\n\t_ \"embed\"\n\t\"example.com/other\"\n\t\"example.com/shop/start\"\n)\n\n//go:embed mail.txt\nvar mail string", 1)
+	source := strings.Replace(mainSource("", named("a")), "import \"example.com/shop/start\"", "import (\n\t_ \"embed\"\n\t\"example.com/other\"\n\t\"example.com/shop/start\"\n)\n\n//go:embed mail.txt\nvar mail string", 1)
 	root := module(t, map[string]string{
 		"a/main.go": strings.Replace(source, "{ start", "{ println(mail, other.Text); start", 1), "a/mail.txt": "Dear Ann\n",
 		"go.mod": "module example.com/shop\n\ngo 1.26\n\nrequire example.com/other v0.0.0\n\nreplace example.com/other => " + other + "\n",
@@ -157,7 +154,7 @@ func TestWhatAProgramIsMadeOfIsWatched(t *testing.T) {
 	}
 }
 
-// output is what a program answers when it is asked what it is.
+// output runs a binary and returns its job description.
 func output(t *testing.T, program string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "answer")

@@ -10,8 +10,8 @@ import (
 	"github.com/solotick/solotick/internal/describe"
 )
 
-// assignVariables makes functions of the programs that have all their variables. The error
-// names what the others lack, for all of them at once.
+// assignVariables sets each program's environment and returns the programs that have all
+// required variables. The error lists every missing variable.
 func (l *loader) assignVariables(programs []program) (complete []program, err error) {
 	var missing missingVariables
 	for _, p := range programs {
@@ -28,9 +28,9 @@ func (l *loader) assignVariables(programs []program) (complete []program, err er
 	return complete, missing.err(l.DotEnv, l.input.schema.Names())
 }
 
-// variables are those of a job: what the template says of tables and settings, what the names say of
-// them, and what the user gives, which wins. What the template takes from elsewhere must be
-// given too.
+// variables builds a job's environment from the template, from table names that match variable
+// names, and from the user's values, which take precedence. The user must also supply any
+// value that the template gets from an external source.
 func (in *input) variables(p *describe.Program, missing *missingVariables) (env map[string]string, complete bool) {
 	j := in.schema.Jobs[p.Job.Name]
 	env, complete = map[string]string{}, true
@@ -62,14 +62,14 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 			complete = false
 		}
 	}
-	if sizeOf(env) > maxEnv { // the file of a whole repository may be long
-		maps.DeleteFunc(env, func(name, _ string) bool { return in.unasked[name] && !wanted[name] })
+	if sizeOf(env) > maxEnv { // a project-wide .env file can exceed the limit
+		maps.DeleteFunc(env, func(name, _ string) bool { return in.fromDotEnv[name] && !wanted[name] })
 	}
 	return env, complete
 }
 
-// maxEnv is what the variables of a function may have, in bytes, beside those that solotick
-// sets. Lambda takes 4 KB in all.
+// maxEnv limits the bytes of user variables. Lambda allows 4 KB, including solotick's
+// variables.
 const maxEnv = 3 << 10
 
 func sizeOf(env map[string]string) (size int) {
@@ -79,8 +79,8 @@ func sizeOf(env map[string]string) (size int) {
 	return size
 }
 
-// notTaken notes the variables that a function in another language has in its template and not
-// here. Such a function does not say which variables it reads.
+// notTaken warns about template variables that a non-Go function does not get locally. Such a
+// function does not declare which variables it requires.
 func (in *input) notTaken(functions []Function) (notes []string) {
 	for _, f := range functions {
 		var names []string
@@ -90,15 +90,15 @@ func (in *input) notTaken(functions []Function) (notes []string) {
 			}
 		}
 		if names != nil {
-			notes = append(notes, fmt.Sprintf("%s has no %s here: a template's value may lead to production; give one by --env NAME=VALUE", f.Name(), strings.Join(names, ", ")))
+			notes = append(notes, fmt.Sprintf("%s has no %s locally, because template values may refer to production: set them with --env NAME=VALUE", f.Name(), strings.Join(names, ", ")))
 		}
 	}
 	return notes
 }
 
-// tableFor guesses which table a variable means: the only one for the only variable, the
-// one of its name, as STOCK_TABLE and stock, or the one whose name has more or fewer words
-// in front, as ACME_STOCK_TABLE and stock. "" is none, or several.
+// tableFor infers the table for a variable. A sole table variable gets the sole table.
+// Otherwise the names must match, ignoring leading words: STOCK_TABLE and ACME_STOCK_TABLE
+// both match stock. It returns "" unless exactly one table matches.
 func tableFor(variable string, only bool, tables []string) string {
 	if only && len(tables) == 1 {
 		return tables[0]
@@ -125,8 +125,7 @@ func tableFor(variable string, only bool, tables []string) string {
 	return same[0]
 }
 
-// tableStem is what a variable's name has in common with that of its table: the words, without
-// those that only say that it is one.
+// tableStem normalizes a variable or table name and drops generic words such as TABLE.
 func tableStem(name string) string {
 	name = strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToLower(name))
 	for _, end := range []string{"name", "arn", "table"} {
@@ -135,13 +134,13 @@ func tableStem(name string) string {
 	return name
 }
 
-// missingVariables are those without a value, in the order of the jobs.
+// missingVariables lists unset variables in job order.
 type missingVariables []missingVariable
 
 type missingVariable struct {
 	describe.Variable
-	source  string // where the template takes it from; "": it does not say
-	literal bool   // the template has a value of its own
+	source  string // external source in the template, if any
+	literal bool   // the template has a literal value
 	jobs    []string
 }
 
@@ -161,28 +160,28 @@ type missingError string
 
 func (e missingError) Error() string { return string(e) }
 
-// err is one for all of them, with the line that each needs in a file of variables.
+// err returns one error that lists the lines to add to an environment file.
 func (all *missingVariables) err(file string, tables []string) error {
 	if *all == nil {
 		return nil
 	}
-	lines := []string{fmt.Sprintf("variables of the jobs are missing; add these lines to %s, with their values:", cmp.Or(file, "a file for --env-file"))}
+	lines := []string{fmt.Sprintf("missing environment variables; add these lines to %s, with their values:", cmp.Or(file, "a file for --env-file"))}
 	for _, v := range *all {
-		about := "of " + strings.Join(v.jobs, " and ")
+		about := "for " + strings.Join(v.jobs, " and ")
 		if v.Want != "" {
 			about += ", " + v.Want
 		}
 		switch {
 		case v.source != "":
-			about += "; deployed, it comes from " + v.source
+			about += "; on AWS it comes from " + v.source
 		case v.literal:
-			about += "; the template's value is not taken, because it may lead to production"
+			about += "; the template's value is ignored because it may refer to production"
 		}
 		switch {
 		case v.Kind == describe.Table && len(tables) == 0:
-			about += "; --schema FILE makes one"
+			about += "; --schema FILE creates a table"
 		case v.Kind == describe.Table:
-			about += "; there is " + strings.Join(tables, ", ")
+			about += "; available: " + strings.Join(tables, ", ")
 		}
 		lines = append(lines, v.Name+"= # "+about)
 	}

@@ -12,7 +12,7 @@ const (
 	orders = `{"TableName":"shop-orders","AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}],"KeySchema":[{"AttributeName":"id","KeyType":"HASH"}]}`
 )
 
-// inputOf is what the user gives, with schema files of these texts.
+// inputOf returns the input for the given variables and schema file contents.
 func inputOf(t *testing.T, env []string, schemas ...string) *input {
 	t.Helper()
 	o := Options{Env: env}
@@ -29,7 +29,7 @@ func inputOf(t *testing.T, env []string, schemas ...string) *input {
 	return in
 }
 
-func TestWhichTableAVariableMeans(t *testing.T) {
+func TestTableVariableInference(t *testing.T) {
 	table := func(name string) string { return variable(name, "table", "the table") }
 	for _, c := range []struct {
 		why       string
@@ -38,58 +38,57 @@ func TestWhichTableAVariableMeans(t *testing.T) {
 		variables []string
 		want      map[string]string
 	}{
-		{"the only one", nil, []string{stock}, []string{table("TABLE")}, map[string]string{"TABLE": "stock"}},
+		{"single table", nil, []string{stock}, []string{table("TABLE")}, map[string]string{"TABLE": "stock"}},
 		{"by its name", nil, []string{stock, orders}, []string{table("STOCK_TABLE"), table("SHOP_ORDERS_TABLE_NAME")}, map[string]string{"STOCK_TABLE": "stock", "SHOP_ORDERS_TABLE_NAME": "shop-orders"}},
-		{"more words in front", nil, []string{stock, orders}, []string{table("ACME_STOCK_TABLE"), table("ORDERS")}, map[string]string{"ACME_STOCK_TABLE": "stock", "ORDERS": "shop-orders"}},
-		{"the user says it", []string{"STOCK_TABLE=shop-orders"}, []string{stock, orders}, []string{table("STOCK_TABLE")}, map[string]string{"STOCK_TABLE": "shop-orders"}},
-		{"nobody says it", nil, []string{stock, orders}, []string{table("TABLE"), table("ORDERS")}, nil},
+		{"name prefix", nil, []string{stock, orders}, []string{table("ACME_STOCK_TABLE"), table("ORDERS")}, map[string]string{"ACME_STOCK_TABLE": "stock", "ORDERS": "shop-orders"}},
+		{"explicit value", []string{"STOCK_TABLE=shop-orders"}, []string{stock, orders}, []string{table("STOCK_TABLE")}, map[string]string{"STOCK_TABLE": "shop-orders"}},
+		{"ambiguous", nil, []string{stock, orders}, []string{table("TABLE"), table("ORDERS")}, nil},
 		{"two variables, one table", nil, []string{stock}, []string{table("STOCK"), table("ORDERS")}, nil},
-		{"set to nothing", []string{"URL="}, nil, []string{variable("URL", "url", "the URL")}, nil},
+		{"empty value", []string{"URL="}, nil, []string{variable("URL", "url", "the URL")}, nil},
 	} {
 		var missing missingVariables
-		got, _ := inputOf(t, c.env, c.schemas...).variables(answered(t, named("job", c.variables...)), &missing)
+		got, _ := inputOf(t, c.env, c.schemas...).variables(parseDescription(t, named("job", c.variables...)), &missing)
 		if c.want == nil != (missing != nil) || c.want != nil && !maps.Equal(got, c.want) {
 			t.Errorf("%s: got %v, missing %v", c.why, got, missing)
 		}
 	}
 }
 
-// One error for all jobs, with what to type.
-func TestWhatIsMissingIsNamedAtOnce(t *testing.T) {
+func TestMissingVariablesAreReportedTogether(t *testing.T) {
 	stockTable := variable("STOCK_TABLE", "table", "the table with the stock")
 	programs := []program{
-		{description: answered(t, named("count", stockTable))},
-		{description: answered(t, named("sync", stockTable, variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))},
+		{description: parseDescription(t, named("count", stockTable))},
+		{description: parseDescription(t, named("sync", stockTable, variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))},
 	}
 	for schemas, want := range map[string]string{
-		"": "STOCK_TABLE= # of count and sync, the table with the stock; --schema FILE makes one",
-		"[" + orders + "," + strings.Replace(stock, `"stock"`, `"goods"`, 1) + "]": "STOCK_TABLE= # of count and sync, the table with the stock; there is shop-orders, goods",
+		"": "STOCK_TABLE= # for count and sync, the table with the stock; --schema FILE creates a table",
+		"[" + orders + "," + strings.Replace(stock, `"stock"`, `"goods"`, 1) + "]": "STOCK_TABLE= # for count and sync, the table with the stock; available: shop-orders, goods",
 	} {
 		l := loader{Options: Options{DotEnv: ".env"}, input: inputOf(t, nil)}
 		if schemas != "" {
 			l.input = inputOf(t, nil, schemas)
 		}
 		_, err := l.assignVariables(programs)
-		want = "variables of the jobs are missing; add these lines to .env, with their values:\n\t" + want +
-			"\n\tSHOP_URL= # of sync, the URL of the shop\n\tSENDER= # of sync, who sends"
+		want = "missing environment variables; add these lines to .env, with their values:\n\t" + want +
+			"\n\tSHOP_URL= # for sync, the URL of the shop\n\tSENDER= # for sync, who sends"
 		if err == nil || err.Error() != want {
 			t.Errorf("got %v\nexpected %s", err, want)
 		}
 	}
 }
 
-// What a template takes from elsewhere is for the user to give, and what it has itself is not
-// taken: it may be an address of production.
-func TestWhatTheTemplateTakesFromElsewhere(t *testing.T) {
+// The user must supply externally sourced values. Literal strings in the template are ignored
+// because they may refer to production.
+func TestMissingVariablesNameTemplateSource(t *testing.T) {
 	template := `{"Resources":{"F":{"Type":"AWS::Lambda::Function","Properties":{"Description":"singleton job sync","Environment":{"Variables":{
 		"DB_PASSWORD":"{{resolve:secretsmanager:acme/db}}","SHOP_URL":"https://shop.example.com","SENDER":{"Fn::ImportValue":"Mail:Sender"},"LEVEL":"info"}}}}}}`
-	programs := []program{{description: answered(t, named("sync", variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))}}
+	programs := []program{{description: parseDescription(t, named("sync", variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))}}
 	l := loader{input: inputOf(t, nil, template)}
 	_, err := l.assignVariables(programs)
-	const want = "variables of the jobs are missing; add these lines to a file for --env-file, with their values:" +
-		"\n\tSHOP_URL= # of sync, the URL of the shop; the template's value is not taken, because it may lead to production" +
-		"\n\tSENDER= # of sync, who sends; deployed, it comes from another stack Mail:Sender" +
-		"\n\tDB_PASSWORD= # of sync; deployed, it comes from Secrets Manager acme/db"
+	const want = "missing environment variables; add these lines to a file for --env-file, with their values:" +
+		"\n\tSHOP_URL= # for sync, the URL of the shop; the template's value is ignored because it may refer to production" +
+		"\n\tSENDER= # for sync, who sends; on AWS it comes from another stack Mail:Sender" +
+		"\n\tDB_PASSWORD= # for sync; on AWS it comes from Secrets Manager acme/db"
 	if err == nil || err.Error() != want {
 		t.Errorf("got %v\nexpected %s", err, want)
 	}
@@ -101,14 +100,14 @@ func TestWhatTheTemplateTakesFromElsewhere(t *testing.T) {
 	}
 }
 
-func TestJobsThatNobodyCanRunTogether(t *testing.T) {
+func TestValidateRejectsDuplicateAndInvalidJobs(t *testing.T) {
 	l := loader{}
-	_, _, err := l.validate([]program{{name: "shop/a", description: answered(t, named("daily"))}, {name: "shop/b", description: answered(t, named("daily"))}})
-	if err == nil || !strings.HasPrefix(err.Error(), `shop/a and shop/b have one job, "daily"`) {
+	_, _, err := l.validate([]program{{name: "shop/a", description: parseDescription(t, named("daily"))}, {name: "shop/b", description: parseDescription(t, named("daily"))}})
+	if err == nil || !strings.HasPrefix(err.Error(), `shop/a and shop/b both define job "daily"`) {
 		t.Errorf("got %v", err)
 	}
 	valid, invalid, err := l.validate([]program{
-		{name: "shop/a", description: answered(t, `{"version":1,"job":{"Name":"x","Schedule":"daily"}}`)}, {name: "shop/b", description: answered(t, named("daily"))},
+		{name: "shop/a", description: parseDescription(t, `{"version":1,"job":{"Name":"x","Schedule":"daily"}}`)}, {name: "shop/b", description: parseDescription(t, named("daily"))},
 	})
 	if err != nil || len(valid) != 1 || len(invalid) != 1 || !strings.HasPrefix(invalid[0].Error(), `shop/a: job "x": Schedule is "daily"`) {
 		t.Errorf("got %v, %v, %v", valid, invalid, err)

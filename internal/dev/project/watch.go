@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	// pollInterval is how often the files are looked at.
+	// pollInterval is how often the files are polled.
 	pollInterval = 400 * time.Millisecond
-	// settleTime is for how long nothing may change before a build: an editor may write a new
-	// file and then give it the name of the former, and a checkout writes many.
+	// settleTime is the quiet period before a build. An editor may save by renaming a temporary
+	// file, and a checkout writes many files.
 	settleTime = 50 * time.Millisecond
 )
 
-// awaitChange returns when the files are other ones than those that were read last.
+// awaitChange blocks until the files differ from the last snapshot.
 func (l *loader) awaitChange(ctx context.Context) error {
 	timer := time.NewTimer(pollInterval)
 	defer timer.Stop()
@@ -44,7 +44,7 @@ func (l *loader) awaitChange(ctx context.Context) error {
 	}
 }
 
-// snapshot has the state of each file that was there.
+// snapshot maps each existing file's path to its state.
 type snapshot map[string]fileState
 
 // fileState changes when the file is saved.
@@ -56,7 +56,7 @@ func (s snapshot) add(path string) {
 	}
 }
 
-// snapshot is that of all files that the functions are made of.
+// snapshot returns the current state of all watched files.
 func (l *loader) snapshot() snapshot {
 	s := snapshot{}
 	if l.module.Dir != "" {
@@ -76,11 +76,11 @@ func (l *loader) snapshot() snapshot {
 
 var moduleFiles = regexp.MustCompile(`\.go$|^go\.(mod|sum)$`)
 
-// functionFiles are those that a process reads at its start, in any language: programs,
-// configuration and templates. Others may be what a run writes.
+// functionFiles matches code, configuration and templates. Other files are not watched,
+// because a run may write them.
 var functionFiles = regexp.MustCompile(`\.(py|[cm]?[jt]s|json|ya?ml|toml|html|j2|sql|rb|php|jar|class|dll|so|node|wasm)$`)
 
-// addFunction adds what a function in another language may be made of.
+// addFunction adds the source files of a non-Go function.
 func (s snapshot) addFunction(c command) {
 	dirs := []string{c.folder}
 	for _, layer := range c.code.Layers {
@@ -91,15 +91,15 @@ func (s snapshot) addFunction(c command) {
 	}
 }
 
-// addTree adds the files with such names below a folder, but for hidden folders, and those that
-// were installed or made of other files.
+// addTree adds the matching files under root. It skips hidden directories, installed
+// dependencies and generated directories.
 func (s snapshot) addTree(root string, names *regexp.Regexp, skip ...string) {
 	_ = filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
-			return fs.SkipDir // not readable, or deleted meanwhile
+			return fs.SkipDir // unreadable or just deleted
 		case d.IsDir() && path != root:
-			installed := exists(filepath.Join(path, "pyvenv.cfg")) // for Python
+			installed := exists(filepath.Join(path, "pyvenv.cfg")) // a Python virtual environment
 			if installed || strings.HasPrefix(d.Name(), ".") || slices.Contains(skip, d.Name()) {
 				return fs.SkipDir
 			}
@@ -110,10 +110,8 @@ func (s snapshot) addTree(root string, names *regexp.Regexp, skip ...string) {
 	})
 }
 
-// watchDependencies has awaitChange notice changes of the files of this machine that the programs
-// are made of besides the Go files of their module: what they embed, and packages of other modules
-// of the user's, which his go.mod or go.work names by their folders. A folder changes when a file
-// in it comes or goes.
+// watchDependencies also watches embedded files and the local modules named in go.mod or
+// go.work. It watches their directories to detect added and removed files.
 func (l *loader) watchDependencies(ctx context.Context) {
 	var programs []string
 	for name, p := range l.current {
@@ -126,10 +124,10 @@ func (l *loader) watchDependencies(ctx context.Context) {
 	}
 	packages, err := goList(ctx, "Dir,GoFiles,EmbedFiles,Standard,Module", programs, "-deps")
 	if err != nil {
-		return // the build says what is wrong
+		return // the build reports the error
 	}
 	watch := func(path string) {
-		if _, known := l.seen[path]; !known && !l.dependencies[path] { // else it may have been saved during the last build
+		if _, known := l.seen[path]; !known && !l.dependencies[path] { // keep existing state, to detect a save during the last build
 			l.seen.add(path)
 		}
 		l.dependencies[path] = true
@@ -151,7 +149,7 @@ func (l *loader) watchDependencies(ctx context.Context) {
 	}
 }
 
-// isLocal reports whether a module is a folder of the user's, and no download.
+// isLocal reports whether the module is a local directory instead of a download.
 func (m goModule) isLocal() bool {
 	if m.Replace != nil {
 		return m.Replace.Version == ""

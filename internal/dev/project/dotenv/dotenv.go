@@ -1,12 +1,13 @@
-// Package dotenv reads files of variables, one NAME=VALUE a line.
+// Package dotenv parses environment files with one NAME=VALUE per line.
 //
-// There is no standard for them. This is what Docker Compose documents, as far as others
-// (the shell, and the packages named dotenv of Node and Python) agree: comments, `export`,
-// values that are bare, in single quotes (as they stand) or in double quotes (with \n and
-// the like), and quoted values of several lines. They disagree about the dollar, and some
-// lose a part of a password by it: here $NAME is replaced where the file has set NAME before,
-// ${NAME} and ${NAME:-DEFAULT} also by what the environment has, and a dollar that could mean
-// two things is an error.
+// The format has no standard. This package supports the syntax that Docker Compose, the shell,
+// and the Node.js and Python dotenv packages agree on: comments, `export`, unquoted values,
+// literal single-quoted values, double-quoted values with escapes, and multiline quoted
+// values.
+//
+// Those tools treat "$" differently, which can corrupt passwords. Here, $NAME expands only if
+// the file has already set NAME. ${NAME} and ${NAME:-DEFAULT} also use the environment. An
+// ambiguous "$" is an error.
 package dotenv
 
 import (
@@ -16,9 +17,8 @@ import (
 	"strings"
 )
 
-// Parse reads the variables in the text of a file, whose lines end in \n. An error names the
-// line, and no value: that may be a secret. lookup knows the variables of the environment, as
-// [os.LookupEnv] does.
+// Parse parses text, which must have LF line endings. lookup behaves like [os.LookupEnv].
+// Errors include the line number but never a value, which may be a secret.
 func Parse(text string, lookup func(string) (string, bool)) (map[string]string, error) {
 	p := parser{set: map[string]string{}, lookup: lookup}
 	for line := 1; text != ""; {
@@ -33,18 +33,17 @@ func Parse(text string, lookup func(string) (string, bool)) (map[string]string, 
 }
 
 type parser struct {
-	set    map[string]string // so far
+	set    map[string]string // variables parsed so far
 	lookup func(string) (string, bool)
 }
 
 var nameForm = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]*$`)
 
-// statement reads the first line, and those that its quotes reach over, and returns what
-// comes after them.
+// statement parses one statement, which may span lines, and returns the remaining text.
 func (p *parser) statement(text string) (rest string, err error) {
 	first, after, _ := strings.Cut(text, "\n")
 	if strings.ContainsRune(first, 0) {
-		return "", errors.New("it has a NUL byte, which no variable can hold")
+		return "", errors.New("variables cannot contain a NUL byte")
 	}
 	first = strings.TrimSpace(first)
 	if first == "" || first[0] == '#' {
@@ -71,10 +70,10 @@ func (p *parser) statement(text string) (rest string, err error) {
 	return after, nil
 }
 
-// comment is one behind a bare value.
+// comment matches a comment after an unquoted value.
 var comment = regexp.MustCompile(`[ \t]+#.*$`)
 
-// quoted reads a value from its quote on.
+// quoted parses a value that starts with a quote.
 func (p *parser) quoted(text string) (value, rest string, err error) {
 	quote := text[0]
 	end := 1
@@ -89,11 +88,11 @@ func (p *parser) quoted(text string) (value, rest string, err error) {
 	}
 	behind, rest, _ := strings.Cut(text[end+1:], "\n")
 	if behind = strings.TrimSpace(behind); behind != "" && behind[0] != '#' {
-		return "", "", fmt.Errorf("there is text behind the closing quote; write a quote that belongs to the value as \\%c", quote)
+		return "", "", fmt.Errorf("unexpected text after the closing quote; escape a literal quote as \\%c", quote)
 	}
 	value = text[1:end]
 	if strings.ContainsRune(value, 0) {
-		return "", "", errors.New("it has a NUL byte, which no variable can hold")
+		return "", "", errors.New("variables cannot contain a NUL byte")
 	}
 	if quote == '\'' {
 		return strings.ReplaceAll(value, `\'`, `'`), rest, nil
@@ -102,16 +101,16 @@ func (p *parser) quoted(text string) (value, rest string, err error) {
 	return value, rest, err
 }
 
-// special is what stands for something else in a value: an escape, or a reference to a variable.
+// special matches escapes and variable references.
 var special = regexp.MustCompile(`(?s)\\.|\$\$|\$\{[^}]*\}?|\$[A-Za-z_][A-Za-z0-9_]*`)
 
-// escaped are the characters that only double quotes have. Most backslashes stand for themselves,
-// for the sake of paths on Windows.
+// escaped lists the escapes valid in double quotes. Other backslashes are literal, to support
+// Windows paths.
 var escaped = map[string]string{`\n`: "\n", `\r`: "\r", `\t`: "\t", `\"`: `"`, `\\`: `\`}
 
-const asItStands = "put the value in single quotes if it is meant as it stands"
+const quoteHint = "use single quotes to disable expansion"
 
-// expand replaces the references to variables, and in double quotes the escapes.
+// expand expands variable references and, if quoted is set, escapes.
 func (p *parser) expand(value string, quoted bool) (expanded string, err error) {
 	expanded = special.ReplaceAllStringFunc(value, func(text string) string {
 		character, isEscape := escaped[text]
@@ -122,7 +121,7 @@ func (p *parser) expand(value string, quoted bool) (expanded string, err error) 
 		case text == `\$`:
 			return "$"
 		case text == "$$":
-			err = errors.New("$$ is one dollar to Docker Compose, and two to others; " + asItStands)
+			err = errors.New("$$ is ambiguous: only Docker Compose reads it as one dollar sign; " + quoteHint)
 		case strings.HasPrefix(text, "${"):
 			text, err = p.reference(text)
 		case quoted && isEscape:
@@ -135,14 +134,14 @@ func (p *parser) expand(value string, quoted bool) (expanded string, err error) 
 	return expanded, err
 }
 
-// braced is a reference with a name, and perhaps a default without a reference of its own.
+// braced matches ${NAME} with an optional default that contains no reference.
 var braced = regexp.MustCompile(`^\$\{([A-Za-z_][A-Za-z0-9_]*)(?:(:?-)([^$]*))?\}$`)
 
-// reference is what ${...} stands for.
+// reference expands a ${...} expression.
 func (p *parser) reference(text string) (string, error) {
 	parts := braced.FindStringSubmatch(text)
 	if parts == nil {
-		return "", fmt.Errorf("expected ${NAME} or ${NAME:-DEFAULT}; write the value itself, or %s", asItStands)
+		return "", fmt.Errorf("expected ${NAME} or ${NAME:-DEFAULT}; write the value itself, or %s", quoteHint)
 	}
 	name, operator, fallback := parts[1], parts[2], parts[3]
 	value, is := p.set[name]
@@ -155,5 +154,5 @@ func (p *parser) reference(text string) (string, error) {
 	case operator != "":
 		return fallback, nil
 	}
-	return "", fmt.Errorf("${%s} is set neither above in the file nor in the environment; write the value itself, or %s", name, asItStands)
+	return "", fmt.Errorf("${%s} is not set earlier in the file or in the environment; write the value itself, or %s", name, quoteHint)
 }

@@ -10,7 +10,7 @@ import (
 
 func environment(name string) (string, bool) { return "/home/me", name == "HOME" }
 
-func TestWhatReadersAgreeOn(t *testing.T) {
+func TestParse(t *testing.T) {
 	for text, want := range map[string]string{
 		"A=b":                        "b",
 		"  A =  b c \t":              "b c",
@@ -49,8 +49,8 @@ func TestWhatReadersAgreeOn(t *testing.T) {
 	}
 }
 
-// An error names the line where the variable begins, and nothing of its value.
-func TestWhatNobodyCouldBeSureOf(t *testing.T) {
+// An error reports the variable's first line and never its value.
+func TestParseRejectsInvalidInput(t *testing.T) {
 	for text, want := range map[string]string{
 		"A=1\n\nB":               "line 3: expected NAME=VALUE",
 		"A='x\ny'\nsecret key=x": "line 3: expected NAME=VALUE",
@@ -58,14 +58,14 @@ func TestWhatNobodyCouldBeSureOf(t *testing.T) {
 		"1A=x":                   "line 1: expected NAME=VALUE",
 		"B=1\nA='secret\nC=2":    "line 2: A: the quote ' is not closed",
 		`A='C:\secret\'`:         "line 1: A: the quote ' is not closed",
-		`A="secret"s`:            "line 1: A: there is text behind the closing quote",
-		"A=secret$$":             "line 1: A: $$ is one dollar to Docker Compose, and two to others",
-		"A=${SECRET}":            "line 1: A: ${SECRET} is set neither above in the file nor in the environment",
+		`A="secret"s`:            "line 1: A: unexpected text",
+		"A=secret$$":             "line 1: A: $$ is ambiguous",
+		"A=${SECRET}":            "line 1: A: ${SECRET} is not set",
 		"A=${":                   "line 1: A: expected ${NAME} or ${NAME:-DEFAULT}",
 		"A=${HOME:?secret}":      "line 1: A: expected ${NAME} or",
 		"A=${NONE:-${HOME}}":     "line 1: A: expected ${NAME} or",
-		"A=secret\x00":           "line 1: it has a NUL byte",
-		"A='secret\n\x00'":       "line 1: A: it has a NUL byte",
+		"A=secret\x00":           "line 1: variables cannot contain a NUL byte",
+		"A='secret\n\x00'":       "line 1: A: variables cannot contain a NUL byte",
 	} {
 		_, err := Parse(text, environment)
 		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "secret") {
@@ -74,9 +74,8 @@ func TestWhatNobodyCouldBeSureOf(t *testing.T) {
 	}
 }
 
-// Whatever a value is, its owner can write it down, among other lines and with either end
-// of lines.
-func TestEveryValueCanBeWritten(t *testing.T) {
+// Any value can be quoted and parsed back, regardless of the surrounding lines.
+func TestParseRoundTrip(t *testing.T) {
 	quote := map[string]func(string) string{
 		"double": func(s string) string {
 			return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, `$`, `\$`, "\r", `\r`).Replace(s) + `"`
@@ -91,7 +90,7 @@ func TestEveryValueCanBeWritten(t *testing.T) {
 		var file strings.Builder
 		for name, value := range want {
 			if style == "single" && strings.Contains(value, `\`) {
-				value = strings.ReplaceAll(value, `\`, "/") // a backslash before a quote has no form there
+				value = strings.ReplaceAll(value, `\`, "/") // single quotes cannot express a backslash before a quote
 				want[name] = value
 			}
 			file.WriteString(name + "=" + quote[style](value) + end)

@@ -19,7 +19,7 @@ import { pathToFileURL } from "node:url";
 const version = Number(/^nodejs(\d+)/.exec(process.argv[3] ?? "")?.[1] ?? 0);
 const supportsCallbacks = version < 24;
 
-/** An error of a type that Lambda gives a name. */
+/** An error with one of Lambda's Runtime.* types. */
 class RuntimeError extends Error {
   /** @param {string} type @param {unknown} why */
   constructor(type, why) {
@@ -29,25 +29,26 @@ class RuntimeError extends Error {
 }
 
 /**
- * Calls Lambda, which answers "next" once there is an event.
+ * Calls the Runtime API. A "next" request blocks until there is an event.
  * @param {string} path
  * @param {string} [body]
  */
 async function call(path, body) {
   const url = `http://${process.env.AWS_LAMBDA_RUNTIME_API}/2018-06-01/runtime/${path}`;
-  // It has a connection of its own: a process that was frozen does not know which are still open.
+  // Use a new connection, because pooled connections may have closed while the process was
+  // frozen.
   const asked = request(url, { agent: false, method: body === undefined ? "GET" : "POST", headers: { "Content-Type": "application/json" } });
   asked.end(body);
   /** @type {import("node:http").IncomingMessage[]} */
   const [answer] = await once(asked, "response");
-  if (!answer) throw new Error(`Lambda has no answer to ${path}`);
+  if (!answer) throw new Error(`no Runtime API response for ${path}`);
   let text = "";
   for await (const part of answer.setEncoding("utf8")) text += part;
   return { headers: answer.headers, text };
 }
 
 /**
- * Tells Lambda of an error, and the log.
+ * Logs an error and reports it to Lambda.
  * @param {string} path
  * @param {unknown} error
  */
@@ -59,13 +60,13 @@ async function fail(path, error) {
 }
 
 /**
- * Finds a handler by what Lambda calls it, such as src/app.handler.
+ * Loads a handler by its Lambda name, such as src/app.handler.
  * @param {string} name
  * @returns {Promise<Handler>}
  */
 async function load(name) {
   const [, file, path] = /^([^.]+)\.(.+)$/.exec(basename(name)) ?? [];
-  if (!file || !path || name.includes("..")) throw new RuntimeError("MalformedHandlerName", `${name} is no FILE.FUNCTION`);
+  if (!file || !path || name.includes("..")) throw new RuntimeError("MalformedHandlerName", `invalid handler ${name}: expected FILE.FUNCTION`);
   const module = await open(resolve(process.env.LAMBDA_TASK_ROOT ?? "", dirname(name)), file);
   for (const exported of [module, module.default]) {
     /** @type {any} */
@@ -85,7 +86,7 @@ async function open(folder, name) {
     const file = ["", ".js", ".mjs", ".cjs"].map((end) => join(folder, name + end)).find((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
     if (file) return await import(pathToFileURL(file).href);
     const require = createRequire(join(folder, "index.js"));
-    return require(name); // one that is installed
+    return require(name); // an installed package
   } catch (error) {
     if (error instanceof SyntaxError) throw new RuntimeError("UserCodeSyntaxError", error);
     if (error instanceof Error && "code" in error && error.code === "MODULE_NOT_FOUND") throw new RuntimeError("ImportModuleError", error);

@@ -15,13 +15,13 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// Items are what tables begin with, by table, in DynamoDB's JSON.
+// Items is seed data in DynamoDB JSON, by table name.
 type Items map[string][]json.RawMessage
 
-const expectedItems = "expected what `aws dynamodb batch-write-item --request-items` takes, what scan answers, or items in the place of its requests, such as {\"stock\": [{\"sku\": \"A1\", \"count\": 3}]}"
+const expectedItems = "expected `aws dynamodb batch-write-item --request-items` input, scan output, or plain JSON such as {\"stock\": [{\"sku\": \"A1\", \"count\": 3}]}"
 
-// Items reads the text of a file with items of the tables. Those that stand under no
-// table's name are of the table that the file is named after, or of the only one.
+// Items parses a seed data file. Items without a table name go to the table that matches the
+// file name, or to the only table.
 func (s *Schema) Items(text []byte, file string) (Items, error) {
 	r := itemReader{schema: s, items: Items{}, keys: map[string]int{}}
 	r.table, r.why = s.tableOf(file)
@@ -29,16 +29,16 @@ func (s *Schema) Items(text []byte, file string) (Items, error) {
 		return nil, err
 	}
 	if !r.found {
-		return nil, errors.New("no item is in it; " + expectedItems)
+		return nil, errors.New("no items found; " + expectedItems)
 	}
 	return r.items, nil
 }
 
-// tableOf is the table of a file's items, or why that is unknown.
+// tableOf returns the default table for a file's items.
 func (s *Schema) tableOf(file string) (table string, why error) {
 	names := s.Names()
 	if len(names) == 0 {
-		return "", errors.New("there are no tables for it: name their file by --schema")
+		return "", errors.New("no tables are defined: add --schema FILE")
 	}
 	name := filepath.Base(file)
 	name = strings.TrimSuffix(name, filepath.Ext(name))
@@ -48,46 +48,46 @@ func (s *Schema) tableOf(file string) (table string, why error) {
 	if len(names) == 1 {
 		return names[0], nil
 	}
-	return "", fmt.Errorf("whose items are these? Name the file after their table, such as %s.json, or write {%q: [...]}; the tables are %s", names[0], names[0], strings.Join(names, ", "))
+	return "", fmt.Errorf("cannot determine the table for these items: name the file after the table, such as %s.json, or write {%q: [...]}; the tables are %s", names[0], names[0], strings.Join(names, ", "))
 }
 
 type itemReader struct {
 	schema *Schema
-	table  string // of items that stand under no name; "": why
+	table  string // default table; if empty, why has the reason
 	why    error
 	items  Items
-	keys   map[string]int // the numbers of the items that have them
-	found  bool           // something that is known
+	keys   map[string]int // item numbers by key
+	found  bool           // a supported format was recognized
 }
 
 type object = map[string]json.RawMessage
 
-// read adds what one value of the file says: a list of items, a scan's answer, the lists of
-// several tables, or an item.
+// read adds one JSON value: an item, a list of items, scan output, or lists keyed by table
+// name.
 func (r *itemReader) read(value json.RawMessage) error {
 	if value[0] == '[' {
 		return r.list(r.table, value)
 	}
 	o := fields(value)
 	if o == nil {
-		return fmt.Errorf("%s is no item; %s", value, expectedItems)
+		return fmt.Errorf("%s is not an item; %s", value, expectedItems)
 	}
 	switch {
-	case isObject(o["RequestItems"]): // as --cli-input-json has it
+	case isObject(o["RequestItems"]): // --cli-input-json format
 		return r.read(o["RequestItems"])
-	case isList(o["Items"]) && !slices.Contains(r.schema.Names(), "Items"): // the answer of a scan or a query
+	case isList(o["Items"]) && !slices.Contains(r.schema.Names(), "Items"): // scan or query output
 		return r.list(r.table, o["Items"])
 	}
 	lists := len(o) > 0
 	for _, v := range o {
 		lists = lists && isList(v)
 	}
-	if !lists { // no item has lists only, for its key is none
+	if !lists { // an item always has a non-list attribute: its key
 		return r.add(r.table, o)
 	}
 	for name, v := range o {
 		if len(r.schema.Tables) == 0 {
-			return fmt.Errorf("there is no table %q: name the file that has it with --schema", name)
+			return fmt.Errorf("there is no table %q: define it with --schema", name)
 		}
 		if !slices.Contains(r.schema.Names(), name) {
 			return fmt.Errorf("there is no table %q: expected one of %s", name, strings.Join(r.schema.Names(), ", "))
@@ -102,7 +102,7 @@ func (r *itemReader) read(value json.RawMessage) error {
 func (r *itemReader) list(table string, value json.RawMessage) error {
 	var list []object
 	if err := json.Unmarshal(value, &list); err != nil {
-		return fmt.Errorf("%s; %s", formFault(err), expectedItems)
+		return fmt.Errorf("%s; %s", describeTypeError(err), expectedItems)
 	}
 	r.found = true
 	for _, o := range list {
@@ -113,13 +113,13 @@ func (r *itemReader) list(table string, value json.RawMessage) error {
 	return nil
 }
 
-// add adds an item, which may stand in a request to put it, or in an export's line.
+// add adds an item, unwrapping a PutRequest or an export record.
 func (r *itemReader) add(table string, o object) error {
 	if table == "" {
 		return r.why
 	}
 	if o["DeleteRequest"] != nil {
-		return fmt.Errorf("table %s begins with what is put into it, and a DeleteRequest has nothing to delete: leave it out", table)
+		return fmt.Errorf("table %s: DeleteRequest is not supported in seed data", table)
 	}
 	for _, around := range []string{"PutRequest", "Item"} {
 		if inner := o[around]; len(o) == 1 && isObject(inner) {
@@ -132,9 +132,9 @@ func (r *itemReader) add(table string, o object) error {
 	for _, k := range r.schema.Tables[i].KeySchema {
 		name := *k.AttributeName
 		if o[name] == nil {
-			return fmt.Errorf("item %d of table %s has no %s, which is in the table's key; %s", number, table, name, expectedItems)
+			return fmt.Errorf("item %d of table %s has no %s, which is a key attribute; %s", number, table, name, expectedItems)
 		}
-		// A key is a text, a number or bytes: if it is an object, that has its type.
+		// Keys are scalars, so an object here means that the item is in DynamoDB JSON.
 		if !isObject(o[name]) {
 			o = typed(o)
 		}
@@ -143,9 +143,9 @@ func (r *itemReader) add(table string, o object) error {
 	if fault := untyped(o); fault != "" {
 		return fmt.Errorf("item %d of table %s: %s", number, table, fault)
 	}
-	id := strings.Join(key, "\n") // no line break is in JSON without spaces
+	id := strings.Join(key, "\n") // compact JSON contains no newline
 	if other := r.keys[id]; other != 0 {
-		return fmt.Errorf("items %d and %d of table %s have the same key: leave one out", other, number, table)
+		return fmt.Errorf("items %d and %d of table %s have the same key: remove one", other, number, table)
 	}
 	r.keys[id] = number
 	r.items[table], r.found = append(r.items[table], encode(o)), true
@@ -155,7 +155,7 @@ func (r *itemReader) add(table string, o object) error {
 func isObject(v json.RawMessage) bool { return len(v) > 0 && v[0] == '{' }
 func isList(v json.RawMessage) bool   { return len(v) > 0 && v[0] == '[' }
 
-// fields are those of an object; nil: the value is none.
+// fields decodes a JSON object. It returns nil for any other value.
 func fields(value json.RawMessage) (o object) {
 	if isObject(value) && json.Unmarshal(value, &o) != nil {
 		return nil
@@ -163,17 +163,17 @@ func fields(value json.RawMessage) (o object) {
 	return o
 }
 
-// untyped says which attribute of an item in DynamoDB's JSON is in another form; "": none.
+// untyped describes the first attribute that is not valid DynamoDB JSON, or returns "".
 func untyped(item object) string {
 	for _, name := range slices.Sorted(maps.Keys(item)) {
 		if json.Unmarshal(item[name], new(dynamojson.Value)) != nil {
-			return fmt.Sprintf(`%s is %.80s: expected its type around it, and a number in quotes, such as {"N": "3"}, because the key has its type too`, name, string(item[name]))
+			return fmt.Sprintf(`%s is %.80s: expected DynamoDB JSON such as {"N": "3"}, because the item's key uses that format`, name, string(item[name]))
 		}
 	}
 	return ""
 }
 
-// typed is an item with the types that the values of plain JSON have.
+// typed converts an item from plain JSON to DynamoDB JSON.
 func typed(o object) object {
 	item := make(object, len(o))
 	for name, v := range o {
@@ -189,7 +189,7 @@ func withType(v json.RawMessage) json.RawMessage {
 		kind, value = "M", typed(fields(v))
 	case '[':
 		var list []json.RawMessage
-		_ = json.Unmarshal(v, &list) // it is one
+		_ = json.Unmarshal(v, &list) // v is a valid array
 		for i := range list {
 			list[i] = withType(list[i])
 		}
@@ -204,7 +204,7 @@ func withType(v json.RawMessage) json.RawMessage {
 	return encode(map[string]any{kind: value})
 }
 
-// encode writes what has come from JSON.
+// encode marshals a value that was decoded from JSON.
 func encode(value any) json.RawMessage {
 	text, err := json.Marshal(value)
 	if err != nil {
@@ -213,14 +213,14 @@ func encode(value any) json.RawMessage {
 	return text
 }
 
-// Merge adds the items of another file, which take the place of those with the same keys.
+// Merge adds the items of another file. Later items replace earlier items with the same key.
 func (all Items) Merge(other Items) {
 	for table, items := range other {
 		all[table] = append(all[table], items...)
 	}
 }
 
-// Put puts the items of a table into it.
+// Put writes a table's seed data to db.
 func (all Items) Put(db *dynamotest.DB, table string) error {
 	for i, item := range all[table] {
 		entry := map[string]any{"BatchWriteItem": map[string]any{table: []any{map[string]any{"PutRequest": map[string]any{"Item": item}}}}}
@@ -231,7 +231,7 @@ func (all Items) Put(db *dynamotest.DB, table string) error {
 	return nil
 }
 
-// Check refuses items that do not fit their tables.
+// Check validates the items against their table definitions.
 func (all Items) Check(tables []dynamodb.CreateTableInput) error {
 	db := dynamotest.New()
 	for _, t := range tables {

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// shop has two tables, one of them with a sort key that is a number.
+// shop returns a schema with the named tables. The orders table has a numeric sort key.
 func shop(names ...string) *Schema {
 	id, at := "id", "at"
 	s := &Schema{}
@@ -32,8 +32,8 @@ func shop(names ...string) *Schema {
 	return s
 }
 
-// A number keeps its digits, whatever the form.
-func TestTheFormsOfItems(t *testing.T) {
+// Every format preserves all digits of a number.
+func TestItemsFormats(t *testing.T) {
 	const item = `{"id":{"S":"a"},"n":{"N":"9007199254740993"},"in":{"M":{"l":{"L":[{"BOOL":true},{"NULL":true},{"S":"<é"}]}}}}`
 	const plain = `{"id": "a", "n": 9007199254740993, "in": {"l": [true, null, "<é"]}}`
 	var want any
@@ -66,7 +66,7 @@ func TestTheFormsOfItems(t *testing.T) {
 	}
 }
 
-func TestWhoseItemsTheyAre(t *testing.T) {
+func TestItemsSelectsTable(t *testing.T) {
 	for file, names := range map[string][]string{"stock.json": {"stock", "orders"}, "dev/stock.scan.json": {"stock"}, "seed.json": {"stock"}} {
 		if items, err := shop(names...).Items([]byte(`{"id":"a"}`), file); err != nil || len(items["stock"]) != 1 {
 			t.Errorf("%s: %s, %v", file, items, err)
@@ -81,23 +81,23 @@ func TestWhoseItemsTheyAre(t *testing.T) {
 	}
 }
 
-func TestWhatAreNoItems(t *testing.T) {
+func TestItemsRejectsInvalidInput(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                     "no item is in it; expected what `aws dynamodb batch-write-item",
+		"":                                     "no items found; expected `aws dynamodb batch-write-item",
 		"{}":                                   "has no id",
-		"3":                                    "3 is no item",
-		"null":                                 "null is no item",
+		"3":                                    "3 is not an item",
+		"null":                                 "null is not an item",
 		"{\n\"id\": \"a\",\n}":                 "line 3: remove the comma before }",
 		`{"stok":[{"id":"a"}]}`:                `there is no table "stok": expected one of stock, orders`,
-		`{"stock":[{"sku":"a"}]}`:              "item 1 of table stock has no id, which is in the table's key",
-		`{"stock":[3]}`:                        "it is of the type number: expected an object; expected what",
+		`{"stock":[{"sku":"a"}]}`:              "item 1 of table stock has no id, which is a key attribute",
+		`{"stock":[3]}`:                        "the value has type number: expected an object; expected `aws",
 		`[{"id":"a"},{"id":"a"}]`:              "items 1 and 2 of table stock have the same key",
 		`[{"id":"a"},{"id":3}]`:                "item 2 of table stock: ValidationException: One or more parameter values were invalid: Type mismatch for key id expected: S actual: N",
-		`{"id":{"S":"a"},"n":3}`:               `item 1 of table stock: n is 3: expected its type around it, and a number in quotes, such as {"N": "3"}`,
-		`{"id":{"S":"a"},"n":{"L":[{"N":3}]}}`: `item 1 of table stock: n is {"L":[{"N":3}]}: expected its type around it, and a number in quotes`,
+		`{"id":{"S":"a"},"n":3}`:               `item 1 of table stock: n is 3: expected DynamoDB JSON such as {"N": "3"}`,
+		`{"id":{"S":"a"},"n":{"L":[{"N":3}]}}`: `item 1 of table stock: n is {"L":[{"N":3}]}: expected DynamoDB JSON`,
 		`{"id":{"S":"a","N":"1"}}`:             "more than one datatypes set",
 		`{"orders":[{"id":"a"}]}`:              "item 1 of table orders has no at",
-		`{"stock":[{"DeleteRequest":{"Key":{"id":{"S":"a"}}}}]}`: "a DeleteRequest has nothing to delete",
+		`{"stock":[{"DeleteRequest":{"Key":{"id":{"S":"a"}}}}]}`: "table stock: DeleteRequest",
 	} {
 		s := shop("stock", "orders")
 		items, err := s.Items([]byte(text), "stock.json")
@@ -108,7 +108,7 @@ func TestWhatAreNoItems(t *testing.T) {
 			t.Errorf("%s: got %v, %s\nexpected %q", text, err, items, want)
 		}
 	}
-	if _, err := shop("stock", "orders").Items([]byte(`{"id":"a"}`), "seed.json"); err == nil || !strings.Contains(err.Error(), "Name the file after their table, such as stock.json, or write {\"stock\": [...]}") {
+	if _, err := shop("stock", "orders").Items([]byte(`{"id":"a"}`), "seed.json"); err == nil || !strings.Contains(err.Error(), "such as stock.json, or write {\"stock\": [...]}") {
 		t.Error(err)
 	}
 	if _, err := shop().Items([]byte(`{"id":"a"}`), "seed.json"); err == nil || !strings.Contains(err.Error(), "--schema") {
@@ -116,7 +116,7 @@ func TestWhatAreNoItems(t *testing.T) {
 	}
 }
 
-// Whatever a file has, its items are refused with their number, or go into the table.
+// Any items that pass validation can be written to the table.
 func FuzzItems(f *testing.F) {
 	for _, text := range []string{
 		`{"stock":[{"PutRequest":{"Item":{"id":{"S":"a"}}}}]}`, `{"Items":[{"id":{"S":"a"}}],"Count":1}`, `{"id":"a","x":[1,null,{"y":true}]}`, `[[]]`, `{"Item":{"id":{}}}`, `{"stock":[{"id":null}]}`,

@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// parameter is one that a template is deployed with.
+// parameter is an entry in a template's Parameters section.
 type parameter struct{ Type, Default any }
 
-// isLookedUp reports whether the default is a name in Parameter Store, and no value.
+// isLookedUp reports whether the default is a Parameter Store name instead of a value.
 func (p parameter) isLookedUp() bool {
 	return strings.HasPrefix(literal[string](p.Type), "AWS::SSM::Parameter::Value<")
 }
 
-// dynamic is a reference that CloudFormation resolves when it deploys.
+// dynamic matches a CloudFormation dynamic reference.
 var dynamic = regexp.MustCompile(`\{\{resolve:(ssm|ssm-secure|secretsmanager):((?:\$\{[^}]*\}|[^}])*)`)
 
 // dynamicSource describes the first dynamic reference in a string, or returns "".
@@ -26,7 +26,7 @@ func dynamicSource(text string) string {
 	return ""
 }
 
-// source says where a value, or a part of it, comes from; "" is the template itself.
+// source describes the external source of any part of value. It returns "" if there is none.
 func (t template) source(value any) string {
 	switch value := value.(type) {
 	case string:
@@ -53,7 +53,7 @@ func (t template) sourceOfExpression(fields map[string]any) string {
 	if at := literal[[]any](fields["Fn::GetAtt"]); len(at) == 2 && t.Resources[literal[string](at[0])].Type == "Custom::CrossRegionExportReader" {
 		return "another stack " + literal[string](at[1])
 	}
-	if joined := literal[[]any](fields["Fn::Join"]); len(joined) == 2 { // a reference may be made of parts
+	if joined := literal[[]any](fields["Fn::Join"]); len(joined) == 2 { // a reference may be split across the parts
 		var text strings.Builder
 		for _, part := range literal[[]any](joined[1]) {
 			if _, is := part.(string); !is {
@@ -77,7 +77,7 @@ func (t template) sourceOfText(text string) string {
 	if source := dynamicSource(text); source != "" {
 		return source
 	}
-	for _, id := range slices.Sorted(maps.Keys(t.Parameters)) { // as Fn::Sub has them
+	for _, id := range slices.Sorted(maps.Keys(t.Parameters)) { // Fn::Sub placeholders
 		if strings.Contains(text, "${"+id+"}") {
 			if from := t.sourceOfParameter(id); from != "" {
 				return from

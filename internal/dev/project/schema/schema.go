@@ -1,5 +1,5 @@
-// Package schema reads which tables the functions of a repository work on: from what the
-// AWS command line takes and answers, or from a template.
+// Package schema reads table definitions, job settings and seed data from AWS CLI JSON files
+// and from CloudFormation or SAM templates.
 package schema
 
 import (
@@ -17,11 +17,11 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// Schema is what files say.
+// Schema is the combined content of one or more files.
 type Schema struct {
 	Tables []dynamodb.CreateTableInput
-	Jobs   map[string]Job // by their names, where a template deploys them
-	// Variables lead to the same table in all functions of a template that have them.
+	Jobs   map[string]Job // template jobs, by name
+	// Variables maps variable names to tables, where all of a template's functions agree.
 	Variables map[string]string
 	// Skipped describes the parts of a template that may have schedules but yield no job.
 	Skipped []string
@@ -29,9 +29,9 @@ type Schema struct {
 	References []string
 }
 
-const expected = "expected the JSON that `aws dynamodb create-table --cli-input-json` takes or that describe-table answers, or a template such as template.yaml or cdk.out/STACK.template.json"
+const expected = "expected `aws dynamodb create-table --cli-input-json` input, describe-table output, or a template such as template.yaml or cdk.out/STACK.template.json"
 
-// Read reads the text of a file: a template, or one or more tables, behind each other or in
+// Read parses a template or table definitions. Multiple definitions can be concatenated or in
 // an array.
 func Read(text []byte) (Schema, error) { return ReadWith(text, nil) }
 
@@ -48,7 +48,7 @@ func ReadWith(text []byte, parameters map[string]string) (Schema, error) {
 		return Schema{}, err
 	}
 	if s.Tables == nil && s.Jobs == nil && s.Skipped == nil {
-		return Schema{}, errors.New("no table is in it; " + expected)
+		return Schema{}, errors.New("no tables found; " + expected)
 	}
 	db := dynamotest.New()
 	for _, t := range s.Tables {
@@ -59,7 +59,7 @@ func ReadWith(text []byte, parameters map[string]string) (Schema, error) {
 	return s, nil
 }
 
-// create makes a table as DynamoDB does, which refuses one that lacks something.
+// create creates a table in the emulator, which validates the definition.
 func create(db *dynamotest.DB, t dynamodb.CreateTableInput) error {
 	if err := db.Replay(encode(map[string]any{"CreateTable": t})); err != nil {
 		return fmt.Errorf("table %q: %w", *t.TableName, err)
@@ -67,7 +67,7 @@ func create(db *dynamotest.DB, t dynamodb.CreateTableInput) error {
 	return nil
 }
 
-// values reads the JSON values that stand behind each other in a text.
+// values calls read for each concatenated JSON value in text.
 func values(text []byte, read func(json.RawMessage) error, expected string) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	for {
@@ -83,7 +83,7 @@ func values(text []byte, read func(json.RawMessage) error, expected string) erro
 	}
 }
 
-// read adds what one value says.
+// read adds the definitions in one JSON value.
 func (s *Schema) read(value json.RawMessage, parameters map[string]string) error {
 	if value[0] == '[' {
 		var list []json.RawMessage
@@ -99,11 +99,11 @@ func (s *Schema) read(value json.RawMessage, parameters map[string]string) error
 	}
 	var file struct {
 		TableName string
-		Table     json.RawMessage // what describe-table answers
+		Table     json.RawMessage // describe-table output
 		template
 	}
 	if err := decode(value, &file); err != nil {
-		return fmt.Errorf("%s; %s", formFault(err), expected)
+		return fmt.Errorf("%s; %s", describeTypeError(err), expected)
 	}
 	switch {
 	case file.Resources != nil:
@@ -118,24 +118,24 @@ func (s *Schema) read(value json.RawMessage, parameters map[string]string) error
 	}
 	var t table
 	if err := json.Unmarshal(value, &t); err != nil {
-		return fmt.Errorf("table %q: %s", file.TableName, formFault(err))
+		return fmt.Errorf("table %q: %s", file.TableName, describeTypeError(err))
 	}
 	switch {
 	case file.TableName == "" && t.KeySchema == nil:
-		return errors.New("no table is in it; " + expected)
+		return errors.New("no tables found; " + expected)
 	case file.TableName == "":
-		return errors.New("a table has no TableName: give it one")
+		return errors.New("a table has no TableName")
 	case t.KeySchema == nil:
 		return fmt.Errorf("table %q has no KeySchema; %s", file.TableName, expected)
 	}
 	return s.Add(Schema{Tables: []dynamodb.CreateTableInput{t.input(file.TableName)}})
 }
 
-// Add adds what another file says. Two tables of one name are an error.
+// Add adds another schema. A duplicate table name is an error.
 func (s *Schema) Add(other Schema) error {
 	for _, t := range other.Tables {
 		if slices.Contains(s.Names(), *t.TableName) {
-			return fmt.Errorf("table %q is there twice: leave one out, or give one another TableName", *t.TableName)
+			return fmt.Errorf("table %q is defined twice: remove one, or change its TableName", *t.TableName)
 		}
 		s.Tables = append(s.Tables, t)
 	}
@@ -152,13 +152,13 @@ func (s *Schema) Add(other Schema) error {
 	return nil
 }
 
-// Merge adds what another file says, whose tables take the place of those that are there.
+// Merge adds another schema, replacing tables that have the same name.
 func (s *Schema) Merge(other Schema) error {
 	s.Tables = slices.DeleteFunc(s.Tables, func(t dynamodb.CreateTableInput) bool { return slices.Contains(other.Names(), *t.TableName) })
 	return s.Add(other)
 }
 
-// Names are those of the tables.
+// Names returns the table names.
 func (s *Schema) Names() []string {
 	names := make([]string, len(s.Tables))
 	for i, t := range s.Tables {
@@ -167,16 +167,16 @@ func (s *Schema) Names() []string {
 	return names
 }
 
-// table has what matters for reads and writes: throughput, streams,
-// encryption, tags and replicas do not. The names are the same in the API, in its answers,
-// and in a template.
+// table holds the properties that affect reads and writes. It omits throughput, streams,
+// encryption, tags and replicas. API requests, responses and templates use the same field
+// names.
 type table struct {
-	TableName              any // in a template perhaps an expression
+	TableName              any // may be an expression in a template
 	AttributeDefinitions   []types.AttributeDefinition
 	KeySchema              []types.KeySchemaElement
-	GlobalSecondaryIndexes []types.LocalSecondaryIndex // that is, without throughput
+	GlobalSecondaryIndexes []types.LocalSecondaryIndex // this type omits throughput
 	LocalSecondaryIndexes  []types.LocalSecondaryIndex
-	PrimaryKey             struct{ Name, Type string } // of a SimpleTable, which has nothing of the above
+	PrimaryKey             struct{ Name, Type string } // a SimpleTable's key definition
 }
 
 func (t table) input(name string) dynamodb.CreateTableInput {

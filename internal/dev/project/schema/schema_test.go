@@ -13,8 +13,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// properties are those of a table with both kinds of indexes, and with much that does not
-// matter here.
+// properties defines a table with both index types and several ignored properties.
 const properties = `
 	"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"},{"AttributeName":"at","AttributeType":"N"},{"AttributeName":"sum","AttributeType":"N"}],
 	"KeySchema":[{"AttributeName":"id","KeyType":"HASH"},{"AttributeName":"at","KeyType":"RANGE"}],
@@ -43,12 +42,12 @@ func want(name string) dynamodb.CreateTableInput {
 	}
 }
 
-func TestTheFormsOfATable(t *testing.T) {
+func TestReadTableFormats(t *testing.T) {
 	input := `{"TableName":"orders",` + properties + `}`
 	answer := `{"Table":{"TableName":"orders","TableStatus":"ACTIVE","CreationDateTime":"2026-01-02T03:04:05+01:00","ItemCount":3,` + properties + `}}`
 	second := `{"TableName":"stock",` + properties + `}`
 	for name, text := range map[string]string{
-		"create-table": input, "describe-table": answer, "an array": "[" + answer + "," + second + "]", "behind each other": input + "\n" + second + "\n",
+		"create-table": input, "describe-table": answer, "an array": "[" + answer + "," + second + "]", "concatenated": input + "\n" + second + "\n",
 		"a template": `{"Resources":{"Orders":{"Type":"AWS::DynamoDB::GlobalTable","Properties":{"TableName":"orders",` + properties + `}}}}`,
 	} {
 		s, err := Read([]byte(text))
@@ -64,9 +63,9 @@ func TestTheFormsOfATable(t *testing.T) {
 	}
 }
 
-// A job gets the variables that lead to tables and no other value, which may be an address
-// of production; the locks' table is not the user's.
-func TestWhatATemplateSaysOfAJob(t *testing.T) {
+// A job gets its table variables but not values that may refer to production. The lock table
+// is excluded.
+func TestReadJobFromTemplate(t *testing.T) {
 	table := func(kind string) string {
 		return `{"Type":"AWS::DynamoDB::` + kind + `","Properties":{` + properties + `}}`
 	}
@@ -103,9 +102,9 @@ func TestWhatATemplateSaysOfAJob(t *testing.T) {
 	}
 }
 
-// A function behind the wrapper says itself which job it is, also one that no construct has
-// made; its code is where the CDK has put it.
-func TestWhatATemplateSaysOfAFunctionInAnotherLanguage(t *testing.T) {
+// A wrapped function is identified by SOLOTICK_SPEC, even without a construct. Its code is in
+// a CDK asset directory.
+func TestReadWrappedFunction(t *testing.T) {
 	function := func(metadata, more string) string {
 		return `{"Type":"AWS::Lambda::Function","Metadata":{` + metadata + `},"Properties":{"Runtime":"python3.12","Handler":"app.handler","Timeout":60,
 			"Code":{"S3Bucket":{"Fn::Sub":"assets"},"S3Key":"0ab1.zip"},
@@ -127,12 +126,12 @@ func TestWhatATemplateSaysOfAFunctionInAnotherLanguage(t *testing.T) {
 		t.Errorf("got %+v\nexpected %+v", s.Jobs, want)
 	}
 	if _, err := Read([]byte(`{"Resources":{"Digest":` + function("", `,"SOLOTICK_SPEC":"{\"leas\": 1}"`) + `}}`)); err == nil || !strings.Contains(err.Error(), `function Digest: SOLOTICK_SPEC is`) {
-		t.Errorf("a job that cannot be read: %v", err)
+		t.Errorf("invalid SOLOTICK_SPEC: %v", err)
 	}
 }
 
-// What the template does not have itself is named, so that somebody can look it up.
-func TestWhereAValueComesFrom(t *testing.T) {
+// External sources are reported so that the user can look up the values.
+func TestReadReportsVariableSources(t *testing.T) {
 	for value, want := range map[string]string{
 		`"https://shop.example.com"`:          "",
 		`{"Ref":"DbUrl"}`:                     "Parameter Store /acme/db",
@@ -158,19 +157,19 @@ func TestWhereAValueComesFrom(t *testing.T) {
 	}
 }
 
-func TestWhatIsNoSchema(t *testing.T) {
+func TestReadRejectsInvalidSchema(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                     "no table is in it; expected the JSON that",
-		"[]":                                   "no table is in it",
-		"null":                                 "no table is in it",
-		"3":                                    "it is of the type number: expected an object; expected the JSON that",
-		`{"TableNames":["stock"]}`:             "no table is in it",
+		"":                                     "no tables found; expected `aws dynamodb create-table",
+		"[]":                                   "no tables found",
+		"null":                                 "no tables found",
+		"3":                                    "the value has type number: expected an object; expected `aws dynamodb create-table",
+		`{"TableNames":["stock"]}`:             "no tables found",
 		"{\n\"TableName\": \"stock\",\n}":      "line 3: remove the comma before }",
 		`{"TableName":"stock"}`:                `table "stock" has no KeySchema`,
 		`{"KeySchema":[]}`:                     "a table has no TableName",
-		`{"TableName":"stock","KeySchema":{}}`: `table "stock": KeySchema is of the type object: expected a list`,
-		`{"Resources":{"Stock":{"Type":"AWS::DynamoDB::Table","Properties":{"KeySchema":{"Fn::If":[]}}}}}`:                           "AWS::DynamoDB::Table Stock: KeySchema is of the type object: expected a list, and no expression",
-		"Resources: {F: {Type: AWS::Serverless::Function, Properties: {Environment: {Variables: pasted}}}}":                          "AWS::Serverless::Function F: Environment.Variables is of the type string: expected an object",
+		`{"TableName":"stock","KeySchema":{}}`: `table "stock": KeySchema has type object: expected a list`,
+		`{"Resources":{"Stock":{"Type":"AWS::DynamoDB::Table","Properties":{"KeySchema":{"Fn::If":[]}}}}}`:                           "AWS::DynamoDB::Table Stock: KeySchema has type object: expected a list; if this is an unresolved expression",
+		"Resources: {F: {Type: AWS::Serverless::Function, Properties: {Environment: {Variables: pasted}}}}":                          "AWS::Serverless::Function F: Environment.Variables has type string: expected an object",
 		`{"TableName":"my stock",` + properties + `}`:                                                                                `table "my stock": ValidationException: 1 validation error detected: Value 'my stock' at 'tableName'`,
 		`{"TableName":"stock","KeySchema":[{"KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}`: `table "stock": ValidationException`,
 		`{"TableName":"stock","KeySchema":[null],"AttributeDefinitions":[null]}`:                                                     `table "stock": ValidationException`,

@@ -53,19 +53,17 @@ const (
 	wrapperVariable = "AWS_LAMBDA_EXEC_WRAPPER"
 	wrapper         = "/opt/solotick"
 	serverless      = "AWS::Serverless::"
-	// unsetTimeout is what Lambda gives a function whose template names none.
+	// unsetTimeout is Lambda's default function timeout.
 	unsetTimeout = 3 * time.Second
 )
 
-// serverlessDefaults are properties that SAM adds where neither the resource nor the Globals
-// have them.
+// serverlessDefaults holds SAM's defaults for properties that the resource and Globals omit.
 var serverlessDefaults = map[string]json.RawMessage{
 	"Function":    json.RawMessage(`{"CodeUri": "."}`),
 	"SimpleTable": json.RawMessage(`{"PrimaryKey": {"Name": "id", "Type": "String"}}`),
 }
 
-// source is the folder with a function's code, from that of the template; "": the code is
-// somewhere else.
+// source returns the code directory relative to the template, or "" if the code is not local.
 func (f function) source() string {
 	if f.InlineCode != nil || f.ImageURI != nil || literal[string](f.PackageType) == "Image" {
 		return ""
@@ -210,8 +208,7 @@ func (f function) deployWarnings() (warnings []string) {
 	return warnings
 }
 
-// ownFields are those that a function finds in each event beside the tick: the input of its
-// schedule, without the fields that say which tick is due.
+// ownFields returns the fields of a schedule's input, excluding the tick fields.
 func ownFields(input any) (own map[string]any) {
 	if decode([]byte(literal[string](input)), &own) != nil {
 		return nil
@@ -238,7 +235,7 @@ func (t template) number(property string, value any) (int, error) {
 	return n, nil
 }
 
-// withPrimaryKey has the key of a SimpleTable in the form of all others.
+// withPrimaryKey converts a SimpleTable's PrimaryKey to a regular key schema.
 func (t table) withPrimaryKey() table {
 	if key := t.PrimaryKey; key.Name != "" && key.Type != "" {
 		t.AttributeDefinitions = []types.AttributeDefinition{{AttributeName: &key.Name, AttributeType: types.ScalarAttributeType(key.Type[:1])}}

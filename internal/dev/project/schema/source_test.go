@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// What people write is played before anything is deployed: each function in another language
-// that has a schedule, by what SAM, EventBridge or the Scheduler says of it.
-func TestATemplateThatPeopleWrite(t *testing.T) {
+// Read finds functions scheduled by SAM events, EventBridge rules and Scheduler.
+func TestReadHandwrittenTemplate(t *testing.T) {
 	s, err := Read([]byte(`# The shop.
 AWSTemplateFormatVersion: 2010-09-09
 Transform: AWS::Serverless-2016-10-31
@@ -80,7 +79,7 @@ Resources:
 			Timeout: time.Minute, Tables: map[string]string{}, Others: stage,
 			Wrapped: &Wrapped{Runtime: "nodejs22.x", Handler: "index.handler", Code: "."},
 		},
-		"Plain": { // which has none of the Globals, and Lambda's own timeout
+		"Plain": { // Globals do not apply, so it has Lambda's default timeout
 			Timeout: 3 * time.Second, Tables: map[string]string{}, Others: map[string]string{},
 			Wrapped: &Wrapped{Runtime: "python3.13", Handler: "a.b", Code: "plain"},
 		},
@@ -114,9 +113,8 @@ Resources:
 	}
 }
 
-// A number may stand in quotes or be a parameter's default, and a variable leads to a table in
-// each way that CloudFormation knows.
-func TestAValueCountsHoweverATemplateWritesIt(t *testing.T) {
+// Numbers may be quoted or come from parameter defaults. Table references have several forms.
+func TestReadEquivalentValueForms(t *testing.T) {
 	s, err := Read([]byte(`
 Parameters:
   Stage: {Type: String, Default: dev}
@@ -148,12 +146,12 @@ Resources:
 		t.Errorf("the timeout is %s, and the memory %d MB", got.Timeout, got.MemoryMB)
 	}
 	if want := map[string]string{"SAME_NAME": "Stock", "SUBSTITUTED": "Stock", "SUBSTITUTED_ARN": "Stock", "LONG_FORM": "Stock", "TYPED": "orders"}; !reflect.DeepEqual(got.Tables, want) || !reflect.DeepEqual(s.Variables, want) {
-		t.Errorf("the variables lead to %v, and %v", got.Tables, s.Variables)
+		t.Errorf("table variables = %v, common variables = %v", got.Tables, s.Variables)
 	}
 }
 
-// After the change that makes it a job, a function says so itself, and has no schedule.
-func TestAFunctionOfSAMThatIsAJob(t *testing.T) {
+// A SAM function with a named SOLOTICK_SPEC is a job even without a schedule event.
+func TestReadSAMFunctionWithSpec(t *testing.T) {
 	s, err := Read([]byte(`
 Resources:
   Digest:
@@ -176,7 +174,7 @@ Resources:
 	}
 }
 
-// The short form of a function is what CloudFormation reads in its long one.
+// Short-form intrinsic functions are converted to their long form.
 func TestYAMLAsJSON(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: !Ref Stock":                         `{"a":{"Ref":"Stock"}}`,
@@ -194,9 +192,9 @@ func TestYAMLAsJSON(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"a: [":         "line 1: did not find expected node content; expected the JSON that",
+		"a: [":         "line 1: did not find expected node content; expected `aws dynamodb create-table",
 		"a: &x [*x]":   "anchor 'x' value contains itself; expected",
-		"a: .nan":      "a number that is none",
+		"a: .nan":      "non-finite number",
 		"{a: 1}: text": "invalid map key",
 	} {
 		if got, err := fromYAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {

@@ -15,23 +15,22 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Job is what a template says of a job's function. What it does not say is zero.
+// Job holds a template's settings for one job. Unspecified fields are zero.
 type Job struct {
-	// Tables are the variables that lead to tables of the template, with their names, and
-	// Settings those that are a number or a switch. Everything else in a function's environment
-	// may lead to production.
+	// Tables maps variables to the template's tables. Settings holds numeric and boolean
+	// variables. No other values are used locally, because they may refer to production.
 	Tables, Settings map[string]string
-	// Others are those with another value, and where it comes from if that is not the
-	// template: a parameter, a secret, or another stack.
+	// Others maps each remaining variable to its external source, if any: a parameter, a secret
+	// or another stack.
 	Others   map[string]string
 	Timeout  time.Duration
 	MemoryMB int
 	Schedule string
 	TimeZone string
-	Event    map[string]any // what the function finds in each event beside the tick
-	// Spec has the numbers that a function in another language finds in its environment.
+	Event    map[string]any // fields to add to each tick event
+	// Spec holds a non-Go function's settings from SOLOTICK_SPEC.
 	Spec    job.Spec
-	Wrapped *Wrapped // nil: it is a program that says itself what it is
+	Wrapped *Wrapped // nil for a Go job
 	// Adoption is set if the function keeps its own triggers. Schedule, TimeZone and Event are then unused.
 	Adoption *Adoption
 	Notes    []string // differences between a local run and the deployed function
@@ -56,15 +55,15 @@ func (r *resource) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, (*fields)(r))
 }
 
-// function has values that may also be expressions, which only CloudFormation evaluates.
+// function holds a function's properties. Any value may be a CloudFormation expression.
 type function struct {
 	Description, Timeout, MemorySize, Runtime, Handler, Code any
 	FunctionName, PackageType, FunctionURLConfig             any
 	EventInvokeConfig                                        any
 	SnapStart, DurableConfig, CapacityProviderConfig         any
 	Environment                                              environment
-	CodeURI, ImageURI, InlineCode                            any            // of SAM, as the next one
-	Events                                                   map[string]any // that invoke it, by their names
+	CodeURI, ImageURI, InlineCode                            any            // SAM only
+	Events                                                   map[string]any // SAM event sources, by name
 }
 
 type environment struct {
@@ -77,17 +76,17 @@ type schedule struct {
 	Target                                                      struct{ Arn, Input any }
 }
 
-// The constructs describe a job's function and its schedule by these words and its name.
+// The CDK constructs put these prefixes before the job name in resource descriptions.
 const (
 	ofFunction = "singleton job "
 	ofSchedule = "ticks of the singleton job "
 )
 
-// template is one of CloudFormation's: synthesised, or as people write it.
+// template is a synthesized or handwritten CloudFormation template.
 type template struct {
 	Resources  map[string]resource
 	Parameters map[string]parameter
-	Globals    map[string]json.RawMessage // SAM's properties of all functions, and the like
+	Globals    map[string]json.RawMessage // SAM's shared properties
 	Mappings   any
 	Conditions map[string]any
 
@@ -95,7 +94,7 @@ type template struct {
 	fallback  func(name string) string // resolves other references; may be nil or return ""
 }
 
-// schema is what the template says of jobs and tables.
+// schema extracts the template's jobs and tables.
 func (t template) schema() (Schema, error) {
 	functions, err := propertiesOf[function](t, "AWS::Lambda::Function", serverless+"Function")
 	if err != nil {
@@ -109,7 +108,7 @@ func (t template) schema() (Schema, error) {
 	if err != nil {
 		return Schema{}, err
 	}
-	for _, f := range functions { // the local runner makes the lock table itself
+	for _, f := range functions { // the playground creates its own lock table
 		delete(tables, resourceID(f.Environment.Variables["SOLOTICK_LOCK_TABLE"]))
 	}
 	names := tableNames(tables)
@@ -230,10 +229,10 @@ func (t template) properties(text json.RawMessage) map[string]any {
 	return simplified
 }
 
-// settings have fewer digits than the number of an account.
+// settings matches booleans and numbers. The digit limit excludes account IDs.
 var settings = regexp.MustCompile(`^(-?[0-9]{1,9}(\.[0-9]{1,9})?|(?i:true|false))$`)
 
-// jobName is what a description has behind the words of the constructs; "": it is another one.
+// jobName returns the rest of a description that starts with words, or "".
 func jobName(description any, words string) string {
 	if name, is := strings.CutPrefix(literal[string](description), words); is {
 		return name
@@ -241,8 +240,8 @@ func jobName(description any, words string) string {
 	return ""
 }
 
-// commonVariables are the variables that lead to one table, whichever function has them: a function
-// that no construct of ours has made does not say which job it runs.
+// commonVariables returns the variables that refer to the same table in every function that
+// sets them. They apply even if a function cannot be matched to a job.
 func commonVariables(functions map[string]function, tables map[string]table, names map[string]string) map[string]string {
 	all := map[string]string{}
 	for _, f := range functions {
@@ -258,7 +257,7 @@ func commonVariables(functions map[string]function, tables map[string]table, nam
 	return all
 }
 
-// propertiesOf are the properties of the resources of some types, by their ids.
+// propertiesOf returns the properties of all resources of the given types, by logical ID.
 func propertiesOf[T any](t template, kinds ...string) (map[string]T, error) {
 	found := map[string]T{}
 	for id, r := range t.Resources {
@@ -270,7 +269,7 @@ func propertiesOf[T any](t template, kinds ...string) (map[string]T, error) {
 		if kind, is := strings.CutPrefix(r.Type, serverless); is {
 			from = []json.RawMessage{serverlessDefaults[kind], t.Globals[kind], r.Properties}
 		}
-		for _, fields := range from { // the later ones win
+		for _, fields := range from { // later sources take precedence
 			if fields == nil {
 				continue
 			}
@@ -278,7 +277,7 @@ func propertiesOf[T any](t template, kinds ...string) (map[string]T, error) {
 				fields = encode(simplified)
 			}
 			if err := decode(fields, &properties); err != nil {
-				return nil, fmt.Errorf("%s %s: %s, and no expression that cannot be resolved: set missing values with --parameter NAME=VALUE", r.Type, id, formFault(err))
+				return nil, fmt.Errorf("%s %s: %s; if this is an unresolved expression, set missing values with --parameter NAME=VALUE", r.Type, id, describeTypeError(err))
 			}
 		}
 		found[id] = properties
@@ -286,8 +285,8 @@ func propertiesOf[T any](t template, kinds ...string) (map[string]T, error) {
 	return found, nil
 }
 
-// formFault says which field has another form than AWS wants.
-func formFault(err error) string {
+// describeTypeError names the field that has the wrong JSON type.
+func describeTypeError(err error) string {
 	wrong, is := errors.AsType[*json.UnmarshalTypeError](err)
 	if !is {
 		return err.Error()
@@ -300,16 +299,16 @@ func formFault(err error) string {
 		wants = "a list"
 	default:
 	}
-	return fmt.Sprintf("%s is of the type %s: expected %s", cmp.Or(wrong.Field, "it"), wrong.Value, wants)
+	return fmt.Sprintf("%s has type %s: expected %s", cmp.Or(wrong.Field, "the value"), wrong.Value, wants)
 }
 
-// hash is what the CDK puts at the end of a logical id.
+// hash matches the suffix that the CDK adds to a logical ID.
 var hash = regexp.MustCompile(`[0-9A-F]{8}$`)
 
-// tableNames are the tables' own names, or their ids without the hash, where that is a valid
-// and unique name.
+// tableNames assigns local table names. It uses the literal TableName or else the logical ID,
+// dropping the hash if the result is valid and unique.
 func tableNames(tables map[string]table) map[string]string {
-	const shortest = 3 // that DynamoDB takes
+	const shortest = 3 // DynamoDB's minimum name length
 	names, uses := map[string]string{}, map[string]int{}
 	for id, t := range tables {
 		names[id] = cmp.Or(literal[string](t.TableName), hash.ReplaceAllString(id, ""))
@@ -323,8 +322,8 @@ func tableNames(tables map[string]table) map[string]string {
 	return names
 }
 
-// tableOf is the name of the table that a value leads to, by a reference or because the table
-// is named by the same text or expression; "": it leads to none.
+// tableOf returns the table that value refers to, or "". The value can be a reference or a
+// copy of the table's TableName expression.
 func tableOf(value any, tables map[string]table, names map[string]string) string {
 	if name := names[resourceID(value)]; name != "" {
 		return name
@@ -337,13 +336,13 @@ func tableOf(value any, tables map[string]table, names map[string]string) string
 	return ""
 }
 
-// literal is a value that is no expression, or else zero.
+// literal returns value as a T, or the zero value if it has another type.
 func literal[T any](value any) T {
 	v, _ := value.(T)
 	return v
 }
 
-// resourceID is that of the resource whose name or ARN a value is; "" for any other value.
+// resourceID returns the logical ID in a reference to a resource's name or ARN, or "".
 func resourceID(value any) string {
 	expression := literal[map[string]any](value)
 	if at := literal[[]any](expression["Fn::GetAtt"]); len(at) == 2 && at[1] == "Arn" {
@@ -358,5 +357,5 @@ func resourceID(value any) string {
 	return literal[string](expression["Ref"])
 }
 
-// substituted is a text that is one reference and nothing else.
+// substituted matches an Fn::Sub string that consists of one reference.
 var substituted = regexp.MustCompile(`^\$\{([A-Za-z0-9]+)(?:\.Arn)?\}$`)

@@ -13,14 +13,14 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/textfile"
 )
 
-// isJSON reports whether a text is to be read as JSON. Whoever writes a template by hand
-// writes YAML, which begins with a name or a comment, but not with one of JavaScript's.
+// isJSON reports whether to parse text as JSON instead of YAML. Text that starts with a
+// JavaScript comment counts as JSON.
 func isJSON(text []byte) bool {
 	text = bytes.TrimSpace(text)
 	return len(text) == 0 || strings.ContainsRune("{[/", rune(text[0]))
 }
 
-// fromYAML returns a template in YAML as JSON.
+// fromYAML converts a YAML template to JSON.
 func fromYAML(text []byte) ([]byte, error) {
 	var document yaml.Node
 	var value any
@@ -34,7 +34,7 @@ func fromYAML(text []byte) ([]byte, error) {
 	}
 	converted, err := json.Marshal(value)
 	if err != nil {
-		return nil, errors.New("it has a name that is no text, or a number that is none; " + expected)
+		return nil, errors.New("found a non-string key or a non-finite number; " + expected)
 	}
 	return converted, nil
 }
@@ -42,8 +42,8 @@ func fromYAML(text []byte) ([]byte, error) {
 // lossyNumber matches numbers that decoding would change, such as 010 and 3.10.
 var lossyNumber = regexp.MustCompile(`^-?(0\d+|\d+\.\d*0|[\d.]{17,})$`)
 
-// plain writes a node as CloudFormation understands it in JSON: with the long form of a
-// function, such as {"Ref": "Stock"} for !Ref Stock, and with names and dates as text.
+// plain normalizes a node for conversion to JSON. It expands short-form functions, so !Ref
+// Stock becomes {"Ref": "Stock"}. Keys and dates become strings.
 func plain(n *yaml.Node) {
 	for i, child := range n.Content {
 		plain(child)
@@ -59,7 +59,7 @@ func plain(n *yaml.Node) {
 	}
 }
 
-// lengthen makes an object with the function's whole name of a short form.
+// lengthen converts a short-form intrinsic function to its long form.
 func lengthen(n *yaml.Node) {
 	name := strings.TrimPrefix(n.Tag, "!")
 	if name != "Ref" && name != "Condition" {

@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/describe"
 )
 
-// start is a start package as small as it can be: the answer is a text.
+// start is a minimal start package that takes the job description as a string.
 const start = `package start
 
 import "os"
@@ -28,8 +28,8 @@ func Start(answer string) {
 func Table() string { return os.Getenv("TABLE") }
 `
 
-// says is a main that calls the start package at once.
-func says(about, answer string) string {
+// mainSource returns a main package that calls Start immediately.
+func mainSource(about, answer string) string {
 	return "// " + about + "\npackage main\n\nimport \"example.com/shop/start\"\n\nfunc main() { start.Start(`" + answer + "`) }\n"
 }
 
@@ -41,7 +41,7 @@ func variable(name, kind, want string) string {
 	return `{"name":"` + name + `","kind":"` + kind + `","want":"` + want + `"}`
 }
 
-// module writes a module example.com/shop, and makes its folder the current one.
+// module creates the module example.com/shop and changes to its directory.
 func module(t *testing.T, files map[string]string) (root string) {
 	t.Helper()
 	root = t.TempDir()
@@ -67,7 +67,7 @@ func write(t *testing.T, root string, files map[string]string) {
 	}
 }
 
-// load is Load for a module with the small start package.
+// load is like Load but uses the minimal start package.
 func load(t *testing.T, o Options) (*Project, error) {
 	t.Helper()
 	if o.Cache == "" {
@@ -85,7 +85,7 @@ func load(t *testing.T, o Options) (*Project, error) {
 	return p, err
 }
 
-func answered(t *testing.T, text string) *describe.Program {
+func parseDescription(t *testing.T, text string) *describe.Program {
 	t.Helper()
 	var said describe.Program
 	if err := json.Unmarshal([]byte(text), &said); err != nil {
