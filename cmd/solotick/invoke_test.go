@@ -23,7 +23,7 @@ func TestInvokeGivesADeployedFunctionItsEvent(t *testing.T) {
 	w.Works("report", func(context.Context, *singleton.Run) error { return errors.New("disk full\u009b") })
 	w.want(exitFailed, deployed+" {}", `"errorMessage":`, `disk full\u009b`)
 	t.Chdir(t.TempDir())
-	w.want(exitCannot, "invoke report", "no Go module is here") // invoke ignores SOLOTICK_STACK.
+	w.want(exitCannot, "invoke report", "not in a Go module") // invoke ignores SOLOTICK_STACK.
 }
 
 func TestInvokeValidatesFlagsBeforeBuilding(t *testing.T) {
@@ -39,7 +39,7 @@ func TestInvokeValidatesFlagsBeforeBuilding(t *testing.T) {
 		"--stack x --from 2026-01-01":       "`solotick run report --from`",
 		"--crash --from 2026-01-01":         "--crash and --from",
 		"--crash --stack x":                 "--crash and --stack",
-		"--from 2026-01-01 --to 2199-01-01": "no Go module is here", // These flags are valid.
+		"--from 2026-01-01 --to 2199-01-01": "not in a Go module", // These flags are valid.
 	} {
 		w.want(exitCannot, "invoke report "+command, want)
 	}

@@ -94,7 +94,7 @@ func TestNewRejectsCDKModule(t *testing.T) {
 	root := filepath.Join(parent, "letters")
 	for _, folder := range []string{"letters/infra", "letters/infra/lib"} {
 		for _, args := range [][]string{{"new", "invoices"}, {"up"}} {
-			if code, said := typed(folder, args...); code != exitCannot || !strings.Contains(said, "type cd "+root+" first") {
+			if code, said := typed(folder, args...); code != exitCannot || !strings.Contains(said, "cd "+root+" first") {
 				t.Errorf("%v in %s: %d, %s", args, folder, code, said)
 			}
 		}

@@ -116,7 +116,7 @@ func TestDatesSimulatesYearOfMonthlyJob(t *testing.T) {
 				want = append(want, due(month-1)+" to "+due(month))
 			}
 			if got := written(ctx, t, p)[len(before):]; !slices.Equal(got, want) {
-				t.Errorf("played was\n%s\nexpected\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+				t.Errorf("got intervals\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 			}
 		})
 	}
