@@ -269,7 +269,8 @@ compat: ## check compatibility with earlier releases
 	go test -tags compat -count=1 -timeout 20m $(ARGS) ./internal/repo/compat
 
 .PHONY: docs
-docs: ## generate docs/commands.md
+docs: ## generate docs/commands.md and the tables in docs/cost.md
+	go test ./internal/repo/cost -update
 	go run ./cmd/solotick reference >docs/commands.md.new && mv docs/commands.md.new docs/commands.md
 
 .PHONY: lint

@@ -327,7 +327,7 @@ func TestWhySuggestsManualRepairs(t *testing.T) {
 	}
 	w.want(exitFailed, "why report", "is not a lock", "docs/operations.md", `aws dynamodb get-item --table-name locks --key '{"pk":{"S":"LOCK#report"},"sk":{"S":"LOCK"}}' --region us-east-1 --endpoint-url `+w.URL+" --no-sign-request\n")
 	page, err := os.ReadFile("../../docs/operations.md")
-	if err != nil || !strings.Contains(string(page), "\n## Mend a lock\n") {
+	if err != nil || !strings.Contains(string(page), "\n## Repair a lock\n") {
 		t.Errorf("the section is missing from the operations guide: %v", err)
 	}
 }

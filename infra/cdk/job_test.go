@@ -140,7 +140,7 @@ func TestJobRoleHasLeastPrivilege(t *testing.T) {
 }
 
 func TestDocumentedPolicyMatchesConstruct(t *testing.T) {
-	text, err := os.ReadFile("../../docs/operations.md")
+	text, err := os.ReadFile("../../docs/deploy.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -148,7 +148,7 @@ func TestDocumentedPolicyMatchesConstruct(t *testing.T) {
 	copied, _, found := strings.Cut(rest, "```")
 	var document struct{ Statement []map[string]any }
 	if err := json.Unmarshal([]byte(copied), &document); err != nil || !found {
-		t.Fatalf("no policy in docs/operations.md: %v", err)
+		t.Fatalf("no policy in docs/deploy.md: %v", err)
 	}
 	w := newWorld(t)
 	s := spec
@@ -166,7 +166,7 @@ func TestDocumentedPolicyMatchesConstruct(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(document.Statement, made) {
-		t.Errorf("docs/operations.md says %v\nthe construct makes %v", document.Statement, made)
+		t.Errorf("docs/deploy.md says %v\nthe construct makes %v", document.Statement, made)
 	}
 }
 

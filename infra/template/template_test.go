@@ -83,10 +83,10 @@ func TestTemplateDeploysFromFile(t *testing.T) {
 
 type parameter struct{ Default any }
 
-// compareWithDocs checks the parameter table and Terraform example in docs/languages.md.
+// compareWithDocs checks the parameter table and Terraform example in docs/template.md.
 func compareWithDocs(t *testing.T, parameters map[string]parameter) {
 	t.Helper()
-	manual, err := os.ReadFile("../../docs/languages.md")
+	manual, err := os.ReadFile("../../docs/template.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func compareWithDocs(t *testing.T, parameters map[string]parameter) {
 	_, rest, _ = strings.Cut(rest, "  parameters = {\n")
 	example, _, found := strings.Cut(rest, "\n  }")
 	if !found {
-		t.Fatal("docs/languages.md has no example for Terraform")
+		t.Fatal("docs/template.md has no example for Terraform")
 	}
 	given := map[string]bool{}
 	for line := range strings.Lines(example) {
@@ -115,7 +115,7 @@ func compareWithDocs(t *testing.T, parameters map[string]parameter) {
 			t.Errorf("the example for Terraform lacks %s", name)
 		}
 		if !strings.Contains(string(manual), row) {
-			t.Errorf("docs/languages.md has no row that begins with %s", row)
+			t.Errorf("docs/template.md has no row that begins with %s", row)
 		}
 	}
 }

@@ -1,3 +1,3 @@
-// Package cost holds no code: its tests make the tables of docs/cost.md from what they count
-// and from list prices, and fail where the page has others.
+// Package cost holds the data behind docs/cost.md. Its tests calculate the page's tables from
+// request counts and list prices, and fail if the page differs. Run `make docs` to update it.
 package cost

@@ -1,10 +1,10 @@
 package cost
 
 import (
+	"flag"
 	"fmt"
 	"os"
 	"regexp"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The list prices that docs/cost.md goes by, in dollars for a million.
+// List prices, in dollars per million.
 const (
 	writeUnit  = 0.625
 	readUnit   = 0.125
@@ -22,81 +22,84 @@ const (
 	invocation = 0.20
 	event      = 1.00
 
-	kept = event + invocation + writeUnit // an event on its way to the history
+	storedEvent = event + invocation + writeUnit // publishing one event and storing it in the history
 )
 
-// documented fails unless docs/cost.md has a table with exactly these rows. The failure prints
-// them, to be put there.
-func documented(t *testing.T, rows ...string) {
+var update = flag.Bool("update", false, "rewrite the tables in docs/cost.md")
+
+// checkTable compares a table with the one after <!-- table: name --> in docs/cost.md. With
+// -update, it rewrites the page instead.
+func checkTable(t *testing.T, name, header string, rows ...string) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/cost.md")
+	const page = "../../../docs/cost.md"
+	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if table := strings.Join(rows, "\n"); !strings.Contains(string(text), "---|\n"+table+"\n\n") {
-		t.Errorf("docs/cost.md has no table with the rows\n%s", table)
+	marker := "<!-- table: " + name + " -->\n"
+	got := regexp.MustCompile(marker + `(\|.*\n)*`).FindString(string(text))
+	want := marker + header + "\n" + strings.Repeat("|---", strings.Count(header, "|")-1) + "|\n" + strings.Join(rows, "\n") + "\n"
+	switch {
+	case got == "":
+		t.Errorf("docs/cost.md has no marker %q", marker)
+	case *update:
+		if err := os.WriteFile(page, []byte(strings.Replace(string(text), got, want, 1)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	case got != want:
+		t.Errorf("docs/cost.md has:\n%swant:\n%sIf the change is intended, run `make docs`.", got, want)
 	}
 }
 
-func TestThePricesAreThoseOfTheSums(t *testing.T) {
-	documented(t,
-		fmt.Sprintf("| a million write units of DynamoDB | $%.3f |", writeUnit),
-		fmt.Sprintf("| a million read units of DynamoDB | $%.3f |", readUnit),
-		fmt.Sprintf("| a million GB-seconds of Lambda | $%.4f |", gbSecond),
-		fmt.Sprintf("| a million invocations | $%.2f |", invocation),
-		fmt.Sprintf("| a million events on a bus | $%.2f |", event),
-		"| an alarm for a month | $0.10 |",
-		"| a metric for a month | $0.30 |",
-		"| a dashboard for a month, beyond three of up to 50 metrics | $3.00 |",
+func TestPriceTable(t *testing.T) {
+	checkTable(t, "prices", "| Item | Price |",
+		fmt.Sprintf("| DynamoDB write units | $%.3f per million |", writeUnit),
+		fmt.Sprintf("| DynamoDB read units | $%.3f per million |", readUnit),
+		fmt.Sprintf("| Lambda GB-seconds | $%.4f per million |", gbSecond),
+		fmt.Sprintf("| Lambda invocations | $%.2f per million |", invocation),
+		fmt.Sprintf("| EventBridge events | $%.2f per million |", event),
+		"| alarm | $0.10 per month |",
+		"| metric | $0.30 per month |",
+		"| dashboard | $3.00 per month |",
 	)
 }
 
-// measured are the medians of a policy in docs/jobs.md, which a test of singleton measures:
-// write units, read units and leases of waiting.
-var measured = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (alive|dead) \\| `\\w+` \\| [^|]+ \\| ([\\d.]+), [^|]+ \\| ([\\d.]+), [^|]+ \\| ([\\d.]+), ")
-
-func TestWhatAPolicyCostsIsSummedUp(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/jobs.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows := map[string]string{}
-	for _, m := range measured.FindAllStringSubmatch(string(text), -1) {
-		var n [3]float64
-		for i := range n {
-			if n[i], err = strconv.ParseFloat(m[3+i], 64); err != nil {
-				t.Fatal(err)
-			}
+func TestPolicyCostTable(t *testing.T) {
+	var rows []string
+	for _, o := range Overlaps() {
+		if o.Holder == "released" {
+			continue // same cost as an uncontended tick
 		}
-		units := n[0]*writeUnit + n[1]*readUnit
-		waiting := n[2] * report.Lease.Seconds() * job.DefaultMemoryMB / 1024 * gbSecond
-		rows[m[1]+" "+m[2]] = fmt.Sprintf("| `%s` | %s | $%.2f | $%.2f | $%.2f |", m[1], m[2], units, waiting, units+waiting)
+		units := o.Writes.Median*writeUnit + o.Reads.Median*readUnit
+		wait := o.Wait.Median * report.Lease.Seconds()
+		rows = append(rows, fmt.Sprintf("| `%s` | %s | `%s` | %g | %.1f s | $%.2f | $%.2f |",
+			o.Policy, o.Holder, o.Outcome, o.Requests.Median, wait, units, wait*job.DefaultMemoryMB/1024*gbSecond))
 	}
-	documented(t, rows["skip_when_alive alive"], rows["skip_at_once alive"], rows["queue alive"], rows["supersede alive"], rows["wait alive"], rows["skip_when_alive dead"])
+	checkTable(t, "policies", "| Policy | Holder | Outcome | Requests | Wait | DynamoDB cost per million | Wait cost per million |", rows...)
 }
 
-func TestWhatTheJobsCostAMonthIsSummedUp(t *testing.T) {
+func TestMonthlyCostTable(t *testing.T) {
 	var rows []string
 	for _, j := range []struct {
 		job.Spec
-		works time.Duration
-		units float64 // for the lock
+		duration time.Duration
+		units    float64 // lock write units per tick
 	}{
 		{functions.OrderSweeper, time.Second, 2},
-		{functions.NightlyReport, time.Minute, 4 + float64(time.Minute/(functions.NightlyReport.Lease/3))}, // its Commit and its renewals
+		{functions.NightlyReport, time.Minute, 4 + float64(time.Minute/(functions.NightlyReport.Lease/3))}, // includes the commit and heartbeats
 		{functions.CacheRefresh, time.Second, 2},
 	} {
 		n := ticks(t, j.Spec)
 		millions := float64(n) / 1e6
 		lock := millions * j.units * writeUnit
-		function := millions * (invocation + j.works.Seconds()*float64(j.MemoryMB)/1024*gbSecond)
-		history := millions * 2 * kept
-		rows = append(rows, fmt.Sprintf("| %s | %d | %g s | %d MB | $%.3f | $%.3f | $%.3f | $%.3f |", j.Name, n, j.works.Seconds(), j.MemoryMB, lock, function, history, lock+function+history))
+		function := millions * (invocation + j.duration.Seconds()*float64(j.MemoryMB)/1024*gbSecond)
+		history := millions * 2 * storedEvent
+		rows = append(rows, fmt.Sprintf("| %s | %d | %g s | %d MB | $%.3f | $%.3f | $%.3f | $%.3f |", j.Name, n, j.duration.Seconds(), j.MemoryMB, lock, function, history, lock+function+history))
 	}
-	documented(t, rows...)
+	checkTable(t, "month", "| Sample job | Ticks | Duration | Memory | Lock | Function | Events and history | Total |", rows...)
 }
 
-// ticks counts those of 30 days.
+// ticks returns the number of ticks in 30 days.
 func ticks(t *testing.T, spec job.Spec) int {
 	t.Helper()
 	s, err := schedule.Parse(spec.Schedule, spec.TimeZone)

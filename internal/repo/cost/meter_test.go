@@ -9,18 +9,18 @@ import (
 	"github.com/aws/smithy-go/middleware"
 )
 
-// meter counts what a client's requests cost in one table.
+// meter counts a client's requests and the capacity that they consume in one table.
 type meter struct {
 	table string
 
 	mu       sync.Mutex
 	requests int
-	units    float64 // of writes
-	reads    float64 // units of GetItem and Query
+	units    float64 // write units
+	reads    float64 // read units
 }
 
-// watch is an option of a client. What is refused brings no cost along: it is counted
-// as one unit, which the item of a lock never exceeds.
+// watch is a client option that installs the meter. A rejected request reports no capacity, so
+// the meter counts one write unit, the cost of an item under 1 KB.
 func (m *meter) watch(o *dynamodb.Options) {
 	o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
 		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("meter", m.count), middleware.Before)
@@ -48,17 +48,17 @@ func (m *meter) count(ctx context.Context, in middleware.InitializeInput, next m
 		m.units++
 		return out, meta, err
 	}
-	switch answer := out.Result.(type) {
+	switch response := out.Result.(type) {
 	case *dynamodb.UpdateItemOutput:
-		m.units += *answer.ConsumedCapacity.CapacityUnits
+		m.units += *response.ConsumedCapacity.CapacityUnits
 	case *dynamodb.PutItemOutput:
-		m.units += *answer.ConsumedCapacity.CapacityUnits
+		m.units += *response.ConsumedCapacity.CapacityUnits
 	case *dynamodb.GetItemOutput:
-		m.reads += *answer.ConsumedCapacity.CapacityUnits
+		m.reads += *response.ConsumedCapacity.CapacityUnits
 	case *dynamodb.QueryOutput:
-		m.reads += *answer.ConsumedCapacity.CapacityUnits
+		m.reads += *response.ConsumedCapacity.CapacityUnits
 	case *dynamodb.TransactWriteItemsOutput:
-		for _, c := range answer.ConsumedCapacity {
+		for _, c := range response.ConsumedCapacity {
 			if *c.TableName == m.table {
 				m.units += *c.CapacityUnits
 			}

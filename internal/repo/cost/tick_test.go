@@ -22,31 +22,30 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// counted is what one tick causes.
-type counted struct {
-	requests int     // for the lock
-	units    float64 // write units of the lock's item
+// usage is the billable usage of one tick.
+type usage struct {
+	requests int     // lock requests
+	units    float64 // lock write units
 	events   int
 	history  float64 // write units
 }
 
-// world is a job whose events are kept as the observer keeps them.
+// world runs a job and stores its events as the observer does.
 type world struct {
 	*testing.T
-	db      *dynamotest.DB
-	lock    *meter
-	locks   *lockkit.LockTable
-	keeper  *meter
-	history *history.Store
-	count   atomic.Int64 // of events
+	db       *dynamotest.DB
+	lock     *meter
+	locks    *lockkit.LockTable
+	observer *meter
+	history  *history.Store
+	count    atomic.Int64 // published events
 }
 
-// report is a job with names as long as Lambda makes them.
 var report = job.Spec{Name: "nightly-report", Lease: 30 * time.Second, Timeout: 5 * time.Minute, MaxAge: time.Hour}
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{T: t, db: dynamotest.New(), lock: &meter{table: "locks"}, keeper: &meter{table: "locks"}}
+	w := &world{T: t, db: dynamotest.New(), lock: &meter{table: "locks"}, observer: &meter{table: "locks"}}
 	for _, table := range []string{"locks", "reports"} {
 		if err := dynamotest.CreateTable(t.Context(), w.db.Client(), table, "pk", "sk"); err != nil {
 			t.Fatal(err)
@@ -56,13 +55,13 @@ func newWorld(t *testing.T) *world {
 	if w.locks, err = lockkit.New(w.db.Client(w.lock.watch), "locks", lockkit.WithHolderLabel("2026/12/01/solotick-prod-nightlyreportFunction9B57F97F-A1B2C3D4E5F6[$LATEST]58419525dade4d17a495dceeeed44708")); err != nil {
 		t.Fatal(err)
 	}
-	if w.history, err = history.New(w.db.Client(w.keeper.watch), history.Config{Table: "locks", PartitionKey: "pk", SortKey: "sk", TTLAttribute: "expires"}); err != nil {
+	if w.history, err = history.New(w.db.Client(w.observer.watch), history.Config{Table: "locks", PartitionKey: "pk", SortKey: "sk", TTLAttribute: "expires"}); err != nil {
 		t.Fatal(err)
 	}
 	return w
 }
 
-// Publish is the way of an event to the history.
+// Publish writes the events directly to the history.
 func (w *world) Publish(ctx context.Context, details ...events.Detail) error {
 	for _, d := range details {
 		w.count.Add(1)
@@ -73,20 +72,20 @@ func (w *world) Publish(ctx context.Context, details ...events.Detail) error {
 	return nil
 }
 
-func (w *world) tick(due time.Time, want singleton.Outcome, work singleton.Work) counted {
+func (w *world) tick(due time.Time, want singleton.Outcome, work singleton.Work) usage {
 	w.Helper()
 	w.lock.reset()
-	w.keeper.reset()
+	w.observer.reset()
 	w.count.Store(0)
 	ctx := lambdacontext.NewContext(w.Context(), &lambdacontext.LambdaContext{AwsRequestID: "8f5b9d2c-3a52-4c49-9a1e-6b8f3f3f7d10"})
 	res, err := singleton.Do(ctx, w.locks, report, events.Tick{Time: due, Source: events.KindSchedule, ID: "e", Attempt: 1}, work, singleton.WithPublisher(w))
 	if res.Outcome != want {
 		w.Fatalf("%+v, %v, want %s", res, err, want)
 	}
-	return counted{w.lock.requests, w.lock.units, int(w.count.Load()), w.keeper.units}
+	return usage{w.lock.requests, w.lock.units, int(w.count.Load()), w.observer.units}
 }
 
-func TestATickCostsWhatTheDocumentSays(t *testing.T) {
+func TestTickCostTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		due := time.Now().Truncate(time.Minute)
@@ -96,7 +95,7 @@ func TestATickCostsWhatTheDocumentSays(t *testing.T) {
 			return due
 		}
 		nothing := func(context.Context, *singleton.Run) error { return nil }
-		w.tick(next(), singleton.Completed, nothing) // the first makes the item
+		w.tick(next(), singleton.Completed, nothing) // creates the lock item
 		commit := func(ctx context.Context, run *singleton.Run) error {
 			return run.Commit(ctx, types.TransactWriteItem{Put: &types.Put{TableName: aws.String("reports"), Item: lockkit.Item{
 				"pk": &types.AttributeValueMemberS{Value: "a"}, "sk": &types.AttributeValueMemberS{Value: "b"},
@@ -106,15 +105,15 @@ func TestATickCostsWhatTheDocumentSays(t *testing.T) {
 			return fmt.Errorf("%s", strings.Repeat("out of luck ", 10))
 		}
 		var rows []string
-		row := func(name string, c counted) {
+		row := func(name string, c usage) {
 			if c.history != float64(c.events) {
-				t.Errorf("%s: %g units for the history of %d events", name, c.history, c.events)
+				t.Errorf("%s: got %g history write units for %d events, want one per event", name, c.history, c.events)
 			}
-			rows = append(rows, fmt.Sprintf("| %s | %d | %g | %d | $%.2f | $%.2f |", name, c.requests, c.units, c.events, c.units*writeUnit, float64(c.events)*kept))
+			rows = append(rows, fmt.Sprintf("| %s | %d | %g | %d | $%.2f | $%.2f |", name, c.requests, c.units, c.events, c.units*writeUnit, float64(c.events)*storedEvent))
 		}
-		w.tick(next(), singleton.Completed, nothing) // the first makes the item
+		w.tick(next(), singleton.Completed, nothing) // adds a previous run to the item
 		row("completed", w.tick(next(), singleton.Completed, nothing))
-		row("completed by a Commit", w.tick(next(), singleton.Completed, commit))
+		row("completed with `Commit`", w.tick(next(), singleton.Completed, commit))
 		row("failed", w.tick(next(), singleton.Failed, fail))
 		row("duplicate", w.tick(due.Add(-time.Minute), singleton.Duplicate, nothing))
 		if _, err := control.New(w.locks).Pause(t.Context(), report.Name, control.Pause{By: "ana", Why: "moving"}); err != nil {
@@ -122,6 +121,6 @@ func TestATickCostsWhatTheDocumentSays(t *testing.T) {
 		}
 		row("paused", w.tick(next(), singleton.Paused, nothing))
 		row("expired", w.tick(due.Add(-2*time.Hour), singleton.Expired, nothing))
-		documented(t, rows...)
+		checkTable(t, "tick", "| Outcome | Lock requests | Write units | Events | Lock cost per million | Event cost per million |", rows...)
 	})
 }

@@ -1,3 +1,3 @@
-// Package readme holds no code: its tests compile the programs in the README and the pages
-// under docs/, and look for the tests, variables and pages that are named.
+// Package readme tests the documentation. It compiles the Go examples and checks links, test
+// names and environment variables.
 package readme

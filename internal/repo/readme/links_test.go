@@ -15,10 +15,10 @@ var (
 	heading = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	linked  = regexp.MustCompile(`\[([^\]]*)\]\([^)]*\)`)
 	omitted = regexp.MustCompile(`[^\p{L}\p{N}_ -]`)
-	page    = regexp.MustCompile(`\bdocs/[a-z-]+\.md\b`)
+	page    = regexp.MustCompile(`\b(docs/[a-z-]+\.md)\b(?:#([a-z-]+))?`)
 )
 
-// anchors are the names by which GitHub leads to the headings of a page.
+// anchors returns the anchors that GitHub generates for a page's headings.
 func anchors(markdown string) map[string]bool {
 	all := map[string]bool{}
 	for _, m := range heading.FindAllStringSubmatch(fenced.ReplaceAllString(markdown, ""), -1) {
@@ -28,8 +28,7 @@ func anchors(markdown string) map[string]bool {
 	return all
 }
 
-// Every link within the repository leads to a file, and to a heading where it names one.
-func TestLinksLeadSomewhere(t *testing.T) {
+func TestLinksResolve(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
 	documents, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
 	if err != nil {
@@ -69,25 +68,25 @@ func TestLinksLeadSomewhere(t *testing.T) {
 		}
 	}
 	if links == 0 {
-		t.Error("no page has a link")
+		t.Error("found no links")
 	}
 }
 
-// Every page that the code names exists: in comments, in errors, and in alarms that lead an
-// operator there.
-func TestPagesThatTheCodeNamesExist(t *testing.T) {
+// Comments, errors and alarm descriptions refer to documentation pages.
+func TestPageReferencesInCodeResolve(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
 	named := 0
-	for _, folder := range []string{"cmd", "events", "functions", "infra", "integration", "internal", "lockkit"} {
-		err := filepath.WalkDir(filepath.Join(root, folder), func(path string, d fs.DirEntry, err error) error {
+	for _, dir := range []string{"cmd", "events", "functions", "infra", "integration", "internal", "lockkit"} {
+		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") {
 				return err
 			}
 			code, err := os.ReadFile(path)
-			for _, name := range page.FindAllString(string(code), -1) {
+			for _, m := range page.FindAllStringSubmatch(string(code), -1) {
 				named++
-				if _, err := os.Stat(filepath.Join(root, filepath.FromSlash(name))); err != nil {
-					t.Errorf("%s names %s, which does not exist", path, name)
+				text, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(m[1])))
+				if err != nil || m[2] != "" && !anchors(string(text))[m[2]] {
+					t.Errorf("%s refers to %s, which does not exist", path, m[0])
 				}
 			}
 			return err
@@ -97,6 +96,6 @@ func TestPagesThatTheCodeNamesExist(t *testing.T) {
 		}
 	}
 	if named == 0 {
-		t.Error("the code names no page")
+		t.Error("found no page references")
 	}
 }

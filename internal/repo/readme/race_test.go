@@ -2,6 +2,5 @@
 
 package readme
 
-// flags build the programs as the tests are built, so that what both need is
-// compiled once.
+// flags matches the test binary's build flags, so that the examples reuse its build cache.
 var flags = []string{"-race"}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -13,9 +14,10 @@ import (
 	"testing"
 
 	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// blocks are the Go blocks of a Markdown text.
+// blocks returns the Go code blocks in a Markdown page.
 func blocks(markdown string) []string {
 	var all []string
 	for _, block := range strings.Split(markdown, "```go\n")[1:] {
@@ -25,13 +27,30 @@ func blocks(markdown string) []string {
 	return all
 }
 
-// pages are those whose Go blocks are whole programs.
-var pages = []string{"README.md", "docs/jobs.md", "docs/lock.md"}
+// sourceFile adds a package clause and imports to an example that omits them.
+func sourceFile(code string) string {
+	if strings.Contains(code, "package main\n") {
+		return code
+	}
+	const sdk, module = "github.com/aws/aws-sdk-go-v2", "github.com/solotick/solotick"
+	lines := []string{"package example"}
+	for _, path := range []string{
+		"context", "errors", "time", sdk + "/aws", sdk + "/service/dynamodb", sdk + "/service/dynamodb/types",
+		module, module + "/lockkit", module + "/lockkit/fence",
+	} {
+		if strings.Contains(code, filepath.Base(path)+".") {
+			lines = append(lines, "import "+strconv.Quote(path))
+		}
+	}
+	return strings.Join(append(lines, code), "\n")
+}
 
-// The programs in the pages compile as they stand, and their jobs are jobs: asked what they
-// are, they have numbers that fit together. The programs are laid over the tree, which stays
-// as it is.
-func TestTheProgramsWork(t *testing.T) {
+// pages lists the pages whose Go blocks are complete programs or top-level declarations.
+var pages = []string{"README.md", "docs/jobs.md", "docs/lock.md", "docs/recipes.md"}
+
+// Every example must compile, and every example job must have valid settings. A build overlay
+// adds the examples to the module without changing the source tree.
+func TestExamplesCompile(t *testing.T) {
 	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +63,7 @@ func TestTheProgramsWork(t *testing.T) {
 		}
 		found := blocks(string(text))
 		if len(found) == 0 {
-			t.Errorf("%s has no program", page)
+			t.Errorf("%s has no Go example", page)
 		}
 		programs = append(programs, found...)
 	}
@@ -52,7 +71,7 @@ func TestTheProgramsWork(t *testing.T) {
 	replace := map[string]string{}
 	for i, code := range programs {
 		file := filepath.Join(dir, strconv.Itoa(i)+".go")
-		if err := os.WriteFile(file, []byte(code), 0o600); err != nil {
+		if err := os.WriteFile(file, []byte(sourceFile(code)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		replace[filepath.Join(root, "functions", "readme"+strconv.Itoa(i), "main.go")] = file
@@ -65,15 +84,22 @@ func TestTheProgramsWork(t *testing.T) {
 	if err := os.WriteFile(overlay, content, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	// In one command, so that they are linked side by side.
-	args := slices.Concat([]string{"build", "-overlay", overlay, "-ldflags=-s -w", "-o", dir + string(filepath.Separator)}, flags)
-	for i := range programs {
-		args = append(args, "./functions/readme"+strconv.Itoa(i))
+	// With -o, go build skips packages other than main, so the fragments need a separate command.
+	link := slices.Concat([]string{"build", "-overlay", overlay, "-ldflags=-s -w", "-o", dir + string(filepath.Separator)}, flags)
+	compile := slices.Concat([]string{"build", "-overlay", overlay}, flags)
+	for i, code := range programs {
+		if pkg := "./functions/readme" + strconv.Itoa(i); strings.Contains(code, "package main\n") {
+			link = append(link, pkg)
+		} else {
+			compile = append(compile, pkg)
+		}
 	}
-	build := exec.CommandContext(t.Context(), "go", args...)
-	build.Dir = root
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+	for _, args := range [][]string{link, compile} {
+		build := exec.CommandContext(t.Context(), "go", args...)
+		build.Dir = root
+		if out, err := build.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
 	}
 	jobs := 0
 	for i, code := range programs {
@@ -82,21 +108,20 @@ func TestTheProgramsWork(t *testing.T) {
 		}
 		jobs++
 		program := filepath.Join(dir, "readme"+strconv.Itoa(i))
-		ask := exec.CommandContext(t.Context(), program)
-		ask.Env = []string{describe.File + "=" + program + ".json"}
-		if out, err := ask.CombinedOutput(); err != nil {
+		cmd := exec.CommandContext(t.Context(), program)
+		cmd.Env = []string{describe.File + "=" + program + ".json"}
+		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Errorf("program %d: %v\n%s", i, err, out)
 		}
-		if said, err := os.ReadFile(program + ".json"); err != nil || !strings.Contains(string(said), `"Schedule"`) {
-			t.Errorf("program %d says %s, %v", i, said, err)
+		if description, err := os.ReadFile(program + ".json"); err != nil || !strings.Contains(string(description), `"Schedule"`) {
+			t.Errorf("program %d: description = %s, %v; want a schedule", i, description, err)
 		}
 	}
-	if jobs != 2 || len(programs) != 3 {
-		t.Errorf("%d programs with %d jobs, expected 3 with 2", len(programs), jobs)
+	if jobs < 2 {
+		t.Errorf("found %d example jobs, want at least 2", jobs)
 	}
 }
 
-// Every test that a document names exists.
 func TestNamedTestsExist(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
 	known := map[string]bool{}
@@ -120,7 +145,7 @@ func TestNamedTestsExist(t *testing.T) {
 	if err != nil || len(documents) == 0 {
 		t.Fatalf("no documents: %v", err)
 	}
-	for _, path := range append(documents, filepath.Join(root, "README.md"), filepath.Join(root, "doc.go"), filepath.Join(root, "lockkit", "doc.go"), filepath.Join(root, "lockkit", "fence", "doc.go"), filepath.Join(root, "lockkit", "singleton", "doc.go"), filepath.Join(root, "lockkit", "singleton", "control", "doc.go")) {
+	for _, path := range append(documents, filepath.Join(root, "README.md"), filepath.Join(root, "CONTRIBUTING.md"), filepath.Join(root, "doc.go"), filepath.Join(root, "lockkit", "doc.go"), filepath.Join(root, "lockkit", "fence", "doc.go"), filepath.Join(root, "lockkit", "singleton", "doc.go"), filepath.Join(root, "lockkit", "singleton", "control", "doc.go")) {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -138,19 +163,18 @@ var (
 	testName = regexp.MustCompile(`\bTest[A-Z]\w+`)
 )
 
-var variable = regexp.MustCompile(`"((?:SOLOTICK|AWS|DYNAMODB)_[A-Z_]+)"`)
+var variable = regexp.MustCompile(`"((?:SOLOTICK|AWS|DYNAMODB)_[A-Z_]*[A-Z])["=]`)
 
-// Every variable that a function or the command reads is in the operator's
-// handbook, and it names no other.
-func TestTheHandbookHasEveryVariable(t *testing.T) {
+// The reference must list exactly the variables that the functions and the CLI use.
+func TestEnvironmentVariablesAreDocumented(t *testing.T) {
 	root := filepath.Join("..", "..", "..")
-	text, err := os.ReadFile(filepath.Join(root, "docs", "operations.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs", "configuration.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	read := map[string]bool{}
-	for _, folder := range []string{"functions", "cmd", "internal/deployed/wiring", "internal/describe"} {
-		err := filepath.WalkDir(filepath.Join(root, folder), func(path string, d fs.DirEntry, err error) error {
+	for _, dir := range []string{"functions", "cmd", "solotick.go", "internal/deployed", "internal/ops", "internal/describe"} {
+		err := filepath.WalkDir(filepath.Join(root, dir), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 				return err
 			}
@@ -168,12 +192,24 @@ func TestTheHandbookHasEveryVariable(t *testing.T) {
 	for _, name := range regexp.MustCompile("`((?:SOLOTICK|AWS|DYNAMODB)_[A-Z_]+)`").FindAllStringSubmatch(string(text), -1) {
 		documented[name[1]] = true
 		if !read[name[1]] {
-			t.Errorf("docs/operations.md has %s, which nothing reads", name[1])
+			t.Errorf("docs/configuration.md lists %s, which the code does not use", name[1])
 		}
 	}
 	for name := range read {
 		if !documented[name] {
-			t.Errorf("docs/operations.md lacks %s", name)
+			t.Errorf("docs/configuration.md does not list %s", name)
+		}
+	}
+}
+
+func TestJobSettingsAreDocumented(t *testing.T) {
+	text, err := os.ReadFile("../../../docs/configuration.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[job.Spec]()) {
+		if field.IsExported() && !strings.Contains(string(text), "\n| `"+field.Name+"` |") {
+			t.Errorf("docs/configuration.md has no row for %s", field.Name)
 		}
 	}
 }

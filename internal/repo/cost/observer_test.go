@@ -14,8 +14,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// What the observer reads to find out whether a job is overdue, and what that costs.
-func TestALookCostsWhatTheDocumentSays(t *testing.T) {
+// The test repeats the reads that the observer makes to detect an overdue job.
+func TestObserverCostTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
 		for range 20 {
@@ -26,24 +26,24 @@ func TestALookCostsWhatTheDocumentSays(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.lock.reset()
-		w.keeper.reset()
+		w.observer.reset()
 		if _, err := control.New(w.locks).Look(t.Context(), report.Name); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := w.history.Watched(t.Context(), report.Name); err != nil {
 			t.Fatal(err)
 		}
-		cron := w.lock.reads + w.keeper.reads
+		cron := w.lock.reads + w.observer.reads
 		if tick, err := w.history.Delivered(t.Context(), report.Name, time.Time{}); err != nil || tick.IsZero() {
 			t.Fatal(tick, err)
 		}
-		rate := w.lock.reads + w.keeper.reads
+		rate := w.lock.reads + w.observer.reads
 
-		looks := float64(30*24*time.Hour/overdue.Every) / 1e6
-		documented(t,
-			fmt.Sprintf("| an invocation of 0.1 s, for all jobs | $%.3f |", looks*(invocation+0.1*job.DefaultMemoryMB/1024*gbSecond)),
-			fmt.Sprintf("| %g read units for a job | $%.3f |", cron, looks*cron*readUnit),
-			fmt.Sprintf("| %g read units for a job with a rate | $%.3f |", rate, looks*rate*readUnit),
+		checks := float64(30*24*time.Hour/overdue.Every) / 1e6
+		checkTable(t, "observer", "| Every ten minutes | Cost per month |",
+			fmt.Sprintf("| one 0.1-second invocation for all jobs | $%.3f |", checks*(invocation+0.1*job.DefaultMemoryMB/1024*gbSecond)),
+			fmt.Sprintf("| %g read units per `cron` job | $%.3f |", cron, checks*cron*readUnit),
+			fmt.Sprintf("| %g read units per `rate` job | $%.3f |", rate, checks*rate*readUnit),
 		)
 	})
 }
