@@ -3,9 +3,7 @@ package singleton_test
 import (
 	"context"
 	"errors"
-	"fmt"
 	"math"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/cost"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -242,7 +241,7 @@ func meet(w *world, p job.Policy, holder string, phase time.Duration) sample {
 	case "dead":
 		w.crash("pod-1", j, w.scheduled(0))
 		time.Sleep(spec.Lease + phase)
-	case "just gone":
+	case "released":
 		<-w.holdFor("pod-1", j, w.scheduled(0), does(phase))
 	}
 	m := &meter{Client: w.db.Client()}
@@ -263,25 +262,22 @@ func meet(w *world, p job.Policy, holder string, phase time.Duration) sample {
 	return sample{res.Outcome, float64(m.requests), m.writes, m.reads, float64(res.WaitedMS) / float64(spec.Lease.Milliseconds())}
 }
 
-// spread is the median and maximum of a value across all samples.
-type spread struct{ median, most float64 }
-
-func over(all []sample, of func(sample) float64) spread {
+func over(all []sample, of func(sample) float64) cost.Spread {
 	values := make([]float64, 0, len(all))
 	for _, s := range all {
 		values = append(values, of(s))
 	}
 	slices.Sort(values)
-	return spread{values[len(values)/2], values[len(values)-1]}
+	return cost.Spread{Median: values[len(values)/2], Max: values[len(values)-1]}
 }
 
 // TestPolicyCostsMatchDocs verifies the documented cost table. It runs each policy against a
 // live holder, a dead holder and a released lock, at up to 20 arrival times. Polling has
 // random jitter, so the comparison allows a tolerance.
 func TestPolicyCostsMatchDocs(t *testing.T) {
-	rows := documented(t)
+	rows := cost.Overlaps()
 	for _, p := range []job.Policy{job.SkipWhenAlive, job.SkipAtOnce, job.Wait, job.Queue, job.Supersede} {
-		for _, holder := range []string{"alive", "dead", "just gone"} {
+		for _, holder := range []string{"alive", "dead", "released"} {
 			t.Run(string(p)+", "+holder, func(t *testing.T) {
 				var all []sample
 				moments := 20
@@ -303,60 +299,20 @@ func TestPolicyCostsMatchDocs(t *testing.T) {
 				writes := over(all, func(s sample) float64 { return s.writes })
 				reads := over(all, func(s sample) float64 { return s.reads })
 				waited := over(all, func(s sample) float64 { return s.waited })
-				measured := fmt.Sprintf("| `%s` | %s | `%s` | %g, %g | %g, %g | %g, %g | %.2f, %.2f |", p, holder, outcome,
-					requests.median, requests.most, writes.median, writes.most, reads.median, reads.most, waited.median, waited.most)
-				t.Log(measured)
-				row, ok := rows[string(p)+" "+holder]
-				if !ok {
-					t.Fatalf("docs/jobs.md has no row for it; measured:\n%s", measured)
+				got := cost.Overlap{Policy: p, Holder: holder, Outcome: string(outcome), Requests: requests, Writes: writes, Reads: reads, Wait: waited}
+				i := slices.IndexFunc(rows, func(o cost.Overlap) bool { return o.Policy == p && o.Holder == holder })
+				if i < 0 {
+					t.Fatalf("cost.Overlaps has no entry for %+v", got)
 				}
-				if row.outcome != string(outcome) || row.writes != writes || !near(row.requests, requests, 1) || !near(row.reads, reads, 1) || !near(row.waited, waited, 0.04) {
-					t.Errorf("docs/jobs.md says %+v; measured:\n%s", row, measured)
+				want := rows[i]
+				if got.Outcome != want.Outcome || writes != want.Writes || !near(requests, want.Requests, 1) || !near(reads, want.Reads, 1) || !near(waited, want.Wait, 0.04) {
+					t.Errorf("got %+v, want %+v", got, want)
 				}
 			})
 		}
 	}
 }
 
-func near(a, b spread, room float64) bool {
-	return math.Abs(a.median-b.median) <= room && math.Abs(a.most-b.most) <= room
-}
-
-// row is a row of the documented cost table.
-type row struct {
-	outcome                         string
-	requests, writes, reads, waited spread
-}
-
-// documented reads the table in docs/jobs.md.
-func documented(t *testing.T) map[string]row {
-	t.Helper()
-	text, err := os.ReadFile("../../docs/jobs.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	rows := map[string]row{}
-	for line := range strings.Lines(string(text)) {
-		cells := strings.Split(strings.Trim(strings.TrimSpace(line), "|"), "|")
-		if len(cells) != 7 {
-			continue
-		}
-		for i := range cells {
-			cells[i] = strings.Trim(cells[i], " `")
-		}
-		var r row
-		r.outcome = cells[2]
-		ok := true
-		for i, s := range []*spread{&r.requests, &r.writes, &r.reads, &r.waited} {
-			n, _ := fmt.Sscanf(cells[i+3], "%g, %g", &s.median, &s.most)
-			ok = ok && n == 2
-		}
-		if ok {
-			rows[cells[0]+" "+cells[1]] = r
-		}
-	}
-	if len(rows) == 0 {
-		t.Fatal("docs/jobs.md has no table")
-	}
-	return rows
+func near(a, b cost.Spread, tolerance float64) bool {
+	return math.Abs(a.Median-b.Median) <= tolerance && math.Abs(a.Max-b.Max) <= tolerance
 }
