@@ -1,0 +1,161 @@
+package singleton
+
+import (
+	"context"
+	"encoding"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/deployed/dynamojson"
+	"github.com/solotick/solotick/internal/shell"
+)
+
+// ErrInvalidCursor reports a cursor that [Pages] cannot store or decode.
+var ErrInvalidCursor = errors.New("invalid cursor")
+
+// Pages processes a tick page by page, resuming from the run's cursor. Return its result from
+// the handler.
+//
+// The first call of page gets the zero cursor. Each call returns up to 99 writes and the next
+// cursor, which Pages stores in one transaction. A zero next cursor, or an empty map or slice,
+// marks the last page and completes the tick. The writes are applied exactly once. Any other
+// effect of page can repeat after a crash.
+//
+// The cursor is stored as JSON and must change with every page. Use a number, a UTF-8 string,
+// a [Key] or a struct with exported fields. A struct can also carry running totals.
+//
+// Pages yields if the remaining time is less than twice that of the run's slowest page. Set
+// FinishWithin in the job's spec to continue immediately. A run without a tick cannot be
+// resumed, so it does not yield.
+func Pages[C any](ctx context.Context, run *Run, page func(ctx context.Context, cursor C) (writes []types.TransactWriteItem, next C, err error)) error {
+	if field := unexportedField(reflect.TypeFor[C](), map[reflect.Type]bool{}); field != "" {
+		return fmt.Errorf("singleton: %w type %s: field %s would not be stored; export it", ErrInvalidCursor, reflect.TypeFor[C](), field)
+	}
+	stored := run.Cursor
+	cursor, err := decodeCursor[C](stored)
+	if err != nil {
+		return fmt.Errorf("singleton: %w %q: %w; to restart from the first page, run: %s", ErrInvalidCursor, stored, err, clearCursorCommand(run))
+	}
+	var slowest time.Duration
+	for {
+		before, _ := timeLeft(ctx)
+		writes, next, err := page(ctx, cursor)
+		if err != nil {
+			return err
+		}
+		if isLastPage(next) {
+			return run.Commit(ctx, writes...)
+		}
+		if stored, cursor, err = advanceCursor(stored, next); err != nil {
+			return fmt.Errorf("singleton: %w of type %T: %w", ErrInvalidCursor, next, err)
+		}
+		if err := run.Checkpoint(ctx, stored, writes...); err != nil {
+			return err
+		}
+		left, limited := timeLeft(ctx)
+		slowest = max(slowest, before-left) // unlike elapsed time, this excludes debugger pauses
+		if limited && left < 2*slowest && !run.Tick.IsZero() {
+			return run.Yield()
+		}
+	}
+}
+
+func timeLeft(ctx context.Context) (left time.Duration, limited bool) {
+	deadline, limited := ctx.Deadline()
+	if !limited {
+		return 0, false
+	}
+	return time.Until(deadline), true
+}
+
+func clearCursorCommand(run *Run) string {
+	return shell.Line("solotick", "progress", run.lease.Name(), "--clear-cursor")
+}
+
+func isLastPage[C any](next C) bool {
+	v := reflect.ValueOf(&next).Elem()
+	return v.IsZero() || (v.Kind() == reflect.Map || v.Kind() == reflect.Slice) && v.Len() == 0
+}
+
+// advanceCursor encodes next and decodes it again. Every page therefore gets the same cursor
+// that it would get after a crash, and an unreadable cursor is never stored.
+func advanceCursor[C any](stored string, next C) (text string, decoded C, err error) {
+	raw, err := json.Marshal(jsonTarget(&next))
+	if err != nil {
+		return "", decoded, err
+	}
+	if text = string(raw); text == stored {
+		return "", decoded, fmt.Errorf("the page returned its own cursor %s: return the next position, or the zero value after the last page", text)
+	}
+	decoded, err = decodeCursor[C](text)
+	return text, decoded, err
+}
+
+// decodeCursor rejects unknown fields. Otherwise renaming a field would silently repeat pages.
+func decodeCursor[C any](text string) (cursor C, err error) {
+	if text == "" {
+		return cursor, nil
+	}
+	if !json.Valid([]byte(text)) {
+		return cursor, errors.New("not valid JSON")
+	}
+	d := json.NewDecoder(strings.NewReader(text))
+	d.DisallowUnknownFields()
+	err = d.Decode(jsonTarget(&cursor))
+	return cursor, err
+}
+
+// jsonTarget treats a pointer to the SDK's key type as a *Key.
+func jsonTarget(cursor any) any {
+	if key, ok := cursor.(*map[string]types.AttributeValue); ok {
+		return (*Key)(key)
+	}
+	return cursor
+}
+
+// unexportedField returns the name of a field within t that encoding/json would drop, or "".
+func unexportedField(t reflect.Type, seen map[reflect.Type]bool) string {
+	methods := reflect.PointerTo(t)
+	if seen[t] || methods.Implements(reflect.TypeFor[json.Marshaler]()) || methods.Implements(reflect.TypeFor[encoding.TextMarshaler]()) {
+		return ""
+	}
+	seen[t] = true
+	switch t.Kind() {
+	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Map:
+		return unexportedField(t.Elem(), seen)
+	case reflect.Struct:
+		for f := range t.Fields() {
+			if !f.IsExported() && !f.Anonymous {
+				return f.Name
+			}
+			if name := unexportedField(f.Type, seen); name != "" {
+				return name
+			}
+		}
+	default:
+	}
+	return ""
+}
+
+// Key is a DynamoDB key for use as a cursor of [Pages], or as a field of one. It is assignable
+// to ExclusiveStartKey and from LastEvaluatedKey.
+type Key map[string]types.AttributeValue
+
+// MarshalJSON encodes the key in DynamoDB's JSON format.
+func (k Key) MarshalJSON() ([]byte, error) { return json.Marshal(dynamojson.FromSDK(k)) }
+
+// UnmarshalJSON decodes DynamoDB's JSON format.
+func (k *Key) UnmarshalJSON(data []byte) error {
+	var item dynamojson.Item
+	err := json.Unmarshal(data, &item)
+	if err == nil {
+		*k, err = item.SDK()
+	}
+	return err
+}

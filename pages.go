@@ -1,0 +1,22 @@
+package solotick
+
+import (
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// Key is a DynamoDB LastEvaluatedKey for use as a cursor of [Pages], or as a field of one.
+type Key = singleton.Key
+
+// Pages processes a tick page by page, and yields before the function times out. Return its
+// result from the handler.
+//
+// The first call of page gets the zero cursor. Each call returns up to 99 writes, which are
+// applied exactly once, and the next cursor. A zero next cursor completes the tick. See
+// [singleton.Pages] for the cursor types.
+func Pages[C any](ctx context.Context, run *Run, page func(ctx context.Context, cursor C) (writes []types.TransactWriteItem, next C, err error)) error {
+	return singleton.Pages(ctx, run, page)
+}

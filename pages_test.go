@@ -1,0 +1,165 @@
+package solotick_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"pgregory.net/rapid"
+
+	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/singletontest"
+)
+
+var pagedJob = job.Spec{Name: "paged job", Timeout: 5 * time.Minute}
+
+// paged returns a program whose pages each take the given time and write nothing.
+func paged[C any](takes time.Duration, next func(C) C) singletontest.Program {
+	return func(*singletontest.Process) singleton.Work {
+		return func(ctx context.Context, run *solotick.Run) error {
+			return solotick.Pages(ctx, run, func(_ context.Context, cursor C) ([]types.TransactWriteItem, C, error) {
+				time.Sleep(takes)
+				return nil, next(cursor), nil
+			})
+		}
+	}
+}
+
+func TestPagesYieldsInTimeAndResumes(t *testing.T) {
+	singletontest.Test(t, func(w *singletontest.World) {
+		var seen []int
+		program := paged(70*time.Second, func(n int) int { seen = append(seen, n); return (n + 1) % 5 })
+		tick := singletontest.At(time.Now())
+		if e := w.Deliver(pagedJob, program, tick); e.Result.Outcome != singleton.OutOfTime || len(seen) != 3 {
+			t.Errorf("first run: %s after pages %v, want a yield after three pages", e, seen)
+		}
+		if e := w.Deliver(pagedJob, program, tick); e.Result.Outcome != singleton.Completed || !slices.Equal(seen, []int{0, 1, 2, 3, 4}) {
+			t.Errorf("second run: %s after pages %v", e, seen)
+		}
+	})
+}
+
+func TestPagesWithoutTickDoesNotYield(t *testing.T) {
+	program := paged(70*time.Second, func(n int) int { return (n + 1) % 4 })
+	if e := singletontest.Run(t, pagedJob, program, events.Tick{Source: events.KindManual}); e.Result.Outcome != singleton.Completed {
+		t.Error(e)
+	}
+}
+
+// resumes checks that the second run gets the cursor of the first, and that last ends the tick.
+func resumes[C any](t *testing.T, want, last C) {
+	t.Helper()
+	singletontest.Test(t, func(w *singletontest.World) {
+		var got C
+		tick := singletontest.At(time.Now())
+		w.Deliver(pagedJob, paged(4*time.Minute, func(C) C { return want }), tick)
+		e := w.Deliver(pagedJob, paged(0, func(c C) C { got = c; return last }), tick)
+		if e.Result.Outcome != singleton.Completed || !reflect.DeepEqual(got, want) {
+			t.Errorf("%s with cursor %#v, want %#v", e, got, want)
+		}
+	})
+}
+
+func TestPagesCursorTypes(t *testing.T) {
+	key := lockkit.Item{"id": &types.AttributeValueMemberB{Value: []byte{0, 255}}, "n": &types.AttributeValueMemberN{Value: "12345678901234567890123"}}
+	type totals struct {
+		After solotick.Key
+		At    time.Time
+		Sum   int64
+	}
+	resumes[map[string]types.AttributeValue](t, key, nil)
+	resumes(t, solotick.Key(key), solotick.Key{})
+	resumes(t, totals{key, time.Unix(5, 0).UTC(), 1<<63 - 1}, totals{})
+	resumes(t, new("<token>"), nil)
+	resumes(t, "größe", "")
+}
+
+func TestPagesRejectsCursorThatCannotResume(t *testing.T) {
+	type hidden struct{ sum int }
+	type rawKey struct {
+		Key map[string]types.AttributeValue
+	}
+	for name, program := range map[string]singletontest.Program{
+		"unexported field": paged(0, func([]hidden) []hidden { return []hidden{{sum: 1}} }),
+		"not decodable":    paged(0, func(rawKey) rawKey { return rawKey{lockkit.Item{"id": &types.AttributeValueMemberS{}}} }),
+		"not encodable":    paged(0, func(complex128) complex128 { return 1 }),
+		"unchanged":        paged(0, func(int) int { return 1 }),
+	} {
+		singletontest.Test(t, func(w *singletontest.World) {
+			e := w.Deliver(pagedJob, program, singletontest.At(time.Now()))
+			_, stored := w.Lock(pagedJob.Name)[lockkit.AttrCursor]
+			if !errors.Is(e.Err, singleton.ErrInvalidCursor) || stored != (name == "unchanged") {
+				t.Errorf("%s: %s, cursor stored: %v", name, e, stored)
+			}
+		})
+	}
+}
+
+// storing returns a program that stores a cursor and yields.
+func storing(cursor string) singletontest.Program {
+	return func(*singletontest.Process) singleton.Work {
+		return func(ctx context.Context, run *solotick.Run) error {
+			return errors.Join(run.Checkpoint(ctx, cursor), run.Yield())
+		}
+	}
+}
+
+func TestPagesNamesResetCommand(t *testing.T) {
+	type position struct{ Page int }
+	for _, cursor := range []string{"page 3", `{"Offset":3}`, `{"Page":"3"}`, `{"Page":3}}`} {
+		singletontest.Test(t, func(w *singletontest.World) {
+			tick := singletontest.At(time.Now())
+			w.Deliver(pagedJob, storing(cursor), tick)
+			e := w.Deliver(pagedJob, paged(0, func(position) position { return position{} }), tick)
+			if !errors.Is(e.Err, singleton.ErrInvalidCursor) || !strings.Contains(e.Err.Error(), "solotick progress 'paged job' --clear-cursor") {
+				t.Errorf("cursor %s: %s", cursor, e)
+			}
+		})
+	}
+}
+
+func roundTrip(key solotick.Key) (decoded solotick.Key, err error) {
+	text, err := json.Marshal(key)
+	if err == nil {
+		err = json.Unmarshal(text, &decoded)
+	}
+	return decoded, err
+}
+
+func TestKeyRoundTrip(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		key := solotick.Key{
+			rapid.StringN(2, 20, -1).Draw(t, "name"): &types.AttributeValueMemberS{Value: rapid.String().Draw(t, "S")},
+
+			"b": &types.AttributeValueMemberB{Value: rapid.SliceOfN(rapid.Byte(), 1, 20).Draw(t, "B")},
+		}
+		if got, err := roundTrip(key); err != nil || !reflect.DeepEqual(got, key) {
+			t.Fatal(got, err)
+		}
+	})
+}
+
+func FuzzKey(f *testing.F) {
+	for _, seed := range []string{`{"id":{"S":"a"},"n":{"N":"1"}}`, `{"id":{"B":"AP8="}}`, `{"id":null}`, `null`} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var key solotick.Key
+		if json.Unmarshal(data, &key) != nil {
+			return
+		}
+		if got, err := roundTrip(key); err != nil || !reflect.DeepEqual(got, key) {
+			t.Fatal(got, err)
+		}
+	})
+}
