@@ -55,7 +55,7 @@ func newScriptedUI(t *testing.T, jobs ...string) scriptedUI {
 	return b
 }
 
-// run starts a new process for job and returns a function that reports its events.
+// run returns a function that reports events for process n of the job.
 func (b scriptedUI) run(job string, n int) (emit func(lambda.EventKind, lambda.Event)) {
 	return func(kind lambda.EventKind, e lambda.Event) {
 		e.Kind, e.Time, e.Function, e.Environment = kind, time.Now(), job, fmt.Sprint(job, "-", n)
@@ -159,6 +159,7 @@ func TestUIShowsFailedRun(t *testing.T) {
 	p.do(chromedp.Navigate(b.url))
 	p.look(1280, 1000, "light")
 	emit := b.run("daily", 1)
+	emit(lambda.EventStarting, lambda.Event{})
 	emit(lambda.EventInvocation, lambda.Event{Payload: []byte(`{"tick":"2026-12-01T02:00:00Z"}`)})
 	emit(lambda.EventLog, lambda.Event{Line: `{"msg":"run ended","request_id":"00000001-0000","outcome":"failed","error":"no price","since":"2026-11-30T02:00:00Z"}`})
 	emit(lambda.EventEnded, lambda.Event{Result: &lambda.Result{FunctionError: "errorString", ErrorMessage: "no price"}})
