@@ -2,8 +2,9 @@
 // the bus and tolerates duplicates and reordering. Every ten minutes it also checks for missed
 // ticks (see package overdue). It needs no lock.
 //
-// The stack passes the job list in the schedule's input. The observer reads the same
-// environment variables as jobs; see package solotick.
+// A stack passes the job list in the schedule's input. The installation's observer discovers its
+// jobs instead. The observer reads the same environment variables as jobs (see package solotick),
+// and the variables in package installation, which enable discovery and alerts.
 package main
 
 import (
@@ -38,6 +39,7 @@ func main() {
 		os.Exit(1)
 	}
 	o := &observer{history: store, controls: control.New(app.Locks), logger: app.Logger}
+	o.alerts = newAlerts(os.Getenv, app, client)
 	lambda.Start(o.handle)
 }
 
@@ -45,6 +47,7 @@ type observer struct {
 	history  *history.Store
 	controls *control.Controls
 	logger   *slog.Logger
+	alerts   *alerts // nil without shared monitoring
 }
 
 // handle stores an event, or checks the jobs in an input such as

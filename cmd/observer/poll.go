@@ -10,10 +10,14 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/alert"
+	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
+
+const concurrentChecks = 8
 
 // checkJobs logs each overdue job and then a summary. Alarms fire on an overdue line and on a
 // missing summary.
@@ -29,53 +33,73 @@ func (o *observer) checkJobs(ctx context.Context, input json.RawMessage, now tim
 	case err != nil:
 		return fmt.Errorf("observer: invalid job list %s (%w): expected a list of objects with job, schedule and takes_s; deploy the stack and its functions together", input, err)
 	}
-	var failures []error
-	for _, j := range jobs {
-		failures = append(failures, o.checkJob(ctx, j, now))
+	summary := []slog.Attr{slog.Int("jobs", len(jobs))}
+	if o.alerts != nil {
+		var records []alert.Record
+		records, err = o.checkAndAlert(ctx, jobs)
+		count := map[alert.State]int{}
+		for _, r := range records {
+			count[r.State]++
+		}
+		summary = []slog.Attr{slog.Int("jobs", len(records)), slog.Int("failing", count[alert.Failing]), slog.Int("overdue", count[alert.Overdue])}
+	} else {
+		err = errors.Join(wait.Each(jobs, concurrentChecks, func(_ int, j overdue.Job) error {
+			_, err := o.checkJob(ctx, j, now)
+			return err
+		})...)
 	}
-	if err := errors.Join(failures...); err != nil {
+	if err != nil {
 		return fmt.Errorf("observer: %w", err)
 	}
-	o.logger.LogAttrs(ctx, slog.LevelInfo, "jobs looked after", slog.Int("jobs", len(jobs)))
+	o.logger.LogAttrs(ctx, slog.LevelInfo, "jobs looked after", summary...)
 	return nil
 }
 
-func (o *observer) checkJob(ctx context.Context, j overdue.Job, now time.Time) error {
-	w, err := j.Watch()
-	if err != nil {
-		return err
-	}
+// checkJob reads a job's lock and logs whether the job is paused or overdue.
+func (o *observer) checkJob(ctx context.Context, j overdue.Job, now time.Time) (seen alert.Observation, _ error) {
 	state, err := o.controls.Look(ctx, j.Name)
 	if _, broken := errors.AsType[*lockkit.NotALockError](err); err != nil && !broken { // a corrupt lock item blocks runs, so the job is still checked
-		return err
+		return seen, err
+	}
+	seen.Lock = state
+	if j.Schedule == "" { // a discovered function without a known trigger
+		return seen, nil
+	}
+	w, err := j.Watch()
+	if err != nil {
+		return seen, err
 	}
 	noted, err := o.history.Watched(ctx, j.Name)
 	if err != nil {
-		return err
+		return seen, err
 	}
 	if current := watched(noted, j.Rhythm(), state, now); current != noted {
 		if err := o.history.Watch(ctx, j.Name, current); err != nil {
-			return err
+			return seen, err
 		}
 		noted = current
 	}
 	if j.Disabled {
-		return nil
+		return seen, nil
 	}
 	if p := state.Paused; p != nil && state.Rests {
 		o.logger.LogAttrs(ctx, slog.LevelInfo, "job paused", slog.String("job", j.Name), slog.String("by", p.By), slog.Time("paused_at", p.At))
-		return nil
+		return seen, nil
 	}
 	w.Since, w.Done = noted.Since, state.Tick
-	if _, rate := w.Schedule.Every(); rate {
+	if j.Tickless && state.Prev != nil {
+		w.Done = state.Prev.Started
+	}
+	if _, rate := w.Schedule.Every(); rate && !j.Tickless {
 		if w.Delivered, err = o.history.Delivered(ctx, j.Name, noted.Changed); err != nil {
-			return err
+			return seen, err
 		}
 	}
 	if w.Overdue(now) {
-		o.logger.LogAttrs(ctx, slog.LevelError, "job overdue", slog.String("job", j.Name), slog.Time("due", w.Awaited()), slog.Time("last_completed", state.Tick))
+		seen.Missed = w.Awaited()
+		o.logger.LogAttrs(ctx, slog.LevelError, "job overdue", slog.String("job", j.Name), slog.Time("due", seen.Missed), slog.Time("last_completed", state.Tick))
 	}
-	return nil
+	return seen, nil
 }
 
 // watched updates a job's monitoring state after a poll. Monitoring restarts when the schedule

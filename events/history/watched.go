@@ -127,7 +127,7 @@ func (s *Store) Delivered(ctx context.Context, job string, after time.Time) (new
 			case events.RunEnded:
 				source = d.TickSource
 			}
-			if tick := e.Detail.About().Tick; source == events.KindSchedule && tick.After(newest) {
+			if tick := e.Detail.About().Tick; (source == events.KindSchedule || source == events.KindRule) && tick.After(newest) {
 				newest = tick
 			}
 		}

@@ -72,6 +72,10 @@ type Job struct {
 	Takes    float64 `json:"takes_s,omitempty"`
 	Disabled bool    `json:"disabled,omitempty"` // the schedule is disabled
 
+	// Discovery sets these.
+	Label    string `json:"label,omitempty"`    // the name that commands accept
+	Tickless bool   `json:"tickless,omitempty"` // runs complete no tick, so their start counts instead
+
 	// The standalone template sets these instead of Takes, because CloudFormation has no
 	// arithmetic.
 	Timeout float64 `json:"timeout_s,omitempty"`

@@ -77,6 +77,9 @@ func classifyFields(fields map[string]any) Event {
 	if event.Tick.Time = parseTime(due); event.Tick.Time.IsZero() { // such as the console's sample event
 		return Event{Guarantee: OneAtATime, Trigger: event.Trigger}
 	}
+	if strings.HasPrefix(event.Tick.ID, manualID) {
+		event.Tick = events.Tick{Time: event.Tick.Time, Source: events.KindManual}
+	}
 	if len(fields) > 0 {
 		input := inputName(bytes.ReplaceAll(encode(fields), []byte(due), nil))
 		event.Trigger = strings.TrimPrefix(event.Trigger+"/"+input, "/")
@@ -117,7 +120,7 @@ func takeTick(fields map[string]any) events.Tick {
 		tick.Attempt = n
 		delete(fields, "attempt")
 	}
-	return tick
+	return takeForce(fields, tick)
 }
 
 // takeForce consumes the fields that request a rerun.

@@ -64,12 +64,9 @@ func (a *Adopted) input(encoded []byte) ([]byte, error) {
 	if tick.Time.IsZero() {
 		tick.Time = time.Now()
 	}
-	event, err := a.Trigger.Event(tick.Time)
-	if err != nil {
+	event, err := a.Config.Payload(a.Trigger.Source(), tick)
+	if err := cmp.Or(a.Trigger.InputErr, err); err != nil {
 		return nil, a.inputError(err)
-	}
-	if tick.Force && a.Config.Classify(event).Guarantee == trigger.OncePerTick {
-		event = bytes.Replace(event, []byte("{"), []byte(`{"force":true,`), 1)
 	}
 	return event, nil
 }
@@ -134,7 +131,7 @@ func (c *command) adopt(function *schema.Adoption, inputs string, o Options) (er
 			return err
 		}
 	}
-	if event, err := a.Trigger.Event(sampleTick(0)); err == nil {
+	if event, err := a.Trigger.Event(time.Now()); err == nil {
 		a.Env[trigger.PrimaryVariable] = a.Config.Classify(event).Trigger
 	}
 	spec, err := a.Config.Spec(c.spec.Name, cmp.Or(o.Timeout, c.spec.Timeout, job.DefaultTimeout))
@@ -152,22 +149,13 @@ func (c *command) adopt(function *schema.Adoption, inputs string, o Options) (er
 	return nil
 }
 
-func sampleTick(day int) time.Time { return time.Date(2030, 1, 1+day, 2, 3, 4, 0, time.UTC) }
-
-// guarantee classifies two deliveries of a trigger. If both have the same tick, the wrapper
-// would drop every run after the first, and stuck is true.
+// guarantee is like [trigger.Config.Predict], but treats an unknown input as unlocked.
 func guarantee(config trigger.Config, t schema.Trigger) (g trigger.Guarantee, stuck bool) {
-	var deliveries [2]trigger.Event
-	for i := range deliveries {
-		event, _ := t.Event(sampleTick(i)) // an unknown input is unlocked
-		deliveries[i] = config.Classify(event)
+	if t.InputErr != nil {
+		return trigger.Unlocked, false
 	}
-	first, second := deliveries[0], deliveries[1]
-	stuck = first.Guarantee == trigger.OncePerTick && first.Tick.Time.Equal(second.Tick.Time)
-	if stuck || first.Trigger != second.Trigger {
-		return trigger.Unlocked, stuck
-	}
-	return first.Guarantee, false
+	event, stuck := config.Predict(t.Source())
+	return event.Guarantee, stuck
 }
 
 // declaration returns the SOLOTICK_INPUTS value that locks the triggers' constant inputs, or "".

@@ -1,0 +1,92 @@
+// Package alert notifies an SNS topic when a job's health changes. It keeps the last reported
+// state of each job in the lock table, so it needs no per-job AWS resources.
+//
+// A change is stored after it is published. A crash can repeat a message but does not lose it.
+package alert
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// State is a job's health.
+type State string
+
+// The states. Messages report a change to Healthy as "recovered".
+const (
+	Healthy     State = ""
+	Failing     State = "failing"
+	Overdue     State = "overdue"
+	Disappeared State = "disappeared"
+)
+
+// String returns the word that messages use.
+func (s State) String() string { return cmp.Or(string(s), "recovered") }
+
+// heartbeatGrace allows for clock skew before a holder counts as dead.
+const heartbeatGrace = time.Minute
+
+// Record is a job and its last reported health. Fields may be added but never changed.
+type Record struct {
+	Job    overdue.Job `json:"job"`
+	State  State       `json:"state,omitempty"`
+	Reason string      `json:"reason,omitempty"`
+	// LastRun is the end of the job's last run when State was set, in Unix milliseconds.
+	LastRun int64 `json:"last_run,omitempty"`
+}
+
+// Name returns the job's name for messages and commands.
+func (r Record) Name() string { return cmp.Or(r.Job.Label, r.Job.Name) }
+
+// Observation is the result of polling a job.
+type Observation struct {
+	Lock   control.State
+	Missed time.Time // the overdue tick, if any
+}
+
+// Next returns the record after an observation. A failing job does not also become overdue. Only
+// a completed run is a recovery: a pause or a schedule change is not.
+func (r Record) Next(o Observation, now time.Time) Record {
+	last := cmp.Or(o.Lock.Prev, &control.Record{})
+	next := Record{Job: r.Job, LastRun: max(last.Ended.UnixMilli(), 0)}
+	completed := last.Outcome == string(singleton.Completed) && next.LastRun != r.LastRun
+	switch reason := failure(o.Lock, now); {
+	case o.Lock.Rests && o.Lock.Paused != nil:
+		return r
+	case reason != "":
+		next.State, next.Reason = Failing, reason
+	case !o.Missed.IsZero() && (r.State != Failing || completed):
+		next.State, next.Reason = Overdue, fmt.Sprintf("the tick of %s did not complete in time", moment(o.Missed))
+	case completed:
+		next.Reason = "a run completed at " + moment(last.Ended)
+	default:
+		return r
+	}
+	if next.State == r.State {
+		return r
+	}
+	return next
+}
+
+// failure describes why the latest run of a lock failed, or returns "".
+func failure(s control.State, now time.Time) string {
+	switch last := s.Prev; {
+	case s.Rests && s.Paused == nil:
+		return "its pause record is invalid"
+	case s.Held() && !s.Renewed.IsZero() && now.Sub(s.Renewed) > s.Lease+heartbeatGrace:
+		return "a run crashed or timed out; its last heartbeat was at " + moment(s.Renewed)
+	case last == nil:
+	case last.Ended.IsZero():
+		return fmt.Sprintf("the run that started at %s crashed or timed out", moment(last.Started))
+	case singleton.Outcome(last.Outcome).Err():
+		return fmt.Sprintf("the run at %s ended as %s: %s", moment(last.Started), last.Outcome, last.Err)
+	}
+	return ""
+}
+
+func moment(t time.Time) string { return t.UTC().Format(time.RFC3339) }

@@ -1,0 +1,187 @@
+package discovery
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/schedule"
+)
+
+const (
+	wrapperVariable = "AWS_LAMBDA_EXEC_WRAPPER"
+	wrapperPath     = "/opt/solotick"
+	maxLayers       = 5
+)
+
+// Function is a Lambda function, or an alias or version that a trigger targets. It retains no
+// environment variables except solotick's own settings.
+type Function struct {
+	Name, ARN string // unqualified
+	Qualifier string // empty for $LATEST
+	Role      string
+	Runtime   string // empty for a container image
+	Logs      string // log group
+	Timeout   time.Duration
+	Config    trigger.Config
+	Triggers  []Trigger
+
+	Adopted bool // it is configured to take locks in the installation's table
+	Managed bool // it belongs to a solotick stack, or uses another lock table
+
+	problems []Problem
+}
+
+// Trigger is a recurring rule or schedule.
+type Trigger struct {
+	trigger.Source
+	Schedule, TimeZone string
+	Window             time.Duration // maximum delivery delay
+	Disabled           bool          // also set outside the schedule's start and end dates
+
+	target string // function ARN, with any qualifier
+}
+
+// Problem prevents or weakens the protection of a function. Its JSON field names are stable.
+type Problem struct {
+	Code    string `json:"code"`
+	Text    string `json:"text"`
+	Warning bool   `json:"warning,omitempty"` // the function may work anyway
+}
+
+// Target returns the name that invokes the function.
+func (f *Function) Target() string { return strings.TrimSuffix(f.Name+":"+f.Qualifier, ":") }
+
+// Lock returns the name of the lock for a [trigger.Event.Trigger].
+func (f *Function) Lock(name string) string { return f.Config.LockName(f.ARN+":"+f.Qualifier, name) }
+
+// Verified reports whether the configuration proves that the wrapper sees every event.
+func (f *Function) Verified() bool {
+	return f.Adopted && !slices.ContainsFunc(f.problems, func(p Problem) bool { return p.Code != "vpc" })
+}
+
+// splitARN separates a function ARN from its qualifier. It returns "" for other ARNs.
+func splitARN(arn string) (function, qualifier string) {
+	parts := strings.Split(arn, ":") // arn:partition:lambda:region:account:function:name[:qualifier]
+	if len(parts) < 7 || parts[2] != "lambda" || parts[5] != "function" {
+		return "", ""
+	}
+	if len(parts) > 7 && parts[7] != "$LATEST" {
+		qualifier = parts[7]
+	}
+	return strings.Join(parts[:7], ":"), qualifier
+}
+
+func newFunction(c types.FunctionConfiguration) *Function {
+	f := &Function{
+		Name: aws.ToString(c.FunctionName), Role: aws.ToString(c.Role), Runtime: string(c.Runtime),
+		Timeout: time.Duration(aws.ToInt32(c.Timeout)) * time.Second,
+	}
+	f.ARN, _ = splitARN(aws.ToString(c.FunctionArn))
+	f.Logs = cmp.Or(aws.ToString(cmp.Or(c.LoggingConfig, &types.LoggingConfig{}).LogGroup), "/aws/lambda/"+f.Name)
+	f.readEnvironment(cmp.Or(c.Environment, &types.EnvironmentResponse{}), c.Layers)
+	f.checkPlatform(c)
+	return f
+}
+
+func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []types.Layer) {
+	hasLayer := slices.ContainsFunc(layers, func(l types.Layer) bool {
+		return strings.Contains(aws.ToString(l.Arn), ":layer:"+installation.Name+":")
+	})
+	if env.Error != nil {
+		f.Adopted = hasLayer
+		f.warn("environment", "cannot read its environment variables, so default settings are assumed: allow kms:Decrypt on its key")
+		return
+	}
+	var err error
+	if f.Config, err = trigger.Load(func(name string) string { return env.Variables[name] }); err != nil {
+		f.reject("settings", err.Error())
+	}
+	wrapper, table := env.Variables[wrapperVariable], env.Variables["SOLOTICK_LOCK_TABLE"]
+	wrapped := wrapper == wrapperPath
+	shared := table == installation.Name || strings.HasSuffix(table, ":table/"+installation.Name)
+	f.Managed = !f.Config.Adopted() || table != "" && (!shared || !wrapped && !hasLayer)
+	f.Adopted = wrapped && !f.Managed
+	switch {
+	case wrapper != "" && !wrapped:
+		f.reject("wrapper", "it has another wrapper: move the value of "+wrapperVariable+" to SOLOTICK_WRAPPER")
+	case hasLayer && !wrapped:
+		f.reject("wrapper", "it has the layer but runs unlocked: set "+wrapperVariable+" to "+wrapperPath)
+	}
+	switch {
+	case hasLayer || f.Runtime == "":
+	case wrapped:
+		f.reject("layer", "the solotick layer is missing: add the layer in the parameter "+installation.LayerParameter)
+	case len(layers) >= maxLayers:
+		f.reject("layer", fmt.Sprintf("it already has Lambda's maximum of %d layers: remove one", maxLayers))
+	}
+}
+
+func (f *Function) checkPlatform(c types.FunctionConfiguration) {
+	_, err := f.Config.Spec(f.Name, f.Timeout)
+	if short, ok := errors.AsType[*trigger.TimeoutError](err); ok {
+		f.reject("timeout", short.Error())
+	}
+	manual := f.reject
+	if f.Adopted { // its code may already start the wrapper
+		manual = f.warn
+	}
+	switch {
+	case f.Runtime == "":
+		manual("runtime", "a container image cannot use layers: the image must contain and start "+wrapperPath)
+	case strings.HasPrefix(f.Runtime, "provided"), f.Runtime == "go1.x":
+		manual("runtime", fmt.Sprintf("runtime %s ignores %s: its bootstrap must start %s, or use the Go library", f.Runtime, wrapperVariable, wrapperPath))
+	}
+	if c.SnapStart != nil && c.SnapStart.ApplyOn == types.SnapStartApplyOnPublishedVersions {
+		f.reject("runtime", "the wrapper does not support SnapStart: turn it off")
+	}
+	if c.DurableConfig != nil {
+		f.reject("runtime", "the wrapper does not support durable functions")
+	}
+	if c.CapacityProviderConfig != nil {
+		f.warn("runtime", "on Lambda Managed Instances, the wrapper supports only one event at a time per environment")
+	}
+	if c.VpcConfig != nil && len(c.VpcConfig.SubnetIds) > 0 {
+		f.warn("vpc", "it runs in a VPC: it needs a route to DynamoDB, and to EventBridge for the history")
+	}
+}
+
+func (f *Function) reject(code, text string) {
+	f.problems = append(f.problems, Problem{Code: code, Text: text})
+}
+
+func (f *Function) warn(code, text string) {
+	f.problems = append(f.problems, Problem{Code: code, Text: text, Warning: true})
+}
+
+// Problems returns the obstacles in the function's configuration and triggers. A text can quote
+// an invalid solotick setting, so the observer must not log it.
+func (f *Function) Problems() []Problem {
+	if f.Managed {
+		return nil
+	}
+	all := slices.Clone(f.problems)
+	hidden := slices.ContainsFunc(all, func(p Problem) bool { return p.Code == "environment" })
+	for _, t := range f.Triggers {
+		if event, stuck := f.Config.Predict(t.Source); event.Guarantee == trigger.Unlocked {
+			risk := "passes unlocked, even during a pause"
+			if stuck {
+				risk = "has a constant time, so it runs only once"
+			}
+			text := fmt.Sprintf(`the input of %s %s: list it in %s, or make the scheduled time its only variable, named "tick"`, t.Name(), risk, trigger.InputsVariable)
+			all = append(all, Problem{Code: "input", Text: text, Warning: hidden || t.Disabled})
+		}
+		if _, err := schedule.Parse(t.Schedule, t.TimeZone); err != nil {
+			all = append(all, Problem{Code: "schedule", Text: fmt.Sprintf("missed ticks of %s cannot be detected: %v", t.Name(), err), Warning: true})
+		}
+	}
+	return all
+}

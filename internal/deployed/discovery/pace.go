@@ -1,0 +1,67 @@
+package discovery
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
+	"github.com/aws/aws-sdk-go-v2/aws/retry"
+	"github.com/aws/smithy-go/middleware"
+
+	"github.com/solotick/solotick/internal/deployed/wait"
+)
+
+// Discovery uses at most half of each default quota, because deployments share the quotas.
+const (
+	lambdaRate = 7  // requests per second, of 15
+	eventsRate = 25 // of 50
+
+	pageSize    = 100
+	readers     = 4
+	maxAttempts = 12
+	maxBackoff  = 2 * time.Second
+)
+
+// paced returns a configuration whose clients start at most rate operations per second and
+// keep retrying while they are throttled.
+func paced(cfg aws.Config, rate int) aws.Config {
+	var mu sync.Mutex
+	var next time.Time
+	reserve := func() time.Duration {
+		mu.Lock()
+		defer mu.Unlock()
+		delay := max(time.Until(next), 0)
+		next = time.Now().Add(delay + time.Second/time.Duration(rate))
+		return delay
+	}
+	pace := middleware.InitializeMiddlewareFunc("Pace", func(ctx context.Context, in middleware.InitializeInput, h middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
+		if !wait.For(ctx, reserve()) {
+			return middleware.InitializeOutput{}, middleware.Metadata{}, ctx.Err()
+		}
+		return h.HandleInitialize(ctx, in)
+	})
+	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), func(s *middleware.Stack) error { return s.Initialize.Add(pace, middleware.Before) })
+	cfg.Retryer = func() aws.Retryer {
+		return retry.NewStandard(func(o *retry.StandardOptions) {
+			o.MaxAttempts, o.MaxBackoff, o.RateLimiter = maxAttempts, maxBackoff, ratelimit.None
+		})
+	}
+	return cfg
+}
+
+// readEach reads the triggers of all items concurrently. It stops at the first error.
+func readEach[T any](ctx context.Context, items []T, read func(context.Context, T) ([]Trigger, error)) ([]Trigger, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	found := make([][]Trigger, len(items))
+	wait.Each(items, readers, func(i int, item T) (err error) {
+		if found[i], err = read(ctx, item); err != nil {
+			cancel(err)
+		}
+		return err
+	})
+	return slices.Concat(found...), context.Cause(ctx)
+}

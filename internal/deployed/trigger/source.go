@@ -1,0 +1,147 @@
+package trigger
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"path"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
+	"github.com/solotick/solotick/events"
+)
+
+// manualID starts the event ID of a manual run. The rest of the event matches a real delivery.
+const manualID = "00000000-0000-4d41"
+
+// Source is a rule or schedule that invokes a function.
+type Source struct {
+	ARN   string
+	Input string            // empty for the default event
+	Paths map[string]string // if not nil, Input is the template of an input transformer
+}
+
+// Scheduler reports whether the source is an EventBridge Scheduler schedule.
+func (s Source) Scheduler() bool { return strings.Contains(s.ARN, ":scheduler:") }
+
+// Name returns "rule/NAME" or "schedule/GROUP/NAME".
+func (s Source) Name() string { return s.ARN[strings.LastIndexByte(s.ARN, ':')+1:] }
+
+// Event returns the payload that AWS sends to the function for a tick.
+func (s Source) Event(due time.Time) ([]byte, error) { return s.event(due, "") }
+
+func (s Source) event(due time.Time, idPrefix string) ([]byte, error) {
+	sender, err := arn.Parse(s.ARN)
+	if err != nil {
+		return nil, fmt.Errorf("invalid trigger %q: %w", s.ARN, err)
+	}
+	at := due.UTC().Format(time.RFC3339Nano) // has a fraction only in accelerated or manual runs
+	sum := sha256.Sum256([]byte(s.ARN + at))
+	id := idPrefix + fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16])[len(idPrefix):]
+	event := map[string]any{
+		"version": "0", "id": id, "detail-type": "Scheduled Event", "source": "aws.events",
+		"account": sender.AccountID, "time": at, "region": sender.Region, "resources": []any{s.ARN}, "detail": map[string]any{},
+	}
+	text := s.Input
+	switch {
+	case s.Scheduler() && text == "":
+		event["source"], event["detail"] = "aws.scheduler", "{}"
+		return json.Marshal(event)
+	case s.Scheduler():
+		text = strings.NewReplacer("<aws.scheduler.scheduled-time>", at, "<aws.scheduler.schedule-arn>", s.ARN,
+			"<aws.scheduler.execution-id>", id, "<aws.scheduler.attempt-number>", "1").Replace(text)
+	case text == "":
+		return json.Marshal(event)
+	case s.Paths != nil:
+		if text, err = s.transform(event); err != nil {
+			return nil, err
+		}
+	}
+	if !json.Valid([]byte(text)) {
+		return nil, fmt.Errorf("invalid input %.200q: must be JSON", text)
+	}
+	return []byte(text), nil
+}
+
+// Payload returns an event that runs a tick under the same lock as the source's own events.
+func (c Config) Payload(s Source, tick events.Tick) ([]byte, error) {
+	prefix := ""
+	if tick.Manual() {
+		prefix = manualID
+	}
+	event, err := s.event(tick.Time, prefix)
+	if err == nil && tick.Force && c.Classify(event).Guarantee == OncePerTick {
+		event = bytes.Replace(event, []byte("{"), []byte(`{"force":true,`), 1)
+	}
+	return event, err
+}
+
+// Predict returns the guarantee and the trigger name that all deliveries of a source share. If
+// they have the same tick, the wrapper would drop every run after the first, and stuck is true.
+func (c Config) Predict(s Source) (e Event, stuck bool) {
+	var deliveries [2]Event
+	for i := range deliveries {
+		event, _ := s.Event(time.Date(2030, 1, 1+i, 2, 3, 4, 0, time.UTC)) // an invalid input is unlocked
+		deliveries[i] = c.Classify(event)
+	}
+	first, second := deliveries[0], deliveries[1]
+	stuck = first.Guarantee == OncePerTick && first.Tick.Time.Equal(second.Tick.Time)
+	if stuck || first.Trigger != second.Trigger {
+		return Event{Guarantee: Unlocked}, stuck
+	}
+	if first.Tick.Force { // the input itself requests a rerun
+		first.Guarantee = OneAtATime
+	}
+	return Event{Guarantee: first.Guarantee, Trigger: first.Trigger}, false
+}
+
+// transform applies an input transformer. A variable inside a JSON string loses its quotes.
+func (s Source) transform(event map[string]any) (string, error) {
+	// The wrapper imports this package, so the patterns are not compiled during initialization.
+	inputVariable := regexp.MustCompile(`<[\w.-]+>`)
+	inputToken := regexp.MustCompile(`"(?:[^"\\]|\\.)*"|` + inputVariable.String())
+	values := map[string]any{
+		"aws.events.rule-arn": s.ARN, "aws.events.rule-name": path.Base(s.ARN),
+		"aws.events.event.ingestion-time": event["time"], "aws.events.event.json": event,
+	}
+	for name, path := range s.Paths {
+		if values[name] = lookup(event, path); values[name] == nil {
+			return "", fmt.Errorf("invalid input path %q: must name a field of a scheduled event, such as $.time", path)
+		}
+	}
+	return inputToken.ReplaceAllStringFunc(s.Input, func(token string) string {
+		return inputVariable.ReplaceAllStringFunc(token, func(variable string) string {
+			value, ok := values[strings.Trim(variable, "<>")]
+			switch {
+			case !ok:
+				return variable
+			case token == variable:
+				return string(encode(value))
+			}
+			return strings.ReplaceAll(string(encode(value)), `"`, "")
+		})
+	}), nil
+}
+
+// lookup returns the value at a path such as $.resources[0], or nil.
+func lookup(value any, path string) any {
+	path, ok := strings.CutPrefix(path, "$")
+	if !ok {
+		return nil
+	}
+	for key := range strings.FieldsFuncSeq(path, func(r rune) bool { return strings.ContainsRune(".[]", r) }) {
+		list, _ := value.([]any)
+		if i, err := strconv.Atoi(key); err == nil && i >= 0 && i < len(list) {
+			value = list[i]
+		} else {
+			object, _ := value.(map[string]any)
+			value = object[key]
+		}
+	}
+	return value
+}
