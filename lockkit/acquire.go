@@ -15,35 +15,40 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// TryAcquire tries once and never waits. A held lock is a [HeldError]. It takes
-// over from a dead holder only when this LockTable has seen the same record
-// version for a whole lease over earlier calls; a process that calls it once
-// and ends never does, and wants [LockTable.Acquire].
+// TryAcquire acquires the lock without waiting. It returns a [HeldError] if the lock is held.
+//
+// It takes over from a dead holder only if earlier calls on this LockTable have seen no
+// renewal for a whole lease. A process that makes one call and exits should use
+// [LockTable.Acquire] instead.
 func (t *LockTable) TryAcquire(ctx context.Context, name string, lease time.Duration, opts ...AcquireOption) (*Lease, error) {
 	return t.acquire(ctx, OpTryAcquire, name, lease, opts)
 }
 
-// Acquire waits until it has the lock or ctx ends, and then returns an error
-// that matches the ctx error, and the newest failure too when no request was
-// answered after it. ctx bounds the wait only: once Acquire has
-// returned a lease, the end of ctx stops neither the lease nor its renewals.
-// Failures that may pass are tried again a few times within about a second, or within
-// 13 where nothing answers at all, and then returned, unless it is told to [KeepTrying].
-// After the end of ctx it takes up to 75 ms to give back what it may have got.
+// Acquire waits until it holds the lock or ctx is canceled. Canceling ctx after Acquire
+// returns does not affect the lease.
 //
 // A takeover requires watching a dead holder for its whole lease. In a short-lived process,
 // the deadline of ctx must therefore be longer than the lease plus any takeover delay.
 //
-// A lease whose answer took longer than the lease itself is returned as one that
-// has ended already; its Err says so.
+// Acquire retries transient errors for about one second, or up to 13 seconds if requests time
+// out. Use [KeepTrying] to retry longer. If ctx is canceled, the error wraps ctx.Err() and the
+// last request's error, if any. Acquire may then spend up to 75 ms releasing the lock, in case
+// an interrupted write succeeded.
 //
-// Called with the context of the work that holds this very lock, it returns
-// [ErrDeadlock] at once, or a [HeldError] if an option gives up on a live holder.
+// If the response takes longer than the lease, the returned lease has already ended; see
+// [Lease.Err].
+//
+// If ctx carries a live lease on the same lock, Acquire returns [ErrDeadlock] immediately.
+// With an option that gives up on live holders, it returns a [HeldError] instead.
+//
+// Acquiring a free lock costs one UpdateItem. A held lock adds one rejected write and a
+// strongly consistent read per poll. Acquire polls about three times per lease, or every ten
+// seconds for long leases. Each write costs one write unit while the item is under 1 KB.
 func (t *LockTable) Acquire(ctx context.Context, name string, lease time.Duration, opts ...AcquireOption) (*Lease, error) {
 	return t.acquire(ctx, OpAcquire, name, lease, opts)
 }
 
-// acquisition is one acquire under way.
+// acquisition is the state of one Acquire or TryAcquire call.
 type acquisition struct {
 	acquireOptions
 
@@ -52,16 +57,16 @@ type acquisition struct {
 	lease       time.Duration
 	began       time.Duration // monotonic
 
-	got    *Lease      // set once it has the lock
-	item   Item        // the newest that it was shown
-	seen   observation // what that item says; zero until there is one
-	former *Former     // the holder that the newest write takes over from; nil: nobody
+	got    *Lease      // set on success
+	item   Item        // latest item from DynamoDB
+	seen   observation // decoded item; zero before the first observation
+	former *Former     // holder that the latest write takes over from, or nil
 
-	versions   versions // every record version that it has sent
-	unresolved bool     // a write had no answer, and nothing seen since tells what became of it
+	versions   versions // all record versions sent
+	unresolved bool     // a write's outcome is still unknown
 	sawAlive   bool     // a holder wrote while this acquire waited
-	refusals   int      // of its writes, since a holder was last seen to live
-	failure    error    // the newest failure of a request, unless one was answered since
+	refusals   int      // rejected writes since a holder was last seen alive
+	failure    error    // latest request error; cleared by a response
 }
 
 func (t *LockTable) acquire(ctx context.Context, op Operation, name string, lease time.Duration, opts []AcquireOption) (*Lease, error) {
@@ -109,7 +114,7 @@ func (a *acquisition) check() error {
 	return nil
 }
 
-// try takes the lock if nobody has it, or its holder is due to be taken over.
+// try acquires the lock if it is free or a takeover is due.
 func (a *acquisition) try(ctx context.Context) error {
 	err := a.start(ctx)
 	for err == nil && a.got == nil && !a.seen.held() {
@@ -121,11 +126,10 @@ func (a *acquisition) try(ctx context.Context) error {
 	return err
 }
 
-// wait looks and writes until it has the lock, is told to give up on the holder, or ctx
-// ends.
+// wait polls until it acquires the lock, an option gives up, or ctx is canceled.
 func (a *acquisition) wait(ctx context.Context) error {
 	err := a.start(ctx)
-	var p *polling // made once there is somebody to wait for
+	var p *polling // created when the lock is first seen held
 	for a.got == nil {
 		switch {
 		case err != nil:
@@ -145,9 +149,8 @@ func (a *acquisition) wait(ctx context.Context) error {
 	return err
 }
 
-// start sends at most one write that it expects to succeed. Where this LockTable
-// knows the lock as held and not yet due, it reads instead, so that callers who
-// come again and again cost no refused writes.
+// start makes the first attempt. If the cache shows a held lock whose takeover is not due,
+// start reads first. That saves repeated callers the cost of a rejected write.
 func (a *acquisition) start(ctx context.Context) error {
 	now := a.t.clock.Now()
 	var known bool
@@ -158,8 +161,8 @@ func (a *acquisition) start(ctx context.Context) error {
 	return a.write(ctx, known)
 }
 
-// awaitHolder decides what to do about the holder that was just seen: to give up, or to wait
-// for the next look or for the takeover, whichever comes first.
+// awaitHolder handles a held lock. It either gives up or waits for the next poll or the
+// takeover, whichever comes first.
 func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	now := a.t.clock.Now()
 	own := leaseOf(ctx, a.seen.owner)
@@ -175,7 +178,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	giveUp := a.giveUpWhenAlive && alive || a.giveUpOnSchedule && onSchedule
 	if !giveUp && a.onHeld != nil {
 		giveUp = a.onHeld(ctx, sighting)
-		now = a.t.clock.Now() // it may have taken its time
+		now = a.t.clock.Now() // the callback may be slow
 	}
 	if giveUp {
 		return a.heldError(alive || onSchedule)
@@ -188,8 +191,8 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 		next = p.advance(now.Mono, a.lookEarly(sighting))
 		a.lookEarly = nil
 	}
-	// The takeover itself is as good a look as one shortly before it. The lock may
-	// be released until then, so with a long lease that is no part of it.
+	// Skip a poll shortly before the takeover, whose write also returns the item. The window is
+	// capped so that the release of a long lease is still noticed promptly.
 	takeover := next >= due-min(a.seen.lease/6, maxPause/2)
 	if takeover {
 		next = due
@@ -203,7 +206,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	return a.poll(ctx)
 }
 
-// poll reads the item, and takes a lock that is free.
+// poll reads the item and acquires the lock if it is free.
 func (a *acquisition) poll(ctx context.Context) error {
 	err := a.read(ctx)
 	if err != nil || a.got != nil || a.seen.held() {
@@ -227,13 +230,12 @@ func (a *acquisition) read(ctx context.Context) error {
 	}
 }
 
-// maxRefusals is how many writes may be refused in a row although the lock reads free, or
-// is due to be taken over: a race was lost for a lock that is free again, or nobody
-// explains a condition.
+// maxRefusals limits consecutive rejected writes on a lock that appears available. A few can
+// result from lost races. More indicate an extension condition that Refuse does not report.
 const maxRefusals = 5
 
-// write sends the acquire: for a free lock, and with takeover for one whose holder is
-// still as it was seen. Refused, it judges the item that the refusal brought.
+// write sends the conditional acquire. It succeeds if the lock is free or, with takeover, if
+// the observed holder has not renewed.
 func (a *acquisition) write(ctx context.Context, takeover bool) error {
 	if a.refusals > maxRefusals {
 		return errors.New("the lock is free, or due to be taken over, and DynamoDB refuses every acquire: this is a mistake of the program, whose Extension adds a condition that its Refuse does not explain")
@@ -259,7 +261,8 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 	}
 }
 
-// refused judges the item that a refusal of the write brought along.
+// refused evaluates the item that failed the write's condition. It returns other errors
+// unchanged.
 func (a *acquisition) refused(ctx context.Context, err error) error {
 	item, refused := refusedBy(err)
 	if !refused {
@@ -272,7 +275,7 @@ func (a *acquisition) refused(ctx context.Context, err error) error {
 	return a.evaluate(ctx, item)
 }
 
-// compose makes the write that takes the lock.
+// compose builds the acquire request.
 func (a *acquisition) compose(version string, sent clock.Instant, takeover bool) (*dynamodb.UpdateItemInput, error) {
 	k := kind{verb: VerbAcquire, noTTL: a.noTTL, until: !a.until.IsZero(), labelled: a.label != ""}
 	owner, ms := attribute.String(a.owner), attribute.Number(firstToken(sent)-1)
@@ -297,19 +300,19 @@ func (a *acquisition) compose(version string, sent clock.Instant, takeover bool)
 		a.former = a.seen.former()
 		values[":lkso"], values[":lksv"] = attribute.String(a.seen.owner), attribute.String(a.seen.version)
 		if k.takeover = takeoverSeen; sent.Mono < a.seen.expires(&a.t.cfg) {
-			k.takeover = takeoverGone // it is not due otherwise
+			k.takeover = takeoverGone // due only because the holder's Until time has passed
 		}
 	}
 	w := a.newWrite(sent)
 	return a.t.updateItem(k, a.ext, &w, values)
 }
 
-// firstToken is the token of a lock without one. It comes from the wall clock, so that
-// tokens do not go back when the item was deleted.
+// firstToken returns the initial token of a lock. It uses the wall clock so that tokens keep
+// increasing after the item is deleted.
 func firstToken(sent clock.Instant) int64 { return sent.Wall.Milliseconds() + 1 }
 
-// evaluate decides what an item means that this acquire did not get, in this order:
-// its own earlier write, not a lock, refused by the extension, held, free.
+// evaluate classifies an item from a read or a rejected write. The item may be invalid,
+// written by an earlier attempt of this call, rejected by the extension, held, or free.
 func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	now := a.t.clock.Now().Mono
 	if a.onAnswer != nil {
@@ -322,7 +325,7 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	}
 	if sent, own := a.versions.sent(r.version); own && r.owner == a.owner {
 		if a.former != nil && a.former.Token+1 != r.token {
-			a.former = nil // it had gone, and others since
+			a.former = nil // other holders came in between
 		}
 		a.won(ctx, r.token, r.version, sent)
 		return nil
@@ -344,8 +347,8 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	return nil
 }
 
-// applied starts the lease of a write that DynamoDB confirmed; old is the item before it. Of
-// that only the token has to be right: some endpoints answer with the key of a new item.
+// applied starts the lease after a successful write; old is the previous item. Only its token
+// is validated, because some endpoints return just the key for a new item.
 func (a *acquisition) applied(ctx context.Context, old Item, version string, sent clock.Instant) error {
 	if a.onAnswer != nil {
 		a.onAnswer()
@@ -354,13 +357,13 @@ func (a *acquisition) applied(ctx context.Context, old Item, version string, sen
 	if v, there := old[AttrFence]; there {
 		last, err := attribute.Integer(v)
 		if err != nil || last < 0 {
-			a.unresolved = true // it is nobody's lock: give it back
+			a.unresolved = true // makes acquire release the lock
 			return &NotALockError{Lock: a.name, Table: a.t.table, Why: "attribute " + AttrFence + " is " + attribute.Describe(v)}
 		}
 		token = last + 1
 	}
 	a.item = old
-	last, _ := decode(old) // nobody's, where it is no lock
+	last, _ := decode(old) // an invalid item has no holder
 	a.former = last.former()
 	a.won(ctx, token, version, sent)
 	return nil
@@ -378,18 +381,16 @@ func (a *acquisition) won(ctx context.Context, token int64, version string, sent
 	a.got.start(ctx)
 }
 
-// newWrite describes a write of the acquire.
 func (a *acquisition) newWrite(sent clock.Instant) Write {
 	return Write{Verb: VerbAcquire, Lock: a.name, Owner: a.owner, Sent: wallTime(sent.Wall), Seen: a.item}
 }
 
-// timeout is how long one request of an acquire may take: short enough that a
-// connection gone dead costs one quick retry and not the wait.
+// timeout limits one request, so that a dead connection costs only one quick retry.
 func (a *acquisition) timeout() time.Duration { return min(a.lease/3, 3*time.Second) }
 
-// answered notes the date of the first answer that has one, and a failure for the error
-// of an acquire that ctx cuts off. A request that the end of ctx itself cut off says
-// nothing about what was in the way, unless it was never sent.
+// answered passes the first response date to OnDate and saves err for the final error message.
+// It ignores an error caused by canceling ctx, unless the request was waiting for a
+// connection.
 func (a *acquisition) answered(ctx context.Context, answer middleware.Metadata, err error) {
 	if date, known := dateOf(answer, err); known && a.onDate != nil {
 		a.onDate(date)
@@ -401,14 +402,12 @@ func (a *acquisition) answered(ctx context.Context, answer middleware.Metadata, 
 	a.failure = err
 }
 
-// cleanupTimeout is how long an acquire that was cancelled, or failed for want of an
-// answer, still takes to give back what it may have got.
+// cleanupTimeout limits releaseUnconfirmed.
 const cleanupTimeout = 75 * time.Millisecond
 
-// releaseUnconfirmed frees the lock if the acquire that was cut off was applied, once and
-// without its caller's ctx, so that nobody waits out a lease that nobody has.
-// It is all this process can do: a write that is still on its way is applied later
-// and holds a free lock for one lease.
+// releaseUnconfirmed makes one attempt to release the lock after a write with an unknown
+// outcome. This saves contenders from waiting for an unused lease. If the write is still in
+// flight, it can arrive later and block the lock for one lease.
 func (a *acquisition) releaseUnconfirmed(ctx context.Context) {
 	w := a.newWrite(a.t.clock.Now())
 	if in, err := a.t.updateItem(kind{noTTL: a.noTTL}, nil, &w, Item{":lko": attribute.String(a.owner)}); err == nil {

@@ -12,9 +12,8 @@ func (a *acquisition) heldError(alive bool) *HeldError {
 	return &HeldError{Lock: a.name, Table: a.t.table, Holder: r.holder, Token: r.token, Lease: r.lease, Alive: alive}
 }
 
-// wrap puts operation, lock and table before an error that does not name them,
-// and the caller's own ctx error in the place of whatever its end caused. What
-// was in the way until then is told after it.
+// wrap adds the operation, lock and table to err. If ctx was canceled, wrap reports the
+// context's error instead, followed by the last observed holder and request error.
 func (a *acquisition) wrap(ctx context.Context, err error) error {
 	if err == nil || errors.Is(err, ErrHeld) || errors.Is(err, ErrNotALock) {
 		return err
@@ -23,7 +22,7 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 		err = own.err
 	} else if ctx.Err() != nil {
 		err = ctxError(ctx)
-		if a.item != nil && a.seen.held() { // without an answer it is what an earlier acquire saw
+		if a.item != nil && a.seen.held() { // without an item, seen comes from the cache
 			err = a.describeHolder(err)
 		} else if a.unresolved && a.failure == nil {
 			err = fmt.Errorf("%w before DynamoDB answered", err)

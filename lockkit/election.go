@@ -7,10 +7,9 @@ import (
 	"time"
 )
 
-// ElectionError is an error of the election and not of the work: an acquire
-// failed in a way that does not pass by itself, such as a missing table, a role
-// without permission or an item that is not a lock. Contending again at once
-// changes nothing: pause until somebody may have mended it, or stop.
+// ElectionError reports a permanent failure to acquire the lock, such as a missing table, a
+// missing permission or an item that is not a lock. It never comes from the handler. An
+// immediate retry will fail again, so exit or wait for an operator to fix the cause.
 type ElectionError struct {
 	Lock  string // name of the lock
 	Table string // name of the table
@@ -25,53 +24,53 @@ func (e *ElectionError) Error() string {
 // Unwrap returns the failure.
 func (e *ElectionError) Unwrap() error { return e.Err }
 
-// TermEnd says why a term of a leader ended.
+// TermEnd is the reason that a leader's term ended.
 type TermEnd string
 
-// The ends of a term.
+// Reasons for the end of a term.
 const (
 	TermLeaseLost    TermEnd = "lease_lost"
 	TermCancelled    TermEnd = "cancelled"
 	TermWorkReturned TermEnd = "work_returned"
-	TermWorkFailed   TermEnd = "work_failed" // it returned an error or panicked
+	TermWorkFailed   TermEnd = "work_failed" // the handler returned an error or panicked
 )
 
-// LeaderOption changes one election.
+// LeaderOption configures [LockTable.RunAsLeader].
 type LeaderOption func(*election)
 
-// OnLeading calls f when a term begins, before the work.
+// OnLeading calls f at the start of each term, before the handler.
 func OnLeading(f func(*Lease)) LeaderOption { return func(e *election) { e.onLeading = f } }
 
-// OnNotLeading calls f when a term has ended, after the work has returned and
-// before the lock is released. It is called once for each call of OnLeading,
-// also when that or the work panics.
+// OnNotLeading calls f at the end of each term, after the handler returns and before the lock
+// is released. It calls f even if the handler or the OnLeading callback panics.
 func OnNotLeading(f func(*Lease, TermEnd)) LeaderOption {
 	return func(e *election) { e.onNotLeading = f }
 }
 
-// AcquireWith passes options to every acquire of the election. One that makes an acquire
-// give up on a holder does not end the election, which contends again after a pause.
+// AcquireWith passes options to every acquire of the election. If an option gives up on a
+// holder, the election waits and then contends again.
 func AcquireWith(opts ...AcquireOption) LeaderOption {
 	return func(e *election) { e.acquire = append(e.acquire, opts...) }
 }
 
-// RunAsLeader contends for the lock until the work ends or ctx does, and runs
-// the work while this process holds it. The work's context ends when ctx does or
-// when the lease is lost, with the reason as its cause. The work gets at its lease, and
-// so at the token that each of its writes should carry, by [LeaseFromContext].
+// RunAsLeader contends for the lock and calls the handler, work, each time this process
+// acquires it. The handler's context is canceled, with a cause, if ctx is canceled or the
+// lease is lost. [LeaseFromContext] gives the handler its lease and fencing token.
 //
-// A term ends in one of three ways. The lease is lost: whatever the work
-// returns, the election waits for it and contends again. ctx ends: the election
-// waits for the work, releases the lock and returns the ctx error. The work
-// returns or panics by itself: the lock is released, and RunAsLeader returns its
-// error unchanged, or panics on. It is the same where the work has released its lease
-// itself, which it need not do: the election never releases the lock while the work runs.
+// A term is one call of the handler. It ends in one of three ways:
 //
-// An acquire that fails with an error that may pass, such as throttling, a
-// network failure or credentials that are not there yet, is tried again after a
-// third of the lease, and after ten seconds at most. The log is told of it at the first
-// try and every ten minutes while it lasts, the tracer of every try. Any other error is
-// returned as an [ElectionError].
+//   - The lease is lost. RunAsLeader waits for the handler, ignores its result and contends
+//     again.
+//   - ctx is canceled. RunAsLeader waits for the handler, releases the lock and returns
+//     ctx.Err().
+//   - The handler returns or panics. RunAsLeader releases the lock and propagates the result
+//     or panic, even if the handler has already released the lease.
+//
+// RunAsLeader never releases the lock while the handler runs.
+//
+// Transient acquire errors (see [IsTransient]) are retried after a third of the lease, up to
+// ten seconds. They are logged at the first failure and then every ten minutes. The tracer
+// sees every retry. Other acquire errors are returned as an [ElectionError].
 func (t *LockTable) RunAsLeader(ctx context.Context, name string, lease time.Duration, work func(context.Context) error, opts ...LeaderOption) error {
 	err := errors.Join(checkName(name), checkLease(name, lease))
 	if work == nil {
@@ -89,7 +88,7 @@ func (t *LockTable) RunAsLeader(ctx context.Context, name string, lease time.Dur
 		if err != nil {
 			return err
 		}
-		if l.Err() != nil { // its acquire answered too late: no term, but give it back
+		if l.Err() != nil { // the lease expired before the response arrived
 			e.release(ctx, l)
 			continue
 		}
@@ -99,7 +98,7 @@ func (t *LockTable) RunAsLeader(ctx context.Context, name string, lease time.Dur
 	}
 }
 
-// election is one RunAsLeader.
+// election is the state of one RunAsLeader call.
 type election struct {
 	t     *LockTable
 	name  string
@@ -111,14 +110,13 @@ type election struct {
 	acquire      []AcquireOption
 }
 
-// reminder is how long after an outage was logged it is logged again if it lasts: what
-// may pass may also be a mistake that somebody has to mend, and whoever looks at the
-// newest lines of the log should meet it.
+// reminder is the interval between log entries during an outage. An error that looks transient
+// may need an operator, who should find it in recent logs.
 const reminder = 10 * time.Minute
 
-// contend acquires the lock, through outages.
+// contend acquires the lock, retrying transient errors.
 func (e *election) contend(ctx context.Context) (*Lease, error) {
-	// With a long lease the lock must not stand free for a third of it.
+	// Cap the pause so that a lock with a long lease does not stay free for long.
 	pause := min(e.lease/3, maxPause)
 	var failed, told time.Duration
 	retries := 0
@@ -128,7 +126,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 			retries = 0
 		}
 	}
-	// An acquire that keeps trying would tell nobody: the election does it, as quickly.
+	// KeepTrying would hide errors from the log. Disable it and retry here at the same rate.
 	returnFailures := func(o *acquireOptions) {
 		if o.keepTrying {
 			pause = min(pause, time.Second)
@@ -144,7 +142,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 			return nil, ctx.Err()
 		}
 		switch {
-		case errors.Is(err, ErrHeld): // it was told to give up on a live holder, which is no failure
+		case errors.Is(err, ErrHeld): // an option gave up on a live holder
 		case !IsTransient(err):
 			return nil, &ElectionError{Lock: e.name, Table: e.t.table, Err: err}
 		default:
@@ -170,11 +168,11 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 	}
 }
 
-// term runs the work under a lease. over is false when the election goes on.
+// term runs the handler under a lease and reports whether the election is over.
 func (e *election) term(ctx context.Context, l *Lease) (over bool, err error) {
 	t := e.t
-	defer e.release(ctx, l) // whatever panics, or the lease would be renewed for ever
-	end := TermWorkFailed   // what a panic leaves behind
+	defer e.release(ctx, l) // also on panic, or the lease would renew forever
+	end := TermWorkFailed   // reported on panic
 	defer func() {
 		t.log(ctx, e.name, eventNotLeading, "reason", string(end), "token", l.token, "holder", t.cfg.label)
 		if e.onNotLeading != nil {
@@ -195,7 +193,7 @@ func (e *election) term(ctx context.Context, l *Lease) (over bool, err error) {
 			t.log(ctx, e.name, eventWorkErrorAfterCancel, "error_type", fmt.Sprintf("%T", err))
 		}
 		return true, ctx.Err()
-	case errors.Is(l.Err(), ErrLeaseLost): // not one that the work has released
+	case errors.Is(l.Err(), ErrLeaseLost): // false if the handler released the lease
 		end = TermLeaseLost
 		if err != nil && !errors.Is(err, context.Canceled) {
 			t.log(ctx, e.name, eventWorkErrorAfterLoss, "error_type", fmt.Sprintf("%T", err))
@@ -209,7 +207,6 @@ func (e *election) term(ctx context.Context, l *Lease) (over bool, err error) {
 	}
 }
 
-// release gives a term's lock back. It has logged what went wrong; the term's end
-// does not depend on it. It knows no deadline of ctx's: one that is near would leave
-// it less time than one that has passed.
+// release releases a term's lock. Release logs its own failures. The deadline of ctx is
+// dropped because it might leave too little time.
 func (*election) release(ctx context.Context, l *Lease) { _ = l.Release(context.WithoutCancel(ctx)) }

@@ -17,33 +17,32 @@ import (
 	"github.com/aws/smithy-go/transport/http"
 )
 
-// Errors to branch on with errors.Is. The values behind them carry the facts.
+// Sentinel errors for use with [errors.Is].
 var (
-	// ErrHeld says that another holder has the lock; see [HeldError].
+	// ErrHeld means that another holder has the lock; see [HeldError].
 	ErrHeld = errors.New("lockkit: lock is held")
-	// ErrNotALock says that the item at the lock's key is something else; see
+	// ErrNotALock means that the item at the lock's key is not a valid lock; see
 	// [NotALockError].
 	ErrNotALock = errors.New("lockkit: not a lock")
-	// ErrLeaseLost says that a lease ended before it was released; see
-	// [EndedError].
+	// ErrLeaseLost means that a lease ended before it was released; see [EndedError].
 	ErrLeaseLost = errors.New("lockkit: lease lost")
-	// ErrDeadlock says that an acquire would wait for the very work that it is part
-	// of: its context carries the live lease that holds the lock.
+	// ErrDeadlock means that Acquire would wait for its own caller, because its context carries
+	// a live lease on the same lock.
 	ErrDeadlock = errors.New("lockkit: deadlock")
-	// ErrReleased says that a lease ended because its holder released it.
+	// ErrReleased means that a lease ended because its holder released it.
 	ErrReleased = errors.New("lockkit: lease released")
 )
 
-// HeldError is what TryAcquire returns for a held lock, and Acquire when it was
-// told to give up on a live holder. It matches [ErrHeld].
+// HeldError reports that the lock is held. TryAcquire returns it, and so does Acquire if an
+// option gives up on the holder. It matches [ErrHeld].
 type HeldError struct {
 	Lock   string        // name of the lock
 	Table  string        // name of the table
-	Holder string        // label of the holder, "" if it gave none
+	Holder string        // the holder's label, if any
 	Token  int64         // the holder's fencing token
-	Lease  time.Duration // the holder's lease duration, as it stands on the item
-	// Alive: the record version changed between two answers of one Acquire, or
-	// the holder was on schedule by the rule of [GiveUpOnSchedule].
+	Lease  time.Duration // the holder's lease duration
+	// Alive is true if the record version changed during the Acquire call, or if the holder was
+	// on schedule as defined by [GiveUpOnSchedule].
 	Alive bool
 }
 
@@ -56,7 +55,7 @@ func (e *HeldError) Error() string {
 	return fmt.Sprintf("lockkit: lock %q in table %q is held by %s%s (token %d, lease %s)", e.Lock, e.Table, labelled(e.Holder), state, e.Token, e.Lease)
 }
 
-// labelled names a holder in a sentence.
+// labelled formats a holder's label for an error message.
 func labelled(holder string) string {
 	if holder == "" {
 		return "a holder without a label"
@@ -67,8 +66,8 @@ func labelled(holder string) string {
 // Is matches [ErrHeld].
 func (e *HeldError) Is(target error) bool { return target == ErrHeld }
 
-// NotALockError says that the item at the key of a lock is not a lock that
-// lockkit understands. It is never overwritten. It matches [ErrNotALock].
+// NotALockError reports that the item at a lock's key is not a valid lock. The item is never
+// overwritten. The error matches [ErrNotALock].
 type NotALockError struct {
 	Lock  string // name of the lock
 	Table string // name of the table
@@ -83,10 +82,10 @@ func (e *NotALockError) Error() string {
 // Is matches [ErrNotALock].
 func (e *NotALockError) Is(target error) bool { return target == ErrNotALock }
 
-// Reason says why a lease ended.
+// Reason identifies why a lease ended.
 type Reason string
 
-// The reasons a lease ends for.
+// Reasons for the end of a lease.
 const (
 	ReasonTakenOver     Reason = "taken_over"      // a renewal found another owner, or none
 	ReasonDeleted       Reason = "deleted"         // a renewal found no item
@@ -95,16 +94,16 @@ const (
 	ReasonReleased      Reason = "released"        // the holder released it
 )
 
-// EndedError is why a lease ended: what Err returns, and the cause of every
-// context made by [Lease.Context]. It matches [ErrReleased] for a released
-// lease and [ErrLeaseLost] for every other.
+// EndedError describes why a lease ended. [Lease.Err] returns it, and [Lease.Context] uses it
+// as the cancellation cause. It matches [ErrReleased] after a release and [ErrLeaseLost]
+// otherwise.
 type EndedError struct {
 	Lock   string // name of the lock
 	Table  string // name of the table
 	Token  int64  // the fencing token of the lease that ended
 	Reason Reason
-	Detail string // what was seen, for people
-	Err    error  // the last failed renewal, if that is what ended it
+	Detail string // human-readable explanation
+	Err    error  // the renewal error that ended the lease, if any
 }
 
 // Error names the lock, the reason and the last failure.
@@ -127,14 +126,14 @@ func (e *EndedError) Is(target error) bool {
 	return target == ErrLeaseLost
 }
 
-// Unwrap returns the last failed renewal.
+// Unwrap returns the last renewal error.
 func (e *EndedError) Unwrap() error { return e.Err }
 
-// IsTransient tells an error of an acquire that time may heal from one that it
-// will not: throttling, a failing network, an endpoint that is down, credentials
-// that are not there yet or have expired. A missing table, a role without
-// permission, an item that is not a lock, and a client without a Region or with a
-// malformed endpoint are not. What acquires again after one should pause first.
+// IsTransient reports whether a failed acquire may succeed later. Callers should wait before
+// retrying.
+//
+// Throttling, network failures, outages, and unavailable or expired credentials are transient.
+// A missing table, permission or Region is permanent, as is an invalid endpoint or lock item.
 func IsTransient(err error) bool {
 	if transient(err) {
 		return true
@@ -143,17 +142,16 @@ func IsTransient(err error) bool {
 		return false
 	}
 	if api := apiError(err); api != nil {
-		// The latter is what the services that give out credentials say.
+		// Credential services use the code ExpiredToken.
 		return api.ErrorCode() == "ExpiredTokenException" || api.ErrorCode() == "ExpiredToken"
 	}
-	// Whatever is no answer of DynamoDB's at all may pass too.
+	// Other SDK errors without a DynamoDB response may also be transient.
 	_, sent := errors.AsType[*smithy.OperationError](err)
 	return sent && !misconfigured(err)
 }
 
-// misconfigured tells a client that can send no request from one whose credentials
-// may still come: its Region, its endpoint's URL or its fixed credentials are missing or
-// wrong. Most of these errors of the SDK have nothing but their text.
+// misconfigured reports whether the client's Region, endpoint or static credentials are
+// missing or invalid. The SDK has no types for most of these errors, so it matches their text.
 func misconfigured(err error) bool {
 	if _, empty := errors.AsType[*credentials.StaticCredentialsEmptyError](err); empty {
 		return true
@@ -163,7 +161,7 @@ func misconfigured(err error) bool {
 		func(cause string) bool { return strings.Contains(text, cause) })
 }
 
-// transient tells a failure that may pass within moments from one that will not.
+// transient reports whether a prompt retry may succeed.
 func transient(err error) bool {
 	if errors.Is(err, errTimeout) || conflict(err) {
 		return true
@@ -171,8 +169,8 @@ func transient(err error) bool {
 	if misconfigured(err) { // the SDK counts a URL without a scheme as a failure to send
 		return false
 	}
-	// An answer that broke off, or was none of DynamoDB's: what it answered may
-	// have been applied. The SDK's own checks leave this one out.
+	// The SDK does not classify a truncated or malformed response as retryable. The request may
+	// have been applied.
 	if _, unread := errors.AsType[*smithy.DeserializationError](err); unread {
 		return true
 	}
@@ -180,7 +178,7 @@ func transient(err error) bool {
 		retry.IsErrorThrottles(retry.DefaultThrottles).IsErrorThrottle(err) == aws.TrueTernary
 }
 
-// apiError is what AWS itself answered, or nil.
+// apiError returns the AWS service error in err, or nil.
 func apiError(err error) smithy.APIError {
 	var api smithy.APIError
 	errors.As(err, &api)
@@ -192,31 +190,30 @@ func conflict(err error) bool {
 	return api != nil && (api.ErrorCode() == "TransactionConflictException" || api.ErrorCode() == "ReplicatedWriteConflictException")
 }
 
-// mayBeApplied tells a failure after which a write may have been applied from one
-// after which it was not: DynamoDB refused it, or it was never sent.
+// mayBeApplied reports whether a failed write may have been applied. It returns false if
+// DynamoDB rejected the write or it was never sent.
 func mayBeApplied(err error) bool {
 	if _, inProgress := errors.AsType[*types.TransactionInProgressException](err); inProgress {
 		return true
 	}
 	if network, ok := errors.AsType[*net.OpError](err); ok && network.Op == "dial" {
-		return false // there was no connection to send it over
+		return false // never connected
 	}
 	response, answered := errors.AsType[*http.ResponseError](err)
 	if api := apiError(err); api != nil {
-		// The code of an answer, not its status, is what a client in a test has.
+		// Errors from fake clients have no HTTP status.
 		return answered && response.HTTPStatusCode() >= 500 || api.ErrorFault() == smithy.FaultServer
 	}
 	if _, sdk := errors.AsType[*smithy.OperationError](err); !sdk || answered {
-		return true // of some wrapper of the client, our own time limit, or an answer that could not be read
+		return true // a client wrapper's error, our timeout, or an unreadable response
 	}
 	_, sent := errors.AsType[*http.RequestSendError](err)
 	_, canceled := errors.AsType[*smithy.CanceledError](err)
 	return sent || canceled
 }
 
-// refusedBy returns the item that a refused write brought along, and whether the write
-// was refused at all. A refusal without an item may come from an endpoint that gives none,
-// or mean that there is none.
+// refusedBy reports whether err is a failed condition, and returns the item that failed it.
+// The item is empty if it does not exist or the endpoint does not return it.
 func refusedBy(err error) (item Item, refused bool) {
 	if failed, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
 		return failed.Item, true
@@ -229,13 +226,12 @@ func noTable(err error) bool {
 	return ok
 }
 
-// failed names operation, lock and table before an error that does not.
+// failed adds the operation, lock and table to err.
 func (t *LockTable) failed(operation, lock string, err error) error {
 	return fmt.Errorf("lockkit: %s %q in table %q: %w", operation, lock, t.table, err)
 }
 
-// afterLastTry adds the failure that was in the way, if there was one, to the error of
-// what was cut off.
+// afterLastTry appends the last attempt's failure, if any, to err.
 func afterLastTry(err, failure error) error {
 	if failure == nil {
 		return err
@@ -243,33 +239,30 @@ func afterLastTry(err, failure error) error {
 	return fmt.Errorf("%w; the last try: %w", err, failure)
 }
 
-// Cancellation is why DynamoDB cancelled a transaction, as far as its sender must
-// act on it. Nothing of a cancelled transaction was applied.
+// Cancellation classifies why DynamoDB canceled a transaction. A canceled transaction writes
+// nothing.
 type Cancellation int
 
-// The reasons for a cancellation. Where one transaction has several, the first of
-// this order counts, because it says most about whether to go on.
+// Cancellation reasons. If several apply, the first in this list takes precedence.
 const (
-	// NotCancelled says that the error is no cancelled transaction: there was
-	// none, or a failure that says nothing about the transaction.
+	// NotCancelled means that the error is nil or is not a transaction cancellation.
 	NotCancelled Cancellation = iota
-	// CancelledLeaseLost says that the held check failed: the lock is not this
-	// lease's any more. Stop the work; no later write of it can succeed.
+	// CancelledLeaseLost means that the lease condition check failed. Stop working, because no
+	// later write under this lease can succeed.
 	CancelledLeaseLost
-	// CancelledByCondition says that a condition of your own failed.
+	// CancelledByCondition means that one of the caller's conditions failed.
 	CancelledByCondition
-	// CancelledOther says that something will not pass by itself, such as an
-	// expression that does not fit the item. The error has DynamoDB's words for it.
+	// CancelledOther means a permanent failure, such as an expression that is invalid for the
+	// item. The error contains DynamoDB's message.
 	CancelledOther
-	// CancelledByThrottling says that the table or its partition was asked for too
-	// much: try again later, and not at once.
+	// CancelledByThrottling means that the table or partition was throttled. Retry with backoff.
 	CancelledByThrottling
-	// CancelledByConflict says that another write was under way on one of the
-	// items: try again.
+	// CancelledByConflict means that another write to one of the items was in flight. Retry the
+	// transaction.
 	CancelledByConflict
 )
 
-// String returns the reason in a few words of lower case.
+// String returns a short lowercase description.
 func (c Cancellation) String() string {
 	names := [...]string{"not cancelled", "lease lost", "condition", "other", "throttling", "conflict"}
 	if c < 0 || int(c) >= len(names) {
@@ -278,14 +271,14 @@ func (c Cancellation) String() string {
 	return names[c]
 }
 
-// WhyCancelled tells from the error of a TransactWriteItems why DynamoDB cancelled
-// it. check is the place of [Lease.ConditionCheck] among the transaction's items,
-// counted from 0; in the errors of [Lease.Write] and [Lease.Transact] it is 0. A
-// place that the transaction does not have, such as -1, stands for a transaction
-// without a held check. err may be wrapped or nil.
+// WhyCancelled classifies an error from TransactWriteItems. The error may be wrapped or nil.
 //
-// A lease that turned out to be lost before anything was sent is no cancelled
-// transaction: errors of Write and Transact are to be asked for [ErrLeaseLost].
+// check is the index of [Lease.ConditionCheck] in the transaction. Use 0 for errors from
+// [Lease.Write] and [Lease.Transact]. If there is no lease check, use an index that is out of
+// range, such as -1.
+//
+// Write and Transact can detect a lost lease without sending a request, so also test their
+// errors for [ErrLeaseLost].
 func WhyCancelled(err error, check int) Cancellation {
 	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
 	if !ok {
@@ -307,7 +300,7 @@ func WhyCancelled(err error, check int) Cancellation {
 	return why
 }
 
-// whyAction is the part that one action had in a cancellation.
+// whyAction classifies the cancellation code of one action.
 func whyAction(code string) Cancellation {
 	switch code {
 	case "", "None":

@@ -10,23 +10,21 @@ import (
 	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
-// The expressions of the lock's own writes. Every attribute stands behind an alias:
-// owner, at, until and others are reserved words. The extension's aliases do not begin
-// with "#lk", nor its placeholders with ":lk".
+// Expressions for lock writes. All attributes use aliases because names such as owner, at and
+// until are reserved words. Extensions cannot use the prefixes "#lk" and ":lk".
 const (
 	setAcquire = "#lkt = :lkt, #lko = :lko, #lkv = :lkv, #lkl = :lkl, #lka = :lka, #lkf = if_not_exists(#lkf, :lkb) + :lk1"
 	setRenew   = "#lkv = :lkv, #lka = :lka"
 
 	removeHolder = "#lko, #lkl, #lkh, #lka, #lku"
 
-	// An acquire takes no item that is not a lock, and no lock whose token cannot be raised.
+	// An existing item must be a lock whose token can still be incremented.
 	ifLock = "attribute_not_exists(#lkp) OR #lkt = :lkt AND (attribute_not_exists(#lkf) OR #lkf < :lkm) AND "
 	ifFree = "attribute_not_exists(#lko)"
 	ifSeen = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv)"
 	ifGone = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv AND #lku.#lko = :lkso)"
 
-	// A write of a lease wants the lock to be still its own: its owner, its token, and a
-	// record version that it wrote itself.
+	// A lease's writes require its owner and token. ifVersions also checks the record version.
 	ifOwner  = "#lko = :lko"
 	ifHolder = ifOwner + " AND #lkf = :lkf"
 )
@@ -37,24 +35,24 @@ type expression struct {
 	names                  map[string]string
 }
 
-// kind is what the expression of a write depends on, besides the LockTable's options.
+// kind holds the per-write inputs of an expression.
 type kind struct {
-	verb     Verb // 0 for an acquire that gives back what it may have got
-	extended bool // an extension takes part, and the record of the run is its own
+	verb     Verb // 0 for releaseUnconfirmed
+	extended bool // an extension manages the run record
 	noTTL    bool // the item must not expire
-	until    bool // an acquire that says when its process is gone
-	labelled bool // an acquire that names its holder
+	until    bool // the acquire sets AttrUntil
+	labelled bool // the acquire sets AttrHolder
 	takeover takeover
-	versions int // of a renewal or release: how many record versions it may find
+	versions int // number of record versions that a renewal or release accepts
 }
 
-// takeover is whom an acquire may take the lock from.
+// takeover selects the condition under which an acquire may replace a holder.
 type takeover int
 
 const (
 	takeoverNone takeover = iota // the lock must be free
-	takeoverSeen                 // from the holder as it was seen
-	takeoverGone                 // the same, and the holder must itself have said when it is gone
+	takeoverSeen                 // the observed owner and version must be unchanged
+	takeoverGone                 // like takeoverSeen, and that owner must have written AttrUntil
 )
 
 func (t *LockTable) expression(k kind) *expression {
@@ -71,7 +69,7 @@ func (t *LockTable) expression(k kind) *expression {
 	default:
 		e.condition = ifOwner
 	}
-	// What some writes set, to the placeholder of the same name, others remove.
+	// Set each optional attribute from the placeholder of the same name, or remove it.
 	for _, a := range [...]struct {
 		alias     string
 		used, set bool
@@ -79,7 +77,7 @@ func (t *LockTable) expression(k kind) *expression {
 		{"#lkh", k.verb == VerbAcquire, k.labelled},
 		{"#lku", k.verb == VerbAcquire, k.until},
 		{"#lke", t.cfg.ttl != "", !k.noTTL},
-		{"#lkr", k.verb != VerbRenew && !k.extended, false}, // it describes a holder who is gone
+		{"#lkr", k.verb != VerbRenew && !k.extended, false}, // the run record belongs to an earlier holder
 	} {
 		switch {
 		case !a.used:
@@ -110,8 +108,8 @@ func (t *LockTable) expression(k kind) *expression {
 	return e
 }
 
-// ifVersions is the condition that the lock is still the lease's own, which has written
-// so many record versions.
+// ifVersions returns a condition that requires the lease's owner, its token, and one of n
+// record versions.
 func ifVersions(n int) string {
 	placeholders := ""
 	for i := range n {
@@ -140,8 +138,7 @@ func update(set, remove string) string {
 	}
 }
 
-// updateItem makes the request of a write: the expression of its kind, with what the
-// extension adds, and its values.
+// updateItem builds the request for a write, including the extension's additions.
 func (t *LockTable) updateItem(k kind, ext Extension, w *Write, values Item) (*dynamodb.UpdateItemInput, error) {
 	if t.cfg.ttl != "" && !k.noTTL {
 		values[":lke"] = attribute.Number(w.Sent.Add(t.cfg.retention).Unix())
@@ -158,7 +155,7 @@ func (t *LockTable) updateItem(k kind, ext Extension, w *Write, values Item) (*d
 	case k.verb == VerbAcquire || ext != nil && k.verb == VerbRelease:
 		returns = types.ReturnValueAllOld
 	case ext != nil:
-		returns = types.ReturnValueAllNew // what others put on the item arrives with it
+		returns = types.ReturnValueAllNew // lets the extension see changes by other writers
 	}
 	return &dynamodb.UpdateItemInput{
 		TableName:                           &t.table,

@@ -10,16 +10,16 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 )
 
-// Verb is the kind of write an extension is asked about.
+// Verb identifies a kind of lease write.
 type Verb int
 
 // The writes of a lease.
 const (
-	// VerbAcquire takes the lock. Its condition names the state the lock must be in.
+	// VerbAcquire acquires the lock.
 	VerbAcquire Verb = iota + 1
-	// VerbRenew prolongs the lease, by the heartbeat or by Renew.
+	// VerbRenew extends the lease, from the heartbeat or from Renew.
 	VerbRenew
-	// VerbRelease gives the lock back.
+	// VerbRelease releases the lock.
 	VerbRelease
 	// VerbTransact is a renewal that is the first action of a transaction.
 	VerbTransact
@@ -48,17 +48,16 @@ type Write struct {
 	Owner string    // owner id of this acquire, the same for all writes of its lease
 	Token int64     // fencing token; 0 while acquiring
 	Sent  time.Time // this process's clock just before the first send
-	// Seen is the newest item this acquire or lease has been shown, nil when
-	// there was none yet. It may be out of date.
+	// Seen is the latest item returned to this acquire or lease, or nil. It may be stale.
 	Seen Item
 }
 
-// Addition is what an extension adds to one write of a lease. The zero value
-// adds nothing. Expressions are DynamoDB's; attribute names must stand behind
-// aliases ("#tick"), values behind placeholders (":tick"), and no alias may
-// begin with "#lk" or ":lk", which are lockkit's own. The attributes that the
-// lock itself lives by (its keys, _type, owner, rvn, fence, leaseMs, holder,
-// at, until) must not be changed.
+// Addition holds the DynamoDB expressions that an extension adds to a write. The zero value
+// adds nothing.
+//
+// Use aliases ("#tick") for attribute names and placeholders (":tick") for values. The
+// prefixes "#lk" and ":lk" are reserved. Do not modify the keys or the lock's own attributes:
+// _type, owner, rvn, fence, leaseMs, holder, at and until.
 type Addition struct {
 	Condition string            // joined to lockkit's own condition by AND
 	Set       []string          // assignments, such as "#tick = :tick"
@@ -67,46 +66,39 @@ type Addition struct {
 	Values    map[string]types.AttributeValue
 }
 
-// Extension puts a runner's own state on the lock item: it is asked before each
-// write of a lease, and what it adds is carried by that same write, so that it
-// costs no request of its own and is applied together with the write or not at
-// all. It is given per acquire with [Extend]; one that serves two acquires must
-// be safe for both. Embed [NoExtension] so that a later version of this
-// interface does not break yours.
+// Extension stores a job runner's state on the lock item. It adds expressions to the lease's
+// conditional writes, so its updates are atomic and need no extra requests. DynamoDB itself
+// evaluates its conditions, such as "this tick is not completed".
 //
-// The methods are called by whichever goroutine sends the write, never two at
-// a time for one lease, and must not block or call the lease.
+// Pass an extension to [Extend]. Embed [NoExtension] to stay compatible if methods are added.
 //
-// Why an interface that speaks DynamoDB's expressions and not callbacks that
-// edit an item: the write must stay a single conditional UpdateItem, and only an
-// expression can say "unless that tick is done already" to the service itself.
-// Once runners depend on it, it cannot change; NoExtension is the way it grows.
+// Methods run on the goroutine that sends the write, and must not block or call the lease. One
+// lease never calls them concurrently. An extension shared between acquires must be safe for
+// concurrent use.
 type Extension interface {
-	// Add returns what the write carries besides lockkit's own part. It is asked
-	// once for each write that is composed; one that is sent again is the same.
+	// Add returns the expressions to add to a write. It is not called again when the same write
+	// is resent.
 	Add(w Write) Addition
-	// Refuse judges the item that a look read or that a refused write returned,
-	// and returns the extension's refusal, or nil when it has none. It is asked
-	// only about items that are locks; item is nil for a lock without an item.
-	// An acquire is refused by it before it counts as held, and ends with that
-	// error. A renewal or a release that DynamoDB refused, although owner,
-	// token and version were right, returns it, and the lease goes on.
+	// Refuse returns an error if item fails the extension's condition. The item comes from a
+	// poll or a rejected write. It is a valid lock, or nil if no item exists.
+	//
+	// An acquire returns the error in preference to a [HeldError]. A renewal or release returns
+	// it only if the lease still holds the lock, and the lease then continues.
 	Refuse(w Write, item Item) error
-	// Wrote is handed what an applied write returned: the item before it for an
-	// acquire, nil when there was none, the item after it for a renewal or a
-	// transaction, and the item before it for a release. When an acquire's
-	// answer was lost it is the item that the acquire left, recognised by
-	// w.Owner as its owner.
+	// Wrote is called after a successful write. For an acquire or release, item is the previous
+	// item, or nil if none existed. For a renewal, it is the updated item. For a transaction, it
+	// is nil.
+	//
+	// If a response was lost, item is instead the item that proved the write succeeded. For an
+	// acquire, the owner of that item is w.Owner.
 	Wrote(w Write, item Item)
-	// Landed reports whether the item proves that an earlier send of this release
-	// or transaction was applied although its answer was lost: the item shows what
-	// it carried. It is asked with the item that refused a later send; for a
-	// release that may be free or a successor's.
+	// Landed reports whether item proves that a release or transaction succeeded although its
+	// response was lost. The item comes from a rejected retry. After a release, the lock may be
+	// free or have a new holder.
 	Landed(w Write, item Item) bool
 }
 
-// NoExtension adds nothing and refuses nothing. Embed it in an extension and
-// write only the methods that matter.
+// NoExtension is an [Extension] that does nothing. Embed it and override the methods you need.
 type NoExtension struct{}
 
 var _ Extension = NoExtension{}
@@ -114,13 +106,13 @@ var _ Extension = NoExtension{}
 // Add adds nothing.
 func (NoExtension) Add(Write) Addition { return Addition{} }
 
-// Refuse refuses nothing.
+// Refuse returns nil.
 func (NoExtension) Refuse(Write, Item) error { return nil }
 
 // Wrote does nothing.
 func (NoExtension) Wrote(Write, Item) {}
 
-// Landed takes a lock that is free and still has the lease's token as proof.
+// Landed reports whether the lock is free and still has the lease's token.
 func (NoExtension) Landed(w Write, item Item) bool {
 	r, err := decode(item)
 	return err == nil && r.exists && !r.held() && r.token == w.Token
@@ -140,7 +132,7 @@ func (e *expression) extend(add Addition, values Item) error {
 	return nil
 }
 
-// extensionError marks an extension's own error: it is an outcome, and no failure.
+// extensionError marks an error from Extension.Refuse. It is traced as an expected outcome.
 type extensionError struct{ err error }
 
 func (e *extensionError) Error() string { return e.err.Error() }
@@ -151,8 +143,8 @@ func refusedByExtension(err error) bool {
 	return ok
 }
 
-// check finds the mistakes that DynamoDB would answer in words that do not
-// name the extension, or not at all.
+// check validates aliases and placeholders. DynamoDB would miss a collision with the lock's
+// names, and its errors would not mention the extension.
 func (a Addition) check() error {
 	for alias, name := range a.Names {
 		if !strings.HasPrefix(alias, "#") || strings.HasPrefix(alias, "#lk") {

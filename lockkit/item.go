@@ -11,14 +11,12 @@ import (
 	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
-// Item is a lock item as DynamoDB returned it. Whoever is handed one must not
-// change it: lockkit and the extension look at the same map.
+// Item is a lock item as DynamoDB returned it. Do not modify it, because lockkit and the
+// extension share the map.
 type Item = map[string]types.AttributeValue
 
-// Names of the attributes of a lock item. They are the wire form, shared with
-// clients of other languages and with items that already exist, so they can
-// never change. The first group is common to every client; the others are ours,
-// and a client that does not know them leaves them where they are.
+// Attribute names of a lock item. They are part of the stored format and never change. Clients
+// in other languages share the first group and leave the other attributes untouched.
 const (
 	AttrType    = "_type"   // S, always "LOCK"
 	AttrOwner   = "owner"   // S, a new id for every acquire; absent while free
@@ -28,18 +26,18 @@ const (
 	AttrHolder  = "holder"  // S, optional label; absent while free
 
 	AttrAt    = "at"    // M {owner S, ms N}, when the holder sent its newest write
-	AttrUntil = "until" // M {owner S, ms N}, when the holder is certainly gone
+	AttrUntil = "until" // M {owner S, ms N}, time by which the holder will have exited
 
 	AttrRun     = "run"     // M, record of the run that holds the lock
-	AttrPrev    = "prev"    // M, record of the run before
+	AttrPrev    = "prev"    // M, record of the previous run
 	AttrTick    = "tick"    // N, Unix ms, the last completed tick
 	AttrStart   = "t0"      // N, Unix ms, the start of the first interval; ignored once a tick is completed
-	AttrGap     = "gap"     // N, the newest time that no run of the job covers: two Unix times in seconds, ten digits each
+	AttrGap     = "gap"     // N, the latest period that no run covers: two Unix times in seconds, ten digits each
 	AttrPending = "pending" // N, Unix ms, a tick that waits for the holder
 	AttrStep    = "step"    // N, counts the transactions of a job
 	AttrCursor  = "cursor"  // M {tick N, data S, since N, gap N}, where a started interval resumes
 	AttrStop    = "stop"    // M {token N, tick N}, asks one holder to stop
-	AttrPaused  = "paused"  // M {id, by, at, why, until}, refuses every run
+	AttrPaused  = "paused"  // M {id, by, at, why, until}, blocks all runs
 )
 
 const (
@@ -66,13 +64,13 @@ type record struct {
 	holder  string
 	token   int64
 	lease   time.Duration
-	sent    time.Duration // when the holder sent its newest write, since 1970; 0: unknown
-	until   time.Duration // when the holder is certainly gone; 0: unknown
+	sent    time.Duration // time of the holder's latest write, since the Unix epoch; 0 if unknown
+	until   time.Duration // the holder's Until time; 0 if unknown
 }
 
 func (r *record) held() bool { return r.owner != "" }
 
-// former is the holder, for whoever takes the lock over; nil while it is free.
+// former describes the holder for a takeover. It returns nil if the lock is free.
 func (r *record) former() *Former {
 	if !r.held() {
 		return nil
@@ -80,9 +78,8 @@ func (r *record) former() *Former {
 	return &Former{Owner: r.owner, Holder: r.holder, Token: r.token, Lease: r.lease}
 }
 
-// decode reads an item. It fails on whatever is not a lock, and on a lock of
-// which it cannot tell how long it is held: guessing there would take over a
-// live holder or wait for a dead one for ever.
+// decode parses a lock item. It rejects a held lock without a valid lease duration, because a
+// guess could displace a live holder or wait forever for a dead one.
 func decode(item Item) (r record, err error) {
 	if len(item) == 0 {
 		return r, nil
@@ -93,7 +90,7 @@ func decode(item Item) (r record, err error) {
 	return r, nil
 }
 
-// read returns the first attribute that is not as expected of a lock's item.
+// read fills r from item. It returns the first invalid attribute and the expected value.
 func (r *record) read(item Item) (name, expected string) {
 	if kind, _ := attribute.Text(item[AttrType]); kind != typeLock {
 		return AttrType, `the string "` + typeLock + `"`
@@ -117,8 +114,7 @@ func (r *record) read(item Item) (name, expected string) {
 	if r.version == "" {
 		return AttrVersion, text
 	}
-	// Other clients may hold for longer than we allow ourselves; what cannot be
-	// a duration at all is refused.
+	// Accept leases above MaxLease, which other clients may write.
 	ms, _ := attribute.Integer(item[AttrLease])
 	if r.lease = milliseconds(ms); r.lease == 0 {
 		return AttrLease, "a positive whole number of milliseconds, since the lock has an owner"
@@ -129,8 +125,7 @@ func (r *record) read(item Item) (name, expected string) {
 	return "", ""
 }
 
-// milliseconds is a duration of another client's, or 0 for one that is not positive or too
-// long for a Duration.
+// milliseconds converts n to a Duration. It returns 0 if n is not positive or would overflow.
 func milliseconds(n int64) time.Duration {
 	if n <= 0 || n > int64(math.MaxInt64/time.Millisecond) {
 		return 0
@@ -146,8 +141,8 @@ func wallTime(sinceEpoch time.Duration) time.Time {
 	return time.Unix(0, int64(sinceEpoch))
 }
 
-// label reads the holder's label, within what we allow ourselves: it goes into errors
-// and logs, and others may have written a book.
+// label returns the holder's label, truncated for errors and logs. Other clients may write
+// labels of any length.
 func label(v types.AttributeValue) string {
 	text, _ := attribute.Text(v)
 	characters := 0
@@ -160,8 +155,8 @@ func label(v types.AttributeValue) string {
 	return text
 }
 
-// stamp reads {owner, ms} and returns 0 unless it was written by this owner:
-// a client that does not know the attribute leaves another holder's in place.
+// stamp decodes an {owner, ms} timestamp. It returns 0 if the owner differs, because clients
+// that do not know the attribute leave an earlier holder's value in place.
 func stamp(v types.AttributeValue, owner string) time.Duration {
 	if m, ok := v.(*types.AttributeValueMemberM); ok {
 		if by, _ := attribute.Text(m.Value["owner"]); by == owner {
@@ -172,7 +167,7 @@ func stamp(v types.AttributeValue, owner string) time.Duration {
 	return 0
 }
 
-// stampValue is what stamp reads.
+// stampValue encodes an {owner, ms} timestamp.
 func stampValue(owner, ms types.AttributeValue) types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: Item{"owner": owner, "ms": ms}}
 }
@@ -186,20 +181,19 @@ func (t *LockTable) decode(name string, item Item) (record, error) {
 	return r, nil
 }
 
-// Reading is what a lock's item says, as an Acquire reads it.
+// Reading is a lock item decoded by [LockTable.Read].
 type Reading struct {
 	Owner  string        // the holder's owner id; "" while the lock is free
-	Holder string        // its label, "" without one
-	Token  int64         // of the newest acquire
-	Lease  time.Duration // the holder's
-	Sent   time.Time     // when the holder sent its newest write, by its clock; zero: it does not say
-	// Version is the record version: another one with every acquire and renewal.
+	Holder string        // the holder's label, if any
+	Token  int64         // fencing token of the latest acquire
+	Lease  time.Duration // the holder's lease duration
+	Sent   time.Time     // time of the holder's latest write, by its clock; zero if unknown
+	// Version is the record version. It changes with every acquire and renewal.
 	Version string
 }
 
-// Read decodes the item at the key of a lock, for tools that look at one: it is
-// the decoder of Acquire, so what it refuses with a [NotALockError] keeps every
-// contender out. No item is a lock that is free. It sends nothing.
+// Read decodes a lock item without sending a request. An empty item is a free lock. Acquire
+// uses the same decoder, so a [NotALockError] here means that contenders fail too.
 func (t *LockTable) Read(name string, item Item) (Reading, error) {
 	r, err := t.decode(name, item)
 	if err != nil {
@@ -208,8 +202,8 @@ func (t *LockTable) Read(name string, item Item) (Reading, error) {
 	return Reading{Owner: r.owner, Holder: r.holder, Token: r.token, Lease: r.lease, Sent: wallTime(r.sent), Version: r.version}, nil
 }
 
-// State is what a lock item says. The zero value is a lock without an item.
-// States are comparable with ==.
+// State is a snapshot of a lock. The zero value is a lock without an item. States are
+// comparable with ==.
 type State struct {
 	Exists  bool          // there is an item
 	Held    bool          // it has an owner; a dead holder's lock is held until it is taken over
@@ -219,12 +213,12 @@ type State struct {
 	Version string        // record version; it changes with every acquire and renewal
 }
 
-// State reads the lock with one strongly consistent read. What it says is old
-// when it arrives, so it is for people and tests: to decide whether a write may
-// happen, send [Lease.ConditionCheck] with that write.
+// State returns a snapshot of the lock from a strongly consistent read. The result may already
+// be stale, so use it only for display and tests. To protect a write, use
+// [Lease.ConditionCheck].
 //
-// The read is tried up to four times, and each try ends after five seconds: without
-// a deadline in ctx, State can take 21 seconds on a network that swallows requests.
+// State makes up to four attempts of five seconds each. Without a deadline in ctx, it can take
+// 21 seconds.
 func (t *LockTable) State(ctx context.Context, name string) (State, error) {
 	if err := checkName(name); err != nil {
 		return State{}, err

@@ -14,36 +14,54 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// Lease is a held lock. It renews itself every third of its duration until it
-// is released or lost; one that is never released is renewed for as long as the
-// process runs. Losing it is final. It waits for its next renewal on a timer, so
-// an idle lease costs no goroutine. All methods are safe for concurrent use.
+// Lease is a held lock. Its heartbeat renews it every third of its duration until it is
+// released or lost. A lost lease never recovers. All methods are safe for concurrent use.
+//
+// Each renewal and the release cost one UpdateItem. The writes of a lease never overlap. A
+// lease uses a goroutine only during a renewal.
+//
+// # Timing
+//
+// The holder measures the lease from before it sends a write. A contender measures it from
+// after it first sees that write. Each uses its own monotonic clock:
+//
+//	0               the last successful renewal is sent
+//	0.9 of a lease  Done is closed (the loss signal), with the default safety margin
+//	1.0 of a lease  the earliest takeover, plus any takeover delay
+//
+// The holder also checks its wall clock, because the monotonic clock stops while a machine is
+// suspended. Contenders use the renewal timestamp on the item to schedule polls, never to
+// expire a lease.
+//
+// Use a lease of at least seven seconds with [Lease.Write], [Lease.Transact] or
+// [Lease.ConditionCheck]. A transaction that stalls inside DynamoDB can block renewals for
+// about five seconds.
 type Lease struct {
 	t           *LockTable
 	name, owner string
 	token       int64
 	duration    time.Duration
-	former      *Former         // whom it was taken over from; nil: nobody
-	ext         Extension       // nil: none
-	until       time.Duration   // of Until, since 1970; 0: none
+	former      *Former         // nil unless acquired by takeover
+	ext         Extension       // may be nil
+	until       time.Duration   // Until time since the Unix epoch, or 0
 	noTTL       bool            // the item must not expire
-	acquired    context.Context // of the acquire, without its end: what logs and links name
-	requests    *atomic.Int64   // of CountRequests; nil: nobody counts
+	acquired    context.Context // the acquire's context without cancellation, for logs and trace links
+	requests    *atomic.Int64   // from CountRequests; may be nil
 
-	writeSlot slot          // held by whoever sends a write of this lease, so that no two overlap
+	writeSlot slot          // serializes the lease's writes
 	queue     slot          // held by the transaction that is next in line for writeSlot
 	done      chan struct{} // closed when the lease ends
 
 	mu       sync.Mutex    // never held across I/O
-	sent     clock.Instant // first send of the newest version known to be on the item
-	failure  error         // of the newest renewal, if it failed
+	sent     clock.Instant // when the latest confirmed version was first sent
+	failure  error         // error of the latest renewal
 	ended    *EndedError
-	carriers map[*carried]struct{} // whose contexts end with the lease
-	failures int                   // renewals failed in a row
+	carriers map[*carried]struct{} // contexts to cancel when the lease ends
+	failures int                   // consecutive failed renewals
 
 	releasing     bool        // the heartbeat is suspended
-	timer         clock.Timer // of the next renewal, or of the loss signal if that comes first
-	cancelRenewal func()      // ends the newest heartbeat's request
+	timer         clock.Timer // fires at the next renewal or the loss signal
+	cancelRenewal func()      // cancels the heartbeat's request
 
 	// Guarded by writeSlot.
 	versions    versions
@@ -53,8 +71,8 @@ type Lease struct {
 	releaseErr  error
 }
 
-// Former is the holder that a lock was taken over from: it stopped renewing
-// without a release.
+// Former describes the previous holder after a takeover. That holder stopped renewing without
+// releasing the lock.
 type Former struct {
 	Owner  string // its owner id
 	Holder string // its label, "" without one
@@ -85,15 +103,29 @@ func (l *Lease) start(ctx context.Context) {
 // Name returns the name of the lock.
 func (l *Lease) Name() string { return l.name }
 
-// Token returns the fencing token: unique for this lock, and higher than that of
-// every holder before, with the exceptions that the package comment lists. Send it
-// with every write to a resource that can refuse a lower one.
+// Token returns the fencing token, which is higher than all earlier tokens of this lock. Send
+// it with every write to a resource that can reject lower tokens; see package fence.
+//
+// If a resource cannot check tokens, guard it with a conditional write to a row, item or
+// object. Failing that, make the operation idempotent. Otherwise, no lock can ensure
+// correctness: choose the lease to limit the risk, and document it.
+//
+// If the lock item is deleted, tokens restart from the wall clock in milliseconds. Tokens can
+// decrease in four cases:
+//
+//   - After a deletion, the next holder's clock is behind by more than the deleted item's
+//     lifetime.
+//   - An acquire request sent before the item was created arrives after its deletion.
+//   - A client in another language recreates the item and starts at 1.
+//   - The table is restored from a backup.
+//
+// If a resource stores tokens, do not delete its lock item or let the item expire.
 func (l *Lease) Token() int64 { return l.token }
 
 // Owner returns the id that this acquire put on the item.
 func (l *Lease) Owner() string { return l.owner }
 
-// Duration returns the lease's duration as it was asked for.
+// Duration returns the requested lease duration.
 func (l *Lease) Duration() time.Duration { return l.duration }
 
 // Takeover returns the holder that this lease was taken over from; ok is false
@@ -105,15 +137,14 @@ func (l *Lease) Takeover() (former Former, ok bool) {
 	return *l.former, true
 }
 
-// Done returns a channel that is closed when the lease ends. The signal for a
-// lease that could not be renewed is a local timer: it comes the safety margin
-// before the lease's end, also when DynamoDB cannot be reached. A process that
-// was suspended may be told late; Err is exact.
+// Done returns a channel that is closed when the lease ends. If renewals fail, a local timer
+// closes it one safety margin before expiry, even if DynamoDB is unreachable. The timer may
+// fire late in a suspended process, whereas Err checks the clocks on every call.
 func (l *Lease) Done() <-chan struct{} { return l.done }
 
-// Err returns nil while the lease is held, and the [EndedError] afterwards. It
-// reads this process's clocks, sends nothing, and is old when it returns: only a
-// check inside the write itself protects a resource.
+// Err returns nil while the lease is held, and an [EndedError] afterward. It checks only local
+// clocks. The lease can end right after Err returns, so only a condition in the write itself
+// protects a resource.
 func (l *Lease) Err() error {
 	if err := l.check(l.t.clock.Now()); err != nil {
 		return err
@@ -121,8 +152,8 @@ func (l *Lease) Err() error {
 	return nil
 }
 
-// check ends a lease whose time is over by either clock, and returns why the
-// lease has ended, or nil.
+// check ends the lease if it has expired on either clock. It returns nil while the lease is
+// held.
 func (l *Lease) check(now clock.Instant) *EndedError {
 	ended, first := l.expire(now)
 	if first {
@@ -138,7 +169,7 @@ func (l *Lease) remaining(now clock.Instant) time.Duration {
 	return l.left(now)
 }
 
-// left is remaining for callers that hold mu.
+// left is like remaining, but callers hold mu.
 func (l *Lease) left(now clock.Instant) time.Duration {
 	left := timeLeft(l.duration-l.margin(), now, l.sent)
 	if l.until != 0 {
@@ -147,9 +178,9 @@ func (l *Lease) left(now clock.Instant) time.Duration {
 	return left
 }
 
-// timeLeft is what is left of a time that began when something was sent, by whichever
-// clock says less: the monotonic clock stands still while a machine is suspended, the
-// wall clock may be set.
+// timeLeft returns the remainder of a period that began at sent. It uses the clock that has
+// advanced more, because the monotonic clock stops during suspension and the wall clock can be
+// set back.
 func timeLeft(of time.Duration, now, sent clock.Instant) time.Duration {
 	monotonic, wall := now.Since(sent)
 	return of - max(monotonic, wall)
@@ -215,10 +246,10 @@ func (l *Lease) report(ended *EndedError) {
 	}
 }
 
-// Context returns a context that ends when parent does or when the lease ends,
-// then with the lease's [EndedError] as its cause. It carries the lease for
-// [LeaseFromContext]. Give it to the work that the lock protects. Calling cancel frees
-// what the context holds on to; the end of parent or of the lease does so too.
+// Context returns a child of parent for the code that the lock protects. When the lease ends,
+// the context is canceled with the [EndedError] as its cause. It carries the lease for
+// [LeaseFromContext]. Its resources are freed when cancel is called, parent is canceled, or
+// the lease ends.
 func (l *Lease) Context(parent context.Context) (ctx context.Context, cancel context.CancelFunc) {
 	c := &carried{lease: l}
 	c.outer, _ = parent.Value(leaseKey{}).(*carried)
@@ -230,7 +261,7 @@ func (l *Lease) Context(parent context.Context) (ctx context.Context, cancel con
 		return ctx, c.forget // there is nothing to free
 	}
 	l.carriers[c] = struct{}{}
-	live := context.AfterFunc(parent, c.forget) // not of ctx, whose end by the lease would start a goroutine
+	live := context.AfterFunc(parent, c.forget) // watching ctx instead would start a goroutine when the lease ends
 	return ctx, func() {
 		live()
 		c.forget()
@@ -238,16 +269,13 @@ func (l *Lease) Context(parent context.Context) (ctx context.Context, cancel con
 	}
 }
 
-// ConditionCheck returns the held check: an action for any TransactWriteItems of
-// the same account and Region, which lets the transaction commit only while the
-// lock item shows this owner and this token. It is what makes a write safe: the
-// check happens when the transaction commits, not when it was sent. It is made
-// from constants and works, by failing at DynamoDB, after the lease has ended.
+// ConditionCheck returns an action for any TransactWriteItems call in the same account and
+// Region. The transaction succeeds only if the lock item has this lease's owner and token at
+// commit time. The method is safe to call after the lease ends. Use [WhyCancelled] to classify
+// the transaction's error.
 //
-// While such a transaction is under way, a renewal of the lease conflicts with it
-// and is tried again a moment later: many goroutines that send checks all the time
-// can keep a short lease from its renewals. Writes of [Lease.Write] cannot.
-// [WhyCancelled] reads the errors.
+// These transactions conflict with renewals, so a constant stream of them can make a short
+// lease expire. [Lease.Write] avoids such conflicts.
 func (l *Lease) ConditionCheck() types.TransactWriteItem {
 	return types.TransactWriteItem{ConditionCheck: &types.ConditionCheck{
 		TableName:                 &l.t.table,
@@ -258,11 +286,10 @@ func (l *Lease) ConditionCheck() types.TransactWriteItem {
 	}}
 }
 
-// slot is what one can have at a time. It is a channel because it is held across
-// requests.
+// slot is a semaphore of size one. It is held across requests, so waiting must be cancelable.
 type slot chan struct{}
 
-// take returns the ctx error when ctx ends first.
+// take acquires the slot, or returns an error if ctx is canceled first.
 func (s slot) take(ctx context.Context) error {
 	select {
 	case s <- struct{}{}:
@@ -282,22 +309,21 @@ func (s slot) free() { <-s }
 // leaseKey is the context key of the current lease, a *carried.
 type leaseKey struct{}
 
-// carried is a lease in a context, with the one that the context carried before.
+// carried is a node in a context's list of nested leases.
 type carried struct {
 	lease  *Lease
 	outer  *carried
-	cancel context.CancelCauseFunc // of the context
+	cancel context.CancelCauseFunc
 }
 
-// forget has the end of the lease leave the context alone.
+// forget unregisters the context from the lease.
 func (c *carried) forget() {
 	c.lease.mu.Lock()
 	defer c.lease.mu.Unlock()
 	delete(c.lease.carriers, c)
 }
 
-// leaseOf returns the live lease of an owner that ctx carries, innermost or not; nil
-// when there is none.
+// leaseOf returns the live lease in ctx that has the given owner, or nil.
 func leaseOf(ctx context.Context, owner string) *Lease {
 	c, _ := ctx.Value(leaseKey{}).(*carried)
 	for ; c != nil; c = c.outer {
@@ -308,18 +334,15 @@ func leaseOf(ctx context.Context, owner string) *Lease {
 	return nil
 }
 
-// ErrNoLease says that a context carries no lease.
+// ErrNoLease means that a context carries no lease.
 var ErrNoLease = errors.New("lockkit: no lease in this context: use the context of RunAsLeader's work, of a singleton run or of Lease.Context, or pass the lease itself")
 
-// LeaseFromContext returns the lease that ctx carries, for the work of
-// [LockTable.RunAsLeader], which is handed nothing else, and for code deep inside any
-// work: its token for a resource that can refuse a lower one, or [Lease.Write].
-// Contexts made by [Lease.Context] carry their lease, and so do those of
-// RunAsLeader's work and of a run of package singleton; where they nest, it is the
-// innermost. Code that outlives its term keeps the lease that has ended. Without a
-// lease the error is [ErrNoLease].
+// LeaseFromContext returns the innermost lease in ctx, or [ErrNoLease]. Contexts from
+// [Lease.Context], [LockTable.RunAsLeader] and package singleton carry a lease. The lease may
+// already have ended.
 //
-// Whoever acquired the lease releases it: the work returns instead.
+// A handler should return instead of releasing the lease. The code that acquired it releases
+// it.
 func LeaseFromContext(ctx context.Context) (*Lease, error) {
 	c, ok := ctx.Value(leaseKey{}).(*carried)
 	if !ok {
@@ -328,9 +351,9 @@ func LeaseFromContext(ctx context.Context) (*Lease, error) {
 	return c.lease, nil
 }
 
-// ConditionCheckFromContext returns the held check of the lease that ctx carries, see
-// [LeaseFromContext] and [Lease.ConditionCheck]. That of a lease which has ended fails
-// at DynamoDB, which is the point.
+// ConditionCheckFromContext returns [Lease.ConditionCheck] for the lease in ctx; see
+// [LeaseFromContext]. It succeeds even if the lease has ended, leaving DynamoDB to reject a
+// stale transaction.
 func ConditionCheckFromContext(ctx context.Context) (types.TransactWriteItem, error) {
 	l, err := LeaseFromContext(ctx)
 	if err != nil {

@@ -5,24 +5,24 @@ import (
 	"log/slog"
 )
 
-// WithLogger logs what no caller sees, with the lock's name, the table, and
-// event_id and event for filters. Without it nothing is logged.
+// WithLogger logs background events. Each entry has the attributes lock, table, event and
+// event_id. Item data is never logged. By default, logging is off.
 //
 //	40 lease_lost              warning      a lease was lost, with the reason
 //	41 lock_taken_over         information  from a holder that stopped renewing
-//	42 renewal_failed          warning      a heartbeat failed and is tried again
-//	43 release_failed          warning      the lock is free once its lease is over
-//	44 contend_failed          warning      an election goes on after a passing error; again every ten minutes
-//	45 leading                 information  this process leads
-//	46 not_leading             information  it leads no longer, with the reason
-//	47 work_error_after_loss   debug        the work failed after its lease was lost
-//	48 work_error_after_cancel debug        the work failed after the caller cancelled
-//	49 contend_recovered       information  the outage of 44 is over
+//	42 renewal_failed          warning      a heartbeat failed and will be retried
+//	43 release_failed          warning      the lock stays held until its lease expires
+//	44 contend_failed          warning      an election is retrying a transient error; repeats every ten minutes
+//	45 leading                 information  this process became the leader
+//	46 not_leading             information  its term ended, with the reason
+//	47 work_error_after_loss   debug        the handler failed after its lease was lost
+//	48 work_error_after_cancel debug        the handler failed after cancellation
+//	49 contend_recovered       information  the election recovered from contend_failed
 func WithLogger(logger *slog.Logger) Option {
 	return func(c *config) { c.logger = logger }
 }
 
-// eventID is the same as in clients in other languages, so that one filter finds both.
+// eventID values match the clients in other languages, so one log filter works for all.
 type eventID int
 
 const (

@@ -6,65 +6,62 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// maxPause is the longest a waiter goes without a look, but for the half of it that
-// a look may be left out before a takeover.
+// maxPause is the maximum interval between polls. The wait before a takeover can be 50%
+// longer.
 const maxPause = 10 * time.Second
 
-// polling decides when a waiter looks at a held lock next. It must see the
-// holder's last renewal before it can count a lease from it, so a look at a
-// random moment gives time away; the right moment is just after each expected
-// renewal. Holders renew every third of the lease, and the item says when the
-// newest write was sent. That time comes from another machine's wall clock, so
-// it only ever picks the moment of a look, never whether a lease is over; when
-// looks at that moment miss, the moment is learned from the changes seen.
+// polling schedules the polls of one Acquire call. It is not safe for concurrent use.
 //
-// One polling serves one Acquire and is not safe for concurrent use. Its times are
-// those of the monotonic clock but for stamp.
+// The takeover countdown starts when a waiter sees the holder's last renewal, so the best time
+// to poll is just after each renewal. polling predicts renewals from the timestamp on the
+// item. That timestamp comes from another machine's clock, so it never decides expiry. If
+// predictions miss, polling estimates the renewal times from observed changes.
+//
+// All times except stamp are monotonic.
 type polling struct {
 	interval time.Duration // fixed interval, or 0
 	random   func() float64
-	spread   float64 // where in the range of offsets this waiter looks; drawn once
+	spread   float64 // this waiter's fixed jitter, in [0, 1)
 
-	owner      string // of the newest record
+	owner      string // latest owner seen
 	handedOver bool   // the last poll saw a new owner
-	version    string // the newest record version seen, "" before the first look
+	version    string // latest record version seen; empty before the first poll
 	lease      time.Duration
-	stamp      time.Duration // when the holder sent it, by the holder's wall clock; 0: unknown
-	planned    time.Duration // when the coming look is due
-	lastLook   time.Duration // when the last look was due to be sent
+	stamp      time.Duration // the holder's timestamp for that version; 0 if unknown
+	planned    time.Duration // scheduled time of the next poll
+	lastLook   time.Duration // scheduled time of the previous poll
 
-	// The newest change landed after low and not after high. Both are 0 until a
-	// change was seen.
+	// The latest change happened in (low, high]. Both are 0 until a change is seen.
 	low, high time.Duration
 
-	aim        aim           // what the coming look is for
-	missed     bool          // the last look was aimed at a renewal and saw none
-	clockWrong bool          // a look by the stamp missed and the holder went on: its clock is not ours
-	lastExtra  time.Duration // a look beyond three per lease is spent once per lease
+	aim        aim           // strategy of the next poll
+	missed     bool          // the last poll expected a renewal and saw none
+	clockWrong bool          // the holder's timestamps failed to predict its renewals
+	lastExtra  time.Duration // time of the last extra poll; one is allowed per lease
 }
 
-// aim is the reason for a look.
+// aim is the strategy that scheduled a poll.
 type aim int
 
 const (
-	aimNone  aim = iota // only that it is time to look again
-	aimStamp            // just after a renewal that the holder's stamp foretells
-	aimLearn            // just after, or in the middle of, where changes were seen
+	aimNone  aim = iota // no renewal is predicted
+	aimStamp            // predicted from the holder's timestamp
+	aimLearn            // predicted from observed changes
 )
 
 func newPolling(interval time.Duration, random func() float64) *polling {
 	return &polling{interval: interval, random: random, spread: random()}
 }
 
-// offset is how long after an expected renewal to look: late enough for it to
-// have landed, and not the same for every waiter.
+// offset returns how long after an expected renewal to poll. It allows for latency and differs
+// between waiters.
 func (p *polling) offset() time.Duration {
 	least, most := max(p.lease/200, 20*time.Millisecond), max(p.lease/50, 40*time.Millisecond)
 	return least + time.Duration(p.spread*float64(most-least))
 }
 
-// observe notes what a look showed whose answer arrived at now, and reports whether
-// the record version changed since the look before in this Acquire.
+// observe records a poll result received at now. It reports whether the record version changed
+// since the previous poll.
 func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	first, age := p.version == "", now.Wall-r.sent
 	changed = !first && r.version != p.version
@@ -74,7 +71,7 @@ func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	case !changed:
 		p.missed = p.aim != aimNone
 	case r.lease != p.lease:
-		p.low, p.high, p.missed = 0, 0, false // another interval between renewals
+		p.low, p.high, p.missed = 0, 0, false // the renewal interval changed
 	default:
 		p.clockWrong = p.clockWrong || p.stamp != 0 && (p.missed || p.aim == aimStamp && age >= p.lease/3)
 		p.learn(now.Mono)
@@ -92,8 +89,8 @@ func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	return changed
 }
 
-// learn narrows down when changes land: after the look before and by now, and
-// whole thirds of the lease after the change before.
+// learn narrows the estimated time of the latest renewal. The renewal happened since the
+// previous poll, and a whole number of renewal intervals after the previous change.
 func (p *polling) learn(now time.Duration) {
 	low, high := p.lastLook, now
 	if p.high != 0 {
@@ -110,8 +107,8 @@ func (p *polling) learn(now time.Duration) {
 	p.low, p.high = low, high
 }
 
-// next returns when to look after a look that was answered at now. The due
-// takeover is the caller's to watch: whatever next says, it is not later.
+// next returns the time of the next poll. The caller must check whether a takeover is due
+// earlier.
 func (p *polling) next(now clock.Instant) time.Duration {
 	if p.interval > 0 {
 		p.aim, p.planned = aimNone, now.Mono+time.Duration((0.5+0.5*p.random())*float64(p.interval))
@@ -140,8 +137,8 @@ func (p *polling) next(now clock.Instant) time.Duration {
 	return p.planned
 }
 
-// advance replaces the look that next has planned by one that comes after d, if that is
-// sooner: a look at no particular moment, from which nothing is learned.
+// advance moves the next poll to now+d if that is earlier. The moved poll does not expect a
+// renewal.
 func (p *polling) advance(now, d time.Duration) time.Duration {
 	if d > 0 && d < p.planned-now {
 		p.aim, p.planned = aimNone, now+d
@@ -149,9 +146,8 @@ func (p *polling) advance(now, d time.Duration) time.Duration {
 	return p.planned
 }
 
-// afterStamp is just after the next renewal that the holder's stamp foretells. After one
-// look that missed there, a single closer one tells a dead holder from a clock that
-// runs ahead.
+// afterStamp returns a time just after the renewal predicted by the holder's timestamp. After
+// a miss, it schedules one quick extra poll to distinguish a dead holder from clock skew.
 func (p *polling) afterStamp(now clock.Instant) time.Duration {
 	if p.missed && p.spendExtra(now.Mono) {
 		return now.Mono + max(p.lease/24, 40*time.Millisecond)
@@ -159,8 +155,8 @@ func (p *polling) afterStamp(now clock.Instant) time.Duration {
 	return following(now.Mono, now.Mono+p.stamp-now.Wall+p.offset(), p.lease/3)
 }
 
-// afterLearned is just after the next change expected from those seen. While the moment
-// is known only roughly, the look goes into the middle of it, which halves it.
+// afterLearned returns a time just after the estimated window of the next renewal. If the
+// window is wide, it returns the midpoint instead, to halve the window.
 func (p *polling) afterLearned(now time.Duration) time.Duration {
 	third := p.lease / 3
 	if width := p.high - p.low; !p.missed && width > max(p.lease/32, 2*p.offset()) && p.spendExtra(now) {
@@ -169,8 +165,8 @@ func (p *polling) afterLearned(now time.Duration) time.Duration {
 	return following(now, p.high+p.offset(), third)
 }
 
-// spendExtra reports whether one more look than three per lease may be spent, and
-// spends it.
+// spendExtra claims the one extra poll allowed per lease, and reports whether it was
+// available.
 func (p *polling) spendExtra(now time.Duration) bool {
 	if p.lastExtra != 0 && now-p.lastExtra < p.lease {
 		return false
@@ -179,8 +175,7 @@ func (p *polling) spendExtra(now time.Duration) bool {
 	return true
 }
 
-// following is the first moment later than now that lies a whole number of periods,
-// at least one, after from.
+// following returns the first from+n*period that is after now, with n >= 1.
 func following(now, from, period time.Duration) time.Duration {
 	passed := now - from
 	return from + max(passed-passed%period, 0) + period

@@ -7,21 +7,17 @@ import (
 	"time"
 )
 
-// Release gives the lock back. It stops the heartbeat and waits for it first,
-// then sends one conditional write that frees the lock if it is still this
-// lease's and touches no successor's. It works when ctx has been cancelled: only
-// a deadline that still lies ahead bounds it, and so do five seconds. It is
-// idempotent: a call after one that was answered returns that answer.
+// Release stops the heartbeat, waits for it, and frees the lock if this lease still owns it.
+// Stop the protected work first: another process may acquire the lock before Done is closed.
 //
-// Stop what the lock protects before: Done and the lease's contexts end with the
-// answer, and by then somebody else may have the lock.
+// Release works even if ctx is canceled. It takes at most five seconds, or less if ctx has an
+// earlier deadline that has not passed. After a definite result, repeated calls return the
+// same result.
 //
-// A lease that had ended, but that nobody has taken over, is freed as well, so
-// that nobody waits out a lock that nobody uses; that is a success. When the
-// lock was taken over or deleted meanwhile, the error is the [EndedError]. When
-// no answer came in time, the error says why; the lock is then free after one
-// lease. When an extension refuses the release, the error is its own, and the
-// lease goes on.
+// Releasing an expired lease succeeds unless the lock was taken over or deleted, in which case
+// the error is an [EndedError]. If the request times out, the lock becomes available after one
+// lease. If an extension rejects the release, Release returns its error and the lease
+// continues.
 func (l *Lease) Release(ctx context.Context) error {
 	timeout := readTimeout
 	if deadline, ok := ctx.Deadline(); ok && ctx.Err() == nil && time.Until(deadline) > 0 {
@@ -31,19 +27,18 @@ func (l *Lease) Release(ctx context.Context) error {
 	bounded, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 	defer cancel()
 
-	l.stopHeartbeat() // before the write slot, to get a renewal under way out of it
+	l.stopHeartbeat() // makes a renewal in flight free the write slot
 	if err := l.writeSlot.take(bounded); err != nil {
-		// A transaction of this lease hangs in the slot. The holder is done all the
-		// same, and nothing renews the lease any more.
+		// A stalled transaction holds the slot. End the lease anyway.
 		return l.unreleased(ctx, err)
 	}
 	defer l.writeSlot.free()
-	l.stopHeartbeat() // another release may have let it go on
+	l.stopHeartbeat() // a concurrent release may have resumed it
 	switch ended := l.endedError(); {
 	case l.released:
 		return l.releaseErr
 	case ended != nil && ended.Reason != ReasonExpired && ended.Reason != ReasonReleased:
-		return ended // not ours any more: nothing to give back
+		return ended // the lock is already lost
 	}
 	traced := l.t.traceStart(bounded, TraceStart{Operation: OpRelease, Lock: l.name})
 	result, err := l.sendRelease(traced, max(timeout/3, 100*time.Millisecond))
@@ -60,7 +55,7 @@ func (l *Lease) Release(ctx context.Context) error {
 	return l.wrap("release", err)
 }
 
-// unreleased ends a lease whose release had no answer.
+// unreleased ends the lease after a release without a definite result.
 func (l *Lease) unreleased(ctx context.Context, err error) error {
 	_ = l.end(ReasonReleased, "", nil)
 	l.t.log(ctx, l.name, eventReleaseFailed, "error", err, "token", l.token)
@@ -96,13 +91,13 @@ func (l *Lease) endedError() *EndedError {
 	return l.ended
 }
 
-// releaseResult is what became of a release.
+// releaseResult is the outcome of a release.
 type releaseResult int
 
 const (
 	releaseUnanswered releaseResult = iota
-	releaseAnswered                 // for good: the lock is free, or another's
-	releaseRefused                  // by the extension
+	releaseAnswered                 // the lock is free or has another holder
+	releaseRefused                  // the extension rejected the release
 )
 
 // sendRelease retries the release until it has a definite result or ctx is canceled. Every
@@ -140,7 +135,7 @@ func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (
 	}
 }
 
-// resolveRelease decides what a refused release means from the item in its way.
+// resolveRelease determines the outcome of a rejected release from the current item.
 func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
 	r, err := decode(item)
 	if err == nil && r.exists && (r.owner != l.owner || r.token != l.token) && l.freedBefore(w, item, &r) {
@@ -156,10 +151,9 @@ func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
 	return releaseUnanswered, errStillHeld
 }
 
-// freedBefore reports whether the item proves that this release was applied. Without
-// an extension the release carried nothing of its own: then a free lock with our
-// token was freed by us. So was one with a later token, if an earlier send had no
-// answer and the lease would still run: nobody may take over a lease that runs.
+// freedBefore reports whether item proves that an earlier attempt released the lock. Without
+// an extension, a free lock with our token is proof. A higher token is also proof if a
+// response was lost and the lease has not expired, because no takeover was possible yet.
 func (l *Lease) freedBefore(w *Write, item Item, r *record) bool {
 	if l.ext != nil {
 		return l.ext.Landed(*w, item)

@@ -13,11 +13,11 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// Renew renews the lease now, before a step that must not start on a short one.
-// It sends one renewal, bounded by ctx, by half of the time that the lease has left
-// and by five seconds. When the lease has ended, or the renewal finds out that it
-// has, the error is the [EndedError]; any other error leaves the lease to its
-// heartbeat, which has time for another try.
+// Renew renews the lease immediately. Call it before a step that needs a full lease.
+//
+// It makes one attempt, limited by ctx, half of the remaining lease, and five seconds. It
+// returns an [EndedError] if the lease has ended. After any other error, the heartbeat still
+// has time to renew.
 func (l *Lease) Renew(ctx context.Context) error {
 	if err := l.writeSlot.take(ctx); err != nil {
 		return l.wrap("renew", err)
@@ -35,7 +35,7 @@ func (l *Lease) Renew(ctx context.Context) error {
 	return err
 }
 
-// wrap names operation, lock and table where the error does not.
+// wrap adds the operation, lock and table to any error but an EndedError.
 func (l *Lease) wrap(operation string, err error) error {
 	if _, ended := errors.AsType[*EndedError](err); err == nil || ended {
 		return err
@@ -43,24 +43,22 @@ func (l *Lease) wrap(operation string, err error) error {
 	return l.t.failed(operation, l.name, err)
 }
 
-// untilRenewal is how long until the next renewal is due: a third of the lease after
-// the send of the last that succeeded, so that a slow DynamoDB does not push the
-// renewals towards the lease's end. Callers hold mu.
+// untilRenewal returns the time until the next renewal. The interval starts when the last
+// successful renewal was sent, so slow responses do not delay renewals. Callers hold mu.
 func (l *Lease) untilRenewal(now clock.Instant) time.Duration {
 	return max(l.duration/3-(now.Mono-l.sent.Mono), 0)
 }
 
-// schedule sets the timer to the next renewal, which is d away, or to the lease's end if
-// that comes first. Callers hold mu.
+// schedule sets the timer to fire after d, or at the end of the lease if that is earlier.
+// Callers hold mu.
 func (l *Lease) schedule(now clock.Instant, d time.Duration) {
 	if l.ended == nil {
 		l.timer.Reset(min(d, l.left(now)))
 	}
 }
 
-// heartbeat runs on the timer's goroutine. It ends a lease whose time is over, or else
-// renews it and schedules the next renewal. It holds the write slot for its request, so
-// whoever else has it knows that none is at work.
+// heartbeat is the timer's callback. It ends an expired lease, or renews it and schedules the
+// next renewal. It holds the write slot during the request.
 func (l *Lease) heartbeat() {
 	now := l.t.clock.Now()
 	if l.check(now) != nil {
@@ -68,7 +66,7 @@ func (l *Lease) heartbeat() {
 	}
 	l.scheduleExpiry(now)
 
-	l.writeSlot <- struct{}{} // nobody has it for long
+	l.writeSlot <- struct{}{} // every request that holds the slot has a timeout
 	defer l.writeSlot.free()
 	now = l.t.clock.Now()
 	if l.check(now) != nil {
@@ -125,7 +123,7 @@ func (l *Lease) scheduleRetry(now clock.Instant, err error) time.Duration {
 	return pause
 }
 
-// renew sends one renewal and resolves what its answer means. Callers have the write slot.
+// renew sends one renewal and handles the response. Callers hold the write slot.
 func (l *Lease) renew(ctx context.Context) error {
 	version, sent := rand.Text(), l.t.clock.Now()
 	w := l.newWrite(VerbRenew, sent)
@@ -135,7 +133,7 @@ func (l *Lease) renew(ctx context.Context) error {
 	}
 	l.versions.add(version, sent)
 	left := l.remaining(sent)
-	// A call that is never answered must leave time for another.
+	// Leave time for a retry if this request times out.
 	timeout := min(max(left/2, 20*time.Millisecond), left, readTimeout)
 	out, err := l.t.update(ctx, in, timeout, l.requests)
 	if err == nil {
@@ -160,14 +158,14 @@ func (l *Lease) renew(ctx context.Context) error {
 	return l.resolveRenewal(&w, version, item, false)
 }
 
-// compose makes a write of the lease, on the condition that the lock is still its own. All
-// but a release put a new record version on the item.
+// compose builds a write that succeeds only if the lease still owns the lock. Every write
+// except a release sets a new record version.
 func (l *Lease) compose(w *Write, version string) (*dynamodb.UpdateItemInput, error) {
 	owner := attribute.String(l.owner)
 	values := Item{":lko": owner, ":lkf": attribute.Number(l.token)}
 	k := kind{verb: VerbRelease, noTTL: l.noTTL}
 	if w.Verb != VerbRelease {
-		k.verb = VerbRenew // a transaction's is one too
+		k.verb = VerbRenew // also for VerbTransact
 		values[":lkv"], values[":lka"] = attribute.String(version), stampValue(owner, attribute.Number(w.Sent.UnixMilli()))
 	}
 	k.versions = len(l.versions)
@@ -177,13 +175,13 @@ func (l *Lease) compose(w *Write, version string) (*dynamodb.UpdateItemInput, er
 	return l.t.updateItem(k, l.ext, w, values)
 }
 
-// errStillHeld is a refusal by an item that still shows this lease. It does not wrap
-// DynamoDB's error, which [WhyCancelled] would read as the loss of the lease.
+// errStillHeld reports a rejected write although the lease still owns the lock. It does not
+// wrap DynamoDB's error, which [WhyCancelled] would classify as a lost lease.
 var errStillHeld = errors.New("DynamoDB refused the write, although owner, token and record version were this lease's")
 
-// resolveRenewal decides what a refused renewal, alone or in a transaction, means from the
-// item in its way: nil, that it was applied before and its answer was lost. unanswered
-// says that an earlier send of it had no answer.
+// resolveRenewal determines the outcome of a rejected renewal from the current item. It
+// returns nil if an earlier attempt succeeded. Set unanswered if an earlier attempt got no
+// response.
 func (l *Lease) resolveRenewal(w *Write, version string, item Item, unanswered bool) error {
 	found, ended := l.stillHeld(item)
 	if ended == nil {
@@ -199,8 +197,8 @@ func (l *Lease) resolveRenewal(w *Write, version string, item Item, unanswered b
 	return l.refused(w, item)
 }
 
-// refused is why an item refused a write although it still shows this lease: the
-// extension's own error, or errStillHeld.
+// refused explains a rejected write while the lease still owns the lock. It returns the
+// extension's error or errStillHeld.
 func (l *Lease) refused(w *Write, item Item) error {
 	if l.ext != nil {
 		if err := l.ext.Refuse(*w, item); err != nil {
@@ -210,8 +208,8 @@ func (l *Lease) refused(w *Write, item Item) error {
 	return errStillHeld
 }
 
-// stillHeld returns the record version of an item that still shows this lease, and
-// ends the lease if it shows anything else.
+// stillHeld returns the item's record version if this lease still owns it. Otherwise it ends
+// the lease.
 func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 	r, err := decode(item)
 	_, known := l.versions.sent(r.version)
@@ -230,9 +228,8 @@ func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 	return r.version, nil
 }
 
-// confirm notes that a version is on the item: the lease counts from its first
-// send. It never counts from an earlier one than before, and it does not bring
-// back a lease that has ended meanwhile.
+// confirm records that version is stored, and extends the lease from the time it was first
+// sent. It never shortens a lease or revives one that has ended.
 func (l *Lease) confirm(version string) *EndedError {
 	now := l.t.clock.Now()
 	if ended := l.check(now); ended != nil {
@@ -252,12 +249,12 @@ func (l *Lease) confirm(version string) *EndedError {
 	return nil
 }
 
-// wrote tells the extension of a write that was applied.
+// wrote notifies the extension of a successful write.
 func (l *Lease) wrote(w *Write, item Item) {
 	if l.ext == nil {
 		return
 	}
-	if item != nil { // a transaction returns none
+	if item != nil { // transactions return no item
 		l.seen = item
 	}
 	l.ext.Wrote(*w, item)
@@ -267,12 +264,12 @@ func (l *Lease) newWrite(verb Verb, sent clock.Instant) Write {
 	return Write{Verb: verb, Lock: l.name, Owner: l.owner, Token: l.token, Sent: wallTime(sent.Wall), Seen: l.seen}
 }
 
-// versions are the record versions that the item of an acquire or lease may show: the
-// last one known to be on it, then every version sent since, oldest first. A write's
-// condition names them all, so that one whose answer was lost does not cost
-// the lease, and so that one which arrives late finds a newer version in its
-// way and cannot bring an old one back: to a contender that saw the old version
-// before, the live holder would look dead.
+// versions lists the record versions that may be stored: the last confirmed version, then
+// every version sent since.
+//
+// A write's condition accepts exactly these versions, so a lost response does not end the
+// lease. The condition also stops a delayed write from restoring an old version, which would
+// make a live holder appear dead.
 type versions []version
 
 // version is a record version and when the write that carries it was first sent.
@@ -281,20 +278,20 @@ type version struct {
 	sent clock.Instant
 }
 
-// Limits of the versions: DynamoDB takes 100 operands of IN. Renewals that a caller
-// asks for stop earlier, so that they cannot use up the heartbeat's.
+// DynamoDB allows 100 operands for IN. Renew and Transact have a lower limit, which reserves
+// some versions for the heartbeat.
 const (
 	maxVersions     = 95
 	maxCallVersions = 64
 )
 
-// errUnanswered says that a caller has sent maxCallVersions.
+// errUnanswered means that the lease has reached maxCallVersions.
 var errUnanswered = errors.New("64 writes in a row had no answer: leave it to the heartbeat, or release the lease")
 
-// add notes a version that is about to be sent.
+// add records a version that is about to be sent.
 func (v *versions) add(id string, sent clock.Instant) { *v = append(*v, version{id: id, sent: sent}) }
 
-// sent returns when a version was first sent; ok is false for one that is not among them.
+// sent returns when a version was first sent, and whether the version is in the list.
 func (v *versions) sent(id string) (sent clock.Instant, ok bool) {
 	for _, known := range *v {
 		if known.id == id {
@@ -304,8 +301,7 @@ func (v *versions) sent(id string) (sent clock.Instant, ok bool) {
 	return clock.Instant{}, false
 }
 
-// confirm makes a version the last one known to be on the item. Those sent
-// before it can no longer be applied; those sent after it still may.
+// confirm drops the versions before id, which can no longer be applied.
 func (v *versions) confirm(id string) {
 	for i, known := range *v {
 		if known.id == id {

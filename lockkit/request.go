@@ -16,18 +16,17 @@ import (
 	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
 
-// readTimeout is how long a single read may take where no lease sets a shorter
-// limit, and the most that any single request of ours may take.
+// readTimeout is the default timeout of a read and the maximum timeout of any request.
 const readTimeout = 5 * time.Second
 
-// errTimeout is the cause of a request that this package gave up on.
+// errTimeout is the cancellation cause for this package's request timeouts.
 var errTimeout = errors.New("no answer in time")
 
-// errNothing is for clients that are wrapped, or made for a test.
+// errNothing guards against wrapped or fake clients that return nil, nil.
 var errNothing = errors.New("the client returned neither an output nor an error: return what DynamoDB answered")
 
-// update sends one UpdateItem once. The end of timeout looks
-// like any other transient failure, and the write may still be applied.
+// update sends UpdateItem without retries. A timeout is a transient error, after which the
+// write may still be applied.
 func (t *LockTable) update(ctx context.Context, in *dynamodb.UpdateItemInput, timeout time.Duration, requests *atomic.Int64) (*dynamodb.UpdateItemOutput, error) {
 	ctx, connecting, cancel := t.limit(ctx, timeout)
 	defer cancel()
@@ -39,7 +38,7 @@ func (t *LockTable) update(ctx context.Context, in *dynamodb.UpdateItemInput, ti
 	return out, t.explain(t.timedOut(ctx, connecting, err))
 }
 
-// get reads a lock's item once, strongly consistent.
+// get makes one strongly consistent read of a lock item.
 func (t *LockTable) get(ctx context.Context, name string, timeout time.Duration, requests *atomic.Int64) (*dynamodb.GetItemOutput, error) {
 	in := &dynamodb.GetItemInput{TableName: &t.table, Key: t.key(name), ConsistentRead: aws.Bool(true)}
 	ctx, connecting, cancel := t.limit(ctx, timeout)
@@ -52,7 +51,7 @@ func (t *LockTable) get(ctx context.Context, name string, timeout time.Duration,
 	return out, t.explain(t.timedOut(ctx, connecting, err))
 }
 
-// read reads a lock's item, nil when there is none, and tries again what may pass.
+// read is like get, but retries transient errors. It returns nil if the item does not exist.
 func (t *LockTable) read(ctx context.Context, name string, timeout time.Duration, requests *atomic.Int64) (Item, error) {
 	var retrier retrier
 	for {
@@ -96,15 +95,15 @@ func (b *backoff) wait(ctx context.Context, c clock.Clock, limit time.Duration) 
 	return c.Sleep(ctx, time.Duration(*b))
 }
 
-// connecting tells whether a request waits for others to give a connection back. A
-// nil one tells nothing.
+// connecting tracks whether a request is waiting for a pooled connection. It is nil for
+// untraced requests.
 type connecting struct{ waits atomic.Bool }
 
 func (c *connecting) stuck() bool { return c != nil && c.waits.Load() }
 
-// limit bounds one request. Once a request has had no answer in time, those that
-// follow are watched: it would cost the others a little, and each lease has time for
-// more than one try.
+// limit applies a timeout to one request. After the table's first timeout, it also traces
+// connection waits. Tracing starts late to avoid its cost on healthy clients; a retry still
+// reveals an exhausted pool.
 func (t *LockTable) limit(ctx context.Context, timeout time.Duration) (context.Context, *connecting, context.CancelFunc) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 	if !t.late.Load() {
@@ -119,9 +118,8 @@ func (t *LockTable) limit(ctx context.Context, timeout time.Duration) (context.C
 	}), c, cancel
 }
 
-// timedOut puts our own time limit in the place of the SDK's "canceled", and names a
-// request that was never sent. An answer that arrived together with the limit stays
-// what it is.
+// timedOut annotates a cancellation error if our timeout expired or the request never got a
+// connection. It returns other errors unchanged.
 func (t *LockTable) timedOut(ctx context.Context, c *connecting, err error) error {
 	if !canceled(err) {
 		return err
@@ -136,7 +134,7 @@ func (t *LockTable) timedOut(ctx context.Context, c *connecting, err error) erro
 	return err
 }
 
-// explain says what is to be done about a table that is not as expected.
+// explain adds a remedy to errors about a missing table or mismatched keys.
 func (t *LockTable) explain(err error) error {
 	if noTable(err) {
 		return fmt.Errorf("table %q does not exist in this account and Region: create it, or correct its name: %w", t.table, err)
@@ -151,22 +149,21 @@ func (t *LockTable) explain(err error) error {
 	return err
 }
 
-// canceled tells a request that the end of its context cut off.
+// canceled reports whether err is a context error.
 func canceled(err error) bool {
 	return errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded)
 }
 
-// errNoConnection is why a request never left this process, which looks like a
-// DynamoDB that does not answer.
+// errNoConnection distinguishes an exhausted connection pool from an unresponsive DynamoDB.
 var errNoConnection = errors.New("it was not sent, because no connection of the HTTP client was free: other requests of this process use all that it may have (MaxConnsPerHost); give the lock a client with an HTTP client of its own")
 
-// unsentError is errNoConnection for a request that the end of its context cut off.
+// unsentError wraps both errNoConnection and the request's cancellation error.
 type unsentError struct{ err error }
 
 func (e *unsentError) Error() string   { return errNoConnection.Error() }
 func (e *unsentError) Unwrap() []error { return []error{errNoConnection, e.err} }
 
-// ctxError is why ctx ended: its error, and its cause where that says more.
+// ctxError returns ctx.Err(), with the cancellation cause if that differs.
 func ctxError(ctx context.Context) error {
 	err, cause := ctx.Err(), context.Cause(ctx)
 	if err == nil || errors.Is(cause, err) {
@@ -175,11 +172,11 @@ func ctxError(ctx context.Context) error {
 	return fmt.Errorf("%w: %w", err, cause)
 }
 
-// timeoutError is errTimeout with what the SDK says.
+// timeoutError adds the SDK's message to errTimeout.
 type timeoutError struct{ err error }
 
 func (e *timeoutError) Error() string { return errTimeout.Error() + ": " + e.err.Error() }
 func (e *timeoutError) Unwrap() error { return errTimeout }
 
-// Timeout reports true, as for other errors of this kind.
+// Timeout reports true, following the net.Error convention.
 func (e *timeoutError) Timeout() bool { return true }

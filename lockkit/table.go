@@ -18,33 +18,39 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// The shortest and the longest lease. Milliseconds count, anything finer is an
-// error.
+// Limits of a lease duration, which must be a whole number of milliseconds.
 const (
 	MinLease = time.Second
 	MaxLease = 24 * time.Hour
 )
 
-// Client is what lockkit calls of DynamoDB; *dynamodb.Client is one. It must be
-// safe for concurrent use, and must not change what an input points to: requests
-// share parts.
+// Client is the subset of *dynamodb.Client that lockkit uses. It must be safe for concurrent
+// use and must not modify its inputs, because requests share data.
+//
+// If the application uses all connections of a shared HTTP client (MaxConnsPerHost), renewals
+// cannot be sent and the lease expires. The error reports this cause. To avoid it, give
+// lockkit a dedicated HTTP client:
+//
+//	client := dynamodb.NewFromConfig(cfg, func(o *dynamodb.Options) {
+//		o.HTTPClient = awshttp.NewBuildableClient()
+//	})
 type Client interface {
 	UpdateItem(context.Context, *dynamodb.UpdateItemInput, ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error)
 	GetItem(context.Context, *dynamodb.GetItemInput, ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error)
 	TransactWriteItems(context.Context, *dynamodb.TransactWriteItemsInput, ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error)
 }
 
-// LockTable acquires leases on the locks of one DynamoDB table. Hold one per
-// table and process: it remembers which record versions it has seen, which
-// TryAcquire needs to take over from a dead holder, and two of them contend
-// like two processes. It starts no goroutine, needs no closing and is safe for
-// concurrent use.
+// LockTable acquires leases on the locks in one DynamoDB table. It is safe for concurrent use,
+// starts no goroutines and does not need to be closed.
+//
+// Reuse one LockTable per table, because TryAcquire needs its cached observations to take over
+// from a dead holder. Two LockTables contend like separate processes.
 type LockTable struct {
 	client Client
 	table  string
 	cfg    config
 	cache  observationCache
-	late   atomic.Bool // a request has had no answer in time
+	late   atomic.Bool // set after the first request timeout
 	clock  clock.Clock
 	random func() float64 // poll jitter in [0, 1); safe for concurrent use
 }
@@ -57,71 +63,78 @@ type config struct {
 	retention     time.Duration
 	takeoverDelay time.Duration
 	margin        float64
-	interval      time.Duration // 0: look when the holder renews
-	skew          time.Duration // of WithMaxClockSkew
-	bounded       bool          // take over by until
-	logger        *slog.Logger  // nil: silent
-	tracer        Tracer        // nil: none
+	interval      time.Duration // poll interval; 0 polls after each expected renewal
+	skew          time.Duration // set by WithMaxClockSkew
+	bounded       bool          // skew is set, so a holder's Until time allows a takeover
+	logger        *slog.Logger  // may be nil
+	tracer        Tracer        // may be nil
 }
 
-// Option sets up a [LockTable].
+// Option configures a [LockTable].
 type Option func(*config)
 
-// WithKeys names the table's key attributes, both of type string. The default
-// is "pk" and "sk"; an empty sortKey is a table that has none.
+// WithKeys sets the names of the table's key attributes, which must be strings. The defaults
+// are "pk" and "sk". Pass an empty sortKey if the table has no sort key.
 func WithKeys(partitionKey, sortKey string) Option {
 	return func(c *config) { c.partitionKey, c.sortKey = partitionKey, sortKey }
 }
 
-// WithHolderLabel puts a name that operators know, such as that of a pod or a
-// log stream, on the locks this LockTable holds: at most 256 characters, "" for
-// none. It is shown, never compared. It must not carry data.
+// WithHolderLabel sets a label that identifies the holder to operators, such as a pod or log
+// stream name. The limit is 256 characters, and the default is no label. The label is only for
+// display and must not contain application data.
 func WithHolderLabel(label string) Option {
 	return func(c *config) { c.label = label }
 }
 
-// WithTTL makes every acquire, renewal and release set the attribute to the
-// wall clock plus the retention, in epoch seconds, so that DynamoDB removes
-// locks that nobody has used for that long. A retention of 0 means 30 days; the
-// least is a day, the longest lease. Turn on time to live for that attribute on the
-// table yourself. All processes of a lock must name the same attribute or none: one
-// that does not renew it lets a held lock come due. An attribute of "" is none,
-// whatever the retention: locks stay.
+// WithTTL lets DynamoDB delete unused locks. Every acquire, renewal and release sets attribute
+// to the current time plus retention, in Unix seconds. You must enable time to live for that
+// attribute on the table.
+//
+// A retention of 0 means 30 days, and the minimum is [MaxLease]. An empty attribute disables
+// the option.
+//
+// All processes that share a lock must use the same attribute. Otherwise DynamoDB could delete
+// a held lock.
 func WithTTL(attribute string, retention time.Duration) Option {
 	return func(c *config) { c.ttl, c.retention = attribute, retention }
 }
 
-// WithTakeoverDelay makes a takeover wait this much longer than a whole lease
-// without a change. It gives a holder that is about to end more time to notice
-// and lengthens failover by the same. The default is 0.
+// WithTakeoverDelay makes contenders wait an extra d before taking over an expired lease. The
+// old holder gets more time to stop, and failover takes longer. The default is 0.
 func WithTakeoverDelay(d time.Duration) Option {
 	return func(c *config) { c.takeoverDelay = d }
 }
 
-// WithSafetyMargin makes the loss signal fire this fraction of the lease before
-// the lease's end, so that work can stop before a successor may start. The
-// default is 0.1; 0 is allowed, and it must be less than 0.5.
+// WithSafetyMargin ends an unrenewed lease early by a fraction of its duration, so that the
+// holder can stop before a successor starts. The fraction must be at least 0 and less than
+// 0.5. The default is 0.1.
 func WithSafetyMargin(fraction float64) Option {
 	return func(c *config) { c.margin = fraction }
 }
 
-// WithPollInterval makes Acquire look at a held lock after half to one interval,
-// drawn anew each time so that contenders do not look at the same moment, instead of
-// just after the holder's renewals. A takeover that is due is never delayed by it.
+// WithPollInterval makes Acquire poll a held lock at random intervals between d/2 and d. By
+// default, Acquire polls just after each expected renewal. The interval never delays a
+// takeover that is due.
 func WithPollInterval(d time.Duration) Option {
 	return func(c *config) { c.interval = d }
 }
 
-// WithMaxClockSkew lets this LockTable take over at once from a holder that said
-// when its process is certainly gone (see [Until]), as soon as its own wall clock
-// is past that by more than d. It is the one place where two wall clocks are
-// compared, so it is off unless you know a bound for how far apart they can be.
+// WithMaxClockSkew allows an immediate takeover once the holder's [Until] time is more than d
+// in the past. This is the only option whose safety depends on comparing wall clocks. Use it
+// only if the clocks are known to differ by at most d.
 func WithMaxClockSkew(d time.Duration) Option {
 	return func(c *config) { c.skew, c.bounded = d, true }
 }
 
-// New makes a LockTable over a table that exists already. It sends no request:
-// a wrong table name shows at the first acquire.
+// New returns a LockTable for an existing table. It sends no request, so a missing table is
+// reported by the first acquire.
+//
+// Each lock is one item. Its partition key is "LOCK#" followed by the lock name, and its sort
+// key, if any, is "LOCK". See [AttrType] for the attributes.
+//
+// The client needs dynamodb:UpdateItem and dynamodb:GetItem on the table. Fenced writes also
+// need dynamodb:ConditionCheckItem and the permissions for their own items. Use the
+// dynamodb:LeadingKeys condition to restrict a role to one lock.
 func New(client Client, table string, opts ...Option) (*LockTable, error) {
 	t := &LockTable{client: client, table: table, clock: clock.FromEnv(), random: rand.Float64}
 	t.cache.entries = map[string]cacheEntry{}
@@ -139,10 +152,10 @@ func New(client Client, table string, opts ...Option) (*LockTable, error) {
 	return t, nil
 }
 
-// check returns every mistake at once.
+// check returns all validation errors.
 func (c *config) check(client Client, table string) error {
 	var faults faults
-	faults.expect(client != nil && client != (*dynamodb.Client)(nil), "the client is nil: pass a *dynamodb.Client") // the latter is a variable that nobody has set
+	faults.expect(client != nil && client != (*dynamodb.Client)(nil), "the client is nil: pass a *dynamodb.Client") // also catches a typed nil
 	faults.expect(table != "", "the table name is empty: pass the name or ARN of the table that holds the locks")
 	faults.expect(table == "" || isTable(table), "table name of %q: expected 3 to 255 letters, digits, \"_\", \"-\" and \".\", or the table's ARN", table)
 	faults.expect(c.partitionKey != "", "the partition key's name is empty: name the table's partition key, such as \"pk\"")
@@ -159,10 +172,10 @@ func (c *config) check(client Client, table string) error {
 	return errors.Join(append(faults, checkLabel(c.label))...)
 }
 
-// faults are what is wrong with a configuration.
+// faults collects configuration errors.
 type faults []error
 
-// expect notes a fault unless ok.
+// expect adds an error if ok is false.
 func (f *faults) expect(ok bool, otherwise string, values ...any) {
 	if !ok {
 		*f = append(*f, fmt.Errorf(otherwise, values...))
@@ -192,22 +205,20 @@ func isTableName(s string) bool {
 // Table returns the name of the table.
 func (t *LockTable) Table() string { return t.table }
 
-// HolderLabel returns the label of [WithHolderLabel], "" without one.
+// HolderLabel returns the label set by [WithHolderLabel], if any.
 func (t *LockTable) HolderLabel() string { return t.cfg.label }
 
-// TakeoverDelay returns the delay of [WithTakeoverDelay].
+// TakeoverDelay returns the delay set by [WithTakeoverDelay].
 func (t *LockTable) TakeoverDelay() time.Duration { return t.cfg.takeoverDelay }
 
-// Client returns the client that New was given, for a runner or a tool of
-// operators that reads and writes the same table.
+// Client returns the client passed to [New].
 func (t *LockTable) Client() Client { return t.client }
 
-// TTLAttribute returns the attribute of [WithTTL], "" without one.
+// TTLAttribute returns the attribute set by [WithTTL], if any.
 func (t *LockTable) TTLAttribute() string { return t.cfg.ttl }
 
-// Key returns the key of a lock's item in the table, for a runner or a tool of
-// operators. The item is the caller's to change. A name that no lock can have is
-// an error.
+// Key returns the primary key of a lock item, or an error if the name is invalid. The caller
+// may modify the result.
 func (t *LockTable) Key(name string) (Item, error) {
 	if err := checkName(name); err != nil {
 		return nil, err
@@ -223,8 +234,8 @@ func (t *LockTable) key(name string) Item {
 	return key
 }
 
-// checkName refuses before any request what DynamoDB would refuse after one,
-// and what would let two spellings look like one lock.
+// checkName validates a lock name. Invalid UTF-8 is rejected because different names could
+// encode to the same key.
 func checkName(name string) error {
 	switch {
 	case name == "":

@@ -2,25 +2,25 @@ package lockkit
 
 import "context"
 
-// Operation is what a [Tracer] is told about.
+// Operation identifies a traced call.
 type Operation string
 
 // The operations of a lock.
 const (
 	OpTryAcquire Operation = "TryAcquire"
-	OpAcquire    Operation = "Acquire" // with all its looks
+	OpAcquire    Operation = "Acquire" // includes all polls
 	OpRenew      Operation = "Renew"   // by the heartbeat or by a caller
 	OpRelease    Operation = "Release"
 )
 
-// TraceStart describes an operation that begins.
+// TraceStart describes the start of an operation.
 type TraceStart struct {
 	Operation Operation
 	Lock      string
 	Table     string
-	// Acquired is set for a renewal of the heartbeat: the context that the tracer
-	// returned for the acquire. Such a renewal is no part of the call that
-	// acquired the lock, which may have ended long ago; link to it instead.
+	// Acquired is the context that the tracer returned for the acquire. It is set only for
+	// heartbeat renewals. The acquire's span may have ended long ago, so link to it instead of
+	// using it as the parent.
 	Acquired context.Context
 }
 
@@ -30,10 +30,10 @@ type TraceEnd struct {
 	Lock      string
 	Table     string
 	Err       error
-	// Benign says that Err is an outcome and no failure: the lock is held, the
-	// extension refused, the caller's ctx ended, or a release cut a renewal off.
+	// Benign is true if Err is an expected outcome: a held lock, a rejection by the extension, a
+	// canceled context, or a renewal interrupted by Release.
 	Benign bool
-	Lease  *Lease // of an acquire that succeeded
+	Lease  *Lease // set after a successful acquire
 }
 
 // Loss describes a lease that ended before it was released.
@@ -43,19 +43,18 @@ type Loss struct {
 	Reason Reason
 }
 
-// ContentionRetry describes an election that contends again after an acquire
-// failed with an error that may pass.
+// ContentionRetry describes a transient acquire error that an election will retry.
 type ContentionRetry struct {
 	Lock  string
 	Table string
 	Err   error
 }
 
-// Tracer watches a [LockTable], for spans and metrics. Every start has one end.
-// Requests to DynamoDB are sent under the context that TraceStart returned, so
-// their spans are its children. The methods are called from the goroutine that
-// does the work, must not block, and must be safe for concurrent use. Embed
-// [NoTracer] so that a later version of this interface does not break yours.
+// Tracer observes a [LockTable] to record spans and metrics. Each TraceStart call has one
+// matching TraceEnd call. DynamoDB requests use the context that TraceStart returns.
+//
+// Methods are called synchronously, must not block, and must be safe for concurrent use. Embed
+// [NoTracer] to stay compatible if methods are added.
 type Tracer interface {
 	TraceStart(ctx context.Context, start TraceStart) context.Context
 	TraceEnd(ctx context.Context, end TraceEnd)
@@ -63,7 +62,7 @@ type Tracer interface {
 	TraceContentionRetry(ctx context.Context, retry ContentionRetry)
 }
 
-// NoTracer watches nothing. Embed it in a tracer and write only what matters.
+// NoTracer is a [Tracer] that does nothing. Embed it and override the methods you need.
 type NoTracer struct{}
 
 var _ Tracer = NoTracer{}
@@ -80,8 +79,7 @@ func (NoTracer) TraceLoss(context.Context, Loss) {}
 // TraceContentionRetry does nothing.
 func (NoTracer) TraceContentionRetry(context.Context, ContentionRetry) {}
 
-// WithTracer has tracer watch the operations of the LockTable. See package
-// lockotel for OpenTelemetry.
+// WithTracer reports lock operations to tracer. See package lockotel for OpenTelemetry.
 func WithTracer(tracer Tracer) Option { return func(c *config) { c.tracer = tracer } }
 
 func (t *LockTable) traceStart(ctx context.Context, s TraceStart) context.Context {

@@ -23,58 +23,46 @@ import (
 	"github.com/solotick/solotick/internal/deployed/httpclient"
 )
 
-// ErrUnknownOutcome says that a transaction had no answer in time: it may have
-// been applied, or may still be.
+// ErrUnknownOutcome means that a transaction got no response in time. It may have been
+// applied, or may be applied later.
 var ErrUnknownOutcome = errors.New("lockkit: the transaction had no answer, it may have been applied")
 
-// Write sends the items as one transaction whose first action is the held check:
-// all of them are written while this lease holds the lock, at the moment the
-// transaction commits, or none is. It is what [Lease.ConditionCheck] is for,
-// without the loop around it.
+// Write sends items in one transaction that starts with [Lease.ConditionCheck]. The items are
+// written only if this lease holds the lock at commit time. Write does not renew the lease. A
+// lease serializes its writes, so they never conflict with the heartbeat.
 //
-// It never collides with the heartbeat, however many goroutines write: the writes of
-// a lease take turns. Conflicts with other writers of the items, throttling and answers
-// that got lost are tried again after 50 ms, doubling up to a second, until ctx or the
-// lease ends. The transaction and its request token stay the same through all tries, so
-// DynamoDB applies it once. Each try is bounded by a third of the time the lease has left,
-// and by five seconds.
+// Write retries conflicts, throttling and lost responses until ctx is canceled or the lease
+// ends. The backoff starts at 50 ms and doubles up to one second. Each attempt is limited to a
+// third of the remaining lease and to five seconds. All attempts share a request token, so
+// DynamoDB applies the transaction at most once. DynamoDB keeps that token for ten minutes, so
+// retries of a lost response stop after nine.
 //
-// The error matches [ErrLeaseLost] when the lease is lost: what is in the items
-// must not be written by this holder any more. After a release it matches
-// [ErrReleased]. Both are [EndedError]s. It matches [ErrUnknownOutcome] when a send had
-// no answer, and what cut it off as well, so ask for this first: the items may have been
-// written, so read before you decide, or make the write one that may be repeated. This
-// comes at the end of ctx or of the lease, or after nine minutes, because DynamoDB
-// forgets a request token after ten. When a condition of the items failed the
-// error is DynamoDB's TransactionCanceledException, with the items' reasons from
-// index 1 on; [WhyCancelled] with check 0 reads it. Nothing was written then, nor
-// after any other error that does not match ErrUnknownOutcome.
+// Check errors in this order:
 //
-// There can be 99 items, none of them on the lock's own key, which would be
-// refused by DynamoDB; both are errors before any request. They must not be
-// changed until Write returns. Without items it checks the lease and writes
-// nothing. A transaction costs twice the write units of its items, and two for
-// the check. Write does not renew the lease.
+//   - [ErrUnknownOutcome]: the items may have been written. Read them to find out, or make the
+//     write idempotent. The error also wraps the reason that retries stopped. After any other
+//     error, nothing was written.
+//   - [ErrLeaseLost] or [ErrReleased], as an [EndedError]: this holder must stop writing.
+//   - TransactionCanceledException: typically, an item's condition failed. The items' reasons
+//     start at index 1. Pass the error to [WhyCancelled] with check 0.
+//
+// Write rejects more than 99 items, or an action on the lock item, before sending a request.
+// With no items, it only checks the lease. Do not modify items until Write returns. A
+// transaction costs twice the write units of its items, plus two for the check.
 func (l *Lease) Write(ctx context.Context, items ...types.TransactWriteItem) error {
 	return l.transact(ctx, transaction{operation: "write under", items: items})
 }
 
-// Transact sends the items as one transaction whose first action renews the
-// lease, with the extension's additions: all of it commits while this lease
-// holds the lock, or nothing does. It never collides with the heartbeat.
+// Transact is like [Lease.Write], but the first action renews the lease and includes the
+// extension's additions. Package singleton uses it for commits and checkpoints. If you only
+// need to protect a write, use Write.
 //
-// While the outcome is unknown, the same transaction is sent again with the same request
-// token, which DynamoDB applies once. A conflict with somebody else's transaction
-// is tried again with a new transaction. Both go on until ctx or the lease ends; then
-// the error matches [ErrUnknownOutcome], or is the conflict.
+// After a lost response, Transact resends the transaction with the same request token. After a
+// conflict, it sends a new transaction. It retries until ctx is canceled or the lease ends.
+// The error then wraps [ErrUnknownOutcome] or the conflict.
 //
-// The error is an [EndedError] when the lease is lost, the extension's own when
-// it refused, and DynamoDB's TransactionCanceledException when one of the items'
-// conditions failed; the items' reasons begin at index 1 there. The items must
-// not be changed until Transact returns.
-//
-// It is made for runners: singleton's commit and checkpoint are extensions that
-// send their writes with it. To only protect a write, use [Lease.Write].
+// If the extension rejects the transaction, Transact returns the extension's error. Other
+// errors, limits and costs are the same as for Write.
 func (l *Lease) Transact(ctx context.Context, items ...types.TransactWriteItem) error {
 	return l.transact(ctx, transaction{operation: "transact on", items: items, renews: true})
 }
@@ -82,27 +70,25 @@ func (l *Lease) Transact(ctx context.Context, items ...types.TransactWriteItem) 
 // transaction is one call of Write or Transact.
 type transaction struct {
 	operation string
-	items     []types.TransactWriteItem // the caller's
-	renews    bool                      // its first action is a renewal, else the held check
-	pending   *pending                  // what it has sent; nil: nothing, or nothing that may still be applied
+	items     []types.TransactWriteItem // the caller's actions
+	renews    bool                      // the first action is a renewal instead of a condition check
+	pending   *pending                  // request to resend, or nil
 }
 
-// pending is a transaction as it is sent: unchanged, with one request token, until it has
-// a definite answer.
+// pending is a transaction request. It is resent unchanged until it has a definite result.
 type pending struct {
 	in         *dynamodb.TransactWriteItemsInput
-	text       []byte        // of the first send; nil until then
-	sent       clock.Instant // first send
-	unanswered bool          // a send of it may have been applied
+	text       []byte        // request body, saved by the first attempt
+	sent       clock.Instant // time of the first attempt
+	unanswered bool          // an attempt may have been applied
 
-	// Of a renewal only.
+	// Set only by Transact.
 	version string
 	w       Write
 }
 
-// requestTokenLife is for how long after its first send a transaction may be sent again.
-// DynamoDB knows its request token for ten minutes, and would apply it a second time after
-// that; a minute is left for a send to arrive.
+// requestTokenLife limits how long a transaction is resent. DynamoDB deduplicates a request
+// token for ten minutes. One minute is reserved for network delay.
 const requestTokenLife = 9 * time.Minute
 
 // retryableError marks a failure after which a transaction is sent again.
@@ -110,8 +96,8 @@ type retryableError struct{ error }
 
 func (e retryableError) Unwrap() error { return e.error }
 
-// transact sends a transaction until it has a definite answer, or until ctx or the
-// lease ends.
+// transact retries a transaction until it has a definite result, ctx is canceled, or the lease
+// ends.
 func (l *Lease) transact(ctx context.Context, tx transaction) error {
 	if err := l.checkItems(tx.operation, tx.items); err != nil {
 		return err
@@ -139,10 +125,10 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 	return l.wrap(tx.operation, err)
 }
 
-// try sends a transaction once, and resolves what the answer means.
+// try makes one attempt and classifies the result.
 func (l *Lease) try(ctx context.Context, tx *transaction) error {
-	// The lease's transactions queue first, so that the heartbeat, which goes straight
-	// to the write slot, waits for one of them at most, however many there are.
+	// Transactions queue before taking the write slot. The heartbeat skips the queue, so it
+	// waits for at most one transaction.
 	if err := l.queue.take(ctx); err != nil {
 		return err
 	}
@@ -152,7 +138,7 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 	}
 	defer l.writeSlot.free()
 	if ctx.Err() != nil {
-		return ctxError(ctx) // a request would not leave this process
+		return ctxError(ctx)
 	}
 	now := l.t.clock.Now()
 	if ended := l.check(now); ended != nil {
@@ -172,26 +158,26 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 	switch {
 	case err == nil:
 		if tx.renews {
-			_ = l.confirm(p.version) // applied, also when the lease has ended since
+			_ = l.confirm(p.version) // the transaction succeeded even if the lease has since ended
 			l.wrote(&p.w, nil)
 		}
 		return nil
 	case refused:
 		return l.resolveCancelled(ctx, tx, cancelled)
 	case noTable(err):
-		// Of the items, or the lock's: then the heartbeat will tell.
+		// If the missing table is the lock table, the heartbeat will end the lease.
 		return fmt.Errorf("a table of the transaction does not exist in this account and Region; the lock is in %q, the items in %s: %w", l.t.table, strings.Join(tables(tx.items), ", "), err)
 	case mayBeApplied(err):
 		p.unanswered = true
 		return retryableError{err}
-	case transient(err): // throttled: refused, and not for good
+	case transient(err): // not applied, for example because of throttling
 		return retryableError{err}
 	default:
 		return err
 	}
 }
 
-// composeTransaction makes what is sent: the lock's own action, and the caller's items.
+// composeTransaction builds the request from the lock's action and the caller's items.
 func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clock.Instant) error {
 	p := &pending{sent: now}
 	var own types.TransactWriteItem
@@ -200,7 +186,7 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clo
 		if versions >= maxCallVersions {
 			return errUnanswered
 		}
-		if versions >= maxCallVersions/2 { // by conflicts, each of which left a version; a renewal takes the place of all
+		if versions >= maxCallVersions/2 { // each conflict adds a version, and a renewal clears them
 			if err := l.renew(ctx); err != nil {
 				return retryableError{err}
 			}
@@ -219,7 +205,7 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clo
 		l.versions.add(p.version, now)
 	} else {
 		own = l.ConditionCheck()
-		// The item in the way says who has the lock now.
+		// The returned item identifies the current holder.
 		own.ConditionCheck.ReturnValuesOnConditionCheckFailure = types.ReturnValuesOnConditionCheckFailureAllOld
 	}
 	p.in = &dynamodb.TransactWriteItemsInput{
@@ -230,26 +216,24 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clo
 	return nil
 }
 
-// send sends a transaction once. A call that is never answered must leave
-// the heartbeat time for its own.
+// send sends a transaction once. Its timeout leaves the heartbeat enough time to renew.
 func (l *Lease) send(ctx context.Context, tx *transaction, now clock.Instant) error {
 	timeout := min(max(l.remaining(now)/3, 20*time.Millisecond), readTimeout)
 	ctx, connecting, cancel := l.t.limit(ctx, timeout)
 	defer cancel()
-	if tx.renews { // else the request is the caller's, with a check in it
+	if tx.renews { // CountRequests excludes Write
 		count(l.requests)
 	}
 	_, err := l.t.client.TransactWriteItems(ctx, tx.pending.in, tx.pending.options)
 	return l.t.timedOut(ctx, connecting, err)
 }
 
-// resolveCancelled decides what a cancelled transaction means: nil, that an earlier send
-// of it was applied; a retryableError, that it is sent again. Any other error is final.
+// resolveCancelled handles a canceled transaction. It returns nil if an earlier attempt
+// succeeded, and a retryableError if the caller should retry. Any other error is final.
 //
-// A transaction with the held check stays pending, since a new one could write the items
-// twice. So does one with a renewal that had a send without an answer, of which a conflict
-// says nothing, until the item shows a newer record version: that is in the way of
-// every copy.
+// Write always keeps its pending request, because a new request could write the items twice.
+// Transact keeps it after a lost response, until a newer record version ensures that delayed
+// copies will fail.
 func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled *types.TransactionCanceledException) error {
 	p := tx.pending
 	if tx.renews && !p.unanswered {
@@ -270,7 +254,7 @@ func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled
 	case err != nil && tx.renews:
 		return err
 	case err != nil:
-		// No other owner or token ever becomes this lease's again.
+		// A failed check is final, because owners and tokens are never reused.
 		return l.end(ReasonTakenOver, fmt.Sprintf("DynamoDB refused the held check; who has the lock could not be read: %v", err), nil)
 	case tx.renews:
 		err = l.resolveRenewal(&p.w, p.version, item, p.unanswered)
@@ -284,15 +268,14 @@ func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled
 		err = errStillHeld
 	}
 	if errors.Is(err, errStillHeld) {
-		return retryableError{err} // another write of the lease came between
+		return retryableError{err} // another write of this lease intervened
 	}
 	return err
 }
 
-// options are those of a request that sends the transaction, again as the bytes of its
-// first send. The SDK writes maps in random order, so a second serialisation differs from
-// the first, and DynamoDB may refuse a request token that comes with another text
-// (IdempotentParameterMismatchException): the outcome would stay unknown for ever.
+// options makes every attempt send the same request body. The SDK serializes maps in random
+// order, and DynamoDB may reject a reused request token with a different body
+// (IdempotentParameterMismatchException). The outcome would then remain unknown.
 func (p *pending) options(o *dynamodb.Options) {
 	httpclient.Once(o)
 	o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {
@@ -302,7 +285,7 @@ func (p *pending) options(o *dynamodb.Options) {
 
 func (p *pending) serialize(ctx context.Context, in middleware.SerializeInput, next middleware.SerializeHandler) (middleware.SerializeOutput, middleware.Metadata, error) {
 	request, ok := in.Request.(*http.Request)
-	if !ok || in.Parameters != p.in { // a client that sends an input of its own
+	if !ok || in.Parameters != p.in { // a client wrapper replaced the input
 		return next.HandleSerialize(ctx, in)
 	}
 	var err error
@@ -317,12 +300,12 @@ func (p *pending) serialize(ctx context.Context, in middleware.SerializeInput, n
 	return next.HandleSerialize(ctx, in)
 }
 
-// MaxTransactItems is how many actions of its own a caller may put into one
-// [Lease.Write] or [Lease.Transact]: DynamoDB takes 100, and one is the lock's.
+// MaxTransactItems is the maximum number of items for [Lease.Write] and [Lease.Transact].
+// DynamoDB allows 100 actions, and the lock uses one.
 const MaxTransactItems = 99
 
-// checkItems refuses before any request what DynamoDB would refuse without
-// saying why: an action of the caller's on the lock's own item.
+// checkItems rejects too many items and actions on the lock item, with clearer errors than
+// DynamoDB's.
 func (l *Lease) checkItems(operation string, items []types.TransactWriteItem) error {
 	if len(items) > MaxTransactItems {
 		return fmt.Errorf("lockkit: %s %q: %d items: expected at most %d beside the lock's own", operation, l.name, len(items), MaxTransactItems)
@@ -341,13 +324,13 @@ func (l *Lease) checkItems(operation string, items []types.TransactWriteItem) er
 	return nil
 }
 
-// sameTable reports whether two names are of one table of this account and
-// Region, which a transaction cannot leave; either may be an ARN.
+// sameTable compares two table names or ARNs. It ignores the account and Region, which are the
+// same throughout a transaction.
 func sameTable(a, b string) bool {
 	return a[strings.LastIndexByte(a, '/')+1:] == b[strings.LastIndexByte(b, '/')+1:]
 }
 
-// tables lists the tables that the items are in, once each.
+// tables returns the distinct table names of items, quoted.
 func tables(items []types.TransactWriteItem) []string {
 	var names []string
 	for _, it := range items {

@@ -8,26 +8,25 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// observation is a held lock as this process saw it, and since when it is unchanged
-// on this process's monotonic clock. The time is taken after the answer that first
-// showed the record version, so the holder, which counts from before it sent the
-// write, always ends first.
+// observation is a lock record and the monotonic time when its version was first seen. That
+// time is taken after the response arrives. The holder measures from before it sent the write,
+// so the lease always expires for the holder first.
 type observation struct {
 	record
 	since time.Duration
 }
 
-// shows reports whether the item still shows what was observed.
+// shows reports whether r has the observed owner and version.
 func (o *observation) shows(r *record) bool { return o.owner == r.owner && o.version == r.version }
 
-// expires is when the lock may be taken over whatever wall clocks say: after a whole
-// lease without a change.
+// expires returns when the record will have been unchanged for a whole lease plus the takeover
+// delay.
 func (o *observation) expires(c *config) time.Duration {
 	return add(add(o.since, o.lease), c.takeoverDelay)
 }
 
-// due is when the lock may be taken over: when it expires, or, where wall clocks may be
-// compared, once the holder is certainly gone by its own word.
+// due returns the earliest time for a takeover. With WithMaxClockSkew, the holder's Until time
+// can make it earlier than expires.
 func (o *observation) due(c *config, now clock.Instant) time.Duration {
 	due := o.expires(c)
 	if c.bounded && o.until != 0 {
@@ -44,8 +43,8 @@ func add(t, d time.Duration) time.Duration {
 	return math.MaxInt64
 }
 
-// onSchedule reports whether the holder's newest write was sent less than half a
-// lease ago by its own stamp and this process's wall clock.
+// onSchedule reports whether the holder's timestamp is less than half a lease old on the local
+// wall clock.
 func (r *record) onSchedule(now clock.Instant) bool {
 	age := now.Wall - r.sent
 	return r.sent != 0 && age >= 0 && age < r.lease/2

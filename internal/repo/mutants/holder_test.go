@@ -63,7 +63,7 @@ func holderMutants() []mutant {
 		}},
 		one("each retry uses a new request token", "transaction.go", "		p.unanswered = true\n", "		p.unanswered, p.in.ClientRequestToken, p.text = true, nil, nil\n"),
 		one("write without a response counts as failed", "transaction.go", "	if err != nil && tx.pending != nil && tx.pending.unanswered {\n", "	if false {\n"),
-		one("a write is not fenced", "transaction.go", "	// The item in the way says", "	*own.ConditionCheck.ConditionExpression += \" OR attribute_exists(#lkf)\"\n	// The item in the way says"),
+		one("a write is not fenced", "transaction.go", "	// The returned item identifies", "	*own.ConditionCheck.ConditionExpression += \" OR attribute_exists(#lkf)\"\n	// The item in the way says"),
 		one("lease ignores the holder's deadline", "lease.go", "	if l.until != 0 {\n", "	if false {\n"),
 	}
 }
