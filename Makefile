@@ -72,7 +72,7 @@ WATCHED := . ./events/bus ./lockkit ./lockkit/dynamotest ./lockkit/fence ./lockk
 	$(addprefix ./internal/,ops/check ops/operator dev/endpoint dev/lambda dev/playground dev/playground/board dev/playground/cloud dev/playground/state deployed/runapi deployed/runtimeapi deployed/wrapper)
 .PHONY: test-race
 test-race: ## run the concurrent tests with the race detector (needs a C compiler)
-	go test -race -skip '^TestSimulation$$|^TestGuaranteeNoMoment|^TestADeadLockIsTakenOver|^TestUnexpectedAttributesAreReadSafely$$|^TestPolicyCosts' $(ARGS) $(WATCHED)
+	go test -race -skip '^TestSimulation$$|^TestGuaranteeNoMoment|^TestTryAcquireTakesOverManyDeadLocks|^TestUnexpectedAttributesAreReadSafely$$|^TestPolicyCosts' $(ARGS) $(WATCHED)
 	go -C integration test -race $(ARGS) ./sqlfence
 
 # go.mod has the minimum versions, which `make test` uses. This target upgrades a copy.

@@ -89,7 +89,7 @@ func (t *LockTable) acquire(ctx context.Context, op Operation, name string, leas
 	if a.got == nil && a.unresolved {
 		a.releaseUnconfirmed(ctx)
 	}
-	benign := err != nil && (refusedByExtension(err) || errors.Is(err, ErrHeld) || ctx.Err() != nil)
+	benign := err != nil && (rejectedByExtension(err) || errors.Is(err, ErrHeld) || ctx.Err() != nil)
 	err = a.wrap(ctx, err)
 	t.traceEnd(ctx, TraceEnd{Operation: op, Lock: name, Err: err, Benign: benign, Lease: a.got})
 	if a.got != nil && a.got.former != nil {
@@ -105,7 +105,7 @@ func (a *acquisition) check() error {
 	err := checkLabel(a.label)
 	if err == nil && !a.until.IsZero() {
 		if left := a.until.Sub(wallTime(a.t.clock.Now().Wall)); left < a.lease {
-			err = fmt.Errorf("Until says that this process is gone at %s, in %s: expected at least one lease, %s", a.until.Format(time.RFC3339Nano), left.Round(time.Millisecond), a.lease)
+			err = fmt.Errorf("invalid Until time %s (in %s): must be at least one lease (%s) away", a.until.Format(time.RFC3339Nano), left.Round(time.Millisecond), a.lease)
 		}
 	}
 	if err != nil {
@@ -184,7 +184,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 		return a.heldError(alive || onSchedule)
 	}
 	if own != nil {
-		return fmt.Errorf("%w: the lock is held by this context's lease with token %d, whose work would have to end first; use that lease (LeaseFromContext), or another context", ErrDeadlock, own.token)
+		return fmt.Errorf("%w: this context already holds the lock with token %d; use LeaseFromContext or a different context", ErrDeadlock, own.token)
 	}
 	due, next := a.seen.due(&a.t.cfg, now), p.next(now)
 	if a.lookEarly != nil {
@@ -230,15 +230,15 @@ func (a *acquisition) read(ctx context.Context) error {
 	}
 }
 
-// maxRefusals limits consecutive rejected writes on a lock that appears available. A few can
+// maxRejections limits consecutive rejected writes on a lock that appears available. A few can
 // result from lost races. More indicate an extension condition that Refuse does not report.
-const maxRefusals = 5
+const maxRejections = 5
 
 // write sends the conditional acquire. It succeeds if the lock is free or, with takeover, if
 // the observed holder has not renewed.
 func (a *acquisition) write(ctx context.Context, takeover bool) error {
-	if a.refusals > maxRefusals {
-		return errors.New("the lock is free, or due to be taken over, and DynamoDB refuses every acquire: this is a mistake of the program, whose Extension adds a condition that its Refuse does not explain")
+	if a.refusals > maxRejections {
+		return errors.New("the lock is available, but DynamoDB rejects every acquire: the Extension's Refuse method must return an error when its condition fails")
 	}
 	version, sent := rand.Text(), a.t.clock.Now()
 	in, err := a.compose(version, sent, takeover)
@@ -264,7 +264,7 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 // refused evaluates the item that failed the write's condition. It returns other errors
 // unchanged.
 func (a *acquisition) refused(ctx context.Context, err error) error {
-	item, refused := refusedBy(err)
+	item, refused := failedCondition(err)
 	if !refused {
 		return err
 	}
@@ -315,8 +315,8 @@ func firstToken(sent clock.Instant) int64 { return sent.Wall.Milliseconds() + 1 
 // written by an earlier attempt of this call, rejected by the extension, held, or free.
 func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	now := a.t.clock.Now().Mono
-	if a.onAnswer != nil {
-		a.onAnswer()
+	if a.onResponse != nil {
+		a.onResponse()
 	}
 	a.item, a.unresolved, a.failure = item, false, nil
 	r, err := a.t.decode(a.name, item)
@@ -331,7 +331,7 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 		return nil
 	}
 	if r.token == math.MaxInt64 {
-		return fmt.Errorf("fencing token %d cannot be raised: use a new lock name, and reset what compares tokens", r.token)
+		return fmt.Errorf("fencing token %d cannot be raised: use a new lock name, and reset the tokens stored in fenced resources", r.token)
 	}
 	if a.ext != nil {
 		if err := a.ext.Refuse(a.newWrite(clock.Instant{}), item); err != nil {
@@ -350,8 +350,8 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 // applied starts the lease after a successful write; old is the previous item. Only its token
 // is validated, because some endpoints return just the key for a new item.
 func (a *acquisition) applied(ctx context.Context, old Item, version string, sent clock.Instant) error {
-	if a.onAnswer != nil {
-		a.onAnswer()
+	if a.onResponse != nil {
+		a.onResponse()
 	}
 	token := firstToken(sent)
 	if v, there := old[AttrFence]; there {
@@ -396,7 +396,7 @@ func (a *acquisition) answered(ctx context.Context, answer middleware.Metadata, 
 		a.onDate(date)
 		a.onDate = nil
 	}
-	if _, refused := refusedBy(err); err == nil || refused || ctx.Err() != nil && canceled(err) && !errors.Is(err, errNoConnection) {
+	if _, refused := failedCondition(err); err == nil || refused || ctx.Err() != nil && canceled(err) && !errors.Is(err, errNoConnection) {
 		return
 	}
 	a.failure = err

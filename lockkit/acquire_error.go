@@ -25,9 +25,9 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 		if a.item != nil && a.seen.held() { // without an item, seen comes from the cache
 			err = a.describeHolder(err)
 		} else if a.unresolved && a.failure == nil {
-			err = fmt.Errorf("%w before DynamoDB answered", err)
+			err = fmt.Errorf("%w before DynamoDB responded", err)
 		}
-		err = afterLastTry(err, a.failure)
+		err = withLastAttempt(err, a.failure)
 	}
 	return a.t.failed("acquire", a.name, err)
 }

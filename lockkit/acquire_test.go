@@ -16,11 +16,11 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-func TestRequestsOfAFreeLock(t *testing.T) {
+func TestFreeLockCostsOneWritePerOperation(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		locks := w.process()
-		for range 2 { // a new item, and one that a release left
+		for range 2 { // a new item, then a released one
 			w.db.ResetRequests()
 			l := w.acquire(locks)
 			if got := w.counts(); got != (counts{writes: 1}) {
@@ -72,12 +72,12 @@ func TestTryAcquire(t *testing.T) {
 			t.Errorf("%q does not name lock, table and holder", err)
 		}
 		w.crash(l)
-		time.Sleep(lease / 2) // the version seen is the newest from here on
+		time.Sleep(lease / 2) // the version does not change after this
 		if _, err := other.TryAcquire(t.Context(), name, lease); !errors.Is(err, lockkit.ErrHeld) {
 			t.Fatalf("got %v, want held", err)
 		}
 		time.Sleep(lease / 2)
-		// A process that comes for the first time has seen nothing.
+		// A new process has no cached observation, so it cannot take over.
 		if _, err := w.process().TryAcquire(t.Context(), name, lease); !errors.Is(err, lockkit.ErrHeld) {
 			t.Fatalf("newcomer got %v, want held", err)
 		}
@@ -106,7 +106,7 @@ func TestAcquireWaitsForARelease(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		w.release(l)
 		if waited := elapsed(wait); waited > lease/3+time.Second {
-			t.Errorf("took a released lock after %s, want the next look", waited)
+			t.Errorf("took a released lock after %s, want the next poll", waited)
 		}
 		if _, ok := next.Takeover(); ok {
 			t.Error("a released lock counts as taken over")
@@ -115,9 +115,8 @@ func TestAcquireWaitsForARelease(t *testing.T) {
 	})
 }
 
-// A dead holder's lock may be released before its lease is over: by the holder, when
-// the work has stopped after the loss, or by an operator. A waiter sees that soon, also
-// shortly before it would take over.
+// The holder or an operator can release a lock after renewals have stopped. A waiter must
+// notice promptly, even shortly before the takeover is due.
 func TestAcquireSeesTheReleaseOfADeadHolder(t *testing.T) {
 	for _, long := range []time.Duration{lease, 5 * time.Minute, time.Hour, lockkit.MaxLease} {
 		t.Run(long.String(), func(t *testing.T) {
@@ -139,9 +138,9 @@ func TestAcquireSeesTheReleaseOfADeadHolder(t *testing.T) {
 	}
 }
 
-// What a process remembers of a holder is no takeover once others have had the
-// lock since, also where the answer that would have told is lost.
-func TestAHolderSeenLongAgoIsNotTakenOverByALostAnswer(t *testing.T) {
+// If other processes held the lock after the cached holder, the acquire is not a takeover.
+// This must be true even if the response is lost.
+func TestAcquireIgnoresStaleCachedHolderAfterLostResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l, p := w.acquire(w.process()), w.process()
@@ -159,7 +158,7 @@ func TestAHolderSeenLongAgoIsNotTakenOverByALostAnswer(t *testing.T) {
 	})
 }
 
-func TestAcquireEndsWithItsContext(t *testing.T) {
+func TestAcquireReturnsOnCancel(t *testing.T) {
 	cause := errors.New("shutting down")
 	for _, c := range []struct {
 		name  string
@@ -211,10 +210,10 @@ func TestContextBoundsTheWaitOnly(t *testing.T) {
 		cancel()
 		time.Sleep(5*lease + time.Second)
 		if err := l.Err(); err != nil {
-			t.Errorf("the end of the acquire's ctx ended the lease: %v", err)
+			t.Errorf("canceling the acquire's context ended the lease: %v", err)
 		}
 		if err := l.Release(ctx); err != nil {
-			t.Errorf("release under an ended ctx: %v", err)
+			t.Errorf("release with a canceled context: %v", err)
 		}
 		if st, _ := w.process().State(t.Context(), name); st.Held {
 			t.Error("still held")
@@ -260,7 +259,7 @@ func TestFiftyContendersOneWins(t *testing.T) {
 				}
 				all.Wait()
 				if most != 1 || len(tokens) != 50 {
-					t.Errorf("%d held at once, %d in all", most, len(tokens))
+					t.Errorf("%d concurrent holders, %d in total", most, len(tokens))
 				}
 				for i := 1; i < len(tokens); i++ {
 					if tokens[i] != tokens[i-1]+1 {
@@ -272,7 +271,7 @@ func TestFiftyContendersOneWins(t *testing.T) {
 	}
 }
 
-func TestTheItemsLeaseCounts(t *testing.T) {
+func TestTakeoverUsesStoredLeaseDuration(t *testing.T) {
 	for _, item := range []time.Duration{3 * time.Second, 90 * time.Second} {
 		t.Run(item.String(), func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -298,7 +297,7 @@ func TestKeepTrying(t *testing.T) {
 				t := w.t
 				stop := w.db.Inject(locktest.Fault{Kind: kind, Count: -1})
 				if _, err := w.process().Acquire(t.Context(), name, lease); !lockkit.IsTransient(err) {
-					t.Fatalf("without the option: %v, want a failure that may pass", err)
+					t.Fatalf("without the option: %v, want a transient error", err)
 				}
 				stop()
 				_ = w.db.Delete(table, key())
@@ -316,17 +315,16 @@ func TestKeepTrying(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1})
 		if _, err := w.process().Acquire(w.t.Context(), name, lease, lockkit.KeepTrying()); err == nil || lockkit.IsTransient(err) {
-			w.t.Errorf("an error that stays: %v", err)
+			w.t.Errorf("permanent error: %v", err)
 		}
 	})
 }
 
-// Whoever is called because nothing runs must read what was in the way, not only
-// that time is up.
+// The error must show the underlying failure as well as the timeout.
 func TestKeepTryingNamesTheLastFailure(t *testing.T) {
 	for text, fault := range map[string]locktest.Fault{
 		"ProvisionedThroughputExceeded":     {Kind: locktest.FaultThrottle},
-		"no answer in time":                 {Kind: locktest.FaultBlackHole},
+		"request timed out":                 {Kind: locktest.FaultBlackHole},
 		"the security token is expired":     {Kind: locktest.FaultError, Code: "ExpiredTokenException", Message: "the security token is expired"},
 		"the token of the role has expired": {Kind: locktest.FaultError, Code: "ExpiredToken", Message: "the token of the role has expired"},
 		"InternalServerError":               {Kind: locktest.FaultFailBefore},
@@ -341,13 +339,13 @@ func TestKeepTryingNamesTheLastFailure(t *testing.T) {
 					ctx, cancel := context.WithTimeout(t.Context(), limit)
 					_, err := w.process().Acquire(ctx, name, lease, lockkit.KeepTrying())
 					cancel()
-					if !errors.Is(err, context.DeadlineExceeded) || !lockkit.IsTransient(err) || !strings.Contains(err.Error(), "; the last try: ") || !strings.Contains(err.Error(), text) {
-						t.Errorf("%v, want the end of ctx and %q", err, text)
+					if !errors.Is(err, context.DeadlineExceeded) || !lockkit.IsTransient(err) || !strings.Contains(err.Error(), "; last attempt: ") || !strings.Contains(err.Error(), text) {
+						t.Errorf("got %v, want DeadlineExceeded and %q", err, text)
 					}
 				}
 				stop()
 
-				// A failure that an answer has followed is over.
+				// A later response clears the failure.
 				l := w.acquire(w.process())
 				defer w.release(l)
 				stop = w.db.Inject(fault)
@@ -355,15 +353,15 @@ func TestKeepTryingNamesTheLastFailure(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 				defer cancel()
 				_, err := w.process().Acquire(ctx, name, lease, lockkit.KeepTrying())
-				if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "the last try") || !strings.Contains(err.Error(), "last seen held") {
-					t.Errorf("the holder was seen since: %v", err)
+				if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "last attempt") || !strings.Contains(err.Error(), "last seen held") {
+					t.Errorf("got %v, want the holder and no earlier failure", err)
 				}
 			})
 		})
 	}
 }
 
-func TestAnAcquireWithoutAnAnswerNamesNoHolder(t *testing.T) {
+func TestAcquireWithoutResponseReportsNoHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		w.acquire(w.process())
@@ -375,20 +373,19 @@ func TestAnAcquireWithoutAnAnswerNamesNoHolder(t *testing.T) {
 		defer cancel()
 		_, err := locks.Acquire(ctx, name, lease, lockkit.KeepTrying())
 		if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "last seen held") {
-			t.Errorf("an acquire that nobody answered says %v", err)
+			t.Errorf("got %v, want DeadlineExceeded without a holder", err)
 		}
 		stop()
 		w.db.Inject(locktest.Fault{Count: -1, Kind: locktest.FaultBlackHole})
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := w.process().Acquire(ctx, name, lease); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "before DynamoDB answered") {
-			t.Errorf("an acquire whose only request was cut off says %v", err)
+		if _, err := w.process().Acquire(ctx, name, lease); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "before DynamoDB responded") {
+			t.Errorf("got %v, want an error about the missing response", err)
 		}
 	})
 }
 
-// keyAsImage is an endpoint that answers the write of a new item with the item's key, where
-// DynamoDB has no image.
+// keyAsImage returns the key as the old image of a new item. DynamoDB returns no image.
 type keyAsImage struct{ *dynamodb.Client }
 
 func (c keyAsImage) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
@@ -399,7 +396,7 @@ func (c keyAsImage) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput
 	return out, err
 }
 
-func TestANewLockWhoseKeyIsReturnedIsALock(t *testing.T) {
+func TestAcquireAcceptsKeyOnlyOldImage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		locks, err := lockkit.New(keyAsImage{w.client}, table)
 		if err != nil {

@@ -12,9 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// Wherever a caller's ctx finds an acquire, it returns soon, and what it may have
-// got is given back.
-func TestACancelLeavesNoLock(t *testing.T) {
+// An acquire that is canceled at any point returns promptly and leaves the lock free.
+func TestCancelDuringAcquireReleasesLock(t *testing.T) {
 	lost := locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Count: 4}
 	late := locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDelayAnswer, Wait: 2 * time.Second}
 	for _, c := range []struct {
@@ -24,9 +23,9 @@ func TestACancelLeavesNoLock(t *testing.T) {
 		opts   []lockkit.AcquireOption
 	}{
 		{"in a request that was applied", []locktest.Fault{late}, time.Second, nil},
-		{"in the pause before it is sent again", []locktest.Fault{lost}, 20 * time.Millisecond, nil},
-		{"in the pause of one that keeps trying", []locktest.Fault{lost}, time.Second, []lockkit.AcquireOption{lockkit.KeepTrying()}},
-		{"in the read of one that keeps trying", []locktest.Fault{lost, {Operation: "GetItem", Kind: locktest.FaultBlackHole}}, 1500 * time.Millisecond, []lockkit.AcquireOption{lockkit.KeepTrying()}},
+		{"during backoff", []locktest.Fault{lost}, 20 * time.Millisecond, nil},
+		{"during KeepTrying backoff", []locktest.Fault{lost}, time.Second, []lockkit.AcquireOption{lockkit.KeepTrying()}},
+		{"during a KeepTrying read", []locktest.Fault{lost, {Operation: "GetItem", Kind: locktest.FaultBlackHole}}, 1500 * time.Millisecond, []lockkit.AcquireOption{lockkit.KeepTrying()}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -44,16 +43,14 @@ func TestACancelLeavesNoLock(t *testing.T) {
 					t.Errorf("returned %v", err)
 				}
 				if st, err := w.process().State(t.Context(), name); err != nil || !st.Exists || st.Held {
-					t.Errorf("the lock is %+v, %v, want one that was taken and given back", st, err)
+					t.Errorf("the lock is %+v, %v, want a released lock", st, err)
 				}
 			})
 		})
 	}
 }
 
-// An acquire that gives up because no answer came gives back what it may have got,
-// too.
-func TestAnAcquireWithoutAnswersLeavesNoLock(t *testing.T) {
+func TestAcquireReleasesLockAfterLostResponses(t *testing.T) {
 	for _, fault := range []locktest.Fault{
 		{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Count: 4},
 		{Operation: "UpdateItem", Kind: locktest.FaultDelayAnswer, Wait: 2 * lease, Count: -1},
@@ -63,25 +60,24 @@ func TestAnAcquireWithoutAnswersLeavesNoLock(t *testing.T) {
 				t := w.t
 				stop := w.db.Inject(fault)
 				if _, err := w.process().Acquire(t.Context(), name, lease); err == nil || !lockkit.IsTransient(err) {
-					t.Fatalf("got %v, want a failure that may pass", err)
+					t.Fatalf("got %v, want a transient error", err)
 				}
 				stop()
 				if st, err := w.process().State(t.Context(), name); err != nil || !st.Exists || st.Held {
-					t.Errorf("the lock is %+v, %v, want one that was taken and given back", st, err)
+					t.Errorf("the lock is %+v, %v, want a released lock", st, err)
 				}
 			})
 		})
 	}
 }
 
-// deaf is a client of the user's own, which loses an answer and says so in its own
-// words.
-type deaf struct {
+// failingClient is a client wrapper that replaces a response with a custom error.
+type failingClient struct {
 	*dynamodb.Client
 	lost bool
 }
 
-func (d *deaf) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
+func (d *failingClient) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	out, err := d.Client.UpdateItem(ctx, in, o...)
 	if !d.lost {
 		d.lost = true
@@ -90,25 +86,24 @@ func (d *deaf) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o .
 	return out, err
 }
 
-// So does one that ends with an error that only its client knows.
-func TestAnAcquireThatItsClientFailsLeavesNoLock(t *testing.T) {
+func TestAcquireReleasesLockAfterCustomClientError(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		locks, err := lockkit.New(&deaf{Client: w.client}, table)
+		locks, err := lockkit.New(&failingClient{Client: w.client}, table)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if _, err := locks.Acquire(t.Context(), name, lease); err == nil {
-			t.Fatal("the error of the client is lost")
+			t.Fatal("got nil, want the client's error")
 		}
 		if st, err := w.process().State(t.Context(), name); err != nil || !st.Exists || st.Held {
-			t.Errorf("the lock is %+v, %v, want one that was taken and given back", st, err)
+			t.Errorf("the lock is %+v, %v, want a released lock", st, err)
 		}
 	})
 }
 
-// One that has seen since what became of its write has nothing to give back.
-func TestAHeldLockIsNotGivenBack(t *testing.T) {
+// If a retry shows another holder, the acquire does not need to send a release.
+func TestAcquireSkipsCleanupOfHeldLock(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		w.plant(holder("other", "v", "7"))
@@ -117,13 +112,12 @@ func TestAHeldLockIsNotGivenBack(t *testing.T) {
 			t.Errorf("got %v, want held", err)
 		}
 		if got := w.counts(); got != (counts{refused: 2}) {
-			t.Errorf("%+v, want the write and the try that tells", got)
+			t.Errorf("got %+v, want one write and one retry", got)
 		}
 	})
 }
 
-// A process of an election stops as fast.
-func TestACancelledElectionLeavesNoLock(t *testing.T) {
+func TestCanceledElectionReleasesLock(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		fault locktest.Fault
@@ -131,7 +125,7 @@ func TestACancelledElectionLeavesNoLock(t *testing.T) {
 	}{
 		{"before the call", locktest.Fault{}, 0},
 		{"in its first request", locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDelayAnswer, Wait: 10 * time.Second}, time.Second},
-		{"in the pause of an outage", locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1}, 5 * time.Second},
+		{"during outage backoff", locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1}, 5 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -161,9 +155,8 @@ func TestACancelledElectionLeavesNoLock(t *testing.T) {
 	}
 }
 
-// One goroutine's release ends the wait of another in the same process, and
-// neither holds up the other.
-func TestAReleaseWhileAnotherGoroutineWaits(t *testing.T) {
+// A release and a waiting acquire in the same process do not block each other.
+func TestReleaseWithConcurrentWaiter(t *testing.T) {
 	const long = 60 * time.Second
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -193,9 +186,8 @@ func TestAReleaseWhileAnotherGoroutineWaits(t *testing.T) {
 	})
 }
 
-// A call that waits for the lease's write slot returns with its ctx, and a release gets
-// whatever hangs there out of the way.
-func TestAWaitForTheWriteSlotEndsWithItsContext(t *testing.T) {
+// Calls that are queued behind a hung transaction return when their contexts are canceled.
+func TestWriteSlotWaitHonorsContext(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -215,23 +207,23 @@ func TestAWaitForTheWriteSlotEndsWithItsContext(t *testing.T) {
 		}
 		stop()
 		if d := elapsed(wait); d > 100*time.Millisecond {
-			t.Errorf("the hung transaction went on for %s", d)
+			t.Errorf("the hung transaction ran for %s", d)
 		}
 		w.release(l)
 	})
 }
 
-func TestWorkDoesNotWaitForItself(t *testing.T) {
+func TestAcquireDetectsDeadlock(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		began := time.Now()
 		err := w.process().RunAsLeader(t.Context(), name, lease, func(ctx context.Context) error {
-			other := w.process() // in the same process, perhaps of another package
+			other := w.process() // a second LockTable in the same process
 			inner, err := other.Acquire(ctx, "another lock", lease)
 			if err != nil {
 				return err
 			}
-			defer w.release(inner) //nolint:contextcheck // it goes by the test's
+			defer w.release(inner) //nolint:contextcheck // release uses the test's context
 			nested, cancel := inner.Context(ctx)
 			defer cancel()
 			if _, err := other.Acquire(nested, name, lease); !errors.Is(err, lockkit.ErrDeadlock) || errors.Is(err, lockkit.ErrHeld) || lockkit.IsTransient(err) {
@@ -252,8 +244,8 @@ func TestWorkDoesNotWaitForItself(t *testing.T) {
 	})
 }
 
-// Whoever waits for the end of a lease that is over, or is not the context's, waits.
-func TestACodeThatOutlivesItsTermMayWait(t *testing.T) {
+// Acquire reports a deadlock only if the context carries a live lease on the lock.
+func TestAcquireWaitsIfContextLeaseHasEnded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		l := w.acquire(w.process())
 		ctx, cancel := l.Context(context.WithoutCancel(w.t.Context()))

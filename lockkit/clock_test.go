@@ -10,9 +10,9 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// A process at a breakpoint renews nothing. Whoever waits for its lock takes that for no
-// silence, and the lease goes on when it is let go.
-func TestADebuggerHoldsALease(t *testing.T) {
+// Time spent at a breakpoint does not count against the lease, for the holder or for
+// contenders.
+func TestLeaseSurvivesDebuggerPause(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "standstill")
 	t.Setenv(clock.PauseFile, file)
 	inWorld(t, func(w *world) {
@@ -34,7 +34,7 @@ func TestADebuggerHoldsALease(t *testing.T) {
 		time.Sleep(3 * lease)
 		letThrough()
 		if err := l.Err(); err != nil {
-			t.Errorf("let go, before anybody has noticed: %v", err)
+			t.Errorf("immediately after resuming: %v", err)
 		}
 		record(clock.Pauses{Past: time.Since(held)})
 		time.Sleep(lease / 2)
@@ -42,10 +42,10 @@ func TestADebuggerHoldsALease(t *testing.T) {
 			t.Errorf("half a lease later: %v", err)
 		}
 		if err, is := errors.AsType[*lockkit.HeldError](<-waiting); !is || !err.Alive {
-			t.Errorf("whoever waited: %v, expected that the holder lives", err)
+			t.Errorf("waiter got %v, want a live holder", err)
 		}
 
-		// What was held does not add to a silence that is real.
+		// The earlier pause does not affect the takeover after a real crash.
 		w.crash(l)
 		began := time.Now()
 		next := w.acquire(w.process())

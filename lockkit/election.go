@@ -74,7 +74,7 @@ func AcquireWith(opts ...AcquireOption) LeaderOption {
 func (t *LockTable) RunAsLeader(ctx context.Context, name string, lease time.Duration, work func(context.Context) error, opts ...LeaderOption) error {
 	err := errors.Join(checkName(name), checkLease(name, lease))
 	if work == nil {
-		err = errors.Join(err, errors.New("the work is nil: pass the function that the leader runs"))
+		err = errors.Join(err, errors.New("work is nil: pass the leader's handler"))
 	}
 	if err != nil {
 		return &ElectionError{Lock: name, Table: t.table, Err: err}
@@ -131,7 +131,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 		if o.keepTrying {
 			pause = min(pause, time.Second)
 		}
-		o.keepTrying, o.onAnswer = false, answered
+		o.keepTrying, o.onResponse = false, answered
 	}
 	for {
 		l, err := e.t.Acquire(ctx, e.name, e.lease, append(e.acquire, returnFailures)...)

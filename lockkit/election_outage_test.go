@@ -18,19 +18,19 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// A client that can never send a request would stand by for as long as nobody looks.
-func TestAnElectionEndsAtAWrongConfiguration(t *testing.T) {
+// Retrying with a misconfigured client would leave the process on standby forever.
+func TestElectionFailsOnInvalidClientConfig(t *testing.T) {
 	known := credentials.NewStaticCredentialsProvider("key", "secret", "")
 	for name, o := range map[string]dynamodb.Options{
 		"no Region":              {Credentials: known},
-		"a Region that is none":  {Region: "eu west!", Credentials: known},
+		"invalid Region":         {Region: "eu west!", Credentials: known},
 		"a URL with a space":     {Region: "eu-west-1", Credentials: known, BaseEndpoint: aws.String("http://local host")},
 		"a URL without a scheme": {Region: "eu-west-1", Credentials: known, BaseEndpoint: aws.String("localhost:8000")},
 		"a URL without a host":   {Region: "eu-west-1", Credentials: known, BaseEndpoint: aws.String("http://")},
-		"a URL of another kind":  {Region: "eu-west-1", Credentials: known, BaseEndpoint: aws.String("ftp://localhost")},
-		"a URL nobody can read":  {Region: "eu-west-1", Credentials: known, BaseEndpoint: aws.String("http://%zz")},
-		"a port that is none":    {Region: "eu-west-1", Credentials: known, BaseEndpoint: aws.String("http://localhost:port")},
-		"half of credentials":    {Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("key", "", "")},
+		"unsupported scheme":     {Region: "eu-west-1", Credentials: known, BaseEndpoint: aws.String("ftp://localhost")},
+		"malformed URL":          {Region: "eu-west-1", Credentials: known, BaseEndpoint: aws.String("http://%zz")},
+		"invalid port":           {Region: "eu-west-1", Credentials: known, BaseEndpoint: aws.String("http://localhost:port")},
+		"missing secret key":     {Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("key", "", "")},
 		"empty credentials":      {Region: "eu-west-1", Credentials: credentials.NewStaticCredentialsProvider("", "", "")},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -47,14 +47,14 @@ func TestAnElectionEndsAtAWrongConfiguration(t *testing.T) {
 				defer cancel()
 				err = locks.RunAsLeader(ctx, "lock", time.Minute, func(context.Context) error { return nil })
 				if _, ended := errors.AsType[*lockkit.ElectionError](err); !ended || lockkit.IsTransient(err) {
-					t.Errorf("got %v, want an ElectionError that does not pass", err)
+					t.Errorf("got %v, want a permanent ElectionError", err)
 				}
 			})
 		})
 	}
 }
 
-// lateCredentials are there at the third time of asking.
+// lateCredentials succeeds on the third call.
 type lateCredentials struct{ asked int }
 
 func (c *lateCredentials) Retrieve(context.Context) (aws.Credentials, error) {
@@ -64,7 +64,7 @@ func (c *lateCredentials) Retrieve(context.Context) (aws.Credentials, error) {
 	return aws.Credentials{AccessKeyID: "key", SecretAccessKey: "secret"}, nil
 }
 
-func TestAnElectionWaitsForCredentials(t *testing.T) {
+func TestElectionWaitsForCredentials(t *testing.T) {
 	inWorld(t, func(w *world) {
 		client := w.db.Client(func(o *dynamodb.Options) { o.Credentials = new(lateCredentials) })
 		locks, err := lockkit.New(client, table)
@@ -78,20 +78,19 @@ func TestAnElectionWaitsForCredentials(t *testing.T) {
 	})
 }
 
-// neverThere are credentials that somebody has yet to provide.
-type neverThere struct{}
+// missingCredentials is a credentials provider that always fails.
+type missingCredentials struct{}
 
-func (neverThere) Retrieve(context.Context) (aws.Credentials, error) {
+func (missingCredentials) Retrieve(context.Context) (aws.Credentials, error) {
 	return aws.Credentials{}, errors.New("no role is attached")
 }
 
-// What may pass is told at once, and again while it lasts, also where the acquires were
-// to keep trying by themselves.
-func TestAnElectionNamesAnOutageAgain(t *testing.T) {
+// A transient error is logged immediately and then periodically, even with KeepTrying.
+func TestElectionLogsOutagePeriodically(t *testing.T) {
 	for _, opts := range [][]lockkit.AcquireOption{nil, {lockkit.KeepTrying()}} {
 		inWorld(t, func(w *world) {
 			var log logged
-			client := w.db.Client(func(o *dynamodb.Options) { o.Credentials = neverThere{} })
+			client := w.db.Client(func(o *dynamodb.Options) { o.Credentials = missingCredentials{} })
 			locks, err := lockkit.New(client, table, lockkit.WithLogger(log.logger()))
 			if err != nil {
 				w.t.Fatal(err)

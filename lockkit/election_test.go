@@ -15,7 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// terms notes the hooks of an election.
+// terms records an election's callbacks.
 type terms struct {
 	mu    sync.Mutex
 	lines []string
@@ -40,7 +40,7 @@ func (x *terms) hooks() []lockkit.LeaderOption {
 	}
 }
 
-func TestATermEnds(t *testing.T) {
+func TestTermEndReasons(t *testing.T) {
 	errWork := errors.New("bad item")
 	release := func(ctx context.Context) error {
 		l, err := lockkit.LeaseFromContext(ctx)
@@ -55,12 +55,12 @@ func TestATermEnds(t *testing.T) {
 		want error
 		end  string
 	}{
-		{"the work returns", func(context.Context, func()) error { return nil }, nil, "work_returned"},
-		{"the work fails", func(context.Context, func()) error { return errWork }, errWork, "work_failed"},
-		{"the work releases its lease", func(ctx context.Context, _ func()) error { return release(ctx) }, nil, "work_returned"},
-		{"the work fails and releases its lease", func(ctx context.Context, _ func()) error { _ = release(ctx); return errWork }, errWork, "work_failed"},
+		{"handler returns", func(context.Context, func()) error { return nil }, nil, "work_returned"},
+		{"handler fails", func(context.Context, func()) error { return errWork }, errWork, "work_failed"},
+		{"handler releases its lease", func(ctx context.Context, _ func()) error { return release(ctx) }, nil, "work_returned"},
+		{"handler fails and releases its lease", func(ctx context.Context, _ func()) error { _ = release(ctx); return errWork }, errWork, "work_failed"},
 		{"the caller cancels", func(ctx context.Context, cancel func()) error { cancel(); <-ctx.Done(); return nil }, context.Canceled, "cancelled"},
-		{"the caller cancels and the work fails", func(ctx context.Context, cancel func()) error { cancel(); <-ctx.Done(); return errWork }, context.Canceled, "cancelled"},
+		{"the caller cancels and the handler fails", func(ctx context.Context, cancel func()) error { cancel(); <-ctx.Done(); return errWork }, context.Canceled, "cancelled"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -71,7 +71,7 @@ func TestATermEnds(t *testing.T) {
 				err := w.process().RunAsLeader(ctx, name, lease, func(ctx context.Context) error {
 					seen.note("work")
 					if _, held := w.item()["owner"]; !held {
-						t.Error("works without the lock")
+						t.Error("the handler ran without the lock")
 					}
 					return c.work(ctx, cancel)
 				}, seen.hooks()...)
@@ -89,7 +89,7 @@ func TestATermEnds(t *testing.T) {
 	}
 }
 
-func TestALostLeaseStartsAnotherTerm(t *testing.T) {
+func TestLostLeaseStartsNewTerm(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		var seen terms
@@ -105,7 +105,7 @@ func TestALostLeaseStartsAnotherTerm(t *testing.T) {
 			}
 			time.Sleep(2 * lease) // slow to stop: the election waits for it
 			seen.note("stopped")
-			return errors.New("after the loss, nobody hears it")
+			return errors.New("ignored after the loss")
 		}, seen.hooks()...)
 		if err != nil {
 			t.Error(err)
@@ -116,7 +116,7 @@ func TestALostLeaseStartsAnotherTerm(t *testing.T) {
 	})
 }
 
-func TestAPanicReleasesAndPropagates(t *testing.T) {
+func TestHandlerPanicReleasesLockAndPropagates(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		var seen terms
@@ -137,8 +137,7 @@ func TestAPanicReleasesAndPropagates(t *testing.T) {
 	})
 }
 
-// A hook is the caller's code as much as the work is.
-func TestAPanicOfAHookReleasesToo(t *testing.T) {
+func TestCallbackPanicReleasesLock(t *testing.T) {
 	boom := func() { panic("boom") }
 	for when, hook := range map[string]lockkit.LeaderOption{
 		"leading":     lockkit.OnLeading(func(*lockkit.Lease) { boom() }),
@@ -163,9 +162,8 @@ func TestAPanicOfAHookReleasesToo(t *testing.T) {
 	}
 }
 
-// A term that ends shortly before the caller's deadline is released as one that ends
-// after it.
-func TestATermThatEndsBeforeTheDeadlineIsReleased(t *testing.T) {
+// An imminent deadline must not interrupt the release.
+func TestElectionReleasesLockNearDeadline(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDelay, Wait: 25 * time.Millisecond, Count: -1})
@@ -204,26 +202,26 @@ func TestElectionErrors(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				err = locks.RunAsLeader(t.Context(), name, lease, func(context.Context) error { t.Error("the work ran"); return nil })
+				err = locks.RunAsLeader(t.Context(), name, lease, func(context.Context) error { t.Error("the handler ran"); return nil })
 				e, ok := errors.AsType[*lockkit.ElectionError](err)
 				if !ok || e.Lock != name || e.Table != c.table {
-					t.Fatalf("got %v, want an error of the election", err)
+					t.Fatalf("got %v, want an ElectionError", err)
 				}
 				if c.want != nil && !errors.As(err, c.want) {
-					t.Errorf("%v does not hold its cause", err)
+					t.Errorf("%v does not wrap its cause", err)
 				}
 			})
 		})
 	}
 	inWorld(t, func(w *world) {
-		if err := w.process().RunAsLeader(w.t.Context(), name, time.Millisecond, nil); err == nil || !strings.Contains(err.Error(), "1ms") || !strings.Contains(err.Error(), "the work is nil") {
-			w.t.Errorf("a lease of 1ms, and no work: %v", err)
+		if err := w.process().RunAsLeader(w.t.Context(), name, time.Millisecond, nil); err == nil || !strings.Contains(err.Error(), "1ms") || !strings.Contains(err.Error(), "work is nil") {
+			w.t.Errorf("1ms lease and nil handler: %v", err)
 		}
 	})
 }
 
-// An outage is ridden out with a try every third of a lease, and logged once.
-func TestElectionRidesOutAnOutage(t *testing.T) {
+// The election retries every third of the lease and logs the outage once.
+func TestElectionRetriesThroughOutage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		var log logged
@@ -244,8 +242,7 @@ func TestElectionRidesOutAnOutage(t *testing.T) {
 	})
 }
 
-// A standby that is told to give up on a live leader is no standby in trouble.
-func TestALiveLeaderIsNoOutage(t *testing.T) {
+func TestElectionDoesNotLogHeldLockAsOutage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -257,13 +254,12 @@ func TestALiveLeaderIsNoOutage(t *testing.T) {
 			t.Error(err)
 		}
 		if got := log.ids(); !slices.Equal(got, []int64{45, 46}) {
-			t.Errorf("logged %v, want that it led and nothing else", got)
+			t.Errorf("logged %v, want only leadership events", got)
 		}
 	})
 }
 
-// With a long lease too, a passing error costs seconds.
-func TestAPassingErrorKeepsNobodyFromLeadingForLong(t *testing.T) {
+func TestElectionRetriesPromptlyWithLongLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		stop := w.db.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1})
@@ -274,13 +270,13 @@ func TestAPassingErrorKeepsNobodyFromLeadingForLong(t *testing.T) {
 			}
 		})
 		if d > 15*time.Second {
-			t.Errorf("led after %s, of an outage of 5s", d)
+			t.Errorf("became leader after %s; the outage lasted 5s", d)
 		}
 	})
 }
 
-// A standby of ten minutes is as quick as one of ten seconds.
-func TestStandbyTakesARelease(t *testing.T) {
+// A long wait does not make a standby slower to notice a release.
+func TestStandbyAcquiresReleasedLock(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -300,7 +296,6 @@ func TestStandbyTakesARelease(t *testing.T) {
 	})
 }
 
-// The work of a leader is handed a context only, and finds the lease of its term there.
 func TestLeaseFromContext(t *testing.T) {
 	inWorld(t, func(w *world) {
 		if l, err := lockkit.LeaseFromContext(t.Context()); !errors.Is(err, lockkit.ErrNoLease) || l != nil {
@@ -316,7 +311,7 @@ func TestLeaseFromContext(t *testing.T) {
 		err := w.process().RunAsLeader(ctx, "leader", lease, func(ctx context.Context) error {
 			l, err := lockkit.LeaseFromContext(ctx)
 			if err != nil || l != term || l.Token() == 0 {
-				t.Errorf("the leader's work finds %v, %v, and its term has %v", l, err, term)
+				t.Errorf("LeaseFromContext = %v, %v; want %v", l, err, term)
 			}
 			return err
 		}, lockkit.OnLeading(func(l *lockkit.Lease) { term = l }))
@@ -370,8 +365,8 @@ func TestGuaranteeLeaderLockOutlastsWork(t *testing.T) {
 			}
 			return o.Value
 		}
-		// The work ignores the end of its context for three leases, at the caller's
-		// cancel and at its own end alike.
+		// The handler runs for three leases and ignores its context. The lock must stay held
+		// whether or not the caller cancels.
 		for _, cancelled := range []bool{true, false} {
 			ctx, cancel := context.WithCancel(t.Context())
 			err := w.process().RunAsLeader(ctx, name, lease, func(context.Context) error {
@@ -381,7 +376,7 @@ func TestGuaranteeLeaderLockOutlastsWork(t *testing.T) {
 				}
 				time.Sleep(3 * lease)
 				if mine == "" || owner() != mine {
-					t.Errorf("the lock of a running work went from %q to %q", mine, owner())
+					t.Errorf("the owner changed from %q to %q while the handler ran", mine, owner())
 				}
 				return nil
 			})
@@ -390,7 +385,7 @@ func TestGuaranteeLeaderLockOutlastsWork(t *testing.T) {
 				t.Errorf("cancelled %t: returned %v, owner %q", cancelled, err, owner())
 			}
 		}
-		// Every try of the acquire is applied, and its answer comes after the lease.
+		// The acquire succeeds, but its responses are lost until the lease has expired.
 		stop := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Wait: 2500 * time.Millisecond, Count: 3})
 		defer stop()
 		began := time.Now()

@@ -76,7 +76,7 @@ type NotALockError struct {
 
 // Error names the lock, the table and what is wrong with the item.
 func (e *NotALockError) Error() string {
-	return fmt.Sprintf("lockkit: the item at the key of lock %q in table %q is not a lock: %s; choose another lock name, or move that item away", e.Lock, e.Table, e.Why)
+	return fmt.Sprintf("lockkit: the item at the key of lock %q in table %q is not a lock: %s; choose another lock name, or move the item", e.Lock, e.Table, e.Why)
 }
 
 // Is matches [ErrNotALock].
@@ -212,9 +212,9 @@ func mayBeApplied(err error) bool {
 	return sent || canceled
 }
 
-// refusedBy reports whether err is a failed condition, and returns the item that failed it.
+// failedCondition reports whether err is a failed condition, and returns the item that failed it.
 // The item is empty if it does not exist or the endpoint does not return it.
-func refusedBy(err error) (item Item, refused bool) {
+func failedCondition(err error) (item Item, refused bool) {
 	if failed, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
 		return failed.Item, true
 	}
@@ -231,12 +231,12 @@ func (t *LockTable) failed(operation, lock string, err error) error {
 	return fmt.Errorf("lockkit: %s %q in table %q: %w", operation, lock, t.table, err)
 }
 
-// afterLastTry appends the last attempt's failure, if any, to err.
-func afterLastTry(err, failure error) error {
+// withLastAttempt appends the last attempt's failure, if any, to err.
+func withLastAttempt(err, failure error) error {
 	if failure == nil {
 		return err
 	}
-	return fmt.Errorf("%w; the last try: %w", err, failure)
+	return fmt.Errorf("%w; last attempt: %w", err, failure)
 }
 
 // Cancellation classifies why DynamoDB canceled a transaction. A canceled transaction writes

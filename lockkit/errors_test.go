@@ -76,7 +76,7 @@ func TestCancellationsHaveNames(t *testing.T) {
 	}
 }
 
-// The held check may stand anywhere in a transaction of the caller's own.
+// The lease condition check can be at any index in the caller's transaction.
 func TestWhyCancelledAtTheEndpoint(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t

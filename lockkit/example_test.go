@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// exampleTable stands for the table and the client of your service.
+// exampleTable returns a client for an in-memory table. Use your own client and table instead.
 func exampleTable(ctx context.Context) *dynamodb.Client {
 	client := locktest.New().Client()
 	if err := locktest.CreateTable(ctx, client, "shop", "pk", "sk"); err != nil {
@@ -33,7 +33,7 @@ func ExampleLockTable_Acquire() {
 	if err != nil {
 		panic(err)
 	}
-	work, cancel := lease.Context(ctx) // ends when the lease is lost
+	work, cancel := lease.Context(ctx) // canceled if the lease is lost
 	defer cancel()
 	fmt.Println("working:", work.Err() == nil)
 
@@ -46,8 +46,8 @@ func ExampleLockTable_Acquire() {
 	// afterwards: true
 }
 
-// A process that runs once and ends gives up on a holder that lives, and takes
-// over from one that stays silent for a whole lease.
+// A short-lived process gives up if the holder is alive. It takes over if the holder does not
+// renew for a whole lease.
 func ExampleGiveUpWhenAlive() {
 	ctx := context.Background()
 	client := exampleTable(ctx)
@@ -61,12 +61,12 @@ func ExampleGiveUpWhenAlive() {
 	other, _ := lockkit.New(client, "shop")
 	_, err = other.Acquire(ctx, "nightly-report", time.Second, lockkit.GiveUpWhenAlive())
 	if held, ok := errors.AsType[*lockkit.HeldError](err); ok && held.Alive {
-		fmt.Println("it runs already, on", held.Holder)
+		fmt.Println("already running on", held.Holder)
 	}
-	// Output: it runs already, on report-7d4f
+	// Output: already running on report-7d4f
 }
 
-// The held check goes into the same transaction as the writes it protects.
+// Put the condition check in the same transaction as the writes it protects.
 func ExampleLease_ConditionCheck() {
 	ctx := context.Background()
 	client := exampleTable(ctx)
@@ -89,14 +89,14 @@ func ExampleLease_ConditionCheck() {
 	fmt.Println("while held:", closeOrder("1"))
 	_ = lease.Release(ctx)
 	_, refused := errors.AsType[*types.TransactionCanceledException](closeOrder("2"))
-	fmt.Println("afterwards refused:", refused)
+	fmt.Println("rejected afterwards:", refused)
 	// Output:
 	// while held: <nil>
-	// afterwards refused: true
+	// rejected afterwards: true
 }
 
-// Write does the same in one call, sends again what may pass, and says in its
-// error what became of the items.
+// Write adds the condition check and retries transient errors. Its error shows whether the
+// items were written.
 func ExampleLease_Write() {
 	ctx := context.Background()
 	locks, _ := lockkit.New(exampleTable(ctx), "shop")
@@ -117,11 +117,11 @@ func ExampleLease_Write() {
 		case err == nil:
 			fmt.Println(id, "written")
 		case errors.Is(err, lockkit.ErrUnknownOutcome):
-			fmt.Println(id, "is to be looked up")
+			fmt.Println(id, "may have been written")
 		case errors.Is(err, lockkit.ErrLeaseLost), errors.Is(err, lockkit.ErrReleased):
 			fmt.Println(id, "not written: no lease")
 		case lockkit.WhyCancelled(err, 0) == lockkit.CancelledByCondition:
-			fmt.Println(id, "was there already")
+			fmt.Println(id, "already exists")
 		default:
 			fmt.Println(id, "failed:", err)
 		}
@@ -132,13 +132,12 @@ func ExampleLease_Write() {
 	place("2")
 	// Output:
 	// 1 written
-	// 1 was there already
+	// 1 already exists
 	// 2 not written: no lease
 }
 
-// A service leads for as long as it runs. An error of the election is one that
-// somebody has to mend, a missing table here, so it pauses and contends again. An
-// error of the work stops it.
+// This service exits if its handler fails. After an ElectionError, here a missing table, it
+// waits for an operator to fix the cause and contends again.
 func ExampleLockTable_RunAsLeader() {
 	ctx, client := context.Background(), locktest.New().Client()
 	locks, err := lockkit.New(client, "shop")
@@ -151,9 +150,9 @@ func ExampleLockTable_RunAsLeader() {
 			return err
 		}
 		fmt.Println("leading, with a token for each write:", lease.Token() > 0)
-		return errors.New("no orders can be read")
+		return errors.New("cannot read orders")
 	}
-	pause := func() { // a minute and the end of ctx, in a service
+	pause := func() { // a real service would wait a minute, or until ctx is canceled
 		if err := locktest.CreateTable(ctx, client, "shop", "pk", "sk"); err != nil {
 			panic(err)
 		}
@@ -161,7 +160,7 @@ func ExampleLockTable_RunAsLeader() {
 	for {
 		err := locks.RunAsLeader(ctx, "order-sweeper", 30*time.Second, work)
 		if election, ok := errors.AsType[*lockkit.ElectionError](err); ok {
-			fmt.Println("no election on", election.Lock)
+			fmt.Println("election failed for", election.Lock)
 			pause()
 			continue
 		}
@@ -169,9 +168,9 @@ func ExampleLockTable_RunAsLeader() {
 		break
 	}
 	// Output:
-	// no election on order-sweeper
+	// election failed for order-sweeper
 	// leading, with a token for each write: true
-	// stopped: no orders can be read
+	// stopped: cannot read orders
 }
 
 func ExampleLockTable_State() {

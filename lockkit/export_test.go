@@ -8,7 +8,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// Clock is the seam of a process's time as the simulation fills it.
+// Clock lets the simulation control a process's time.
 type Clock struct {
 	Now       func() (mono, wall time.Time)
 	AfterFunc func(time.Duration, func()) Timer
@@ -19,7 +19,7 @@ type Clock struct {
 // Timer is what a Clock's AfterFunc returns.
 type Timer = clock.Timer
 
-// SetClock gives a LockTable that nobody uses yet another clock.
+// SetClock replaces the clock. Call it before using the LockTable.
 func SetClock(t *LockTable, c Clock) {
 	t.clock, t.random = simulatedClock{Clock: clock.System(), sim: c}, c.Random
 }
@@ -38,8 +38,8 @@ func (c simulatedClock) AfterFunc(d time.Duration, f func()) Timer { return c.si
 
 func (c simulatedClock) Sleep(ctx context.Context, d time.Duration) bool { return c.sim.Sleep(ctx, d) }
 
-// Believes reports what Err would say now, without ending a lease whose time is
-// over: an observer that is no part of the process must not change what it sees.
+// Believes reports whether Err would return nil. Unlike Err, it never expires the lease, so it
+// cannot affect the simulation.
 func Believes(l *Lease) bool {
 	now := l.t.clock.Now()
 	l.mu.Lock()
@@ -47,14 +47,14 @@ func Believes(l *Lease) bool {
 	return l.ended == nil && l.left(now) > 0
 }
 
-// See makes a LockTable see a held lock as a try would, so much later than it is.
+// See caches an observation of a held lock at the time now+after.
 func See(t *LockTable, name, holder string, lease, after time.Duration) {
 	now := t.clock.Now().Mono + after
 	r := record{owner: rand.Text(), version: rand.Text(), holder: holder, token: now.Milliseconds(), lease: lease}
 	t.cache.observe(name, lease, &r, &observation{}, now)
 }
 
-// Remembers reports whether a LockTable still knows when it first saw a lock as it is.
+// Remembers reports whether the lock is in the observation cache.
 func Remembers(t *LockTable, name string) bool { return t.cache.entries[name].owner != "" }
 
 // SetRandom replaces the source of poll jitter.

@@ -138,7 +138,7 @@ type extensionError struct{ err error }
 func (e *extensionError) Error() string { return e.err.Error() }
 func (e *extensionError) Unwrap() error { return e.err }
 
-func refusedByExtension(err error) bool {
+func rejectedByExtension(err error) bool {
 	_, ok := errors.AsType[*extensionError](err)
 	return ok
 }
@@ -148,12 +148,12 @@ func refusedByExtension(err error) bool {
 func (a Addition) check() error {
 	for alias, name := range a.Names {
 		if !strings.HasPrefix(alias, "#") || strings.HasPrefix(alias, "#lk") {
-			return fmt.Errorf("lockkit: extension names attribute %q by alias %q: expected \"#\" and a name that does not begin with \"lk\"", name, alias)
+			return fmt.Errorf("lockkit: invalid extension alias %q for attribute %q: must start with \"#\" but not \"#lk\"", alias, name)
 		}
 	}
 	for alias := range a.Values {
 		if !strings.HasPrefix(alias, ":") || strings.HasPrefix(alias, ":lk") {
-			return fmt.Errorf("lockkit: extension uses the placeholder %q: expected \":\" and a name that does not begin with \"lk\"", alias)
+			return fmt.Errorf("lockkit: invalid extension placeholder %q: must start with \":\" but not \":lk\"", alias)
 		}
 	}
 	return nil

@@ -15,12 +15,12 @@ import (
 
 var errDone, errPending = errors.New("tick is done"), errors.New("a tick is pending")
 
-// ticker is a small runner: it refuses an acquire for a tick that is done, marks
-// the tick in its release, and does not release while another one is pending.
+// ticker is a minimal job extension. It rejects an acquire for a completed tick, records the
+// tick on release, and rejects a release while another tick is pending.
 type ticker struct {
 	lockkit.NoExtension
 	tick    string
-	calls   []string // the verbs it was handed results of
+	calls   []string // verbs passed to Wrote
 	images  []lockkit.Item
 	refused int
 }
@@ -76,7 +76,7 @@ func (e *ticker) Landed(w lockkit.Write, item lockkit.Item) bool {
 	return ok && owner.Value == w.Owner
 }
 
-func TestExtensionRidesOnTheLeasesWrites(t *testing.T) {
+func TestExtensionAddsNoRequests(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		e := &ticker{tick: "100"}
@@ -90,32 +90,32 @@ func TestExtensionRidesOnTheLeasesWrites(t *testing.T) {
 			t.Errorf("%+v and %d counted, want 3 writes in all", got, sent.Load())
 		}
 		if got := strings.Join(e.calls, " "); got != "acquire renew release" {
-			t.Errorf("handed the results of %s", got)
+			t.Errorf("Wrote was called for %s", got)
 		}
 		if e.images[0] != nil {
 			t.Error("the acquire of a new item has an image")
 		}
 		if _, ok := e.images[1][lockkit.AttrRun]; !ok {
-			t.Error("the renewal's image is not the item after it")
+			t.Error("the renewal did not return the updated item")
 		}
 		if got := attributes(w.item()); got != "_type fence pk prev rvn sk tick" {
 			t.Errorf("the item has %s", got)
 		}
 
-		// The same tick again: one refused write says so.
+		// Detecting a duplicate tick costs one rejected write.
 		w.db.ResetRequests()
 		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.Extend(&ticker{tick: "100"}))
 		if !errors.Is(err, errDone) || !strings.Contains(err.Error(), name) {
-			t.Errorf("got %v, want the extension's refusal with the lock's name", err)
+			t.Errorf("got %v, want the extension's error with the lock's name", err)
 		}
 		if got := w.counts(); got != (counts{refused: 1}) {
-			t.Errorf("%+v, want 1 refused write", got)
+			t.Errorf("%+v, want 1 rejected write", got)
 		}
 	})
 }
 
-// What the extension refuses comes before "held", and is asked at every look.
-func TestExtensionRefusesAtALook(t *testing.T) {
+// Refuse is called on every poll, and its error takes precedence over ErrHeld.
+func TestExtensionRejectsDuringPoll(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		first := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "200"}))
@@ -138,18 +138,18 @@ func TestExtensionRefusesAtALook(t *testing.T) {
 	})
 }
 
-func TestReleaseRefusedByTheExtensionGoesOn(t *testing.T) {
+func TestLeaseContinuesAfterExtensionRejectsRelease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "300"}))
 		w.plant(with(w.item(), lockkit.AttrPending, n("301")))
 		if err := l.Release(t.Context()); !errors.Is(err, errPending) {
-			t.Fatalf("got %v, want the extension's refusal", err)
+			t.Fatalf("got %v, want the extension's error", err)
 		}
 		if err := l.Err(); err != nil {
 			t.Fatalf("the lease ended: %v", err)
 		}
-		time.Sleep(4*lease + time.Second) // its heartbeat goes on
+		time.Sleep(4*lease + time.Second) // the heartbeat continues
 		if err := l.Err(); err != nil {
 			t.Fatal(err)
 		}
@@ -160,12 +160,12 @@ func TestReleaseRefusedByTheExtensionGoesOn(t *testing.T) {
 	})
 }
 
-func TestReleaseWithAnExtensionAndALostAnswer(t *testing.T) {
+func TestExtensionReleaseWithLostResponse(t *testing.T) {
 	for _, quick := range []bool{false, true} {
 		inWorld(t, func(w *world) {
 			l := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "400"}))
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
-			if quick { // a successor is there before the second try
+			if quick { // a successor acquires the lock before the retry
 				wait := background(func() {
 					time.Sleep(time.Millisecond)
 					next := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "401"}))
@@ -179,28 +179,28 @@ func TestReleaseWithAnExtensionAndALostAnswer(t *testing.T) {
 	}
 }
 
-func TestAcquireWithAnExtensionAndALostAnswer(t *testing.T) {
+func TestExtensionAcquireWithLostResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
 		e := &ticker{tick: "500"}
 		l := w.acquire(w.process(), lockkit.Extend(e))
 		if owner := e.images[0]["owner"].(*types.AttributeValueMemberS).Value; owner != l.Owner() {
-			t.Errorf("handed an image of owner %s, want this acquire's", owner)
+			t.Errorf("Wrote got owner %s, want the lease's owner", owner)
 		}
 		w.release(l)
 	})
 }
 
-// rude adds something that must not be, or cannot be explained.
-type rude struct {
+// fixedExtension returns a fixed Addition and never reports a failed condition.
+type fixedExtension struct {
 	lockkit.NoExtension
 	add lockkit.Addition
 }
 
-func (e rude) Add(lockkit.Write) lockkit.Addition { return e.add }
+func (e fixedExtension) Add(lockkit.Write) lockkit.Addition { return e.add }
 
-func TestExtensionMistakesAreNamed(t *testing.T) {
+func TestInvalidExtensionErrors(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		add  lockkit.Addition
@@ -216,8 +216,8 @@ func TestExtensionMistakesAreNamed(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				_, err := w.process().Acquire(t.Context(), name, lease, lockkit.Extend(rude{add: c.add}))
-				_, tryErr := w.process().TryAcquire(t.Context(), name, lease, lockkit.Extend(rude{add: c.add}))
+				_, err := w.process().Acquire(t.Context(), name, lease, lockkit.Extend(fixedExtension{add: c.add}))
+				_, tryErr := w.process().TryAcquire(t.Context(), name, lease, lockkit.Extend(fixedExtension{add: c.add}))
 				for _, err := range []error{err, tryErr} {
 					if err == nil || !strings.Contains(err.Error(), c.want) {
 						t.Errorf("got %v, want an error with %s", err, c.want)
@@ -228,15 +228,14 @@ func TestExtensionMistakesAreNamed(t *testing.T) {
 	}
 }
 
-// A takeover that is due and refused without a reason is not sent for ever.
-func TestATakeoverThatTheExtensionDoesNotExplain(t *testing.T) {
+func TestTakeoverStopsAfterUnexplainedRejections(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		w.plant(holder("dead", "v", "7"))
 		unmet := lockkit.Addition{Condition: "attribute_exists(#a)", Names: map[string]string{"#a": "a"}}
-		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.Extend(rude{add: unmet}))
+		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.Extend(fixedExtension{add: unmet}))
 		if err == nil || !strings.Contains(err.Error(), "Refuse") {
-			t.Errorf("got %v, want an error with what to do", err)
+			t.Errorf("got %v, want an error with a remedy", err)
 		}
 		if got := w.counts(); got.refused > 6 {
 			t.Errorf("%+v, want a few tries", got)
@@ -244,21 +243,21 @@ func TestATakeoverThatTheExtensionDoesNotExplain(t *testing.T) {
 	})
 }
 
-// remembering keeps what each write of a lease was shown.
-type remembering struct {
+// seenRecorder records Write.Seen for each verb.
+type seenRecorder struct {
 	lockkit.NoExtension
 	seen map[lockkit.Verb]lockkit.Item
 }
 
-func (e *remembering) Add(w lockkit.Write) lockkit.Addition {
+func (e *seenRecorder) Add(w lockkit.Write) lockkit.Addition {
 	e.seen[w.Verb] = w.Seen
 	return lockkit.Addition{}
 }
 
-func TestEachWriteOfALeaseIsShownTheNewestItem(t *testing.T) {
+func TestExtensionSeesLatestItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.release(w.acquire(w.process()))
-		e := &remembering{seen: map[lockkit.Verb]lockkit.Item{}}
+		e := &seenRecorder{seen: map[lockkit.Verb]lockkit.Item{}}
 		l := w.acquire(w.process(), lockkit.Extend(e))
 		if err := l.Transact(w.t.Context()); err != nil {
 			w.t.Fatal(err)

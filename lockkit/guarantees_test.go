@@ -62,9 +62,8 @@ func TestGuaranteeTokensSurviveDeletion(t *testing.T) {
 	})
 }
 
-// A holder that runs is told before a contender may have the lock, whether its
-// requests fail at once, hang, or lose their answers, and however far the wall
-// clock stands off.
+// The holder's lease ends before a takeover, whether its requests fail, hang or lose their
+// responses.
 func TestGuaranteeHolderStopsFirst(t *testing.T) {
 	for _, kind := range []locktest.FaultKind{locktest.FaultFailBefore, locktest.FaultBlackHole, locktest.FaultDropAnswer, locktest.FaultThrottle} {
 		t.Run(kind.String(), func(t *testing.T) {
@@ -85,12 +84,12 @@ func TestGuaranteeHolderStopsFirst(t *testing.T) {
 				wait()
 				waitNext()
 				if !lost.Before(taken) {
-					t.Errorf("lost at %s, taken over at %s after the cut", lost.Sub(cut), taken.Sub(cut))
+					t.Errorf("lost %s and taken over %s after the outage began", lost.Sub(cut), taken.Sub(cut))
 				}
-				// A lost answer is an applied renewal, so the holder's item looks alive
-				// for longer than the holder itself does.
+				// A renewal with a lost response still updates the item, so it delays the takeover but
+				// not the loss signal.
 				if d := lost.Sub(cut); d > lease {
-					t.Errorf("the loss was signalled %s after the cut, want within a lease", d)
+					t.Errorf("the loss signal came %s after the outage began, want within one lease", d)
 				}
 				ended, ok := errors.AsType[*lockkit.EndedError](l.Err())
 				if !ok || ended.Reason != lockkit.ReasonExpired || ended.Err == nil {
@@ -102,7 +101,7 @@ func TestGuaranteeHolderStopsFirst(t *testing.T) {
 	}
 }
 
-func TestLossSignalComesTheMarginBeforeTheEnd(t *testing.T) {
+func TestLossSignalHonorsSafetyMargin(t *testing.T) {
 	for _, c := range []struct {
 		margin float64
 		at     time.Duration
@@ -122,14 +121,14 @@ func TestGuaranteeLosingIsFinal(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		// The renewal is applied, and its answer comes after the lease.
+		// The renewal succeeds, but its response arrives after the lease has expired.
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDelayAnswer, Wait: 2 * lease, Count: -1})
 		<-l.Done()
 		w.db.ResetRequests()
 		time.Sleep(3*lease + time.Second)
 		first := l.Err()
 		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) || !errors.Is(err, first) {
-			t.Errorf("renewed to %v, want %v", err, first)
+			t.Errorf("Renew returned %v, want %v", err, first)
 		}
 		if len(w.db.Requests()) != 0 {
 			t.Errorf("%d requests for a lost lease", len(w.db.Requests()))
@@ -137,10 +136,10 @@ func TestGuaranteeLosingIsFinal(t *testing.T) {
 	})
 }
 
-func TestLateAnswerOfAnAcquire(t *testing.T) {
+func TestAcquireWithLateResponseReturnsEndedLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		// Every try is applied; no answer comes in time but the last's.
+		// The write succeeds, but only the last attempt gets a response.
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Wait: 2500 * time.Millisecond, Count: 3})
 		l, err := w.process().Acquire(t.Context(), name, 2*time.Second)
 		if err != nil {
@@ -161,12 +160,12 @@ func TestLateAnswerOfAnAcquire(t *testing.T) {
 		}
 		w.release(l)
 		if st, _ := w.process().State(t.Context(), name); st.Held {
-			t.Error("the lock was not given back")
+			t.Error("the lock was not released")
 		}
 	})
 }
 
-// write is a user's write in one transaction with the held check.
+// write sends a transaction that includes the lease condition check.
 func (w *world) write(l *lockkit.Lease, value string) error {
 	_, err := w.client.TransactWriteItems(w.t.Context(), &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{
 		l.ConditionCheck(),
@@ -175,7 +174,7 @@ func (w *world) write(l *lockkit.Lease, value string) error {
 	return err
 }
 
-func TestGuaranteeHeldCheckRefusesStale(t *testing.T) {
+func TestGuaranteeConditionCheckRejectsStaleWrite(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		stale := w.acquire(w.process())
@@ -187,20 +186,20 @@ func TestGuaranteeHeldCheckRefusesStale(t *testing.T) {
 		if err := w.write(next, "second"); err != nil {
 			t.Fatal(err)
 		}
-		refusedBy := func(l *lockkit.Lease, when string) {
+		failedCondition := func(l *lockkit.Lease, when string) {
 			cancelled, ok := errors.AsType[*types.TransactionCanceledException](w.write(l, "stale"))
 			if !ok || aws.ToString(cancelled.CancellationReasons[0].Code) != "ConditionalCheckFailed" {
-				t.Errorf("%s: a stale write was not refused by the held check", when)
+				t.Errorf("%s: the condition check did not reject a stale write", when)
 			}
 		}
-		refusedBy(stale, "taken over")
+		failedCondition(stale, "taken over")
 		w.release(next)
-		refusedBy(next, "released")
-		refusedBy(stale, "free")
+		failedCondition(next, "released")
+		failedCondition(stale, "free")
 		if err := w.db.Delete(table, key()); err != nil {
 			t.Fatal(err)
 		}
-		refusedBy(next, "deleted")
+		failedCondition(next, "deleted")
 		got := w.db.Item(table, map[string]types.AttributeValue{"pk": s("report"), "sk": s("report")})
 		if v := got["v"].(*types.AttributeValueMemberS).Value; v != "second" {
 			t.Errorf("the table holds %q", v)
@@ -215,7 +214,7 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 		var next *lockkit.Lease
 		wait := background(func() { next = w.acquire(w.process()) })
 		time.Sleep(10 * lease)
-		last := time.Now() // a renewal is due, and sent, at this moment
+		last := time.Now() // a renewal is sent now
 		time.Sleep(time.Millisecond)
 		w.crash(l)
 		w.db.ResetRequests()
@@ -224,14 +223,14 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 			t.Errorf("taken over %.3f leases after the last renewal, want 1.00 to 1.08", part)
 		}
 		if got := w.counts(); got.refused != 0 || got.reads > 4 {
-			t.Errorf("the waiter took %+v, want no refused write and at most 4 reads", got)
+			t.Errorf("the waiter took %+v, want no rejected write and at most 4 reads", got)
 		}
 		if former, ok := next.Takeover(); !ok || former.Holder != "pod-1" || former.Token != l.Token() || former.Owner != l.Owner() || former.Lease != lease {
 			t.Errorf("taken over from %+v", former)
 		}
 		w.release(next)
 
-		// A newcomer, who finds it dead.
+		// A new contender arrives after the holder has died.
 		dead := w.acquire(w.process())
 		w.crash(dead)
 		time.Sleep(2*lease + time.Second)
@@ -248,7 +247,8 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 }
 
 func TestGuaranteeForeignItemIsLeftAlone(t *testing.T) {
-	// The refusals are in TestNotALock; here the item turns foreign under a holder.
+	// Replace the item while the lock is held. TestNotALock covers invalid items at acquire
+	// time.
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -272,7 +272,7 @@ func TestGuaranteeReleaseSparesSuccessor(t *testing.T) {
 		back := w.crash(l)
 		next := w.acquire(w.process())
 		before := w.item()
-		// The old holder is back, and its release reaches the table.
+		// The old holder reconnects and sends its release.
 		back()
 		if err := l.Release(t.Context()); err == nil {
 			t.Error("a late release reports success")
@@ -285,12 +285,12 @@ func TestGuaranteeReleaseSparesSuccessor(t *testing.T) {
 	})
 }
 
-func TestGuaranteeLateRenewalBringsNothingBack(t *testing.T) {
+func TestGuaranteeLateRenewalRestoresNoVersion(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
 		version := func() string { return w.item()["rvn"].(*types.AttributeValueMemberS).Value }
-		// The first renewal is lost on its way and arrives after the third.
+		// The first renewal is delayed until after the third.
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultLate, Wait: 2 * lease / 3})
 		time.Sleep(lease + time.Second)
 		seen := map[string]bool{}
@@ -302,7 +302,7 @@ func TestGuaranteeLateRenewalBringsNothingBack(t *testing.T) {
 			}
 		}
 		if len(seen) <= 10 {
-			t.Error("a record version came back")
+			t.Error("an old record version was restored")
 		}
 		if err := l.Err(); err != nil {
 			t.Error(err)
@@ -323,7 +323,7 @@ func TestGuaranteeLateRenewalBringsNothingBack(t *testing.T) {
 	})
 }
 
-func TestGuaranteeLostAnswerIsNoLostLock(t *testing.T) {
+func TestGuaranteeLostResponseKeepsLock(t *testing.T) {
 	lost := locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer}
 	t.Run("acquire", func(t *testing.T) {
 		inWorld(t, func(w *world) {
@@ -334,7 +334,7 @@ func TestGuaranteeLostAnswerIsNoLostLock(t *testing.T) {
 				t.Errorf("token %d, %v", l.Token(), l.Err())
 			}
 			if got := w.counts(); got != (counts{writes: 1, refused: 1}) {
-				t.Errorf("%+v, want the write and the try that met it", got)
+				t.Errorf("got %+v, want one write and one rejected retry", got)
 			}
 			w.release(l)
 		})
@@ -374,7 +374,7 @@ func TestGuaranteeLostAnswerIsNoLostLock(t *testing.T) {
 			}
 		})
 	})
-	t.Run("release, and somebody was quick", func(t *testing.T) {
+	t.Run("release with an immediate successor", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
 			l := w.acquire(w.process())

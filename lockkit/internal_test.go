@@ -9,8 +9,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// watched is one contender that watches a holder in a model of time: renewals
-// land latency after they were sent, answers arrive as long after that.
+// watched models a contender that polls one holder. Requests and responses each take latency
+// to arrive.
 type watched struct {
 	rng     *rand.Rand
 	lease   time.Duration
@@ -21,8 +21,7 @@ type watched struct {
 
 const epoch = 1_800_000_000 * time.Second
 
-// landings returns when the holder's renewals are sent and land, the last of
-// them the n-th.
+// landings returns the send and arrival times of the holder's renewals, up to the nth.
 func (w watched) landings(n int) (sent, landed []time.Duration) {
 	for k := range n {
 		at := time.Duration(k) * w.lease / 3
@@ -32,7 +31,7 @@ func (w watched) landings(n int) (sent, landed []time.Duration) {
 	return sent, landed
 }
 
-// show is what a look at a moment finds.
+// show returns the record that a poll sees at the given time.
 func (w watched) show(sent, landed []time.Duration, at time.Duration) record {
 	newest := 0
 	for k := range landed {
@@ -47,9 +46,8 @@ func (w watched) show(sent, landed []time.Duration, at time.Duration) record {
 	return r
 }
 
-// takeover runs a contender from a moment on, against a holder that dies after
-// its n-th renewal, and returns when it may take over, counted from the send of
-// that renewal, and the reads it took from there.
+// takeover models a holder that dies after its nth renewal. It returns the time and the number
+// of reads between that renewal and the takeover.
 func (w watched) takeover(n int, from time.Duration) (time.Duration, int) {
 	sent, landed := w.landings(n)
 	p := newPolling(0, w.rng.Float64)
@@ -74,8 +72,7 @@ func (w watched) takeover(n int, from time.Duration) (time.Duration, int) {
 	}
 }
 
-// alive returns how long a contender waits for a live holder's sign of life, and
-// how many reads that takes.
+// alive returns the time and the number of reads needed to observe a renewal.
 func (w watched) alive(from time.Duration) (time.Duration, int) {
 	sent, landed := w.landings(60)
 	p := newPolling(0, w.rng.Float64)
@@ -97,10 +94,9 @@ func summary(x []float64) figures {
 	return figures{x[len(x)/2], x[len(x)-1]}
 }
 
-// TestLookingAtTheRightMoment holds the waits and reads of a contender to what
-// the looks are for, in a model without requests: takeover little more than a
-// lease after the last renewal, and a sign of life soon, at few reads.
-func TestLookingAtTheRightMoment(t *testing.T) {
+// With few reads, a contender detects a live holder promptly and replaces a dead one in just
+// over one lease. The test uses a model and sends no requests.
+func TestPollingLatencyAndReads(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	for _, c := range []struct {
@@ -135,12 +131,12 @@ func TestLookingAtTheRightMoment(t *testing.T) {
 					alive, lifeReads = append(alive, float64(d)/float64(lease)), max(lifeReads, n)
 				}
 				to, al := summary(takeover), summary(alive)
-				t.Logf("takeover median %.3f max %.3f, at most %d reads; sign of life median %.3f max %.3f, at most %d reads", to.median, to.max, reads, al.median, al.max, lifeReads)
+				t.Logf("takeover median %.3f max %.3f, at most %d reads; liveness median %.3f max %.3f, at most %d reads", to.median, to.max, reads, al.median, al.max, lifeReads)
 				if to.median > c.takeover.median || to.max > c.takeover.max || reads > c.takeoverReads {
 					t.Errorf("takeover: want median ≤ %.3f, max ≤ %.3f, at most %d reads", c.takeover.median, c.takeover.max, c.takeoverReads)
 				}
 				if al.median > c.alive.median || al.max > c.alive.max || lifeReads > c.lifeRead {
-					t.Errorf("sign of life: want median ≤ %.3f, max ≤ %.3f, at most %d reads", c.alive.median, c.alive.max, c.lifeRead)
+					t.Errorf("liveness: want median ≤ %.3f, max ≤ %.3f, at most %d reads", c.alive.median, c.alive.max, c.lifeRead)
 				}
 			})
 		}
@@ -161,15 +157,15 @@ func TestVersions(t *testing.T) {
 	if sent, _ := c.sent("c"); sent.Mono != 2*time.Second {
 		t.Errorf("c was sent at %s", sent.Mono)
 	}
-	c.confirm("x") // unknown: nothing
+	c.confirm("x") // an unknown version is ignored
 	c.confirm("d")
 	if len(c) != 1 || c[0].id != "d" {
 		t.Errorf("%+v", c)
 	}
 }
 
-// A machine that was suspended has a monotonic clock that stood still; one whose
-// clock was set has a wall clock that jumped. Either ends a lease.
+// Suspension stops the monotonic clock, and the wall clock can jump. The lease uses whichever
+// clock has advanced more.
 func TestEitherClockEndsALease(t *testing.T) {
 	const lease = 10 * time.Second
 	for _, c := range []struct {

@@ -107,7 +107,7 @@ func (r *record) read(item Item) (name, expected string) {
 	if !owned {
 		return "", ""
 	}
-	const text = "a string that is not empty, since the lock has an owner"
+	const text = "a non-empty string, since the lock has an owner"
 	if r.owner, _ = attribute.Text(item[AttrOwner]); r.owner == "" {
 		return AttrOwner, text
 	}

@@ -26,7 +26,7 @@ func attributes(item map[string]types.AttributeValue) string {
 	return strings.Join(names, " ")
 }
 
-// The form of the item is what other clients and older items rely on.
+// The item format must stay compatible with other clients and existing items.
 func TestWireForm(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -57,7 +57,7 @@ func TestWireForm(t *testing.T) {
 	})
 }
 
-// What others put on the item stays; what describes a former holder goes.
+// Attributes of other writers are preserved. The previous holder's attributes are removed.
 func TestForeignAttributesStay(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -91,11 +91,11 @@ func TestForeignAttributesStay(t *testing.T) {
 func TestTokensAreExact(t *testing.T) {
 	for _, c := range []struct {
 		stored string
-		want   int64 // 0: refused
+		want   int64 // 0 if the token is rejected
 	}{
 		{"9007199254740992", 9007199254740993},
 		{"9007199254740993", 9007199254740994},
-		{"9223372036854775805", 9223372036854775806}, // the largest but one
+		{"9223372036854775805", 9223372036854775806}, // MaxInt64 - 1
 		{"9223372036854775806", 9223372036854775807},
 		{"9223372036854775807", 0},
 		{"9223372036854775808", 0},
@@ -122,7 +122,7 @@ func TestTokensAreExact(t *testing.T) {
 					t.Errorf("token %d, stored %s, want %d", l.Token(), got, c.want)
 				}
 				if err := w.write(l, "x"); err != nil {
-					t.Errorf("held check: %v", err)
+					t.Errorf("condition check: %v", err)
 				}
 				w.release(l)
 			})
@@ -153,7 +153,7 @@ func TestState(t *testing.T) {
 			t.Fatal(err)
 		}
 		if state().Version == version {
-			t.Error("a renewal left the record version")
+			t.Error("the renewal did not change the record version")
 		}
 		version = state().Version
 		w.release(l)
@@ -227,8 +227,7 @@ func TestTTL(t *testing.T) {
 	})
 }
 
-// vanishing is an endpoint that brings no item along with a refusal, and whose
-// item is gone by the time it is read.
+// vanishing omits the item from a failed condition and deletes it before the next read.
 type vanishing struct {
 	noItems
 	vanish func()
@@ -242,9 +241,9 @@ func (c vanishing) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput,
 	return out, err
 }
 
-// An item that is deleted between a refused write and the read that asks why is a
-// lock without an item: an acquire tries again, and a lease has ended.
-func TestTheItemGoesBetweenWriteAndRead(t *testing.T) {
+// If the item is deleted between a rejected write and the next read, an acquire retries and a
+// lease ends.
+func TestItemDeletedBetweenWriteAndRead(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		locks, err := lockkit.New(vanishing{noItems{w.client}, func() { _ = w.db.Delete(table, key()) }}, table)
@@ -259,9 +258,9 @@ func TestTheItemGoesBetweenWriteAndRead(t *testing.T) {
 		w.release(l)
 
 		w.plant(holder("other", "v", "7"))
-		// A single try does not say that nobody holds it.
+		// TryAcquire must also retry instead of reporting a held lock.
 		if l, err = locks.TryAcquire(t.Context(), name, lease); err != nil {
-			t.Fatalf("a single try: %v", err)
+			t.Fatalf("TryAcquire: %v", err)
 		}
 		w.release(l)
 
@@ -277,15 +276,14 @@ func TestTheItemGoesBetweenWriteAndRead(t *testing.T) {
 				t.Errorf("%s: %v, want a lease that ended because its item is gone", what, err)
 			}
 			if w.item() != nil {
-				t.Errorf("%s made the item again", what)
+				t.Errorf("%s recreated the item", what)
 			}
 		}
 	})
 }
 
-// A lock that was used, released and taken again looks like a fresh one: nothing of
-// a former holder is left but the token, which goes on.
-func TestATakenLockLooksLikeAFreshOne(t *testing.T) {
+// Only the token carries over from the previous holder.
+func TestAcquireClearsPreviousHolder(t *testing.T) {
 	take := func(w *world) map[string]types.AttributeValue {
 		l := w.acquire(w.process())
 		item := w.item()
@@ -296,7 +294,7 @@ func TestATakenLockLooksLikeAFreshOne(t *testing.T) {
 			delete(item, own)
 		}
 		if at := w.item()["at"].(*types.AttributeValueMemberM).Value["owner"]; !reflect.DeepEqual(at, s(l.Owner())) {
-			w.t.Errorf("the stamp is of %v", at)
+			w.t.Errorf("unexpected timestamp %v", at)
 		}
 		w.release(l)
 		return item
@@ -311,7 +309,7 @@ func TestATakenLockLooksLikeAFreshOne(t *testing.T) {
 		}
 		w.plant(with(w.item(), "run", &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(l.Owner())}}))
 		w.release(l)
-		same(t, fresh, take(w)) // released before
+		same(t, fresh, take(w)) // after a release
 
 		l, err = full.Acquire(t.Context(), name, 2*lease, lockkit.Until(time.Now().Add(time.Hour)))
 		if err != nil {
@@ -319,12 +317,11 @@ func TestATakenLockLooksLikeAFreshOne(t *testing.T) {
 		}
 		w.plant(with(w.item(), "run", &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(l.Owner())}}))
 		w.crash(l)
-		same(t, fresh, take(w)) // dead before
+		same(t, fresh, take(w)) // after a takeover
 	})
 }
 
-// The name of one lock may begin with another's.
-func TestLocksWhoseNamesBeginAlike(t *testing.T) {
+func TestLockNamesWithCommonPrefix(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		locks := w.process()
@@ -332,7 +329,7 @@ func TestLocksWhoseNamesBeginAlike(t *testing.T) {
 		for _, name := range []string{"a", "a#b", "a#", "LOCK#a", "LOCK", "#"} {
 			l, err := locks.TryAcquire(t.Context(), name, lease)
 			if err != nil {
-				t.Fatalf("%q beside the others: %v", name, err)
+				t.Fatalf("acquire %q: %v", name, err)
 			}
 			leases = append(leases, l)
 		}
@@ -351,7 +348,6 @@ func TestLocksWhoseNamesBeginAlike(t *testing.T) {
 	})
 }
 
-// Read sees an item as Acquire does.
 func TestReadDecodesAsAcquireDoes(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t

@@ -198,11 +198,11 @@ func (l *Lease) expire(now clock.Instant) (ended *EndedError, first bool) {
 		return l.ended, false
 	}
 	mono, wall := now.Since(l.sent)
-	detail := "the last renewal that succeeded was sent " + mono.Round(time.Millisecond).String() + " ago"
+	detail := "the last successful renewal was sent " + mono.Round(time.Millisecond).String() + " ago"
 	if l.until != 0 && now.Wall >= l.until-l.margin() {
-		detail = "this process is about to be gone, as Until says"
+		detail = "the time set by Until is about to pass"
 	} else if wall > mono+l.margin() {
-		detail = "the wall clock has moved further than the monotonic one: this machine was suspended, or its clock was set"
+		detail = "the wall clock jumped ahead: the machine was suspended or its clock was changed"
 	}
 	return l.endLocked(ReasonExpired, detail, l.failure)
 }
@@ -335,7 +335,7 @@ func leaseOf(ctx context.Context, owner string) *Lease {
 }
 
 // ErrNoLease means that a context carries no lease.
-var ErrNoLease = errors.New("lockkit: no lease in this context: use the context of RunAsLeader's work, of a singleton run or of Lease.Context, or pass the lease itself")
+var ErrNoLease = errors.New("lockkit: no lease in this context: use a context from RunAsLeader, a singleton run or Lease.Context, or pass the lease explicitly")
 
 // LeaseFromContext returns the innermost lease in ctx, or [ErrNoLease]. Contexts from
 // [Lease.Context], [LockTable.RunAsLeader] and package singleton carry a lease. The lease may

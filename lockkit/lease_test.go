@@ -13,13 +13,13 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-func TestReasonsOfALoss(t *testing.T) {
+func TestLeaseLossReasons(t *testing.T) {
 	for _, c := range []struct {
 		want lockkit.Reason
 		do   func(w *world, l *lockkit.Lease)
 	}{
 		{lockkit.ReasonTakenOver, func(w *world, _ *lockkit.Lease) { w.plant(holder("other", "v", "99")) }},
-		{lockkit.ReasonTakenOver, func(w *world, l *lockkit.Lease) { // freed by somebody
+		{lockkit.ReasonTakenOver, func(w *world, l *lockkit.Lease) { // released by another process
 			item := w.item()
 			delete(item, "owner")
 			w.plant(item)
@@ -46,7 +46,7 @@ func TestReasonsOfALoss(t *testing.T) {
 				c.do(w, l)
 				waited := elapsed(func() { <-ctx.Done() })
 				if waited > lease {
-					t.Errorf("signalled after %s, want within the lease", waited)
+					t.Errorf("signaled after %s, want within the lease", waited)
 				}
 				cause, ok := errors.AsType[*lockkit.EndedError](context.Cause(ctx))
 				if !ok || cause.Reason != c.want || cause.Lock != name || cause.Token != l.Token() {
@@ -67,7 +67,7 @@ func TestReasonsOfALoss(t *testing.T) {
 	}
 }
 
-func TestKeptThroughPassingFailures(t *testing.T) {
+func TestLeaseSurvivesTransientErrors(t *testing.T) {
 	for _, code := range []string{
 		"ProvisionedThroughputExceededException", "ThrottlingException", "RequestLimitExceeded", "InternalServerError",
 		"TransactionConflictException", "ReplicatedWriteConflictException", "AccessDeniedException", "UnrecognizedClientException",
@@ -87,30 +87,28 @@ func TestKeptThroughPassingFailures(t *testing.T) {
 	}
 }
 
-// After a black hole the next call must still fit into the lease.
-func TestBlackHoleLeavesTimeForAnotherTry(t *testing.T) {
+func TestHeartbeatTimeoutLeavesTimeForRetry(t *testing.T) {
 	for _, d := range []time.Duration{time.Second, 3 * time.Second, lease, 24 * time.Hour} {
 		inWorld(t, func(w *world) {
-			w.outlastsABlackHole(d, func(*lockkit.Lease) {}) // which the heartbeat's renewal meets
+			w.survivesTimeout(d, func(*lockkit.Lease) {}) // the heartbeat sends the renewal
 		})
 	}
 }
 
-// So must it after a renewal that the caller asked for.
-func TestRenewLeavesTimeForAnotherTry(t *testing.T) {
+func TestRenewTimeoutLeavesTimeForRetry(t *testing.T) {
 	for _, d := range []time.Duration{time.Second, 3 * time.Second, 7 * time.Second, lease} {
 		inWorld(t, func(w *world) {
-			w.outlastsABlackHole(d, func(l *lockkit.Lease) {
+			w.survivesTimeout(d, func(l *lockkit.Lease) {
 				if err := l.Renew(w.t.Context()); err == nil || errors.Is(err, lockkit.ErrLeaseLost) {
-					w.t.Errorf("lease of %s: renewed without an answer to %v", d, err)
+					w.t.Errorf("lease of %s: Renew without a response returned %v", d, err)
 				}
 			})
 		})
 	}
 }
 
-// outlastsABlackHole checks that a lease is kept whose next renewal gets no answer.
-func (w *world) outlastsABlackHole(d time.Duration, renew func(*lockkit.Lease)) {
+// survivesTimeout checks that a lease survives a renewal that gets no response.
+func (w *world) survivesTimeout(d time.Duration, renew func(*lockkit.Lease)) {
 	w.t.Helper()
 	l, err := w.process().Acquire(w.t.Context(), name, d)
 	if err != nil {
@@ -125,7 +123,7 @@ func (w *world) outlastsABlackHole(d time.Duration, renew func(*lockkit.Lease)) 
 	w.release(l)
 }
 
-func TestARefusalWithoutTheItem(t *testing.T) {
+func TestFailedConditionWithoutItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		plain := w.stripItems()
@@ -142,7 +140,7 @@ func TestARefusalWithoutTheItem(t *testing.T) {
 		l = w.acquire(plain)
 		w.plant(holder("other", "v", "99"))
 		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
-			t.Errorf("renewed to %v", err)
+			t.Errorf("Renew returned %v", err)
 		}
 		if err := w.db.Delete(table, key()); err != nil {
 			t.Fatal(err)
@@ -153,12 +151,12 @@ func TestARefusalWithoutTheItem(t *testing.T) {
 		}
 		err := l.Renew(t.Context())
 		if ended, ok := errors.AsType[*lockkit.EndedError](err); !ok || ended.Reason != lockkit.ReasonDeleted {
-			t.Errorf("renewed to %v, want deleted", err)
+			t.Errorf("Renew returned %v, want deleted", err)
 		}
 	})
 }
 
-func TestSecondLeaseHasItsOwnHeartbeat(t *testing.T) {
+func TestLeasesRenewIndependently(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		locks := w.process()
@@ -173,7 +171,7 @@ func TestSecondLeaseHasItsOwnHeartbeat(t *testing.T) {
 	})
 }
 
-func TestRenewAfterTheLease(t *testing.T) {
+func TestRenewAfterLeaseEnds(t *testing.T) {
 	for _, deleted := range []bool{false, true} {
 		inWorld(t, func(w *world) {
 			t := w.t
@@ -185,7 +183,7 @@ func TestRenewAfterTheLease(t *testing.T) {
 				_ = w.db.Delete(table, key())
 			}
 			if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
-				t.Errorf("renewed to %v", err)
+				t.Errorf("Renew returned %v", err)
 			}
 			if deleted && w.item() != nil {
 				t.Error("the deleted item is back")
@@ -223,7 +221,7 @@ func TestLeaseContext(t *testing.T) {
 		child, cancel := l.Context(parent)
 		stop()
 		if <-child.Done(); l.Err() != nil || !errors.Is(context.Cause(child), context.Canceled) {
-			t.Errorf("the parent's end gave %v, lease %v", context.Cause(child), l.Err())
+			t.Errorf("after canceling the parent: cause %v, lease %v", context.Cause(child), l.Err())
 		}
 		cancel()
 		cancel()
@@ -234,8 +232,6 @@ func TestLeaseContext(t *testing.T) {
 	})
 }
 
-// An idle lease is a timer only: the bubble's other goroutines are all asleep, and
-// none of them is the lease's.
 func TestIdleLeaseHasNoGoroutine(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t

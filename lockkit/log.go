@@ -46,14 +46,14 @@ var events = [...]struct {
 }{
 	{"lease_lost", slog.LevelWarn, "lease lost"},
 	{"lock_taken_over", slog.LevelInfo, "lock taken over from a holder that stopped renewing it"},
-	{"renewal_failed", slog.LevelWarn, "renewal failed; it is tried again until the lease is over"},
-	{"release_failed", slog.LevelWarn, "release failed; the lock is free once its lease is over"},
-	{"contend_failed", slog.LevelWarn, "acquire failed with an error that may pass; the election contends again"},
-	{"leading", slog.LevelInfo, "this process leads"},
-	{"not_leading", slog.LevelInfo, "this process no longer leads"},
-	{"work_error_after_loss", slog.LevelDebug, "the work failed after its lease was lost"},
-	{"work_error_after_cancel", slog.LevelDebug, "the work failed after the caller cancelled"},
-	{"contend_recovered", slog.LevelInfo, "contending works again"},
+	{"renewal_failed", slog.LevelWarn, "renewal failed; retrying until the lease expires"},
+	{"release_failed", slog.LevelWarn, "release failed; the lock may stay held until its lease expires"},
+	{"contend_failed", slog.LevelWarn, "acquire failed with a transient error; the election will retry"},
+	{"leading", slog.LevelInfo, "became the leader"},
+	{"not_leading", slog.LevelInfo, "no longer the leader"},
+	{"work_error_after_loss", slog.LevelDebug, "handler failed after its lease was lost"},
+	{"work_error_after_cancel", slog.LevelDebug, "handler failed after cancellation"},
+	{"contend_recovered", slog.LevelInfo, "election recovered"},
 }
 
 // log writes an event with additional key-value pairs.

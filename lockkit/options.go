@@ -28,7 +28,7 @@ type acquireOptions struct {
 	onHeld           func(context.Context, Sighting) bool
 	lookEarly        func(Sighting) time.Duration // nil after its only call
 	onDate           func(time.Time)              // nil after its only call
-	onAnswer         func()                       // notifies an election of each DynamoDB response
+	onResponse       func()                       // notifies an election of each DynamoDB response
 }
 
 // GiveUpWhenAlive makes Acquire return a [HeldError] with Alive set as soon as it observes a

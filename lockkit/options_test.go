@@ -22,7 +22,7 @@ func TestGiveUpWhenAlive(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			for phase := range 20 {
 				if !c.hint && phase%4 != 0 {
-					continue // taking the stamps away is slow
+					continue // removing the timestamps is slow
 				}
 				inWorld(t, func(w *world) {
 					t := w.t
@@ -47,7 +47,7 @@ func TestGiveUpWhenAlive(t *testing.T) {
 						limit = 0.70
 					}
 					if got.refused != 1 || got.reads > c.reads || got.reads < 1 {
-						t.Errorf("phase %d: %+v, want 1 refused write and at most %d reads", phase, got, c.reads)
+						t.Errorf("phase %d: %+v, want 1 rejected write and at most %d reads", phase, got, c.reads)
 					}
 					if part := float64(waited) / float64(lease); part > limit {
 						t.Errorf("phase %d: waited %.2f of the lease, want at most %.2f", phase, part, limit)
@@ -58,8 +58,7 @@ func TestGiveUpWhenAlive(t *testing.T) {
 	}
 }
 
-// dropHints makes the holder look like one that leaves no stamps, by taking the
-// stamp off the item all the time.
+// dropHints continually removes the item's timestamp, to imitate a client that writes none.
 func (w *world) dropHints() (stop func()) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	wait := background(func() {
@@ -89,11 +88,12 @@ func TestGiveUpOnSchedule(t *testing.T) {
 			_, err = w.process().Acquire(t.Context(), name, lease, lockkit.GiveUpOnSchedule())
 		})
 		if held, ok := errors.AsType[*lockkit.HeldError](err); !ok || !held.Alive || waited != 0 || w.counts() != (counts{refused: 1}) {
-			t.Errorf("got %v after %s with %+v, want a live holder at once with 1 refused write", err, waited, w.counts())
+			t.Errorf("got %v after %s with %+v, want a live holder immediately with 1 rejected write", err, waited, w.counts())
 		}
 		w.release(l)
 
-		// Dead, and its stamp still young: given up, which is safe. Then watched.
+		// A dead holder with a recent timestamp still counts as on schedule. After the timestamp
+		// ages, the contender waits and takes over.
 		dead := w.acquire(w.process())
 		w.crash(dead)
 		time.Sleep(lease / 4)
@@ -110,7 +110,7 @@ func TestGiveUpOnSchedule(t *testing.T) {
 	})
 }
 
-func TestOnHeldSeesEachLookAndDecides(t *testing.T) {
+func TestOnHeldRunsOnEachPoll(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process(lockkit.WithHolderLabel("pod-1")))
@@ -120,29 +120,28 @@ func TestOnHeldSeesEachLookAndDecides(t *testing.T) {
 		var seen []lockkit.Sighting
 		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.OnHeld(func(ctx context.Context, s lockkit.Sighting) bool {
 			if ctx.Err() != nil {
-				t.Error("its ctx has ended")
+				t.Error("the callback's context is canceled")
 			}
 			seen = append(seen, s)
-			time.Sleep(time.Second) // a request, say
+			time.Sleep(time.Second) // simulates a request
 			return len(seen) == 3
 		}))
 		if held, ok := errors.AsType[*lockkit.HeldError](err); !ok || !held.Alive || held.Token != l.Token() {
 			t.Fatalf("got %v, want held by a live holder", err)
 		}
 		if got := w.counts(); got.refused != 1 || got.reads != 2 || len(seen) != 3 {
-			t.Errorf("%+v with %d calls, want one call for the refused write and for each of two reads", got, len(seen))
+			t.Errorf("%+v with %d calls, want one call for the rejected write and for each of two reads", got, len(seen))
 		}
 		for i, s := range seen {
 			if s.Owner != l.Owner() || s.Holder != "pod-1" || s.Token != l.Token() || s.Lease != lease || s.Item[lockkit.AttrOwner] == nil || s.Alive != (i > 0) || !s.OnSchedule {
-				t.Errorf("look %d: %+v", i, s)
+				t.Errorf("poll %d: %+v", i, s)
 			}
 		}
 	})
 }
 
-// What a judge takes is no silence of the holder's: a takeover waits for a whole
-// lease after the last look, and not less.
-func TestOnHeldDelaysNoTakeoverAndHastensNone(t *testing.T) {
+// A slow callback must not shorten the wait for a takeover.
+func TestOnHeldPreservesTakeoverTime(t *testing.T) {
 	for _, pause := range []time.Duration{0, lease / 2, 2 * lease} {
 		inWorld(t, func(w *world) {
 			t := w.t
@@ -154,7 +153,7 @@ func TestOnHeldDelaysNoTakeoverAndHastensNone(t *testing.T) {
 				var err error
 				next, err = w.process().Acquire(t.Context(), name, lease, lockkit.OnHeld(func(_ context.Context, s lockkit.Sighting) bool {
 					if s.Alive {
-						t.Error("a dead holder is called alive")
+						t.Error("a dead holder is reported as alive")
 					}
 					if looks++; looks == 1 {
 						time.Sleep(pause)
@@ -181,17 +180,17 @@ func TestUntilEndsTheHoldersLease(t *testing.T) {
 			t.Errorf("less than a lease ahead: %v", err)
 		}
 		if len(w.db.Requests()) != 0 {
-			t.Error("it was sent")
+			t.Error("a request was sent")
 		}
-		w.release(w.acquire(w.process(), lockkit.Until(time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)))) // more than a Duration since 1970
+		w.release(w.acquire(w.process(), lockkit.Until(time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)))) // overflows a Duration since the Unix epoch
 		gone := time.Now().Add(5*lease + 7*time.Second)
 		l := w.acquire(w.process(), lockkit.Until(gone))
 		<-l.Done()
 		if left := time.Until(gone); left != lease/10 {
-			t.Errorf("the loss was signalled %s before, want the margin of 3s", left)
+			t.Errorf("the loss was signaled %s before, want the margin of 3s", left)
 		}
-		if err := l.Err(); !strings.Contains(err.Error(), "as Until says") {
-			t.Errorf("it ended by Until, and says %v", err)
+		if err := l.Err(); !strings.Contains(err.Error(), "Until") {
+			t.Errorf("got %v, want an error that mentions Until", err)
 		}
 		w.db.ResetRequests()
 		time.Sleep(time.Second)
@@ -205,7 +204,7 @@ func TestUntilEndsTheHoldersLease(t *testing.T) {
 	})
 }
 
-func TestMaxClockSkewTakesOverAtOnce(t *testing.T) {
+func TestMaxClockSkewAllowsImmediateTakeover(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		dead := w.acquire(w.process(), lockkit.Until(time.Now().Add(lease)))
@@ -215,26 +214,26 @@ func TestMaxClockSkewTakesOverAtOnce(t *testing.T) {
 		var l *lockkit.Lease
 		waited := elapsed(func() { l = w.acquire(w.process(lockkit.WithMaxClockSkew(time.Second))) })
 		if waited > lease/50 || len(w.db.Requests()) != 2 {
-			t.Errorf("took over after %s and %d requests, want at once with 2", waited, len(w.db.Requests()))
+			t.Errorf("took over after %s and %d requests, want immediately with 2", waited, len(w.db.Requests()))
 		}
 		if former, ok := l.Takeover(); !ok || former.Token != dead.Token() {
 			t.Errorf("taken over from %+v", former)
 		}
 		w.release(l)
 
-		// Waiting for the moment, no longer than that.
+		// The contender waits only for the Until time plus the skew.
 		dead = w.acquire(w.process(), lockkit.Until(time.Now().Add(lease)))
 		w.crash(dead)
 		time.Sleep(lease - 3*time.Second)
 		waited = elapsed(func() { l = w.acquire(w.process(lockkit.WithMaxClockSkew(time.Second))) })
 		if waited < 4*time.Second || waited > 4*time.Second+100*time.Millisecond {
-			t.Errorf("took over after %s, want 4s: the moment and the skew", waited)
+			t.Errorf("took over after %s, want 4s: the Until time plus the skew", waited)
 		}
 		w.release(l)
 	})
 }
 
-// A stamp counts for its own holder only, and only where it was opted in.
+// An Until time applies only to the owner that wrote it, and only with WithMaxClockSkew.
 func TestUntilOfAnotherOwnerDoesNotCount(t *testing.T) {
 	past := func(owner string) types.AttributeValue {
 		return &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(owner), "ms": n("1000")}}
@@ -260,8 +259,7 @@ func TestUntilOfAnotherOwnerDoesNotCount(t *testing.T) {
 	}
 }
 
-// An acquire that was cut off gives back what it got.
-func TestACancelledAcquireLeavesNoLock(t *testing.T) {
+func TestCanceledAcquireLeavesLockFree(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDelayAnswer, Wait: time.Second})
@@ -279,7 +277,7 @@ func TestACancelledAcquireLeavesNoLock(t *testing.T) {
 		}
 		before := len(w.db.Requests())
 		if _, err := w.process().TryAcquire(ctx, name, lease); !errors.Is(err, context.Canceled) || len(w.db.Requests()) != before {
-			t.Errorf("a try under an ended ctx: %v", err)
+			t.Errorf("TryAcquire with a canceled context: %v", err)
 		}
 	})
 }

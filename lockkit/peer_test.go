@@ -15,8 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// peer is a client of another language: it knows the common attributes of a lock
-// item and leaves alone what it does not know.
+// peer imitates a client in another language. It uses only the common lock attributes.
 type peer struct {
 	w              *world
 	owner, version string
@@ -41,8 +40,7 @@ func (p *peer) update(update, condition string, values map[string]types.Attribut
 	return out.Attributes, nil
 }
 
-// acquire takes a free lock, or one whose holder showed the version given for a
-// whole lease.
+// acquire takes a free lock, or takes over from the given owner and version.
 func (p *peer) acquire(seenOwner, seenVersion string) (token int64, err error) {
 	p.owner, p.version = rand.Text(), rand.Text()
 	values := map[string]types.AttributeValue{":lock": s("LOCK"), ":o": s(p.owner), ":r": s(p.version), ":l": n("30000"), ":one": n("1")}
@@ -69,8 +67,7 @@ func (p *peer) release() error {
 	return err
 }
 
-// A process of another language and one of ours contend for one lock as equals.
-func TestPeerOfAnotherLanguage(t *testing.T) {
+func TestInteroperatesWithOtherClients(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		p := &peer{w: w}
@@ -80,7 +77,7 @@ func TestPeerOfAnotherLanguage(t *testing.T) {
 		}
 		w.release(ours)
 
-		// The peer holds and lives: our stamp of before is no hint, and not in the way.
+		// The peer holds the lock and renews it. Our leftover timestamp must be ignored.
 		last := ours.Token()
 		token, err := p.acquire("", "")
 		if err != nil || token != last+1 {
@@ -116,7 +113,7 @@ func TestPeerOfAnotherLanguage(t *testing.T) {
 			t.Errorf("the item has %s", got)
 		}
 		if err := w.write(ours, "stale"); err == nil {
-			t.Error("our stale write was let through")
+			t.Error("our stale write was accepted")
 		}
 		if err := p.release(); err != nil {
 			t.Fatal(err)
@@ -129,7 +126,7 @@ func TestPeerOfAnotherLanguage(t *testing.T) {
 	})
 }
 
-// beat renews as a live holder does until stop.
+// beat renews the lock until stop is called.
 func (p *peer) beat() (stop func()) {
 	done := make(chan struct{})
 	wait := background(func() {
@@ -146,9 +143,8 @@ func (p *peer) beat() (stop func()) {
 	return func() { close(done); wait() }
 }
 
-// A table that was restored from a backup gives out tokens again. The write that
-// docs/operations.md has for it lifts them above all that were given out, and ends
-// the lease of whoever worked meanwhile.
+// A table restored from a backup reuses tokens. The documented recovery write raises the token
+// above all earlier ones and ends the current lease.
 func TestTokensOfARestoredTableCanBeRaised(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -166,7 +162,7 @@ func TestTokensOfARestoredTableCanBeRaised(t *testing.T) {
 		}
 		restore()
 		if next := w.acquire(w.process()); next.Token() > l.Token() {
-			t.Errorf("token %d is above %d: nothing would have to be done", next.Token(), l.Token())
+			t.Errorf("token %d is above %d, so the restore did not reuse tokens", next.Token(), l.Token())
 		}
 		restore()
 		time.Sleep(time.Second)
@@ -183,7 +179,7 @@ func TestTokensOfARestoredTableCanBeRaised(t *testing.T) {
 			t.Errorf("token %d after %d, raised to %d", next.Token(), l.Token(), now)
 		}
 		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
-			t.Errorf("the holder from before renewed: %v", err)
+			t.Errorf("the previous holder renewed: %v", err)
 		}
 	})
 }

@@ -29,7 +29,7 @@ type polling struct {
 	lease      time.Duration
 	stamp      time.Duration // the holder's timestamp for that version; 0 if unknown
 	planned    time.Duration // scheduled time of the next poll
-	lastLook   time.Duration // scheduled time of the previous poll
+	lastPoll   time.Duration // scheduled time of the previous poll
 
 	// The latest change happened in (low, high]. Both are 0 until a change is seen.
 	low, high time.Duration
@@ -77,8 +77,8 @@ func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 		p.learn(now.Mono)
 		p.missed = false
 	}
-	if p.lastLook = p.planned; first {
-		p.lastLook = now.Mono
+	if p.lastPoll = p.planned; first {
+		p.lastPoll = now.Mono
 	}
 	if first || changed {
 		p.version, p.lease, p.stamp = r.version, r.lease, 0
@@ -92,7 +92,7 @@ func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 // learn narrows the estimated time of the latest renewal. The renewal happened since the
 // previous poll, and a whole number of renewal intervals after the previous change.
 func (p *polling) learn(now time.Duration) {
-	low, high := p.lastLook, now
+	low, high := p.lastPoll, now
 	if p.high != 0 {
 		third := p.lease / 3
 		passed := now - p.high

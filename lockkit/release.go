@@ -42,11 +42,11 @@ func (l *Lease) Release(ctx context.Context) error {
 	}
 	traced := l.t.traceStart(bounded, TraceStart{Operation: OpRelease, Lock: l.name})
 	result, err := l.sendRelease(traced, max(timeout/3, 100*time.Millisecond))
-	l.t.traceEnd(context.WithoutCancel(traced), TraceEnd{Operation: OpRelease, Lock: l.name, Err: err, Benign: result == releaseRefused})
+	l.t.traceEnd(context.WithoutCancel(traced), TraceEnd{Operation: OpRelease, Lock: l.name, Err: err, Benign: result == releaseRejected})
 	switch result {
-	case releaseUnanswered:
+	case releaseUnknown:
 		return l.unreleased(ctx, err)
-	case releaseRefused:
+	case releaseRejected:
 		l.resumeHeartbeat()
 	default:
 		_ = l.end(ReasonReleased, "", nil)
@@ -59,7 +59,7 @@ func (l *Lease) Release(ctx context.Context) error {
 func (l *Lease) unreleased(ctx context.Context, err error) error {
 	_ = l.end(ReasonReleased, "", nil)
 	l.t.log(ctx, l.name, eventReleaseFailed, "error", err, "token", l.token)
-	return l.wrap("release", fmt.Errorf("the lock is free once its lease is over: %w", err))
+	return l.wrap("release", fmt.Errorf("the lock may stay held until its lease expires: %w", err))
 }
 
 // stopHeartbeat suspends the heartbeat and cancels its request in flight.
@@ -95,9 +95,9 @@ func (l *Lease) endedError() *EndedError {
 type releaseResult int
 
 const (
-	releaseUnanswered releaseResult = iota
-	releaseAnswered                 // the lock is free or has another holder
-	releaseRefused                  // the extension rejected the release
+	releaseUnknown  releaseResult = iota
+	releaseFinal                  // the lock is free or has another holder
+	releaseRejected               // the extension rejected the release
 )
 
 // sendRelease retries the release until it has a definite result or ctx is canceled. Every
@@ -106,29 +106,29 @@ func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (
 	w := l.newWrite(VerbRelease, l.t.clock.Now())
 	in, err := l.compose(&w, "")
 	if err != nil {
-		return releaseUnanswered, err
+		return releaseUnknown, err
 	}
 	for delay := backoff(0); ; {
 		out, err := l.t.update(ctx, in, attemptTimeout, l.requests)
 		if err == nil {
 			l.wrote(&w, out.Attributes)
-			return releaseAnswered, nil
+			return releaseFinal, nil
 		}
 		if noTable(err) {
-			return releaseAnswered, l.end(ReasonTableNotFound, "the table is gone", err)
+			return releaseFinal, l.end(ReasonTableNotFound, "the table is gone", err)
 		}
-		item, refused := refusedBy(err)
+		item, refused := failedCondition(err)
 		if refused && len(item) == 0 {
 			item, err = l.t.read(ctx, l.name, readTimeout, l.requests)
 			refused = err == nil
 		}
-		result := releaseUnanswered
+		result := releaseUnknown
 		if refused {
 			result, err = l.resolveRelease(&w, item)
 		} else {
 			l.releaseLost = true
 		}
-		retry := result == releaseUnanswered && (refused || transient(err))
+		retry := result == releaseUnknown && (refused || transient(err))
 		if !retry || !delay.wait(ctx, l.t.clock, time.Second) {
 			return result, err
 		}
@@ -140,15 +140,15 @@ func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
 	r, err := decode(item)
 	if err == nil && r.exists && (r.owner != l.owner || r.token != l.token) && l.freedBefore(w, item, &r) {
 		l.wrote(w, item)
-		return releaseAnswered, nil
+		return releaseFinal, nil
 	}
 	if _, ended := l.stillHeld(item); ended != nil {
-		return releaseAnswered, ended
+		return releaseFinal, ended
 	}
 	if err := l.refused(w, item); !errors.Is(err, errStillHeld) {
-		return releaseRefused, err
+		return releaseRejected, err
 	}
-	return releaseUnanswered, errStillHeld
+	return releaseUnknown, errStillHeld
 }
 
 // freedBefore reports whether item proves that an earlier attempt released the lock. Without

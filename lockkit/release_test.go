@@ -17,8 +17,8 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// thawed is the ctx of a process that was frozen past its deadline, and whose timers
-// have not run yet.
+// thawed is a context whose deadline has passed but whose timer has not fired, as after a
+// process freeze.
 type thawed struct{ context.Context }
 
 func (thawed) Deadline() (time.Time, bool) { return time.Now().Add(-time.Minute), true }
@@ -43,7 +43,7 @@ func TestRelease(t *testing.T) {
 			}
 		})
 	})
-	t.Run("an expired lease is given back", func(t *testing.T) {
+	t.Run("expired lease", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
 			l := w.acquire(w.process())
@@ -56,7 +56,7 @@ func TestRelease(t *testing.T) {
 			}
 		})
 	})
-	t.Run("no answer", func(t *testing.T) {
+	t.Run("no response", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
 			l := w.acquire(w.process())
@@ -69,27 +69,27 @@ func TestRelease(t *testing.T) {
 				t.Errorf("Err is %v", l.Err())
 			}
 			stop()
-			w.release(l) // a later call tries again
+			w.release(l) // a later call retries
 			if st, _ := w.process().State(t.Context(), name); st.Held {
 				t.Error("still held")
 			}
 		})
 	})
-	t.Run("applied without an answer, and tried again by a later call", func(t *testing.T) {
+	t.Run("retry after a lost response", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
 			l := w.acquire(w.process())
 			stop := w.db.Inject(locktest.Fault{Kind: locktest.FaultDropAnswer, Wait: 5 * time.Second, Count: -1})
 			if err := l.Release(t.Context()); err == nil {
-				t.Fatal("no answer is no error")
+				t.Fatal("got nil, want an error for the lost response")
 			}
 			stop()
 			next := w.acquire(w.process())
-			w.release(l) // the later token proves that the first call's was applied
+			w.release(l) // the higher token proves that the first release succeeded
 			w.release(next)
 		})
 	})
-	t.Run("a deadline ahead bounds it", func(t *testing.T) {
+	t.Run("honors a future deadline", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
 			l := w.acquire(w.process())
@@ -101,7 +101,7 @@ func TestRelease(t *testing.T) {
 			}
 		})
 	})
-	t.Run("a deadline that has passed unnoticed does not", func(t *testing.T) {
+	t.Run("ignores a past deadline", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
 			l := w.acquire(w.process())
@@ -110,15 +110,15 @@ func TestRelease(t *testing.T) {
 			}
 		})
 	})
-	t.Run("while heartbeats wait for their turn", func(t *testing.T) {
+	t.Run("with queued heartbeats", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
 			l, err := w.process().Acquire(t.Context(), name, 3*time.Second)
 			if err != nil {
 				t.Fatal(err)
 			}
-			// Answers that take longer than a third of the lease: while a second call waits
-			// for the first, one heartbeat is due, and another at the first one's answer.
+			// Responses take more than a third of the lease, so two heartbeats become due while the
+			// explicit renewals are in flight.
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDelayAnswer, Wait: 1100 * time.Millisecond})
 			renewal := func(r locktest.FaultRequest) bool { return bytes.Contains(r.Body, []byte(`":lkv"`)) }
 			w.db.Inject(locktest.Fault{Kind: locktest.FaultBlackHole, Count: -1, Match: renewal})
@@ -129,7 +129,7 @@ func TestRelease(t *testing.T) {
 			time.Sleep(1200 * time.Millisecond)
 			w.db.ResetRequests()
 			if d := elapsed(func() { w.release(l) }); d > time.Second {
-				t.Errorf("waited %s, want the call under way at most", d)
+				t.Errorf("waited %s, want to wait only for the call in flight", d)
 			}
 			if got := w.counts(); got != (counts{writes: 1}) {
 				t.Errorf("%+v, want the release and no renewal before it", got)
@@ -149,8 +149,6 @@ func TestRelease(t *testing.T) {
 	})
 }
 
-// However often a lease is lost to an endpoint that answers slower than the
-// heartbeat asks, nothing of it is left.
 func TestManyLostLeasesLeaveNoGoroutine(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -162,10 +160,10 @@ func TestManyLostLeasesLeaveNoGoroutine(t *testing.T) {
 			ctx, cancel := l.Context(t.Context())
 			slow := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDelay, Wait: 2 * lease / 3, Count: -1})
 			switch i % 3 {
-			case 0: // lost, and released in vain
+			case 0: // lost, and the release fails
 				<-ctx.Done()
 				if err := l.Release(t.Context()); err == nil {
-					t.Fatalf("cycle %d: a release without an answer is no error", i)
+					t.Fatalf("cycle %d: got nil, want an error for the lost response", i)
 				}
 				slow()
 			case 1: // lost, and released
@@ -182,7 +180,7 @@ func TestManyLostLeasesLeaveNoGoroutine(t *testing.T) {
 			}
 			_ = cancel
 		}
-		time.Sleep(lease) // requests that were given up are gone by then
+		time.Sleep(lease) // let abandoned requests finish
 		synctest.Wait()
 		if after := trial.Goroutines(); after > before {
 			t.Errorf("%d goroutines, %d before", after, before)
@@ -190,9 +188,8 @@ func TestManyLostLeasesLeaveNoGoroutine(t *testing.T) {
 	})
 }
 
-// Of several locks each is released for itself: one that cannot be does not keep
-// the others, and what was answered is not asked again.
-func TestOneReleaseThatFailsDoesNotKeepTheOthers(t *testing.T) {
+// A failed release does not affect other locks. Only the failed release is resent.
+func TestReleasesAreIndependent(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		locks := w.process()
@@ -228,7 +225,7 @@ func TestOneReleaseThatFailsDoesNotKeepTheOthers(t *testing.T) {
 		}
 		stop()
 		w.db.ResetRequests()
-		for range 2 { // the one without an answer is sent again, once
+		for range 2 { // the failed release is resent only once
 			if err := releaseAll(); err != nil {
 				t.Error(err)
 			}
@@ -239,9 +236,9 @@ func TestOneReleaseThatFailsDoesNotKeepTheOthers(t *testing.T) {
 	})
 }
 
-// Everything that a lease offers, and its own heartbeat, at once. It is for the race
-// detector as much as for what it checks.
-func TestALeaseInManyHands(t *testing.T) {
+// This test calls all lease methods concurrently with the heartbeat. Run it with the race
+// detector.
+func TestLeaseConcurrentUse(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	for round := range 20 {
@@ -272,7 +269,7 @@ func TestALeaseInManyHands(t *testing.T) {
 					}
 				})
 			}
-			for range 2 { // seldom enough for the heartbeat to have its turns
+			for range 2 { // infrequent enough that the heartbeat also runs
 				pause := time.Duration(300+rng.IntN(500)) * time.Millisecond
 				all.Go(func() {
 					for l.Err() == nil {
@@ -300,14 +297,14 @@ func TestALeaseInManyHands(t *testing.T) {
 	}
 }
 
-// releaseQuietly releases from a goroutine that is not the test's own.
+// releaseQuietly is like release, but is safe to call from any goroutine.
 func (w *world) releaseQuietly(l *lockkit.Lease) {
 	if err := l.Release(w.t.Context()); err != nil {
 		w.t.Error(err)
 	}
 }
 
-func TestAReleaseWhoseRefusalNobodyExplainsEndsInTime(t *testing.T) {
+func TestReleaseTimesOutAfterUnexplainedRejection(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -318,7 +315,7 @@ func TestAReleaseWhoseRefusalNobodyExplainsEndsInTime(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		if took := elapsed(func() { _ = l.Release(ctx) }); took > 3*time.Second {
-			t.Errorf("with three seconds it took %s", took)
+			t.Errorf("Release took %s with a 3s deadline", took)
 		}
 	})
 }

@@ -27,11 +27,11 @@ func (l *Lease) Renew(ctx context.Context) error {
 		return ended
 	}
 	if len(l.versions) >= maxCallVersions {
-		return l.wrap("renew", errUnanswered)
+		return l.wrap("renew", errTooManyUnconfirmed)
 	}
 	ctx = l.t.traceStart(ctx, TraceStart{Operation: OpRenew, Lock: l.name})
 	err := l.wrap("renew", l.renew(ctx))
-	l.t.traceEnd(ctx, TraceEnd{Operation: OpRenew, Lock: l.name, Err: err, Benign: refusedByExtension(err)})
+	l.t.traceEnd(ctx, TraceEnd{Operation: OpRenew, Lock: l.name, Err: err, Benign: rejectedByExtension(err)})
 	return err
 }
 
@@ -80,7 +80,7 @@ func (l *Lease) heartbeat() {
 	ctx = l.t.traceStart(ctx, TraceStart{Operation: OpRenew, Lock: l.name, Acquired: l.acquired})
 	err := l.renew(ctx)
 	interrupted := err != nil && l.isReleasing()
-	l.t.traceEnd(ctx, TraceEnd{Operation: OpRenew, Lock: l.name, Err: err, Benign: interrupted || refusedByExtension(err)})
+	l.t.traceEnd(ctx, TraceEnd{Operation: OpRenew, Lock: l.name, Err: err, Benign: interrupted || rejectedByExtension(err)})
 	if err == nil {
 		return
 	}
@@ -146,7 +146,7 @@ func (l *Lease) renew(ctx context.Context) error {
 	if noTable(err) {
 		return l.end(ReasonTableNotFound, "the table is gone", err)
 	}
-	item, refused := refusedBy(err)
+	item, refused := failedCondition(err)
 	if !refused {
 		return err
 	}
@@ -177,7 +177,7 @@ func (l *Lease) compose(w *Write, version string) (*dynamodb.UpdateItemInput, er
 
 // errStillHeld reports a rejected write although the lease still owns the lock. It does not
 // wrap DynamoDB's error, which [WhyCancelled] would classify as a lost lease.
-var errStillHeld = errors.New("DynamoDB refused the write, although owner, token and record version were this lease's")
+var errStillHeld = errors.New("DynamoDB rejected the write although this lease still holds the lock")
 
 // resolveRenewal determines the outcome of a rejected renewal from the current item. It
 // returns nil if an earlier attempt succeeded. Set unanswered if an earlier attempt got no
@@ -215,15 +215,15 @@ func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 	_, known := l.versions.sent(r.version)
 	switch {
 	case err != nil:
-		return "", l.end(ReasonTakenOver, "the item is not a lock any more: "+err.Error(), nil)
+		return "", l.end(ReasonTakenOver, "the item is no longer a lock: "+err.Error(), nil)
 	case !r.exists:
 		return "", l.end(ReasonDeleted, "the item is gone", nil)
 	case !r.held():
-		return "", l.end(ReasonTakenOver, "the lock is free: somebody released it", nil)
+		return "", l.end(ReasonTakenOver, "the lock was released by another process", nil)
 	case r.owner != l.owner || r.token != l.token:
 		return "", l.end(ReasonTakenOver, fmt.Sprintf("held by %s with token %d", labelled(r.holder), r.token), nil)
 	case !known:
-		return "", l.end(ReasonTakenOver, "its record version is none that this lease wrote", nil)
+		return "", l.end(ReasonTakenOver, "another writer changed the record version", nil)
 	}
 	return r.version, nil
 }
@@ -285,8 +285,8 @@ const (
 	maxCallVersions = 64
 )
 
-// errUnanswered means that the lease has reached maxCallVersions.
-var errUnanswered = errors.New("64 writes in a row had no answer: leave it to the heartbeat, or release the lease")
+// errTooManyUnconfirmed means that the lease has reached maxCallVersions.
+var errTooManyUnconfirmed = errors.New("64 consecutive writes are unconfirmed: wait for the heartbeat to renew, or release the lease")
 
 // add records a version that is about to be sent.
 func (v *versions) add(id string, sent clock.Instant) { *v = append(*v, version{id: id, sent: sent}) }

@@ -17,9 +17,8 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// twice is a client that sends each write two times and returns the second
-// answer, as one does whose first answer was lost below lockkit. It knows no
-// request tokens.
+// twice sends each write twice and returns the second response, like a client with hidden
+// retries. It ignores request tokens.
 type twice struct{ *dynamodb.Client }
 
 func (c twice) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
@@ -34,7 +33,7 @@ func (c twice) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWrit
 	return c.Client.TransactWriteItems(ctx, &again, o...)
 }
 
-func TestEveryWriteRecognisesItself(t *testing.T) {
+func TestDuplicatedWritesSucceed(t *testing.T) {
 	for _, opts := range [][]lockkit.AcquireOption{nil, {lockkit.Extend(lockkit.NoExtension{})}} {
 		inWorld(t, func(w *world) {
 			t := w.t
@@ -49,7 +48,7 @@ func TestEveryWriteRecognisesItself(t *testing.T) {
 			if err := l.Transact(t.Context(), count()); err != nil || w.counted() != "1" {
 				t.Errorf("transact: %v, counted %s", err, w.counted())
 			}
-			time.Sleep(2 * lease) // and the heartbeat
+			time.Sleep(2 * lease) // also exercise the heartbeat
 			if err := l.Err(); err != nil {
 				t.Errorf("lost: %v", err)
 			}
@@ -61,7 +60,7 @@ func TestEveryWriteRecognisesItself(t *testing.T) {
 	}
 }
 
-// guard is an extension whose condition on renewals does not hold.
+// guard is an extension whose renewal condition always fails.
 type guard struct {
 	lockkit.NoExtension
 	refusal error
@@ -81,9 +80,8 @@ func (g guard) Refuse(w lockkit.Write, _ lockkit.Item) error {
 	return g.refusal
 }
 
-// A renewal that the extension's own condition refused is the extension's to
-// explain, and is no loss.
-func TestRenewalRefusedByTheExtension(t *testing.T) {
+// The renewal returns the extension's error, and the lease continues.
+func TestRenewalRejectedByExtension(t *testing.T) {
 	for _, strip := range []bool{false, true} {
 		inWorld(t, func(w *world) {
 			t := w.t
@@ -99,8 +97,8 @@ func TestRenewalRefusedByTheExtension(t *testing.T) {
 				t.Errorf("transact: %v, lease %v, counted %s", err, l.Err(), w.counted())
 			}
 			w.release(l)
-			l = w.acquire(locks, lockkit.Extend(guard{})) // one that cannot say why
-			if err := l.Renew(t.Context()); err == nil || !strings.Contains(err.Error(), "DynamoDB refused the write") || l.Err() != nil {
+			l = w.acquire(locks, lockkit.Extend(guard{})) // Refuse returns nil
+			if err := l.Renew(t.Context()); err == nil || !strings.Contains(err.Error(), "still holds") || l.Err() != nil {
 				t.Errorf("renew: %v, lease %v", err, l.Err())
 			}
 			w.release(l)
@@ -108,14 +106,14 @@ func TestRenewalRefusedByTheExtension(t *testing.T) {
 	}
 }
 
-// The item shows this lease's owner and token under a version that it never
-// wrote: somebody meddled, and the lease is over.
-func TestAVersionThatIsNotOursEndsTheLease(t *testing.T) {
+// An unknown version means that another writer changed the item, even if the owner and token
+// match.
+func TestUnknownVersionEndsLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
 		w.plant(with(w.item(), "rvn", s("meddled")))
-		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "none that this lease wrote") {
+		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "record version") {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -124,15 +122,14 @@ func TestAVersionThatIsNotOursEndsTheLease(t *testing.T) {
 		l := w.acquire(w.process())
 		w.plant(with(w.item(), "_type", s("ORDER")))
 		w.plant(with(w.item(), "rvn", s("meddled")))
-		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "not a lock any more") {
+		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "no longer a lock") {
 			t.Errorf("got %v", err)
 		}
 	})
 }
 
-// A refusal that does not bring the item along and whose read fails decides
-// nothing: the heartbeat goes on.
-func TestARefusalThatCannotBeRead(t *testing.T) {
+// A rejected renewal is inconclusive if the item cannot be read, so the heartbeat continues.
+func TestLeaseSurvivesRejectionWithUnreadableItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.stripItems(), lockkit.Extend(guard{refusal: errDone}))
@@ -145,9 +142,8 @@ func TestARefusalThatCannotBeRead(t *testing.T) {
 	})
 }
 
-// Calls of the caller's cannot use up the record versions that the heartbeat
-// needs to keep the lease.
-func TestUnansweredCallsLeaveTheHeartbeatItsVersions(t *testing.T) {
+// Renew and Transact cannot use up the record versions that the heartbeat needs.
+func TestVersionsAreReservedForHeartbeat(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l, err := w.process().Acquire(t.Context(), name, time.Hour)
@@ -158,10 +154,10 @@ func TestUnansweredCallsLeaveTheHeartbeatItsVersions(t *testing.T) {
 		for range 100 {
 			err = l.Renew(t.Context())
 		}
-		if err == nil || !strings.Contains(err.Error(), "leave it to the heartbeat") {
+		if err == nil || !strings.Contains(err.Error(), "64 consecutive") {
 			t.Errorf("renew: %v", err)
 		}
-		if err := l.Transact(t.Context(), count()); err == nil || !strings.Contains(err.Error(), "leave it to the heartbeat") || w.counted() != "0" {
+		if err := l.Transact(t.Context(), count()); err == nil || !strings.Contains(err.Error(), "64 consecutive") || w.counted() != "0" {
 			t.Errorf("transact: %v, counted %s", err, w.counted())
 		}
 		calm()
@@ -176,7 +172,7 @@ func TestUnansweredCallsLeaveTheHeartbeatItsVersions(t *testing.T) {
 	})
 }
 
-func TestErrorsAndVerbsInWords(t *testing.T) {
+func TestErrorAndVerbStrings(t *testing.T) {
 	for got, want := range map[string]string{
 		(&lockkit.HeldError{Lock: "a", Table: "t", Token: 5, Lease: time.Second, Alive: true}).Error(): `lock "a" in table "t" is held by a holder without a label, which is alive (token 5, lease 1s)`,
 		(&lockkit.HeldError{Lock: "a", Table: "t", Holder: "pod-1"}).Error():                           `is held by "pod-1" (token`,
@@ -191,16 +187,16 @@ func TestErrorsAndVerbsInWords(t *testing.T) {
 	}
 }
 
-// refuseWrites answers every UpdateItem with an error for two leases; reads work.
-func (w *world) refuseWrites(code string, status int) (since time.Time) {
+// failWrites fails every UpdateItem for two leases. Reads still succeed.
+func (w *world) failWrites(code string, status int) (since time.Time) {
 	stop := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultError, Code: code, Status: status, Count: -1})
 	time.AfterFunc(2*lease, stop)
 	return time.Now()
 }
 
-// A leader whose writes fail, while reads go on, is told in time, and the election
-// contends again at an even pace.
-func TestALeaderWhoseWritesFail(t *testing.T) {
+// If only writes fail, the leader's term ends in time and the election retries at a steady
+// rate.
+func TestElectionRecoversFromWriteFailures(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		var seen terms
@@ -209,12 +205,12 @@ func TestALeaderWhoseWritesFail(t *testing.T) {
 			if !refused.IsZero() {
 				return nil
 			}
-			refused = w.refuseWrites("InternalServerError", http.StatusInternalServerError)
+			refused = w.failWrites("InternalServerError", http.StatusInternalServerError)
 			if d := elapsed(func() { <-ctx.Done() }); d > lease {
-				t.Errorf("told after %s, want within the lease", d)
+				t.Errorf("notified after %s, want within the lease", d)
 			}
 			if ended, ok := errors.AsType[*lockkit.EndedError](context.Cause(ctx)); !ok || ended.Reason != lockkit.ReasonExpired {
-				t.Errorf("the work's context ended by %v", context.Cause(ctx))
+				t.Errorf("the handler's context has cause %v", context.Cause(ctx))
 			}
 			w.db.ResetRequests()
 			return nil
@@ -225,22 +221,21 @@ func TestALeaderWhoseWritesFail(t *testing.T) {
 		if got := seen.String(); got != "leading lease_lost leading work_returned" {
 			t.Errorf("saw %q", got)
 		}
-		// Its own release failed too, so the lock is taken over, after a whole lease
-		// from the first look.
+		// The release also failed, so the next term must wait a whole lease for a takeover.
 		if d := time.Since(refused); d < 2*lease || d > 3*lease+lease/3+time.Second {
 			t.Errorf("led again %s after the writes began to fail", d)
 		}
-		// The release, bursts of four tries a third of a lease apart for a little more
-		// than a lease, and the looks of one.
+		// Expect the release, four attempts per third of a lease during the outage, and one lease
+		// of polls.
 		if n := len(w.db.Requests()); n < 10 || n > 40 {
 			t.Errorf("%d requests while writes failed, want a few for each third of the lease", n)
 		}
 	})
 }
 
-// A role that may not write any more ends the election, after its term; a service
-// that contends again later leads again.
-func TestALeaderWhoMayNotWriteAnyMore(t *testing.T) {
+// Losing write permission ends the term and then the election. A new election succeeds after
+// the permission is restored.
+func TestElectionFailsOnAccessDenied(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		var seen terms
@@ -250,9 +245,9 @@ func TestALeaderWhoMayNotWriteAnyMore(t *testing.T) {
 			if !refused.IsZero() {
 				return nil
 			}
-			refused = w.refuseWrites("AccessDeniedException", http.StatusBadRequest)
+			refused = w.failWrites("AccessDeniedException", http.StatusBadRequest)
 			if d := elapsed(func() { <-ctx.Done() }); d > lease {
-				t.Errorf("told after %s, want within the lease", d)
+				t.Errorf("notified after %s, want within the lease", d)
 			}
 			return nil
 		}
@@ -265,10 +260,10 @@ func TestALeaderWhoMayNotWriteAnyMore(t *testing.T) {
 			}
 			failed, ok := errors.AsType[*lockkit.ElectionError](err)
 			if !ok {
-				t.Fatalf("returned %v, want an error of the election", err)
+				t.Fatalf("got %v, want an ElectionError", err)
 			}
 			if api, ok := errors.AsType[smithy.APIError](failed); !ok || api.ErrorCode() != "AccessDeniedException" {
-				t.Fatalf("%v does not hold its cause", err)
+				t.Fatalf("%v does not wrap its cause", err)
 			}
 		}
 		if got := seen.String(); got != "leading lease_lost leading work_returned" || elections < 3 {
@@ -280,8 +275,7 @@ func TestALeaderWhoMayNotWriteAnyMore(t *testing.T) {
 	})
 }
 
-// Errors that pass, one after the other within one lease, cost nothing.
-func TestKeptThroughOneFailureAfterTheOther(t *testing.T) {
+func TestLeaseSurvivesConsecutiveFailures(t *testing.T) {
 	codes := []string{"ProvisionedThroughputExceededException", "ThrottlingException", "RequestLimitExceeded", "InternalServerError"}
 	for _, d := range []time.Duration{lockkit.MinLease, lease} {
 		inWorld(t, func(w *world) {
@@ -292,7 +286,7 @@ func TestKeptThroughOneFailureAfterTheOther(t *testing.T) {
 			}
 			sent := codes
 			if d == lockkit.MinLease {
-				sent = codes[:3] // as many as fit before its signal
+				sent = codes[:3] // only three attempts fit before the loss signal
 			}
 			for _, code := range sent {
 				w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultError, Code: code})
@@ -316,9 +310,8 @@ func TestKeptThroughOneFailureAfterTheOther(t *testing.T) {
 	}
 }
 
-// What is no passing failure ends the lease at the try that finds it out, also in
-// the middle of a row of failures.
-func TestAForeignOwnerAmongFailuresEndsTheLeaseAtOnce(t *testing.T) {
+// A permanent failure ends the lease immediately, even during a series of transient errors.
+func TestPermanentFailureEndsRenewalRetries(t *testing.T) {
 	for _, c := range []struct {
 		do   func(*world)
 		want lockkit.Reason

@@ -20,10 +20,10 @@ import (
 const readTimeout = 5 * time.Second
 
 // errTimeout is the cancellation cause for this package's request timeouts.
-var errTimeout = errors.New("no answer in time")
+var errTimeout = errors.New("request timed out")
 
-// errNothing guards against wrapped or fake clients that return nil, nil.
-var errNothing = errors.New("the client returned neither an output nor an error: return what DynamoDB answered")
+// errNilOutput guards against wrapped or fake clients that return nil, nil.
+var errNilOutput = errors.New("the client returned neither an output nor an error: it must return DynamoDB's response")
 
 // update sends UpdateItem without retries. A timeout is a transient error, after which the
 // write may still be applied.
@@ -33,7 +33,7 @@ func (t *LockTable) update(ctx context.Context, in *dynamodb.UpdateItemInput, ti
 	count(requests)
 	out, err := t.client.UpdateItem(ctx, in, httpclient.Once)
 	if err == nil && out == nil {
-		err = errNothing
+		err = errNilOutput
 	}
 	return out, t.explain(t.timedOut(ctx, connecting, err))
 }
@@ -46,7 +46,7 @@ func (t *LockTable) get(ctx context.Context, name string, timeout time.Duration,
 	count(requests)
 	out, err := t.client.GetItem(ctx, in, httpclient.Once)
 	if err == nil && out == nil {
-		err = errNothing
+		err = errNilOutput
 	}
 	return out, t.explain(t.timedOut(ctx, connecting, err))
 }
@@ -155,7 +155,7 @@ func canceled(err error) bool {
 }
 
 // errNoConnection distinguishes an exhausted connection pool from an unresponsive DynamoDB.
-var errNoConnection = errors.New("it was not sent, because no connection of the HTTP client was free: other requests of this process use all that it may have (MaxConnsPerHost); give the lock a client with an HTTP client of its own")
+var errNoConnection = errors.New("request not sent: all HTTP connections are in use (MaxConnsPerHost); give lockkit a dedicated HTTP client")
 
 // unsentError wraps both errNoConnection and the request's cancellation error.
 type unsentError struct{ err error }

@@ -43,8 +43,8 @@ func (p *pipes) Accept() (net.Conn, error) {
 func (p *pipes) Close() error   { close(p.accepted); return nil }
 func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// served runs f with an HTTP client that has the given number of connections to the
-// table, and with the function that begins a slow request of the work's own.
+// served runs f with a client limited to the given number of connections. occupy starts a slow
+// application request.
 func (w *world) served(connections int, f func(net *pipes, client *dynamodb.Client, occupy func() (end func()))) {
 	w.t.Helper()
 	network := &pipes{accepted: make(chan net.Conn)}
@@ -81,9 +81,8 @@ func (w *world) served(connections int, f func(net *pipes, client *dynamodb.Clie
 	})
 }
 
-// The work's own requests may hold all connections that the HTTP client may have. Then
-// it is not DynamoDB that does not answer.
-func TestALeaseLostForWantOfAConnectionSaysSo(t *testing.T) {
+// If the application uses all connections, the error must not blame DynamoDB.
+func TestErrorsReportExhaustedConnectionPool(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.served(1, func(_ *pipes, client *dynamodb.Client, occupy func() func()) {
 			locks, err := lockkit.New(client, table)
@@ -97,11 +96,11 @@ func TestALeaseLostForWantOfAConnectionSaysSo(t *testing.T) {
 				}
 				end := occupy()
 				<-l.Done()
-				if err := l.Err(); !strings.Contains(err.Error(), "no connection of the HTTP client was free") {
+				if err := l.Err(); !strings.Contains(err.Error(), "MaxConnsPerHost") {
 					t.Errorf("a lease of %s: %v", lease, err)
 				}
 				ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
-				if _, err := locks.Acquire(ctx, name, lease); err == nil || !strings.Contains(err.Error(), "no connection of the HTTP client was free") {
+				if _, err := locks.Acquire(ctx, name, lease); err == nil || !strings.Contains(err.Error(), "MaxConnsPerHost") {
 					t.Errorf("an acquire: %v", err)
 				}
 				cancel()
@@ -112,7 +111,8 @@ func TestALeaseLostForWantOfAConnectionSaysSo(t *testing.T) {
 	})
 }
 
-// The SDK closes a request's body while net/http may still look for its end.
+// The SDK closes a request body while net/http may still be reading it, which could drop the
+// connection.
 func TestRequestsKeepTheirConnection(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.served(0, func(network *pipes, client *dynamodb.Client, _ func() func()) {
@@ -124,34 +124,34 @@ func TestRequestsKeepTheirConnection(t *testing.T) {
 				w.release(w.acquire(locks))
 			}
 			if n := network.dialled.Load(); n != 1 {
-				t.Errorf("1000 requests, one after the other, took %d connections", n)
+				t.Errorf("1000 sequential requests used %d connections", n)
 			}
 		})
 	})
 }
 
-// spoiler is an HTTP client that spoils answers on their way back.
-type spoiler struct {
+// corrupter is an HTTP client that corrupts responses.
+type corrupter struct {
 	next dynamodb.HTTPClient
 
 	mu    sync.Mutex
 	spoil func(operation string, answer *http.Response)
 }
 
-// spoils returns a client of the world's table whose answers go through a spoiler.
-func (w *world) spoils() (*spoiler, *dynamodb.Client) {
-	x := &spoiler{next: w.db}
+// corruptingClient returns a corrupter and a DynamoDB client that uses it.
+func (w *world) corruptingClient() (*corrupter, *dynamodb.Client) {
+	x := &corrupter{next: w.db}
 	return x, w.db.Client(func(o *dynamodb.Options) { o.HTTPClient = x })
 }
 
-func (x *spoiler) set(f func(operation string, answer *http.Response)) {
+func (x *corrupter) set(f func(operation string, answer *http.Response)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.spoil = f
 }
 
-// times spoils the next n answers to an operation.
-func (x *spoiler) times(n int, operation string, f func(*http.Response)) {
+// times corrupts the next n responses to an operation.
+func (x *corrupter) times(n int, operation string, f func(*http.Response)) {
 	x.set(func(op string, answer *http.Response) {
 		if op == operation && n > 0 {
 			n--
@@ -160,7 +160,7 @@ func (x *spoiler) times(n int, operation string, f func(*http.Response)) {
 	})
 }
 
-func (x *spoiler) Do(r *http.Request) (*http.Response, error) {
+func (x *corrupter) Do(r *http.Request) (*http.Response, error) {
 	answer, err := x.next.Do(r)
 	if err != nil {
 		return nil, err
@@ -174,7 +174,7 @@ func (x *spoiler) Do(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-func (x *spoiler) process(t *testing.T, client *dynamodb.Client) *lockkit.LockTable {
+func (x *corrupter) process(t *testing.T, client *dynamodb.Client) *lockkit.LockTable {
 	t.Helper()
 	locks, err := lockkit.New(client, table)
 	if err != nil {
@@ -183,22 +183,20 @@ func (x *spoiler) process(t *testing.T, client *dynamodb.Client) *lockkit.LockTa
 	return locks
 }
 
-// An answer that cannot be read says nothing: what it answers may have been
-// applied, as with one that never came.
-func TestAnUnreadableAnswerIsALostOne(t *testing.T) {
+func TestUnreadableResponseIsTreatedAsLost(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		spoil func(*http.Response)
 	}{
-		{"broken off at once", func(a *http.Response) { a.Body = io.NopCloser(brokenReader{}) }},
-		{"broken off in the middle", func(a *http.Response) {
+		{"truncated at the start", func(a *http.Response) { a.Body = io.NopCloser(brokenReader{}) }},
+		{"truncated in the middle", func(a *http.Response) {
 			a.Body = io.NopCloser(io.MultiReader(strings.NewReader(`{"Attr`), brokenReader{}))
 		}},
-		{"a page of a proxy's", func(a *http.Response) {
+		{"proxy error page", func(a *http.Response) {
 			a.StatusCode, a.Header = http.StatusForbidden, http.Header{"Content-Type": {"text/html"}}
 			a.Body = io.NopCloser(strings.NewReader("<html>come back later</html>"))
 		}},
-		{"a page that claims to be an answer", func(a *http.Response) {
+		{"HTML with a success status", func(a *http.Response) {
 			a.StatusCode, a.Body = http.StatusOK, io.NopCloser(bytes.NewReader([]byte("<html>")))
 			a.Header.Del("X-Amz-Crc32")
 		}},
@@ -206,7 +204,7 @@ func TestAnUnreadableAnswerIsALostOne(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				x, client := w.spoils()
+				x, client := w.corruptingClient()
 				locks := x.process(t, client)
 
 				x.times(2, "UpdateItem", c.spoil)
@@ -245,13 +243,13 @@ type brokenReader struct{}
 
 func (brokenReader) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 
-// dated serves answers with a date, and refuses a request whose signature is more
-// than five minutes off, as the service does.
+// dated adds a Date header to responses. Like DynamoDB, it rejects signatures that are more
+// than five minutes off.
 type dated struct {
 	db *locktest.DB
 
 	mu      sync.Mutex
-	late    time.Duration // how old the coming answers are when they arrive
+	late    time.Duration // age of responses on arrival
 	refused int
 }
 
@@ -275,8 +273,8 @@ func (x *dated) Do(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// answersAre makes answers from now on arrive that late.
-func (x *dated) answersAre(late time.Duration) {
+// setResponseAge sets the age of subsequent responses.
+func (x *dated) setResponseAge(late time.Duration) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.late = late
@@ -288,9 +286,9 @@ func (x *dated) refusals() int {
 	return x.refused
 }
 
-// A process that was stopped while an answer was on its way reads an old date, and
-// the SDK takes its clock for wrong. That costs the next request one try at most.
-func TestAnAnswerThatWasHeldForMinutesCostsATry(t *testing.T) {
+// A process that stalls before reading a response sees an old date, which the SDK mistakes for
+// clock skew. The next request must need at most one retry.
+func TestStaleResponseDateCostsOneRetry(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		next func(*testing.T, *lockkit.LockTable, *lockkit.Lease)
@@ -329,11 +327,11 @@ func TestAnAnswerThatWasHeldForMinutesCostsATry(t *testing.T) {
 					t.Fatal(err)
 				}
 				l := w.acquire(locks)
-				x.answersAre(6 * time.Minute)
-				if _, err := client.GetItem(t.Context(), &dynamodb.GetItemInput{TableName: aws.String(table), Key: counterKey}); err != nil { // the job's own
+				x.setResponseAge(6 * time.Minute)
+				if _, err := client.GetItem(t.Context(), &dynamodb.GetItemInput{TableName: aws.String(table), Key: counterKey}); err != nil { // an application request
 					t.Fatal(err)
 				}
-				x.answersAre(0)
+				x.setResponseAge(0)
 				if d := elapsed(func() { c.next(t, locks, l) }); d > lease/3+100*time.Millisecond {
 					t.Errorf("took %s", d)
 				}

@@ -14,27 +14,27 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// tolerance is what roundings of scaled clocks may add up to.
+// tolerance allows for rounding in scaled clocks.
 const tolerance = 100 * time.Microsecond
 
-// simHold is a lease that a process was given, as it is watched.
+// simHold tracks a lease returned to a simulated process.
 type simHold struct {
 	p     *simProcess
 	lease *lockkit.Lease
-	limit time.Duration // how long after a send its holder may believe
+	limit time.Duration // how long the lease may stay valid after a write is sent
 	got   time.Time
 
-	ctx     context.Context // of Lease.Context
+	ctx     context.Context // from Lease.Context
 	release context.CancelFunc
 
 	// Guarded by the world's mu.
-	givingBack bool // its holder has called Release: it does not use the lock any more
-	lapsed     bool // it was seen as not held
-	err        error
-	endedAt    time.Duration
+	releasing bool // the holder has called Release
+	lapsed    bool // it was seen as not held
+	err       error
+	endedAt   time.Duration
 }
 
-// watch begins to watch a lease that an acquire of p has returned.
+// watch starts tracking a lease that p acquired.
 func (w *simWorld) watch(p *simProcess, l *lockkit.Lease) *simHold {
 	h := &simHold{p: p, lease: l, got: time.Now(), limit: l.Duration() - time.Duration(p.cfg.Margin*float64(l.Duration()))}
 	h.ctx, h.release = l.Context(context.Background())
@@ -48,15 +48,15 @@ func (w *simWorld) watch(p *simProcess, l *lockkit.Lease) *simHold {
 	return h
 }
 
-// step looks at everybody's beliefs. It is taken whenever something changed at
-// the endpoint or in a process, and now and then. Callers hold mu.
+// step checks all leases. It runs periodically and after every change to the table or a
+// process. Callers hold mu.
 func (w *simWorld) step() {
 	var all []believer
 	for _, h := range w.holds {
 		if state, _ := h.p.status(); state != running {
 			continue
 		}
-		if h.check(w) && !h.givingBack && !w.ledger.freedByOperator(h.lease.Owner()) {
+		if h.check(w) && !h.releasing && !w.ledger.freedByOperator(h.lease.Owner()) {
 			all = append(all, believer{h.p.id, h.lease.Owner()})
 		}
 	}
@@ -68,19 +68,19 @@ func (w *simWorld) step() {
 	w.ledger.believe(w.now(), all)
 }
 
-// check judges one lease, and reports whether its holder believes.
+// check verifies one lease and reports whether its holder considers it valid.
 func (h *simHold) check(w *simWorld) bool {
 	now, trust := h.p.read(), h.p.trusts[h.lease.Owner()]
 	third := h.lease.Duration() / 3
 	b := belief{
-		process: h.p.id, believes: lockkit.Believes(h.lease), over: h.lapsed || !h.givingBack && h.ctx.Err() != nil, told: closed(h.lease.Done()),
+		process: h.p.id, believes: lockkit.Believes(h.lease), over: h.lapsed || !h.releasing && h.ctx.Err() != nil, told: closed(h.lease.Done()),
 		since: now.since(trust), running: now.mono.Sub(trust.mono), limit: h.limit,
 		settled: h.settled(0),
-		// A suspend may be told a third of the lease late, by the heartbeat, which a
-		// release has ended.
-		noticed: now.since(trust) > h.limit+third && h.settled(third) && !h.jumped() && !h.givingBack,
+		// The heartbeat detects a suspension within a third of the lease, unless Release has
+		// stopped it.
+		noticed: now.since(trust) > h.limit+third && h.settled(third) && !h.jumped() && !h.releasing,
 	}
-	w.ledger.judge(b)
+	w.ledger.checkBelief(b)
 	h.lapsed = h.lapsed || !b.believes
 	if b.told {
 		h.checkEnd(w, trust)
@@ -88,20 +88,20 @@ func (h *simHold) check(w *simWorld) bool {
 	return b.believes
 }
 
-// settled reports whether the process has run for a while, so that what was due
-// in a pause is done.
+// settled reports whether the process has run long enough to fire the timers that came due
+// during a stall.
 func (h *simHold) settled(d time.Duration) bool {
 	_, since := h.p.status()
 	return time.Since(since) > d+tolerance && time.Since(h.got) > d+tolerance
 }
 
-// jumped reports whether wall clocks are set in this world: then there is no
-// moment from which on a process should have noticed.
+// jumped reports whether wall clocks can jump in this simulation. If so, there is no deadline
+// for detecting a suspension.
 func (h *simHold) jumped() bool {
 	return h.p.w.plan.Variant == forward || h.p.w.plan.Variant == backward
 }
 
-// checkEnd judges a lease whose Done is closed.
+// checkEnd verifies a lease whose Done is closed.
 func (h *simHold) checkEnd(w *simWorld, trust reading) {
 	if h.err == nil {
 		h.err, h.endedAt = h.lease.Err(), w.now()
@@ -111,7 +111,7 @@ func (h *simHold) checkEnd(w *simWorld, trust reading) {
 			return
 		}
 		w.logf("process %d: token %d ended: %s", h.p.id, h.lease.Token(), ended.Reason)
-		if !h.givingBack {
+		if !h.releasing {
 			w.ledger.lost(h.lease.Owner(), ended.Reason, h.p.disturbedSince(trust.at) || w.plan.Variant == bounded)
 		}
 	}
@@ -122,7 +122,7 @@ func (h *simHold) checkEnd(w *simWorld, trust reading) {
 	w.ledger.stays(h.p.id, h.err, err, cause)
 }
 
-// disturbedSince reports whether anything was in the way of the process since.
+// disturbedSince reports whether a fault has affected the process since at.
 func (p *simProcess) disturbedSince(at time.Duration) bool {
 	_, since := p.status()
 	return p.disturbedAt >= at || since.Sub(p.w.began) >= at
@@ -137,8 +137,7 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// use does the round's deeds, whether the lease is held or not: it is the work
-// of somebody who does not look.
+// use runs the round's operations like a careless handler, without checking the lease.
 func (p *simProcess) use(ctx context.Context, h *simHold, r simRound) {
 	for _, s := range r.Steps {
 		if !p.sleep(ctx, p.w.plan.units(s.After)) {
@@ -188,7 +187,7 @@ func (p *simProcess) do(ctx context.Context, l *lockkit.Lease, d simOperation) {
 			p.w.report(answersTrue, "a renewal of process %d reports success on a lease that has ended", p.id)
 		}
 	case doAct:
-		_ = l.Err() // step judges who else believes
+		_ = l.Err() // step checks for concurrent holders
 		p.w.mu.Lock()
 		p.w.step()
 		p.w.mu.Unlock()
@@ -196,11 +195,10 @@ func (p *simProcess) do(ctx context.Context, l *lockkit.Lease, d simOperation) {
 	}
 }
 
-// rawWrite marks the ctx of a request that is none of lockkit's.
+// rawWrite is a context key that marks requests sent without lockkit.
 type rawWrite struct{}
 
-// write sends a transaction of the caller's own with the held check in it, and
-// again after a conflict.
+// write sends a raw transaction with the lease condition check, retrying conflicts.
 func (p *simProcess) write(ctx context.Context, l *lockkit.Lease) {
 	id := p.w.newWrite()
 	ctx = context.WithValue(ctx, rawWrite{}, true)
@@ -225,7 +223,7 @@ func (p *simProcess) write(ctx context.Context, l *lockkit.Lease) {
 	}
 }
 
-// deliver sends a write by the lease's own means, Write or Transact.
+// deliver sends a write with Write or Transact.
 func (p *simProcess) deliver(ctx context.Context, l *lockkit.Lease, send func(context.Context, ...types.TransactWriteItem) error) {
 	id := p.w.newWrite()
 	err := send(ctx, logWrite(l, id))
@@ -249,7 +247,7 @@ func (w *simWorld) newWrite() int {
 	return w.numbered
 }
 
-// logWrite is a write that says who made it.
+// logWrite returns an update that records its owner, token and id.
 func logWrite(l *lockkit.Lease, id int) types.TransactWriteItem {
 	return types.TransactWriteItem{Update: &types.Update{
 		TableName:                aws.String(table),
@@ -262,8 +260,7 @@ func logWrite(l *lockkit.Lease, id int) types.TransactWriteItem {
 	}}
 }
 
-// logged is the item of the fenced writes: the newest of them, and how many
-// there were.
+// logState holds the latest fenced write and the total count.
 type logState struct {
 	owner        string
 	token, count int64

@@ -8,7 +8,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// invariant is what must be true of every history.
+// invariant names a property that every history must satisfy.
 type invariant string
 
 const (
@@ -16,19 +16,19 @@ const (
 	tokensRise      invariant = "tokens rise"
 	staleFenced     invariant = "stale writes are fenced"
 	takenInTime     invariant = "a free or dead lock is taken in time"
-	noEarlyTakeover invariant = "nobody takes over early"
+	noEarlyTakeover invariant = "no early takeover"
 	versionsNew     invariant = "no record version comes back"
 	endedStays      invariant = "ended stays ended"
-	toldInTime      invariant = "the holder is told in time"
-	answersTrue     invariant = "success means success"
-	aliveTrue       invariant = "alive means alive"
+	toldInTime      invariant = "the holder is notified in time"
+	answersTrue     invariant = "reported results are accurate"
+	aliveTrue       invariant = "a holder reported alive has written"
 	lossHasCause    invariant = "no loss without a cause"
 	successorSpared invariant = "another's lease is left alone"
 	onlyTheLock     invariant = "only the lock is written"
 	appliedOnce     invariant = "a write is applied once"
-	nobodyHammers   invariant = "nobody hammers the table"
+	nobodyHammers   invariant = "the request rate is bounded"
 	nothingLeft     invariant = "nothing is left behind"
-	conflictsPass   invariant = "a conflict passes"
+	conflictsPass   invariant = "conflicts are retried"
 	oneWrite        invariant = "a lease sends one write at a time"
 )
 
@@ -37,40 +37,40 @@ type violation struct {
 	text string
 }
 
-// nobody is the process of an operator's doing.
+// nobody is the process id for an operator's changes.
 const nobody = -1
 
-// ledger is the history of one lock as its table saw it, and the judge of it. It
-// knows nothing of how lockkit works: times are the world's own, since its
-// beginning, and facts are items, requests, answers and beliefs.
+// ledger records the history of one lock and checks the invariants. It uses only observable
+// behavior: items, requests, responses and lease states. Times are relative to the start of
+// the simulation.
 type ledger struct {
-	bounded bool // takeovers may come early: holders said when they are gone
+	bounded bool // Until allows early takeovers
 	found   []violation
 
 	item       lockState
 	changed    time.Duration         // when owner or version last changed
-	changes    int                   // how often they did
-	lease      time.Duration         // of the newest holder
-	longest    time.Duration         // lease of any holder
-	versions   map[string]string     // whose each is that was ever sent
-	order      map[string]int        // in which they were first sent
+	changes    int                   // number of such changes
+	lease      time.Duration         // the latest holder's lease
+	longest    time.Duration         // the longest lease of any holder
+	versions   map[string]string     // owner of each version sent
+	order      map[string]int        // send order of each version
 	were       map[string]bool       // versions ever on the item
 	ownerships map[string]*ownership // by owner
-	highest    int64                 // token ever on the item
+	highest    int64                 // highest token ever stored
 	handed     map[int64]string      // tokens that an acquire returned
 	fenced     int64                 // token of the newest fenced write
-	outcomes   map[int]bool          // of fenced writes, whether they were applied
-	deletions  int                   // of the item
+	outcomes   map[int]bool          // whether each fenced write was applied
+	deletions  int
 }
 
 // ownership is an owner's time on the item.
 type ownership struct {
 	process         int
 	tokens          map[int64]bool
-	reacquired      bool // the newest acquire came after the owner had been there before
-	freed           bool // it left the item free once
-	freedByOperator bool // an operator freed or deleted the item under it
-	gone            int  // deletions of the item before it came
+	reacquired      bool // this owner acquired the lock more than once
+	freed           bool // this owner has released the lock
+	freedByOperator bool // an operator released or deleted this owner's lock
+	gone            int  // deletions before this owner acquired the lock
 }
 
 func newLedger() *ledger {
@@ -81,8 +81,7 @@ func (l *ledger) broken(of invariant, format string, args ...any) {
 	l.found = append(l.found, violation{of, fmt.Sprintf(format, args...)})
 }
 
-// sent judges what a process of the lock sends, and remembers whose lease a record
-// version belongs to.
+// sent checks a request's operation and key, and records the owner of its version.
 func (l *ledger) sent(process int, operation, key, version, owner string) {
 	switch operation {
 	case "TransactWriteItems":
@@ -106,7 +105,7 @@ type lockWrite struct {
 	before, after lockState
 }
 
-// wrote judges a change of the item by a process of the lock.
+// wrote checks a contender's change to the item.
 func (l *ledger) wrote(w lockWrite) {
 	b, a := w.before, w.after
 	switch {
@@ -156,8 +155,7 @@ func (l *ledger) renewed(w lockWrite) {
 	}
 }
 
-// tookOver is about time only: the condition of a takeover is right when nobody
-// takes over before the version it replaces stood for a lease.
+// tookOver checks that the replaced version was stored for a whole lease.
 func (l *ledger) tookOver(w lockWrite) {
 	least := time.Duration(float64(w.before.lease) / 1.0201)
 	if stood := w.at - l.changed; stood < least && !l.bounded && !l.ownerships[w.before.owner].reacquired {
@@ -175,15 +173,14 @@ func (l *ledger) acquired(w lockWrite) {
 		t = &ownership{process: w.process, tokens: map[int64]bool{}, gone: l.deletions}
 		l.ownerships[a.owner] = t
 	} else {
-		// A request that was late: its lease is over or was never had. That holds
-		// a free lock for a lease, and is documented.
+		// A delayed acquire can block a free lock for one lease. This is a documented limit.
 		t.reacquired = true
 	}
 	t.tokens[a.token] = true
 	l.lease, l.longest = a.lease, max(l.longest, a.lease)
 }
 
-// note remembers an item.
+// note records the item's new state.
 func (l *ledger) note(at time.Duration, s lockState) {
 	if s.owner != l.item.owner || s.version != l.item.version || s.exists != l.item.exists {
 		l.changed = at
@@ -196,7 +193,7 @@ func (l *ledger) note(at time.Duration, s lockState) {
 	}
 }
 
-// operated is an item that was changed by hand.
+// operated records a manual change to the item.
 func (l *ledger) operated(at time.Duration, after lockState) {
 	if t := l.ownerships[l.item.owner]; t != nil && after.owner == "" {
 		t.freedByOperator = true
@@ -207,37 +204,34 @@ func (l *ledger) operated(at time.Duration, after lockState) {
 	l.note(at, after)
 }
 
-// freedByOperator reports whether an owner lost the item to an operator, who thereby took
-// the blame for whatever follows.
+// freedByOperator reports whether an operator removed the owner's lock, which voids the
+// owner's guarantees.
 func (l *ledger) freedByOperator(owner string) bool {
 	t := l.ownerships[owner]
 	return t != nil && t.freedByOperator
 }
 
-// patience is how long a lock may stay as it is while a contender runs
-// undisturbed: it looks after a third of the lease that it saw before, which may
-// be another holder's, waits for a lease and its takeover delay from then on, and
-// its clock may be slow.
+// patience returns how long a healthy contender may wait for an unchanged lock. It allows for
+// one poll interval of any earlier holder, one lease, the takeover delay and clock drift.
 func (l *ledger) patience(delay, extra time.Duration) time.Duration {
 	look := min(l.longest/3, 10*time.Second)
 	return time.Duration(float64(look+l.lease+delay)*1.021) + extra + time.Second/2
 }
 
-// waited judges how long a contender has gone without anything in its way, and
-// without any change of the lock.
+// waited checks how long a healthy contender has waited for an unchanged lock.
 func (l *ledger) waited(process int, quiet, bound time.Duration) {
 	if quiet > bound {
 		l.broken(takenInTime, "process %d waited %s, undisturbed, for a lock that stayed %v; expected at most %s", process, quiet, l.item, bound)
 	}
 }
 
-// believer is a lease whose holder runs and is told that it holds.
+// believer is a running process that considers its lease valid.
 type believer struct {
 	process int
 	owner   string
 }
 
-// believe judges who believes to hold the lock at one moment.
+// believe checks that at most one process considers itself the holder.
 func (l *ledger) believe(at time.Duration, all []believer) {
 	for i, b := range all {
 		for _, other := range all[:i] {
@@ -246,37 +240,35 @@ func (l *ledger) believe(at time.Duration, all []believer) {
 	}
 }
 
-// belief is what the holder of a lease is told at one moment at which it runs,
-// and what it may be told by what it knows.
+// belief is a snapshot of a running holder's lease and its time limits.
 type belief struct {
 	process  int
 	believes bool          // Err is nil
 	told     bool          // Done is closed
 	over     bool          // it was seen as not held before, or its context has ended
-	since    time.Duration // since the send of the newest write known to be on the item, by whichever clock says more
-	running  time.Duration // the same by the monotonic clock
-	limit    time.Duration // how long it may believe after that
-	settled  bool          // what was due while it did not run is done
+	since    time.Duration // age of the latest confirmed write, on the clock that has advanced more
+	running  time.Duration // age of that write on the monotonic clock
+	limit    time.Duration // maximum age for a valid lease
+	settled  bool          // overdue timers have fired
 	noticed  bool          // it must have noticed a suspend by now
 }
 
-// judge judges what a holder is told. Err is exact by either clock; the signal
-// is a timer, which stands still in a suspend.
-func (l *ledger) judge(b belief) {
+// checkBelief checks that a lease ends on time. Err must be exact on both clocks. Done uses a timer,
+// which stops during suspension.
+func (l *ledger) checkBelief(b belief) {
 	switch {
 	case b.believes && b.since > b.limit+tolerance:
-		l.broken(toldInTime, "process %d believes %s after the send of the newest renewal that it knows of; expected at most %s", b.process, b.since, b.limit)
+		l.broken(toldInTime, "process %d still holds its lease %s after the last confirmed renewal, want at most %s", b.process, b.since, b.limit)
 	case b.believes && (b.over || b.told):
-		l.broken(endedStays, "process %d believes in a lease that had ended", b.process)
+		l.broken(endedStays, "process %d revived a lease that had ended", b.process)
 	case !b.told && b.running > b.limit+tolerance && b.settled:
-		l.broken(toldInTime, "process %d is not told %s after the send of the newest renewal that it knows of; expected at most %s", b.process, b.running, b.limit)
+		l.broken(toldInTime, "process %d: Done is open %s after the last confirmed renewal, want at most %s", b.process, b.running, b.limit)
 	case !b.told && b.noticed:
-		l.broken(toldInTime, "process %d is not told after a suspend", b.process)
+		l.broken(toldInTime, "process %d: Done is open after a suspension", b.process)
 	}
 }
 
-// stays judges a lease that has ended: Err stays what it was first, and is the
-// cause of the lease's contexts.
+// stays checks that an ended lease keeps its first error and uses it as the context's cause.
 func (l *ledger) stays(process int, first, now, cause error) {
 	if !errors.Is(now, first) {
 		l.broken(endedStays, "process %d: Err is %v after %v", process, now, first)
@@ -286,18 +278,17 @@ func (l *ledger) stays(process int, first, now, cause error) {
 	}
 }
 
-// left judges what a process has left whose leases are all over.
+// left checks that a process without leases has no timers.
 func (l *ledger) left(process, timers int) {
 	if timers > 0 {
 		l.broken(nothingLeft, "process %d has %d timers left, and no lease", process, timers)
 	}
 }
 
-// most is how many requests a process may send within a lease, whatever it does.
+// most is the request limit per process and lease period.
 const most = 400
 
-// asked judges how many requests a process has sent within a lease, and reports
-// whether it has gone mad.
+// asked reports whether a process exceeded the request limit, and records the violation.
 func (l *ledger) asked(process, requests int) bool {
 	if requests == most+1 {
 		l.broken(nobodyHammers, "process %d sent more than %d requests within a lease", process, most)
@@ -305,7 +296,7 @@ func (l *ledger) asked(process, requests int) bool {
 	return requests > most
 }
 
-// commit judges a fenced write that was carried out while the lock was as given.
+// commit checks an applied fenced write against the lock's state at commit time.
 func (l *ledger) commit(id int, owner string, token int64, lock lockState) {
 	if lock.owner != owner || lock.token != token {
 		l.broken(staleFenced, "a write of %.4s with token %d committed while the lock was %v", owner, token, lock)
@@ -318,12 +309,12 @@ func (l *ledger) commit(id int, owner string, token int64, lock lockState) {
 	case known && outcome:
 		l.broken(appliedOnce, "write %d was applied again", id)
 	case known:
-		l.broken(answersTrue, "write %d was applied although its transaction had failed for good", id)
+		l.broken(answersTrue, "write %d was applied although its transaction had failed permanently", id)
 	}
 	l.outcomes[id] = true
 }
 
-// transacted judges what the sender of a fenced write was told.
+// transacted checks a write's reported result against its actual outcome.
 func (l *ledger) transacted(id int, success, unknown bool) {
 	applied := l.outcomes[id]
 	switch {
@@ -337,30 +328,29 @@ func (l *ledger) transacted(id int, success, unknown bool) {
 	}
 }
 
-// fencedOff judges what the sender of a write was told: that it does not hold the
-// lock.
+// fencedOff checks that the sender of a rejected write no longer holds the lock.
 func (l *ledger) fencedOff(process int, owner string, token int64) {
 	if l.item.owner == owner && l.item.token == token {
 		l.broken(answersTrue, "a write of process %d was fenced off, and it holds the lock: %v", process, l.item)
 	}
 }
 
-// met judges a transaction that ended with a conflict, and whether it had to:
-// its lease is over, or its caller has given up.
+// met checks that a transaction returned a conflict only after its lease ended or its context
+// was canceled.
 func (l *ledger) met(process int, over bool) {
 	if !over {
-		l.broken(conflictsPass, "a transaction of process %d failed with a conflict, and could have been tried again", process)
+		l.broken(conflictsPass, "process %d did not retry a transaction conflict", process)
 	}
 }
 
-// writing judges how many writes of one lease are under way at once.
+// writing checks that a lease has at most one write in flight.
 func (l *ledger) writing(process, writes int) {
 	if writes > 1 {
-		l.broken(oneWrite, "process %d has %d writes of one lease under way", process, writes)
+		l.broken(oneWrite, "process %d has %d writes of one lease in flight", process, writes)
 	}
 }
 
-// got judges what an acquire returned.
+// got checks the lease returned by an acquire.
 func (l *ledger) got(owner string, token int64, held bool) {
 	t := l.ownerships[owner]
 	if held && (t == nil || !t.tokens[token]) {
@@ -372,15 +362,15 @@ func (l *ledger) got(owner string, token int64, held bool) {
 	l.handed[token] = owner
 }
 
-// gaveBack judges a release that reported success.
-func (l *ledger) gaveBack(owner string) {
+// released checks a release that reported success.
+func (l *ledger) released(owner string) {
 	if t := l.ownerships[owner]; t == nil || !t.freed && !t.freedByOperator {
-		l.broken(answersTrue, "a release of %.4s reports success, and the lock was never given back: %v", owner, l.item)
+		l.broken(answersTrue, "a release of %.4s reports success, but the lock was never released: %v", owner, l.item)
 	}
 }
 
-// lost judges the reason a lease ended for. disturbed says that something kept
-// its process from renewing since the renewal that it last knew of.
+// lost checks the reason that a lease ended. disturbed means that a fault occurred after the
+// last confirmed renewal.
 func (l *ledger) lost(owner string, reason lockkit.Reason, disturbed bool) {
 	t := l.ownerships[owner]
 	switch {
@@ -390,16 +380,15 @@ func (l *ledger) lost(owner string, reason lockkit.Reason, disturbed bool) {
 	case reason == lockkit.ReasonTakenOver && l.item.owner == owner && !t.reacquired:
 		l.broken(lossHasCause, "ended as taken over, and the lock is %v", l.item)
 	case reason == lockkit.ReasonDeleted && l.deletions == t.gone:
-		l.broken(lossHasCause, "ended as deleted, and nobody deleted it")
+		l.broken(lossHasCause, "ended as deleted, but the item was never deleted")
 	case reason == lockkit.ReasonExpired && !disturbed:
 		l.broken(lossHasCause, "a lease expired although nothing kept process %d from renewing it", t.process)
 	}
 }
 
-// alive judges an acquire that gave up because its holder proved to be alive,
-// after so many changes of the lock.
+// alive checks that the lock changed before an acquire reported a live holder.
 func (l *ledger) alive(process, changes int) {
 	if changes == 0 {
-		l.broken(aliveTrue, "process %d took the holder for alive, and the lock had not changed since it began", process)
+		l.broken(aliveTrue, "process %d reported a live holder, but the lock had not changed", process)
 	}
 }

@@ -14,40 +14,39 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// runState is what a simulated machine and its process are in.
+// runState is the state of a simulated machine.
 type runState int
 
 const (
 	running   runState = iota
-	paused             // the process does not run, its machine's clocks do
-	suspended          // the machine sleeps: its monotonic clock stands still too
-	dead               // for good
+	paused             // the process stalls, but its clocks run
+	suspended          // the process and its monotonic clock both stop
+	dead               // permanently stopped
 )
 
-// machine is the clocks and the scheduler of one simulated process, driven by
-// the bubble's clock. While it is not running, none of its timers fires and
-// gate lets nobody through.
+// machine simulates one process's clocks and scheduler on synctest time. While the machine is
+// stopped, its timers do not fire and gate blocks.
 type machine struct {
 	began time.Time
-	rate  float64 // how fast its clocks go, against the bubble's
+	rate  float64 // clock speed relative to synctest time
 
 	mu       sync.Mutex // a leaf: nothing is called with it held
 	offset   time.Duration
 	state    runState
-	since    time.Time // when it left running
+	since    time.Time // when it stopped running
 	stood    time.Duration
 	thawed   chan struct{} // closed when it runs again; nil while it runs
 	thawedAt time.Time
 	timers   map[*simTimer]struct{}
 	chance   *rand.Rand
-	over     <-chan struct{} // closed at the end of the world, which frees the dead
+	over     <-chan struct{} // closed after the simulation, to unblock dead processes
 }
 
 func newMachine(rate float64, offset time.Duration, chance rand.Source, over <-chan struct{}) *machine {
 	return &machine{began: time.Now(), rate: rate, offset: offset, timers: map[*simTimer]struct{}{}, chance: rand.New(chance), over: over}
 }
 
-// clock is the seam that lockkit is given.
+// clock returns the machine's clock for lockkit.
 func (m *machine) clock() lockkit.Clock {
 	return lockkit.Clock{
 		Now:       m.now,
@@ -100,7 +99,7 @@ func (m *machine) freeze(how runState) bool {
 	return true
 }
 
-// thaw lets the process go on; what was due meanwhile is due now.
+// thaw resumes the process and fires overdue timers.
 func (m *machine) thaw() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -117,14 +116,14 @@ func (m *machine) thaw() {
 	}
 }
 
-// jump sets the wall clock by d.
+// jump moves the wall clock by d.
 func (m *machine) jump(d time.Duration) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.offset += d
 }
 
-// status returns the condition, and since when the process runs if it does.
+// status returns the state and the time when the process last resumed.
 func (m *machine) status() (state runState, since time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -138,8 +137,8 @@ func (m *machine) pending() int {
 	return len(m.timers)
 }
 
-// gate returns when the process runs. It reports false for one that never will:
-// its goroutines come back only to be gone at the end of the world.
+// gate blocks until the process runs. For a dead process, it returns false when the simulation
+// ends.
 func (m *machine) gate() bool {
 	for {
 		m.mu.Lock()
@@ -171,12 +170,12 @@ func (m *machine) sleep(ctx context.Context, d time.Duration) bool {
 	case <-ctx.Done():
 		m.gate()
 		return false
-	case <-m.over: // the dead have no timers
+	case <-m.over: // a dead process's timers never fire
 		return false
 	}
 }
 
-// simTimer fires when its machine's monotonic clock gets there and it runs.
+// simTimer is a timer on the machine's monotonic clock. It fires only while the machine runs.
 type simTimer struct {
 	m    *machine
 	f    func()
@@ -190,7 +189,7 @@ func (m *machine) afterFunc(d time.Duration, f func()) *simTimer {
 	return t
 }
 
-// Stop is that of time.Timer.
+// Stop behaves like time.Timer.Stop.
 func (t *simTimer) Stop() bool {
 	t.m.mu.Lock()
 	defer t.m.mu.Unlock()
@@ -200,7 +199,7 @@ func (t *simTimer) Stop() bool {
 	return active
 }
 
-// Reset is that of time.Timer.
+// Reset behaves like time.Timer.Reset.
 func (t *simTimer) Reset(d time.Duration) bool {
 	t.m.mu.Lock()
 	defer t.m.mu.Unlock()
@@ -221,7 +220,7 @@ func (t *simTimer) stop() {
 
 func (t *simTimer) arm() {
 	if t.m.state != running {
-		return // thaw does it
+		return // thaw will arm it
 	}
 	left := float64(t.due.Sub(t.m.mono())) / t.m.rate
 	t.real = time.AfterFunc(time.Duration(max(left, 0))+1, t.fire)
@@ -232,7 +231,7 @@ func (t *simTimer) fire() {
 	_, active := t.m.timers[t]
 	ready := active && t.m.state == running
 	if ready && t.m.mono().Before(t.due) {
-		t.arm() // set anew while this firing was on its way, or a rounding
+		t.arm() // fired early because of a Reset or rounding
 		ready = false
 	}
 	if ready {
@@ -244,8 +243,7 @@ func (t *simTimer) fire() {
 	}
 }
 
-// simPeer is a process of another client of the same lock: it knows the common
-// attributes of the item only, and leaves ours as it finds them.
+// simPeer simulates a client in another language. It uses only the common lock attributes.
 type simPeer struct {
 	*machine
 	w     *simWorld
@@ -268,13 +266,13 @@ func (w *simWorld) newPeer(cfg peerPlan) *simPeer {
 	return p
 }
 
-// believes reports whether it takes the lock for its own. Callers hold mu.
+// believes reports whether the peer considers itself the holder. Callers hold mu.
 func (p *simPeer) believes() bool {
 	now, _ := p.now()
 	return p.owner != "" && now.Sub(p.sent) < p.w.plan.Lease*9/10
 }
 
-// run contends, holds and gives the lock back or dies until ctx ends.
+// run repeatedly acquires, holds and leaves the lock until ctx is canceled.
 func (p *simPeer) run(ctx context.Context) {
 	third := p.w.plan.Lease / 3
 	for p.sleep(ctx, third) {
@@ -330,7 +328,7 @@ func (p *simPeer) renew() bool {
 	return true
 }
 
-// leave gives the lock back, or only stops to renew it.
+// leave releases the lock. If dies is true, it only stops renewing.
 func (p *simPeer) leave(dies bool) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()

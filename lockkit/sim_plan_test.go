@@ -7,42 +7,42 @@ import (
 	"pgregory.net/rapid"
 )
 
-// simPlan is everything that rapid draws for one world. Durations are whole numbers
-// of units, so that shrinking makes them simple.
+// simPlan is the random input of one simulation. Durations are integer units so that rapid can
+// shrink them.
 type simPlan struct {
-	Lease   time.Duration // of the first process; the unit is a twentieth of it
-	Span    int           // how long the world is disturbed
+	Lease   time.Duration // the first process's lease, which is 20 units
+	Span    int           // duration of the fault phase
 	Variant variant
-	Busy    time.Duration // how long a transaction takes the endpoint
+	Busy    time.Duration // time that the endpoint needs for a transaction
 	Item    simOrigin
 	Procs   []procPlan
 	Peers   []peerPlan
 	Faults  []faultPlan
 	Events  []simEvent
-	Seed    uint64 // of the chance that lockkit takes
+	Seed    uint64 // seeds lockkit's poll jitter
 }
 
 func (p simPlan) unit() time.Duration       { return p.Lease / 20 }
 func (p simPlan) units(n int) time.Duration { return time.Duration(n) * p.unit() }
 
-// variant is what must not happen in the same world, because only what is
-// documented as not guaranteed would come of it.
+// variant selects one of several mutually exclusive scenarios. Combining them would exceed the
+// documented guarantees.
 type variant int
 
 const (
 	ordinary variant = iota // wall clocks minutes apart
-	deleting                // the item is deleted; wall clocks are seconds apart, as tokens go on from them
-	mixed                   // processes of another client, which start tokens at 1 after a deletion
+	deleting                // the item is deleted; skew is only seconds because tokens restart from the clock
+	mixed                   // other clients contend; they would restart tokens at 1 after a deletion
 	forward                 // wall clocks are set forward
-	backward                // wall clocks are set back, and no machine is suspended, which needs them
-	bounded                 // holders say when they are gone, and clocks are known to be close
+	backward                // wall clocks are set back; this would hide a suspension, so there are none
+	bounded                 // holders use Until, and clock skew is bounded
 )
 
 func (f variant) String() string {
 	return [...]string{"ordinary", "deleting", "mixed", "forward", "backward", "bounded"}[f]
 }
 
-// origin is the item at the beginning.
+// simOrigin is the initial state of the item.
 type simOrigin int
 
 const (
@@ -51,9 +51,9 @@ const (
 	itemHeldByTheDead
 )
 
-// procPlan is one process and all that start in its place after it has died.
+// procPlan configures a process and its replacements after crashes.
 type procPlan struct {
-	Rate      int // of its clocks, in thousandths off
+	Rate      int // clock drift in thousandths
 	Offset    time.Duration
 	Margin    float64
 	Delay     int // takeover delay in units
@@ -65,11 +65,11 @@ type procPlan struct {
 
 func (p procPlan) rate() float64 { return 1 + float64(p.Rate)/1000 }
 
-// simRound is one acquire and what follows.
+// simRound is one acquire and the operations under its lease.
 type simRound struct {
 	How      simHow
-	Patience int // how long it waits for the lock at most
-	Lease    int // in quarters of the world's
+	Patience int // acquire timeout
+	Lease    int // in quarters of the plan's lease
 	Steps    []simStep
 	End      simEnd
 	Rest     int
@@ -95,9 +95,9 @@ const (
 	doNothing simOperation = iota
 	doWrite
 	doFenced
-	doCrowd // writes from several goroutines, for as long as it takes a renewal to be due
+	doCrowd // concurrent writes until a renewal is due
 	doTransact
-	doBoth // a transaction, and a renewal while it is under way
+	doBoth // a transaction and a concurrent renewal
 	doRenew
 	doAct
 )
@@ -118,49 +118,49 @@ type peerPlan struct {
 	Dies     bool
 }
 
-// Whom something affects: a process by its number, or one of these.
+// Special targets of a fault or event. Other values are process numbers.
 const (
 	everybody = -1 - iota
-	theHolder // whoever holds when it begins
-	theOthers // everybody else then
+	theHolder // the holder when the fault begins
+	theOthers // all other processes
 )
 
-// faultPlan is what affects requests for a while.
+// faultPlan describes a period of request faults.
 type faultPlan struct {
 	From, For int
 	Who       int
-	Kinds     []faultKind // in turn
+	Kinds     []faultKind // used in rotation
 	Reads     bool        // reads only; else writes only, unless All
 	All       bool
-	Every     int // one of so many
+	Every     int // affects every nth request
 	Wait      int
-	Brief     bool // Wait is in 2 ms, to fall between two tries
+	Brief     bool // Wait is in units of 2 ms, to fall between retries
 }
 
 type faultKind int
 
 const (
 	noFault     faultKind = iota
-	fails                 // answered 500, not applied
+	fails                 // status 500, not applied
 	throttled             //
 	conflicts             //
-	swallowed             // never applied, never answered
-	unanswered            // applied, never answered
+	swallowed             // not applied, no response
+	unanswered            // applied, no response
 	broken                // applied, and the connection breaks
-	slowAnswer            // applied, answered late
-	slowRequest           // applied late, then answered
+	slowAnswer            // applied, delayed response
+	slowRequest           // delayed request
 	late                  // the connection breaks, and it is applied late
-	bare                  // a refusal does not bring the item
+	bare                  // a failed condition omits the item
 )
 
-// faultKinds are all, and those more often that make one write overtake another.
+// faultKinds lists all kinds, with extra weight on faults that reorder writes.
 var faultKinds = []faultKind{fails, throttled, conflicts, swallowed, unanswered, broken, slowAnswer, slowRequest, late, bare, noFault, noFault, broken, late, late}
 
 func (f faultKind) String() string {
-	return [...]string{"fine", "fails", "throttled", "conflicts", "swallowed", "unanswered", "broken", "slow answer", "slow request", "late", "bare"}[f]
+	return [...]string{"fine", "fails", "throttled", "conflicts", "swallowed", "unanswered", "broken", "slow response", "slow request", "late", "bare"}[f]
 }
 
-// simEvent is what affects a process, or the item.
+// simEvent is a scheduled change to a process or the item.
 type simEvent struct {
 	At, For int
 	Who     int
@@ -212,7 +212,7 @@ func (p simPlan) drawProc(t *rapid.T) procPlan {
 	c := procPlan{
 		Rate:   rapid.SampledFrom([]int{0, 20, -20, 7, -13}).Draw(t, "rate"),
 		Offset: time.Duration(rapid.IntRange(-stagger, stagger).Draw(t, "offset")) * time.Millisecond,
-		// What clocks 2 % off take at least, the default, and more.
+		// The default, the minimum for 2% clock drift, and a larger margin.
 		Margin: rapid.SampledFrom([]float64{0.1, 0.04, 0.2}).Draw(t, "margin"),
 		Out:    ms("out", 20), Back: ms("back", 20),
 		Start:  rapid.IntRange(0, 40).Draw(t, "start"),

@@ -7,7 +7,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// aLease and its tokens are those of planted histories.
+// aLease is the lease duration in these fixed histories.
 const aLease = 10 * time.Second
 
 func heldBy(owner, version string, token int64) lockState {
@@ -27,8 +27,7 @@ func acquired() *ledger {
 	return l
 }
 
-// Each invariant can fail: a planted history breaks it, and the same history
-// without the last fact breaks none.
+// Each case appends a violation to a valid history, to prove that the invariant can fail.
 func TestInvariantsCatchBadHistories(t *testing.T) {
 	now := heldBy("a", "a1", 7)
 	later := 20 * time.Second
@@ -54,8 +53,8 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		{"a write that failed had committed", answersTrue, func(l *ledger) { l.commit(1, "a", 7, now); l.transacted(1, false, false) }},
 		{"a write that succeeded did not commit", answersTrue, func(l *ledger) { l.transacted(1, true, false) }},
 		{"a write is fenced off for no reason", answersTrue, func(l *ledger) { l.fencedOff(1, "a", 7) }},
-		{"a conflict is the end", conflictsPass, func(l *ledger) { l.met(1, false) }},
-		{"two writes of a lease at once", oneWrite, func(l *ledger) { l.writing(1, 2) }},
+		{"a conflict is not retried", conflictsPass, func(l *ledger) { l.met(1, false) }},
+		{"concurrent writes of one lease", oneWrite, func(l *ledger) { l.writing(1, 2) }},
 		{"a contender is stuck", takenInTime, func(l *ledger) { l.waited(2, later, l.patience(0, 0)) }},
 		{"a takeover comes early", noEarlyTakeover, func(l *ledger) {
 			l.wrote(lockWrite{time.Second + aLease*97/100, 2, now, heldBy("b", "b1", 8)})
@@ -72,28 +71,32 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		}},
 		{"an acquire returns a lease that was never there", answersTrue, func(l *ledger) { l.got("b", 8, true) }},
 		{"an acquire returns a token that was never there", answersTrue, func(l *ledger) { l.got("a", 8, true) }},
-		{"a release says so and did not", answersTrue, func(l *ledger) { l.gaveBack("a") }},
-		{"a release of a lock taken over says so", answersTrue, func(l *ledger) {
+		{"a release falsely reports success", answersTrue, func(l *ledger) { l.released("a") }},
+		{"a release succeeds after a takeover", answersTrue, func(l *ledger) {
 			l.wrote(lockWrite{later, 2, now, heldBy("b", "b1", 8)})
-			l.gaveBack("a")
+			l.released("a")
 		}},
 		{"a holder that did nothing is alive", aliveTrue, func(l *ledger) { l.alive(2, 0) }},
-		{"taken over by nobody", lossHasCause, func(l *ledger) { l.lost("a", lockkit.ReasonTakenOver, false) }},
-		{"deleted by nobody", lossHasCause, func(l *ledger) { l.lost("a", lockkit.ReasonDeleted, false) }},
+		{"taken over without a successor", lossHasCause, func(l *ledger) { l.lost("a", lockkit.ReasonTakenOver, false) }},
+		{"reported as deleted without a deletion", lossHasCause, func(l *ledger) { l.lost("a", lockkit.ReasonDeleted, false) }},
 		{"expired for no reason", lossHasCause, func(l *ledger) { l.lost("a", lockkit.ReasonExpired, false) }},
 		{"another's lock is freed", successorSpared, func(l *ledger) { l.wrote(lockWrite{later, 2, now, freeWith(7)}) }},
 		{"another's lease is renewed", successorSpared, func(l *ledger) { l.wrote(lockWrite{later, 2, now, heldBy("a", "a2", 7)}) }},
-		{"a holder believes too long", toldInTime, func(l *ledger) { l.judge(belief{believes: true, since: 10 * time.Second, limit: 9 * time.Second}) }},
-		{"a holder is not told", toldInTime, func(l *ledger) { l.judge(belief{running: 10 * time.Second, limit: 9 * time.Second, settled: true}) }},
-		{"a holder is not told after a suspend", toldInTime, func(l *ledger) { l.judge(belief{noticed: true}) }},
-		{"a holder believes again", endedStays, func(l *ledger) { l.judge(belief{believes: true, over: true, limit: aLease}) }},
-		{"a holder believes what Done denies", endedStays, func(l *ledger) { l.judge(belief{believes: true, told: true, limit: aLease}) }},
+		{"a holder believes too long", toldInTime, func(l *ledger) {
+			l.checkBelief(belief{believes: true, since: 10 * time.Second, limit: 9 * time.Second})
+		}},
+		{"a holder is not notified", toldInTime, func(l *ledger) {
+			l.checkBelief(belief{running: 10 * time.Second, limit: 9 * time.Second, settled: true})
+		}},
+		{"a holder is not notified after a suspend", toldInTime, func(l *ledger) { l.checkBelief(belief{noticed: true}) }},
+		{"a holder believes again", endedStays, func(l *ledger) { l.checkBelief(belief{believes: true, over: true, limit: aLease}) }},
+		{"Err is nil after Done is closed", endedStays, func(l *ledger) { l.checkBelief(belief{believes: true, told: true, limit: aLease}) }},
 		{"Err is nil again", endedStays, func(l *ledger) { l.stays(1, lockkit.ErrLeaseLost, nil, lockkit.ErrLeaseLost) }},
-		{"a context goes on", endedStays, func(l *ledger) { l.stays(1, lockkit.ErrLeaseLost, lockkit.ErrLeaseLost, nil) }},
-		{"a process sends without end", nobodyHammers, func(l *ledger) { l.asked(1, most+1) }},
+		{"a context outlives its lease", endedStays, func(l *ledger) { l.stays(1, lockkit.ErrLeaseLost, lockkit.ErrLeaseLost, nil) }},
+		{"too many requests", nobodyHammers, func(l *ledger) { l.asked(1, most+1) }},
 		{"a timer is left", nothingLeft, func(l *ledger) { l.left(1, 1) }},
 		{"the item is deleted", onlyTheLock, func(l *ledger) { l.wrote(lockWrite{later, 1, now, lockState{}}) }},
-		{"the item is no lock any more", onlyTheLock, func(l *ledger) { l.wrote(lockWrite{later, 1, lockState{}, lockState{exists: true}}) }},
+		{"the item is no longer a lock", onlyTheLock, func(l *ledger) { l.wrote(lockWrite{later, 1, lockState{}, lockState{exists: true}}) }},
 		{"another's attribute is gone", onlyTheLock, func(l *ledger) {
 			changed := heldBy("a", "a2", 7)
 			changed.kept = ""
@@ -104,7 +107,7 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 	} {
 		l := acquired()
 		if len(l.found) > 0 {
-			t.Fatalf("the good beginning breaks %q: %s", l.found[0].of, l.found[0].text)
+			t.Fatalf("the initial history violates %q: %s", l.found[0].of, l.found[0].text)
 		}
 		c.last(l)
 		if len(l.found) == 0 {
@@ -115,7 +118,6 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 	}
 }
 
-// What is documented as possible breaks nothing.
 func TestInvariantsAllowGoodHistories(t *testing.T) {
 	now := heldBy("a", "a1", 7)
 	for name, story := range map[string]func(*ledger){
@@ -128,7 +130,7 @@ func TestInvariantsAllowGoodHistories(t *testing.T) {
 			l.commit(1, "a", 7, heldBy("a", "a2", 7))
 			l.transacted(1, true, false)
 			l.wrote(lockWrite{4 * time.Second, 1, heldBy("a", "a2", 7), freeWith(7)})
-			l.gaveBack("a")
+			l.released("a")
 			l.lost("a", lockkit.ReasonReleased, false)
 			l.wrote(lockWrite{5 * time.Second, 2, freeWith(7), heldBy("b", "b1", 8)})
 			l.waited(3, l.patience(0, 0), l.patience(0, 0))
@@ -139,14 +141,14 @@ func TestInvariantsAllowGoodHistories(t *testing.T) {
 			l.fencedOff(1, "a", 7)
 			l.believe(12*time.Second, []believer{{2, "b"}})
 		},
-		"a write without an answer is applied": func(l *ledger) {
+		"a write without a response is applied": func(l *ledger) {
 			l.transacted(1, false, true)
 			l.commit(1, "a", 7, now)
 		},
 		"an operator frees the lock": func(l *ledger) {
 			l.operated(2*time.Second, freeWith(7))
 			l.lost("a", lockkit.ReasonTakenOver, false)
-			l.gaveBack("a")
+			l.released("a")
 		},
 		"a late acquire holds a free lock": func(l *ledger) {
 			l.wrote(lockWrite{4 * time.Second, 1, now, freeWith(7)})

@@ -15,8 +15,8 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// simProcess is one simulated process: its machine, its LockTable and its own way
-// to the endpoint, of which it is the HTTP client.
+// simProcess is a simulated process with a machine and a LockTable. It acts as the LockTable's
+// HTTP client.
 type simProcess struct {
 	*machine
 	w      *simWorld
@@ -28,13 +28,13 @@ type simProcess struct {
 
 	// Guarded by the world's mu.
 	sends       map[string]reading // first send of each record version
-	trusts      map[string]reading // of the newest version that each owner knows is on the item
-	disturbedAt time.Duration      // when something was last in its way
-	faulty      int                // requests under way that something is in the way of
-	trap        time.Duration      // how long it is paused once it has sent a write; 0: it is not
-	contends    *contention        // the acquire under way
-	conflicts   map[string]int     // by operation, in a row
-	underWay    map[string]int     // requests of each lease under way
+	trusts      map[string]reading // send time of the latest confirmed version, by owner
+	disturbedAt time.Duration      // time of the last fault
+	faulty      int                // faulty requests in flight
+	trap        time.Duration      // stall duration after the next write, or 0
+	contends    *contention        // the acquire in progress
+	conflicts   map[string]int     // consecutive conflicts, by operation
+	inFlight    map[string]int     // requests in flight, by lease
 	burst       int                // requests since burstAt
 	burstAt     time.Duration
 	done        chan struct{} // closed when its goroutine has returned
@@ -51,7 +51,7 @@ func (p *simProcess) read() reading {
 	return reading{p.w.now(), mono, wall}
 }
 
-// since is how long ago an earlier reading was by whichever clock says more.
+// since returns the time elapsed on whichever clock has advanced more.
 func (r reading) since(earlier reading) time.Duration {
 	return max(r.mono.Sub(earlier.mono), r.wall.Sub(earlier.wall))
 }
@@ -61,13 +61,13 @@ var (
 	errBroken = errors.New("connection reset by peer")
 )
 
-// withoutEnd is a context for what goes on when its sender has given up.
-func withoutEnd(ctx context.Context) context.Context { return context.WithoutCancel(ctx) }
+// detached returns a context for a request that outlives its sender.
+func detached(ctx context.Context) context.Context { return context.WithoutCancel(ctx) }
 
 func (w *simWorld) newProcess(slot int, cfg procPlan) *simProcess {
 	p := &simProcess{
 		machine: newMachine(cfg.rate(), cfg.Offset, rand.NewPCG(w.plan.Seed, uint64(slot)), w.over), w: w, slot: slot, cfg: cfg,
-		sends: map[string]reading{}, trusts: map[string]reading{}, conflicts: map[string]int{}, underWay: map[string]int{}, done: make(chan struct{}),
+		sends: map[string]reading{}, trusts: map[string]reading{}, conflicts: map[string]int{}, inFlight: map[string]int{}, done: make(chan struct{}),
 	}
 	p.client = dynamodb.New(dynamodb.Options{
 		Region: "us-east-1", Credentials: credentials.NewStaticCredentialsProvider("sim", "sim", ""),
@@ -94,9 +94,8 @@ func (w *simWorld) newProcess(slot int, cfg procPlan) *simProcess {
 	return p
 }
 
-// Do sends one request of the process. The request goes its own way; the process
-// waits for the answer for as long as the request's ctx lasts, and gets it when
-// it runs.
+// Do sends a request asynchronously and waits for the response or cancellation. A stalled
+// process receives the response after it resumes.
 func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 	if !p.gate() {
 		return nil, errGone
@@ -107,9 +106,9 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 	}
 	defer p.writing(req.Context(), r)()
 	fault := p.w.sent(p, r)
-	answers := make(chan simAnswer, 1)
+	answers := make(chan simResponse, 1)
 	p.w.wires.Go(func() { answers <- p.w.carry(p, r, req, fault) })
-	a := simAnswer{err: context.Canceled}
+	a := simResponse{err: context.Canceled}
 	select {
 	case a = <-answers:
 	case <-req.Context().Done():
@@ -120,7 +119,7 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 	}
 	if a.err != nil && req.Context().Err() != nil {
 		select {
-		case a = <-answers: // it came while the process did not run
+		case a = <-answers: // arrived during the stall
 		default:
 		}
 	}
@@ -131,7 +130,7 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 	return a.response(req), nil
 }
 
-// writing notes that a request of a lease is under way, until it is done.
+// writing counts a lease's request as in flight until done is called.
 func (p *simProcess) writing(ctx context.Context, r *simRequest) (done func()) {
 	owner := r.holder()
 	if owner == "" || ctx.Value(rawWrite{}) != nil {
@@ -139,17 +138,17 @@ func (p *simProcess) writing(ctx context.Context, r *simRequest) (done func()) {
 	}
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
-	p.underWay[owner]++
-	p.w.ledger.writing(p.id, p.underWay[owner])
+	p.inFlight[owner]++
+	p.w.ledger.writing(p.id, p.inFlight[owner])
 	return func() {
 		p.w.mu.Lock()
 		defer p.w.mu.Unlock()
-		p.underWay[owner]--
+		p.inFlight[owner]--
 	}
 }
 
-// carry takes a request to the endpoint, and its answer back.
-func (w *simWorld) carry(p *simProcess, r *simRequest, req *http.Request, fault activeFault) simAnswer {
+// carry delivers a request to the endpoint, applying the fault.
+func (w *simWorld) carry(p *simProcess, r *simRequest, req *http.Request, fault activeFault) simResponse {
 	time.Sleep(p.cfg.Out + stagger(p.slot))
 	switch fault.kind {
 	case fails:
@@ -160,13 +159,13 @@ func (w *simWorld) carry(p *simProcess, r *simRequest, req *http.Request, fault 
 		return conflictOf(r)
 	case swallowed:
 		<-req.Context().Done()
-		return simAnswer{err: req.Context().Err()}
+		return simResponse{err: req.Context().Err()}
 	case late:
 		w.wires.Go(func() {
 			time.Sleep(fault.wait)
 			w.apply(p, r, req)
 		})
-		return simAnswer{err: errBroken}
+		return simResponse{err: errBroken}
 	case slowRequest:
 		time.Sleep(fault.wait)
 	default:
@@ -174,10 +173,10 @@ func (w *simWorld) carry(p *simProcess, r *simRequest, req *http.Request, fault 
 	a := w.apply(p, r, req)
 	switch fault.kind {
 	case broken:
-		return simAnswer{err: errBroken}
+		return simResponse{err: errBroken}
 	case unanswered:
 		<-req.Context().Done()
-		return simAnswer{err: req.Context().Err()}
+		return simResponse{err: req.Context().Err()}
 	case slowAnswer:
 		time.Sleep(fault.wait)
 	case bare:
@@ -188,8 +187,8 @@ func (w *simWorld) carry(p *simProcess, r *simRequest, req *http.Request, fault 
 	return a
 }
 
-// conflictOf is the answer while another transaction is under way on the item.
-func conflictOf(r *simRequest) simAnswer {
+// conflictOf returns a transaction conflict response for r.
+func conflictOf(r *simRequest) simResponse {
 	switch r.operation {
 	case "TransactWriteItems":
 		return cancelledBy(len(r.TransactItems), 0)
@@ -200,13 +199,13 @@ func conflictOf(r *simRequest) simAnswer {
 	}
 }
 
-// contention is an acquire under way.
+// contention is an acquire in progress.
 type contention struct {
 	since time.Duration
-	extra time.Duration // how much later than need be it may look
+	extra time.Duration // additional poll delay allowed
 }
 
-// kill ends a process for good; another one takes its place. Callers hold mu.
+// kill terminates a process and schedules its replacement. Callers hold mu.
 func (w *simWorld) kill(p *simProcess, rest int) {
 	if p.freeze(dead) {
 		w.logf("process %d: dies", p.id)
@@ -214,7 +213,7 @@ func (w *simWorld) kill(p *simProcess, rest int) {
 	}
 }
 
-// live is what a process does until ctx ends or it dies.
+// live runs the process until it dies or ctx is canceled.
 func (p *simProcess) live(ctx context.Context) {
 	defer close(p.done)
 	for i := 0; ctx.Err() == nil; i++ {
@@ -232,7 +231,7 @@ func (p *simProcess) live(ctx context.Context) {
 	}
 }
 
-// contend tries to get the lock in the round's way, as long as its patience lasts.
+// contend acquires the lock with the round's method and timeout.
 func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	w := p.w
 	patience, stop := context.WithTimeout(ctx, w.plan.units(r.Patience))
@@ -284,7 +283,7 @@ func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 		w.ledger.alive(p.id, w.ledger.changes-changes)
 	case ok || patience.Err() != nil || p.disturbedSince(c.since):
 	default:
-		w.ledger.broken(answersTrue, "an acquire of process %d failed with nothing in its way: %v", p.id, err)
+		w.ledger.broken(answersTrue, "an acquire of process %d failed without a fault: %v", p.id, err)
 	}
 	return nil
 }
@@ -302,7 +301,7 @@ func (p *simProcess) leave(ctx context.Context, h *simHold, r simRound) bool {
 		w.mu.Unlock()
 		return false
 	}
-	h.givingBack = true
+	h.releasing = true
 	w.mu.Unlock()
 	given := context.WithoutCancel(ctx)
 	if r.End == endReleaseCancelled {
@@ -317,9 +316,9 @@ func (p *simProcess) leave(ctx context.Context, h *simHold, r simRound) bool {
 	w.mu.Lock()
 	w.logf("process %d: released token %d: %v", p.id, h.lease.Token(), err)
 	if err == nil {
-		w.ledger.gaveBack(h.lease.Owner())
+		w.ledger.released(h.lease.Owner())
 		if lockkit.Believes(h.lease) {
-			w.ledger.broken(endedStays, "process %d believes in a lease it has released", p.id)
+			w.ledger.broken(endedStays, "process %d still holds a released lease", p.id)
 		}
 	}
 	w.mu.Unlock()

@@ -14,8 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 )
 
-// simValue is a value in the JSON of a request or an answer, as far as the
-// simulation looks at it.
+// simValue is the subset of a JSON attribute value that the simulation needs.
 type simValue struct {
 	S string
 	N string
@@ -54,7 +53,7 @@ func (a simAction) key() string {
 	return a.ConditionCheck.Key["pk"].S
 }
 
-// simRequest is what the simulation reads of a request's body.
+// simRequest is a parsed request body.
 type simRequest struct {
 	operation string
 	body      []byte
@@ -76,7 +75,7 @@ func readRequest(req *http.Request) (*simRequest, error) {
 
 func (r *simRequest) writes() bool { return r.operation != "GetItem" }
 
-// updates returns the update of the item whose partition key begins so, or nil.
+// updates returns the update whose partition key has the prefix, or nil.
 func (r *simRequest) updates(prefix string) *simUpdate {
 	all := []*simUpdate{&r.simUpdate}
 	for _, i := range r.TransactItems {
@@ -99,7 +98,7 @@ func (r *simRequest) version() string {
 	return ""
 }
 
-// owner is whose lease the request's version belongs to.
+// owner returns the owner id of the request's record version.
 func (r *simRequest) owner() string {
 	u := r.updates(lockKey)
 	if u == nil {
@@ -135,58 +134,58 @@ const (
 	logKey  = "LOG"
 )
 
-// again is the request to the endpoint, whatever becomes of its sender.
+// again copies the request so that it survives the sender's cancellation.
 func (r *simRequest) again(req *http.Request) *http.Request {
-	copied := req.Clone(withoutEnd(req.Context()))
+	copied := req.Clone(detached(req.Context()))
 	copied.Body = io.NopCloser(bytes.NewReader(r.body))
 	return copied
 }
 
-// simAnswer is what goes back to a process.
-type simAnswer struct {
+// simResponse is a response or a connection error.
+type simResponse struct {
 	status int
 	body   []byte
-	err    error // the connection broke instead
+	err    error
 
 	Type                string `json:"__type"`
 	Item                simItem
 	CancellationReasons []struct{ Item simItem }
 }
 
-// shows returns the item that an answer brought along, nil for none.
-func (a simAnswer) shows() simItem {
+// shows returns the item in the response, or nil.
+func (a simResponse) shows() simItem {
 	if a.Item == nil && len(a.CancellationReasons) > 0 {
 		return a.CancellationReasons[0].Item
 	}
 	return a.Item
 }
 
-func readAnswer(res *http.Response, err error) simAnswer {
+func readResponse(res *http.Response, err error) simResponse {
 	if err != nil {
-		return simAnswer{err: err}
+		return simResponse{err: err}
 	}
-	a := simAnswer{status: res.StatusCode}
+	a := simResponse{status: res.StatusCode}
 	if a.body, a.err = io.ReadAll(res.Body); a.err == nil {
 		a.err = json.Unmarshal(a.body, &a)
 	}
 	return a
 }
 
-// failure is an error answer of the service.
-func failure(status int, code string) simAnswer {
+// failure returns a DynamoDB error response.
+func failure(status int, code string) simResponse {
 	body := fmt.Sprintf(`{"__type":"com.amazonaws.dynamodb.v20120810#%s","message":"simulated"}`, code)
-	return simAnswer{status: status, body: []byte(body), Type: code}
+	return simResponse{status: status, body: []byte(body), Type: code}
 }
 
-// withoutItem is a refusal of an endpoint that does not bring the item along.
-func (a simAnswer) withoutItem() simAnswer {
+// withoutItem removes the item from a failed condition's response.
+func (a simResponse) withoutItem() simResponse {
 	if a.status == http.StatusOK || a.Item == nil {
 		return a
 	}
 	return failure(a.status, "ConditionalCheckFailedException")
 }
 
-func (a simAnswer) response(req *http.Request) *http.Response {
+func (a simResponse) response(req *http.Request) *http.Response {
 	return &http.Response{
 		StatusCode: a.status, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 		Header: http.Header{"Content-Type": {"application/x-amz-json-1.0"}, "Content-Length": {strconv.Itoa(len(a.body))}},
@@ -194,10 +193,10 @@ func (a simAnswer) response(req *http.Request) *http.Response {
 	}
 }
 
-// lockState is a lock item as the invariants look at it.
+// lockState is a lock item decoded for the invariant checks.
 type lockState struct {
 	exists         bool
-	lock           bool // it is one
+	lock           bool // the item is a lock
 	owner, version string
 	token          int64
 	lease          time.Duration
@@ -233,13 +232,12 @@ func stateOf(it map[string]types.AttributeValue) lockState {
 	return st
 }
 
-// cancelledBy is a transaction's cancellation by another one under way on the
-// items of some of its actions.
-func cancelledBy(actions int, where ...int) simAnswer {
+// cancelledBy returns a transaction cancellation with conflicts at the given indexes.
+func cancelledBy(actions int, where ...int) simResponse {
 	reasons := slices.Repeat([]string{`{"Code":"None"}`}, actions)
 	for _, i := range where {
 		reasons[i] = `{"Code":"TransactionConflict","Message":"simulated"}`
 	}
 	body := `{"__type":"com.amazonaws.dynamodb.v20120810#TransactionCanceledException","message":"simulated","CancellationReasons":[` + strings.Join(reasons, ",") + `]}`
-	return simAnswer{status: http.StatusBadRequest, body: []byte(body)}
+	return simResponse{status: http.StatusBadRequest, body: []byte(body)}
 }

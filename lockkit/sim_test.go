@@ -17,17 +17,15 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// TestSimulation runs random worlds in virtual time: processes with clocks of
-// their own that contend for one lock, are paused, suspended and killed, while
-// the network loses, delays and repeats, and operators and other clients touch
-// the item. What must be true of all of them is checked at every step.
+// TestSimulation runs random scenarios in virtual time and checks the invariants at every
+// step. Processes with separate clocks contend for one lock while they are stalled, suspended
+// and killed. The network drops, delays and repeats requests. Operators and other clients
+// modify the item.
 //
 // For a long run: go test ./lockkit -run TestSimulation -rapid.checks=20000.
 //
-// A failure prints the plan of a world, made small, what happened in it, and the
-// flag that plays it again. A few worlds do not go the same way twice (see
-// TestAWorldIsPlayedAgain), so once one has failed, the others are played twice
-// before they count as such that do not fail.
+// A failure prints the minimized plan, its trace and the flag to replay it. A few plans are
+// nondeterministic, so while shrinking, a plan must pass twice.
 func TestSimulation(t *testing.T) {
 	trial.Few(t, 20)
 	tries := 1
@@ -47,10 +45,9 @@ func TestSimulation(t *testing.T) {
 	})
 }
 
-// A world goes as its plan and seed say, or a failure could not be looked into.
-// Not always: of goroutines that are ready at the same moment any may go first,
-// which is rare enough (3 of 100 worlds) for one of three to go the same way.
-func TestAWorldIsPlayedAgain(t *testing.T) {
+// Debugging requires a plan and seed to reproduce the same trace. Goroutine scheduling changes
+// about 3% of traces, so the test requires only one match in three.
+func TestReplayIsDeterministic(t *testing.T) {
 	same, others := 0, 0
 	for _, seed := range []int{13, 16, 27} {
 		p := rapid.Custom(drawPlan).Example(seed)
@@ -64,11 +61,11 @@ func TestAWorldIsPlayedAgain(t *testing.T) {
 		}
 	}
 	if same == 0 || others == 0 {
-		t.Errorf("of three worlds played again %d went the same way, and %d another with another seed; expected nearly all", same, others)
+		t.Errorf("of 3 plans, %d replayed identically and %d changed with the seed; want nearly all", same, others)
 	}
 }
 
-// ids are what a trace shows of owners and record versions, which are random.
+// ids matches the random owner ids and record versions in a trace.
 var ids = regexp.MustCompile(`(held by|version) [A-Z2-7]{4}`)
 
 func play(t *testing.T, p simPlan) string {
@@ -81,7 +78,7 @@ func play(t *testing.T, p simPlan) string {
 	return ids.ReplaceAllString(strings.Join(w.trace, "\n"), "$1")
 }
 
-// simulate plays a plan to its end. It must be called in a bubble.
+// simulate runs a plan. It must be called in a synctest bubble.
 func simulate(ctx context.Context, p simPlan) *simWorld {
 	w := &simWorld{
 		plan: p, db: locktest.New(), began: time.Now(), over: make(chan struct{}),
@@ -89,7 +86,7 @@ func simulate(ctx context.Context, p simPlan) *simWorld {
 	}
 	w.ledger.lease, w.ledger.longest = p.Lease, p.Lease
 	w.ledger.bounded = p.Variant == bounded
-	w.skew = 2*time.Second + p.units(p.Span)/10 // stagger at the beginning, and by their rates
+	w.skew = 2*time.Second + p.units(p.Span)/10 // initial offset plus drift
 	if err := locktest.CreateTable(ctx, w.db.Client(), table, "pk", "sk"); err != nil {
 		panic(err)
 	}
@@ -135,11 +132,11 @@ func simulate(ctx context.Context, p simPlan) *simWorld {
 	return w
 }
 
-// stagger keeps processes from acting at the very same moment, when any of them
-// may come first: a plan that is played again should go as it did.
+// stagger returns a small per-process delay that makes the order of simultaneous actions
+// reproducible.
 func stagger(slot int) time.Duration { return time.Duration(slot+1) * 3 * time.Microsecond }
 
-// staggered is ctx, ending apart.
+// staggered returns a context that is canceled slightly after ctx, depending on the slot.
 func staggered(ctx context.Context, slot int) context.Context {
 	own, end := context.WithCancel(context.WithoutCancel(ctx))
 	context.AfterFunc(ctx, func() {
@@ -149,7 +146,7 @@ func staggered(ctx context.Context, slot int) context.Context {
 	return own
 }
 
-// plant puts the item of the beginning.
+// plant stores the initial item.
 func (w *simWorld) plant() {
 	if w.plan.Item == itemMissing {
 		return
@@ -165,7 +162,7 @@ func (w *simWorld) plant() {
 	w.ledger.note(0, w.item())
 }
 
-// applyEvent makes an event affect whom it names. Callers hold mu.
+// applyEvent applies an event to its targets. Callers hold mu.
 func (w *simWorld) applyEvent(e simEvent) {
 	switch e.Kind {
 	case deletesItem:
@@ -221,16 +218,14 @@ func (w *simWorld) applyEvent(e simEvent) {
 	}
 }
 
-// mayDelete reports whether the first token after a deletion is sure to be higher
-// than the last before. It comes from the wall clock of whoever makes the item
-// anew, as that was when the request was sent.
+// mayDelete reports whether tokens are certain to keep increasing after a deletion. The next
+// token comes from a contender's wall clock at the time it sent its request.
 func (w *simWorld) mayDelete() bool {
 	slowest := w.began.Add(time.Duration(float64(w.now())*0.98) - time.Second)
 	oldest := w.plan.units(50) + 15*time.Second
 	return w.item().exists && slowest.Add(-oldest).UnixMilli() > w.ledger.highest
 }
 
-// endFaults ends all faults.
 func (w *simWorld) endFaults() {
 	w.mu.Lock()
 	w.logf("CALM")
@@ -245,10 +240,10 @@ func (w *simWorld) endFaults() {
 	}
 }
 
-// waitForProcesses waits for the processes that live to end what they do.
+// waitForProcesses waits for the live processes to finish.
 func (w *simWorld) waitForProcesses() {
 	w.mu.Lock()
-	alive := slices.Clone(w.alive) // one that starts at this very moment goes on beside
+	alive := slices.Clone(w.alive) // a process that starts now is not waited for
 	w.mu.Unlock()
 	for _, p := range alive {
 		if p == nil {
@@ -260,7 +255,7 @@ func (w *simWorld) waitForProcesses() {
 	}
 }
 
-// acquireLast has one more process take the lock, whoever left it in whatever state.
+// acquireLast checks that a new process can acquire the lock in its final state.
 func (w *simWorld) acquireLast(ctx context.Context) {
 	p := w.newProcess(len(w.plan.Procs), procPlan{Margin: 0.1})
 	defer close(p.done)
@@ -275,11 +270,11 @@ func (w *simWorld) acquireLast(ctx context.Context) {
 	}
 	p.leave(ctx, h, simRound{End: endRelease})
 	if it := w.item(); it.owner == l.Owner() {
-		w.report(answersTrue, "the last process could not give the lock back: %v", it)
+		w.report(answersTrue, "the last process could not release the lock: %v", it)
 	}
 }
 
-// leftovers judges what is left of leases that are over. Callers hold mu.
+// leftovers checks that ended leases leaked no timers. Callers hold mu.
 func (w *simWorld) leftovers() {
 	for _, p := range w.processes {
 		if state, _ := p.status(); state == running {
@@ -288,7 +283,7 @@ func (w *simWorld) leftovers() {
 	}
 }
 
-// monitor looks now and then at those who wait, and at everybody's beliefs.
+// monitor periodically checks all waiters and leases.
 func (w *simWorld) monitor(ctx context.Context) {
 	for elapse(ctx, w.plan.Lease/8+time.Microsecond) {
 		w.mu.Lock()

@@ -14,40 +14,40 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// simWorld runs one plan inside a bubble.
+// simWorld runs one plan inside a synctest bubble.
 type simWorld struct {
 	plan  simPlan
 	db    *locktest.DB
 	began time.Time
-	skew  time.Duration // of bounded worlds
+	skew  time.Duration // maximum clock skew in the bounded variant
 
-	over   chan struct{}                          // closed when the dead may go
-	wires  sync.WaitGroup                         // requests and answers under way
+	over   chan struct{}                          // closed to unblock dead processes
+	wires  sync.WaitGroup                         // requests and responses in flight
 	actors sync.WaitGroup                         // processes
 	spawn  func(slot int, cfg procPlan, rest int) // starts a process
 
-	mu           sync.Mutex // taken before a lease's and a machine's, never held while waiting
-	ledger       *ledger
-	processes    []*simProcess // all that ever were
-	alive        []*simProcess // by slot
-	peers        []*simPeer
-	holds        []*simHold
-	activeFaults []*harmful
-	underway     []*underway
-	overlaps     int  // writes that met a transaction
-	numbered     int  // fenced writes
-	calm         bool // the disturbed part is over
-	trace        []string
+	mu              sync.Mutex // lock before any lease or machine mutex; never held while waiting
+	ledger          *ledger
+	processes       []*simProcess // includes dead processes
+	alive           []*simProcess // by slot
+	peers           []*simPeer
+	holds           []*simHold
+	activeFaults    []*ongoingFault
+	openTransaction []*openTransaction
+	overlaps        int  // writes that overlapped a transaction
+	numbered        int  // fenced writes
+	calm            bool // the fault phase is over
+	trace           []string
 }
 
-// activeFault is what affects one request.
+// activeFault is the fault applied to one request.
 type activeFault struct {
 	kind faultKind
 	wait time.Duration
 }
 
-// harmful is a fault under way and whom it affects.
-type harmful struct {
+// ongoingFault is an ongoing fault and its targets.
+type ongoingFault struct {
 	faultPlan
 	affects func(*simProcess) bool
 	count   int
@@ -60,7 +60,7 @@ func (w *simWorld) logf(format string, args ...any) {
 	w.trace = append(w.trace, fmt.Sprintf("%10s  ", w.now().Round(10*time.Microsecond))+fmt.Sprintf(format, args...))
 }
 
-// sent notes a request that a process sends, and says what affects it.
+// sent records a request and returns the fault to apply.
 func (w *simWorld) sent(p *simProcess, r *simRequest) activeFault {
 	now := p.read()
 	w.mu.Lock()
@@ -75,7 +75,7 @@ func (w *simWorld) sent(p *simProcess, r *simRequest) activeFault {
 		p.burst, p.burstAt = 0, w.now()
 	}
 	if p.burst++; w.ledger.asked(p.id, p.burst) {
-		p.freeze(dead) // or the world might stand still
+		p.freeze(dead) // a busy loop would stop virtual time
 	}
 	if p.trap > 0 && r.writes() && p.freeze(paused) {
 		w.logf("process %d: pause while it sends", p.id)
@@ -102,9 +102,9 @@ func (w *simWorld) sent(p *simProcess, r *simRequest) activeFault {
 	return activeFault{}
 }
 
-// delivered notes what a process learns from an answer: which version of its own
-// is, or was, on the item. From that version's first send its lease counts.
-func (w *simWorld) delivered(p *simProcess, r *simRequest, a simAnswer, fault activeFault) {
+// delivered records which of the process's versions a response confirms. The lease is measured
+// from when that version was first sent.
+func (w *simWorld) delivered(p *simProcess, r *simRequest, a simResponse, fault activeFault) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if fault.kind != noFault {
@@ -132,8 +132,8 @@ func (w *simWorld) delivered(p *simProcess, r *simRequest, a simAnswer, fault ac
 	w.step()
 }
 
-// apply carries a request out at the endpoint.
-func (w *simWorld) apply(p *simProcess, r *simRequest, req *http.Request) simAnswer {
+// apply executes a request at the endpoint.
+func (w *simWorld) apply(p *simProcess, r *simRequest, req *http.Request) simResponse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if refusal, ok := w.admit(p, r); !ok {
@@ -144,7 +144,7 @@ func (w *simWorld) apply(p *simProcess, r *simRequest, req *http.Request) simAns
 	if err == nil {
 		defer func() { _ = res.Body.Close() }()
 	}
-	a := readAnswer(res, err)
+	a := readResponse(res, err)
 	if !r.writes() || a.status != http.StatusOK {
 		return a
 	}
@@ -160,10 +160,10 @@ func (w *simWorld) apply(p *simProcess, r *simRequest, req *http.Request) simAns
 	return a
 }
 
-// item is the lock's item as it stands.
+// item returns the current lock state.
 func (w *simWorld) item() lockState { return stateOf(w.db.Item(table, key())) }
 
-// operate changes the item by hand, as an operator or another client does.
+// operate changes the item directly, as an operator or another client does.
 func (w *simWorld) operate(change func(map[string]types.AttributeValue) map[string]types.AttributeValue) {
 	it := w.db.Item(table, key())
 	var err error
@@ -178,8 +178,7 @@ func (w *simWorld) operate(change func(map[string]types.AttributeValue) map[stri
 	}
 }
 
-// affected makes a fault's or event's target from whom it names, as things are
-// now. Callers hold mu.
+// affected resolves a target to the processes that currently match it. Callers hold mu.
 func (w *simWorld) affected(who int) func(*simProcess) bool {
 	holder := nobody
 	if t := w.ledger.ownerships[w.ledger.item.owner]; t != nil {
@@ -197,7 +196,7 @@ func (w *simWorld) affected(who int) func(*simProcess) bool {
 	}
 }
 
-// injectFaults plays the plan's faults and events until the span is over.
+// injectFaults applies the plan's faults and events until the span is over.
 func (w *simWorld) injectFaults(ctx context.Context) {
 	type moment struct {
 		at int
@@ -205,13 +204,13 @@ func (w *simWorld) injectFaults(ctx context.Context) {
 	}
 	var all []moment
 	for _, t := range w.plan.Faults {
-		h := &harmful{faultPlan: t}
+		h := &ongoingFault{faultPlan: t}
 		all = append(all, moment{t.From, func() {
 			h.affects = w.affected(t.Who)
 			w.activeFaults = append(w.activeFaults, h)
 			w.logf("TROUBLE %v", t)
 		}}, moment{t.From + t.For, func() {
-			w.activeFaults = slices.DeleteFunc(w.activeFaults, func(other *harmful) bool { return other == h })
+			w.activeFaults = slices.DeleteFunc(w.activeFaults, func(other *ongoingFault) bool { return other == h })
 		}})
 	}
 	for _, e := range w.plan.Events {
@@ -230,7 +229,7 @@ func (w *simWorld) injectFaults(ctx context.Context) {
 	elapse(ctx, time.Until(w.began.Add(w.plan.units(w.plan.Span))))
 }
 
-// elapse sleeps in the world's own time.
+// elapse sleeps on synctest time, independent of any machine's clock.
 func elapse(ctx context.Context, d time.Duration) bool {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -242,67 +241,65 @@ func elapse(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// mostConflicts is how often in a row the endpoint answers a process with a
-// conflict. Then the other side gets it: that many raw writes can cost a short
-// lease, because all of its few renewals meet one of them, is documented, and not
-// what is looked for.
-func (p simPlan) mostConflicts() int {
+// maxConflicts limits a process's consecutive conflicts. After that, the competing request
+// loses instead. Otherwise raw transactions could starve a short lease's renewals, which is a
+// documented limit.
+func (p simPlan) maxConflicts() int {
 	if p.Lease < 2*time.Second {
 		return 1
 	}
 	return 2
 }
 
-// underway is a transaction that the endpoint has begun and not yet committed.
-type underway struct {
+// openTransaction is a transaction that the endpoint has begun and not yet committed.
+type openTransaction struct {
 	p      *simProcess
 	r      *simRequest
-	beaten *simRequest // the write that got its way instead of it
+	beaten *simRequest // the conflicting write that won, if any
 }
 
-// admit reports whether a request is to be carried out now. A transaction takes
-// the endpoint a while, and for that long its items have no room for another
-// write: one of the two is refused, as the service may do with either. Callers
-// hold mu, which is let go of while the transaction is under way.
-func (w *simWorld) admit(p *simProcess, r *simRequest) (refusal simAnswer, ok bool) {
+// admit reports whether to execute a request. Transactions take time, and if two writes
+// overlap on an item, either may be rejected, as in DynamoDB. Callers hold mu, which admit
+// releases during the transaction.
+func (w *simWorld) admit(p *simProcess, r *simRequest) (refusal simResponse, ok bool) {
 	if !r.writes() || w.plan.Busy == 0 {
-		return simAnswer{}, true
+		return simResponse{}, true
 	}
-	in := func(t *underway) bool { return t.beaten == nil && t.r.meets(r) }
-	if i := slices.IndexFunc(w.underway, in); i >= 0 {
-		other := w.underway[i]
+	in := func(t *openTransaction) bool { return t.beaten == nil && t.r.meets(r) }
+	if i := slices.IndexFunc(w.openTransaction, in); i >= 0 {
+		other := w.openTransaction[i]
 		w.overlaps++
 		mine, theirs := p.conflicts[r.operation], other.p.conflicts[other.r.operation]
-		most := w.plan.mostConflicts()
+		most := w.plan.maxConflicts()
 		switch {
 		case r.ClientRequestToken != "" && r.ClientRequestToken == other.r.ClientRequestToken:
 			return failure(http.StatusBadRequest, "TransactionInProgressException"), false
 		case mine < most && (theirs >= most || w.overlaps%2 == 0):
-			w.logf("process %d: %s meets a transaction of process %d", p.id, r.operation, other.p.id)
+			w.logf("process %d: %s conflicts with a transaction of process %d", p.id, r.operation, other.p.id)
 			p.conflicts[r.operation]++
 			return r.conflict(other.r), false
 		}
-		for _, t := range w.underway {
+		for _, t := range w.openTransaction {
 			if in(t) {
 				t.beaten = r
 			}
 		}
 	}
 	if len(r.TransactItems) > 0 {
-		t := &underway{p: p, r: r}
-		w.underway = append(w.underway, t)
+		t := &openTransaction{p: p, r: r}
+		w.openTransaction = append(w.openTransaction, t)
 		w.mu.Unlock()
 		time.Sleep(w.plan.Busy)
 		w.mu.Lock()
-		w.underway = slices.DeleteFunc(w.underway, func(u *underway) bool { return u == t })
+		w.openTransaction = slices.DeleteFunc(w.openTransaction, func(u *openTransaction) bool { return u == t })
 		if t.beaten != nil {
-			w.logf("process %d: its transaction is met by %s", p.id, t.beaten.operation)
+			w.logf("process %d: its transaction conflicts with %s", p.id, t.beaten.operation)
 			p.conflicts[r.operation]++
 			return r.conflict(t.beaten), false
 		}
 	}
 	p.conflicts[r.operation] = 0
-	return simAnswer{}, true
+	return simResponse{}, true
 }
 
 // keys are the partition keys of what the request writes or checks.
@@ -318,8 +315,8 @@ func (r *simRequest) meets(other *simRequest) bool {
 	return slices.ContainsFunc(r.keys(), func(k string) bool { return k != "" && slices.Contains(other.keys(), k) })
 }
 
-// conflict is the answer to a request that meets another one.
-func (r *simRequest) conflict(other *simRequest) simAnswer {
+// conflict returns the response to r when it overlaps other.
+func (r *simRequest) conflict(other *simRequest) simResponse {
 	if len(r.TransactItems) == 0 {
 		return failure(http.StatusBadRequest, "TransactionConflictException")
 	}

@@ -157,18 +157,18 @@ func (c *config) check(client Client, table string) error {
 	var faults faults
 	faults.expect(client != nil && client != (*dynamodb.Client)(nil), "the client is nil: pass a *dynamodb.Client") // also catches a typed nil
 	faults.expect(table != "", "the table name is empty: pass the name or ARN of the table that holds the locks")
-	faults.expect(table == "" || isTable(table), "table name of %q: expected 3 to 255 letters, digits, \"_\", \"-\" and \".\", or the table's ARN", table)
+	faults.expect(table == "" || isTable(table), "invalid table name %q: expected 3 to 255 letters, digits, \"_\", \"-\" and \".\", or the table's ARN", table)
 	faults.expect(c.partitionKey != "", "the partition key's name is empty: name the table's partition key, such as \"pk\"")
 	names := reserved()
 	for _, name := range []string{c.partitionKey, c.sortKey, c.ttl} {
-		faults.expect(name == "" || !slices.Contains(names, name), "attribute %q is taken: the table's two keys and the time to live need names of their own, which no attribute of a lock item has", name)
+		faults.expect(name == "" || !slices.Contains(names, name), "attribute %q is already in use: the key and TTL attributes must differ from each other and from the lock's attributes", name)
 		names = append(names, name)
 	}
-	faults.expect(c.ttl == "" || c.retention >= MaxLease, "time-to-live retention of %s: expected at least %s, the longest lease", c.retention, MaxLease)
-	faults.expect(c.takeoverDelay >= 0, "takeover delay of %s: expected 0 or more", c.takeoverDelay)
-	faults.expect(c.margin >= 0 && c.margin < 0.5, "safety margin of %v: expected a fraction of the lease from 0 to less than 0.5", c.margin)
-	faults.expect(c.skew >= 0, "maximum clock skew of %s: expected 0 or more", c.skew)
-	faults.expect(c.interval == 0 || c.interval >= 10*time.Millisecond, "poll interval of %s: expected at least 10ms, or 0 to look when the holder renews", c.interval)
+	faults.expect(c.ttl == "" || c.retention >= MaxLease, "invalid TTL retention %s: must be at least %s, the longest lease", c.retention, MaxLease)
+	faults.expect(c.takeoverDelay >= 0, "invalid takeover delay %s: must not be negative", c.takeoverDelay)
+	faults.expect(c.margin >= 0 && c.margin < 0.5, "invalid safety margin %v: must be at least 0 and less than 0.5", c.margin)
+	faults.expect(c.skew >= 0, "invalid maximum clock skew %s: must not be negative", c.skew)
+	faults.expect(c.interval == 0 || c.interval >= 10*time.Millisecond, "invalid poll interval %s: must be at least 10ms, or 0 to poll after each renewal", c.interval)
 	return errors.Join(append(faults, checkLabel(c.label))...)
 }
 
@@ -243,7 +243,7 @@ func checkName(name string) error {
 	case !utf8.ValidString(name):
 		return fmt.Errorf("lockkit: lock name %q is not valid UTF-8", name)
 	case len(name) > maxKeySize-len(keyPrefix):
-		return fmt.Errorf("lockkit: lock name of %d bytes (%.20q…): expected at most %d, what fits a partition key after %q", len(name), name, maxKeySize-len(keyPrefix), keyPrefix)
+		return fmt.Errorf("lockkit: lock name of %d bytes (%.20q…): expected at most %d to fit in a partition key with the prefix %q", len(name), name, maxKeySize-len(keyPrefix), keyPrefix)
 	}
 	return nil
 }
@@ -257,7 +257,7 @@ func checkLabel(label string) error {
 
 func checkLease(name string, lease time.Duration) error {
 	if lease < MinLease || lease > MaxLease || lease%time.Millisecond != 0 {
-		return fmt.Errorf("lockkit: lock %q: lease of %s: expected %s to %s in whole milliseconds", name, lease, MinLease, MaxLease)
+		return fmt.Errorf("lockkit: lock %q: invalid lease %s: must be between %s and %s, in whole milliseconds", name, lease, MinLease, MaxLease)
 	}
 	return nil
 }

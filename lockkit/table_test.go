@@ -16,8 +16,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// What a runner or an operator's tool needs to reach the same item.
-func TestTableSaysHowItWasSetUp(t *testing.T) {
+func TestLockTableAccessors(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		locks := w.process(lockkit.WithTTL("expires", 0), lockkit.WithHolderLabel("pod-1"), lockkit.WithTakeoverDelay(time.Second))
@@ -28,16 +27,16 @@ func TestTableSaysHowItWasSetUp(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(got, key()) {
 			t.Fatalf("key %v, %v", got, err)
 		}
-		for _, v := range got { // it is the caller's
+		for _, v := range got { // the caller may modify the key
 			v.(*types.AttributeValueMemberS).Value = "scribbled"
 		}
 		l := w.acquire(locks)
 		if w.item() == nil {
-			t.Error("the lock's key is not its own")
+			t.Error("modifying the returned key affected the lock")
 		}
 		w.release(l)
 		if _, err := locks.Key(""); err == nil {
-			t.Error("a key for no name")
+			t.Error("Key accepted an empty name")
 		}
 		plain, err := lockkit.New(w.client, table, lockkit.WithKeys("id", ""))
 		if err != nil {
@@ -49,7 +48,7 @@ func TestTableSaysHowItWasSetUp(t *testing.T) {
 	})
 }
 
-func TestNameOfATableHasTheFormThatDynamoDBTakes(t *testing.T) {
+func TestNewValidatesTableName(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, good := range []string{
 			"abc", "My_table.v-2", strings.Repeat("t", 255), "arn:aws:dynamodb:eu-central-1:123456789012:table/locks",
@@ -70,13 +69,13 @@ func TestNameOfATableHasTheFormThatDynamoDBTakes(t *testing.T) {
 	})
 }
 
-func TestStateOnANetworkThatSwallowsRequests(t *testing.T) {
+func TestStateTimesOut(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultBlackHole, Count: -1})
 		var err error
 		took := elapsed(func() { _, err = w.process().State(w.t.Context(), name) })
-		if took < 20*time.Second || took > 21*time.Second || !strings.Contains(err.Error(), "no answer in time") {
-			w.t.Errorf("after %s: %v, want the end of the fourth try of 5s", took, err)
+		if took < 20*time.Second || took > 21*time.Second || !strings.Contains(err.Error(), "request timed out") {
+			w.t.Errorf("after %s: %v, want a timeout after four attempts of 5s", took, err)
 		}
 	})
 }
@@ -91,8 +90,8 @@ func TestNotALock(t *testing.T) {
 		{"an entity", map[string]types.AttributeValue{"_type": s("ORDER")}, `_type is a string (5 bytes), expected the string "LOCK"`},
 		{"another spelling", map[string]types.AttributeValue{"_type": s("lock")}, "_type is a string (4 bytes)"},
 		{"an empty type", map[string]types.AttributeValue{"_type": s("")}, "_type is an empty string"},
-		{"an empty owner", with(holder("o", "v", "1"), "owner", s("")), "owner is an empty string, expected a string that is not empty"},
-		{"an empty version", with(holder("o", "v", "1"), "rvn", s("")), "rvn is an empty string, expected a string that is not empty"},
+		{"an empty owner", with(holder("o", "v", "1"), "owner", s("")), "owner is an empty string, expected a non-empty string"},
+		{"an empty version", with(holder("o", "v", "1"), "rvn", s("")), "rvn is an empty string, expected a non-empty string"},
 		{"a boolean as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberBOOL{Value: true}), "owner is a boolean"},
 		{"null as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberNULL{Value: true}), "owner is null"},
 		{"a list as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberL{}), "owner is a list"},
@@ -134,8 +133,9 @@ func TestNotALock(t *testing.T) {
 	}
 }
 
-// What the condition of a write cannot tell from a lock that is free is not kept.
-func TestATokenThatIsNoneLeavesNoHolder(t *testing.T) {
+// The write's condition cannot detect these invalid tokens, so the acquire must release the
+// lock afterward.
+func TestInvalidTokenLeavesNoHolder(t *testing.T) {
 	for _, fence := range []string{"1.5", "-5"} {
 		inWorld(t, func(w *world) {
 			t := w.t
@@ -168,9 +168,9 @@ func TestBadInput(t *testing.T) {
 			{"empty name", "", lease, "empty"},
 			{"name too long", strings.Repeat("x", 2044), lease, "2044 bytes"},
 			{"name that is not UTF-8", "a\xffb", lease, "UTF-8"},
-			{"short lease", name, 500 * time.Millisecond, "lease of 500ms: expected 1s to 24h"},
+			{"short lease", name, 500 * time.Millisecond, "500ms: must be between 1s and 24h"},
 			{"long lease", name, 25 * time.Hour, "25h"},
-			{"no lease", name, 0, "lease of 0s"},
+			{"no lease", name, 0, "lease 0s"},
 			{"negative lease", name, -time.Second, "-1s"},
 			{"lease in nanoseconds", name, time.Second + 1, "milliseconds"},
 		} {
@@ -209,8 +209,8 @@ func TestMissingTable(t *testing.T) {
 	})
 }
 
-// A table with other keys than the options say is the likeliest first mistake.
-func TestOtherKeysAreNamed(t *testing.T) {
+// Mismatched key names are the most likely setup mistake.
+func TestKeyMismatchError(t *testing.T) {
 	for _, c := range []struct {
 		option lockkit.Option
 		want   string
@@ -248,7 +248,7 @@ func TestOptionsAreChecked(t *testing.T) {
 		{"a short retention", lockkit.WithTTL("expires", time.Hour), "1h0m0s"},
 		{"a negative delay", lockkit.WithTakeoverDelay(-1), "takeover delay"},
 		{"half a lease of margin", lockkit.WithSafetyMargin(0.5), "0.5"},
-		{"a margin that is no number", lockkit.WithSafetyMargin(math.NaN()), "NaN"},
+		{"a NaN margin", lockkit.WithSafetyMargin(math.NaN()), "NaN"},
 		{"a tiny interval", lockkit.WithPollInterval(time.Millisecond), "1ms"},
 	} {
 		if _, err := lockkit.New(client, table, c.option); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -263,14 +263,14 @@ func TestOptionsAreChecked(t *testing.T) {
 	if _, err := lockkit.New(client, "arn:aws:dynamodb:eu-west-1:123456789012:table/locks"); err != nil {
 		t.Error(err)
 	}
-	// Programs pass on settings that need not be there.
+	// Empty values are valid, so callers can pass optional settings through.
 	if _, err := lockkit.New(client, table, lockkit.WithTTL("", 48*time.Hour), lockkit.WithHolderLabel("")); err != nil {
 		t.Error(err)
 	}
 	var unset *dynamodb.Client
 	for _, none := range []lockkit.Client{nil, unset} {
 		if _, err := lockkit.New(none, ""); err == nil || !strings.Contains(err.Error(), "client is nil") || !strings.Contains(err.Error(), "table name is empty") {
-			t.Errorf("client %T: got %v, want both faults", none, err)
+			t.Errorf("client %T: got %v, want both errors", none, err)
 		}
 	}
 }

@@ -53,7 +53,7 @@ func (x *logged) ids() []int64 {
 	return ids
 }
 
-// TestLog provokes every event and holds its number, name, level and fields.
+// TestLog triggers every event and checks its id, name, level and fields.
 func TestLog(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -68,7 +68,7 @@ func TestLog(t *testing.T) {
 		<-l.Done()
 		back()
 		w.release(l)
-		// 43: a release without an answer.
+		// 43: a release without a response.
 		l = w.acquire(locks())
 		back = w.db.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1})
 		_ = l.Release(t.Context())
@@ -132,7 +132,7 @@ func TestLog(t *testing.T) {
 	})
 }
 
-// spy is a tracer that notes what it is told, and marks the contexts it returns.
+// spy is a tracer that records its calls and marks the contexts it returns.
 type spy struct {
 	lockkit.NoTracer
 	terms
@@ -202,7 +202,7 @@ func TestTracer(t *testing.T) {
 	})
 }
 
-// benign notes which errors are outcomes and no failures.
+// benign records TraceEnd.Benign for each error.
 type benign struct {
 	lockkit.NoTracer
 	terms
@@ -214,7 +214,7 @@ func (x *benign) TraceEnd(_ context.Context, e lockkit.TraceEnd) {
 	}
 }
 
-func TestTracerTellsOutcomesFromFailures(t *testing.T) {
+func TestTracerMarksBenignErrors(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		x := &benign{}
@@ -222,13 +222,13 @@ func TestTracerTellsOutcomesFromFailures(t *testing.T) {
 		l := w.acquire(locks, lockkit.Extend(&ticker{tick: "100"}))
 		_, _ = w.process(lockkit.WithTracer(x)).TryAcquire(t.Context(), name, lease) // held
 		w.plant(with(w.item(), lockkit.AttrPending, n("101")))
-		_ = l.Release(t.Context()) // refused by the extension
+		_ = l.Release(t.Context()) // rejected by the extension
 		item := w.item()
 		delete(item, lockkit.AttrPending)
 		w.plant(item)
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultBlackHole})
 		time.Sleep(lease/3 + time.Millisecond)
-		w.release(l) // cuts the heartbeat off
+		w.release(l) // interrupts the heartbeat
 		_, _ = locks.Acquire(t.Context(), name, lease, lockkit.Extend(&ticker{tick: "100"}))
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()

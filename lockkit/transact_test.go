@@ -17,7 +17,7 @@ import (
 
 var counterKey = map[string]types.AttributeValue{"pk": s("counter"), "sk": s("counter")}
 
-// count is an action that raises a counter: applied twice, it shows.
+// count returns an action that increments a counter, which reveals duplicate writes.
 func count() types.TransactWriteItem {
 	return types.TransactWriteItem{Update: &types.Update{
 		TableName: aws.String(table), Key: counterKey,
@@ -65,8 +65,8 @@ func TestGuaranteeTransactionIsAppliedOnce(t *testing.T) {
 		name   string
 		faults []locktest.Fault
 	}{
-		{"a lost answer", []locktest.Fault{drop}},
-		{"two lost answers", []locktest.Fault{drop, drop}},
+		{"a lost response", []locktest.Fault{drop}},
+		{"two lost responses", []locktest.Fault{drop, drop}},
 		{"failed before", []locktest.Fault{{Operation: "TransactWriteItems", Kind: locktest.FaultFailBefore, Count: 3}}},
 		{"a conflict", []locktest.Fault{{Operation: "TransactWriteItems", Kind: locktest.FaultConflict, Count: 4}}},
 		{"throttled", []locktest.Fault{{Operation: "TransactWriteItems", Kind: locktest.FaultThrottle, Count: 2}}},
@@ -99,7 +99,7 @@ func TestGuaranteeTransactionIsAppliedOnce(t *testing.T) {
 	}
 }
 
-func TestTransactOfALostLease(t *testing.T) {
+func TestTransactAfterLeaseLoss(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -131,8 +131,8 @@ func TestTransactEndsWithTheLease(t *testing.T) {
 	})
 }
 
-// A conflict that answers the second send says nothing about the first.
-func TestTransactAppliesOnceWhenAConflictFollowsALostAnswer(t *testing.T) {
+// A conflict on a retry does not reveal the outcome of the first attempt.
+func TestTransactConflictAfterLostResponse(t *testing.T) {
 	for _, first := range []locktest.Fault{
 		{Operation: "TransactWriteItems", Kind: locktest.FaultDropAnswer},
 		{Operation: "TransactWriteItems", Kind: locktest.FaultLate, Wait: 75 * time.Millisecond},
@@ -155,8 +155,8 @@ func TestTransactAppliesOnceWhenAConflictFollowsALostAnswer(t *testing.T) {
 	}
 }
 
-// Conflicts and throttling go on for as long as they like, also where the heartbeat
-// does not come between.
+// Transact retries conflicts and throttling without limit, even if no heartbeat clears the
+// version list.
 func TestTransactOutlastsManyConflicts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -172,13 +172,13 @@ func TestTransactOutlastsManyConflicts(t *testing.T) {
 	})
 }
 
-// A ctx that ends between two tries, or in one, leaves the outcome unknown too.
-func TestTransactCutOffIsUnknown(t *testing.T) {
+// Cancellation during or between attempts leaves the outcome unknown.
+func TestCanceledTransactReportsUnknownOutcome(t *testing.T) {
 	for _, after := range []time.Duration{10 * time.Millisecond, 60 * time.Millisecond, 2 * time.Second} {
 		inWorld(t, func(w *world) {
 			t := w.t
 			l := w.acquire(w.process())
-			if after == 2*time.Second { // its first try hangs, applied
+			if after == 2*time.Second { // the first attempt is applied and then hangs
 				w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultDelayAnswer, Wait: lease})
 			} else {
 				w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultDropAnswer})
@@ -188,17 +188,16 @@ func TestTransactCutOffIsUnknown(t *testing.T) {
 			defer cancel()
 			err := l.Transact(ctx, count())
 			if !errors.Is(err, lockkit.ErrUnknownOutcome) || !errors.Is(err, context.DeadlineExceeded) || w.counted() != "1" {
-				t.Errorf("cut off after %s: got %v, counted %s", after, err, w.counted())
+				t.Errorf("canceled after %s: got %v, counted %s", after, err, w.counted())
 			}
 			w.release(l)
 		})
 	}
 }
 
-// The heartbeat renews between two sends of a transaction, so DynamoDB refuses the
-// second for its record version. That is no loss, also where ctx ends before the
-// next try.
-func TestTransactThatARenewalCameBetweenIsNoLoss(t *testing.T) {
+// A heartbeat between two attempts changes the record version, so DynamoDB rejects the retry.
+// The error must not indicate a lost lease, even if ctx is canceled before the next attempt.
+func TestTransactKeepsLeaseAfterInterveningRenewal(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -208,10 +207,10 @@ func TestTransactThatARenewalCameBetweenIsNoLoss(t *testing.T) {
 		defer cancel()
 		err := l.Transact(ctx, count())
 		if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
-			t.Errorf("got %v, want the end of ctx, and nothing applied", err)
+			t.Errorf("got %v, want a context error and nothing applied", err)
 		}
 		if why := lockkit.WhyCancelled(err, 0); why != lockkit.NotCancelled || l.Err() != nil {
-			t.Errorf("%v reads as %q, and the lease: %v", err, why, l.Err())
+			t.Errorf("%v is classified as %q; lease: %v", err, why, l.Err())
 		}
 		w.release(l)
 	})
@@ -268,13 +267,13 @@ func TestTransactChecksItems(t *testing.T) {
 			}
 		}
 		if len(w.db.Requests()) != 0 {
-			t.Error("it was sent")
+			t.Error("a request was sent")
 		}
 		w.release(l)
 	})
 }
 
-// stepper counts its transactions on the item, so that it knows its own.
+// stepper stores a step number on the item, so it can recognize an applied transaction.
 type stepper struct {
 	lockkit.NoExtension
 	step string
@@ -327,9 +326,9 @@ func TestTransactWithAnExtension(t *testing.T) {
 	})
 }
 
-// The SDK writes the maps of these items in another order each time, and a request
-// token stands for one text.
-func TestATransactionIsSentAgainAsTheSameText(t *testing.T) {
+// The SDK serializes maps in random order, but a request token is valid for only one request
+// body.
+func TestTransactionRetrySendsIdenticalBody(t *testing.T) {
 	wide := map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "wide"}, "sk": &types.AttributeValueMemberS{Value: "wide"}}
 	for i := range 30 {
 		wide[fmt.Sprint("a", i)] = &types.AttributeValueMemberN{Value: "1"}

@@ -25,7 +25,7 @@ import (
 
 // ErrUnknownOutcome means that a transaction got no response in time. It may have been
 // applied, or may be applied later.
-var ErrUnknownOutcome = errors.New("lockkit: the transaction had no answer, it may have been applied")
+var ErrUnknownOutcome = errors.New("lockkit: the transaction got no response and may have been applied")
 
 // Write sends items in one transaction that starts with [Lease.ConditionCheck]. The items are
 // written only if this lease holds the lock at commit time. Write does not renew the lease. A
@@ -115,7 +115,7 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 			why = ctxError(ctx)
 		}
 		if why != nil {
-			err = afterLastTry(why, failure.error)
+			err = withLastAttempt(why, failure.error)
 			break
 		}
 	}
@@ -151,7 +151,7 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 	}
 	p := tx.pending
 	if age := now.Age(p.sent); p.unanswered && age > requestTokenLife {
-		return fmt.Errorf("it was first sent %s ago, and DynamoDB forgets a transaction's request token after 10 minutes", age.Round(time.Second))
+		return fmt.Errorf("cannot retry: the first attempt was %s ago, and DynamoDB request tokens expire after 10 minutes", age.Round(time.Second))
 	}
 	err := l.send(ctx, tx, now)
 	cancelled, refused := errors.AsType[*types.TransactionCanceledException](err)
@@ -184,7 +184,7 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clo
 	if tx.renews {
 		versions := len(l.versions)
 		if versions >= maxCallVersions {
-			return errUnanswered
+			return errTooManyUnconfirmed
 		}
 		if versions >= maxCallVersions/2 { // each conflict adds a version, and a renewal clears them
 			if err := l.renew(ctx); err != nil {
@@ -255,7 +255,7 @@ func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled
 		return err
 	case err != nil:
 		// A failed check is final, because owners and tokens are never reused.
-		return l.end(ReasonTakenOver, fmt.Sprintf("DynamoDB refused the held check; who has the lock could not be read: %v", err), nil)
+		return l.end(ReasonTakenOver, fmt.Sprintf("the lease condition check failed, and the current holder could not be read: %v", err), nil)
 	case tx.renews:
 		err = l.resolveRenewal(&p.w, p.version, item, p.unanswered)
 		if _, ended := errors.AsType[*EndedError](err); !ended {
@@ -291,11 +291,11 @@ func (p *pending) serialize(ctx context.Context, in middleware.SerializeInput, n
 	var err error
 	if p.text == nil {
 		if p.text, err = io.ReadAll(request.GetStream()); err != nil {
-			return middleware.SerializeOutput{}, middleware.Metadata{}, fmt.Errorf("keep the transaction's text: %w", err)
+			return middleware.SerializeOutput{}, middleware.Metadata{}, fmt.Errorf("save the transaction's request body: %w", err)
 		}
 	}
 	if in.Request, err = request.SetStream(bytes.NewReader(p.text)); err != nil {
-		return middleware.SerializeOutput{}, middleware.Metadata{}, fmt.Errorf("send the transaction's text: %w", err)
+		return middleware.SerializeOutput{}, middleware.Metadata{}, fmt.Errorf("set the transaction's request body: %w", err)
 	}
 	return next.HandleSerialize(ctx, in)
 }
@@ -308,7 +308,7 @@ const MaxTransactItems = 99
 // DynamoDB's.
 func (l *Lease) checkItems(operation string, items []types.TransactWriteItem) error {
 	if len(items) > MaxTransactItems {
-		return fmt.Errorf("lockkit: %s %q: %d items: expected at most %d beside the lock's own", operation, l.name, len(items), MaxTransactItems)
+		return fmt.Errorf("lockkit: %s %q: %d items: expected at most %d, because the lock uses one action", operation, l.name, len(items), MaxTransactItems)
 	}
 	lock := l.t.key(l.name)
 	for i, it := range items {
@@ -318,7 +318,7 @@ func (l *Lease) checkItems(operation string, items []types.TransactWriteItem) er
 			same = same && reflect.DeepEqual(key[name], v)
 		}
 		if same {
-			return fmt.Errorf("lockkit: %s %q: item %d of %d (index %d) is on the lock's own key, where the transaction has an action of the lease's already, and DynamoDB allows one action per item: leave it out (a held check is not needed here)", operation, l.name, i+1, len(items), i)
+			return fmt.Errorf("lockkit: %s %q: item %d of %d (index %d) is on the lock's own key: remove it, because the lease is already checked and DynamoDB allows one action per item", operation, l.name, i+1, len(items), i)
 		}
 	}
 	return nil

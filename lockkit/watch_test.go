@@ -18,8 +18,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// graveyard is a table of locks whose holders are all dead. It answers without the
-// SDK, so that there can be many.
+// graveyard is a fake table whose holders are all dead. It bypasses the SDK for speed.
 type graveyard struct {
 	lockkit.Client
 	requests map[string]int
@@ -35,7 +34,7 @@ func (g *graveyard) item(key map[string]types.AttributeValue) (lock string, item
 func (g *graveyard) UpdateItem(_ context.Context, in *dynamodb.UpdateItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	lock, item := g.item(in.Key)
 	if g.taken[lock] {
-		return &dynamodb.UpdateItemOutput{}, nil // its release
+		return &dynamodb.UpdateItemOutput{}, nil // a release
 	}
 	if seen, ok := in.ExpressionAttributeValues[":lkso"].(*types.AttributeValueMemberS); !ok || seen.Value != "dead-"+lock {
 		return nil, &types.ConditionalCheckFailedException{Item: item}
@@ -49,9 +48,8 @@ func (g *graveyard) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ ...f
 	return &dynamodb.GetItemOutput{Item: item}, nil
 }
 
-// A process that looks after many locks with TryAcquire takes each dead one over: none
-// that is tried once a lease is forgotten for the others.
-func TestADeadLockIsTakenOverHoweverManyThereAre(t *testing.T) {
+// The cache must keep every lock that is tried once per lease, however many there are.
+func TestTryAcquireTakesOverManyDeadLocks(t *testing.T) {
 	const many = 20_000
 	synctest.Test(t, func(t *testing.T) {
 		g := &graveyard{requests: map[string]int{}, taken: map[string]bool{}}
@@ -90,8 +88,7 @@ func TestADeadLockIsTakenOverHoweverManyThereAre(t *testing.T) {
 	})
 }
 
-// What somebody waits for is never forgotten, whatever else the process tries.
-func TestAWaitOutlastsWhatIsTriedMeanwhile(t *testing.T) {
+func TestCacheEvictionDoesNotDelayWaiter(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.plant(holder("dead", "last", "7"))
 		locks := w.process()
@@ -106,7 +103,7 @@ func TestAWaitOutlastsWhatIsTriedMeanwhile(t *testing.T) {
 	})
 }
 
-// Of locks that nobody tries any more a LockTable keeps some, and the newest.
+// The cache evicts some idle locks and keeps the most recent.
 func TestMemoryIsBounded(t *testing.T) {
 	locks := newTable(t)
 	const seen = 50_000
@@ -133,14 +130,12 @@ func newTable(t *testing.T) *lockkit.LockTable {
 	return locks
 }
 
-// stampAt is the stamp of a holder's newest write.
+// stampAt returns a renewal timestamp attribute.
 func stampAt(owner string, at time.Time) types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(owner), "ms": n(strconv.FormatInt(at.UnixMilli(), 10))}}
 }
 
-// A holder that renews late, and then dies, is given a whole lease from that
-// renewal, and not from the moment when it was first seen.
-func TestALateRenewalCountsAWholeLease(t *testing.T) {
+func TestLateRenewalRestartsTakeoverWait(t *testing.T) {
 	for _, stamped := range []bool{true, false} {
 		inWorld(t, func(w *world) {
 			t := w.t
@@ -166,8 +161,7 @@ func TestALateRenewalCountsAWholeLease(t *testing.T) {
 	}
 }
 
-// A renewal that changes the lease's length changes what a contender waits for.
-func TestAHolderThatChangesItsLeaseLength(t *testing.T) {
+func TestTakeoverUsesChangedLeaseDuration(t *testing.T) {
 	for _, c := range []struct{ before, after time.Duration }{
 		{3 * time.Second, time.Second}, {time.Second, 3 * time.Second}, {10 * time.Second, time.Minute},
 	} {
@@ -196,8 +190,7 @@ func TestAHolderThatChangesItsLeaseLength(t *testing.T) {
 	}
 }
 
-// The longest lease that an item can state is waited for, without an overflow.
-func TestAnImmenseLeaseIsNotDue(t *testing.T) {
+func TestHugeStoredLeaseDoesNotOverflow(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		w.plant(with(holder("other", "v", "7"), "leaseMs", n(strconv.FormatInt(int64(math.MaxInt64/time.Millisecond), 10))))

@@ -28,7 +28,7 @@ type world struct {
 	client *dynamodb.Client
 }
 
-// inWorld runs f on virtual time, with a table of the default keys.
+// inWorld runs f in virtual time, with a table that uses the default key names.
 func inWorld(t *testing.T, f func(*world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -42,7 +42,7 @@ func inWorld(t *testing.T, f func(*world)) {
 	})
 }
 
-// process is a LockTable as a process of its own would have it.
+// process returns a new LockTable, which acts as a separate process.
 func (w *world) process(opts ...lockkit.Option) *lockkit.LockTable {
 	w.t.Helper()
 	locks, err := lockkit.New(w.client, table, opts...)
@@ -68,8 +68,7 @@ func (w *world) release(l *lockkit.Lease) {
 	}
 }
 
-// crash makes a holder stop as a killed process does: its renewals reach nobody.
-// The lease object lives on and believes what it can; back lets it through again.
+// crash simulates a killed holder by dropping its requests. Calling back restores them.
 func (w *world) crash(l *lockkit.Lease) (back func()) {
 	return w.db.Inject(locktest.Fault{
 		Operation: "UpdateItem", Count: -1, Kind: locktest.FaultFailBefore,
@@ -77,13 +76,12 @@ func (w *world) crash(l *lockkit.Lease) (back func()) {
 	})
 }
 
-// sentBy reports whether a lease's holder sent the request; a contender's names
-// the owner too, as the one it has seen.
+// sentBy reports whether l sent the request. It matches the :lko placeholder, because a
+// takeover request also contains l's owner id.
 func sentBy(r locktest.FaultRequest, l *lockkit.Lease) bool {
 	return bytes.Contains(r.Body, []byte(`":lko":{"S":"`+l.Owner()+`"}`))
 }
 
-// key is the lock's key.
 func key() map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": s("LOCK#" + name), "sk": s("LOCK")}
 }
@@ -100,7 +98,7 @@ func (w *world) plant(attributes map[string]types.AttributeValue) {
 	}
 }
 
-// holder is the item of a live or dead holder of another kind.
+// holder returns the item of a lock held by another client.
 func holder(owner, version, token string) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{
 		"_type": s("LOCK"), "owner": s(owner), "rvn": s(version), "fence": n(token), "leaseMs": n("30000"),
@@ -135,14 +133,14 @@ func elapsed(f func()) time.Duration {
 	return time.Since(start)
 }
 
-// background runs f and returns a wait for it.
+// background starts f and returns a function that waits for it.
 func background(f func()) (wait func()) {
 	done := make(chan struct{})
 	go func() { defer close(done); f() }()
 	return func() { <-done }
 }
 
-// noItems is an endpoint that does not bring the item along with a refusal.
+// noItems is a client that omits the item from a failed condition.
 type noItems struct{ *dynamodb.Client }
 
 func (c noItems) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {

@@ -21,7 +21,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// disturb injects a fault of transactions.
+// disturb injects a fault into transactions.
 func (w *world) disturb(kind locktest.FaultKind, count int, wait time.Duration) (calm func()) {
 	return w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: kind, Count: count, Wait: wait})
 }
@@ -36,22 +36,22 @@ func TestGuaranteeWriteIsAppliedOnce(t *testing.T) {
 		disturb func(*world)
 	}{
 		{"nothing", func(*world) {}},
-		{"a lost answer", func(w *world) { w.disturb(locktest.FaultDropAnswer, 1, 0) }},
-		{"lost answers", func(w *world) { w.disturb(locktest.FaultDropAnswer, 5, 0) }},
+		{"a lost response", func(w *world) { w.disturb(locktest.FaultDropAnswer, 1, 0) }},
+		{"lost responses", func(w *world) { w.disturb(locktest.FaultDropAnswer, 5, 0) }},
 		{"failed before", func(w *world) { w.disturb(locktest.FaultFailBefore, 3, 0) }},
 		{"conflicts", func(w *world) { w.disturb(locktest.FaultConflict, 4, 0) }},
-		{"conflicts after a lost answer", func(w *world) {
+		{"conflicts after a lost response", func(w *world) {
 			w.disturb(locktest.FaultDropAnswer, 1, 0)
 			w.disturb(locktest.FaultConflict, 2, 0)
 		}},
-		{"a conflict while the first send is on its way", func(w *world) {
+		{"a conflict while the first attempt is in flight", func(w *world) {
 			w.disturb(locktest.FaultLate, 1, 75*time.Millisecond)
 			w.disturb(locktest.FaultConflict, 1, 0)
 		}},
 		{"throttled", func(w *world) { w.disturb(locktest.FaultThrottle, 3, 0) }},
 		{"in progress", func(w *world) { w.fail("TransactionInProgressException", 3) }},
 		{"a black hole", func(w *world) { w.disturb(locktest.FaultBlackHole, 1, 0) }},
-		{"a slow answer", func(w *world) { w.disturb(locktest.FaultDelayAnswer, 1, 20*time.Second) }},
+		{"a slow response", func(w *world) { w.disturb(locktest.FaultDelayAnswer, 1, 20*time.Second) }},
 		{"late by a second", func(w *world) { w.disturb(locktest.FaultLate, 1, time.Second) }},
 		{"late by two leases", func(w *world) { w.disturb(locktest.FaultLate, 1, 2*lease) }},
 	} {
@@ -59,9 +59,10 @@ func TestGuaranteeWriteIsAppliedOnce(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
 				l := w.acquire(w.process())
-				time.Sleep(lease/3 - time.Second) // a renewal comes in the middle of it
+				time.Sleep(lease/3 - time.Second) // a renewal comes due during the write
 				c.disturb(w)
-				// Its condition fails once it was applied: only the token tells.
+				// This condition fails after the first success, so retries depend on the request
+				// token.
 				once := count()
 				once.Update.ConditionExpression = aws.String("attribute_not_exists(#n)")
 				if err := l.Write(t.Context(), once); err != nil {
@@ -77,9 +78,9 @@ func TestGuaranteeWriteIsAppliedOnce(t *testing.T) {
 	}
 }
 
-// An endpoint that forgets request tokens, as one may that is no DynamoDB: what
-// was sent before the loss may have been written, and the loss does not hide it.
-func TestWriteLostAfterALostAnswerIsUnknown(t *testing.T) {
+// An emulator may ignore request tokens. If a retry then finds the lease lost, the first
+// attempt may still have succeeded.
+func TestWriteReportsUnknownOutcomeAfterLeaseLoss(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.through(func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
@@ -130,8 +131,7 @@ func TestWriteEndsWithTheLease(t *testing.T) {
 
 var errStop = errors.New("an operator stopped it")
 
-// A ctx that ends between two tries, in one, or while another write is under way.
-func TestWriteCutOff(t *testing.T) {
+func TestWriteCanceled(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		disturb func(*world)
@@ -147,7 +147,7 @@ func TestWriteCutOff(t *testing.T) {
 		}, 60 * time.Millisecond, true, "1", lockkit.NotCancelled},
 		{"in the first try", func(w *world) { w.disturb(locktest.FaultDelayAnswer, -1, lease) }, 2 * time.Second, true, "1", lockkit.NotCancelled},
 		{"amid conflicts", func(w *world) { w.disturb(locktest.FaultConflict, -1, 0) }, 2 * time.Second, false, "0", lockkit.CancelledByConflict},
-		{"amid conflicts after a lost answer", func(w *world) {
+		{"amid conflicts after a lost response", func(w *world) {
 			w.disturb(locktest.FaultDropAnswer, 1, 0)
 			w.disturb(locktest.FaultConflict, -1, 0)
 		}, 2 * time.Second, true, "1", lockkit.CancelledByConflict},
@@ -171,7 +171,7 @@ func TestWriteCutOff(t *testing.T) {
 					t.Errorf("%s, counted %s, lease %v", got, w.counted(), l.Err())
 				}
 				if c.after == 0 && len(w.db.Requests()) != 0 {
-					t.Error("it was sent")
+					t.Error("a request was sent")
 				}
 				w.release(l)
 			})
@@ -179,14 +179,14 @@ func TestWriteCutOff(t *testing.T) {
 	}
 }
 
-func TestWriteWaitsForItsTurnWithinItsContext(t *testing.T) {
+func TestQueuedWriteHonorsContext(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
 		w.disturb(locktest.FaultDelayAnswer, 1, 3*time.Second)
 		wait := background(func() { _ = l.Write(t.Context(), count()) })
 		time.Sleep(time.Millisecond)
-		for range 2 { // one waits for the write slot, and a second would in the queue
+		for range 2 { // writes wait for the queue and then for the write slot
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			if err := l.Write(ctx, count()); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
 				t.Errorf("got %v", err)
@@ -202,7 +202,7 @@ func TestWriteWaitsForItsTurnWithinItsContext(t *testing.T) {
 }
 
 // DynamoDB forgets a token after ten minutes and would write the items again.
-func TestWriteStopsBeforeItsTokenIsForgotten(t *testing.T) {
+func TestWriteStopsBeforeRequestTokenExpires(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l, err := w.process().Acquire(t.Context(), name, time.Hour)
@@ -215,7 +215,7 @@ func TestWriteStopsBeforeItsTokenIsForgotten(t *testing.T) {
 			t.Errorf("got %v after %s, counted %s, lease %v", err, waited, w.counted(), l.Err())
 		}
 		calm()
-		// A body that was never without an answer may go on for as long as it likes.
+		// If no response was lost, retries have no time limit.
 		w.disturb(locktest.FaultConflict, 700, 0)
 		waited = elapsed(func() { err = l.Write(t.Context(), count()) })
 		if err != nil || waited < 10*time.Minute || w.counted() != "2" {
@@ -225,8 +225,7 @@ func TestWriteStopsBeforeItsTokenIsForgotten(t *testing.T) {
 	})
 }
 
-// Answers that say no for good are not asked for again.
-func TestWriteReturnsOtherErrorsAtOnce(t *testing.T) {
+func TestWriteDoesNotRetryPermanentErrors(t *testing.T) {
 	for _, code := range []string{"IdempotentParameterMismatchException", "AccessDeniedException", "ValidationException"} {
 		for _, lost := range []bool{false, true} {
 			inWorld(t, func(w *world) {
@@ -241,7 +240,7 @@ func TestWriteReturnsOtherErrorsAtOnce(t *testing.T) {
 				w.fail(code, -1)
 				err := l.Write(t.Context(), count())
 				if err == nil || !strings.Contains(err.Error(), code) || errors.Is(err, lockkit.ErrUnknownOutcome) != lost || len(w.db.Requests()) != requests || l.Err() != nil {
-					t.Errorf("%s, answer lost before %v: %v after %d requests, lease %v", code, lost, err, len(w.db.Requests()), l.Err())
+					t.Errorf("%s, response lost before %v: %v after %d requests, lease %v", code, lost, err, len(w.db.Requests()), l.Err())
 				}
 				w.release(l)
 			})
@@ -249,8 +248,7 @@ func TestWriteReturnsOtherErrorsAtOnce(t *testing.T) {
 	}
 }
 
-// garbler serves a DB and cuts answers to transactions short, once the service
-// has carried them out.
+// garbler applies transactions and then truncates their responses.
 type garbler struct {
 	db   *locktest.DB
 	left int
@@ -266,8 +264,8 @@ func (g *garbler) Do(r *http.Request) (*http.Response, error) {
 	return res, err
 }
 
-// An answer that cannot be read is a lost answer: the write was carried out.
-func TestWriteWithAnAnswerThatCannotBeRead(t *testing.T) {
+// An unreadable response is treated as lost, because the write may have been applied.
+func TestWriteWithUnreadableResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		g := &garbler{db: w.db, left: 2}
@@ -289,9 +287,9 @@ func TestWriteWithAnAnswerThatCannotBeRead(t *testing.T) {
 	})
 }
 
-// What never left this process was not written, and there is nothing to find out.
+// A request that was never sent has a known outcome.
 func TestWriteThatIsNeverSent(t *testing.T) {
-	errNone := errors.New("no credentials on this machine")
+	errNone := errors.New("no credentials")
 	inWorld(t, func(w *world) {
 		t := w.t
 		locks, err := lockkit.New(transactions{w.client, w.db.Client(func(o *dynamodb.Options) {
@@ -331,8 +329,8 @@ func TestWriteThatIsNeverSent(t *testing.T) {
 	})
 }
 
-// A wrapper's own failure says nothing, so it is tried again like a lost answer.
-func TestWriteThroughAClientThatFailsItself(t *testing.T) {
+// A wrapper's error does not reveal the outcome, so Write treats it as a lost response.
+func TestWriteRetriesCustomClientError(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		tries := 0
@@ -349,14 +347,14 @@ func TestWriteThroughAClientThatFailsItself(t *testing.T) {
 	})
 }
 
-func TestAWriteTellsWhyItFailedUntilTheLeaseEnded(t *testing.T) {
+func TestWriteReportsLastErrorAfterLeaseEnds(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
 		w.crash(l)
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Count: -1, Kind: locktest.FaultError, Code: "ThrottlingException"})
 		err := l.Write(t.Context(), count())
-		if !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "the last try: ") || !strings.Contains(err.Error(), "ThrottlingException") {
+		if !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "last attempt: ") || !strings.Contains(err.Error(), "ThrottlingException") {
 			t.Errorf("got %v", err)
 		}
 	})

@@ -53,7 +53,7 @@ func TestWriteSendsOneRequest(t *testing.T) {
 		if got := w.db.Requests(); len(got) != 1 || got[0].Operation != "TransactWriteItems" || w.counted() != "1" || sent.Load() != 1 {
 			t.Errorf("%d requests, %d counted for the lease, written %s", len(got), sent.Load(), w.counted())
 		}
-		same(t, before, w.item()) // it renews nothing
+		same(t, before, w.item()) // Write does not renew the lease
 		if err := l.Write(t.Context()); err != nil {
 			t.Errorf("without items: %v", err)
 		}
@@ -61,12 +61,12 @@ func TestWriteSendsOneRequest(t *testing.T) {
 	})
 }
 
-func TestWriteOfALostLease(t *testing.T) {
+func TestWriteAfterLeaseLoss(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		lose  func(*world)
 		want  lockkit.Reason
-		strip bool // the endpoint does not bring the item along
+		strip bool // the endpoint omits the item
 	}{
 		{"taken over", func(w *world) { w.plant(holder("other", "v", "99")) }, lockkit.ReasonTakenOver, false},
 		{"taken over, without the item", func(w *world) { w.plant(holder("other", "v", "99")) }, lockkit.ReasonTakenOver, true},
@@ -95,7 +95,7 @@ func TestWriteOfALostLease(t *testing.T) {
 					t.Errorf("got %v, counted %s", err, w.counted())
 				}
 				if !errors.Is(l.Err(), err) || !errors.Is(context.Cause(work), lockkit.ErrLeaseLost) {
-					t.Errorf("the lease goes on: %v, %v", l.Err(), context.Cause(work))
+					t.Errorf("the lease has not ended: %v, %v", l.Err(), context.Cause(work))
 				}
 				w.db.ResetRequests()
 				if err := l.Write(t.Context(), count()); !errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
@@ -130,7 +130,7 @@ func TestWriteReportsTheCallersCondition(t *testing.T) {
 			t.Errorf("got %v, lease %v", err, l.Err())
 		}
 		if cancelled, ok := errors.AsType[*types.TransactionCanceledException](err); !ok || aws.ToString(cancelled.CancellationReasons[1].Code) != "ConditionalCheckFailed" || len(w.db.Requests()) != 1 {
-			t.Errorf("got %v after %d requests, want the reason of the item at index 1 after one", err, len(w.db.Requests()))
+			t.Errorf("got %v after %d requests, want 1 request and a reason at index 1", err, len(w.db.Requests()))
 		}
 		w.release(l)
 	})
@@ -161,10 +161,10 @@ func TestWriteChecksItems(t *testing.T) {
 			}
 		}
 		if len(w.db.Requests()) != 0 {
-			t.Error("it was sent")
+			t.Error("a request was sent")
 		}
 		var puts []types.TransactWriteItem
-		for i := range 99 { // the same key in another table, and all the places there are
+		for i := range 99 { // the maximum count; the lock's key is allowed in another table
 			puts = append(puts, types.TransactWriteItem{Put: &types.Put{TableName: aws.String("other"), Item: map[string]types.AttributeValue{"pk": s("LOCK#" + name), "sk": s(strings.Repeat("x", i+1))}}})
 		}
 		puts[0].Put.Item["sk"] = s("LOCK")
@@ -192,8 +192,7 @@ func TestWriteOnAMissingTable(t *testing.T) {
 	})
 }
 
-// A client that is wrapped may answer nothing at all.
-func TestAClientThatAnswersNothing(t *testing.T) {
+func TestClientReturningNilOutput(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.through(func(context.Context, *dynamodb.TransactWriteItemsInput, ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
@@ -203,7 +202,7 @@ func TestAClientThatAnswersNothing(t *testing.T) {
 			t.Errorf("write: %v", err)
 		}
 		w.release(l)
-		locks, err := lockkit.New(mute{w.client}, table)
+		locks, err := lockkit.New(nilClient{w.client}, table)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -216,19 +215,18 @@ func TestAClientThatAnswersNothing(t *testing.T) {
 	})
 }
 
-type mute struct{ *dynamodb.Client }
+type nilClient struct{ *dynamodb.Client }
 
-func (mute) UpdateItem(context.Context, *dynamodb.UpdateItemInput, ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
+func (nilClient) UpdateItem(context.Context, *dynamodb.UpdateItemInput, ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	return nil, nil
 }
 
-func (mute) GetItem(context.Context, *dynamodb.GetItemInput, ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
+func (nilClient) GetItem(context.Context, *dynamodb.GetItemInput, ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
 	return nil, nil
 }
 
-// All writes of a lease go one after the other, and the heartbeat gets its turn:
-// sixty writers would keep a lease of a second from its renewals for longer than
-// it lasts.
+// Writes are serialized, and the heartbeat has priority. Otherwise sixty queued writers would
+// make a one-second lease expire.
 func TestManyWritersAndTheHeartbeat(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -264,11 +262,11 @@ func TestManyWritersAndTheHeartbeat(t *testing.T) {
 	})
 }
 
-// plannedWrite is one Write of the property, and how long its caller waits.
+// plannedWrite is the start time and timeout of one Write.
 type plannedWrite struct{ at, patience time.Duration }
 
-// mark is an item that a write raises, with a line that is in the order in which
-// the writes were carried out.
+// mark returns actions that increment the write's counter and append its token to a shared
+// list.
 func mark(id int, token int64) []types.TransactWriteItem {
 	written := fmt.Sprint(token)
 	return []types.TransactWriteItem{
@@ -294,10 +292,9 @@ func lineKey() map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": s("line"), "sk": s("line")}
 }
 
-// TestWriteUnderAnyFaults disturbs every request at will, robs the holder of its
-// lock at any moment without its knowledge, and lets its successor write at once:
-// no write is carried out twice, none after a successor's, and each caller is
-// told the truth.
+// TestWriteUnderAnyFaults injects random faults and replaces the holder at a random time. No
+// write may be applied twice or after the successor's write. Every reported result must be
+// accurate.
 func TestWriteUnderAnyFaults(t *testing.T) {
 	tenths := func(most int) *rapid.Generator[time.Duration] {
 		return rapid.Map(rapid.IntRange(1, most), func(n int) time.Duration { return time.Duration(n) * 100 * time.Millisecond })
@@ -322,12 +319,12 @@ func TestWriteUnderAnyFaults(t *testing.T) {
 		var broken []string
 		synctest.Test(t, func(t *testing.T) { broken = writeUnderFaults(t, plan, disturb, robbed) })
 		if len(broken) > 0 {
-			rt.Fatalf("%d faults, the first: %s", len(broken), broken[0])
+			rt.Fatalf("%d violations, the first: %s", len(broken), broken[0])
 		}
 	})
 }
 
-// writeUnderFaults carries out one plan and returns what was wrong with it.
+// writeUnderFaults runs one plan and returns its violations.
 func writeUnderFaults(t *testing.T, plan []plannedWrite, disturb []locktest.Fault, robbed time.Duration) (broken []string) {
 	t.Helper()
 	w := &world{t: t, db: locktest.New()}
@@ -352,7 +349,7 @@ func writeUnderFaults(t *testing.T, plan []plannedWrite, disturb []locktest.Faul
 	}
 	all.Go(func() {
 		time.Sleep(robbed)
-		// What the test does itself passes by the faults.
+		// Direct table access bypasses the faults.
 		item, successor := w.item(), l.Token()+1
 		item["owner"], item["rvn"], item["fence"] = s("successor"), s("v"), n(fmt.Sprint(successor))
 		w.plant(item)
@@ -367,7 +364,7 @@ func writeUnderFaults(t *testing.T, plan []plannedWrite, disturb []locktest.Faul
 		stop()
 	}
 	_ = l.Release(t.Context())
-	time.Sleep(3 * time.Minute) // what is late arrives
+	time.Sleep(3 * time.Minute) // let delayed requests arrive
 	fault := func(format string, args ...any) { broken = append(broken, fmt.Sprintf(format, args...)) }
 	highest := "0"
 	for _, v := range w.line() {
@@ -384,11 +381,11 @@ func writeUnderFaults(t *testing.T, plan []plannedWrite, disturb []locktest.Faul
 		}
 		switch {
 		case times != "0" && times != "1":
-			fault("write %d was carried out %s times", i, times)
+			fault("write %d was applied %s times", i, times)
 		case err == nil && times == "0":
-			fault("write %d reports success and was not carried out", i)
+			fault("write %d reports success and was not applied", i)
 		case err != nil && !errors.Is(err, lockkit.ErrUnknownOutcome) && times == "1":
-			fault("write %d was carried out and reports %v", i, err)
+			fault("write %d was applied and reports %v", i, err)
 		}
 	}
 	return broken

@@ -37,7 +37,7 @@ func holderMutants() []mutant {
 		one("confirming a version drops later pending versions", "renew.go", "(*v)[i:]...)", "(*v)[i])"),
 		one("release accepts any owner", "expression.go", "	case VerbRelease:\n		e.condition = ifVersions(k.versions)\n",
 			"	case VerbRelease:\n		e.condition = ifVersions(k.versions) + \" OR attribute_exists(#lko)\"\n"),
-		one("rejected release counts as successful", "release.go", "		return releaseAnswered, ended\n", "		return releaseAnswered, nil\n"),
+		one("rejected release counts as successful", "release.go", "		return releaseFinal, ended\n", "		return releaseFinal, nil\n"),
 		one("ended lease does not cancel its contexts", "lease.go", "	for c := range l.carriers {\n		c.cancel(l.ended)\n", "	for range l.carriers {\n"),
 		one("ended lease does not stop its timer", "lease.go", "	l.timer.Stop()\n", ""),
 		one("lease condition check accepts a later holder", "lease.go", "aws.String(ifHolder)", `aws.String("(#lko = :lko OR attribute_exists(#lko)) AND #lkf >= :lkf")`),
@@ -63,7 +63,7 @@ func holderMutants() []mutant {
 		}},
 		one("each retry uses a new request token", "transaction.go", "		p.unanswered = true\n", "		p.unanswered, p.in.ClientRequestToken, p.text = true, nil, nil\n"),
 		one("write without a response counts as failed", "transaction.go", "	if err != nil && tx.pending != nil && tx.pending.unanswered {\n", "	if false {\n"),
-		one("a write is not fenced", "transaction.go", "	// The returned item identifies", "	*own.ConditionCheck.ConditionExpression += \" OR attribute_exists(#lkf)\"\n	// The item in the way says"),
+		one("a write is not fenced", "transaction.go", "	// The returned item identifies", "	*own.ConditionCheck.ConditionExpression += \" OR attribute_exists(#lkf)\"\n	// The returned item identifies"),
 		one("lease ignores the holder's deadline", "lease.go", "	if l.until != 0 {\n", "	if false {\n"),
 	}
 }
