@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/ops/check"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
@@ -19,8 +20,8 @@ import (
 func newCheck(t *target) *cobra.Command {
 	var policy, split bool
 	cmd := &cobra.Command{
-		Use:   "check",
-		Short: "verify a deployed stack in your AWS account",
+		Use:   "check [JOB...]",
+		Short: "verify a stack or the installation in your AWS account",
 		Long: `Verifies a deployed stack with real AWS requests. It takes a few minutes, costs
 less than a cent and does not change job state. It deletes its temporary
 resources when it finishes, or on the next run after a crash.
@@ -34,22 +35,29 @@ missing, only the checks that need it are skipped.`,
 		Example: `  solotick --stack shop check
   solotick --stack shop check --json >report.json
   solotick --stack shop check --policy --split`,
-		Args: noArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		ValidArgsFunction: t.jobNames,
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if split && !policy {
 				return errors.New("--split requires --policy")
 			}
 			if t.table != "" {
 				return errors.New("check needs a deployed stack: use --stack instead of --table")
 			}
-			client, err := t.connect(cmd.Context())
+			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
 				return err
 			}
 			m, cfg, db := client.Deployed()
-			stack, err := check.ReadStack(cmd.Context(), t.stack, m, cfg.Region, check.Clients(cfg, db))
+			if m.Jobs = jobs; client.IsInstallation() {
+				m.Jobs = nil // discovery has already read them
+			}
+			stack, err := check.ReadStack(cmd.Context(), cmp.Or(t.stack, installation.Name), m, cfg.Region, check.Clients(cfg, db))
 			if err != nil {
 				return err
+			}
+			all := check.All()
+			if client.IsInstallation() {
+				all = stack.Adopt(client.Adopted())
 			}
 			needs := stack.Needs()
 			if split {
@@ -62,7 +70,7 @@ missing, only the checks that need it are skipped.`,
 				return show.JSON(t.Out, needs)
 			}
 			t.printPermissions(needs)
-			return t.check(cmd, stack)
+			return t.check(cmd, stack, all)
 		},
 	}
 	cmd.Flags().BoolVar(&policy, "policy", false, "print the required permissions as an IAM policy and exit")
@@ -80,14 +88,13 @@ func (t *target) printPermissions(needs permission.Policy) {
 }
 
 // check runs the checks and prints the report.
-func (t *target) check(cmd *cobra.Command, stack *check.Stack) error {
-	all := check.All()
+func (t *target) check(cmd *cobra.Command, stack *check.Stack, all []check.Check) error {
 	widths := []int{len("not tried"), 0, 0}
 	for _, c := range all {
 		widths[1] = max(widths[1], len(c.Name))
 	}
 	for _, j := range stack.Jobs {
-		widths[2] = max(widths[2], len(j.Spec.Name))
+		widths[2] = max(widths[2], len(j.Name()))
 	}
 	report := check.Report{Stack: stack.Name, Region: stack.Region(), Version: versionOf(debug.ReadBuildInfo()), Began: time.Now().UTC().Truncate(time.Second)}
 	left, err := stack.Run(cmd.Context(), all, func(f check.Finding) {

@@ -39,7 +39,7 @@ func TestCheck(t *testing.T) {
 
 	w.want(exitCannot, "check --split", "--policy")
 	w.want(exitCannot, "--table locks check", "--stack")
-	w.want(exitCannot, "check report", `"report"`)
+	w.want(exitCannot, "check nothing", `"nothing"`)
 	w.Manifest.Table.SortKey = "other"
 	w.want(exitFailed, "check", "broken     table", "expected the sort key other; got sk")
 	w.Deny("DescribeTable", "AccessDeniedException")

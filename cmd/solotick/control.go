@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -134,7 +135,7 @@ unfinished work. To prevent further runs, pause the job first.`,
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return t.changeHolder(cmd, args, func(client *operator.Client, seen control.State, holder string) (operator.Changed, error) {
-				if err := t.confirm(cmd.Context(), "This stops the run of "+args[0]+": "+holder, yes); err != nil {
+				if err := t.confirm(cmd.Context(), "This stops the run of "+seen.Job+": "+holder, yes); err != nil {
 					return operator.Changed{}, err
 				}
 				return client.Stop(cmd.Context(), seen, t.who())
@@ -172,7 +173,7 @@ resources that check the fencing token reject its writes.`,
 						return none, t.unchanged(cmd, operator.Changed{Job: args[0], Text: text})
 					}
 				}
-				if err := t.confirm(cmd.Context(), fmt.Sprintf("This takes the lock of %s from %s, which must be dead", args[0], holder), yes); err != nil {
+				if err := t.confirm(cmd.Context(), fmt.Sprintf("This takes the lock of %s from %s, which must be dead", seen.Job, holder), yes); err != nil {
 					return none, err
 				}
 				return client.Release(cmd.Context(), seen, t.who(), reason)
@@ -185,18 +186,23 @@ resources that check the fencing token reject its writes.`,
 	return cmd
 }
 
-// changeHolder calls apply with the job's lock state and a description of its holder. It fails
-// if the lock is free.
+// changeHolder calls apply with each held lock and a description of its holder. It fails if no
+// selected lock is held.
 func (t *target) changeHolder(cmd *cobra.Command, args []string, apply func(client *operator.Client, seen control.State, holder string) (operator.Changed, error)) error {
 	client, jobs, err := t.jobs(cmd, args)
 	if err != nil {
 		return err
 	}
-	seen, err := client.Look(cmd.Context(), args[0])
-	if err != nil {
-		return err
+	var seen control.State
+	states := map[string]control.State{}
+	for _, j := range jobs {
+		if seen, err = client.Look(cmd.Context(), j.Spec.Name); err != nil {
+			return err
+		}
+		states[j.Spec.Name] = seen
 	}
-	if !seen.Held() {
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j manifest.Job) bool { return !states[j.Spec.Name].Held() })
+	if len(jobs) == 0 {
 		similar := client.Similar(cmd.Context(), seen)
 		text := fmt.Sprintf("the lock of %s is not held: there is nothing to %s", args[0], cmd.Name())
 		if no := client.NoLock(similar); no != "" {
@@ -205,6 +211,7 @@ func (t *target) changeHolder(cmd *cobra.Command, args []string, apply func(clie
 		return t.unchanged(cmd, operator.Changed{Job: args[0], Text: text, Near: similar})
 	}
 	return t.change(jobs, func(j manifest.Job) (operator.Changed, error) {
+		seen := states[j.Spec.Name]
 		return apply(client, seen, show.In(operator.Zone(j)).Holder(seen))
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/internal/toolkit/when"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
 func newWhy(t *target) *cobra.Command {
@@ -26,25 +27,27 @@ Exit code 1 means that the tick is neither completed nor running.`,
 		Example: "  solotick --stack solotick-prod why nightly-report --at 02:00",
 		Args:    oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			client, err := t.connect(cmd.Context())
+			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
 				return err
 			}
-			answer, err := client.Why(cmd.Context(), args[0], at, t.typed)
-			if err != nil {
-				return err
-			}
-			if t.json {
-				if err := show.JSON(t.Out, answer); err != nil {
+			return t.each(jobs, func(j manifest.Job) error {
+				answer, err := client.Why(cmd.Context(), j.Spec.Name, at, t.typed)
+				if err != nil {
 					return err
 				}
-			} else {
-				answer.Print(t.screen())
-			}
-			if !answer.Reason.Ran() {
-				return &exitError{code: exitFailed}
-			}
-			return nil
+				if t.json {
+					if err := show.JSON(t.Out, answer); err != nil {
+						return err
+					}
+				} else {
+					answer.Print(t.screen())
+				}
+				if !answer.Reason.Ran() {
+					return &exitError{code: exitFailed}
+				}
+				return nil
+			})
 		},
 	}
 	cmd.Flags().StringVar(&at, "at", "", "due `time` (default: the latest)")
@@ -146,38 +149,47 @@ was lost is missing here. "solotick status" always shows the last run.`, operato
 			if err != nil {
 				return err
 			}
-			q, zone := history.Query{Limit: limit}, operator.Zone(jobs[0])
-			if q.From, q.To, err = when.Range(from, to, zone, time.Now()); err != nil {
-				return err
-			}
-			entries := client.History(cmd.Context(), args[0], q)
-			if t.json {
-				return show.JSONList(t.Out, "entries", entries, func(n int) map[string]any {
-					answer := map[string]any{"job": args[0]}
-					if n == 0 {
-						if similar := client.SimilarTo(cmd.Context(), args[0]); similar != nil {
-							answer["near"] = similar
-						}
-					}
-					return answer
-				})
-			}
-			if n, err := operator.PrintHistory(t.screen(), entries, zone); n > 0 || err != nil {
-				return err
-			}
-			text := "No history for " + args[0]
-			if !q.From.IsZero() {
-				text += " from " + show.Moment(q.From, zone)
-			}
-			if !q.To.IsZero() {
-				text += " to " + show.Moment(q.To, zone)
-			}
-			t.screen().Say(strings.TrimSpace(text + ". " + client.NoLock(client.SimilarTo(cmd.Context(), args[0]))))
-			return nil
+			return t.each(jobs, func(j manifest.Job) (err error) {
+				q, zone := history.Query{Limit: limit}, operator.Zone(j)
+				if q.From, q.To, err = when.Range(from, to, zone, time.Now()); err != nil {
+					return err
+				}
+				if len(jobs) > 1 && !t.json {
+					t.screen().Say(j.Spec.Name + ":")
+				}
+				return t.printHistory(cmd, client, j.Spec.Name, q, zone)
+			})
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 20, "maximum `number` of entries; 0 lists all")
 	timeFlag(cmd.Flags(), &from, "from", "start `time`")
 	timeFlag(cmd.Flags(), &to, "to", "end `time`; a date includes the whole day")
 	return cmd
+}
+
+func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name string, q history.Query, zone *time.Location) error {
+	entries := client.History(cmd.Context(), name, q)
+	if t.json {
+		return show.JSONList(t.Out, "entries", entries, func(n int) map[string]any {
+			answer := map[string]any{"job": name}
+			if n == 0 {
+				if similar := client.SimilarTo(cmd.Context(), name); similar != nil {
+					answer["near"] = similar
+				}
+			}
+			return answer
+		})
+	}
+	if n, err := operator.PrintHistory(t.screen(), entries, zone); n > 0 || err != nil {
+		return err
+	}
+	text := "No history for " + name
+	if !q.From.IsZero() {
+		text += " from " + show.Moment(q.From, zone)
+	}
+	if !q.To.IsZero() {
+		text += " to " + show.Moment(q.To, zone)
+	}
+	t.screen().Say(strings.TrimSpace(text + ". " + client.NoLock(client.SimilarTo(cmd.Context(), name))))
+	return nil
 }

@@ -47,6 +47,9 @@ while the job is paused. The history records your name and the reason.`,
 			if err != nil {
 				return err
 			}
+			if len(jobs) > 1 {
+				return fmt.Errorf("%s has several jobs: name one of %s", args[0], strings.Join(client.Names(), ", "))
+			}
 			return t.change(jobs, func(j manifest.Job) (operator.Changed, error) { return t.editProgress(cmd, client, j, f) })
 		},
 	}

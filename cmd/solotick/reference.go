@@ -58,6 +58,7 @@ func jsonReference() string {
 		{"`pause`, `resume`, `stop`, `release`, `progress`: `{\"jobs\": [...]}`, with elements", operator.Changed{}},
 		{"`run`, a line for each tick", operator.Ran{}},
 		{"`watch`, a line for each change", operator.Change{}},
+		{"`scan`: `{\"functions\": [...]}`, with elements", check.Scanned{}},
 		{"`check`", check.Report{}},
 		{"Each of the `findings` of `check`", check.Finding{}},
 		{"`up`, a line for each event", playground.Message{}},

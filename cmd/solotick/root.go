@@ -12,8 +12,9 @@ import (
 const about = `solotick runs scheduled jobs one at a time, once per tick. A tick is a time at
 which a job is due.
 
-Select jobs with --stack or --table. Credentials and Region are resolved as in
-the AWS CLI. AWS_ENDPOINT_URL and DYNAMODB_ENDPOINT override the endpoints.
+Select jobs with --stack or --table. Otherwise commands use the installation,
+and JOB is a function name. Credentials and Region are resolved as in the AWS
+CLI. AWS_ENDPOINT_URL and DYNAMODB_ENDPOINT override the endpoints.
 
 Time flags accept 02:00, 'yesterday 02:00', '2h ago', 2026-12-17, RFC 3339, and
 any time that solotick prints. Times are in the job's time zone unless you
@@ -64,7 +65,7 @@ func newRoot(c console) *cobra.Command {
 		}
 		root.AddCommand(commands...)
 	}
-	grouped(asks, newWhy(t), newStatus(t), newHistory(t), newWatch(t), newCheck(t))
+	grouped(asks, newWhy(t), newStatus(t), newHistory(t), newWatch(t), newCheck(t), newScan(t))
 	grouped(changes, newPause(t), newResume(t), newStop(t), newRelease(t), newRun(t), newProgress(t))
 	grouped(here, newNew(c), newExec(t), newUp(c), newInvoke(t))
 	root.AddCommand(newCompletion(c), newVersion(c), newReference(c))

@@ -30,7 +30,8 @@ the current minute, or a rate schedule's tick in that minute. --from and --to
 run a range of ticks in order and stop at the first that does not complete.
 
 Without these flags, the run has no interval and completes no tick. The handler
-receives a zero tick (null outside Go).`,
+receives a zero tick (null outside Go). An adopted function receives its
+trigger's event, with the current time by default.`,
 		Example: "  solotick run nightly-report --tick 02:00\n  solotick run nightly-report --from '2026-12-01 02:00' --to '2026-12-07 02:00' --force",
 		Args:    oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -38,27 +39,36 @@ receives a zero tick (null outside Go).`,
 			if err != nil {
 				return err
 			}
-			ticks, err := ticks(cmd, client, jobs[0], tick, from, to)
-			if err != nil {
+			what := fmt.Sprintf("This runs every trigger of %s: %s. Name one to run only that", args[0], strings.Join(client.Names(), ", "))
+			if err := t.confirm(cmd.Context(), what, yes || len(jobs) == 1); err != nil {
 				return err
 			}
-			if force {
-				if ticks[0].IsZero() {
-					return errors.New("--force requires a tick: add --tick TIME, such as --tick 02:00")
-				}
-				if err := t.confirm(cmd.Context(), fmt.Sprintf("This runs %s for %s and repeats any completed work", args[0], describeTicks(ticks, operator.Zone(jobs[0]))), yes); err != nil {
+			planned := map[string][]time.Time{} // validated for all jobs before any runs
+			for _, j := range jobs {
+				if planned[j.Spec.Name], err = ticks(cmd, client, j, tick, from, to); err != nil {
 					return err
 				}
 			}
-			for i, at := range ticks {
-				if from != "" && !t.json {
-					t.screen().Say(fmt.Sprintf("%d of %d: %s", i+1, len(ticks), show.Moment(at, operator.Zone(jobs[0]))))
+			return t.each(jobs, func(j manifest.Job) error {
+				ticks := planned[j.Spec.Name]
+				if force {
+					if ticks[0].IsZero() {
+						return errors.New("--force requires a tick: add --tick TIME, such as --tick 02:00")
+					}
+					if err := t.confirm(cmd.Context(), fmt.Sprintf("This runs %s for %s and repeats any completed work", j.Spec.Name, describeTicks(ticks, operator.Zone(j))), yes); err != nil {
+						return err
+					}
 				}
-				if err := t.invoke(cmd, client, jobs[0], at, force, reason); err != nil {
-					return err
+				for i, at := range ticks {
+					if from != "" && !t.json {
+						t.screen().Say(fmt.Sprintf("%d of %d: %s", i+1, len(ticks), show.Moment(at, operator.Zone(j))))
+					}
+					if err := t.invoke(cmd, client, j, at, force, reason); err != nil {
+						return err
+					}
 				}
-			}
-			return nil
+				return nil
+			})
 		},
 	}
 	flags := cmd.Flags()
@@ -151,7 +161,7 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 			return err
 		}
 	} else {
-		if tick.IsZero() && (ran.Done() || ran.Error != "") {
+		if tick.IsZero() && !client.IsInstallation() && (ran.Done() || ran.Error != "") {
 			t.screen().Say("This run had no interval, so it completed no tick. To process what is due, add --tick now.")
 		}
 		zone := operator.Zone(j)

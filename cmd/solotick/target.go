@@ -7,11 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/dev/playground/state"
 	"github.com/solotick/solotick/internal/dev/project"
 	"github.com/solotick/solotick/internal/ops/operator"
@@ -28,7 +30,8 @@ type target struct {
 	profile, region string
 	by              string
 	json            bool
-	warned          string // the last warning
+	warned          string            // the last warning
+	names           *strings.Replacer // shortens the installation's lock names; may be nil
 }
 
 func (t *target) bind(flags *pflag.FlagSet) {
@@ -42,12 +45,17 @@ func (t *target) bind(flags *pflag.FlagSet) {
 	flags.BoolVar(&t.json, "json", false, "print JSON")
 }
 
-// connect opens the stack or the table.
-func (t *target) connect(ctx context.Context) (*operator.Client, error) {
-	access := operator.Access{
+// access returns the connection settings from the flags and the environment.
+func (t *target) access(ctx context.Context) operator.Access {
+	return operator.Access{
 		Profile: t.profile, Region: t.region, Endpoint: t.Getenv("AWS_ENDPOINT_URL"), DynamoDB: cmp.Or(t.Getenv("DYNAMODB_ENDPOINT"), t.Getenv("AWS_ENDPOINT_URL_DYNAMODB")),
 		Code: func() (string, error) { return t.code(ctx) },
 	}
+}
+
+// connect opens the stack or the table.
+func (t *target) connect(ctx context.Context) (*operator.Client, error) {
+	access := t.access(ctx)
 	switch {
 	case t.table != "":
 		return operator.OpenTable(ctx, access, t.table, t.who())
@@ -79,14 +87,54 @@ func suggestLocalStack(err error, args []string) error {
 	return fmt.Errorf("no jobs selected. To use the running solotick up: AWS_ENDPOINT_URL=%s %s", shell.Line(address), line)
 }
 
-// jobs connects and returns the named jobs, or all.
+// jobs connects and returns the named jobs, or all. Without --stack or --table it uses the
+// installation, where a function name selects one job for each trigger.
 func (t *target) jobs(cmd *cobra.Command, args []string) (*operator.Client, []manifest.Job, error) {
-	c, err := t.connect(cmd.Context())
+	ctx := cmd.Context()
+	c, err := t.connect(ctx)
+	if errors.Is(err, errNoTarget) {
+		if c, err = operator.OpenStack(ctx, t.access(ctx), installation.Name, t.who()); err != nil {
+			err = fmt.Errorf("%w; %w", err, errNoTarget)
+		} else if !c.IsInstallation() {
+			err = errNoTarget
+		}
+	}
 	if err != nil {
 		return nil, nil, err
 	}
-	jobs, err := c.Jobs(args...)
-	return c, jobs, err
+	if !c.IsInstallation() {
+		jobs, err := c.Jobs(args...)
+		return c, jobs, err
+	}
+	jobs, err := c.Discover(ctx, args...)
+	if err != nil {
+		return nil, nil, err
+	}
+	t.names = c.ShortNames()
+	for _, text := range c.Warnings() {
+		t.warn(text)
+	}
+	if len(jobs) == 0 {
+		t.warn("the installation has no jobs yet: `solotick scan` lists the functions that can become jobs")
+	}
+	return c, jobs, nil
+}
+
+// each runs a command for every job. It continues after a result with exit code 1, and returns
+// that result last.
+func (t *target) each(jobs []manifest.Job, run func(manifest.Job) error) (failed error) {
+	for i, j := range jobs {
+		if i > 0 && !t.json {
+			fmt.Fprintln(t.Out)
+		}
+		err := run(j)
+		if exit, ok := errors.AsType[*exitError](err); ok && exit.code == exitFailed {
+			failed = cmp.Or(failed, err)
+		} else if err != nil {
+			return err
+		}
+	}
+	return failed
 }
 
 // typed returns a solotick command line for the same stack or table.
@@ -98,6 +146,9 @@ func (t *target) typed(args ...string) string {
 			continue
 		}
 		line = append(line, f[0], f[1])
+	}
+	if len(args) > 1 {
+		args = slices.Concat(args[:1], []string{t.screen().Shorten(args[1])}, args[2:])
 	}
 	if len(args) > 1 && strings.HasPrefix(args[1], "-") { // The job name looks like a flag.
 		args = append(append([]string{args[0]}, args[2:]...), "--", args[1])
@@ -118,7 +169,9 @@ func (t *target) who() string {
 	return strings.ToValidUTF8(name[:min(len(name), control.MaxBy)], "")
 }
 
-func (t *target) screen() show.Screen { return show.Screen{To: t.Out, Width: t.Width, Color: t.Color} }
+func (t *target) screen() show.Screen {
+	return show.Screen{To: t.Out, Width: t.Width, Color: t.Color, Names: t.names}
+}
 
 // warn prints a warning to standard error, unless it repeats the previous warning.
 func (t *target) warn(text string) {
@@ -133,6 +186,7 @@ func (t *target) confirm(ctx context.Context, what string, yes bool) error {
 	if yes {
 		return nil
 	}
+	what = t.screen().Shorten(what)
 	if !t.Interactive {
 		return fmt.Errorf("%s. Cannot prompt without a terminal: add --yes", what)
 	}
@@ -206,10 +260,10 @@ func (t *target) change(jobs []manifest.Job, apply func(manifest.Job) (operator.
 
 // jobNames completes the names of the stack's jobs.
 func (t *target) jobNames(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-	if len(args) > 0 {
+	if len(args) > 0 || t.table != "" {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
-	p, err := t.connect(cmd.Context())
+	p, _, err := t.jobs(cmd, nil)
 	if err != nil {
 		return nil, cobra.ShellCompDirectiveError
 	}

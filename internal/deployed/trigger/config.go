@@ -26,6 +26,8 @@ const (
 	PrimaryVariable = "SOLOTICK_LOCK_TRIGGER"
 	// DefaultResource is the name of the lock table and the event bus if no table is configured.
 	DefaultResource = "solotick"
+	// NotRun starts the cause in the error for a dropped tick.
+	NotRun = "the handler did not run: "
 
 	// initAllowance is the part of the smallest timeout that is left for initialization, which
 	// Lambda repeats inside the invocation that follows a crash.

@@ -69,5 +69,5 @@ func droppedError(res singleton.Result) error {
 	default:
 		return nil
 	}
-	return &singleton.OutcomeError{Job: res.Job, Tick: res.Tick, Outcome: res.Outcome, Err: errors.New("the handler did not run: " + reason)}
+	return &singleton.OutcomeError{Job: res.Job, Tick: res.Tick, Outcome: res.Outcome, Err: errors.New(trigger.NotRun + reason)}
 }

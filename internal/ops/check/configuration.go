@@ -26,6 +26,9 @@ func (j *Job) qualifiers() []string {
 // verifyConfiguration holds if the function is safe to invoke with a completed tick. A function
 // that lost its wrapper, or that uses another lock, would run its real handler.
 func (s *Stack) verifyConfiguration(ctx context.Context, j *Job) Finding {
+	if j.adopted != nil {
+		return verifyAdopted(j.adopted)
+	}
 	f, err := j.function, j.functionErr
 	if isPlayground(err) {
 		return held("`solotick up` configures the function")

@@ -117,7 +117,9 @@ func checkLockRole(ctx context.Context, s *Stack, j *Job) Finding {
 	if j.Logs != "" {
 		all = append(all, access{[]string{"logs:CreateLogStream", "logs:PutLogEvents"}, s.arn("logs", "log-group:"+j.Logs+":log-stream:x"), nil, "its log group"})
 	}
-	all = append(all, access{[]string{"sqs:SendMessage"}, s.queueARN(j.Failed), nil, "its queue of failed ticks"})
+	if j.adopted == nil {
+		all = append(all, access{[]string{"sqs:SendMessage"}, s.queueARN(j.Failed), nil, "its queue of failed ticks"})
+	}
 	return s.simulate(ctx, j, all, true)
 }
 
@@ -128,6 +130,9 @@ func checkLeastRole(ctx context.Context, s *Stack, j *Job) Finding {
 		if o.Spec.Name != j.Spec.Name {
 			other = o.Spec.Name
 		}
+	}
+	if j.adopted != nil { // the jobs of one function share its access
+		other = j.adopted.Function.ARN + "-2"
 	}
 	return s.simulate(ctx, j, []access{
 		{[]string{"dynamodb:UpdateItem", "dynamodb:PutItem", "dynamodb:DeleteItem"}, s.tableARN(), leadingKeys("LOCK#" + other), "the lock of another job"},
@@ -145,6 +150,9 @@ func (s *Stack) simulationContext(j *Job, a access) (entries []iamtypes.ContextE
 	add("aws:RequestedRegion", iamtypes.ContextKeyTypeEnumString, s.Region())
 	add("aws:PrincipalArn", iamtypes.ContextKeyTypeEnumString, j.role)
 	add("aws:SecureTransport", iamtypes.ContextKeyTypeEnumBoolean, "true")
+	if j.adopted != nil {
+		add("lambda:SourceFunctionArn", iamtypes.ContextKeyTypeEnumString, j.adopted.Function.ARN)
+	}
 	for key, value := range a.context {
 		add(key, iamtypes.ContextKeyTypeEnumStringList, value)
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
@@ -79,12 +80,15 @@ type Stack struct {
 	tableErr error
 	account  arn.ARN // partition, Region and account of the stack
 
+	installation bool // set by Adopt
+
 	scratch
 }
 
 // Job is a manifest job with its deployed configuration.
 type Job struct {
 	manifest.Job
+	adopted     *discovery.Job // set for a job of the installation
 	function    *lambda.GetFunctionConfigurationOutput
 	role        string // the function's role ARN
 	functionErr error
@@ -194,6 +198,9 @@ func (s *Stack) Needs() permission.Policy {
 		Parameters: s.arn("ssm", "parameter"+manifest.Path(s.Name)), Table: s.tableARN(),
 		Scratch: s.arn("dynamodb", "table/"+permission.Scratch(s.Name)), Schedules: s.arn("scheduler", "schedule/default/"+permission.Prefix+"*"),
 	}
+	if s.installation {
+		return s.installationNeeds(p)
+	}
 	for _, j := range s.Jobs {
 		of := permission.Job{
 			Name: j.Spec.Name, Function: s.arn("lambda", "function:"+j.Function), Role: orAny(j.role),
@@ -246,7 +253,7 @@ func (s *Stack) Run(ctx context.Context, checks []Check, report func(Finding)) (
 			continue
 		}
 		for _, j := range s.Jobs {
-			start(c, j.Spec.Name, func() Finding { return c.Job(ctx, s, j) })
+			start(c, j.Name(), func() Finding { return c.Job(ctx, s, j) })
 		}
 	}
 	for _, found := range findings {

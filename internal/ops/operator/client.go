@@ -22,6 +22,8 @@ import (
 
 	"github.com/solotick/solotick/events/bus"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -39,6 +41,7 @@ type Client struct {
 	history  *history.Store // nil if the table has no sort key
 	bus      *bus.Bus       // nil if there is no event bus
 	aws      connection
+	adopted  map[string]discovery.Job // by lock name; set by Discover
 }
 
 // OpenStack returns a client for a stack, using the manifest in Parameter Store.
@@ -53,7 +56,11 @@ func OpenStack(ctx context.Context, a Access, name, label string) (*Client, erro
 		return nil, conn.explain(err, "ssm:GetParametersByPath", "the parameters under "+path)
 	}
 	if len(found) == 0 {
-		return nil, &ServiceError{Text: fmt.Sprintf("there is no stack %q in Region %s: check --stack and --region%s", name, conn.Region, otherStacks(ctx, client))}
+		text := fmt.Sprintf("there is no stack %q in Region %s: check --stack and --region", name, conn.Region)
+		if name == installation.Name {
+			text = "there is no installation in Region " + conn.Region
+		}
+		return nil, &ServiceError{Text: text + otherStacks(ctx, client)}
 	}
 	c := &Client{stack: name, aws: conn}
 	if c.manifest, err = manifest.Read(found); err != nil {
@@ -80,14 +87,15 @@ func parameters(ctx context.Context, client *ssm.Client, path string) ([]manifes
 
 // otherStacks returns an error suffix that lists the deployed stacks, or "" if none are found.
 func otherStacks(ctx context.Context, client *ssm.Client) string {
-	all, err := parameters(ctx, client, manifest.Root)
-	if err != nil || len(all) == 0 {
-		return ""
-	}
+	all, _ := parameters(ctx, client, manifest.Root) // the list is optional
 	var names []string
 	for _, p := range all {
-		name, _, _ := strings.Cut(strings.TrimPrefix(p.Name, manifest.Root+"/"), "/")
-		names = append(names, name)
+		if name, _, ok := strings.Cut(strings.TrimPrefix(p.Name, manifest.Root+"/"), "/jobs/"); ok {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		return ""
 	}
 	slices.Sort(names)
 	return "; available stacks: " + strings.Join(slices.Compact(names), ", ")
@@ -191,7 +199,7 @@ func (c *Client) Job(name string) (manifest.Job, error) {
 func (c *Client) Names() []string {
 	var names []string
 	for _, j := range c.manifest.Jobs {
-		names = append(names, j.Spec.Name)
+		names = append(names, cmp.Or(c.adopted[j.Spec.Name].Name, j.Spec.Name))
 	}
 	return names
 }

@@ -38,6 +38,10 @@ func (c *Client) dueTimes(ctx context.Context, j manifest.Job, s control.State, 
 	if _, rate := parsed.Every(); !rate {
 		return due, nil
 	}
+	if c.adopted[j.Spec.Name].Tickless() {
+		due.delivered = lastStart(s)
+		return due, nil
+	}
 	if c.history == nil || c.manifest.Bus == "" { // Without a history, assume that the newest tick was scheduled.
 		due.delivered = c.newestTick(ctx, s, queues...)
 		return due, nil
@@ -83,6 +87,9 @@ func (c *Client) overdue(ctx context.Context, j manifest.Job, s control.State, d
 		return every > 0 && !s.Tick.IsZero() && now.Sub(s.Tick) > every
 	}
 	w := overdue.Watch{Schedule: d.schedule, Takes: overdue.Takes(j.Spec, j.Window), Done: s.Tick, Delivered: d.delivered}
+	if c.adopted[j.Spec.Name].Tickless() {
+		w.Done = lastStart(s)
+	}
 	if c.history != nil {
 		noted, err := c.history.Watched(ctx, j.Spec.Name)
 		if err == nil && (noted.Rests || noted.Rhythm == overdue.Disabled) { // The observer has not run since the job resumed.

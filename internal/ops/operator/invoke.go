@@ -18,6 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/why"
 	"github.com/solotick/solotick/internal/schedule"
 	"github.com/solotick/solotick/internal/toolkit/show"
@@ -52,10 +53,15 @@ type Answer struct {
 	Log       []byte // the last 4 KB of the log
 	RequestID string
 	Warning   string // a nonfatal error, such as a failure to publish an event
+
+	ran *Ran // the result, if the payload does not contain it
 }
 
 // Send is like [Client.Invoke] but takes an arbitrary payload.
 func (c *Client) Send(ctx context.Context, j manifest.Job, input []byte, by string) (Answer, error) {
+	if a, ok := c.adopted[j.Spec.Name]; ok {
+		return Answer{}, fmt.Errorf("%s locks only the events of its own triggers: use `solotick run`", a.Name)
+	}
 	return c.runManually(ctx, j, tickOf(input), by, "", func() (Answer, error) { return c.send(ctx, j, input) })
 }
 
@@ -94,6 +100,9 @@ func (c *Client) send(ctx context.Context, j manifest.Job, input []byte) (Answer
 // tick may be zero. A failed run is reported in Ran. After an error, the outcome is unknown.
 func (c *Client) Invoke(ctx context.Context, j manifest.Job, tick time.Time, force bool, by, reason string) (Ran, error) {
 	asked := events.Tick{Time: tick, Source: events.KindManual, Force: force}
+	if a, ok := c.adopted[j.Spec.Name]; ok {
+		return c.invokeAdopted(ctx, j, a, asked, by, reason)
+	}
 	if force && !tick.IsZero() {
 		since, err := c.forcedSince(ctx, j, tick)
 		if err != nil {
@@ -116,6 +125,9 @@ func (c *Client) Invoke(ctx context.Context, j manifest.Job, tick time.Time, for
 
 // result parses the response. Outcome is empty if the response is not a run result.
 func (a Answer) result() Ran {
+	if a.ran != nil {
+		return *a.ran
+	}
 	if a.Failed != "" {
 		var said struct{ ErrorMessage string }
 		if json.Unmarshal(a.Payload, &said) != nil || said.ErrorMessage == "" {
@@ -201,7 +213,7 @@ func (r Ran) Text(zone *time.Location) string {
 	if because != "" {
 		text += " because " + because
 	}
-	if res.Outcome == singleton.Completed {
+	if res.Outcome == singleton.Completed && r.Result != nil {
 		text += fmt.Sprintf(" after %s of work, token %d", show.Span(time.Duration(res.WorkedMS)*time.Millisecond), res.Token)
 	}
 	if res.Error != "" {
@@ -223,7 +235,7 @@ func outcomeOf(message string) (outcome, cause string) {
 	if rest, is := strings.CutPrefix(message, "singleton: job "); is {
 		job, _ := strconv.QuotedPrefix(rest) // A malformed name fails the check below.
 		_, rest, _ = strings.Cut(rest[len(job):], ": ")
-		if outcome, cause, is = strings.Cut(rest, ": "); is && singleton.Outcome(outcome).Err() {
+		if outcome, cause, is = strings.Cut(rest, ": "); is && (singleton.Outcome(outcome).Err() || strings.HasPrefix(cause, trigger.NotRun)) {
 			return outcome, cause
 		}
 	}

@@ -47,12 +47,16 @@ type Status struct {
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
 	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
 
+	Name     string `json:"name,omitempty" doc:"short name of an adopted function's job"`
 	Language string `json:"language,omitempty" doc:"such as Python; absent for Go"`
 	Disabled bool   `json:"schedule_disabled,omitempty" doc:"the schedule was deployed disabled"`
 
 	zone *time.Location
 	now  time.Time
 }
+
+// concurrentReads limits the open connections for an installation with hundreds of jobs.
+const concurrentReads = 32
 
 // died is the outcome of a run that did not record its end.
 const died = "died"
@@ -63,8 +67,11 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 	all := make([]Status, len(jobs))
 	failed, uncounted, notDue := make([]error, len(jobs)), make([]error, len(jobs)), make([]error, len(jobs))
 	var wait sync.WaitGroup
+	slots := make(chan struct{}, concurrentReads)
 	for i, j := range jobs {
+		slots <- struct{}{}
 		wait.Go(func() {
+			defer func() { <-slots }()
 			state, err := c.Look(ctx, j.Spec.Name)
 			var due dueTimes
 			if err == nil {
@@ -73,6 +80,10 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 			}
 			now := c.Now()
 			all[i] = statusOf(j, state, due, now)
+			adopted := c.adopted[j.Spec.Name]
+			if all[i].Name = adopted.Name; adopted.Tickless() && all[i].Last == string(singleton.Completed) {
+				all[i].Done = state.Prev.Started
+			}
 			if all[i].State == "running" && c.hasAnswered(ctx, state) {
 				all[i].State = "dead"
 			}
@@ -81,7 +92,7 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 			} else if failed[i] = err; err == nil {
 				all[i].Overdue = c.overdue(ctx, j, state, due, now)
 			}
-			if c.stack != "" {
+			if c.stack != "" && c.adopted == nil {
 				all[i].Letters, uncounted[i] = c.countDeadLetters(ctx, j)
 			}
 		})
@@ -182,7 +193,7 @@ func PrintStatus(s show.Screen, all []Status) {
 		case !j.Next.IsZero():
 			next = "in " + show.Between(j.now, j.Next, 0)
 		}
-		row := []show.Cell{{Text: j.Job}, j.done(show.Ago(j.now, j.Done)), {Text: next}, j.deadLetters("-"), j.summary()}
+		row := []show.Cell{{Text: cmp.Or(j.Name, j.Job)}, j.done(show.Ago(j.now, j.Done)), {Text: next}, j.deadLetters("-"), j.summary()}
 		if mixed {
 			row = slices.Insert(row, 1, show.Cell{Text: cmp.Or(j.Language, "Go")})
 		}
@@ -211,7 +222,10 @@ func (j Status) print(s show.Screen) {
 	if j.Error != "" {
 		last += ": " + j.Error
 	}
-	add("job", show.Cell{Text: j.Job})
+	add("job", show.Cell{Text: cmp.Or(j.Name, j.Job)})
+	if j.Name != "" {
+		add("lock", show.Cell{Text: j.Job})
+	}
 	add("language", show.Cell{Text: j.Language})
 	add("now", j.activity())
 	add("running tick", at(j.Runs))

@@ -49,6 +49,11 @@ func (c *Client) Why(ctx context.Context, name, at string, typed func(args ...st
 	if err := c.findTick(ctx, &f, j, asked, queues); err != nil {
 		return why.Answer{}, err
 	}
+	if a, ok := c.adopted[name]; ok {
+		if err := c.adoptedFacts(ctx, a, &f, asked); err != nil {
+			return why.Answer{}, err
+		}
+	}
 	f.Latest = asked.IsZero()
 	f.Dead = slices.ContainsFunc(queues, func(q deadLetters) bool { return q.has(state.Run) }) || c.hasAnswered(ctx, state)
 	answer := c.explainTick(ctx, f, queues)
@@ -78,6 +83,7 @@ func (c *Client) explainTick(ctx context.Context, f why.Facts, queues []deadLett
 // facts returns the facts that come from the stack's manifest.
 func (c *Client) facts(j manifest.Job, typed func(args ...string) string) why.Facts {
 	f := why.Facts{Zone: Zone(j), Spec: j.Spec, Deployed: j.Function != "", Disabled: j.Disabled, Logs: j.Logs, Typed: typed}
+	f.Adopted = c.adopted != nil
 	if j.Schedule != "" {
 		f.Schedule = c.aws.command("scheduler", "get-schedule", "--name", j.Schedule)
 	}

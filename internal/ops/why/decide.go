@@ -47,12 +47,14 @@ func (f *Facts) considerLaterRuns(a *Answer) {
 		return
 	}
 	by, gap, first := f.coverage()
-	if by != "" {
+	if by != "" && !f.Adopted {
 		a.Next, a.Command = fmt.Sprintf("%s: %s covered it.", f.nothingToDo(), by), Command{}
 		return
 	}
 	reason, next := Unknown, "No known run covered it. If it is still needed, run it:"
 	switch {
+	case f.Adopted:
+		next = "A later tick has completed. If this tick is still needed, run it:"
 	case gap != nil:
 		reason, next = Gap, f.uncovered(gap)
 	case !first.IsZero():
@@ -192,6 +194,9 @@ func (f *Facts) furtherSteps(reason Reason) []Step {
 	if reason == NoTrace && f.Schedule != "" {
 		steps = append(steps, Step{"Check that the schedule is enabled:", Command{line: f.Schedule}})
 	}
+	if reason == NoTrace && f.Adopted {
+		steps = append(steps, Step{"A missing policy or layer also leaves no trace. Check the function:", f.typed("check")})
+	}
 	for _, q := range f.Queues {
 		count := strconv.Itoa(q.Ticks)
 		if q.More {
@@ -211,7 +216,7 @@ func (f *Facts) nextCovers() string {
 	switch {
 	case f.Tick.IsZero():
 		return "To run it again:"
-	case f.Tick.After(f.NextSince):
+	case f.Tick.After(f.NextSince) && !f.Adopted:
 		return "The next tick covers it. To run it now:"
 	}
 	return "The next tick does not cover it. Run it:"

@@ -130,6 +130,9 @@ func (f *Facts) endOfPause() (next string, command Command) {
 		return "Pause the job again to replace the record, then resume it:", f.typed("pause", "--reason", "...")
 	}
 	covers := NextCovers(f.State, f.NextSince, f.Zone)
+	if f.Adopted {
+		covers = "missed ticks are not caught up"
+	}
 	next = fmt.Sprintf("Resume the job when you are ready; %s:", covers)
 	if p := f.State.Paused; !p.Until.IsZero() {
 		left := show.Between(f.Now, p.Until.Add(time.Minute/2), time.Minute) // to the nearest minute

@@ -23,6 +23,7 @@ type Facts struct {
 	Typed func(args ...string) string // builds a solotick command line
 
 	Deployed bool   // the job has a Lambda function
+	Adopted  bool   // the handler ignores intervals, so no run covers an earlier tick
 	Disabled bool   // the stack disables the schedule
 	Logs     string // log group, if known
 	Schedule string // command that shows the schedule, if any

@@ -14,6 +14,8 @@ type Screen struct {
 	To    io.Writer
 	Width int  // in terminal cells; 0 disables wrapping
 	Color bool // the terminal supports color and NO_COLOR is unset
+	// Names shortens the lock names in sentences. It may be nil.
+	Names *strings.Replacer
 }
 
 // Cell is a table cell. Highlight marks a cell that needs attention.
@@ -155,9 +157,17 @@ func (s Screen) List(head []string, row []Cell) {
 
 // Say prints a sentence, wrapped between words.
 func (s Screen) Say(text string) {
-	for _, line := range wrap(Clean(text), s.Width) {
+	for _, line := range wrap(Clean(s.Shorten(text)), s.Width) {
 		fmt.Fprintln(s.To, line)
 	}
+}
+
+// Shorten applies s.Names to text.
+func (s Screen) Shorten(text string) string {
+	if s.Names == nil {
+		return text
+	}
+	return s.Names.Replace(text)
 }
 
 func (s Screen) paint(text string, highlight bool) string {

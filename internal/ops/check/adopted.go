@@ -1,0 +1,86 @@
+package check
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// concurrentJobs limits the requests for an installation, which can have hundreds of jobs.
+const concurrentJobs = 4
+
+// Adopt adds the installation's jobs, and returns the checks that apply to them. Their schedules,
+// queues and logs belong to their owners, so those are not checked.
+func (s *Stack) Adopt(jobs []discovery.Job) (checks []Check) {
+	s.installation = true
+	for _, j := range jobs {
+		s.Jobs = append(s.Jobs, adoptedJob(j))
+	}
+	slots := make(chan struct{}, concurrentJobs)
+	for _, c := range All() {
+		if check := c.Job; check != nil {
+			if !slices.Contains([]string{"lock-role", "least-role", "function"}, c.Name) {
+				continue
+			}
+			c.Job = func(ctx context.Context, s *Stack, j *Job) Finding {
+				slots <- struct{}{}
+				defer func() { <-slots }()
+				return check(ctx, s, j)
+			}
+		}
+		checks = append(checks, c)
+	}
+	return checks
+}
+
+func adoptedJob(j discovery.Job) *Job {
+	return &Job{Job: manifest.Job{Spec: j.Spec, Function: j.Function.Target()}, adopted: &j, role: j.Function.Role, scheduleErr: errNoSchedule}
+}
+
+// Name returns the job's name in the report.
+func (j *Job) Name() string {
+	if j.adopted != nil {
+		return j.adopted.Name
+	}
+	return j.Spec.Name
+}
+
+// verifyAdopted holds if redelivering a completed tick cannot reach the handler.
+func verifyAdopted(j *discovery.Job) Finding {
+	var blocking, warnings []string
+	for _, p := range j.Function.Problems() {
+		if p.Warning {
+			warnings = append(warnings, p.Text)
+		} else {
+			blocking = append(blocking, p.Text)
+		}
+	}
+	switch {
+	case blocking != nil:
+		return broken("a configuration that the wrapper supports", strings.Join(blocking, "; "))
+	case !j.Function.Verified():
+		return notTried("%s", strings.Join(warnings, "; "))
+	case j.Guarantee != trigger.OncePerTick:
+		return notTried("the configuration is valid, but no trigger sends a tick, so a test event would run the handler")
+	}
+	return held("the configuration is valid")
+}
+
+// installationNeeds returns the permissions for an installation. p has no jobs yet.
+func (s *Stack) installationNeeds(p permission.Parts) permission.Policy {
+	p.Schedules = ""
+	for _, j := range s.Jobs {
+		p.Jobs = append(p.Jobs, permission.Job{Name: j.Spec.Name, Function: s.arn("lambda", "function:"+j.Function), Role: j.role})
+	}
+	policy := permission.For(p)
+	policy.Statement = append(policy.Statement, permission.Statement{
+		Why: "discover the jobs", Effect: "Allow", Resource: []string{"*"},
+		Action: []string{"lambda:ListFunctions", "lambda:GetFunctionConfiguration", "events:ListRules", "events:ListTargetsByRule", "scheduler:ListSchedules", "scheduler:GetSchedule"},
+	})
+	return policy
+}

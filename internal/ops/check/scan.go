@@ -1,0 +1,80 @@
+package check
+
+import (
+	"context"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
+	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// Scanned is the preflight result for a function. Its JSON field names are stable.
+type Scanned struct {
+	Function string              `json:"function" doc:"name, with any alias or version"`
+	Runtime  string              `json:"runtime,omitempty" doc:"absent for a container image"`
+	State    string              `json:"state" doc:"job, broken, ready, blocked or managed"`
+	Triggers []ScannedTrigger    `json:"triggers,omitempty" doc:"each with name, schedule, guarantee and disabled"`
+	Problems []discovery.Problem `json:"problems,omitempty" doc:"each with code, text and warning"`
+}
+
+// ScannedTrigger is a trigger and the guarantee that the wrapper gives its events.
+type ScannedTrigger struct {
+	Name      string            `json:"name"`
+	Schedule  string            `json:"schedule"`
+	Guarantee trigger.Guarantee `json:"guarantee,omitempty"`
+	Disabled  bool              `json:"disabled,omitempty"`
+}
+
+// Scan evaluates functions without changing or invoking them. It simulates the role of each
+// adopted function.
+func Scan(ctx context.Context, services Services, functions []*discovery.Function) []Scanned {
+	return wait.Each(functions, concurrentJobs, func(_ int, f *discovery.Function) Scanned {
+		s := Scanned{Function: f.Target(), Runtime: f.Runtime, Problems: append(f.Problems(), policyProblems(ctx, services, f)...)}
+		for _, t := range f.Triggers {
+			var event trigger.Event
+			if !f.Managed {
+				event, _ = f.Config.Predict(t.Source)
+			}
+			s.Triggers = append(s.Triggers, ScannedTrigger{Name: t.Name(), Schedule: t.Schedule, Guarantee: event.Guarantee, Disabled: t.Disabled})
+		}
+		switch blocked := slices.ContainsFunc(s.Problems, func(p discovery.Problem) bool { return !p.Warning }); {
+		case f.Managed:
+			s.State = "managed"
+		case f.Adopted && blocked:
+			s.State = Broken
+		case f.Adopted:
+			s.State = "job"
+		case blocked:
+			s.State = "blocked"
+		default:
+			s.State = "ready"
+		}
+		return s
+	})
+}
+
+// policyProblems tests access to the function's first lock.
+func policyProblems(ctx context.Context, services Services, f *discovery.Function) []discovery.Problem {
+	jobs := discovery.Jobs([]*discovery.Function{f})
+	account, err := arn.Parse(f.ARN)
+	if len(jobs) == 0 || err != nil {
+		return nil
+	}
+	s := &Stack{AWS: services, account: account, Manifest: manifest.Manifest{Table: manifest.Table{Name: installation.Name}}}
+	switch finding := checkLockRole(ctx, s, adoptedJob(jobs[0])); {
+	case finding.Result == NotTried:
+		return []discovery.Problem{{Code: "policy", Text: "cannot verify its policy: " + finding.Reason, Warning: true}}
+	case finding.Result == Held:
+		return nil
+	}
+	remedy := "attach the policy " + installation.Policy(account.Region)
+	if f.Config.Name != "" {
+		remedy = "a custom " + trigger.NameVariable + " needs a custom policy"
+	}
+	return []discovery.Problem{{Code: "policy", Text: "role " + lastPart(f.Role) + " cannot take the lock, so every run fails: " + remedy}}
+}

@@ -1,0 +1,117 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"path"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/ops/why"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// An adopted function keeps its own events and responses. This file adapts run and why to them.
+
+// invokeAdopted sends the event of the job's trigger, because any other event would take a
+// different lock. That event always has a time, which defaults to now.
+func (c *Client) invokeAdopted(ctx context.Context, j manifest.Job, a discovery.Job, tick events.Tick, by, reason string) (Ran, error) {
+	before, err := c.Look(ctx, j.Spec.Name)
+	if err != nil {
+		return Ran{}, err
+	}
+	tick.Time = cmp.Or(c.deliveredTick(ctx, a, before, tick.Time), c.Now().Truncate(time.Second))
+	input, err := a.Payload(tick)
+	if err != nil {
+		return Ran{}, err
+	}
+	if a.Tickless() {
+		tick = events.Tick{Source: events.KindManual}
+	}
+	out, err := c.runManually(ctx, j, tick, by, reason, func() (Answer, error) {
+		out, err := c.send(ctx, j, input)
+		if err == nil {
+			after, _ := c.Look(ctx, j.Spec.Name) // the lock only adds detail
+			out.ran = new(adoptedResult(j.Spec.Name, tick.Time, out, after))
+			if after.Job != "" && after.Token == before.Token && out.ran.Done() {
+				out.ran = &Ran{Outcome: noOutcome, Error: "the handler ran without taking the lock: see `solotick scan " + a.Function.Name + "`"}
+			}
+		}
+		return out, err
+	})
+	ran := out.result()
+	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick.Time, out.Warning, out.RequestID
+	return ran, err
+}
+
+// adoptedResult interprets a response. The wrapper returns the handler's own value only if the
+// run completed.
+func adoptedResult(lock string, tick time.Time, out Answer, after control.State) Ran {
+	ran := out.result()
+	last := cmp.Or(after.Prev, &control.Record{})
+	recorded := out.RequestID != "" && last.RequestID == out.RequestID && !last.Ended.IsZero() && !after.Held()
+	switch {
+	case out.Failed != "" && recorded && singleton.Outcome(last.Outcome).Err():
+		ran.Outcome = last.Outcome
+		return ran
+	case out.Failed != "", ran.Result != nil && ran.Result.Job == lock:
+		return ran
+	}
+	ran = Ran{Outcome: string(singleton.Completed)}
+	if json.Valid(out.Payload) && string(out.Payload) != "null" {
+		ran.Response = out.Payload
+	}
+	if recorded {
+		ran.Result = &singleton.Result{
+			Job: lock, Tick: tick, Outcome: singleton.Completed, Marked: !tick.IsZero(), Token: after.Token,
+			WorkedMS: last.Ended.Sub(last.Started).Milliseconds(), RequestID: out.RequestID,
+		}
+	}
+	return ran
+}
+
+// deliveredTick returns the first recorded tick in the minute of a rule's due time, or due itself.
+// A rule fires at an arbitrary second, and another second would be another tick.
+func (c *Client) deliveredTick(ctx context.Context, a discovery.Job, s control.State, due time.Time) time.Time {
+	if due.IsZero() || a.Trigger.Scheduler() {
+		return due
+	}
+	var first time.Time
+	end := endOfTyped(due)
+	for _, t := range append(c.recordedTicks(ctx, s, history.Query{From: due, To: end}), s.Tick) {
+		if !t.Before(due) && !t.After(end) && (first.IsZero() || t.Before(first)) {
+			first = t
+		}
+	}
+	return cmp.Or(first, due)
+}
+
+// adoptedFacts adjusts the facts about a tick to the job's trigger.
+func (c *Client) adoptedFacts(ctx context.Context, a discovery.Job, f *why.Facts, asked time.Time) error {
+	switch name := a.Trigger.Name(); {
+	case a.Trigger.Scheduler():
+		f.Schedule = c.aws.command("scheduler", "get-schedule", "--group-name", path.Base(path.Dir(name)), "--name", path.Base(name))
+	case name != "":
+		f.Schedule = c.aws.command("events", "describe-rule", "--name", path.Base(name))
+	}
+	switch {
+	case !a.Tickless():
+		f.Tick = c.deliveredTick(ctx, a, f.State, f.Tick)
+	case !asked.IsZero():
+		return fmt.Errorf("--at cannot be used, because the input of %s has no tick: see `%s`", a.Name, f.Typed("history", a.Name))
+	case !lastStart(f.State).Before(f.Tick): // explain the last run, unless a due time has passed since
+		f.Tick, f.Due = time.Time{}, false
+	}
+	return nil
+}
+
+// lastStart returns when the latest run started. It replaces the tick of a job that has none.
+func lastStart(s control.State) time.Time {
+	return cmp.Or(s.Run, s.Prev, &control.Record{}).Started
+}

@@ -1,0 +1,146 @@
+package operator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+var functionName = regexp.MustCompile(`^[\w.-]{1,64}$`)
+
+// IsInstallation reports whether the client's stack is the account's installation. Call
+// [Client.Discover] to find its jobs.
+func (c *Client) IsInstallation() bool {
+	return c.adopted != nil || c.stack == installation.Name && c.manifest.Table.Name == installation.Name && len(c.manifest.Jobs) == 0
+}
+
+// Discover finds the installation's jobs, and returns those that the names select, or all. A
+// function name selects the jobs of all its triggers. Call Discover once, before other methods.
+func (c *Client) Discover(ctx context.Context, names ...string) ([]manifest.Job, error) {
+	var q discovery.Query
+	for _, name := range names {
+		if q.Names = append(q.Names, discovery.FunctionName(name)); !functionName.MatchString(discovery.FunctionName(name)) {
+			q.Names = nil // only a custom lock name can match
+			break
+		}
+	}
+	for {
+		functions, err := c.aws.find(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		found := discovery.Jobs(functions)
+		unknown := slices.IndexFunc(names, func(name string) bool {
+			return !slices.ContainsFunc(found, func(j discovery.Job) bool { return j.Matches(name) })
+		})
+		switch {
+		case unknown < 0:
+			c.adopt(found, names)
+			return c.manifest.Jobs, nil
+		case q.Names == nil:
+			return nil, c.unknownJob(names[unknown], found)
+		}
+		q.Names = nil // list all jobs to find a custom lock name or a similar name
+	}
+}
+
+func (c *Client) adopt(found []discovery.Job, names []string) {
+	c.adopted = map[string]discovery.Job{}
+	for _, j := range found {
+		if len(names) == 0 || slices.ContainsFunc(names, j.Matches) {
+			c.adopted[j.Spec.Name] = j
+			c.manifest.Jobs = append(c.manifest.Jobs, manifest.Job{
+				Spec: j.Spec, Function: j.Function.Target(), Logs: j.Function.Logs, Window: j.Trigger.Window, Disabled: j.Trigger.Disabled,
+			})
+		}
+	}
+}
+
+func (c *Client) unknownJob(name string, found []discovery.Job) error {
+	var names []string
+	for _, j := range found {
+		names = append(names, j.Name, j.Function.Name)
+	}
+	meant := ""
+	if similar := similarTo(name, names); len(similar) > 0 {
+		meant = fmt.Sprintf(" (did you mean %s?)", show.Quote(similar[0]))
+	}
+	return fmt.Errorf("the installation in Region %s has no job %s%s: `solotick scan` shows what each function needs; for a job of a stack, pass --stack", c.aws.Region, show.Quote(name), meant)
+}
+
+// find runs discovery and explains its errors.
+func (c connection) find(ctx context.Context, q discovery.Query) ([]*discovery.Function, error) {
+	functions, err := discovery.Find(ctx, c.Config, q)
+	if failed, ok := errors.AsType[*discovery.RequestError](err); ok {
+		err = c.explain(failed.Err, failed.Action, "the account")
+	}
+	return functions, err
+}
+
+// Adopted returns the jobs that [Client.Discover] selected.
+func (c *Client) Adopted() (jobs []discovery.Job) {
+	for _, j := range c.manifest.Jobs {
+		if a, ok := c.adopted[j.Spec.Name]; ok {
+			jobs = append(jobs, a)
+		}
+	}
+	return jobs
+}
+
+// Warnings lists the configuration problems of the discovered jobs. For example, a pause does not
+// stop a trigger that passes unlocked.
+func (c *Client) Warnings() (all []string) {
+	for _, j := range c.Adopted() {
+		for _, p := range j.Function.Problems() {
+			if text := j.Function.Target() + ": " + p.Text; (!p.Warning || p.Code == "environment") && !slices.Contains(all, text) {
+				all = append(all, text)
+			}
+		}
+	}
+	return all
+}
+
+// ShortNames returns a replacer that turns lock names, which are ARNs, into job names.
+func (c *Client) ShortNames() *strings.Replacer {
+	jobs := c.Adopted()
+	slices.SortFunc(jobs, func(a, b discovery.Job) int { return cmp.Compare(len(b.Spec.Name), len(a.Spec.Name)) })
+	var pairs []string
+	for _, j := range jobs {
+		if j.Function.Config.Name == "" { // a custom name could be any word
+			pairs = append(pairs, j.Spec.Name, j.Name)
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+// Functions returns the account's scheduled and adopted functions, or the named functions, and
+// the configuration that it used. It does not require an installation.
+func (a Access) Functions(ctx context.Context, names ...string) ([]*discovery.Function, aws.Config, error) {
+	for _, name := range names {
+		if !functionName.MatchString(name) {
+			return nil, aws.Config{}, fmt.Errorf("invalid function name %s: expected up to 64 letters, digits, hyphens and underscores", show.Quote(name))
+		}
+	}
+	conn, err := a.connect(ctx)
+	if err != nil {
+		return nil, aws.Config{}, err
+	}
+	functions, err := conn.find(ctx, discovery.Query{Names: names, Candidates: true})
+	for _, name := range names {
+		if err == nil && !slices.ContainsFunc(functions, func(f *discovery.Function) bool { return f.Name == name }) {
+			err = fmt.Errorf("there is no function %s in Region %s: check the name and --region", show.Quote(name), conn.Region)
+		}
+	}
+	return functions, conn.Config, err
+}
