@@ -26,7 +26,7 @@ func (o *observer) checkJobs(ctx context.Context, input json.RawMessage, now tim
 	var names []string
 	err := json.Unmarshal(input, &jobs)
 	switch {
-	case json.Unmarshal(input, &names) == nil, slices.ContainsFunc(jobs, func(j overdue.Job) bool { return j.Schedule == "" }):
+	case len(jobs) > 0 && json.Unmarshal(input, &names) == nil, slices.ContainsFunc(jobs, func(j overdue.Job) bool { return j.Schedule == "" }):
 		// Older stacks send this format until they are redeployed.
 		o.logger.LogAttrs(ctx, slog.LevelWarn, "jobs not monitored: deploy the stack again to pass their schedules", slog.String("jobs", string(input)))
 		return nil

@@ -143,6 +143,9 @@ func (f *finder) resolve(ctx context.Context, target string) (function *Function
 	if function != nil && qualifier != "" {
 		if _, cached := f.functions[target]; !cached {
 			f.functions[target], _, err = f.readFunction(ctx, function.Name, &qualifier)
+			if published := f.functions[target]; published != nil && function.Adopted && !published.Adopted {
+				function.reject("alias", "the triggers of "+published.Target()+" run unlocked, because that version is not adopted: publish a new version and point them to it")
+			}
 		}
 		function = f.functions[target]
 	}

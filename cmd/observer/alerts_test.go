@@ -1,0 +1,179 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/wiring"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/repo/accounttest"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// monitored is an observer with alerts.
+type monitored struct {
+	*world
+	account *accounttest.Account
+	input   string
+}
+
+// monitor enables alerts for the given jobs, or for discovered jobs if there are none.
+func (w *world) monitor(a *accounttest.Account, jobs ...overdue.Job) *monitored {
+	w.Helper()
+	env := map[string]string{installation.TopicVariable: "topic", installation.CommandVariable: "solotick --region us-east-1"}
+	if jobs == nil {
+		env[installation.LayerVariable], jobs = "layer", []overdue.Job{}
+	}
+	input, err := json.Marshal(map[string]any{"overdue": jobs})
+	if err != nil {
+		w.Fatal(err)
+	}
+	w.o.alerts = newAlerts(func(name string) string { return env[name] }, &wiring.App{Locks: w.locks, PartitionKey: "pk", SortKey: "sk", AWS: a.Config()}, w.client)
+	return &monitored{w, a, string(input)}
+}
+
+// poll waits, runs one poll and checks the subjects of its messages. The poll must fail without a
+// heartbeat if the account denies an operation.
+func (m *monitored) poll(after time.Duration, want ...string) {
+	m.Helper()
+	time.Sleep(after)
+	m.account.Messages = nil
+	began := time.Now()
+	err := m.send(m.input)
+	if ok := m.account.Deny == ""; (err == nil) != ok || strings.Contains(m.log.String(), "jobs looked after") != ok {
+		m.Fatalf("error %v, log %s", err, &m.log)
+	}
+	if took := time.Since(began); took > 2*time.Minute {
+		m.Errorf("the poll took %s of its 5 minutes", took)
+	}
+	var got []string
+	for _, message := range m.account.Messages {
+		got = append(got, strings.TrimPrefix(message.Subject, "solotick: "))
+	}
+	if !slices.Equal(got, want) {
+		m.Fatalf("messages %q, want %q", got, want)
+	}
+	table, scanErr := m.client.Scan(m.Context(), &dynamodb.ScanInput{TableName: aws.String("locks")})
+	stored, jsonErr := json.Marshal(table)
+	if scanErr != nil || jsonErr != nil || strings.Contains(fmt.Sprint(string(stored), &m.log, m.account.Messages, err), accounttest.Secret) {
+		m.Errorf("an environment variable leaked, or the table is unreadable: %v, %v", scanErr, jsonErr)
+	}
+}
+
+func (m *monitored) run(spec job.Spec, tick time.Time, result error) {
+	m.Helper()
+	_, err := singleton.Do(m.Context(), m.locks, spec, events.Tick{Time: tick.Truncate(time.Second)}, func(context.Context, *singleton.Run) error { return result })
+	if !errors.Is(err, result) {
+		m.Fatal(err)
+	}
+}
+
+func hourlyReport() (*accounttest.Account, job.Spec) {
+	a := accounttest.New()
+	a.Adopted("report")
+	a.Rule("hourly", "cron(0 * * * ? *)", "report", "")
+	return a, job.Spec{Name: accounttest.FunctionARN + "report#rule/hourly"}
+}
+
+func TestEachChangeSendsOneAlert(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a, spec := hourlyReport()
+		m := w.monitor(a)
+		m.poll(0)
+		m.run(spec, time.Now(), errors.New("disk full"))
+		m.poll(overdue.Every, "report is failing")
+		if got := a.Messages[0]; !strings.Contains(got.Text, "disk full") || !strings.Contains(got.Text, "solotick --region us-east-1 why report\n") || !json.Valid([]byte(got.Chat)) {
+			w.Errorf("%+v", got)
+		}
+		m.run(spec, time.Now(), errors.New("another error"))
+		m.poll(2 * time.Hour) // also overdue by now
+		m.complete(spec)
+		m.poll(overdue.Every, "report recovered")
+		m.poll(overdue.Every)
+		m.poll(time.Hour, "report is overdue")
+
+		if _, err := w.o.controls.Pause(w.Context(), spec.Name, control.Pause{By: "ana", Why: "repair", Until: time.Now().Add(15 * time.Minute)}); err != nil {
+			w.Fatal(err)
+		}
+		m.poll(overdue.Every)
+		m.poll(overdue.Every) // neither a pause nor its end is a recovery
+
+		a.Function("report")
+		m.poll(overdue.Every, "report disappeared")
+		m.poll(overdue.Every)
+		a.Adopted("report")
+		m.poll(24 * time.Hour) // the ticks in between are not overdue
+	})
+}
+
+func TestFailedListingKeepsMonitoring(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a, _ := hourlyReport()
+		m := w.monitor(a)
+		m.poll(0)
+		a.Deny = "ListTargetsByRule"
+		m.poll(overdue.Every)
+		m.poll(2*time.Hour, "report is overdue")
+		a.Deny = ""
+		m.poll(overdue.Every)
+	})
+}
+
+func TestStackAlertSurvivesFailedPublish(t *testing.T) {
+	inWorld(t, func(w *world) {
+		m := w.monitor(accounttest.New(), overdue.NewJob(weekly, 0, false))
+		m.poll(0)
+		m.account.Deny = "Publish"
+		m.poll(3 * time.Hour)
+		m.account.Deny = ""
+		m.poll(overdue.Every, "weekly is overdue")
+		m.poll(overdue.Every)
+		if len(m.account.Calls) != 1 {
+			w.Errorf("a stack's observer must only publish: %v", m.account.Calls)
+		}
+	})
+}
+
+func TestTicklessJobIsMonitoredByItsRuns(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := accounttest.New()
+		a.Adopted("purge", `SOLOTICK_INPUTS=["`+accounttest.Secret+`"]`)
+		a.Rule("hourly", "rate(1 hour)", "purge", `"`+accounttest.Secret+`"`)
+		functions, err := discovery.Find(w.Context(), a.Config(), discovery.Query{})
+		if err != nil {
+			w.Fatal(err)
+		}
+		m := w.monitor(a)
+		for range 4 {
+			m.run(discovery.Jobs(functions)[0].Spec, time.Time{}, nil)
+			m.poll(time.Hour)
+		}
+		m.poll(2*overdue.Every, "purge is overdue")
+	})
+}
+
+func TestOutageOfLargeAccountSendsSummary(t *testing.T) {
+	inWorld(t, func(w *world) {
+		m := w.monitor(accounttest.Large())
+		m.poll(0)
+		m.poll(2*overdue.Every, "200 jobs changed: 200 overdue")
+		if text := m.account.Messages[0].Text; len(text) > 8000 || !strings.Contains(text, "f0010") || m.account.Throttled == 0 {
+			w.Errorf("%d throttled requests, summary: %s", m.account.Throttled, text)
+		}
+		m.poll(overdue.Every)
+	})
+}

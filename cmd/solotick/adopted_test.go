@@ -1,0 +1,188 @@
+package main
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-lambda-go/lambdacontext"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/accounttest"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/dynamotest"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+const constantInputs = `[{"task":"purge"}]`
+
+// adoptedWorld is an installation whose functions follow the wrapper's rules.
+type adoptedWorld struct {
+	*world
+	account *accounttest.Account
+	config  trigger.Config
+	calls   atomic.Int32 // of the handler
+}
+
+func newAdoptedWorld(t *testing.T) *adoptedWorld {
+	t.Helper()
+	w := &adoptedWorld{world: newWorld(t), account: accounttest.New()}
+	w.Manifest.Jobs, w.Manifest.Table.Name, w.cloud.Stack = nil, installation.Name, installation.Name
+	w.cloud.Lambda, w.account.Next = w, w
+	client, errs := w.DB.Client(), make([]error, 4)
+	errs[0] = dynamotest.CreateTable(t.Context(), client, installation.Name, "pk", "sk")
+	w.Locks, errs[1] = lockkit.New(client, installation.Name)
+	w.History, errs[2] = history.New(client, history.Config{Table: installation.Name, PartitionKey: "pk", SortKey: "sk"})
+	w.config, errs[3] = trigger.Load(func(name string) string { return map[string]string{trigger.InputsVariable: constantInputs}[name] })
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewServer(w.account)
+	t.Cleanup(server.Close)
+	t.Setenv("AWS_ENDPOINT_URL", server.URL)
+	w.env = map[string]string{"AWS_ENDPOINT_URL": server.URL, "USER": "jane"}
+	w.account.Adopted("report", trigger.InputsVariable+"="+constantInputs)
+	w.account.Rule("nightly", "cron(0 2 * * ? *)", "report", "")
+	return w
+}
+
+// ServeHTTP adds a policy simulator in which only the role "report" has the shared policy.
+func (w *adoptedWorld) ServeHTTP(out http.ResponseWriter, r *http.Request) {
+	if !strings.Contains(r.Header.Get("Authorization"), "/iam/") {
+		w.world.ServeHTTP(out, r)
+		return
+	}
+	keys := map[string]string{}
+	for i := range 10 {
+		entry := fmt.Sprint("ContextEntries.member.", i)
+		keys[r.FormValue(entry+".ContextKeyName")] = r.FormValue(entry + ".ContextKeyValues.member.1")
+	}
+	action, decision := r.FormValue("ActionNames.member.1"), "implicitDeny"
+	own := strings.HasPrefix(keys["dynamodb:LeadingKeys"]+"#", "LOCK#"+keys["lambda:SourceFunctionArn"]+"#")
+	if strings.HasSuffix(r.FormValue("PolicySourceArn"), "/report") && (action == "events:PutEvents" || action == "dynamodb:UpdateItem" && own) {
+		decision = "allowed"
+	}
+	fmt.Fprintf(out, "<R><SimulatePrincipalPolicyResult><EvaluationResults><member><EvalActionName>%s</EvalActionName><EvalDecision>%s</EvalDecision></member></EvaluationResults></SimulatePrincipalPolicyResult></R>", action, decision)
+}
+
+func (w *adoptedWorld) Invoke(ctx context.Context, function string, input []byte) (lambda.Result, error) {
+	out := lambda.Result{RequestID: rand.Text(), Payload: []byte(`{"outcome":"mine"}`)}
+	ctx = lambdacontext.NewContext(ctx, &lambdacontext.LambdaContext{AwsRequestID: out.RequestID})
+	event := w.config.Classify(input)
+	spec, err := w.config.Spec(w.config.LockName(accounttest.FunctionARN+function, event.Trigger), time.Minute)
+	if err != nil || event.Guarantee == trigger.Unlocked {
+		w.Errorf("%s does not take a lock (%v)", input, err)
+	}
+	work := func(context.Context, *singleton.Run) error { w.calls.Add(1); return nil }
+	switch res, err := singleton.Do(ctx, w.Locks, spec, event.Tick, work, singleton.WithPublisher(w)); {
+	case err != nil || res.Outcome == singleton.Completed:
+		return out, err
+	case res.Outcome == singleton.Duplicate:
+		out.Payload, err = json.Marshal(res)
+		return out, err
+	default:
+		dropped := &singleton.OutcomeError{Job: res.Job, Tick: res.Tick, Outcome: res.Outcome, Err: errors.New(trigger.NotRun + "dropped")}
+		out.FunctionError = "OutcomeError"
+		out.Payload, err = json.Marshal(map[string]string{"errorMessage": dropped.Error()})
+		return out, err
+	}
+}
+
+func (w *adoptedWorld) wantCalls(n int32) {
+	w.Helper()
+	if got := w.calls.Swap(0); got != n {
+		w.Errorf("%d handler calls, want %d: %s%s", got, n, w.out, w.err)
+	}
+}
+
+func TestAdoptedFunctionByName(t *testing.T) {
+	w := newAdoptedWorld(t)
+	const due = "2025-03-02T02:00:00Z"
+	w.want(exitFailed, "why report --at "+due, "describe-rule --name nightly", "solotick check report\n")
+	// A rule fires at an arbitrary second.
+	if _, err := w.Invoke(t.Context(), "report", []byte(`{"source":"aws.events","detail-type":"Scheduled Event","time":"2025-03-02T02:00:14Z",
+		"resources":["arn:aws:events:us-east-1:000000000000:rule/nightly"],"detail":{}}`)); err != nil {
+		t.Fatal(err)
+	}
+	w.want(exitOK, "why report --json --at "+due, `"reason": "completed"`)
+	w.want(exitFailed, "why report --at 2025-03-01T02:00:00Z", "solotick run report --tick 2025-03-01T02:00:00Z --force")
+	w.want(exitFailed, "run report --json --tick "+due, `"outcome":"duplicate"`)
+	w.want(exitOK, "check report", "held       lock-role   report", "held       least-role  report", "held       function    report")
+	w.wantCalls(1)
+	w.want(exitOK, "run report --force --yes --json --tick "+due, `"outcome":"completed"`, `"response":{"outcome":"mine"}`, `"token":`)
+	w.want(exitOK, "run report", "report of ")
+	w.wantCalls(2)
+	if strings.Contains(w.out, "arn:") {
+		t.Errorf("the output has a lock name: %s", w.out)
+	}
+	w.want(exitOK, "history report", "operator: run", "forced")
+	w.want(exitOK, "check --policy", "lambda:ListFunctions", "LOCK#"+accounttest.FunctionARN+"report#rule/nightly")
+	w.want(exitCannot, "status reprot", `"report"`)
+	w.want(exitCannot, "invoke report --stack solotick", "solotick run")
+	w.account.Deny = "ListSchedules"
+	w.want(exitCannot, "status", "scheduler:ListSchedules")
+}
+
+func TestCommandsCoverEveryTrigger(t *testing.T) {
+	w := newAdoptedWorld(t)
+	w.account.Schedule("purge", "rate(1 day)", "report", `{"task": "purge"}`)
+	both := []string{"report#rule/nightly", "report#input/"}
+	w.want(exitOK, "pause report --reason test", both...)
+	w.want(exitFailed, "run report --yes --json", `"outcome":"paused"`)
+	w.want(exitOK, "resume report", both...)
+	w.want(exitCannot, "run report", append(both, "--yes")...)
+	w.want(exitCannot, "progress report --skip --reason test", both...)
+	w.wantCalls(0)
+	w.want(exitOK, "run report --yes", both...)
+	w.want(exitOK, "check report", "not tried  function    report#input/")
+	w.wantCalls(2)
+	w.want(exitOK, "status", both...)
+	w.want(exitOK, "history report", both...)
+	w.want(exitFailed, "why report", "It did run: report#input/", "report#rule/nightly of ")
+
+	w.want(exitFailed, "stop report --yes")
+	spec, err := w.config.Spec(accounttest.FunctionARN+"report#rule/nightly", 6*time.Second)
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := singleton.Do(t.Context(), w.Locks, spec, events.Tick{}, func(ctx context.Context, _ *singleton.Run) error {
+		if w.want(exitOK, "stop report --yes", both[0]); !t.Failed() {
+			<-ctx.Done()
+		}
+		return ctx.Err()
+	})
+	if res.Outcome != singleton.Stopped {
+		t.Errorf("outcome %s, error %v", res.Outcome, err)
+	}
+	w.account.Rule("warm", "rate(5 minutes)", "report", `{"ping": true}`)
+	w.want(exitOK, "pause report#rule/nightly --reason test", "warning: report: the input of rule/warm")
+}
+
+func TestScan(t *testing.T) {
+	w := newAdoptedWorld(t)
+	w.Deny("GetParametersByPath", "AccessDeniedException") // scan needs no installation
+	w.account.Function("plain")
+	w.account.Function("short")["Timeout"] = 3
+	w.account.Adopted("denied")
+	for _, name := range []string{"plain", "short", "denied"} {
+		w.account.Schedule(name, "rate(1 day)", name, "")
+	}
+	w.want(exitFailed, "scan", "denied    broken", "plain     ready    once per tick", "report    job", "short     blocked", "solotick-us-east-1", "6 seconds")
+	w.want(exitOK, "scan short --json", `"code": "timeout"`)
+	w.want(exitCannot, "scan nothing", `"nothing"`)
+	w.want(exitCannot, "scan a/b", `"a/b"`)
+	w.want(exitCannot, "scan --stack shop", "--stack")
+	w.wantCalls(0)
+}

@@ -1,0 +1,177 @@
+package discovery_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/repo/accounttest"
+)
+
+type object = accounttest.Object
+
+const daily = "cron(0 2 * * ? *)"
+
+func find(t *testing.T, a *accounttest.Account, q discovery.Query) (functions []*discovery.Function) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		var err error
+		if functions, err = discovery.Find(t.Context(), a.Config(), q); err != nil {
+			t.Fatal(err)
+		}
+	})
+	for _, f := range functions {
+		if strings.Contains(fmt.Sprintf("%+v", *f), accounttest.Secret) {
+			t.Errorf("%s retains an environment variable", f.Name)
+		}
+	}
+	return functions
+}
+
+func TestJobs(t *testing.T) {
+	a := accounttest.New()
+	for _, name := range []string{"two", "alias:live", "alias:test", "version:7", "unpublished", "shared", "unscheduled", "ended"} {
+		a.Adopted(name)
+	}
+	for _, name := range []string{"plain", "alias", "version", "unpublished:live"} {
+		a.Function(name)
+	}
+	a.Adopted("constant", `SOLOTICK_INPUTS=[{"a":1}]`)
+	a.Adopted("template", `SOLOTICK_SPEC={"name":"x"}`)
+	a.Adopted("elsewhere", "SOLOTICK_LOCK_TABLE=locks")
+	a.Adopted("encrypted")["Environment"] = object{"Error": object{"Message": accounttest.Secret}}
+	for _, target := range []string{"two", "plain", "alias:live", "alias:test", "alias:deleted", "deleted", "version:7", "unpublished:live", "template", "elsewhere", "encrypted:$LATEST"} {
+		a.Rule(strings.NewReplacer(":", "-", "$", "").Replace(target), daily, target, "")
+	}
+	a.Rule("constant", daily, "constant", `{"a": 1}`)
+	a.Rule("pattern", "", "unscheduled", "")
+	a.Schedule("once", "at(2030-01-01T00:00:00)", "unscheduled", "")
+	a.Schedule("two", daily, "two", "")
+	a.Schedule("shared-1", daily, "shared", events.ScheduleInput)["State"] = "DISABLED"
+	a.Schedule("shared-2", daily, "shared", events.ScheduleInput)
+	a.Schedule("ended", daily, "ended", "")["EndDate"] = 1
+
+	var got []string
+	for _, j := range discovery.Jobs(find(t, a, discovery.Query{})) {
+		got = append(got, fmt.Sprintf("%s|%s|%s|%t", j.Name, j.Function.Target(), j.Guarantee, j.Trigger.Disabled))
+		for _, name := range []string{j.Name, j.Spec.Name, j.Function.Target(), j.Function.ARN} {
+			if !j.Matches(name) || j.Matches(name+"-2") || discovery.FunctionName(name) != j.Function.Name {
+				t.Errorf("%q does not select exactly %s", name, j.Name)
+			}
+		}
+	}
+	want := []string{
+		"alias#alias/live#rule/alias-live|alias:live|once per tick|false",
+		"alias#alias/test#rule/alias-test|alias:test|once per tick|false",
+		"constant|constant|one at a time|false",
+		"encrypted|encrypted|once per tick|false",
+		"ended|ended|once per tick|true",
+		"shared|shared|once per tick|false",
+		"two#rule/two|two|once per tick|false",
+		"two#schedule/team/two|two|once per tick|false",
+		"unpublished|unpublished||false",
+		"unscheduled|unscheduled||false",
+		"version|version:7|once per tick|false",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got:\n%s", strings.Join(got, "\n"))
+	}
+	// $LATEST is adopted, but the scheduled alias is not.
+	if f := find(t, a, discovery.Query{Names: []string{"unpublished"}}); len(f) != 1 || len(f[0].Problems()) != 1 || f[0].Problems()[0].Code != "alias" {
+		t.Errorf("an unprotected alias is not reported: %+v", f)
+	}
+}
+
+func TestManualRunTakesTheTriggersLock(t *testing.T) {
+	a := accounttest.New()
+	a.Adopted("f")
+	a.Rule("default", daily, "f", "")
+	a.Rule("transformer", daily, "f", "")["Targets"] = []object{{"Arn": accounttest.FunctionARN + "f", "InputTransformer": object{
+		"InputPathsMap": object{"time": "$.time"}, "InputTemplate": `{"tick": <time>, "rule": "<aws.events.rule-name>"}`,
+	}}}
+	a.Rule("path", daily, "f", "")["Targets"] = []object{{"Arn": accounttest.FunctionARN + "f", "InputPath": "$"}}
+	a.Schedule("default", daily, "f", "")
+	a.Schedule("standard", daily, "f", events.ScheduleInput)
+	a.Schedule("fields", daily, "f", `{"tick": "<aws.scheduler.scheduled-time>", "from": "<aws.scheduler.schedule-arn>"}`)
+	jobs := discovery.Jobs(find(t, a, discovery.Query{}))
+	if len(jobs) != 6 {
+		t.Fatalf("%d jobs, want one per trigger", len(jobs))
+	}
+	due := time.Date(2026, 1, 2, 2, 0, 14, 0, time.UTC)
+	for _, j := range jobs {
+		for _, force := range []bool{false, true} {
+			payload, err := j.Payload(events.Tick{Time: due, Force: force})
+			e := j.Function.Config.Classify(payload)
+			if err != nil || j.Function.Lock(e.Trigger) != j.Spec.Name || !e.Tick.Time.Equal(due) || e.Tick.Force != force || j.Trigger.Input == "" && !e.Tick.Manual() {
+				t.Errorf("%s: %s is %+v (%v)", j.Name, payload, e, err)
+			}
+		}
+	}
+}
+
+func TestProblems(t *testing.T) {
+	a := accounttest.New() // each name starts with the expected code
+	a.Function("-ready")
+	a.Adopted("-job")
+	a.Function("-go", "SOLOTICK_LOCK_TABLE=locks")["Runtime"] = "provided.al2023"
+	a.Function("timeout")["Timeout"] = 3
+	a.Function("runtime-custom")["Runtime"] = "provided.al2023"
+	a.Function("runtime-image")["Runtime"] = ""
+	a.Function("runtime-snapstart")["SnapStart"] = object{"ApplyOn": "PublishedVersions"}
+	a.Function("vpc")["VpcConfig"] = object{"SubnetIds": []string{"subnet-1"}}
+	a.Function("wrapper-other", "AWS_LAMBDA_EXEC_WRAPPER=/opt/otel-instrument")
+	a.Adopted("wrapper-unset", "AWS_LAMBDA_EXEC_WRAPPER=")
+	a.Adopted("layer-missing")["Layers"] = nil
+	a.Function("layer-full")["Layers"] = []object{{}, {}, {}, {}, {}}
+	a.Adopted("settings", "SOLOTICK_INPUTS=7")
+	inputs := map[string]string{"input-constant": `{"a":1}`, "input-http": `{"httpMethod":"GET"}`, "input-stuck": `{"tick":"2026-01-01T00:00:00Z"}`}
+	for name := range inputs {
+		a.Function(name)
+	}
+	for name := range a.Functions {
+		a.Rule(name, daily, name, inputs[name])
+	}
+	a.Function("unscheduled")
+	functions := find(t, a, discovery.Query{Candidates: true})
+	if len(functions) != len(a.Rules) {
+		t.Errorf("%d functions, want %d", len(functions), len(a.Rules))
+	}
+	for _, f := range functions {
+		var codes []string
+		for _, p := range f.Problems() {
+			codes = append(codes, p.Code)
+		}
+		if want, _, _ := strings.Cut(f.Name, "-"); strings.Join(codes, " ") != want || f.Verified() != (f.Name == "-job") {
+			t.Errorf("%s: %v, verified %t", f.Name, f.Problems(), f.Verified())
+		}
+	}
+}
+
+func TestFindStaysWithinDefaultQuotas(t *testing.T) {
+	a := accounttest.Large()
+	a.Latency, a.Quota = 0, map[string]int{"lambda": 8, "events": 26, "scheduler": 26} // about half
+	if n := len(find(t, a, discovery.Query{})); n != 200 || a.Throttled != 0 || a.Calls["GetSchedule"] != 100 {
+		t.Errorf("%d functions, %d throttled, calls %v", n, a.Throttled, a.Calls)
+	}
+}
+
+func TestFindReturnsNothingAfterAnError(t *testing.T) {
+	a := accounttest.New()
+	a.Adopted("f")
+	a.Rule("r", daily, "f:live", "")
+	a.Schedule("s", daily, "f", "")
+	synctest.Test(t, func(t *testing.T) {
+		for _, a.Deny = range []string{"ListFunctions", "GetFunctionConfiguration", "ListRules", "ListTargetsByRule", "ListSchedules", "GetSchedule"} {
+			functions, err := discovery.Find(t.Context(), a.Config(), discovery.Query{})
+			if failed, ok := errors.AsType[*discovery.RequestError](err); !ok || !strings.HasSuffix(failed.Action, ":"+a.Deny) || functions != nil {
+				t.Errorf("%s: %v, %v", a.Deny, functions, err)
+			}
+		}
+	})
+}

@@ -1,0 +1,233 @@
+// Package accounttest fakes the AWS APIs that discovery and alerts use. Like AWS, it pages
+// listings and throttles requests.
+package accounttest
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+)
+
+const (
+	// FunctionARN is the prefix of every function's ARN.
+	FunctionARN = "arn:aws:lambda:us-east-1:000000000000:function:"
+	// Secret is the value of an environment variable of every function.
+	Secret = "s3cr3t-value"
+)
+
+// Object is a resource in the format of AWS's responses.
+type Object = map[string]any
+
+// Message is a message that was published to SNS.
+type Message struct {
+	Subject string
+	Text    string `json:"default"`
+	Chat    string `json:"https"`
+}
+
+// Account is a fake account. Access its fields only while no request is in flight.
+type Account struct {
+	Functions, Rules, Schedules map[string]Object // by name; an alias is "function:alias"
+
+	Deny    string         // an operation that is not allowed
+	Quota   map[string]int // requests per second by service; the default is unlimited
+	Latency time.Duration
+	Next    http.Handler // serves other operations
+
+	Messages  []Message
+	Calls     map[string]int // by operation
+	Throttled int
+
+	mu   sync.Mutex
+	used map[string]int // by service and second
+}
+
+// New returns an empty account.
+func New() *Account {
+	return &Account{
+		Functions: map[string]Object{}, Rules: map[string]Object{}, Schedules: map[string]Object{},
+		Calls: map[string]int{}, used: map[string]int{}, Next: http.NotFoundHandler(),
+	}
+}
+
+// Large returns an account with 2,000 functions, 400 of them scheduled and 200 of those adopted.
+// Other clients use most of its quotas. It is slow, so it needs virtual time.
+func Large() *Account {
+	a := New()
+	a.Latency, a.Quota = 100*time.Millisecond, map[string]int{"lambda": 3, "events": 10, "scheduler": 10}
+	for i := range 2000 {
+		name := fmt.Sprintf("f%04d", i)
+		if a.Function(name); i%10 == 0 {
+			a.Adopted(name)
+		}
+		switch i % 20 {
+		case 0, 1:
+			a.Rule(name, "rate(5 minutes)", name, "")
+		case 10, 11:
+			a.Schedule(name, "cron(0/5 * * * ? *)", name, "")
+		}
+	}
+	return a
+}
+
+// Function adds or replaces a function. Each variable is NAME=VALUE.
+func (a *Account) Function(name string, variables ...string) Object {
+	env := Object{"PASSWORD": Secret}
+	for _, v := range variables {
+		key, value, _ := strings.Cut(v, "=")
+		env[key] = value
+	}
+	unqualified, _, _ := strings.Cut(name, ":")
+	a.Functions[name] = Object{
+		"FunctionName": unqualified, "FunctionArn": FunctionARN + name, "Runtime": "python3.13", "Timeout": 30,
+		"Role": "arn:aws:iam::000000000000:role/" + unqualified, "Environment": Object{"Variables": env},
+	}
+	return a.Functions[name]
+}
+
+// Adopted is like [Account.Function], but adds the layer and the wrapper.
+func (a *Account) Adopted(name string, variables ...string) Object {
+	f := a.Function(name, append([]string{"AWS_LAMBDA_EXEC_WRAPPER=/opt/solotick"}, variables...)...)
+	f["Layers"] = []Object{{"Arn": "arn:aws:lambda:us-east-1:000000000000:layer:solotick:1"}}
+	return f
+}
+
+// Rule adds a scheduled rule with one target.
+func (a *Account) Rule(name, expression, function, input string) Object {
+	a.Rules[name] = Object{
+		"Name": name, "Arn": "arn:aws:events:us-east-1:000000000000:rule/" + name, "State": "ENABLED",
+		"ScheduleExpression": expression, "Targets": []Object{{"Arn": FunctionARN + function, "Input": input}},
+	}
+	return a.Rules[name]
+}
+
+// Schedule adds a schedule to the group "team".
+func (a *Account) Schedule(name, expression, function, input string) Object {
+	a.Schedules[name] = Object{
+		"Name": name, "GroupName": "team", "Arn": "arn:aws:scheduler:us-east-1:000000000000:schedule/team/" + name, "State": "ENABLED",
+		"ScheduleExpression": expression, "Target": Object{"Arn": FunctionARN + function, "Input": input},
+	}
+	return a.Schedules[name]
+}
+
+// Config returns a configuration whose clients call the account in memory.
+func (a *Account) Config() aws.Config {
+	return aws.Config{
+		Region: "us-east-1", BaseEndpoint: aws.String("http://127.0.0.1"), HTTPClient: a,
+		Credentials: credentials.NewStaticCredentialsProvider("test", "test", ""),
+	}
+}
+
+// Do implements [aws.HTTPClient].
+func (a *Account) Do(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	a.ServeHTTP(w, r)
+	return w.Result(), nil
+}
+
+// ServeHTTP handles an AWS API request.
+func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	time.Sleep(a.Latency)
+	service, operation := route(r)
+	if operation == "" {
+		a.Next.ServeHTTP(w, r)
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	second := fmt.Sprint(service, time.Now().Unix())
+	a.Calls[operation]++
+	a.used[second]++
+	switch quota := a.Quota[service]; {
+	case operation == a.Deny:
+		reject(w, http.StatusForbidden, "AccessDeniedException")
+	case quota > 0 && a.used[second] > quota:
+		a.Throttled++
+		reject(w, http.StatusTooManyRequests, "ThrottlingException")
+	case operation == "Publish":
+		m := Message{Subject: r.FormValue("Subject")}
+		if json.Unmarshal([]byte(r.FormValue("Message")), &m) != nil || len(m.Subject) >= 100 {
+			reject(w, http.StatusBadRequest, "InvalidParameter")
+			return
+		}
+		a.Messages = append(a.Messages, m)
+		fmt.Fprint(w, "<PublishResponse><PublishResult/></PublishResponse>")
+	default:
+		if out := a.read(operation, r); out == nil {
+			reject(w, http.StatusNotFound, "ResourceNotFoundException")
+		} else if err := json.NewEncoder(w).Encode(out); err != nil {
+			reject(w, http.StatusInternalServerError, "InternalError")
+		}
+	}
+}
+
+func route(r *http.Request) (service, operation string) {
+	switch url, target := path.Clean(r.URL.Path), r.Header.Get("X-Amz-Target"); {
+	case strings.HasSuffix(url, "/functions"):
+		return "lambda", "ListFunctions"
+	case strings.HasSuffix(url, "/configuration"):
+		return "lambda", "GetFunctionConfiguration"
+	case strings.HasPrefix(target, "AWSEvents.List"):
+		return "events", strings.TrimPrefix(target, "AWSEvents.")
+	case url == "/schedules":
+		return "scheduler", "ListSchedules"
+	case strings.HasPrefix(url, "/schedules/") && r.URL.Query().Get("groupName") == "team":
+		return "scheduler", "GetSchedule"
+	case strings.Contains(r.Header.Get("Authorization"), "/sns/"):
+		return "sns", "Publish"
+	}
+	return "", ""
+}
+
+func (a *Account) read(operation string, r *http.Request) Object {
+	var in struct{ Rule, NextToken string }
+	if r.Method == http.MethodPost && json.NewDecoder(r.Body).Decode(&in) != nil {
+		return nil
+	}
+	switch query := r.URL.Query(); operation {
+	case "ListFunctions":
+		return page(a.Functions, "Functions", "NextMarker", query.Get("Marker"))
+	case "GetFunctionConfiguration":
+		return a.Functions[strings.TrimSuffix(path.Base(path.Dir(r.URL.Path))+":"+query.Get("Qualifier"), ":")]
+	case "ListRules":
+		return page(a.Rules, "Rules", "NextToken", in.NextToken)
+	case "ListTargetsByRule":
+		return a.Rules[in.Rule]
+	case "ListSchedules":
+		return page(a.Schedules, "Schedules", "NextToken", query.Get("NextToken"))
+	default:
+		return a.Schedules[path.Base(r.URL.Path)]
+	}
+}
+
+func page(all map[string]Object, listField, tokenField, token string) Object {
+	const size = 50
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool { return strings.Contains(name, ":") })
+	start, _ := strconv.Atoi(token) // empty for the first page
+	var list []Object
+	for _, name := range names[start:min(start+size, len(names))] {
+		list = append(list, all[name])
+	}
+	out := Object{listField: list}
+	if start+size < len(names) {
+		out[tokenField] = strconv.Itoa(start + size)
+	}
+	return out
+}
+
+func reject(w http.ResponseWriter, status int, code string) {
+	w.Header().Set("X-Amzn-Errortype", code)
+	w.WriteHeader(status)
+	fmt.Fprintf(w, `{"__type":%q}`, code)
+}
