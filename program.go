@@ -27,6 +27,7 @@ type program struct {
 	dynamoDB  func() *dynamodb.Client
 	variables []wiring.Variable
 	described []describe.Variable
+	final     singleton.Work // nil: no final handler
 }
 
 // read returns a variable's value and records the variable for start to validate. If the value
@@ -56,6 +57,9 @@ func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (c
 	if work == nil {
 		err = errors.Join(err, errors.New("the handler is nil: pass the job's function to Start"))
 	}
+	if p.final != nil && changed.Partitions == 0 {
+		err = errors.Join(err, errors.New("a final handler requires Partitions: set it to 1 or more"))
+	}
 	if os.Getenv(runtimeAPI) == "" {
 		if err == nil || os.Getenv(describe.File) != "" && work != nil { // the CLI validates the settings itself
 			return p.describe(changed, stderr)
@@ -67,7 +71,7 @@ func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (c
 		return fail(stderr, spec, err)
 	}
 	clock.AllowDebugger()
-	lambda.Start(singleton.Handler(app.Locks, changed, work, app.Options()...))
+	lambda.Start(singleton.Handler(app.Locks, changed, work, append(app.Options(), singleton.WithFinal(p.final))...))
 	return 0
 }
 

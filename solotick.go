@@ -28,6 +28,15 @@ func Start(spec job.Spec, work func(ctx context.Context, run *Run) error) {
 	os.Exit(own.start(spec, work, os.Stderr))
 }
 
+// StartWithFinal is like [Start] for a job with Partitions. work runs in each partition. final
+// runs after all partitions of a tick are done, and can combine their results. See
+// [singleton.WithFinal].
+func StartWithFinal(spec job.Spec, work, final func(ctx context.Context, run *Run) error) {
+	p := own
+	p.final = final
+	os.Exit(p.start(spec, work, os.Stderr))
+}
+
 // Table returns the table name or ARN in an environment variable. The what argument describes
 // the table in error messages, for example "with the orders".
 //

@@ -36,6 +36,9 @@ func Decode(input []byte, now time.Time) (Tick, error) {
 	if err := checkFilled(input); err != nil {
 		return Tick{}, err
 	}
+	if has(f, ContinuationField) {
+		return decodeContinuation(f, now)
+	}
 	if has(f, "execution_id") || has(f, "attempt") {
 		return decodeSchedule(f, now)
 	}

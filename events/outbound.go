@@ -52,6 +52,10 @@ type RunStarted struct {
 	RunsTick   time.Time `json:"runs_tick,omitzero"`    // the tick being processed, if it differs from the delivered tick
 	Queued     bool      `json:"queued,omitempty"`      // the tick waited for the previous run
 	LogStream  string    `json:"log_stream,omitempty"`  // the run's log stream
+
+	Partition  *int `json:"partition,omitempty"`  // set if the run is for one partition
+	Partitions int  `json:"partitions,omitempty"` // the tick's partition count
+	Final      bool `json:"final,omitempty"`      // the run closes a partitioned tick
 }
 
 // RunEnded reports a run's outcome, even if the run never acquired the lock.
@@ -84,6 +88,11 @@ type RunEnded struct {
 	LogStream   string           `json:"log_stream,omitempty"`  // the run's log stream
 	Warning     string           `json:"warning,omitempty"`
 	Error       string           `json:"error,omitempty"`
+
+	Partition     *int `json:"partition,omitempty"`      // set if the run is for one partition
+	Partitions    int  `json:"partitions,omitempty"`     // the tick's partition count
+	Final         bool `json:"final,omitempty"`          // the run closes a partitioned tick
+	PartitionDone bool `json:"partition_done,omitempty"` // the run completed its partition
 }
 
 // Takeover describes a previous holder whose lease expired. [LockTakenOver] publishes the same

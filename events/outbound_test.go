@@ -40,10 +40,10 @@ func full() []events.Detail {
 		Holder: "h", RequestID: "q", RunID: "r", At: at("2026-12-01T01:00:00.5Z"),
 	}
 	return []events.Detail{
-		events.RunStarted{Header: h, Began: at("2026-12-01T01:00:00.25Z"), TickSource: events.KindRule, Attempt: 2, Forced: true, Since: at("2026-11-30T01:00:00Z"), RunsTick: at("2026-12-01T02:00:00Z"), Queued: true, LogStream: "s"},
+		events.RunStarted{Header: h, Began: at("2026-12-01T01:00:00.25Z"), TickSource: events.KindRule, Attempt: 2, Forced: true, Since: at("2026-11-30T01:00:00Z"), RunsTick: at("2026-12-01T02:00:00Z"), Queued: true, LogStream: "s", Partition: new(0), Partitions: 4, Final: true},
 		events.RunEnded{
 			Header: h, Began: at("2026-12-01T01:00:00.25Z"), Outcome: "failed", TickSource: events.KindManual, Attempt: 1, Forced: true, Since: at("2026-11-30T01:00:00Z"), Marked: true,
-			RunsTick: at("2026-12-01T02:00:00Z"), Queued: true, Committed: true,
+			RunsTick: at("2026-12-01T02:00:00Z"), Queued: true, Committed: true, Partition: new(3), Partitions: 4, Final: true, PartitionDone: true,
 			HeldBy: "o", HeldSince: at("2026-12-01T00:59:00Z"), DoneTick: at("2026-11-29T01:00:00Z"),
 			PausedBy: "p", PausedWhy: "y", PausedAt: at("2026-11-28T01:00:00Z"), PausedUntil: at("2026-12-03T01:00:00Z"),
 			StoppedBy: "x", StoppedFor: at("2026-12-01T03:00:00Z"),

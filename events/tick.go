@@ -13,9 +13,10 @@ type Kind string
 
 // The kinds of input that [Decode] accepts.
 const (
-	KindSchedule Kind = "schedule" // EventBridge Scheduler, with ScheduleInput
-	KindRule     Kind = "rule"     // an EventBridge rule with a schedule expression
-	KindManual   Kind = "manual"   // a manual invocation
+	KindSchedule     Kind = "schedule"     // EventBridge Scheduler, with ScheduleInput
+	KindRule         Kind = "rule"         // an EventBridge rule with a schedule expression
+	KindContinuation Kind = "continuation" // the observer, resuming an unfinished tick
+	KindManual       Kind = "manual"       // a manual invocation
 )
 
 // MaxAhead is how far in the future [Decode] and [Tick.Check] accept a tick, to allow for
@@ -51,6 +52,9 @@ type Tick struct {
 	// Since sets the start of the interval when a completed tick is forced. If it is zero, the
 	// start is derived from the job's settings.
 	Since time.Time
+	// Partitioned marks a continuation for the single partition with the index Partition.
+	Partitioned bool
+	Partition   int
 }
 
 // Manual reports whether the run was requested manually.
@@ -60,8 +64,11 @@ func (t Tick) Manual() bool { return t.Source == KindManual || t.Source == "" }
 // kind is unknown or a required time is missing. The time must be in whole milliseconds, after
 // the Unix epoch, and at most [MaxAhead] after now.
 func (t Tick) Check(now time.Time) error {
+	if err := t.checkPartition(); err != nil {
+		return err
+	}
 	switch t.Source {
-	case KindSchedule, KindRule:
+	case KindSchedule, KindRule, KindContinuation:
 		if t.Time.IsZero() {
 			return &InputError{Got: fmt.Sprintf("a tick of kind %q without a time", t.Source), Want: "the time the job was due", Fix: "set Time"}
 		}
@@ -125,6 +132,8 @@ func Encode(t Tick, now time.Time) ([]byte, error) {
 	switch t.Source {
 	case KindSchedule:
 		form["tick"], form["execution_id"], form["attempt"] = at, t.ID, strconv.Itoa(t.Attempt)
+	case KindContinuation:
+		form["tick"], form[ContinuationField] = at, t.continuationMarker()
 	case KindRule:
 		form["source"], form["detail-type"] = "aws.events", "Scheduled Event"
 		form["time"], form["id"] = at, t.ID

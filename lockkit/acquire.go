@@ -103,6 +103,9 @@ func (a *acquisition) check() error {
 		return err
 	}
 	err := checkLabel(a.label)
+	if a.floor < 0 || a.floor == math.MaxInt64 {
+		err = fmt.Errorf("invalid token floor %d: must be between 0 and %d", a.floor, int64(math.MaxInt64-1))
+	}
 	if err == nil && !a.until.IsZero() {
 		if left := a.until.Sub(wallTime(a.t.clock.Now().Wall)); left < a.lease {
 			err = fmt.Errorf("invalid Until time %s (in %s): must be at least one lease (%s) away", a.until.Format(time.RFC3339Nano), left.Round(time.Millisecond), a.lease)
@@ -295,6 +298,14 @@ func (a *acquisition) compose(version string, sent clock.Instant, takeover bool)
 	if k.until {
 		values[":lku"] = stampValue(owner, attribute.Number(a.until.UnixMilli()))
 	}
+	if a.floor > 0 {
+		k.floor = floorReached
+		values[":lkg"], values[":lkb"] = attribute.Number(a.floor), attribute.Number(max(firstToken(sent)-1, a.floor))
+		if a.item[AttrFence] != nil && a.seen.token < a.floor {
+			k.floor = floorAbove
+			delete(values, ":lkb")
+		}
+	}
 	a.former = nil
 	if takeover {
 		a.former = a.seen.former()
@@ -324,7 +335,7 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 		return err
 	}
 	if sent, own := a.versions.sent(r.version); own && r.owner == a.owner {
-		if a.former != nil && a.former.Token+1 != r.token {
+		if a.former != nil && max(a.former.Token, a.floor)+1 != r.token {
 			a.former = nil // other holders came in between
 		}
 		a.won(ctx, r.token, r.version, sent)
@@ -362,6 +373,7 @@ func (a *acquisition) applied(ctx context.Context, old Item, version string, sen
 		}
 		token = last + 1
 	}
+	token = max(token, a.floor+1)
 	a.item = old
 	last, _ := decode(old) // an invalid item has no holder
 	a.former = last.former()

@@ -13,7 +13,8 @@ import (
 // Expressions for lock writes. All attributes use aliases because names such as owner, at and
 // until are reserved words. Extensions cannot use the prefixes "#lk" and ":lk".
 const (
-	setAcquire = "#lkt = :lkt, #lko = :lko, #lkv = :lkv, #lkl = :lkl, #lka = :lka, #lkf = if_not_exists(#lkf, :lkb) + :lk1"
+	setAcquire = "#lkt = :lkt, #lko = :lko, #lkv = :lkv, #lkl = :lkl, #lka = :lka"
+	setToken   = "#lkf = if_not_exists(#lkf, :lkb) + :lk1"
 	setRenew   = "#lkv = :lkv, #lka = :lka"
 
 	removeHolder = "#lko, #lkl, #lkh, #lka, #lku"
@@ -44,6 +45,7 @@ type kind struct {
 	labelled bool // the acquire sets AttrHolder
 	takeover takeover
 	versions int // number of record versions that a renewal or release accepts
+	floor    floor
 }
 
 // takeover selects the condition under which an acquire may replace a holder.
@@ -55,12 +57,29 @@ const (
 	takeoverGone                 // like takeoverSeen, and that owner must have written AttrUntil
 )
 
+// floor is how an acquire expects the value of [TokenAbove] to compare with the stored token.
+// Update expressions have no maximum function, so each case needs a different write.
+type floor int
+
+const (
+	floorNone    floor = iota
+	floorReached       // the token is at least the floor, or the lock is new
+	floorAbove         // the floor is above the token
+)
+
 func (t *LockTable) expression(k kind) *expression {
 	e := &expression{remove: removeHolder, names: map[string]string{}}
 	switch k.verb {
 	case VerbAcquire:
-		e.set, e.remove = setAcquire, ""
+		e.set, e.remove = join(setAcquire, setToken), ""
 		e.condition = ifLock + [...]string{ifFree, ifSeen, ifGone}[k.takeover]
+		switch k.floor {
+		case floorReached:
+			e.condition += " AND (attribute_not_exists(#lkf) OR #lkf >= :lkg)"
+		case floorAbove:
+			e.set, e.condition = join(setAcquire, "#lkf = :lkg + :lk1"), "("+e.condition+") AND #lkf < :lkg"
+		case floorNone:
+		}
 	case VerbRenew:
 		e.set, e.remove = setRenew, ""
 		e.condition = ifVersions(k.versions)

@@ -38,6 +38,8 @@ const (
 	AttrCursor  = "cursor"  // M {tick N, data S, since N, gap N}, where a started interval resumes
 	AttrStop    = "stop"    // M {token N, tick N}, asks one holder to stop
 	AttrPaused  = "paused"  // M {id, by, at, why, until}, blocks all runs
+	AttrChain   = "chain"   // M, the allowance of a job with FinishWithin
+	AttrRetry   = "retry"   // M, the observer's attempts to continue a tick
 )
 
 const (
@@ -52,7 +54,7 @@ const (
 func reserved() []string {
 	return []string{
 		AttrType, AttrOwner, AttrVersion, AttrFence, AttrLease, AttrHolder, AttrAt, AttrUntil,
-		AttrRun, AttrPrev, AttrTick, AttrStart, AttrGap, AttrPending, AttrStep, AttrCursor, AttrStop, AttrPaused,
+		AttrRun, AttrPrev, AttrTick, AttrStart, AttrGap, AttrPending, AttrStep, AttrCursor, AttrStop, AttrPaused, AttrChain, AttrRetry,
 	}
 }
 

@@ -18,6 +18,7 @@ type AcquireOption func(*acquireOptions)
 type acquireOptions struct {
 	ext      Extension
 	noTTL    bool
+	floor    int64 // the token must be higher
 	until    time.Time
 	label    string
 	requests *atomic.Int64
@@ -49,6 +50,11 @@ func GiveUpOnSchedule() AcquireOption {
 
 // Extend applies ext to every write of the lease.
 func Extend(ext Extension) AcquireOption { return func(o *acquireOptions) { o.ext = ext } }
+
+// TokenAbove makes the lease's fencing token greater than floor. Use it when a resource moves from
+// one lock to another, and pass the last token of the old lock. floor must be between 0 and
+// math.MaxInt64-1. Raising an existing lock's token costs one extra write.
+func TokenAbove(floor int64) AcquireOption { return func(o *acquireOptions) { o.floor = floor } }
 
 // WithoutTTL keeps the lock item from expiring. The lease's writes remove the [WithTTL]
 // attribute instead of setting it.

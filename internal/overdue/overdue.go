@@ -37,6 +37,13 @@ type Watch struct {
 	// Delivered is any tick delivered by the current schedule, or zero if none is known. It
 	// gives the phase of a rate schedule.
 	Delivered time.Time
+
+	// FinishWithin extends the awaited tick's allowance. It is not part of Takes, which also
+	// decides which tick is awaited.
+	FinishWithin time.Duration
+	Window       time.Duration // the schedule's flexible window
+	// Deadline is when the unfinished tick of a job with FinishWithin becomes overdue, or zero.
+	Deadline time.Time
 }
 
 // Awaited returns the next tick that must be completed, or the zero time if there is none. For
@@ -57,8 +64,22 @@ func (w Watch) Awaited() time.Time {
 
 // Overdue reports whether the awaited tick should have been completed by now.
 func (w Watch) Overdue(now time.Time) bool {
+	if w.FinishWithin > 0 && !w.Deadline.IsZero() {
+		return !now.Before(w.Deadline)
+	}
 	due := w.Awaited()
-	return !due.IsZero() && now.After(due.Add(w.Takes))
+	return !due.IsZero() && now.After(due.Add(w.Takes+w.FinishWithin))
+}
+
+// Missed returns the newest uncompleted tick that should have been delivered by now, or zero. For
+// a rate with an unknown phase, it counts from the last completed tick or from Since.
+func (w Watch) Missed(now time.Time) time.Time {
+	phase := cmp.Or(w.Delivered, w.Done, w.Since)
+	due := w.Schedule.From(phase).Last(now.Add(-w.Window - time.Minute))
+	if phase.IsZero() || !due.After(w.Since) || !due.After(w.Done) {
+		return time.Time{}
+	}
+	return due
 }
 
 // Every is the observer's polling interval.
@@ -81,11 +102,25 @@ type Job struct {
 	Timeout float64 `json:"timeout_s,omitempty"`
 	Retries int     `json:"retries,omitempty"`
 	MaxAge  float64 `json:"max_age_s,omitempty"`
+
+	// These fields and MaxAge are set for a job that the observer continues.
+	FinishWithin float64 `json:"finish_within_s,omitempty"`
+	Lease        float64 `json:"lease_s,omitempty"`
+	Window       float64 `json:"window_s,omitempty"`
 }
 
 // NewJob returns the observer's input entry for a job.
 func NewJob(spec job.Spec, window time.Duration, disabled bool) Job {
-	return Job{Name: spec.Name, Schedule: spec.Schedule, TimeZone: spec.TimeZone, Takes: Takes(spec, window).Seconds(), Disabled: disabled}
+	j := Job{Name: spec.Name, Schedule: spec.Schedule, TimeZone: spec.TimeZone, Takes: Takes(spec, window).Seconds(), Disabled: disabled}
+	if spec.FinishWithin > 0 {
+		j.FinishWithin, j.Lease, j.MaxAge, j.Window = spec.FinishWithin.Seconds(), spec.Lease.Seconds(), spec.MaxAge.Seconds(), window.Seconds()
+	}
+	return j
+}
+
+// Spec returns the settings that the observer needs to continue the job.
+func (j Job) Spec() job.Spec {
+	return job.Spec{Name: j.Name, FinishWithin: seconds(j.FinishWithin), Lease: seconds(j.Lease), MaxAge: seconds(j.MaxAge)}
 }
 
 func (j Job) takes() time.Duration {
@@ -107,7 +142,7 @@ func (j Job) Watch() (Watch, error) {
 	if err != nil {
 		return Watch{}, fmt.Errorf("monitor job %q: %w", j.Name, err)
 	}
-	return Watch{Schedule: s, Takes: takes}, nil
+	return Watch{Schedule: s, Takes: takes, FinishWithin: seconds(j.FinishWithin), Window: seconds(j.Window)}, nil
 }
 
 // Disabled is the [Job.Rhythm] of a disabled schedule.

@@ -35,7 +35,7 @@ func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, next 
 	}
 	older := Result{
 		Job: r.Job, Tick: inv.ext.interval.tick, Since: r.Since, Gap: r.Gap, First: r.First, Source: r.Source, Outcome: Completed,
-		Marked: r.Marked, Committed: r.Committed, Token: r.Token, WorkedMS: r.WorkedMS, Counts: r.Counts,
+		Marked: r.Marked, Committed: r.Committed, Token: r.Token, WorkedMS: r.WorkedMS, Counts: r.Counts, Partitions: r.Partitions, Final: r.Final,
 		Requests: int(requests - inv.requestsBefore), RequestID: r.RequestID, Warning: wire.Truncate(r.Warning, maxError),
 	}
 	if err != nil {
@@ -49,6 +49,9 @@ func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, next 
 
 // notStarted returns the outcome of a delivered tick that could not start after its backlog.
 func (inv *invocation) notStarted(w workResult) (Outcome, error) {
+	if inv.ext.role.chained {
+		return inv.leftToChain(), nil
+	}
 	inv.ext.mu.Lock()
 	item := inv.ext.rejected
 	inv.ext.mu.Unlock()

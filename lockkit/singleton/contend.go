@@ -40,27 +40,16 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 	defer inv.contenders.add(inv, stop)()
 	c.stop = stop
 	began := time.Now()
-	lease, err := inv.locks.Acquire(waiting, inv.spec.Name, inv.spec.Lease,
+	lease, err := inv.locks.Acquire(waiting, inv.lockName(), inv.spec.Lease, lockkit.TokenAbove(inv.ext.role.floor),
 		lockkit.OnHeld(c.onHeld), lockkit.LookEarly(c.pollEarly), lockkit.Labelled(inv.label()), lockkit.KeepTrying(), lockkit.WithoutTTL(),
 		lockkit.Extend(inv.ext), lockkit.CountRequests(&inv.requests), lockkit.OnDate(inv.serverTime.setDate))
 	if c.timeout != nil {
 		c.timeout.Stop()
 	}
-	done, isDone := errors.AsType[*doneError](err)
-	paused, isPaused := errors.AsType[*pausedError](err)
-	if err == nil || isDone || isPaused {
+	switch outcome := inv.declined(err); {
+	case err == nil || outcome != "":
 		inv.res.setHolder("", time.Time{}) // any observed holder is no longer relevant
-	}
-	switch {
-	case err == nil:
-		return lease, "", nil
-	case isDone:
-		inv.res.DoneTick = done.done
-		inv.warnIfShared(done.item)
-		return nil, done.outcome(), nil
-	case isPaused:
-		inv.res.Paused = new(Pause(paused.pause))
-		return nil, Paused, nil
+		return lease, outcome, nil
 	case inv.serverTime.until(inv.tick.Time) > maxEarly: // takes precedence over other errors
 		inv.res.setHolder("", time.Time{})
 		return nil, "", inv.notDue(inv.tick.Time)
@@ -81,6 +70,28 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 		return nil, Blocked, c.blocked(err)
 	}
 	return nil, Blocked, fmt.Errorf("the lock could not be acquired: %w", err)
+}
+
+// declined returns the outcome if err says that the run is not needed or not allowed. It returns
+// "" for any other error.
+func (inv *invocation) declined(err error) Outcome {
+	if done, ok := errors.AsType[*doneError](err); ok {
+		inv.res.DoneTick = done.done
+		inv.warnIfShared(done.item)
+		return done.outcome()
+	}
+	if paused, ok := errors.AsType[*pausedError](err); ok {
+		inv.res.Paused = new(Pause(paused.pause))
+		return Paused
+	}
+	if stopped, ok := errors.AsType[*stoppedError](err); ok {
+		inv.res.Stopped = &Stop{By: stopped.by}
+		return Stopped
+	}
+	if errors.Is(err, errNothingToDo) {
+		return inv.leftToChain()
+	}
+	return ""
 }
 
 // onHeld runs on Acquire's goroutine each time Acquire finds the lock held.
@@ -131,7 +142,7 @@ const maxLease = 100 * 365 * 24 * time.Hour
 func (c *contender) blocked(err error) error {
 	need := c.lease + c.locks.TakeoverDelay() + c.spec.ContendMargin + c.spec.Reserve
 	return fmt.Errorf("the holder did not renew for %s, and a takeover must wait for its whole lease of %s: raise the function's timeout to more than %s or, if the holder is certainly dead, free lock %q in table %q with `solotick release` or package control: %w",
-		time.Since(c.seen).Round(time.Millisecond), c.lease, (need + time.Second - 1).Truncate(time.Second), c.spec.Name, c.locks.Table(), err)
+		time.Since(c.seen).Round(time.Millisecond), c.lease, (need + time.Second - 1).Truncate(time.Second), c.lockName(), c.locks.Table(), err)
 }
 
 // errExiting cancels the wait for the lock when the process is about to exit.

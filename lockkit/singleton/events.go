@@ -82,6 +82,7 @@ func (o *outbox) publishStarted(ctx context.Context, r *Result) {
 		details = append(details, events.RunStarted{
 			Header: o.header(r, time.Now()), Began: o.began, TickSource: r.Source, Attempt: r.Attempt, Forced: r.Forced,
 			Since: r.Since, RunsTick: r.RunsTick, Queued: r.Queued, LogStream: o.logStream,
+			Partition: r.Partition, Partitions: r.Partitions, Final: r.Final,
 		})
 	}
 	ctx, stop := context.WithCancelCause(context.WithoutCancel(ctx))
@@ -105,6 +106,7 @@ func (o *outbox) runEnded(r *Result) {
 		HeldBy: r.Holder, HeldSince: r.HeldSince, DoneTick: r.DoneTick,
 		WaitedMS: r.WaitedMS, WorkedMS: r.WorkedMS, Requests: r.Requests, Counts: r.Counts,
 		LogStream: o.logStream, Warning: r.Warning, Error: r.Error,
+		Partition: r.Partition, Partitions: r.Partitions, Final: r.Final, PartitionDone: r.PartitionDone,
 	}
 	if p := r.Paused; p != nil {
 		d.PausedBy, d.PausedWhy, d.PausedAt, d.PausedUntil = p.By, p.Why, p.At, p.Until

@@ -23,6 +23,7 @@ type runExtension struct {
 	spec       job.Spec
 	request    request
 	serverTime *serverTime
+	role       role
 
 	mu       sync.Mutex   // guards what follows
 	tick     events.Tick  // the current tick
@@ -163,6 +164,7 @@ func (e *runExtension) addToAcquire(w lockkit.Write) lockkit.Addition {
 		add.Names["#tick"] = lockkit.AttrTick
 		add.Values[":tick"] = attribute.Number(newest.UnixMilli())
 	}
+	e.requireRole(&add)
 	requireNotPaused(&add, w.Sent)
 	return add
 }
@@ -186,16 +188,22 @@ func (e *runExtension) explainRejectedAcquire(item lockkit.Item) error {
 			return &doneError{tick: e.tick.Time, done: done, item: item}
 		}
 	}
+	if err := e.checkRole(item); err != nil {
+		return err
+	}
 	return checkPaused(item, time.Now())
 }
 
 // beginRun computes the run's interval from the item that the acquire found.
-func (e *runExtension) beginRun() (interval, error) {
+func (e *runExtension) beginRun(hasFinal bool) (interval, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.transactions = e.transactions.next()
 	var err error
 	e.interval, err = planInterval(e.tick, e.found, e.spec, e.serverTime, e.began)
+	if err == nil {
+		e.interval, err = e.planRole(e.interval, hasFinal)
+	}
 	return e.interval, err
 }
 
@@ -219,6 +227,9 @@ func (e *runExtension) addToRelease(w lockkit.Write) lockkit.Addition {
 		e.completeTick(&add)
 	} else if e.ending.outcome != Completed {
 		e.settleStart(&add)
+	}
+	if e.interval.opens && e.ending.outcome == Continued {
+		e.openTick(&add, w.Token)
 	}
 	if e.ending.takesNext {
 		e.requireNonePending(&add)
@@ -280,6 +291,10 @@ func (e *runExtension) completeTick(add *lockkit.Addition) {
 		remove(add, lockkit.AttrCursor)
 	}
 	remove(add, lockkit.AttrStart)
+	if e.spec.FinishWithin == 0 && e.found[lockkit.AttrChain] != nil && !c.rerun { // the setting was removed
+		remove(add, lockkit.AttrChain)
+		remove(add, lockkit.AttrRetry)
+	}
 	switch {
 	case c.gap != nil:
 		set(add, lockkit.AttrGap, wire.Gap(*c.gap).Value())

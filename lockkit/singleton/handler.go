@@ -72,7 +72,9 @@ func Handler(locks *lockkit.LockTable, spec job.Spec, work Work, opts ...Option)
 // Do waits for it even after ctx is canceled.
 //
 // An uncontended run costs one write to acquire, one to release, and one for each third of the
-// lease that it runs. A completed tick or a paused job costs one rejected write.
+// lease that it runs. A completed tick or a paused job costs one rejected write. FinishWithin
+// adds one read, and one write to record the tick. Do never continues a tick by itself; see
+// package reconcile.
 //
 // Do returns an [OutcomeError] if [Outcome.Err] is true. It returns a different error if the
 // run cannot start: the spec or tick is invalid, ctx is canceled, or the deadline is too
@@ -90,6 +92,7 @@ type runner struct {
 	locks      *lockkit.LockTable
 	spec       job.Spec // with defaults applied
 	work       Work
+	final      Work // nil: no final handler
 	logger     *slog.Logger
 	clock      clock.Clock
 	publisher  Publisher // nil: no events are published
@@ -113,6 +116,9 @@ func newRunner(locks *lockkit.LockTable, spec job.Spec, work Work, opts []Option
 	}
 	if work == nil {
 		err = errors.Join(err, errors.New("work is nil: pass the job's handler"))
+	}
+	if r.final != nil && spec.Partitions == 0 {
+		err = errors.Join(err, errors.New("a final handler requires Partitions: set it to 1 or more"))
 	}
 	if err != nil {
 		return r, fmt.Errorf("singleton: cannot run job %q: %w", spec.Name, err)
@@ -155,13 +161,13 @@ func (r *runner) run(ctx context.Context, tick events.Tick) (res Result, err err
 	if inv.outbox != nil {
 		defer func() { res.Unpublished = inv.outbox.flush(ctx, r.spec.Name, inv.budget.publishEnd(time.Now())) }() // runs even if the handler panics
 	}
-	if !tick.Manual() && tooOld(tick.Time, r.spec.MaxAge, r.wall()) {
+	if !inv.isContinuation() && !tick.Manual() && tooOld(tick.Time, r.spec.MaxAge, r.wall()) {
 		return inv.finish(ctx, Expired, nil, "")
 	}
 	if inv.budget, err = newBudget(ctx, r.clock, r.spec, r.locks.TakeoverDelay(), began); err != nil {
 		return r.reject(ctx, err)
 	}
-	lease, outcome, err := inv.contend(ctx)
+	lease, outcome, err := inv.acquire(ctx)
 	inv.res.WaitedMS = time.Since(began).Milliseconds()
 	if lease == nil {
 		return inv.finish(ctx, outcome, err, "")
@@ -183,6 +189,9 @@ func (r *runner) newInvocation(ctx context.Context, tick events.Tick, began time
 	inv.res = Result{
 		Job: r.spec.Name, Tick: tick.Time, Source: tick.Source, Attempt: tick.Attempt, Forced: tick.Force,
 		RequestID: req.id,
+	}
+	if tick.Partitioned {
+		inv.res.Partition = &tick.Partition
 	}
 	if r.publisher != nil {
 		inv.outbox = &outbox{publisher: r.publisher, logger: r.logger, holder: inv.label(), logStream: req.logStream, began: began, runID: newRunID(began)}

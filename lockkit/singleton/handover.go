@@ -48,6 +48,9 @@ func (e *pendingError) Error() string {
 
 // mayRunNext reports whether another tick may follow the current one under the same lease.
 func (inv *invocation) mayRunNext() bool {
+	if inv.spec.FinishWithin > 0 {
+		return false // the observer starts the next tick
+	}
 	return inv.spec.Policy == job.Queue || inv.ext.interval.backlog
 }
 

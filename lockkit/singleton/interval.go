@@ -37,6 +37,11 @@ type interval struct {
 	backlog     bool      // a started interval that ends before the delivered or queued tick
 	next        time.Time // the tick that follows the backlog
 	discards    time.Time // the tick of a forced rerun whose cursor this run replaces
+
+	// For a job with Partitions; see partition.go.
+	open  wire.Open
+	opens bool // the run only opens the tick
+	final bool // the run calls the final handler
 }
 
 // planInterval derives a run's interval from the item that its acquire found. began is the
@@ -53,7 +58,7 @@ func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, by *server
 	if err != nil {
 		return interval{}, fmt.Errorf("singleton: %w", err)
 	}
-	if found.Data == "" {
+	if found.Data == "" && !found.IsOpen() {
 		found = wire.Cursor{}
 	}
 	if tick.Force && !done.Before(tick.Time) {
@@ -152,14 +157,20 @@ func (c *interval) cursorAt(data string) wire.Cursor {
 	if c.gap != nil {
 		cursor.GapFrom = c.gap.From
 	}
+	if c.opens || c.final {
+		cursor.Open = c.open
+	}
 	return cursor
 }
 
-// newestTick returns the tick to run. With the Queue policy, a newer queued tick replaces the
-// delivered tick if it is due and has not expired.
+// newestTick returns the tick to run. With the Queue policy or FinishWithin, a newer queued tick
+// replaces the delivered tick if it is due and has not expired.
 func newestTick(own events.Tick, item lockkit.Item, spec job.Spec, by *serverTime, began time.Time) (time.Time, error) {
-	if spec.Policy != job.Queue || own.Time.IsZero() || own.Force {
+	if spec.Policy != job.Queue && spec.FinishWithin == 0 || own.Time.IsZero() || own.Force {
 		return own.Time, nil
+	}
+	if spec.FinishWithin > 0 {
+		spec.MaxAge = 0 // a recorded tick does not expire
 	}
 	pending, err := pendingTick(item, by.now())
 	if err == nil && pending.After(own.Time) && by.until(pending) <= 0 && !tooOld(pending, spec.MaxAge, began.Add(by.offset)) {

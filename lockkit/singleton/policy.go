@@ -34,6 +34,9 @@ type policy interface {
 }
 
 func (inv *invocation) newPolicy() policy {
+	if inv.isContinuation() {
+		return &leaveToHolder{}
+	}
 	watch := skipWhenAlive{tick: inv.tick}
 	switch inv.spec.Policy {
 	case job.SkipAtOnce:

@@ -19,16 +19,17 @@ import (
 
 // Outcome describes how a run ended.
 //
-// After a successful [Run.Commit], the outcome is always Completed. Any later error appears in
-// [Result.Error]. If a run cannot determine whether its Commit was applied, the outcome is
-// Lost or OutOfTime.
+// After a successful [Run.Commit], the outcome is always Completed, or Continued in a partition.
+// Any later error appears in [Result.Error]. If a run cannot determine whether its Commit was
+// applied, the outcome is Lost or OutOfTime.
 type Outcome string
 
 // The outcomes of a run.
 const (
 	Completed  Outcome = "completed"   // Commit succeeded, or the handler returned nil in time without calling it
+	Continued  Outcome = "continued"   // the run made progress, and another invocation continues the tick
 	Skipped    Outcome = "skipped"     // a live holder has the lock
-	Queued     Outcome = "queued"      // the tick was queued for a live holder
+	Queued     Outcome = "queued"      // the tick was queued for a live holder or an unfinished tick
 	Duplicate  Outcome = "duplicate"   // this tick is completed, or a live holder is running it
 	Superseded Outcome = "superseded"  // a newer tick is completed
 	Paused     Outcome = "paused"      // an operator has paused the job
@@ -118,6 +119,11 @@ type Result struct {
 	// Error is the run's error message, truncated to 2048 bytes. The lock item stores up to 120
 	// bytes of its cause.
 	Error string `json:"error,omitempty"`
+
+	Partition     *int `json:"partition,omitempty"`      // set if the run is for one partition
+	Partitions    int  `json:"partitions,omitempty"`     // the tick's partition count
+	Final         bool `json:"final,omitempty"`          // the run closes a partitioned tick
+	PartitionDone bool `json:"partition_done,omitempty"` // the run completed its partition
 }
 
 // Takeover describes a previous holder that stopped renewing without releasing the lock. Tick
@@ -135,6 +141,7 @@ type Takeover struct {
 
 func (r *Result) setInterval(c interval) {
 	r.Since, r.Gap, r.First, r.Discards = c.since, c.gap, c.first, c.discards
+	r.Partitions, r.Final = c.open.Count, c.final
 	if !c.tick.Equal(r.Tick) {
 		r.RunsTick = c.tick
 	}
@@ -157,6 +164,12 @@ func (r *Result) setCommitted(run *Run) { r.Committed, r.Marked = true, !run.Tic
 func (inv *invocation) finish(ctx context.Context, outcome Outcome, err error, stack string) (Result, error) {
 	res := &inv.res
 	res.Outcome = outcome
+	if res.Partition != nil {
+		res.setPartitionOutcome()
+	}
+	if outcome == Continued {
+		res.Gap = nil // the run that completes the tick reports it
+	}
 	res.Requests = int(inv.requests.Load() - inv.requestsBefore)
 	if err != nil {
 		res.Error = errorText(err)
@@ -209,6 +222,12 @@ func (r *Result) log(ctx context.Context, logger *slog.Logger, stack string) {
 	a.flag("forced", r.Forced)
 	a.flag("queued", r.Queued)
 	a.time("discards_rerun", r.Discards)
+	if r.Partition != nil {
+		a.add(slog.Int("partition", *r.Partition))
+	}
+	a.number("partitions", int64(r.Partitions))
+	a.flag("final", r.Final)
+	a.flag("partition_done", r.PartitionDone)
 	a.text("outcome", string(r.Outcome))
 	a.add(slog.Bool("marked", r.Marked))
 	a.flag("committed", r.Committed)

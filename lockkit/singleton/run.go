@@ -43,6 +43,11 @@ type Run struct {
 	Attempt int
 	// RequestID is the Lambda request ID. It is empty outside Lambda.
 	RequestID string
+	// Partition is this run's share of the tick, from 0 to Partitions-1. Pass both to a Scan as
+	// Segment and TotalSegments, or use [Run.Owns]. A run without partitions is partition 0 of 1.
+	Partition, Partitions int
+	// Final is true in the handler of [WithFinal]. Partitions is then the tick's count.
+	Final bool
 
 	lease        *lockkit.Lease
 	transactions *transactions
@@ -51,11 +56,16 @@ type Run struct {
 }
 
 func (inv *invocation) newRun(lease *lockkit.Lease, c interval) *Run {
-	return &Run{
-		Tick: c.tick, Since: c.since, Cursor: c.cursor.Data, CursorTick: c.cursor.Tick,
+	run := &Run{
+		Tick: c.tick, Since: c.since, Cursor: c.cursor.Data,
+		Partition: inv.tick.Partition, Partitions: max(c.open.Count, 1), Final: c.final,
 		Attempt: inv.tick.Attempt, RequestID: inv.res.RequestID,
 		lease: lease, transactions: inv.ext.transactions, maxCursor: inv.spec.MaxCursor,
 	}
+	if run.Cursor != "" {
+		run.CursorTick = c.tick
+	}
+	return run
 }
 
 // Token returns the run's fencing token, which increases with every acquire. Pass it with each
@@ -102,7 +112,7 @@ func (r *Run) Renew(ctx context.Context) error { return r.lease.Renew(ctx) }
 //     request does not interrupt a Commit in flight.
 //
 // In a run without a tick or a forced rerun, Commit writes the items but does not change the
-// last completed tick.
+// last completed tick. In a partition, it completes only that partition.
 func (r *Run) Commit(ctx context.Context, items ...types.TransactWriteItem) error {
 	return r.transactions.send(ctx, r, &transaction{commit: true}, items)
 }
@@ -132,7 +142,8 @@ func (r *Run) Checkpoint(ctx context.Context, cursor string, items ...types.Tran
 
 // Yield ends the run without completing the tick. Use "return run.Yield()" if there is no time
 // for another page. The outcome is [OutOfTime]. Lambda's next retry or the next tick resumes
-// from the last Checkpoint.
+// from the last Checkpoint. With FinishWithin, a run that has moved the cursor ends as
+// [Continued] instead, and the observer invokes the job again.
 //
 // Yield sends no request and is idempotent. The tick stays incomplete even if the handler then
 // returns nil. After a Commit, Yield has no effect and returns a different error.

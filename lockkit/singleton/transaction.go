@@ -101,6 +101,7 @@ type transactions struct {
 	active bool        // last is inside Lease.Transact
 	known  int64       // step of the last call that succeeded
 	shown  int64       // step last seen on the item under this lease
+	cursor string      // of the last applied checkpoint before last
 
 	// A handler that ignores these errors must not complete its tick.
 	commitErr, checkpointErr error
@@ -186,6 +187,9 @@ func (t *transactions) begin(tx *transaction) error {
 		}
 		step, t.known = next-1, next-1
 	}
+	if t.last.state == txApplied {
+		t.cursor = t.last.cursor
+	}
 	step++ // also after a failed call, whose delayed copy must not be mistaken for this one
 	t.last, t.active = transaction{commit: tx.commit, cursor: tx.cursor, step: step, state: txPreparing}, true
 	return nil
@@ -245,8 +249,9 @@ func (t *transactions) add(token int64) lockkit.Addition {
 			addCondition(&add, older)
 		}
 		t.ext.completeTick(&add)
+	case covers.final && covers.rerun: // the stored cursor belongs to the main handler
 	case covers.ownsCursor:
-		set(&add, lockkit.AttrCursor, covers.cursorAt(tx.cursor).Value())
+		set(&add, lockkit.AttrCursor, t.ext.checkpointCursor(tx.cursor).Value())
 	}
 	return add
 }
@@ -367,6 +372,17 @@ func (t *transactions) isCommitted() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.last.commit && t.last.state == txApplied
+}
+
+// movedFrom reports whether the run's checkpoints have left a cursor other than start.
+func (t *transactions) movedFrom(start string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	cursor := t.cursor
+	if t.last.state == txApplied {
+		cursor = t.last.cursor
+	}
+	return cursor != "" && cursor != start
 }
 
 // unknown returns an error if a transaction is unresolved.

@@ -56,7 +56,7 @@ func (inv *invocation) workContext(ctx context.Context, lease *lockkit.Lease) (w
 // runWork calls the handler for one tick, resolves any transaction with an unknown result, and
 // determines the outcome. If the tick is not due, it returns no outcome.
 func (inv *invocation) runWork(ctx, working context.Context, lease *lockkit.Lease) workResult {
-	covers, err := inv.ext.beginRun()
+	covers, err := inv.ext.beginRun(inv.final != nil)
 	r := workResult{run: inv.newRun(lease, covers), err: err}
 	if err == nil {
 		began := time.Now()
@@ -71,12 +71,13 @@ func (inv *invocation) runWork(ctx, working context.Context, lease *lockkit.Leas
 		inv.res.WaitedMS += time.Since(began).Milliseconds()
 	}
 	inv.res.setInterval(covers)
-	if err == nil && working.Err() == nil && leaseErr(lease) == nil { // the acquire's response may have been delayed
+	if err == nil && inv.handlerFor(covers) != nil && working.Err() == nil && leaseErr(lease) == nil { // the acquire's response may have been delayed
 		r = inv.callWork(ctx, working, r.run)
 	}
 	inv.resolveTransaction(ctx, r.run)
 	r.outcome, r.err = inv.workOutcome(working, r)
-	return r
+	r.outcome, r.err = inv.chainOutcome(r, covers)
+	return inv.runFinalInline(ctx, working, r)
 }
 
 // callWork calls the handler and waits for it. It panics if the handler does not return in
@@ -86,7 +87,7 @@ func (inv *invocation) callWork(ctx, working context.Context, run *Run) (r workR
 	begin := time.Now()
 	abandoned, disarm := inv.budget.abandoned(ctx)
 	defer disarm()
-	returned := startWork(working, inv.work, run)
+	returned := startWork(working, inv.handlerFor(inv.ext.interval), run)
 	ignores := false
 	select {
 	case r = <-returned:

@@ -12,7 +12,7 @@ func contenderMutants() []mutant {
 		one("a takeover after the contender's own lease", "acquire.go", "&r, &a.seen, now)\n", "&r, &a.seen, now)\n		a.seen.lease = a.lease\n"),
 		one("takeover ignores the observed version", "expression.go", "#lko = :lkso AND #lkv = :lksv)\"", "#lko = :lkso AND (#lkv = :lksv OR attribute_exists(#lkv)))\""),
 		one("takeover ignores the observed owner", "expression.go", "#lko = :lkso AND #lkv = :lksv)\"", "(#lko = :lkso OR attribute_exists(#lko)) AND (#lkv = :lksv OR attribute_exists(#lkv)))\""),
-		one("a takeover does not raise the token", "expression.go", "		e.set, e.remove = setAcquire, \"\"\n", `		e.set, e.remove = setAcquire, ""
+		one("a takeover does not raise the token", "expression.go", "		e.set, e.remove = join(setAcquire, setToken), \"\"\n", `		e.set, e.remove = join(setAcquire, setToken), ""
 		if k.takeover != takeoverNone {
 			e.set += " - :lk1"
 		}

@@ -27,6 +27,9 @@ func (s State) Unfinished() time.Time {
 	if s.resumesCursor() {
 		return s.CursorTick
 	}
+	if s.Chain != nil {
+		return s.Chain.Tick
+	}
 	if last := cmp.Or(s.Run, s.Prev); last != nil && last.Tick.After(s.Tick) {
 		return last.Tick
 	}
@@ -35,7 +38,9 @@ func (s State) Unfinished() time.Time {
 
 // resumesCursor reports whether the next scheduled run gets the stored cursor. It does not get
 // the cursor of a forced rerun.
-func (s State) resumesCursor() bool { return s.Cursor != "" && s.CursorTick.After(s.Tick) }
+func (s State) resumesCursor() bool {
+	return (s.Cursor != "" || s.cursor.IsOpen()) && s.CursorTick.After(s.Tick)
+}
 
 // cursorAt returns a position in the interval of the stored cursor.
 func (s State) cursorAt(data string) wire.Cursor {
@@ -66,6 +71,8 @@ func (c *Controls) SetCursor(ctx context.Context, seen State, tick time.Time, cu
 		return c.invalid(seen, op, "the cursor has %d bytes: must be 1 to %d bytes of valid UTF-8", len(cursor), job.MaxCursorLimit)
 	case seen.Cursor != "" && tick.Equal(seen.CursorTick):
 		e.set = lockkit.Item{lockkit.AttrCursor: seen.cursorAt(cursor).Value()}
+	case seen.cursor.IsOpen():
+		return c.invalid(seen, op, "tick %s is open: set the cursor of a partition", format(seen.CursorTick))
 	case seen.Cursor != "":
 		return c.invalid(seen, op, "the stored cursor belongs to tick %s, not %s: use that tick, or clear the cursor first", format(seen.CursorTick), format(tick))
 	default:
@@ -81,6 +88,9 @@ func (c *Controls) SetCursor(ctx context.Context, seen State, tick time.Time, cu
 // the beginning, so it repeats every page that was already written.
 func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
 	const op = "cursor removal"
+	if seen.cursor.IsOpen() {
+		return c.clearOpenCursor(ctx, seen, op)
+	}
 	if seen.Cursor == "" && len(seen.Faults) == 0 {
 		return c.invalid(seen, op, "the job has no cursor")
 	}
@@ -91,9 +101,13 @@ func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
 // cursor. The tick must be due, not yet completed, and not older than the cursor's tick.
 //
 // Skip stores and returns the gap, which includes any pages that were already written. If the
-// start of the job's first interval is unknown, the gap starts in 1970.
+// start of the job's first interval is unknown, the gap starts in 1970. If the tick is open, the
+// locks of its unfinished partitions must be free, and the final handler does not run.
 func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, error) {
 	const op = "skip"
+	if seen.partition {
+		return Gap{}, c.invalid(seen, op, "a single partition cannot be skipped: skip the job's tick")
+	}
 	tick = tick.UTC().Truncate(time.Millisecond)
 	if err := c.checkOpenTick(seen, op, tick); err != nil {
 		return Gap{}, err
@@ -115,7 +129,13 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 	if rerun := seen.Cursor != "" && !seen.resumesCursor(); !rerun {
 		e.remove = append(e.remove, lockkit.AttrCursor)
 	}
-	if err := c.apply(ctx, seen, e); err != nil {
+	var err error
+	if seen.cursor.IsOpen() {
+		err = c.skipOpenTick(ctx, seen, stored, e)
+	} else {
+		err = c.apply(ctx, seen, e)
+	}
+	if err != nil {
 		return Gap{}, err
 	}
 	return gap, nil
@@ -129,12 +149,14 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 	const op = "initialization"
 	switch {
-	case !seen.Tick.IsZero() || seen.Cursor != "":
+	case !seen.Tick.IsZero() || seen.Cursor != "" || seen.cursor.IsOpen():
 		return c.invalid(seen, op, "the job already has progress for tick %s", format(cmp.Or(seen.Tick, seen.CursorTick)))
 	case len(old.Faults) > 0:
 		return c.invalid(seen, op, "job %s has a damaged lock item: %s", quoteJob(old.Job), old.Faults[0])
 	case old.Tick.IsZero():
 		return c.invalid(seen, op, "job %s has no completed tick", quoteJob(old.Job))
+	case old.cursor.IsOpen():
+		return c.invalid(seen, op, "job %s has an open tick: let it finish, or skip it", quoteJob(old.Job))
 	case old.Held():
 		return c.invalid(seen, op, "job %s is still running: pause it and wait for the run to end", quoteJob(old.Job))
 	}

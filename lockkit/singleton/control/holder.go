@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -18,21 +19,18 @@ import (
 //
 // Stop returns a [ChangedError] if the lock is free or has another holder. It returns a
 // different error if the holder does not use package singleton. A repeated call updates only
-// the operator's name.
+// the operator's name. If the job has a [Chain], Stop acts like [Controls.StopTick].
 func (c *Controls) Stop(ctx context.Context, job string, token int64, by string) error {
 	if err := checkText("the operator's name", by, MaxBy); err != nil {
 		return err
 	}
-	r, err := c.send(ctx, job, "stop", wire.Update{
-		Expression: "SET #stop = :stop",
-		Condition:  "#type = :lock AND #fence = :token AND #run.#owner = #owner",
-		Names: map[string]string{
-			"#type": lockkit.AttrType, "#fence": lockkit.AttrFence, "#run": lockkit.AttrRun, "#owner": lockkit.AttrOwner, "#stop": lockkit.AttrStop,
-		},
-		Values: lockkit.Item{
-			":lock": attribute.String("LOCK"), ":token": attribute.Number(token), ":stop": wire.Stop{Token: token, By: by}.Value(),
-		},
-	})
+	r, err := c.sendUnlessChained(ctx, job, "stop", stopRequest(token, by))
+	if r.now.chained && r.now.Run != nil && r.now.Token == token {
+		if err := c.StopTick(ctx, job, by); !errors.Is(err, ErrNoChain) {
+			return err
+		}
+		r, err = c.send(ctx, job, "stop", stopRequest(token, by))
+	}
 	switch {
 	case err != nil || !r.rejected:
 		return err
@@ -114,4 +112,17 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 // showsRelease reports whether the item has the record that this release wrote.
 func showsRelease(s State, left wire.Record) bool {
 	return s.Prev != nil && s.Prev.Owner == left.Owner && s.Prev.Outcome == wire.Released && s.Prev.Ended.Equal(left.Ended)
+}
+
+func stopRequest(token int64, by string) wire.Update {
+	return wire.Update{
+		Expression: "SET #stop = :stop",
+		Condition:  "#type = :lock AND #fence = :token AND #run.#owner = #owner",
+		Names: map[string]string{
+			"#type": lockkit.AttrType, "#fence": lockkit.AttrFence, "#run": lockkit.AttrRun, "#owner": lockkit.AttrOwner, "#stop": lockkit.AttrStop,
+		},
+		Values: lockkit.Item{
+			":lock": attribute.String("LOCK"), ":token": attribute.Number(token), ":stop": wire.Stop{Token: token, By: by}.Value(),
+		},
+	}
 }

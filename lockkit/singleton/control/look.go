@@ -40,11 +40,16 @@ type State struct {
 	Paused *Pause `json:"paused,omitempty"` // may have expired or have an invalid end time
 	Stop   *Stop  `json:"stop,omitempty"`   // applies only to the holder with the same token
 
+	Chain      *Chain      `json:"chain,omitempty"`      // set if a job with FinishWithin has an unfinished tick
+	Partitions []Partition `json:"partitions,omitempty"` // set by Look while CursorTick is open
+
 	// Faults describes invalid attributes, each with its effect and remedy.
 	Faults []string `json:"faults,omitempty"`
 
 	cursor     wire.Cursor // with the bounds of its interval, which edits preserve
 	firstStart time.Time   // the start of the first interval, if no tick is completed
+	chained    bool        // the job has run with FinishWithin
+	partition  bool        // the lock belongs to a partition
 }
 
 // Held reports whether the lock has a holder, alive or dead.
@@ -113,12 +118,17 @@ type Stop struct {
 
 // Look returns a job's state, using one strongly consistent read. A missing item is not an
 // error. If the item is not a lock, Look returns a [lockkit.NotALockError].
+// While a tick is open, Look also reads each partition.
 func (c *Controls) Look(ctx context.Context, job string) (State, error) {
 	item, err := c.read(ctx, job)
 	if err != nil {
 		return State{}, c.fail(job, "read", err)
 	}
-	return c.decode(job, item)
+	s, err := c.decode(job, item)
+	if err == nil && s.cursor.IsOpen() {
+		err = c.readPartitions(ctx, &s, item)
+	}
+	return s, err
 }
 
 func (c *Controls) read(ctx context.Context, job string) (lockkit.Item, error) {
@@ -149,6 +159,7 @@ func (c *Controls) decode(job string, item lockkit.Item) (State, error) {
 	s.Run, s.Prev = readRecords(item, s.Owner)
 	readProgress(&s, item)
 	readControls(&s, item, time.Now())
+	readChain(&s, item, time.Now())
 	return s, nil
 }
 

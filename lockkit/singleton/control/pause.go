@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"time"
 
@@ -124,17 +125,18 @@ const idLength = 16
 
 // Resume ends the pause with this ID, even if it has already expired. The next tick covers
 // what was due during the pause, up to the job's CatchUp. Resume returns a [ChangedError] if
-// the job has a different pause or none.
+// the job has a different pause or none. It also restarts a [Chain], like [Controls.Renew].
 func (c *Controls) Resume(ctx context.Context, job, id string) error {
 	if id == "" {
 		return fmt.Errorf("control: resume of job %s: the pause ID is empty: get it from Look", quoteJob(job))
 	}
-	r, err := c.send(ctx, job, "resume", wire.Update{
-		Expression: "REMOVE #paused",
-		Condition:  "#type = :lock AND #paused.#id = :id",
-		Names:      map[string]string{"#type": lockkit.AttrType, "#paused": lockkit.AttrPaused, "#id": wire.KeyID},
-		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":id": attribute.String(id)},
-	})
+	r, err := c.sendUnlessChained(ctx, job, "resume", resumeRequest(id))
+	if r.now.chained && r.now.Paused != nil && r.now.Paused.ID == id {
+		if err := c.Renew(ctx, job); err != nil && !errors.Is(err, ErrNoChain) {
+			return err
+		}
+		r, err = c.send(ctx, job, "resume", resumeRequest(id))
+	}
 	switch {
 	case err != nil || !r.rejected:
 		return err
@@ -142,5 +144,14 @@ func (c *Controls) Resume(ctx context.Context, job, id string) error {
 		return nil // an earlier attempt was applied
 	default:
 		return r.changed("resume", "the pause with id "+id)
+	}
+}
+
+func resumeRequest(id string) wire.Update {
+	return wire.Update{
+		Expression: "REMOVE #paused",
+		Condition:  "#type = :lock AND #paused.#id = :id",
+		Names:      map[string]string{"#type": lockkit.AttrType, "#paused": lockkit.AttrPaused, "#id": wire.KeyID},
+		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":id": attribute.String(id)},
 	}
 }

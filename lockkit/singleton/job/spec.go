@@ -189,6 +189,21 @@ type Spec struct {
 	//
 	// The default is MinWork.
 	WorkTime time.Duration
+
+	// FinishWithin is how long the observer keeps invoking the job to finish a tick, counted from
+	// the tick's first attempt. A run that checkpoints and then yields continues immediately. A run
+	// that fails or crashes is retried with a growing delay. After this time the job is overdue.
+	//
+	// It must be at most MaxFinishWithin, and cannot be combined with Retries or Supersede.
+	//
+	// With the default of 0, only Lambda's retries and later ticks resume a tick.
+	FinishWithin time.Duration `json:",omitempty"`
+
+	// Partitions splits each tick into this many parallel runs, up to MaxPartitions. Each has a
+	// separate lock and cursor. It requires FinishWithin. A new value applies from the next tick.
+	//
+	// The default is no partitions.
+	Partitions int `json:",omitempty"`
 }
 
 // WithDefaults returns a copy of s with defaults applied to unset fields. It does not validate

@@ -19,6 +19,8 @@ func (s Spec) Validate() error {
 	}
 	s.checkName(report)
 	s.checkSchedule(report)
+	s.checkFinishWithin(report)
+	s.checkPartitions(report)
 	if s.checkDurations(report) {
 		s.checkBudget(report)
 	}

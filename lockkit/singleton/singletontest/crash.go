@@ -23,6 +23,8 @@ import (
 //   - The same tick is retried, or the next tick is delivered.
 //   - The first tick is delivered once more, and check is called.
 //
+// With FinishWithin, the observer continues and retries the tick, one invocation at a time.
+//
 // check must return an error unless every effect happened exactly once. No requests run
 // concurrently with check, so it can also read the state of a [Server]. Either one tick or
 // both may be completed; see [World.Completed]. Use [BetweenTicks] to add rows for the second
@@ -176,8 +178,10 @@ func (c *crash) world(t *testing.T, n int, d disturbance, after func(*scenario) 
 // tick has a normal interval.
 func (c *crash) completeEarlierTick(w *World) {
 	earlier := events.Tick{Time: c.first.Add(c.first.Sub(c.next))} // a manual tick, so MaxAge does not apply
+	spec := c.spec
+	spec.FinishWithin, spec.Partitions = 0, 0
 	doNothing := func(context.Context, *singleton.Run) error { return nil }
-	if _, err := singleton.Do(w.T.Context(), w.lockTable(w.Client(), "before"), c.spec, earlier, doNothing); err != nil {
+	if _, err := singleton.Do(w.T.Context(), w.lockTable(w.Client(), "before"), spec, earlier, doNothing); err != nil {
 		w.T.Fatal(err)
 	}
 }
@@ -199,6 +203,9 @@ func (s *scenario) fail(format string, args ...any) {
 // deliverUntilCompleted retries until the target tick is completed, and returns the number of
 // deliveries.
 func (s *scenario) deliverUntilCompleted() (deliveries int) {
+	if s.spec.FinishWithin > 0 {
+		return s.followChain(s.first)
+	}
 	// Allow one extra delivery for the fault.
 	limit, due, target := s.deliveries, s.first, s.first
 	if s.d.faultKind != noFault {
@@ -257,6 +264,10 @@ func (s *scenario) deliveriesForBoth() int {
 
 // completeNext delivers the next tick, without faults, until it is completed.
 func (s *scenario) completeNext() {
+	if s.spec.FinishWithin > 0 {
+		s.followChain(s.next)
+		return
+	}
 	for attempt := 1; s.w.Completed(s.spec.Name).Before(s.next); attempt++ {
 		if attempt > maxDeliveries {
 			s.fail("tick %s is not completed after %d deliveries", s.next.Format(time.RFC3339), maxDeliveries)
@@ -303,14 +314,18 @@ type invocation struct {
 }
 
 func (s *scenario) deliver(due time.Time, attempt int) invocation {
-	if s.between != nil && !s.added && due.Equal(s.next) {
+	tick := At(due)
+	tick.Attempt = attempt
+	return s.start(tick)
+}
+
+func (s *scenario) start(tick events.Tick) invocation {
+	if s.between != nil && !s.added && tick.Time.Equal(s.next) {
 		halfway := s.first.Add(s.next.Sub(s.first) / 2)
 		time.Sleep(time.Until(halfway))
 		s.between(s.w, halfway)
 		s.added = true
 	}
-	tick := At(due)
-	tick.Attempt = attempt
 	p := s.w.Process()
 	return invocation{p, tick, p.Start(s.spec, s.program, tick)}
 }
@@ -319,6 +334,9 @@ func (s *scenario) note(i invocation, what string) {
 	about := "no tick"
 	if !i.tick.Time.IsZero() {
 		about = fmt.Sprintf("tick %s attempt %d", i.tick.Time.Format(time.DateTime), i.tick.Attempt)
+	}
+	if i.tick.Partitioned {
+		about += fmt.Sprint(" partition ", i.tick.Partition)
 	}
 	s.log = append(s.log, fmt.Sprintf("%s, %s: %s", i.process.label, about, what))
 }

@@ -16,7 +16,8 @@
 //	}
 //
 // [Run] delivers one tick. [Test] runs a scenario with several deliveries or processes.
-// [CrashEverywhere] injects faults at each request that a run makes.
+// [CrashEverywhere] injects faults at each request that a run makes. [World.Finish] follows a tick
+// across the invocations of a job with FinishWithin or Partitions.
 //
 // # Limits
 //

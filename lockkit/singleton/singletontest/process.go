@@ -200,7 +200,11 @@ func (p *Process) run(ctx context.Context, spec job.Spec, program Program, tick 
 			e.Panic = v
 		}
 	}()
-	e.Result, e.Err = singleton.Do(ctx, p.locks, spec, tick, p.w.tracked(program(p)))
+	var final singleton.Work
+	if p.w.table.final != nil && spec.Partitions > 0 {
+		final = p.w.tracked(p.w.table.final(p))
+	}
+	e.Result, e.Err = singleton.Do(ctx, p.locks, spec, tick, p.w.tracked(program(p)), singleton.WithFinal(final))
 	return e
 }
 

@@ -56,6 +56,7 @@ type settings struct {
 	first, next                 time.Time // ticks of CrashEverywhere
 	between                     func(w *World, due time.Time)
 	checkWithoutTick            bool
+	final                       Program
 }
 
 // Option configures a [World].
@@ -101,12 +102,19 @@ func Test(t *testing.T, scenario func(w *World), opts ...Option) {
 }
 
 // Run delivers one tick in a new World and returns the result. Use [Ended.World] to inspect
-// the tables.
+// the tables. With FinishWithin, it returns the last result of [World.Finish].
 func Run(t *testing.T, spec job.Spec, program Program, tick events.Tick, opts ...Option) Ended {
 	t.Helper()
 	var got Ended
 	due := func(s *settings) { s.begin = tick.Time }
-	Test(t, func(w *World) { got = w.Deliver(spec, program, tick) }, append(slices.Clip(opts), due)...)
+	Test(t, func(w *World) {
+		if spec.FinishWithin == 0 {
+			got = w.Deliver(spec, program, tick)
+		} else if all := w.Finish(spec, program, tick); len(all) > 0 {
+			got = all[len(all)-1]
+		}
+		got.World = w
+	}, append(slices.Clip(opts), due)...)
 	return got
 }
 

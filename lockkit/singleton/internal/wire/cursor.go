@@ -16,6 +16,7 @@ const (
 	keyCursorData  = "data"  // S
 	keyCursorSince = "since" // N, Unix ms, which may be the zero time; optional
 	keyCursorGap   = "gap"   // N, Unix ms; optional
+	keyCursorSaved = "at"    // N, Unix ms; optional
 )
 
 // Cursor is a position in the interval (Since, Tick]. The zero value means no cursor.
@@ -29,6 +30,9 @@ type Cursor struct {
 	Since    time.Time
 	// GapFrom is set if CatchUp excluded the time from GapFrom to Since.
 	GapFrom time.Time
+
+	Saved time.Time // when the checkpoint was sent; set only with FinishWithin
+	Open  Open      // set if the tick runs as partitions
 }
 
 // Value encodes the cursor.
@@ -39,6 +43,12 @@ func (c Cursor) Value() types.AttributeValue {
 		if !c.GapFrom.IsZero() {
 			m[keyCursorGap] = attribute.Number(c.GapFrom.UnixMilli())
 		}
+	}
+	if !c.Saved.IsZero() {
+		m[keyCursorSaved] = timeValue(c.Saved)
+	}
+	if c.IsOpen() {
+		c.encodeOpen(m)
 	}
 	return &types.AttributeValueMemberM{Value: m}
 }
@@ -54,15 +64,17 @@ func ReadCursor(item lockkit.Item) (Cursor, error) {
 	if !ok {
 		return Cursor{}, invalidCursor("its value", v, "a map")
 	}
-	c := Cursor{Tick: readTime(m.Value[keyCursorTick])}
+	c := Cursor{Tick: readTime(m.Value[keyCursorTick]), Saved: readTime(m.Value[keyCursorSaved])}
 	if c.Tick.IsZero() {
 		return Cursor{}, invalidCursor(keyCursorTick, m.Value[keyCursorTick], expectedTime)
 	}
-	data, ok := m.Value[keyCursorData].(*types.AttributeValueMemberS)
-	if !ok {
+	if m.Value[KeyPartitions] != nil {
+		if err := c.decodeOpen(m.Value); err != nil {
+			return Cursor{}, err
+		}
+	} else if c.Data, ok = attribute.Text(m.Value[keyCursorData]); !ok {
 		return Cursor{}, invalidCursor(keyCursorData, m.Value[keyCursorData], "a string")
 	}
-	c.Data = data.Value
 	if v, ok := m.Value[keyCursorSince]; ok {
 		c.HasSince, c.Since = true, readTime(v)
 		if ms, err := attribute.Integer(v); err != nil || ms != c.Since.UnixMilli() || c.Since.After(c.Tick) {

@@ -11,6 +11,8 @@
 //	prev     record of the previous run
 //	paused   operator's pause
 //	stop     stop request
+//	chain    allowance of a job with FinishWithin
+//	retry    the observer's attempts
 package wire
 
 import (

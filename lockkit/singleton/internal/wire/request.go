@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
@@ -72,12 +73,22 @@ func (u Update) Send(ctx context.Context, locks *lockkit.LockTable) (a Answer, e
 }
 
 // Read gets an item with a strongly consistent read.
-func Read(ctx context.Context, locks *lockkit.LockTable, key lockkit.Item) (item lockkit.Item, err error) {
-	in := &dynamodb.GetItemInput{TableName: aws.String(locks.Table()), Key: key, ConsistentRead: aws.Bool(true)}
+func Read(ctx context.Context, locks *lockkit.LockTable, key lockkit.Item) (lockkit.Item, error) {
+	return Store{Locks: locks}.read(ctx, key)
+}
+
+func (s Store) read(ctx context.Context, key lockkit.Item) (item lockkit.Item, err error) {
+	in := &dynamodb.GetItemInput{TableName: aws.String(s.Locks.Table()), Key: key, ConsistentRead: aws.Bool(true)}
 	_, err = send(ctx, Timeout, func(ctx context.Context) error {
-		out, err := locks.Client().GetItem(ctx, in, httpclient.Once)
+		if s.Requests != nil {
+			s.Requests.Add(1)
+		}
+		out, err := s.Locks.Client().GetItem(ctx, in, httpclient.Once)
 		if err == nil {
 			item = out.Item
+			if date, ok := awsmiddleware.GetServerTime(out.ResultMetadata); ok && s.OnDate != nil {
+				s.OnDate(date)
+			}
 		}
 		return err
 	})

@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"math"
 	"math/big"
 	"strings"
 	"time"
@@ -79,3 +80,23 @@ func readEnd(v types.AttributeValue) (at time.Time, ok bool) {
 
 // precision in bits is enough for DynamoDB's 38 digits.
 const precision = 128
+
+// timeValue encodes Unix milliseconds. readTime decodes the zero time as zero again.
+func timeValue(t time.Time) types.AttributeValue { return attribute.Number(t.UnixMilli()) }
+
+// count decodes a small non-negative integer. It returns 0 for an invalid value.
+func count(v types.AttributeValue) int {
+	n, err := attribute.Integer(v)
+	if err != nil || n < 0 || n > math.MaxInt32 {
+		return 0
+	}
+	return int(n)
+}
+
+// mapOf returns the entries of a map, or nil for any other value.
+func mapOf(v types.AttributeValue) map[string]types.AttributeValue {
+	if m, ok := v.(*types.AttributeValueMemberM); ok {
+		return m.Value
+	}
+	return nil
+}

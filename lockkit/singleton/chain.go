@@ -1,0 +1,203 @@
+package singleton
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+)
+
+// A chain is the series of invocations that finish one tick of a job with FinishWithin. Before
+// an invocation contends for the lock, it reads the job's item and records its tick there.
+// Package reconcile sends continuations until every recorded tick is completed.
+
+// role is an invocation's part in a chain. It is zero for a simple run, and does not change
+// after the acquire starts.
+type role struct {
+	chained   bool
+	partition bool        // the run takes a partition's lock
+	open      wire.Cursor // the open tick that the run works on or closes
+	floor     int64       // the run's token must be higher
+}
+
+// errNothingToDo rejects an invocation whose work is finished or belongs to other invocations.
+var errNothingToDo = errors.New("singleton: nothing to continue")
+
+// stoppedError rejects an invocation of a chain that an operator has stopped.
+type stoppedError struct{ by string }
+
+func (e *stoppedError) Error() string {
+	return fmt.Sprintf("singleton: the tick was stopped by %q", e.by)
+}
+
+func (inv *invocation) isContinuation() bool { return inv.tick.Source == events.KindContinuation }
+
+func (inv *invocation) store() wire.Store {
+	return wire.Store{Locks: inv.locks, Requests: &inv.requests}
+}
+
+// acquire returns a lease, or the outcome of a run that gets none.
+func (inv *invocation) acquire(ctx context.Context) (*lockkit.Lease, Outcome, error) {
+	if inv.tick.Time.IsZero() || inv.spec.FinishWithin == 0 && !inv.isContinuation() {
+		return inv.contend(ctx)
+	}
+	if err := inv.joinChain(ctx); err != nil {
+		outcome, err := inv.rejection(err)
+		return nil, outcome, err
+	}
+	lease, outcome, err := inv.contend(ctx)
+	switch {
+	case lease != nil && inv.ext.role.partition:
+		inv.recheckStop(ctx)
+	case outcome == Skipped && inv.ext.role.chained:
+		outcome = inv.leftToChain()
+	}
+	return lease, outcome, err
+}
+
+// joinChain records the delivered tick and assigns the role. It retries transient errors for as
+// long as an acquire would.
+func (inv *invocation) joinChain(ctx context.Context) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, inv.spec.Contend())
+	defer cancel()
+	store := inv.store()
+	store.OnDate = inv.serverTime.setDate
+	wait.Retry(ctx, initialBackoff, func() (done bool) {
+		var p wire.Progress
+		p, err = store.Change(ctx, inv.spec.Name, func(p *wire.Progress, invalid error) error { return inv.admit(ctx, p, invalid) })
+		if err == nil && inv.ext.role.chained {
+			err = inv.joinOpenTick(ctx, p.Cursor)
+		}
+		return err == nil || !lockkit.IsTransient(err) && !errors.Is(err, context.DeadlineExceeded)
+	})
+	return err
+}
+
+// admit returns an error if the invocation must not run, and otherwise records its tick in p.
+func (inv *invocation) admit(ctx context.Context, p *wire.Progress, invalid error) error {
+	tick := inv.tick.Time
+	switch {
+	case inv.tick.Force && (invalid != nil || !tick.After(p.Done)):
+		return nil // a rerun is not part of a chain
+	case invalid != nil:
+		return invalid
+	case !inv.serverTime.waitUntilDue(ctx, tick):
+		return inv.notDue(tick)
+	case !tick.After(p.Done):
+		return &doneError{tick: tick, done: p.Done, item: p.Item}
+	case p.Paused:
+		return &pausedError{pause: p.Pause}
+	case !inv.isContinuation():
+		inv.recordDelivery(p)
+	case p.Cursor.IsOpen() && inv.spec.Partitions == 0:
+		return tickOpenError(p.Cursor, inv.spec)
+	case inv.spec.FinishWithin == 0, p.Unfinished().IsZero(), tick.After(p.Unfinished()):
+		return errNothingToDo
+	}
+	if by := p.Chain.StoppedBy; by != "" {
+		return &stoppedError{by: by}
+	}
+	// Forcing has no effect on a tick that is not completed.
+	inv.ext.role.chained, inv.tick.Force, inv.ext.tick.Force = true, false, false
+	return nil
+}
+
+func (inv *invocation) recordDelivery(p *wire.Progress) {
+	now := time.Now()
+	p.Record(inv.tick.Time, inv.spec.FinishWithin, now)
+	if inv.tick.Manual() {
+		p.Renew(now)
+	}
+	if p.Item[lockkit.AttrOwner] == nil && !p.Cursor.IsOpen() {
+		p.Chain.Deliveries++
+	}
+}
+
+// rejection returns the outcome for an error from joinChain.
+func (inv *invocation) rejection(err error) (Outcome, error) {
+	if outcome := inv.declined(err); outcome != "" {
+		return outcome, nil
+	}
+	if _, early := errors.AsType[*events.InputError](err); early {
+		return "", err
+	}
+	if errors.Is(err, ErrTickOpen) {
+		return Failed, err
+	}
+	return Blocked, fmt.Errorf("check the job's progress: %w", err)
+}
+
+// leftToChain returns the outcome of an invocation whose tick is recorded for other invocations.
+func (inv *invocation) leftToChain() Outcome {
+	if inv.isContinuation() {
+		return Skipped
+	}
+	return Queued
+}
+
+// chainOutcome turns the outcome of an unfinished run into Continued if the run made progress.
+func (inv *invocation) chainOutcome(r workResult, c interval) (Outcome, error) {
+	moved := r.outcome == OutOfTime && r.run.transactions.movedFrom(r.run.Cursor)
+	if inv.ext.role.chained && (moved || r.outcome == Completed && c.opens) {
+		return Continued, nil
+	}
+	return r.outcome, r.err
+}
+
+// requireRole makes the acquire fail if the job's item has changed since joinChain read it.
+func (e *runExtension) requireRole(add *lockkit.Addition) {
+	if !e.role.chained || e.role.partition {
+		return
+	}
+	addCondition(add, "attribute_not_exists(#chain.#stopped)")
+	add.Names["#chain"], add.Names["#stopped"] = lockkit.AttrChain, wire.KeyStopped
+	if e.spec.Partitions > 0 {
+		e.requireClosable(add)
+	}
+}
+
+// checkRole evaluates the condition of requireRole against item.
+func (e *runExtension) checkRole(item lockkit.Item) error {
+	if !e.role.chained || e.role.partition {
+		return nil
+	}
+	if by := wire.ReadChain(item).StoppedBy; by != "" {
+		return &stoppedError{by: by}
+	}
+	if e.spec.Partitions > 0 {
+		return e.checkClosable(item)
+	}
+	return nil
+}
+
+// checkpointCursor returns the cursor that a checkpoint stores. In a chain it includes the time.
+func (e *runExtension) checkpointCursor(data string) wire.Cursor {
+	c := e.interval.cursorAt(data)
+	if e.role.chained {
+		c.Saved = time.Now()
+	}
+	return c
+}
+
+// leaveToHolder is the policy of a continuation. It waits only for a holder that has missed a
+// heartbeat. If it skips a holder that has just crashed, the observer tries again.
+type leaveToHolder struct{ alive bool }
+
+func (p *leaveToHolder) onHeld(_ context.Context, s lockkit.Sighting) bool {
+	p.alive = s.Alive || s.OnSchedule
+	return p.alive
+}
+
+func (p *leaveToHolder) patient() bool { return false }
+
+func (p *leaveToHolder) outcome() (Outcome, error) {
+	if p.alive {
+		return Skipped, nil
+	}
+	return "", nil
+}

@@ -1,0 +1,114 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+)
+
+// ErrNoChain means that the job has no unfinished tick, or does not use FinishWithin.
+var ErrNoChain = errors.New("no unfinished tick is being continued")
+
+// Chain describes the invocations that finish one tick of a job with FinishWithin.
+type Chain struct {
+	Tick         time.Time `json:"tick"`
+	Started      time.Time `json:"started,omitzero"`      // the first attempt or latest renewal; zero before the first attempt
+	Deadline     time.Time `json:"deadline,omitzero"`     // when continuations stop; zero before the first attempt
+	Checkpointed time.Time `json:"checkpointed,omitzero"` // the latest checkpoint, in any unfinished partition
+	Invocations  int       `json:"invocations"`           // sent so far, including all partitions
+	// Attempts counts the observer's invocations since the last progress, and NextAttempt is the
+	// earliest time for another. Each partition has separate values.
+	Attempts    int       `json:"attempts,omitempty"`
+	NextAttempt time.Time `json:"next_attempt,omitzero"`
+	StoppedBy   string    `json:"stopped_by,omitempty"` // the operator who stopped the chain
+	Skipping    bool      `json:"skipping,omitempty"`   // a Skip of the open tick has started
+
+	overdueAt time.Time
+}
+
+// Expired reports whether FinishWithin has passed. It is false for a nil Chain.
+func (c *Chain) Expired(now time.Time) bool {
+	return c != nil && !c.Deadline.IsZero() && !now.Before(c.Deadline)
+}
+
+// OverdueAt returns when the unfinished tick becomes overdue, or zero if there is no Chain. If
+// several ticks in a row have made no progress, it counts from the first of them.
+func (s State) OverdueAt() time.Time {
+	if s.Chain == nil {
+		return time.Time{}
+	}
+	return s.Chain.overdueAt
+}
+
+func hasChain(p wire.Progress) bool { return p.Chain.Within > 0 && !p.Unfinished().IsZero() }
+
+func readChain(s *State, item lockkit.Item, now time.Time) {
+	s.chained = item[lockkit.AttrChain] != nil
+	p, _ := wire.ReadProgress(item, now) // s.Faults already lists invalid attributes
+	if !hasChain(p) {
+		return
+	}
+	retry := p.Retry(item)
+	s.Chain = &Chain{
+		Tick: p.Unfinished(), Started: p.Chain.Began, Deadline: p.Deadline(), Checkpointed: p.Cursor.Saved,
+		Invocations: p.Chain.Deliveries + retry.Total, Attempts: retry.Attempts, NextAttempt: retry.Next,
+		StoppedBy: p.Chain.StoppedBy, Skipping: p.Cursor.Open.Skip, overdueAt: p.OverdueAt(),
+	}
+}
+
+// StopTick ends the job's chain, even between two invocations, and asks the running invocation and
+// all running partitions to stop. Cursors are kept. A newer tick, a manual tick, [Controls.Renew]
+// or [Controls.Resume] restarts the chain. StopTick is idempotent. It returns [ErrNoChain] if
+// there is no chain.
+func (c *Controls) StopTick(ctx context.Context, job, by string) error {
+	if err := checkText("the operator's name", by, MaxBy); err != nil {
+		return err
+	}
+	if err := c.changeChain(ctx, job, "stop", func(p *wire.Progress) { p.Chain.StoppedBy = by }); err != nil {
+		return err
+	}
+	state, err := c.Look(ctx, job)
+	if err != nil {
+		return err
+	}
+	stop := func(s State) error {
+		if s.Run == nil {
+			return nil
+		}
+		_, err := c.send(ctx, s.Job, "stop", stopRequest(s.Token, by)) // rejected if the run has ended
+		return err
+	}
+	return errors.Join(stop(state), wire.EachPartition(len(state.Partitions), func(p int) error { return stop(state.Partitions[p].State) }))
+}
+
+// Renew gives the unfinished tick a new FinishWithin, ends a stop and resets the retry delay. The
+// observer continues the tick at its next event or check. Renew returns [ErrNoChain] if there is
+// no chain.
+func (c *Controls) Renew(ctx context.Context, job string) error {
+	return c.changeChain(ctx, job, "renewal", func(p *wire.Progress) { p.Renew(time.Now()) })
+}
+
+func (c *Controls) changeChain(ctx context.Context, job, op string, change func(*wire.Progress)) error {
+	_, err := wire.Store{Locks: c.locks}.Change(ctx, job, func(p *wire.Progress, _ error) error {
+		if !hasChain(*p) {
+			return ErrNoChain
+		}
+		change(p)
+		return nil
+	})
+	if err != nil {
+		return c.fail(job, op, err)
+	}
+	return nil
+}
+
+// sendUnlessChained is like send, but a job with FinishWithin rejects the write. The caller can
+// then also change the chain, while other jobs need only one request.
+func (c *Controls) sendUnlessChained(ctx context.Context, job, op string, u wire.Update) (response, error) {
+	u.Condition += " AND attribute_not_exists(#chain)"
+	u.Names["#chain"] = lockkit.AttrChain
+	return c.send(ctx, job, op, u)
+}

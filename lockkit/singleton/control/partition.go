@@ -1,0 +1,153 @@
+package control
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// PartitionStatus summarizes a partition of an open tick.
+type PartitionStatus string
+
+// The statuses of a partition.
+const (
+	PartitionDone    PartitionStatus = "done"
+	PartitionRunning PartitionStatus = "running"
+	PartitionFailed  PartitionStatus = "failed"  // its last run failed, or its holder is not renewing
+	PartitionWaiting PartitionStatus = "waiting" // for its first or next invocation
+)
+
+// Partition is one partition of an open tick.
+type Partition struct {
+	Index       int             `json:"index"`
+	Status      PartitionStatus `json:"status"`
+	Attempts    int             `json:"attempts,omitempty"`    // invocations since its last progress
+	NextAttempt time.Time       `json:"next_attempt,omitzero"` // the earliest time for another
+	// State describes the partition's lock. Pass it to SetCursor, ClearCursor or Release.
+	State State `json:"state"`
+}
+
+// PartitionSummary returns a text such as "14 of 16 done, 1 running, 1 failed", or "" if no tick
+// is open.
+func (s State) PartitionSummary() string {
+	if len(s.Partitions) == 0 {
+		return ""
+	}
+	counts := map[PartitionStatus]int{}
+	for _, p := range s.Partitions {
+		counts[p.Status]++
+	}
+	parts := []string{fmt.Sprintf("%d of %d done", counts[PartitionDone], len(s.Partitions))}
+	for _, status := range []PartitionStatus{PartitionRunning, PartitionFailed, PartitionWaiting} {
+		if n := counts[status]; n > 0 {
+			parts = append(parts, fmt.Sprintf("%d %s", n, status))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// readPartitions adds the partitions of an open tick to the state that was decoded from item.
+func (c *Controls) readPartitions(ctx context.Context, s *State, item lockkit.Item) error {
+	progress, _ := wire.ReadProgress(item, time.Now()) // s.Faults already lists invalid attributes
+	s.Partitions = make([]Partition, s.cursor.Open.Count)
+	invocations := make([]int, len(s.Partitions))
+	err := wire.EachPartition(len(s.Partitions), func(i int) error {
+		name := job.PartitionLock(s.Job, i)
+		item, err := c.read(ctx, name)
+		if err != nil {
+			return err
+		}
+		state, err := c.decode(name, item)
+		state.partition = true
+		p, retry := Partition{Index: i, Status: partitionStatus(state, s.CursorTick), State: state}, progress.Retry(item)
+		if p.Status != PartitionDone {
+			p.Attempts, p.NextAttempt = retry.Attempts, retry.Next
+		}
+		s.Partitions[i], invocations[i] = p, retry.Total
+		return err
+	})
+	if err != nil {
+		return c.fail(s.Job, "read", err)
+	}
+	if s.Chain != nil {
+		for i, p := range s.Partitions {
+			s.Chain.Invocations += invocations[i]
+			if saved := p.State.cursor.Saved; saved.After(s.Chain.Checkpointed) {
+				s.Chain.Checkpointed = saved
+			}
+		}
+	}
+	return nil
+}
+
+func partitionStatus(s State, tick time.Time) PartitionStatus {
+	switch {
+	case !s.Tick.Before(tick):
+		return PartitionDone
+	case wire.Renewing(lockkit.Reading{Owner: s.Owner, Sent: s.Renewed, Lease: s.Lease}, time.Now()):
+		return PartitionRunning
+	case s.Held(), s.Prev != nil && s.Prev.Tick.Equal(tick) && s.Prev.Outcome != "continued" && s.Prev.Outcome != "stopped":
+		return PartitionFailed
+	default:
+		return PartitionWaiting
+	}
+}
+
+// skipOpenTick stores the gap, completes each partition, and then applies the closing edit. If it
+// is interrupted, the gap is already recorded, and later runs close the tick without any handler.
+func (c *Controls) skipOpenTick(ctx context.Context, seen State, gap wire.Gap, closing edit) error {
+	if len(seen.Partitions) != seen.cursor.Open.Count {
+		return c.invalid(seen, closing.op, "the state has no partitions: get it from Look")
+	}
+	for _, p := range seen.Partitions {
+		if p.Status != PartitionDone && p.State.Held() {
+			return &ChangedError{Op: closing.op, Want: "a free lock", Now: p.State}
+		}
+		closing.minToken = max(closing.minToken, p.State.Token+1)
+	}
+	open := seen.cursor
+	open.Open.Skip, gap.To = true, open.Tick
+	err := c.apply(ctx, seen, edit{
+		op: closing.op, set: lockkit.Item{lockkit.AttrCursor: open.Value(), lockkit.AttrGap: gap.Value()},
+		applied: func(s State) bool { return s.cursor.Open.Skip },
+	})
+	if err != nil {
+		return err
+	}
+	seen.Token++
+	err = wire.EachPartition(len(seen.Partitions), func(p int) error {
+		if seen.Partitions[p].Status == PartitionDone {
+			return nil
+		}
+		return c.apply(ctx, seen.Partitions[p].State, edit{
+			op: closing.op, set: lockkit.Item{lockkit.AttrTick: attribute.Number(open.Tick.UnixMilli())}, remove: []string{lockkit.AttrCursor},
+			applied: func(s State) bool { return s.Tick.Equal(open.Tick) },
+		})
+	})
+	if err == nil {
+		err = c.apply(ctx, seen, closing)
+	}
+	if err != nil {
+		return fmt.Errorf("tick %s is marked as skipped but may still be open; repeat the skip to close it: %w", format(open.Tick), err)
+	}
+	return nil
+}
+
+// clearOpenCursor removes the final handler's cursor and an inherited cursor. The tick stays open.
+func (c *Controls) clearOpenCursor(ctx context.Context, seen State, op string) error {
+	open := seen.cursor
+	if open.Data == "" && open.Open.Inherited == "" {
+		return c.invalid(seen, op, "tick %s is open: clear the cursor of a partition, or skip the tick", format(open.Tick))
+	}
+	open.Data, open.Open.Inherited = "", ""
+	return c.apply(ctx, seen, edit{
+		op: op, set: lockkit.Item{lockkit.AttrCursor: open.Value()},
+		applied: func(s State) bool { return s.Cursor == "" && s.cursor.Open.Inherited == "" },
+	})
+}

@@ -1,0 +1,183 @@
+package wire
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"strconv"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// KeyStopped is present in the chain attribute while the chain is stopped.
+const KeyStopped = "stop"
+
+// Chain is the value of the chain attribute: the allowance of a job with FinishWithin.
+// Deliveries, the observer and operators change it with [Store.Change], without the lock.
+type Chain struct {
+	Within    time.Duration // the job's FinishWithin
+	StoppedBy string        // the operator who stopped the chain, or ""
+
+	// The other fields apply only while After is the last completed tick.
+	After      time.Time
+	First      time.Time // first attempt since After was completed or an operator renewed the chain
+	Began      time.Time // first attempt of the current tick
+	Deliveries int       // invocations that the observer did not send
+}
+
+// Value encodes the chain.
+func (c Chain) Value() types.AttributeValue {
+	m := lockkit.Item{
+		"within": attribute.Number(c.Within.Milliseconds()), "n": attribute.Number(int64(c.Deliveries)),
+		"after": timeValue(c.After), "first": timeValue(c.First), "began": timeValue(c.Began),
+	}
+	if c.StoppedBy != "" {
+		m[KeyStopped] = attribute.String(c.StoppedBy)
+	}
+	return &types.AttributeValueMemberM{Value: m}
+}
+
+// ReadChain decodes the chain. Malformed fields are zero, which only restarts the allowance.
+func ReadChain(item lockkit.Item) Chain {
+	m := mapOf(item[lockkit.AttrChain])
+	c := Chain{
+		Within: time.Duration(count(m["within"])) * time.Millisecond, Deliveries: count(m["n"]),
+		After: readTime(m["after"]), First: readTime(m["first"]), Began: readTime(m["began"]),
+	}
+	if by, ok := m[KeyStopped]; ok {
+		c.StoppedBy = cmp.Or(text(by), "unknown")
+	}
+	return c
+}
+
+// Retry is the value of the retry attribute: the observer's invocations for one lock.
+type Retry struct {
+	After   time.Time // the job's last completed tick at the latest attempt
+	Total   int       // attempts since After was completed
+	Pending time.Time // the job's newest tick at the latest attempt
+
+	Position string    // a digest of the progress at the latest attempt
+	Attempts int       // attempts at Position
+	Next     time.Time // the earliest time for another attempt at Position
+}
+
+// Value encodes the retry state.
+func (r Retry) Value() types.AttributeValue {
+	return &types.AttributeValueMemberM{Value: lockkit.Item{
+		"after": timeValue(r.After), "total": attribute.Number(int64(r.Total)), "pending": timeValue(r.Pending),
+		"pos": attribute.String(r.Position), "n": attribute.Number(int64(r.Attempts)), "next": timeValue(r.Next),
+	}}
+}
+
+// Progress is the state of a job's item that decides whether a tick continues.
+type Progress struct {
+	Item          lockkit.Item
+	Done, Pending time.Time
+	Cursor        Cursor // zero unless its tick is unfinished
+	Chain         Chain
+	Pause         Pause // may have expired
+	Paused        bool
+}
+
+// ReadProgress decodes a job's item. On error it also returns the fields that are valid.
+func ReadProgress(item lockkit.Item, now time.Time) (Progress, error) {
+	p := Progress{Item: item, Chain: ReadChain(item)}
+	var errs [4]error
+	p.Done, errs[0] = DoneTick(item)
+	p.Pending, errs[1] = PendingTick(item)
+	p.Cursor, errs[2] = ReadCursor(item)
+	p.Pause, p.Paused, errs[3] = Paused(item[lockkit.AttrPaused], now)
+	if !p.Cursor.Tick.After(p.Done) || p.Cursor.Data == "" && !p.Cursor.IsOpen() {
+		p.Cursor = Cursor{}
+	}
+	if !p.Chain.After.Equal(p.Done) {
+		p.Chain = Chain{Within: p.Chain.Within, StoppedBy: p.Chain.StoppedBy, After: p.Done}
+	}
+	return p, errors.Join(errs[:]...)
+}
+
+// Unfinished returns the tick to continue, or zero. A cursor alone does not start a chain,
+// because `exec` also leaves cursors.
+func (p Progress) Unfinished() time.Time {
+	if !p.Pending.After(p.Done) && !p.Cursor.IsOpen() {
+		return time.Time{}
+	}
+	return cmp.Or(p.Cursor.Tick, p.Pending)
+}
+
+// Deadline returns when continuations stop, or zero before the first attempt.
+func (p Progress) Deadline() time.Time { return p.allowanceFrom(p.Chain.Began) }
+
+// OverdueAt returns when the unfinished tick is overdue. Each new tick replaces a tick without
+// a cursor and moves the deadline, which must not hide a job that always fails.
+func (p Progress) OverdueAt() time.Time {
+	switch {
+	case p.Chain.First.IsZero(): // the tick waits for its first attempt
+		prev, _ := ReadRecord(p.Item[lockkit.AttrPrev])
+		return p.allowanceFrom(cmp.Or(prev.Ended, p.Pending))
+	case p.Cursor.Tick.IsZero():
+		return p.allowanceFrom(p.Chain.First)
+	default:
+		return p.Deadline()
+	}
+}
+
+func (p Progress) allowanceFrom(start time.Time) time.Time {
+	if start.IsZero() {
+		return time.Time{}
+	}
+	if p.Pause.Until.After(start) { // the end of a timed pause acts like a resume
+		start = p.Pause.Until
+	}
+	return start.Add(p.Chain.Within)
+}
+
+// Record notes that tick is due, and starts the allowance if a tick is unfinished.
+func (p *Progress) Record(tick time.Time, within time.Duration, now time.Time) {
+	now = now.UTC().Truncate(time.Millisecond)
+	if tick.After(p.Pending) && tick.After(p.Done) {
+		p.Pending, p.Chain.StoppedBy = tick, ""
+		if p.Cursor.Tick.IsZero() {
+			p.Chain.Began = now
+		}
+	}
+	if !p.Unfinished().IsZero() {
+		p.Chain.Within = within.Truncate(time.Millisecond)
+		p.Chain.First, p.Chain.Began = cmp.Or(p.Chain.First, now), cmp.Or(p.Chain.Began, now)
+	}
+}
+
+// Renew restarts the allowance, ends a stop, and resets the retry delay of every lock.
+func (p *Progress) Renew(now time.Time) {
+	now = now.UTC().Truncate(time.Millisecond)
+	p.Chain.First, p.Chain.Began, p.Chain.StoppedBy = now, now, ""
+}
+
+// Retry returns the retry state of the job's own item or a partition's item. It resets the
+// attempts if that lock has made progress since the latest attempt.
+func (p Progress) Retry(item lockkit.Item) Retry {
+	c, _ := ReadCursor(item) // an invalid cursor makes no progress
+	digest := fnv.New64a()
+	_, _ = fmt.Fprintln(digest, p.Chain.First.UnixMilli(), p.Cursor.Tick.UnixMilli(), p.Cursor.Open.Count, p.Cursor.Open.Skip, c.Data)
+	r := Retry{After: p.Done, Position: strconv.FormatUint(digest.Sum64(), 36)}
+	m := mapOf(item[lockkit.AttrRetry])
+	if !readTime(m["after"]).Equal(p.Done) {
+		return r
+	}
+	r.Total, r.Pending = count(m["total"]), readTime(m["pending"])
+	if text(m["pos"]) == r.Position {
+		r.Attempts, r.Next = count(m["n"]), readTime(m["next"])
+	}
+	return r
+}
+
+// Renewing reports whether a lock has a holder with a recent heartbeat. It compares two wall
+// clocks, so it may decide when to invoke a job but never when to take over its lock.
+func Renewing(lock lockkit.Reading, now time.Time) bool {
+	return lock.Owner != "" && now.Sub(lock.Sent).Abs() < lock.Lease/2
+}

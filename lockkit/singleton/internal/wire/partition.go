@@ -1,0 +1,127 @@
+package wire
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// An open tick is stored as a cursor without the data key. Releases that do not know
+// partitions reject such a cursor, so they cannot repeat the tick. These are its other keys.
+const (
+	KeyPartitions = "parts" // N
+	keyFloor      = "floor" // N
+	keySkip       = "skip"  // BOOL; optional
+	keyInherited  = "from"  // S; optional
+	keyFinalData  = "final" // S, the final handler's cursor; optional
+	keyDone       = "done"  // M, with a key for each partition that the observer saw completed
+)
+
+// Open describes a tick that runs as partitions.
+type Open struct {
+	Count int
+	Floor int64 // the opening run's token
+	Skip  bool  // an operator is skipping the tick, so no handler runs
+	// Inherited is a cursor from before the job had partitions. The only partition starts there.
+	Inherited string
+	// Done saves the observer from reading every partition at every event. It may lag behind.
+	Done [job.MaxPartitions]bool
+}
+
+// IsOpen reports whether the cursor describes an open tick.
+func (c Cursor) IsOpen() bool { return c.Open.Count > 0 }
+
+func (c Cursor) encodeOpen(m lockkit.Item) {
+	delete(m, keyCursorData)
+	done := lockkit.Item{}
+	for p, is := range c.Open.Done {
+		if is {
+			done[strconv.Itoa(p)] = &types.AttributeValueMemberBOOL{Value: true}
+		}
+	}
+	m[KeyPartitions], m[keyFloor] = attribute.Number(int64(c.Open.Count)), attribute.Number(c.Open.Floor)
+	m[keyDone] = &types.AttributeValueMemberM{Value: done}
+	if c.Open.Skip {
+		m[keySkip] = &types.AttributeValueMemberBOOL{Value: true}
+	}
+	if c.Open.Inherited != "" {
+		m[keyInherited] = attribute.String(c.Open.Inherited)
+	}
+	if c.Data != "" {
+		m[keyFinalData] = attribute.String(c.Data)
+	}
+}
+
+func (c *Cursor) decodeOpen(m lockkit.Item) (err error) {
+	o := &c.Open
+	if o.Count = count(m[KeyPartitions]); o.Count < 1 || o.Count > job.MaxPartitions {
+		return invalidCursor(KeyPartitions, m[KeyPartitions], fmt.Sprint("1 to ", job.MaxPartitions))
+	}
+	if o.Floor, err = attribute.Integer(m[keyFloor]); err != nil || o.Floor < 0 {
+		return invalidCursor(keyFloor, m[keyFloor], "a fencing token")
+	}
+	if m[keyCursorSince] == nil {
+		return invalidCursor(keyCursorSince, nil, "Unix milliseconds")
+	}
+	for key, into := range map[string]*string{keyInherited: &o.Inherited, keyFinalData: &c.Data} {
+		var ok bool
+		if *into, ok = attribute.Text(m[key]); !ok && m[key] != nil {
+			return invalidCursor(key, m[key], "a string")
+		}
+	}
+	skip, ok := m[keySkip].(*types.AttributeValueMemberBOOL)
+	o.Skip = ok && skip.Value
+	for p := range o.Count {
+		o.Done[p] = mapOf(m[keyDone])[strconv.Itoa(p)] != nil
+	}
+	return nil
+}
+
+// Completed reports whether a partition's item shows that it has completed tick.
+func Completed(item lockkit.Item, tick time.Time) bool {
+	done, err := DoneTick(item)
+	return err == nil && !done.Before(tick)
+}
+
+// NoteDone adds a partition to [Open.Done], unless tick is no longer open.
+func (s Store) NoteDone(ctx context.Context, name string, tick time.Time, partition int) error {
+	key, err := s.Locks.Key(name)
+	if err != nil {
+		return err
+	}
+	_, err = Update{
+		Key: key, Requests: s.Requests,
+		Expression: "SET #cursor.#done.#p = :true", Condition: "#cursor.#tick = :tick AND attribute_exists(#cursor.#done)",
+		Names:  map[string]string{"#cursor": lockkit.AttrCursor, "#done": keyDone, "#p": strconv.Itoa(partition), "#tick": keyCursorTick},
+		Values: lockkit.Item{":true": &types.AttributeValueMemberBOOL{Value: true}, ":tick": timeValue(tick)},
+	}.Send(ctx, s.Locks)
+	return err
+}
+
+// EachPartition calls do for partitions 0 to n-1, several at a time. It waits for all calls and
+// returns the error of the lowest partition that failed.
+func EachPartition(n int, do func(partition int) error) error {
+	const workers = 16
+	errs := make([]error, n)
+	var wg sync.WaitGroup
+	for first := range min(n, workers) {
+		wg.Go(func() {
+			for p := first; p < n; p += workers {
+				if err := do(p); err != nil {
+					errs[p] = fmt.Errorf("partition %d: %w", p, err)
+				}
+			}
+		})
+	}
+	wg.Wait()
+	return cmp.Or(errs...)
+}

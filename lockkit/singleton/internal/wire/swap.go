@@ -1,0 +1,101 @@
+package wire
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"reflect"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// ErrConflict means that another client changed the item after it was read.
+var ErrConflict = errors.New("the lock item was changed concurrently")
+
+// Store reads and writes lock items by name, without holding their locks.
+type Store struct {
+	Locks    *lockkit.LockTable
+	Requests *atomic.Int64   // optional counter of attempts
+	OnDate   func(time.Time) // optional; receives DynamoDB's time from each read
+}
+
+// Get reads a lock's item consistently. It returns an error if the item is not a lock.
+func (s Store) Get(ctx context.Context, name string) (lockkit.Item, error) {
+	key, err := s.Locks.Key(name)
+	if err != nil {
+		return nil, err
+	}
+	item, err := s.read(ctx, key)
+	if err == nil {
+		_, err = s.Locks.Read(name, item)
+	}
+	return item, err
+}
+
+// Swap sets attributes if they and the last completed tick still have their values in seen.
+// Otherwise it returns [ErrConflict]. It creates the item if necessary.
+func (s Store) Swap(ctx context.Context, name string, seen, set lockkit.Item) error {
+	key, err := s.Locks.Key(name)
+	if err != nil {
+		return err
+	}
+	u := Update{
+		Key: key, Requests: s.Requests,
+		Expression: "SET #type = :lock, #fence = if_not_exists(#fence, :base)",
+		Names:      map[string]string{"#type": lockkit.AttrType, "#fence": lockkit.AttrFence},
+		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":base": timeValue(time.Now())},
+	}
+	unchanged := func(attr string) string {
+		u.Names["#"+attr] = attr
+		if seen[attr] == nil {
+			return "attribute_not_exists(#" + attr + ")"
+		}
+		u.Values[":old"+attr] = seen[attr]
+		return "#" + attr + " = :old" + attr
+	}
+	u.Condition = unchanged(lockkit.AttrTick)
+	for _, attr := range slices.Sorted(maps.Keys(set)) {
+		u.Condition += " AND " + unchanged(attr)
+		u.Expression += ", #" + attr + " = :" + attr
+		u.Values[":"+attr] = set[attr]
+	}
+	answer, err := u.Send(ctx, s.Locks)
+	if err != nil || !answer.Refused {
+		return err
+	}
+	for attr, v := range set { // an attempt without a response may have been applied
+		if !answer.Unanswered || !reflect.DeepEqual(answer.Item[attr], v) {
+			return ErrConflict
+		}
+	}
+	return nil
+}
+
+// Change reads a job's progress, calls change, and stores the chain and the pending tick if
+// they differ. After a conflict it starts again. invalid is the error of [ReadProgress].
+func (s Store) Change(ctx context.Context, name string, change func(p *Progress, invalid error) error) (Progress, error) {
+	const tries = 10
+	for range tries {
+		item, err := s.Get(ctx, name)
+		if err != nil {
+			return Progress{}, err
+		}
+		before, invalid := ReadProgress(item, time.Now())
+		p := before
+		if err := change(&p, invalid); err != nil || p.Chain == before.Chain && p.Pending.Equal(before.Pending) {
+			return p, err
+		}
+		set := lockkit.Item{lockkit.AttrChain: p.Chain.Value()}
+		if !p.Pending.IsZero() {
+			set[lockkit.AttrPending] = timeValue(p.Pending)
+		}
+		if err := s.Swap(ctx, name, item, set); !errors.Is(err, ErrConflict) {
+			return p, err
+		}
+	}
+	return Progress{}, ErrConflict
+}

@@ -1,0 +1,208 @@
+package singleton
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// A tick of a job with Partitions consists of three kinds of ordinary runs:
+//
+//	opening    holds the job's lock, and stores the interval and the partition count
+//	partition  holds the partition's lock, and calls the handler
+//	closing    holds the job's lock, calls the final handler, and completes the tick
+//
+// Each kind gets higher tokens than the kind before it, because keys move between partitions
+// when the count changes.
+
+// ErrTickOpen rejects a run without partitions while the partitions of a tick are unfinished.
+var ErrTickOpen = errors.New("a partitioned tick is open")
+
+// WithFinal sets a handler that runs after all partitions of a tick are done. It can combine
+// their results and [Run.Commit] exactly once, or use checkpoints like any handler. The job must
+// set Partitions.
+//
+// It also follows a forced rerun or a run without a tick, in the same invocation. Those runs
+// have one partition, and do not store the final handler's cursor.
+func WithFinal(final Work) Option {
+	return func(r *runner) { r.final = final }
+}
+
+// Owns reports whether key belongs to this run's partition. The partition of a key is the first
+// four bytes of its SHA-256 hash, as a big-endian number, modulo Partitions. This never changes.
+// A run without partitions and the final handler own every key.
+//
+// Do not combine Owns with a Scan's Segment. They divide keys differently, so rows would be lost.
+func (r *Run) Owns(key string) bool {
+	if r.Partitions <= 1 || r.Final {
+		return true
+	}
+	sum := sha256.Sum256([]byte(key))
+	return int64(binary.BigEndian.Uint32(sum[:]))%int64(r.Partitions) == int64(r.Partition)
+}
+
+func tickOpenError(open wire.Cursor, spec job.Spec) error {
+	fix := "wait until it is completed"
+	if spec.Partitions == 0 {
+		fix = "let a deployment with Partitions finish it"
+	}
+	return fmt.Errorf("%w: %s, or skip it with `solotick progress --skip` (tick %s, %d partitions)", ErrTickOpen, fix, open.Tick.Format(time.RFC3339Nano), open.Open.Count)
+}
+
+// lockName returns the lock that the run takes.
+func (inv *invocation) lockName() string {
+	if inv.ext.role.partition {
+		return job.PartitionLock(inv.spec.Name, inv.tick.Partition)
+	}
+	return inv.spec.Name
+}
+
+// joinOpenTick makes the invocation a partition or the closing run if c is an open tick.
+func (inv *invocation) joinOpenTick(ctx context.Context, c wire.Cursor) error {
+	if inv.tick.Partitioned {
+		if !c.Tick.Equal(inv.tick.Time) || inv.tick.Partition >= c.Open.Count {
+			return errNothingToDo
+		}
+		inv.ext.role = role{chained: true, partition: true, open: c, floor: c.Open.Floor}
+		return nil
+	}
+	if !c.IsOpen() || inv.spec.Partitions == 0 {
+		return nil
+	}
+	// These reads stay valid under the job's lock. A completed partition cannot be acquired again
+	// until the next tick opens, and requireClosable detects that.
+	tokens := make([]int64, c.Open.Count)
+	err := wire.EachPartition(c.Open.Count, func(p int) error {
+		item, err := inv.store().Get(ctx, job.PartitionLock(inv.spec.Name, p))
+		if err == nil && !wire.Completed(item, c.Tick) {
+			return errNothingToDo
+		}
+		tokens[p], _ = attribute.Integer(item[lockkit.AttrFence])
+		return err
+	})
+	if err == nil {
+		inv.ext.role = role{chained: true, open: c, floor: slices.Max(tokens)}
+	}
+	return err
+}
+
+// requireClosable makes the acquire fail on an open tick that joinOpenTick has not verified.
+func (e *runExtension) requireClosable(add *lockkit.Addition) {
+	addCondition(add, "attribute_not_exists(#cursor.#parts) OR #cursor.#open = :open")
+	add.Names["#cursor"], add.Names["#parts"], add.Names["#open"] = lockkit.AttrCursor, wire.KeyPartitions, wire.KeyTick
+	add.Values[":open"] = attribute.Number(e.role.open.Tick.UnixMilli())
+}
+
+// checkClosable evaluates the condition of requireClosable against item.
+func (e *runExtension) checkClosable(item lockkit.Item) error {
+	c, err := wire.ReadCursor(item)
+	if c.IsOpen() && !c.Tick.Equal(e.role.open.Tick) {
+		return errNothingToDo
+	}
+	return err
+}
+
+// recheckStop finds a stop that arrived between joinChain and a partition's acquire. The operator
+// saw no holder to stop. If the read fails, the stop takes effect after this run.
+func (inv *invocation) recheckStop(ctx context.Context) {
+	ctx, cancel := inv.budget.workContext(ctx)
+	defer cancel()
+	item, err := inv.store().Get(ctx, inv.spec.Name)
+	if by := wire.ReadChain(item).StoppedBy; err == nil && by != "" {
+		inv.ext.mu.Lock()
+		defer inv.ext.mu.Unlock()
+		inv.ext.stop = &Stop{By: by}
+	}
+}
+
+// planRole adapts the interval of an ordinary run to the run's role. Callers hold mu.
+func (e *runExtension) planRole(c interval, hasFinal bool) (interval, error) {
+	stored, _ := wire.ReadCursor(e.found) // planInterval reports an invalid cursor
+	switch {
+	case e.role.partition:
+		return partitionInterval(e.role.open, stored), nil
+	case !e.role.chained || e.spec.Partitions == 0:
+		if stored.IsOpen() {
+			return interval{}, tickOpenError(stored, e.spec)
+		}
+	case c.cursor.IsOpen():
+		c.final, c.open = true, c.cursor.Open
+		if c.open.Skip {
+			c.gap, c.first = nil, false // keep the operator's gap
+		}
+	case c.cursor.Data == "":
+		c.opens, c.open = true, wire.Open{Count: e.spec.Partitions}
+	case hasFinal:
+		// A cursor from before the job had partitions cannot be split. As the only partition it
+		// still gets its final step.
+		c.opens, c.open = true, wire.Open{Count: 1, Inherited: c.cursor.Data}
+	}
+	return c, nil
+}
+
+// partitionInterval returns the interval of the open tick, with the partition's own cursor.
+func partitionInterval(open, own wire.Cursor) interval {
+	c := interval{tick: open.Tick, since: open.Since, ownsCursor: true, open: open.Open}
+	c.cursor.Data = open.Open.Inherited
+	if own.Tick.Equal(open.Tick) {
+		c.cursor.Data = own.Data
+	}
+	return c
+}
+
+// openTick makes the release of an opening run store the open tick.
+func (e *runExtension) openTick(add *lockkit.Addition, token int64) {
+	c := e.interval.cursorAt("")
+	c.Open.Floor = token
+	set(add, lockkit.AttrCursor, c.Value())
+}
+
+// handlerFor returns the handler to call for an interval, or nil.
+func (inv *invocation) handlerFor(c interval) Work {
+	switch {
+	case c.opens, c.open.Skip:
+		return nil
+	case c.final:
+		return inv.final
+	default:
+		return inv.work
+	}
+}
+
+// runFinalInline calls the final handler after a successful rerun or run without a tick.
+func (inv *invocation) runFinalInline(ctx, working context.Context, r workResult) workResult {
+	if inv.final == nil || inv.ext.role.chained || r.outcome != Completed || r.panicked || !r.run.transactions.close() {
+		return r
+	}
+	e := inv.ext
+	e.mu.Lock()
+	e.transactions = e.transactions.next()
+	e.interval.final, e.interval.cursor = true, wire.Cursor{}
+	e.mu.Unlock()
+	final, worked := workResult{run: inv.newRun(r.run.lease, e.interval)}, inv.res.WorkedMS
+	final.run.counts.of = r.run.counts.copy()
+	if working.Err() == nil && leaseErr(r.run.lease) == nil {
+		final = inv.callWork(ctx, working, final.run)
+		inv.res.WorkedMS += worked
+	}
+	inv.resolveTransaction(ctx, final.run)
+	final.outcome, final.err = inv.workOutcome(working, final)
+	return final
+}
+
+// setPartitionOutcome keeps a partition's result from reporting that the whole tick is completed.
+func (r *Result) setPartitionOutcome() {
+	r.PartitionDone, r.Marked, r.Committed, r.DoneTick = r.Marked, false, false, time.Time{}
+	if r.Outcome == Completed {
+		r.Outcome = Continued
+	}
+}

@@ -1,0 +1,148 @@
+// Package reconcile invokes a job with [job.Spec.FinishWithin] until its tick is finished. The
+// observer function uses it, and so do the local emulator and the test kit.
+//
+// The lock item records the unfinished work. An event only prompts a [Reconciler] to read that
+// item, so repeated, late and forged events are harmless. A periodic [Reconciler.Check]
+// recovers from lost events, errors and crashes.
+//
+// Each attempt is stored with a conditional write before the invocation. Concurrent reconcilers
+// therefore send one invocation, and a function that crashes during init is still counted. The
+// delay doubles with each attempt that makes no progress.
+//
+// A reconciler needs dynamodb:GetItem and dynamodb:UpdateItem on the locks of the job and its
+// partitions.
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// Job holds the deployed settings that a Reconciler needs. A job without FinishWithin is ignored.
+type Job struct {
+	Name                        string
+	FinishWithin, Lease, MaxAge time.Duration
+}
+
+// JobOf returns the Job for a spec.
+func JobOf(spec job.Spec) Job {
+	return Job{Name: spec.Name, FinishWithin: spec.FinishWithin, Lease: spec.Lease, MaxAge: spec.MaxAge}
+}
+
+// Invoker delivers continuations.
+type Invoker interface {
+	// Invoke starts an invocation without waiting for it. It must be safe for concurrent use.
+	Invoke(ctx context.Context, job string, tick events.Tick) error
+}
+
+// InvokerFunc adapts a function to an [Invoker].
+type InvokerFunc func(ctx context.Context, job string, tick events.Tick) error
+
+// Invoke calls f.
+func (f InvokerFunc) Invoke(ctx context.Context, job string, tick events.Tick) error {
+	return f(ctx, job, tick)
+}
+
+// Reconciler continues the jobs of one lock table. It is safe for concurrent use.
+type Reconciler struct {
+	store   wire.Store
+	invoker Invoker
+	period  time.Duration
+}
+
+// New returns a Reconciler. period is the time between calls of [Reconciler.Check], and scales
+// the retry delay. A period that is not positive counts as ten minutes.
+func New(locks *lockkit.LockTable, invoker Invoker, period time.Duration) *Reconciler {
+	return &Reconciler{store: wire.Store{Locks: locks}, invoker: invoker, period: cmp.Or(max(period, 0), 10*time.Minute)}
+}
+
+// Wakes reports whether an event signals progress, a new tick or an operator's action. Failures
+// and skips wait for the periodic check, so that they cannot form a loop.
+func Wakes(d events.Detail) bool {
+	switch d := d.(type) {
+	case events.RunEnded:
+		return d.Outcome == "continued" || d.Outcome == "completed" || d.Outcome == "queued"
+	case events.ControlChanged:
+		return true
+	default:
+		return false
+	}
+}
+
+// OnEvent continues j after one of its events. It sends no request unless [Wakes] is true. A
+// partition's event wakes only that partition or the closing run.
+func (r *Reconciler) OnEvent(ctx context.Context, j Job, d events.Detail) error {
+	if !Wakes(d) {
+		return nil
+	}
+	ended, _ := d.(events.RunEnded)
+	return r.reconcile(ctx, j, time.Time{}, ended.Partition)
+}
+
+// Check continues any unfinished work of j whose retry delay has passed.
+//
+// missed is the newest tick that the schedule should have delivered, or zero. If it left no trace
+// on the item, Check runs it, unless it is older than FinishWithin or MaxAge.
+func (r *Reconciler) Check(ctx context.Context, j Job, missed time.Time) error {
+	if age := time.Since(missed); age < 0 || age > j.FinishWithin || j.MaxAge > 0 && age > j.MaxAge {
+		missed = time.Time{}
+	}
+	return r.reconcile(ctx, j, missed.UTC().Truncate(time.Millisecond), nil)
+}
+
+func (r *Reconciler) reconcile(ctx context.Context, j Job, missed time.Time, partition *int) error {
+	if j.FinishWithin <= 0 {
+		return nil
+	}
+	p, err := r.load(ctx, j, missed)
+	if err == nil && p.Cursor.IsOpen() {
+		p, err = r.continuePartitions(ctx, j, p, partition)
+	}
+	if err == nil && !awaitsPartitions(p) {
+		err = r.attempt(ctx, j, p, j.Name, p.Item, events.Tick{})
+	}
+	if err != nil {
+		return fmt.Errorf("reconcile: job %q: %w", j.Name, err)
+	}
+	return nil
+}
+
+// load reads a job's progress. It records a missed tick and the start of the allowance.
+func (r *Reconciler) load(ctx context.Context, j Job, missed time.Time) (wire.Progress, error) {
+	return r.store.Change(ctx, j.Name, func(p *wire.Progress, invalid error) error {
+		if !p.Paused {
+			p.Record(missed, j.FinishWithin, time.Now())
+		}
+		return invalid
+	})
+}
+
+// attempt invokes the job for one lock if that is due. tick selects the partition.
+func (r *Reconciler) attempt(ctx context.Context, j Job, p wire.Progress, name string, item lockkit.Item, tick events.Tick) error {
+	lock, err := r.store.Locks.Read(name, item)
+	if err != nil {
+		return err
+	}
+	// An invocation may need a lease to take over, and the first retries should not skip a check.
+	firstDelay := max(r.period/20, min(cmp.Or(j.Lease, job.DefaultLease), r.period))
+	retry, invoke := decide(p, target{item: item, lock: lock, partition: tick.Partitioned}, firstDelay, time.Now())
+	if !invoke {
+		return nil
+	}
+	switch err := r.store.Swap(ctx, name, item, lockkit.Item{lockkit.AttrRetry: retry.Value()}); {
+	case errors.Is(err, wire.ErrConflict):
+		return nil // another reconciler made this attempt, or the tick is completed
+	case err != nil:
+		return fmt.Errorf("record the attempt: %w", err)
+	}
+	tick.Time, tick.Source = p.Unfinished(), events.KindContinuation
+	return r.invoker.Invoke(ctx, j.Name, tick)
+}
