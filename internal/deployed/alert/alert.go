@@ -36,8 +36,10 @@ type Record struct {
 	Job    overdue.Job `json:"job"`
 	State  State       `json:"state,omitempty"`
 	Reason string      `json:"reason,omitempty"`
-	// LastRun is the end of the job's last run when State was set, in Unix milliseconds.
-	LastRun int64 `json:"last_run,omitempty"`
+	// LastRun and LastTick are the end of the last run and the last completed tick when State was
+	// set, in Unix milliseconds.
+	LastRun  int64 `json:"last_run,omitempty"`
+	LastTick int64 `json:"last_tick,omitempty"`
 }
 
 // Name returns the job's name for messages and commands.
@@ -53,8 +55,10 @@ type Observation struct {
 // a completed run is a recovery: a pause or a schedule change is not.
 func (r Record) Next(o Observation, now time.Time) Record {
 	last := cmp.Or(o.Lock.Prev, &control.Record{})
-	next := Record{Job: r.Job, LastRun: max(last.Ended.UnixMilli(), 0)}
-	completed := last.Outcome == string(singleton.Completed) && next.LastRun != r.LastRun
+	next := Record{Job: r.Job, LastRun: max(last.Ended.UnixMilli(), 0), LastTick: max(o.Lock.Tick.UnixMilli(), 0)}
+	// A long job may have started its next tick, so its last outcome alone is not enough.
+	progressed := last.Outcome == string(singleton.Continued) && next.LastTick > r.LastTick
+	completed := progressed || last.Outcome == string(singleton.Completed) && next.LastRun != r.LastRun
 	switch reason := failure(o.Lock, now); {
 	case o.Lock.Rests && o.Lock.Paused != nil:
 		return r
@@ -63,7 +67,7 @@ func (r Record) Next(o Observation, now time.Time) Record {
 	case !o.Missed.IsZero() && (r.State != Failing || completed):
 		next.State, next.Reason = Overdue, fmt.Sprintf("the tick of %s did not complete in time", moment(o.Missed))
 	case completed:
-		next.Reason = "a run completed at " + moment(last.Ended)
+		next.Reason = "a run succeeded at " + moment(last.Ended)
 	default:
 		return r
 	}
@@ -75,6 +79,11 @@ func (r Record) Next(o Observation, now time.Time) Record {
 
 // failure describes why the latest run of a lock failed, or returns "".
 func failure(s control.State, now time.Time) string {
+	for _, p := range s.Partitions {
+		if reason := failure(p.State, now); reason != "" && p.Status == control.PartitionFailed {
+			return fmt.Sprintf("partition %d: %s", p.Index, reason)
+		}
+	}
 	switch last := s.Prev; {
 	case s.Rests && s.Paused == nil:
 		return "its pause record is invalid"

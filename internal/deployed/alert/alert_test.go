@@ -28,6 +28,9 @@ func TestNext(t *testing.T) {
 		"timed out":            {Overdue, ended("out_of_time"), Failing},
 		"stopped":              {Healthy, ended("stopped"), Healthy},
 		"released after crash": {Failing, ended("released"), Failing},
+		"failed partition":     {Healthy, control.State{Partitions: []control.Partition{{Status: control.PartitionFailed, State: ended("failed")}}}, Failing},
+		"same long tick":       {Overdue, ended("continued"), Overdue},
+		"next long tick":       {Overdue, control.State{Tick: now, Prev: ended("continued").Prev}, Healthy},
 		"completed":            {Overdue, ended("completed"), Healthy},
 	} {
 		if got := (Record{State: c.before}).Next(Observation{Lock: c.lock}, now); got.State != c.want {
