@@ -21,6 +21,14 @@ const (
 	// Spec names the variable that holds [job.Spec] fields; see [DecodeSpec]. The fields
 	// override a Go job's compiled settings. A wrapped function gets all its settings this way.
 	Spec = "SOLOTICK_SPEC"
+	// Continuations names the variable that is "true" if an observer invokes a wrapped function
+	// again. The wrapper rejects FinishWithin without it, because a tick would stall silently.
+	Continuations = "SOLOTICK_CONTINUATIONS"
+	// Final names the variable that is "true" if a wrapped function handles the final step of a
+	// partitioned tick.
+	Final = "SOLOTICK_FINAL"
+	// Manifest names the observer's variable with the Parameter Store path of the manifest.
+	Manifest = "SOLOTICK_MANIFEST"
 )
 
 // Version is the format version of [Program]. Fields are added, never changed.

@@ -5,9 +5,10 @@
 // The child finds the URL in SOLOTICK_RUN. The server listens on loopback and uses a random
 // path to keep other local users out.
 //
-//	GET  /run         return the tick, since, cursor, token and lease condition check
+//	GET  /run         return the tick, since, cursor, partition, token and lease condition check
 //	POST /commit      apply writes and complete the tick, atomically
 //	POST /checkpoint  apply writes and save the cursor, atomically
+//	POST /yield       leave the rest of the tick to the next run
 //	POST /count       add counts to the run's result
 //	POST /            proxy a DynamoDB request
 //

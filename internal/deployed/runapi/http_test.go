@@ -273,3 +273,19 @@ func TestReadIsRetriedAfterNetworkError(t *testing.T) {
 		}
 	}
 }
+
+// A cursor in a yield would be lost, so the request must fail and leave the run open.
+func TestYieldRejectsCursor(t *testing.T) {
+	w := newFixture(t)
+	res, err := w.run(noon, func(*singleton.Run) error {
+		for path, body := range map[string]string{"/yield": `{"Cursor": "7"}`, "/yield/7": ""} {
+			if status, text := w.ask(http.MethodPost, path, body); status != http.StatusBadRequest {
+				t.Errorf("%s: %d %s", path, status, text)
+			}
+		}
+		return nil
+	})
+	if err != nil || res.Outcome != singleton.Completed {
+		t.Error(res.Outcome, err)
+	}
+}

@@ -22,6 +22,9 @@ type runInfo struct {
 	CursorTick *time.Time `json:"cursor_tick"`
 	Attempt    int        `json:"attempt"` // 0: unknown
 	Token      int64      `json:"token"`
+	Partition  int        `json:"partition"`
+	Partitions int        `json:"partitions"`
+	Final      bool       `json:"final"`
 	// Held is the lease condition check, for use in the client's own TransactItems.
 	Held transactItem `json:"held"`
 }
@@ -36,6 +39,7 @@ func newRunInfo(run *singleton.Run) *runInfo {
 	f := &runInfo{
 		Tick: known(run.Tick), Since: known(run.Since), CursorTick: known(run.CursorTick),
 		Attempt: run.Attempt, Token: run.Token(), Held: held(run),
+		Partition: run.Partition, Partitions: run.Partitions, Final: run.Final,
 	}
 	if run.Cursor != "" {
 		f.Cursor = &run.Cursor
@@ -63,6 +67,8 @@ func (s *activeRun) serve(what, cursor string, body []byte) (any, error) {
 	switch what {
 	case "run":
 		return newRunInfo(s.run), nil
+	case "yield":
+		return struct{}{}, s.yield(cursor, body)
 	case "count":
 		return struct{}{}, s.count(body)
 	default:
@@ -98,6 +104,20 @@ func (s *activeRun) transact(what, cursor string, body []byte) error {
 }
 
 var errCursor = invalid("Cursor is valid only in a request to /checkpoint")
+
+// yield leaves the rest of the tick to the next run. It has no effect after a commit.
+func (s *activeRun) yield(cursor string, body []byte) error {
+	if cursor != "" {
+		return errCursor
+	}
+	if len(body) > 0 {
+		if err := decode(body, &struct{}{}); err != nil {
+			return err
+		}
+	}
+	_ = s.run.Yield() // the run records the yield, so the handler can return normally
+	return nil
+}
 
 // count adds to the run's counts.
 func (s *activeRun) count(body []byte) error {

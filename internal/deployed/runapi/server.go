@@ -185,9 +185,9 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request, at string, body [
 	switch at {
 	case "":
 		return s.dynamoDB(w, r, operation, body)
-	case "run", "commit", "checkpoint", "count":
+	case "run", "commit", "checkpoint", "yield", "count":
 	default:
-		return reject("UnknownOperationException", fmt.Sprintf("unknown path %q: expected run, commit, checkpoint, count, or the base URL for DynamoDB", at))
+		return reject("UnknownOperationException", fmt.Sprintf("unknown path %q: expected run, commit, checkpoint, yield, count, or the base URL for DynamoDB", at))
 	}
 	want := http.MethodPost
 	if at == "run" {

@@ -34,6 +34,9 @@ const (
 	initAllowance = 2 * time.Second
 )
 
+// ErrNoContinuations rejects settings that need an observer that can invoke the function.
+var ErrNoContinuations = errors.New("finishWithin and partitions require the CDK construct, whose observer invokes the function again: remove them, or deploy the function with cdk.NewSingletonJob")
+
 // Config is the wrapper's configuration. The zero value is an adopted function with no variables.
 type Config struct {
 	// Settings is the content of SOLOTICK_SPEC, without defaults.
@@ -80,6 +83,9 @@ func (c Config) validateSettings() error {
 	s := c.Settings
 	if s.Policy == job.Queue {
 		return errors.New(`the policy "queue" is not supported, because a queued tick has no event: choose "wait"`)
+	}
+	if c.Adopted() && (s.FinishWithin != 0 || s.Partitions != 0) {
+		return ErrNoContinuations
 	}
 	if c.Adopted() {
 		s.Name, s.Timeout = "function", 0 // each invocation supplies both

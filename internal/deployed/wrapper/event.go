@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/solotick/solotick/events"
 )
 
 // field is a member of a JSON object.
@@ -67,7 +69,7 @@ func withTick(event []byte, tick time.Time) []byte {
 // event without tick fields unchanged, so that Decode can report what is wrong with it.
 func tickFields(event []byte) []byte {
 	fields, ok := splitObject(event)
-	names := []string{"tick", "execution_id", "attempt"}
+	names := []string{"tick", "execution_id", "attempt", events.ContinuationField}
 	if !slices.ContainsFunc(fields, func(f field) bool { return f.name == "execution_id" }) {
 		names = append(names, "force", "since") // in a scheduled event, these are the function's
 	}

@@ -94,7 +94,11 @@ func (i *invocation) run(do func(context.Context) (singleton.Result, error)) (re
 
 // runNamed runs the job that SOLOTICK_SPEC names.
 func (i *invocation) runNamed(ctx context.Context) (singleton.Result, error) {
-	return singleton.Handler(i.app.Locks, i.config.Settings, i.work, i.app.Options()...)(ctx, tickFields(i.event.Event))
+	options := i.app.Options()
+	if i.final {
+		options = append(options, singleton.WithFinal(i.work))
+	}
+	return singleton.Handler(i.app.Locks, i.config.Settings, i.work, options...)(ctx, tickFields(i.event.Event))
 }
 
 // work calls the handler under the lock. If ctx is canceled first, work kills the runtime.

@@ -19,6 +19,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/deployed/wiring"
+	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit"
 )
 
@@ -76,6 +77,7 @@ type wrapper struct {
 	command []string // the runtime's command line
 	environ []string // the runtime's environment
 	config  trigger.Config
+	final   bool // the handler also gets the final step of a partitioned tick
 	client  *dynamodb.Client
 	margin  float64 // safety margin of app.Locks
 	app     *wiring.App
@@ -117,6 +119,7 @@ func (w *wrapper) open() error {
 		err = useDefaultResources()
 	}
 	w.config, w.client = config, wiring.Client()
+	w.final = config.Settings.Partitions > 0 && os.Getenv(describe.Final) == "true"
 	if err := errors.Join(err, w.useLease(config.Settings.WithDefaults().Lease)); err != nil {
 		return err
 	}
@@ -198,6 +201,12 @@ func configure(getenv func(string) string) (config trigger.Config, run runapi.Co
 	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
 	if config, err = trigger.Load(getenv); err != nil {
 		faults = append(faults, err)
+	}
+	if err == nil && config.Settings.FinishWithin > 0 && getenv(describe.Continuations) != "true" {
+		fault("invalid %s: %w", describe.Spec, trigger.ErrNoContinuations)
+	}
+	if final := getenv(describe.Final); final != "" && final != "true" && final != "false" {
+		fault("invalid %s %q: must be true or false", describe.Final, final)
 	}
 	if fence := getenv(runapi.FenceVariable); run.SetFence(fence) != nil {
 		fault("%s is %q (%w): expected %s", runapi.FenceVariable, fence, run.SetFence(fence), runapi.FenceWant)

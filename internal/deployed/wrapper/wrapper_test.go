@@ -41,6 +41,8 @@ func TestMain(m *testing.M) {
 		lambda.Start(handle)
 	case os.Args[1] == "paging runtime":
 		lambda.Start(pagingHandler())
+	case os.Args[1] == "long runtime":
+		lambda.Start(longHandler)
 	case os.Args[1] == "broken runtime":
 		os.Exit(reportInit())
 	case os.Args[1] == "sleeps":

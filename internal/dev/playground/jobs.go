@@ -150,6 +150,9 @@ func wrap(f *lambda.Function, own project.Function) {
 	r := own.Runtime
 	f.Args, f.Root, f.Handler = append([]string{project.WrapperCommand}, r.Command...), r.Folder, r.Handler
 	f.Env[describe.Spec] = describe.WriteSpec(schedule.WithInterval(own.Spec))
+	if own.Spec.FinishWithin > 0 {
+		f.Env[describe.Continuations] = "true"
+	}
 	f.Env["PATH"] = filepath.Dir(r.Command[0]) + ":/usr/local/bin:/usr/bin:/bin:/opt/bin" // Lambda also puts the runtime first
 	for variable, dirs := range r.Paths {
 		f.Env[variable] = strings.TrimPrefix(f.Env[variable]+":"+strings.Join(dirs, ":"), ":")
