@@ -1,6 +1,7 @@
 // Command observer is the Lambda function that records job history. It stores every event from
 // the bus and tolerates duplicates and reordering. Every ten minutes it also checks for missed
-// ticks (see package overdue). It needs no lock.
+// ticks (see package overdue). It invokes jobs with FinishWithin again until their ticks are
+// completed. It needs no lock.
 //
 // A stack passes the job list in the schedule's input. The installation's observer discovers its
 // jobs instead. The observer reads the same environment variables as jobs (see package solotick),
@@ -40,6 +41,7 @@ func main() {
 	}
 	o := &observer{history: store, controls: control.New(app.Locks), logger: app.Logger}
 	o.alerts = newAlerts(os.Getenv, app, client)
+	o.continuations = newContinuations(app)
 	lambda.Start(o.handle)
 }
 
@@ -48,6 +50,8 @@ type observer struct {
 	controls *control.Controls
 	logger   *slog.Logger
 	alerts   *alerts // nil without shared monitoring
+
+	continuations *continuations // nil unless a job has FinishWithin
 }
 
 // handle stores an event, or checks the jobs in an input such as
@@ -67,7 +71,12 @@ func (o *observer) handle(ctx context.Context, input json.RawMessage) error {
 	if err != nil {
 		return fmt.Errorf("observer: %w", err)
 	}
-	return o.record(ctx, e)
+	return o.onEvent(ctx, e)
+}
+
+// onEvent continues the event's job and records the event, even if one of the two fails.
+func (o *observer) onEvent(ctx context.Context, e events.Envelope) error {
+	return errors.Join(o.continuations.onEvent(ctx, e.Detail), o.record(ctx, e))
 }
 
 // record stores an event from the bus and reacts to it.

@@ -55,7 +55,8 @@ func (o *observer) checkJobs(ctx context.Context, input json.RawMessage, now tim
 	return nil
 }
 
-// checkJob reads a job's lock and logs whether the job is paused or overdue.
+// checkJob reads a job's lock, logs whether the job is paused or overdue, and resumes an
+// unfinished tick.
 func (o *observer) checkJob(ctx context.Context, j overdue.Job, now time.Time) (seen alert.Observation, _ error) {
 	state, err := o.controls.Look(ctx, j.Name)
 	if _, broken := errors.AsType[*lockkit.NotALockError](err); err != nil && !broken { // a corrupt lock item blocks runs, so the job is still checked
@@ -79,14 +80,14 @@ func (o *observer) checkJob(ctx context.Context, j overdue.Job, now time.Time) (
 		}
 		noted = current
 	}
-	if j.Disabled {
-		return seen, nil
+	if j.Disabled { // a manual tick may still be unfinished
+		return seen, o.continuations.check(ctx, j, time.Time{})
 	}
 	if p := state.Paused; p != nil && state.Rests {
 		o.logger.LogAttrs(ctx, slog.LevelInfo, "job paused", slog.String("job", j.Name), slog.String("by", p.By), slog.Time("paused_at", p.At))
 		return seen, nil
 	}
-	w.Since, w.Done = noted.Since, state.Tick
+	w.Since, w.Done, w.Deadline = noted.Since, state.Tick, state.OverdueAt()
 	if j.Tickless && state.Prev != nil {
 		w.Done = state.Prev.Started
 	}
@@ -96,10 +97,12 @@ func (o *observer) checkJob(ctx context.Context, j overdue.Job, now time.Time) (
 		}
 	}
 	if w.Overdue(now) {
-		seen.Missed = w.Awaited()
+		if seen.Missed = w.Awaited(); state.Chain != nil {
+			seen.Missed = state.Chain.Tick
+		}
 		o.logger.LogAttrs(ctx, slog.LevelError, "job overdue", slog.String("job", j.Name), slog.Time("due", seen.Missed), slog.Time("last_completed", state.Tick))
 	}
-	return seen, nil
+	return seen, o.continuations.check(ctx, j, w.Missed(now))
 }
 
 // watched updates a job's monitoring state after a poll. Monitoring restarts when the schedule

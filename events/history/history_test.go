@@ -267,3 +267,18 @@ func TestAllReadsPagesOnDemand(t *testing.T) {
 		t.Errorf("%d entries by %d requests, %v", len(all), len(db.Requests())-1, err)
 	}
 }
+
+func TestDeliveredLooksPastContinuations(t *testing.T) {
+	_, s := store(t)
+	source := events.KindSchedule
+	for i := range 150 {
+		run := ended("id", fmt.Sprintf("%03d", i), noon, "continued").Detail.(events.RunEnded)
+		run.TickSource, source = source, events.KindContinuation
+		if _, err := s.Put(t.Context(), events.Envelope{ID: "id", Detail: run}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, err := s.Delivered(t.Context(), "j", noon.Add(-time.Hour)); err != nil || !got.Equal(noon) {
+		t.Errorf("got %s, %v; want %s", got, err, noon)
+	}
+}

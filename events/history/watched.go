@@ -119,21 +119,33 @@ func (s *Store) Delivered(ctx context.Context, job string, after time.Time) (new
 		if err != nil {
 			return time.Time{}, err
 		}
-		for _, e := range entries {
-			var source events.Kind
-			switch d := e.Detail.(type) {
-			case events.RunStarted:
-				source = d.TickSource
-			case events.RunEnded:
-				source = d.TickSource
-			}
-			if tick := e.Detail.About().Tick; (source == events.KindSchedule || source == events.KindRule) && tick.After(newest) {
-				newest = tick
-			}
-		}
-		if !newest.IsZero() || len(entries) < limit {
+		if newest = newestTick(entries, events.KindSchedule); !newest.IsZero() || len(entries) < limit {
 			break
+		}
+		// A tick can have thousands of continuations. Its scheduled delivery precedes them.
+		if tick := newestTick(entries, events.KindContinuation); !tick.IsZero() {
+			first, err := s.List(ctx, job, Query{From: tick, Limit: 10, OldestFirst: true})
+			if newest = newestTick(first, events.KindSchedule); err != nil || !newest.IsZero() {
+				return newest, err
+			}
 		}
 	}
 	return newest, nil
+}
+
+// newestTick returns the newest tick among the runs with the given source.
+func newestTick(entries []Entry, want events.Kind) (newest time.Time) {
+	for _, e := range entries {
+		var source events.Kind
+		switch d := e.Detail.(type) {
+		case events.RunStarted:
+			source = d.TickSource
+		case events.RunEnded:
+			source = d.TickSource
+		}
+		if tick := e.Detail.About().Tick; source == want && tick.After(newest) {
+			newest = tick
+		}
+	}
+	return newest
 }

@@ -53,6 +53,9 @@ type Job struct {
 	Event any `json:"event,omitempty"`
 	// Disabled reports whether the schedule is deployed in the disabled state.
 	Disabled bool `json:"disabled,omitempty"`
+	// Observer is the name of the function that invokes the job again. It is empty unless the
+	// job has FinishWithin.
+	Observer string `json:"observer,omitempty"`
 }
 
 // Input merges the fields of j.Event into the JSON event tick.

@@ -1,0 +1,138 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+var longJob = job.Spec{Name: "long", Schedule: "cron(0 2 * * ? *)", FinishWithin: 24 * time.Hour}
+
+// longStack fakes Parameter Store and Lambda for a stack with longJob.
+type longStack struct {
+	*world
+	job     manifest.Job
+	reads   int
+	readErr error
+	invoked []*lambda.InvokeInput
+}
+
+func inLongStack(t *testing.T, test func(*longStack)) {
+	t.Helper()
+	inWorld(t, func(w *world) {
+		s := &longStack{world: w, job: manifest.Job{Spec: longJob, Function: "f-long", Observer: "f-observer", Event: map[string]any{"report": "daily"}}}
+		w.o.continuations = &continuations{locks: w.locks, functions: s, parameters: s, logger: w.o.logger, observer: "f-observer"}
+		test(s)
+	})
+}
+
+func (s *longStack) GetParametersByPath(context.Context, *ssm.GetParametersByPathInput, ...func(*ssm.Options)) (*ssm.GetParametersByPathOutput, error) {
+	s.reads++
+	text, err := json.Marshal(manifest.Manifest{Table: manifest.Table{Name: "locks"}, Jobs: []manifest.Job{s.job}})
+	return &ssm.GetParametersByPathOutput{Parameters: []ssmtypes.Parameter{{Value: new(string(text))}}}, errors.Join(err, s.readErr)
+}
+
+func (s *longStack) Invoke(_ context.Context, in *lambda.InvokeInput, _ ...func(*lambda.Options)) (*lambda.InvokeOutput, error) {
+	s.invoked = append(s.invoked, in)
+	return &lambda.InvokeOutput{}, nil
+}
+
+// yield runs one page of a tick and returns the run's event.
+func (s *longStack) yield(tick time.Time) events.Envelope {
+	s.Helper()
+	res, err := singleton.Do(s.Context(), s.locks, longJob, events.Tick{Time: tick, Source: events.KindSchedule}, func(ctx context.Context, run *singleton.Run) error {
+		return errors.Join(run.Checkpoint(ctx, run.Cursor+"x"), run.Yield())
+	})
+	if err != nil {
+		s.Fatal(err)
+	}
+	header := events.Header{Version: events.SchemaVersion, Job: longJob.Name, Tick: tick, RunID: "run", At: time.Now()}
+	return events.Envelope{ID: "id", Detail: events.RunEnded{Header: header, Began: tick, Outcome: string(res.Outcome)}}
+}
+
+// wantInvoked passes an event to the observer and checks the total number of invocations.
+func (s *longStack) wantInvoked(e events.Envelope, want int) {
+	s.Helper()
+	if err := s.o.onEvent(s.Context(), e); err != nil || len(s.invoked) != want {
+		s.Fatalf("%d invocations, error %v; want %d", len(s.invoked), err, want)
+	}
+}
+
+func TestProgressInvokesJobOnceWithItsInput(t *testing.T) {
+	inLongStack(t, func(s *longStack) {
+		e := s.yield(time.Now())
+		s.wantInvoked(e, 1)
+		s.wantInvoked(e, 1)
+		in, payload := s.invoked[0], map[string]any{}
+		if err := json.Unmarshal(in.Payload, &payload); err != nil || payload["report"] != "daily" || payload[events.ContinuationField] == nil {
+			t.Errorf("payload %s, %v", in.Payload, err)
+		}
+		if *in.FunctionName != "f-long" || in.InvocationType != types.InvocationTypeEvent || s.reads != 1 {
+			t.Errorf("invoked %s as %s after %d manifest reads", *in.FunctionName, in.InvocationType, s.reads)
+		}
+	})
+}
+
+func TestContinuationsFollowManifest(t *testing.T) {
+	inLongStack(t, func(s *longStack) {
+		tick := time.Now()
+		s.job.Observer = "another observer"
+		s.wantInvoked(s.yield(tick), 0)
+		s.job.Observer = "f-observer"
+		time.Sleep(manifestLifetime)
+		s.wantInvoked(s.yield(tick), 1)
+		s.readErr = errors.New("throttled")
+		time.Sleep(manifestLifetime)
+		s.wantInvoked(s.yield(tick), 2)
+	})
+}
+
+func TestHistoryAndContinuationsFailSeparately(t *testing.T) {
+	inLongStack(t, func(s *longStack) {
+		e := s.yield(time.Now())
+		s.readErr = errors.New("throttled")
+		err := s.o.onEvent(s.Context(), e)
+		if entries, _ := s.o.history.List(s.Context(), longJob.Name, history.Query{}); !errors.Is(err, s.readErr) || len(entries) != 1 {
+			t.Errorf("without the manifest: %d entries, error %v", len(entries), err)
+		}
+		s.readErr, e.ID = nil, "" // the history rejects an event without an ID
+		if err := s.o.onEvent(s.Context(), e); err == nil || len(s.invoked) != 1 {
+			t.Errorf("without the history: %d invocations, error %v", len(s.invoked), err)
+		}
+	})
+}
+
+// A function that crashes during init leaves no trace on the lock.
+func TestPollRetriesMissedTickUntilOverdue(t *testing.T) {
+	inLongStack(t, func(s *longStack) {
+		due := time.Now().Add(2 * time.Hour)
+		_, reported := s.until(due.Add(48*time.Hour), longJob)
+		if late := reported.Sub(due) - longJob.FinishWithin; late < 0 || late > 3*overdue.Every || len(s.invoked) < 5 || len(s.invoked) > 14 {
+			t.Errorf("overdue %s after FinishWithin, with %d invocations", late, len(s.invoked))
+		}
+	})
+}
+
+func TestPollContinuesJobWithDisabledSchedule(t *testing.T) {
+	inLongStack(t, func(s *longStack) {
+		s.yield(time.Now())
+		time.Sleep(overdue.Every)
+		if s.look(longJob, true); len(s.invoked) != 1 {
+			t.Errorf("%d invocations, want 1", len(s.invoked))
+		}
+	})
+}
