@@ -60,6 +60,13 @@ func NewCheckRole(scope constructs.Construct, id string, props *CheckRoleProps) 
 		if j.Logs != nil {
 			of.Logs = arn("logs", "log-group:"+*j.Logs.LogGroupName())
 		}
+		if c := j.continuations; c != nil {
+			if c.observer == nil {
+				return nil, fmt.Errorf("cdk: NewCheckRole: job %q has FinishWithin: call NewObserver first", j.Spec.Name)
+			}
+			of.Observer, of.ObserverRole = arn("lambda", "function:"+*c.observer.Lambda.FunctionName()), *c.observer.Lambda.Role().RoleArn()
+			of.Partitioned = j.Spec.Partitions > 0
+		}
 		parts.Jobs = append(parts.Jobs, of)
 	}
 	by := props.AssumedBy

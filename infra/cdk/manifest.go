@@ -44,6 +44,9 @@ func NewManifest(scope constructs.Construct, id string, props *ManifestProps) (e
 		if j == nil {
 			return fmt.Errorf("cdk: NewManifest: job %d is nil: check the error of NewSingletonJob first", i)
 		}
+		if err := j.listInManifest(scope); err != nil {
+			return fmt.Errorf("cdk: NewManifest: %w", err)
+		}
 		m.Jobs = append(m.Jobs, j.manifest())
 	}
 	// Resource names are tokens here. CloudFormation resolves them.
@@ -82,6 +85,9 @@ func (j *SingletonJob) manifest() manifest.Job {
 		if len(j.wrapper.Event) > 0 {
 			m.Event = j.wrapper.Event
 		}
+	}
+	if c := j.continuations; c != nil {
+		m.Observer = *c.observer.Lambda.FunctionName()
 	}
 	if j.Logs != nil {
 		m.Logs = *j.Logs.LogGroupName()

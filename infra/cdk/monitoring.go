@@ -97,7 +97,9 @@ func (m *Monitoring) dashboard(jobs []*SingletonJob) awscloudwatch.Dashboard {
 	for _, j := range jobs {
 		var graphs []awscloudwatch.IMetric
 		for _, o := range outcomes() {
-			graphs = append(graphs, j.Outcome(o, hour))
+			if o != "continued" || j.Spec.FinishWithin > 0 { // a free dashboard has at most 50 metrics
+				graphs = append(graphs, j.Outcome(o, hour))
+			}
 		}
 		row := []awscloudwatch.IWidget{}
 		if j.Logs != nil {
@@ -116,7 +118,7 @@ func (m *Monitoring) dashboard(jobs []*SingletonJob) awscloudwatch.Dashboard {
 // keeps the lists equal.
 func outcomes() []string {
 	return []string{
-		"completed", "skipped", "queued", "duplicate", "superseded", "paused", "expired", "stopped",
+		"completed", "continued", "skipped", "queued", "duplicate", "superseded", "paused", "expired", "stopped",
 		"failed", "lost", "out_of_time", "blocked",
 	}
 }

@@ -33,7 +33,7 @@ type ObserverProps struct {
 }
 
 // Observer is the function that records job history and checks for missed ticks every ten
-// minutes. Pass it to [NewMonitoring].
+// minutes. It also invokes jobs with FinishWithin again. Pass it to [NewMonitoring].
 type Observer struct {
 	*Function
 	jobs []*SingletonJob
@@ -52,18 +52,25 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 	if p.Locks.SortKey == "" {
 		return nil, fmt.Errorf("cdk: NewObserver %q: the lock table has no sort key: the history requires one", id)
 	}
+	continued, err := p.continuedJobs()
+	if err != nil {
+		return nil, fmt.Errorf("cdk: NewObserver %q: %w", id, err)
+	}
+	timeout := 30 * time.Second
+	if len(continued) > 0 {
+		timeout = 5 * time.Minute // one check may restart every partition of every job
+	}
 	if p.Code == "" {
 		if p.Architecture == nil { // the jobs' architecture was chosen deliberately
 			p.Architecture = p.Jobs[0].Function.Architecture()
 		}
-		var err error
 		if p.Code, err = buildProgram(observerProgram, p.Architecture); err != nil {
 			return nil, fmt.Errorf("cdk: NewObserver %q: %w", id, err)
 		}
 	}
 	f, err := NewFunction(scope, id, &FunctionProps{
 		Description: "keeps the history of solotick's jobs, and looks for missed ticks",
-		Code:        p.Code, Timeout: 30 * time.Second, Retries: 2, Environment: p.Locks.Environment(), Hosting: p.Hosting,
+		Code:        p.Code, Timeout: timeout, Retries: 2, Environment: p.Locks.Environment(), Hosting: p.Hosting,
 	})
 	if err != nil {
 		return nil, err
@@ -74,6 +81,7 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 		names, jobs = append(names, j.Spec.Name), append(jobs, j.overdue)
 	}
 	p.Locks.GrantHistory(f.Lambda, names...)
+	continueJobs(f, p.Locks, continued)
 	if p.Bus != nil {
 		if _, err := f.Consume("History", p.Bus); err != nil {
 			return nil, err

@@ -29,7 +29,8 @@ import (
 // required.
 type SingletonJobProps struct {
 	// Spec holds the job's settings and must have a Schedule. Timeout defaults to the timeout of
-	// Function, or to job.DefaultTimeout.
+	// Function, or to job.DefaultTimeout. A job with FinishWithin also needs Bus, [NewObserver]
+	// and [NewManifest].
 	Spec  job.Spec
 	Locks *LockTable
 
@@ -73,6 +74,7 @@ type SingletonJob struct {
 	overdue             overdue.Job       // input for the observer
 	window              time.Duration     // the schedule's flexible window
 	wrapper             *Wrapper          // nil for a Go function
+	continuations       *continuations    // nil without FinishWithin
 }
 
 // NewSingletonJob deploys a job. If props are invalid, the error lists every problem. The job
@@ -130,6 +132,9 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 	if p.Bus != nil {
 		grantPublish(j.Function, p.Bus)
 	}
+	if p.Spec.FinishWithin > 0 {
+		j.addContinuations(&p)
+	}
 	due := Schedule{
 		Description: "ticks of the singleton job " + p.Spec.Name,
 		Expression:  p.Spec.Schedule, TimeZone: p.Spec.TimeZone, FlexibleWindow: p.FlexibleWindow,
@@ -185,7 +190,7 @@ const longestName = 200
 
 // check returns every problem that prevents deployment.
 func (p *SingletonJobProps) check(scope constructs.Construct) error {
-	problems := []error{p.Spec.Validate()}
+	problems := []error{p.Spec.Validate(), p.checkContinuations()}
 	if problems[0] == nil || p.Spec.Schedule == "" {
 		problems = append(problems, checkSchedule(p.Spec))
 	}
@@ -242,6 +247,9 @@ func (p *SingletonJobProps) checkDeployedSpec() error {
 	if err != nil {
 		return fmt.Errorf("invalid %s %s: %w", describe.Spec, text, err)
 	}
+	if spec.FinishWithin != p.Spec.FinishWithin || spec.Partitions != p.Spec.Partitions {
+		return fmt.Errorf("invalid %s %s: FinishWithin and Partitions determine permissions, so they must equal those in Spec (%s and %d)", describe.Spec, text, p.Spec.FinishWithin, p.Spec.Partitions)
+	}
 	if p.Wrapper != nil && spec.Policy == job.Queue {
 		return fmt.Errorf("invalid Policy %s: Wrapper runs only one tick per invocation; use %s or the default policy", spec.Policy, job.Wait)
 	}
@@ -266,13 +274,22 @@ func (p *SingletonJobProps) claimScopes(scope constructs.Construct) []constructs
 func (p *SingletonJobProps) claim(scope, parts constructs.Construct) {
 	for _, c := range p.claimScopes(scope) {
 		c.Node().AddMetadata(jsii.String(jobMetadata+p.Spec.Name), parts.Node().Path(), nil)
+		if p.Spec.Partitions > 0 {
+			c.Node().AddMetadata(jsii.String(partitionedMetadata+p.Spec.Name), parts.Node().Path(), nil)
+		}
 	}
 }
 
 func (p *SingletonJobProps) checkUnique(scope constructs.Construct) error {
 	for _, c := range p.claimScopes(scope) {
 		for _, m := range *c.Node().Metadata() {
-			if m.Type != nil && *m.Type == jobMetadata+p.Spec.Name {
+			if m.Type == nil {
+				continue
+			}
+			if err := p.checkPartitionNames(*m.Type); err != nil {
+				return err
+			}
+			if *m.Type == jobMetadata+p.Spec.Name {
 				return fmt.Errorf("duplicate job name: already used by %s", m.Data)
 			}
 		}

@@ -33,6 +33,12 @@ type Wrapper struct {
 	// Code is a directory with an executable named solotick, built from cmd/solotick-wrapper. If
 	// it is empty, the construct builds the executable with the local Go toolchain.
 	Code string
+	// Partitioned confirms that the handler reads its partition from SOLOTICK_RUN and processes
+	// only that part. It is required if the spec has Partitions.
+	Partitioned bool
+	// Final calls the handler once more after all partitions are done. The run API then reports
+	// "final": true.
+	Final bool
 }
 
 // Lambda's wrapper variable, and the wrapper's location in the layer.
@@ -47,6 +53,12 @@ func (w *Wrapper) environment(spec job.Spec) map[string]string {
 	env := map[string]string{execWrapper: wrapperPath, describe.Spec: describe.WriteSpec(schedule.WithInterval(spec))}
 	if w.FenceDynamoDB {
 		env["SOLOTICK_FENCE"] = "dynamodb"
+	}
+	if spec.FinishWithin > 0 {
+		env[describe.Continuations] = "true"
+	}
+	if w.Final {
+		env[describe.Final] = "true"
 	}
 	return env
 }

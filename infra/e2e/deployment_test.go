@@ -50,7 +50,11 @@ func emulator() (aws.Config, error) {
 
 // find looks the stack up by its parameters, as the operator's commands do.
 func find(ctx context.Context, cfg aws.Config) (*deployment, error) {
-	out, err := ssm.NewFromConfig(cfg).GetParametersByPath(ctx, &ssm.GetParametersByPathInput{Path: aws.String(manifest.Path(stackName))})
+	return findStack(ctx, cfg, stackName)
+}
+
+func findStack(ctx context.Context, cfg aws.Config, stack string) (*deployment, error) {
+	out, err := ssm.NewFromConfig(cfg).GetParametersByPath(ctx, &ssm.GetParametersByPathInput{Path: aws.String(manifest.Path(stack))})
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,6 @@
 """Authorizes Parameter Store paths and IAM policy simulations against their ARNs instead of "*".
 
-Also adds the IAM action GetFunctionEventInvokeConfig."""
+Also adds the IAM actions GetFunctionEventInvokeConfig and GetFunctionRecursionConfig."""
 
 from ministack.core import iam_actions
 
@@ -18,6 +18,8 @@ def resource_arn(service, method, path, headers, body, params, region, account):
 def action_of_lambda(method, path):
     if method == "GET" and path.endswith("/event-invoke-config"):
         return "GetFunctionEventInvokeConfig"
+    if method == "GET" and path.endswith("/recursion-config"):
+        return "GetFunctionRecursionConfig"
     return lambda_action(method, path)
 
 

@@ -1,14 +1,18 @@
-"""Makes CloudFormation apply schedule time zones, and TTL and recovery settings of global tables.
+"""Makes CloudFormation apply schedule time zones, RecursiveLoop, and TTL and recovery settings of global tables.
 
 A metric math alarm is accepted and treated as an alarm on its first metric."""
 
-from ministack.services import dynamodb, scheduler
+from ministack.services import dynamodb, lambda_svc, scheduler
 from ministack.services.cloudformation import provisioners
 
 
 def schedule_properties(name, properties):
     schedule = scheduler._schedules[f"{properties.get('GroupName', 'default')}/{name}"]
     schedule["ScheduleExpressionTimezone"] = properties.get("ScheduleExpressionTimezone", "UTC")
+
+
+def function_properties(name, properties):
+    lambda_svc._functions[name]["recursive_loop"] = properties.get("RecursiveLoop", "Terminate")
 
 
 def table_properties(name, properties):
@@ -54,5 +58,6 @@ def alarm_of_one_metric(name, properties):
 
 def correct():
     provisioners._cw_metric_alarm_record = alarm_of_one_metric
+    keep("AWS::Lambda::Function", function_properties)
     keep("AWS::Scheduler::Schedule", schedule_properties)
     keep("AWS::DynamoDB::GlobalTable", table_properties)

@@ -3,7 +3,10 @@
 // the constructs.
 package permission
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Temporary resources have fixed names, so that a run can clean up after an earlier one.
 const (
@@ -37,7 +40,13 @@ type Job struct {
 	Schedule, Deliverer string // Deliverer is the schedule's role
 	Logs                string // the log group, without a * at the end
 	Failed, Undelivered string
+
+	Observer, ObserverRole string // only for a job with FinishWithin
+	Partitioned            bool
 }
+
+// PartitionKeys returns the IAM pattern that matches the keys of a job's partition locks.
+func PartitionKeys(job string) string { return "LOCK#" + job + "#p??" }
 
 // Statement is an IAM policy statement.
 type Statement struct {
@@ -109,7 +118,7 @@ func For(p Parts) Policy {
 		},
 	}
 	policy := Policy{Version: "2012-10-17"}
-	for _, s := range all {
+	for _, s := range append(all, forContinuations(p)...) {
 		s.Effect = "Allow"
 		if len(s.Resource) > 0 && s.Resource[0] != "" {
 			policy.Statement = append(policy.Statement, s)
@@ -118,11 +127,43 @@ func For(p Parts) Policy {
 	return policy
 }
 
+// forContinuations returns the additional statements for jobs with FinishWithin.
+func forContinuations(p Parts) []Statement {
+	var functions, roles, partitions []string
+	for _, j := range p.Jobs {
+		if j.Observer == "" {
+			continue
+		}
+		functions = append(functions, j.Function)
+		if !slices.Contains(functions, j.Observer) {
+			functions, roles = append(functions, j.Observer), append(roles, j.ObserverRole)
+		}
+		if j.Partitioned {
+			partitions = append(partitions, PartitionKeys(j.Name))
+		}
+	}
+	all := []Statement{
+		{Why: "read the settings that continuations need", Action: []string{"lambda:GetFunctionConfiguration", "lambda:GetFunctionRecursionConfig"}, Resource: functions},
+		{Why: "simulate the observer's role", Action: []string{"iam:SimulatePrincipalPolicy"}, Resource: roles},
+	}
+	if len(partitions) > 0 {
+		all = append(all, Statement{
+			Why: "read the partitions of an open tick", Action: []string{"dynamodb:GetItem"}, Resource: []string{p.Table},
+			Condition: leadingBy("ForAllValues:StringLike", partitions),
+		})
+	}
+	return all
+}
+
 // leading limits a statement to items with the given partition keys.
 func leading(keys ...string) map[string]map[string][]string {
+	return leadingBy("ForAllValues:StringEquals", keys)
+}
+
+func leadingBy(operator string, keys []string) map[string]map[string][]string {
 	return map[string]map[string][]string{
-		"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": keys},
-		"Null":                      {"dynamodb:LeadingKeys": {"false"}},
+		operator: {"dynamodb:LeadingKeys": keys},
+		"Null":   {"dynamodb:LeadingKeys": {"false"}},
 	}
 }
 

@@ -64,7 +64,8 @@ type account struct {
 	evaluates bool                      // whether TestMetricFilter is supported
 	alarms    []metrictypes.MetricAlarm
 
-	crash string // name of a function that fails during init
+	crash        string // name of a function that fails during init
+	detectsLoops string // name of a function with RecursiveLoop set to Terminate
 
 	mu        sync.Mutex
 	logs      map[string][]logtypes.FilteredLogEvent // by group
@@ -115,7 +116,7 @@ func (a *account) add(s job.Spec) {
 	j := manifest.Job{Spec: s, Language: map[string]string{"report": "Python"}[n], Function: "f-" + n, Schedule: "s-" + n, Logs: "/logs/" + n, Failed: queues + "failed-" + n, Undelivered: queues + "undelivered-" + n}
 	a.manifest.Jobs = append(a.manifest.Jobs, j)
 	a.queues[j.Failed], a.queues[j.Undelivered] = true, true
-	env := map[string]string{"SOLOTICK_LOCK_TABLE": lockers}
+	env := map[string]string{"SOLOTICK_LOCK_TABLE": lockers, "SOLOTICK_EVENT_BUS": "bus"}
 	if j.Language != "" {
 		env["AWS_LAMBDA_EXEC_WRAPPER"], env[describe.Spec] = "/opt/solotick", describe.WriteSpec(s)
 	}

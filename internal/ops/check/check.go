@@ -30,6 +30,8 @@ type Check struct {
 	// Exactly one of Stack and Job is set. Stack runs once, and Job runs once per job.
 	Stack func(context.Context, *Stack) Finding
 	Job   func(context.Context, *Stack, *Job) Finding
+	// Applies selects the jobs to check. If it is nil, all jobs are checked.
+	Applies func(*Job) bool
 }
 
 // All returns the checks in report order.
@@ -45,6 +47,7 @@ func All() []Check {
 		{Name: "least-role", Promise: "the job's role has no excess access to locks", Job: checkLeastRole},
 		{Name: "schedule", Promise: "the schedule matches the job's settings", Job: checkSchedule},
 		{Name: "dead-letters", Promise: "failed and undelivered ticks go to dead-letter queues", Job: checkDeadLetters},
+		{Name: "continues", Promise: "the observer can invoke a job with FinishWithin again", Job: checkContinues, Applies: hasFinishWithin},
 		{Name: "function", Promise: "the function matches the stack, starts, and skips a completed tick", Job: checkFunction},
 		{Name: "fires", Promise: "the schedule's role can invoke the function", Job: checkFires},
 		{Name: "thaw", Promise: "the function works after Lambda freezes and thaws it", Job: checkThaw},

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"context"
+	"strconv"
 	"strings"
 	"time"
 
@@ -47,6 +48,9 @@ func (s *Stack) verifyConfiguration(ctx context.Context, j *Job) Finding {
 	d.compare("the timeout", j.Spec.Timeout.String(), (time.Duration(aws.ToInt32(f.Timeout)) * time.Second).String())
 	d.compare("SOLOTICK_LOCK_TABLE", s.Manifest.Table.Name, lastPart(env.Variables["SOLOTICK_LOCK_TABLE"]))
 	j.compareSpec(&d, env.Variables[describe.Spec])
+	if hasFinishWithin(j) && env.Variables["SOLOTICK_EVENT_BUS"] == "" {
+		d.add("SOLOTICK_EVENT_BUS, which FinishWithin needs", "none")
+	}
 	if j.Language != "" {
 		if strings.HasPrefix(string(f.Runtime), "provided") {
 			return d.or(notTried("runtime %s ignores AWS_LAMBDA_EXEC_WRAPPER: the function runs without the lock unless its bootstrap starts /opt/solotick", f.Runtime))
@@ -70,8 +74,10 @@ func (j *Job) compareSpec(d *differences, text string) {
 		d.add("a valid "+describe.Spec, err.Error())
 		return
 	}
-	if j.Language == "" { // overrides are deliberate, and safe if they keep the lock
+	if j.Language == "" { // overrides are deliberate, and safe if they keep the lock and the permissions
 		d.compare("the job name", j.Spec.Name, got.Name)
+		d.compare("FinishWithin", j.Spec.FinishWithin.String(), got.FinishWithin.String())
+		d.compare("Partitions", strconv.Itoa(j.Spec.Partitions), strconv.Itoa(got.Partitions))
 		return
 	}
 	got.ExpectedInterval = j.Spec.ExpectedInterval // derived, so it is not always in both

@@ -106,8 +106,7 @@ func leadingKeys(key string) map[string]string { return map[string]string{"dynam
 
 // checkLockRole verifies that the role has every permission that a run needs.
 func checkLockRole(ctx context.Context, s *Stack, j *Job) Finding {
-	own := "LOCK#" + j.Spec.Name
-	all := []access{{[]string{"dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem"}, s.tableARN(), leadingKeys(own), own}}
+	all := s.lockAccess(j, "dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem")
 	if bus := s.Manifest.Bus; bus != "" {
 		if !arn.IsARN(bus) {
 			bus = s.arn("events", "event-bus/"+bus)

@@ -38,6 +38,7 @@ type Services struct {
 	Lambda interface {
 		GetFunctionConfiguration(context.Context, *lambda.GetFunctionConfigurationInput, ...func(*lambda.Options)) (*lambda.GetFunctionConfigurationOutput, error)
 		GetFunctionEventInvokeConfig(context.Context, *lambda.GetFunctionEventInvokeConfigInput, ...func(*lambda.Options)) (*lambda.GetFunctionEventInvokeConfigOutput, error)
+		GetFunctionRecursionConfig(context.Context, *lambda.GetFunctionRecursionConfigInput, ...func(*lambda.Options)) (*lambda.GetFunctionRecursionConfigOutput, error)
 		Invoke(context.Context, *lambda.InvokeInput, ...func(*lambda.Options)) (*lambda.InvokeOutput, error)
 	}
 	Scheduler interface {
@@ -95,6 +96,7 @@ type Job struct {
 	schedule    *scheduler.GetScheduleOutput
 	target      schedulertypes.Target
 	scheduleErr error
+	observer    *Job // has only the function and role; nil without FinishWithin
 
 	// These results are computed once and shared between checks.
 	invoked   func() testRun // direct invocation with a completed tick
@@ -123,15 +125,24 @@ func ReadStack(ctx context.Context, name string, m manifest.Manifest, region str
 			s.table = out.Table
 		}
 	})
-	for _, job := range m.Jobs {
+	readFunction := func(job manifest.Job) *Job {
 		j := &Job{Job: job}
-		s.Jobs = append(s.Jobs, j)
 		reading.Go(func() {
 			function, err := services.Lambda.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &job.Function})
 			if j.functionErr = err; err == nil {
 				j.function, j.role = function, aws.ToString(function.Role)
 			}
 		})
+		return j
+	}
+	observers := map[string]*Job{}
+	for _, job := range m.Jobs {
+		if job.Observer != "" && observers[job.Observer] == nil {
+			observers[job.Observer] = readFunction(manifest.Job{Function: job.Observer})
+		}
+		j := readFunction(job)
+		j.observer = observers[job.Observer]
+		s.Jobs = append(s.Jobs, j)
 		if job.Schedule == "" {
 			j.scheduleErr = errNoSchedule
 			continue
@@ -210,6 +221,9 @@ func (s *Stack) Needs() permission.Policy {
 		if j.Logs != "" {
 			of.Logs = s.arn("logs", "log-group:"+j.Logs)
 		}
+		if o := j.observer; o != nil {
+			of.Observer, of.ObserverRole, of.Partitioned = s.arn("lambda", "function:"+o.Function), orAny(o.role), j.Spec.Partitions > 0
+		}
 		p.Jobs = append(p.Jobs, of)
 	}
 	return permission.For(p)
@@ -253,7 +267,9 @@ func (s *Stack) Run(ctx context.Context, checks []Check, report func(Finding)) (
 			continue
 		}
 		for _, j := range s.Jobs {
-			start(c, j.Name(), func() Finding { return c.Job(ctx, s, j) })
+			if c.Applies == nil || c.Applies(j) {
+				start(c, j.Name(), func() Finding { return c.Job(ctx, s, j) })
+			}
 		}
 	}
 	for _, found := range findings {

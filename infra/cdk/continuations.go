@@ -1,0 +1,168 @@
+package cdk
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-cdk-go/awscdk/v2"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
+	"github.com/aws/constructs-go/constructs/v10"
+	"github.com/aws/jsii-runtime-go"
+
+	"github.com/solotick/solotick/internal/check/permission"
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/schedule"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// continuations tracks the constructs that a job with FinishWithin depends on. The job
+// publishes to the bus, and the observer looks the job up in the manifest and invokes it.
+type continuations struct {
+	table, bus string // see identity
+	observer   *Function
+	inManifest bool
+}
+
+// identity returns a comparable form of a name that may be a token.
+func identity(scope constructs.Construct, name *string) string {
+	return fmt.Sprint(awscdk.Stack_Of(scope).Resolve(name))
+}
+
+// checkContinuations returns the problems with FinishWithin and Partitions that
+// [job.Spec.Validate] cannot see.
+func (p *SingletonJobProps) checkContinuations() error {
+	var problems []error
+	reject := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
+	s := p.Spec
+	if s.FinishWithin > 0 && p.Bus == nil {
+		reject("FinishWithin requires Bus: pass the same event bus to the job and to NewObserver")
+	}
+	if due, err := schedule.Parse(s.Schedule, s.TimeZone); err == nil && s.FinishWithin > 0 && s.CatchUp > 0 {
+		if least := s.FinishWithin + due.Longest(); s.CatchUp < least {
+			reject("invalid CatchUp %s: must cover FinishWithin plus the schedule's longest interval; use at least %s, or 0 for no limit", describe.FormatDuration(s.CatchUp), describe.FormatDuration(least))
+		}
+	}
+	if w := p.Wrapper; w != nil && s.Partitions > 0 && !w.Partitioned {
+		reject("Partitions is %d, but an unchanged handler would do all the work in every partition: read the partition from SOLOTICK_RUN, and set Wrapper.Partitioned to true", s.Partitions)
+	}
+	if w := p.Wrapper; w != nil && s.Partitions == 0 && w.Final {
+		reject("Wrapper.Final requires Partitions: set it to between 1 and %d", job.MaxPartitions)
+	}
+	return errors.Join(problems...)
+}
+
+// partitionedMetadata prefixes the metadata key that reserves a job's partition locks.
+const partitionedMetadata = "solotick:partitions:"
+
+// checkPartitionNames rejects a job whose lock is among the partition locks of the job that
+// the metadata key reserves, and the reverse.
+func (p *SingletonJobProps) checkPartitionNames(key string) error {
+	collision := func(name, partitioned string) error {
+		if suffix, ok := strings.CutPrefix(name, partitioned+"#p"); ok && len(suffix) == len("??") {
+			return fmt.Errorf("job name %q collides with the partition locks of job %q: use a name such as %q", name, partitioned, partitioned+"-p"+suffix)
+		}
+		return nil
+	}
+	if other, ok := strings.CutPrefix(key, partitionedMetadata); ok {
+		return collision(p.Spec.Name, other)
+	}
+	if other, ok := strings.CutPrefix(key, jobMetadata); ok && p.Spec.Partitions > 0 {
+		return collision(other, p.Spec.Name)
+	}
+	return nil
+}
+
+// addContinuations prepares a job with FinishWithin for its observer.
+func (j *SingletonJob) addContinuations(p *SingletonJobProps) {
+	c := &continuations{table: identity(j.Construct, p.Locks.Table.TableName()), bus: identity(j.Construct, p.Bus.EventBusName())}
+	j.continuations = c
+	allowRecursion(j.Function)
+	if j.Spec.Partitions > 0 {
+		p.Locks.grant(j.Function, "ForAllValues:StringLike", []string{permission.PartitionKeys(j.Spec.Name)}, "dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem")
+	}
+	j.Construct.Node().AddValidation(&validation{func() []string {
+		if !c.inManifest {
+			return []string{j.needsObserver().Error()}
+		}
+		return nil
+	}})
+}
+
+func (j *SingletonJob) needsObserver() error {
+	return fmt.Errorf("job %q has FinishWithin: pass it to NewObserver and then to NewManifest, both in the same stack", j.Spec.Name)
+}
+
+// allowRecursion turns off Lambda's loop detection, which could end a chain of continuations
+// after about 16 invocations. The retry delay and FinishWithin bound the chain instead.
+func allowRecursion(f awslambda.Function) {
+	if raw, ok := f.Node().DefaultChild().(awslambda.CfnFunction); ok {
+		raw.SetRecursiveLoop(jsii.String("Allow"))
+	}
+}
+
+// continuedJobs returns the jobs with FinishWithin, or an error if the observer could not
+// continue one of them.
+func (p *ObserverProps) continuedJobs() ([]*SingletonJob, error) {
+	jobs := slices.DeleteFunc(slices.Clone(p.Jobs), func(j *SingletonJob) bool { return j.continuations == nil })
+	for _, j := range jobs {
+		switch c := j.continuations; {
+		case p.Bus == nil || identity(j.Construct, p.Bus.EventBusName()) != c.bus:
+			return nil, fmt.Errorf("job %q has FinishWithin: set Bus to the job's event bus", j.Spec.Name)
+		case identity(j.Construct, p.Locks.Table.TableName()) != c.table:
+			return nil, fmt.Errorf("job %q has FinishWithin: set Locks to the job's lock table", j.Spec.Name)
+		case c.observer != nil:
+			return nil, fmt.Errorf("job %q has FinishWithin and already has an observer: remove it from Jobs", j.Spec.Name)
+		}
+	}
+	return jobs, nil
+}
+
+// continueJobs lets the observer invoke the jobs and record its attempts on their locks.
+func continueJobs(observer *Function, locks *LockTable, jobs []*SingletonJob) {
+	if len(jobs) == 0 {
+		return
+	}
+	var functions []*string
+	var keys, partitionKeys []string
+	for _, j := range jobs {
+		j.continuations.observer = observer
+		functions, keys = append(functions, j.Function.FunctionArn()), append(keys, "LOCK#"+j.Spec.Name)
+		if j.Spec.Partitions > 0 {
+			partitionKeys = append(partitionKeys, permission.PartitionKeys(j.Spec.Name))
+		}
+	}
+	f, stack := observer.Lambda, awscdk.Stack_Of(observer.Construct)
+	allowRecursion(f)
+	locks.grant(f, "ForAllValues:StringEquals", keys, "dynamodb:UpdateItem")
+	if len(partitionKeys) > 0 {
+		locks.grant(f, "ForAllValues:StringLike", partitionKeys, "dynamodb:UpdateItem", "dynamodb:GetItem")
+	}
+	f.AddToRolePolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{Actions: jsii.Strings("lambda:InvokeFunction"), Resources: &functions}))
+
+	// The jobs and their inputs would not fit in the 4 KB of environment variables.
+	path := manifest.Path(*stack.StackName())
+	f.AddEnvironment(jsii.String(describe.Manifest), &path, nil)
+	f.AddToRolePolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
+		Actions:   jsii.Strings("ssm:GetParametersByPath"),
+		Resources: jsii.Strings(permission.ARN(*stack.Partition(), "ssm", *stack.Region(), *stack.Account(), "parameter"+path)),
+	}))
+}
+
+// listInManifest records that the manifest of scope's stack has the job.
+func (j *SingletonJob) listInManifest(scope constructs.Construct) error {
+	c := j.continuations
+	if c == nil {
+		return nil
+	}
+	if c.observer == nil {
+		return j.needsObserver()
+	}
+	if *awscdk.Stack_Of(scope).Node().Path() == *awscdk.Stack_Of(c.observer.Construct).Node().Path() {
+		c.inManifest = true
+	}
+	return nil
+}

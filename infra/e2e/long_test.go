@@ -1,0 +1,185 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-cdk-go/awscdk/v2"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsdynamodb"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/jsii-runtime-go"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/infra/cdk"
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+const longStack = "long-jobs"
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// uploadLongStack synthesizes the jobs "chain" and "split", and returns the template's URL.
+func uploadLongStack(t *testing.T, code string, partitions int) *string {
+	t.Helper()
+	dir := t.TempDir()
+	app := awscdk.NewApp(&awscdk.AppProps{Outdir: &dir, BuiltinCloudFormationValidation: new(false)})
+	stack := awscdk.NewStack(app, new(longStack), nil)
+	locks, err := cdk.NewLockTable(stack, "Locks", nil)
+	noError(t, err)
+	bus := awsevents.NewEventBus(stack, new("Bus"), nil)
+	rows := awsdynamodb.NewTableV2(stack, new("Rows"), &awsdynamodb.TablePropsV2{
+		TableName: new("rows"), PartitionKey: &awsdynamodb.Attribute{Name: new("id"), Type: awsdynamodb.AttributeType_STRING},
+	})
+	var jobs []*cdk.SingletonJob
+	for _, spec := range []job.Spec{{Name: "chain"}, {Name: "split", Partitions: partitions}} {
+		spec.Schedule, spec.FinishWithin = "cron(0 0 1 1 ? *)", time.Hour
+		env := map[string]string{describe.Spec: describe.WriteSpec(spec)}
+		if spec.Partitions > 0 {
+			env["FINAL"] = "true"
+		}
+		j, err := cdk.NewSingletonJob(stack, spec.Name, &cdk.SingletonJobProps{Spec: spec, Locks: locks, Bus: bus, Code: code, Environment: env})
+		noError(t, err)
+		rows.GrantReadWriteData(j.Function)
+		jobs = append(jobs, j)
+	}
+	observer, err := filepath.Abs(root + "/dist/lambda/observer")
+	noError(t, err)
+	_, err = cdk.NewObserver(stack, "Observer", &cdk.ObserverProps{Code: observer, Locks: locks, Bus: bus, Jobs: jobs})
+	noError(t, err)
+	noError(t, cdk.NewManifest(stack, "Manifest", &cdk.ManifestProps{Locks: locks, Bus: bus, Jobs: jobs}))
+	app.Synth(nil)
+	cfg, err := emulator()
+	noError(t, err)
+	url, err := upload(t.Context(), cfg, dir, longStack)
+	noError(t, err)
+	return &url
+}
+
+// startTick delivers a new tick, whose first invocation must leave work for the observer.
+func (d *deployment) startTick(t *testing.T, name string) time.Time {
+	t.Helper()
+	tick := newTick()
+	if r, failure := d.invoke(t, d.job(t, name).Function, delivery(tick)); r.Outcome != singleton.Continued {
+		t.Fatalf("%+v %s: want continued", r, failure)
+	}
+	return tick
+}
+
+// wantRows checks that a tick wrote each row once, with the given partition count.
+func (d *deployment) wantRows(t *testing.T, tick time.Time, rows, partitions int) {
+	t.Helper()
+	out, err := d.db.Scan(t.Context(), &dynamodb.ScanInput{TableName: new("rows")})
+	noError(t, err)
+	found := 0
+	for _, item := range out.Items {
+		id := item["id"].(*types.AttributeValueMemberS).Value
+		if !strings.HasPrefix(id, fmt.Sprint(tick.Unix(), "/")) {
+			continue
+		}
+		found++
+		if n, parts := item["n"].(*types.AttributeValueMemberN).Value, item["parts"].(*types.AttributeValueMemberN).Value; n != "1" || parts != strconv.Itoa(partitions) {
+			t.Errorf("row %s was written %s times with %s partitions, want once with %d", id, n, parts, partitions)
+		}
+	}
+	if found != rows {
+		t.Errorf("the tick wrote %d rows, want %d", found, rows)
+	}
+}
+
+func TestLongJobs(t *testing.T) {
+	defer jsii.Close()
+	cfg, err := emulator()
+	noError(t, err)
+	// Build in the root module with the Makefile's flags, to share its build cache.
+	code := t.TempDir()
+	build := exec.CommandContext(t.Context(), "go", "-C", root, "build", "-trimpath", "-buildvcs=false", "-tags", "lambda.norpc", "-ldflags=-s -w",
+		"-o", code+"/bootstrap", "infra/e2e/testdata/rows/main.go")
+	build.Env = append(build.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	_, err = createStack(t.Context(), cfg, &cloudformation.CreateStackInput{StackName: new(longStack), TemplateURL: uploadLongStack(t, code, 3)})
+	noError(t, err)
+	d, err := findStack(t.Context(), cfg, longStack)
+	noError(t, err)
+
+	t.Run("one tick spans 20 invocations", func(t *testing.T) {
+		tick := d.startTick(t, "chain")
+		d.completed(t, "chain", tick)
+		store, err := history.New(d.db, history.Config{Table: d.manifest.Table.Name, PartitionKey: cdk.PartitionKey, SortKey: cdk.SortKey})
+		noError(t, err)
+		eventually(t, func() string {
+			if runs, err := store.List(t.Context(), "chain", history.Query{}); len(runs) != 20 {
+				return fmt.Sprintf("the history has %d runs, error %v", len(runs), err)
+			}
+			return ""
+		})
+		d.wantRows(t, tick, 60, 1)
+		letters, err := d.queues.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: new(d.job(t, "chain").Failed)})
+		if err != nil || len(letters.Messages) > 0 {
+			t.Errorf("dead letters: %+v, %v", letters, err)
+		}
+	})
+
+	t.Run("from 3 partitions to 5 and to 1", func(t *testing.T) {
+		deploy := func(partitions int) {
+			update(t, cfg, &cloudformation.UpdateStackInput{StackName: new(longStack), TemplateURL: uploadLongStack(t, code, partitions)})
+		}
+		finishes := func(tick time.Time, partitions int) {
+			d.completed(t, "split", tick)
+			d.wantRows(t, tick, 60+1, partitions) // the final step adds a row
+		}
+		// An outage holds the tick open during the deployment, with half of its rows done.
+		outage := lockkit.Item{"id": &types.AttributeValueMemberS{Value: "outage"}}
+		_, err := d.db.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: new("rows"), Item: outage})
+		noError(t, err)
+		tick := d.startTick(t, "split")
+		eventually(t, func() string {
+			state := d.look(t, "split")
+			for _, p := range state.Partitions {
+				if p.Status != control.PartitionFailed {
+					return state.PartitionSummary()
+				}
+			}
+			return ""
+		})
+		deploy(5)
+		d.wantRows(t, tick, 30, 3)
+		_, err = d.db.DeleteItem(t.Context(), &dynamodb.DeleteItemInput{TableName: new("rows"), Key: outage})
+		noError(t, err)
+		if out, code := solotick(t, "--stack "+longStack+" resume split"); code != 0 { // skips the retry delay
+			t.Fatal(out)
+		}
+		finishes(tick, 3)
+		finishes(d.startTick(t, "split"), 5)
+		deploy(1)
+		finishes(d.startTick(t, "split"), 1)
+	})
+
+	t.Run("check", func(t *testing.T) {
+		if out, code := solotick(t, "--stack "+longStack+" check"); code != 0 || len(regexp.MustCompile(`held +continues`).FindAllString(out, -1)) != 2 {
+			t.Errorf("check exited with %d:\n%s", code, out)
+		}
+	})
+}

@@ -1,0 +1,79 @@
+package check
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+func hasFinishWithin(j *Job) bool { return j.Spec.FinishWithin > 0 }
+
+// lockAccess returns the actions on the job's lock and on its first and last possible partition
+// lock. An open tick can have more partitions than the deployed spec.
+func (s *Stack) lockAccess(j *Job, actions ...string) (all []access) {
+	names := []string{j.Spec.Name}
+	if j.Spec.Partitions > 0 {
+		names = append(names, job.PartitionLock(j.Spec.Name, 0), job.PartitionLock(j.Spec.Name, job.MaxPartitions-1))
+	}
+	for _, name := range names {
+		all = append(all, access{actions, s.tableARN(), leadingKeys("LOCK#" + name), "LOCK#" + name})
+	}
+	return all
+}
+
+// checkContinues verifies the settings and permissions that the observer needs to invoke the
+// job again.
+func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
+	o := j.observer
+	switch {
+	case isPlayground(j.functionErr):
+		return notTried("`solotick up` has a built-in observer: check a deployed stack")
+	case o == nil:
+		return broken("an observer that continues the job (deploy it with the current CDK constructs)", "none")
+	case o.functionErr != nil:
+		return readFailed("the observer "+o.Function, o.functionErr, "lambda:GetFunctionConfiguration")
+	}
+	var d differences
+	for _, f := range []*Job{j, o} {
+		out, err := s.AWS.Lambda.GetFunctionRecursionConfig(ctx, &lambda.GetFunctionRecursionConfigInput{FunctionName: &f.Function})
+		if err != nil {
+			return d.or(readFailed("the function "+f.Function, err, "lambda:GetFunctionRecursionConfig"))
+		}
+		d.compare("RecursiveLoop of "+f.Function+" to be", string(types.RecursiveLoopAllow), string(out.RecursiveLoop))
+	}
+	env := cmp.Or(o.function.Environment, &types.EnvironmentResponse{})
+	if env.Error != nil {
+		return d.or(notTried("cannot read the observer's environment variables, which may require kms:Decrypt: %s", aws.ToString(env.Error.Message)))
+	}
+	d.compare("the observer's "+describe.Manifest, manifest.Path(s.Name), env.Variables[describe.Manifest])
+	d.compare("the observer's SOLOTICK_LOCK_TABLE", s.Manifest.Table.Name, lastPart(env.Variables["SOLOTICK_LOCK_TABLE"]))
+
+	invoke := func(j *Job) access {
+		return access{[]string{"lambda:InvokeFunction"}, s.arn("lambda", "function:"+j.Function), nil, j.Function}
+	}
+	allowed := s.simulate(ctx, o, append(s.lockAccess(j, "dynamodb:UpdateItem", "dynamodb:GetItem"), invoke(j),
+		access{[]string{"ssm:GetParametersByPath"}, s.arn("ssm", "parameter"+manifest.Path(s.Name)), nil, "the manifest"}), true)
+	forbidden := o // if all jobs have FinishWithin, a wildcard would still match the observer
+	for _, other := range s.Jobs {
+		if !hasFinishWithin(other) {
+			forbidden = other
+		}
+	}
+	result := held("%s can invoke the function, and both allow recursion", o.Function)
+	for _, f := range []Finding{allowed, s.simulate(ctx, o, []access{invoke(forbidden)}, false)} {
+		switch f.Result {
+		case Broken:
+			d.add("for the observer, "+f.Expected, f.Got)
+		case NotTried:
+			result = f
+		}
+	}
+	return d.or(result)
+}

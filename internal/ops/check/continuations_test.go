@@ -1,0 +1,77 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+func (a *account) GetFunctionRecursionConfig(_ context.Context, in *lambda.GetFunctionRecursionConfigInput, _ ...func(*lambda.Options)) (*lambda.GetFunctionRecursionConfigOutput, error) {
+	if *in.FunctionName == a.detectsLoops {
+		return &lambda.GetFunctionRecursionConfigOutput{RecursiveLoop: types.RecursiveLoopTerminate}, nil
+	}
+	return &lambda.GetFunctionRecursionConfigOutput{RecursiveLoop: types.RecursiveLoopAllow}, nil
+}
+
+// addPartitioned deploys the job "split" and its observer.
+func (a *account) addPartitioned() {
+	a.add(job.Spec{Name: "split", Schedule: "rate(1 day)", Timeout: time.Minute, FinishWithin: time.Hour, Partitions: 3})
+	a.manifest.Jobs[2].Observer = "f-observer"
+	a.functions["f-observer"] = &lambda.GetFunctionConfigurationOutput{
+		Role:        new(arnOf("iam", "role/observer")),
+		Environment: &types.EnvironmentResponse{Variables: map[string]string{"SOLOTICK_LOCK_TABLE": lockers, describe.Manifest: manifest.Path(stack)}},
+	}
+	a.statements["split"] = strings.NewReplacer("StringEquals", "StringLike", `"LOCK#split"`, `"LOCK#split", "LOCK#split#p??"`).Replace(a.statements["split"])
+	a.statements["observer"] = strings.Replace(a.statements["split"], "[", fmt.Sprintf(`[
+		{"Effect": "Allow", "Action": "lambda:InvokeFunction", "Resource": %q},
+		{"Effect": "Allow", "Action": "ssm:GetParametersByPath", "Resource": %q},`, arnOf("lambda", "function:f-split"), arnOf("ssm", "parameter"+manifest.Path(stack))), 1)
+	a.change("split", "", "")
+	a.change("observer", "", "")
+}
+
+func TestContinuesChecksOnlyLongJobs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAccount(t)
+		a.addPartitioned()
+		if found := a.check("continues"); len(found) != 1 || found[0].Job != "split" || found[0].Result != Held {
+			t.Errorf("%+v", found)
+		}
+	})
+}
+
+func TestLongJobFaultsAreDetected(t *testing.T) {
+	for _, test := range []struct {
+		check, word string
+		inject      func(*account)
+	}{
+		{"continues", "observer", func(a *account) { a.manifest.Jobs[2].Observer = "" }},
+		{"continues", "f-observer", func(a *account) { delete(a.functions, "f-observer") }},
+		{"continues", "RecursiveLoop of f-split", func(a *account) { a.detectsLoops = "f-split" }},
+		{"continues", "RecursiveLoop of f-observer", func(a *account) { a.detectsLoops = "f-observer" }},
+		{"continues", describe.Manifest, func(a *account) { delete(a.functions["f-observer"].Environment.Variables, describe.Manifest) }},
+		{"continues", "lambda:InvokeFunction", func(a *account) { a.change("observer", "f-split", "f-old") }},
+		{"continues", "f-sweeper", func(a *account) { a.change("observer", "f-split", "*") }},
+		{"continues", "ssm:GetParametersByPath", func(a *account) { a.change("observer", "ByPath", "") }},
+		{"continues", "LOCK#split#p00", func(a *account) { a.change("observer", "#p??", "") }},
+		{"lock-role", "LOCK#split#p99", func(a *account) { a.change("split", "#p??", "#p0?") }},
+		{"function", "SOLOTICK_EVENT_BUS", func(a *account) { delete(a.functions["f-split"].Environment.Variables, "SOLOTICK_EVENT_BUS") }},
+		{"function", "Partitions", func(a *account) { a.functions["f-split"].Environment.Variables[describe.Spec] = `{"partitions": 0}` }},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			a := newAccount(t)
+			a.addPartitioned()
+			test.inject(a)
+			a.want(test.check, "split", test.word)
+		})
+	}
+}
