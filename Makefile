@@ -10,7 +10,7 @@ RACE := $(shell CGO_ENABLED=1 go env CC >/dev/null 2>&1 && command -v $$(go env 
 # Builds for Lambda are static and reproducible. Local builds use Go's default flags,
 # so that they share the build cache with `go build` and `go test`.
 FUNCTION := CGO_ENABLED=0 go build -trimpath -buildvcs=false -tags lambda.norpc -ldflags='-s -w -buildid='
-JOBS := $(filter-out shop,$(notdir $(patsubst %/main.go,%,$(wildcard functions/*/main.go))))
+JOBS := $(filter-out shop order-snapshot,$(notdir $(patsubst %/main.go,%,$(wildcard functions/*/main.go))))
 
 DOC := \#\#
 TARGETS = $(shell sed -n 's/^\([a-z0-9-]*\):.*$(DOC) .*/\1/p' Makefile)

@@ -128,6 +128,18 @@ func TestPagesNamesResetCommand(t *testing.T) {
 	}
 }
 
+func TestPagesNamesPartitionToReset(t *testing.T) {
+	singletontest.Test(t, func(w *singletontest.World) {
+		spec := job.Spec{Name: "split", FinishWithin: time.Hour, Partitions: 3}
+		tick := events.Tick{Time: time.Now(), Source: events.KindContinuation, Partitioned: true, Partition: 2}
+		w.Deliver(spec, storing("text"), singletontest.At(tick.Time))
+		w.Deliver(spec, storing("text"), tick)
+		if e := w.Deliver(spec, paged(0, func(int) int { return 0 }), tick); !strings.Contains(e.String(), "progress split --clear-cursor --partition 2") {
+			t.Error(e)
+		}
+	})
+}
+
 func roundTrip(key solotick.Key) (decoded solotick.Key, err error) {
 	text, err := json.Marshal(key)
 	if err == nil {

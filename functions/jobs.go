@@ -27,8 +27,8 @@ var OrderSweeper = job.Spec{
 
 // NightlyReport totals the orders placed since the last report.
 //
-// The schedule uses the readers' time zone. Retries resume an interrupted run in the same
-// night and repeat at most one page. The maximum age is long enough for the second retry.
+// The schedule uses the readers' time zone. FinishWithin resumes a long or interrupted run in
+// the same night, which repeats at most one page.
 // After a long outage the report covers only the last seven days, and the run's result records
 // the skipped period.
 var NightlyReport = job.Spec{
@@ -38,7 +38,7 @@ var NightlyReport = job.Spec{
 	Lease:            30 * time.Second,
 	Timeout:          5 * time.Minute,
 	MemoryMB:         256,
-	Retries:          2,
+	FinishWithin:     6 * time.Hour,
 	MaxAge:           6 * time.Hour,
 	ExpectedInterval: 47 * time.Hour, // in spring the clocks skip 02:00
 	CatchUp:          7 * 24 * time.Hour,
@@ -69,7 +69,7 @@ var MailDigest = job.Spec{Name: "mail-digest", Schedule: "rate(1 hour)", Lease: 
 // JavaScript. Its job.json repeats these settings.
 var OrdersExport = job.Spec{Name: "orders-export", Schedule: "rate(15 minutes)", Lease: 30 * time.Second}
 
-// Jobs returns the settings of all Go jobs. The caller may modify the slice.
+// Jobs returns the settings of the sample stack's Go jobs. The caller may modify the slice.
 func Jobs() []job.Spec {
 	return []job.Spec{OrderSweeper, NightlyReport, CacheRefresh}
 }

@@ -6,6 +6,9 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/functions/orders"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -13,10 +16,6 @@ import (
 // pageSize is the maximum number of orders per page. Each page costs one query and one
 // checkpoint.
 const pageSize = 500
-
-// pageTime is a generous estimate of the time for one page. The run yields if less time
-// remains.
-const pageTime = 5 * time.Second
 
 // reporter builds the report for a tick.
 type reporter struct {
@@ -46,43 +45,46 @@ func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
 	if run.Tick.IsZero() || run.Since.IsZero() {
 		return errNoTick
 	}
-	sums, err := r.begin(ctx, run)
-	if err != nil {
-		return err
-	}
-	until := run.Tick.Add(-orders.SettleTime)
-	r.logger.LogAttrs(ctx, slog.LevelDebug, "report started", slog.Int64("token", run.Token()), slog.Int64("orders", sums.Orders))
-	run.Count(countOrders, int(sums.Orders))
-	for {
-		page, err := r.orders.after(ctx, sums.Place, until)
+	message := "report started"
+	var counted int64
+	return solotick.Pages(ctx, run, func(ctx context.Context, stored sums) ([]types.TransactWriteItem, sums, error) {
+		r.logger.LogAttrs(ctx, slog.LevelDebug, message, slog.Int64("token", run.Token()), slog.Int64("orders", stored.Orders))
+		message = "page counted"
+		next, last, err := r.addPage(ctx, run, stored)
 		if err != nil {
-			return err
+			return nil, sums{}, err
 		}
-		sums = sums.plus(page)
-		run.Count(countOrders, int(page.orders))
+		run.Count(countOrders, int(next.Orders-counted))
+		counted = next.Orders
+		if last {
+			return []types.TransactWriteItem{r.reports.put(next.report(run))}, sums{}, nil
+		}
+		return nil, next, nil
+	})
+}
+
+// addPage adds the next page to s. It skips days without orders, which need no checkpoint.
+func (r *reporter) addPage(ctx context.Context, run *singleton.Run, s sums) (next sums, last bool, err error) {
+	if s == (sums{}) {
+		if s, err = r.begin(ctx, run); err != nil {
+			return s, false, err
+		}
+	}
+	for {
+		page, err := r.orders.after(ctx, s.Place, run.Tick.Add(-orders.SettleTime))
+		if err != nil {
+			return s, false, err
+		}
 		run.Count(countPages, 1)
-		if page.last {
-			return run.Commit(ctx, r.reports.put(sums.report(run, until)))
-		}
-		if page.orders == 0 {
-			continue // a day without orders needs no checkpoint
-		}
-		if err := run.Checkpoint(ctx, sums.cursor()); err != nil {
-			return err
-		}
-		r.logger.LogAttrs(ctx, slog.LevelDebug, "page counted", slog.Int64("token", run.Token()), slog.Int64("orders", sums.Orders))
-		if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < pageTime {
-			return run.Yield()
+		if s = s.plus(page); page.last || page.orders > 0 {
+			return s, page.last, nil
 		}
 	}
 }
 
-// begin returns the totals from the last checkpoint, or empty totals if there is none. A
-// forced rerun of a completed tick reuses the interval of the original report.
+// begin returns empty totals. A forced rerun of a completed tick reuses the interval of the
+// original report.
 func (r *reporter) begin(ctx context.Context, run *singleton.Run) (sums, error) {
-	if run.Cursor != "" {
-		return readCursor(run.Cursor)
-	}
 	first, found, err := r.reports.find(ctx, run.Tick)
 	if err != nil || found {
 		return from(first.After), err

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -136,7 +139,7 @@ func TestNextTickFinishesInterruptedReport(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		killed(w, 3)
 		read := queries(w)
-		completed(w, w.Deliver(spec, program, singletontest.At(tuesday)))
+		w.Finish(spec, program, singletontest.At(tuesday))
 		if n := queries(w) - read; n != 3 { // the rest of the 9th, the 10th, the 11th until midnight
 			t.Errorf("the next tick read %d pages, expected 3", n)
 		}
@@ -148,16 +151,16 @@ func TestNextTickFinishesInterruptedReport(t *testing.T) {
 	}, seven())
 }
 
-// Each page takes 147 s, so there is no time for a third page.
+// Each page takes 90 s, so a third page would end too close to the deadline.
 func TestYieldsBeforeDeadline(t *testing.T) {
 	slowly := func(p *singletontest.Process) singleton.Work {
 		r := reporterOf(p)
-		r.orders = slow{r.orders, 147 * time.Second}
+		r.orders = slow{r.orders, 90 * time.Second}
 		return r.work
 	}
 	singletontest.Test(t, func(w *singletontest.World) {
 		ended := w.Deliver(spec, slowly, singletontest.At(monday))
-		if ended.Result.Outcome != singleton.OutOfTime || !strings.Contains(ended.String(), "yielded") || ended.Result.Counts[countOrders] != 6 {
+		if ended.Result.Outcome != singleton.Continued || ended.Err != nil || ended.Result.Counts[countOrders] != 6 {
 			t.Fatalf("ended %s with counts %v, expected it to yield after two pages", ended, ended.Result.Counts)
 		}
 		wantReports(w)
@@ -198,7 +201,7 @@ func TestNoWritesAfterTakeover(t *testing.T) {
 		stale := w.Deliver(spec, before(emptyDays+2, func(p *singletontest.Process) {
 			p.Freeze()
 			go func() {
-				completed(w, w.Deliver(spec, program, singletontest.At(next)))
+				w.Finish(spec, program, singletontest.At(next))
 				p.Thaw()
 			}()
 		}), singletontest.At(monday))
@@ -257,23 +260,39 @@ func other(r *reporter, table string) byDay {
 	return days
 }
 
-func TestReadCursorRejectsInvalidCursor(t *testing.T) {
-	for _, cursor := range []string{"page 3", `{"after":5,"place":{"at":4}}`, `{"orders":-1}`} {
-		if _, err := readCursor(cursor); err == nil || !strings.Contains(err.Error(), "--clear-cursor") {
-			t.Errorf("%s: %v", cursor, err)
+// resume runs the report from a stored cursor.
+func resume(w *singletontest.World, cursor string) singletontest.Ended {
+	w.Deliver(spec, func(*singletontest.Process) singleton.Work {
+		return func(ctx context.Context, run *singleton.Run) error {
+			return errors.Join(run.Checkpoint(ctx, cursor), run.Yield())
 		}
+	}, singletontest.At(monday))
+	return w.Deliver(spec, program, singletontest.At(monday))
+}
+
+func TestReportRejectsInvalidCursor(t *testing.T) {
+	for _, cursor := range []string{"page 3", `{"after":5,"place":{"at":4}}`, `{"orders":-1}`} {
+		singletontest.Test(t, func(w *singletontest.World) {
+			if ended := resume(w, cursor); !errors.Is(ended.Err, singleton.ErrInvalidCursor) {
+				t.Errorf("%s: %s", cursor, ended)
+			}
+		}, seven())
 	}
-	want := sums{After: 1, Place: place{At: 2, ID: "order-1"}, Orders: 3, Total: 4}
-	if got, err := readCursor(want.cursor()); err != nil || got != want {
-		t.Errorf("%+v, %v", got, err)
-	}
+}
+
+func TestReportResumesCursorOfEarlierRelease(t *testing.T) {
+	singletontest.Test(t, func(w *singletontest.World) {
+		const cursor = `{"after":%d,"place":{"at":%d,"id":"order-02"},"orders":3,"total":7}`
+		completed(w, resume(w, fmt.Sprintf(cursor, first.UnixMilli(), mondayEnd.Add(-8*time.Second).UnixMilli())))
+		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)})
+	}, seven())
 }
 
 // A cursor with the longest order ID fits within the default cursor size limit.
 func TestCursorFitsSizeLimit(t *testing.T) {
 	const most = int64(1) << 62
 	s := sums{After: most, Place: place{At: most, ID: strings.Repeat("x", orders.MaxID)}, Orders: most, Total: most}
-	if n := len(s.cursor()); n > 512 {
-		t.Errorf("the cursor can have %d bytes", n)
+	if cursor, err := json.Marshal(s); err != nil || len(cursor) > 512 {
+		t.Errorf("the cursor can have %d bytes: %v", len(cursor), err)
 	}
 }

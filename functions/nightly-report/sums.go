@@ -44,28 +44,19 @@ func (s sums) plus(p page) sums {
 	return s
 }
 
-func (s sums) report(run *singleton.Run, until time.Time) orders.Report {
+func (s sums) report(run *singleton.Run) orders.Report {
 	return orders.Report{
-		Tick: run.Tick, After: time.UnixMilli(s.After).UTC(), UpTo: until,
+		Tick: run.Tick, After: time.UnixMilli(s.After).UTC(), UpTo: run.Tick.Add(-orders.SettleTime),
 		Orders: s.Orders, Total: s.Total, Token: run.Token(),
 	}
 }
 
-func (s sums) cursor() string {
-	text, _ := json.Marshal(s) // cannot fail for integers and strings
-	return string(text)
-}
-
-// readCursor decodes a checkpoint. An invalid cursor is an error, because silently starting
-// over would hide that another program writes to this lock.
-func readCursor(cursor string) (sums, error) {
-	var s sums
-	err := json.Unmarshal([]byte(cursor), &s)
+// UnmarshalJSON rejects a cursor that would produce a wrong report.
+func (s *sums) UnmarshalJSON(data []byte) error {
+	type fields sums
+	err := json.Unmarshal(data, (*fields)(s))
 	if err == nil && (s.Place.At < s.After || s.Orders < 0) {
 		err = fmt.Errorf("position %d is before the interval start %d, or order count %d is negative", s.Place.At, s.After, s.Orders)
 	}
-	if err != nil {
-		return sums{}, fmt.Errorf("invalid cursor %q: %w; to restart the report, run solotick progress nightly-report --clear-cursor", cursor, err)
-	}
-	return s, nil
+	return err
 }

@@ -20,7 +20,7 @@ func TestTablesFileMatchesCreateTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	var file []dynamodb.CreateTableInput
-	if err := json.Unmarshal(text, &file); err != nil || len(file) != 2 {
+	if err := json.Unmarshal(text, &file); err != nil || len(file) != 3 {
 		t.Fatalf("%d tables, %v", len(file), err)
 	}
 	client := locktest.New().Client()
@@ -28,6 +28,9 @@ func TestTablesFileMatchesCreateTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := locktest.CreateTable(t.Context(), client, "reports", orders.AttrReport, ""); err != nil {
+		t.Fatal(err)
+	}
+	if err := locktest.CreateTable(t.Context(), client, "snapshots", orders.AttrID, "tick"); err != nil {
 		t.Fatal(err)
 	}
 	for _, in := range file {

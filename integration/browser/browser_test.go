@@ -35,7 +35,8 @@ func running(t *testing.T, speed float64) string {
 	t.Helper()
 	t.Chdir("../..") // the sample jobs are in the root module
 	repository, err := project.Load(t.Context(), project.Options{
-		Packages: []string{"./functions/..."}, Schemas: []string{"./functions/orders/tables.json"}, EnvFiles: []string{"./functions/shop/local.env"}, Lease: 5 * time.Second,
+		Packages: []string{"./functions/cache-refresh", "./functions/nightly-report", "./functions/order-sweeper"},
+		Schemas:  []string{"./functions/orders/tables.json"}, EnvFiles: []string{"./functions/shop/local.env"}, Lease: 5 * time.Second,
 	})
 	if err != nil {
 		t.Fatal(err)

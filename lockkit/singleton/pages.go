@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
 	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // ErrInvalidCursor reports a cursor that [Pages] cannot store or decode.
@@ -75,6 +77,9 @@ func timeLeft(ctx context.Context) (left time.Duration, limited bool) {
 }
 
 func clearCursorCommand(run *Run) string {
+	if name, p, ok := job.SplitPartitionLock(run.lease.Name()); ok {
+		return shell.Line("solotick", "progress", name, "--clear-cursor", "--partition", strconv.Itoa(p))
+	}
 	return shell.Line("solotick", "progress", run.lease.Name(), "--clear-cursor")
 }
 
