@@ -31,7 +31,12 @@ var update = flag.Bool("update", false, "rewrite the tables in docs/cost.md")
 // -update, it rewrites the page instead.
 func checkTable(t *testing.T, name, header string, rows ...string) {
 	t.Helper()
-	const page = "../../../docs/cost.md"
+	checkTableIn(t, "docs/cost.md", name, header, rows...)
+}
+
+func checkTableIn(t *testing.T, path, name, header string, rows ...string) {
+	t.Helper()
+	page := "../../../" + path
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
@@ -41,13 +46,13 @@ func checkTable(t *testing.T, name, header string, rows ...string) {
 	want := marker + header + "\n" + strings.Repeat("|---", strings.Count(header, "|")-1) + "|\n" + strings.Join(rows, "\n") + "\n"
 	switch {
 	case got == "":
-		t.Errorf("docs/cost.md has no marker %q", marker)
+		t.Errorf("%s has no marker %q", path, marker)
 	case *update:
 		if err := os.WriteFile(page, []byte(strings.Replace(string(text), got, want, 1)), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	case got != want:
-		t.Errorf("docs/cost.md has:\n%swant:\n%sIf the change is intended, run `make docs`.", got, want)
+		t.Errorf("%s has:\n%swant:\n%sIf the change is intended, run `make docs`.", path, got, want)
 	}
 }
 
@@ -86,7 +91,7 @@ func TestMonthlyCostTable(t *testing.T) {
 		units    float64 // lock write units per tick
 	}{
 		{functions.OrderSweeper, time.Second, 2},
-		{functions.NightlyReport, time.Minute, 4 + float64(time.Minute/(functions.NightlyReport.Lease/3))}, // includes the commit and heartbeats
+		{functions.NightlyReport, time.Minute, 5 + float64(time.Minute/(functions.NightlyReport.Lease/3))}, // includes FinishWithin, the commit and heartbeats
 		{functions.CacheRefresh, time.Second, 2},
 	} {
 		n := ticks(t, j.Spec)
