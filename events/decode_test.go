@@ -202,6 +202,7 @@ func TestDecodeAllowsClockSkew(t *testing.T) {
 }
 
 func FuzzDecode(f *testing.F) {
+	f.Add(continuation(`{"partition":3}`))
 	for _, name := range []string{"schedule", "rule", "manual", "manual-tick", "manual-force"} {
 		f.Add(sample(f, name))
 	}

@@ -176,3 +176,35 @@ func TestWatchRejectsIncompleteJob(t *testing.T) {
 		}
 	}
 }
+
+func TestMissed(t *testing.T) {
+	at := func(minutes int) time.Time {
+		if minutes == 0 {
+			return time.Time{}
+		}
+		return time.Date(2026, 1, 1, 0, minutes, 0, 0, time.UTC)
+	}
+	const cron, rate = "cron(0 * * * ? *)", "rate(1 hour)"
+	for _, c := range []struct {
+		schedule                          string
+		since, done, delivered, now, want int // minutes
+	}{
+		{cron, 10, 0, 0, 65, 0}, // inside the window
+		{cron, 10, 0, 0, 66, 60},
+		{cron, 10, 0, 0, 200, 180},
+		{cron, 10, 60, 0, 70, 0},
+		{cron, 61, 0, 0, 70, 0},
+		{cron, 0, 0, 0, 70, 0},
+		{rate, 10, 30, 17, 90, 77},
+		{rate, 10, 0, 0, 90, 70},
+	} {
+		w, err := overdue.NewJob(job.Spec{Name: "report", Schedule: c.schedule, FinishWithin: hour}, 5*minute, false).Watch()
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.Since, w.Done, w.Delivered = at(c.since), at(c.done), at(c.delivered)
+		if got := w.Missed(at(c.now)); !got.Equal(at(c.want)) {
+			t.Errorf("%+v: got %s", c, got)
+		}
+	}
+}

@@ -38,6 +38,11 @@ func (inv *invocation) newPolicy() policy {
 		return &leaveToHolder{}
 	}
 	watch := skipWhenAlive{tick: inv.tick}
+	if inv.ext.role.chained && inv.spec.Policy != job.SkipAtOnce {
+		// The tick is already recorded. Waiting could take the lock between two continuations, with
+		// too little time left to make progress.
+		return &watch
+	}
 	switch inv.spec.Policy {
 	case job.SkipAtOnce:
 		return &skipAtOnce{skipWhenAlive: watch}

@@ -3,6 +3,7 @@ package singleton_test
 import (
 	"time"
 
+	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
@@ -16,20 +17,32 @@ type rowsEdits struct {
 }
 
 // awaitUnfinished waits up to one period for a free lock with an unfinished tick.
-func (w *rowsWorld) awaitUnfinished() (_ control.State, _ wire.Cursor, ok bool) {
+func (w *rowsWorld) awaitUnfinished() (_ control.State, ok bool) {
 	for range 6 {
 		state, err := w.operator.Look(w.T.Context(), w.plan.spec.Name)
 		if err == nil && !state.Held() && !state.Unfinished().IsZero() {
-			cursor, err := wire.ReadCursor(w.Lock(state.Job))
-			return state, cursor, err == nil
+			return state, true
 		}
 		time.Sleep(rowsPeriod / 6)
 	}
-	return control.State{}, wire.Cursor{}, false
+	return control.State{}, false
+}
+
+// awaitCursor returns the state of the job or of one partition, and the run that would resume it.
+func (w *rowsWorld) awaitCursor(s rowsStep) (_ control.State, _ *singleton.Run, ok bool) {
+	state, ok := w.awaitUnfinished()
+	run := &singleton.Run{Partitions: len(state.Partitions)}
+	if run.Partitions > 0 {
+		run.Partition = s.rng.IntN(run.Partitions)
+		state = state.Partitions[run.Partition].State
+	}
+	cursor, err := wire.ReadCursor(w.Lock(state.Job))
+	run.Since, run.Tick, run.Cursor = cursor.Since, cursor.Tick, cursor.Data
+	return state, run, ok && err == nil && !state.Held()
 }
 
 func (w *rowsWorld) skipTick(s rowsStep) {
-	state, _, ok := w.awaitUnfinished()
+	state, ok := w.awaitUnfinished()
 	if !ok {
 		return
 	}
@@ -37,33 +50,36 @@ func (w *rowsWorld) skipTick(s rowsStep) {
 	w.collectGap()
 	w.mu.Lock()
 	w.edits.skippedTicks = append(w.edits.skippedTicks, tick)
+	if len(state.Partitions) > 0 { // an interrupted skip covers only the open tick
+		w.edits.skippedTicks = append(w.edits.skippedTicks, state.CursorTick)
+	}
 	w.mu.Unlock()
 	_, err := w.operator.Skip(w.T.Context(), state, tick)
 	w.tracef("skip %s: %v", hour(tick), err)
 }
 
 // skipRow moves the cursor past one row. No other row may be affected.
-func (w *rowsWorld) skipRow(rowsStep) {
-	state, cursor, ok := w.awaitUnfinished()
-	page, _ := w.readPage(span{cursor.Since, cursor.Tick}, cursor.Data)
-	if !ok || len(page) == 0 || !cursor.Tick.After(state.Tick) {
+func (w *rowsWorld) skipRow(s rowsStep) {
+	state, run, ok := w.awaitCursor(s)
+	page, _ := w.readPage(run, run.Cursor)
+	if !ok || len(page) == 0 || !run.Tick.After(state.Tick) {
 		return
 	}
 	w.mu.Lock()
 	w.edits.skippedRows = append(w.edits.skippedRows, page[0])
 	w.mu.Unlock()
-	w.tracef("skip row %s: %v", page[0].key, w.operator.SetCursor(w.T.Context(), state, cursor.Tick, w.position(page[0])))
+	w.tracef("skip row %s: %v", page[0].key, w.operator.SetCursor(w.T.Context(), state, run.Tick, w.position(page[0])))
 }
 
 // clearCursor allows the rows before the cursor to be handled once more.
-func (w *rowsWorld) clearCursor(rowsStep) {
-	state, cursor, ok := w.awaitUnfinished()
+func (w *rowsWorld) clearCursor(s rowsStep) {
+	state, run, ok := w.awaitCursor(s)
 	if !ok {
 		return
 	}
 	w.mu.Lock()
 	for _, r := range w.plan.rows {
-		if cursor.Tick.After(state.Tick) && r.in(span{cursor.Since, cursor.Tick}) && w.position(r) <= cursor.Data {
+		if run.Tick.After(state.Tick) && r.in(span{run.Since, run.Tick}) && run.Owns(r.customer()) && w.position(r) <= run.Cursor {
 			w.edits.repeats[r]++
 		}
 	}

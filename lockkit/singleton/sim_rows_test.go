@@ -26,11 +26,11 @@ import (
 // To cover a new feature, draw its setting in drawRowsPlan or add an entry to rowsActions.
 // For a long run: go test ./lockkit/singleton -run TestEveryRow -rapid.checks=5000.
 func TestEveryRowIsHandledOnce(t *testing.T) {
-	trial.Few(t, 50)
+	trial.Few(t, 70)
 	rapid.Check(t, func(rt *rapid.T) {
 		plan := drawRowsPlan(rapid.Uint64().Draw(rt, "seed"))
-		w := &rowsWorld{plan: plan, edits: rowsEdits{repeats: map[dataRow]int64{}}}
-		singletontest.Test(t, w.simulate)
+		w := &rowsWorld{plan: plan, edits: rowsEdits{repeats: map[dataRow]int64{}}, faults: map[*singletontest.Process]rowsFault{}}
+		singletontest.Test(t, w.simulate, singletontest.Final(w.finalProgram))
 		if len(w.found) > 0 {
 			rt.Logf("%+v, key order %t, commit %t\n%s\n%s", plan.spec, plan.keyOrder, plan.commits, strings.Join(w.trace, "\n"), w.found[0].text)
 			rt.Fatalf("broken: %s", w.found[0].of)
@@ -63,9 +63,13 @@ type dataRow struct {
 
 func (r dataRow) in(s span) bool { return r.due.After(s.from) && !r.due.After(s.to) }
 
+func (r dataRow) customer() string { return r.key[:1] }
+
 // rowsPlan is everything that a seed determines.
 type rowsPlan struct {
+	seed     uint64
 	spec     job.Spec
+	final    bool // the job has a final handler while it has partitions
 	keyOrder bool // the job pages by key, like a Scan, instead of by time
 	commits  bool // the last page uses Commit instead of Checkpoint
 	rows     []dataRow
@@ -94,7 +98,11 @@ func drawRowsPlan(seed uint64) rowsPlan {
 			MaxAge:           pick(rng, 0, 0, 3*rowsPeriod),
 			WorkTime:         pick(rng, 0, 50*time.Second),
 		},
-		keyOrder: pick(rng, true, true, false), commits: pick(rng, true, false),
+		seed: seed, keyOrder: pick(rng, true, true, false), commits: pick(rng, true, false),
+	}
+	actions := rowsActions()
+	if rng.IntN(2) == 0 {
+		actions = append(actions, p.drawChain(rng)...)
 	}
 	for due := rowsTick(-4); due.Before(rowsTick(rowsTicks)); due = due.Add(rowsPeriod / 4) {
 		p.rows = append(p.rows, dataRow{fmt.Sprintf("%016x", rng.Uint64()), due})
@@ -109,7 +117,7 @@ func drawRowsPlan(seed uint64) rowsPlan {
 			add(tick, 0, (*rowsWorld).deliverOnTime)
 		}
 		for range rng.IntN(4) {
-			add(tick, time.Duration(rng.IntN(60))*time.Second, pick(rng, rowsActions()...))
+			add(tick, time.Duration(rng.IntN(60))*time.Second, pick(rng, actions...))
 		}
 	}
 	return p

@@ -24,12 +24,14 @@ type rowsWorld struct {
 	*singletontest.World
 	plan     rowsPlan
 	operator *control.Controls
+	chain    rowsChain
 
 	mu      sync.Mutex
 	started bool
 	floor   time.Time // the Since of the first attempt; all later rows must be handled
 	gaps    []span    // all gaps that the lock item has shown
 	edits   rowsEdits
+	faults  map[*singletontest.Process]rowsFault
 	trace   []string
 	found   []violation
 }
@@ -37,6 +39,7 @@ type rowsWorld struct {
 func (w *rowsWorld) simulate(world *singletontest.World) {
 	w.World, w.operator = world, control.New(world.Process().Locks())
 	w.CreateTable(effects, "pk", "")
+	stopObserver := w.startObserver()
 	var steps sync.WaitGroup
 	for _, s := range w.plan.steps {
 		steps.Go(func() {
@@ -48,11 +51,14 @@ func (w *rowsWorld) simulate(world *singletontest.World) {
 	last := rowsTick(rowsTicks + 3) // after every pause and fault
 	time.Sleep(time.Until(last))
 	w.deliver(singletontest.At(last), rowsFault{})
+	w.awaitChain(last)
+	stopObserver()
 	if done := w.Completed(w.plan.spec.Name); !done.Equal(last) {
 		w.broken(jobRecovers, "the last completed tick is %s, want %s", hour(done), hour(last))
 	}
 	w.collectGap()
 	w.checkRows()
+	w.checkFinals()
 }
 
 func (w *rowsWorld) checkRows() {
@@ -88,7 +94,8 @@ func (w *rowsWorld) collectGap() {
 type rowsFault struct {
 	pageTime time.Duration
 	kind     string
-	point    int // even: before a page is written; odd: after
+	forced   bool // set by deliver
+	point    int  // even: before a page is written; odd: after
 }
 
 func drawRowsFault(rng *rand.Rand) rowsFault {
@@ -118,10 +125,14 @@ func (f rowsFault) trigger(p *singletontest.Process, run *singleton.Run) error {
 
 // deliver invokes the job in a new process and waits until it responds or times out.
 func (w *rowsWorld) deliver(tick events.Tick, fault rowsFault) {
-	w.tracef("deliver %s, force %t, fault %v", hour(tick.Time), tick.Force, fault)
+	p := w.Process()
+	fault.forced = tick.Force
+	w.locked(func() { w.faults[p] = fault })
+	w.tracef("deliver %s %s, partition %d, fault %+v", tick.Source, hour(tick.Time), tick.Partition, fault)
 	select {
-	case e := <-w.Process().Start(w.plan.spec, w.program(fault), tick):
+	case e := <-p.Start(w.deployed(), w.program(fault), tick):
 		w.tracef("delivery of %s: %s", hour(tick.Time), e)
+		w.publish(e.Result)
 		if e.Result.Marked && w.Completed(w.plan.spec.Name).Before(tick.Time) {
 			w.broken(reportTrue, "tick %s is not completed, but its result is %+v", hour(tick.Time), e.Result)
 		}
@@ -140,10 +151,11 @@ func (w *rowsWorld) program(fault rowsFault) singletontest.Program {
 			return nil
 		}
 		return func(ctx context.Context, run *singleton.Run) error {
+			w.presentToken(ctx, run)
 			if run.Tick.IsZero() {
 				return run.Checkpoint(ctx, "~") // sorts after every row, and must not be stored
 			}
-			counter := w.begin(run)
+			counter := w.begin(run, fault.forced)
 			for cursor, more := run.Cursor, true; more; {
 				if err := nap(ctx, fault.pageTime); err != nil {
 					return err
@@ -152,7 +164,7 @@ func (w *rowsWorld) program(fault rowsFault) singletontest.Program {
 					return err
 				}
 				var page []dataRow
-				if page, more = w.readPage(span{run.Since, run.Tick}, cursor); len(page) == 0 {
+				if page, more = w.readPage(run, cursor); len(page) == 0 {
 					return nil
 				}
 				cursor = w.position(page[len(page)-1])
@@ -169,10 +181,10 @@ func (w *rowsWorld) program(fault rowsFault) singletontest.Program {
 }
 
 // begin records the start of a handler call and returns the counter that the call increments.
-func (w *rowsWorld) begin(run *singleton.Run) (counter string) {
-	w.tracef("handler: (%s, %s], cursor %q", hour(run.Since), hour(run.Tick), run.Cursor)
+func (w *rowsWorld) begin(run *singleton.Run, forced bool) (counter string) {
+	w.tracef("handler: (%s, %s], partition %d of %d, cursor %q", hour(run.Since), hour(run.Tick), run.Partition, run.Partitions, run.Cursor)
 	w.collectGap()
-	if !run.Tick.After(w.Completed(w.plan.spec.Name)) {
+	if forced && !run.Tick.After(w.Completed(w.plan.spec.Name)) {
 		return "rerun"
 	}
 	w.mu.Lock()
@@ -191,11 +203,11 @@ func (w *rowsWorld) position(r dataRow) string {
 	return hour(r.due)
 }
 
-// readPage returns the next rows of an interval, among the rows that have arrived.
-func (w *rowsWorld) readPage(interval span, cursor string) (page []dataRow, more bool) {
+// readPage returns the next rows of a run, among the rows that have arrived.
+func (w *rowsWorld) readPage(run *singleton.Run, cursor string) (page []dataRow, more bool) {
 	const size = 3
 	page = slices.DeleteFunc(slices.Clone(w.plan.rows), func(r dataRow) bool {
-		return r.due.After(time.Now()) || !r.in(interval) || w.position(r) <= cursor
+		return r.due.After(time.Now()) || !r.in(span{run.Since, run.Tick}) || !run.Owns(r.customer()) || w.position(r) <= cursor
 	})
 	slices.SortFunc(page, func(a, b dataRow) int { return strings.Compare(w.position(a), w.position(b)) })
 	return page[:min(size, len(page))], len(page) > size
@@ -204,15 +216,19 @@ func (w *rowsWorld) readPage(interval span, cursor string) (page []dataRow, more
 func (w *rowsWorld) writePage(ctx context.Context, run *singleton.Run, page []dataRow, counter string, more bool) error {
 	var items []types.TransactWriteItem
 	for _, r := range page {
-		items = append(items, types.TransactWriteItem{Update: &types.Update{
-			TableName: new(effects), Key: lockkit.Item{"pk": s(r.key)}, UpdateExpression: new("ADD " + counter + " :one"),
-			ExpressionAttributeValues: lockkit.Item{":one": n(1)},
-		}})
+		items = append(items, increment(r.key, counter))
 	}
 	if w.plan.commits && !more {
 		return run.Commit(ctx, items...)
 	}
 	return run.Checkpoint(ctx, w.position(page[len(page)-1]), items...)
+}
+
+func increment(key, counter string) types.TransactWriteItem {
+	return types.TransactWriteItem{Update: &types.Update{
+		TableName: new(effects), Key: lockkit.Item{"pk": s(key)}, UpdateExpression: new("ADD " + counter + " :one"),
+		ExpressionAttributeValues: lockkit.Item{":one": n(1)},
+	}}
 }
 
 func (w *rowsWorld) tracef(format string, args ...any) {

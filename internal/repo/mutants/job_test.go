@@ -10,6 +10,11 @@ func jobMutants() []mutant {
 // rowMutants lose the user's data. TestEveryRowIsHandledOnce must find them.
 func rowMutants() []mutant {
 	return []mutant{
+		one("a partition uses the deployed count", "singleton/run.go", "max(c.open.Count, 1)", "max(min(c.open.Count, 1)*inv.spec.Partitions, 1)"),
+		one("a completed partition runs again", "singleton/extension.go", "&& !e.tick.Force }", "&& !e.tick.Force && !e.role.partition }"),
+		one("a tick closes with unfinished partitions", "singleton/partition.go", "err == nil && !wire.Completed(item, c.Tick)", "false"),
+		one("partition tokens ignore the opening token", "singleton/partition.go", "floor: c.Open.Floor}", "floor: 0}"),
+		one("the closing token ignores partition tokens", "singleton/partition.go", "floor: slices.Max(tokens)", "floor: 0 * slices.Max(tokens)"),
 		one("a later tick inherits the cursor", "singleton/interval.go", "c.backlog, c.next = true, newest", "c.tick = newest"),
 		one("failures move the start of the first interval", "singleton/interval.go", "!stored.IsZero() && stored.Before(c.since)", "false"),
 		one("a resumed interval forgets its gap", "singleton/interval.go", "!cursor.GapFrom.IsZero()", "false"),

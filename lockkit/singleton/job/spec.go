@@ -194,7 +194,8 @@ type Spec struct {
 	// the tick's first attempt. A run that checkpoints and then yields continues immediately. A run
 	// that fails or crashes is retried with a growing delay. After this time the job is overdue.
 	//
-	// It must be at most MaxFinishWithin, and cannot be combined with Retries or Supersede.
+	// It must be at most MaxFinishWithin, and cannot be combined with Retries or Supersede. Under
+	// the other policies, a tick that finds a live holder is queued.
 	//
 	// With the default of 0, only Lambda's retries and later ticks resume a tick.
 	FinishWithin time.Duration `json:",omitempty"`

@@ -10,6 +10,19 @@ import (
 // maxDelay limits the time between two attempts.
 const maxDelay = 24 * time.Hour
 
+// backoff computes retry delays from the job's lease and the period of the check.
+type backoff struct{ lease, period time.Duration }
+
+// after returns the delay after the given number of attempts without progress. The first delay is
+// the time for a takeover. Later delays do not shrink with the lease, which would add attempts.
+func (b backoff) after(attempts int) time.Duration {
+	delay := min(b.lease, b.period)
+	for n := 1; n < attempts && delay < maxDelay; n++ {
+		delay = max(2*delay, b.period/10)
+	}
+	return min(delay, maxDelay)
+}
+
 // target is a lock that may need an invocation: the job's own lock, or an unfinished partition.
 type target struct {
 	item      lockkit.Item
@@ -18,8 +31,8 @@ type target struct {
 }
 
 // decide reports whether to invoke the job for a target now, and returns the retry state to
-// store first. firstDelay is the wait after the first attempt without progress.
-func decide(p wire.Progress, t target, firstDelay time.Duration, now time.Time) (_ wire.Retry, invoke bool) {
+// store first.
+func decide(p wire.Progress, t target, delay backoff, now time.Time) (_ wire.Retry, invoke bool) {
 	retry := p.Retry(t.item)
 	// A scheduled delivery runs only the job's own lock, so the observer passes it on to partitions.
 	scheduled := t.partition && p.Pending.After(retry.Pending)
@@ -30,12 +43,8 @@ func decide(p wire.Progress, t target, firstDelay time.Duration, now time.Time) 
 	case !now.Before(p.Deadline()), now.Before(retry.Next):
 		return retry, false
 	}
-	delay := firstDelay
-	for n := 0; n < retry.Attempts && delay < maxDelay; n++ {
-		delay *= 2
-	}
 	retry.Attempts++
 	retry.Total++
-	retry.Pending, retry.Next = p.Pending, now.Add(min(delay, maxDelay))
+	retry.Pending, retry.Next = p.Pending, now.Add(delay.after(retry.Attempts))
 	return retry, true
 }

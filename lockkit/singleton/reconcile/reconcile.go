@@ -131,9 +131,8 @@ func (r *Reconciler) attempt(ctx context.Context, j Job, p wire.Progress, name s
 	if err != nil {
 		return err
 	}
-	// An invocation may need a lease to take over, and the first retries should not skip a check.
-	firstDelay := max(r.period/20, min(cmp.Or(j.Lease, job.DefaultLease), r.period))
-	retry, invoke := decide(p, target{item: item, lock: lock, partition: tick.Partitioned}, firstDelay, time.Now())
+	delay := backoff{lease: cmp.Or(j.Lease, job.DefaultLease), period: r.period}
+	retry, invoke := decide(p, target{item: item, lock: lock, partition: tick.Partitioned}, delay, time.Now())
 	if !invoke {
 		return nil
 	}

@@ -1,0 +1,44 @@
+package lockkit_test
+
+import (
+	"math"
+	"testing"
+
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/locktest"
+)
+
+func TestTokenAbove(t *testing.T) {
+	const clock = 946684800000 // the start of virtual time
+	for _, state := range []string{"new", "free", "dead"} {
+		for _, floor := range []int64{1, clock - 1, clock, clock + 1, 2 * clock} {
+			for lost := range 4 {
+				inWorld(t, func(w *world) {
+					item := holder("other", "v1", "946684800000")
+					if state == "free" {
+						delete(item, lockkit.AttrOwner)
+					}
+					if state != "new" {
+						w.plant(item)
+					}
+					w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Skip: lost, Wait: lease / 100})
+					l := w.acquire(w.process(), lockkit.TokenAbove(floor))
+					defer w.release(l) // fails unless the item has the same token
+					if _, takeover := l.Takeover(); l.Token() != max(floor, clock)+1 || takeover != (state == "dead") {
+						t.Errorf("%s lock, floor %d, response %d lost: token %d, takeover %t", state, floor, lost, l.Token(), takeover)
+					}
+				})
+			}
+		}
+	}
+}
+
+func TestTokenAboveRejectsInvalidFloor(t *testing.T) {
+	inWorld(t, func(w *world) {
+		for _, floor := range []int64{-1, math.MaxInt64} {
+			if _, err := w.process().Acquire(w.t.Context(), name, lease, lockkit.TokenAbove(floor)); err == nil || w.item() != nil {
+				t.Errorf("floor %d: %v, item %v", floor, err, w.item())
+			}
+		}
+	})
+}

@@ -1,0 +1,228 @@
+package reconcile_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/locktest"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/singletontest"
+)
+
+func checkTick(w *singletontest.World, tick time.Time, pages, partitions int) error {
+	if n := counter(w, tick, fmt.Sprint("final of ", partitions)); n != 1 {
+		return fmt.Errorf("the final step of tick %s with %d partitions committed %d times", tick, partitions, n)
+	}
+	return checkPages(w, tick, pages)
+}
+
+func TestCostPerPartitionIsConstant(t *testing.T) {
+	requests := map[int]int{}
+	for _, count := range []int{10, 100} {
+		inStack(t, function{daily(time.Hour, count), step(2 * count), combine}, func(t *testing.T, s *stack) {
+			s.want(scheduled(0), singleton.Continued)
+			time.Sleep(time.Minute)
+			s.ok(checkTick(s.World, night, 2*count, count))
+			requests[count] = len(s.Requests())
+			if got := s.seen().invocations; got != 2*count+2 {
+				t.Errorf("%d partitions: %d invocations, want 2 each and 2 for the job", count, got)
+			}
+			if done := s.events(singleton.Completed); len(done) != 1 || !done[0].Final || done[0].Partitions != count {
+				t.Errorf("completed events: %+v", done)
+			}
+		})
+	}
+	t.Logf("requests by partition count: %v", requests)
+	if requests[100] > 2*10*requests[10] {
+		t.Error("requests per partition more than doubled")
+	}
+}
+
+func TestOpenTickKeepsItsCount(t *testing.T) {
+	inStack(t, function{spec: daily(time.Hour, 0), work: step(10)}, func(_ *testing.T, s *stack) {
+		count := 1 // the cursor from before the first deploy
+		for i, next := range []int{3, 5, 1, 2} {
+			tick := scheduled(time.Duration(i) * time.Minute)
+			s.want(tick, singleton.Continued)
+			s.update(func() { s.fn.spec.Partitions, s.fn.final = next, combine })
+			s.wantCompleted(tick.Time, 40*time.Second)
+			s.ok(checkTick(s.World, tick.Time, 10, count))
+			count = next
+		}
+	})
+}
+
+func TestDeadPartitionsRecoverWithinOnePeriod(t *testing.T) {
+	// The first check is at 300s, so the last cases still have a recent heartbeat then.
+	for _, after := range []time.Duration{3 * time.Second, 270 * time.Second, 290 * time.Second} {
+		work := func(ctx context.Context, run *singleton.Run) error {
+			if left := time.Until(night.Add(after)); left > 0 && run.Partition < 2 {
+				p := ctx.Value(processKey{}).(*singletontest.Process)
+				time.AfterFunc(left, p.Freeze)
+				time.AfterFunc(time.Hour, p.Thaw)
+				<-ctx.Done()
+				return ctx.Err()
+			}
+			return step(8)(ctx, run)
+		}
+		inStack(t, function{daily(time.Hour, 4), work, combine}, func(t *testing.T, s *stack) {
+			s.want(scheduled(0), singleton.Continued)
+			time.Sleep(2 * time.Hour)
+			s.ok(checkTick(s.World, night, 8, 4))
+			inTime := 0
+			for _, e := range s.seen().ended {
+				if e.Takeover != nil && e.Began.Sub(night) <= after+overdue.Every+job.DefaultLease {
+					inTime++
+				}
+			}
+			if inTime != 2 {
+				t.Errorf("killed after %s: %d takeovers started in time, want 2", after, inTime)
+			}
+		})
+	}
+}
+
+// uneven completes partitions 0 and 1, fails in partition 2, and is slow in partition 3.
+func uneven(ctx context.Context, run *singleton.Run) error {
+	return []singleton.Work{step(4), step(4), fails, pages(4, 3*time.Minute)}[run.Partition](ctx, run)
+}
+
+func TestStopReachesRunningPartitions(t *testing.T) {
+	inStack(t, function{daily(time.Hour, 4), uneven, combine}, func(t *testing.T, s *stack) {
+		s.want(scheduled(0), singleton.Continued)
+		time.Sleep(time.Minute)
+		state := s.look()
+		if got := state.PartitionSummary(); got != "2 of 4 done, 1 running, 1 failed" || state.Chain.Invocations != 5 {
+			t.Errorf("%s, %+v", got, state.Chain)
+		}
+		if _, err := s.ctl.Skip(t.Context(), state, night); !errors.Is(err, control.ErrChanged) || s.look().Gap != nil {
+			t.Errorf("skip with a running partition: %v", err)
+		}
+		s.ok(s.ctl.StopTick(t.Context(), name, "operator"))
+		s.wantInvocations(0, time.Hour)
+		if stopped := s.events(singleton.Stopped); len(stopped) != 1 || *stopped[0].Partition != 3 {
+			t.Errorf("stopped: %+v", stopped)
+		}
+		s.update(func() { s.fn.work = step(4) })
+		s.ok(s.ctl.Renew(t.Context(), name))
+		s.wantInvocations(3, overdue.Every)
+		s.ok(checkTick(s.World, night, 4, 4))
+	})
+}
+
+func TestStopReachesRunThatIsAboutToAcquire(t *testing.T) {
+	for partitions := range 2 {
+		inStack(t, function{spec: daily(time.Hour, partitions), work: step(4)}, func(t *testing.T, s *stack) {
+			s.want(scheduled(0), singleton.Continued)
+			time.Sleep(1500 * time.Millisecond)
+			heal := s.DB.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1, Match: func(r locktest.FaultRequest) bool {
+				return bytes.Contains(r.Body, []byte(lockkit.AttrLease))
+			}})
+			time.Sleep(time.Second)
+			s.ok(s.ctl.StopTick(t.Context(), name, "operator"))
+			heal()
+			time.Sleep(time.Minute)
+			if len(s.events(singleton.Stopped)) != 1 || len(s.seen().ended) != 2 {
+				t.Errorf("%d partitions: %+v", partitions, s.seen().ended)
+			}
+		})
+	}
+}
+
+func TestSkipClosesOpenTickWithoutHandlers(t *testing.T) {
+	for applied := 1; applied <= 3; applied++ { // the gap, the failed partition, the close
+		inStack(t, function{daily(time.Hour, 3), uneven, combine}, func(t *testing.T, s *stack) {
+			s.want(scheduled(0), singleton.Continued)
+			time.Sleep(time.Minute)
+			heal := s.DB.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultFailBefore, Skip: applied, Count: -1})
+			if _, err := s.ctl.Skip(t.Context(), s.look(), night); (err == nil) != (applied == 3) {
+				t.Errorf("skip with %d writes: %v", applied, err)
+			}
+			heal()
+			s.wantCompleted(night, overdue.Every)
+			if gap := s.look().Gap; gap == nil || !gap.To.Equal(night) || counter(s.World, night, "final of 3") != 0 || s.seen().failures != 1 {
+				t.Errorf("skip with %d writes: gap %v, %+v", applied, gap, s.seen().ended)
+			}
+		})
+	}
+}
+
+func TestOpenTickRejectsRunsWithoutPartitions(t *testing.T) {
+	inStack(t, function{spec: daily(time.Hour, 3), work: step(3)}, func(t *testing.T, s *stack) {
+		s.want(scheduled(0), singleton.Continued)
+		time.Sleep(time.Minute)
+		s.want(scheduled(time.Minute), singleton.Continued)
+		// Earlier releases reject a cursor without this key.
+		if cursor := s.Lock(name)[lockkit.AttrCursor].(*types.AttributeValueMemberM); cursor.Value["data"] != nil {
+			t.Error("an earlier release would run the open tick")
+		}
+		for _, c := range []struct {
+			spec job.Spec
+			tick events.Tick
+		}{
+			{daily(0, 0), scheduled(time.Minute)},
+			{daily(time.Hour, 0), scheduled(time.Minute)},
+			{daily(time.Hour, 3), events.Tick{}},
+			{daily(time.Hour, 3), events.Tick{Time: night, Force: true}},
+		} {
+			s.update(func() { s.fn.spec = c.spec })
+			if _, err := s.run(c.tick); !errors.Is(err, singleton.ErrTickOpen) {
+				t.Errorf("%+v: %v", c, err)
+			}
+		}
+		state := s.look()
+		_, skipErr := s.ctl.Skip(t.Context(), state.Partitions[0].State, state.CursorTick)
+		for i, err := range []error{
+			skipErr, s.ctl.ClearCursor(t.Context(), state), s.ctl.SetCursor(t.Context(), state, state.CursorTick, "1"),
+			s.ctl.StartFrom(t.Context(), control.State{Job: "renamed", Table: state.Table}, state),
+		} {
+			if !errors.Is(err, control.ErrInvalidEdit) {
+				t.Errorf("edit %d: %v", i, err)
+			}
+		}
+		s.wantCompleted(state.CursorTick, time.Minute)
+		s.ok(checkPages(s.World, state.CursorTick, 3))
+	})
+}
+
+func TestRerunHasOnePartitionAndAFinalStep(t *testing.T) {
+	inStack(t, function{daily(time.Hour, 2), step(1), combine}, func(_ *testing.T, s *stack) {
+		s.want(scheduled(0), singleton.Continued)
+		time.Sleep(time.Minute)
+		for _, tick := range []events.Tick{{}, {Time: night.Add(-time.Hour), Force: true}} {
+			s.want(tick, singleton.Completed)
+			s.ok(checkTick(s.World, tick.Time, 1, 1))
+		}
+	})
+}
+
+func TestKitFollowsChains(t *testing.T) {
+	program := func(work singleton.Work) singletontest.Program {
+		return func(*singletontest.Process) singleton.Work { return work }
+	}
+	opts := []singletontest.Option{
+		singletontest.Setup(func(w *singletontest.World) { w.CreateTable("data", "pk", "") }),
+		singletontest.Final(program(combine)),
+	}
+	got := singletontest.Run(t, daily(time.Hour, 4), program(step(20)), scheduled(0), opts...)
+	if err := checkTick(got.World, night, 20, 4); err != nil || got.Result.Outcome != singleton.Completed {
+		t.Errorf("%s: %v", got, err)
+	}
+	if got := singletontest.Run(t, daily(time.Hour, 0), program(fails), scheduled(0)); !errors.Is(got.Err, errDown) {
+		t.Errorf("a failing job: %s", got)
+	}
+	singletontest.CrashEverywhere(t, daily(time.Hour, 1), program(step(2)), func(w *singletontest.World) error {
+		return checkTick(w, w.Completed(name), 2, 1)
+	}, opts...)
+}

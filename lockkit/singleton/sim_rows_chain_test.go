@@ -1,0 +1,230 @@
+package singleton_test
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+	"github.com/solotick/solotick/lockkit/singleton/reconcile"
+	"github.com/solotick/solotick/lockkit/singleton/singletontest"
+)
+
+// This file adds FinishWithin and Partitions to TestEveryRowIsHandledOnce.
+
+const (
+	finalOnce     invariant = "the final step commits once"
+	tokenAccepted invariant = "a resource accepts the token of the rightful holder"
+)
+
+// rowsCustomers lists the keys of a fenced resource. A row's key starts with its customer.
+const rowsCustomers = "0123456789abcdef"
+
+// rowsChain is the observer and deployment of a rowsWorld.
+type rowsChain struct {
+	reconciler *reconcile.Reconciler
+	background sync.WaitGroup
+
+	// Guarded by the world's mu.
+	partitions int // as deployed
+	downUntil  time.Time
+	over       bool
+	opened     map[time.Time]bool // ticks that ran as partitions
+	marks      map[rune]int64     // the highest token of each customer
+}
+
+// drawChain turns a plan into a long job, and returns the additional actions.
+func (p *rowsPlan) drawChain(rng *rand.Rand) []func(*rowsWorld, rowsStep) {
+	p.spec.FinishWithin = pick(rng, 24*time.Hour, 24*time.Hour, 3*rowsPeriod)
+	if p.spec.Policy == job.Supersede {
+		p.spec.Policy = job.SkipWhenAlive
+	}
+	if p.spec.CatchUp > 0 {
+		p.spec.CatchUp = p.spec.FinishWithin + rowsPeriod
+	}
+	actions := []func(*rowsWorld, rowsStep){(*rowsWorld).stopTick, (*rowsWorld).renew, (*rowsWorld).forgeContinuation}
+	if rng.IntN(3) == 0 {
+		actions = append(actions, (*rowsWorld).breakObserver)
+	}
+	if rng.IntN(3) > 0 {
+		p.spec.Partitions, p.final = pick(rng, 0, 2, 3), pick(rng, true, true, false)
+		actions = append(actions, (*rowsWorld).deploy, (*rowsWorld).deploy, (*rowsWorld).deploy, (*rowsWorld).deploy)
+	}
+	return actions
+}
+
+func (w *rowsWorld) locked(f func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	f()
+}
+
+func (w *rowsWorld) deployed() job.Spec {
+	spec := w.plan.spec
+	w.locked(func() { spec.Partitions = w.chain.partitions })
+	return spec
+}
+
+// startObserver starts the periodic check. stop waits for all events and continuations.
+func (w *rowsWorld) startObserver() (stop func()) {
+	c := &w.chain
+	c.partitions, c.opened, c.marks = w.plan.spec.Partitions, map[time.Time]bool{}, map[rune]int64{}
+	c.reconciler = reconcile.New(w.Process().Locks(), reconcile.InvokerFunc(func(_ context.Context, _ string, tick events.Tick) error {
+		w.transmit(tick.Partition, func(fault rowsFault) { w.deliver(tick, fault) }) //nolint:contextcheck // an invocation outlives its request
+		return nil
+	}), rowsPeriod)
+	ctx, cancel := context.WithCancel(w.T.Context())
+	c.background.Go(func() {
+		for tick := 0; nap(ctx, time.Until(rowsTick(tick).Add(rowsPeriod/2))) == nil; tick++ {
+			w.observe(func(j reconcile.Job) error { return c.reconciler.Check(ctx, j, rowsTick(min(tick, rowsTicks))) })
+		}
+	})
+	return func() {
+		cancel()
+		w.locked(func() { c.over = true })
+		c.background.Wait()
+	}
+}
+
+func (w *rowsWorld) observe(call func(reconcile.Job) error) {
+	var down bool
+	w.locked(func() { down = w.chain.over || time.Now().Before(w.chain.downUntil) })
+	if down {
+		return
+	}
+	if err := call(reconcile.JobOf(w.plan.spec)); err != nil {
+		w.tracef("observer: %v", err)
+	}
+}
+
+// transmit delivers a message. Until the faults end, it may be lost, repeated or late. The draw
+// depends on the time and partition, so that the order of goroutines does not change it.
+func (w *rowsWorld) transmit(partition int, receive func(rowsFault)) {
+	rng := rand.New(rand.NewPCG(w.plan.seed, uint64(time.Now().UnixNano())+uint64(partition)))
+	rough, copies := time.Now().Before(rowsTick(rowsTicks)), 1
+	if rough {
+		copies = pick(rng, 0, 1, 1, 1, 1, 2, 2)
+	}
+	for range copies {
+		delay, fault := time.Duration(rng.Int64N(int64(time.Second))), rowsFault{}
+		if rough {
+			delay, fault = delay*pick[time.Duration](rng, 1, 1, 1, 20, 150), pick(rng, fault, drawRowsFault(rng))
+		}
+		w.chain.background.Go(func() {
+			time.Sleep(delay)
+			receive(fault)
+		})
+	}
+}
+
+func (w *rowsWorld) publish(res singleton.Result) {
+	if res.PartitionDone {
+		w.locked(func() { w.chain.opened[res.Tick] = true })
+	}
+	w.transmit(0, func(rowsFault) {
+		w.observe(func(j reconcile.Job) error {
+			return w.chain.reconciler.OnEvent(w.T.Context(), j, events.RunEnded{Outcome: string(res.Outcome), Partition: res.Partition})
+		})
+	})
+}
+
+// awaitChain waits for the observer to finish tick. An operator helps only where the job needs
+// one: after FinishWithin has passed, and after Partitions was removed during an open tick.
+func (w *rowsWorld) awaitChain(tick time.Time) {
+	for w.plan.spec.FinishWithin > 0 && w.Completed(w.plan.spec.Name).Before(tick) && time.Since(tick) < 2*time.Hour {
+		state, _ := w.operator.Look(w.T.Context(), w.plan.spec.Name)
+		if len(state.Partitions) > 0 {
+			w.locked(func() { w.chain.partitions = max(w.chain.partitions, 1) })
+		}
+		if state.Chain.Expired(time.Now()) {
+			w.renew(rowsStep{})
+		}
+		time.Sleep(3 * rowsPeriod)
+	}
+}
+
+func (w *rowsWorld) deploy(s rowsStep) {
+	count := pick(s.rng, 0, 1, 2, 3, 5)
+	w.locked(func() { w.chain.partitions = count })
+	w.tracef("deploy %d partitions", count)
+}
+
+func (w *rowsWorld) breakObserver(rowsStep) {
+	w.locked(func() { w.chain.downUntil = time.Now().Add(time.Hour) })
+	w.tracef("the observer is down for an hour")
+}
+
+func (w *rowsWorld) stopTick(rowsStep) {
+	w.tracef("stop tick: %v", w.operator.StopTick(w.T.Context(), w.plan.spec.Name, "operator"))
+}
+
+func (w *rowsWorld) renew(rowsStep) {
+	w.tracef("renew: %v", w.operator.Renew(w.T.Context(), w.plan.spec.Name))
+}
+
+func (w *rowsWorld) forgeContinuation(s rowsStep) {
+	tick := events.Tick{Time: rowsTick(s.tick - s.rng.IntN(3)), Source: events.KindContinuation}
+	if tick.Partitioned = pick(s.rng, true, false); tick.Partitioned {
+		tick.Partition = s.rng.IntN(6)
+	}
+	w.deliver(tick, drawRowsFault(s.rng))
+}
+
+// presentToken writes to the fenced resource for each customer of a run that holds its lock.
+func (w *rowsWorld) presentToken(ctx context.Context, run *singleton.Run) {
+	lease, _ := lockkit.LeaseFromContext(ctx)
+	if textIn(w.Lock(lease.Name())[lockkit.AttrOwner]) != lease.Owner() {
+		return
+	}
+	for _, customer := range rowsCustomers {
+		if !run.Owns(string(customer)) {
+			continue
+		}
+		var mark int64
+		w.locked(func() {
+			mark = w.chain.marks[customer]
+			w.chain.marks[customer] = max(mark, run.Token())
+		})
+		if run.Token() < mark {
+			w.broken(tokenAccepted, "lock %s has token %d, but customer %c has seen %d", lease.Name(), run.Token(), customer, mark)
+		}
+	}
+}
+
+// finalProgram takes two steps, and has the fault of its invocation.
+func (w *rowsWorld) finalProgram(p *singletontest.Process) singleton.Work {
+	if !w.plan.final {
+		return nil
+	}
+	var fault rowsFault
+	w.locked(func() { fault = w.faults[p] })
+	return func(ctx context.Context, run *singleton.Run) error {
+		w.presentToken(ctx, run)
+		if run.Tick.IsZero() || fault.forced && !run.Tick.After(w.Completed(w.plan.spec.Name)) {
+			return run.Checkpoint(ctx, "~") // must not become the cursor of a rerun
+		}
+		if run.Cursor == "" {
+			if err := run.Checkpoint(ctx, "combined"); err != nil {
+				return err
+			}
+		}
+		if err := fault.trigger(p, run); err != nil {
+			return err
+		}
+		return run.Commit(ctx, increment(hour(run.Tick), "handled"))
+	}
+}
+
+func (w *rowsWorld) checkFinals() {
+	for tick := range w.chain.opened {
+		times := numberIn(w.DB.Item(effects, lockkit.Item{"pk": s(hour(tick))})["handled"])
+		if times > 1 || times == 0 && w.plan.final && !slices.ContainsFunc(w.gaps, dataRow{due: tick}.in) {
+			w.broken(finalOnce, "the final step of tick %s committed %d times", hour(tick), times)
+		}
+	}
+}
