@@ -42,6 +42,8 @@ type testAccount struct {
 	History  *history.Store
 	Manifest manifest.Manifest
 
+	OnEvent func(events.Detail) // optional; called after an event is stored
+
 	tb      testing.TB
 	cloud   *cloud.Account // services other than DynamoDB
 	mu      sync.Mutex
@@ -234,6 +236,9 @@ func (a *testAccount) Publish(ctx context.Context, details ...events.Detail) err
 		if _, err := a.History.Put(ctx, events.Envelope{ID: id, Detail: d}); err != nil {
 			return err
 		}
+		if a.OnEvent != nil {
+			a.OnEvent(d)
+		}
 	}
 	return nil
 }
@@ -246,6 +251,8 @@ func (a *testAccount) observe(event []byte) {
 	}
 	if err != nil {
 		a.tb.Errorf("store event: %v", err)
+	} else if a.OnEvent != nil {
+		a.OnEvent(e.Detail)
 	}
 }
 

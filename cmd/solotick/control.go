@@ -78,7 +78,10 @@ func newResume(t *target) *cobra.Command {
 		Use:   "resume JOB | --all",
 		Short: "resume a paused job",
 		Long: `Resumes a job, regardless of who paused it, and shows what its next tick covers.
-To undo "pause --all" but keep earlier pauses, pass the same --reason.`,
+To undo "pause --all" but keep earlier pauses, pass the same --reason.
+
+For a job with FinishWithin, resume also restarts a tick that is stopped,
+overdue or waiting for a retry, even if the job is not paused.`,
 		Args: jobOrAll(&all), ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			client, jobs, err := t.jobs(cmd, args)
@@ -131,10 +134,21 @@ func newStop(t *target) *cobra.Command {
 		Use:   "stop JOB",
 		Short: "stop the run in progress",
 		Long: `Asks the current run to stop at its next heartbeat. The next tick covers any
-unfinished work. To prevent further runs, pause the job first.`,
+unfinished work. To prevent further runs, pause the job first.
+
+For a job with FinishWithin, stop also ends the tick's continuations and stops
+all of its partitions, until the next tick or "solotick resume".`,
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return t.changeHolder(cmd, args, func(client *operator.Client, seen control.State, holder string) (operator.Changed, error) {
+			stoppable := func(s control.State) (control.State, bool, error) { return s, s.Held() || s.Chain != nil, nil }
+			return t.changeHolder(cmd, args, stoppable, func(client *operator.Client, j manifest.Job, seen control.State, holder string) (operator.Changed, error) {
+				if c := seen.Chain; c != nil {
+					what := fmt.Sprintf("This stops tick %s of %s after %s", show.Moment(c.Tick, operator.Zone(j)), seen.Job, show.Progress(seen))
+					if err := t.confirm(cmd.Context(), what, yes); err != nil {
+						return operator.Changed{}, err
+					}
+					return client.StopTick(cmd.Context(), j, seen, t.who())
+				}
 				if err := t.confirm(cmd.Context(), "This stops the run of "+seen.Job+": "+holder, yes); err != nil {
 					return operator.Changed{}, err
 				}
@@ -162,7 +176,14 @@ resources that check the fencing token reject its writes.`,
 			if reason == "" {
 				return errors.New("missing --reason: the history records it")
 			}
-			return t.changeHolder(cmd, args, func(client *operator.Client, seen control.State, holder string) (none operator.Changed, err error) {
+			releasable := func(s control.State) (control.State, bool, error) {
+				lock, err := selectLock(cmd, s)
+				if held, _ := heldLock(cmd, lock); held.Job != lock.Job {
+					err = fmt.Errorf("missing --partition: the partitions of %s have separate locks (%s); see `%s`", s.Job, s.PartitionSummary(), t.typed("status", s.Job))
+				}
+				return lock, lock.Held(), err
+			}
+			return t.changeHolder(cmd, args, releasable, func(client *operator.Client, j manifest.Job, seen control.State, holder string) (none operator.Changed, err error) {
 				if !force {
 					sign, err := client.Lives(cmd.Context(), seen)
 					if err != nil {
@@ -176,19 +197,22 @@ resources that check the fencing token reject its writes.`,
 				if err := t.confirm(cmd.Context(), fmt.Sprintf("This takes the lock of %s from %s, which must be dead", seen.Job, holder), yes); err != nil {
 					return none, err
 				}
-				return client.Release(cmd.Context(), seen, t.who(), reason)
+				return client.Release(cmd.Context(), j, seen, t.who(), reason)
 			})
 		},
 	}
 	cmd.Flags().StringVar(&reason, "reason", "", fmt.Sprintf("`text` for the history, up to %d bytes; required", control.MaxReason))
+	partitionFlag(cmd)
 	cmd.Flags().BoolVar(&force, "force", false, "release despite a recent heartbeat")
 	cmd.Flags().BoolVar(&yes, "yes", false, "skip confirmation")
 	return cmd
 }
 
-// changeHolder calls apply with each held lock and a description of its holder. It fails if no
-// selected lock is held.
-func (t *target) changeHolder(cmd *cobra.Command, args []string, apply func(client *operator.Client, seen control.State, holder string) (operator.Changed, error)) error {
+// changeHolder calls apply with each lock that pick selects and a description of its holder. It
+// fails if pick selects none.
+func (t *target) changeHolder(cmd *cobra.Command, args []string, pick func(control.State) (control.State, bool, error),
+	apply func(client *operator.Client, j manifest.Job, seen control.State, holder string) (operator.Changed, error),
+) error {
 	client, jobs, err := t.jobs(cmd, args)
 	if err != nil {
 		return err
@@ -199,9 +223,15 @@ func (t *target) changeHolder(cmd *cobra.Command, args []string, apply func(clie
 		if seen, err = client.Look(cmd.Context(), j.Spec.Name); err != nil {
 			return err
 		}
-		states[j.Spec.Name] = seen
+		lock, picked, err := pick(seen)
+		if err != nil {
+			return err
+		}
+		if picked {
+			states[j.Spec.Name] = lock
+		}
 	}
-	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j manifest.Job) bool { return !states[j.Spec.Name].Held() })
+	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j manifest.Job) bool { return !states[j.Spec.Name].Exists })
 	if len(jobs) == 0 {
 		similar := client.Similar(cmd.Context(), seen)
 		text := fmt.Sprintf("the lock of %s is not held: there is nothing to %s", args[0], cmd.Name())
@@ -212,7 +242,7 @@ func (t *target) changeHolder(cmd *cobra.Command, args []string, apply func(clie
 	}
 	return t.change(jobs, func(j manifest.Job) (operator.Changed, error) {
 		seen := states[j.Spec.Name]
-		return apply(client, seen, show.In(operator.Zone(j)).Holder(seen))
+		return apply(client, j, seen, show.In(operator.Zone(j)).Holder(seen))
 	})
 }
 

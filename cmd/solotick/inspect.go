@@ -94,7 +94,7 @@ func newWatch(t *target) *cobra.Command {
 		Use:   "watch [JOB...]",
 		Short: "print job changes as they happen",
 		Long: `Shows the status, then prints a line for each change until Ctrl-C. Each poll
-costs one read unit per job.`,
+costs one read unit per job and open partition.`,
 		ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if every < 100*time.Millisecond {
@@ -129,6 +129,7 @@ costs one read unit per job.`,
 func newHistory(t *target) *cobra.Command {
 	var from, to string
 	var limit int
+	var invocations bool
 	cmd := &cobra.Command{
 		Use:   "history JOB",
 		Short: "list a job's runs and operator actions",
@@ -157,17 +158,18 @@ was lost is missing here. "solotick status" always shows the last run.`, operato
 				if len(jobs) > 1 && !t.json {
 					t.screen().Say(j.Spec.Name + ":")
 				}
-				return t.printHistory(cmd, client, j.Spec.Name, q, zone)
+				return t.printHistory(cmd, client, j.Spec.Name, q, zone, j.Spec.FinishWithin > 0 && !invocations)
 			})
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 20, "maximum `number` of entries; 0 lists all")
+	cmd.Flags().BoolVar(&invocations, "invocations", false, "list each continuation separately, as --json does")
 	timeFlag(cmd.Flags(), &from, "from", "start `time`")
 	timeFlag(cmd.Flags(), &to, "to", "end `time`; a date includes the whole day")
 	return cmd
 }
 
-func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name string, q history.Query, zone *time.Location) error {
+func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name string, q history.Query, zone *time.Location, merge bool) error {
 	entries := client.History(cmd.Context(), name, q)
 	if t.json {
 		return show.JSONList(t.Out, "entries", entries, func(n int) map[string]any {
@@ -179,6 +181,12 @@ func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name 
 			}
 			return answer
 		})
+	}
+	if merge {
+		entries = operator.MergeContinuations(client.History(cmd.Context(), name, history.Query{From: q.From, To: q.To}), q.Limit)
+		if s, err := client.Look(cmd.Context(), name); err == nil && s.Chain != nil { // The lock only adds detail.
+			t.screen().Say(fmt.Sprintf("Tick %s is unfinished: %s.", show.Moment(s.Chain.Tick, zone), show.Chain(s, client.Now())))
+		}
 	}
 	if n, err := operator.PrintHistory(t.screen(), entries, zone); n > 0 || err != nil {
 		return err

@@ -23,7 +23,8 @@ import (
 
 const aboutInvoke = `solotick invoke runs a job's function once in a local Lambda emulator. It uses
 an in-memory DynamoDB, or the one at DYNAMODB_ENDPOINT. The function's log goes
-to standard error, and its response goes to standard output.
+to standard error, and its response goes to standard output. For a job with
+FinishWithin, it also runs the continuations and prints each response.
 
 Specify the job by name, or by package, such as ./x or example.com/x.
 ` + aboutRepository + `

@@ -64,6 +64,9 @@ while the job is paused. The history records your name and the reason.`,
 	flags.BoolVar(&f.yes, "yes", false, "skip confirmation")
 	cmd.MarkFlagsMutuallyExclusive("set-cursor", "clear-cursor", "skip", "start-from")
 	cmd.MarkFlagsMutuallyExclusive("tick", "clear-cursor", "start-from")
+	partitionFlag(cmd)
+	cmd.MarkFlagsMutuallyExclusive("partition", "skip", "start-from")
+	cmd.MarkFlagsMutuallyExclusive("partition", "tick")
 	return cmd
 }
 
@@ -77,12 +80,18 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j man
 	if err != nil {
 		return operator.Changed{}, err
 	}
-	if seen.Held() {
+	if cmd.Flags().Changed("partition") {
+		tick = seen.CursorTick // the open tick
+	}
+	if seen, err = t.lockToEdit(cmd, seen, f); err != nil {
+		return operator.Changed{}, err
+	}
+	if held, flags := heldLock(cmd, seen); held.Held() {
 		remedy := fmt.Sprintf("wait for the run to end, or stop it with `%s`", t.typed("stop", name))
-		if show.HealthOf(seen, client.Now()).SeemsDead() {
-			remedy = fmt.Sprintf("the holder appears to have crashed, so first run `%s`", t.typed("release", name, "--reason", "crashed"))
+		if show.HealthOf(held, client.Now()).SeemsDead() {
+			remedy = fmt.Sprintf("the holder appears to have crashed, so first run `%s`", t.typed(append([]string{"release", name, "--reason", "crashed"}, flags...)...))
 		}
-		return operator.Changed{}, fmt.Errorf("the lock of %s is held by %s: %s", name, show.In(operator.Zone(j)).Holder(seen), remedy)
+		return operator.Changed{}, fmt.Errorf("the lock of %s is held by %s: %s", held.Job, show.In(operator.Zone(j)).Holder(held), remedy)
 	}
 	if f.oldJob == "" { // A renamed job is expected to have no lock yet.
 		t.warn(client.NoLock(client.Similar(ctx, seen)))

@@ -23,7 +23,8 @@ func newRun(t *target) *cobra.Command {
 		Short: "run a deployed job now, or backfill a range of ticks",
 		Long: `Invokes a deployed job, waits for the result and records your name in the
 history. Like a scheduled run, it takes the lock, honors a pause and skips
-completed ticks.
+completed ticks. For a job with FinishWithin, it shows progress until the tick
+is completed, a run fails, or continuations end.
 
 "--tick now" processes everything due since the last completed tick. Its tick is
 the current minute, or a rate schedule's tick in that minute. --from and --to
@@ -143,9 +144,9 @@ const maxEarly = 5 * time.Second
 // invoke runs one tick and prints the outcome.
 func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.Job, tick time.Time, force bool, reason string) error {
 	if t.Interactive && !t.json {
-		fmt.Fprintf(t.Err, "Waiting for the run, which takes %s at most. Ctrl-C stops waiting but does not stop the run.\n", show.Span(j.Spec.Timeout))
+		fmt.Fprintf(t.Err, "Waiting for the run, which takes %s at most. Ctrl-C stops waiting but does not stop the run.\n", show.Span(j.Spec.Timeout+j.Spec.FinishWithin))
 	}
-	ran, err := client.Invoke(cmd.Context(), j, tick, force, t.who(), reason)
+	ran, err := t.runTick(cmd.Context(), client, j, tick, force, reason)
 	t.warn(ran.Warning)
 	if errors.Is(err, context.Canceled) && cmd.Context().Err() != nil {
 		return &exitError{exitInterrupt, fmt.Errorf("interrupted; the function is still running: see `%s`", t.typed("status", j.Spec.Name))}
@@ -153,7 +154,7 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 	if err != nil {
 		return err
 	}
-	if !ran.Done() {
+	if !ran.Done() && !ran.Followed() {
 		ran.Why = client.WhyHeld(cmd.Context(), j, ran.RequestID, t.typed)
 	}
 	if t.json {
@@ -165,7 +166,9 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 			t.screen().Say("This run had no interval, so it completed no tick. To process what is due, add --tick now.")
 		}
 		zone := operator.Zone(j)
-		t.screen().Say(strings.TrimSpace(ran.Text(zone) + " " + rerunHint(ran, zone)))
+		if !ran.Followed() || ran.Done() {
+			t.screen().Say(strings.TrimSpace(ran.Text(zone) + " " + rerunHint(ran, zone)))
+		}
 		if ran.Why != nil {
 			ran.Why.Print(t.screen())
 		}
@@ -174,6 +177,26 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 		return &exitError{code: exitFailed}
 	}
 	return nil
+}
+
+// runTick invokes a job and follows any continuations.
+func (t *target) runTick(ctx context.Context, client *operator.Client, j manifest.Job, tick time.Time, force bool, reason string) (operator.Ran, error) {
+	if j.Spec.FinishWithin == 0 {
+		return client.Invoke(ctx, j, tick, force, t.who(), reason)
+	}
+	before, err := client.Look(ctx, j.Spec.Name)
+	if err != nil {
+		return operator.Ran{}, err
+	}
+	ran, err := client.Invoke(ctx, j, tick, force, t.who(), reason)
+	if err != nil {
+		return ran, err
+	}
+	return client.Follow(ctx, j, before, ran, t.typed, func(progress string) {
+		if !t.json {
+			t.screen().Say(progress)
+		}
+	})
 }
 
 // rerunHint returns a hint for a run that was skipped because its tick is done.

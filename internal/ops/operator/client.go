@@ -207,6 +207,11 @@ func (c *Client) Names() []string {
 // Look reads a job's lock.
 func (c *Client) Look(ctx context.Context, name string) (control.State, error) {
 	s, err := c.controls.Look(ctx, name)
+	if s.Chain != nil && c.stack != "" && len(s.Partitions) == 0 {
+		if j, err := c.Job(name); err == nil && j.Spec.FinishWithin == 0 {
+			s.Chain = nil // The setting was removed, so no observer continues the tick.
+		}
+	}
 	return s, c.aws.explain(err, "dynamodb:GetItem", c.table())
 }
 

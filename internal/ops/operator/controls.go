@@ -44,6 +44,9 @@ func (c *Client) Pause(ctx context.Context, j manifest.Job, as control.Pause, re
 		until = " until " + show.Moment(made.Until, Zone(j))
 	}
 	text := fmt.Sprintf("%s is paused%s. A run in progress continues; use `stop` to cancel it.", name, until)
+	if j.Spec.FinishWithin > 0 {
+		text += " An unfinished tick gets no further invocations until the pause ends."
+	}
 	if similar != nil {
 		text = fmt.Sprintf("%s is paused%s, before its first run. %s", name, until, c.NoLock(similar))
 	}
@@ -53,7 +56,7 @@ func (c *Client) Pause(ctx context.Context, j manifest.Job, as control.Pause, re
 }
 
 // Resume removes a job's pause, regardless of who created it. If reason is not empty, it must
-// match the reason for the pause.
+// match the reason for the pause. Resume also restarts the continuations of an unfinished tick.
 func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) (Changed, error) {
 	name := j.Spec.Name
 	s, err := c.Look(ctx, name)
@@ -61,6 +64,8 @@ func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) 
 		return Changed{}, err
 	}
 	switch {
+	case s.Chain != nil && !s.Rests && reason == "":
+		return c.renew(ctx, j, s, by)
 	case s.Paused != nil && !s.Rests:
 		text := fmt.Sprintf("%s is no longer paused: its pause ended at %s.", name, show.Moment(s.Paused.Until, Zone(j)))
 		return Changed{Job: name, Control: events.ControlResume, Text: text}, nil
@@ -109,8 +114,9 @@ func (c *Client) Stop(ctx context.Context, seen control.State, by string) (Chang
 	}), nil
 }
 
-// Release frees the lock, unless the holder has renewed it since it was observed.
-func (c *Client) Release(ctx context.Context, seen control.State, by, reason string) (Changed, error) {
+// Release frees the lock of a job or partition, unless the holder has renewed it since it was
+// observed.
+func (c *Client) Release(ctx context.Context, j manifest.Job, seen control.State, by, reason string) (Changed, error) {
 	err := c.controls.Release(ctx, seen, by, reason)
 	if changed, is := errors.AsType[*control.ChangedError](err); is && changed.Now.Owner == seen.Owner {
 		return Changed{}, fmt.Errorf("the holder of %s is alive: it just renewed its lease. The lock was not released", seen.Job)
@@ -119,11 +125,13 @@ func (c *Client) Release(ctx context.Context, seen control.State, by, reason str
 		return Changed{}, c.explainUpdate(err)
 	}
 	text := fmt.Sprintf("The lock of %s is free. The next run covers what was due", seen.Job)
-	if c.stack != "" { // The run command requires a stack.
+	if j.Spec.FinishWithin > 0 {
+		text = fmt.Sprintf("The lock of %s is free. The observer continues any unfinished tick", seen.Job)
+	} else if c.stack != "" { // The run command requires a stack.
 		text += "; `run` with --tick now starts it immediately"
 	}
 	return c.publish(ctx, Changed{Text: text + "."}, events.ControlChanged{
-		Header: events.Header{Job: seen.Job, Token: seen.Token, Holder: seen.Holder}, Control: events.ControlRelease, By: by, Why: reason,
+		Header: events.Header{Job: j.Spec.Name, Token: seen.Token, Holder: seen.Holder}, Control: events.ControlRelease, By: by, Why: reason,
 	}), nil
 }
 

@@ -79,6 +79,9 @@ func (d dueTimes) nextSince(j manifest.Job, s control.State, now time.Time) time
 // overdue reports whether a job has missed a tick, using the same rule as its alarm. A job
 // without a schedule is checked against its expected interval.
 func (c *Client) overdue(ctx context.Context, j manifest.Job, s control.State, d dueTimes, now time.Time) bool {
+	if !s.Rests && s.Chain != nil && !s.OverdueAt().IsZero() {
+		return !now.Before(s.OverdueAt())
+	}
 	if s.Rests || j.Disabled {
 		return false
 	}
@@ -87,6 +90,7 @@ func (c *Client) overdue(ctx context.Context, j manifest.Job, s control.State, d
 		return every > 0 && !s.Tick.IsZero() && now.Sub(s.Tick) > every
 	}
 	w := overdue.Watch{Schedule: d.schedule, Takes: overdue.Takes(j.Spec, j.Window), Done: s.Tick, Delivered: d.delivered}
+	w.FinishWithin, w.Window = j.Spec.FinishWithin, j.Window
 	if c.adopted[j.Spec.Name].Tickless() {
 		w.Done = lastStart(s)
 	}

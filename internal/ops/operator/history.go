@@ -22,6 +22,8 @@ type Entry struct {
 	ID     string        `json:"id" doc:"event ID"`
 	Detail events.Detail `json:"detail" doc:"see events/schema"`
 	By     string        `json:"by,omitempty" doc:"who requested a late manual run, if recorded"`
+
+	merged
 }
 
 // History streams a job's events, newest tick first. Iteration stops after an error.
@@ -108,10 +110,16 @@ func historyRow(e Entry, words show.Wording) []show.Cell {
 	case events.RunEnded:
 		highlight = singleton.Outcome(d.Outcome).Err()
 		what, took, more = d.Outcome, show.Span(time.Duration(d.WorkedMS)*time.Millisecond), withTick(describeEnd(d, e.By, words), d.Tick, d.RunsTick, words)
+		if e.invocations > 1 {
+			more = withTick(describeMerged(e, d), d.Tick, d.RunsTick, words)
+		}
 	case events.RunStarted:
 		by := ""
 		if e.By != "" {
 			by = "run by " + e.By + ", "
+		}
+		if step := describeStep(d.Partition, d.Partitions, d.Final); step != "" {
+			by += step + ", "
 		}
 		what, more = "started", withTick(fmt.Sprintf("%stoken %d; no end recorded", by, d.Token), d.Tick, d.RunsTick, words)
 	case events.LockTakenOver:
@@ -163,12 +171,13 @@ func describeControl(d events.ControlChanged, words show.Wording) string {
 // describeEnd returns the DETAILS column for a finished run.
 func describeEnd(d events.RunEnded, by string, words show.Wording) string {
 	_, because := words.Outcome(show.Result(d))
-	var parts []string
+	parts := []string{describeStep(d.Partition, d.Partitions, d.Final)}
 	add := func(is bool, text string) {
 		if is {
 			parts = append(parts, text)
 		}
 	}
+	add(d.PartitionDone, "done")
 	add(late(d), "began at "+words.Tick(d.Began))
 	add(by != "", "run by "+by)
 	add(d.TickSource == events.KindManual && d.RequestID == "" && d.Holder != "", "run by "+d.Holder) // started by solotick exec

@@ -31,13 +31,15 @@ import (
 type Ran struct {
 	Job       string            `json:"job" doc:"job name"`
 	Tick      time.Time         `json:"tick,omitzero" doc:"the due time"`
-	Outcome   string            `json:"outcome" doc:"a singleton.Outcome, or error"`
+	Outcome   string            `json:"outcome" doc:"a singleton.Outcome, or error; after continuations, a reason code of why"`
 	Error     string            `json:"error,omitempty" doc:"why the run failed"`
 	RequestID string            `json:"request_id,omitempty" doc:"Lambda request ID"`
-	Result    *singleton.Result `json:"result,omitempty" doc:"the singleton.Result; absent if the run failed"`
+	Result    *singleton.Result `json:"result,omitempty" doc:"the first invocation's singleton.Result; absent if the run failed"`
 	Response  json.RawMessage   `json:"response,omitempty" doc:"return value of a non-Go handler"`
-	Why       *why.Answer       `json:"why,omitempty" doc:"diagnosis, if the run crashed holding the lock"`
+	Why       *why.Answer       `json:"why,omitempty" doc:"diagnosis, if the run crashed holding the lock or its continuations did not finish"`
 	Warning   string            `json:"warning,omitempty" doc:"nonfatal error"`
+
+	followed bool
 }
 
 // noOutcome is reported for a run that failed without returning an outcome.
@@ -198,7 +200,7 @@ func (c *Client) forcedSince(ctx context.Context, j manifest.Job, tick time.Time
 // only a time of day.
 func (r Ran) Text(zone *time.Location) string {
 	words, res := show.In(zone), r.Result
-	if res == nil {
+	if res == nil || r.followed {
 		res = &singleton.Result{Outcome: singleton.Outcome(r.Outcome), Tick: r.Tick, Error: r.Error}
 		if r.Outcome == noOutcome {
 			res.Outcome = singleton.Failed
@@ -213,14 +215,14 @@ func (r Ran) Text(zone *time.Location) string {
 	if because != "" {
 		text += " because " + because
 	}
-	if res.Outcome == singleton.Completed && r.Result != nil {
+	if res.Outcome == singleton.Completed && res == r.Result {
 		text += fmt.Sprintf(" after %s of work, token %d", show.Span(time.Duration(res.WorkedMS)*time.Millisecond), res.Token)
 	}
 	if res.Error != "" {
 		text += ": " + res.Error
 	}
 	text += "."
-	if r.Response != nil {
+	if r.Response != nil && !r.followed {
 		text += " It returned " + show.Short(show.CleanJSON(r.Response), 300) + "." // --json prints the full value.
 	}
 	if res.Outcome == singleton.Paused {

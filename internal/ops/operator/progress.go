@@ -16,7 +16,7 @@ import (
 // Edit is an operator's change to a job's cursor or last completed tick.
 type Edit struct {
 	Job        manifest.Job
-	Seen       control.State // the edit fails if the job has run since
+	Seen       control.State // the lock of the job or a partition; the edit fails if it has been acquired since
 	By, Reason string
 	// Confirm receives the consequences before anything is written. An error cancels the edit.
 	Confirm func(consequences string) error
@@ -43,8 +43,8 @@ func (c *Client) SetCursor(ctx context.Context, e Edit, tick time.Time, cursor s
 
 // ClearCursor removes the job's cursor.
 func (c *Client) ClearCursor(ctx context.Context, e Edit) (Changed, error) {
-	if e.Seen.Cursor == "" && len(e.Seen.Faults) == 0 {
-		return Changed{Job: e.Seen.Job, Control: events.ControlClearCursor, Text: e.Seen.Job + " has no cursor."}, nil
+	if e.Seen.Cursor == "" && len(e.Seen.Faults) == 0 && len(e.Seen.Partitions) == 0 {
+		return Changed{Job: e.Job.Spec.Name, Control: events.ControlClearCursor, Text: e.Seen.Job + " has no cursor."}, nil
 	}
 	effect := e.Seen.Job + " will restart its interval without a cursor. Pages that were already written will repeat"
 	if err := e.Confirm(effect); err != nil {
@@ -111,11 +111,11 @@ func (e Edit) tickOrUnfinished(tick time.Time) (time.Time, error) {
 
 // recordEdit adds an applied edit to the history and describes it.
 func (c *Client) recordEdit(ctx context.Context, e Edit, action events.Control, tick time.Time, effect string, more ...events.Detail) Changed {
-	done := Changed{Job: e.Seen.Job, Control: action, Changed: true, Text: effect + "."}
+	done := Changed{Job: e.Job.Spec.Name, Control: action, Changed: true, Text: effect + "."}
 	if e.Seen.Cursor != "" { // The operator needs the old value to undo the edit.
 		done.Text += " The cursor was " + show.Quote(e.Seen.Cursor) + "."
 	}
-	change := events.ControlChanged{Header: events.Header{Job: e.Seen.Job, Tick: tick, At: c.Now()}, Control: action, By: e.By, Why: e.Reason}
+	change := events.ControlChanged{Header: events.Header{Job: e.Job.Spec.Name, Tick: tick, At: c.Now()}, Control: action, By: e.By, Why: e.Reason}
 	if err := c.addToHistory(context.WithoutCancel(ctx), append(more, change)); err != nil {
 		done.Warning = "the edit was applied, but is missing from the history: " + err.Error()
 	}

@@ -25,7 +25,7 @@ import (
 // Status is the current state of a job. Its JSON field names are stable.
 type Status struct {
 	Job     string         `json:"job" doc:"job name"`
-	State   string         `json:"state" doc:"idle, running, silent, dead, held (heartbeat time unknown), paused, new or broken"`
+	State   string         `json:"state" doc:"idle, running, silent, dead, held (heartbeat time unknown), paused, new or broken; with an unfinished tick also continuing, stopped or overdue"`
 	Holder  string         `json:"holder,omitempty" doc:"the holder's label"`
 	Token   int64          `json:"token,omitempty" doc:"the newest fencing token"`
 	Since   time.Time      `json:"since,omitzero" doc:"when the holder's run began"`
@@ -47,10 +47,14 @@ type Status struct {
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
 	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
 
+	Chain      *control.Chain      `json:"chain,omitempty" doc:"the unfinished tick of a job with FinishWithin, as a control.Chain"`
+	Partitions []control.Partition `json:"partitions,omitempty" doc:"the partitions of that tick, as control.Partition values"`
+
 	Name     string `json:"name,omitempty" doc:"short name of an adopted function's job"`
 	Language string `json:"language,omitempty" doc:"such as Python; absent for Go"`
 	Disabled bool   `json:"schedule_disabled,omitempty" doc:"the schedule was deployed disabled"`
 
+	lock control.State
 	zone *time.Location
 	now  time.Time
 }
@@ -125,9 +129,9 @@ func firstError(all []error) error { return cmp.Or(all...) }
 func statusOf(j manifest.Job, s control.State, due dueTimes, now time.Time) Status {
 	st := Status{
 		Job: j.Spec.Name, Language: j.Language, State: "idle", Token: s.Token, Done: s.Tick, Next: due.next(now), Disabled: j.Disabled, Faults: s.Faults, Gap: s.Gap,
-		Cursor: s.Cursor, CursorTick: s.CursorTick, zone: Zone(j), now: now,
+		Cursor: s.Cursor, CursorTick: s.CursorTick, Chain: s.Chain, Partitions: s.Partitions, lock: s, zone: Zone(j), now: now,
 	}
-	if s.Pending.After(s.Tick) {
+	if s.Pending.After(s.Tick) && (s.Chain == nil || s.Pending.After(s.Chain.Tick)) {
 		st.Waits = s.Pending
 	}
 	if s.Prev != nil {
@@ -142,6 +146,8 @@ func statusOf(j manifest.Job, s control.State, due dueTimes, now time.Time) Stat
 		}
 	case s.Rests:
 		st.State = "paused"
+	case s.Chain != nil:
+		st.State = chainState(s, now)
 	case !s.Exists:
 		st.State = "new"
 	}
@@ -235,8 +241,11 @@ func (j Status) print(s show.Screen) {
 	add("token", positive(j.Token, strconv.FormatInt(j.Token, 10))) // A new job has no token.
 	add("last done", j.done(at(j.Done).Text))
 	add("previous run", show.Cell{Text: last, Highlight: j.Error != ""})
+	j.addChain(add)
 	add("cursor", show.Cell{Text: j.Cursor})
-	add("cursor tick", at(j.CursorTick))
+	if j.Chain == nil {
+		add("cursor tick", at(j.CursorTick))
+	}
 	add("not covered", show.Cell{Text: j.uncovered(), Highlight: true})
 	add("queued tick", at(j.Waits))
 	next := at(j.Next)
@@ -277,7 +286,11 @@ func (j Status) uncovered() string {
 // Otherwise a job that always fails would just look idle.
 func (j Status) summary() show.Cell {
 	c := j.activity()
-	if j.Last == "" || j.Last == string(singleton.Completed) {
+	if j.Chain != nil {
+		c.Text += "; " + show.Progress(j.lock)
+		c.Highlight = c.Highlight || !show.NextAttempt(j.lock, j.now).IsZero()
+	}
+	if j.Last == "" || j.Last == string(singleton.Completed) || j.Last == string(singleton.Continued) {
 		return c
 	}
 	run, became := "last run", died
@@ -323,6 +336,6 @@ func (j Status) activity() show.Cell {
 		}
 		parts = append(parts, text)
 	}
-	highlight := j.Paused != nil || j.Near != nil || slices.Contains([]string{"dead", "silent", "broken"}, j.State)
+	highlight := j.Paused != nil || j.Near != nil || slices.Contains([]string{"dead", "silent", "broken", "stopped", "overdue"}, j.State)
 	return show.Cell{Text: strings.Join(parts, "; "), Highlight: highlight}
 }

@@ -21,6 +21,7 @@ type Change struct {
 type snapshot struct {
 	control.State
 	health show.Health
+	at     time.Time
 }
 
 // Watch polls the jobs and reports changes until ctx is canceled. After an error it keeps
@@ -45,7 +46,7 @@ func (c *Client) Watch(ctx context.Context, jobs []manifest.Job, every time.Dura
 				continue
 			}
 			failed[i] = ""
-			now := snapshot{state, show.HealthOf(state, c.Now())}
+			now := snapshot{state, show.HealthOf(state, c.Now()), c.Now()}
 			if seen[i] != nil {
 				for _, text := range changes(*seen[i], now, Zone(j)) {
 					report(Change{at, j.Spec.Name, text})
@@ -94,7 +95,7 @@ func changes(before, now snapshot, zone *time.Location) []string {
 	case now.Held() && now.health != before.health && now.health == show.Expired:
 		say("the holder seems dead: its lease has expired")
 	}
-	if now.Pending.After(before.Pending) {
+	if now.Pending.After(before.Pending) && (now.Chain == nil || now.Pending.After(now.Chain.Tick)) {
 		say("the tick of %s waits for the holder", words.Tick(now.Pending))
 	}
 	switch {
@@ -106,5 +107,5 @@ func changes(before, now snapshot, zone *time.Location) []string {
 	if now.Stop != nil && now.Stop.Token == now.Token && (before.Stop == nil || before.Stop.Token != now.Token) {
 		say("the run was asked to stop")
 	}
-	return texts
+	return append(texts, chainChanges(before, now, words)...)
 }

@@ -2,6 +2,7 @@ package operator
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -39,8 +40,25 @@ func TestChangesAreInCausalOrder(t *testing.T) {
 		"resumed":                 {before: control.State{Rests: true}, now: control.State{}, want: []string{"no longer paused"}},
 		"queued, stopped":         {before: held, now: func() control.State { s := held; s.Pending, s.Stop = two, &control.Stop{Token: 2}; return s }(), want: []string{"the tick of 2026-12-17 02:00 UTC waits for the holder", "the run was asked to stop"}},
 	} {
-		if got := changes(snapshot{c.before, c.was}, snapshot{c.now, c.is}, time.UTC); !slices.Equal(got, c.want) {
+		if got := changes(snapshot{c.before, c.was, two}, snapshot{c.now, c.is, two}, time.UTC); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, expected %q", name, got, c.want)
 		}
+	}
+}
+
+func TestChangesReportEachStepOfChainOnce(t *testing.T) {
+	tick := at(t, "2026-12-17T01:00:00Z")
+	observe := func(after time.Duration, p control.Partition) snapshot {
+		chain := &control.Chain{Tick: tick, Started: tick, Deadline: tick.Add(time.Hour), Invocations: 2}
+		return snapshot{State: control.State{Chain: chain, Partitions: []control.Partition{p}}, at: tick.Add(after)}
+	}
+	failed := control.Partition{Status: control.PartitionFailed, State: control.State{Prev: &control.Record{Tick: tick, Outcome: "failed", Err: "disk full"}}}
+	before := observe(0, control.Partition{Status: control.PartitionRunning})
+	for i, want := range [][]string{{"disk full", "1 failed"}, nil, {"overdue"}, nil} {
+		now := observe(time.Duration(i)*40*time.Minute, failed)
+		if got := changes(before, now, time.UTC); !slices.EqualFunc(got, want, strings.Contains) {
+			t.Errorf("poll %d: got %q, want %q", i, got, want)
+		}
+		before = now
 	}
 }

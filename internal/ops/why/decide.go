@@ -23,7 +23,7 @@ func Decide(f Facts) Answer {
 	}
 	f.words = show.In(f.Zone)
 	// The first matching rule wins. Certain causes come before likely ones.
-	for _, r := range []rule{broken, ahead, beforeAnyTick, skippedByOperator, completed, holding, queued, deadLetter, ended, paused, lastRun, notDue, disabled, justDue, unread, covered, noTrace, neverRun} {
+	for _, r := range []rule{broken, ahead, beforeAnyTick, skippedByOperator, completed, unfinished, holding, queued, deadLetter, ended, paused, lastRun, notDue, disabled, justDue, unread, covered, noTrace, neverRun} {
 		if a := r(&f); a != nil {
 			a.Job, a.Tick = f.Spec.Name, f.Tick
 			f.considerLaterRuns(a)
@@ -31,7 +31,8 @@ func Decide(f Facts) Answer {
 			f.leadWithFailure(a)
 			then := f.addPrerequisites(a)
 			a.Notes = slices.DeleteFunc(append(a.Notes, f.notes(a.Reason)...), func(note string) bool { return note == a.Text })
-			a.Also = then
+			a.Also = append(then, a.Also...)
+			f.addProgress(a)
 			f.addCursor(a)
 			a.Also = append(a.Also, f.furtherSteps(a.Reason)...)
 			return *a
@@ -167,7 +168,7 @@ func (f *Facts) notes(reason Reason) []string {
 // lastFailure describes the job's last run if it started after the tick and did not complete.
 func (f *Facts) lastFailure(reason Reason) string {
 	r := f.State.Prev
-	if r == nil || r.Outcome == string(singleton.Completed) || f.Tick.IsZero() || !r.Started.After(f.Tick) || r.Tick.Equal(f.Tick) && reason != Completed {
+	if r == nil || r.Outcome == string(singleton.Completed) || r.Outcome == string(singleton.Continued) || f.Tick.IsZero() || !r.Started.After(f.Tick) || r.Tick.Equal(f.Tick) && reason != Completed {
 		return ""
 	}
 	if reason != Completed && r.RequestID != "" && len(f.Runs) > 0 && f.Runs[0].About().RequestID == r.RequestID {

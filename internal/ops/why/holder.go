@@ -82,7 +82,7 @@ func (f *Facts) awaitTakeover(reason Reason, text string) *Answer {
 // queued applies if the tick is pending on the lock item.
 func queued(f *Facts) *Answer {
 	s := f.State
-	if s.Pending.IsZero() || !s.Pending.After(s.Tick) || !s.Pending.Equal(f.Tick) {
+	if s.Pending.IsZero() || !s.Pending.After(s.Tick) || !s.Pending.Equal(f.Tick) || !s.Held() && s.CursorTick.Equal(f.Tick) {
 		return nil
 	}
 	if !s.Held() {
@@ -143,6 +143,9 @@ func (f *Facts) endOfPause() (next string, command Command) {
 
 // NextCovers describes the first interval after a pause. For since, see [Facts.NextSince].
 func NextCovers(s control.State, since time.Time, zone *time.Location) string {
+	if s.Chain != nil {
+		return "its unfinished tick continues"
+	}
 	if since.IsZero() || s.Tick.IsZero() {
 		return "the next tick covers what was due"
 	}

@@ -14,6 +14,9 @@ import (
 // run left another tick unfinished. Otherwise it returns the zero time.
 func (f *Facts) BetterTick(a Answer) time.Time {
 	s := f.State
+	if f.Latest && s.Chain != nil && !s.Chain.Tick.Equal(f.Tick) {
+		return s.Chain.Tick
+	}
 	last := cmp.Or(s.Run, s.Prev)
 	if !f.Latest || last == nil || !last.Tick.After(s.Tick) || last.Tick.Equal(f.Tick) || s.Held() && !f.holderDied() {
 		return time.Time{}
@@ -95,5 +98,5 @@ func (f *Facts) addCursor(a *Answer) {
 
 // yielded reports whether a run ran out of time and left a cursor for the next run.
 func (f *Facts) yielded(outcome string) bool {
-	return Reason(outcome) == OutOfTime && f.State.Cursor != "" && f.State.CursorTick.After(f.State.Tick)
+	return (Reason(outcome) == OutOfTime || Reason(outcome) == Continued) && f.State.Cursor != "" && f.State.CursorTick.After(f.State.Tick)
 }

@@ -86,7 +86,7 @@ type Broken struct {
 type Answer struct {
 	Job     string    `json:"job" doc:"name"`
 	Tick    time.Time `json:"tick,omitzero" doc:"the tick that is explained"`
-	Reason  Reason    `json:"reason" doc:"a code: completed, running, dead_holder, died, queued, paused, skipped, duplicate, covered, expired, stopped, failed, lost, out_of_time, blocked, released, dead_letter, undelivered, just_due, not_due, disabled, no_trace, gap, unknown"`
+	Reason  Reason    `json:"reason" doc:"a code: completed, running, continued, overdue, dead_holder, died, queued, paused, skipped, duplicate, covered, expired, stopped, failed, lost, out_of_time, blocked, released, dead_letter, undelivered, just_due, not_due, disabled, no_trace, gap, unknown"`
 	Text    string    `json:"text" doc:"the reason in one sentence"`
 	Next    string    `json:"next" doc:"the next step"`
 	Command Command   `json:"command,omitzero" doc:"the command for the next step"`
@@ -96,6 +96,9 @@ type Answer struct {
 
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
 	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
+
+	Chain      *control.Chain      `json:"chain,omitempty" doc:"as in status"`
+	Partitions []control.Partition `json:"partitions,omitempty" doc:"as in status"`
 }
 
 // Step is a follow-up action.
@@ -111,6 +114,8 @@ type Reason string
 const (
 	Completed   Reason = "completed"   // it is completed
 	Running     Reason = "running"     // its run is in progress
+	Continued   Reason = "continued"   // it is between two invocations, or its partitions are running
+	Overdue     Reason = "overdue"     // it is unfinished, and FinishWithin has ended
 	DeadHolder  Reason = "dead_holder" // its run died and still holds the lock
 	Died        Reason = "died"        // its run started and recorded no end
 	Queued      Reason = "queued"      // it is queued until the holder finishes
@@ -136,7 +141,7 @@ const (
 )
 
 // Ran reports whether the tick is done or its run is in progress.
-func (r Reason) Ran() bool { return r == Completed || r == Running || r == Covered }
+func (r Reason) Ran() bool { return r == Completed || r == Running || r == Continued || r == Covered }
 
 // Print writes the explanation, the next step, the notes and any further steps.
 func (a Answer) Print(s show.Screen) {

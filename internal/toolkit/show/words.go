@@ -190,9 +190,17 @@ func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 	switch r.Outcome {
 	case singleton.Completed:
 		return "was completed", ""
+	case singleton.Continued:
+		return continued(r), ""
 	case singleton.Skipped:
+		if r.Source == events.KindContinuation && r.Holder == "" {
+			return "was skipped", "nothing was left to continue"
+		}
 		return "was skipped", holder("had been running")
 	case singleton.Queued:
+		if r.Holder == "" && r.HeldSince.IsZero() {
+			return "was queued", "earlier work was unfinished"
+		}
 		return "was queued", holder("had been running")
 	case singleton.Duplicate:
 		if r.DoneTick.IsZero() {
@@ -235,6 +243,7 @@ func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 func Result(d events.RunEnded) singleton.Result {
 	r := singleton.Result{
 		Job: d.Job, Tick: d.Tick, Outcome: singleton.Outcome(d.Outcome), Holder: d.HeldBy, HeldSince: d.HeldSince, DoneTick: d.DoneTick, WorkedMS: d.WorkedMS, Error: d.Error,
+		Source: d.TickSource, Partition: d.Partition, Partitions: d.Partitions, PartitionDone: d.PartitionDone, Final: d.Final,
 	}
 	if d.PausedBy != "" {
 		r.Paused = &singleton.Pause{By: d.PausedBy, Why: d.PausedWhy, At: d.PausedAt, Until: d.PausedUntil}

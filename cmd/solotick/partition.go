@@ -1,0 +1,60 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/solotick/solotick/internal/ops/operator"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+func partitionFlag(cmd *cobra.Command) {
+	cmd.Flags().Int("partition", 0, "apply to the partition with this `number`, counted from 0")
+}
+
+// selectLock returns the partition lock that --partition selects, or else the job's lock.
+func selectLock(cmd *cobra.Command, job control.State) (control.State, error) {
+	if !cmd.Flags().Changed("partition") {
+		return job, nil
+	}
+	index, err := cmd.Flags().GetInt("partition")
+	if err != nil {
+		return job, err
+	}
+	p, err := operator.PartitionOf(job, index)
+	if err == nil && p.Status == control.PartitionDone {
+		err = fmt.Errorf("invalid --partition %d: the partition is already done", index)
+	}
+	return p.State, err
+}
+
+// lockToEdit returns the lock that the progress command changes.
+func (t *target) lockToEdit(cmd *cobra.Command, job control.State, f progressFlags) (control.State, error) {
+	lock, err := selectLock(cmd, job)
+	unfinished := slices.ContainsFunc(lock.Partitions, func(p control.Partition) bool { return p.Status != control.PartitionDone })
+	switch {
+	case err != nil:
+	case f.clearCursor && len(job.Partitions) == 1 && job.Partitions[0].State.Cursor == "" && !lock.Held():
+		return job, nil // A cursor from before the job had partitions is stored on the job's lock.
+	case unfinished && (f.clearCursor || f.cursor != ""):
+		err = fmt.Errorf("missing --partition: the partitions of %s have separate cursors; see `%s`", job.Job, t.typed("status", job.Job))
+	}
+	return lock, err
+}
+
+// heldLock finds a held lock among the selected lock and its unfinished partitions. It also
+// returns the flags that select that lock. If all are free, it returns the selected lock.
+func heldLock(cmd *cobra.Command, selected control.State) (lock control.State, flags []string) {
+	if cmd.Flags().Changed("partition") {
+		return selected, []string{"--partition", cmd.Flag("partition").Value.String()}
+	}
+	for _, p := range selected.Partitions {
+		if !selected.Held() && p.State.Held() && p.Status != control.PartitionDone {
+			return p.State, []string{"--partition", strconv.Itoa(p.Index)}
+		}
+	}
+	return selected, nil
+}

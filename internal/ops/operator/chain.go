@@ -1,0 +1,207 @@
+package operator
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// StopTick ends the continuations of the observed tick and stops all of its runs.
+func (c *Client) StopTick(ctx context.Context, j manifest.Job, seen control.State, by string) (Changed, error) {
+	if err := c.controls.StopTick(ctx, seen.Job, by); err != nil {
+		return Changed{}, c.explainUpdate(err)
+	}
+	text := fmt.Sprintf("Tick %s of %s is stopped. Runs in progress end at their next heartbeat. The next tick or `resume` continues it.", show.Moment(seen.Chain.Tick, Zone(j)), seen.Job)
+	return c.publish(ctx, Changed{Text: text}, events.ControlChanged{
+		Header: events.Header{Job: seen.Job, Tick: seen.Chain.Tick}, Control: events.ControlStop, By: by,
+	}), nil
+}
+
+// renew restarts the continuations of a tick that is stopped, overdue or awaiting a retry.
+func (c *Client) renew(ctx context.Context, j manifest.Job, seen control.State, by string) (Changed, error) {
+	err := c.controls.Renew(ctx, seen.Job)
+	if errors.Is(err, control.ErrNoChain) {
+		return Changed{Job: seen.Job, Control: events.ControlResume, Text: seen.Job + " has just completed its tick."}, nil
+	}
+	if err != nil {
+		return Changed{}, c.explainUpdate(err)
+	}
+	text := fmt.Sprintf("%s continues tick %s, and FinishWithin starts again.", seen.Job, show.Moment(seen.Chain.Tick, Zone(j)))
+	if c.bus == nil {
+		text += " The observer will invoke it at its next periodic check."
+	}
+	return c.publish(ctx, Changed{Text: text}, events.ControlChanged{
+		Header: events.Header{Job: seen.Job, Tick: seen.Chain.Tick}, Control: events.ControlResume, By: by,
+	}), nil
+}
+
+// PartitionOf returns a partition of a job's open tick.
+func PartitionOf(s control.State, index int) (control.Partition, error) {
+	switch n := len(s.Partitions); {
+	case n == 0:
+		return control.Partition{}, fmt.Errorf("invalid --partition %d: %s has no unfinished tick with partitions", index, s.Job)
+	case index < 0 || index >= n:
+		return control.Partition{}, fmt.Errorf("invalid --partition %d: must be between 0 and %d", index, n-1)
+	}
+	return s.Partitions[index], nil
+}
+
+// continues reports whether this invocation left the requested tick to other invocations.
+func (r Ran) continues() bool {
+	if r.Result == nil {
+		return false
+	}
+	switch r.Result.Outcome {
+	case singleton.Continued, singleton.Queued, singleton.Duplicate, singleton.Superseded:
+		return true
+	default:
+		return r.Done() && !r.Result.RunsTick.IsZero() && r.Result.RunsTick.Before(r.Tick)
+	}
+}
+
+// Follow waits for the continuations of a manual run and returns the tick's outcome. It returns
+// early if a run fails, or if the tick is paused, stopped or overdue. before is the job's state
+// before the manual run. Follow calls report whenever the tick makes progress.
+func (c *Client) Follow(ctx context.Context, j manifest.Job, before control.State, ran Ran, typed func(args ...string) string, report func(string)) (Ran, error) {
+	if !ran.Tick.After(before.Tick) || !ran.continues() {
+		return ran, nil
+	}
+	known, reported := failedRuns(before), ""
+	isNew := func(owner string) bool { return !slices.Contains(known, owner) }
+	// Each poll reads every partition, so polls slow down as the tick gets longer.
+	for delay := 100 * time.Millisecond; ; delay = min(delay*5/4, 5*time.Second) {
+		s, err := c.Look(ctx, j.Spec.Name)
+		if err != nil {
+			return ran, err
+		}
+		if !s.Tick.Before(ran.Tick) || !show.Continues(s, c.Now()) && !isRunning(s, c.Now()) || slices.ContainsFunc(failedRuns(s), isNew) {
+			f := c.facts(j, typed)
+			f.State, f.Now, f.Tick = s, c.Now(), ran.Tick
+			if s.Tick.Before(ran.Tick) && s.Chain != nil {
+				f.Tick = s.Chain.Tick // an earlier tick may be the obstacle
+			}
+			answer := c.explainTick(ctx, f, nil)
+			ran.Outcome, ran.Why, ran.followed = string(answer.Reason), &answer, true
+			if answer.Reason.Ran() && !s.Tick.Before(ran.Tick) {
+				ran.Outcome, ran.Why = string(singleton.Completed), nil
+			}
+			return ran, nil
+		}
+		crashed := ""
+		if s.Held() && show.HealthOf(s, c.Now()).SeemsDead() {
+			crashed = "; the run seems to have died, and the observer will retry it"
+		}
+		if progress := show.Progress(s) + crashed; s.Chain != nil && progress != reported {
+			reported = progress
+			report(fmt.Sprintf("Tick %s: %s", show.Moment(s.Chain.Tick, Zone(j)), show.Chain(s, c.Now())+crashed))
+		}
+		if !wait.For(ctx, delay) {
+			return ran, ctx.Err()
+		}
+	}
+}
+
+// Followed reports whether the tick needed continuations. If so, and if the tick is not
+// completed, Why has the reason.
+func (r Ran) Followed() bool { return r.followed }
+
+// locksOf returns the lock states of a job and of its unfinished partitions.
+func locksOf(s control.State) []control.State {
+	locks := []control.State{s}
+	for _, p := range s.Partitions {
+		if p.Status != control.PartitionDone {
+			locks = append(locks, p.State)
+		}
+	}
+	return locks
+}
+
+func isRunning(s control.State, now time.Time) bool {
+	return slices.ContainsFunc(locksOf(s), func(l control.State) bool { return l.Held() && !show.HealthOf(l, now).SeemsDead() })
+}
+
+// failedRuns returns the owner IDs of the failed runs that await a retry.
+func failedRuns(s control.State) (owners []string) {
+	for _, l := range locksOf(s) {
+		if r := l.Prev; !l.Held() && r != nil && r.Tick.After(s.Tick) && singleton.Outcome(r.Outcome).Err() {
+			owners = append(owners, r.Owner)
+		}
+	}
+	return owners
+}
+
+// chainState returns the status of a job that has an unfinished tick and a free lock.
+func chainState(s control.State, now time.Time) string {
+	switch {
+	case s.Chain.StoppedBy != "":
+		return "stopped"
+	case s.Chain.Expired(now):
+		return "overdue"
+	}
+	return "continuing"
+}
+
+// addChain adds the rows for an unfinished tick to a job's detailed status.
+func (j Status) addChain(add func(name string, c show.Cell)) {
+	c := j.Chain
+	if c == nil {
+		return
+	}
+	add("unfinished tick", show.Cell{Text: show.Moment(c.Tick, j.zone)})
+	add("invocations", show.Cell{Text: fmt.Sprint(c.Invocations)})
+	if !c.Checkpointed.IsZero() {
+		add("last checkpoint", show.Cell{Text: show.Ago(j.now, c.Checkpointed)})
+	}
+	switch next := show.NextAttempt(j.lock, j.now); {
+	case next.After(j.now):
+		add("next attempt", show.Cell{Text: "at the observer's first check after " + show.Moment(next, j.zone)})
+	case !next.IsZero():
+		add("next attempt", show.Cell{Text: "at the observer's next check"})
+	}
+	switch {
+	case c.Expired(j.now):
+		add("time left", show.Cell{Text: "none: FinishWithin ended " + show.Ago(j.now, c.Deadline), Highlight: true})
+	case !c.Deadline.IsZero():
+		add("time left", show.Cell{Text: show.Between(j.now, c.Deadline, time.Second)})
+	}
+	add("stopped by", show.Cell{Text: c.StoppedBy, Highlight: true})
+	if len(j.Partitions) > 0 {
+		add("partitions", show.Cell{Text: j.lock.PartitionSummary()})
+	}
+	for _, p := range j.Partitions {
+		if p.Status == control.PartitionFailed {
+			add(fmt.Sprint("partition ", p.Index), show.Cell{Text: show.Partition(p, j.now), Highlight: true})
+		}
+	}
+}
+
+// chainChanges describes how a job's unfinished tick differs between two snapshots.
+func chainChanges(before, now snapshot, words show.Wording) (texts []string) {
+	c := now.Chain
+	if c == nil {
+		return nil
+	}
+	tick := "the tick of " + words.Tick(c.Tick)
+	for i, p := range now.Partitions {
+		known := i < len(before.Partitions) && before.Partitions[i].Status == p.Status && before.Partitions[i].State.Token == p.State.Token
+		if p.Status == control.PartitionFailed && !known {
+			texts = append(texts, fmt.Sprintf("partition %d %s", p.Index, show.Partition(p, now.at)))
+		}
+	}
+	if show.Progress(now.State) != show.Progress(before.State) {
+		texts = append(texts, tick+": "+show.Chain(now.State, now.at))
+	}
+	if state := chainState(now.State, now.at); before.Chain != nil && state != chainState(before.State, before.at) {
+		texts = append(texts, tick+" is "+state)
+	}
+	return texts
+}

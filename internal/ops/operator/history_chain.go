@@ -1,0 +1,104 @@
+package operator
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+)
+
+// merged counts the runs that one entry represents.
+type merged struct{ invocations, partitionsDone int }
+
+// MergeContinuations combines the continued and completed runs of each tick into one entry, and
+// stops after limit entries unless limit is 0. Failures and other events remain separate.
+// The entries must be ordered by tick, as [Client.History] returns them.
+func MergeContinuations(entries iter.Seq2[Entry, error], limit int) iter.Seq2[Entry, error] {
+	return func(yield func(Entry, error) bool) {
+		var tick []Entry
+		flush := func() bool {
+			for _, e := range tick {
+				if limit--; !yield(e, nil) || limit == 0 {
+					return false
+				}
+			}
+			tick = tick[:0]
+			return true
+		}
+		for e, err := range entries {
+			if err != nil {
+				yield(Entry{}, err)
+				return
+			}
+			if len(tick) > 0 && !tick[0].Detail.About().Tick.Equal(e.Detail.About().Tick) && !flush() {
+				return
+			}
+			tick = addRun(tick, e)
+		}
+		flush()
+	}
+}
+
+// progressOf returns an entry's run if that run advanced its tick.
+func progressOf(e Entry) (events.RunEnded, bool) {
+	r, is := e.Detail.(events.RunEnded)
+	return r, is && !r.Tick.IsZero() && (r.Outcome == string(singleton.Continued) || r.Outcome == string(singleton.Completed) && !r.Forced)
+}
+
+// addRun adds e to the entries of its tick.
+func addRun(tick []Entry, e Entry) []Entry {
+	run, is := progressOf(e)
+	if !is {
+		return append(tick, e)
+	}
+	e.invocations = 1
+	if run.PartitionDone {
+		e.partitionsDone = 1
+	}
+	i := slices.IndexFunc(tick, func(other Entry) bool {
+		r, is := progressOf(other)
+		return is && r.RunsTick.Equal(run.RunsTick)
+	})
+	if i < 0 {
+		return append(tick, e)
+	}
+	sum, _ := progressOf(tick[i])
+	if run.Outcome == string(singleton.Completed) || sum.Outcome != string(singleton.Completed) && run.At.After(sum.At) {
+		sum, run = run, sum
+	}
+	sum.WorkedMS += run.WorkedMS
+	tick[i].Detail, tick[i].By = sum, cmp.Or(tick[i].By, e.By)
+	tick[i].invocations++
+	tick[i].partitionsDone += e.partitionsDone
+	return tick
+}
+
+// describeMerged returns the DETAILS column for combined runs. It omits counters, which may be
+// either per run or cumulative.
+func describeMerged(e Entry, last events.RunEnded) string {
+	text := show.Invocations(e.invocations)
+	if last.Partitions > 0 {
+		text += fmt.Sprintf(", %d of %d partitions done", e.partitionsDone, last.Partitions)
+	}
+	if e.By != "" {
+		text += ", run by " + e.By
+	}
+	return text
+}
+
+// describeStep names a run's part in a tick with partitions, or returns "".
+func describeStep(partition *int, partitions int, final bool) string {
+	switch {
+	case partition != nil:
+		return fmt.Sprint("partition ", *partition)
+	case final:
+		return "final step"
+	case partitions > 0:
+		return "started the partitions"
+	}
+	return ""
+}

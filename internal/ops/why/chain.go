@@ -1,0 +1,133 @@
+package why
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// unfinished applies if a job with FinishWithin has started the tick, or an earlier tick that
+// delays it.
+func unfinished(f *Facts) *Answer {
+	c := f.State.Chain
+	if c == nil || !f.Tick.After(f.State.Tick) {
+		return nil
+	}
+	started := f.about(&control.Record{Tick: c.Tick})
+	a := started.explainChain()
+	if f.Tick.After(c.Tick) {
+		a.Reason, a.Text = Queued, f.name()+" is waiting for an earlier tick. "+a.Text
+	}
+	return a
+}
+
+func (f *Facts) explainChain() *Answer {
+	s := f.State
+	a := &Answer{Reason: Continued, Text: f.name() + " is in progress.", Next: "Wait for it, or watch it:", Command: f.typed("watch")}
+	if s.Held() {
+		a.Reason = Running
+	}
+	failing := f.explainFailure(a)
+	halted := func(reason Reason, text string) {
+		if failing {
+			a.Notes = append([]string{a.Text}, a.Notes...)
+		}
+		a.Reason, a.Text, a.Command = reason, f.name()+" "+text+".", f.typed("resume")
+	}
+	switch c := s.Chain; {
+	case c.Skipping:
+		halted(Stopped, "is being skipped")
+		a.Next, a.Command = "If the skip was interrupted, repeat it:", f.typed("progress", "--skip", "--reason", "...")
+	case f.Deployed && f.Spec.Partitions == 0 && len(s.Partitions) > 0:
+		halted(Blocked, "has unfinished partitions, but the job no longer sets Partitions")
+		a.Next, a.Command = "Deploy the job with Partitions until the tick is completed, or skip the tick:", f.typed("progress", "--skip", "--reason", "...")
+	case s.Rests:
+		text := "is suspended because the job is paused"
+		if s.Paused != nil {
+			text += " " + f.words.Pause(*s.Paused)
+		}
+		halted(Paused, text)
+		a.Next, a.Command = f.endOfPause()
+	case c.StoppedBy != "":
+		halted(Stopped, "was stopped by "+c.StoppedBy)
+		a.Next = "The next tick restarts it. To continue now:"
+	case c.Expired(f.Now):
+		halted(Overdue, "is overdue: FinishWithin ended at "+f.words.Time(c.Deadline))
+		a.Next = "The observer no longer continues it. To allow another FinishWithin:"
+	}
+	return a
+}
+
+// explainFailure updates a if the job or a partition is failing, and reports whether it did.
+func (f *Facts) explainFailure(a *Answer) bool {
+	lock, subject, attempts := f.State, f.name(), f.State.Chain.Attempts
+	if len(lock.Partitions) > 0 {
+		subject += ": the final step"
+	}
+	if p := f.worstPartition(); p != nil {
+		lock, subject, attempts = p.State, fmt.Sprintf("%s: partition %d", f.name(), p.Index), p.Attempts
+		if p.Status == control.PartitionFailed && p.State.Cursor != "" {
+			a.Also = append(a.Also, Step{
+				"If every run fails at cursor " + show.Quote(p.State.Cursor) + ", move the cursor:",
+				f.typed("progress", "--partition", strconv.Itoa(p.Index), "--set-cursor", "CURSOR", "--reason", "..."),
+			})
+		}
+	}
+	failure, log := show.Failure(lock, f.Now), ""
+	switch {
+	case f.Dead && f.State.Held():
+		a.Reason, failure = DeadHolder, "has died"
+	case failure != "" && lock.Held():
+		a.Reason = DeadHolder
+	case failure != "":
+		a.Reason, log = Reason(lock.Prev.Outcome), f.logOf(lock.Prev.LogStream)
+	case attempts > 1 && !lock.Held():
+		a.Reason, failure = NoTrace, fmt.Sprintf("was invoked %d times without progress: the function may be throttled or fail during init", attempts)
+	default:
+		return false
+	}
+	a.Text = subject + " " + failure + "."
+	a.Next, a.Command = log+"The observer will retry it. To retry without a delay:", f.typed("resume")
+	return true
+}
+
+// worstPartition returns the first failed partition, or else the unfinished partition with the
+// most attempts. It returns nil if no partition is unfinished.
+func (f *Facts) worstPartition() (worst *control.Partition) {
+	for _, p := range f.State.Partitions {
+		switch {
+		case p.Status == control.PartitionFailed:
+			return &p
+		case p.Status != control.PartitionDone && (worst == nil || p.Attempts > worst.Attempts):
+			worst = &p
+		}
+	}
+	return worst
+}
+
+// addProgress reports the job's unfinished tick.
+func (f *Facts) addProgress(a *Answer) {
+	if s := f.State; s.Chain != nil {
+		a.Chain, a.Partitions = s.Chain, s.Partitions
+		a.Notes = append([]string{fmt.Sprintf("Progress of tick %s: %s.", f.words.Tick(s.Chain.Tick), show.Chain(s, f.Now))}, a.Notes...)
+	}
+}
+
+// totalWork describes the running time of a completed run and of the continued runs before it.
+func (f *Facts) totalWork(last events.RunEnded) string {
+	n := 1
+	for _, d := range f.Runs {
+		if r, is := d.(events.RunEnded); is && !last.Forced && r.Outcome == string(singleton.Continued) {
+			n++
+			last.WorkedMS += r.WorkedMS
+		}
+	}
+	if n == 1 {
+		return worked(last)
+	}
+	return worked(last) + " in " + show.Invocations(n)
+}
