@@ -13,7 +13,6 @@ import (
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground"
-	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -38,7 +37,8 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 			return false, err
 		}
 		if last := undisturbed[i].last; !o.completed(last) {
-			return false, errors.Join(fmt.Errorf("%w (Retries is %d)", errBaselineFailed, o.Functions[0].Spec.Retries), o.printResponse(last))
+			spec := o.Functions[0].Spec
+			return false, errors.Join(fmt.Errorf("%w (Retries is %d, FinishWithin is %s)", errBaselineFailed, spec.Retries, spec.FinishWithin), o.printResponse(last))
 		}
 	}
 	writes := undisturbed[0].writes
@@ -108,29 +108,26 @@ func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w tria
 }
 
 // finishTick invokes the function until the tick completes or cannot continue, and returns the
-// last result. Like Lambda, it follows a yield at most Retries times.
+// last result. Without FinishWithin, it follows a yield at most Retries times, like Lambda.
 func (o Options) finishTick(ctx context.Context, p *playground.Playground, input []byte, crashes bool) (lambda.Result, error) {
 	spec := o.Functions[0].Spec
-	retries := spec.Retries
+	retries, follow := spec.Retries, playground.Follow{Serial: true} // each trial must write in the same order
 	if crashes {
+		follow.Crashes = 1
 		retries++ // the next run may yield because it waited for the takeover
 	}
 	// A run may skip the tick for as long as the killed holder could still be alive.
 	takeoverLimit := spec.Timeout + 3*spec.Lease
 	for deadline := time.Now().Add(takeoverLimit); ; {
-		result, err := p.Invoke(ctx, spec.Name, input)
-		if err != nil || o.completed(result) {
-			return result, err
-		}
-		run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Request == result.RequestID && r.Ended != 0 })
+		result, err := p.Finish(ctx, spec.Name, input, follow)
 		switch {
-		case err != nil:
-			return result, err
-		case run.Outcome == string(singleton.OutOfTime) && retries > 0:
+		case err != nil || o.completed(result.Result):
+			return result.Result, err
+		case result.Run.Outcome == string(singleton.OutOfTime) && retries > 0:
 			retries--
 			deadline = time.Now().Add(takeoverLimit)
 		case !crashes, time.Now().After(deadline), result.FunctionError != "" && result.FunctionError != lambda.ErrorExit:
-			return result, nil
+			return result.Result, nil
 		}
 	}
 }

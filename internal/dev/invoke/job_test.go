@@ -26,6 +26,8 @@ var reportSpec = job.Spec{Name: "report", Schedule: "cron(0 2 * * ? *)", Lease: 
 func startJob(mode string) {
 	solotick.Start(reportSpec, func(ctx context.Context, run *solotick.Run) error {
 		switch {
+		case strings.HasPrefix(mode, "long "):
+			return longWork(ctx, run, strings.TrimPrefix(mode, "long "))
 		case mode == "fail":
 			return errors.New("disk full")
 		case mode == "panic":
@@ -132,7 +134,7 @@ func TestTokensRiseAcrossLocalCommands(t *testing.T) {
 	for range 2 {
 		_, err := up.withPlayground(t.Context(), func(ctx context.Context, p *playground.Playground) (bool, error) {
 			for range 2 {
-				result, err := p.Invoke(ctx, reportSpec.Name, []byte("{}"))
+				result, err := p.Finish(ctx, reportSpec.Name, []byte("{}"), playground.Follow{})
 				if err != nil {
 					return false, err
 				}

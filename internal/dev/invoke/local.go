@@ -3,6 +3,7 @@ package invoke
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
 )
 
 // Options specify the function to run and where its output goes.
@@ -23,20 +25,33 @@ type Options struct {
 	Response           io.Writer // receives the response or error payload
 }
 
-// Local invokes the function once in the Lambda emulator, with temporary tables. It reports
-// whether the function succeeded. An error means that the function could not be run, or that
-// ctx was canceled.
+// Local invokes the function in the Lambda emulator, with temporary tables, and runs any
+// continuations. It reports whether they all succeeded. An error means that the function could
+// not be run, or that ctx was canceled.
 func Local(ctx context.Context, o Options) (ok bool, err error) {
+	o.Log = playground.Shared(o.Log)
 	input, err := o.input()
 	if err != nil {
 		return false, err
 	}
 	return o.withPlayground(ctx, func(ctx context.Context, p *playground.Playground) (bool, error) {
-		result, err := p.Invoke(ctx, o.Functions[0].Spec.Name, input)
+		spec := o.Functions[0].Spec
+		var printErr error
+		result, err := p.Finish(ctx, spec.Name, input, playground.Follow{
+			Serial: o.AwaitDebugger, // the debugger is attached to one process
+			Ended:  func(r lambda.Result) { printErr = cmp.Or(printErr, o.printResponse(r)) },
+		})
 		if err != nil {
 			return false, err
 		}
-		return result.FunctionError == "", o.printResponse(result)
+		switch run := result.Run; {
+		case run.Yielded:
+			fmt.Fprintln(o.Log, "The run yielded.", run.Why)
+		case run.Outcome == string(singleton.Continued):
+			fmt.Fprintf(o.Log, "The tick was not completed before FinishWithin ended (%s).\n", spec.FinishWithin)
+			return false, printErr
+		}
+		return result.FunctionError == "", printErr
 	})
 }
 
@@ -101,7 +116,7 @@ func (o Options) withPlayground(ctx context.Context, do func(context.Context, *p
 	if o.DotEnvNote != "" {
 		fmt.Fprintln(o.Log, o.DotEnvNote)
 	}
-	o.OnLambdaEvent = (&logPrinter{out: o.Log}).observe
+	o.OnLambdaEvent = (&logPrinter{out: o.Log, pending: map[string][]string{}}).observe
 	o.Listen = "127.0.0.1:0"
 	p, over, err := playground.Open(ctx, o.Options)
 	if err != nil {

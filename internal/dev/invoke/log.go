@@ -20,7 +20,7 @@ const panicNotice = "resulted in a panic"
 // repeat the response: solotick logs each result, and the Lambda runtime logs each error again.
 type logPrinter struct {
 	out     io.Writer
-	pending []string // lines that may turn out to repeat the response
+	pending map[string][]string // by process: lines that may turn out to repeat the response
 }
 
 func (p *logPrinter) observe(e lambda.Event) {
@@ -29,16 +29,16 @@ func (p *logPrinter) observe(e lambda.Event) {
 		line, _ := logline.Read(e.Line)
 		mayBeError := line.Result == nil && (strings.Contains(e.Line, "errorMessage") || strings.Contains(e.Line, panicNotice))
 		if !mayBeError {
-			p.flush(nil)
+			p.flush(e.Environment, nil)
 		}
-		p.pending = append(p.pending, e.Line)
+		p.pending[e.Environment] = append(p.pending[e.Environment], e.Line)
 		if line.Result == nil && !mayBeError {
-			p.flush(nil)
+			p.flush(e.Environment, nil)
 		}
 	case lambda.EventEnded:
-		p.flush(e.Result)
+		p.flush(e.Environment, e.Result)
 	case lambda.EventExited:
-		p.flush(nil)
+		p.flush(e.Environment, nil)
 	case lambda.EventAwaits:
 		fmt.Fprintf(p.out, "Waiting for a debugger: run dlv attach %d, or attach your editor to process %d, and then continue.\n", e.PID, e.PID)
 	default:
@@ -46,8 +46,8 @@ func (p *logPrinter) observe(e lambda.Event) {
 }
 
 // flush prints the pending lines that do not repeat the response. The response may be nil.
-func (p *logPrinter) flush(response *lambda.Result) {
-	for _, raw := range p.pending {
+func (p *logPrinter) flush(process string, response *lambda.Result) {
+	for _, raw := range p.pending[process] {
 		line, _ := logline.Read(raw)
 		switch {
 		case response == nil || !repeats(raw, line, *response):
@@ -58,7 +58,7 @@ func (p *logPrinter) flush(response *lambda.Result) {
 			}
 		}
 	}
-	p.pending = nil
+	delete(p.pending, process)
 }
 
 func repeats(raw string, line logline.Line, response lambda.Result) bool {

@@ -99,6 +99,7 @@ func (p *Playground) applyChange(ctx context.Context, change project.Change) {
 
 func (p *Playground) showChange(job, what string) {
 	p.failures.forget(job)
+	p.yields.forget(job)
 	p.Board.Say(job, "", what)
 	p.print(Message{Event: "changed", Job: job, Text: what})
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // dateRunner runs a job on simulated dates. It uses a second function with the same binary and
@@ -104,22 +105,26 @@ func (l *dateLocks) now(caller string) time.Time {
 
 // prepareLock frees a job's simulation lock and sets its last completed tick and token. If the
 // completed tick is unchanged, the checkpoint is kept so that an unfinished run can resume.
-func (l *dateLocks) prepareLock(ctx context.Context, job string, done time.Time, token int64) error {
-	key, err := l.table.Key(job)
+func (l *dateLocks) prepareLock(ctx context.Context, spec job.Spec, done time.Time, token int64) error {
+	key, err := l.table.Key(spec.Name)
 	if err != nil {
 		return err
 	}
 	in := &dynamodb.UpdateItemInput{
 		TableName: aws.String(l.table.Table()), Key: key,
-		UpdateExpression:          aws.String("SET #fence = :token REMOVE #owner, #run, #prev, #stop, #pending"),
+		UpdateExpression:          aws.String("SET #fence = :token REMOVE #owner, #run, #prev, #stop, #pending, #chain, #retry"),
 		ConditionExpression:       aws.String("#tick = :done"),
 		ExpressionAttributeValues: lockkit.Item{":token": attribute.Number(token), ":done": attribute.Number(done.UnixMilli())},
 		ExpressionAttributeNames: map[string]string{
 			"#fence": lockkit.AttrFence, "#tick": lockkit.AttrTick, "#owner": lockkit.AttrOwner,
 			"#run": lockkit.AttrRun, "#prev": lockkit.AttrPrev, "#stop": lockkit.AttrStop, "#pending": lockkit.AttrPending,
+			"#chain": lockkit.AttrChain, "#retry": lockkit.AttrRetry,
 		},
 	}
 	_, err = l.client.UpdateItem(ctx, in)
+	if err == nil && spec.Partitions > 0 {
+		return l.releasePartitions(ctx, spec.Name)
+	}
 	if _, otherTick := errors.AsType[*types.ConditionalCheckFailedException](err); !otherTick {
 		return err
 	}
@@ -129,7 +134,51 @@ func (l *dateLocks) prepareLock(ctx context.Context, job string, done time.Time,
 		item[lockkit.AttrTick] = attribute.Number(done.UnixMilli())
 	}
 	_, err = l.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: in.TableName, Item: item})
+	return errors.Join(err, l.deletePartitions(ctx, spec))
+}
+
+// releasePartitions frees the locks of an unfinished simulated tick. No simulated run is in
+// progress, so every holder is dead.
+func (l *dateLocks) releasePartitions(ctx context.Context, name string) error {
+	s, err := l.controls.Look(ctx, name)
+	for _, p := range s.Partitions {
+		if p.State.Held() {
+			err = errors.Join(err, l.controls.Release(ctx, p.State, "solotick up", "its simulation has ended"))
+		}
+	}
 	return err
+}
+
+// deletePartitions deletes the partition locks of earlier simulations. A partition that has
+// completed a later date would otherwise count as done.
+func (l *dateLocks) deletePartitions(ctx context.Context, spec job.Spec) error {
+	if spec.Partitions == 0 {
+		return nil
+	}
+	for p := range job.MaxPartitions { // the count may change
+		key, err := l.table.Key(job.PartitionLock(spec.Name, p))
+		if err != nil {
+			return err
+		}
+		if _, err := l.client.DeleteItem(ctx, &dynamodb.DeleteItemInput{TableName: aws.String(l.table.Table()), Key: key}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// adoptSimulatedToken raises a job's regular token to the highest token of its simulated runs.
+// Continuations use more tokens than the one that playOnce reserves.
+func (p *Playground) adoptSimulatedToken(ctx context.Context, name string) error {
+	s, err := p.dates.controls.Look(ctx, name)
+	if err != nil {
+		return err
+	}
+	for _, partition := range s.Partitions {
+		s.Token = max(s.Token, partition.State.Token)
+	}
+	defer p.showLock(ctx, name)
+	return p.raiseToken(ctx, name, s.Token)
 }
 
 // resolveHolder replaces datesHolder in state with the holder of the simulation lock.
@@ -139,6 +188,7 @@ func (l *dateLocks) resolveHolder(ctx context.Context, state control.State) (con
 	}
 	played, err := l.controls.Look(ctx, state.Job)
 	state.Owner, state.Holder, state.Lease, state.Renewed, state.Run, state.Prev = played.Owner, played.Holder, played.Lease, played.Renewed, played.Run, played.Prev
+	state.Chain, state.Partitions = played.Chain, played.Partitions
 	return state, err
 }
 

@@ -191,17 +191,19 @@ func (p *Playground) playTick(ctx, stoppable context.Context, job string, before
 			return err
 		case run.Outcome == string(singleton.Completed):
 			return nil
-		case run.Outcome != string(singleton.OutOfTime):
+		case run.Outcome == string(singleton.Continued):
+			return fmt.Errorf("%w before FinishWithin ended (%s)", ErrIncomplete, p.job(job).Spec.FinishWithin)
+		case run.Outcome != string(singleton.OutOfTime) || p.job(job).Spec.FinishWithin > 0:
 			return fmt.Errorf("%w (%s): %s", ErrIncomplete, run.Look.Text, run.Why)
 		case retries == p.job(job).Spec.Retries:
-			return fmt.Errorf("its run did not complete (%s) and has no retries left: Retries is %d", run.Look.Text, retries)
+			return fmt.Errorf("its run did not complete (%s) and has no retries left: Retries is %d. Set FinishWithin to continue a tick until it is complete", run.Look.Text, retries)
 		}
 	}
 }
 
-// playOnce delivers a tick and waits for its run to end. It holds the job's regular lock so
-// that no other run uses the same tables. Canceling stoppable does not interrupt a run in
-// progress.
+// playOnce delivers a tick and waits for its run and any continuations to end. It holds the
+// job's regular lock so that no other run uses the same tables. Canceling stoppable does not
+// interrupt a run in progress.
 func (p *Playground) playOnce(ctx, stoppable context.Context, job string, before, tick time.Time, ended func(lambda.Result)) (run board.Run, err error) {
 	spec, runner := p.job(job).Spec, p.job(job).dates
 	state, err := p.LockState(stoppable, job)
@@ -211,6 +213,9 @@ func (p *Playground) playOnce(ctx, stoppable context.Context, job string, before
 	if state.Rests {
 		return run, errors.New("the job is paused: resume it first")
 	}
+	if len(state.Partitions) > 0 { // partitions do not hold the job's lock
+		return run, errors.New("the partitions of another tick are unfinished: wait for that tick, or skip it")
+	}
 	lease, err := p.dates.schedules.Acquire(stoppable, job, spec.Lease, lockkit.KeepTrying(), lockkit.WithoutTTL())
 	if err != nil {
 		return run, causeOf(stoppable, err)
@@ -219,8 +224,11 @@ func (p *Playground) playOnce(ctx, stoppable context.Context, job string, before
 		bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
 		err = errors.Join(err, lease.Release(bounded))
+		if spec.FinishWithin > 0 {
+			err = errors.Join(err, p.adoptSimulatedToken(bounded, job))
+		}
 	}()
-	if err := p.dates.prepareLock(ctx, job, before, lease.Token()-1); err != nil {
+	if err := p.dates.prepareLock(ctx, spec, before, lease.Token()-1); err != nil {
 		return run, err
 	}
 	payload, err := p.job(job).tickInput(events.Tick{Time: tick, Source: events.KindSchedule, ID: fmt.Sprintf("played-%d", lease.Token()), Attempt: 1}, tick)
@@ -228,18 +236,16 @@ func (p *Playground) playOnce(ctx, stoppable context.Context, job string, before
 		return run, err
 	}
 	runner.setNow(tick)
-	result, err := p.Lambda.Invoke(ctx, runner.function, payload)
+	c := &chain{Follow: Follow{Serial: p.options.AwaitDebugger, Ended: ended}, p: p, job: p.job(job), function: runner.function, locks: p.dates.table}
+	result, err := c.run(ctx, stoppable, payload)
 	if err != nil {
 		return run, causeOf(stoppable, err)
 	}
-	if ended != nil {
-		ended(result)
-	}
-	run, err = p.Board.Await(ctx, func(r board.Run) bool { return r.Request == result.RequestID && r.Ended != 0 })
+	run = result.Run
 	if result.FunctionError == "" && run.Result == nil { // the function does not use package singleton
 		run.Outcome = string(singleton.Completed)
 	}
-	return run, err
+	return run, nil
 }
 
 // causeOf returns the cause of ctx if ctx is canceled, and err otherwise.

@@ -68,6 +68,11 @@ func (p *Playground) observeEnd(run board.Run, failed bool) {
 	m := Message{Job: run.Job}
 	fault, _, _ := strings.Cut(strings.TrimSpace(cmp.Or(run.Why, run.Outcome)), "\n") // the web UI shows the full error
 	switch {
+	case run.Yielded:
+		if !p.yields.add(run.Job, "") {
+			return
+		}
+		m.Event, m.Text = "yielded", fmt.Sprintf("yielded%s. %s", p.atTick(run), run.Why)
 	case failed && p.failures.add(run.Job, fault):
 		m.Event = "failed"
 		m.Text = fmt.Sprintf("failed%s: %.200s (more: %s/#run/%s/%s)", p.atTick(run), show.Clean(strings.TrimSuffix(fault, ".")), p.URL, url.PathEscape(run.Job), run.Name)

@@ -131,7 +131,7 @@ func (p *Playground) lambdaFunction(j *deployedJob) lambda.Function {
 	maps.Copy(env, j.Env)
 	f := lambda.Function{
 		Name: j.function, Bootstrap: j.Bootstrap, Env: env, MemoryMB: j.Spec.MemoryMB, Timeout: j.Spec.Timeout,
-		MaxEnvironments: 4, Retries: j.Spec.Retries, RetryDelays: p.options.RetryDelays, MaxEventAge: j.Spec.MaxAge, AwaitDebugger: p.options.AwaitDebugger,
+		MaxEnvironments: 4 + j.Spec.Partitions, Retries: j.Spec.Retries, RetryDelays: p.options.RetryDelays, MaxEventAge: j.Spec.MaxAge, AwaitDebugger: p.options.AwaitDebugger,
 		// Every AWS SDK sends this value, which lets the endpoint attribute requests to a process.
 		EnvFor: func(id string) map[string]string {
 			return map[string]string{"AWS_SDK_UA_APP_ID": endpoint.CallerOf(p.logStream(id))}
@@ -267,12 +267,6 @@ func (p *Playground) deliver(job string, tick events.Tick, copies int) ([]string
 		return nil, err
 	}
 	return p.Lambda.InvokeAsync(j.function, payload, copies)
-}
-
-// Invoke invokes a job's function while the Options.With command runs, and returns the result.
-func (p *Playground) Invoke(ctx context.Context, job string, input []byte) (result lambda.Result, err error) {
-	p.withSidecar(ctx, func() { result, err = p.Lambda.Invoke(ctx, p.job(job).function, input) })
-	return result, err
 }
 
 // withSidecar calls do while the Options.With command runs.

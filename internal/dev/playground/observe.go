@@ -12,6 +12,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/dev/playground/runlog"
 	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // observeLambda handles events from the Lambda emulator.
@@ -96,6 +97,8 @@ func (p *Playground) observeRequest(c endpoint.Call) {
 	}
 	if j := p.job(c.Lock); j != nil && !j.removed {
 		p.showLock(context.Background(), c.Lock)
+	} else if _, partition, is := job.SplitPartitionLock(c.Lock); is && c.Operation == "UpdateItem" {
+		p.showPartitionLock(context.Background(), c.Lock, partition)
 	}
 	p.Board.ObserveRequest(c)
 	if p.options.OnRequest != nil {
@@ -119,6 +122,13 @@ func (p *Playground) showLock(ctx context.Context, job string) {
 	}
 }
 
+// showPartitionLock reads only the partition's item. watchLocks updates the progress of the tick.
+func (p *Playground) showPartitionLock(ctx context.Context, lock string, partition int) {
+	if state, err := p.controls.Look(ctx, lock); err == nil { // the run's log also reports its token
+		p.Board.SetPartitionLock(partition, state)
+	}
+}
+
 // watchLocks polls every lock once per second to detect external writes, until ctx is
 // canceled.
 func (p *Playground) watchLocks(ctx context.Context) {
@@ -129,10 +139,11 @@ func (p *Playground) watchLocks(ctx context.Context) {
 	}
 }
 
-// addToHistory stores a bus event, like the observer function of a deployed stack.
-func (p *Playground) addToHistory(event []byte) {
+// observeEvent handles a bus event, like the observer function of a deployed stack.
+func (p *Playground) observeEvent(event []byte) {
 	e, err := events.DecodeOutbound(event)
 	if err == nil {
+		p.wakeObserver(e.Detail)
 		_, err = p.history.Put(context.Background(), e)
 	}
 	if err != nil {

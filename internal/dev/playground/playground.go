@@ -8,6 +8,7 @@
 package playground
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -55,6 +56,8 @@ type Options struct {
 	Speed float64
 	// RetryDelays overrides Lambda's retry delays if not nil.
 	RetryDelays []time.Duration
+	// ObserverPeriod overrides the time between the observer's checks if not zero.
+	ObserverPeriod time.Duration
 	// Off lists the jobs whose schedules are disabled. "all" disables every schedule.
 	Off []string
 	// Debug stops a job's clock while one of its processes is paused in a debugger.
@@ -101,9 +104,13 @@ type Playground struct {
 	tokens   sync.Map // the last observed token, by job
 	held     heldRequests
 	failures failures
+	yields   failures      // yields of jobs without FinishWithin
 	news     chan Message  // for printNews
 	ready    chan struct{} // closed when startup completes
 	fail     context.CancelCauseFunc
+
+	lockTable *lockkit.LockTable
+	observing atomic.Bool // set by StartObserver
 
 	// start runs a background task until the playground closes. Web UI actions use it to outlive
 	// their requests.
@@ -122,7 +129,7 @@ type Playground struct {
 // also canceled, with a cause, if an external DynamoDB stops responding. If Open succeeds, the
 // caller must call Close.
 func Open(ctx context.Context, o Options) (*Playground, context.Context, error) {
-	o.Out = Shared(o.Out)
+	o.Out, o.ObserverPeriod = Shared(o.Out), cmp.Or(o.ObserverPeriod, ObserverPeriod)
 	if o.WithOut == nil {
 		o.WithOut = o.Out
 	}
@@ -161,7 +168,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 		}
 	}
 	p.Lambda = lambda.New(lambda.Options{Observer: p.observeLambda, Region: p.region(), Speed: p.options.Speed})
-	p.account = &cloud.Account{Lambda: functions{p}, Stack: stack, Rule: p.addToHistory, Profile: p.options.Profile}
+	p.account = &cloud.Account{Lambda: functions{p}, Stack: stack, Rule: p.observeEvent, Profile: p.options.Profile}
 	if profile := p.options.Profile; profile != nil {
 		profile.Used = func(address string) {
 			p.Board.Say("", "", "a function is calling "+address+" with profile "+profile.Name)
@@ -191,7 +198,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	p.controls = control.New(locks)
+	p.lockTable, p.controls = locks, control.New(locks)
 	if err := p.dates.open(p.Client, p.Locks); err != nil {
 		return err
 	}

@@ -35,6 +35,9 @@ func TestMain(m *testing.M) {
 	if os.Getenv("ACKNOWLEDGED") != "" {
 		startWriter()
 	}
+	if os.Getenv(counterMode) != "" {
+		startCounter()
+	}
 	if os.Getenv("INVOICE_TABLE") != "" {
 		startInvoices()
 	}

@@ -80,6 +80,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	p.start(p.printNews)
 	p.startWith(ctx, &p.started)
+	p.StartObserver()
 	for _, j := range p.jobs().current {
 		p.startSchedule(ctx, j.Spec, true)
 	}
@@ -116,7 +117,7 @@ func (o Options) debugHint() string {
 // Message is a line of output about the playground.
 type Message struct {
 	At    time.Time `json:"at" doc:"when it happened"`
-	Event string    `json:"event" doc:"ready, schedule, changed (a job was updated), broken (a rebuild failed), failed (a run failed with a new error), recovered (a failing job succeeded), note, or stopping"`
+	Event string    `json:"event" doc:"ready, schedule, changed (a job was updated), broken (a rebuild failed), failed (a run failed with a new error), yielded (a job needs FinishWithin), recovered (a failing job succeeded), note, or stopping"`
 	Job   string    `json:"job,omitempty" doc:"job name"`
 	URL   string    `json:"url,omitempty" doc:"address of the web UI, and the AWS_ENDPOINT_URL for commands"`
 	Text  string    `json:"text,omitempty" doc:"what happened"`

@@ -216,5 +216,6 @@ func (p *Playground) resume(ctx context.Context, job string) error {
 		return err
 	}
 	p.Board.Say(job, "you", "resumed: the next tick covers the paused interval")
+	p.wakeObserver(events.ControlChanged{Header: events.Header{Job: job}, Control: events.ControlResume})
 	return nil
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/project/schema"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
+	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 // The attributes of the lock table.
@@ -196,14 +197,20 @@ func (p *Playground) releaseDeadLocks(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// datesHolder is always dead, because this playground has locked the state directory.
-		if !lock.Held() || lock.Holder != datesHolder && !p.saved.IsDead(lock.Holder, until) {
-			continue
+		locks := []control.State{lock}
+		for _, partition := range lock.Partitions {
+			locks = append(locks, partition.State)
 		}
-		if err := p.controls.Release(ctx, lock, "solotick up", why); err != nil {
-			return err
+		for _, lock := range locks {
+			// datesHolder is always dead, because this playground has locked the state directory.
+			if !lock.Held() || lock.Holder != datesHolder && !p.saved.IsDead(lock.Holder, until) {
+				continue
+			}
+			if err := p.controls.Release(ctx, lock, "solotick up", why); err != nil {
+				return err
+			}
+			p.Board.Say(j.Spec.Name, "", "the lock is free: "+why)
 		}
-		p.Board.Say(j.Spec.Name, "", "the lock is free: "+why)
 	}
 	return nil
 }

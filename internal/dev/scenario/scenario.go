@@ -2,7 +2,7 @@
 // failures, and checks the resulting data:
 //
 //   - order-sweeper: duplicate ticks, an overlap, a crash, and a stale write after a takeover.
-//   - nightly-report: a crash between pages, after which the next run resumes.
+//   - nightly-report: a crash between pages, after which the observer or the next tick resumes.
 //   - cache-refresh: a stale write to an HTTP service.
 //
 // The three jobs run concurrently. Steps hold requests and wait for events instead of sleeping,

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -237,6 +238,27 @@ func (s *scenario) retry(tick int, outcome singleton.Outcome, takeover bool) act
 		e.takeover, e.deliveries = takeover, []delivery{retry}
 		s.expected = append(s.expected, e)
 		return s.awaitEnd(ctx, retry)
+	}
+}
+
+// continuation repeats the observer's check until it invokes the job, and waits for that run.
+func (s *scenario) continuation(takeover bool) action {
+	return func(ctx context.Context) error {
+		ctx, cancel := withTimeout(ctx, "the observer to continue the tick")
+		defer cancel()
+		for wait.For(ctx, 100*time.Millisecond) {
+			requests, err := s.Reconcile(ctx, s.spec.Name)
+			if err != nil {
+				return err
+			}
+			if len(requests) > 0 {
+				e := expect("the observer's continuation", singleton.Completed)
+				e.takeover, e.deliveries = takeover, []delivery{{requests[0], 1}}
+				s.expected = append(s.expected, e)
+				return s.awaitEnd(ctx, e.deliveries[0])
+			}
+		}
+		return context.Cause(ctx)
 	}
 }
 

@@ -98,7 +98,7 @@ func (b *Board) Since(revision int64) View {
 	most := 0
 	for _, j := range b.jobs {
 		v.Jobs = append(v.Jobs, *j)
-		if j.commits > most {
+		if j.commits > most && !j.partitioned { // the tour follows a single lock
 			most, v.TourJob = j.commits, j.Name
 		}
 	}
@@ -173,7 +173,8 @@ func (b *Board) SetJobs(jobs []project.Function) {
 				j.Language = f.Runtime.Language
 			}
 			j.Schedule, j.TimeZone, j.Lease = spec.Schedule, spec.TimeZone, spec.WithDefaults().Lease.Milliseconds()
-			j.Trouble, j.removed = "", false
+			j.Trouble, j.removed, j.continues = "", false, spec.FinishWithin > 0
+			j.partitioned = spec.Partitions > 0
 			b.jobs = append(b.jobs, j)
 		}
 		for _, j := range former {

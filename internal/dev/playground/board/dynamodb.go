@@ -17,7 +17,10 @@ func (b *Board) SetLock(s control.State) {
 			return
 		}
 		j.Token, j.Done, j.Cursor = s.Token, ms(s.Tick), s.Cursor
-		j.Paused = nil
+		j.Paused, j.Chain = nil, nil
+		if j.continues {
+			j.Chain = chainOf(s)
+		}
 		if s.Rests && s.Paused != nil {
 			j.Paused = &Paused{By: s.Paused.By, Why: s.Paused.Why, At: ms(s.Paused.At)}
 		}
@@ -64,7 +67,7 @@ func (b *Board) setAcquired(r *Run, token int64, at time.Time) {
 	}
 	b.touch(r)
 	r.Acquired, r.Token = ms(at), token
-	if j := b.job(r.Job); j != nil {
+	if j := b.job(r.Job); j != nil && r.Partition == nil {
 		j.Token = max(j.Token, token)
 	}
 }
@@ -84,7 +87,7 @@ func (b *Board) ObserveRequest(c endpoint.Call) {
 			b.addWrite(p, run, c)
 		// The holder's own renewal can also race with a transaction, so count the write as stale
 		// only if a newer token exists.
-		case c.Stale && j != nil && run.Token < j.Token:
+		case c.Stale && j != nil && b.isOutranked(run, j):
 			what := cmp.Or(c.What(), "a checkpoint")
 			b.view.Counts.Refused++
 			b.mark(run, "refused", c.At, what)

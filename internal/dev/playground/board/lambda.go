@@ -1,6 +1,7 @@
 package board
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -144,6 +145,12 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 	if p.Played {
 		verb, what = "simulating", "the tick of "+b.dueTime(p.run)
 	}
+	if tick.Source == events.KindContinuation {
+		verb = "continuing"
+	}
+	if tick.Partitioned {
+		p.run.Partition, what = &tick.Partition, fmt.Sprintf("partition %d of %s", tick.Partition, what)
+	}
 	b.say(e.Time, p.Job, p.ID, "", verb+": "+what)
 }
 
@@ -175,6 +182,10 @@ func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
 		r.Tick = ms(result.Tick)
 	}
 	setOutcome(r, string(result.Outcome), b.explain(result))
+	b.markYield(r)
+	if r.Partition = cmp.Or(result.Partition, r.Partition); r.Partition != nil && result.PartitionDone {
+		r.Look.Sign, r.Look.Text = "✓", fmt.Sprintf("partition %d done", *r.Partition)
+	}
 	if result.Token != 0 { // a short run may have ended before its lock was read
 		b.setAcquired(r, result.Token, at.Add(-time.Duration(result.WorkedMS)*time.Millisecond))
 	}
@@ -212,7 +223,7 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 			j.Last.Why = strings.TrimSpace("Simulated tick: " + b.dueTime(r) + ". " + r.Why)
 		}
 		j.Missed = j.Last
-		if r.Done() {
+		if r.Done() || r.Outcome == string(singleton.Continued) {
 			j.Missed = nil
 		}
 		b.dropIfRemoved(j)

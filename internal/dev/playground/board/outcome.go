@@ -25,7 +25,7 @@ func (b *Board) explain(r *logline.Result) string {
 		return ""
 	case because != "":
 		return "It " + became + " because " + because + "."
-	case r.Outcome == "", r.Error != "" && r.Outcome != singleton.Lost && r.Outcome != singleton.Stopped:
+	case r.Outcome == "", r.Error != "" && r.Outcome != singleton.Lost && r.Outcome != singleton.Stopped && r.Outcome != singleton.Continued:
 		return r.Error
 	default:
 		return "It " + became + "."
@@ -63,6 +63,8 @@ func lookOf(outcome string) Look {
 		return Look{"done", "✓", "done"}
 	case o.Err(), outcome == Killed, outcome == TimedOut, outcome == Exited, outcome == NotStarted:
 		return Look{"failed", "✕", text}
+	case o == singleton.Continued:
+		return Look{"other", "»", text}
 	case o == singleton.Skipped, o == singleton.Queued:
 		return Look{"other", "→", text}
 	case o == singleton.Duplicate, o == singleton.Superseded:

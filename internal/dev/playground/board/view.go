@@ -41,13 +41,16 @@ type Job struct {
 	Cursor   string  `json:"cursor"`   // where an unfinished tick resumes
 	Holder   *Holder `json:"holder,omitempty"`
 	Paused   *Paused `json:"paused,omitempty"`
+	Chain    *Chain  `json:"chain,omitempty"`
 	// Last is the latest finished run. Missed is the latest run that did not complete its tick,
 	// and is cleared when a run completes.
 	Last   *Ended `json:"last,omitempty"`
 	Missed *Ended `json:"missed,omitempty"`
 
-	removed bool
-	commits int // highest transaction count of any run
+	removed     bool
+	partitioned bool
+	continues   bool // the job has FinishWithin
+	commits     int  // highest transaction count of any run
 }
 
 // Holder describes the holder of a lock.
@@ -112,11 +115,13 @@ type Run struct {
 	Spans       []Span `json:"spans"`
 	Marks       []Mark `json:"marks"`
 	Played      bool   `json:"played"` // the tick is a simulated date
+	Partition   *int   `json:"partition,omitempty"`
 
 	// The remaining fields are not sent to the web UI.
 	Request string          `json:"-"` // Lambda request ID, shared by all attempts
 	Caller  string          `json:"-"` // identifies the process to the DynamoDB endpoint
 	Handed  time.Time       `json:"-"` // when the process received the tick
+	Yielded bool            `json:"-"` // it stored a cursor and ran out of time, and its job has no FinishWithin
 	Result  *logline.Result `json:"-"` // the logged result, or nil
 
 	revision int64

@@ -2,6 +2,7 @@
 import { element, write } from "./dom.js";
 import { ago, clock, endText, moment, span, duration } from "./format.js";
 import { act, button } from "./actions.js";
+import { Progress } from "./chain.js";
 import { dates } from "./dates.js";
 import { Timeline } from "./timeline.js";
 import { link } from "./run.js";
@@ -30,6 +31,7 @@ export class Job {
     this.about = part("about");
     this.last = element("a", { className: "last", href: link(name) });
     this.why = part("why");
+    this.progress = new Progress();
     this.cursor = part("cursor");
     this.due = part("when");
     this.headline = part("headline");
@@ -53,7 +55,7 @@ export class Job {
       ].map(([term, value, title]) => element("div", { title }, element("dt", {}, term), value))),
       element("div", { className: "buttons" }, ask("Deliver a tick twice", "twice", "Simulates a duplicate EventBridge delivery. Only one of the two runs calls the handler.")));
     this.root = element("section", { className: "job", id: name, ariaLabel: name },
-      element("div", { className: "panel" }, this.title, this.about, this.last, this.why, this.cursor, this.due,
+      element("div", { className: "panel" }, this.title, this.about, this.last, this.why, this.progress.root, this.cursor, this.due,
         element("div", { className: "buttons" },
           ask("Run now", "deliver", "Delivers a tick that is due now."), this.pause,
           ask("Next tick", "next", "Simulates the next scheduled tick as if it were due now."), dates(name)),
@@ -93,6 +95,7 @@ export class Job {
     if (!state) return;
     if (this.changed) this.render(state);
     this.timeline.draw(now);
+    this.progress.draw(state, now);
     const { holder, last } = state;
     const run = this.newest();
     write(this.next, run && !run.ended ? `running for ${span(now - run.began)}` : state.paused ? "paused" : state.next ? `next in ${span(state.next - now)}` : "");
@@ -115,6 +118,7 @@ export class Job {
     write(this.about, state.about);
     write(this.language, state.language ?? "");
     this.timeline.render();
+    this.progress.render(state);
     write(this.headline, this.holderText(state));
     write(this.token, state.token ? String(state.token) : "none yet");
     write(this.pause, state.paused ? "Resume" : "Pause");
@@ -130,7 +134,8 @@ export class Job {
   }
 
   /** @param {JobState} state */
-  holderText({ holder, paused }) {
+  holderText({ holder, paused, chain }) {
+    if (!holder && !paused && chain?.partitions) return "Each partition has a separate lock";
     if (!holder) return paused ? `Paused by ${paused.by}` : "The lock is free";
     const process = this.environments.find(({ id }) => id === holder.environment);
     if (!process) return "Another process holds the lock";

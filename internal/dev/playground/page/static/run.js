@@ -177,6 +177,7 @@ export class RunPanel {
     const process = job?.environments.find(({ id }) => id === run.environment);
     write(this.facts, [
       run.tick && `tick of ${moment(run.tick, state?.timeZone)}`, run.since && `since ${moment(run.since, state?.timeZone)}`, `run ${run.name}`,
+      run.partition !== undefined && `partition ${run.partition}`,
       (run.attempt ?? 1) > 1 && `attempt ${run.attempt}`, process && `process ${process.number}`, run.why && run.why !== fault?.message && run.why,
     ].filter(Boolean).join(" · "));
     this.again.ariaDisabled = String(!run.invoked || forgot);

@@ -151,7 +151,7 @@ export class Timeline {
       parts.push(this.piece("bar working", run, run.invoked, end));
     } else if (run.invoked && !(run.acquired - run.invoked < 200 && run.acquired)) parts.push(this.piece("bar waiting", run, run.invoked, run.acquired || end));
     if (run.acquired) {
-      const bar = this.piece("bar working", run, run.acquired, end, element("span", {}, shortToken(run.token)));
+      const bar = this.piece("bar working", run, run.acquired, end, element("span", {}, run.partition === undefined ? shortToken(run.token) : `p${run.partition}`));
       bar.title = `Tick of ${clock(run.tick)}, token ${run.token}: open the run`;
       parts.push(bar);
     }
@@ -183,7 +183,7 @@ export class Timeline {
   /** handover draws a takeover arrow from the previous holder's lane.
    * @param {Run} run */
   handover(run) {
-    const former = [...this.runs.values()].find(({ run: other }) => other.token === run.tookOver)?.run;
+    const former = [...this.runs.values()].find(({ run: other }) => other.token === run.tookOver && other.partition === run.partition)?.run;
     const from = former ? this.laneOf.get(former.environment) ?? -1 : -1;
     const to = this.laneOf.get(run.environment) ?? 0;
     const arrow = this.piece("handover", run, run.acquired, run.acquired, element("span", {}, "takeover"));

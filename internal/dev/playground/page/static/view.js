@@ -33,8 +33,21 @@
  * @property {string} cursor
  * @property {{environment: string, label: string, since: number, renewed: number, until: number}} [holder]
  * @property {{by: string, why: string, at: number}} [paused]
+ * @property {Chain} [chain]
  * @property {Ended} [last] the newest run that has ended
  * @property {Ended} [missed] the latest incomplete run; cleared when a run completes
+ */
+
+/**
+ * @typedef {object} Chain the unfinished tick of a job with FinishWithin
+ * @property {number} tick
+ * @property {number} invocations
+ * @property {number} checkpointed
+ * @property {number} nextAttempt
+ * @property {number} deadline
+ * @property {string} stoppedBy
+ * @property {string} summary counts the partitions by status
+ * @property {{status: string, text: string}[]} [partitions]
  */
 
 /** @typedef {{run: number, tick: number, at: number, outcome: string, look: Look, why: string}} Ended */
@@ -64,6 +77,7 @@
  * @property {number} tick
  * @property {number} [since] start of the run's interval, once the run has logged its result
  * @property {boolean} [played] the tick is a simulated date
+ * @property {number} [partition]
  * @property {number} began precedes invoked on a cold start
  * @property {number} invoked
  * @property {number} acquired

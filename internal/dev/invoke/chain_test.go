@@ -1,0 +1,87 @@
+package invoke
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick"
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/lockkit"
+)
+
+// longWork yields once and then increments a counter. The mode selects a bug.
+func longWork(ctx context.Context, run *solotick.Run, mode string) error {
+	increment := types.TransactWriteItem{Update: &types.Update{
+		TableName: aws.String("stock"), Key: lockkit.Item{"sku": &types.AttributeValueMemberS{Value: fmt.Sprint("part-", run.Partition)}},
+		UpdateExpression: aws.String("ADD n :one"), ExpressionAttributeValues: lockkit.Item{":one": &types.AttributeValueMemberN{Value: "1"}},
+	}}
+	switch {
+	case run.Cursor == "" || mode == "endless":
+		if err := run.Checkpoint(ctx, fmt.Sprint(run.Token())); err != nil {
+			return err
+		}
+		return run.Yield()
+	case mode == "failing" && run.Partition == 1:
+		return errors.New("disk full")
+	case mode == "repeating" && run.Partition == 1:
+		return run.Write(ctx, increment)
+	}
+	return run.Commit(ctx, increment)
+}
+
+func longOptions(t *testing.T, mode string, within time.Duration, partitions int) (o Options, log, response *bytes.Buffer) {
+	t.Helper()
+	o, log, response = jobOptions(t, "long "+mode)
+	f := &o.Functions[0]
+	f.Spec.Retries, f.Spec.FinishWithin, f.Spec.Partitions = 0, within, partitions
+	f.Env[describe.Spec] = fmt.Sprintf(`{"retries": 0, "finishWithin": %q, "partitions": %d}`, within, partitions)
+	return o, log, response
+}
+
+func TestLocalFollowsContinuations(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		mode                             string
+		partitions, continued, completed int
+	}{{"correct", 0, 1, 1}, {"correct", 3, 7, 1}, {"failing", 3, 6, 0}} {
+		o, log, response := longOptions(t, c.mode, time.Hour, c.partitions)
+		ok, err := Local(t.Context(), o)
+		count := func(outcome string) int { return strings.Count(response.String(), `"outcome":"`+outcome) }
+		if err != nil || ok != (c.completed == 1) || count("continued") != c.continued || count("completed") != c.completed || strings.Contains(log.String(), "run ended") {
+			t.Errorf("%+v: %v, %v\n%s%s", c, ok, err, log, response)
+		}
+	}
+}
+
+func TestEndlessCursorFailsAfterFinishWithin(t *testing.T) {
+	t.Parallel()
+	o, log, response := longOptions(t, "endless", time.Second, 0)
+	if ok, err := Local(t.Context(), o); ok || err != nil {
+		t.Errorf("Local = %v, %v", ok, err)
+	}
+	if ok, err := Dates(t.Context(), o, playground.Dates{From: "2090-01-01", To: "2090-01-02"}); ok || err != nil {
+		t.Errorf("Dates = %v, %v", ok, err)
+	}
+	if strings.Count(log.String(), "FinishWithin") != 2 || strings.Contains(response.String(), "errorMessage") {
+		t.Errorf("both commands must name the setting:\n%s", log)
+	}
+}
+
+func TestCrashesFindsRepeatedWriteInPartition(t *testing.T) {
+	t.Parallel()
+	o, _, response := longOptions(t, "repeating", time.Hour, 2)
+	ok, err := Crashes(t.Context(), o)
+	first, second, _ := strings.Cut(response.String(), "\n")
+	if ok || err != nil || !strings.HasSuffix(first, ": recovered") || !strings.Contains(second, "part-1") {
+		t.Errorf("%v, %v\n%s", ok, err, response)
+	}
+}

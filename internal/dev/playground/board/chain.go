@@ -1,0 +1,82 @@
+package board
+
+import (
+	"time"
+
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// Chain is the progress of an unfinished tick of a job with FinishWithin.
+type Chain struct {
+	Tick         int64       `json:"tick"`
+	Invocations  int         `json:"invocations"`
+	Checkpointed int64       `json:"checkpointed"`
+	NextAttempt  int64       `json:"nextAttempt"`
+	Deadline     int64       `json:"deadline"`
+	StoppedBy    string      `json:"stoppedBy"`
+	Summary      string      `json:"summary"` // counts the partitions by status
+	Partitions   []Partition `json:"partitions,omitempty"`
+}
+
+// Partition is the state of one partition of an open tick.
+type Partition struct {
+	Status control.PartitionStatus `json:"status"`
+	Text   string                  `json:"text"`
+}
+
+func chainOf(s control.State) *Chain {
+	c := s.Chain
+	if c == nil {
+		return nil
+	}
+	now := time.Now()
+	view := &Chain{
+		Tick: ms(c.Tick), Invocations: c.Invocations, Checkpointed: ms(c.Checkpointed), NextAttempt: ms(show.NextAttempt(s, now)),
+		Deadline: ms(c.Deadline), StoppedBy: c.StoppedBy,
+	}
+	for _, p := range s.Partitions {
+		view.Partitions = append(view.Partitions, Partition{p.Status, show.Partition(p, now)})
+	}
+	if view.Partitions != nil {
+		view.Summary = s.PartitionSummary()
+	}
+	return view
+}
+
+// SetPartitionLock records the observed state of a partition's lock.
+func (b *Board) SetPartitionLock(partition int, s control.State) {
+	b.change(func() {
+		p := b.findProcess(func(p *process) bool { return p.logStream == s.Holder })
+		if p == nil || p.run == nil || s.Run == nil || s.Run.RequestID != p.run.Request {
+			return
+		}
+		p.run.Partition = &partition
+		if p.run.Acquired != 0 {
+			b.mark(p.run, "renewed", s.Renewed, "the lease was renewed")
+		}
+		b.setAcquired(p.run, s.Token, s.Run.Started)
+	})
+}
+
+// isOutranked reports whether a later run has acquired r's lock. The mutex must be held.
+func (b *Board) isOutranked(r *Run, j *Job) bool {
+	if r.Partition == nil {
+		return r.Token < j.Token
+	}
+	return b.lastRun(func(other *Run) bool {
+		return other.Job == r.Job && other.Partition != nil && *other.Partition == *r.Partition && other.Token > r.Token
+	}) != nil
+}
+
+// markYield explains a run that stored a cursor but has no observer to continue it. The mutex
+// must be held.
+func (b *Board) markYield(r *Run) {
+	j, result := b.job(r.Job), r.Result
+	if j == nil || j.continues || j.Cursor == "" || result.Outcome != singleton.OutOfTime || result.Forced || result.Tick.IsZero() {
+		return
+	}
+	r.Yielded, r.Look = true, Look{"other", "»", "yielded"}
+	r.Why = "Set FinishWithin to continue immediately. Without it, Lambda counts a yield as an error, and only a retry or the next tick resumes."
+}

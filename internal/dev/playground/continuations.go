@@ -1,0 +1,73 @@
+package playground
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/lockkit/singleton/reconcile"
+)
+
+// ObserverPeriod is the default time between the local observer's checks. It is much shorter
+// than on AWS, so that a developer can watch a job recover.
+const ObserverPeriod = 5 * time.Second
+
+// StartObserver continues unfinished ticks until the playground closes, as the observer function
+// of a deployed stack does. Call it at most once.
+func (p *Playground) StartObserver() {
+	p.observing.Store(true)
+	p.start(func(ctx context.Context) {
+		for wait.For(ctx, p.options.ObserverPeriod) {
+			for _, j := range p.jobs().current {
+				// A debugger pause looks like a crash, and a tour stages its own takeover.
+				if name := j.Spec.Name; !p.Lambda.Held(j.function) && !p.Board.IsOnTour(name) {
+					_, err := p.Reconcile(ctx, name)
+					p.reportObserver(ctx, name, err)
+				}
+			}
+		}
+	})
+}
+
+// Reconcile performs the observer's periodic check of a job once. It returns the Lambda request
+// IDs of the continuations that it started.
+func (p *Playground) Reconcile(ctx context.Context, job string) ([]string, error) {
+	invoker := &asyncInvoker{p: p}
+	err := reconcile.New(p.lockTable, invoker, p.options.ObserverPeriod).Check(ctx, reconcile.JobOf(p.job(job).Spec), time.Time{})
+	return invoker.requests, err
+}
+
+// wakeObserver handles an event in the background, so that its publisher does not wait.
+func (p *Playground) wakeObserver(d events.Detail) {
+	j := p.job(d.About().Job)
+	if j == nil || j.removed || !p.observing.Load() {
+		return
+	}
+	p.start(func(ctx context.Context) {
+		err := reconcile.New(p.lockTable, &asyncInvoker{p: p}, p.options.ObserverPeriod).OnEvent(ctx, reconcile.JobOf(j.Spec), d)
+		p.reportObserver(ctx, j.Spec.Name, err)
+	})
+}
+
+func (p *Playground) reportObserver(ctx context.Context, job string, err error) {
+	if err != nil && ctx.Err() == nil {
+		p.Board.Say(job, "trouble", "the observer cannot continue the tick: "+err.Error())
+	}
+}
+
+// asyncInvoker queues continuations in the Lambda emulator and collects their request IDs.
+type asyncInvoker struct {
+	p        *Playground
+	mu       sync.Mutex
+	requests []string
+}
+
+func (a *asyncInvoker) Invoke(_ context.Context, job string, tick events.Tick) error {
+	ids, err := a.p.deliver(job, tick, 1)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.requests = append(a.requests, ids...)
+	return err
+}

@@ -1,0 +1,182 @@
+package playground
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/wait"
+	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+	"github.com/solotick/solotick/lockkit/singleton/reconcile"
+)
+
+// Follow configures how [Playground.Finish] runs the continuations of a tick.
+type Follow struct {
+	// Serial runs one partition at a time, in a repeatable order.
+	Serial bool
+	// Crashes is the number of crashes to recover from. Other failures are never retried.
+	Crashes int
+	// Ended, if set, is called after each invocation. Calls do not overlap.
+	Ended func(lambda.Result)
+}
+
+// Invocation is a function's response, with the run that produced it.
+type Invocation struct {
+	lambda.Result
+	Run board.Run
+}
+
+// Finish invokes a job's function while the Options.With command runs. If the job has
+// FinishWithin, Finish also runs the continuations. It returns the first failure, or else the
+// result that completed the tick, or else the last result.
+func (p *Playground) Finish(ctx context.Context, job string, input []byte, f Follow) (result Invocation, err error) {
+	j := p.job(job)
+	c := &chain{Follow: f, p: p, job: j, function: j.function, locks: p.lockTable}
+	if j.Spec.FinishWithin > 0 {
+		if c.locks, err = p.lockTableOf(j); err != nil {
+			return result, err
+		}
+	}
+	p.withSidecar(ctx, func() { result, err = c.run(ctx, ctx, input) })
+	return result, err
+}
+
+// lockTableOf returns a job's lock table, which the user's variables can override.
+func (p *Playground) lockTableOf(j *deployedJob) (*lockkit.LockTable, error) {
+	sort := cmp.Or(j.Env["SOLOTICK_LOCK_SORT_KEY"], sortKey)
+	if sort == "none" {
+		sort = ""
+	}
+	return lockkit.New(p.Client, cmp.Or(j.Env["SOLOTICK_LOCK_TABLE"], p.Locks),
+		lockkit.WithKeys(cmp.Or(j.Env["SOLOTICK_LOCK_PARTITION_KEY"], partitionKey), sort),
+		lockkit.WithTTL(cmp.Or(j.Env["SOLOTICK_LOCK_TTL_ATTRIBUTE"], ttlAttribute), 0))
+}
+
+// chain acts as the observer for a single delivery. It invokes the function synchronously and
+// treats each response as a "run ended" event, so it knows when no more work can follow.
+type chain struct {
+	Follow
+	p        *Playground
+	job      *deployedJob
+	function string
+	locks    *lockkit.LockTable
+
+	mu  sync.Mutex
+	due []events.Tick // continuations that have not started
+
+	result            Invocation
+	failed, completed bool
+	recovering        bool // a run crashed, so only a periodic check can resume its work
+}
+
+// Invoke implements [reconcile.Invoker].
+func (c *chain) Invoke(_ context.Context, _ string, tick events.Tick) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.due = append(c.due, tick)
+	return nil
+}
+
+// takeDue removes and returns the continuations to start now.
+func (c *chain) takeDue() []events.Tick {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	slices.SortStableFunc(c.due, func(a, b events.Tick) int { return cmp.Compare(a.Partition, b.Partition) })
+	n := len(c.due)
+	if c.Serial {
+		n = min(n, 1)
+	}
+	ticks := c.due[:n]
+	c.due = c.due[n:]
+	return ticks
+}
+
+// run delivers input and follows the continuations. After an error, or after stoppable is
+// canceled, it only waits for the runs in progress.
+func (c *chain) run(ctx, stoppable context.Context, input []byte) (Invocation, error) {
+	type response struct {
+		Invocation
+		err error
+	}
+	responses, running := make(chan response), 0
+	start := func(input []byte) {
+		running++
+		go func() {
+			result, err := c.invoke(ctx, input)
+			responses <- response{result, err}
+		}()
+	}
+	observer := reconcile.New(c.locks, c, c.p.options.ObserverPeriod)
+	var err error
+	for start(input); running > 0 || err == nil && c.recovering && !c.failed; {
+		if running == 0 {
+			err = c.awaitRecovery(stoppable, observer)
+		} else {
+			r := <-responses
+			running--
+			if r.err == nil {
+				r.err = observer.OnEvent(ctx, reconcile.JobOf(c.job.Spec), c.record(r.Invocation))
+			}
+			err = cmp.Or(err, r.err)
+		}
+		for _, tick := range c.takeDue() {
+			input, invalid := c.job.tickInput(tick, tick.Time)
+			if err = cmp.Or(err, invalid, context.Cause(stoppable)); err == nil {
+				start(input)
+			}
+		}
+	}
+	return c.result, err
+}
+
+func (c *chain) invoke(ctx context.Context, input []byte) (in Invocation, err error) {
+	if in.Result, err = c.p.Lambda.Invoke(ctx, c.function, input); err == nil {
+		in.Run, err = c.p.Board.Await(ctx, func(r board.Run) bool { return r.Request == in.RequestID && r.Ended != 0 })
+	}
+	return in, err
+}
+
+// record notes the result of an invocation and returns the event that describes it.
+func (c *chain) record(result Invocation) events.RunEnded {
+	if c.Ended != nil {
+		c.Ended(result.Result)
+	}
+	var r singleton.Result
+	_ = json.Unmarshal(result.Payload, &r) // other responses have no outcome
+	if !c.failed && (!c.completed || result.FunctionError != "" || r.Outcome == singleton.Completed) {
+		c.result = result
+	}
+	switch {
+	case result.FunctionError == lambda.ErrorExit && c.Crashes > 0 && c.job.Spec.FinishWithin > 0:
+		c.Crashes--
+		c.recovering = true
+	case result.FunctionError != "":
+		c.failed = true
+	case r.Outcome == singleton.Completed:
+		c.completed = true
+	}
+	return events.RunEnded{
+		Header: events.Header{Job: c.job.Spec.Name, Tick: r.Tick}, RunsTick: r.RunsTick, Outcome: string(r.Outcome),
+		Partition: r.Partition, Partitions: r.Partitions, PartitionDone: r.PartitionDone, Final: r.Final,
+	}
+}
+
+// awaitRecovery waits briefly and then performs the observer's periodic check.
+func (c *chain) awaitRecovery(ctx context.Context, observer *reconcile.Reconciler) error {
+	s, err := control.New(c.locks).Look(ctx, c.job.Spec.Name)
+	c.recovering = show.Continues(s, time.Now())
+	if err != nil || !c.recovering || !wait.For(ctx, 100*time.Millisecond) {
+		return errors.Join(err, context.Cause(ctx))
+	}
+	return observer.Check(ctx, reconcile.JobOf(c.job.Spec), time.Time{})
+}

@@ -1,0 +1,50 @@
+// The progress of a tick that spans several invocations or partitions.
+import { element, write } from "./dom.js";
+import { ago, clock, span } from "./format.js";
+
+/** @import { JobState } from "./view.js" */
+
+/** @type {Record<string, string>} */
+const signs = { done: "✓", running: "●", failed: "✕", waiting: "○" };
+
+export class Progress {
+  constructor() {
+    this.title = element("b");
+    this.facts = element("p");
+    this.summary = element("p");
+    this.cells = element("ol", { className: "partitions", ariaLabel: "partitions" });
+    this.root = element("div", { className: "chain", hidden: true }, this.title, this.facts, this.cells, this.summary);
+  }
+
+  /** render updates the partitions in place, so that an open tooltip stays open.
+   * @param {JobState} state */
+  render({ chain }) {
+    this.root.hidden = !chain;
+    write(this.summary, chain?.summary ? `Partitions: ${chain.summary}` : "");
+    const partitions = chain?.partitions ?? [];
+    if (this.cells.children.length !== partitions.length) this.cells.replaceChildren(...partitions.map(() => element("li")));
+    this.cells.querySelectorAll("li").forEach((cell, i) => {
+      const { status, text } = partitions[i];
+      write(cell, signs[status] ?? "?");
+      cell.dataset.status = status;
+      cell.title = `Partition ${i}: ${text}`;
+      cell.ariaLabel = cell.title;
+    });
+  }
+
+  /** @param {JobState} state
+   * @param {number} now */
+  draw({ chain, paused }, now) {
+    if (!chain) return;
+    const overdue = chain.deadline > 0 && chain.deadline <= now;
+    const status = paused ? "paused" : chain.stoppedBy ? `stopped by ${chain.stoppedBy}` : overdue ? "overdue" : "in progress";
+    write(this.title, `Tick ${clock(chain.tick, now)}: ${status}`);
+    this.root.classList.toggle("overdue", overdue);
+    write(this.facts, [
+      `${chain.invocations} ${chain.invocations === 1 ? "invocation" : "invocations"}`,
+      chain.checkpointed && `checkpoint ${ago(now - chain.checkpointed)}`,
+      chain.nextAttempt > now && `next attempt in ${span(chain.nextAttempt - now)}`,
+      chain.deadline > now && `${span(chain.deadline - now)} left`,
+    ].filter(Boolean).join(" · "));
+  }
+}
