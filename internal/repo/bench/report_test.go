@@ -23,6 +23,7 @@ const (
 	goalLeases     = "many leases"
 	goalDeadLocks  = "dead locks"
 	goalWrapper    = "wrapper"
+	goalPartitions = "partitions"
 	usage          = "usage"
 )
 
