@@ -58,7 +58,7 @@ func TestObserverMonitorsEveryJob(t *testing.T) {
 	}
 	if want := `{"overdue":[` +
 		`{"job":"order-sweeper","schedule":"rate(5 minutes)","takes_s":1140},` +
-		`{"job":"nightly-report","schedule":"cron(0 2 * * ? *)","time_zone":"Europe/Berlin","takes_s":1140},` +
+		`{"job":"nightly-report","schedule":"cron(0 2 * * ? *)","time_zone":"Europe/Berlin","takes_s":360,"max_age_s":21600,"finish_within_s":21600,"lease_s":30},` +
 		`{"job":"cache-refresh","schedule":"rate(5 minutes)","takes_s":240,"disabled":true}]}`; told != want {
 		t.Errorf("observer input:\n%s, expected\n%s", told, want)
 	}
