@@ -196,7 +196,7 @@ func (p *Playground) playTick(ctx, stoppable context.Context, job string, before
 		case run.Outcome != string(singleton.OutOfTime) || p.job(job).Spec.FinishWithin > 0:
 			return fmt.Errorf("%w (%s): %s", ErrIncomplete, run.Look.Text, run.Why)
 		case retries == p.job(job).Spec.Retries:
-			return fmt.Errorf("its run did not complete (%s) and has no retries left: Retries is %d. Set FinishWithin to continue a tick until it is complete", run.Look.Text, retries)
+			return fmt.Errorf("its run did not complete (%s) and has no retries left: Retries is %d. A long job needs FinishWithin", run.Look.Text, retries)
 		}
 	}
 }

@@ -34,13 +34,15 @@ type sale struct {
 func setUpReport(of *scenario) {
 	s := &reportScenario{scenario: of}
 	s.variables = map[string]string{"SOLOTICK_ORDERS_TABLE": s.tables.sales, "SOLOTICK_REPORTS_TABLE": s.tables.reports}
+	finishesEarlier := expect("the next tick, which takes over and finishes the earlier tick", singleton.Queued)
+	finishesEarlier.takeover = true
 	s.steps = []step{
 		{"two normal ticks", []action{s.sell(1, 3), s.runNormally(1), s.sell(2, 3), s.runNormally(2)}},
 		{"kill -9 between pages, continuation", []action{
 			s.sell(3, 2*pageSize+2), s.killBetweenPages(3), s.continuation(true),
 		}},
-		{"kill -9 between pages, takeover, continuation", []action{
-			s.sell(4, 2*pageSize+2), s.sell(5, 3), s.killBetweenPages(4), s.takeOver(5), s.continuation(false),
+		{"kill -9 between pages, then the next tick", []action{
+			s.sell(4, 2*pageSize+2), s.sell(5, 3), s.killBetweenPages(4), s.run(5, finishesEarlier), s.continuation(false),
 		}},
 	}
 	s.collect = s.collectReports

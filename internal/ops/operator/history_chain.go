@@ -64,7 +64,7 @@ func addRun(tick []Entry, e Entry) []Entry {
 		return is && r.RunsTick.Equal(run.RunsTick)
 	})
 	if i < 0 {
-		return append(tick, e)
+		return slices.Insert(tick, 0, e) // first, so that many failures cannot push it past the limit
 	}
 	sum, _ := progressOf(tick[i])
 	if run.Outcome == string(singleton.Completed) || sum.Outcome != string(singleton.Completed) && run.At.After(sum.At) {

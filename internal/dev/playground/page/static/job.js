@@ -85,8 +85,8 @@ export class Job {
   /** newest returns the most recently started run. */
   newest() { return [...this.runs.values()].at(-1); }
 
-  /** failed reports whether the last run failed. */
-  failed() { return this.state?.last?.look.kind === "failed"; }
+  /** failed reports whether the last run or a partition failed. */
+  failed() { return this.state?.last?.look.kind === "failed" || Boolean(this.state?.chain?.partitions?.some(({ status }) => status === "failed")); }
 
   /** draw renders pending updates and advances the timers.
    * @param {number} now */

@@ -160,7 +160,8 @@ export class Timeline {
     if (run.tookOver) parts.push(this.handover(run));
     const refused = run.marks.some(({ kind }) => kind === "refused"); // more specific than "lost"
     if (end && !(refused && run.outcome === "lost")) {
-      const label = this.piece("outcome", run, end, end, endText(run.look));
+      const text = run.outcome === "continued" ? run.look.sign : endText(run.look); // the next run leaves no room
+      const label = this.piece("outcome", run, end, end, text);
       label.dataset.outcome = run.outcome;
       label.dataset.end = run.look.kind;
       label.title = run.why;
