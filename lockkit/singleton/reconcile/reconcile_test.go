@@ -237,3 +237,24 @@ func TestRemovingFinishWithinRestoresTwoRequests(t *testing.T) {
 		}
 	})
 }
+
+func TestOutcomeAfterCheckpoint(t *testing.T) {
+	for outcome, end := range map[singleton.Outcome]singleton.Work{
+		singleton.Failed:    fails,
+		singleton.Continued: func(ctx context.Context, _ *singleton.Run) error { <-ctx.Done(); return ctx.Err() },
+	} {
+		work := func(ctx context.Context, run *singleton.Run) error {
+			if run.Cursor != "" {
+				return nil
+			}
+			return errors.Join(run.Checkpoint(ctx, "1"), end(ctx, run))
+		}
+		inStack(t, function{spec: daily(time.Hour, 0), work: work}, func(_ *testing.T, s *stack) {
+			s.want(scheduled(0), outcome)
+			if outcome == singleton.Failed {
+				s.wantInvocations(0, overdue.Every/2) // a failure waits for the periodic check
+			}
+			s.wantCompleted(night, 3*time.Second)
+		})
+	}
+}
