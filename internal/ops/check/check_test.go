@@ -257,3 +257,17 @@ func TestFindingJSONFieldsAreStable(t *testing.T) {
 		t.Errorf("got %s, %v", got, err)
 	}
 }
+
+func TestFiresIgnoresEarlierManualRun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAccount(t)
+		a.check("function") // runs the same tick manually
+		time.Sleep(time.Second)
+		a.deny["Deliver"] = true
+		for _, f := range a.check("fires") {
+			if f.Result != Broken {
+				t.Errorf("%s is %s: %s", f.Job, f.Result, f.Text())
+			}
+		}
+	})
+}

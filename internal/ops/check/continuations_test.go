@@ -3,6 +3,7 @@ package check
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -74,4 +75,28 @@ func TestLongJobFaultsAreDetected(t *testing.T) {
 			a.want(test.check, "split", test.word)
 		})
 	}
+}
+
+func TestRunDoesNotDisturbOpenTick(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAccount(t)
+		a.addPartitioned()
+		a.manifest.Jobs[2].Spec.Partitions = 0
+		a.complete("split")
+		time.Sleep(time.Hour)
+		a.manifest.Jobs[2].Spec.Partitions = 3
+		if r, err := a.run(t.Context(), "f-split", fmt.Appendf(nil, `{"tick": %q}`, time.Now().Format(time.RFC3339))); err != nil || r.Partitions != 3 {
+			t.Fatal(r, err)
+		}
+		time.Sleep(time.Minute)
+		before := a.items()
+		for _, f := range a.check("function", "fires", "filters") {
+			if f.Result != Held {
+				t.Errorf("%s of %q: %s", f.Check, f.Job, f.Text())
+			}
+		}
+		if after := a.items(); !reflect.DeepEqual(before, after) {
+			t.Errorf("the table went from %v to %v", before, after)
+		}
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -152,12 +153,14 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 		return noRun(requestFailed(err, "scheduler:CreateSchedule, or iam:PassRole on its role"))
 	}
 	for time.Since(began) < logTimeout {
-		lines, err := s.runLines(ctx, j, began.Add(-time.Minute)) // allow for clock skew
+		lines, err := s.runLines(ctx, j, began.Add(-5*time.Minute)) // allow for clock skew
 		if err != nil {
 			return noRun(requestFailed(err, "logs:FilterLogEvents"))
 		}
+		// A manual run of the same tick may precede the direct invocation.
+		direct := slices.IndexFunc(lines, func(l logLine) bool { return l.RequestID == invoked.result.RequestID })
 		for _, l := range lines {
-			if l.Tick.Equal(invoked.result.Tick) && l.Source == events.KindManual && l.RequestID != invoked.result.RequestID {
+			if direct >= 0 && l.at.After(lines[direct].at) && l.Tick.Equal(invoked.result.Tick) && l.Source == events.KindManual {
 				return testRun{line: l}
 			}
 		}
