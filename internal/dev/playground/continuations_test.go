@@ -178,7 +178,7 @@ func TestObserverRecoversTwoKilledPartitions(t *testing.T) {
 func TestFirstCheckAfterLeaseInvokesKilledPartitions(t *testing.T) {
 	t.Parallel()
 	o := counter(t, time.Hour, 2)
-	o.ObserverPeriod = 20 * o.Functions[0].Spec.Lease // the default ratio on AWS
+	o.ObserverPeriod = 10 * time.Minute // as on AWS
 	p, ctx := opened(t, o)
 	p.StartObserver()
 	var writes []*endpoint.Hold

@@ -57,15 +57,8 @@ func PartitionOf(s control.State, index int) (control.Partition, error) {
 
 // continues reports whether this invocation left the requested tick to other invocations.
 func (r Ran) continues() bool {
-	if r.Result == nil {
-		return false
-	}
-	switch r.Result.Outcome {
-	case singleton.Continued, singleton.Queued, singleton.Duplicate, singleton.Superseded:
-		return true
-	default:
-		return r.Done() && !r.Result.RunsTick.IsZero() && r.Result.RunsTick.Before(r.Tick)
-	}
+	outcomes := []singleton.Outcome{singleton.Continued, singleton.Queued, singleton.Duplicate, singleton.Superseded}
+	return slices.Contains(outcomes, singleton.Outcome(r.Outcome))
 }
 
 // Follow waits for the continuations of a manual run and returns the tick's outcome. It returns

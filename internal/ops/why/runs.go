@@ -55,7 +55,7 @@ func completed(f *Facts) *Answer {
 	for _, d := range f.Runs {
 		r, is := d.(events.RunEnded)
 		done = done || is && r.DoneTick.Equal(f.Tick) // completed by a run that is missing from the history
-		if is && r.Outcome == "completed" && !finishedEarlierTick(r) {
+		if is && r.Outcome == "completed" {
 			text := fmt.Sprintf("It did run: %s was completed at %s, after running for %s.", f.name(), f.words.Time(r.At), f.totalWork(r))
 			return &Answer{Reason: Completed, Text: text, Next: f.nothingToDo() + "."}
 		}
@@ -64,11 +64,6 @@ func completed(f *Facts) *Answer {
 		return nil
 	}
 	return &Answer{Reason: Completed, Text: fmt.Sprintf("It did run: %s was completed.", f.name()), Next: f.nothingToDo() + "."}
-}
-
-// finishedEarlierTick reports whether a delivery worked on an unfinished tick instead of its own.
-func finishedEarlierTick(r events.RunEnded) bool {
-	return !r.RunsTick.IsZero() && r.RunsTick.Before(r.Tick)
 }
 
 func worked(r events.RunEnded) string { return show.Span(time.Duration(r.WorkedMS) * time.Millisecond) }
@@ -120,7 +115,7 @@ func ended(f *Facts) *Answer {
 	if outcome != show.Released {
 		a.Text += ", after running for " + worked(r)
 	}
-	if finishedEarlierTick(r) {
+	if !r.RunsTick.IsZero() && r.RunsTick.Before(r.Tick) {
 		a.Text += " to finish the earlier tick " + f.words.Tick(r.RunsTick)
 	}
 	if r.Error != "" && r.StoppedBy == "" && r.StoppedFor.IsZero() { // the error would only repeat who stopped the run
@@ -138,9 +133,6 @@ func ended(f *Facts) *Answer {
 func (f *Facts) mostRelevantRun() (found events.Detail) {
 	for _, d := range f.Runs {
 		r, ended := d.(events.RunEnded)
-		if ended && r.Outcome == "completed" {
-			continue // it completed an earlier tick
-		}
 		if !ended || r.Outcome != "duplicate" && r.Outcome != "superseded" {
 			return d
 		}

@@ -5,7 +5,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"log"
 	"os"
 	"time"
 
@@ -22,7 +21,8 @@ func main() {
 	var pages, items int
 	var latency time.Duration
 	if _, err := fmt.Sscan(os.Getenv("SWEEP"), &pages, &items, &latency); err != nil {
-		log.Fatalf("invalid SWEEP: expected pages, items per page and latency in nanoseconds: %v", err)
+		fmt.Fprintln(os.Stderr, "invalid SWEEP: expected pages, items per page and latency in nanoseconds:", err)
+		os.Exit(1)
 	}
 	solotick.Start(job.Spec{Name: "sweep"}, func(ctx context.Context, run *solotick.Run) error {
 		return solotick.Pages(ctx, run, func(_ context.Context, done int) (writes []types.TransactWriteItem, next int, err error) {

@@ -101,9 +101,11 @@ function showFailures() {
   all.forEach(({ name, state, runs }, i) => {
     const item = list.children[i] ?? list.appendChild(element("li", {}, element("a")));
     const to = /** @type {HTMLAnchorElement} */ (item.firstElementChild);
-    const href = link(name, runs.get(state?.last?.run ?? 0)?.name);
-    write(to, `${state?.last?.look.sign} ${name}`);
-    to.title = state?.last?.look.text ?? "";
+    const last = runs.get(state?.last?.run ?? 0); // may belong to a healthy partition
+    const failed = last?.look.kind === "failed" ? last : [...runs.values()].filter(({ look }) => look.kind === "failed").at(-1);
+    const href = link(name, failed?.name);
+    write(to, `✕ ${name}`);
+    to.title = failed?.look.text ?? "failed";
     if (to.hash !== href) to.href = href;
   });
   return all.length > 0;
