@@ -102,6 +102,12 @@ func (r *runs) beside(s job.Spec, meanwhile func()) {
 // stories maps each outcome to a scenario whose last run has that outcome.
 var stories = map[string]func(r *runs, s job.Spec){
 	"completed": func(r *runs, s job.Spec) { r.run(s, 0, done) },
+	"continued": func(r *runs, s job.Spec) {
+		s.FinishWithin, s.Retries = time.Hour, 0
+		r.run(s, 0, func(ctx context.Context, run *singleton.Run) error {
+			return errors.Join(run.Checkpoint(ctx, "page 2"), run.Yield())
+		})
+	},
 	"failed": func(r *runs, s job.Spec) {
 		r.run(s, 0, func(context.Context, *singleton.Run) error { return errors.New("no paper") })
 	},

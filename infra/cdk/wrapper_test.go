@@ -174,7 +174,7 @@ func TestWrapperRejectsUnsupportedFunctions(t *testing.T) {
 		{change: func(p *awslambda.FunctionProps) { p.Timeout = nil }, want: "3s must equal Spec.Timeout 5m0s"},
 		{change: func(p *awslambda.FunctionProps) { p.Architecture = other }, with: func(p *cdk.SingletonJobProps) { p.Wrapper = &cdk.Wrapper{Code: intel} }, want: "Wrapper: " + filepath.Join(intel, "solotick") + " is built for"},
 		{spec: func(s *job.Spec) { s.Policy = job.Queue }, want: "Policy queue"},
-		{spec: func(s *job.Spec) { s.Lease = 4 * time.Minute }, want: "of the Timeout of 5m0s for the work"},
+		{spec: func(s *job.Spec) { s.Lease = 4 * time.Minute }, want: "5m23s"},
 		{with: func(p *cdk.SingletonJobProps) { p.Function, p.Code = nil, w.code }, want: "Wrapper requires Function"},
 		{with: func(p *cdk.SingletonJobProps) { p.Wrapper = &cdk.Wrapper{Code: w.code} }, want: "has no file solotick"},
 	} {
