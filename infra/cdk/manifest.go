@@ -48,6 +48,7 @@ func NewManifest(scope constructs.Construct, id string, props *ManifestProps) (e
 			return fmt.Errorf("cdk: NewManifest: %w", err)
 		}
 		m.Jobs = append(m.Jobs, j.manifest())
+		j.inManifest = true
 	}
 	// Resource names are tokens here. CloudFormation resolves them.
 	parameters, err := m.Parameters(*awscdk.Stack_Of(scope).StackName())
@@ -79,6 +80,7 @@ func (j *SingletonJob) manifest() manifest.Job {
 	m := manifest.Job{
 		Spec: j.Spec, Function: *j.Function.FunctionName(), Schedule: *j.Schedule.Ref(),
 		Failed: *j.Failed.QueueUrl(), Undelivered: *j.Undelivered.QueueUrl(), Window: j.window, Disabled: j.overdue.Disabled,
+		NoMetrics: j.noMetrics,
 	}
 	if j.wrapper != nil {
 		m.Language = language(j.Function)

@@ -37,6 +37,12 @@ type MonitoringProps struct {
 	// Command is the command prefix in alarm descriptions. The default is "solotick --stack
 	// NAME", which requires [NewManifest] in the same stack.
 	Command string
+	// Shared makes the observer publish to Topic when a job starts failing, becomes overdue or
+	// recovers. It requires Topic and an Observer with a Bus.
+	//
+	// The jobs then have no alarms or metrics, so [SingletonJob.Outcome] has no data. This
+	// saves about $1.50 per job and month, and a stack holds 38 jobs instead of 20.
+	Shared bool
 }
 
 // Monitoring holds the alarms and dashboard of a set of jobs.
@@ -50,13 +56,14 @@ type Monitoring struct {
 
 // NewMonitoring creates alarms and a dashboard. Each job gets alarms for failed, lost and
 // blocked runs, for overdue ticks and for both dead-letter queues. The run alarms require the
-// job's log group. The observer gets two alarms.
+// job's log group. The observer gets two alarms. For a cheaper setup, see
+// [MonitoringProps.Shared].
 func NewMonitoring(scope constructs.Construct, id string, props *MonitoringProps) (m *Monitoring, err error) {
 	defer recoverError("NewMonitoring", id, &err, func() { m = nil })
 	if err := checkScope("NewMonitoring", scope, id); err != nil {
 		return nil, err
 	}
-	if props == nil || len(props.Jobs) == 0 {
+	if props == nil || len(props.Jobs) == 0 && !props.Shared {
 		return nil, errors.New("cdk: NewMonitoring: there are no jobs: pass the results of NewSingletonJob")
 	}
 	for i, j := range props.Jobs {
@@ -65,17 +72,25 @@ func NewMonitoring(scope constructs.Construct, id string, props *MonitoringProps
 		}
 	}
 	p := *props
+	if err := p.checkShared(); err != nil {
+		return nil, err
+	}
 	if p.Command == "" {
 		p.Command = "solotick --stack " + *awscdk.Stack_Of(scope).StackName()
 	}
 	m = &Monitoring{Construct: constructs.NewConstruct(scope, jsii.String(id)), topic: p.Topic, command: p.Command}
-	for _, j := range p.Jobs {
-		m.addJobAlarms(j, p.Observer)
+	if p.Shared {
+		m.share(p.Observer, p.Jobs)
+		m.Dashboard = m.sharedDashboard(p.Observer)
+	} else {
+		for _, j := range p.Jobs {
+			m.addJobAlarms(j, p.Observer)
+		}
+		m.Dashboard = m.dashboard(p.Jobs)
 	}
 	if p.Observer != nil {
 		m.addObserverAlarms(p.Observer)
 	}
-	m.Dashboard = m.dashboard(p.Jobs)
 	if p.Topic != nil {
 		grantAlarms(p.Topic, awscdk.Stack_Of(scope))
 	}

@@ -1,6 +1,7 @@
 package cdk
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awscloudwatch"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
 	"github.com/aws/constructs-go/constructs/v10"
 	"github.com/aws/jsii-runtime-go"
 
@@ -28,6 +30,9 @@ type ObserverProps struct {
 	// Missed ticks of a rate schedule are then detected later, because the due times are
 	// unknown.
 	Bus awsevents.IEventBus
+	// DiscoverLayer is a layer ARN without a version. If it is set, the observer monitors the
+	// scheduled functions that use the layer, and Jobs can be empty. `solotick install` uses it.
+	DiscoverLayer string
 
 	Hosting
 }
@@ -36,7 +41,9 @@ type ObserverProps struct {
 // minutes. It also invokes jobs with FinishWithin again. Pass it to [NewMonitoring].
 type Observer struct {
 	*Function
-	jobs []*SingletonJob
+	jobs   []*SingletonJob
+	locks  *LockTable
+	hasBus bool
 }
 
 // NewObserver creates an observer. A stack needs only one.
@@ -45,7 +52,7 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 	if err := checkScope("NewObserver", scope, id); err != nil {
 		return nil, err
 	}
-	if props == nil || props.Locks == nil || len(props.Jobs) == 0 || slices.Contains(props.Jobs, nil) {
+	if props == nil || props.Locks == nil || len(props.Jobs) == 0 && props.DiscoverLayer == "" || slices.Contains(props.Jobs, nil) {
 		return nil, errors.New("cdk: NewObserver: Locks and Jobs are required and must not be nil: pass the results of NewLockTable and NewSingletonJob")
 	}
 	p := *props
@@ -61,22 +68,26 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 		timeout = 5 * time.Minute // one check may restart every partition of every job
 	}
 	if p.Code == "" {
-		if p.Architecture == nil { // the jobs' architecture was chosen deliberately
+		if p.Architecture == nil && len(p.Jobs) > 0 { // the jobs' architecture was chosen deliberately
 			p.Architecture = p.Jobs[0].Function.Architecture()
 		}
-		if p.Code, err = buildProgram(observerProgram, p.Architecture); err != nil {
+		if p.Code, err = buildProgram(observerProgram, cmp.Or(p.Architecture, awslambda.Architecture_ARM_64())); err != nil {
 			return nil, fmt.Errorf("cdk: NewObserver %q: %w", id, err)
 		}
 	}
-	f, err := NewFunction(scope, id, &FunctionProps{
+	function := FunctionProps{
 		Description: "keeps the history of solotick's jobs, and looks for missed ticks",
 		Code:        p.Code, Timeout: timeout, Retries: 2, Environment: p.Locks.Environment(), Hosting: p.Hosting,
-	})
+	}
+	if p.DiscoverLayer != "" {
+		function.Timeout, function.MemoryMB = discoveryTimeout, discoveryMemoryMB
+	}
+	f, err := NewFunction(scope, id, &function)
 	if err != nil {
 		return nil, err
 	}
 	var names []string
-	var jobs []overdue.Job
+	jobs := []overdue.Job{}
 	for _, j := range p.Jobs {
 		names, jobs = append(names, j.Spec.Name), append(jobs, j.overdue)
 	}
@@ -96,7 +107,11 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 		Expression:  fmt.Sprintf("rate(%d minutes)", int(overdue.Every.Minutes())), Input: string(input),
 	})
 	addMetricFilters(f.Construct, f.Logs, observerFilters)
-	return &Observer{f, p.Jobs}, nil
+	o = &Observer{Function: f, jobs: p.Jobs, locks: p.Locks, hasBus: p.Bus != nil}
+	if p.DiscoverLayer != "" {
+		o.discover(p.DiscoverLayer)
+	}
+	return o, nil
 }
 
 // watches reports whether the observer monitors j.

@@ -75,6 +75,8 @@ type SingletonJob struct {
 	window              time.Duration     // the schedule's flexible window
 	wrapper             *Wrapper          // nil for a Go function
 	continuations       *continuations    // nil without FinishWithin
+	noMetrics           bool              // set by shared monitoring
+	inManifest          bool              // set by NewManifest
 }
 
 // NewSingletonJob deploys a job. If props are invalid, the error lists every problem. The job

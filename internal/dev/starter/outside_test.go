@@ -247,7 +247,7 @@ func (u *user) checksTemplate() {
 		count[r.Type]++
 	}
 	for kind, want := range map[string]int{
-		"AWS::Lambda::Function": 2, "AWS::Scheduler::Schedule": 2, "AWS::CloudWatch::Alarm": 8, "AWS::SQS::Queue": 3, "AWS::DynamoDB::GlobalTable": 1, "AWS::SSM::Parameter": 1,
+		"AWS::Lambda::Function": 2, "AWS::Scheduler::Schedule": 2, "AWS::CloudWatch::Alarm": 2, "AWS::SQS::Queue": 3, "AWS::DynamoDB::GlobalTable": 1, "AWS::SSM::Parameter": 1,
 	} {
 		if count[kind] != want {
 			u.Errorf("the template has %d of %s, expected %d", count[kind], kind, want)

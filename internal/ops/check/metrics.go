@@ -42,6 +42,7 @@ const (
 	// alarmGrace is how long an alarm may lack data after any configured warm-up period.
 	alarmGrace = time.Hour
 
+	noMetrics = "shared monitoring has no per-job metrics"
 	noFilters = "this endpoint does not evaluate metric filters"
 )
 
@@ -55,6 +56,9 @@ type filterResult struct {
 func checkFilters(_ context.Context, _ *Stack, j *Job) Finding { return j.filters().Finding }
 
 func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
+	if j.NoMetrics {
+		return filterResult{Finding: notTried(noMetrics)}
+	}
 	lines, failed := s.recentLines(ctx, j)
 	if failed != nil {
 		return filterResult{Finding: *failed}
@@ -175,6 +179,9 @@ func isUnknownOperation(err error) bool {
 
 // checkMetric waits for the scheduled test run to appear in the Runs metric.
 func checkMetric(ctx context.Context, s *Stack, j *Job) Finding {
+	if j.NoMetrics {
+		return notTried(noMetrics)
+	}
 	r := j.scheduled()
 	if r.failed != nil {
 		return notTried("requires the fires check to pass")

@@ -33,6 +33,7 @@ type usage struct {
 // world runs a job and stores its events as the observer does.
 type world struct {
 	*testing.T
+	spec     job.Spec
 	db       *dynamotest.DB
 	lock     *meter
 	locks    *lockkit.LockTable
@@ -45,7 +46,7 @@ var report = job.Spec{Name: "nightly-report", Lease: 30 * time.Second, Timeout: 
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{T: t, db: dynamotest.New(), lock: &meter{table: "locks"}, observer: &meter{table: "locks"}}
+	w := &world{T: t, spec: report, db: dynamotest.New(), lock: &meter{table: "locks"}, observer: &meter{table: "locks"}}
 	for _, table := range []string{"locks", "reports"} {
 		if err := dynamotest.CreateTable(t.Context(), w.db.Client(), table, "pk", "sk"); err != nil {
 			t.Fatal(err)
@@ -78,7 +79,7 @@ func (w *world) tick(due time.Time, want singleton.Outcome, work singleton.Work)
 	w.observer.reset()
 	w.count.Store(0)
 	ctx := lambdacontext.NewContext(w.Context(), &lambdacontext.LambdaContext{AwsRequestID: "8f5b9d2c-3a52-4c49-9a1e-6b8f3f3f7d10"})
-	res, err := singleton.Do(ctx, w.locks, report, events.Tick{Time: due, Source: events.KindSchedule, ID: "e", Attempt: 1}, work, singleton.WithPublisher(w))
+	res, err := singleton.Do(ctx, w.locks, w.spec, events.Tick{Time: due, Source: events.KindSchedule, ID: "e", Attempt: 1}, work, singleton.WithPublisher(w))
 	if res.Outcome != want {
 		w.Fatalf("%+v, %v, want %s", res, err, want)
 	}

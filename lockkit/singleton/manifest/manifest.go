@@ -56,6 +56,8 @@ type Job struct {
 	// Observer is the name of the function that invokes the job again. It is empty unless the
 	// job has FinishWithin.
 	Observer string `json:"observer,omitempty"`
+	// NoMetrics reports that the job uses shared monitoring, which has no per-job metrics.
+	NoMetrics bool `json:"no_metrics,omitempty"`
 }
 
 // Input merges the fields of j.Event into the JSON event tick.

@@ -1,0 +1,86 @@
+package cdk
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/aws/aws-cdk-go/awscdk/v2/awscloudwatch"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
+	"github.com/aws/jsii-runtime-go"
+
+	"github.com/solotick/solotick/internal/deployed/installation"
+)
+
+// Discovery lists every function and schedule in the Region, within the API rate limits.
+const (
+	discoveryTimeout  = 5 * time.Minute
+	discoveryMemoryMB = 256
+)
+
+// discover lets the observer find the functions that use a layer, and read their locks.
+func (o *Observer) discover(layer string) {
+	o.Lambda.AddEnvironment(jsii.String(installation.LayerVariable), &layer, nil)
+	o.locks.grant(o.Lambda, "ForAllValues:StringLike", []string{"LOCK#*"}, "dynamodb:GetItem")
+	o.Lambda.AddToRolePolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
+		Actions: jsii.Strings("lambda:ListFunctions", "lambda:GetFunctionConfiguration",
+			"events:ListRules", "events:ListTargetsByRule", "scheduler:ListSchedules", "scheduler:GetSchedule"),
+		Resources: jsii.Strings("*"),
+	}))
+}
+
+// checkShared rejects shared monitoring that would leave a job without alerts.
+func (p *MonitoringProps) checkShared() error {
+	if !p.Shared {
+		return nil
+	}
+	if p.Observer == nil || p.Topic == nil {
+		return errors.New("cdk: NewMonitoring: Shared requires Observer and Topic")
+	}
+	if !p.Observer.hasBus {
+		return errors.New("cdk: NewMonitoring: Shared requires an observer with a Bus")
+	}
+	for _, j := range p.Jobs {
+		if !p.Observer.watches(j) {
+			return fmt.Errorf("cdk: NewMonitoring: the observer does not monitor job %q: add it to ObserverProps.Jobs", j.Spec.Name)
+		}
+		if j.inManifest {
+			return errors.New("cdk: NewMonitoring: Shared changes the manifest: call NewMonitoring before NewManifest")
+		}
+	}
+	return nil
+}
+
+// share makes the observer send the alerts, and removes the per-job metrics.
+func (m *Monitoring) share(o *Observer, jobs []*SingletonJob) {
+	o.Lambda.AddEnvironment(jsii.String(installation.TopicVariable), m.topic.TopicArn(), nil)
+	o.Lambda.AddEnvironment(jsii.String(installation.CommandVariable), &m.command, nil)
+	m.topic.GrantPublish(o.Lambda)
+	o.locks.grant(o.Lambda, "ForAllValues:StringLike", []string{"ALERT#*"}, "dynamodb:PutItem", "dynamodb:DeleteItem", "dynamodb:Query")
+	o.Construct.Node().TryRemoveChild(jsii.String(MetricOverdue))
+	if f, ok := o.Lambda.Node().DefaultChild().(awslambda.CfnFunction); ok {
+		// Lambda's start and report lines would cost more than the invocations themselves.
+		f.AddPropertyOverride(jsii.String("LoggingConfig.SystemLogLevel"), "WARN")
+	}
+	for _, j := range jobs {
+		j.noMetrics = true
+		for _, f := range jobFilters {
+			j.Construct.Node().TryRemoveChild(&f.name)
+		}
+	}
+}
+
+// sharedDashboard queries the observer's log, so it needs no per-job metrics.
+func (m *Monitoring) sharedDashboard(o *Observer) awscloudwatch.Dashboard {
+	d := awscloudwatch.NewDashboard(m.Construct, jsii.String("Dashboard"), &awscloudwatch.DashboardProps{Start: jsii.String("-P1D")})
+	query := func(title, message string, view awscloudwatch.LogQueryVisualizationType, lines ...string) {
+		lines = append([]string{fmt.Sprintf("filter message = %q or msg = %[1]q", message)}, lines...)
+		d.AddWidgets(awscloudwatch.NewLogQueryWidget(&awscloudwatch.LogQueryWidgetProps{
+			Title: &title, LogGroupNames: &[]*string{o.Logs.LogGroupName()}, QueryLines: jsii.Strings(lines...), View: view, Width: jsii.Number(24),
+		}))
+	}
+	query("Jobs", "jobs looked after", awscloudwatch.LogQueryVisualizationType_LINE, "stats max(jobs), max(failing), max(overdue) by bin(10m)")
+	query("Alerts", "job alert", awscloudwatch.LogQueryVisualizationType_TABLE, "fields @timestamp, job, state, reason", "sort @timestamp desc", "limit 200")
+	return d
+}

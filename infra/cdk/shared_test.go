@@ -1,0 +1,77 @@
+package cdk_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
+	"github.com/aws/jsii-runtime-go"
+
+	"github.com/solotick/solotick/infra/cdk"
+	"github.com/solotick/solotick/internal/deployed/installation"
+)
+
+// shared creates n jobs and an observer, and returns the props that monitor them.
+func (w *world) shared(n int) cdk.MonitoringProps {
+	w.Helper()
+	bus := awsevents.NewEventBus(w.stack, jsii.String("Bus"), nil)
+	p := cdk.MonitoringProps{Shared: true, Topic: awssns.NewTopic(w.stack, jsii.String("Topic"), nil)}
+	for i := range n {
+		s := spec
+		s.Name = fmt.Sprint("nightly-report-", i)
+		p.Jobs = append(p.Jobs, w.job(cdk.SingletonJobProps{Spec: s, Bus: bus}))
+	}
+	var err error
+	if p.Observer, err = cdk.NewObserver(w.stack, "Observer", &cdk.ObserverProps{Code: w.code, Locks: w.locks, Jobs: p.Jobs, Bus: bus}); err != nil {
+		w.Fatal(err)
+	}
+	return p
+}
+
+func TestSharedMonitoringFits38Jobs(t *testing.T) {
+	w := newWorld(t)
+	p := w.shared(38)
+	if _, err := cdk.NewMonitoring(w.stack, "Monitoring", &p); err != nil {
+		t.Fatal(err)
+	}
+	if err := cdk.NewManifest(w.stack, "Manifest", &cdk.ManifestProps{Locks: w.locks, Jobs: p.Jobs}); err != nil {
+		t.Fatal(err)
+	}
+	text, err := json.MarshalIndent(w.template().ToJSON(), "", " ") // synthesis enforces the resource limit
+	if err != nil || len(text) > 1_000_000 {
+		t.Fatalf("template has %d bytes, want at most 1 MB (%v)", len(text), err)
+	}
+	for part, want := range map[string]int{
+		`"AWS::CloudWatch::Alarm"`: 2, `"AWS::Logs::MetricFilter"`: 1, `"AWS::CloudWatch::Dashboard"`: 1, `"sns:Publish"`: 1,
+		installation.TopicVariable: 1, installation.LayerVariable: 0, "lambda:ListFunctions": 0, "no_metrics": len(p.Jobs),
+	} {
+		if got := strings.Count(string(text), part); got != want {
+			t.Errorf("%s occurs %d times, want %d", part, got, want)
+		}
+	}
+}
+
+func TestSharedMonitoringRejectsIncompleteProps(t *testing.T) {
+	for name, change := range map[string]func(*world, *cdk.MonitoringProps){
+		"Topic":    func(_ *world, p *cdk.MonitoringProps) { p.Topic = nil },
+		"Observer": func(_ *world, p *cdk.MonitoringProps) { p.Observer = nil },
+		"ObserverProps.Jobs": func(w *world, p *cdk.MonitoringProps) {
+			p.Jobs = append(p.Jobs, w.job(cdk.SingletonJobProps{}))
+		},
+		"NewManifest": func(w *world, p *cdk.MonitoringProps) {
+			if err := cdk.NewManifest(w.stack, "Manifest", &cdk.ManifestProps{Locks: w.locks, Jobs: p.Jobs}); err != nil {
+				w.Fatal(err)
+			}
+		},
+	} {
+		w := newWorld(t)
+		p := w.shared(1)
+		change(w, &p)
+		if _, err := cdk.NewMonitoring(w.stack, "Monitoring", &p); err == nil || !strings.Contains(err.Error(), name) {
+			t.Errorf("got %v, want an error about %s", err, name)
+		}
+	}
+}

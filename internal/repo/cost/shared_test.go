@@ -1,0 +1,84 @@
+package cost
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/alert"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/control"
+)
+
+// An adopted function's lock name contains its ARN and its trigger, which makes items larger.
+func TestSharedMonitoringTable(t *testing.T) {
+	const (
+		month    = 30 * 24 * time.Hour
+		interval = 5 * time.Minute
+		runs     = 100
+		gbMonth  = 0.25 + 0.20 // storage and point-in-time recovery
+		budget   = 0.05
+		// The observer takes an assumed 10 ms per event or check, with 256 MB on x86_64.
+		observerTime = 0.010 * 0.25 * 16.6667
+		arn          = "arn:aws:lambda:eu-central-1:111122223333:function:"
+	)
+	var rows []string
+	for _, c := range []struct{ label, name string }{
+		{"Go job", report.Name},
+		{"adopted function", arn + "billing-prod-NightlyReportFunction-A1B2C3D4E5F6#rule/billing-prod-NightlyReportFunctionSchedule-A1B2C3D4E5F6"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t)
+			if w.spec.Name = c.name; c.name != report.Name { // it logs to Lambda's default log group
+				var err error
+				if w.locks, err = lockkit.New(w.db.Client(w.lock.watch), "locks", lockkit.WithHolderLabel("2026/12/01/[$LATEST]58419525dade4d17a495dceeeed44708")); err != nil {
+					t.Fatal(err)
+				}
+			}
+			var tick usage
+			for range runs {
+				time.Sleep(interval)
+				tick = w.tick(time.Now().Truncate(time.Second), singleton.Completed, func(context.Context, *singleton.Run) error { return nil })
+			}
+			ticks, checks := float64(month/interval)/1e6, float64(month/overdue.Every)/1e6
+			lock := ticks * tick.units * writeUnit
+			events := ticks * (float64(tick.events)*(event+invocation+observerTime) + tick.history*writeUnit)
+			monitoring := checks * (w.readsPerCheck()*readUnit + observerTime)
+			total := lock + events + monitoring
+			if total > budget {
+				t.Errorf("%s costs $%.4f a month, want at most $%.2f: %+v", c.label, total, budget, tick)
+			}
+			w.observer.reset()
+			if _, err := w.history.List(t.Context(), c.name, history.Query{}); err != nil {
+				t.Fatal(err)
+			}
+			size := w.observer.reads*8192/runs + 100 // a unit reads 8 KB, and each item has 100 bytes of overhead
+			storage := size * float64(history.Retention/interval) / (1 << 30) * gbMonth
+			rows = append(rows, fmt.Sprintf("| %s | $%.3f | $%.3f | $%.3f | $%.3f | $%.3f |", c.label, lock, events, monitoring, total, storage))
+		})
+	}
+	checkTable(t, "shared", "| Every five minutes | Lock | Events and history | Monitoring | Total | Storage |", rows...)
+}
+
+// readsPerCheck returns the read units that the observer needs to check a job with a rate.
+func (w *world) readsPerCheck() float64 {
+	w.Helper()
+	ctx, name := w.Context(), w.spec.Name
+	watchErr := w.history.Watch(ctx, name, history.Watched{Rhythm: "rate(5 minutes)", Since: time.Now(), Changed: time.Now()})
+	w.lock.reset()
+	w.observer.reset()
+	_, lookErr := control.New(w.locks).Look(ctx, name)
+	_, watchedErr := w.history.Watched(ctx, name)
+	_, deliveredErr := w.history.Delivered(ctx, name, time.Time{})
+	_, loadErr := alert.Store{Client: w.db.Client(w.observer.watch), Table: "locks", PartitionKey: "pk", SortKey: "sk"}.Load(ctx)
+	if err := errors.Join(watchErr, lookErr, watchedErr, deliveredErr, loadErr); err != nil {
+		w.Fatal(err)
+	}
+	return w.lock.reads + w.observer.reads
+}
