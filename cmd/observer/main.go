@@ -21,12 +21,17 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/installation"
 	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
 func main() {
 	client := wiring.Client()
+	if table := os.Getenv(installation.ProbeVariable); table != "" {
+		lambda.Start(probe{client, table}.handle)
+		return
+	}
 	app, err := wiring.Load(client, nil)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "observer:", err)

@@ -16,6 +16,7 @@ import (
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/ops/why"
 	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/internal/version"
 )
 
 // newReference returns the command that generates documentation from the help. It is hidden
@@ -110,6 +111,9 @@ func newVersion(c console) *cobra.Command {
 
 // versionOf returns the module version, or "devel" for a local build.
 func versionOf(info *debug.BuildInfo, known bool) string {
+	if release := version.Release(); release != "" {
+		return release
+	}
 	if !known || info.Main.Version == "" || info.Main.Version == "(devel)" {
 		return "devel"
 	}

@@ -68,6 +68,8 @@ func newRoot(c console) *cobra.Command {
 	grouped(asks, newWhy(t), newStatus(t), newHistory(t), newWatch(t), newCheck(t), newScan(t))
 	grouped(changes, newPause(t), newResume(t), newStop(t), newRelease(t), newRun(t), newProgress(t))
 	grouped(here, newNew(c), newExec(t), newUp(c), newInvoke(t))
+	root.AddGroup(&cobra.Group{ID: "setup", Title: "Set up an account:"})
+	grouped("setup", newInstall(t), newUninstall(t))
 	root.AddCommand(newCompletion(c), newVersion(c), newReference(c))
 	root.SetHelpCommand(newHelp())
 	return root

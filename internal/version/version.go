@@ -40,8 +40,17 @@ func Of(program *debug.BuildInfo, module string) string {
 	return ""
 }
 
+// release is set by the linker; see .goreleaser.yaml.
+var release string
+
+// Release returns the version of a release binary, or "" for any other build.
+func Release() string { return release }
+
 // Own returns the version of a module in the running binary.
 func Own(module string) string {
+	if release != "" {
+		return release
+	}
 	info, _ := debug.ReadBuildInfo()
 	return Of(info, module)
 }

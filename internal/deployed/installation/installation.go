@@ -27,3 +27,13 @@ const (
 
 // Policy returns the name of the managed policy. IAM is global, so the name includes the Region.
 func Policy(region string) string { return Name + "-" + region }
+
+// ProbeVariable makes the observer's executable test its own permissions instead of monitoring
+// jobs. Its value is the name of a temporary table.
+const ProbeVariable = "SOLOTICK_PROBE_TABLE"
+
+// Probe is the probe function's result for one partition key. Its input is a JSON array of keys.
+type Probe struct {
+	Allowed []string `json:"allowed"` // IAM actions
+	Denied  []string `json:"denied"`
+}

@@ -3,14 +3,11 @@
 package main
 
 import (
-	"archive/zip"
-	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
-	"path/filepath"
-	"time"
+
+	"github.com/solotick/solotick/internal/toolkit/lambdazip"
 )
 
 func main() {
@@ -24,27 +21,9 @@ func run(args []string) error {
 	if len(args) < 2 {
 		return errors.New("usage: pack FILE.zip BINARY [BINARY ...]")
 	}
-	var packed bytes.Buffer
-	w := zip.NewWriter(&packed)
-	for _, program := range args[1:] {
-		content, err := os.ReadFile(program)
-		if err != nil {
-			return err
-		}
-		// Lambda unpacks and runs the binary as different users, so all users need execute
-		// permission. 1980 is the earliest date that zip supports.
-		header := &zip.FileHeader{Name: filepath.Base(program), Method: zip.Deflate, Modified: time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)}
-		header.SetMode(fs.FileMode(0o755))
-		file, err := w.CreateHeader(header)
-		if err == nil {
-			_, err = file.Write(content)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	if err := w.Close(); err != nil {
+	packed, err := lambdazip.Pack(args[1:]...)
+	if err != nil {
 		return err
 	}
-	return os.WriteFile(args[0], packed.Bytes(), 0o644) //nolint:gosec // there is nothing secret in it
+	return os.WriteFile(args[0], packed, 0o644) //nolint:gosec // there is nothing secret in it
 }

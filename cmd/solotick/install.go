@@ -1,0 +1,165 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/ops/install"
+	"github.com/solotick/solotick/internal/toolkit/show"
+	"github.com/solotick/solotick/internal/version"
+)
+
+// installSettings maps flags to template parameters.
+var installSettings = []struct{ flag, parameter, usage string }{
+	{"email", installation.AlertEmail, "`address` to subscribe to the alerts"},
+	{"lock-access", installation.LockAccess, "`scope` of the policy: function (the default) or table, which lets every job use every lock"},
+	{"bucket", installation.CodeBucket, "existing `bucket` for the code (default: create solotick-ACCOUNT-REGION)"},
+	{"permissions-boundary", installation.PermissionsBoundary, "policy `ARN` that limits the stack's roles"},
+}
+
+func newInstall(t *target) *cobra.Command {
+	var output string
+	var yes bool
+	o := install.Options{Version: version.Own(version.Module), Settings: map[string]string{}}
+	cmd := &cobra.Command{
+		Use:   "install",
+		Short: "deploy or upgrade the shared stack in an account and Region",
+		Long: `Deploys the stack that existing scheduled functions share, and prints the lines
+to add to each function. It first tests the lock policy from a temporary
+function. Run it again to upgrade or to resume after an interruption. Omitted
+flags keep their installed values.`,
+		Example: `  solotick install --email oncall@example.com
+  solotick install --output deploy`,
+		Args: noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if cmd.Flag("output").Changed {
+				return t.writeInstallation(cmd.Context(), output, o.Version)
+			}
+			for _, s := range installSettings {
+				if f := cmd.Flag(s.flag); f.Changed {
+					o.Settings[s.parameter] = f.Value.String()
+				}
+			}
+			return t.install(cmd, o, yes)
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&output, "output", "", "write the template and code to this `directory` instead of deploying")
+	flags.BoolVar(&o.VerifyOnly, "verify-only", false, "test the lock policy without installing")
+	flags.BoolVar(&o.Downgrade, "downgrade", false, "allow replacing a newer installation")
+	flags.BoolVar(&yes, "yes", false, "skip confirmation")
+	for _, s := range installSettings {
+		flags.String(s.flag, "", s.usage)
+		cmd.MarkFlagsMutuallyExclusive("output", s.flag)
+	}
+	cmd.MarkFlagsMutuallyExclusive("output", "verify-only")
+	return cmd
+}
+
+func (t *target) install(cmd *cobra.Command, o install.Options, yes bool) error {
+	ctx := cmd.Context()
+	if err := o.Validate(); err != nil {
+		return err
+	}
+	account, err := t.openAccount(cmd)
+	if err != nil {
+		return err
+	}
+	plan, err := account.Plan(ctx, o)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(t.Err, plan)
+	if err := t.confirm(ctx, "This changes "+account.String(), yes); err != nil {
+		return err
+	}
+	code, err := install.LoadCode(ctx, checkout(), o.Version, t.Err)
+	if err != nil {
+		return err
+	}
+	result, err := account.Apply(ctx, plan, code)
+	switch {
+	case errors.Is(err, install.ErrPolicy):
+		return &exitError{exitFailed, err}
+	case err != nil && ctx.Err() != nil:
+		return &exitError{exitInterrupt, errors.New("interrupted; CloudFormation may still be working: run the command again to resume")}
+	case err != nil:
+		return err
+	case t.json:
+		return show.JSON(t.Out, result)
+	case !o.VerifyOnly:
+		fmt.Fprintf(t.Out, "solotick is installed in %s.\n\n%s", account, result)
+	}
+	return nil
+}
+
+func (t *target) writeInstallation(ctx context.Context, dir, release string) error {
+	if dir == "" {
+		return errors.New("--output is empty: name a directory")
+	}
+	code, err := install.LoadCode(ctx, checkout(), release, t.Err)
+	if err != nil {
+		return err
+	}
+	commands, err := code.Write(dir)
+	if err != nil {
+		return err
+	}
+	if t.json {
+		return show.JSON(t.Out, map[string]any{"commands": commands})
+	}
+	fmt.Fprintln(t.Out, "To deploy these files, replace BUCKET with a bucket in the same Region and run:")
+	for _, line := range commands {
+		fmt.Fprintln(t.Out, "  "+line)
+	}
+	return nil
+}
+
+func newUninstall(t *target) *cobra.Command {
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "uninstall",
+		Short: "delete the shared stack, but keep the lock table",
+		Long: `Deletes the shared stack, its layer versions and its code bucket. It fails if a
+function or alias uses the layer, or a role has the policy. The lock table is
+kept, and a later installation reuses it.`,
+		Example: "  solotick uninstall --region eu-west-1",
+		Args:    noArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			ctx := cmd.Context()
+			account, err := t.openAccount(cmd)
+			if err != nil {
+				return err
+			}
+			if err := account.Uninstall(ctx, func(what string) error { return t.confirm(ctx, what, yes) }); err != nil {
+				return err
+			}
+			if t.json {
+				return show.JSON(t.Out, map[string]bool{"installed": false})
+			}
+			fmt.Fprintf(t.Out, "solotick is removed from %s. The lock table was not deleted.\n", account)
+			return nil
+		},
+	}
+	cmd.Flags().BoolVar(&yes, "yes", false, "skip confirmation")
+	return cmd
+}
+
+func (t *target) openAccount(cmd *cobra.Command) (*install.Account, error) {
+	if cmd.Flag("stack").Changed || cmd.Flag("table").Changed {
+		return nil, fmt.Errorf("--stack and --table do not apply: the shared stack and table are always named %s", installation.Name)
+	}
+	ctx := cmd.Context()
+	access := t.access(ctx)
+	access.Timeout = 3 * time.Minute // for uploads
+	cfg, err := access.Config(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return install.Open(ctx, cfg, t.Err)
+}

@@ -1,0 +1,181 @@
+package main
+
+import (
+	"github.com/aws/aws-cdk-go/awscdk/v2"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsdynamodb"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsssm"
+	"github.com/aws/constructs-go/constructs/v10"
+	"github.com/aws/jsii-runtime-go"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/infra/cdk"
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/lockkit/singleton/manifest"
+)
+
+// ownLocks matches a function's locks. A plain ARN* would let report use the locks of report-2.
+var ownLocks = []string{"LOCK#${lambda:SourceFunctionArn}", "LOCK#${lambda:SourceFunctionArn}#*"}
+
+// stack is a template that takes its code from a bucket and needs no CDK bootstrap.
+type stack struct {
+	scope  awscdk.Stack
+	bucket *string
+}
+
+func newStack(app awscdk.App, name, description string) stack {
+	s := stack{scope: awscdk.NewStack(app, &name, &awscdk.StackProps{
+		Description: &description,
+		Synthesizer: awscdk.NewDefaultStackSynthesizer(&awscdk.DefaultStackSynthesizerProps{GenerateBootstrapVersionRule: jsii.Bool(false)}),
+	})}
+	s.bucket = awscdk.NewCfnParameter(s.scope, jsii.String(installation.CodeBucket), &awscdk.CfnParameterProps{
+		Description: jsii.String("Bucket in this Region that holds the zip files under solotick/"),
+	}).ValueAsString()
+	arn, given := s.optional(installation.PermissionsBoundary, "ARN of a permissions boundary for the stack's roles")
+	boundary := awscdk.Fn_ConditionIf(given.LogicalId(), arn, awscdk.Aws_NO_VALUE()).ToString()
+	awsiam.PermissionsBoundary_Of(s.scope).Apply(awsiam.ManagedPolicy_FromManagedPolicyArn(s.scope, jsii.String("Boundary"), boundary))
+	return s
+}
+
+// addShared adds the installation's resources. stub is a directory with a bootstrap file.
+func (s stack) addShared(stub string) error {
+	locks, err := s.addTable()
+	if err != nil {
+		return err
+	}
+	bus := awsevents.NewEventBus(s.scope, jsii.String("Bus"), &awsevents.EventBusProps{EventBusName: jsii.String(installation.Name)})
+	layer := awslambda.NewCfnLayerVersion(s.scope, jsii.String("Layer"), &awslambda.CfnLayerVersionProps{
+		LayerName: jsii.String(installation.Name), Description: jsii.String("solotick " + installation.Version),
+		Content:                 &awslambda.CfnLayerVersion_ContentProperty{S3Bucket: s.bucket, S3Key: jsii.String(installation.LayerKey)},
+		CompatibleArchitectures: jsii.Strings("x86_64", "arm64"),
+	})
+	layer.CfnOptions().SetUpdateReplacePolicy(awscdk.CfnDeletionPolicy_RETAIN) // a function's rollback needs the old version
+	layer.CfnOptions().SetDeletionPolicy(awscdk.CfnDeletionPolicy_DELETE)
+
+	own := s.choice(installation.LockAccess, "Whether a function can use only its own locks or every lock in the table", installation.FunctionAccess, installation.TableAccess)
+	keys := awscdk.Fn_ConditionIf(own.LogicalId(), ownLocks, []string{"LOCK#*"})
+	policy := awsiam.NewManagedPolicy(s.scope, jsii.String("Policy"), &awsiam.ManagedPolicyProps{
+		ManagedPolicyName: jsii.String(installation.Policy(*s.scope.Region())),
+		Statements: &[]awsiam.PolicyStatement{
+			allowLocks(locks.Table.TableArn(), keys),
+			allow(bus.EventBusArn(), "events:source", []string{events.Source}, "events:PutEvents"),
+		},
+	})
+	topic, err := s.addMonitoring(stub, locks, bus)
+	if err != nil {
+		return err
+	}
+	s.publish(installation.LayerOutput, installation.LayerParameter, layer.Ref())
+	s.publish(installation.PolicyOutput, installation.PolicyParameter, policy.ManagedPolicyArn())
+	s.publish(installation.TopicOutput, installation.TopicParameter, topic.TopicArn())
+	s.output(installation.VersionOutput, jsii.String(installation.Version))
+	parts, err := manifest.Manifest{
+		Table: manifest.Table{Name: installation.Name, PartitionKey: cdk.PartitionKey, SortKey: cdk.SortKey, TTLAttribute: cdk.TTLAttribute},
+		Bus:   installation.Name,
+	}.Parameters(installation.Name)
+	if err != nil {
+		return err
+	}
+	awsssm.NewStringParameter(s.scope, jsii.String("Manifest"), &awsssm.StringParameterProps{ParameterName: &parts[0].Name, StringValue: &parts[0].Value})
+	return nil
+}
+
+// addTable creates the lock table, unless an earlier installation left it behind.
+func (s stack) addTable() (*cdk.LockTable, error) {
+	created, err := cdk.NewLockTable(s.scope, "Locks", nil)
+	if err != nil {
+		return nil, err
+	}
+	create := s.choice(installation.ExistingTable, "Set to true when creating the stack if an earlier installation left its table. Do not change it later", "false", "true")
+	table := resource(created.Table)
+	table.AddPropertyOverride(jsii.String("TableName"), installation.Name)
+	table.CfnOptions().SetCondition(create)
+	// The reference makes the table's users wait for its creation.
+	name := awscdk.Fn_ConditionIf(create.LogicalId(), table.Ref(), installation.Name).ToString()
+	return cdk.LockTableFromName(s.scope, "Table", &cdk.ExistingTable{Name: *name, SortKey: cdk.SortKey, TTLAttribute: cdk.TTLAttribute})
+}
+
+func (s stack) addMonitoring(stub string, locks *cdk.LockTable, bus awsevents.IEventBus) (awssns.Topic, error) {
+	layer := s.scope.FormatArn(&awscdk.ArnComponents{Service: jsii.String("lambda"), Resource: jsii.String("layer:" + installation.Name)})
+	observer, err := cdk.NewObserver(s.scope, "Observer", &cdk.ObserverProps{
+		Code: stub, Locks: locks, Bus: bus, DiscoverLayer: *layer,
+		Hosting: cdk.Hosting{Architecture: awslambda.Architecture_X86_64(), Removable: true},
+	})
+	if err != nil {
+		return nil, err
+	}
+	function := resource(observer.Lambda)
+	function.AddPropertyOverride(jsii.String("FunctionName"), installation.Observer)
+	function.AddPropertyOverride(jsii.String("Code"), map[string]any{"S3Bucket": map[string]any{"Ref": installation.CodeBucket}, "S3Key": installation.ObserverKey})
+
+	topic := awssns.NewTopic(s.scope, jsii.String("Alerts"), nil)
+	email, given := s.optional(installation.AlertEmail, "Email address to subscribe to the alerts")
+	awssns.NewCfnSubscription(s.scope, jsii.String("Email"), &awssns.CfnSubscriptionProps{
+		TopicArn: topic.TopicArn(), Protocol: jsii.String("email"), Endpoint: email,
+	}).CfnOptions().SetCondition(given)
+	_, err = cdk.NewMonitoring(s.scope, "Monitoring", &cdk.MonitoringProps{
+		Shared: true, Observer: observer, Topic: topic, Command: "solotick --region " + *s.scope.Region(),
+	})
+	return topic, err
+}
+
+// addProbe adds a function that has only the candidate policy, on a temporary table.
+func (s stack) addProbe() {
+	table := awsdynamodb.NewTable(s.scope, jsii.String("Table"), &awsdynamodb.TableProps{
+		PartitionKey: &awsdynamodb.Attribute{Name: jsii.String(cdk.PartitionKey), Type: awsdynamodb.AttributeType_STRING},
+		BillingMode:  awsdynamodb.BillingMode_PAY_PER_REQUEST, RemovalPolicy: awscdk.RemovalPolicy_DESTROY,
+	})
+	role := awsiam.NewRole(s.scope, jsii.String("Role"), &awsiam.RoleProps{AssumedBy: awsiam.NewServicePrincipal(jsii.String("lambda.amazonaws.com"), nil)})
+	role.AddManagedPolicy(awsiam.NewManagedPolicy(s.scope, jsii.String("Policy"), &awsiam.ManagedPolicyProps{
+		Statements: &[]awsiam.PolicyStatement{allowLocks(table.TableArn(), ownLocks)},
+	}))
+	function := awslambda.NewCfnFunction(s.scope, jsii.String("Function"), &awslambda.CfnFunctionProps{
+		Runtime: awslambda.Runtime_PROVIDED_AL2023().Name(), Handler: jsii.String("bootstrap"), Timeout: jsii.Number(30), Role: role.RoleArn(),
+		Code:        &awslambda.CfnFunction_CodeProperty{S3Bucket: s.bucket, S3Key: jsii.String(installation.ObserverKey)},
+		Environment: &awslambda.CfnFunction_EnvironmentProperty{Variables: &map[string]*string{installation.ProbeVariable: table.TableName()}},
+	})
+	s.output(installation.FunctionOutput, function.AttrArn())
+}
+
+func allowLocks(table *string, keys any) awsiam.PolicyStatement {
+	return allow(table, "dynamodb:LeadingKeys", keys, "dynamodb:GetItem", "dynamodb:UpdateItem", "dynamodb:ConditionCheckItem")
+}
+
+// allow permits requests that have the condition key, if all of its values match patterns.
+func allow(arn *string, key string, patterns any, actions ...string) awsiam.PolicyStatement {
+	return awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
+		Actions: jsii.Strings(actions...), Resources: &[]*string{arn},
+		Conditions: &map[string]any{"ForAllValues:StringLike": map[string]any{key: patterns}, "Null": map[string]any{key: "false"}},
+	})
+}
+
+// optional declares a parameter. The condition is true if the parameter is not empty.
+func (s stack) optional(name, description string) (*string, awscdk.CfnCondition) {
+	value := awscdk.NewCfnParameter(s.scope, &name, &awscdk.CfnParameterProps{Description: &description, Default: ""}).ValueAsString()
+	return value, awscdk.NewCfnCondition(s.scope, jsii.String("With"+name), &awscdk.CfnConditionProps{
+		Expression: awscdk.Fn_ConditionNot(awscdk.Fn_ConditionEquals(value, "")),
+	})
+}
+
+// choice declares a parameter. The condition is true for the first value, which is the default.
+func (s stack) choice(name, description string, values ...string) awscdk.CfnCondition {
+	p := awscdk.NewCfnParameter(s.scope, &name, &awscdk.CfnParameterProps{Description: &description, AllowedValues: jsii.Strings(values...), Default: values[0]})
+	return awscdk.NewCfnCondition(s.scope, jsii.String(name+"IsDefault"), &awscdk.CfnConditionProps{Expression: awscdk.Fn_ConditionEquals(p.ValueAsString(), values[0])})
+}
+
+// publish exposes a value as an output and in Parameter Store. An export would block upgrades.
+func (s stack) publish(output, parameter string, value *string) {
+	s.output(output, value)
+	awsssm.NewStringParameter(s.scope, jsii.String(output+"Parameter"), &awsssm.StringParameterProps{ParameterName: &parameter, StringValue: value})
+}
+
+func (s stack) output(name string, value *string) {
+	awscdk.NewCfnOutput(s.scope, &name, &awscdk.CfnOutputProps{Value: value})
+}
+
+func resource(c constructs.IConstruct) awscdk.CfnResource {
+	return c.Node().DefaultChild().(awscdk.CfnResource) //nolint:errcheck // true for every single-resource construct
+}

@@ -1,0 +1,8 @@
+//go:build release
+
+package install
+
+import "embed"
+
+//go:embed all:release
+var prebuilt embed.FS

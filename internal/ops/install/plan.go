@@ -1,0 +1,178 @@
+package install
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/mail"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+	stacktypes "github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"golang.org/x/mod/semver"
+
+	"github.com/solotick/solotick/internal/deployed/installation"
+)
+
+var (
+	errDowngrade = errors.New("upgrade the CLI, or add --downgrade")
+	errTable     = errors.New("table solotick exists but cannot be used")
+
+	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
+)
+
+// Options configures an installation.
+type Options struct {
+	// Settings holds template parameters. An omitted parameter keeps its installed value.
+	Settings   map[string]string
+	Version    string // of the CLI; empty for a build from a clone
+	Downgrade  bool   // allow replacing a newer version
+	VerifyOnly bool   // only test the lock policy
+}
+
+// Validate checks the settings without contacting AWS.
+func (o Options) Validate() error {
+	if v, ok := o.Settings[installation.LockAccess]; ok && v != installation.FunctionAccess && v != installation.TableAccess {
+		return fmt.Errorf("invalid --lock-access %q: must be function or table", v)
+	}
+	if v, ok := o.Settings[installation.CodeBucket]; ok && !bucketName.MatchString(v) {
+		return fmt.Errorf("invalid --bucket %q: must be a bucket name, without s3://", v)
+	}
+	if v := o.Settings[installation.PermissionsBoundary]; v != "" && !arn.IsARN(v) {
+		return fmt.Errorf("invalid --permissions-boundary %q: must be the ARN of a managed policy", v)
+	}
+	if v := o.Settings[installation.AlertEmail]; v != "" {
+		if parsed, err := mail.ParseAddress(v); err != nil || parsed.Address != v {
+			return fmt.Errorf("invalid --email %q: must be one address, such as oncall@example.com", v)
+		}
+	}
+	return nil
+}
+
+// Plan describes what [Account.Apply] will do.
+type Plan struct {
+	account  *Account
+	options  Options
+	current  stack
+	settings map[string]string // all template parameters
+}
+
+// Plan reads the account's state and changes nothing. It waits for a deployment in progress.
+func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
+	s, err := a.settled(ctx, installation.Name)
+	if err != nil {
+		return nil, err
+	}
+	p := &Plan{account: a, options: o, current: s, settings: map[string]string{
+		installation.CodeBucket: a.defaultBucket(), installation.LockAccess: installation.FunctionAccess,
+		installation.ExistingTable: "false", installation.AlertEmail: "", installation.PermissionsBoundary: "",
+	}}
+	if !p.creates() {
+		for name, value := range p.settings {
+			p.settings[name] = cmp.Or(s.parameters[name], value)
+		}
+	}
+	maps.Copy(p.settings, o.Settings)
+	switch installed := s.outputs[installation.VersionOutput]; {
+	case o.VerifyOnly:
+	case p.creates():
+		exists, err := a.hasTable(ctx)
+		if err != nil {
+			return nil, err
+		}
+		p.settings[installation.ExistingTable] = strconv.FormatBool(exists)
+	case s.status == stacktypes.StackStatusUpdateRollbackFailed:
+		return nil, fmt.Errorf("%w\nFirst run: aws cloudformation continue-update-rollback --stack-name %s", s.failure(), s.name)
+	case s.status == stacktypes.StackStatusDeleteFailed:
+		return nil, fmt.Errorf("%w\nFirst run: solotick uninstall", s.failure())
+	case o.Version != "" && semver.Compare(o.Version, installed) < 0 && !o.Downgrade:
+		return nil, fmt.Errorf("%s is installed, but this CLI is %s: %w", installed, o.Version, errDowngrade)
+	}
+	return p, nil
+}
+
+func (p *Plan) creates() bool { return p.current.id == "" || p.current.rolledBack() }
+
+func (p *Plan) verifies() bool {
+	return p.options.VerifyOnly || p.settings[installation.LockAccess] == installation.FunctionAccess
+}
+
+// hasTable reports whether an earlier installation left its table. It rejects a different
+// table with the same name.
+func (a *Account) hasTable(ctx context.Context) (bool, error) {
+	name := aws.String(installation.Name)
+	out, err := a.tables.DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: name})
+	if hasCode(err, "ResourceNotFoundException") {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("look for an existing lock table: %w", err)
+	}
+	var keys []string
+	for _, k := range out.Table.KeySchema {
+		for _, d := range out.Table.AttributeDefinitions {
+			if aws.ToString(d.AttributeName) == aws.ToString(k.AttributeName) && d.AttributeType == types.ScalarAttributeTypeS {
+				keys = append(keys, aws.ToString(k.AttributeName))
+			}
+		}
+	}
+	switch {
+	case !slices.Equal(keys, []string{"pk", "sk"}):
+		return false, fmt.Errorf("%w: its keys must be the strings pk and sk", errTable)
+	case slices.ContainsFunc(out.Table.Replicas, func(r types.ReplicaDescription) bool { return aws.ToString(r.RegionName) != a.region }):
+		return false, fmt.Errorf("%w: it has replicas, so two Regions could grant the same lock", errTable)
+	case out.Table.TableStatus == types.TableStatusDeleting:
+		return false, fmt.Errorf("%w: it is being deleted; retry in a minute", errTable)
+	}
+	ttl, err := a.tables.DescribeTimeToLive(ctx, &dynamodb.DescribeTimeToLiveInput{TableName: name})
+	if err != nil {
+		return false, fmt.Errorf("read the lock table's TTL setting: %w", err)
+	}
+	if d := ttl.TimeToLiveDescription; d == nil || aws.ToString(d.AttributeName) != "expires" {
+		return false, fmt.Errorf("%w: the history needs TTL\nFirst run: aws dynamodb update-time-to-live --table-name solotick --time-to-live-specification Enabled=true,AttributeName=expires", errTable)
+	}
+	return true, nil
+}
+
+// String describes the plan for the confirmation prompt.
+func (p *Plan) String() string {
+	var b strings.Builder
+	row := func(label, text string) { fmt.Fprintf(&b, "%-12s %s\n", label, text) }
+	a := p.account
+	row("Account", a.caller.AccountID+", as "+a.caller.Resource)
+	row("Region", a.region)
+	row("Code bucket", p.settings[installation.CodeBucket])
+	if p.verifies() {
+		row("Policy test", "temporary stack "+probeStack+" with a function, role and table")
+	}
+	if p.options.VerifyOnly {
+		return b.String()
+	}
+	action, table, access := "create with version ", "kept if you uninstall", "only its own locks"
+	if !p.creates() {
+		action = "update from " + p.current.outputs[installation.VersionOutput] + " to "
+	}
+	if p.settings[installation.ExistingTable] == "true" {
+		table = "reuse the existing table"
+	}
+	if p.settings[installation.LockAccess] == installation.TableAccess {
+		access = "EVERY lock in the table"
+	}
+	row("Stack", installation.Name+": "+action+cmp.Or(p.options.Version, devel))
+	row("  Table", installation.Name+": "+table)
+	row("  Event bus", installation.Name)
+	row("  Layer", installation.Name)
+	row("  Policy", installation.Policy(a.region)+": a function can use "+access)
+	row("  Function", installation.Observer+": reads the settings of all functions and schedules")
+	row("  Alerts", "SNS topic, two alarms and a dashboard; email: "+cmp.Or(p.settings[installation.AlertEmail], "none"))
+	row("Cost", "about $1 a month, plus $3 if you already have three dashboards")
+	return b.String()
+}

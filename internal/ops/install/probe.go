@@ -1,0 +1,92 @@
+package install
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/wait"
+)
+
+const (
+	probeStack = "solotick-probe"
+	// propagationTimeout is how long IAM may take to apply a new policy.
+	propagationTimeout = 3 * time.Minute
+)
+
+// ErrPolicy reports that the per-function lock policy does not work in an account.
+var ErrPolicy = errors.New("the per-function lock policy failed its test and was not published")
+
+// verifyPolicy tests the lock policy in a temporary stack. If ctx is canceled, the stack
+// remains until the next installation or removal. It costs nothing.
+func (a *Account) verifyPolicy(ctx context.Context, settings map[string]string, code Code) error {
+	s, err := a.deploy(ctx, stack{name: probeStack}, code.render(probeTemplate), map[string]string{
+		installation.CodeBucket:          settings[installation.CodeBucket],
+		installation.PermissionsBoundary: settings[installation.PermissionsBoundary],
+	})
+	if err == nil {
+		err = a.probe(ctx, s.outputs[installation.FunctionOutput])
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return errors.Join(err, a.deleteStack(ctx, probeStack))
+}
+
+// probe waits until a function can use its own locks, and then checks that it cannot use
+// others. A denial proves nothing before the policy has propagated.
+func (a *Account) probe(ctx context.Context, function string) error {
+	a.logf("Testing the lock policy. IAM can take a few minutes to apply it.")
+	own := "LOCK#" + function
+	deadline := time.Now().Add(propagationTimeout)
+	for {
+		err := a.expect(ctx, function, true, own, own+"#alias/live#rule/hourly")
+		if err == nil {
+			break
+		}
+		if time.Now().After(deadline) || hasCode(err, "AccessDeniedException") { // the caller cannot invoke
+			return err
+		}
+		if !wait.For(ctx, maxPollInterval) {
+			return ctx.Err()
+		}
+	}
+	if err := a.expect(ctx, function, false, own+"-2", own+"-2#rule/hourly", "LOCK#", "RUN#"+function); err != nil {
+		return err
+	}
+	a.logf("  passed: a function can use its own locks and no others")
+	return nil
+}
+
+// expect returns [ErrPolicy] unless every action on the keys has the expected decision.
+func (a *Account) expect(ctx context.Context, function string, allowed bool, keys ...string) error {
+	payload, err := json.Marshal(keys)
+	if err != nil {
+		return err
+	}
+	out, err := a.functions.Invoke(ctx, &lambda.InvokeInput{FunctionName: &function, Payload: payload})
+	if err != nil {
+		return fmt.Errorf("invoke the probe function: %w", err)
+	}
+	var results []installation.Probe
+	if out.FunctionError != nil || json.Unmarshal(out.Payload, &results) != nil || len(results) != len(keys) {
+		return fmt.Errorf("the probe function failed: %s", out.Payload)
+	}
+	for i, r := range results {
+		decision, wrong := "allowed", r.Allowed
+		if allowed {
+			decision, wrong = "denied", r.Denied
+		}
+		if len(wrong) > 0 {
+			return fmt.Errorf("%w: IAM %s %s on %s\nCheck your service control policies and permissions boundary. To let every job use every lock instead, add --lock-access table",
+				ErrPolicy, decision, strings.Join(wrong, ", "), keys[i])
+		}
+	}
+	return nil
+}

@@ -1,0 +1,182 @@
+package install
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+
+	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/wait"
+)
+
+const maxPollInterval = 3 * time.Second
+
+var errForeignStack = errors.New("the stack was not created by `solotick install`: remove it or use another Region")
+
+// stack is the state of a CloudFormation stack. If the stack does not exist, only name is set.
+type stack struct {
+	name, id            string
+	status              types.StackStatus
+	reason              string // why the last operation failed
+	parameters, outputs map[string]string
+}
+
+// busy excludes REVIEW_IN_PROGRESS, which lasts until a user executes a change set.
+func (s stack) busy() bool {
+	return strings.HasSuffix(string(s.status), "_IN_PROGRESS") && s.status != types.StackStatusReviewInProgress
+}
+
+// rolledBack reports whether the stack's creation failed. Such a stack can only be deleted.
+func (s stack) rolledBack() bool {
+	return s.status == types.StackStatusRollbackComplete || s.status == types.StackStatusRollbackFailed
+}
+
+func (s stack) failure() error {
+	return fmt.Errorf("stack %s is in state %s: %s", s.name, s.status, cmp.Or(s.reason, "see its events in the CloudFormation console"))
+}
+
+// rejected matches a CloudFormation error by its text, since they share one code.
+func rejected(err error, text string) bool {
+	return hasCode(err, "ValidationError") && strings.Contains(err.Error(), text)
+}
+
+func (a *Account) describe(ctx context.Context, name string) (stack, error) {
+	s := stack{name: name}
+	out, err := a.stacks.DescribeStacks(ctx, &cloudformation.DescribeStacksInput{StackName: &name})
+	if rejected(err, "does not exist") || err == nil && (len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete) {
+		return s, nil
+	}
+	if err != nil {
+		return s, fmt.Errorf("read stack %s: %w", name, err)
+	}
+	found := out.Stacks[0]
+	s.id, s.status, s.reason = aws.ToString(found.StackId), found.StackStatus, aws.ToString(found.StackStatusReason)
+	s.parameters, s.outputs = map[string]string{}, map[string]string{}
+	for _, p := range found.Parameters {
+		s.parameters[aws.ToString(p.ParameterKey)] = aws.ToString(p.ParameterValue)
+	}
+	for _, o := range found.Outputs {
+		s.outputs[aws.ToString(o.OutputKey)] = aws.ToString(o.OutputValue)
+	}
+	// The per-function template has a similar description, but not this parameter.
+	if _, ok := s.parameters[installation.PermissionsBoundary]; !ok || !strings.HasPrefix(aws.ToString(found.Description), "solotick:") {
+		return s, fmt.Errorf("stack %s (%s): %w", name, s.status, errForeignStack)
+	}
+	return s, nil
+}
+
+// settled returns a stack's state after any operation in progress has ended.
+func (a *Account) settled(ctx context.Context, name string) (stack, error) {
+	s, err := a.describe(ctx, name)
+	if err != nil || !s.busy() {
+		return s, err
+	}
+	a.logf("Waiting for stack %s, which is in state %s", name, s.status)
+	return a.follow(ctx, s, func() error { return nil })
+}
+
+// follow calls start and then prints the stack's new events until the operation ends.
+func (a *Account) follow(ctx context.Context, before stack, start func() error) (stack, error) {
+	seen := map[string]bool{}
+	a.newEvents(ctx, before, seen)
+	if err := start(); err != nil {
+		return before, err
+	}
+	cause := "" // the first failure; later ones are usually cancellations
+	for pause := 200 * time.Millisecond; wait.For(ctx, pause); pause = min(2*pause, maxPollInterval) {
+		s, err := a.describe(ctx, before.name)
+		if err != nil {
+			return s, err
+		}
+		for _, e := range a.newEvents(ctx, s, seen) {
+			status := string(e.ResourceStatus)
+			if strings.HasSuffix(status, "_FAILED") {
+				cause = cmp.Or(cause, aws.ToString(e.LogicalResourceId)+": "+aws.ToString(e.ResourceStatusReason))
+			}
+			if !strings.HasSuffix(status, "_IN_PROGRESS") {
+				a.logf("  %-16s %s", status, aws.ToString(e.ResourceType))
+			}
+		}
+		if !s.busy() {
+			s.reason = cmp.Or(cause, s.reason)
+			return s, nil
+		}
+	}
+	return before, ctx.Err()
+}
+
+// newEvents returns the recent events that are not in seen, oldest first, and adds them to
+// seen. It ignores errors, because the stack's status alone decides the result.
+func (a *Account) newEvents(ctx context.Context, s stack, seen map[string]bool) (events []types.StackEvent) {
+	if s.id == "" {
+		return nil
+	}
+	out, err := a.stacks.DescribeStackEvents(ctx, &cloudformation.DescribeStackEventsInput{StackName: &s.id})
+	if err != nil {
+		return nil
+	}
+	for _, e := range slices.Backward(out.StackEvents) {
+		if id := aws.ToString(e.EventId); !seen[id] {
+			seen[id], events = true, append(events, e)
+		}
+	}
+	return events
+}
+
+// deploy creates or updates a stack and waits for the result.
+func (a *Account) deploy(ctx context.Context, s stack, template string, values map[string]string) (stack, error) {
+	var parameters []types.Parameter
+	for name, value := range values {
+		parameters = append(parameters, types.Parameter{ParameterKey: &name, ParameterValue: &value})
+	}
+	capabilities := []types.Capability{types.CapabilityCapabilityNamedIam}
+	token := aws.String("solotick-" + rand.Text()) // identifies the SDK's retries
+	a.logf("Deploying stack %s", s.name)
+	after, err := a.follow(ctx, s, func() (err error) {
+		if s.id == "" {
+			_, err = a.stacks.CreateStack(ctx, &cloudformation.CreateStackInput{
+				StackName: &s.name, TemplateBody: &template, Parameters: parameters, Capabilities: capabilities, ClientRequestToken: token,
+			})
+			return err
+		}
+		_, err = a.stacks.UpdateStack(ctx, &cloudformation.UpdateStackInput{
+			StackName: &s.id, TemplateBody: &template, Parameters: parameters, Capabilities: capabilities, ClientRequestToken: token,
+		})
+		return err
+	})
+	switch {
+	case rejected(err, "No updates"):
+		a.logf("  already up to date")
+	case err != nil:
+		return after, fmt.Errorf("deploy stack %s: %w", s.name, err)
+	case after.status != types.StackStatusCreateComplete && after.status != types.StackStatusUpdateComplete:
+		return after, after.failure()
+	}
+	return after, nil
+}
+
+// deleteStack deletes a stack, if it exists, and waits for the result.
+func (a *Account) deleteStack(ctx context.Context, name string) error {
+	s, err := a.settled(ctx, name)
+	if err != nil || s.id == "" {
+		return err
+	}
+	a.logf("Deleting stack %s", name)
+	after, err := a.follow(ctx, s, func() error {
+		_, err := a.stacks.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: &s.id})
+		return err
+	})
+	if err == nil && after.id != "" {
+		return after.failure()
+	}
+	return err
+}

@@ -1,0 +1,157 @@
+package install
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+
+	"github.com/solotick/solotick/internal/deployed/installation"
+)
+
+// inUseError lists the functions, aliases and roles that need the installation.
+type inUseError struct{ users []string }
+
+func (e *inUseError) Error() string {
+	return "the layer or policy is still used by " + abbreviate(e.users) + ": remove the solotick lines and deploy first"
+}
+
+func abbreviate(names []string) string {
+	const limit = 10
+	if len(names) > limit {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:limit], ", "), len(names)-limit)
+	}
+	return strings.Join(names, ", ")
+}
+
+// Uninstall deletes everything except the lock table, after confirm approves a description.
+// It fails if the installation is in use.
+func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error) error {
+	s, err := a.settled(ctx, installation.Name)
+	if err != nil {
+		return err
+	}
+	users, versions, err := a.layerUsers(ctx)
+	if err != nil {
+		return fmt.Errorf("find the functions that use the layer: %w", err)
+	}
+	roles, err := a.policyUsers(ctx) // container images have the policy but no layer
+	if err != nil {
+		return fmt.Errorf("find the roles that have the policy: %w", err)
+	}
+	if users = append(users, roles...); len(users) > 0 {
+		return &inUseError{users}
+	}
+	if s.id == "" {
+		a.logf("Stack %s does not exist. Only leftover resources will be deleted.", s.name)
+	}
+	if len(versions) > 0 {
+		a.logf("These old function versions have the layer and will no longer run their ticks: %s", abbreviate(versions))
+	}
+	if err := confirm(fmt.Sprintf("This deletes stack %s, its layer versions and bucket %s in %s", s.name, a.defaultBucket(), a)); err != nil {
+		return err
+	}
+	for _, name := range []string{probeStack, s.name} {
+		if err := a.deleteStack(ctx, name); err != nil {
+			return err
+		}
+	}
+	if err := a.deleteLayers(ctx); err != nil {
+		return fmt.Errorf("delete old layer versions: %w", err)
+	}
+	switch err := a.deleteBucket(ctx); {
+	case hasCode(err, "BucketNotEmpty", "AccessDenied"):
+		a.logf("Bucket %s was not deleted: %v", a.defaultBucket(), err)
+	case err != nil && !hasCode(err, "NoSuchBucket"):
+		return fmt.Errorf("delete bucket %s: %w", a.defaultBucket(), err)
+	}
+	return nil
+}
+
+// layerUsers returns the functions and aliases that use the layer. Published versions are
+// returned separately: they are immutable, and some tools never delete them.
+func (a *Account) layerUsers(ctx context.Context) (users, versions []string, err error) {
+	prefix := a.arn("lambda", a.region, "layer:"+installation.Name+":")
+	published := map[string][]string{}
+	for pages := lambda.NewListFunctionsPaginator(a.functions, &lambda.ListFunctionsInput{FunctionVersion: types.FunctionVersionAll}); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, f := range page.Functions {
+			switch name, version := aws.ToString(f.FunctionName), aws.ToString(f.Version); {
+			case !slices.ContainsFunc(f.Layers, func(l types.Layer) bool { return strings.HasPrefix(aws.ToString(l.Arn), prefix) }):
+			case strings.HasPrefix(version, "$LATEST"):
+				users = append(users, name)
+			default:
+				published[name], versions = append(published[name], version), append(versions, name+":"+version)
+			}
+		}
+	}
+	for name, numbers := range published {
+		for pages := lambda.NewListAliasesPaginator(a.functions, &lambda.ListAliasesInput{FunctionName: &name}); pages.HasMorePages(); {
+			page, err := pages.NextPage(ctx)
+			if err != nil {
+				return nil, nil, err
+			}
+			for _, alias := range page.Aliases {
+				if slices.ContainsFunc(numbers, func(version string) bool { return routesTo(alias, version) }) {
+					users = append(users, name+":"+aws.ToString(alias.Name))
+				}
+			}
+		}
+	}
+	slices.Sort(users)
+	return users, versions, nil
+}
+
+func routesTo(alias types.AliasConfiguration, version string) bool {
+	return aws.ToString(alias.FunctionVersion) == version || alias.RoutingConfig != nil && alias.RoutingConfig.AdditionalVersionWeights[version] > 0
+}
+
+func (a *Account) policyUsers(ctx context.Context) (users []string, err error) {
+	policy := a.arn("iam", "", "policy/"+installation.Policy(a.region))
+	for pages := iam.NewListEntitiesForPolicyPaginator(a.policies, &iam.ListEntitiesForPolicyInput{PolicyArn: &policy}); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if hasCode(err, "NoSuchEntity") {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		for _, role := range page.PolicyRoles {
+			users = append(users, "role "+aws.ToString(role.RoleName))
+		}
+	}
+	return users, nil
+}
+
+// deleteLayers deletes the layer versions that upgrades retained.
+func (a *Account) deleteLayers(ctx context.Context) error {
+	name := aws.String(installation.Name)
+	var all []types.LayerVersionsListItem
+	for pages := lambda.NewListLayerVersionsPaginator(a.functions, &lambda.ListLayerVersionsInput{LayerName: name}); pages.HasMorePages(); {
+		page, err := pages.NextPage(ctx)
+		if hasCode(err, "ResourceNotFoundException") {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		all = append(all, page.LayerVersions...)
+	}
+	for _, v := range all {
+		if !strings.HasPrefix(aws.ToString(v.Description), "solotick ") {
+			continue // a user published it under the same name
+		}
+		if _, err := a.functions.DeleteLayerVersion(ctx, &lambda.DeleteLayerVersionInput{LayerName: name, VersionNumber: &v.Version}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
