@@ -162,6 +162,14 @@ template: layer ## build the CloudFormation template and its assets into dist/te
 	@$(QUIET_NODE) go -C infra run ./template "$(CURDIR)/dist/template/solotick.template.json"
 	@ls -l dist/template
 
+.PHONY: install-templates
+install-templates: ## regenerate the templates that solotick install embeds (needs Node)
+	$(QUIET_NODE) go -C infra run ./installation "$(CURDIR)/internal/ops/install/templates"
+
+.PHONY: snapshot
+snapshot: ## build a release binary for this system as dist/solotick-snapshot (needs micromamba)
+	.ci/with-deploy-tools goreleaser goreleaser build --snapshot --clean --single-target --timeout 1h --output dist/solotick-snapshot
+
 # Telemetry and lookups are off, so synthesis needs no network or AWS account.
 CDK := CDK_DISABLE_CLI_TELEMETRY=true $(QUIET_NODE) node_modules/.bin/cdk
 STAGE ?= dev
@@ -188,7 +196,7 @@ CFN_LINT := .cache/cfn-lint/bin/python3
 # W3005 flags a redundant DependsOn that the CDK adds between a function and its role.
 .PHONY: lint-template
 lint-template: synth template .cache/cfn-lint/installed ## run cfn-lint on the templates (needs Node and Python)
-	$(CFN_LINT) .cache/cfn-lint/bin/cfn-lint --ignore-checks W3005 -- cdk.out/*.template.json dist/template/*.template.json
+	$(CFN_LINT) .cache/cfn-lint/bin/cfn-lint --ignore-checks W3005 -- cdk.out/*.template.json dist/template/*.template.json internal/ops/install/templates/*.json
 
 .PHONY: diff
 diff: node_modules ## show what a deployment would change (STAGE=prod)
@@ -211,6 +219,18 @@ e2e: node_modules ## deploy the stack to an AWS emulator and test it (needs Node
 .PHONY: e2e-cdk
 e2e-cdk: node_modules ## bootstrap, deploy, update and destroy with the CDK CLI on the emulator
 	AUTH=true .ci/with-ministack go -C infra test -tags e2e_cdk -count=1 -v $(ARGS) ./e2e
+
+adoption = AUTH=true SOLOTICK_BINARY="$(CURDIR)/$(1)" ADOPTION_TOOLS='$(2)' .ci/with-deploy-tools '$(2)' .ci/with-runtimes .ci/with-ministack \
+	go -C integration test -tags adoption -count=1 -timeout 30m -parallel 4 -v $(ARGS) ./adoption
+
+.PHONY: e2e-adoption
+e2e-adoption: ## install on the emulator, then adopt a function with SAM and the CDK
+	@go build -o dist/solotick ./cmd/solotick
+	$(call adoption,dist/solotick,sam cdk)
+
+.PHONY: e2e-adoption-all
+e2e-adoption-all: snapshot ## the same with a release binary, plus Serverless and OpenTofu (needs micromamba)
+	$(call adoption,dist/solotick-snapshot,sam cdk serverless terraform)
 
 .PHONY: test-quickstart
 test-quickstart: ## run the README's commands in a fresh clone, including make demo and make test; needs Node
@@ -281,7 +301,7 @@ lint: ## check formatting, go.mod files and Go code
 	cd infra && go mod tidy -diff
 	$(MAKE) vet-systems
 	$(LINT) run --build-tags bench,debugger,compat,starter,mutants ./...
-	cd integration && $(LINT) run --config ../.golangci.yml --build-tags integration,runtimes,postgres,browser ./...
+	cd integration && $(LINT) run --config ../.golangci.yml --build-tags integration,runtimes,postgres,browser,adoption ./...
 	cd infra && $(LINT) run --config ../.golangci.yml --build-tags e2e,e2e_cdk ./...
 
 # macOS is untested. On Windows, the CLI only prints how to run it in WSL.

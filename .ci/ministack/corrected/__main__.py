@@ -15,7 +15,7 @@ if version("ministack") != "1.5.33":
 
 from ministack.app import main  # noqa: E402
 
-from . import conditions, functions, resources, schedules, simulator, stacks  # noqa: E402
+from . import conditions, functions, layers, resources, schedules, simulator, stacks  # noqa: E402
 
 
 def end_with(parent):
@@ -26,6 +26,6 @@ def end_with(parent):
 
 
 threading.Thread(target=end_with, args=(os.getppid(),), daemon=True).start()
-for part in conditions, functions, resources, schedules, simulator, stacks:
+for part in conditions, functions, layers, resources, schedules, simulator, stacks:
     part.correct()
 main()

@@ -5,6 +5,7 @@ table is checked against only its own keys. Loopback requests count as TLS, whic
 policies require."""
 
 import json
+import re
 
 from ministack import app
 from ministack.core import iam_actions, iam_evaluator
@@ -27,6 +28,8 @@ def leading_keys(request):
         table = name_of(operation.get("TableName"))
         item = operation.get("Key") or operation.get("Item") or {}
         if table in dynamodb._tables:
+            for name, value in re.findall(r"(#?\w+) *= *(:\w+)", operation.get("KeyConditionExpression", "")):
+                item[operation.get("ExpressionAttributeNames", {}).get(name, name)] = operation["ExpressionAttributeValues"][value]
             keys.setdefault(table, []).extend(str(v) for v in item.get(dynamodb._tables[table]["pk_name"], {}).values())
     return keys
 

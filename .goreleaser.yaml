@@ -1,0 +1,33 @@
+version: 2
+project_name: solotick
+dist: dist/release
+
+before:
+  hooks:
+    # Build the layer and the observer. The release tag embeds them.
+    - rm -rf internal/ops/install/release/solotick
+    - go run ./cmd/solotick install --output internal/ops/install/release
+
+builds:
+  - main: ./cmd/solotick
+    env: [CGO_ENABLED=0]
+    goos: [linux, darwin]
+    goarch: [amd64, arm64]
+    flags: [-trimpath]
+    tags: [release]
+    ldflags: ["-s -w -X github.com/solotick/solotick/internal/version.release=v{{ .Version }}"]
+    mod_timestamp: "{{ .CommitTimestamp }}"
+
+archives:
+  - files: [LICENSE, README.md, CHANGELOG.md]
+
+checksum:
+  name_template: checksums.txt
+
+changelog:
+  disable: true
+
+release:
+  github: {owner: solotick, name: solotick}
+  draft: true
+  prerelease: auto

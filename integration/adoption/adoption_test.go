@@ -1,0 +1,194 @@
+//go:build adoption
+
+package adoption
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/sns"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+)
+
+// account is the emulator, as seen by a user with the CLI.
+type account struct {
+	*testing.T
+	cfg aws.Config
+	dir string // holds a project for each tool
+}
+
+func TestAdoption(t *testing.T) {
+	tools := strings.Fields(os.Getenv("ADOPTION_TOOLS"))
+	if !strings.HasPrefix(os.Getenv("AWS_ENDPOINT_URL"), "http://127.0.0.1:") || os.Getenv("AUTH") != "true" || len(tools) == 0 {
+		t.Fatal("this test needs the emulator with IAM enforced: run make e2e-adoption")
+	}
+	cfg, err := config.LoadDefaultConfig(t.Context())
+	a := account{t, cfg, t.TempDir()}
+	a.check(err)
+	deployAll := func(phase string, adopt bool, runs int) {
+		passed := t.Run(phase, func(t *testing.T) {
+			for _, tool := range tools {
+				t.Run(tool, func(t *testing.T) {
+					t.Parallel()
+					a := account{t, cfg, a.dir}
+					a.deploy(tool, adopt)
+					a.wantRuns("digest-"+tool, runs)
+				})
+			}
+		})
+		if !passed {
+			t.FailNow()
+		}
+	}
+
+	a.solotick(2, "install") // cannot ask for confirmation
+	first := a.install()
+	deployAll("before", false, 2)
+	deployAll("adopted", true, 1)
+
+	a.solotick(2, "uninstall", "--yes")
+	if updated := a.install("--email", "oncall@example.com"); updated != first {
+		t.Errorf("a settings change replaced resources: got %+v, want %+v", updated, first)
+	}
+	status := a.solotick(0, "status")
+	for _, tool := range tools {
+		if !strings.Contains(status, "digest-"+tool) {
+			t.Errorf("status omits digest-%s", tool)
+		}
+	}
+	function := "digest-" + tools[0]
+	a.wantAlert(first.Topic, function)
+	deployAll("removed", false, 2)
+
+	a.solotick(0, "uninstall", "--yes")
+	a.solotick(0, "uninstall", "--yes")
+	a.install()
+	lock := a.arn("lambda", "function:"+function) + "#" + a.rule(function)
+	if !strings.Contains(a.solotick(0, "--table", "solotick", "history", lock), "completed") {
+		t.Error("the history did not survive the reinstallation")
+	}
+}
+
+func (a account) check(err error) {
+	a.Helper()
+	if err != nil {
+		a.Fatal(err)
+	}
+}
+
+func (a account) arn(service, resource string) string {
+	return fmt.Sprintf("arn:aws:%s:%s:000000000000:%s", service, a.cfg.Region, resource)
+}
+
+// rule returns the resource name of the rule that the function's project declares.
+func (a account) rule(function string) string { return "rule/" + function }
+
+// solotick runs the CLI, checks its exit code and returns its output.
+func (a account) solotick(code int, args ...string) string {
+	a.Helper()
+	cmd := exec.CommandContext(a.Context(), os.Getenv("SOLOTICK_BINARY"), args...)
+	cmd.Dir, cmd.Stderr = a.dir, a.Output()
+	if strings.HasSuffix(cmd.Path, "-snapshot") { // a release needs neither Go nor Node.js
+		cmd.Env = append(cmd.Environ(), "PATH="+a.TempDir())
+	}
+	out, err := cmd.Output()
+	a.Logf("solotick %s\n%s", strings.Join(args, " "), out)
+	if cmd.ProcessState.ExitCode() != code {
+		a.Fatalf("got %v, want exit code %d", err, code)
+	}
+	return string(out)
+}
+
+type installed struct {
+	Layer, Policy, Topic string
+	Verified             bool
+}
+
+func (a account) install(flags ...string) (i installed) {
+	a.Helper()
+	a.check(json.Unmarshal([]byte(a.solotick(0, append([]string{"install", "--yes", "--json"}, flags...)...)), &i))
+	if i.Layer == "" || i.Policy == "" || i.Topic == "" || !i.Verified {
+		a.Fatalf("incomplete installation: %+v", i)
+	}
+	return i
+}
+
+// deploy deploys a tool's project once, with or without the solotick lines.
+func (a account) deploy(tool string, adopt bool) {
+	a.Helper()
+	dir, source := filepath.Join(a.dir, tool, "project"), read(a.T, "testdata", tool, projects[tool])
+	if !adopt {
+		source = added.ReplaceAllString(source, "")
+	}
+	if _, err := os.Stat(dir); err != nil {
+		a.check(os.CopyFS(filepath.Join(dir, "function"), os.DirFS("testdata/function")))
+	}
+	a.check(os.WriteFile(filepath.Join(dir, projects[tool]), []byte(source), 0o600))
+	script, err := filepath.Abs("testdata/deploy")
+	a.check(err)
+	cmd := exec.CommandContext(a.Context(), script, tool)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		a.Fatalf("%v\n%s", err, out)
+	}
+}
+
+// invoke calls a function and checks whether it fails.
+func (a account) invoke(function string, event any, fails bool) {
+	a.Helper()
+	payload, err := json.Marshal(event)
+	a.check(err)
+	out, err := lambda.NewFromConfig(a.cfg).Invoke(a.Context(), &lambda.InvokeInput{FunctionName: &function, Payload: payload})
+	a.check(err)
+	if failed := out.FunctionError != nil; failed != fails {
+		a.Fatalf("%s failed: %t, want %t: %s", function, failed, fails, out.Payload)
+	}
+}
+
+func (a account) tick(function, id string) map[string]any {
+	return map[string]any{
+		"id": id, "source": "aws.events", "detail-type": "Scheduled Event", "time": time.Now().UTC().Format(time.RFC3339),
+		"resources": []string{a.arn("events", a.rule(function))}, "detail": map[string]any{},
+	}
+}
+
+// wantRuns sends one tick twice and counts how often the handler runs.
+func (a account) wantRuns(function string, want int) {
+	a.Helper()
+	file := filepath.Join(a.TempDir(), "runs")
+	event := a.tick(function, file)
+	a.invoke(function, event, false)
+	a.invoke(function, event, false)
+	if got := strings.Count(read(a.T, file), "\n"); got != want {
+		a.Errorf("the handler ran %d times, want %d", got, want)
+	}
+}
+
+// wantAlert fails a run, and checks that the observer's role lets it find and report the job.
+func (a account) wantAlert(topic, function string) {
+	a.Helper()
+	queues := sqs.NewFromConfig(a.cfg)
+	queue, err := queues.CreateQueue(a.Context(), &sqs.CreateQueueInput{QueueName: aws.String("alerts"), Attributes: map[string]string{
+		"Policy": `{"Statement": [{"Effect": "Allow", "Principal": {"Service": "sns.amazonaws.com"}, "Action": "sqs:SendMessage", "Resource": "*"}]}`,
+	}})
+	a.check(err)
+	_, err = sns.NewFromConfig(a.cfg).Subscribe(a.Context(), &sns.SubscribeInput{TopicArn: &topic, Protocol: aws.String("sqs"), Endpoint: aws.String(a.arn("sqs", "alerts"))})
+	a.check(err)
+	time.Sleep(time.Second) // a tick in the same second would be a duplicate
+	a.invoke(function, a.tick(function, "fail"), true)
+	a.invoke("solotick-observer", map[string]any{"overdue": []any{}}, false)
+	out, err := queues.ReceiveMessage(a.Context(), &sqs.ReceiveMessageInput{QueueUrl: queue.QueueUrl, WaitTimeSeconds: 20, MaxNumberOfMessages: 10})
+	a.check(err)
+	if len(out.Messages) != 1 || !strings.Contains(aws.ToString(out.Messages[0].Body), function) {
+		a.Errorf("got %d alerts, want one about %s", len(out.Messages), function)
+	}
+}

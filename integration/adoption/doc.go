@@ -1,0 +1,3 @@
+// Package adoption tests `solotick install` and its snippets with real deployment tools on an
+// AWS emulator. Run it with `make e2e-adoption` or `make e2e-adoption-all`.
+package adoption

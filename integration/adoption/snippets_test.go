@@ -1,0 +1,42 @@
+package adoption
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+// projects maps each tool to its file in testdata.
+var projects = map[string]string{"sam": "template.yaml", "serverless": "serverless.yml", "terraform": "main.tf", "cdk": "app.ts"}
+
+// added matches the lines that adopt a function.
+var added = regexp.MustCompile(`(?m)^(.*) (?:#|//) solotick\n`)
+
+func read(t *testing.T, path ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestPublishedSnippetsMatchDeployedLines(t *testing.T) {
+	words := func(text string) string { return strings.Join(strings.Fields(text), " ") }
+	for _, published := range []string{"docs/install.md", "internal/ops/install/snippets.txt"} {
+		text := words(read(t, "../..", published))
+		for tool, file := range projects {
+			lines := added.FindAllStringSubmatch(read(t, "testdata", tool, file), -1)
+			if len(lines) < 3 {
+				t.Errorf("%s has %d marked lines, want at least 3", file, len(lines))
+			}
+			for _, line := range lines {
+				if !strings.Contains(text, words(line[1])) {
+					t.Errorf("%s lacks this %s line: %s", published, tool, line[1])
+				}
+			}
+		}
+	}
+}
