@@ -82,11 +82,12 @@ func (o *observer) checkAndAlert(ctx context.Context, jobs []overdue.Job) ([]ale
 		records[i] = before
 		records[i].Job = j
 		seen, err := o.checkJob(ctx, j, now)
-		if err != nil {
-			return err
+		// An incomplete check can prove a problem, but not a recovery.
+		if next := records[i].Next(seen, now); err == nil || next.State != alert.Healthy {
+			records[i] = next
 		}
-		if records[i] = records[i].Next(seen, now); records[i].State != before.State || reflect.DeepEqual(j, before.Job) {
-			return nil
+		if err != nil || records[i].State != before.State || reflect.DeepEqual(j, before.Job) {
+			return err
 		}
 		return o.alerts.store.Save(ctx, records[i]) // a new or reconfigured job
 	})

@@ -177,3 +177,13 @@ func TestOutageOfLargeAccountSendsSummary(t *testing.T) {
 		m.poll(overdue.Every)
 	})
 }
+
+func TestIncompleteCheckStillReportsFailure(t *testing.T) {
+	inWorld(t, func(w *world) {
+		m := w.monitor(accounttest.New(), overdue.Job{Name: weekly.Name, Schedule: "@invalid", Takes: 60})
+		m.run(weekly, time.Now(), errors.New("disk full"))
+		if err := m.send(m.input); err == nil || len(m.account.Messages) != 1 {
+			w.Errorf("error %v, messages %v", err, m.account.Messages)
+		}
+	})
+}
