@@ -26,20 +26,25 @@ type account struct {
 	dir string // holds a project for each tool
 }
 
-func TestAdoption(t *testing.T) {
-	tools := strings.Fields(os.Getenv("ADOPTION_TOOLS"))
-	if !strings.HasPrefix(os.Getenv("AWS_ENDPOINT_URL"), "http://127.0.0.1:") || os.Getenv("AUTH") != "true" || len(tools) == 0 {
+func newAccount(t *testing.T) account {
+	t.Helper()
+	if !strings.HasPrefix(os.Getenv("AWS_ENDPOINT_URL"), "http://127.0.0.1:") || os.Getenv("AUTH") != "true" || os.Getenv("ADOPTION_TOOLS") == "" {
 		t.Fatal("this test needs the emulator with IAM enforced: run make e2e-adoption")
 	}
 	cfg, err := config.LoadDefaultConfig(t.Context())
 	a := account{t, cfg, t.TempDir()}
 	a.check(err)
+	return a
+}
+
+func TestAdoption(t *testing.T) {
+	a, tools := newAccount(t), strings.Fields(os.Getenv("ADOPTION_TOOLS"))
 	deployAll := func(phase string, adopt bool, runs int) {
 		passed := t.Run(phase, func(t *testing.T) {
 			for _, tool := range tools {
 				t.Run(tool, func(t *testing.T) {
 					t.Parallel()
-					a := account{t, cfg, a.dir}
+					a := account{t, a.cfg, a.dir}
 					a.deploy(tool, adopt)
 					a.wantRuns("digest-"+tool, runs)
 				})
@@ -176,19 +181,35 @@ func (a account) wantRuns(function string, want int) {
 // wantAlert fails a run, and checks that the observer's role lets it find and report the job.
 func (a account) wantAlert(topic, function string) {
 	a.Helper()
+	queue := a.subscribe(topic, "alerts")
+	time.Sleep(time.Second) // a tick in the same second would be a duplicate
+	a.invoke(function, a.tick(function, "fail"), true)
+	if got := a.poll(queue); len(got) != 1 || !strings.Contains(got[0], function) {
+		a.Errorf("got alerts %q, want one about %s", got, function)
+	}
+}
+
+// subscribe returns the URL of a new queue that receives the topic's messages.
+func (a account) subscribe(topic, name string) *string {
+	a.Helper()
 	queues := sqs.NewFromConfig(a.cfg)
-	queue, err := queues.CreateQueue(a.Context(), &sqs.CreateQueueInput{QueueName: aws.String("alerts"), Attributes: map[string]string{
+	queue, err := queues.CreateQueue(a.Context(), &sqs.CreateQueueInput{QueueName: &name, Attributes: map[string]string{
 		"Policy": `{"Statement": [{"Effect": "Allow", "Principal": {"Service": "sns.amazonaws.com"}, "Action": "sqs:SendMessage", "Resource": "*"}]}`,
 	}})
 	a.check(err)
-	_, err = sns.NewFromConfig(a.cfg).Subscribe(a.Context(), &sns.SubscribeInput{TopicArn: &topic, Protocol: aws.String("sqs"), Endpoint: aws.String(a.arn("sqs", "alerts"))})
+	_, err = sns.NewFromConfig(a.cfg).Subscribe(a.Context(), &sns.SubscribeInput{TopicArn: &topic, Protocol: aws.String("sqs"), Endpoint: aws.String(a.arn("sqs", name))})
 	a.check(err)
-	time.Sleep(time.Second) // a tick in the same second would be a duplicate
-	a.invoke(function, a.tick(function, "fail"), true)
+	return queue.QueueUrl
+}
+
+// poll runs the observer and returns the new alerts.
+func (a account) poll(queue *string) (alerts []string) {
+	a.Helper()
 	a.invoke("solotick-observer", map[string]any{"overdue": []any{}}, false)
-	out, err := queues.ReceiveMessage(a.Context(), &sqs.ReceiveMessageInput{QueueUrl: queue.QueueUrl, WaitTimeSeconds: 20, MaxNumberOfMessages: 10})
+	out, err := sqs.NewFromConfig(a.cfg).ReceiveMessage(a.Context(), &sqs.ReceiveMessageInput{QueueUrl: queue, WaitTimeSeconds: 20, MaxNumberOfMessages: 10, VisibilityTimeout: 3600})
 	a.check(err)
-	if len(out.Messages) != 1 || !strings.Contains(aws.ToString(out.Messages[0].Body), function) {
-		a.Errorf("got %d alerts, want one about %s", len(out.Messages), function)
+	for _, m := range out.Messages {
+		alerts = append(alerts, aws.ToString(m.Body))
 	}
+	return alerts
 }
