@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 var (
@@ -80,91 +81,87 @@ func TestDecodeIgnoresRuleDetail(t *testing.T) {
 	}
 }
 
-// bad lists invalid inputs and the substrings that each error must contain.
-var bad = map[string]struct {
-	input string
-	words []string
-}{
-	"empty":                  {"", []string{"empty", "JSON object"}},
-	"blank":                  {" \n", []string{"empty"}},
-	"null":                   {"null", []string{"null", "{}"}},
-	"number":                 {"1764554400", []string{`"1764554400"`, "seconds or milliseconds"}},
-	"string":                 {`"2026-12-01T02:00:00Z"`, []string{"the string", `"2026-12-01T02:00:00Z"`}},
-	"array":                  {`[{"tick":"2026-12-01T02:00:00Z"}]`, []string{"the array"}},
-	"true":                   {"true", []string{"is true"}},
-	"cut off":                {`{"tick":"2026-`, []string{"not JSON", "2026-"}},
-	"vertical tab":           {"\v{}", []string{"not JSON", `'\v'`}},
-	"no-break space":         {"\u00a0{}", []string{"not JSON"}},
-	"next line at the end":   {"{}\u0085", []string{"not JSON"}},
-	"form feed alone":        {"\f", []string{"not JSON"}},
-	"two ticks":              {`{"tick":"2026-12-01T01:00:00Z","tick":"2026-12-01T02:00:00Z"}`, []string{`"tick"`, "more than once", "duplicate"}},
-	"the same tick twice":    {`{"tick":"2026-12-01T02:00:00Z","tick":"2026-12-01T02:00:00Z"}`, []string{`"tick"`, "more than once"}},
-	"two ticks, one escaped": {`{"tick":"2026-12-01T01:00:00Z","t\u0069ck":"2026-12-01T02:00:00Z"}`, []string{`"tick"`, "more than once"}},
-	"two forces":             {`{"tick":"2026-12-01T02:00:00Z","force":false,"force":true}`, []string{`"force"`, "more than once"}},
-	"two attempts":           {`{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":"1","attempt":"2"}`, []string{`"attempt"`, "more than once"}},
-	"two execution ids":      {`{"tick":"2026-12-01T02:00:00Z","execution_id":"x","execution_id":"y","attempt":"1"}`, []string{`"execution_id"`, "more than once"}},
-	"rule with two times":    {`{"id":"x","detail-type":"Scheduled Event","source":"aws.events","time":"2026-12-01T01:00:00Z","time":"2026-12-01T02:00:00Z"}`, []string{`"time"`, "more than once"}},
-	"rule with two sources":  {`{"id":"x","detail-type":"Scheduled Event","source":"aws.s3","source":"aws.events","time":"2026-12-01T02:00:00Z"}`, []string{`"source"`, "more than once"}},
-	"rule, keyword for id":   {`{"id":"<aws.scheduler.execution-id>","detail-type":"Scheduled Event","source":"aws.events","time":"2026-12-01T02:00:00Z"}`, []string{`"<aws.scheduler.execution-id>"`}},
-	"rule, keyword for time": {`{"id":"x","detail-type":"Scheduled Event","source":"aws.events","time":"<aws.scheduler.scheduled-time>"}`, []string{`"<aws.scheduler.scheduled-time>"`}},
-	"two values":             {`{} {}`, []string{"not JSON"}},
-	"invalid UTF-8":          {"\xff\xfe{", []string{"not JSON"}},
-	"number tick":            {`{"tick":1764554400}`, []string{`"1764554400"`, "seconds or milliseconds", "RFC 3339"}},
-	"millisecond tick":       {`{"tick":1764554400000}`, []string{`"1764554400000"`, "seconds or milliseconds"}},
-	"float tick":             {`{"tick":-1.5e9}`, []string{`"-1.5e9"`, "seconds or milliseconds"}},
-	"number in a string":     {`{"tick":"1764554400"}`, []string{`"1764554400"`, "RFC 3339"}},
-	"null tick":              {`{"tick":null}`, []string{"tick is null"}},
-	"empty tick":             {`{"tick":""}`, []string{`tick is the string ""`}},
-	"tick object":            {`{"tick":{"time":"x"}}`, []string{"the object"}},
-	"no zone":                {`{"tick":"2026-12-01T02:00:00"}`, []string{"zone", `"2026-12-01T02:00:00"`}},
-	"space for T":            {`{"tick":"2026-12-01 02:00:00Z"}`, []string{"RFC 3339"}},
-	"zone without colon":     {`{"tick":"2026-12-01T02:00:00+0100"}`, []string{"RFC 3339"}},
-	"zone name":              {`{"tick":"2026-12-01T02:00:00 CET"}`, []string{"RFC 3339"}},
-	"one-digit hour":         {`{"tick":"2026-12-01T2:00:00Z"}`, []string{"RFC 3339"}},
-	"decimal comma":          {`{"tick":"2026-12-01T02:00:00,5Z"}`, []string{"RFC 3339"}},
-	"date only":              {`{"tick":"2026-12-01"}`, []string{"RFC 3339"}},
-	"hour 24":                {`{"tick":"2026-12-01T24:00:00Z"}`, []string{"RFC 3339"}},
-	"now":                    {`{"tick":"now"}`, []string{`"now"`}},
-	"microseconds":           {`{"tick":"2026-12-01T02:00:00.000001Z"}`, []string{"whole milliseconds", "02:00:00.000001Z"}},
-	"too far ahead":          {`{"tick":"2026-12-01T02:05:03.001Z"}`, []string{"at most 5m0s after now", "02:05:03.001Z", "time zone"}},
-	"far future":             {`{"tick":"9999-12-31T23:59:59Z"}`, []string{"tick is 9999-12-31T23:59:59Z and now is 2026-12-01T02:00:03Z;"}},
-	"epoch":                  {`{"tick":"1970-01-01T00:00:00Z"}`, []string{"1970-01-01T00:00:00Z", "sample event"}},
-	"year one":               {`{"tick":"0001-01-01T00:00:00Z"}`, []string{"after 1970"}},
-	"console's sample":       {`{"id":"cdc73f9d","detail-type":"Scheduled Event","source":"aws.events","account":"123456789012","time":"1970-01-01T00:00:00Z","region":"us-east-1","resources":[],"detail":{}}`, []string{"sample event"}},
-	"force alone":            {`{"force":true}`, []string{"force without a tick", `"tick"`}},
-	"force in a string":      {`{"tick":"2026-12-01T02:00:00Z","force":"true"}`, []string{`force is the string "true"`, "true or false"}},
-	"force null":             {`{"tick":"2026-12-01T02:00:00Z","force":null}`, []string{"force is null"}},
-	"capital key":            {`{"Tick":"2026-12-01T02:00:00Z"}`, []string{`unknown fields "Tick"`}},
-	"unknown fields":         {`{"a":1,"b":1,"c":1,"d":1,"e":1,"f":1,"g":1,"h":1}`, []string{`"a"`, "and 2 more"}},
-	"unsubstituted":          {events.ScheduleInput, []string{`"<aws.scheduler.scheduled-time>"`, "EventBridge Scheduler"}},
-	"one unsubstituted":      {`{"tick":"2026-12-01T02:00:00Z","execution_id":"<aws.scheduler.execution-id>","attempt":"1"}`, []string{`"<aws.scheduler.execution-id>"`}},
-	"escaped keyword":        {`{"tick":"\u003caws.scheduler.scheduled-time>","execution_id":"x","attempt":"1"}`, []string{"escape"}},
-	"keyword in another key": {`{"<aws.scheduler.schedule-arn>":1}`, []string{"schedule-arn"}},
-	"schedule without id":    {`{"tick":"2026-12-01T02:00:00Z","attempt":"1"}`, []string{"execution_id is missing", "aws.scheduler.execution-id"}},
-	"schedule without tick":  {`{"execution_id":"x","attempt":"1"}`, []string{"tick is missing"}},
-	"schedule with force":    {`{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":"1","force":true}`, []string{`"force"`}},
-	"attempt number":         {`{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":1}`, []string{`attempt is the number "1"`, "string"}},
-	"attempt zero":           {`{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":"0"}`, []string{`attempt is the string "0"`}},
-	"attempt padded":         {`{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":"+1"}`, []string{`"+1"`}},
-	"empty id":               {`{"tick":"2026-12-01T02:00:00Z","execution_id":"","attempt":"1"}`, []string{`execution_id is the string ""`}},
-	"long id":                {`{"tick":"2026-12-01T02:00:00Z","execution_id":"` + strings.Repeat("x", 257) + `","attempt":"1"}`, []string{"1 to 256 bytes"}},
-	"Scheduler's default":    {`{"version":"0","id":"x","detail-type":"Scheduled Event","source":"aws.scheduler","account":"1","time":"2026-12-01T02:00:00Z","region":"eu-central-1","resources":[],"detail":"{}"}`, []string{"no input", "execution_id"}},
-	"S3 event":               {`{"version":"0","id":"x","detail-type":"Object Created","source":"aws.s3","time":"2026-12-01T02:00:00Z","detail":{}}`, []string{`"aws.s3"`, `"Object Created"`, "rule's targets"}},
-	"S3 notification":        {`{"Records":[{"eventSource":"aws:s3"}]}`, []string{"Records", "event source"}},
-	"HTTP API":               {`{"version":"2.0","routeKey":"$default","rawPath":"/","requestContext":{"http":{"method":"GET"}},"isBase64Encoded":false}`, []string{"HTTP request", "function URL"}},
-	"REST API":               {`{"resource":"/","path":"/","httpMethod":"GET","headers":null,"body":null}`, []string{"HTTP request"}},
-	"rule without time":      {`{"id":"x","detail-type":"Scheduled Event","source":"aws.events"}`, []string{"time is missing"}},
-	"rule without id":        {`{"detail-type":"Scheduled Event","source":"aws.events","time":"2026-12-01T02:00:00Z"}`, []string{"id is missing"}},
-	"rule without source":    {`{"id":"x","detail-type":"Scheduled Event","time":"2026-12-01T02:00:00Z"}`, []string{"source missing"}},
-	"rule with number time":  {`{"id":"x","detail-type":"Scheduled Event","source":"aws.events","time":1764554400}`, []string{"time is the number", "seconds or milliseconds"}},
-	"emoji at the limit":     {`{"tick":"` + strings.Repeat("é🙂", 50) + `"}`, []string{"é🙂", "…"}},
-	"control characters":     {`{"tick":"a\nb\u0000\u001b[31m"}`, []string{`"a\nb\x00\x1b[31m"`}},
+var invalidInputs = map[string]string{
+	"empty":                  "",
+	"blank":                  " \n",
+	"null":                   "null",
+	"number":                 "1764554400",
+	"string":                 `"2026-12-01T02:00:00Z"`,
+	"array":                  `[{"tick":"2026-12-01T02:00:00Z"}]`,
+	"true":                   "true",
+	"cut off":                `{"tick":"2026-`,
+	"vertical tab":           "\v{}",
+	"no-break space":         "\u00a0{}",
+	"next line at the end":   "{}\u0085",
+	"form feed alone":        "\f",
+	"two ticks":              `{"tick":"2026-12-01T01:00:00Z","tick":"2026-12-01T02:00:00Z"}`,
+	"the same tick twice":    `{"tick":"2026-12-01T02:00:00Z","tick":"2026-12-01T02:00:00Z"}`,
+	"two ticks, one escaped": `{"tick":"2026-12-01T01:00:00Z","t\u0069ck":"2026-12-01T02:00:00Z"}`,
+	"two forces":             `{"tick":"2026-12-01T02:00:00Z","force":false,"force":true}`,
+	"two attempts":           `{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":"1","attempt":"2"}`,
+	"two execution ids":      `{"tick":"2026-12-01T02:00:00Z","execution_id":"x","execution_id":"y","attempt":"1"}`,
+	"rule with two times":    `{"id":"x","detail-type":"Scheduled Event","source":"aws.events","time":"2026-12-01T01:00:00Z","time":"2026-12-01T02:00:00Z"}`,
+	"rule with two sources":  `{"id":"x","detail-type":"Scheduled Event","source":"aws.s3","source":"aws.events","time":"2026-12-01T02:00:00Z"}`,
+	"rule, keyword for id":   `{"id":"<aws.scheduler.execution-id>","detail-type":"Scheduled Event","source":"aws.events","time":"2026-12-01T02:00:00Z"}`,
+	"rule, keyword for time": `{"id":"x","detail-type":"Scheduled Event","source":"aws.events","time":"<aws.scheduler.scheduled-time>"}`,
+	"two values":             `{} {}`,
+	"invalid UTF-8":          "\xff\xfe{",
+	"number tick":            `{"tick":1764554400}`,
+	"millisecond tick":       `{"tick":1764554400000}`,
+	"float tick":             `{"tick":-1.5e9}`,
+	"number in a string":     `{"tick":"1764554400"}`,
+	"null tick":              `{"tick":null}`,
+	"empty tick":             `{"tick":""}`,
+	"tick object":            `{"tick":{"time":"x"}}`,
+	"no zone":                `{"tick":"2026-12-01T02:00:00"}`,
+	"space for T":            `{"tick":"2026-12-01 02:00:00Z"}`,
+	"zone without colon":     `{"tick":"2026-12-01T02:00:00+0100"}`,
+	"zone name":              `{"tick":"2026-12-01T02:00:00 CET"}`,
+	"one-digit hour":         `{"tick":"2026-12-01T2:00:00Z"}`,
+	"decimal comma":          `{"tick":"2026-12-01T02:00:00,5Z"}`,
+	"date only":              `{"tick":"2026-12-01"}`,
+	"hour 24":                `{"tick":"2026-12-01T24:00:00Z"}`,
+	"now":                    `{"tick":"now"}`,
+	"microseconds":           `{"tick":"2026-12-01T02:00:00.000001Z"}`,
+	"too far ahead":          `{"tick":"2026-12-01T02:05:03.001Z"}`,
+	"far future":             `{"tick":"9999-12-31T23:59:59Z"}`,
+	"epoch":                  `{"tick":"1970-01-01T00:00:00Z"}`,
+	"year one":               `{"tick":"0001-01-01T00:00:00Z"}`,
+	"console's sample":       `{"id":"cdc73f9d","detail-type":"Scheduled Event","source":"aws.events","account":"123456789012","time":"1970-01-01T00:00:00Z","region":"us-east-1","resources":[],"detail":{}}`,
+	"force alone":            `{"force":true}`,
+	"force in a string":      `{"tick":"2026-12-01T02:00:00Z","force":"true"}`,
+	"force null":             `{"tick":"2026-12-01T02:00:00Z","force":null}`,
+	"capital key":            `{"Tick":"2026-12-01T02:00:00Z"}`,
+	"unknown fields":         `{"a":1,"b":1,"c":1,"d":1,"e":1,"f":1,"g":1,"h":1}`,
+	"unsubstituted":          events.ScheduleInput,
+	"one unsubstituted":      `{"tick":"2026-12-01T02:00:00Z","execution_id":"<aws.scheduler.execution-id>","attempt":"1"}`,
+	"escaped keyword":        `{"tick":"\u003caws.scheduler.scheduled-time>","execution_id":"x","attempt":"1"}`,
+	"keyword in another key": `{"<aws.scheduler.schedule-arn>":1}`,
+	"schedule without id":    `{"tick":"2026-12-01T02:00:00Z","attempt":"1"}`,
+	"schedule without tick":  `{"execution_id":"x","attempt":"1"}`,
+	"schedule with force":    `{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":"1","force":true}`,
+	"attempt number":         `{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":1}`,
+	"attempt zero":           `{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":"0"}`,
+	"attempt padded":         `{"tick":"2026-12-01T02:00:00Z","execution_id":"x","attempt":"+1"}`,
+	"empty id":               `{"tick":"2026-12-01T02:00:00Z","execution_id":"","attempt":"1"}`,
+	"long id":                `{"tick":"2026-12-01T02:00:00Z","execution_id":"` + strings.Repeat("x", 257) + `","attempt":"1"}`,
+	"Scheduler's default":    `{"version":"0","id":"x","detail-type":"Scheduled Event","source":"aws.scheduler","account":"1","time":"2026-12-01T02:00:00Z","region":"eu-central-1","resources":[],"detail":"{}"}`,
+	"S3 event":               `{"version":"0","id":"x","detail-type":"Object Created","source":"aws.s3","time":"2026-12-01T02:00:00Z","detail":{}}`,
+	"S3 notification":        `{"Records":[{"eventSource":"aws:s3"}]}`,
+	"HTTP API":               `{"version":"2.0","routeKey":"$default","rawPath":"/","requestContext":{"http":{"method":"GET"}},"isBase64Encoded":false}`,
+	"REST API":               `{"resource":"/","path":"/","httpMethod":"GET","headers":null,"body":null}`,
+	"rule without time":      `{"id":"x","detail-type":"Scheduled Event","source":"aws.events"}`,
+	"rule without id":        `{"detail-type":"Scheduled Event","source":"aws.events","time":"2026-12-01T02:00:00Z"}`,
+	"rule without source":    `{"id":"x","detail-type":"Scheduled Event","time":"2026-12-01T02:00:00Z"}`,
+	"rule with number time":  `{"id":"x","detail-type":"Scheduled Event","source":"aws.events","time":1764554400}`,
+	"emoji at the limit":     `{"tick":"` + strings.Repeat("é🙂", 50) + `"}`,
+	"control characters":     `{"tick":"a\nb\u0000\u001b[31m"}`,
 }
 
 func TestDecodeRejectsInvalidInput(t *testing.T) {
-	for name, c := range bad {
+	for name, input := range invalidInputs {
 		t.Run(name, func(t *testing.T) {
-			got, err := events.Decode([]byte(c.input), now)
+			got, err := events.Decode([]byte(input), now)
 			if err == nil {
 				t.Fatalf("accepted as %+v", got)
 			}
@@ -172,11 +169,7 @@ func TestDecodeRejectsInvalidInput(t *testing.T) {
 			if !ok || !errors.Is(err, events.ErrInput) || in.Got == "" || in.Want == "" || in.Fix == "" {
 				t.Errorf("error lacks Got, Want or Fix: %#v", err)
 			}
-			for _, w := range c.words {
-				if !strings.Contains(err.Error(), w) {
-					t.Errorf("error does not name %s:\n%v", w, err)
-				}
-			}
+			golden.Error(t, err)
 			checkText(t, err)
 			if got != (events.Tick{}) {
 				t.Errorf("nonzero tick returned with an error: %+v", got)
@@ -206,8 +199,8 @@ func FuzzDecode(f *testing.F) {
 	for _, name := range []string{"schedule", "rule", "manual", "manual-tick", "manual-force"} {
 		f.Add(sample(f, name))
 	}
-	for _, c := range bad {
-		f.Add([]byte(c.input))
+	for _, input := range invalidInputs {
+		f.Add([]byte(input))
 	}
 	f.Fuzz(func(t *testing.T, input []byte) {
 		tick, err := events.Decode(input, now)

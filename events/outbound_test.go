@@ -17,6 +17,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 // kinds maps each detail-type to its file name in schema/ and testdata/outbound/.
@@ -87,7 +88,7 @@ func TestDetailRoundTrip(t *testing.T) {
 
 func TestDecodeOutboundReadsGoldenEnvelopes(t *testing.T) {
 	for kind, file := range kinds {
-		raw := golden(t, "testdata/outbound", file)
+		raw := readFixture(t, "testdata/outbound", file)
 		got, err := events.DecodeOutbound(raw)
 		if err != nil {
 			t.Errorf("%s: %v", file, err)
@@ -109,7 +110,7 @@ func TestDecodeOutboundReadsGoldenEnvelopes(t *testing.T) {
 
 // A consumer's queue may still hold events from an earlier version.
 func TestDecodeOutboundReadsEarlierVersions(t *testing.T) {
-	old, err := events.DecodeOutbound(golden(t, "testdata/outbound/v1", "run-ended"))
+	old, err := events.DecodeOutbound(readFixture(t, "testdata/outbound/v1", "run-ended"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +118,7 @@ func TestDecodeOutboundReadsEarlierVersions(t *testing.T) {
 	if !ok || d.Version != 1 || d.Outcome != "completed" || !d.Marked || d.WorkedMS != 8590 || d.Counts["orders"] != 1840 {
 		t.Errorf("got %+v", old.Detail)
 	}
-	old, err = events.DecodeOutbound(golden(t, "testdata/outbound/v2", "control-changed"))
+	old, err = events.DecodeOutbound(readFixture(t, "testdata/outbound/v2", "control-changed"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,14 +151,14 @@ func TestSchemasDescribeEveryField(t *testing.T) {
 		}
 		validate("with every field", encoded)
 		var env struct{ Detail json.RawMessage }
-		if err := json.Unmarshal(golden(t, "testdata/outbound", file), &env); err != nil {
+		if err := json.Unmarshal(readFixture(t, "testdata/outbound", file), &env); err != nil {
 			t.Fatal(err)
 		}
 		validate("on record", env.Detail)
 
 		var doc description
 		var fields map[string]any
-		if err := errors.Join(json.Unmarshal(golden(t, "schema", file), &doc), json.Unmarshal(encoded, &fields)); err != nil {
+		if err := errors.Join(json.Unmarshal(readFixture(t, "schema", file), &doc), json.Unmarshal(encoded, &fields)); err != nil {
 			t.Fatal(err)
 		}
 		doc.compare(t, file, fields)
@@ -231,37 +232,37 @@ func TestEncodeDetailDoesNotModifyArgument(t *testing.T) {
 }
 
 func TestEncodeDetailRejectsInvalidDetail(t *testing.T) {
-	for _, test := range []struct {
-		d    events.Detail
-		want string
-	}{
-		{nil, "the detail is nil"},
-		{events.Gap{Header: events.Header{At: time.Unix(1, 0)}}, `a "gap" event without a job`},
-		{events.Gap{Header: events.Header{Job: "j"}}, `a "gap" event of job "j" without a time`},
-		{events.Gap{Header: events.Header{Job: "j", At: time.Date(12000, 1, 1, 0, 0, 0, 0, time.UTC)}}, `a "gap" event of job "j": `},
+	for i, detail := range []events.Detail{
+		nil,
+		events.Gap{Header: events.Header{At: time.Unix(1, 0)}},
+		events.Gap{Header: events.Header{Job: "j"}},
+		events.Gap{Header: events.Header{Job: "j", At: time.Date(12000, 1, 1, 0, 0, 0, 0, time.UTC)}},
 	} {
-		if b, err := events.EncodeDetail(test.d); err == nil || !strings.Contains(err.Error(), test.want) || b != nil {
-			t.Errorf("%+v: got %s, %v, expected %s", test.d, b, err, test.want)
+		b, err := events.EncodeDetail(detail)
+		golden.Error(t, err, i)
+		if b != nil {
+			t.Errorf("%+v: got %s, want nil", detail, b)
 		}
 	}
 }
 
 func TestDecodeOutboundRejectsInvalidInput(t *testing.T) {
-	for input, want := range map[string]string{
-		``:                      "invalid EventBridge envelope",
-		`[]`:                    "invalid EventBridge envelope",
-		`{"source":"aws.s3"}`:   `an event with source "aws.s3"; expected an EventBridge event with source "solotick"`,
-		`{"source":"solotick"}`: "an event without an id",
-		`{"source":"solotick","id":"1","detail-type":"gap"}`:                                                    `a "gap" event, without a detail`,
-		`{"source":"solotick","id":"1","detail-type":"gap","detail":[]}`:                                        `invalid detail`,
-		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"job":"j","at":"2026-12-01T01:00:00Z"}}`:   "version 0",
-		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"at":"2026-12-01T01:00:00Z"}}`: "without a job",
-		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"job":"j"}}`:                   "without a time",
-		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"job":"j","at":1}}`:            "invalid detail",
+	for _, input := range []string{
+		``,
+		`[]`,
+		`{"source":"aws.s3"}`,
+		`{"source":"solotick"}`,
+		`{"source":"solotick","id":"1","detail-type":"gap"}`,
+		`{"source":"solotick","id":"1","detail-type":"gap","detail":[]}`,
+		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"job":"j","at":"2026-12-01T01:00:00Z"}}`,
+		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"at":"2026-12-01T01:00:00Z"}}`,
+		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"job":"j"}}`,
+		`{"source":"solotick","id":"1","detail-type":"gap","detail":{"version":1,"job":"j","at":1}}`,
 	} {
 		_, err := events.DecodeOutbound([]byte(input))
-		if _, typed := errors.AsType[*events.InputError](err); !typed || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, expected %s", input, err, want)
+		golden.Error(t, err, input)
+		if _, typed := errors.AsType[*events.InputError](err); !typed {
+			t.Errorf("%s: got %v, want an InputError", input, err)
 		}
 	}
 	_, err := events.DecodeOutbound([]byte(`{"source":"solotick","id":"1","detail-type":"run paused","detail":{}}`))
@@ -283,7 +284,7 @@ func TestDecodeRejectsOutboundEvents(t *testing.T) {
 	}
 }
 
-func golden(tb testing.TB, folder, file string) []byte {
+func readFixture(tb testing.TB, folder, file string) []byte {
 	tb.Helper()
 	b, err := os.ReadFile(filepath.Join(folder, file+".json"))
 	if err != nil {
@@ -304,10 +305,10 @@ func sameJSON(t *testing.T, a, b []byte) bool {
 // FuzzDecodeOutbound checks that every accepted event survives a round trip.
 func FuzzDecodeOutbound(f *testing.F) {
 	for _, file := range kinds {
-		f.Add(golden(f, "testdata/outbound", file))
+		f.Add(readFixture(f, "testdata/outbound", file))
 	}
-	f.Add(golden(f, "testdata/outbound/v1", "run-ended"))
-	f.Add(golden(f, "testdata/outbound/v2", "control-changed"))
+	f.Add(readFixture(f, "testdata/outbound/v1", "run-ended"))
+	f.Add(readFixture(f, "testdata/outbound/v2", "control-changed"))
 	for _, seed := range []string{
 		``, `null`, `[]`, `{}`, `{"source":"solotick"}`, `{"source":"solotick","id":"1","detail-type":"run ended"}`,
 		`{"source":"solotick","id":"1","detail-type":"run ended","detail":null}`,

@@ -2,30 +2,23 @@ package events_test
 
 import (
 	"bytes"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 func TestCheckRejectsInvalidTicks(t *testing.T) {
-	for name, c := range map[string]struct {
-		tick events.Tick
-		word string
-	}{
-		"unknown kind":          {events.Tick{Source: "cron", Time: due}, `"cron"`},
-		"schedule without time": {events.Tick{Source: events.KindSchedule}, "without a time"},
-		"forced schedule":       {events.Tick{Source: events.KindRule, Time: due, Force: true}, "force"},
-		"force without tick":    {events.Tick{Force: true}, "force without a tick"},
-		"nanoseconds":           {events.Tick{Time: due.Add(1)}, "whole milliseconds"},
-		"ahead":                 {events.Tick{Time: now.Add(events.MaxAhead + time.Millisecond)}, "after now"},
+	for name, tick := range map[string]events.Tick{
+		"unknown kind":          {Source: "cron", Time: due},
+		"schedule without time": {Source: events.KindSchedule},
+		"forced schedule":       {Source: events.KindRule, Time: due, Force: true},
+		"force without tick":    {Force: true},
+		"nanoseconds":           {Time: due.Add(1)},
+		"ahead":                 {Time: now.Add(events.MaxAhead + time.Millisecond)},
 	} {
-		t.Run(name, func(t *testing.T) {
-			if err := c.tick.Check(now); err == nil || !strings.Contains(err.Error(), c.word) {
-				t.Errorf("got %v, want an error with %q", err, c.word)
-			}
-		})
+		golden.Error(t, tick.Check(now), name)
 	}
 	for _, ok := range []events.Tick{{}, {Time: due}, {Time: due, Force: true}} {
 		if err := ok.Check(now); err != nil || !ok.Manual() {

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/smithy-go"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -173,13 +174,13 @@ func TestVersionsAreReservedForHeartbeat(t *testing.T) {
 }
 
 func TestErrorAndVerbStrings(t *testing.T) {
+	golden.Error(t, &lockkit.HeldError{Lock: "a", Table: "t", Token: 5, Lease: time.Second, Alive: true}, "live holder")
+	golden.Error(t, &lockkit.HeldError{Lock: "a", Table: "t", Holder: "pod-1"}, "labeled holder")
+	golden.Error(t, &lockkit.ElectionError{Lock: "a", Table: "t", Err: errDone}, "election")
 	for got, want := range map[string]string{
-		(&lockkit.HeldError{Lock: "a", Table: "t", Token: 5, Lease: time.Second, Alive: true}).Error(): `lock "a" in table "t" is held by a holder without a label, which is alive (token 5, lease 1s)`,
-		(&lockkit.HeldError{Lock: "a", Table: "t", Holder: "pod-1"}).Error():                           `is held by "pod-1" (token`,
-		(&lockkit.ElectionError{Lock: "a", Table: "t", Err: errDone}).Error():                          `election on "a" in table "t": ` + errDone.Error(),
-		lockkit.VerbAcquire.String() + lockkit.VerbRenew.String():                                      "acquirerenew",
-		lockkit.VerbRelease.String() + lockkit.VerbTransact.String():                                   "releasetransact",
-		lockkit.Verb(9).String(): "verb(9)",
+		lockkit.VerbAcquire.String() + lockkit.VerbRenew.String():    "acquirerenew",
+		lockkit.VerbRelease.String() + lockkit.VerbTransact.String(): "releasetransact",
+		lockkit.Verb(9).String():                                     "verb(9)",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q, want %q in it", got, want)

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -84,33 +85,32 @@ func TestNotALock(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		item map[string]types.AttributeValue
-		want string
 	}{
-		{"an item with only its key", nil, "_type is absent, expected the string"},
-		{"an entity", map[string]types.AttributeValue{"_type": s("ORDER")}, `_type is a string (5 bytes), expected the string "LOCK"`},
-		{"another spelling", map[string]types.AttributeValue{"_type": s("lock")}, "_type is a string (4 bytes)"},
-		{"an empty type", map[string]types.AttributeValue{"_type": s("")}, "_type is an empty string"},
-		{"an empty owner", with(holder("o", "v", "1"), "owner", s("")), "owner is an empty string, expected a non-empty string"},
-		{"an empty version", with(holder("o", "v", "1"), "rvn", s("")), "rvn is an empty string, expected a non-empty string"},
-		{"a boolean as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberBOOL{Value: true}), "owner is a boolean"},
-		{"null as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberNULL{Value: true}), "owner is null"},
-		{"a list as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberL{}), "owner is a list"},
-		{"a set as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberSS{Value: []string{"o"}}), "owner is a set"},
-		{"bytes as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberB{Value: []byte("o")}), "owner is binary data"},
-		{"a map as lease", with(holder("o", "v", "1"), "leaseMs", &types.AttributeValueMemberM{}), "leaseMs is a map"},
-		{"a token of 1e40", with(holder("o", "v", "1"), "fence", n("1e40")), "fence is the number 1"},
-		{"a negative token", with(holder("o", "v", "1"), "fence", n("-1")), "fence is the number -1, expected a whole number from 0"},
-		{"an owner without a type", map[string]types.AttributeValue{"owner": s("o")}, "_type"},
-		{"an owner and no version", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": s("o"), "fence": n("1"), "leaseMs": n("1000")}, "rvn"},
-		{"an owner and no lease", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": s("o"), "rvn": s("v"), "fence": n("1")}, "leaseMs"},
-		{"an owner and no token", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": s("o"), "rvn": s("v"), "leaseMs": n("1000")}, "fence"},
-		{"a number as owner", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": n("5"), "rvn": s("v"), "fence": n("1"), "leaseMs": n("1000")}, "owner is the number 5"},
-		{"a lease of 0", with(holder("o", "v", "1"), "leaseMs", n("0")), "leaseMs"},
-		{"a negative lease", with(holder("o", "v", "1"), "leaseMs", n("-5")), "leaseMs"},
-		{"a lease of 1e18", with(holder("o", "v", "1"), "leaseMs", n("1000000000000000000")), "leaseMs"},
-		{"a string as lease", with(holder("o", "v", "1"), "leaseMs", s("30000")), "leaseMs is a string (5 bytes), expected a positive whole number"},
-		{"a string as token", map[string]types.AttributeValue{"_type": s("LOCK"), "fence": s("1")}, "fence"},
-		{"a fraction as token", with(holder("o", "v", "1"), "fence", n("1.5")), "fence is the number 1.5, expected a whole number"},
+		{"an item with only its key", nil},
+		{"an entity", map[string]types.AttributeValue{"_type": s("ORDER")}},
+		{"another spelling", map[string]types.AttributeValue{"_type": s("lock")}},
+		{"an empty type", map[string]types.AttributeValue{"_type": s("")}},
+		{"an empty owner", with(holder("o", "v", "1"), "owner", s(""))},
+		{"an empty version", with(holder("o", "v", "1"), "rvn", s(""))},
+		{"a boolean as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberBOOL{Value: true})},
+		{"null as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberNULL{Value: true})},
+		{"a list as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberL{})},
+		{"a set as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberSS{Value: []string{"o"}})},
+		{"bytes as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberB{Value: []byte("o")})},
+		{"a map as lease", with(holder("o", "v", "1"), "leaseMs", &types.AttributeValueMemberM{})},
+		{"a token of 1e40", with(holder("o", "v", "1"), "fence", n("1e40"))},
+		{"a negative token", with(holder("o", "v", "1"), "fence", n("-1"))},
+		{"an owner without a type", map[string]types.AttributeValue{"owner": s("o")}},
+		{"an owner and no version", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": s("o"), "fence": n("1"), "leaseMs": n("1000")}},
+		{"an owner and no lease", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": s("o"), "rvn": s("v"), "fence": n("1")}},
+		{"an owner and no token", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": s("o"), "rvn": s("v"), "leaseMs": n("1000")}},
+		{"a number as owner", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": n("5"), "rvn": s("v"), "fence": n("1"), "leaseMs": n("1000")}},
+		{"a lease of 0", with(holder("o", "v", "1"), "leaseMs", n("0"))},
+		{"a negative lease", with(holder("o", "v", "1"), "leaseMs", n("-5"))},
+		{"a lease of 1e18", with(holder("o", "v", "1"), "leaseMs", n("1000000000000000000"))},
+		{"a string as lease", with(holder("o", "v", "1"), "leaseMs", s("30000"))},
+		{"a string as token", map[string]types.AttributeValue{"_type": s("LOCK"), "fence": s("1")}},
+		{"a fraction as token", with(holder("o", "v", "1"), "fence", n("1.5"))},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -120,9 +120,10 @@ func TestNotALock(t *testing.T) {
 				for range 2 {
 					_, err := w.process().Acquire(t.Context(), name, lease)
 					bad, ok := errors.AsType[*lockkit.NotALockError](err)
-					if !ok || !errors.Is(err, lockkit.ErrNotALock) || bad.Lock != name || bad.Table != table || !strings.Contains(bad.Why, c.want) {
-						t.Fatalf("got %v, want not a lock, naming %s", err, c.want)
+					if !ok || !errors.Is(err, lockkit.ErrNotALock) || bad.Lock != name || bad.Table != table {
+						t.Fatalf("got %v, want a NotALockError", err)
 					}
+					golden.Text(t, bad.Why)
 				}
 				if _, err := w.process().State(t.Context(), name); !errors.Is(err, lockkit.ErrNotALock) {
 					t.Errorf("state: %v", err)
@@ -163,23 +164,20 @@ func TestBadInput(t *testing.T) {
 			name  string
 			lock  string
 			lease time.Duration
-			want  string
 		}{
-			{"empty name", "", lease, "empty"},
-			{"name too long", strings.Repeat("x", 2044), lease, "2044 bytes"},
-			{"name that is not UTF-8", "a\xffb", lease, "UTF-8"},
-			{"short lease", name, 500 * time.Millisecond, "500ms: must be between 1s and 24h"},
-			{"long lease", name, 25 * time.Hour, "25h"},
-			{"no lease", name, 0, "lease 0s"},
-			{"negative lease", name, -time.Second, "-1s"},
-			{"lease in nanoseconds", name, time.Second + 1, "milliseconds"},
+			{"empty name", "", lease},
+			{"name too long", strings.Repeat("x", 2044), lease},
+			{"name that is not UTF-8", "a\xffb", lease},
+			{"short lease", name, 500 * time.Millisecond},
+			{"long lease", name, 25 * time.Hour},
+			{"no lease", name, 0},
+			{"negative lease", name, -time.Second},
+			{"lease in nanoseconds", name, time.Second + 1},
 		} {
-			if _, err := locks.Acquire(t.Context(), c.lock, c.lease); err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("%s: got %v, want an error with %q", c.name, err, c.want)
-			}
-			if _, err := locks.TryAcquire(t.Context(), c.lock, c.lease); err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("%s: try got %v, want an error with %q", c.name, err, c.want)
-			}
+			_, err := locks.Acquire(t.Context(), c.lock, c.lease)
+			golden.Error(t, err, c.name)
+			_, err = locks.TryAcquire(t.Context(), c.lock, c.lease)
+			golden.Error(t, err, c.name)
 		}
 		if got := len(w.db.Requests()); got != 0 {
 			t.Errorf("bad input cost %d requests", got)
@@ -211,23 +209,17 @@ func TestMissingTable(t *testing.T) {
 
 // Mismatched key names are the most likely setup mistake.
 func TestKeyMismatchError(t *testing.T) {
-	for _, c := range []struct {
-		option lockkit.Option
-		want   string
-	}{
-		{lockkit.WithKeys("PK", "SK"), `the string keys "PK" and "SK"`},
-		{lockkit.WithKeys("pk", ""), `the string key "pk" and no sort key`},
+	for keys, option := range map[string]lockkit.Option{
+		"other names": lockkit.WithKeys("PK", "SK"),
+		"no sort key": lockkit.WithKeys("pk", ""),
 	} {
 		inWorld(t, func(w *world) {
 			t := w.t
-			locks := w.process(c.option)
+			locks := w.process(option)
 			_, acquire := locks.Acquire(t.Context(), name, lease)
 			_, state := locks.State(t.Context(), name)
-			for _, err := range []error{acquire, state} {
-				if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "WithKeys") {
-					t.Errorf("got %v, want the keys that were sent and what to do", err)
-				}
-			}
+			golden.Error(t, acquire, keys, "Acquire")
+			golden.Error(t, state, keys, "State")
 		})
 	}
 }
@@ -269,8 +261,7 @@ func TestOptionsAreChecked(t *testing.T) {
 	}
 	var unset *dynamodb.Client
 	for _, none := range []lockkit.Client{nil, unset} {
-		if _, err := lockkit.New(none, ""); err == nil || !strings.Contains(err.Error(), "client is nil") || !strings.Contains(err.Error(), "table name is empty") {
-			t.Errorf("client %T: got %v, want both errors", none, err)
-		}
+		_, err := lockkit.New(none, "")
+		golden.Error(t, err, "nil client and empty name")
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -253,18 +254,13 @@ func TestTransactChecksItems(t *testing.T) {
 		for range 100 {
 			many = append(many, count())
 		}
-		for _, c := range []struct {
-			items []types.TransactWriteItem
-			want  string
-		}{
-			{many, "at most 99"},
-			{[]types.TransactWriteItem{count(), l.ConditionCheck()}, "item 2 of 2 (index 1) is on the lock's own key"},
-			{[]types.TransactWriteItem{{Put: &types.Put{TableName: aws.String(table), Item: with(key(), "x", n("1"))}}}, "item 1 of 1 (index 0)"},
-			{[]types.TransactWriteItem{{Delete: &types.Delete{TableName: aws.String(table), Key: key()}}}, "item 1 of 1 (index 0)"},
+		for i, items := range [][]types.TransactWriteItem{
+			many,
+			{count(), l.ConditionCheck()},
+			{{Put: &types.Put{TableName: aws.String(table), Item: with(key(), "x", n("1"))}}},
+			{{Delete: &types.Delete{TableName: aws.String(table), Key: key()}}},
 		} {
-			if err := l.Transact(t.Context(), c.items...); err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("got %v, want %q", err, c.want)
-			}
+			golden.Error(t, l.Transact(t.Context(), items...), i)
 		}
 		if len(w.db.Requests()) != 0 {
 			t.Error("a request was sent")

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -146,19 +147,14 @@ func TestWriteChecksItems(t *testing.T) {
 		for range 100 {
 			many = append(many, count())
 		}
-		for _, c := range []struct {
-			items []types.TransactWriteItem
-			want  string
-		}{
-			{many, "100 items: expected at most 99"},
-			{[]types.TransactWriteItem{count(), l.ConditionCheck()}, "item 2 of 2 (index 1) is on the lock's own key"},
-			{[]types.TransactWriteItem{{Put: &types.Put{TableName: aws.String(table), Item: with(key(), "x", n("1"))}}}, "item 1 of 1 (index 0)"},
-			{[]types.TransactWriteItem{{Delete: &types.Delete{TableName: aws.String(arn), Key: key()}}}, "item 1 of 1 (index 0)"},
-			{[]types.TransactWriteItem{{Update: &types.Update{TableName: aws.String(table), Key: key()}}}, "item 1 of 1 (index 0)"},
+		for i, items := range [][]types.TransactWriteItem{
+			many,
+			{count(), l.ConditionCheck()},
+			{{Put: &types.Put{TableName: aws.String(table), Item: with(key(), "x", n("1"))}}},
+			{{Delete: &types.Delete{TableName: aws.String(arn), Key: key()}}},
+			{{Update: &types.Update{TableName: aws.String(table), Key: key()}}},
 		} {
-			if err := l.Write(t.Context(), c.items...); err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), name) {
-				t.Errorf("got %v, want %q", err, c.want)
-			}
+			golden.Error(t, l.Write(t.Context(), items...), i)
 		}
 		if len(w.db.Requests()) != 0 {
 			t.Error("a request was sent")
@@ -206,12 +202,10 @@ func TestClientReturningNilOutput(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := locks.Acquire(t.Context(), name, lease); err == nil || !strings.Contains(err.Error(), "neither an output nor an error") {
-			t.Errorf("acquire: %v", err)
-		}
-		if _, err := locks.State(t.Context(), name); err == nil || !strings.Contains(err.Error(), "neither an output nor an error") {
-			t.Errorf("state: %v", err)
-		}
+		_, acquire := locks.Acquire(t.Context(), name, lease)
+		golden.Error(t, acquire, "Acquire")
+		_, state := locks.State(t.Context(), name)
+		golden.Error(t, state, "State")
 	})
 }
 

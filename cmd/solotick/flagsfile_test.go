@@ -7,10 +7,11 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 	"unicode/utf16"
+
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 func TestCommandLineOverridesFlagsFile(t *testing.T) {
@@ -67,21 +68,19 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 			t.Errorf("--%s is %s, expected %s", name, got, want)
 		}
 	}
-	for line, want := range map[string]string{
-		"schema tables.json": `line 1: "schema tables.json" is not a flag`,
-		"--schema":           "line 1: --schema has no value: expected a line such as --schema tables.json",
-		"--fresh perhaps":    `line 1: invalid --fresh "perhaps"`,
-		"--shema x":          "line 1: unknown flag --shema",
-		"--lease soon":       `line 1: invalid --lease "soon"`,
-		"--profile dev":      "line 1: --profile",
+	for _, line := range []string{
+		"schema tables.json",
+		"--schema",
+		"--fresh perhaps",
+		"--shema x",
+		"--lease soon",
+		"--profile dev",
 	} {
 		if err := os.WriteFile(file, []byte(line), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		fresh, _, _ := newRoot(console{Getenv: empty, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
-		if err := readFlags(fresh, file); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", line, err)
-		}
+		golden.Error(t, readFlags(fresh, file), line)
 	}
 }
 

@@ -23,7 +23,7 @@ func TestInvokeGivesADeployedFunctionItsEvent(t *testing.T) {
 	w.Works("report", func(context.Context, *singleton.Run) error { return errors.New("disk full\u009b") })
 	w.want(exitFailed, deployed+" {}", `"errorMessage":`, `disk full\u009b`)
 	t.Chdir(t.TempDir())
-	w.want(exitCannot, "invoke report", "not in a Go module") // invoke ignores SOLOTICK_STACK.
+	w.wantGolden("outside a module", exitCannot, "invoke report") // invoke ignores SOLOTICK_STACK.
 }
 
 func TestInvokeValidatesFlagsBeforeBuilding(t *testing.T) {

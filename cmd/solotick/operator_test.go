@@ -36,7 +36,7 @@ func TestOperatorWorkflow(t *testing.T) {
 	w.want(exitCannot, "pause report --reason other", "already paused", "migration", "--replace")
 	w.want(exitOK, "pause report --reason other --replace", "report is paused")
 	w.want(exitOK, "status report", "paused by jane@", "other")
-	w.want(exitFailed, "run report", "report was not run because the job was paused by jane@", "Resume it first")
+	w.wantGolden("run while paused", exitFailed, "run report")
 	w.want(exitOK, "resume report", "report is resumed", "other")
 	w.want(exitOK, "resume report", "was not paused")
 	w.want(exitOK, "run report", "was completed after", "--tick now")
@@ -68,7 +68,7 @@ func TestDisabledScheduleIsReported(t *testing.T) {
 		}
 	}
 	w.want(exitOK, "status report --json", `"schedule_disabled": true`)
-	w.want(exitFailed, "why report", "disables the schedule of report", "solotick run report --tick ")
+	w.wantGolden("disabled schedule", exitFailed, "why report")
 }
 
 func TestPausedTicksAreNotOverdue(t *testing.T) {
@@ -175,7 +175,7 @@ func TestDestructiveCommandsRequireConfirmation(t *testing.T) {
 	w.want(exitOK, "release report --reason gone", "is free")
 	w.want(exitOK, "pause --all --reason x", "report is paused", "sweeper is paused")
 	w.want(exitOK, "pause sweeper --reason y --replace")
-	w.want(exitOK, "resume --all --reason x", "report is resumed", "sweeper stays paused, for another reason", "(y)")
+	w.wantGolden("resume all", exitOK, "resume --all --reason x")
 	w.want(exitOK, "resume --all", "report was not paused", "sweeper is resumed")
 	w.want(exitOK, "history report", "release", "gone")
 }
@@ -270,7 +270,7 @@ func TestMissingOptionalPermissionsOnlyWarn(t *testing.T) {
 	w.Deny("GetQueueAttributes", "AccessDeniedException")
 	w.Deny("PutEvents", "AccessDeniedException")
 	w.want(exitOK, "status", "warning: cannot count dead letters", "sqs:GetQueueAttributes")
-	w.want(exitOK, "pause report --reason x", "report is paused", "warning: the change was applied", "events:PutEvents")
+	w.wantGolden("pause without PutEvents", exitOK, "pause report --reason x")
 	w.want(exitFailed, "why report", "jane@", "paused", "Could not read: not allowed: sqs:ReceiveMessage")
 	w.Deny("Query", "AccessDeniedException")
 	w.want(exitOK, "resume report")
@@ -350,7 +350,7 @@ func TestResumeSaysWhatTheNextTickCovers(t *testing.T) {
 	w.want(exitOK, "resume report", "the next tick covers only what was due since")
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.want(exitOK, "pause report --reason x")
-	w.want(exitOK, "resume report", "the next tick covers what was due.")
+	w.wantGolden("resume within CatchUp", exitOK, "resume report")
 }
 
 func TestCommandsWithTableOnly(t *testing.T) {
@@ -377,21 +377,20 @@ func TestUnknownLockSuggestsSimilarNames(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "--table locks exec backup -- true")
 	w.want(exitOK, "--table locks exec nightly -- true")
-	const no = `able "locks" had no lock of that name`
 	for command, code := range map[string]int{
 		"resume bakcup": exitOK, "why bakcup": exitFailed, "history bakcup": exitOK,
 		"stop bakcup": exitFailed, "release bakcup --reason x": exitFailed,
 	} {
-		w.want(code, "--table locks "+command, no, "similar names: backup.")
+		w.wantGolden(command, code, "--table locks "+command, "backup")
 	}
 	w.want(exitOK, "--table locks status bakcup nightly", "no lock has this name; similar names: backup")
-	w.want(exitOK, "--table locks exec bakcup -- echo works", "bakcup is running for the first time", "similar names: backup.")
+	w.wantGolden("first exec", exitOK, "--table locks exec bakcup -- echo works")
 	w.want(exitOK, "--table locks exec bakcup -- true")
 	if w.err != "" {
 		t.Errorf("unexpected warning on the second run: %s", w.err)
 	}
-	w.want(exitOK, "--table locks pause nosuch --reason x", "nosuch is paused, before its first run", no+".")
-	w.want(exitOK, "--table locks pause nosuch --reason y --replace", "A run in progress")
+	w.wantGolden("first pause", exitOK, "--table locks pause nosuch --reason x")
+	w.wantGolden("replaced pause", exitOK, "--table locks pause nosuch --reason y --replace")
 
 	var answer struct{ Jobs []struct{ Near []string } }
 	for name, want := range map[string][]string{"backpu": {"backup"}, "else": {}, "nightly": nil} {
@@ -403,12 +402,12 @@ func TestUnknownLockSuggestsSimilarNames(t *testing.T) {
 	}
 
 	w.Deny("Scan", "AccessDeniedException")
-	w.want(exitOK, "--table locks pause nihgtly --reason x", no+".")
+	w.wantGolden("without Scan", exitOK, "--table locks pause nihgtly --reason x")
 	w.Deny("GetItem", "AccessDeniedException")
-	w.want(exitOK, "--table locks pause ngihtly --reason x", "ngihtly is paused. A run")
+	w.wantGolden("without GetItem", exitOK, "--table locks pause ngihtly --reason x")
 
 	w.Deny("GetItem", "")
-	w.want(exitOK, "pause report --reason x", "A run in progress") // A stack's job gets no warning before its first run.
+	w.wantGolden("job in a stack", exitOK, "pause report --reason x") // A stack's job gets no warning before its first run.
 }
 
 func TestJSONOutput(t *testing.T) {

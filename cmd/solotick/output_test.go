@@ -57,7 +57,7 @@ func TestResumeMatchesCopiedReason(t *testing.T) {
 		}
 	}
 	w.want(exitOK, "pause report --reason moving")
-	w.want(exitFailed, "resume --all --yes --reason other", "stays paused, for another reason", "none was resumed")
+	w.wantGolden("other reason", exitFailed, "resume --all --yes --reason other")
 }
 
 func TestJSONReportsUnchangedJob(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 func TestWhyReportsTickBeforeFirstRunAsUncovered(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
-	w.want(exitFailed, "why report --at 2020-01-01T02:00:00Z", "No known run covered it: the next recorded interval", "--tick 2020-01-01T02:00:00Z --force")
-	w.want(exitFailed, "--table locks why report --at 2020-01-01T02:00:00Z", "No known run covered it: the next recorded interval")
+	w.wantGolden("stack", exitFailed, "why report --at 2020-01-01T02:00:00Z", "--tick 2020-01-01T02:00:00Z --force")
+	w.wantGolden("table", exitFailed, "--table locks why report --at 2020-01-01T02:00:00Z")
 	w.want(exitOK, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "Nothing to do: the run of")
 }
 

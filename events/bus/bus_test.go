@@ -22,6 +22,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/bus"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 // service is a fake EventBridge that records accepted entries. fails, if set, injects errors.
@@ -211,9 +212,7 @@ func TestPublishFailsForEntryWithoutID(t *testing.T) {
 		t.Fatal(err)
 	}
 	details, _ := gaps(2)
-	if err := b.Publish(t.Context(), details...); err == nil || !strings.Contains(err.Error(), "2 of 2 events were not accepted") || !strings.Contains(err.Error(), "neither an id nor an error") {
-		t.Errorf("got %v", err)
-	}
+	golden.Error(t, b.Publish(t.Context(), details...))
 }
 
 // silent returns a response without entry results.
@@ -275,12 +274,10 @@ func TestPublishCreatesClientLazily(t *testing.T) {
 			t.Errorf("publish %d: %v, %d clients", want, err, made)
 		}
 	}
-	if _, err := bus.New("", nil); err == nil || !strings.Contains(err.Error(), "name of the event bus is empty") {
-		t.Errorf("no name: %v", err)
-	}
-	if _, err := bus.New("main", nil); err == nil || !strings.Contains(err.Error(), `connect is nil for bus "main"`) {
-		t.Errorf("no client: %v", err)
-	}
+	_, err = bus.New("", nil)
+	golden.Error(t, err, "no name")
+	_, err = bus.New("main", nil)
+	golden.Error(t, err, "no client")
 }
 
 func TestPublishWithSDKClient(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/infra/cdk"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 // company returns a stack and a Hosting with every option set.
@@ -93,9 +94,8 @@ func TestEncryptionKeyGrants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.Consume("History", nil); err == nil || !strings.Contains(err.Error(), "the bus is nil") {
-		t.Errorf("without a bus: %v", err)
-	}
+	_, err = f.Consume("History", nil)
+	golden.Error(t, err, "no bus")
 	if _, err := f.Consume("History", awsevents.NewEventBus(w.stack, jsii.String("Bus"), nil)); err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/infra/cdk"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -236,35 +237,33 @@ func TestNewSingletonJobRejectsInvalidProps(t *testing.T) {
 	for _, test := range []struct {
 		name  string
 		props *cdk.SingletonJobProps
-		want  string
 	}{
-		{"nil props", nil, "props are nil: pass at least Spec, Locks and Code or Function"},
-		{"nothing set", &cdk.SingletonJobProps{}, "Name is empty"},
-		{"nothing set", &cdk.SingletonJobProps{}, "Locks is nil"},
-		{"no schedule", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Schedule = "" }), Locks: w.locks, Code: w.code}, "Schedule is empty"},
-		{"a function without time to work", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 0 }), Locks: w.locks, Function: short}, "Timeout of 3s: raise Timeout to 43s or more"},
-		{"contending eats the time", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 40 * time.Second }), Locks: w.locks, Code: w.code}, "raise Timeout to 43s or more"},
-		{"an unknown zone", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.TimeZone = "Europe/Atlantis" }), Locks: w.locks, Code: w.code}, "Europe/Atlantis"},
-		{"never due", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Schedule = "cron(0 2 31 2 ? *)" }), Locks: w.locks, Code: w.code}, "it is never due"},
+		{"nil props", nil},
+		{"nothing set", &cdk.SingletonJobProps{}},
+		{"no schedule", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Schedule = "" }), Locks: w.locks, Code: w.code}},
+		{"a function without time to work", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 0 }), Locks: w.locks, Function: short}},
+		{"contending eats the time", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 40 * time.Second }), Locks: w.locks, Code: w.code}},
+		{"an unknown zone", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.TimeZone = "Europe/Atlantis" }), Locks: w.locks, Code: w.code}},
+		{"never due", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Schedule = "cron(0 2 31 2 ? *)" }), Locks: w.locks, Code: w.code}},
 		{"runs that only stop each other", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) {
 			s.Schedule, s.Policy, s.Lease, s.Timeout = "cron(* * * * ? *)", job.Supersede, 4*time.Minute, 10*time.Minute
-		}), Locks: w.locks, Code: w.code}, "1m0s, but policy supersede needs at least Lease 4m0s / 3 + Reserve 2s + WorkTime 1s = 1m23s"},
-		{"too old", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.MaxAge = 30 * time.Second }), Locks: w.locks, Code: w.code}, "MaxAge is 30s"},
-		{"neither code nor function", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks}, "exactly one of Code"},
-		{"both", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, Function: short}, "exactly one of Code"},
-		{"another timeout", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Function: short}, "3s must equal Spec.Timeout 5m0s"},
-		{"a window", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: time.Second}, "FlexibleWindow 1s"},
-		{"a window for ticks that are too old", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: 2 * time.Hour}, "FlexibleWindow 2h0m0s: must be shorter than MaxAge 2h0m0s"},
-		{"a second schedule", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Code: w.code}, "already used by stack/report"},
+		}), Locks: w.locks, Code: w.code}},
+		{"too old", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.MaxAge = 30 * time.Second }), Locks: w.locks, Code: w.code}},
+		{"neither code nor function", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks}},
+		{"both", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, Function: short}},
+		{"another timeout", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Function: short}},
+		{"a window", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: time.Second}},
+		{"a window for ticks that are too old", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: 2 * time.Hour}},
+		{"a second schedule", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Code: w.code}},
 	} {
-		if j, err := cdk.NewSingletonJob(w.stack, "refused", test.props); err == nil || !strings.Contains(err.Error(), test.want) || j != nil {
-			t.Errorf("%s: got %v, expected %s", test.name, err, test.want)
+		j, err := cdk.NewSingletonJob(w.stack, "refused", test.props)
+		golden.Error(t, err, test.name)
+		if j != nil {
+			t.Errorf("%s: got a job, want nil", test.name)
 		}
 	}
-	if _, err := cdk.NewSingletonJob(nil, "x", nil); err == nil || !strings.Contains(err.Error(), "NewSingletonJob: the scope is nil") {
-		t.Errorf("no scope: %v", err)
-	}
-	if _, err := cdk.NewSingletonJob(w.stack, "", nil); err == nil || !strings.Contains(err.Error(), "the id is empty") {
-		t.Errorf("no id: %v", err)
-	}
+	_, err := cdk.NewSingletonJob(nil, "x", nil)
+	golden.Error(t, err, "no scope")
+	_, err = cdk.NewSingletonJob(w.stack, "", nil)
+	golden.Error(t, err, "no ID")
 }

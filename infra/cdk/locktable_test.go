@@ -11,6 +11,7 @@ import (
 	"github.com/aws/jsii-runtime-go"
 
 	"github.com/solotick/solotick/infra/cdk"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 func TestLockTableDefaults(t *testing.T) {
@@ -46,13 +47,11 @@ func TestLockTableFromName(t *testing.T) {
 		"SOLOTICK_LOCK_TABLE": "shop", "SOLOTICK_LOCK_PARTITION_KEY": "id", "SOLOTICK_LOCK_SORT_KEY": "none",
 	}}})
 	for _, e := range []*cdk.ExistingTable{nil, {}} {
-		if _, err := cdk.LockTableFromName(w.stack, "None", e); err == nil || !strings.Contains(err.Error(), "the table has no name") {
-			t.Errorf("%+v: %v", e, err)
-		}
+		_, err := cdk.LockTableFromName(w.stack, "None", e)
+		golden.Error(t, err, "no name")
 	}
-	if _, err := cdk.NewLockTable(nil, "x", nil); err == nil || !strings.Contains(err.Error(), "NewLockTable: the scope is nil") {
-		t.Errorf("no scope: %v", err)
-	}
+	_, err = cdk.NewLockTable(nil, "x", nil)
+	golden.Error(t, err, "no scope")
 }
 
 func TestLockTableWithCustomerManagedKey(t *testing.T) {

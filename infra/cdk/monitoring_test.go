@@ -13,6 +13,7 @@ import (
 
 	"github.com/solotick/solotick/infra/cdk"
 	"github.com/solotick/solotick/internal/ops/logfilter"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 func TestAlarmsIncludeCommandAndRunbook(t *testing.T) {
@@ -156,15 +157,17 @@ func TestNewObserverRejectsInvalidProps(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, p := range map[string]*cdk.ObserverProps{
-		"Locks and Jobs":        nil,
-		"Jobs are required":     {Code: w.code, Locks: w.locks},
-		"must not be nil":       {Code: w.code, Locks: w.locks, Jobs: []*cdk.SingletonJob{nil}},
-		"has no sort key":       {Code: w.code, Locks: flat, Jobs: jobs},
-		"has no file bootstrap": {Code: t.TempDir(), Locks: w.locks, Jobs: jobs},
+	for name, p := range map[string]*cdk.ObserverProps{
+		"nil props":    nil,
+		"no jobs":      {Code: w.code, Locks: w.locks},
+		"nil job":      {Code: w.code, Locks: w.locks, Jobs: []*cdk.SingletonJob{nil}},
+		"no sort key":  {Code: w.code, Locks: flat, Jobs: jobs},
+		"no bootstrap": {Code: t.TempDir(), Locks: w.locks, Jobs: jobs},
 	} {
-		if o, err := cdk.NewObserver(w.stack, "O", p); err == nil || o != nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%+v: %v, expected %s", p, err, want)
+		o, err := cdk.NewObserver(w.stack, "O", p)
+		golden.Error(t, err, name)
+		if o != nil {
+			t.Errorf("%s: got an observer, want nil", name)
 		}
 	}
 }

@@ -2,11 +2,11 @@ package describe_test
 
 import (
 	"reflect"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -27,32 +27,23 @@ func TestReadSpecAcceptsBothFormats(t *testing.T) {
 
 func TestReadSpecRejectsInvalidInput(t *testing.T) {
 	own := job.Spec{Name: "own"}
-	for text, want := range map[string][]string{
-		``:                             {`SOLOTICK_SPEC is ""`, "unexpected end"},
-		`x`:                            {"invalid character 'x'"},
-		`null`:                         {"not an object"},
-		`["lease"]`:                    {"not an object"},
-		`{"lease"`:                     {"unexpected end"},
-		`{"lease": "30s"`:              {"unexpected end"},
-		`{"lease": "30s",`:             {"unexpected end"},
-		`{} {}`:                        {"trailing data"},
-		`{"lease": "30s", "Lease": 1}`: {"duplicate field Lease"},
-		`{"leas": "30s", "lease": "half a minute", "retries": "two", "name": 7, "reserve": 1.5, "timeout": ""}`: {
-			`unknown field "leas", the fields are name, schedule, timeZone, lease,`,
-			`lease is "half a minute", expected a duration such as "30s"`, `retries is "two", expected a whole number`,
-			`name is 7, expected a string`, `reserve is 1.5, expected a duration`, `timeout is "", expected a duration`, `such as {"name": "mail-digest"`,
-		},
+	for _, text := range []string{
+		``,
+		`x`,
+		`null`,
+		`["lease"]`,
+		`{"lease"`,
+		`{"lease": "30s"`,
+		`{"lease": "30s",`,
+		`{} {}`,
+		`{"lease": "30s", "Lease": 1}`,
+		`{"leas": "30s", "lease": "half a minute", "retries": "two", "name": 7, "reserve": 1.5, "timeout": ""}`,
 	} {
 		got, err := describe.ReadSpec(own, text)
 		if err == nil || got != own {
 			t.Errorf("%s: %+v, %v", text, got, err)
-			continue
 		}
-		for _, part := range want {
-			if !strings.Contains(err.Error(), part) {
-				t.Errorf("%s: %v\ndoes not say %s", text, err, part)
-			}
-		}
+		golden.Error(t, err, text)
 	}
 }
 

@@ -1,10 +1,10 @@
 package schedule
 
 import (
-	"strings"
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -25,26 +25,24 @@ func TestWithInterval(t *testing.T) {
 func TestWarnings(t *testing.T) {
 	now := at(t, "2026-12-20T12:00:00Z")
 	for name, c := range map[string]struct {
-		spec job.Spec
-		want []string // a substring of each warning
+		spec     job.Spec
+		warnings int
 	}{
-		"nothing":        {job.Spec{Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin"}, nil},
-		"long enough":    {job.Spec{Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin", ExpectedInterval: 25 * time.Hour, CatchUp: 25 * time.Hour}, nil},
-		"a month":        {job.Spec{Schedule: "cron(0 0 1 * ? *)", ExpectedInterval: 25 * time.Hour}, []string{"ExpectedInterval is 25h, but up to 744h"}},
-		"both":           {job.Spec{Schedule: "rate(2 hours)", ExpectedInterval: time.Hour, CatchUp: 90 * time.Minute}, []string{"is 1h, but up to 2h", "CatchUp is 1h30m, but up to 2h can pass between ticks of rate(2 hours): some runs will leave a gap; raise CatchUp to 2h"}},
-		"once, long ago": {job.Spec{Schedule: "at(2026-12-01T00:00)"}, []string{"was due at 2026-12-01T00:00:00Z, in the past: EventBridge runs it immediately if the schedule is new"}},
-		"past years":     {job.Spec{Schedule: "cron(0 0 1 1 ? 2020-2024)"}, []string{"for the last time at 2024-01-01T00:00:00Z"}},
-		"no schedule":    {job.Spec{CatchUp: time.Minute}, nil},
+		"nothing":        {job.Spec{Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin"}, 0},
+		"long enough":    {job.Spec{Schedule: "cron(0 4 * * ? *)", TimeZone: "Europe/Berlin", ExpectedInterval: 25 * time.Hour, CatchUp: 25 * time.Hour}, 0},
+		"a month":        {job.Spec{Schedule: "cron(0 0 1 * ? *)", ExpectedInterval: 25 * time.Hour}, 1},
+		"both":           {job.Spec{Schedule: "rate(2 hours)", ExpectedInterval: time.Hour, CatchUp: 90 * time.Minute}, 2},
+		"once, long ago": {job.Spec{Schedule: "at(2026-12-01T00:00)"}, 1},
+		"past years":     {job.Spec{Schedule: "cron(0 0 1 1 ? 2020-2024)"}, 1},
+		"no schedule":    {job.Spec{CatchUp: time.Minute}, 0},
 	} {
 		got := Warnings(c.spec, now)
-		if len(got) != len(c.want) {
+		if len(got) != c.warnings {
 			t.Errorf("%s: %q", name, got)
 			continue
 		}
-		for i, words := range c.want {
-			if !strings.Contains(got[i], words) {
-				t.Errorf("%s: %q, want substring %q", name, got[i], words)
-			}
+		for i, warning := range got {
+			golden.Text(t, warning, name, i)
 		}
 	}
 }
@@ -54,7 +52,10 @@ func TestDeployWarningsReportShortLease(t *testing.T) {
 	for lease, want := range map[time.Duration]int{0: 1, 5 * time.Second: 2, 7 * time.Second: 1} {
 		spec := job.Spec{Schedule: "at(2026-12-01T00:00)", Lease: lease}
 		got := DeployWarnings(spec, now)
-		if len(got) != want || want == 2 && !strings.Contains(got[1], "Lease is 5s, but a stalled transaction can block renewals") {
+		if len(got) == 2 {
+			golden.Text(t, got[1], lease)
+		}
+		if len(got) != want {
 			t.Errorf("a lease of %s: %q", lease, got)
 		}
 	}

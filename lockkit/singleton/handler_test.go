@@ -14,6 +14,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/deployed/clock"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -129,9 +130,7 @@ func TestInvalidSpecFailsEveryInvocation(t *testing.T) {
 			}
 		}
 		_, err := singleton.Handler(nil, spec, nil)(w.Context(), json.RawMessage(`{}`))
-		if err == nil || !strings.Contains(err.Error(), "lock table is nil") || !strings.Contains(err.Error(), "work is nil") {
-			t.Error(err)
-		}
+		golden.Error(t, err)
 		w.requests("")
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -97,26 +98,21 @@ func TestManualRunIgnoresExpiredQueuedTick(t *testing.T) {
 }
 
 func TestInvalidQueuedTickDoesNotPreventRelease(t *testing.T) {
-	for name, c := range map[string]struct {
-		pending func(q *queued) types.AttributeValue
-		says    string
-	}{
-		"unreadable":    {func(*queued) types.AttributeValue { return s("soon") }, "expected a whole number"},
-		"far too early": {func(q *queued) types.AttributeValue { return n(q.due.Add(time.Hour).UnixMilli()) }, "at most 5m0s"},
+	for name, pending := range map[string]func(*queued) types.AttributeValue{
+		"unreadable":    func(*queued) types.AttributeValue { return s("soon") },
+		"far too early": func(q *queued) types.AttributeValue { return n(q.due.Add(time.Hour).UnixMilli()) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inQueue(t, func(q *queued) {
 				_, holder := q.hold(q.work(15 * time.Second))
-				q.put(lockkit.Item{"pending": c.pending(q)})
+				q.put(lockkit.Item{"pending": pending(q)})
 				res := <-holder
 				q.covered(interval{-time.Minute, 0})
 				it := q.item()
 				if res.Outcome != singleton.Completed || !res.Marked || it["owner"] != nil || it["pending"] == nil || !q.doneTick().Equal(q.due) || res.Requests != 4 {
 					t.Errorf("%+v, item %v", res, it)
 				}
-				if !strings.Contains(res.Warning, "attribute pending") || !strings.Contains(res.Warning, c.says) || strings.Contains(res.Warning, "no response") {
-					t.Errorf("warning %q", res.Warning)
-				}
+				golden.Text(t, res.Warning)
 			})
 		})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
@@ -38,34 +39,33 @@ func TestRecordOfAFailedTransactionNamesItsCause(t *testing.T) {
 	for name, c := range map[string]struct {
 		work singleton.Work
 		deny bool
-		want string
 	}{
 		"Commit": {
 			func(ctx context.Context, run *singleton.Run) error {
 				return run.Commit(ctx, add("sum"), fresh("taken"))
 			},
-			false, "transaction cancelled by reason 2, ConditionalCheckFailed",
+			false,
 		},
 		"Checkpoint error wrapped by the handler": {
 			func(ctx context.Context, run *singleton.Run) error {
 				return fmt.Errorf("closing the day: %w", run.Checkpoint(ctx, "1", fresh("taken")))
 			},
-			false, "closing the day: transaction cancelled by reason 1, ConditionalCheckFailed",
+			false,
 		},
 		"Commit, ignored": {
 			func(ctx context.Context, run *singleton.Run) error {
 				_ = run.Commit(ctx, fresh("taken"))
 				return nil
 			},
-			false, "the handler returned nil, but its Commit had failed: transaction cancelled by reason 1, ConditionalCheckFailed",
+			false,
 		},
 		"Commit, joined with another": {
 			func(ctx context.Context, run *singleton.Run) error {
 				return errors.Join(errBoom, run.Commit(ctx, fresh("taken")))
 			},
-			false, "boom\ntransaction cancelled by reason 1, ConditionalCheckFailed",
+			false,
 		},
-		"Commit without permission": {commits, true, "api error AccessDeniedException: "},
+		"Commit without permission": {commits, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -76,9 +76,11 @@ func TestRecordOfAFailedTransactionNamesItsCause(t *testing.T) {
 				res, err := w.invoke(w.process("a"), job, w.scheduled(0), c.work)
 				w.want(res, err, singleton.Failed)
 				prev, _ := w.db.Item(table, map[string]av{"pk": s("LOCK#" + job.Name), "sk": s("LOCK")})["prev"].(*types.AttributeValueMemberM)
-				if text, _ := prev.Value["x"].(*types.AttributeValueMemberS); text == nil || !strings.HasPrefix(text.Value, c.want) {
-					t.Errorf("record %v, want %q", prev.Value["x"], c.want)
+				text, _ := prev.Value["x"].(*types.AttributeValueMemberS)
+				if text == nil {
+					t.Fatalf("recorded error = %v, want a string", prev.Value["x"])
 				}
+				golden.Text(t, text.Value)
 			})
 		})
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 func environment(changes map[string]string) func(string) (string, bool) {
@@ -87,36 +88,26 @@ func TestLoadReportsAllInvalidVariables(t *testing.T) {
 	if err == nil {
 		t.Fatal("no error")
 	}
-	for _, want := range []string{
-		"5 variables",
-		"SOLOTICK_LOCK_TABLE is not set: expected the name or ARN of the table that holds the locks; set it",
-		`SOLOTICK_LOCK_PARTITION_KEY is "with space"`,
-		`AWS_REGION is "Frankfurt"`, "such as eu-central-1",
-		"AWS_SECRET_ACCESS_KEY is not set",
-		`DYNAMODB_ENDPOINT is "localhost:8000"`, "such as http://127.0.0.1:8000",
-	} {
-		if !strings.Contains(err.Error(), want) {
-			t.Errorf("%q is missing in:\n%v", want, err)
-		}
-	}
+	golden.Error(t, err)
 }
 
 func TestLoadRejectsInvalidValue(t *testing.T) {
-	for _, test := range []struct{ name, value, want string }{
-		{"AWS_LAMBDA_LOG_LEVEL", "LOUD", `AWS_LAMBDA_LOG_LEVEL is "LOUD" (invalid format): expected TRACE, DEBUG, INFO, WARN, ERROR or FATAL`},
-		{"AWS_LAMBDA_LOG_LEVEL", "debug", `AWS_LAMBDA_LOG_LEVEL is "debug"`},
-		{"AWS_LAMBDA_LOG_FORMAT", "XML", `AWS_LAMBDA_LOG_FORMAT is "XML" (invalid format): expected JSON or Text; ` + byLogging},
-		{"AWS_LAMBDA_LOG_FORMAT", "json", `AWS_LAMBDA_LOG_FORMAT is "json"`},
-		{"DYNAMODB_ENDPOINT", "http://a:1/?x=y", `DYNAMODB_ENDPOINT is "http://a:1/?x=y" (contains a query`},
-		{"DYNAMODB_ENDPOINT", "http://a:1?", `DYNAMODB_ENDPOINT is "http://a:1?" (contains a query`},
-		{"AWS_ENDPOINT_URL_DYNAMODB", "http://a:1/#x", `AWS_ENDPOINT_URL_DYNAMODB is "http://a:1/#x" (contains a query or fragment`},
-		{"AWS_ENDPOINT_URL", "http://user:hunter2@a:1", `AWS_ENDPOINT_URL is "http://***@a:1" (contains credentials`},
-		{"DYNAMODB_ENDPOINT", "http://user:hunter2%@a:1", `DYNAMODB_ENDPOINT is "http://***@a:1" (not a URL`},
-		{"DYNAMODB_ENDPOINT", "http://:8000", `DYNAMODB_ENDPOINT is "http://:8000" (not a URL with http or https and a host)`},
+	for _, test := range []struct{ name, value string }{
+		{"AWS_LAMBDA_LOG_LEVEL", "LOUD"},
+		{"AWS_LAMBDA_LOG_LEVEL", "debug"},
+		{"AWS_LAMBDA_LOG_FORMAT", "XML"},
+		{"AWS_LAMBDA_LOG_FORMAT", "json"},
+		{"DYNAMODB_ENDPOINT", "http://a:1/?x=y"},
+		{"DYNAMODB_ENDPOINT", "http://a:1?"},
+		{"AWS_ENDPOINT_URL_DYNAMODB", "http://a:1/#x"},
+		{"AWS_ENDPOINT_URL", "http://user:hunter2@a:1"},
+		{"DYNAMODB_ENDPOINT", "http://user:hunter2%@a:1"},
+		{"DYNAMODB_ENDPOINT", "http://:8000"},
 	} {
 		_, err := wired(map[string]string{test.name: test.value})
-		if err == nil || !strings.Contains(err.Error(), test.want) || strings.Contains(err.Error(), "hunter2") {
-			t.Errorf("%s=%s: got %v, expected %s", test.name, test.value, err, test.want)
+		golden.Error(t, err, test.name, test.value)
+		if err != nil && strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: the error exposes the password: %v", test.name, err)
 		}
 	}
 }

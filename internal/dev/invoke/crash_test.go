@@ -14,6 +14,7 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
 	"github.com/solotick/solotick/internal/dev/playground"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 // write updates a counter and stores a timestamp. Kind "add" is not idempotent.
@@ -37,20 +38,14 @@ func write(ctx context.Context, client *dynamodb.Client, table, kind string) err
 }
 
 func TestCrashesDetectsNonIdempotentWrite(t *testing.T) {
-	const first, second = "killed after write 1 of 2, UpdateItem in stock: ", "killed after write 2 of 2, PutItem in stock: "
-	const twice = `wrong data after recovery: stock has {"amount":{"N":"14"},"sku":{"S":"a"}}, stock lacks {"amount":{"N":"7"},"sku":{"S":"a"}}`
-	const should = "recovered"
-	for kind, want := range map[string][]string{
-		"set": {first + should, second + should},
-		"add": {first + twice, second + twice},
-	} {
+	for _, kind := range []string{"set", "add"} {
 		repository := acme(t)
 		repository.Functions[0].Env["WRITES"] = kind
 		var log, response bytes.Buffer
 		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Response: &response})
-		expected := strings.Join(append([]string{"at of stock is not compared: its value changes with every run"}, want...), "\n") + "\n"
-		if err != nil || ok != (kind == "set") || response.String() != expected {
-			t.Errorf("%s: %v, %v, it said\n%sexpected\n%s", kind, ok, err, &response, expected)
+		golden.Text(t, response.String(), kind)
+		if err != nil || ok != (kind == "set") {
+			t.Errorf("%s: got %v, %v", kind, ok, err)
 		}
 	}
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -160,15 +161,9 @@ func TestInput(t *testing.T) {
 	if err := os.WriteFile(large, []byte(`{"x":"`+strings.Repeat("x", 17<<20)+`"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for event, want := range map[string]string{
-		large:      "17825800 bytes exceeds Lambda's limit of 6291456",
-		`{"tick"`:  "not valid JSON",
-		"schedul":  `"schedul" not found: expected JSON such as {}, a file path, or a sample: manual-force, manual-tick, manual, rule, schedule`,
-		"internal": "is a directory",
-	} {
-		if input, err := Input(event, due, 0); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %s, %v, expected %s", event, input, err, want)
-		}
+	for name, event := range map[string]string{"too large": large, "truncated": `{"tick"`, "unknown sample": "schedul", "directory": "internal"} {
+		_, err := Input(event, due, 0)
+		golden.Error(t, err, name)
 	}
 }
 
@@ -196,13 +191,12 @@ func TestInputAcceptsCommonFileEncodings(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, input, err)
 		}
 	}
-	for text, want := range map[string]string{
-		"": "is empty: write {}", "\ufeff\r\n": "is empty: write {}", "{\n\"a\": 1,\n}": "is not valid JSON, line 3", "{\"a\": \"\xe4\"}": "line 1 is not UTF-8", "{} {}": "is not valid JSON, line 1",
+	for _, text := range []string{
+		"", "\ufeff\r\n", "{\n\"a\": 1,\n}", "{\"a\": \"\xe4\"}", "{} {}",
 	} {
 		save([]byte(text))
-		if input, err := Input(path, time.Now(), 0); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), path) {
-			t.Errorf("%q: %s, %v, expected %s", text, input, err, want)
-		}
+		_, err := Input(path, time.Now(), 0)
+		golden.Error(t, err, text)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -125,23 +126,19 @@ func TestNodeFallsBackToBuiltinClient(t *testing.T) {
 
 func TestLoadRejectsInvalidCommand(t *testing.T) {
 	elsewhere(t, map[string]string{"a.json": `{"lease": "long"}`, "b.json": `{}`, "c.json": digest, "d.json": "{\n\"name\": \"d\",\n}"})
-	for _, c := range []struct {
-		typed []string
-		want  string
-	}{
-		{[]string{"python3 app.py"}, `invalid --command "python3 app.py": expected NAME=COMMAND`},
-		{[]string{"=python3"}, `invalid --command "=python3"`},
-		{[]string{"digest= "}, `invalid --command "digest= "`},
-		{[]string{`digest=python3 "x`}, "unclosed quote"},
-		{[]string{"absent.json=python3"}, "absent.json: no such file"},
-		{[]string{"a.json=python3"}, `a.json: lease is "long", expected a duration such as "30s"`},
-		{[]string{"d.json=python3"}, "d.json: invalid JSON: line 3: remove the comma before }"},
-		{[]string{"b.json=python3"}, "b.json has no name"},
-		{[]string{"c.json=python3", "digest=python3"}, "--command defines job digest twice"},
+	for _, commands := range [][]string{
+		{"python3 app.py"},
+		{"=python3"},
+		{"digest= "},
+		{`digest=python3 "x`},
+		{"absent.json=python3"},
+		{"a.json=python3"},
+		{"d.json=python3"},
+		{"b.json=python3"},
+		{"c.json=python3", "digest=python3"},
 	} {
-		if _, err := load(t, Options{Commands: c.typed}); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%q: got %v\nexpected %s", c.typed, err, c.want)
-		}
+		_, err := load(t, Options{Commands: commands})
+		golden.Error(t, err, commands)
 	}
 }
 
@@ -245,7 +242,8 @@ func TestLoadCombinesCommandsAndGoJobs(t *testing.T) {
 		}
 	}
 	_, err := load(t, Options{Only: "absent", Commands: commands, Cache: cache})
-	if !errors.Is(err, ErrNoJob) || !strings.Contains(err.Error(), `no job is named "absent"; available: digest, report`) {
+	golden.Error(t, err)
+	if !errors.Is(err, ErrNoJob) {
 		t.Errorf("unknown job name: %v", err)
 	}
 	write(t, root, map[string]string{"report/main.go": "package main\n\nimport \"example.com/shop/start\"\n\nfunc main() { start.Start(1) }\n"})

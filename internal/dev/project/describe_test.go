@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 // scripts creates a directory of prebuilt functions from shell scripts.
@@ -151,9 +153,8 @@ func TestChooseSkipsUndescribedPrograms(t *testing.T) {
 		t.Errorf("with Only: got %q, %v, want no notes", notes, err)
 	}
 	l.Only = "god"
-	if _, _, err := l.choose([]program{bad, good}, nil); err == nil || err.Error() != "no job is named \"god\"; available: good\nbad is skipped" {
-		t.Errorf("got %v", err)
-	}
+	_, _, err := l.choose([]program{bad, good}, nil)
+	golden.Error(t, err, "unknown job")
 }
 
 // A binary that does not use solotick.Start is named after its directory and gets its settings

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 func TestLoadReportsAllInputErrors(t *testing.T) {
@@ -21,28 +23,7 @@ func TestLoadReportsAllInputErrors(t *testing.T) {
 	if err == nil {
 		t.Fatal("got nil, want an error")
 	}
-	want := []string{
-		"invalid lease 1ms: expected 1s to 24h0m0s, in whole milliseconds",
-		"bad.env: line 2: expected NAME=VALUE",
-		"latin.env: line 1 is not UTF-8",
-		"open none.env: no such file or directory",
-		`invalid --env "STOCK": expected NAME=VALUE`,
-		`invalid --env name "1X": Lambda requires names of two or more letters, digits and underscores that begin with a letter`,
-		`invalid --env name "": Lambda requires names of`,
-		"odd.json: truncated UTF-16",
-		`same.json: table "stock" is defined twice`,
-		"template.yaml: line 2: did not find expected node content; expected `aws dynamodb create-table",
-		"read .: is a directory",
-	}
-	got := strings.Split(err.Error(), "\n")
-	if len(got) != len(want) {
-		t.Fatalf("got\n%v", err)
-	}
-	for i := range want {
-		if !strings.HasPrefix(got[i], want[i]) {
-			t.Errorf("got %s\nexpected %s", got[i], want[i])
-		}
-	}
+	golden.Error(t, err)
 }
 
 // Environment files are often shared with other tools.
@@ -91,18 +72,14 @@ func TestDefaultDotEnv(t *testing.T) {
 }
 
 func TestParseVariable(t *testing.T) {
-	for pair, want := range map[string]string{
-		"AB=": "", "A1=x=y": "", "a_b=c": "",
-		"A=B":     `invalid --env name "A": Lambda requires names of two characters or more`,
-		"_AB=x":   `invalid --env name "_AB": Lambda requires names of two or more letters, digits and underscores that begin with a letter`,
-		"A-B=x":   `invalid --env name "A-B": Lambda requires names of two or more`,
-		"AB":      `invalid --env "AB": expected NAME=VALUE`,
-		"AB=\x00": "--env AB has a NUL byte",
-	} {
-		_, _, err := parseVariable(pair)
-		if want == "" && err != nil || want != "" && (err == nil || !strings.HasPrefix(err.Error(), want)) {
-			t.Errorf("%q: got %v, expected %q", pair, err, want)
+	for _, pair := range []string{"AB=", "A1=x=y", "a_b=c"} {
+		if _, _, err := parseVariable(pair); err != nil {
+			t.Errorf("%q: %v", pair, err)
 		}
+	}
+	for _, pair := range []string{"A=B", "_AB=x", "A-B=x", "AB", "AB=\x00"} {
+		_, _, err := parseVariable(pair)
+		golden.Error(t, err, pair)
 	}
 }
 
@@ -115,13 +92,16 @@ func TestLoadOutsideModule(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	write(t, root, map[string]string{"stock.json": stock})
-	if _, err := load(t, Options{Schemas: []string{"stock.json"}}); !errors.Is(err, ErrNoJob) || !strings.HasPrefix(err.Error(), "no job found in stock.json") {
+	_, err = load(t, Options{Schemas: []string{"stock.json"}})
+	golden.Error(t, err, "only tables")
+	if !errors.Is(err, ErrNoJob) {
 		t.Errorf("got %v with tables alone", err)
 	}
 	write(t, root, map[string]string{"billing/go.mod": "module billing\n", "shop/api/go.mod": "module api\n", "node_modules/x/go.mod": "module x\n"})
 	for _, packages := range [][]string{nil, {"./billing"}, {"./billing/..."}} {
 		_, err = load(t, Options{Packages: packages})
-		if !errors.Is(err, ErrNoModule) || !strings.HasSuffix(err.Error(), "there is a go.mod in billing, shop/api; run cd billing first") {
+		golden.Error(t, err, "nested modules", packages)
+		if !errors.Is(err, ErrNoModule) {
 			t.Errorf("%v: got %v", packages, err)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 // Load must not run a migration that shares a package with the jobs, or a program that the
@@ -35,19 +37,18 @@ func TestLoadRunsOnlyJobs(t *testing.T) {
 		f.About != "counts what was sold." {
 		t.Errorf("got %+v", f)
 	}
-	for argument, want := range map[string]string{
-		"./cmd/plain":   "example.com/shop/cmd/plain is not a job",
-		"./cmd/shares":  "example.com/shop/cmd/shares is not a job",
-		"./cmd/imports": "example.com/shop/cmd/imports is not a job",
-		"./data":        "example.com/shop/data is not a main package",
-		"./nowhere":     "nowhere: directory not found",
-		"./cmd/...":     "no job found in ./cmd/...: a job is a program whose main calls solotick.Start(",
-		"main.go":       `"main.go" is not a package`,
-		"-toolexec=x":   `"-toolexec=x" is not a package`,
+	for _, argument := range []string{
+		"./cmd/plain",
+		"./cmd/shares",
+		"./cmd/imports",
+		"./data",
+		"./nowhere",
+		"./cmd/...",
+		"main.go",
+		"-toolexec=x",
 	} {
-		if _, err := load(t, Options{Packages: []string{argument}}); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v\nexpected %q", argument, err, want)
-		}
+		_, err := load(t, Options{Packages: []string{argument}})
+		golden.Error(t, err, argument)
 	}
 	if _, err := os.Stat(marker); err == nil {
 		t.Error("Load ran a program that is not a job")

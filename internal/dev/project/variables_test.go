@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 const (
@@ -60,20 +62,16 @@ func TestMissingVariablesAreReportedTogether(t *testing.T) {
 		{description: parseDescription(t, named("count", stockTable))},
 		{description: parseDescription(t, named("sync", stockTable, variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))},
 	}
-	for schemas, want := range map[string]string{
-		"": "STOCK_TABLE= # for count and sync, the table with the stock; --schema FILE creates a table",
-		"[" + orders + "," + strings.Replace(stock, `"stock"`, `"goods"`, 1) + "]": "STOCK_TABLE= # for count and sync, the table with the stock; available: shop-orders, goods",
+	for name, schemas := range map[string]string{
+		"no tables":  "",
+		"two tables": "[" + orders + "," + strings.Replace(stock, `"stock"`, `"goods"`, 1) + "]",
 	} {
 		l := loader{Options: Options{DotEnv: ".env"}, input: inputOf(t, nil)}
 		if schemas != "" {
 			l.input = inputOf(t, nil, schemas)
 		}
 		_, err := l.assignVariables(programs)
-		want = "missing environment variables; add these lines to .env, with their values:\n\t" + want +
-			"\n\tSHOP_URL= # for sync, the URL of the shop\n\tSENDER= # for sync, who sends"
-		if err == nil || err.Error() != want {
-			t.Errorf("got %v\nexpected %s", err, want)
-		}
+		golden.Error(t, err, name)
 	}
 }
 
@@ -85,13 +83,7 @@ func TestMissingVariablesNameTemplateSource(t *testing.T) {
 	programs := []program{{description: parseDescription(t, named("sync", variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))}}
 	l := loader{input: inputOf(t, nil, template)}
 	_, err := l.assignVariables(programs)
-	const want = "missing environment variables; add these lines to a file for --env-file, with their values:" +
-		"\n\tSHOP_URL= # for sync, the URL of the shop; the template's value is ignored because it may refer to production" +
-		"\n\tSENDER= # for sync, who sends; on AWS it comes from another stack Mail:Sender" +
-		"\n\tDB_PASSWORD= # for sync; on AWS it comes from Secrets Manager acme/db"
-	if err == nil || err.Error() != want {
-		t.Errorf("got %v\nexpected %s", err, want)
-	}
+	golden.Error(t, err)
 	env := map[string]string{"DB_PASSWORD": "x", "SHOP_URL": "http://127.0.0.1:1", "SENDER": "me"}
 	l.input = inputOf(t, []string{"DB_PASSWORD=x", "SHOP_URL=http://127.0.0.1:1", "SENDER=me"}, template)
 	complete, err := l.assignVariables(programs)

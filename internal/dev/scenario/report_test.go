@@ -44,28 +44,24 @@ func TestVerdictAcceptsCorrectReports(t *testing.T) {
 }
 
 func TestVerdictRejectsWrongReports(t *testing.T) {
-	for name, test := range map[string]struct {
-		change func(e *reportResult)
-		want   string
-	}{
-		"a page counted twice": {func(e *reportResult) { e.reports[1].Orders, e.reports[1].Total = 5, 10 }, "the report of 11:10:00 says 5 orders of 10 cents, and there are 3 of 7"},
-		"missing page":         {func(e *reportResult) { e.reports[1].Orders, e.reports[1].Total = 1, 4 }, "says 1 orders of 4 cents, and there are 3 of 7"},
-		"another's order":      {func(e *reportResult) { e.reports[1].Total = 8 }, "3 orders of 8 cents"},
-		"a gap": {func(e *reportResult) {
+	for name, change := range map[string]func(*reportResult){
+		"a page counted twice": func(e *reportResult) { e.reports[1].Orders, e.reports[1].Total = 5, 10 },
+		"missing page":         func(e *reportResult) { e.reports[1].Orders, e.reports[1].Total = 1, 4 },
+		"wrong total":          func(e *reportResult) { e.reports[1].Total = 8 },
+		"a gap": func(e *reportResult) {
 			e.reports[1] = orders.Report{Tick: tick(2), After: tick(1), UpTo: tick(2), Orders: 1, Total: 4, Token: 102}
-		}, "begins after 11:05:00, and the one before ends at 11:00:00"},
-		"no report":    {func(e *reportResult) { e.reports = e.reports[:1] }, "T2 was completed and has no report"},
-		"in no report": {func(e *reportResult) { e.sales = append(e.sales, sale{"d", tick(3), 8}) }, "d is in 0 reports"},
-		"nobody's":     {func(e *reportResult) { e.reports[1].Token = 777 }, "was written by token 777, which no run had"},
-		"restarted":    {func(e *reportResult) { e.counted[102] = counted{} }, "2 orders, but T2 resumed at 0"},
-		"killed early": {func(e *reportResult) { delete(e.counted, 101) }, "T1 was killed before it had stored a page"},
-		"no successor": {func(e *reportResult) { e.runs[1].Result.Takeover.Token = 5 }, "T1 was killed, and no run took over from it"},
+		},
+		"no report":     func(e *reportResult) { e.reports = e.reports[:1] },
+		"in no report":  func(e *reportResult) { e.sales = append(e.sales, sale{"d", tick(3), 8}) },
+		"unknown token": func(e *reportResult) { e.reports[1].Token = 777 },
+		"restarted":     func(e *reportResult) { e.counted[102] = counted{} },
+		"killed early":  func(e *reportResult) { delete(e.counted, 101) },
+		"no successor":  func(e *reportResult) { e.runs[1].Result.Takeover.Token = 5 },
 	} {
 		e := goodReports()
-		test.change(&e)
-		if report, ok := printed(e); ok || !strings.Contains(report, test.want) {
-			t.Errorf("%s: %q is missing in:\n%s", name, test.want, report)
-		}
+		change(&e)
+		report, ok := printed(e)
+		wantFailure(t, name, report, ok)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/logline"
 	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -88,95 +89,73 @@ func printed(e result) (text string, ok bool) {
 	return out.String(), ok
 }
 
+// wantFailure checks that the verdict failed and compares the failed checks with the golden file.
+func wantFailure(t *testing.T, name, report string, ok bool) {
+	t.Helper()
+	report, failed := strings.CutSuffix(report, "\nverdict: FAILED\n")
+	if ok || !failed {
+		t.Errorf("%s: the report does not end in a failed verdict:\n%s", name, report)
+	}
+	sections := strings.Split(report, "\n\n")
+	golden.Text(t, sections[len(sections)-1], name)
+}
+
 func TestVerdictAcceptsCorrectOrders(t *testing.T) {
 	report, ok := printed(goodOrders())
 	if !ok || !strings.HasSuffix(report, "\nverdict: ok\n") {
 		t.Errorf("got:\n%s", report)
 	}
-	for _, want := range []string{" lost, completed, superseded\n", "b (token 101)", "3 of 3", "1 more that belong to no run"} {
-		if !strings.Contains(report, want) {
-			t.Errorf("%q is missing in:\n%s", want, report)
-		}
-	}
+	golden.Text(t, report)
 }
 
 func TestVerdictRejectsWrongOrders(t *testing.T) {
-	for name, test := range map[string]struct {
-		change func(e *sweeperResult)
-		want   []string
-	}{
-		"closed twice, the second time by the stale holder": {
-			func(e *sweeperResult) { e.orders["b"] = order("closed", change(102, at(8)), change(101, at(12))) },
-			[]string{
-				"b was closed 2 times: by token 102 (T2), then by token 101 (T1), a stale holder",
-				"b was written by token 101 (T1) after token 102 (T2) had closed c: a write of a stale holder",
-			},
+	for name, corrupt := range map[string]func(*sweeperResult){
+		"closed twice, the second time by the stale holder": func(e *sweeperResult) {
+			e.orders["b"] = order("closed", change(102, at(8)), change(101, at(12)))
 		},
-		"closed twice by one run": {
-			func(e *sweeperResult) { e.orders["b"] = order("closed", change(102, at(8)), change(102, at(8))) },
-			[]string{"b was closed 2 times: by token 102 (T2), then by token 102 (T2)"},
+		"closed twice by one run": func(e *sweeperResult) {
+			e.orders["b"] = order("closed", change(102, at(8)), change(102, at(8)))
 		},
-		"closed once, by the stale holder": {
-			func(e *sweeperResult) { e.orders["c"] = order("closed", change(101, at(12))) },
-			[]string{"c was written by token 101 (T1) after token 102 (T2) had closed b: a write of a stale holder"},
+		"closed once, by the stale holder": func(e *sweeperResult) {
+			e.orders["c"] = order("closed", change(101, at(12)))
 		},
-		"closed by an unknown token": {
-			func(e *sweeperResult) { e.orders["c"] = order("closed", change(777, at(9))) },
-			[]string{"c was closed by token 777, which no run had"},
+		"closed by an unknown token": func(e *sweeperResult) {
+			e.orders["c"] = order("closed", change(777, at(9)))
 		},
-		"left open": {
-			func(e *sweeperResult) { e.orders["c"] = order("placed") },
-			[]string{"c was due and was never closed; it is placed"},
+		"left open": func(e *sweeperResult) {
+			e.orders["c"] = order("placed")
 		},
-		"vanished":        {func(e *sweeperResult) { delete(e.orders, "c") }, []string{"c is not in the table any more"}},
-		"reopened":        {func(e *sweeperResult) { e.orders["c"] = order("placed", change(102, at(9))) }, []string{"c was closed and is placed again"}},
-		"closed too soon": {func(e *sweeperResult) { e.orders["young"] = order("closed", change(102, at(9))) }, []string{"young was not due and is closed: by token 102 (T2)"}},
-		"wrong tick": {
-			func(e *sweeperResult) { e.lock.Tick = tick(1) },
-			[]string{"tick 11:05:00 as completed, but the latest completed run had tick 11:10:00"},
+		"vanished":        func(e *sweeperResult) { delete(e.orders, "c") },
+		"reopened":        func(e *sweeperResult) { e.orders["c"] = order("placed", change(102, at(9))) },
+		"closed too soon": func(e *sweeperResult) { e.orders["young"] = order("closed", change(102, at(9))) },
+		"wrong tick": func(e *sweeperResult) {
+			e.lock.Tick = tick(1)
 		},
-		"no tick":         {func(e *sweeperResult) { e.lock.Tick = time.Time{} }, []string{"tick (none)"}},
-		"still held":      {func(e *sweeperResult) { e.lock.Exists, e.lock.Owner = true, "x" }, []string{"the lock is still held"}},
-		"nothing refused": {func(e *sweeperResult) { e.runs[0].Marks = nil }, []string{"no stale write was rejected"}},
-		"other outcome":   {func(e *sweeperResult) { e.runs[0].Outcome = "failed" }, []string{"the frozen run (T1): ended failed, expected lost"}},
-		"killed": {
-			func(e *sweeperResult) { e.runs[1].Result, e.runs[1].Outcome = nil, board.Killed },
-			[]string{"the successor (T2): ended killed, expected completed", "reports no takeover"},
+		"no tick":         func(e *sweeperResult) { e.lock.Tick = time.Time{} },
+		"still held":      func(e *sweeperResult) { e.lock.Exists, e.lock.Owner = true, "x" },
+		"nothing refused": func(e *sweeperResult) { e.runs[0].Marks = nil },
+		"other outcome":   func(e *sweeperResult) { e.runs[0].Outcome = "failed" },
+		"killed": func(e *sweeperResult) {
+			e.runs[1].Result, e.runs[1].Outcome = nil, board.Killed
 		},
-		"not delivered": {
-			func(e *sweeperResult) { e.runs = e.runs[:2] },
-			[]string{"the retry (not delivered): ended without a delivery, expected superseded"},
+		"not delivered": func(e *sweeperResult) {
+			e.runs = e.runs[:2]
 		},
-		"delivered too often": {
-			func(e *sweeperResult) {
-				more := e.runs[2]
-				more.Attempt, more.name = 3, "T1''"
-				e.runs = append(e.runs, more)
-			},
-			[]string{"T1'' was delivered once more than expected (attempt 3) and ended superseded"},
+		"delivered too often": func(e *sweeperResult) {
+			more := e.runs[2]
+			more.Attempt, more.name = 3, "T1''"
+			e.runs = append(e.runs, more)
 		},
-		"too many requests": {
-			func(e *sweeperResult) {
-				e.calls = append(e.calls, endpoint.Call{Sent: at(32), Caller: "T1", OnLock: true})
-			},
-			[]string{"the retry (T1'): 2 requests for the lock, expected 1"},
+		"too many requests": func(e *sweeperResult) {
+			e.calls = append(e.calls, endpoint.Call{Sent: at(32), Caller: "T1", OnLock: true})
 		},
-		"no takeover":   {func(e *sweeperResult) { e.runs[1].Result.Takeover = nil }, []string{"the successor (T2): the result reports no takeover"}},
-		"a failed step": {func(e *sweeperResult) { e.failed = errors.New("step x: waited 1m0s") }, []string{"step x: waited 1m0s"}},
+		"no takeover":   func(e *sweeperResult) { e.runs[1].Result.Takeover = nil },
+		"a failed step": func(e *sweeperResult) { e.failed = errors.New("step x: waited 1m0s") },
 	} {
-		t.Run(name, func(t *testing.T) {
-			e := goodOrders()
-			test.change(&e)
-			report, ok := printed(e)
-			if ok || !strings.HasSuffix(report, "\nverdict: FAILED\n") {
-				t.Errorf("the report does not end in a failed verdict:\n%s", report)
-			}
-			for _, want := range test.want {
-				if !strings.Contains(report, want) {
-					t.Errorf("%q is missing in:\n%s", want, report)
-				}
-			}
-		})
+		e := goodOrders()
+		corrupt(&e)
+		report, ok := printed(e)
+		wantFailure(t, name, report, ok)
 	}
 }
 

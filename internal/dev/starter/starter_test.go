@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/mod/modfile"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/internal/version"
 )
 
@@ -203,28 +204,30 @@ func TestNewLeavesNothingOnError(t *testing.T) {
 		all[name] = text
 		return all
 	}
-	for _, c := range []struct {
-		name, want string
-		has        map[string]string
+	for i, c := range []struct {
+		name string
+		has  map[string]string
 	}{
-		{"", "Name is empty", nil},
-		{"invoice_reminder", "letters, digits and hyphens", nil},
-		{"../up", "letters, digits and hyphens", nil},
-		{"9to5", "start with a letter", nil},
-		{strings.Repeat("a", 129), "up to 128", nil},
-		{"vendor", "such as vendor-job", nil},
-		{"letters", "functions/letters already exists", with("functions/letters/main.py", "")},
-		{"letters", "jobs/letters.go already exists", with("jobs/letters.go", "")},
-		{"letters", "declares Letters", with("jobs/jobs.go", "package jobs\n\nvar (\n\tA, Letters int\n)\n")},
-		{"letters", "declares Letters", with("jobs/jobs.go", "package jobs\n\nfunc Letters() {}\n")},
-		{"letters", "package main", with("jobs/main.go", "package main\n")},
-		{"letters", "expected 'package'", with("jobs/jobs.go", "what")},
-		{"letters", "not a directory", with("jobs", "a file")}, // fails after the function's files are written
+		{"", nil},
+		{"invoice_reminder", nil},
+		{"../up", nil},
+		{"9to5", nil},
+		{strings.Repeat("a", 129), nil},
+		{"vendor", nil},
+		{"letters", with("functions/letters/main.py", "")},
+		{"letters", with("jobs/letters.go", "")},
+		{"letters", with("jobs/jobs.go", "package jobs\n\nvar (\n\tA, Letters int\n)\n")},
+		{"letters", with("jobs/jobs.go", "package jobs\n\nfunc Letters() {}\n")},
+		{"letters", with("jobs/main.go", "package main\n")},
+		{"letters", with("jobs/jobs.go", "what")},
+		{"letters", with("jobs", "a file")}, // fails after the function's files are written
 	} {
 		root := folder(t, c.has)
 		before := read(t, root)
-		if made, err := New(root, c.name, Source{Release: "v0.9.0"}); err == nil || made != nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%q: %+v, %v, expected %s", c.name, made, err, c.want)
+		made, err := New(root, c.name, Source{Release: "v0.9.0"})
+		golden.Error(t, err, i)
+		if made != nil {
+			t.Errorf("%q: got %+v, want nil", c.name, made)
 		}
 		if after := read(t, root); !maps.Equal(before, after) {
 			t.Errorf("%q: left %v", c.name, after)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/ops/why"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -69,7 +70,6 @@ func held(f *why.Facts, tick time.Time, age time.Duration) {
 func TestDecide(t *testing.T) {
 	const rerun = "solotick run report --tick 2026-12-17T01:00:00Z"
 	pause := control.Pause{ID: "p", By: "jane", Why: "moving", At: two.Add(-time.Hour)}
-	got, want := map[string]string{}, readGolden(t)
 	for name, c := range map[string]struct {
 		given   func(*why.Facts)
 		reason  why.Reason
@@ -385,10 +385,7 @@ func TestDecide(t *testing.T) {
 			}
 			var out strings.Builder
 			a.Print(show.Screen{To: &out})
-			got[name] = out.String()
-			if !*update && got[name] != want[name] {
-				t.Errorf("got:\n%swant (go test -update rewrites %s):\n%s", got[name], goldenFile, want[name])
-			}
+			golden.Text(t, out.String())
 			if !f.Latest && !f.Tick.IsZero() && !strings.Contains(a.Text, show.Moment(f.Tick, berlin)) {
 				t.Errorf("the text omits the tick's date: %s", a.Text)
 			}
@@ -396,8 +393,5 @@ func TestDecide(t *testing.T) {
 				t.Errorf("not one sentence: %s", a.Text)
 			}
 		})
-	}
-	if *update {
-		writeGolden(t, got)
 	}
 }

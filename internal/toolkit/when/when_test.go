@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
@@ -191,17 +192,18 @@ func TestParseListsAmbiguousReadings(t *testing.T) {
 
 func TestParseRejectsInvalidInput(t *testing.T) {
 	f := Options{Now: at(t, now), Zone: load(t, "Europe/Berlin")}
-	for text, want := range map[string]string{
-		"": "is empty", "  ": "is empty", "25:00": "a day ends at 23:59:59", "2026-13-01 02:00": "no such day", "30 Feb 2026": "no such day", "2": "2 alone can be 2:00, 2h or 2d", "0930": "930 alone can be 9:30, 930h or 930d", "90": "90 alone can be 90h or 90d",
-		"1M": "m for minutes", "2 months": "no fixed length", "2 parsecs": `"parsecs"`, "monday 2026-12-17": "2026-12-17 is a Thursday",
-		"2026-03-29 02:30": "the clocks of Europe/Berlin skip it on 2026-03-29", "2026-07-01 02:00 CET": "Europe/Berlin has no CET on 2026-07-01",
-		"02:00 XYZ": `unknown word "XYZ"`, "someday": `unknown word "someday"`, "UTC": "no day and no time of day", "13pm": "there is no 13pm",
-		"02:00 03:00": "two times of day", "yesterday 2026-12-01": "two days", "2026-12-17 02:00 CET (02:00 UTC)": "is another time", "never": `"never"`,
-		"300y": "no fixed length", "400000d ago": "292 years", "noon\x1b[2J": `\x1b[2J`, "02:00 +15:00": "from UTC", "02:00 ../../etc/passwd": "unknown word",
+	for _, text := range []string{
+		"", "  ", "25:00", "2026-13-01 02:00", "30 Feb 2026", "2", "0930", "90",
+		"1M", "2 months", "2 parsecs", "monday 2026-12-17",
+		"2026-03-29 02:30", "2026-07-01 02:00 CET",
+		"02:00 XYZ", "someday", "UTC", "13pm",
+		"02:00 03:00", "yesterday 2026-12-01", "2026-12-17 02:00 CET (02:00 UTC)", "never",
+		"300y", "400000d ago", "noon\x1b[2J", "02:00 +15:00", "02:00 ../../etc/passwd",
 	} {
-		got, err := Parse(text, f)
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\x1b") {
-			t.Errorf("%q: got %s, %v, expected %s", text, got.First, err, want)
+		_, err := Parse(text, f)
+		golden.Error(t, err, text)
+		if err != nil && strings.Contains(err.Error(), "\x1b") {
+			t.Errorf("%q: the error contains an escape character: %q", text, err)
 		}
 	}
 }

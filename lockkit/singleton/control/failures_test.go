@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -26,30 +27,28 @@ func TestBadInputSendsNothing(t *testing.T) {
 			return func() error { return w.ctl.Release(ctx, seen, by, why) }
 		}
 		same := func(*control.State) {}
-		for words, do := range map[string]func() error{
-			"operator's name is empty":                pause(control.Pause{Why: "x"}),
-			"reason for the pause is empty":           pause(control.Pause{By: "jane", Why: " "}),
-			"has 129 bytes, expected at most 128":     pause(control.Pause{By: "jane", Why: strings.Repeat("x", 129)}),
-			"has 33 bytes, expected at most 32":       pause(control.Pause{By: strings.Repeat("x", 33), Why: "x"}),
-			"not valid UTF-8":                         pause(control.Pause{By: "a\xff", Why: "x"}),
-			"control character":                       pause(control.Pause{By: "jane", Why: "a\nb"}),
-			"expiry 2000-01-01T00:00:00Z":             pause(control.Pause{By: "jane", Why: "x", Until: time.Now()}),
-			"lock name is empty":                      func() error { _, err := w.ctl.Pause(ctx, "", maintenance); return err },
-			"read of job \"\"":                        func() error { _, err := w.ctl.Look(ctx, ""); return err },
-			"pause ID is empty":                       func() error { return w.ctl.Resume(ctx, report.Name, "") },
-			"ID is empty":                             func() error { _, err := w.ctl.Replace(ctx, report.Name, "", maintenance); return err },
-			"the operator's name is empty":            func() error { return w.ctl.Stop(ctx, report.Name, 7, "") },
-			"operator's name":                         release(same, "", "x"),
-			"reason for the release is empty":         release(same, "jane", ""),
-			"has 81 bytes, expected at most 80":       release(same, "jane", strings.Repeat("x", 81)),
-			"nothing to release":                      release(func(s *control.State) { s.Owner = "" }, "jane", "x"),
-			`table "other"`:                           release(func(s *control.State) { s.Table = "other" }, "jane", "x"),
-			"9223372036854775807 cannot be raised":    release(func(s *control.State) { s.Token = math.MaxInt64 }, "jane", "x"),
-			"the lock name is empty: expected 1 byte": release(func(s *control.State) { s.Job = "" }, "jane", "x"),
+		for name, do := range map[string]func() error{
+			"Pause, no operator":       pause(control.Pause{Why: "x"}),
+			"Pause, blank reason":      pause(control.Pause{By: "jane", Why: " "}),
+			"Pause, long reason":       pause(control.Pause{By: "jane", Why: strings.Repeat("x", 129)}),
+			"Pause, long operator":     pause(control.Pause{By: strings.Repeat("x", 33), Why: "x"}),
+			"Pause, invalid UTF-8":     pause(control.Pause{By: "a\xff", Why: "x"}),
+			"Pause, control character": pause(control.Pause{By: "jane", Why: "a\nb"}),
+			"Pause, expired":           pause(control.Pause{By: "jane", Why: "x", Until: time.Now()}),
+			"Pause, no job":            func() error { _, err := w.ctl.Pause(ctx, "", maintenance); return err },
+			"Look, no job":             func() error { _, err := w.ctl.Look(ctx, ""); return err },
+			"Resume, no ID":            func() error { return w.ctl.Resume(ctx, report.Name, "") },
+			"Replace, no ID":           func() error { _, err := w.ctl.Replace(ctx, report.Name, "", maintenance); return err },
+			"Stop, no operator":        func() error { return w.ctl.Stop(ctx, report.Name, 7, "") },
+			"Release, no operator":     release(same, "", "x"),
+			"Release, no reason":       release(same, "jane", ""),
+			"Release, long reason":     release(same, "jane", strings.Repeat("x", 81)),
+			"Release, free lock":       release(func(s *control.State) { s.Owner = "" }, "jane", "x"),
+			"Release, other table":     release(func(s *control.State) { s.Table = "other" }, "jane", "x"),
+			"Release, maximum token":   release(func(s *control.State) { s.Token = math.MaxInt64 }, "jane", "x"),
+			"Release, no job":          release(func(s *control.State) { s.Job = "" }, "jane", "x"),
 		} {
-			if err := do(); err == nil || !strings.Contains(err.Error(), words) {
-				t.Errorf("got %v, want an error about %q", err, words)
-			}
+			golden.Error(t, do(), name)
 		}
 		w.requests("")
 	})

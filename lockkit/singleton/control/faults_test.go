@@ -2,6 +2,7 @@ package control_test
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -24,43 +26,42 @@ func TestLookAgreesWithRunsOnInvalidItems(t *testing.T) {
 	}
 	const past, ahead = "946684799999", "9466848000000" // the bubble begins at 946684800000
 	for name, c := range map[string]struct {
-		item   lockkit.Item
-		skip   string // outcome of a run whose policy is skip-when-alive; "": completed
-		queue  string // outcome under the queue policy, if different
-		says   string // State.String
-		faults string // substring of the only fault, if any
-		err    string // substring of Look's error
+		item     lockkit.Item
+		skip     string // outcome of a run whose policy is skip-when-alive; "": completed
+		queue    string // outcome under the queue policy, if different
+		faults   int    // length of State.Faults
+		notALock bool   // Look fails
 	}{
-		"nothing":                      {says: "the job is not paused"},
-		"pause":                        {item: paused(lockkit.Item{"id": s("p")}), skip: "paused", says: `the job is paused by ""`},
-		"pause is over":                {item: paused(lockkit.Item{"id": s("p"), "until": n(past)}), says: "expired"},
-		"pause is not over":            {item: paused(lockkit.Item{"id": s("p"), "until": n(ahead)}), skip: "paused", says: "the job is paused"},
-		"end with a fraction is over":  {item: paused(lockkit.Item{"id": s("p"), "until": n(past + ".5")}), says: "expired"},
-		"end with a fraction is ahead": {item: paused(lockkit.Item{"id": s("p"), "until": n(ahead + ".5")}), skip: "paused", says: "the job is paused"},
-		"end is huge":                  {item: paused(lockkit.Item{"id": s("p"), "until": n("1e99")}), skip: "paused", says: "until 9999-12-31"},
-		"end is not a number":          {item: paused(lockkit.Item{"id": s("p"), "until": s("x")}), skip: "blocked", says: "the job is paused", faults: "is a string (1 bytes), expected a number of Unix milliseconds"},
-		"pause is over without an id":  {item: paused(lockkit.Item{"until": n(past)}), says: "the job is not paused"},
-		"pause without an id":          {item: paused(lockkit.Item{}), skip: "blocked", says: "cannot be read", faults: "until then no run begins"},
-		"pause is not a map":           {item: lockkit.Item{"paused": s("x")}, skip: "blocked", says: "cannot be read", faults: "paused of the lock's item is a string"},
-		"pending":                      {item: lockkit.Item{"pending": s("x")}, queue: "failed", says: "attributes: 1", faults: "queue policy"},
-		"pending with a fraction":      {item: lockkit.Item{"pending": n("1.5")}, queue: "failed", faults: "is the number 1.5, expected"},
-		"pending beyond the calendar":  {item: lockkit.Item{"pending": n("9223372036854775807")}, queue: "failed", faults: "is the number 9223372036854775807, expected"},
-		"tick":                         {item: lockkit.Item{"tick": m(nil)}, skip: "blocked", faults: "fails unless it is forced"},
-		"tick with a fraction":         {item: lockkit.Item{"tick": n("1.5")}, skip: "failed", faults: "is the number 1.5, expected"},
-		"step negative":                {item: lockkit.Item{"step": n("-5")}, skip: "failed", faults: "is the number -5, expected a non-negative integer"},
-		"step is full":                 {item: lockkit.Item{"step": n("9223372036854775807")}, skip: "failed", faults: "would overflow"},
-		"step is not a number":         {item: lockkit.Item{"step": s("x")}, skip: "failed", faults: "every Checkpoint and Commit fails"},
-		"cursor":                       {item: lockkit.Item{"cursor": s("x")}, skip: "failed", faults: "every tick fails"},
-		"token is full":                {item: lockkit.Item{"fence": n("9223372036854775807")}, skip: "blocked", faults: "cannot be raised"},
+		"nothing":                      {},
+		"pause":                        {item: paused(lockkit.Item{"id": s("p")}), skip: "paused"},
+		"pause is over":                {item: paused(lockkit.Item{"id": s("p"), "until": n(past)})},
+		"pause is not over":            {item: paused(lockkit.Item{"id": s("p"), "until": n(ahead)}), skip: "paused"},
+		"end with a fraction is over":  {item: paused(lockkit.Item{"id": s("p"), "until": n(past + ".5")})},
+		"end with a fraction is ahead": {item: paused(lockkit.Item{"id": s("p"), "until": n(ahead + ".5")}), skip: "paused"},
+		"end is huge":                  {item: paused(lockkit.Item{"id": s("p"), "until": n("1e99")}), skip: "paused"},
+		"end is not a number":          {item: paused(lockkit.Item{"id": s("p"), "until": s("x")}), skip: "blocked", faults: 1},
+		"pause is over without an id":  {item: paused(lockkit.Item{"until": n(past)})},
+		"pause without an id":          {item: paused(lockkit.Item{}), skip: "blocked", faults: 1},
+		"pause is not a map":           {item: lockkit.Item{"paused": s("x")}, skip: "blocked", faults: 1},
+		"pending":                      {item: lockkit.Item{"pending": s("x")}, queue: "failed", faults: 1},
+		"pending with a fraction":      {item: lockkit.Item{"pending": n("1.5")}, queue: "failed", faults: 1},
+		"pending beyond the calendar":  {item: lockkit.Item{"pending": n("9223372036854775807")}, queue: "failed", faults: 1},
+		"tick":                         {item: lockkit.Item{"tick": m(nil)}, skip: "blocked", faults: 1},
+		"tick with a fraction":         {item: lockkit.Item{"tick": n("1.5")}, skip: "failed", faults: 1},
+		"step negative":                {item: lockkit.Item{"step": n("-5")}, skip: "failed", faults: 1},
+		"step is full":                 {item: lockkit.Item{"step": n("9223372036854775807")}, skip: "failed", faults: 1},
+		"step is not a number":         {item: lockkit.Item{"step": s("x")}, skip: "failed", faults: 1},
+		"cursor":                       {item: lockkit.Item{"cursor": s("x")}, skip: "failed", faults: 1},
+		"token is full":                {item: lockkit.Item{"fence": n("9223372036854775807")}, skip: "blocked", faults: 1},
 		"stop of another holder":       {item: lockkit.Item{"stop": m(lockkit.Item{"token": n("4")})}},
-		"stop is not a map":            {item: lockkit.Item{"stop": s("x")}, faults: "is a string (1 bytes), expected a map"},
-		"stop without a number":        {item: lockkit.Item{"stop": m(lockkit.Item{"token": s("6")})}, faults: "ignored"},
+		"stop is not a map":            {item: lockkit.Item{"stop": s("x")}, faults: 1},
+		"stop without a number":        {item: lockkit.Item{"stop": m(lockkit.Item{"token": s("6")})}, faults: 1},
 		"records":                      {item: lockkit.Item{"run": s("x"), "prev": n("1")}},
-		"lease":                        {item: held("5000"), says: "held by"},
-		"lease 0":                      {item: held("0"), skip: "blocked", err: "leaseMs is the number 0, expected a positive"},
-		"lease negative":               {item: held("-1"), skip: "blocked", err: "leaseMs is the number -1"},
-		"owner without a version":      {item: lockkit.Item{"owner": s("o"), "leaseMs": n("5000")}, skip: "blocked", err: "rvn"},
-		"owner empty":                  {item: lockkit.Item{"owner": s("")}, skip: "blocked", err: "attribute owner"},
+		"lease":                        {item: held("5000")},
+		"lease 0":                      {item: held("0"), skip: "blocked", notALock: true},
+		"lease negative":               {item: held("-1"), skip: "blocked", notALock: true},
+		"owner without a version":      {item: lockkit.Item{"owner": s("o"), "leaseMs": n("5000")}, skip: "blocked", notALock: true},
+		"owner empty":                  {item: lockkit.Item{"owner": s("")}, skip: "blocked", notALock: true},
 	} {
 		if c.skip == "" {
 			c.skip = "completed"
@@ -75,15 +76,16 @@ func TestLookAgreesWithRunsOnInvalidItems(t *testing.T) {
 					maps.Copy(item, c.item)
 					w.put(item)
 					state, err := w.ctl.Look(w.Context(), report.Name)
-					if c.err != "" {
-						if err == nil || !strings.Contains(err.Error(), c.err) {
-							t.Errorf("Look: %v, want an error about %q", err, c.err)
-						}
-					} else if err != nil || !strings.Contains(state.String(), c.says) || state.Rests != (want == "paused" || strings.Contains(strings.Join(state.Faults, ""), "attribute paused")) {
-						t.Errorf("Look: %s, rests %v, %v, want %q", state, state.Rests, err, c.says)
+					if errors.Is(err, lockkit.ErrNotALock) != c.notALock || len(state.Faults) != c.faults {
+						t.Errorf("Look: %v, faults %q", err, state.Faults)
 					}
-					if c.faults == "" && len(state.Faults) > 0 || c.faults != "" && (len(state.Faults) != 1 || !strings.Contains(state.Faults[0], c.faults)) {
-						t.Errorf("faults %q, want one about %q", state.Faults, c.faults)
+					if c.notALock {
+						golden.Error(t, err)
+					} else {
+						if err != nil || state.Rests != (want == "paused" || strings.Contains(strings.Join(state.Faults, ""), "attribute paused")) {
+							t.Errorf("Look: %s, Rests = %v, %v", state, state.Rests, err)
+						}
+						golden.Text(t, strings.Join(append([]string{state.String()}, state.Faults...), "\n"))
 					}
 					if strings.Contains(strings.Join(state.Faults, ""), "types.") {
 						t.Errorf("a fault contains a Go type name: %q", state.Faults)

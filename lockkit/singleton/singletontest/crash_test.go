@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
@@ -46,30 +46,22 @@ func TestCrashEverywhereReportsFailingCrashPoints(t *testing.T) {
 	for name, test := range map[string]struct {
 		program singletontest.Program
 		check   func(*singletontest.World) error
-		at      []string
 	}{
-		"fenced write without Commit repeats": {billing(fenced), sentOnce, []string{
-			"3 the process dies before it", "2 the process dies after it",
-			"3 taken over before it by the same tick", "2 taken over after it by the same tick",
-		}},
+		"fenced write without Commit repeats": {billing(fenced), sentOnce},
 		// The SDK retries after a lost connection, and a plain write has no idempotency token.
-		"unfenced write repeats": {billing(plain), sentOnce, []string{
-			"3 the process dies before it", "2 the process dies after it", "2 its answer is lost",
-			"2 taken over before it by the same tick", "3 taken over before it by the same tick", "2 taken over after it by the same tick",
-		}},
-		"unfenced write overwrites newer data": {billing(overwriting), sentByTheNewest, []string{
-			"0 a run without a tick", // writes a bill for the zero tick
-			"2 taken over before it by the same tick",
-		}},
+		"unfenced write repeats": {billing(plain), sentOnce},
+		// The run without a tick also fails, because it writes a bill for the zero tick.
+		"unfenced write overwrites newer data": {billing(overwriting), sentByTheNewest},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, err := singletontest.Enumerate(t, spec, test.program, test.check, singletontest.Setup(billsTable), singletontest.CheckWithoutTick())
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := failedAt(r); !slices.Equal(got, test.at) {
-				t.Errorf("found at %q, want %q", got, test.at)
+			if len(r.Wrong()) == 0 {
+				t.Error("the bug was not found")
 			}
+			golden.Text(t, strings.Join(failedAt(r), "\n"))
 		})
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 func environment(name string) (string, bool) { return "/home/me", name == "HOME" }
@@ -51,25 +53,26 @@ func TestParse(t *testing.T) {
 
 // An error reports the variable's first line and never its value.
 func TestParseRejectsInvalidInput(t *testing.T) {
-	for text, want := range map[string]string{
-		"A=1\n\nB":               "line 3: expected NAME=VALUE",
-		"A='x\ny'\nsecret key=x": "line 3: expected NAME=VALUE",
-		"URL: http://secret?a=b": "line 1: expected NAME=VALUE",
-		"1A=x":                   "line 1: expected NAME=VALUE",
-		"B=1\nA='secret\nC=2":    "line 2: A: the quote ' is not closed",
-		`A='C:\secret\'`:         "line 1: A: the quote ' is not closed",
-		`A="secret"s`:            "line 1: A: unexpected text",
-		"A=secret$$":             "line 1: A: $$ is ambiguous",
-		"A=${SECRET}":            "line 1: A: ${SECRET} is not set",
-		"A=${":                   "line 1: A: expected ${NAME} or ${NAME:-DEFAULT}",
-		"A=${HOME:?secret}":      "line 1: A: expected ${NAME} or",
-		"A=${NONE:-${HOME}}":     "line 1: A: expected ${NAME} or",
-		"A=secret\x00":           "line 1: variables cannot contain a NUL byte",
-		"A='secret\n\x00'":       "line 1: A: variables cannot contain a NUL byte",
+	for _, text := range []string{
+		"A=1\n\nB",
+		"A='x\ny'\nsecret key=x",
+		"URL: http://secret?a=b",
+		"1A=x",
+		"B=1\nA='secret\nC=2",
+		`A='C:\secret\'`,
+		`A="secret"s`,
+		"A=secret$$",
+		"A=${SECRET}",
+		"A=${",
+		"A=${HOME:?secret}",
+		"A=${NONE:-${HOME}}",
+		"A=secret\x00",
+		"A='secret\n\x00'",
 	} {
 		_, err := Parse(text, environment)
-		if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "secret") {
-			t.Errorf("%q: got %v, expected %s", text, err, want)
+		golden.Error(t, err, text)
+		if err != nil && strings.Contains(err.Error(), "secret") {
+			t.Errorf("%q: the error exposes a value: %v", text, err)
 		}
 	}
 }

@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
@@ -82,38 +82,34 @@ func TestItemsSelectsTable(t *testing.T) {
 }
 
 func TestItemsRejectsInvalidInput(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                                     "no items found; expected `aws dynamodb batch-write-item",
-		"{}":                                   "has no id",
-		"3":                                    "3 is not an item",
-		"null":                                 "null is not an item",
-		"{\n\"id\": \"a\",\n}":                 "line 3: remove the comma before }",
-		`{"stok":[{"id":"a"}]}`:                `there is no table "stok": expected one of stock, orders`,
-		`{"stock":[{"sku":"a"}]}`:              "item 1 of table stock has no id, which is a key attribute",
-		`{"stock":[3]}`:                        "the value has type number: expected an object; expected `aws",
-		`[{"id":"a"},{"id":"a"}]`:              "items 1 and 2 of table stock have the same key",
-		`[{"id":"a"},{"id":3}]`:                "item 2 of table stock: ValidationException: One or more parameter values were invalid: Type mismatch for key id expected: S actual: N",
-		`{"id":{"S":"a"},"n":3}`:               `item 1 of table stock: n is 3: expected DynamoDB JSON such as {"N": "3"}`,
-		`{"id":{"S":"a"},"n":{"L":[{"N":3}]}}`: `item 1 of table stock: n is {"L":[{"N":3}]}: expected DynamoDB JSON`,
-		`{"id":{"S":"a","N":"1"}}`:             "more than one datatypes set",
-		`{"orders":[{"id":"a"}]}`:              "item 1 of table orders has no at",
-		`{"stock":[{"DeleteRequest":{"Key":{"id":{"S":"a"}}}}]}`: "table stock: DeleteRequest",
+	for _, text := range []string{
+		"",
+		"{}",
+		"3",
+		"null",
+		"{\n\"id\": \"a\",\n}",
+		`{"stok":[{"id":"a"}]}`,
+		`{"stock":[{"sku":"a"}]}`,
+		`{"stock":[3]}`,
+		`[{"id":"a"},{"id":"a"}]`,
+		`[{"id":"a"},{"id":3}]`,
+		`{"id":{"S":"a"},"n":3}`,
+		`{"id":{"S":"a"},"n":{"L":[{"N":3}]}}`,
+		`{"id":{"S":"a","N":"1"}}`,
+		`{"orders":[{"id":"a"}]}`,
+		`{"stock":[{"DeleteRequest":{"Key":{"id":{"S":"a"}}}}]}`,
 	} {
 		s := shop("stock", "orders")
 		items, err := s.Items([]byte(text), "stock.json")
 		if err == nil {
 			err = items.Check(s.Tables)
 		}
-		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, %s\nexpected %q", text, err, items, want)
-		}
+		golden.Error(t, err, text)
 	}
-	if _, err := shop("stock", "orders").Items([]byte(`{"id":"a"}`), "seed.json"); err == nil || !strings.Contains(err.Error(), "such as stock.json, or write {\"stock\": [...]}") {
-		t.Error(err)
-	}
-	if _, err := shop().Items([]byte(`{"id":"a"}`), "seed.json"); err == nil || !strings.Contains(err.Error(), "--schema") {
-		t.Error(err)
-	}
+	_, err := shop("stock", "orders").Items([]byte(`{"id":"a"}`), "seed.json")
+	golden.Error(t, err, "ambiguous table")
+	_, err = shop().Items([]byte(`{"id":"a"}`), "seed.json")
+	golden.Error(t, err, "no tables")
 }
 
 // Any items that pass validation can be written to the table.

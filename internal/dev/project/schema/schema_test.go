@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -158,27 +159,26 @@ func TestReadReportsVariableSources(t *testing.T) {
 }
 
 func TestReadRejectsInvalidSchema(t *testing.T) {
-	for text, want := range map[string]string{
-		"":                                     "no tables found; expected `aws dynamodb create-table",
-		"[]":                                   "no tables found",
-		"null":                                 "no tables found",
-		"3":                                    "the value has type number: expected an object; expected `aws dynamodb create-table",
-		`{"TableNames":["stock"]}`:             "no tables found",
-		"{\n\"TableName\": \"stock\",\n}":      "line 3: remove the comma before }",
-		`{"TableName":"stock"}`:                `table "stock" has no KeySchema`,
-		`{"KeySchema":[]}`:                     "a table has no TableName",
-		`{"TableName":"stock","KeySchema":{}}`: `table "stock": KeySchema has type object: expected a list`,
-		`{"Resources":{"Stock":{"Type":"AWS::DynamoDB::Table","Properties":{"KeySchema":{"Fn::If":[]}}}}}`:                           "AWS::DynamoDB::Table Stock: KeySchema has type object: expected a list; if this is an unresolved expression",
-		"Resources: {F: {Type: AWS::Serverless::Function, Properties: {Environment: {Variables: pasted}}}}":                          "AWS::Serverless::Function F: Environment.Variables has type string: expected an object",
-		`{"TableName":"my stock",` + properties + `}`:                                                                                `table "my stock": ValidationException: 1 validation error detected: Value 'my stock' at 'tableName'`,
-		`{"TableName":"stock","KeySchema":[{"KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}`: `table "stock": ValidationException`,
-		`{"TableName":"stock","KeySchema":[null],"AttributeDefinitions":[null]}`:                                                     `table "stock": ValidationException`,
-		"Resources: {F: {Type: AWS::Serverless::Function, Properties: {Timeout: 5m}}}":                                               `function F: Timeout is "5m": expected a whole number`,
-		`{"Resources":{"Stock":{"Type":"AWS::DynamoDB::Table"}}}`:                                                                    "table Stock has no KeySchema",
+	for _, text := range []string{
+		"",
+		"[]",
+		"null",
+		"3",
+		`{"TableNames":["stock"]}`,
+		"{\n\"TableName\": \"stock\",\n}",
+		`{"TableName":"stock"}`,
+		`{"KeySchema":[]}`,
+		`{"TableName":"stock","KeySchema":{}}`,
+		`{"Resources":{"Stock":{"Type":"AWS::DynamoDB::Table","Properties":{"KeySchema":{"Fn::If":[]}}}}}`,
+		"Resources: {F: {Type: AWS::Serverless::Function, Properties: {Environment: {Variables: pasted}}}}",
+		`{"TableName":"my stock",` + properties + `}`,
+		`{"TableName":"stock","KeySchema":[{"KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}`,
+		`{"TableName":"stock","KeySchema":[null],"AttributeDefinitions":[null]}`,
+		"Resources: {F: {Type: AWS::Serverless::Function, Properties: {Timeout: 5m}}}",
+		`{"Resources":{"Stock":{"Type":"AWS::DynamoDB::Table"}}}`,
 	} {
-		if s, err := Read([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: got %v, %v\nexpected %q", text, s, err, want)
-		}
+		_, err := Read([]byte(text))
+		golden.Error(t, err, text)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/internal/deployed/attribute"
+	"github.com/solotick/solotick/internal/repo/golden"
 )
 
 func TestControlsRoundTrip(t *testing.T) {
@@ -49,15 +50,17 @@ func TestPausedRejectsMalformedValue(t *testing.T) {
 		return &types.AttributeValueMemberM{Value: m}
 	}
 	now := time.UnixMilli(1764554400123).UTC()
-	for words, v := range map[string]types.AttributeValue{
-		"is a string (3 bytes), expected a map":  attribute.String("yes"),
-		`"id" in the attribute paused`:           m(nil),
-		"is the number 5, expected a string":     m(map[string]types.AttributeValue{KeyID: attribute.Number(5)}),
-		`"until" in the attribute paused`:        m(map[string]types.AttributeValue{KeyID: attribute.String("a"), KeyUntil: attribute.String("tomorrow")}),
-		"is an empty string, expected a string":  m(map[string]types.AttributeValue{KeyID: attribute.String(""), KeyUntil: attribute.Number(now.UnixMilli() + 1)}),
-		"is a list, expected a number of Unix m": m(map[string]types.AttributeValue{KeyID: attribute.String("a"), KeyUntil: &types.AttributeValueMemberL{}}),
+	for name, v := range map[string]types.AttributeValue{
+		"string":        attribute.String("yes"),
+		"no ID":         m(nil),
+		"numeric ID":    m(map[string]types.AttributeValue{KeyID: attribute.Number(5)}),
+		"string expiry": m(map[string]types.AttributeValue{KeyID: attribute.String("a"), KeyUntil: attribute.String("tomorrow")}),
+		"empty ID":      m(map[string]types.AttributeValue{KeyID: attribute.String(""), KeyUntil: attribute.Number(now.UnixMilli() + 1)}),
+		"list expiry":   m(map[string]types.AttributeValue{KeyID: attribute.String("a"), KeyUntil: &types.AttributeValueMemberL{}}),
 	} {
-		if p, on, err := Paused(v, now); err == nil || !on || !strings.Contains(err.Error(), words) || strings.Contains(err.Error(), "types.") {
+		p, on, err := Paused(v, now)
+		golden.Error(t, err, name)
+		if err == nil || !on || strings.Contains(err.Error(), "types.") {
 			t.Errorf("%v was read as %+v, %v, %v", v, p, on, err)
 		}
 	}
