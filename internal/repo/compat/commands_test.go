@@ -23,8 +23,8 @@ var samples = []string{"=text", "", "=1", "=2.5", "=10s", "=NAME=value"}
 
 var (
 	flagOnPage = regexp.MustCompile(`(?m)^(?:\\fB(-\w)\\fP, )?\\fB(--[\w-]+)\\fP`)
-	tableOf    = regexp.MustCompile("(?m)^`([a-z]+)`.*:\n\n((?:\\|.*\n)+)")
-	fieldOf    = regexp.MustCompile("(?m)^\\| `(\\w+)`")
+	listOf     = regexp.MustCompile("(?m)^`([a-z]+)`.*:\n\n((?:- .*\n)+)")
+	fieldOf    = regexp.MustCompile("(?m)^- `(\\w+)`")
 )
 
 func writeCommands(t *testing.T, program string) map[string]command {
@@ -39,9 +39,9 @@ func writeCommands(t *testing.T, program string) map[string]command {
 	}
 	fields := map[string][]string{}
 	text, _ := solotick(t, program, nil, "reference")
-	for _, table := range tableOf.FindAllStringSubmatch(text, -1) {
-		for _, field := range fieldOf.FindAllStringSubmatch(table[2], -1) {
-			fields[table[1]] = append(fields[table[1]], field[1])
+	for _, section := range listOf.FindAllStringSubmatch(text, -1) {
+		for _, field := range fieldOf.FindAllStringSubmatch(section[2], -1) {
+			fields[section[1]] = append(fields[section[1]], field[1])
 		}
 	}
 	all := map[string]command{}
@@ -108,12 +108,12 @@ func readCommands(t *testing.T, program string, was map[string]command) {
 				}
 			}
 		}
-		for _, table := range tableOf.FindAllStringSubmatch(text, -1) {
-			if table[1] != name {
+		for _, section := range listOf.FindAllStringSubmatch(text, -1) {
+			if section[1] != name {
 				continue
 			}
 			for _, field := range c.Fields {
-				if !strings.Contains(table[2], "| `"+field+"` |") {
+				if !strings.Contains(section[2], "- `"+field+"`:") {
 					t.Errorf("solotick %s --json no longer has field %s", name, field)
 				}
 			}
