@@ -142,10 +142,11 @@ func TestCanceledNextDoesNotConsumeEvent(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, hangUp := context.WithCancel(t.Context())
+	first := httptest.NewServer(server)
 	gone := make(chan struct{})
 	go func() {
 		defer close(gone)
-		if _, _, err := send(ctx, t, http.MethodGet, api+"invocation/next", "", nil); err == nil {
+		if _, _, err := send(ctx, t, http.MethodGet, first.URL+runtimeapi.Prefix+"invocation/next", "", nil); err == nil {
 			t.Error("the canceled request received an event")
 		}
 	}()
@@ -154,11 +155,7 @@ func TestCanceledNextDoesNotConsumeEvent(t *testing.T) {
 	}
 	hangUp()
 	<-gone
-	for noticed := false; !noticed; {
-		soon, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-		noticed = server.Await(soon) != nil
-		cancel()
-	}
+	first.Close() // waits until the handler has noticed the cancellation
 	ended := errors.New("the lease is lost")
 	ctx, end := context.WithCancelCause(t.Context())
 	go func() {
