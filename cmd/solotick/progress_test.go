@@ -43,8 +43,8 @@ func stuckBilling(t *testing.T) *billing {
 	return b
 }
 
-func (b *billing) at(minutes time.Duration) string {
-	return b.tick.Add(minutes * time.Minute).Format(time.RFC3339)
+func (b *billing) at(minutes int) string {
+	return b.tick.Add(time.Duration(minutes) * time.Minute).Format(time.RFC3339)
 }
 
 func (b *billing) wantCharged(rows ...string) {

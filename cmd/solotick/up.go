@@ -146,7 +146,7 @@ func onlyForScenario(cmd *cobra.Command) (err error) {
 // checkCommand verifies that the command exists before the jobs are built.
 func checkCommand(command []string) error {
 	if len(command) == 0 || command[0] == "" {
-		return errors.New("missing command after --: expected a command such as go test ./...")
+		return errors.New(`missing command after --: expected a command such as "go test ./..."`)
 	}
 	if _, err := exec.LookPath(command[0]); err != nil {
 		return fmt.Errorf("cannot start the command after --: %w", err)

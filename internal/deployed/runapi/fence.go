@@ -67,10 +67,10 @@ func (s *Server) reportFence(ended *activeRun) {
 //
 //nolint:contextcheck // a write uses the run's context, not the connection's
 func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation string, body []byte) error {
-	switch {
-	case operation == "":
+	switch operation {
+	case "":
 		return reject("UnknownOperationException", "this path expects a DynamoDB request from an AWS SDK: for the run's details, append /run")
-	case operation == "DescribeEndpoints":
+	case "DescribeEndpoints":
 		return reject("UnknownOperationException", "endpoint discovery is disabled because it would bypass the fence")
 	}
 	s.countRequest()

@@ -43,7 +43,7 @@ func (i *invocation) runLocked(ctx context.Context, event trigger.Event) (single
 	name := i.config.LockName(i.event.Function, event.Trigger)
 	spec, err := i.config.SpecWithin(name, time.Until(i.event.Deadline))
 	if err == nil {
-		err = i.useLease(spec.Lease)
+		err = i.useLease(spec.Lease) //nolint:contextcheck // the client outlives this invocation
 	}
 	if err != nil {
 		i.app.Logger.LogAttrs(ctx, slog.LevelError, "run ended",

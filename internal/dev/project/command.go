@@ -110,7 +110,7 @@ type command struct {
 }
 
 // named reports whether a name selects the job. A function's name selects all its schedules.
-func (c command) named(name string) bool {
+func (c *command) named(name string) bool {
 	return c.spec.Name == name || c.adopted != nil && c.adopted.Function == name
 }
 

@@ -76,7 +76,7 @@ func (l *loader) findCode(c *command) error {
 	case c.typed && !exists(c.folder):
 		return fmt.Errorf("directory %s does not exist", c.folder)
 	case c.typed, c.code.Err != nil:
-		return nil
+		return nil //nolint:nilerr // findRuntime reports the error from c.err
 	case c.words == nil:
 		cause = "solotick has no runtime client for " + cmp.Or(c.code.Runtime, "a container image")
 	case c.code.Inline != "":
@@ -104,7 +104,7 @@ func (l *loader) findCode(c *command) error {
 }
 
 // needsBuild reports whether the handler's module is missing and SAM would generate it.
-func (c command) needsBuild() bool {
+func (c *command) needsBuild() bool {
 	if c.code.Build != "esbuild" && c.code.Build != "makefile" {
 		return false
 	}
@@ -147,7 +147,7 @@ func (o Options) commandHint(name string, code schema.Wrapped, keepEvent bool) s
 }
 
 // layerPaths returns the directories that Lambda would search under /opt. A later layer wins.
-func (c command) layerPaths() (paths map[string][]string, notes []string) {
+func (c *command) layerPaths() (paths map[string][]string, notes []string) {
 	paths = map[string][]string{}
 	language, _ := languageOf(c.code.Runtime)
 	major := strings.TrimSuffix(strings.TrimPrefix(c.code.Runtime, "nodejs"), ".x")

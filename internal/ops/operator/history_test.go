@@ -41,8 +41,8 @@ func TestHistoryNamesUnlabeledHolder(t *testing.T) {
 
 func TestHistoryIsSortedByEventTime(t *testing.T) {
 	tick := time.Date(2026, 12, 20, 3, 0, 0, 0, time.UTC)
-	at := func(seconds time.Duration) events.Header {
-		return events.Header{Tick: tick, At: tick.Add(seconds * time.Second)}
+	at := func(seconds int) events.Header {
+		return events.Header{Tick: tick, At: tick.Add(time.Duration(seconds) * time.Second)}
 	}
 	byDueTime := []events.Detail{events.LockTakenOver{Header: at(30)}, events.RunEnded{Header: at(40), Outcome: "completed"}, events.RunStarted{Header: at(1)}}
 	var out strings.Builder
