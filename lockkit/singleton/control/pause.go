@@ -111,7 +111,7 @@ func (p Pause) prepare(now time.Time) (Pause, error) {
 		return Pause{}, err
 	}
 	if !p.Until.IsZero() && !p.Until.After(now) {
-		return Pause{}, fmt.Errorf("control: invalid pause expiry %s: must be after the current time, %s", p.Until.Format(time.RFC3339), now.Format(time.RFC3339))
+		return Pause{}, fmt.Errorf("control: invalid pause expiry %s: must be after the current time, %s", p.Until.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339))
 	}
 	p.ID, p.At = rand.Text()[:idLength], now.UTC().Truncate(time.Millisecond)
 	if !p.Until.IsZero() {
