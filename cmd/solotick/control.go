@@ -80,8 +80,8 @@ func newResume(t *target) *cobra.Command {
 		Long: `Resumes a job, regardless of who paused it, and shows what its next tick covers.
 To undo "pause --all" but keep earlier pauses, pass the same --reason.
 
-For a job with FinishWithin, resume also restarts a tick that is stopped,
-overdue or waiting for a retry, even if the job is not paused.`,
+For a job with FinishWithin, resume also continues an unfinished tick from its
+cursor. The job does not have to be paused.`,
 		Args: jobOrAll(&all), ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			client, jobs, err := t.jobs(cmd, args)

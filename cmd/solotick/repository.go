@@ -38,8 +38,8 @@ in a template. Outside a Go module, --schema defaults to template.yaml.
 Variables are also read from .env, and default flags from solotick.flags (one
 per line).
 
-Functions reach AWS only with --profile. Then all services except DynamoDB,
-EventBridge and Lambda are real, and schedules are disabled.`
+Functions reach AWS only with --profile. That flag also disables the schedules.
+DynamoDB, EventBridge and Lambda are always emulated.`
 
 func (r *repository) bind(cmd *cobra.Command) {
 	flags := cmd.Flags()

@@ -31,8 +31,8 @@ the current minute, or a rate schedule's tick in that minute. --from and --to
 run a range of ticks in order and stop at the first that does not complete.
 
 Without these flags, the run has no interval and completes no tick. The handler
-receives a zero tick (null outside Go). An adopted function receives its
-trigger's event, with the current time by default.`,
+receives a zero tick (null outside Go). A function that keeps its own trigger
+receives that trigger's event, with the current time by default.`,
 		Example: "  solotick run nightly-report --tick 02:00\n  solotick run nightly-report --from '2026-12-01 02:00' --to '2026-12-07 02:00' --force",
 		Args:    oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {

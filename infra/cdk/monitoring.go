@@ -192,7 +192,7 @@ func (m *Monitoring) Add(id string, a Alarm) awscloudwatch.Alarm {
 	return made
 }
 
-// longestWarmUp is CloudWatch's limit.
+// longestWarmUp is the longest warm-up period that CloudWatch allows for an alarm.
 const longestWarmUp = 48 * time.Hour
 
 func (m *Monitoring) addJobAlarms(j *SingletonJob, o *Observer) {

@@ -97,7 +97,7 @@ func (c Config) validateSettings() error {
 // the job in Settings, and the other methods do not apply.
 func (c Config) Adopted() bool { return c.Settings.Name == "" }
 
-// Skips reports whether the user chose a policy that drops ticks without an error.
+// Skips reports whether the user chose a policy under which a skipped tick is not an error.
 func (c Config) Skips() bool { return cmp.Or(c.Settings.Policy, job.Wait) != job.Wait }
 
 // LockName returns FUNCTION[#alias/ALIAS][#TRIGGER] for an invoked ARN and an [Event.Trigger].

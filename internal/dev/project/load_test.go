@@ -11,8 +11,8 @@ import (
 	"github.com/solotick/solotick/internal/repo/golden"
 )
 
-// Load must not run a migration that shares a package with the jobs, or a program that the
-// user named by mistake.
+// Load runs only job binaries. It must not run another binary, such as a database migration,
+// even if that binary imports the jobs or is listed on the command line.
 func TestLoadRunsOnlyJobs(t *testing.T) {
 	marker := filepath.Join(t.TempDir(), "migrated")
 	migrate := "func main() { os.WriteFile(`" + marker + "`, nil, 0o600) }\n"

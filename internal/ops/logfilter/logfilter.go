@@ -106,7 +106,7 @@ func compare(b *ast.BinaryExpr, l Line) (bool, error) {
 	field, _ := b.X.(*ast.BasicLit)
 	want, _ := b.Y.(*ast.BasicLit)
 	if field == nil || want == nil || field.Value[0] != '`' || want.Value[0] == '`' {
-		return false, fmt.Errorf("expected a field such as $.outcome, %s, and a text or a number", b.Op)
+		return false, fmt.Errorf("expected a field such as $.outcome, followed by %s and a string or number", b.Op)
 	}
 	value := l.Field(strings.Trim(field.Value, "`"))
 	if want.Kind == token.STRING && b.Op == token.EQL {

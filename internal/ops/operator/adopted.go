@@ -104,7 +104,7 @@ func (c *Client) adoptedFacts(ctx context.Context, a discovery.Job, f *why.Facts
 	case !a.Tickless():
 		f.Tick = c.deliveredTick(ctx, a, f.State, f.Tick)
 	case !asked.IsZero():
-		return fmt.Errorf("--at cannot be used, because the input of %s has no tick: see `%s`", a.Name, f.Typed("history", a.Name))
+		return fmt.Errorf("--at cannot be used, because the trigger of %s sends a constant input with no tick: see `%s`", a.Name, f.Typed("history", a.Name))
 	case !lastStart(f.State).Before(f.Tick): // explain the last run, unless a due time has passed since
 		f.Tick, f.Due = time.Time{}, false
 	}
