@@ -83,7 +83,9 @@ func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 // unreachable. This distinguishes a job that calls Start indirectly from a program that the
 // user named by mistake.
 func (l *loader) canStart(binary []byte) bool {
-	return bytes.Contains(binary, []byte("\x00"+l.startPackage+".Start\x00"))
+	return slices.ContainsFunc(startFunctions, func(name string) bool {
+		return bytes.Contains(binary, []byte("\x00"+l.startPackage+"."+name+"\x00"))
+	})
 }
 
 const cacheDirError = "cannot create the build cache directory: %w"

@@ -55,6 +55,24 @@ func TestLoadRunsOnlyJobs(t *testing.T) {
 	}
 }
 
+func TestLoadFindsJobWithFinalHandler(t *testing.T) {
+	module(t, map[string]string{
+		"report/main.go": strings.Replace(mainSource("", named("report")), "start.Start(", "start.StartWithFinal(", 1),
+	})
+	// Rename the function, so that the binary contains no Start symbol.
+	source, err := os.ReadFile("start/start.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile("start/start.go", []byte(strings.Replace(string(source), "func Start(", "func StartWithFinal(", 1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p, err := load(t, Options{})
+	if err != nil || len(p.Functions) != 1 || p.Functions[0].Spec.Name != "report" {
+		t.Fatalf("got %+v, %v, want the job report", p, err)
+	}
+}
+
 // Programs with the same base name must not overwrite each other. An explicitly named program
 // may call Start indirectly.
 func TestEveryProgramIsBuiltOnce(t *testing.T) {

@@ -130,6 +130,9 @@ func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []
 	return found, unread, nil
 }
 
+// startFunctions are the functions of the root package that start a job.
+var startFunctions = []string{"Start", "StartWithFinal"}
+
 // callsStart reports whether a program's own files call Start. An import is not enough: a
 // migration may import the package for its client, and must never be run.
 func (l *loader) callsStart(p goPackage) bool {
@@ -149,7 +152,7 @@ func (l *loader) callsStart(p goPackage) bool {
 		}
 		found := false
 		ast.Inspect(file, func(n ast.Node) bool {
-			if call, is := n.(*ast.SelectorExpr); is && call.Sel.Name == "Start" {
+			if call, is := n.(*ast.SelectorExpr); is && slices.Contains(startFunctions, call.Sel.Name) {
 				of, plain := call.X.(*ast.Ident)
 				found = found || plain && of.Name == importName
 			}
