@@ -54,7 +54,7 @@ func (f *Facts) explainChain() *Answer {
 		a.Next, a.Command = f.endOfPause()
 	case c.StoppedBy != "":
 		halted(Stopped, "was stopped by "+c.StoppedBy)
-		a.Next = "The next tick restarts it. To continue now:"
+		a.Next = "The next tick continues it. To continue now:"
 	case c.Expired(f.Now):
 		halted(Overdue, "is overdue: FinishWithin ended at "+f.words.Time(c.Deadline))
 		a.Next = "The observer no longer continues it. To allow another FinishWithin:"
