@@ -279,7 +279,7 @@ func (j Status) uncovered() string {
 		return "" // The time before a job's first run is not a gap.
 	}
 	in := func(t time.Time) string { return t.In(j.zone).Format(time.RFC3339) }
-	return fmt.Sprintf("%s to %s; `%s` covers it", in(j.Gap.From), in(j.Gap.To), shell.Line("run", j.Job, "--force", "--tick", in(j.Gap.To)))
+	return fmt.Sprintf("%s to %s; `%s` covers it, including any pages already written", in(j.Gap.From), in(j.Gap.To), shell.Line("run", j.Job, "--force", "--tick", in(j.Gap.To)))
 }
 
 // summary returns the current state, plus the last outcome if that run did not complete.
