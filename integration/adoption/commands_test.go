@@ -50,8 +50,7 @@ func TestCommands(t *testing.T) {
 	a.want(0, "why "+rule+" --at 2020-01-01")
 	a.want(0, "pause billing --reason audit", rule, input)
 	a.want(1, "run billing --yes --json", `"outcome":"paused"`)
-	// The exit code is 2 because the emulator cannot answer CloudWatch's CBOR requests.
-	a.want(2, "check billing", "returned duplicate", "held       lock-role", "held       least-role", " 0 broken", "cloudwatch:DescribeAlarms failed")
+	a.want(0, "check billing", "returned duplicate", "held       lock-role", "held       least-role", " 0 broken", "held       alarms")
 	a.want(0, "resume billing", rule, input)
 
 	alerts := a.subscribe(stack.Topic, "billing-alerts")
