@@ -158,7 +158,7 @@ func TestCommandsCoverEveryTrigger(t *testing.T) {
 		t.Fatal(err)
 	}
 	res, err := singleton.Do(t.Context(), w.Locks, spec, events.Tick{}, func(ctx context.Context, _ *singleton.Run) error {
-		if w.want(exitOK, "stop report --yes", both[0]); !t.Failed() {
+		if w.want(exitOK, "stop report --yes", both[0]); !t.Failed() { //nolint:contextcheck // a separate actor, which uses the test's context
 			<-ctx.Done()
 		}
 		return ctx.Err()

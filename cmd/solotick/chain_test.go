@@ -85,8 +85,8 @@ func (e *export) want(code int, args string, words ...string) {
 	e.running.Wait()
 }
 
-func (e *export) at(minutes time.Duration) string {
-	return e.tick.Add(minutes * time.Minute).Format(time.RFC3339)
+func (e *export) at(minutes int) string {
+	return e.tick.Add(time.Duration(minutes) * time.Minute).Format(time.RFC3339)
 }
 
 // start runs only the first invocation of the tick.

@@ -45,11 +45,16 @@ func (r *reporter) work(ctx context.Context, run *singleton.Run) error {
 	if run.Tick.IsZero() || run.Since.IsZero() {
 		return errNoTick
 	}
-	message := "report started"
+	first := true
 	var counted int64
 	return solotick.Pages(ctx, run, func(ctx context.Context, stored sums) ([]types.TransactWriteItem, sums, error) {
-		r.logger.LogAttrs(ctx, slog.LevelDebug, message, slog.Int64("token", run.Token()), slog.Int64("orders", stored.Orders))
-		message = "page counted"
+		token, total := slog.Int64("token", run.Token()), slog.Int64("orders", stored.Orders)
+		if first {
+			r.logger.LogAttrs(ctx, slog.LevelDebug, "report started", token, total)
+		} else {
+			r.logger.LogAttrs(ctx, slog.LevelDebug, "page counted", token, total)
+		}
+		first = false
 		next, last, err := r.addPage(ctx, run, stored)
 		if err != nil {
 			return nil, sums{}, err

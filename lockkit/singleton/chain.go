@@ -83,7 +83,7 @@ func (inv *invocation) admit(ctx context.Context, p *wire.Progress, invalid erro
 	tick := inv.tick.Time
 	switch {
 	case inv.tick.Force && (invalid != nil || !tick.After(p.Done)):
-		return nil // a rerun is not part of a chain
+		return nil //nolint:nilerr // a rerun is not part of a chain, and it may repair an invalid item
 	case invalid != nil:
 		return invalid
 	case !inv.serverTime.waitUntilDue(ctx, tick):

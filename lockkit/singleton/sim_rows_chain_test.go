@@ -113,7 +113,7 @@ func (w *rowsWorld) transmit(partition int, receive func(rowsFault)) {
 	for range copies {
 		delay, fault := time.Duration(rng.Int64N(int64(time.Second))), rowsFault{}
 		if rough {
-			delay, fault = delay*pick[time.Duration](rng, 1, 1, 1, 20, 150), pick(rng, fault, drawRowsFault(rng))
+			delay, fault = pick(rng, delay, delay, delay, 20*delay, 150*delay), pick(rng, fault, drawRowsFault(rng))
 		}
 		w.chain.background.Go(func() {
 			time.Sleep(delay)

@@ -66,11 +66,12 @@ func policyProblems(ctx context.Context, services Services, f *discovery.Functio
 		return nil
 	}
 	s := &Stack{AWS: services, account: account, Manifest: manifest.Manifest{Table: manifest.Table{Name: installation.Name}}}
-	switch finding := checkLockRole(ctx, s, adoptedJob(jobs[0])); {
-	case finding.Result == NotTried:
+	switch finding := checkLockRole(ctx, s, adoptedJob(jobs[0])); finding.Result {
+	case NotTried:
 		return []discovery.Problem{{Code: "policy", Text: "cannot verify its policy: " + finding.Reason, Warning: true}}
-	case finding.Result == Held:
+	case Held:
 		return nil
+	case Broken:
 	}
 	remedy := "attach the policy " + installation.Policy(account.Region)
 	if f.Config.Name != "" {

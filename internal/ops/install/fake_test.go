@@ -65,7 +65,7 @@ func withFake(t *testing.T, test func(*fake)) {
 			if f.onCall(); ctx.Err() != nil {
 				return out, middleware.Metadata{}, ctx.Err()
 			}
-			out.Result, err = f.respond(in.Parameters)
+			out.Result, err = f.respond(in.Parameters) //nolint:contextcheck // a separate actor, which uses the test's context
 			return out, middleware.Metadata{}, err
 		})
 		var err error

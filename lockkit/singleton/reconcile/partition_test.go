@@ -31,6 +31,7 @@ func TestCostPerPartitionIsConstant(t *testing.T) {
 	requests := map[int]int{}
 	for _, count := range []int{10, 100} {
 		inStack(t, function{daily(time.Hour, count), step(2 * count), combine}, func(t *testing.T, s *stack) {
+			t.Helper()
 			s.want(scheduled(0), singleton.Continued)
 			time.Sleep(time.Minute)
 			s.ok(checkTick(s.World, night, 2*count, count))
@@ -77,6 +78,7 @@ func TestDeadPartitionsRecoverWithinOnePeriod(t *testing.T) {
 			return step(8)(ctx, run)
 		}
 		inStack(t, function{daily(time.Hour, 4), work, combine}, func(t *testing.T, s *stack) {
+			t.Helper()
 			s.want(scheduled(0), singleton.Continued)
 			time.Sleep(2 * time.Hour)
 			s.ok(checkTick(s.World, night, 8, 4))
@@ -100,6 +102,7 @@ func uneven(ctx context.Context, run *singleton.Run) error {
 
 func TestStopReachesRunningPartitions(t *testing.T) {
 	inStack(t, function{daily(time.Hour, 4), uneven, combine}, func(t *testing.T, s *stack) {
+		t.Helper()
 		s.want(scheduled(0), singleton.Continued)
 		time.Sleep(time.Minute)
 		state := s.look()
@@ -124,6 +127,7 @@ func TestStopReachesRunningPartitions(t *testing.T) {
 func TestStopReachesRunThatIsAboutToAcquire(t *testing.T) {
 	for partitions := range 2 {
 		inStack(t, function{spec: daily(time.Hour, partitions), work: step(4)}, func(t *testing.T, s *stack) {
+			t.Helper()
 			s.want(scheduled(0), singleton.Continued)
 			time.Sleep(1500 * time.Millisecond)
 			heal := s.DB.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1, Match: func(r locktest.FaultRequest) bool {
@@ -143,6 +147,7 @@ func TestStopReachesRunThatIsAboutToAcquire(t *testing.T) {
 func TestSkipClosesOpenTickWithoutHandlers(t *testing.T) {
 	for applied := 1; applied <= 3; applied++ { // the gap, the failed partition, the close
 		inStack(t, function{daily(time.Hour, 3), uneven, combine}, func(t *testing.T, s *stack) {
+			t.Helper()
 			s.want(scheduled(0), singleton.Continued)
 			time.Sleep(time.Minute)
 			heal := s.DB.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultFailBefore, Skip: applied, Count: -1})
@@ -160,6 +165,7 @@ func TestSkipClosesOpenTickWithoutHandlers(t *testing.T) {
 
 func TestOpenTickRejectsRunsWithoutPartitions(t *testing.T) {
 	inStack(t, function{spec: daily(time.Hour, 3), work: step(3)}, func(t *testing.T, s *stack) {
+		t.Helper()
 		s.want(scheduled(0), singleton.Continued)
 		time.Sleep(time.Minute)
 		s.want(scheduled(time.Minute), singleton.Continued)

@@ -18,6 +18,7 @@ import (
 
 func TestSixHoursOfWorkFinishWithoutFailures(t *testing.T) {
 	inStack(t, function{spec: daily(8*time.Hour, 0), work: pages(360, time.Minute)}, func(t *testing.T, s *stack) {
+		t.Helper()
 		s.want(scheduled(0), singleton.Continued)
 		time.Sleep(time.Hour)
 		c := s.look().Chain
@@ -37,6 +38,7 @@ func TestSixHoursOfWorkFinishWithoutFailures(t *testing.T) {
 func TestTickCompletesAfterOutage(t *testing.T) {
 	for cause, work := range map[string]singleton.Work{"database": fails, "init": nil} {
 		inStack(t, function{spec: daily(6*time.Hour, 0), work: work}, func(t *testing.T, s *stack) {
+			t.Helper()
 			_, _ = s.run(scheduled(0))
 			time.Sleep(90 * time.Minute)
 			s.update(func() { s.fn.work = step(3) })
@@ -60,6 +62,7 @@ func TestAttemptsWithoutProgressAreBounded(t *testing.T) {
 		t.Run(cause, func(t *testing.T) {
 			const within = 23 * time.Hour
 			inStack(t, function{spec: daily(within, 0), work: work}, func(t *testing.T, s *stack) {
+				t.Helper()
 				_, _ = s.run(scheduled(0))
 				for time.Since(night) < day {
 					if cause == "yield" { // forged events must not add invocations
@@ -83,6 +86,7 @@ func TestNewTicksNeitherResetTheDelayNorHideFailures(t *testing.T) {
 	spec := daily(2*time.Hour, 0)
 	spec.Schedule = "cron(0 * * * ? *)"
 	inStack(t, function{spec: spec, work: fails}, func(t *testing.T, s *stack) {
+		t.Helper()
 		for i := range 12 {
 			s.want(scheduled(time.Duration(i)*time.Hour), singleton.Failed)
 		}
@@ -95,6 +99,7 @@ func TestNewTicksNeitherResetTheDelayNorHideFailures(t *testing.T) {
 func TestConcurrentEventsCauseOneInvocation(t *testing.T) {
 	spec := daily(time.Hour, 0)
 	inStack(t, function{spec: spec, work: step(2)}, func(t *testing.T, s *stack) {
+		t.Helper()
 		s.want(scheduled(0), singleton.Continued)
 		var wg sync.WaitGroup
 		for range 20 {
@@ -110,6 +115,7 @@ func TestNewestTickRunsAfterTheChain(t *testing.T) {
 		spec := daily(time.Hour, 0)
 		spec.Policy, spec.MaxAge = policy, time.Minute
 		inStack(t, function{spec: spec, work: pages(13, time.Minute)}, func(t *testing.T, s *stack) {
+			t.Helper()
 			for i := range 3 {
 				s.ok(s.Invoke(t.Context(), name, scheduled(time.Duration(i)*25*time.Second)))
 			}
@@ -126,6 +132,7 @@ func TestNewestTickRunsAfterTheChain(t *testing.T) {
 
 func TestContinuationNeverStartsWorkOrWaits(t *testing.T) {
 	inStack(t, function{spec: daily(time.Hour, 0), work: pages(1, time.Minute)}, func(t *testing.T, s *stack) {
+		t.Helper()
 		s.want(continuation(), singleton.Skipped)
 		s.ok(s.Invoke(t.Context(), name, scheduled(0)))
 		time.Sleep(5 * time.Second)
@@ -141,6 +148,7 @@ func TestContinuationNeverStartsWorkOrWaits(t *testing.T) {
 func TestExpiredChainGetsOneInvocationPerTick(t *testing.T) {
 	for partitions, outcome := range map[int]singleton.Outcome{0: singleton.Continued, 2: singleton.Queued} {
 		inStack(t, function{spec: daily(20*time.Second, partitions), work: step(1000)}, func(t *testing.T, s *stack) {
+			t.Helper()
 			s.want(scheduled(0), singleton.Continued)
 			time.Sleep(time.Minute)
 			s.wantInvocations(0, time.Hour)
@@ -159,6 +167,7 @@ func TestPauseSuspendsTheChain(t *testing.T) {
 	for _, until := range []time.Time{{}, night.Add(2 * time.Hour)} {
 		for _, partitions := range []int{0, 2} {
 			inStack(t, function{spec: daily(time.Hour, partitions), work: step(6)}, func(t *testing.T, s *stack) {
+				t.Helper()
 				s.want(scheduled(0), singleton.Continued)
 				p, err := s.ctl.Pause(t.Context(), name, control.Pause{By: "operator", Why: "test", Until: until})
 				s.ok(err)
@@ -180,6 +189,7 @@ func TestStopLastsUntilNewerOrManualTick(t *testing.T) {
 	for _, restart := range []events.Tick{scheduled(2 * time.Hour), {Time: night}, {Time: night, Force: true}} {
 		for _, running := range []bool{false, true} {
 			inStack(t, function{spec: daily(6*time.Hour, 0), work: pages(9, time.Minute)}, func(t *testing.T, s *stack) {
+				t.Helper()
 				s.want(scheduled(0), singleton.Continued)
 				if running {
 					time.Sleep(5 * time.Second)
@@ -216,6 +226,7 @@ func TestExpiredTickIsNotRecovered(t *testing.T) {
 	spec := daily(time.Hour, 0)
 	spec.MaxAge = time.Minute
 	inStack(t, function{spec: spec, work: step(1)}, func(t *testing.T, s *stack) {
+		t.Helper()
 		s.wantInvocations(0, 2*time.Hour)
 		if len(s.seen().alarms) == 0 {
 			t.Error("no alarm")
@@ -225,6 +236,7 @@ func TestExpiredTickIsNotRecovered(t *testing.T) {
 
 func TestRemovingFinishWithinRestoresTwoRequests(t *testing.T) {
 	inStack(t, function{spec: daily(time.Hour, 0), work: pages(0, 0)}, func(t *testing.T, s *stack) {
+		t.Helper()
 		for i, want := range []int{4, 2} {
 			if res, err := s.run(scheduled(time.Duration(i) * time.Minute)); err != nil || res.Requests != want {
 				t.Errorf("%d requests (%v), want %d", res.Requests, err, want)

@@ -79,7 +79,7 @@ func inStack(t *testing.T, fn function, test func(t *testing.T, s *stack)) {
 		ctx, cancel := context.WithCancel(w.T.Context())
 		s.pending.Go(func() {
 			for d := overdue.Every / 2; wait.For(ctx, d); d = overdue.Every {
-				s.check()
+				s.check() //nolint:contextcheck // a separate actor, which uses the test's context
 			}
 		})
 		defer s.pending.Wait()

@@ -37,10 +37,12 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 	o, ended := w.newObserver(spec, overdue.Every), make(chan *Ended)
 	invoke := func(tick events.Tick, after time.Duration) {
 		time.Sleep(after)
+		timeout := time.NewTimer(cmp.Or(spec.Timeout, job.MaxTimeout))
+		defer timeout.Stop()
 		select {
 		case e := <-w.Process().Start(spec, program, tick):
 			ended <- &e
-		case <-time.After(cmp.Or(spec.Timeout, job.MaxTimeout)):
+		case <-timeout.C:
 			ended <- nil
 		}
 	}

@@ -75,7 +75,7 @@ func (r Retry) Value() types.AttributeValue {
 }
 
 // Progress is the state of a job's item that decides whether a tick continues.
-type Progress struct {
+type Progress struct { //nolint:recvcheck // only the methods that modify it take a pointer
 	Item          lockkit.Item
 	Done, Pending time.Time
 	Cursor        Cursor // zero unless its tick is unfinished

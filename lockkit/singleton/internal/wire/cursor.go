@@ -20,7 +20,7 @@ const (
 )
 
 // Cursor is a position in the interval (Since, Tick]. The zero value means no cursor.
-type Cursor struct {
+type Cursor struct { //nolint:recvcheck // only decoding takes a pointer
 	Tick time.Time
 	Data string
 
