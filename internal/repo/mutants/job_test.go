@@ -25,7 +25,7 @@ func rowMutants() []mutant {
 func policyMutants() []mutant {
 	return []mutant{
 		one("a queue that never takes over", "singleton/policy.go", "	alive := p.skipWhenAlive.onHeld(ctx, s)\n	if p.tick", "	p.skipWhenAlive.onHeld(ctx, s)\n	alive := true\n	p.alive = true\n	if p.tick"),
-		one("queued tick never runs", "singleton/handover.go", "	add.Condition = \"attribute_not_exists(#pending) OR #pending <= :done\"\n	add.Values[\":done\"] = attribute.Number(e.newestHandled().UnixMilli())\n", ""),
+		one("queued tick never runs", "singleton/handover.go", "	add.Condition = \"attribute_not_exists(#pending) OR #pending <= :done\"\n	add.Values[\":done\"] = attribute.Number(e.newestHandled().UnixMilli())\n", "_ = attribute.Number\n"),
 		{"a newer run is asked to stop", []edit{
 			{"singleton/policy.go", " && run.Tick.Before(p.tick.Time)", ""},
 			{"singleton/policy.go", "#run.#t < :tick AND", "#run.#t <> :tick AND"},
