@@ -7,6 +7,7 @@ before:
     # Build the layer and the observer. The release tag embeds them.
     - rm -rf internal/ops/install/release/solotick
     - go run ./cmd/solotick install --output internal/ops/install/release
+    - .ci/licenses build/THIRD_PARTY_LICENSES
 
 builds:
   - main: ./cmd/solotick
@@ -19,7 +20,13 @@ builds:
     mod_timestamp: "{{ .CommitTimestamp }}"
 
 archives:
-  - files: [LICENSE, README.md, CHANGELOG.md]
+  - files: [LICENSE, README.md, CHANGELOG.md, {src: build/THIRD_PARTY_LICENSES, strip_parent: true}]
+
+# The commit's Go pseudo-version, which `solotick new` can require. The default would use the
+# latest tag, even if it belongs to the infra module.
+snapshot:
+  version_template: >-
+    0.0.0-{{ replace (replace (replace .CommitDate "-" "") ":" "") "T" "" | printf "%.14s" }}-{{ printf "%.12s" .FullCommit }}
 
 checksum:
   name_template: checksums.txt
