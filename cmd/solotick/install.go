@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -57,7 +58,9 @@ flags keep their installed values.`,
 		flags.String(s.flag, "", s.usage)
 		cmd.MarkFlagsMutuallyExclusive("output", s.flag)
 	}
-	cmd.MarkFlagsMutuallyExclusive("output", "verify-only")
+	cmd.MarkFlagsMutuallyExclusive("output", "verify-only", "downgrade")
+	cmd.MarkFlagsMutuallyExclusive("verify-only", "email")
+	cmd.MarkFlagsMutuallyExclusive("verify-only", "lock-access")
 	return cmd
 }
 
@@ -101,6 +104,9 @@ func (t *target) install(cmd *cobra.Command, o install.Options, yes bool) error 
 func (t *target) writeInstallation(ctx context.Context, dir, release string) error {
 	if dir == "" {
 		return errors.New("--output is empty: name a directory")
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil { // fail before the slow build
+		return fmt.Errorf("invalid --output: %w", err)
 	}
 	code, err := install.LoadCode(ctx, checkout(), release, t.Err)
 	if err != nil {

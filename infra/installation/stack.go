@@ -42,19 +42,19 @@ func newStack(app awscdk.App, name, description string) stack {
 
 // addShared adds the installation's resources. stub is a directory with a bootstrap file.
 func (s stack) addShared(stub string) error {
-	locks, err := s.addTable()
-	if err != nil {
-		return err
-	}
 	bus := awsevents.NewEventBus(s.scope, jsii.String("Bus"), &awsevents.EventBusProps{EventBusName: jsii.String(installation.Name)})
+	// CompatibleArchitectures is optional, and Regions without arm64 reject it.
 	layer := awslambda.NewCfnLayerVersion(s.scope, jsii.String("Layer"), &awslambda.CfnLayerVersionProps{
 		LayerName: jsii.String(installation.Name), Description: jsii.String("solotick " + installation.Version),
-		Content:                 &awslambda.CfnLayerVersion_ContentProperty{S3Bucket: s.bucket, S3Key: jsii.String(installation.LayerKey)},
-		CompatibleArchitectures: jsii.Strings("x86_64", "arm64"),
+		Content: &awslambda.CfnLayerVersion_ContentProperty{S3Bucket: s.bucket, S3Key: jsii.String(installation.LayerKey)},
 	})
 	layer.CfnOptions().SetUpdateReplacePolicy(awscdk.CfnDeletionPolicy_RETAIN) // a function's rollback needs the old version
 	layer.CfnOptions().SetDeletionPolicy(awscdk.CfnDeletionPolicy_DELETE)
 
+	locks, err := s.addTable(bus, layer)
+	if err != nil {
+		return err
+	}
 	own := s.choice(installation.LockAccess, "Whether a function can use only its own locks or every lock in the table", installation.FunctionAccess, installation.TableAccess)
 	keys := awscdk.Fn_ConditionIf(own.LogicalId(), ownLocks, []string{"LOCK#*"})
 	policy := awsiam.NewManagedPolicy(s.scope, jsii.String("Policy"), &awsiam.ManagedPolicyProps{
@@ -83,8 +83,9 @@ func (s stack) addShared(stub string) error {
 	return nil
 }
 
-// addTable creates the lock table, unless an earlier installation left it behind.
-func (s stack) addTable() (*cdk.LockTable, error) {
+// addTable creates the lock table, unless an earlier installation left it behind. A rollback
+// can retain a half-configured table, so the table waits for resources that could fail early.
+func (s stack) addTable(after ...constructs.IDependable) (*cdk.LockTable, error) {
 	created, err := cdk.NewLockTable(s.scope, "Locks", nil)
 	if err != nil {
 		return nil, err
@@ -92,6 +93,7 @@ func (s stack) addTable() (*cdk.LockTable, error) {
 	create := s.choice(installation.ExistingTable, "Set to true when creating the stack if an earlier installation left its table. Do not change it later", "false", "true")
 	table := resource(created.Table)
 	table.AddPropertyOverride(jsii.String("TableName"), installation.Name)
+	table.Node().AddDependency(after...)
 	table.CfnOptions().SetCondition(create)
 	// The reference makes the table's users wait for its creation.
 	name := awscdk.Fn_ConditionIf(create.LogicalId(), table.Ref(), installation.Name).ToString()

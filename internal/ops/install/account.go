@@ -68,6 +68,11 @@ func (a *Account) arn(service, region, resource string) string {
 	return arn.ARN{Partition: a.caller.Partition, Service: service, Region: region, AccountID: a.caller.AccountID, Resource: resource}.String()
 }
 
+// remedy adds the command that resolves err.
+func (a *Account) remedy(err error, command string) error {
+	return fmt.Errorf("%w\nFirst run this in account %s: %s --region %s", err, a.caller.AccountID, command, a.region)
+}
+
 func (a *Account) logf(format string, args ...any) {
 	fmt.Fprintln(a.log, show.Clean(fmt.Sprintf(format, args...)))
 }

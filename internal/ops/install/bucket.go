@@ -4,11 +4,17 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"github.com/solotick/solotick/internal/deployed/wait"
 )
+
+// bucketTimeout limits the wait for a recent creation or deletion of the bucket to take effect.
+const bucketTimeout = 2 * time.Minute
 
 // defaultBucket has a predictable name that another account could take. Every request
 // therefore names the expected owner.
@@ -17,6 +23,21 @@ func (a *Account) defaultBucket() string { return "solotick-" + a.caller.Account
 // upload stores the code in a bucket. It creates only the default bucket.
 func (a *Account) upload(ctx context.Context, bucket string, code Code) error {
 	a.logf("Uploading the code to s3://%s", bucket)
+	for deadline := time.Now().Add(bucketTimeout); ; {
+		err := a.uploadOnce(ctx, bucket, code)
+		if err == nil {
+			return nil
+		}
+		if !hasCode(err, "OperationAborted", "NoSuchBucket") || bucket != a.defaultBucket() || time.Now().After(deadline) {
+			return fmt.Errorf("cannot use bucket %s: %w\nUse --bucket to select an existing bucket in %s", bucket, err, a)
+		}
+		if !wait.For(ctx, maxPollInterval) {
+			return ctx.Err()
+		}
+	}
+}
+
+func (a *Account) uploadOnce(ctx context.Context, bucket string, code Code) error {
 	_, err := a.buckets.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &bucket, ExpectedBucketOwner: &a.caller.AccountID})
 	if hasCode(err, "NotFound", "NoSuchBucket") && bucket == a.defaultBucket() {
 		in := &s3.CreateBucketInput{Bucket: &bucket} // private and encrypted by default
@@ -26,7 +47,7 @@ func (a *Account) upload(ctx context.Context, bucket string, code Code) error {
 		_, err = a.buckets.CreateBucket(ctx, in)
 	}
 	if err != nil && !hasCode(err, "BucketAlreadyOwnedByYou") {
-		return fmt.Errorf("cannot use bucket %s: %w\nUse --bucket to select an existing bucket in %s", bucket, err, a)
+		return err
 	}
 	for key, content := range code.objects() {
 		in := &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(content), ExpectedBucketOwner: &a.caller.AccountID}

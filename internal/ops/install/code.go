@@ -33,9 +33,13 @@ const (
 	// launcher is /opt/solotick. It lets one layer serve both architectures.
 	launcher = "#!/bin/bash\nexec \"$0-$HOSTTYPE\" \"$@\"\n"
 
+	templateSource = "internal/ops/install/templates/solotick.template.json"
+
 	keyPrefix = "solotick/"
 	devel     = "devel" // the version of a build from a clone
 )
+
+var errStale = errors.New("the clone has changed since this CLI was built")
 
 // Code holds the zip files that the stack deploys.
 type Code struct {
@@ -58,6 +62,10 @@ func LoadCode(ctx context.Context, dir, release string, log io.Writer) (Code, er
 		if dir, err = download(ctx, release); err != nil {
 			return c, err
 		}
+	}
+	// Newer code may need permissions or variables that the embedded template lacks.
+	if template, err := os.ReadFile(filepath.Join(dir, templateSource)); err != nil || string(template) != sharedTemplate {
+		return c, fmt.Errorf("%w: run %s", errStale, shell.Line("make", "-C", dir, "install"))
 	}
 	fmt.Fprintf(log, "Building the layer and observer from %s. The first build takes a few minutes.\n", dir)
 	err := c.build(ctx, dir)
@@ -149,7 +157,7 @@ func (c *Code) Write(dir string) (commands []string, err error) {
 		}
 	}
 	return []string{
-		"solotick install --verify-only --bucket BUCKET",
+		"solotick install --verify-only --yes --bucket BUCKET",
 		shell.Line("aws", "s3", "sync", filepath.Join(dir, keyPrefix), "s3://BUCKET/"+keyPrefix),
 		shell.Line("aws", "cloudformation", "deploy", "--stack-name", installation.Name, "--template-file", filepath.Join(dir, template),
 			"--capabilities", "CAPABILITY_NAMED_IAM", "--parameter-overrides", installation.CodeBucket+"=BUCKET"),

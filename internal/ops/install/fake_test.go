@@ -42,7 +42,8 @@ type fake struct {
 
 	allows     func(key string) bool // IAM's decision for the probe function
 	onCall     func()
-	failDeploy bool // the shared stack rolls back
+	fail       func(input any) error // replaces the response of a call that took effect
+	failDeploy bool                  // the shared stack rolls back
 	functions  lambda.ListFunctionsOutput
 	aliases    lambda.ListAliasesOutput
 	roles      iam.ListEntitiesForPolicyOutput
@@ -66,6 +67,9 @@ func withFake(t *testing.T, test func(*fake)) {
 				return out, middleware.Metadata{}, ctx.Err()
 			}
 			out.Result, err = f.respond(in.Parameters) //nolint:contextcheck // a separate actor, which uses the test's context
+			if err == nil && f.fail != nil {
+				err = f.fail(in.Parameters)
+			}
 			return out, middleware.Metadata{}, err
 		})
 		var err error

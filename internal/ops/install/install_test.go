@@ -3,6 +3,8 @@ package install
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,6 +14,8 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	stacktypes "github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
 	iamtypes "github.com/aws/aws-sdk-go-v2/service/iam/types"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 
@@ -77,7 +81,7 @@ func TestInstallPublishesOnlyAVerifiedPolicy(t *testing.T) {
 		"name prefix":     {func(key string) bool { return strings.HasPrefix(key, "LOCK#"+probeARN) }, ErrPolicy},
 	} {
 		withFake(t, func(f *fake) {
-			propagated := time.Now().Add(time.Minute)
+			propagated := time.Now().Add(5 * time.Minute)
 			f.allows = func(key string) bool { return time.Now().After(propagated) && c.allows(key) }
 			err := f.install(f.Context(), Options{})
 			if !errors.Is(err, c.want) {
@@ -113,11 +117,13 @@ func TestUpgradeKeepsSettingsAndRejectsDowngrade(t *testing.T) {
 		f.check(f.install(f.Context(), Options{Version: "v1.10.0"}))
 		f.wantInstalled(installation.AlertEmail, "a@example.com")
 		f.wantInstalled(installation.ExistingTable, "false")
-		if err := f.install(f.Context(), Options{Version: "v1.9.0"}); !errors.Is(err, errDowngrade) {
-			f.Errorf("got %v, want errDowngrade", err)
+		for _, version := range []string{"v1.9.0", ""} {
+			if err := f.install(f.Context(), Options{Version: version}); !errors.Is(err, errDowngrade) {
+				f.Errorf("version %q: got %v, want errDowngrade", version, err)
+			}
 		}
 		f.check(f.install(f.Context(), Options{Version: "v1.9.0", Downgrade: true}))
-		f.check(f.install(f.Context(), setting(installation.AlertEmail, "")))
+		f.check(f.install(f.Context(), Options{Version: "v1.9.0", Settings: map[string]string{installation.AlertEmail: ""}}))
 		f.wantInstalled(installation.AlertEmail, "")
 	})
 }
@@ -147,6 +153,70 @@ func TestInstallRecoversFromRollback(t *testing.T) {
 			f.wantInstalled(installation.ExistingTable, "true")
 		}
 	})
+}
+
+func TestInstallToleratesTransientErrors(t *testing.T) {
+	for _, c := range []struct {
+		input, code string
+		lasts       time.Duration
+		fails       bool
+	}{
+		{"*s3.CreateBucketInput", "OperationAborted", time.Minute, false},
+		{"*s3.PutObjectInput", "NoSuchBucket", time.Minute, false},
+		{"*s3.PutObjectInput", "NoSuchBucket", time.Hour, true},
+		{"*s3.PutObjectInput", "AccessDenied", time.Second, true},
+		{"*cloudformation.CreateStackInput", "TokenAlreadyExistsException", time.Hour, false},
+	} {
+		withFake(t, func(f *fake) {
+			start, injected := time.Now(), false
+			f.fail = func(input any) error {
+				if fmt.Sprintf("%T", input) != c.input || time.Since(start) > c.lasts {
+					return nil
+				}
+				injected = true
+				return apiError(c.code, "")
+			}
+			if err := f.install(f.Context(), Options{}); !injected || hasCode(err, c.code) != c.fails {
+				f.Fatalf("%+v: got %v, injected %t", c, err, injected)
+			}
+			if !c.fails {
+				f.wantInstalled(installation.ExistingTable, "false")
+			}
+		})
+	}
+}
+
+func TestPlanNamesRemedyForStuckStack(t *testing.T) {
+	withFake(t, func(f *fake) {
+		f.check(f.install(f.Context(), Options{}))
+		for status, want := range map[stacktypes.StackStatus]string{
+			"CREATE_FAILED":          "solotick uninstall --region eu-west-1",
+			"DELETE_FAILED":          "solotick uninstall --region eu-west-1",
+			"UPDATE_FAILED":          "rollback-stack --stack-name solotick --region eu-west-1",
+			"UPDATE_ROLLBACK_FAILED": "continue-update-rollback --stack-name solotick --region eu-west-1",
+			"REVIEW_IN_PROGRESS":     errInReview.Error(),
+		} {
+			f.stacks[installation.Name].result = status
+			if _, err := f.account.Plan(f.Context(), Options{}); err == nil || !strings.HasSuffix(err.Error(), want) {
+				f.Errorf("%s: got %v, want %q", status, err, want)
+			}
+		}
+	})
+}
+
+func TestLoadCodeRejectsChangedClone(t *testing.T) {
+	changed := t.TempDir()
+	file := filepath.Join(changed, templateSource)
+	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, []byte("{}"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel() // skips the build
+	for dir, want := range map[string]error{changed: errStale, "../../..": context.Canceled} {
+		if _, err := LoadCode(ctx, dir, "", io.Discard); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", dir, err, want)
+		}
+	}
 }
 
 func TestUnrelatedResourcesAreNotChanged(t *testing.T) {
@@ -183,11 +253,13 @@ func TestUninstallIsRejectedWhileInUse(t *testing.T) {
 			{Name: aws.String("canary"), FunctionVersion: aws.String("8"), RoutingConfig: &types.AliasRoutingConfiguration{AdditionalVersionWeights: map[string]float64{"7": 0.1}}},
 		}
 		f.roles.PolicyRoles = []iamtypes.PolicyRole{{RoleName: aws.String("image")}}
+		f.roles.PolicyUsers = []iamtypes.PolicyUser{{UserName: aws.String("ci")}}
+		f.roles.PolicyGroups = []iamtypes.PolicyGroup{{GroupName: aws.String("ops")}}
 		err := f.uninstall()
-		if used, ok := errors.AsType[*inUseError](err); !ok || !slices.Equal(used.users, []string{"a", "b:canary", "b:live", "role image"}) {
+		if used, ok := errors.AsType[*inUseError](err); !ok || !slices.Equal(used.users, []string{"a", "b:canary", "b:live", "role image", "user ci", "group ops"}) {
 			f.Fatalf("got %v", err)
 		}
-		f.functions.Functions, f.aliases.Aliases, f.roles.PolicyRoles = f.functions.Functions[1:], f.aliases.Aliases[:1], nil
+		f.functions.Functions, f.aliases.Aliases, f.roles = f.functions.Functions[1:], f.aliases.Aliases[:1], iam.ListEntitiesForPolicyOutput{}
 		declined := errors.New("declined")
 		if err := f.account.Uninstall(f.Context(), func(string) error { return declined }); !errors.Is(err, declined) {
 			f.Fatalf("got %v, want %v", err, declined)
@@ -203,7 +275,7 @@ func TestUninstallIsRejectedWhileInUse(t *testing.T) {
 
 func TestValidateRejectsInvalidSettings(t *testing.T) {
 	for name, value := range map[string]string{
-		installation.LockAccess: "all", installation.CodeBucket: "s3://code", installation.AlertEmail: "Ops <ops@example.com>", installation.PermissionsBoundary: "limits",
+		installation.LockAccess: "all", installation.CodeBucket: "s3://code", installation.AlertEmail: "Ops <ops@example.com>", installation.PermissionsBoundary: "arn:aws:iam::111122223333:role/limits",
 	} {
 		if err := setting(name, value).Validate(); err == nil || !strings.Contains(err.Error(), value) {
 			t.Errorf("%s: got %v, want an error with the value", name, err)

@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	stacktypes "github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
@@ -27,6 +26,7 @@ var (
 	errTable     = errors.New("table solotick exists but cannot be used")
 
 	bucketName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$`)
+	policyARN  = regexp.MustCompile(`^arn:[a-z-]+:iam::\w+:policy/\S+$`)
 )
 
 // Options configures an installation.
@@ -46,7 +46,7 @@ func (o Options) Validate() error {
 	if v, ok := o.Settings[installation.CodeBucket]; ok && !bucketName.MatchString(v) {
 		return fmt.Errorf("invalid --bucket %q: must be a bucket name, without s3://", v)
 	}
-	if v := o.Settings[installation.PermissionsBoundary]; v != "" && !arn.IsARN(v) {
+	if v := o.Settings[installation.PermissionsBoundary]; v != "" && !policyARN.MatchString(v) {
 		return fmt.Errorf("invalid --permissions-boundary %q: must be the ARN of a managed policy", v)
 	}
 	if v := o.Settings[installation.AlertEmail]; v != "" {
@@ -90,11 +90,13 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 		}
 		p.settings[installation.ExistingTable] = strconv.FormatBool(exists)
 	case s.status == stacktypes.StackStatusUpdateRollbackFailed:
-		return nil, fmt.Errorf("%w\nFirst run: aws cloudformation continue-update-rollback --stack-name %s", s.failure(), s.name)
-	case s.status == stacktypes.StackStatusDeleteFailed:
-		return nil, fmt.Errorf("%w\nFirst run: solotick uninstall", s.failure())
-	case o.Version != "" && semver.Compare(o.Version, installed) < 0 && !o.Downgrade:
-		return nil, fmt.Errorf("%s is installed, but this CLI is %s: %w", installed, o.Version, errDowngrade)
+		return nil, a.remedy(s.failure(), "aws cloudformation continue-update-rollback --stack-name "+s.name)
+	case s.status == stacktypes.StackStatusUpdateFailed: // a pipeline disabled the rollback
+		return nil, a.remedy(s.failure(), "aws cloudformation rollback-stack --stack-name "+s.name)
+	case s.status == stacktypes.StackStatusCreateFailed, s.status == stacktypes.StackStatusDeleteFailed:
+		return nil, a.remedy(s.failure(), "solotick uninstall")
+	case semver.Compare(o.Version, installed) < 0 && !o.Downgrade: // a clone may be older than any release
+		return nil, fmt.Errorf("%s is installed, but this CLI is %s: %w", installed, cmp.Or(o.Version, devel), errDowngrade)
 	}
 	return p, nil
 }
@@ -137,7 +139,8 @@ func (a *Account) hasTable(ctx context.Context) (bool, error) {
 		return false, fmt.Errorf("read the lock table's TTL setting: %w", err)
 	}
 	if d := ttl.TimeToLiveDescription; d == nil || aws.ToString(d.AttributeName) != "expires" {
-		return false, fmt.Errorf("%w: the history needs TTL\nFirst run: aws dynamodb update-time-to-live --table-name solotick --time-to-live-specification Enabled=true,AttributeName=expires", errTable)
+		return false, a.remedy(fmt.Errorf("%w: the history needs TTL", errTable),
+			"aws dynamodb update-time-to-live --table-name solotick --time-to-live-specification Enabled=true,AttributeName=expires")
 	}
 	return true, nil
 }
@@ -150,6 +153,9 @@ func (p *Plan) String() string {
 	row("Account", a.caller.AccountID+", as "+a.caller.Resource)
 	row("Region", a.region)
 	row("Code bucket", p.settings[installation.CodeBucket])
+	if boundary := p.settings[installation.PermissionsBoundary]; boundary != "" {
+		row("Boundary", boundary)
+	}
 	if p.verifies() {
 		row("Policy test", "temporary stack "+probeStack+" with a function, role and table")
 	}
@@ -157,7 +163,9 @@ func (p *Plan) String() string {
 		return b.String()
 	}
 	action, table, access := "create with version ", "kept if you uninstall", "only its own locks"
-	if !p.creates() {
+	if p.current.rolledBack() {
+		action = "delete the failed stack, then " + action
+	} else if !p.creates() {
 		action = "update from " + p.current.outputs[installation.VersionOutput] + " to "
 	}
 	if p.settings[installation.ExistingTable] == "true" {

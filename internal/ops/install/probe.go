@@ -16,8 +16,9 @@ import (
 
 const (
 	probeStack = "solotick-probe"
-	// propagationTimeout is how long IAM may take to apply a new policy.
-	propagationTimeout = 3 * time.Minute
+	// propagationTimeout is how long IAM may take to apply a new policy. It is generous,
+	// because a false failure suggests a wider policy.
+	propagationTimeout = 6 * time.Minute
 )
 
 // ErrPolicy reports that the per-function lock policy does not work in an account.

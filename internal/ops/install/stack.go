@@ -20,7 +20,10 @@ import (
 
 const maxPollInterval = 3 * time.Second
 
-var errForeignStack = errors.New("the stack was not created by `solotick install`: remove it or use another Region")
+var (
+	errForeignStack = errors.New("the stack was not created by `solotick install`: remove it or use another Region")
+	errInReview     = errors.New("its first change set was never executed: execute the change set or delete the empty stack")
+)
 
 // stack is the state of a CloudFormation stack. If the stack does not exist, only name is set.
 type stack struct {
@@ -30,10 +33,7 @@ type stack struct {
 	parameters, outputs map[string]string
 }
 
-// busy excludes REVIEW_IN_PROGRESS, which lasts until a user executes a change set.
-func (s stack) busy() bool {
-	return strings.HasSuffix(string(s.status), "_IN_PROGRESS") && s.status != types.StackStatusReviewInProgress
-}
+func (s stack) busy() bool { return strings.HasSuffix(string(s.status), "_IN_PROGRESS") }
 
 // rolledBack reports whether the stack's creation failed. Such a stack can only be deleted.
 func (s stack) rolledBack() bool {
@@ -67,6 +67,9 @@ func (a *Account) describe(ctx context.Context, name string) (stack, error) {
 	for _, o := range found.Outputs {
 		s.outputs[aws.ToString(o.OutputKey)] = aws.ToString(o.OutputValue)
 	}
+	if s.status == types.StackStatusReviewInProgress {
+		return s, fmt.Errorf("stack %s: %w", name, errInReview)
+	}
 	// The per-function template has a similar description, but not this parameter.
 	if _, ok := s.parameters[installation.PermissionsBoundary]; !ok || !strings.HasPrefix(aws.ToString(found.Description), "solotick:") {
 		return s, fmt.Errorf("stack %s (%s): %w", name, s.status, errForeignStack)
@@ -88,7 +91,7 @@ func (a *Account) settled(ctx context.Context, name string) (stack, error) {
 func (a *Account) follow(ctx context.Context, before stack, start func() error) (stack, error) {
 	seen := map[string]bool{}
 	a.newEvents(ctx, before, seen)
-	if err := start(); err != nil {
+	if err := start(); err != nil && !hasCode(err, "TokenAlreadyExistsException") { // an earlier attempt arrived
 		return before, err
 	}
 	cause := "" // the first failure; later ones are usually cancellations

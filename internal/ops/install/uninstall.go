@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
-// inUseError lists the functions, aliases and roles that need the installation.
+// inUseError lists the functions, aliases and IAM identities that need the installation.
 type inUseError struct{ users []string }
 
 func (e *inUseError) Error() string {
@@ -126,6 +126,12 @@ func (a *Account) policyUsers(ctx context.Context) (users []string, err error) {
 		}
 		for _, role := range page.PolicyRoles {
 			users = append(users, "role "+aws.ToString(role.RoleName))
+		}
+		for _, user := range page.PolicyUsers { // IAM does not delete an attached policy
+			users = append(users, "user "+aws.ToString(user.UserName))
+		}
+		for _, group := range page.PolicyGroups {
+			users = append(users, "group "+aws.ToString(group.GroupName))
 		}
 	}
 	return users, nil
