@@ -14,6 +14,7 @@ import (
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
@@ -280,5 +281,19 @@ func TestDeliveredLooksPastContinuations(t *testing.T) {
 	}
 	if got, err := s.Delivered(t.Context(), "j", noon.Add(-time.Hour)); err != nil || !got.Equal(noon) {
 		t.Errorf("got %s, %v; want %s", got, err, noon)
+	}
+}
+
+func TestDeliveredFindsTickOfAdoptedRule(t *testing.T) {
+	for _, qualifier := range []string{"", ":live"} {
+		_, s := store(t)
+		run := ended("id", "run", noon, "completed").Detail.(events.RunEnded)
+		run.Job, run.TickSource = trigger.Config{}.LockName("arn:aws:lambda:us-east-1:111122223333:function:report"+qualifier, "rule/hourly"), events.KindRule
+		if _, err := s.Put(t.Context(), events.Envelope{ID: "id", Detail: run}); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := s.Delivered(t.Context(), run.Job, time.Time{}); err != nil || !got.Equal(noon) {
+			t.Errorf("%s: got %s, %v; want %s", run.Job, got, err, noon)
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -114,18 +115,22 @@ func (s *Store) WatchedSince(ctx context.Context, job string) (time.Time, error)
 // Delivered returns the newest scheduled tick after the given time, regardless of outcome. It
 // ignores manual runs. It returns the zero time if the newest 100 entries have no such tick.
 func (s *Store) Delivered(ctx context.Context, job string, after time.Time) (newest time.Time, err error) {
-	for _, limit := range []int{10, 100} { // the first query is usually enough
+	source := events.KindSchedule
+	if strings.Contains(job, "#rule/") { // each rule of an adopted function has a separate lock
+		source = events.KindRule
+	}
+	for _, limit := range []int{3, 100} { // the first query fits in 4 KB and is usually enough
 		entries, err := s.List(ctx, job, Query{From: after, Limit: limit})
 		if err != nil {
 			return time.Time{}, err
 		}
-		if newest = newestTick(entries, events.KindSchedule); !newest.IsZero() || len(entries) < limit {
+		if newest = newestTick(entries, source); !newest.IsZero() || len(entries) < limit {
 			break
 		}
 		// A tick can have thousands of continuations. Its scheduled delivery precedes them.
 		if tick := newestTick(entries, events.KindContinuation); !tick.IsZero() {
 			first, err := s.List(ctx, job, Query{From: tick, Limit: 10, OldestFirst: true})
-			if newest = newestTick(first, events.KindSchedule); err != nil || !newest.IsZero() {
+			if newest = newestTick(first, source); err != nil || !newest.IsZero() {
 				return newest, err
 			}
 		}
