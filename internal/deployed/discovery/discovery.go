@@ -22,6 +22,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
 	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
+	"github.com/aws/smithy-go"
 
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/deployed/wait"
@@ -54,7 +55,7 @@ type finder struct {
 }
 
 // Find returns the selected functions with their triggers, sorted by name. It never returns a
-// partial list.
+// partial list after a failed request, but a schedule that it may not decrypt is only a [Problem].
 func Find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	f := &finder{
 		Query: q, functions: map[string]*Function{}, lambda: lambda.NewFromConfig(paced(cfg, lambdaRate)),
@@ -81,12 +82,15 @@ func Find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 		if err != nil {
 			return nil, err
 		}
-		if ok {
+		if ok && t.encrypted {
+			function.encrypted = true
+			function.warn("schedule", "cannot read "+t.Name()+", so commands and alerts ignore it: allow kms:Decrypt on its key")
+		} else if ok {
 			function.Triggers = append(function.Triggers, t)
 		}
 	}
 	found := slices.DeleteFunc(slices.Collect(maps.Values(f.functions)), func(fn *Function) bool {
-		return fn == nil || !fn.Adopted && (!q.Candidates || fn.Triggers == nil && len(q.Names) == 0)
+		return fn == nil || !fn.Adopted && (!q.Candidates || fn.Triggers == nil && !fn.encrypted && len(q.Names) == 0)
 	})
 	slices.SortFunc(found, func(a, b *Function) int { return cmp.Compare(a.Target(), b.Target()) })
 	return found, nil
@@ -227,6 +231,9 @@ func (f *finder) readSchedule(ctx context.Context, summary schedulertypes.Schedu
 	if _, deleted := errors.AsType[*schedulertypes.ResourceNotFoundException](err); deleted {
 		return nil, nil
 	}
+	if isKeyError(err) { // one team's key must not stop discovery for the whole account
+		return []Trigger{{Source: trigger.Source{ARN: aws.ToString(summary.Arn)}, target: aws.ToString(summary.Target.Arn), encrypted: true}}, nil
+	}
 	if err != nil {
 		return nil, &RequestError{"scheduler:GetSchedule", err}
 	}
@@ -243,4 +250,11 @@ func (f *finder) readSchedule(ctx context.Context, summary schedulertypes.Schedu
 		t.Window = time.Duration(aws.ToInt32(w.MaximumWindowInMinutes)) * time.Minute
 	}
 	return []Trigger{t}, nil
+}
+
+// isKeyError reports whether KMS denied a request. Only the message reveals this.
+func isKeyError(err error) bool {
+	api, ok := errors.AsType[smithy.APIError](err)
+	return ok && slices.Contains([]string{"AccessDeniedException", "ValidationException"}, api.ErrorCode()) &&
+		(strings.Contains(api.ErrorMessage(), "kms:") || strings.Contains(api.ErrorMessage(), "KMS"))
 }

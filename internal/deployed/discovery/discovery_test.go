@@ -175,3 +175,30 @@ func TestFindReturnsNothingAfterAnError(t *testing.T) {
 		}
 	})
 }
+
+func TestEncryptedScheduleAffectsOnlyItsFunction(t *testing.T) {
+	a := accounttest.New()
+	a.Adopted("open")
+	a.Schedule("open", daily, "open", "")
+	a.Function("secret")
+	a.Schedule("secret", daily, "secret", "")["KmsKeyArn"] = "key"
+	found := find(t, a, discovery.Query{Candidates: true})
+	if len(found) != 2 || len(found[0].Triggers) != 1 || found[1].Triggers != nil {
+		t.Fatalf("%+v", found)
+	}
+	if p := found[1].Problems(); len(p) != 1 || p[0].Code != "schedule" {
+		t.Errorf("%+v", p)
+	}
+}
+
+func TestProfileDoesNotLimitRetries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := accounttest.New()
+		a.Quota = map[string]int{"lambda": 1}
+		cfg := a.Config()
+		cfg.RetryMaxAttempts = 1
+		if _, err := discovery.Find(t.Context(), cfg, discovery.Query{Names: []string{"a", "b"}}); err != nil || a.Throttled == 0 {
+			t.Errorf("%d throttled requests, error %v", a.Throttled, err)
+		}
+	})
+}

@@ -37,7 +37,8 @@ type Function struct {
 	Adopted bool // it is configured to take locks in the installation's table
 	Managed bool // it belongs to a solotick stack, or uses another lock table
 
-	problems []Problem
+	problems  []Problem
+	encrypted bool // it has a schedule that cannot be read
 }
 
 // Trigger is a recurring rule or schedule.
@@ -47,7 +48,8 @@ type Trigger struct {
 	Window             time.Duration // maximum delivery delay
 	Disabled           bool          // also set outside the schedule's start and end dates
 
-	target string // function ARN, with any qualifier
+	target    string // function ARN, with any qualifier
+	encrypted bool   // only ARN and target are known
 }
 
 // Problem prevents or weakens the protection of a function. Its JSON field names are stable.

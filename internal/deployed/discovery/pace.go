@@ -44,6 +44,7 @@ func paced(cfg aws.Config, rate int) aws.Config {
 		return h.HandleInitialize(ctx, in)
 	})
 	cfg.APIOptions = append(slices.Clip(cfg.APIOptions), func(s *middleware.Stack) error { return s.Initialize.Add(pace, middleware.Before) })
+	cfg.RetryMaxAttempts = 0 // a profile's max_attempts would override the retryer
 	cfg.Retryer = func() aws.Retryer {
 		return retry.NewStandard(func(o *retry.StandardOptions) {
 			o.MaxAttempts, o.MaxBackoff, o.RateLimiter = maxAttempts, maxBackoff, ratelimit.None

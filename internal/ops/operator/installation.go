@@ -103,7 +103,7 @@ func (c *Client) Adopted() (jobs []discovery.Job) {
 func (c *Client) Warnings() (all []string) {
 	for _, j := range c.Adopted() {
 		for _, p := range j.Function.Problems() {
-			if text := j.Function.Target() + ": " + p.Text; (!p.Warning || p.Code == "environment") && !slices.Contains(all, text) {
+			if text := j.Function.Target() + ": " + p.Text; (!p.Warning || p.Code == "environment" || p.Code == "schedule") && !slices.Contains(all, text) {
 				all = append(all, text)
 			}
 		}

@@ -166,6 +166,9 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	default:
 		if out := a.read(operation, r); out == nil {
 			reject(w, http.StatusNotFound, "ResourceNotFoundException")
+		} else if out["KmsKeyArn"] != nil {
+			w.WriteHeader(http.StatusForbidden)
+			fmt.Fprint(w, `{"__type":"AccessDeniedException","message":"not authorized to perform: kms:Decrypt"}`)
 		} else if err := json.NewEncoder(w).Encode(out); err != nil {
 			reject(w, http.StatusInternalServerError, "InternalError")
 		}
