@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
-	"reflect"
 	"slices"
 	"time"
 
@@ -60,56 +59,62 @@ func newAlerts(getenv func(string) string, app *wiring.App, client *dynamodb.Cli
 	return a
 }
 
-// checkAndAlert checks the jobs and publishes each change in their health. If discovery fails, it
-// checks the jobs of the last successful discovery and then returns the error.
-func (o *observer) checkAndAlert(ctx context.Context, jobs []overdue.Job) ([]alert.Record, error) {
-	var listErr error
-	if o.alerts.discover != nil {
-		jobs, listErr = o.alerts.discover(ctx)
+// list returns the jobs to check and their last reported states, even if it also returns an
+// error. known is nil if a is nil or the states cannot be read.
+func (a *alerts) list(ctx context.Context, jobs []overdue.Job) (_ []overdue.Job, known map[string]alert.Record, listErr error) {
+	if a == nil {
+		return jobs, nil, nil
 	}
-	known, err := o.alerts.store.Load(ctx)
-	if err != nil {
-		return nil, errors.Join(listErr, err)
+	if a.discover != nil {
+		jobs, listErr = a.discover(ctx)
 	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	known, err := a.store.Load(ctx)
 	if listErr != nil {
 		for _, name := range slices.Sorted(maps.Keys(known)) {
 			jobs = append(jobs, known[name].Job)
 		}
 	}
-	records := make([]alert.Record, len(jobs))
-	failures := wait.Each(jobs, concurrentChecks, func(i int, j overdue.Job) error {
-		before, now := known[j.Name], time.Now()
-		records[i] = before
-		records[i].Job = j
-		seen, err := o.checkJob(ctx, j, now)
-		// An incomplete check can prove a problem, but not a recovery.
-		if next := records[i].Next(seen, now); err == nil || next.State != alert.Healthy {
-			records[i] = next
-		}
-		if err != nil || records[i].State != before.State || reflect.DeepEqual(j, before.Job) {
-			return err
-		}
-		return o.alerts.store.Save(ctx, records[i]) // a new or reconfigured job
-	})
-	for _, batch := range alert.Batches(changes(known, records)) {
-		failures = append(failures, o.publish(ctx, batch))
-	}
-	return records, errors.Join(listErr, errors.Join(failures...))
+	return jobs, known, errors.Join(listErr, err)
 }
 
-// changes returns the records whose state differs from the last reported state.
-func changes(known map[string]alert.Record, records []alert.Record) (changed []alert.Record) {
-	missing := maps.Clone(known)
-	for _, r := range records {
-		if delete(missing, r.Job.Name); r.State != known[r.Job.Name].State {
-			changed = append(changed, r)
+// report publishes each change in the jobs' health, and counts the jobs by state.
+func (o *observer) report(ctx context.Context, known map[string]alert.Record, polled []polledJob) (map[alert.State]int, error) {
+	count, missing, functions := map[alert.State]int{}, maps.Clone(known), map[string]bool{}
+	var changed, silent []alert.Record
+	for _, p := range polled {
+		before := known[p.job.Name]
+		r := before
+		r.Job = p.job
+		// An incomplete check can prove a problem, but not a recovery.
+		if next := r.Next(p.Observation, p.at); p.err == nil || next.State != alert.Healthy {
+			r = next
 		}
+		if r.State != before.State {
+			changed = append(changed, r)
+		} else if r.Job != before.Job { // a new or reconfigured job
+			silent = append(silent, r)
+		}
+		count[r.State]++
+		delete(missing, p.job.Name)
+		functions[discovery.FunctionName(r.Name())] = true
 	}
 	for _, name := range slices.Sorted(maps.Keys(missing)) {
 		reason := "its function, wrapper or trigger was removed or replaced, so the lock " + name + " is no longer monitored"
-		changed = append(changed, alert.Record{Job: missing[name].Job, State: alert.Disappeared, Reason: reason})
+		r := alert.Record{Job: missing[name].Job, State: alert.Disappeared, Reason: reason}
+		if r.Job.Schedule == "" && functions[r.Name()] { // the function got its first trigger
+			silent = append(silent, r)
+		} else {
+			changed = append(changed, r)
+		}
 	}
-	return changed
+	var failures []error
+	for _, batch := range alert.Batches(changed) {
+		failures = append(failures, o.publish(ctx, batch))
+	}
+	saved := wait.Each(silent, concurrentChecks, func(_ int, r alert.Record) error { return o.alerts.store.Save(ctx, r) })
+	return count, errors.Join(append(failures, saved...)...)
 }
 
 // publish sends one message and then stores the states that it reported.

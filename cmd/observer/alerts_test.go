@@ -187,3 +187,16 @@ func TestIncompleteCheckStillReportsFailure(t *testing.T) {
 		}
 	})
 }
+
+func TestFirstTriggerIsNotADisappearance(t *testing.T) {
+	inWorld(t, func(w *world) {
+		a := accounttest.New()
+		a.Adopted("report")
+		m := w.monitor(a)
+		m.poll(0)
+		a.Rule("daily", "rate(1 day)", "report", "")
+		m.poll(overdue.Every)
+		delete(a.Rules, "daily")
+		m.poll(overdue.Every, "report disappeared")
+	})
+}

@@ -90,6 +90,8 @@ func (c *continuations) check(ctx context.Context, watched overdue.Job, missed t
 
 func (c *continuations) reconciler(j manifest.Job) *reconcile.Reconciler {
 	return reconcile.New(c.locks, reconcile.InvokerFunc(func(ctx context.Context, _ string, tick events.Tick) error {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
 		input, err := events.Encode(tick, tick.Time)
 		if err == nil {
 			input, err = j.Input(input)
@@ -123,6 +125,8 @@ func (c *continuations) find(ctx context.Context, name string) (j manifest.Job, 
 }
 
 func (c *continuations) readManifest(ctx context.Context) (map[string]manifest.Job, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
 	var all []manifest.Parameter
 	for pages := ssm.NewGetParametersByPathPaginator(c.parameters, &ssm.GetParametersByPathInput{Path: &c.path}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)

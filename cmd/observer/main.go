@@ -15,9 +15,9 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"time"
 
 	"github.com/aws/aws-lambda-go/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
@@ -37,16 +37,14 @@ func main() {
 		fmt.Fprintln(os.Stderr, "observer:", err)
 		os.Exit(1)
 	}
-	store, err := history.New(client, history.Config{
+	o := &observer{controls: control.New(app.Locks), logger: app.Logger, alerts: newAlerts(os.Getenv, app, client), continuations: newContinuations(app)}
+	err = o.openHistory(client, history.Config{
 		Table: app.Locks.Table(), PartitionKey: app.PartitionKey, SortKey: app.SortKey, TTLAttribute: app.Locks.TTLAttribute(),
 	})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "observer:", err)
 		os.Exit(1)
 	}
-	o := &observer{history: store, controls: control.New(app.Locks), logger: app.Logger}
-	o.alerts = newAlerts(os.Getenv, app, client)
-	o.continuations = newContinuations(app)
 	lambda.Start(o.handle)
 }
 
@@ -54,9 +52,20 @@ type observer struct {
 	history  *history.Store
 	controls *control.Controls
 	logger   *slog.Logger
-	alerts   *alerts // nil without shared monitoring
+	alerts   *alerts       // nil without shared monitoring
+	frequent *frequentJobs // nil without shared monitoring
 
 	continuations *continuations // nil unless a job has FinishWithin
+}
+
+// openHistory creates the history stores. Set o.alerts first.
+func (o *observer) openHistory(client *dynamodb.Client, c history.Config) (err error) {
+	if o.history, err = history.New(client, c); err != nil || o.alerts == nil {
+		return err
+	}
+	o.frequent, c.Retention = &frequentJobs{}, history.FrequentRetention
+	o.frequent.history, err = history.New(client, c)
+	return err
 }
 
 // handle stores an event, or checks the jobs in an input such as
@@ -66,7 +75,7 @@ type observer struct {
 func (o *observer) handle(ctx context.Context, input json.RawMessage) error {
 	var jobs struct{ Overdue json.RawMessage }
 	if json.Unmarshal(input, &jobs) == nil && jobs.Overdue != nil {
-		return o.checkJobs(ctx, jobs.Overdue, time.Now())
+		return o.checkJobs(ctx, jobs.Overdue)
 	}
 	e, err := events.DecodeOutbound(input)
 	if errors.Is(err, events.ErrUnknownType) {
@@ -79,32 +88,37 @@ func (o *observer) handle(ctx context.Context, input json.RawMessage) error {
 	return o.onEvent(ctx, e)
 }
 
-// onEvent continues the event's job and records the event, even if one of the two fails.
+// onEvent continues the event's job and records the event, even if one part fails.
 func (o *observer) onEvent(ctx context.Context, e events.Envelope) error {
-	return errors.Join(o.continuations.onEvent(ctx, e.Detail), o.record(ctx, e))
+	return errors.Join(o.continuations.onEvent(ctx, e.Detail), o.record(ctx, e), o.noteResume(ctx, e.Detail))
 }
 
-// record stores an event from the bus and reacts to it.
+// record stores an event from the bus.
 func (o *observer) record(ctx context.Context, e events.Envelope) error {
-	kept, err := o.history.Put(ctx, e)
+	store := o.history
+	if o.frequent.selects(ctx, e.Detail) {
+		store = o.frequent.history
+	}
+	kept, err := store.Put(ctx, e)
 	if err != nil {
 		return err
 	}
 	o.logger.LogAttrs(ctx, slog.LevelDebug, "event", slog.String("id", e.ID), slog.String("type", e.Detail.DetailType()),
 		slog.String("job", e.Detail.About().Job), slog.Bool("kept", kept))
-	if d, is := e.Detail.(events.ControlChanged); is && d.Control == events.ControlResume {
-		return o.watchSince(ctx, d.Job, d.At)
-	}
 	return nil
 }
 
-// watchSince records when a job was resumed. A pause can start and end between two polls, and
+// noteResume records when a job was resumed. A pause can start and end between two polls, and
 // a tick skipped during the pause is not overdue.
-func (o *observer) watchSince(ctx context.Context, job string, resumed time.Time) error {
-	noted, err := o.history.Watched(ctx, job)
-	if err != nil || noted.Since.IsZero() || !resumed.After(noted.Since) { // if zero, the first poll records it
+func (o *observer) noteResume(ctx context.Context, detail events.Detail) error {
+	d, ok := detail.(events.ControlChanged)
+	if !ok || d.Control != events.ControlResume {
+		return nil
+	}
+	noted, err := o.history.Watched(ctx, d.Job)
+	if err != nil || noted.Since.IsZero() || !d.At.After(noted.Since) { // if zero, the first poll records it
 		return err
 	}
-	noted.Since, noted.Rests = resumed, false
-	return o.history.Watch(ctx, job, noted)
+	noted.Since, noted.Rests = d.At, false
+	return o.history.Watch(ctx, d.Job, noted)
 }

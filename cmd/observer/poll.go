@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/solotick/solotick/events/history"
@@ -17,11 +18,15 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-const concurrentChecks = 8
+const (
+	concurrentChecks = 8
+	// requestTimeout keeps one unreachable service from using all of the function's time.
+	requestTimeout = 20 * time.Second
+)
 
 // checkJobs logs each overdue job and then a summary. Alarms fire on an overdue line and on a
 // missing summary.
-func (o *observer) checkJobs(ctx context.Context, input json.RawMessage, now time.Time) error {
+func (o *observer) checkJobs(ctx context.Context, input json.RawMessage) error {
 	var jobs []overdue.Job
 	var names []string
 	err := json.Unmarshal(input, &jobs)
@@ -33,21 +38,7 @@ func (o *observer) checkJobs(ctx context.Context, input json.RawMessage, now tim
 	case err != nil:
 		return fmt.Errorf("observer: invalid job list %s (%w): expected a list of objects with job, schedule and takes_s; deploy the stack and its functions together", input, err)
 	}
-	summary := []slog.Attr{slog.Int("jobs", len(jobs))}
-	if o.alerts != nil {
-		var records []alert.Record
-		records, err = o.checkAndAlert(ctx, jobs)
-		count := map[alert.State]int{}
-		for _, r := range records {
-			count[r.State]++
-		}
-		summary = []slog.Attr{slog.Int("jobs", len(records)), slog.Int("failing", count[alert.Failing]), slog.Int("overdue", count[alert.Overdue])}
-	} else {
-		err = errors.Join(wait.Each(jobs, concurrentChecks, func(_ int, j overdue.Job) error {
-			_, err := o.checkJob(ctx, j, now)
-			return err
-		})...)
-	}
+	summary, err := o.poll(ctx, jobs)
 	if err != nil {
 		return fmt.Errorf("observer: %w", err)
 	}
@@ -55,54 +46,94 @@ func (o *observer) checkJobs(ctx context.Context, input json.RawMessage, now tim
 	return nil
 }
 
-// checkJob reads a job's lock, logs whether the job is paused or overdue, and resumes an
-// unfinished tick.
-func (o *observer) checkJob(ctx context.Context, j overdue.Job, now time.Time) (seen alert.Observation, _ error) {
+// polledJob is the result of checking a job. If err is set, the result is incomplete.
+type polledJob struct {
+	alert.Observation
+	job     overdue.Job
+	at      time.Time
+	pending time.Time // the newest uncompleted tick that should have arrived
+	err     error
+}
+
+// poll checks the jobs, and then resumes unfinished ticks and sends alerts. Each part runs even
+// if another part fails. If discovery fails, poll checks the jobs that it found earlier.
+func (o *observer) poll(ctx context.Context, jobs []overdue.Job) (summary []slog.Attr, _ error) {
+	jobs, known, listErr := o.alerts.list(ctx, jobs)
+	polled := wait.Each(jobs, concurrentChecks, func(_ int, j overdue.Job) polledJob {
+		p := polledJob{job: j, at: time.Now()}
+		p.err = o.checkJob(ctx, &p)
+		return p
+	})
+	summary = []slog.Attr{slog.Int("jobs", len(jobs))}
+	var alertErr error
+	var alerting sync.WaitGroup
+	if known != nil { // without the reported states, every poll would repeat the alerts
+		alerting.Go(func() {
+			var count map[alert.State]int
+			count, alertErr = o.report(ctx, known, polled)
+			summary = append(summary, slog.Int("failing", count[alert.Failing]), slog.Int("overdue", count[alert.Overdue]))
+		})
+	}
+	failures := wait.Each(polled, concurrentChecks, func(_ int, p polledJob) error {
+		if p.Lock.Rests && p.Lock.Paused != nil {
+			return p.err
+		}
+		return errors.Join(p.err, o.continuations.check(ctx, p.job, p.pending))
+	})
+	alerting.Wait()
+	return summary, errors.Join(append(failures, listErr, alertErr)...)
+}
+
+// checkJob reads a job's lock into p, and logs whether the job is paused or overdue.
+func (o *observer) checkJob(ctx context.Context, p *polledJob) error {
+	j, now := p.job, p.at
 	state, err := o.controls.Look(ctx, j.Name)
 	if _, broken := errors.AsType[*lockkit.NotALockError](err); err != nil && !broken { // a corrupt lock item blocks runs, so the job is still checked
-		return seen, err
+		return err
 	}
-	seen.Lock = state
+	p.Lock = state
 	if j.Schedule == "" { // a discovered function without a known trigger
-		return seen, nil
+		return nil
 	}
 	w, err := j.Watch()
 	if err != nil {
-		return seen, err
+		return err
 	}
 	noted, err := o.history.Watched(ctx, j.Name)
 	if err != nil {
-		return seen, err
+		return err
 	}
 	if current := watched(noted, j.Rhythm(), state, now); current != noted {
 		if err := o.history.Watch(ctx, j.Name, current); err != nil {
-			return seen, err
+			return err
 		}
 		noted = current
 	}
-	if j.Disabled { // a manual tick may still be unfinished
-		return seen, o.continuations.check(ctx, j, time.Time{})
+	if j.Disabled {
+		return nil
 	}
-	if p := state.Paused; p != nil && state.Rests {
-		o.logger.LogAttrs(ctx, slog.LevelInfo, "job paused", slog.String("job", j.Name), slog.String("by", p.By), slog.Time("paused_at", p.At))
-		return seen, nil
+	if pause := state.Paused; pause != nil && state.Rests {
+		o.logger.LogAttrs(ctx, slog.LevelInfo, "job paused", slog.String("job", j.Name), slog.String("by", pause.By), slog.Time("paused_at", pause.At))
+		return nil
 	}
 	w.Since, w.Done, w.Deadline = noted.Since, state.Tick, state.OverdueAt()
 	if j.Tickless && state.Prev != nil {
 		w.Done = state.Prev.Started
 	}
 	if _, rate := w.Schedule.Every(); rate && !j.Tickless {
-		if w.Delivered, err = o.history.Delivered(ctx, j.Name, noted.Changed); err != nil {
-			return seen, err
-		}
+		// After an error the phase is unknown, which can only make the job overdue later.
+		w.Delivered, err = o.history.Delivered(ctx, j.Name, noted.Changed)
 	}
 	if w.Overdue(now) {
-		if seen.Missed = w.Awaited(); state.Chain != nil {
-			seen.Missed = state.Chain.Tick
+		if p.Missed = w.Awaited(); state.Chain != nil {
+			p.Missed = state.Chain.Tick
 		}
-		o.logger.LogAttrs(ctx, slog.LevelError, "job overdue", slog.String("job", j.Name), slog.Time("due", seen.Missed), slog.Time("last_completed", state.Tick))
+		o.logger.LogAttrs(ctx, slog.LevelError, "job overdue", slog.String("job", j.Name), slog.Time("due", p.Missed), slog.Time("last_completed", state.Tick))
 	}
-	return seen, o.continuations.check(ctx, j, w.Missed(now))
+	if err == nil {
+		p.pending = w.Missed(now)
+	}
+	return err
 }
 
 // watched updates a job's monitoring state after a poll. Monitoring restarts when the schedule

@@ -33,6 +33,10 @@ import (
 // Retention is how long an item is kept.
 const Retention = 90 * 24 * time.Hour
 
+// FrequentRetention is how long shared monitoring keeps the runs of a job that averages more than
+// one tick in ten minutes. Operator actions and gaps are still kept for [Retention].
+const FrequentRetention = 14 * 24 * time.Hour
+
 // Item attributes, in addition to the keys and TTL.
 const (
 	attrKind    = "event"   // S, the detail-type

@@ -41,7 +41,8 @@ type MonitoringProps struct {
 	// recovers. It requires Topic and an Observer with a Bus.
 	//
 	// The jobs then have no alarms or metrics, so [SingletonJob.Outcome] has no data. This
-	// saves about $1.50 per job and month, and a stack holds 38 jobs instead of 20.
+	// saves about $1.50 per job and month, and a stack holds 38 jobs instead of 20. A job that
+	// averages more than one tick in ten minutes keeps 14 days of runs in the history, not 90.
 	Shared bool
 }
 

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
-	"github.com/solotick/solotick/internal/deployed/alert"
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -19,23 +19,30 @@ import (
 // An adopted function's lock name contains its ARN and its trigger, which makes items larger.
 func TestSharedMonitoringTable(t *testing.T) {
 	const (
-		month    = 30 * 24 * time.Hour
-		interval = 5 * time.Minute
-		runs     = 100
-		gbMonth  = 0.25 + 0.20 // storage and point-in-time recovery
-		budget   = 0.05
+		month       = 30 * 24 * time.Hour
+		interval    = 5 * time.Minute
+		runs        = 100
+		gbMonth     = 0.25 + 0.20   // storage and point-in-time recovery
+		logGB       = 0.50 + 3*0.03 // ingestion and three months of storage
+		logOverhead = 26 + 60       // CloudWatch's bytes per line, and the request ID and key names of Lambda's format
+		budget      = 0.05
 		// The observer takes an assumed 10 ms per event or check, with 256 MB on x86_64.
-		observerTime = 0.010 * 0.25 * 16.6667
-		arn          = "arn:aws:lambda:eu-central-1:111122223333:function:"
+		observerTime  = 0.010 * 0.25 * 16.6667
+		discoveryTime = 4 * observerTime // one request per trigger, at 25 per second
+		arn           = "arn:aws:lambda:eu-central-1:111122223333:function:"
 	)
-	var rows []string
-	for _, c := range []struct{ label, name string }{
-		{"Go job", report.Name},
-		{"adopted function", arn + "billing-prod-NightlyReportFunction-A1B2C3D4E5F6#rule/billing-prod-NightlyReportFunctionSchedule-A1B2C3D4E5F6"},
+	rows := []string{"| lock writes |", "| events, observer time and history writes |", "| history storage and backups |", "| checks and discovery |", "| the `run ended` log line |", "| total |"}
+	for _, c := range []struct {
+		label, name string
+		discovery   float64
+	}{
+		{"Go job", report.Name, 0},
+		{"adopted function", arn + "billing-prod-NightlyReportFunction-A1B2C3D4E5F6#rule/billing-prod-NightlyReportFunctionSchedule-A1B2C3D4E5F6", discoveryTime},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			if w.spec.Name = c.name; c.name != report.Name { // it logs to Lambda's default log group
+				w.source = events.KindRule
 				var err error
 				if w.locks, err = lockkit.New(w.db.Client(w.lock.watch), "locks", lockkit.WithHolderLabel("2026/12/01/[$LATEST]58419525dade4d17a495dceeeed44708")); err != nil {
 					t.Fatal(err)
@@ -48,22 +55,25 @@ func TestSharedMonitoringTable(t *testing.T) {
 			}
 			ticks, checks := float64(month/interval)/1e6, float64(month/overdue.Every)/1e6
 			lock := ticks * tick.units * writeUnit
-			events := ticks * (float64(tick.events)*(event+invocation+observerTime) + tick.history*writeUnit)
-			monitoring := checks * (w.readsPerCheck()*readUnit + observerTime)
-			total := lock + events + monitoring
-			if total > budget {
-				t.Errorf("%s costs $%.4f a month, want at most $%.2f: %+v", c.label, total, budget, tick)
-			}
+			published := ticks * (float64(tick.events)*(event+invocation+observerTime) + tick.history*writeUnit)
+			monitoring := checks * (w.readsPerCheck()*readUnit + observerTime + c.discovery)
 			w.observer.reset()
 			if _, err := w.history.List(t.Context(), c.name, history.Query{}); err != nil {
 				t.Fatal(err)
 			}
 			size := w.observer.reads*8192/runs + 100 // a unit reads 8 KB, and each item has 100 bytes of overhead
-			storage := size * float64(history.Retention/interval) / (1 << 30) * gbMonth
-			rows = append(rows, fmt.Sprintf("| %s | $%.3f | $%.3f | $%.3f | $%.3f | $%.3f |", c.label, lock, events, monitoring, total, storage))
+			storage := size * float64(history.FrequentRetention/interval) / (1 << 30) * gbMonth
+			logs := float64(w.log.Len()/runs+logOverhead) * float64(month/interval) / (1 << 30) * logGB
+			total := lock + published + storage + monitoring + logs
+			if total > budget {
+				t.Errorf("%s costs $%.4f a month, want at most $%.2f: %+v", c.label, total, budget, tick)
+			}
+			for i, cost := range []float64{lock, published, storage, monitoring, logs, total} {
+				rows[i] += fmt.Sprintf(" $%.4f |", cost)
+			}
 		})
 	}
-	checkTable(t, "shared", "| Every five minutes | Lock | Events and history | Monitoring | Total | Storage |", rows...)
+	checkTable(t, "shared", "| Every five minutes | Go job | Adopted function |", rows...)
 }
 
 // readsPerCheck returns the read units that the observer needs to check a job with a rate.
@@ -76,9 +86,12 @@ func (w *world) readsPerCheck() float64 {
 	_, lookErr := control.New(w.locks).Look(ctx, name)
 	_, watchedErr := w.history.Watched(ctx, name)
 	_, deliveredErr := w.history.Delivered(ctx, name, time.Time{})
-	_, loadErr := alert.Store{Client: w.db.Client(w.observer.watch), Table: "locks", PartitionKey: "pk", SortKey: "sk"}.Load(ctx)
-	if err := errors.Join(watchErr, lookErr, watchedErr, deliveredErr, loadErr); err != nil {
+	if err := errors.Join(watchErr, lookErr, watchedErr, deliveredErr); err != nil {
 		w.Fatal(err)
 	}
-	return w.lock.reads + w.observer.reads
+	const (
+		alertState = 1.0 / 4 // one query reads the states of all jobs, at under 1 KB each
+		retention  = 0.5 / 6 // the schedule is read again every hour
+	)
+	return w.lock.reads + w.observer.reads + alertState + retention
 }

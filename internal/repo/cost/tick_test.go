@@ -3,6 +3,7 @@ package cost
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -34,19 +35,21 @@ type usage struct {
 type world struct {
 	*testing.T
 	spec     job.Spec
+	source   events.Kind
 	db       *dynamotest.DB
 	lock     *meter
 	locks    *lockkit.LockTable
 	observer *meter
 	history  *history.Store
 	count    atomic.Int64 // published events
+	log      strings.Builder
 }
 
 var report = job.Spec{Name: "nightly-report", Lease: 30 * time.Second, Timeout: 5 * time.Minute, MaxAge: time.Hour}
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{T: t, spec: report, db: dynamotest.New(), lock: &meter{table: "locks"}, observer: &meter{table: "locks"}}
+	w := &world{T: t, spec: report, source: events.KindSchedule, db: dynamotest.New(), lock: &meter{table: "locks"}, observer: &meter{table: "locks"}}
 	for _, table := range []string{"locks", "reports"} {
 		if err := dynamotest.CreateTable(t.Context(), w.db.Client(), table, "pk", "sk"); err != nil {
 			t.Fatal(err)
@@ -79,7 +82,7 @@ func (w *world) tick(due time.Time, want singleton.Outcome, work singleton.Work)
 	w.observer.reset()
 	w.count.Store(0)
 	ctx := lambdacontext.NewContext(w.Context(), &lambdacontext.LambdaContext{AwsRequestID: "8f5b9d2c-3a52-4c49-9a1e-6b8f3f3f7d10"})
-	res, err := singleton.Do(ctx, w.locks, w.spec, events.Tick{Time: due, Source: events.KindSchedule, ID: "e", Attempt: 1}, work, singleton.WithPublisher(w))
+	res, err := singleton.Do(ctx, w.locks, w.spec, events.Tick{Time: due, Source: w.source, ID: "e", Attempt: 1}, work, singleton.WithPublisher(w), singleton.WithLogger(slog.New(slog.NewJSONHandler(&w.log, nil))))
 	if res.Outcome != want {
 		w.Fatalf("%+v, %v, want %s", res, err, want)
 	}

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/overdue"
+	"github.com/solotick/solotick/internal/repo/accounttest"
+)
+
+// unreachable is Parameter Store as seen from a VPC without a route to it.
+type unreachable struct{}
+
+func (unreachable) GetParametersByPath(ctx context.Context, _ *ssm.GetParametersByPathInput, _ ...func(*ssm.Options)) (*ssm.GetParametersByPathOutput, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestPartsOfPollFailSeparately(t *testing.T) {
+	for name, test := range map[string]struct {
+		inject            func(*monitored)
+		invoked, messages int
+	}{
+		"alert states": {func(m *monitored) { m.o.alerts.store.Table = "missing" }, 1, 0},
+		"topic":        {func(m *monitored) { m.account.Deny = "Publish" }, 1, 0},
+		"manifest":     {func(m *monitored) { m.o.continuations.parameters = unreachable{} }, 0, 1},
+		"history": {func(m *monitored) {
+			if err := m.o.openHistory(m.client, history.Config{Table: "missing", PartitionKey: "pk", SortKey: "sk"}); err != nil {
+				m.Fatal(err)
+			}
+		}, 1, 1},
+	} {
+		inLongStack(t, func(s *longStack) {
+			m := s.monitor(accounttest.New(), overdue.NewJob(longJob, 0, false), overdue.NewJob(weekly, 0, false))
+			s.yield(time.Now())
+			m.run(weekly, time.Now(), errors.New("disk full"))
+			time.Sleep(overdue.Every)
+			test.inject(m)
+			ctx, cancel := context.WithTimeout(s.Context(), 5*time.Minute)
+			defer cancel()
+			if err := s.o.handle(ctx, []byte(m.input)); err == nil || len(s.invoked) != test.invoked || len(m.account.Messages) != test.messages {
+				s.Errorf("without the %s: %d invocations, %d messages, error %v", name, len(s.invoked), len(m.account.Messages), err)
+			}
+		})
+	}
+}
+
+func TestUnreachableManifestDoesNotLoseHistory(t *testing.T) {
+	inLongStack(t, func(s *longStack) {
+		s.o.continuations.parameters = unreachable{}
+		ctx, cancel := context.WithTimeout(s.Context(), 5*time.Minute)
+		defer cancel()
+		err := s.o.onEvent(ctx, s.yield(time.Now()))
+		if entries, _ := s.o.history.List(s.Context(), longJob.Name, history.Query{}); err == nil || ctx.Err() != nil || len(entries) != 1 {
+			s.Errorf("%d entries, error %v", len(entries), err)
+		}
+	})
+}

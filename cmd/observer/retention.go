@@ -1,0 +1,59 @@
+package main
+
+import (
+	"context"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/events/history"
+	"github.com/solotick/solotick/internal/schedule"
+)
+
+// frequentJobs selects the events that expire after [history.FrequentRetention]. A nil value
+// selects none.
+type frequentJobs struct {
+	history *history.Store // has the shorter retention
+	cache   sync.Map       // frequency by job name, to avoid a read for every event
+}
+
+type frequency struct {
+	high    bool
+	expires time.Time
+}
+
+// selects reports whether d belongs to a run of a frequent job. If the schedule cannot be read,
+// the event gets the full retention.
+func (f *frequentJobs) selects(ctx context.Context, d events.Detail) bool {
+	if f == nil || d.DetailType() == events.TypeControlChanged || d.DetailType() == events.TypeGap {
+		return false
+	}
+	job, now := d.About().Job, time.Now().Round(0) // the monotonic clock may stop while Lambda freezes the process
+	value, _ := f.cache.Load(job)
+	if cached, ok := value.(frequency); ok && now.Before(cached.expires) {
+		return cached.high
+	}
+	w, err := f.history.Watched(ctx, job)
+	high := err == nil && isFrequent(w.Rhythm, now)
+	f.cache.Store(job, frequency{high, now.Add(time.Hour)})
+	return high
+}
+
+// isFrequent reports whether a schedule, followed by its time zone, averages more than one tick
+// in ten minutes during the next week.
+func isFrequent(rhythm string, now time.Time) bool {
+	const week = 7 * 24 * time.Hour
+	expression, zone, _ := strings.Cut(rhythm, ") ")
+	s, err := schedule.Parse(expression+")", zone)
+	if err != nil {
+		return false
+	}
+	tick := now
+	for range week/(10*time.Minute) + 1 {
+		if tick = s.Next(tick); tick.IsZero() || tick.Sub(now) > week {
+			return false
+		}
+	}
+	return true
+}
