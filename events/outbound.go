@@ -118,6 +118,8 @@ type LockTakenOver struct {
 	FormerStarted   time.Time `json:"former_started,omitzero"`
 	FormerRequestID string    `json:"former_request_id,omitempty"`
 	FormerLogStream string    `json:"former_log_stream,omitempty"`
+
+	Partition *int `json:"partition,omitempty"` // set if the lock belongs to one partition
 }
 
 // Control identifies an operator's action on a job.

@@ -55,7 +55,7 @@ func full() []events.Detail {
 		},
 		events.LockTakenOver{
 			Header: h, FormerHolder: "f", FormerToken: 5, UnknownClient: true, FormerTick: at("2026-11-30T01:00:00Z"),
-			FormerStarted: at("2026-11-30T01:00:01Z"), FormerRequestID: "g", FormerLogStream: "l",
+			FormerStarted: at("2026-11-30T01:00:01Z"), FormerRequestID: "g", FormerLogStream: "l", Partition: new(0),
 		},
 		events.ControlChanged{
 			Header: h, Control: events.ControlRun, ControlID: "i", By: "b", Why: "y", Until: at("2026-12-02T01:00:00Z"), Forced: true, Outcome: "failed", Error: "e",

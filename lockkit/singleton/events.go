@@ -122,7 +122,7 @@ func (o *outbox) runEnded(r *Result) {
 		taken.At = d.Began.Add(time.Duration(r.WaitedMS) * time.Millisecond)
 		o.unsent = append(o.unsent, events.LockTakenOver{
 			Header: taken, FormerHolder: t.Holder, FormerToken: t.Token, UnknownClient: t.UnknownClient, FormerTick: t.Tick,
-			FormerStarted: t.Started, FormerRequestID: t.RequestID, FormerLogStream: t.LogStream,
+			FormerStarted: t.Started, FormerRequestID: t.RequestID, FormerLogStream: t.LogStream, Partition: r.Partition,
 		})
 	}
 	if g := r.Gap; g != nil {

@@ -125,6 +125,9 @@ func historyRow(e Entry, words show.Wording) []show.Cell {
 	case events.LockTakenOver:
 		what, highlight = "taken over", true
 		more = fmt.Sprintf("from %s with token %d, whose lease expired", show.Label(d.FormerHolder), d.FormerToken)
+		if d.Partition != nil {
+			more = describeStep(d.Partition, 0, false) + ", " + more
+		}
 	case events.ControlChanged:
 		what, highlight = "operator: "+string(d.Control), d.Outcome == noOutcome || singleton.Outcome(d.Outcome).Err()
 		more = describeControl(d, words)

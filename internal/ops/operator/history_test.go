@@ -63,3 +63,10 @@ func TestHistoryIsSortedByEventTime(t *testing.T) {
 		}
 	}
 }
+
+func TestHistoryNamesPartitionOfTakeover(t *testing.T) {
+	row := historyRow(Entry{Detail: events.LockTakenOver{Partition: new(0)}}, show.In(time.UTC))
+	if got := row[len(row)-1].Text; !strings.Contains(got, "partition 0") {
+		t.Error(got)
+	}
+}
