@@ -65,6 +65,7 @@ func NewCheckRole(scope constructs.Construct, id string, props *CheckRoleProps) 
 				return nil, fmt.Errorf("cdk: NewCheckRole: job %q has FinishWithin: call NewObserver first", j.Spec.Name)
 			}
 			of.Observer, of.ObserverRole = arn("lambda", "function:"+*c.observer.Lambda.FunctionName()), *c.observer.Lambda.Role().RoleArn()
+			of.ObserverRule, of.ObserverSchedule = *c.observer.rule.AttrArn(), arn("scheduler", "schedule/default/"+*c.observer.schedule)
 			of.Partitioned = j.Spec.Partitions > 0
 		}
 		parts.Jobs = append(parts.Jobs, of)

@@ -23,7 +23,7 @@ import (
 // publishes to the bus, and the observer looks the job up in the manifest and invokes it.
 type continuations struct {
 	table, bus string // see identity
-	observer   *Function
+	observer   *Observer
 	inManifest bool
 }
 
@@ -122,7 +122,7 @@ func (p *ObserverProps) continuedJobs() ([]*SingletonJob, error) {
 }
 
 // continueJobs lets the observer invoke the jobs and record its attempts on their locks.
-func continueJobs(observer *Function, locks *LockTable, jobs []*SingletonJob) {
+func continueJobs(observer *Observer, locks *LockTable, jobs []*SingletonJob) {
 	if len(jobs) == 0 {
 		return
 	}

@@ -89,7 +89,7 @@ func (j *SingletonJob) manifest() manifest.Job {
 		}
 	}
 	if c := j.continuations; c != nil {
-		m.Observer = *c.observer.Lambda.FunctionName()
+		m.Observer, m.ObserverRule, m.ObserverSchedule = *c.observer.Lambda.FunctionName(), *c.observer.rule.AttrArn(), *c.observer.schedule
 	}
 	if j.Logs != nil {
 		m.Logs = *j.Logs.LogGroupName()

@@ -41,9 +41,10 @@ type ObserverProps struct {
 // minutes. It also invokes jobs with FinishWithin again. Pass it to [NewMonitoring].
 type Observer struct {
 	*Function
-	jobs   []*SingletonJob
-	locks  *LockTable
-	hasBus bool
+	jobs     []*SingletonJob
+	locks    *LockTable
+	rule     awsevents.CfnRule // nil without a bus
+	schedule *string           // name
 }
 
 // NewObserver creates an observer. A stack needs only one.
@@ -92,9 +93,10 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 		names, jobs = append(names, j.Spec.Name), append(jobs, j.overdue)
 	}
 	p.Locks.GrantHistory(f.Lambda, names...)
-	continueJobs(f, p.Locks, continued)
+	o = &Observer{Function: f, jobs: p.Jobs, locks: p.Locks}
+	continueJobs(o, p.Locks, continued)
 	if p.Bus != nil {
-		if _, err := f.Consume("History", p.Bus); err != nil {
+		if o.rule, err = f.Consume("History", p.Bus); err != nil {
 			return nil, err
 		}
 	}
@@ -102,12 +104,11 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 	if err != nil {
 		return nil, err
 	}
-	f.Every("Look", Schedule{
+	o.schedule = f.Every("Look", Schedule{
 		Description: "looks for jobs that have missed a tick",
 		Expression:  fmt.Sprintf("rate(%d minutes)", int(overdue.Every.Minutes())), Input: string(input),
-	})
+	}).Ref()
 	addMetricFilters(f.Construct, f.Logs, observerFilters)
-	o = &Observer{Function: f, jobs: p.Jobs, locks: p.Locks, hasBus: p.Bus != nil}
 	if p.DiscoverLayer != "" {
 		o.discover(p.DiscoverLayer)
 	}

@@ -38,7 +38,7 @@ func (p *MonitoringProps) checkShared() error {
 	if p.Observer == nil || p.Topic == nil {
 		return errors.New("cdk: NewMonitoring: Shared requires Observer and Topic")
 	}
-	if !p.Observer.hasBus {
+	if p.Observer.rule == nil {
 		return errors.New("cdk: NewMonitoring: Shared requires an observer with a Bus")
 	}
 	for _, j := range p.Jobs {

@@ -3,8 +3,10 @@ package cdk_test
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
@@ -14,7 +16,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
-// shared creates n jobs and an observer, and returns the props that monitor them.
+// shared creates n long jobs and an observer, and returns the props that monitor them.
 func (w *world) shared(n int) cdk.MonitoringProps {
 	w.Helper()
 	bus := awsevents.NewEventBus(w.stack, jsii.String("Bus"), nil)
@@ -22,6 +24,7 @@ func (w *world) shared(n int) cdk.MonitoringProps {
 	for i := range n {
 		s := spec
 		s.Name = fmt.Sprint("nightly-report-", i)
+		s.FinishWithin, s.Partitions, s.CatchUp, s.Retries = time.Hour, 4, 0, 0
 		p.Jobs = append(p.Jobs, w.job(cdk.SingletonJobProps{Spec: s, Bus: bus}))
 	}
 	var err error
@@ -31,7 +34,7 @@ func (w *world) shared(n int) cdk.MonitoringProps {
 	return p
 }
 
-func TestSharedMonitoringFits38Jobs(t *testing.T) {
+func TestSharedMonitoringFits38LongJobs(t *testing.T) {
 	w := newWorld(t)
 	p := w.shared(38)
 	if _, err := cdk.NewMonitoring(w.stack, "Monitoring", &p); err != nil {
@@ -40,9 +43,20 @@ func TestSharedMonitoringFits38Jobs(t *testing.T) {
 	if err := cdk.NewManifest(w.stack, "Manifest", &cdk.ManifestProps{Locks: w.locks, Jobs: p.Jobs}); err != nil {
 		t.Fatal(err)
 	}
-	text, err := json.MarshalIndent(w.template().ToJSON(), "", " ") // synthesis enforces the resource limit
+	template := w.template() // synthesis enforces the resource limit
+	text, err := json.MarshalIndent(template.ToJSON(), "", " ")
 	if err != nil || len(text) > 1_000_000 {
 		t.Fatalf("template has %d bytes, want at most 1 MB (%v)", len(text), err)
+	}
+	// The observer's policy grows with every long job. Assume the longest function ARN.
+	reference, arn := regexp.MustCompile(`\{"Fn::GetAtt":[^}]*\}`), strings.Repeat("x", len(`"arn:aws:lambda:ap-southeast-1:111122223333:function:"`)+64)
+	for kind, limit := range map[string]int{"AWS::IAM::Policy": 10240, "AWS::IAM::ManagedPolicy": 6144} {
+		for id, r := range *template.FindResources(&kind, nil) {
+			policy, err := json.Marshal((*r)["Properties"].(map[string]any)["PolicyDocument"])
+			if size := len(reference.ReplaceAllString(string(policy), arn)); err != nil || size > limit {
+				t.Errorf("%s has %d characters, want at most %d (%v)", id, size, limit, err)
+			}
+		}
 	}
 	for part, want := range map[string]int{
 		`"AWS::CloudWatch::Alarm"`: 2, `"AWS::Logs::MetricFilter"`: 1, `"AWS::CloudWatch::Dashboard"`: 1, `"sns:Publish"`: 1,

@@ -41,8 +41,9 @@ type Job struct {
 	Logs                string // the log group, without a * at the end
 	Failed, Undelivered string
 
-	Observer, ObserverRole string // only for a job with FinishWithin
-	Partitioned            bool
+	Observer, ObserverRole         string // only for a job with FinishWithin
+	ObserverRule, ObserverSchedule string
+	Partitioned                    bool
 }
 
 // PartitionKeys returns the IAM pattern that matches the keys of a job's partition locks.
@@ -129,7 +130,7 @@ func For(p Parts) Policy {
 
 // forContinuations returns the additional statements for jobs with FinishWithin.
 func forContinuations(p Parts) []Statement {
-	var functions, roles, partitions []string
+	var functions, roles, rules, schedules, partitions []string
 	for _, j := range p.Jobs {
 		if j.Observer == "" {
 			continue
@@ -137,6 +138,7 @@ func forContinuations(p Parts) []Statement {
 		functions = append(functions, j.Function)
 		if !slices.Contains(functions, j.Observer) {
 			functions, roles = append(functions, j.Observer), append(roles, j.ObserverRole)
+			rules, schedules = append(rules, j.ObserverRule), append(schedules, j.ObserverSchedule)
 		}
 		if j.Partitioned {
 			partitions = append(partitions, PartitionKeys(j.Name))
@@ -145,6 +147,8 @@ func forContinuations(p Parts) []Statement {
 	all := []Statement{
 		{Why: "read the settings that continuations need", Action: []string{"lambda:GetFunctionConfiguration", "lambda:GetFunctionRecursionConfig"}, Resource: functions},
 		{Why: "simulate the observer's role", Action: []string{"iam:SimulatePrincipalPolicy"}, Resource: roles},
+		{Why: "read the observer's rule", Action: []string{"events:DescribeRule", "events:ListTargetsByRule"}, Resource: rules},
+		{Why: "read the observer's schedule", Action: []string{"scheduler:GetSchedule"}, Resource: schedules},
 	}
 	if len(partitions) > 0 {
 		all = append(all, Statement{

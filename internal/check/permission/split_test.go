@@ -24,7 +24,7 @@ func TestSplitFitsIAMLimits(t *testing.T) {
 	parts := Parts{Parameters: "parameters", Table: "table", Scratch: "scratch", Schedules: "schedules"}
 	for n := 1; n <= 20; n++ {
 		arn := func(kind string) string { return fmt.Sprintf("%s%0150d", kind, n) }
-		parts.Jobs = append(parts.Jobs, Job{fmt.Sprintf("%0200d", n), arn("a"), arn("b"), arn("c"), arn("d"), arn("e"), arn("f"), arn("g"), arn("h"), arn("i"), true})
+		parts.Jobs = append(parts.Jobs, Job{fmt.Sprintf("%0200d", n), arn("a"), arn("b"), arn("c"), arn("d"), arn("e"), arn("f"), arn("g"), arn("h"), arn("i"), "rule", "schedule", true})
 		policies := For(parts).Split()
 		if len(policies) > 10 || !slices.Equal(grants(policies...), grants(For(parts))) {
 			t.Errorf("%d jobs: %d policies, or different permissions", n, len(policies))

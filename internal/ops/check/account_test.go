@@ -66,6 +66,7 @@ type account struct {
 
 	crash        string // name of a function that fails during init
 	detectsLoops string // name of a function with RecursiveLoop set to Terminate
+	rule         rule   // the observer's
 
 	mu        sync.Mutex
 	logs      map[string][]logtypes.FilteredLogEvent // by group
@@ -160,7 +161,7 @@ func (a *account) change(job, old, text string) {
 }
 
 func (a *account) services() Services {
-	return Services{DynamoDB: a.db.Client(), IAM: a, Lambda: a, Scheduler: a, SQS: a, Logs: a, Metrics: a}
+	return Services{DynamoDB: a.db.Client(), IAM: a, Lambda: a, Scheduler: a, Rules: &a.rule, SQS: a, Logs: a, Metrics: a}
 }
 
 // check runs the named checks, or all checks if names is empty.

@@ -3,11 +3,17 @@ package check
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
+	ruletypes "github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+	"github.com/aws/aws-sdk-go-v2/service/scheduler"
+	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 
+	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
@@ -35,7 +41,7 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 	switch {
 	case isPlayground(j.functionErr):
 		return notTried("`solotick up` has a built-in observer: check a deployed stack")
-	case o == nil:
+	case o == nil || j.ObserverRule == "":
 		return broken("an observer that continues the job (deploy it with the current CDK constructs)", "none")
 	case o.functionErr != nil:
 		return readFailed("the observer "+o.Function, o.functionErr, "lambda:GetFunctionConfiguration")
@@ -67,7 +73,7 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 		}
 	}
 	result := held("%s can invoke the function, and both allow recursion", o.Function)
-	for _, f := range []Finding{allowed, s.simulate(ctx, o, []access{invoke(forbidden)}, false)} {
+	for _, f := range []Finding{allowed, s.simulate(ctx, o, []access{invoke(forbidden)}, false), s.observerRule(ctx, j), s.observerSchedule(ctx, j)} {
 		switch f.Result {
 		case Broken:
 			d.add("for the observer, "+f.Expected, f.Got)
@@ -76,4 +82,44 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 		}
 	}
 	return d.or(result)
+}
+
+// observerRule verifies the rule that continues a job immediately after it yields.
+func (s *Stack) observerRule(ctx context.Context, j *Job) Finding {
+	name, bus := lastPart(j.ObserverRule), &s.Manifest.Bus
+	if *bus == "" {
+		return notTried("the manifest has no bus, so the observer's rule cannot be read: set ManifestProps.Bus")
+	}
+	rule, err := s.AWS.Rules.DescribeRule(ctx, &eventbridge.DescribeRuleInput{Name: &name, EventBusName: bus})
+	if err != nil {
+		return readFailed("the rule "+name, err, "events:DescribeRule")
+	}
+	var d differences
+	d.compare("the rule "+name+" to be", string(ruletypes.RuleStateEnabled), string(rule.State))
+	if want, got := `{"source":["`+events.Source+`"]}`, aws.ToString(rule.EventPattern); !sameJSON([]byte(want), []byte(got)) {
+		d.add("the event pattern "+want, orNone(got))
+	}
+	out, err := s.AWS.Rules.ListTargetsByRule(ctx, &eventbridge.ListTargetsByRuleInput{Rule: &name, EventBusName: bus})
+	if err != nil {
+		return d.or(requestFailed(err, "events:ListTargetsByRule"))
+	}
+	if !slices.ContainsFunc(out.Targets, func(t ruletypes.Target) bool {
+		return aws.ToString(t.Arn) == aws.ToString(j.observer.function.FunctionArn)
+	}) {
+		d.add("the rule "+name+" to target "+j.Observer, "no such target")
+	}
+	return d.or(Finding{Result: Held})
+}
+
+// observerSchedule verifies the schedule that continues a job after a failure or a lost event.
+func (s *Stack) observerSchedule(ctx context.Context, j *Job) Finding {
+	what := "the schedule " + j.ObserverSchedule
+	out, err := s.AWS.Scheduler.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &j.ObserverSchedule})
+	if err != nil {
+		return readFailed(what, err, "scheduler:GetSchedule")
+	}
+	var d differences
+	d.compare(what+" to be", string(schedulertypes.ScheduleStateEnabled), string(out.State))
+	s.compareARN(&d, what+" to target", s.arn("lambda", "function:"+j.Observer), aws.ToString(cmp.Or(out.Target, &schedulertypes.Target{}).Arn))
+	return d.or(Finding{Result: Held})
 }

@@ -9,8 +9,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
+	ruletypes "github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+	"github.com/aws/aws-sdk-go-v2/service/scheduler"
+	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/singleton/job"
@@ -24,11 +28,28 @@ func (a *account) GetFunctionRecursionConfig(_ context.Context, in *lambda.GetFu
 	return &lambda.GetFunctionRecursionConfigOutput{RecursiveLoop: types.RecursiveLoopAllow}, nil
 }
 
+type rule struct{ name, state, pattern, target string }
+
+func (r *rule) DescribeRule(_ context.Context, in *eventbridge.DescribeRuleInput, _ ...func(*eventbridge.Options)) (*eventbridge.DescribeRuleOutput, error) {
+	if *in.EventBusName+"/"+*in.Name != r.name {
+		return nil, apiError("ResourceNotFoundException")
+	}
+	return &eventbridge.DescribeRuleOutput{State: ruletypes.RuleState(r.state), EventPattern: &r.pattern}, nil
+}
+
+func (r *rule) ListTargetsByRule(context.Context, *eventbridge.ListTargetsByRuleInput, ...func(*eventbridge.Options)) (*eventbridge.ListTargetsByRuleOutput, error) {
+	return &eventbridge.ListTargetsByRuleOutput{Targets: []ruletypes.Target{{Arn: &r.target}}}, nil
+}
+
 // addPartitioned deploys the job "split" and its observer.
 func (a *account) addPartitioned() {
 	a.add(job.Spec{Name: "split", Schedule: "rate(1 day)", Timeout: time.Minute, FinishWithin: time.Hour, Partitions: 3})
-	a.manifest.Jobs[2].Observer = "f-observer"
+	j, observer := &a.manifest.Jobs[2], arnOf("lambda", "function:f-observer")
+	j.Observer, j.ObserverRule, j.ObserverSchedule = "f-observer", arnOf("events", "rule/bus/r-observer"), "s-observer"
+	a.rule = rule{"bus/r-observer", "ENABLED", `{"source": ["solotick"]}`, observer}
+	a.schedules["s-observer"] = &scheduler.GetScheduleOutput{State: "ENABLED", Target: &schedulertypes.Target{Arn: &observer}}
 	a.functions["f-observer"] = &lambda.GetFunctionConfigurationOutput{
+		FunctionArn: &observer,
 		Role:        new(arnOf("iam", "role/observer")),
 		Environment: &types.EnvironmentResponse{Variables: map[string]string{"SOLOTICK_LOCK_TABLE": lockers, describe.Manifest: manifest.Path(stack)}},
 	}
@@ -64,6 +85,13 @@ func TestLongJobFaultsAreDetected(t *testing.T) {
 		{"continues", "f-sweeper", func(a *account) { a.change("observer", "f-split", "*") }},
 		{"continues", "ssm:GetParametersByPath", func(a *account) { a.change("observer", "ByPath", "") }},
 		{"continues", "LOCK#split#p00", func(a *account) { a.change("observer", "#p??", "") }},
+		{"continues", "r-observer", func(a *account) { a.rule.name = "" }},
+		{"continues", "DISABLED", func(a *account) { a.rule.state = "DISABLED" }},
+		{"continues", "shop", func(a *account) { a.rule.pattern = `{"source": ["shop"]}` }},
+		{"continues", "target", func(a *account) { a.rule.target += "-2" }},
+		{"continues", "s-observer", func(a *account) { delete(a.schedules, "s-observer") }},
+		{"continues", "DISABLED", func(a *account) { a.schedules["s-observer"].State = "DISABLED" }},
+		{"continues", "target", func(a *account) { a.schedules["s-observer"].Target = nil }},
 		{"lock-role", "LOCK#split#p99", func(a *account) { a.change("split", "#p??", "#p0?") }},
 		{"function", "SOLOTICK_EVENT_BUS", func(a *account) { delete(a.functions["f-split"].Environment.Variables, "SOLOTICK_EVENT_BUS") }},
 		{"function", "Partitions", func(a *account) { a.functions["f-split"].Environment.Variables[describe.Spec] = `{"partitions": 0}` }},

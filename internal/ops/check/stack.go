@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/scheduler"
@@ -46,6 +47,10 @@ type Services struct {
 		CreateSchedule(context.Context, *scheduler.CreateScheduleInput, ...func(*scheduler.Options)) (*scheduler.CreateScheduleOutput, error)
 		DeleteSchedule(context.Context, *scheduler.DeleteScheduleInput, ...func(*scheduler.Options)) (*scheduler.DeleteScheduleOutput, error)
 	}
+	Rules interface {
+		DescribeRule(context.Context, *eventbridge.DescribeRuleInput, ...func(*eventbridge.Options)) (*eventbridge.DescribeRuleOutput, error)
+		ListTargetsByRule(context.Context, *eventbridge.ListTargetsByRuleInput, ...func(*eventbridge.Options)) (*eventbridge.ListTargetsByRuleOutput, error)
+	}
 	SQS interface {
 		GetQueueAttributes(context.Context, *sqs.GetQueueAttributesInput, ...func(*sqs.Options)) (*sqs.GetQueueAttributesOutput, error)
 	}
@@ -65,7 +70,7 @@ func Clients(cfg aws.Config, db *dynamodb.Client) Services {
 	})
 	roles := iam.NewFromConfig(cfg, func(o *iam.Options) { o.RetryMaxAttempts = 10 }) // the simulator has a low rate limit
 	return Services{
-		DynamoDB: db, IAM: roles, Lambda: functions, Scheduler: scheduler.NewFromConfig(cfg),
+		DynamoDB: db, IAM: roles, Lambda: functions, Scheduler: scheduler.NewFromConfig(cfg), Rules: eventbridge.NewFromConfig(cfg),
 		SQS: sqs.NewFromConfig(cfg), Logs: cloudwatchlogs.NewFromConfig(cfg), Metrics: cloudwatch.NewFromConfig(cfg),
 	}
 }
@@ -223,6 +228,7 @@ func (s *Stack) Needs() permission.Policy {
 		}
 		if o := j.observer; o != nil {
 			of.Observer, of.ObserverRole, of.Partitioned = s.arn("lambda", "function:"+o.Function), orAny(o.role), j.Spec.Partitions > 0
+			of.ObserverRule, of.ObserverSchedule = j.ObserverRule, s.arn("scheduler", "schedule/default/"+j.ObserverSchedule)
 		}
 		p.Jobs = append(p.Jobs, of)
 	}

@@ -56,6 +56,10 @@ type Job struct {
 	// Observer is the name of the function that invokes the job again. It is empty unless the
 	// job has FinishWithin.
 	Observer string `json:"observer,omitempty"`
+	// ObserverRule is the ARN of the rule that sends events to Observer, and ObserverSchedule is
+	// the name of Observer's schedule.
+	ObserverRule     string `json:"observer_rule,omitempty"`
+	ObserverSchedule string `json:"observer_schedule,omitempty"`
 	// NoMetrics reports that the job uses shared monitoring, which has no per-job metrics.
 	NoMetrics bool `json:"no_metrics,omitempty"`
 }
