@@ -51,7 +51,7 @@ up: ## run the sample jobs with the web UI (SPEED=1 for real time)
 functions-local: ## build the sample and demo functions for local use
 	@echo 'The first build compiles the AWS SDK and can take a few minutes.'
 	@for job in $(JOBS); do echo "Building $$job"; go build -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
-	@go build -tags demo -o dist/local/careless/bootstrap ./internal/dev/scenario/careless
+	@go build -tags demo -o dist/local/unfenced/bootstrap ./internal/dev/scenario/unfenced
 
 # Many tests mostly wait, so run two packages per CPU. `make lint` runs vet.
 .PHONY: test

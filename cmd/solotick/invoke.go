@@ -159,7 +159,7 @@ func checkDates(cmd *cobra.Command, dates *playground.Dates, args []string) erro
 	case cmd.Flags().Changed("stack"):
 		return fmt.Errorf("--from and --stack cannot be used together: to backfill a deployed job, use `solotick run %s --from`", args[0])
 	case cmd.Flags().Changed("profile"):
-		return playground.ErrDatesReachAccount
+		return playground.ErrDatesWithProfile
 	}
 	// The job's time zone is not known yet, so only the syntax is checked.
 	first, _, err := when.Range(dates.From, "", time.Local, time.Now())

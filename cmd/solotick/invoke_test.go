@@ -35,7 +35,7 @@ func TestInvokeValidatesFlagsBeforeBuilding(t *testing.T) {
 		"--from 2026-01-01 --to x":          `invalid time "x"`,
 		"--from 2199-01-01":                 "--from 2199-01-01",
 		"{} --from 2026-01-01":              "event ({})",
-		"--from 2026-01-01 --profile dev":   playground.ErrDatesReachAccount.Error(),
+		"--from 2026-01-01 --profile dev":   playground.ErrDatesWithProfile.Error(),
 		"--stack x --from 2026-01-01":       "`solotick run report --from`",
 		"--crash --from 2026-01-01":         "--crash and --from",
 		"--crash --stack x":                 "--crash and --stack",

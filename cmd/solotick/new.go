@@ -64,11 +64,11 @@ func newNew(c console) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if made.Folder != "" && made.Requires {
+			if made.Dir != "" && made.Requires {
 				tidy := exec.CommandContext(cmd.Context(), "go", "mod", "tidy")
-				tidy.Dir, tidy.Stderr = made.Folder, c.Err // shows download progress
+				tidy.Dir, tidy.Stderr = made.Dir, c.Err // shows download progress
 				if err := tidy.Run(); err != nil {
-					return fmt.Errorf("created %s, but could not download its dependencies (%w): to retry, run cd %s && go mod tidy", made.Folder, err, made.Folder)
+					return fmt.Errorf("created %s, but could not download its dependencies (%w): to retry, run cd %s && go mod tidy", made.Dir, err, made.Dir)
 				}
 			}
 			c.printCreated(made, source)
@@ -78,10 +78,10 @@ func newNew(c console) *cobra.Command {
 }
 
 // printCreated lists the new files and the next steps.
-func (c console) printCreated(made *starter.Made, source starter.Source) {
+func (c console) printCreated(made *starter.Result, source starter.Source) {
 	fmt.Fprintln(c.Out, "Created:")
 	for _, name := range made.Files {
-		fmt.Fprintln(c.Out, "  "+path.Join(made.Folder, name))
+		fmt.Fprintln(c.Out, "  "+path.Join(made.Dir, name))
 	}
 	if len(made.Edits) > 0 {
 		fmt.Fprintln(c.Out, "Edit these files:")
@@ -100,9 +100,9 @@ func (c console) printCreated(made *starter.Made, source starter.Source) {
 }
 
 // nextSteps returns the commands that get the new job running.
-func nextSteps(made *starter.Made, source starter.Source) (lines []string) {
-	if made.Folder != "" {
-		lines = append(lines, "cd "+made.Folder)
+func nextSteps(made *starter.Result, source starter.Source) (lines []string) {
+	if made.Dir != "" {
+		lines = append(lines, "cd "+made.Dir)
 	}
 	release, from := source.Release, cmp.Or(source.Checkout, unknownCheckout)
 	switch {
@@ -115,7 +115,7 @@ func nextSteps(made *starter.Made, source starter.Source) (lines []string) {
 	if source == (starter.Source{}) && made.Deploy {
 		lines = append(lines, shell.Line("go", "-C", "infra", "mod", "edit", "-replace="+version.Module+"="+from, "-replace="+version.Constructs+"="+path.Join(from, "infra")))
 	}
-	if made.Folder == "" || !made.Requires { // otherwise new has already run it
+	if made.Dir == "" || !made.Requires { // otherwise new has already run it
 		lines = append(lines, "go mod tidy")
 	}
 	return append(lines, "solotick up")

@@ -109,15 +109,15 @@ func TestNewRejectsCDKModule(t *testing.T) {
 
 func TestNextSteps(t *testing.T) {
 	for _, c := range []struct {
-		made    starter.Made
+		made    starter.Result
 		release string
 		want    []string
 	}{
-		{starter.Made{Folder: "letters", Requires: true, Deploy: true}, "v0.9.0", []string{"cd letters", "solotick up"}},
-		{starter.Made{Requires: true}, "v0.9.0", []string{"go mod tidy", "solotick up"}},
-		{starter.Made{}, "v0.9.0", []string{"go get github.com/solotick/solotick@v0.9.0", "go mod tidy", "solotick up"}},
-		{starter.Made{Requires: true}, "", []string{"go mod tidy", "solotick up"}},
-		{starter.Made{Folder: "letters"}, "", []string{"cd letters", "go mod edit -replace=github.com/solotick/solotick=CHECKOUT", "go mod tidy", "solotick up"}},
+		{starter.Result{Dir: "letters", Requires: true, Deploy: true}, "v0.9.0", []string{"cd letters", "solotick up"}},
+		{starter.Result{Requires: true}, "v0.9.0", []string{"go mod tidy", "solotick up"}},
+		{starter.Result{}, "v0.9.0", []string{"go get github.com/solotick/solotick@v0.9.0", "go mod tidy", "solotick up"}},
+		{starter.Result{Requires: true}, "", []string{"go mod tidy", "solotick up"}},
+		{starter.Result{Dir: "letters"}, "", []string{"cd letters", "go mod edit -replace=github.com/solotick/solotick=CHECKOUT", "go mod tidy", "solotick up"}},
 	} {
 		if got := nextSteps(&c.made, starter.Source{Release: c.release}); !slices.Equal(got, c.want) {
 			t.Errorf("%+v, %q: %q, expected %q", c.made, c.release, got, c.want)

@@ -141,7 +141,7 @@ func (r *repository) load(ctx context.Context) (playground.Options, error) {
 	}
 	o := playground.Options{Project: *p, Profile: account, Debug: r.project.Debug, Network: r.network, With: r.with, Endpoint: r.Getenv("DYNAMODB_ENDPOINT"), Out: r.Out}
 	if root, err := project.Root(); err == nil {
-		o.Tokens, _ = state.FolderOf(root) // empty if the user has no cache directory
+		o.Tokens, _ = state.DirOf(root) // empty if the user has no cache directory
 	}
 	if o.Endpoint != "" && len(r.project.Items) > 0 {
 		o.Notes = append(o.Notes, "--items is ignored: the existing tables at DYNAMODB_ENDPOINT are used.")

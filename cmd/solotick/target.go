@@ -75,7 +75,7 @@ func suggestLocalStack(err error, args []string) error {
 		return err
 	}
 	root, rootErr := project.Root()
-	dir, dirErr := state.FolderOf(root)
+	dir, dirErr := state.DirOf(root)
 	if rootErr != nil || dirErr != nil {
 		return err
 	}

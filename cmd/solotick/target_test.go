@@ -18,7 +18,7 @@ func TestMissingStackSuggestsRunningUp(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	root, rootErr := project.Root()
-	dir, dirErr := state.FolderOf(root)
+	dir, dirErr := state.DirOf(root)
 	up, err := state.Open(dir, dynamotest.New(), false)
 	if err := errors.Join(rootErr, dirErr, err); err != nil {
 		t.Fatal(err)

@@ -162,7 +162,7 @@ func keep(o *playground.Options, fresh bool) {
 		}
 		return
 	}
-	folder, err := state.FolderOf(o.Root)
+	folder, err := state.DirOf(o.Root)
 	if err != nil {
 		o.Notes = append(o.Notes, "The tables will not be saved: "+err.Error())
 		return

@@ -30,8 +30,8 @@ import (
 // stepTimeout is the timeout per step. It is generous so that tests pass under load.
 const stepTimeout = 40 * time.Second
 
-// running starts the sample jobs, like `make up`, and returns the web UI's URL.
-func running(t *testing.T, speed float64) string {
+// startSamples starts the sample jobs, like `make up`, and returns the web UI's URL.
+func startSamples(t *testing.T, speed float64) string {
 	t.Helper()
 	t.Chdir("../..") // the sample jobs are in the root module
 	repository, err := project.Load(t.Context(), project.Options{
@@ -60,13 +60,13 @@ func running(t *testing.T, speed float64) string {
 			t.Error(err)
 		}
 	})
-	said := make([]byte, 200)
-	n, err := out.Read(said)
+	output := make([]byte, 200)
+	n, err := out.Read(output)
 	if err != nil {
 		t.Fatal(err)
 	}
 	go io.Copy(io.Discard, out) // exits when Run returns
-	_, url, _ := strings.Cut(string(said[:n]), "http://")
+	_, url, _ := strings.Cut(string(output[:n]), "http://")
 	url, _, _ = strings.Cut(url, "\n")
 	return "http://" + url
 }
@@ -76,8 +76,8 @@ type tab struct {
 	*testing.T
 	ctx context.Context
 
-	mu     sync.Mutex
-	faults []string
+	mu       sync.Mutex
+	problems []string
 }
 
 // open starts a new browser. Set CHROMIUM to use a binary that is not on the PATH.
@@ -106,41 +106,41 @@ func open(t *testing.T) *tab {
 	if err := chromedp.Run(ctx, log.Enable(), network.Enable()); err != nil {
 		t.Fatal(err)
 	}
-	p.look(1440, 900, "light")
+	p.setViewport(1440, 900, "light")
 	return p
 }
 
 // watch records console errors and non-local requests.
 func (p *tab) watch(event any) {
-	fault := ""
+	problem := ""
 	switch e := event.(type) {
 	case *log.EventEntryAdded:
 		if e.Entry.Level == log.LevelError {
-			fault = "console error: " + e.Entry.Text + " " + e.Entry.URL
+			problem = "console error: " + e.Entry.Text + " " + e.Entry.URL
 		}
 	case *runtime.EventExceptionThrown:
-		fault = "an exception: " + e.ExceptionDetails.Text
+		problem = "an exception: " + e.ExceptionDetails.Text
 	case *network.EventRequestWillBeSent:
 		if url := e.Request.URL; !strings.HasPrefix(url, "data:") && !strings.HasPrefix(url, "http://127.0.0.1:") && !strings.HasPrefix(url, "http://localhost:") {
-			fault = "a request to " + url
+			problem = "a request to " + url
 		}
 	}
-	if fault != "" {
+	if problem != "" {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.faults = append(p.faults, fault)
+		p.problems = append(p.problems, problem)
 	}
 }
 
-// clean fails the test if watch recorded anything since the last call.
-func (p *tab) clean() {
+// checkNoErrors fails the test if watch recorded anything since the last call.
+func (p *tab) checkNoErrors() {
 	p.Helper()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, fault := range p.faults {
-		p.Error(fault)
+	for _, problem := range p.problems {
+		p.Error(problem)
 	}
-	p.faults = nil
+	p.problems = nil
 }
 
 func (p *tab) do(steps ...chromedp.Action) {
@@ -148,7 +148,7 @@ func (p *tab) do(steps ...chromedp.Action) {
 	ctx, cancel := context.WithTimeout(p.ctx, stepTimeout)
 	defer cancel()
 	if err := chromedp.Run(ctx, steps...); err != nil {
-		p.shoot("failed.png")
+		p.screenshot("failed.png")
 		p.Fatal(err)
 	}
 }
@@ -164,7 +164,7 @@ func (p *tab) until(expression string) {
 	p.Helper()
 	for end := time.Now().Add(stepTimeout); !evaluate[bool](p, "Boolean("+expression+")"); time.Sleep(20 * time.Millisecond) {
 		if time.Now().After(end) {
-			p.shoot("failed.png")
+			p.screenshot("failed.png")
 			p.Fatalf("waited %s for %s", stepTimeout, expression)
 		}
 	}
@@ -179,8 +179,8 @@ func evaluate[T any](p *tab, expression string) T {
 	return value
 }
 
-// look sets the viewport size and the preferred color scheme.
-func (p *tab) look(width, height int64, scheme string, options ...chromedp.EmulateViewportOption) {
+// setViewport sets the viewport size and the preferred color scheme.
+func (p *tab) setViewport(width, height int64, scheme string, options ...chromedp.EmulateViewportOption) {
 	p.Helper()
 	p.do(chromedp.EmulateViewport(width, height, options...),
 		emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}))
@@ -195,8 +195,8 @@ func (p *tab) setTimeZone(zone string) {
 // screens is the directory for screenshots. It is absolute because tests change directory.
 var screens, _ = filepath.Abs("../../build/screens")
 
-// shoot saves a screenshot. The file extension selects the format.
-func (p *tab) shoot(name string) {
+// screenshot saves a screenshot. The file extension selects the format.
+func (p *tab) screenshot(name string) {
 	p.Helper()
 	format := page.CaptureScreenshotFormat(strings.TrimPrefix(filepath.Ext(name), "."))
 	var shot []byte

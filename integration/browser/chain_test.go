@@ -17,7 +17,7 @@ func TestUIShowsPartitions(t *testing.T) {
 	b, p := newScriptedUI(t), open(t)
 	b.SetJobs([]project.Function{{Spec: job.Spec{Name: "export", FinishWithin: time.Hour, Partitions: job.MaxPartitions}}})
 	p.do(chromedp.Navigate(b.url))
-	p.look(390, 800, "dark")
+	p.setViewport(390, 800, "dark")
 	now := time.Now()
 	s := control.State{Job: "export", Token: 1, Chain: &control.Chain{Tick: now, Invocations: 123, Checkpointed: now, Deadline: now.Add(time.Hour)}}
 	for i := range job.MaxPartitions {
@@ -31,9 +31,9 @@ func TestUIShowsPartitions(t *testing.T) {
 	p.until(`["123", "99 of 100", "10 min", "60 min"].every((part) => document.querySelector(".chain")?.textContent.includes(part))`)
 	p.until(`document.querySelector(".partitions :nth-child(8)[data-status=failed]").title.includes("<b>no price")`)
 	p.until(`document.documentElement.scrollWidth <= innerWidth`)
-	p.shoot("partitions.png")
+	p.screenshot("partitions.png")
 
 	b.SetLock(control.State{Job: "export", Token: 2, Tick: now})
 	p.until(`document.querySelector(".chain").hidden`)
-	p.clean()
+	p.checkNoErrors()
 }

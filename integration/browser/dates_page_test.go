@@ -38,17 +38,17 @@ func TestSimulateYearFromUI(t *testing.T) {
 	}
 	o := playground.Options{Listen: "127.0.0.1:0", Speed: 1, Out: t.Output()}
 	o.Functions = []project.Function{{Spec: monthly.WithDefaults(), Bootstrap: self}}
-	played, _, err := playground.Open(t.Context(), o)
+	local, _, err := playground.Open(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		if err := played.Close(context.Background()); err != nil {
+		if err := local.Close(context.Background()); err != nil {
 			t.Error(err)
 		}
 	})
 	p := open(t)
-	p.do(chromedp.Navigate(played.URL))
+	p.do(chromedp.Navigate(local.URL))
 	p.click(".job .dates summary")
 	year := time.Now().Year() + 1
 	evaluate[string](p, fmt.Sprintf(`document.querySelectorAll(".job input").forEach((field, i) => { field.value = ["%d-01-01", "%[1]d-12-31"][i]; }), ""`, year))
@@ -56,6 +56,6 @@ func TestSimulateYearFromUI(t *testing.T) {
 	p.until(fmt.Sprintf(`document.querySelector(".job").textContent.includes("Simulated tick: %d-12-01 02:00 CET")`, year))
 	p.until(`document.querySelector(".job .lanes").textContent.includes("1 (dates)")`)
 	p.until(`document.getElementById("lines").textContent.includes("12 ticks from")`)
-	p.shoot("played.png")
-	p.clean()
+	p.screenshot("played.png")
+	p.checkNoErrors()
 }

@@ -42,7 +42,7 @@ func remind(ctx context.Context, run *solotick.Run) error {
 // repository is a temporary Go module with a solotick binary to run it.
 type repository struct {
 	*testing.T
-	folder, command string
+	dir, command string
 }
 
 func newRepository(t *testing.T) repository {
@@ -62,15 +62,15 @@ func newRepository(t *testing.T) repository {
 	r.run("go", "mod", "tidy")
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", r.command, "./cmd/solotick")
 	build.Dir = checkout
-	if said, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, said)
+	if output, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
 	}
 	return r
 }
 
 func (r repository) save(name, text string) {
 	r.Helper()
-	path := filepath.Join(r.folder, name)
+	path := filepath.Join(r.dir, name)
 	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755), os.WriteFile(path, []byte(text), 0o600)); err != nil {
 		r.Fatal(err)
 	}
@@ -79,9 +79,9 @@ func (r repository) save(name, text string) {
 func (r repository) run(name string, args ...string) {
 	r.Helper()
 	cmd := exec.CommandContext(r.Context(), name, args...)
-	cmd.Dir = r.folder
-	if said, err := cmd.CombinedOutput(); err != nil {
-		r.Fatalf("%s %s: %v: %s", name, args, err, said)
+	cmd.Dir = r.dir
+	if output, err := cmd.CombinedOutput(); err != nil {
+		r.Fatalf("%s %s: %v: %s", name, args, err, output)
 	}
 }
 
@@ -89,8 +89,8 @@ func (r repository) run(name string, args ...string) {
 func (r repository) up(listen string) (url string, stop func()) {
 	r.Helper()
 	cmd := exec.CommandContext(r.Context(), r.command, "up", "--listen", listen)
-	cmd.Dir, cmd.Stderr = r.folder, r.Output()
-	cmd.Env = append(os.Environ(), "AWS_EC2_METADATA_DISABLED=true", "XDG_CACHE_HOME="+filepath.Join(r.folder, ".cache"), "GOCACHE="+goCache(r.T))
+	cmd.Dir, cmd.Stderr = r.dir, r.Output()
+	cmd.Env = append(os.Environ(), "AWS_EC2_METADATA_DISABLED=true", "XDG_CACHE_HOME="+filepath.Join(r.dir, ".cache"), "GOCACHE="+goCache(r.T))
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()
@@ -129,11 +129,11 @@ func (r repository) up(listen string) (url string, stop func()) {
 // goCache returns the Go build cache directory.
 func goCache(t *testing.T) string {
 	t.Helper()
-	said, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
+	output, err := exec.CommandContext(t.Context(), "go", "env", "GOCACHE").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.TrimSpace(string(said))
+	return strings.TrimSpace(string(output))
 }
 
 // One tab stays open through edits, a build error and a restart.
@@ -142,16 +142,16 @@ func TestUIFollowsEditsAndRestart(t *testing.T) {
 	url, stop := r.up("127.0.0.1:0")
 	p.do(chromedp.Navigate(url))
 	p.click("#reminder .last")
-	said := func(text string) string {
+	logged := func(text string) string {
 		return fmt.Sprintf(`[...document.querySelectorAll("#run .said li")].some((line) => line.textContent.includes(%q))`, text)
 	}
-	p.until(said("the first text"))
+	p.until(logged("the first text"))
 
 	r.save("reminder/main.go", strings.Replace(reminder, "the first text", "the second text", 1))
 	p.until(`[...document.querySelectorAll("#lines li")].some((line) => line.textContent.includes("rebuilt"))`)
 	p.click("#reminder [data-do=deliver]")
-	p.until(said("the second text"))
-	if evaluate[bool](p, said("the first text")) {
+	p.until(logged("the second text"))
+	if evaluate[bool](p, logged("the first text")) {
 		t.Error("the panel shows log lines from another run")
 	}
 
@@ -159,14 +159,14 @@ func TestUIFollowsEditsAndRestart(t *testing.T) {
 	p.until(`!document.getElementById("broken").hidden && document.querySelector("#broken pre").textContent.includes("undefined: undefinedName")`)
 	before := evaluate[string](p, `document.querySelector("#run .facts").textContent`)
 	p.click("#reminder [data-do=deliver]")
-	p.until(fmt.Sprintf(`document.querySelector("#run .facts").textContent && document.querySelector("#run .facts").textContent !== %q && %s`, before, said("the second text")))
-	p.shoot("broken.png")
+	p.until(fmt.Sprintf(`document.querySelector("#run .facts").textContent && document.querySelector("#run .facts").textContent !== %q && %s`, before, logged("the second text")))
+	p.screenshot("broken.png")
 
 	r.save("reminder/main.go", strings.Replace(reminder, "the first text", "fixed", 1))
 	p.until(`document.getElementById("broken").hidden`)
 	p.click("#reminder [data-do=deliver]")
-	p.until(said("fixed"))
-	p.clean()
+	p.until(logged("fixed"))
+	p.checkNoErrors()
 
 	stop()
 	p.until(`document.querySelector(".lost")`)
@@ -174,5 +174,5 @@ func TestUIFollowsEditsAndRestart(t *testing.T) {
 		t.Fatalf("URL after restart = %s, want %s", again, url)
 	}
 	p.until(`!document.querySelector(".lost")`)
-	p.until(said("fixed")) // logged by the first run after the restart
+	p.until(logged("fixed")) // logged by the first run after the restart
 }

@@ -28,12 +28,12 @@ const hiddenLabels = `(() => {
 
 // The steps run in order and share one playground and one tab.
 func TestUIActions(t *testing.T) {
-	url := running(t, 1)
+	url := startSamples(t, 1)
 	p := open(t)
 	p.do(chromedp.Navigate(url))
 	p.until(`document.querySelectorAll(".job").length === 3`)
 	p.until(`document.querySelectorAll("[data-outcome=completed].outcome").length >= 3`) // the first ticks
-	p.shoot("quiet.png")
+	p.screenshot("quiet.png")
 	if hidden := evaluate[bool](p, `[...document.querySelectorAll("[data-do=twice], [data-do=freeze], [data-do='cut off'], #tour")].every((button) => !button.checkVisibility())`); !hidden {
 		t.Error("fault injection buttons are visible by default")
 	}
@@ -45,7 +45,7 @@ func TestUIActions(t *testing.T) {
 			check(inner)
 			inner.until(`["order-sweeper", "cache-refresh"].every((job) => document.getElementById(job).querySelector(".headline").textContent === "The lock is free")`)
 		})
-		p.clean()
+		p.checkNoErrors()
 	}
 	step("a tick is delivered and completes", func(p *tab) {
 		before := evaluate[int](p, `document.querySelectorAll("#cache-refresh [data-outcome=completed].outcome").length`)
@@ -67,7 +67,7 @@ func TestUIActions(t *testing.T) {
 		}
 		p.click("#order-sweeper [data-do=deliver]")
 		p.until(`document.querySelector("#order-sweeper .handover")`)
-		p.shoot("killed.png")
+		p.screenshot("killed.png")
 	})
 	step("a frozen holder's late write is rejected", func(p *tab) {
 		before := evaluate[string](p, `document.getElementById("refused").textContent`)
@@ -75,13 +75,13 @@ func TestUIActions(t *testing.T) {
 		p.until(`document.querySelector("#order-sweeper.held .mark.wrote")`)
 		p.click(busy + "[data-do=freeze]")
 		p.until(`document.querySelector("#order-sweeper .headline").textContent.startsWith("Frozen process")`)
-		p.shoot("frozen.png")
+		p.screenshot("frozen.png")
 		p.click("#order-sweeper [data-do=deliver]")
 		p.until(`document.querySelectorAll("#order-sweeper .handover").length === 2`)
 		p.click(busy + "[data-do=freeze].primary") // thaws
 		p.until(`document.querySelector("#order-sweeper .mark.refused")`)
 		p.until(fmt.Sprintf(`document.getElementById("refused").textContent > %q`, before))
-		p.shoot("refused.png")
+		p.screenshot("refused.png")
 	})
 	step("a disconnected process loses its lease and reconnects", func(p *tab) {
 		p.click("#order-sweeper [data-do=deliver]")
@@ -101,7 +101,7 @@ func TestUIActions(t *testing.T) {
 	step("the tour starts from the keyboard and completes", func(p *tab) {
 		p.do(chromedp.Focus("#tour", chromedp.ByQuery), chromedp.KeyEvent(kb.Enter))
 		p.until(`document.querySelector("#steps .end")`)
-		p.shoot("tour.png")
+		p.screenshot("tour.png")
 	})
 	step("the tour starts with a paused job and a frozen process", func(p *tab) {
 		p.click("#order-sweeper [data-do=deliver]")
@@ -122,7 +122,7 @@ func TestUIActions(t *testing.T) {
 	})
 	for _, scheme := range []string{"light", "dark"} {
 		for _, size := range [][2]int64{{360, 740}, {1920, 1080}} {
-			p.look(size[0], size[1], scheme)
+			p.setViewport(size[0], size[1], scheme)
 			p.until(fmt.Sprintf(`innerWidth === %d`, size[0]))
 			if wide := evaluate[int](p, `document.documentElement.scrollWidth`); wide > int(size[0]) {
 				t.Errorf("at %d px the page is %d px wide", size[0], wide)
@@ -132,14 +132,14 @@ func TestUIActions(t *testing.T) {
 					t.Errorf("at %d px, process headers cover %s", size[0], hidden)
 				}
 			}
-			p.shoot(fmt.Sprintf("%s-%d.png", scheme, size[0]))
+			p.screenshot(fmt.Sprintf("%s-%d.png", scheme, size[0]))
 		}
 	}
-	p.clean()
+	p.checkNoErrors()
 }
 
 func TestCrossSiteRequestsAreRejected(t *testing.T) {
-	url := running(t, 1)
+	url := startSamples(t, 1)
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "text/html")
 		fmt.Fprintf(w, `<title>other</title><form method=post enctype="text/plain" action="%s/2015-03-31/functions/order-sweeper/invocations"><input name='{"a":"' value='"}'></form>`, url)

@@ -61,7 +61,7 @@ func TestDOMSizeIsBounded(t *testing.T) {
 		}
 	}
 	shown := func(total int) int {
-		b.Say(job, "", fmt.Sprint("after ", total))
+		b.AddLine(job, "", fmt.Sprint("after ", total))
 		p.until(fmt.Sprintf(`document.querySelector("#lines li").textContent.includes("after %d")`, total))
 		return evaluate[int](p, `document.querySelectorAll("*").length`)
 	}
@@ -71,7 +71,7 @@ func TestDOMSizeIsBounded(t *testing.T) {
 	if many := shown(2000); many > few+few/10 {
 		t.Errorf("%d elements after 500 runs and %d after 2000", few, many)
 	}
-	p.clean()
+	p.checkNoErrors()
 }
 
 // message is a stream message, and part is an object within it.
@@ -83,19 +83,19 @@ type (
 // script serves the web UI with a stream that the test controls.
 type script struct {
 	*httptest.Server
-	says chan message
+	messages chan message
 }
 
 func newScript(t *testing.T) script {
 	t.Helper()
-	s := script{says: make(chan message)}
+	s := script{messages: make(chan message)}
 	mux := http.NewServeMux()
 	mux.Handle("GET /", http.FileServerFS(os.DirFS("../../internal/dev/playground/page/static")))
 	mux.HandleFunc("GET /watch", func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 		for {
 			select {
-			case m := <-s.says:
+			case m := <-s.messages:
 				for _, list := range []string{"environments", "runs", "lines"} {
 					if m[list] == nil {
 						m[list] = []part{}
@@ -126,8 +126,8 @@ func newScript(t *testing.T) script {
 	return s
 }
 
-// crowd returns n idle jobs.
-func crowd(n int) []part {
+// idleJobs returns n idle jobs.
+func idleJobs(n int) []part {
 	var jobs []part
 	for i := range n {
 		jobs = append(jobs, part{"name": fmt.Sprint("job-", i), "about": "", "schedule": "rate(1 hour)", "next": time.Now().Add(time.Hour).UnixMilli(), "lease": 5000})
@@ -147,8 +147,8 @@ func TestFrameDrawsOnlyVisibleJobs(t *testing.T) {
 	const n = 30
 	s, p := newScript(t), open(t)
 	p.do(chromedp.Navigate(s.URL))
-	jobs := crowd(n)
-	s.says <- message{"jobs": jobs}
+	jobs := idleJobs(n)
+	s.messages <- message{"jobs": jobs}
 	// Wait for the layout to settle. Job cards are shorter before their first draw.
 	p.until(`document.querySelector(".job.seen") && document.querySelectorAll(".job.seen").length === [...document.querySelectorAll(".job")].filter((job) => job.getBoundingClientRect().top < innerHeight).length`)
 	evaluate[string](p, recordFrames)
@@ -160,7 +160,7 @@ func TestFrameDrawsOnlyVisibleJobs(t *testing.T) {
 	}
 
 	jobs[n-1]["token"] = 77
-	s.says <- message{"jobs": jobs, "lines": []part{{"at": 1, "job": "job-29", "text": "has news"}}}
+	s.messages <- message{"jobs": jobs, "lines": []part{{"at": 1, "job": "job-29", "text": "has news"}}}
 	p.until(`document.querySelector("#lines li")`)
 	evaluate[string](p, `document.getElementById("job-29").scrollIntoView(), ""`)
 	p.until(`document.querySelector("#job-29.seen")`)
@@ -169,7 +169,7 @@ func TestFrameDrawsOnlyVisibleJobs(t *testing.T) {
 	}
 	// Scrolling triggers extra draws between frames, so check only the latest frames.
 	p.until(`(last => last.length === 20 && last.every((jobs) => jobs.has("job-29")) && !last.every((jobs) => jobs.has("job-0")))(drawn.slice(-20))`)
-	p.clean()
+	p.checkNoErrors()
 }
 
 // The web UI must not hard-code anything about the sample jobs.
@@ -178,24 +178,24 @@ func TestUIRendersServerState(t *testing.T) {
 	p.setTimeZone("UTC")
 	p.do(chromedp.Navigate(s.URL))
 	p.click("#prove")
-	says := func(m message, want map[string]string) {
+	sendAndExpect := func(m message, want map[string]string) {
 		t.Helper()
 		line := fmt.Sprint("line ", time.Now().UnixNano())
 		m["lines"] = []part{{"at": 1, "job": "", "text": line}}
-		s.says <- m
+		s.messages <- m
 		p.until(fmt.Sprintf(`document.querySelector("#lines li")?.textContent.includes(%q)`, line))
 		for selector, text := range want {
 			p.until(fmt.Sprintf(`(document.querySelector(%q)?.checkVisibility() ? document.querySelector(%[1]q).innerText : "").trim() === %q`, selector, text))
 		}
 	}
-	jobs := crowd(3)
+	jobs := idleJobs(3)
 	// An older server omits newer fields.
-	says(message{"jobs": jobs}, map[string]string{"#notes": "", "#broken": "", "#tour": "", "#writes": "0", "#job-1 .unplayed": "", "#job-1 .headline": "The lock is free", "#job-1 .last": "No run has ended yet"})
+	sendAndExpect(message{"jobs": jobs}, map[string]string{"#notes": "", "#broken": "", "#tour": "", "#writes": "0", "#job-1 .unplayed": "", "#job-1 .headline": "The lock is free", "#job-1 .last": "No run has ended yet"})
 	const trouble = "its schedule is off"
 	jobs[0]["next"], jobs[0]["timeZone"] = time.Date(2027, 1, 1, 1, 0, 7, 0, time.UTC).UnixMilli(), "Europe/Berlin"
 	jobs[2]["next"] = 0
 	jobs[1]["trouble"] = trouble
-	says(message{
+	sendAndExpect(message{
 		"jobs": jobs[:2], "notes": []string{"No template was found."}, "tourJob": "job-0", "counts": part{"runs": 5, "writes": 4, "refused": 3, "events": 2},
 	}, map[string]string{
 		"#notes": "No template was found.", "#tour": "Show me", "#runs": "5", "#writes": "4", "#refused": "3", "#events": "2",
@@ -207,10 +207,10 @@ func TestUIRendersServerState(t *testing.T) {
 	if text := evaluate[string](p, `document.body.innerText`); strings.Contains(text, "order") {
 		t.Errorf("the web UI mentions the sample's orders: %s", text)
 	}
-	p.shoot("trouble.png")
+	p.screenshot("trouble.png")
 	jobs[1]["trouble"] = ""
-	says(message{"jobs": jobs, "broken": "sync.go:7: undefined: x"}, map[string]string{
+	sendAndExpect(message{"jobs": jobs, "broken": "sync.go:7: undefined: x"}, map[string]string{
 		"#notes": "", "#broken pre": "sync.go:7: undefined: x", "#job-1 .unplayed": "", "#job-2 .when": "rate(1 hour)",
 	})
-	p.clean()
+	p.checkNoErrors()
 }

@@ -24,8 +24,8 @@ import (
 // scriptedUI is a web UI whose board the test drives directly.
 type scriptedUI struct {
 	*board.Board
-	url   string
-	asked chan page.Action
+	url     string
+	actions chan page.Action
 }
 
 func newScriptedUI(t *testing.T, jobs ...string) scriptedUI {
@@ -34,9 +34,9 @@ func newScriptedUI(t *testing.T, jobs ...string) scriptedUI {
 	for _, name := range jobs {
 		all = append(all, project.Function{Spec: job.Spec{Name: name, Schedule: "rate(1 minute)"}})
 	}
-	b := scriptedUI{Board: board.New(all, 1), asked: make(chan page.Action, 10)}
+	b := scriptedUI{Board: board.New(all, 1), actions: make(chan page.Action, 10)}
 	server, err := endpoint.Serve(t.Context(), "127.0.0.1:0", page.Handler(b.Board, func(_ context.Context, a page.Action) error {
-		b.asked <- a
+		b.actions <- a
 		if a.Do == "next" {
 			return errors.New("next is not known here")
 		}
@@ -91,10 +91,10 @@ func TestRunPanel(t *testing.T) {
 	} {
 		p.until(fmt.Sprintf(`document.querySelector(%q).textContent.includes(%q)`, selector, want))
 	}
-	p.shoot("run.png")
+	p.screenshot("run.png")
 
 	p.click("#run [data-do=again]")
-	if a := <-b.asked; a.Do != "again" || a.Run != 1 {
+	if a := <-b.actions; a.Do != "again" || a.Run != 1 {
 		t.Errorf("action = %+v", a)
 	}
 	next := b.run("daily", 2)
@@ -109,7 +109,7 @@ func TestRunPanel(t *testing.T) {
 	p.until(`document.querySelector("#run .message")?.textContent.startsWith("KeyError")`)
 	p.do(chromedp.Focus("#run .said", chromedp.ByQuery), chromedp.KeyEvent(kb.Escape))
 	p.until(`document.getElementById("run").hidden`)
-	p.clean()
+	p.checkNoErrors()
 }
 
 func TestRunPanelOmitsMiddleOfLongLog(t *testing.T) {
@@ -134,30 +134,30 @@ func TestRunPanelOmitsMiddleOfLongLog(t *testing.T) {
 	if order != "1001 100 100 4101" {
 		t.Errorf("line count, gap index and adjacent line numbers = %s", order)
 	}
-	p.clean()
+	p.checkNoErrors()
 }
 
 func TestDatesFormSendsRange(t *testing.T) {
 	b, p := newScriptedUI(t, "monthly"), open(t)
 	p.do(chromedp.Navigate(b.url))
 	p.click("#monthly [data-do=next]")
-	if a := <-b.asked; a != (page.Action{Do: "next", Job: "monthly"}) {
+	if a := <-b.actions; a != (page.Action{Do: "next", Job: "monthly"}) {
 		t.Errorf("action = %+v", a)
 	}
 	p.until(`document.getElementById("trouble").textContent.includes("next is not known here")`)
 	p.click("#monthly .dates summary")
 	evaluate[string](p, `document.querySelectorAll("#monthly input").forEach((field, i) => { field.value = ["2026-01-01", "2026-12-31"][i]; }), ""`)
 	p.click("#monthly [data-do=dates]")
-	if a := <-b.asked; a != (page.Action{Do: "dates", Job: "monthly", From: "2026-01-01", To: "2026-12-31"}) {
+	if a := <-b.actions; a != (page.Action{Do: "dates", Job: "monthly", From: "2026-01-01", To: "2026-12-31"}) {
 		t.Errorf("action = %+v", a)
 	}
-	p.shoot("dates.png")
+	p.screenshot("dates.png")
 }
 
 func TestUIShowsFailedRun(t *testing.T) {
 	b, p := newScriptedUI(t, "daily"), open(t)
 	p.do(chromedp.Navigate(b.url))
-	p.look(1280, 1000, "light")
+	p.setViewport(1280, 1000, "light")
 	emit := b.run("daily", 1)
 	emit(lambda.EventStarting, lambda.Event{})
 	emit(lambda.EventInvocation, lambda.Event{Payload: []byte(`{"tick":"2026-12-01T02:00:00Z"}`)})
@@ -173,6 +173,6 @@ func TestUIShowsFailedRun(t *testing.T) {
 	}
 	p.click("#daily .last")
 	p.until(`document.querySelector("#run .facts").textContent.includes("since 2026-11-30 02:00 UTC")`)
-	p.shoot("failed-run.png")
-	p.clean()
+	p.screenshot("failed-run.png")
+	p.checkNoErrors()
 }

@@ -19,7 +19,7 @@ type Call struct {
 	Lock      string    `json:"lock,omitempty"`    // the name of a lock that it writes
 	Writes    []Item    `json:"writes,omitempty"`  // writes to other tables
 	Request   string    `json:"request,omitempty"` // transaction request token, shared by retries
-	Refused   string    `json:"refused,omitempty"` // error code in the response
+	ErrorCode string    `json:"refused,omitempty"` // error code in the response
 	Stale     bool      `json:"stale,omitempty"`   // the transaction's lease check or renewal failed
 }
 
@@ -37,9 +37,9 @@ func (i Item) String() string {
 	return i.Key
 }
 
-// What summarizes the items that the request writes. It returns "" if the request writes only
+// WriteSummary summarizes the items that the request writes. It returns "" if the request writes only
 // a lock.
-func (c *Call) What() string {
+func (c *Call) WriteSummary() string {
 	switch len(c.Writes) {
 	case 0:
 		return ""
@@ -106,22 +106,22 @@ func readCall(r *http.Request, body []byte, locks []string) Call {
 	c.OnLock, c.Request = slices.Contains(locks, in.TableName), in.ClientRequestToken
 	switch c.Operation {
 	case "UpdateItem", "PutItem", "DeleteItem":
-		c.writes(&in.action, locks)
+		c.addWrite(&in.action, locks)
 	case "BatchWriteItem":
 		for _, table := range slices.Sorted(maps.Keys(in.RequestItems)) {
-			c.writes(&action{TableName: table}, locks)
+			c.addWrite(&action{TableName: table}, locks)
 		}
 	}
 	for _, item := range in.TransactItems {
 		for _, a := range []*action{item.Update, item.Put, item.Delete} {
-			c.writes(a, locks)
+			c.addWrite(a, locks)
 		}
 	}
 	return c
 }
 
-// writes records one write.
-func (c *Call) writes(a *action, locks []string) {
+// addWrite records one write.
+func (c *Call) addWrite(a *action, locks []string) {
 	if a == nil {
 		return
 	}
@@ -146,17 +146,17 @@ func (c *Call) readError(status int, body []byte) {
 	if status < http.StatusBadRequest {
 		return
 	}
-	var fault struct {
+	var response struct {
 		Type                string `json:"__type"`
 		CancellationReasons []struct{ Code string }
 	}
-	c.Refused = http.StatusText(status)
-	if json.Unmarshal(body, &fault) != nil {
+	c.ErrorCode = http.StatusText(status)
+	if json.Unmarshal(body, &response) != nil {
 		return
 	}
-	if i := strings.LastIndex(fault.Type, "#"); fault.Type != "" {
-		c.Refused = fault.Type[i+1:]
+	if i := strings.LastIndex(response.Type, "#"); response.Type != "" {
+		c.ErrorCode = response.Type[i+1:]
 	}
 	// A run's transactions start with the lease check or renewal.
-	c.Stale = (len(c.Writes) > 0 || c.OnLock) && len(fault.CancellationReasons) > 0 && fault.CancellationReasons[0].Code == "ConditionalCheckFailed"
+	c.Stale = (len(c.Writes) > 0 || c.OnLock) && len(response.CancellationReasons) > 0 && response.CancellationReasons[0].Code == "ConditionalCheckFailed"
 }

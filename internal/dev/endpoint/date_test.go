@@ -15,24 +15,24 @@ import (
 func TestResponseUsesCallerDate(t *testing.T) {
 	server := httptest.NewServer(dynamotest.New())
 	defer server.Close()
-	other, err := Find(t.Context(), server.URL, "locks", nil)
+	upstream, err := Find(t.Context(), server.URL, "locks", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	date := time.Date(2031, 5, 1, 2, 0, 0, 999, time.UTC)
-	for name, behind := range map[string]*Upstream{"in memory": nil, "another": other} {
-		e := New(behind, "locks", func(Call) {})
+	for name, backend := range map[string]*Upstream{"in memory": nil, "another": upstream} {
+		e := New(backend, "locks", func(Call) {})
 		e.Now = func(caller string) time.Time {
 			if caller == "solotick-1" {
 				return date
 			}
 			return time.Time{}
 		}
-		here := httptest.NewServer(e)
-		defer here.Close()
+		proxy := httptest.NewServer(e)
+		defer proxy.Close()
 		for caller, want := range map[string]time.Time{"solotick-1": date, "solotick-2": time.Now()} {
 			for _, operation := range []string{"ListTables", "Nonsense"} {
-				r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, here.URL, strings.NewReader("{}"))
+				r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, proxy.URL, strings.NewReader("{}"))
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -42,27 +42,27 @@ type Endpoint struct {
 
 // Open returns an endpoint for the DynamoDB at a URL, after checking that it responds. An
 // empty URL selects the emulator. See [New] for observe and [Find] for lost.
-func Open(ctx context.Context, at, lockTable string, observe func(Call), lost func(error)) (*Endpoint, error) {
+func Open(ctx context.Context, at, lockTable string, observe func(Call), onLost func(error)) (*Endpoint, error) {
 	if at == "" {
 		return New(nil, lockTable, observe), nil
 	}
-	other, err := Find(ctx, at, lockTable, lost)
+	upstream, err := Find(ctx, at, lockTable, onLost)
 	if err != nil {
 		return nil, err
 	}
-	return New(other, lockTable, observe), nil
+	return New(upstream, lockTable, observe), nil
 }
 
 // New returns an endpoint backed by other, or by the emulator if other is nil. It calls
 // observe after each request, possibly concurrently.
-func New(other *Upstream, lockTable string, observe func(Call)) *Endpoint {
+func New(upstream *Upstream, lockTable string, observe func(Call)) *Endpoint {
 	e := &Endpoint{Kind: "in memory", Locks: []string{lockTable}, observe: observe}
-	if other == nil {
+	if upstream == nil {
 		e.next = dynamotest.New()
 		return e
 	}
-	e.Kind = other.url.String() + " (DYNAMODB_ENDPOINT)"
-	e.next = other.handler()
+	e.Kind = upstream.url.String() + " (DYNAMODB_ENDPOINT)"
+	e.next = upstream.handler()
 	return e
 }
 
@@ -90,24 +90,24 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			r, arrived = r.WithContext(context.WithoutCancel(r.Context())), time.Now() // deliver it even if the client disconnects
 		}
 	}
-	if answered := e.waitForHold(c); answered != nil {
+	if responded := e.waitForHold(c); responded != nil {
 		r = r.WithContext(context.WithoutCancel(r.Context()))
 		arrived = time.Now()
-		defer answered()
+		defer responded()
 	}
 	r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
-	answer := NewAnswer(w)
+	recorder := NewRecorder(w)
 	if e.Now != nil {
-		answer.date = e.Now(c.Caller)
+		recorder.date = e.Now(c.Caller)
 	}
-	e.next.ServeHTTP(answer, r)
+	e.next.ServeHTTP(recorder, r)
 	c.Sent, c.At = sent, arrived
-	c.readError(answer.Status, answer.body.Bytes())
+	c.readError(recorder.Status, recorder.body.Bytes())
 	e.observe(c)
 }
 
-// Answer is a ResponseWriter that records the status and any error body.
-type Answer struct {
+// Recorder is a ResponseWriter that records the status and any error body.
+type Recorder struct {
 	http.ResponseWriter
 	Status      int
 	body        bytes.Buffer // error responses only
@@ -115,13 +115,13 @@ type Answer struct {
 	wroteHeader bool
 }
 
-// NewAnswer wraps w.
-func NewAnswer(w http.ResponseWriter) *Answer {
-	return &Answer{ResponseWriter: w, Status: http.StatusOK}
+// NewRecorder wraps w.
+func NewRecorder(w http.ResponseWriter) *Recorder {
+	return &Recorder{ResponseWriter: w, Status: http.StatusOK}
 }
 
 // WriteHeader records the status.
-func (a *Answer) WriteHeader(status int) {
+func (a *Recorder) WriteHeader(status int) {
 	a.Status, a.wroteHeader = status, true
 	if !a.date.IsZero() {
 		a.Header().Set("Date", a.date.UTC().Format(http.TimeFormat))
@@ -130,7 +130,7 @@ func (a *Answer) WriteHeader(status int) {
 }
 
 // Write forwards p and records it if the response is an error.
-func (a *Answer) Write(p []byte) (int, error) {
+func (a *Recorder) Write(p []byte) (int, error) {
 	if !a.wroteHeader {
 		a.WriteHeader(http.StatusOK)
 	}
@@ -141,4 +141,4 @@ func (a *Answer) Write(p []byte) (int, error) {
 }
 
 // Unwrap returns the underlying writer, so that handlers can abort the connection.
-func (a *Answer) Unwrap() http.ResponseWriter { return a.ResponseWriter }
+func (a *Recorder) Unwrap() http.ResponseWriter { return a.ResponseWriter }

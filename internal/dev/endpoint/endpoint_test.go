@@ -42,10 +42,10 @@ func text(name, value string) map[string]types.AttributeValue {
 }
 
 // serve starts an endpoint with a lock table named locks.
-func serve(t *testing.T, other *Upstream) (*Server, *callLog) {
+func serve(t *testing.T, upstream *Upstream) (*Server, *callLog) {
 	t.Helper()
 	log := &callLog{}
-	server, err := Serve(t.Context(), "127.0.0.1:0", New(other, "locks", log.add))
+	server, err := Serve(t.Context(), "127.0.0.1:0", New(upstream, "locks", log.add))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,18 +53,18 @@ func serve(t *testing.T, other *Upstream) (*Server, *callLog) {
 }
 
 func TestEndpointRecordsCallsBySender(t *testing.T) {
-	for name, there := range map[string]bool{"in memory": false, "another": true} {
+	for name, external := range map[string]bool{"in memory": false, "another": true} {
 		t.Run(name, func(t *testing.T) {
-			var other *Upstream
-			if there {
+			var upstream *Upstream
+			if external {
 				server := httptest.NewServer(dynamotest.New())
 				defer server.Close()
 				var err error
-				if other, err = Find(t.Context(), server.URL, "locks", nil); err != nil {
+				if upstream, err = Find(t.Context(), server.URL, "locks", nil); err != nil {
 					t.Fatal(err)
 				}
 			}
-			server, log := serve(t, other)
+			server, log := serve(t, upstream)
 			client := func(app string) *dynamodb.Client {
 				return dynamodb.New(dynamodb.Options{
 					Region: Region, BaseEndpoint: aws.String(server.URL), AppID: app,
@@ -102,8 +102,8 @@ func TestEndpointRecordsCallsBySender(t *testing.T) {
 			}
 			want := []Call{
 				{Operation: "GetItem", OnLock: true},
-				{Operation: "UpdateItem", OnLock: true, Lock: "x", Refused: "ConditionalCheckFailedException"},
-				{Operation: "TransactWriteItems", Writes: []Item{{"orders", "order-1"}}, Request: "one", Refused: "TransactionCanceledException", Stale: true},
+				{Operation: "UpdateItem", OnLock: true, Lock: "x", ErrorCode: "ConditionalCheckFailedException"},
+				{Operation: "TransactWriteItems", Writes: []Item{{"orders", "order-1"}}, Request: "one", ErrorCode: "TransactionCanceledException", Stale: true},
 				{Operation: "TransactWriteItems", OnLock: true, Lock: "x", Writes: []Item{{Table: "orders"}}, Request: "one"}, // a commit
 			}
 			if len(calls) != len(want) {

@@ -17,12 +17,12 @@ import (
 func TestHoldDelaysFirstSender(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := &Endpoint{}
-		h := e.Hold(func(c Call) bool { return c.What() == "a" })
+		h := e.Hold(func(c Call) bool { return c.WriteSummary() == "a" })
 		passed := make(chan string, 9)
 		send := func(caller, order string) {
 			go func() {
-				if answered := e.waitForHold(Call{Caller: caller, Writes: []Item{{Key: order}}}); answered != nil {
-					answered()
+				if responded := e.waitForHold(Call{Caller: caller, Writes: []Item{{Key: order}}}); responded != nil {
+					responded()
 				}
 				passed <- caller + order
 			}()
@@ -38,13 +38,13 @@ func TestHoldDelaysFirstSender(t *testing.T) {
 		}
 		<-h.Arrived
 		select {
-		case <-h.Answered:
+		case <-h.Responded:
 			t.Error("got a response before Release")
 		default:
 		}
 		h.Release()
 		h.Release()
-		<-h.Answered
+		<-h.Responded
 		synctest.Wait()
 		send("first", "a")
 		if n := len(passed); n != 6 {
@@ -76,15 +76,15 @@ func TestHeldWriteArrivesAfterRelease(t *testing.T) {
 		})
 		return err
 	}
-	h := e.Hold(func(c Call) bool { return c.What() == "order-8b" })
+	h := e.Hold(func(c Call) bool { return c.WriteSummary() == "order-8b" })
 	if err := write(t.Context(), "solotick-a", "order-8a"); err != nil {
 		t.Fatal(err)
 	}
-	ctx, giveUp := context.WithCancel(t.Context())
+	ctx, cancel := context.WithCancel(t.Context())
 	sent := make(chan error, 1)
 	go func() { sent <- write(ctx, "solotick-a", "order-8b") }()
 	<-h.Arrived
-	giveUp()
+	cancel()
 	if err := <-sent; err == nil {
 		t.Error("the held write got a response")
 	}
@@ -93,8 +93,8 @@ func TestHeldWriteArrivesAfterRelease(t *testing.T) {
 	}
 	before := len(log.of("solotick-a"))
 	h.Release()
-	<-h.Answered
-	if calls := log.of("solotick-a"); len(calls) != before+1 || calls[before].What() != "order-8b" || calls[before].Caller != "solotick-a" || calls[before].Refused != "" {
+	<-h.Responded
+	if calls := log.of("solotick-a"); len(calls) != before+1 || calls[before].WriteSummary() != "order-8b" || calls[before].Caller != "solotick-a" || calls[before].ErrorCode != "" {
 		t.Errorf("%+v", calls[before:])
 	}
 	if err := server.Close(t.Context()); err != nil {

@@ -48,24 +48,24 @@ func (n Network) page(c Call, body []byte) []byte {
 
 // Hold delays requests from the first sender that matches. Other senders are not affected.
 type Hold struct {
-	Arrived  chan struct{} // closed when the first request arrives
-	Answered chan struct{} // closed when the table responds to the first request
-	Release  func()        // forwards the held requests; idempotent
+	Arrived   chan struct{} // closed when the first request arrives
+	Responded chan struct{} // closed when the table responds to the first request
+	Release   func()        // forwards the held requests; idempotent
 
-	matches func(Call) bool
-	gone    chan struct{} // closed by Release
-	sender  string        // guarded by the endpoint's mu
+	matches  func(Call) bool
+	released chan struct{} // closed by Release
+	sender   string        // guarded by the endpoint's mu
 }
 
 // Hold starts delaying requests that match. The matches function runs under the endpoint's
 // mutex and must not block.
 func (e *Endpoint) Hold(matches func(Call) bool) *Hold {
-	h := &Hold{matches: matches, Arrived: make(chan struct{}), Answered: make(chan struct{}), gone: make(chan struct{})}
+	h := &Hold{matches: matches, Arrived: make(chan struct{}), Responded: make(chan struct{}), released: make(chan struct{})}
 	h.Release = sync.OnceFunc(func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		e.holds = slices.DeleteFunc(e.holds, func(other *Hold) bool { return other == h })
-		close(h.gone)
+		close(h.released)
 	})
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -75,7 +75,7 @@ func (e *Endpoint) Hold(matches func(Call) bool) *Hold {
 
 // waitForHold blocks while a request is held, even if its sender disconnects. If the result is
 // not nil, call it after the response.
-func (e *Endpoint) waitForHold(c Call) (answered func()) {
+func (e *Endpoint) waitForHold(c Call) (responded func()) {
 	e.mu.Lock()
 	i := slices.IndexFunc(e.holds, func(h *Hold) bool { return (h.sender == "" || h.sender == c.Caller) && h.matches(c) })
 	if i < 0 {
@@ -89,9 +89,9 @@ func (e *Endpoint) waitForHold(c Call) (answered func()) {
 		close(h.Arrived)
 	}
 	e.mu.Unlock()
-	<-h.gone
+	<-h.released
 	if !first {
 		return func() {}
 	}
-	return func() { close(h.Answered) }
+	return func() { close(h.Responded) }
 }

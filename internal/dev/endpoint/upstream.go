@@ -23,8 +23,8 @@ import (
 )
 
 const (
-	// AnswerWithin is the timeout for requests to an external DynamoDB.
-	AnswerWithin = 10 * time.Second
+	// RequestTimeout is the timeout for requests to an external DynamoDB.
+	RequestTimeout = 10 * time.Second
 	// maxFailures is the number of consecutive failures that marks the upstream as lost. It
 	// matches the SDK's attempts per call, so transient errors are tolerated.
 	maxFailures = 3
@@ -35,13 +35,13 @@ const (
 // Upstream is the external DynamoDB at DYNAMODB_ENDPOINT.
 type Upstream struct {
 	url    *url.URL
-	lost   func(error)  // called when the upstream stops responding
+	onLost func(error)  // called when the upstream stops responding
 	failed atomic.Int32 // consecutive failures
 }
 
 // Find checks that the URL serves DynamoDB by describing a table. If the upstream later stops
 // responding, lost is called once.
-func Find(ctx context.Context, value, table string, lost func(error)) (*Upstream, error) {
+func Find(ctx context.Context, value, table string, onLost func(error)) (*Upstream, error) {
 	if strings.Contains(value, "@") { // omit the value, which may contain a password
 		return nil, errors.New("DYNAMODB_ENDPOINT has an @: credentials in the URL are not supported; " + urlHint)
 	}
@@ -49,13 +49,13 @@ func Find(ctx context.Context, value, table string, lost func(error)) (*Upstream
 	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
 		return nil, fmt.Errorf("DYNAMODB_ENDPOINT is %q: %s", value, urlHint)
 	}
-	ctx, cancel := context.WithTimeout(ctx, AnswerWithin)
+	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 	defer cancel()
 	out, err := NewClient(value).DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: aws.String(table)}, func(o *dynamodb.Options) {
 		o.Retryer = aws.NopRetryer{}
 	})
 	if _, absent := errors.AsType[*types.ResourceNotFoundException](err); absent || err == nil && out.Table != nil {
-		return &Upstream{url: target, lost: lost}, nil
+		return &Upstream{url: target, onLost: onLost}, nil
 	}
 	return nil, fmt.Errorf("DYNAMODB_ENDPOINT is %s, which does not respond like DynamoDB (%s): %s", value, ReasonOf(err), urlHint)
 }
@@ -92,9 +92,9 @@ func (u *Upstream) handler() http.Handler {
 		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(u.url) },
 		Transport: &http.Transport{
 			Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 16,
-			IdleConnTimeout: AnswerWithin, TLSHandshakeTimeout: AnswerWithin, ResponseHeaderTimeout: AnswerWithin,
+			IdleConnTimeout: RequestTimeout, TLSHandshakeTimeout: RequestTimeout, ResponseHeaderTimeout: RequestTimeout,
 		},
-		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // answerFailure reports it, once
+		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // handleFailure reports it, once
 		ModifyResponse: func(r *http.Response) error {
 			body, err := io.ReadAll(r.Body)
 			if err = errors.Join(err, r.Body.Close()); err != nil {
@@ -104,14 +104,14 @@ func (u *Upstream) handler() http.Handler {
 			r.Body = io.NopCloser(bytes.NewReader(body))
 			return nil
 		},
-		ErrorHandler: u.answerFailure,
+		ErrorHandler: u.handleFailure,
 	}
 }
 
-// answerFailure reports an upstream failure to the client as a DynamoDB error.
-func (u *Upstream) answerFailure(w http.ResponseWriter, r *http.Request, err error) {
+// handleFailure reports an upstream failure to the client as a DynamoDB error.
+func (u *Upstream) handleFailure(w http.ResponseWriter, r *http.Request, err error) {
 	if r.Context().Err() == nil && u.failed.Add(1) == maxFailures { // client disconnects do not count
-		u.lost(fmt.Errorf("DYNAMODB_ENDPOINT is %s, which has stopped responding (%w): restart it and then solotick, or unset the variable to use the in-memory emulator", u.url, err))
+		u.onLost(fmt.Errorf("DYNAMODB_ENDPOINT is %s, which has stopped responding (%w): restart it and then solotick, or unset the variable to use the in-memory emulator", u.url, err))
 	}
 	w.Header().Set("Content-Type", "application/x-amz-json-1.0")
 	w.WriteHeader(http.StatusBadGateway)

@@ -62,8 +62,8 @@ func TestFindAcceptsOnlyDynamoDB(t *testing.T) {
 // flakyDB is a DynamoDB that drops every connection while it is down.
 type flakyDB struct {
 	http.Handler
-	dead   atomic.Bool
-	within bool // fail in the middle of the response
+	dead        atomic.Bool
+	midResponse bool // fail in the middle of the response
 }
 
 func (m *flakyDB) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -71,7 +71,7 @@ func (m *flakyDB) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		m.Handler.ServeHTTP(w, r)
 		return
 	}
-	if m.within {
+	if m.midResponse {
 		w.Header().Set("Content-Length", "100")
 		_, _ = w.Write([]byte("{"))
 	}
@@ -79,26 +79,26 @@ func (m *flakyDB) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestLostUpstreamIsReportedOnce(t *testing.T) {
-	for name, within := range map[string]bool{"before the response": false, "during the response": true} {
+	for name, midResponse := range map[string]bool{"before the response": false, "during the response": true} {
 		t.Run(name, func(t *testing.T) {
-			m := &flakyDB{Handler: dynamotest.New(), within: within}
-			behind := httptest.NewServer(m)
-			defer behind.Close()
+			m := &flakyDB{Handler: dynamotest.New(), midResponse: midResponse}
+			backend := httptest.NewServer(m)
+			defer backend.Close()
 			var reported []error
-			other, err := Find(t.Context(), behind.URL, "locks", func(err error) { reported = append(reported, err) })
+			upstream, err := Find(t.Context(), backend.URL, "locks", func(err error) { reported = append(reported, err) })
 			if err != nil {
 				t.Fatal(err)
 			}
-			server, _ := serve(t, other)
+			server, _ := serve(t, upstream)
 			defer server.Close(context.WithoutCancel(t.Context()))
-			ask := func() error {
+			listTables := func() error {
 				_, err := NewClient(server.URL).ListTables(t.Context(), &dynamodb.ListTablesInput{}, func(o *dynamodb.Options) { o.Retryer = aws.NopRetryer{} })
 				return err
 			}
 			for _, step := range []struct{ failures, reported int }{{maxFailures - 1, 0}, {maxFailures + 1, 1}} {
 				m.dead.Store(true)
 				for range step.failures {
-					err := ask()
+					err := listTables()
 					if api, ok := errors.AsType[smithy.APIError](err); !ok || api.ErrorCode() != "InternalServerError" {
 						t.Errorf("expected DynamoDB's own error, got %v", err)
 					}
@@ -107,11 +107,11 @@ func TestLostUpstreamIsReportedOnce(t *testing.T) {
 					t.Errorf("reported %v, expected %d", reported, step.reported)
 				}
 				m.dead.Store(false)
-				if err := ask(); err != nil {
+				if err := listTables(); err != nil {
 					t.Error(err)
 				}
 			}
-			if len(reported) == 1 && !strings.HasPrefix(reported[0].Error(), "DYNAMODB_ENDPOINT is "+behind.URL+", which has stopped") {
+			if len(reported) == 1 && !strings.HasPrefix(reported[0].Error(), "DYNAMODB_ENDPOINT is "+backend.URL+", which has stopped") {
 				t.Errorf("got %v", reported[0])
 			}
 		})
@@ -119,10 +119,10 @@ func TestLostUpstreamIsReportedOnce(t *testing.T) {
 }
 
 func TestClientDisconnectIsNotUpstreamFailure(t *testing.T) {
-	u := &Upstream{lost: func(err error) { t.Error(err) }}
-	gone, cancel := context.WithCancel(t.Context())
+	u := &Upstream{onLost: func(err error) { t.Error(err) }}
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	for range maxFailures {
-		u.answerFailure(httptest.NewRecorder(), httptest.NewRequestWithContext(gone, http.MethodPost, "/", nil), context.Canceled)
+		u.handleFailure(httptest.NewRecorder(), httptest.NewRequestWithContext(canceled, http.MethodPost, "/", nil), context.Canceled)
 	}
 }

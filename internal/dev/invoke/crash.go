@@ -82,7 +82,7 @@ func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w tria
 	o.OnRequest = func(c endpoint.Call) {
 		mu.Lock()
 		defer mu.Unlock()
-		if killed || opened == nil || c.Refused != "" || len(c.Writes) == 0 {
+		if killed || opened == nil || c.ErrorCode != "" || len(c.Writes) == 0 {
 			return
 		}
 		sender := opened.Sender(c)

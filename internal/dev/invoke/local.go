@@ -77,7 +77,7 @@ func Dates(ctx context.Context, o Options, d playground.Dates) (ok bool, err err
 		var printErr error
 		var current, total, invocations int
 		var failed bool
-		err := p.PlayDates(ctx, o.Functions[0].Spec.Name, d, playground.Progress{
+		err := p.SimulateDates(ctx, o.Functions[0].Spec.Name, d, playground.Progress{
 			Begins: func(n, of int, tick string) {
 				current, total = n, of
 				fmt.Fprintf(o.Log, "%d of %d: %s\n", n, of, tick)

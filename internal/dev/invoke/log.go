@@ -39,7 +39,7 @@ func (p *logPrinter) observe(e lambda.Event) {
 		p.flush(e.Environment, e.Result)
 	case lambda.EventExited:
 		p.flush(e.Environment, nil)
-	case lambda.EventAwaits:
+	case lambda.EventAwaitingDebugger:
 		fmt.Fprintf(p.out, "Waiting for a debugger: run dlv attach %d, or attach your editor to process %d, and then continue.\n", e.PID, e.PID)
 	default:
 	}

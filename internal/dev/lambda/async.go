@@ -29,13 +29,13 @@ type DeadLetter struct {
 
 // asyncEvent tracks an event across its attempts. Service.mu guards it.
 type asyncEvent struct {
-	DeadLetter // giveUp fills in the remaining fields
+	DeadLetter // discard fills in the remaining fields
 
 	fn        *function
 	expires   time.Time
 	notBefore time.Time // earliest time of the next attempt
 	throttled bool      // EventThrottled was emitted
-	hurried   bool      // skip the next retry delay
+	skipDelay bool      // skip the next retry delay
 }
 
 // InvokeAsync queues copies of an event and returns their request IDs immediately. Several
@@ -71,9 +71,9 @@ func (s *Service) InvokeAsync(function string, payload []byte, copies int) ([]st
 	return ids, nil
 }
 
-// Hurry skips an event's next retry delay, even if the current attempt has not failed yet. It
+// SkipRetryDelay skips an event's next retry delay, even if the current attempt has not failed yet. It
 // returns ErrState if the event is not pending.
-func (s *Service) Hurry(requestID string) error {
+func (s *Service) SkipRetryDelay(requestID string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, event := range s.queue {
@@ -87,7 +87,7 @@ func (s *Service) Hurry(requestID string) error {
 		for _, e := range fn.environments {
 			for _, inv := range e.invocations {
 				if inv.event != nil && inv.id == requestID {
-					inv.event.hurried = true
+					inv.event.skipDelay = true
 					return nil
 				}
 			}
@@ -154,7 +154,7 @@ func (s *Service) startDue() time.Duration {
 	for _, event := range queue {
 		switch {
 		case !now.Before(event.expires):
-			s.giveUp(event, EventAgeExceeded)
+			s.discard(event, EventAgeExceeded)
 			continue
 		case now.Before(event.notBefore):
 			wait = min(wait, event.notBefore.Sub(now))
@@ -187,18 +187,18 @@ func (s *Service) attempt(event *asyncEvent) bool {
 	return true
 }
 
-// attempted finishes, retries or discards an event after an attempt. s.mu must be held.
-func (s *Service) attempted(event *asyncEvent, result Result) {
+// finishAttempt finishes, retries or discards an event after an attempt. s.mu must be held.
+func (s *Service) finishAttempt(event *asyncEvent, result Result) {
 	event.ErrorType, event.ErrorMessage = result.FunctionError, result.ErrorMessage
 	switch {
 	case result.FunctionError == "" || s.closed || event.fn.deleted:
 		s.donePending()
 	case event.Attempts > event.fn.Retries:
-		s.giveUp(event, RetriesExhausted)
+		s.discard(event, RetriesExhausted)
 	default:
 		delay := s.scaled(event.fn.retryDelay(event.Attempts))
-		if event.hurried {
-			delay, event.hurried = 0, false
+		if event.skipDelay {
+			delay, event.skipDelay = 0, false
 		}
 		event.notBefore = time.Now().Add(delay)
 		s.queue = append(s.queue, event)
@@ -209,7 +209,7 @@ func (s *Service) attempted(event *asyncEvent, result Result) {
 	}
 }
 
-func (s *Service) giveUp(event *asyncEvent, reason string) {
+func (s *Service) discard(event *asyncEvent, reason string) {
 	letter := event.DeadLetter
 	letter.Reason, letter.Time = reason, time.Now()
 	event.fn.deadLetters = append(event.fn.deadLetters, letter)

@@ -45,14 +45,14 @@ func TestRetryKeepsRequestID(t *testing.T) {
 	}
 }
 
-// The retry delay is one hour, so the test times out if Hurry has no effect.
-func TestHurrySkipsRetryDelay(t *testing.T) {
+// The retry delay is one hour, so the test times out if SkipRetryDelay has no effect.
+func TestSkipRetryDelay(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(retries(2), func(f *lambda.Function) { f.RetryDelays = []time.Duration{time.Hour} })
 	id := r.send(command{Do: "sleep", Millis: 60_000}, 1)[0]
-	hurry := func() {
+	skipDelay := func() {
 		t.Helper()
-		if err := r.Hurry(id); err != nil {
+		if err := r.SkipRetryDelay(id); err != nil {
 			t.Error(err)
 		}
 	}
@@ -63,16 +63,16 @@ func TestHurrySkipsRetryDelay(t *testing.T) {
 		}
 	}
 	r.environment(lambda.StateBusy)
-	hurry() // before it fails
+	skipDelay() // before it fails
 	kill()
 	eventually(t, "the second attempt", func() bool { return len(r.of(lambda.EventInvocation)) == 2 })
 	kill()
 	eventually(t, "the wait for the third", func() bool { return len(r.of(lambda.EventRetry)) == 2 })
-	hurry() // while it waits
+	skipDelay() // while it waits
 	eventually(t, "the third attempt", func() bool { return len(r.of(lambda.EventInvocation)) == 3 })
 	kill()
 	r.idle()
-	if err := r.Hurry(id); !errors.Is(err, lambda.ErrState) {
+	if err := r.SkipRetryDelay(id); !errors.Is(err, lambda.ErrState) {
 		t.Errorf("finished event: %v", err)
 	}
 }
@@ -93,8 +93,8 @@ func TestExhaustedEventIsDeadLettered(t *testing.T) {
 			letter.ErrorType != lambda.ErrorExit || string(letter.Payload) != string(mustJSON(do)) || letter.Function != "f" {
 			t.Errorf("%d retries: %+v", n, letter)
 		}
-		if told := r.of(lambda.EventDeadLetter); len(told) != 1 || told[0].DeadLetter.RequestID != ids[0] {
-			t.Errorf("reported %+v", told)
+		if reported := r.of(lambda.EventDeadLetter); len(reported) != 1 || reported[0].DeadLetter.RequestID != ids[0] {
+			t.Errorf("reported %+v", reported)
 		}
 		if got := len(r.of(lambda.EventInvocation)); got != n+1 {
 			t.Errorf("%d retries: %d attempts", n, got)

@@ -27,13 +27,13 @@ func TestChaosWithConcurrentInvocations(t *testing.T) {
 
 // chaos runs the test with a given concurrency per process. Some invocations sleep past their
 // timeout.
-func chaos(t *testing.T, most, tooLong int) {
+func chaos(t *testing.T, limit, tooLong int) {
 	t.Helper()
 	seed := time.Now().UnixNano()
 	t.Log("seed", seed)
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	r := newRig(t, lambda.Options{Speed: 6000})
-	r.create(retries(2), concurrency(most), func(f *lambda.Function) { f.Timeout, f.MaxEnvironments = 100*time.Millisecond, 4 })
+	r.create(retries(2), concurrency(limit), func(f *lambda.Function) { f.Timeout, f.MaxEnvironments = 100*time.Millisecond, 4 })
 
 	accepted := map[string]bool{}
 	var direct sync.WaitGroup
@@ -74,7 +74,7 @@ func chaos(t *testing.T, most, tooLong int) {
 		switch event.Kind {
 		case lambda.EventInvocation:
 			started[event.RequestID]++
-			if others := running[event.Environment]; len(others) >= most {
+			if others := running[event.Environment]; len(others) >= limit {
 				t.Errorf("%s was given %s while it ran %v", event.Environment, event.RequestID, others)
 			}
 			running[event.Environment] = append(running[event.Environment], event.RequestID)
@@ -127,7 +127,7 @@ func TestEnvironmentOutlivesCallerThread(t *testing.T) {
 	caller.Wait()
 	pid = r.Environments("f")[0].PID
 	time.Sleep(50 * time.Millisecond)
-	if again := r.ask(command{}).PID; again != pid {
+	if again := r.mustSucceed(command{}).PID; again != pid {
 		t.Errorf("process %d, expected %d to survive", again, pid)
 	}
 }

@@ -42,7 +42,7 @@ func TestProcessRunsConcurrentInvocations(t *testing.T) {
 			t.Errorf("%+v, expected the first process", result)
 		}
 	}
-	a := r.ask(command{Do: "describe"})
+	a := r.mustSucceed(command{Do: "describe"})
 	for _, want := range []string{"AWS_LAMBDA_MAX_CONCURRENCY=3", "AWS_LAMBDA_INITIALIZATION_TYPE=lambda-managed-instances", "AWS_LAMBDA_LOG_FORMAT=JSON"} {
 		if !slices.Contains(a.Env, want) {
 			t.Errorf("no %s in %q", want, a.Env)
@@ -76,10 +76,10 @@ func TestTimeoutSparesConcurrentInvocations(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(concurrency(3), retries(1), func(f *lambda.Function) { f.Timeout, f.RetryDelays = 2*time.Second, []time.Duration{0} })
 	id := r.send(command{Do: "sleep", Millis: 3000}, 1)[0]
-	eventually(t, "the timeout", func() bool { return len(r.of(lambda.EventLeft)) == 1 })
-	beside := r.background(command{Do: "sleep", Millis: 1200})
+	eventually(t, "the timeout", func() bool { return len(r.of(lambda.EventLeftRunning)) == 1 })
+	concurrent := r.background(command{Do: "sleep", Millis: 1200})
 	eventually(t, "the retry", func() bool { return len(r.of(lambda.EventInvocation)) == 3 })
-	if result := <-beside; result.FunctionError != "" {
+	if result := <-concurrent; result.FunctionError != "" {
 		t.Errorf("concurrent invocation: %+v", result)
 	}
 	ended, started := r.of(lambda.EventEnded), r.of(lambda.EventInvocation)
@@ -98,20 +98,20 @@ func TestTimeoutSparesConcurrentInvocations(t *testing.T) {
 
 func TestProcessExitEndsAllInvocations(t *testing.T) {
 	for _, c := range []struct {
-		end             command
-		kind, besideHas string
+		end                   command
+		kind, concurrentError string
 	}{
 		{command{Do: "exit", Number: 3}, lambda.ErrorExit, lambda.ErrorExit},
 		{command{Do: "panic", Text: "out of luck"}, "string", ""}, // aws-lambda-go lets the others finish
 	} {
 		r := newRig(t, lambda.Options{})
 		r.create(concurrency(2))
-		beside := r.background(command{Do: "sleep", Millis: 500})
+		concurrent := r.background(command{Do: "sleep", Millis: 500})
 		r.started(1)
 		if result := r.do(c.end); result.FunctionError != c.kind || result.Environment != "f-1" {
 			t.Errorf("%s: %+v", c.end.Do, result)
 		}
-		if result := <-beside; result.FunctionError != c.besideHas || result.Environment != "f-1" {
+		if result := <-concurrent; result.FunctionError != c.concurrentError || result.Environment != "f-1" {
 			t.Errorf("concurrent with %s: %+v", c.end.Do, result)
 		}
 		eventually(t, "the end of the process", func() bool { return len(r.Environments("f")) == 0 })
@@ -137,7 +137,7 @@ func TestRunsInOneProcessAreExclusive(t *testing.T) {
 	server := httptest.NewServer(db)
 	defer server.Close()
 	r := newRig(t, lambda.Options{})
-	r.create(as("job"), concurrency(4), func(f *lambda.Function) {
+	r.create(withRole("job"), concurrency(4), func(f *lambda.Function) {
 		f.Env["SOLOTICK_LOCK_TABLE"], f.Env["AWS_ENDPOINT_URL_DYNAMODB"] = "locks", server.URL
 	})
 	var seen int
@@ -158,7 +158,7 @@ func TestRunsInOneProcessAreExclusive(t *testing.T) {
 		seen = len(ended)
 		return all
 	}
-	atWork := func(times int) {
+	awaitHandlerCalls := func(times int) {
 		t.Helper()
 		eventually(t, "the work", func() bool {
 			return strings.Count(strings.Join(r.lines(), "\n"), "handling") == times
@@ -170,16 +170,16 @@ func TestRunsInOneProcessAreExclusive(t *testing.T) {
 	if all := outcomes(); len(all) != 2 || !slices.Contains(all, "completed") || !slices.Contains(all, "skipped") && !slices.Contains(all, "duplicate") {
 		t.Errorf("two copies of a tick: %q", all)
 	}
-	atWork(1)
+	awaitHandlerCalls(1)
 	if _, err := r.InvokeAsync("f", []byte(`{"tick": "2026-12-01T03:00:00Z"}`), 1); err != nil {
 		t.Fatal(err)
 	}
-	atWork(2)
+	awaitHandlerCalls(2)
 	if _, err := r.Invoke(t.Context(), "f", nil); err != nil {
 		t.Fatal(err)
 	}
 	if all := outcomes(); !slices.Equal(all, []string{"skipped", "completed"}) {
 		t.Errorf("manual run during a tick: %q", all)
 	}
-	atWork(2)
+	awaitHandlerCalls(2)
 }

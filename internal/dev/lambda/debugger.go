@@ -15,14 +15,14 @@ const (
 // checkDebugger updates a busy process's debugger state and returns the time until the next
 // check.
 func (s *Service) checkDebugger(e *environment, process *process) time.Duration {
-	if e.config.Standstill == "" {
+	if e.config.PauseFile == "" {
 		return time.Hour
 	}
 	attached, stopped := process.debugged()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e.current() == nil || e.killed != "" {
-		s.letGo(e)
+		s.endPause(e)
 		return time.Hour // the next invocation wakes its supervisor
 	}
 	now := time.Now()
@@ -31,74 +31,74 @@ func (s *Service) checkDebugger(e *environment, process *process) time.Duration 
 	}
 	switch runs := now.Sub(e.runsSince) >= minRun; {
 	case stopped && !e.frozen: // a manually frozen process must still time out
-		s.hold(e, now)
-	case runs && e.initialised && e.handedOver == 0: // its invocations await a debugger
+		s.beginPause(e, now)
+	case runs && e.initialized && e.delivered == 0: // its invocations await a debugger
 		if attached {
 			s.dispatch(e)
 		}
 	case runs:
-		s.letGo(e)
+		s.endPause(e)
 	}
-	if attached || e.held {
+	if attached || e.paused {
 		return attachedPollInterval
 	}
 	return pollInterval
 }
 
-// hold pauses the function's clock. s.mu must be held.
-func (s *Service) hold(e *environment, now time.Time) {
-	if e.held {
+// beginPause pauses the function's clock. s.mu must be held.
+func (s *Service) beginPause(e *environment, now time.Time) {
+	if e.paused {
 		return
 	}
-	e.held = true
-	if still := &e.fn.standstill; still.Since.IsZero() {
-		still.Since = now
+	e.paused = true
+	if pauses := &e.fn.pauses; pauses.Since.IsZero() {
+		pauses.Since = now
 	}
-	s.writePauses(e, EventHeld)
+	s.writePauses(e, EventDebuggerPaused)
 }
 
-// letGo resumes the function's clock, unless a debugger has paused another of its processes.
+// endPause resumes the function's clock, unless a debugger has paused another of its processes.
 // s.mu must be held.
-func (s *Service) letGo(e *environment) {
-	if !e.held {
+func (s *Service) endPause(e *environment) {
+	if !e.paused {
 		return
 	}
-	e.held = false
-	if still := &e.fn.standstill; !e.fn.held() {
-		still.Past, still.Since = still.Total(time.Now()), time.Time{}
+	e.paused = false
+	if pauses := &e.fn.pauses; !e.fn.paused() {
+		pauses.Past, pauses.Since = pauses.Total(time.Now()), time.Time{}
 	}
-	s.writePauses(e, EventLetGo)
+	s.writePauses(e, EventDebuggerResumed)
 }
 
 // writePauses updates the pause file, which a process reads when it resumes.
 func (s *Service) writePauses(e *environment, kind EventKind) {
 	reason := ""
-	if err := e.fn.standstill.Write(e.fn.Standstill); err != nil {
+	if err := e.fn.pauses.Write(e.fn.PauseFile); err != nil {
 		reason = "its lease can still expire: " + err.Error()
 	}
 	s.emit(e, nil, Event{Kind: kind, Reason: reason})
 }
 
-// held reports whether a debugger has paused any of the function's processes.
-func (fn *function) held() bool {
+// paused reports whether a debugger has paused any of the function's processes.
+func (fn *function) paused() bool {
 	for _, e := range fn.environments {
-		if e.held {
+		if e.paused {
 			return true
 		}
 	}
 	return false
 }
 
-// Held reports whether a debugger has paused any of a function's processes. It returns false
+// PausedInDebugger reports whether a debugger has paused any of a function's processes. It returns false
 // for an unknown function.
-func (s *Service) Held(function string) bool {
+func (s *Service) PausedInDebugger(function string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	fn, known := s.functions[function]
-	return known && fn.held()
+	return known && fn.paused()
 }
 
 // awaitsDebugger reports whether invocations must wait for a debugger to attach.
 func (e *environment) awaitsDebugger() bool {
-	return e.config.AwaitDebugger && e.handedOver == 0 && !e.debugged
+	return e.config.AwaitDebugger && e.delivered == 0 && !e.debugged
 }

@@ -18,7 +18,7 @@ import (
 
 // debugger is a helper process that attaches to a target and pauses it.
 type debugger struct {
-	letGo io.Closer // resumes the target without detaching
+	endPause io.Closer // resumes the target without detaching
 }
 
 func attach(t *testing.T, pid int) debugger {
@@ -82,60 +82,60 @@ func TestDebuggerPausesTimeout(t *testing.T) {
 	const timeout = 5 * time.Second // enough for a debugger to start on a busy machine
 	record := filepath.Join(t.TempDir(), "standstill")
 	r := newRig(t, lambda.Options{})
-	r.create(func(f *lambda.Function) { f.Timeout, f.Standstill = timeout, record })
+	r.create(func(f *lambda.Function) { f.Timeout, f.PauseFile = timeout, record })
 	began := time.Now()
 	result := r.background(command{Do: "sleep", Millis: 300})
 	d := attach(t, r.environment(lambda.StateBusy).PID)
-	eventually(t, "the standstill", func() bool { return r.Held("f") })
+	eventually(t, "the standstill", func() bool { return r.PausedInDebugger("f") })
 	if text, err := os.ReadFile(record); err != nil || !strings.HasPrefix(string(text), "0 1") {
 		t.Errorf("ongoing pause recorded as %q, %v", text, err)
 	}
 	time.Sleep(timeout + time.Second)
-	if err := d.letGo.Close(); err != nil {
+	if err := d.endPause.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if got := <-result; got.FunctionError != "" || time.Since(began) < timeout {
 		t.Errorf("after %s: %s %s", time.Since(began), got.FunctionError, got.ErrorMessage)
 	}
-	eventually(t, "the debugger pause to end", func() bool { return len(r.of(lambda.EventLetGo)) > 0 })
-	if text, err := os.ReadFile(record); err != nil || r.Held("f") || !strings.HasSuffix(string(text), " 0\n") {
+	eventually(t, "the debugger pause to end", func() bool { return len(r.of(lambda.EventDebuggerResumed)) > 0 })
+	if text, err := os.ReadFile(record); err != nil || r.PausedInDebugger("f") || !strings.HasSuffix(string(text), " 0\n") {
 		t.Errorf("finished pause recorded as %q, %v", text, err)
 	}
-	if held := len(r.of(lambda.EventHeld)); held != 1 {
-		t.Errorf("pause reported %d times", held)
+	if paused := len(r.of(lambda.EventDebuggerPaused)); paused != 1 {
+		t.Errorf("pause reported %d times", paused)
 	}
 }
 
 func TestFreezeIsNotDebuggerPause(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) {
-		f.Timeout, f.Standstill = time.Second, filepath.Join(t.TempDir(), "standstill")
+		f.Timeout, f.PauseFile = time.Second, filepath.Join(t.TempDir(), "standstill")
 	})
 	result := r.background(command{Do: "sleep", Millis: 60000})
 	pid := r.environment(lambda.StateBusy).PID
 	if err := syscall.Kill(pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
-	stopped(t, pid)
-	if got := <-result; got.FunctionError != lambda.ErrorTimeout || len(r.of(lambda.EventHeld)) != 0 {
-		t.Errorf("%+v, held %d times", got, len(r.of(lambda.EventHeld)))
+	awaitStopped(t, pid)
+	if got := <-result; got.FunctionError != lambda.ErrorTimeout || len(r.of(lambda.EventDebuggerPaused)) != 0 {
+		t.Errorf("%+v, held %d times", got, len(r.of(lambda.EventDebuggerPaused)))
 	}
 }
 
 func TestInvocationAwaitsDebugger(t *testing.T) {
 	r := newRig(t, lambda.Options{InitTimeout: 2 * time.Second})
 	r.create(func(f *lambda.Function) {
-		f.AwaitDebugger, f.Standstill = true, filepath.Join(t.TempDir(), "standstill")
+		f.AwaitDebugger, f.PauseFile = true, filepath.Join(t.TempDir(), "standstill")
 	})
 	result := r.background(command{Do: "sleep"})
-	eventually(t, "a process that awaits a debugger", func() bool { return len(r.of(lambda.EventAwaits)) == 1 })
+	eventually(t, "a process that awaits a debugger", func() bool { return len(r.of(lambda.EventAwaitingDebugger)) == 1 })
 	time.Sleep(2 * time.Second) // waiting for a debugger must not cause a timeout
-	d := attach(t, r.of(lambda.EventAwaits)[0].PID)
-	eventually(t, "the standstill", func() bool { return r.Held("f") })
+	d := attach(t, r.of(lambda.EventAwaitingDebugger)[0].PID)
+	eventually(t, "the standstill", func() bool { return r.PausedInDebugger("f") })
 	if len(r.of(lambda.EventInvocation)) != 0 {
 		t.Error("the invocation did not wait until the debugger let the process run")
 	}
-	if err := d.letGo.Close(); err != nil {
+	if err := d.endPause.Close(); err != nil {
 		t.Fatal(err)
 	}
 	if got := <-result; got.FunctionError != "" {

@@ -45,7 +45,7 @@ type environment struct {
 	changed    chan struct{} // wakes the supervisor: there is a new deadline
 
 	process     *process // nil until started
-	initialised bool     // it has asked for an invocation
+	initialized bool     // it has asked for an invocation
 	initFailed  bool     // it reported an init error
 	initEnds    time.Time
 	invocations []*invocation      // oldest first; up to MaxConcurrency
@@ -53,14 +53,14 @@ type environment struct {
 	handlers    int                // peak number of running and waiting handlers
 	debugged    bool               // a debugger is attached
 	runsSince   time.Time          // when the debugger last resumed the process
-	held        bool               // paused by the debugger
+	paused      bool               // paused by the debugger
 	suspended   bool               // SIGSTOP between invocations
 	frozen      bool               // SIGSTOP from Freeze
 	killed      string             // the reason, once it was killed
 	exited      bool               // the process exited or was killed
 	lastUsed    time.Time
 	lastRequest string // for log lines
-	handedOver  int    // number of invocations started
+	delivered   int    // number of invocations started
 }
 
 func (e *environment) pid() int {
@@ -76,7 +76,7 @@ func (e *environment) state() State {
 		return StateEnding
 	case e.frozen:
 		return StateFrozen
-	case !e.initialised:
+	case !e.initialized:
 		return StateStarting
 	case len(e.invocations) > 0:
 		return StateBusy
@@ -99,11 +99,11 @@ func (e *environment) current() *invocation {
 // handler is waiting or has not started yet. A retry must avoid the process that still runs
 // its timed-out attempt, because the two share a request ID.
 func (e *environment) hasRoom(inv *invocation) bool {
-	most := e.config.MaxConcurrency
-	if state := e.state(); state == StateEnding || state == StateFrozen || most > 1 && e.handlers == most && len(e.requests) == 0 {
+	limit := e.config.MaxConcurrency
+	if state := e.state(); state == StateEnding || state == StateFrozen || limit > 1 && e.handlers == limit && len(e.requests) == 0 {
 		return false
 	}
-	return len(e.invocations) < most && !slices.ContainsFunc(e.invocations, func(other *invocation) bool { return other.id == inv.id })
+	return len(e.invocations) < limit && !slices.ContainsFunc(e.invocations, func(other *invocation) bool { return other.id == inv.id })
 }
 
 // The methods below are state transitions. They require Service.mu and never block.
@@ -126,7 +126,7 @@ func (s *Service) assign(fn *function, inv *invocation) error {
 	for _, e := range fn.environments {
 		switch outdated := e.started.Before(fn.updated); {
 		case outdated && e.state() == StateIdle:
-			s.kill(e, ReasonRenewed)
+			s.kill(e, ReasonUpdated)
 		case !outdated && e.hasRoom(inv) && (warm == nil || e.lastUsed.After(warm.lastUsed)):
 			warm = e
 		}
@@ -147,13 +147,13 @@ func (s *Service) assign(fn *function, inv *invocation) error {
 }
 
 func (s *Service) startEnvironment(fn *function, inv *invocation) {
-	fn.numbered++
+	fn.lastNumber++
 	now, limit := time.Now(), s.options.InitTimeout
 	if inv.retriesInit {
 		limit = fn.Timeout
 	}
 	e := &environment{
-		id:          fmt.Sprintf("%s-%d", fn.Name, fn.numbered),
+		id:          fmt.Sprintf("%s-%d", fn.Name, fn.lastNumber),
 		fn:          fn,
 		config:      fn.Function,
 		logStream:   now.UTC().Format("2006/01/02") + "/[$LATEST]" + randomHex(16),
@@ -180,16 +180,16 @@ func (s *Service) dispatch(e *environment) {
 		switch {
 		case !inv.started.IsZero():
 		case len(e.requests) > 0:
-			s.handOver(e, inv)
-		case e.initialised && inv.ends.IsZero() && !e.config.IgnoreTimeout: // start the timeout in case the process never asks
+			s.deliver(e, inv)
+		case e.initialized && inv.ends.IsZero() && !e.config.IgnoreTimeout: // start the timeout in case the process never asks
 			inv.ends = e.fn.now().Add(e.config.Timeout)
 			wake(e.changed)
 		}
 	}
 }
 
-// handOver sends inv in response to the oldest pending request.
-func (s *Service) handOver(e *environment, inv *invocation) {
+// deliver sends inv in response to the oldest pending request.
+func (s *Service) deliver(e *environment, inv *invocation) {
 	inv.started = time.Now()
 	left := e.config.Timeout - inv.initTime
 	inv.deadline = inv.started.Add(left)
@@ -197,7 +197,7 @@ func (s *Service) handOver(e *environment, inv *invocation) {
 		inv.ends = time.Time{}
 	}
 	e.lastRequest = inv.id
-	e.handedOver++
+	e.delivered++
 	wake(e.changed)
 	s.emit(e, inv, Event{Kind: EventInvocation, Payload: inv.payload})
 	e.requests[0] <- inv
@@ -206,10 +206,10 @@ func (s *Service) handOver(e *environment, inv *invocation) {
 
 // finish sets the invocation's result. Later calls have no effect.
 func (s *Service) finish(e *environment, inv *invocation, result Result) {
-	if inv.answered {
+	if inv.finished {
 		return
 	}
-	inv.answered = true
+	inv.finished = true
 	result.RequestID, result.Environment, result.Log = inv.id, e.id, inv.log
 	if !inv.started.IsZero() {
 		result.Duration = time.Since(inv.started)
@@ -221,11 +221,11 @@ func (s *Service) finish(e *environment, inv *invocation, result Result) {
 // fail finishes all invocations that have no result yet.
 func (s *Service) fail(e *environment, errorOf func(*invocation) Result) {
 	for i, inv := range e.invocations {
-		if inv.answered {
+		if inv.finished {
 			continue
 		}
 		result := errorOf(inv)
-		if i == 0 && !e.initialised {
+		if i == 0 && !e.initialized {
 			s.emit(e, inv, Event{Kind: EventInitFailed, Reason: result.FunctionError + ": " + result.ErrorMessage})
 		}
 		s.finish(e, inv, result)
@@ -240,14 +240,14 @@ func (s *Service) release(e *environment, inv *invocation) {
 		s.conclude(inv)
 	}
 	if e.fn.deleted && e.state() == StateIdle {
-		s.kill(e, ReasonRenewed)
+		s.kill(e, ReasonUpdated)
 	}
 }
 
 // conclude wakes the caller, or schedules a retry for a failed asynchronous event.
 func (s *Service) conclude(inv *invocation) {
 	if inv.event != nil {
-		s.attempted(inv.event, inv.result)
+		s.finishAttempt(inv.event, inv.result)
 	} else {
 		s.donePending()
 	}
@@ -266,7 +266,7 @@ func (s *Service) suspend(e *environment) {
 
 // resume undoes the freeze that was made for reason.
 func (s *Service) resume(e *environment, reason string) {
-	if reason == ReasonByHand {
+	if reason == ReasonManual {
 		e.frozen = false
 	} else {
 		e.suspended = false
@@ -301,7 +301,7 @@ func (s *Service) Environments(function string) []Environment {
 	for _, e := range fn.environments {
 		snapshot := Environment{
 			ID: e.id, Function: fn.Name, PID: e.pid(), State: e.state(),
-			LogStream: e.logStream, Started: e.started, Invocations: e.handedOver,
+			LogStream: e.logStream, Started: e.started, Invocations: e.delivered,
 		}
 		if inv := e.current(); inv != nil {
 			snapshot.RequestID = inv.id
@@ -315,8 +315,8 @@ func (s *Service) Environments(function string) []Environment {
 // with Runtime.ExitError. A second call returns ErrState, or ErrUnknownEnvironment after the
 // process has exited.
 func (s *Service) Kill(id string) error {
-	return s.fault("kill", id, func(e *environment) error {
-		s.kill(e, ReasonByHand)
+	return s.injectFault("kill", id, func(e *environment) error {
+		s.kill(e, ReasonManual)
 		return nil
 	})
 }
@@ -325,7 +325,7 @@ func (s *Service) Kill(id string) error {
 // applies unless Function.IgnoreTimeout is set. Freeze returns ErrState for an idle
 // environment.
 func (s *Service) Freeze(id string) error {
-	return s.fault("freeze", id, func(e *environment) error {
+	return s.injectFault("freeze", id, func(e *environment) error {
 		if state := e.state(); state != StateBusy && state != StateStarting {
 			return fmt.Errorf("%w: it is %s, expected a running invocation", ErrState, state)
 		}
@@ -336,24 +336,24 @@ func (s *Service) Freeze(id string) error {
 			return err
 		}
 		e.frozen = true
-		s.emit(e, nil, Event{Kind: EventFrozen, Reason: ReasonByHand})
+		s.emit(e, nil, Event{Kind: EventFrozen, Reason: ReasonManual})
 		return nil
 	})
 }
 
 // Thaw resumes a process that Freeze stopped. It returns ErrState for any other process.
 func (s *Service) Thaw(id string) error {
-	return s.fault("thaw", id, func(e *environment) error {
+	return s.injectFault("thaw", id, func(e *environment) error {
 		if !e.frozen {
 			return fmt.Errorf("%w: it is %s, expected frozen", ErrState, e.state())
 		}
-		s.resume(e, ReasonByHand)
+		s.resume(e, ReasonManual)
 		s.wakeQueue() // it may be idle by now
 		return nil
 	})
 }
 
-func (s *Service) fault(verb, id string, act func(*environment) error) error {
+func (s *Service) injectFault(verb, id string, act func(*environment) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, fn := range s.functions {

@@ -10,34 +10,34 @@ type EventKind string
 
 // Event kinds. The comments name the Event fields that each kind sets.
 const (
-	EventStarting   EventKind = "environment_starting"
-	EventInitDone   EventKind = "init_done"
-	EventInitFailed EventKind = "init_failed" // Reason: the error
-	EventInvocation EventKind = "invocation_started"
-	EventEnded      EventKind = "invocation_ended" // Result
-	EventFrozen     EventKind = "frozen"           // Reason: why it was frozen
-	EventThawed     EventKind = "thawed"           // Reason: why it was frozen
-	EventKilled     EventKind = "killed"           // Reason: why it was killed
-	EventLeft       EventKind = "left_running"     // the handler continues after its timeout
-	EventExited     EventKind = "exited"           // Reason: the exit status
-	EventLog        EventKind = "log"              // Line
-	EventAwaits     EventKind = "awaits_debugger"  // the invocation waits for a debugger
-	EventHeld       EventKind = "held"             // a debugger paused the process; Reason: any error
-	EventLetGo      EventKind = "let_go"           // the debugger resumed it; Reason: any error
-	EventThrottled  EventKind = "throttled"        // an asynchronous event waits for an environment
-	EventRetry      EventKind = "retry_scheduled"  // Delay; Reason: the error
-	EventDeadLetter EventKind = "dead_lettered"    // DeadLetter
+	EventStarting         EventKind = "environment_starting"
+	EventInitDone         EventKind = "init_done"
+	EventInitFailed       EventKind = "init_failed" // Reason: the error
+	EventInvocation       EventKind = "invocation_started"
+	EventEnded            EventKind = "invocation_ended" // Result
+	EventFrozen           EventKind = "frozen"           // Reason: why it was frozen
+	EventThawed           EventKind = "thawed"           // Reason: why it was frozen
+	EventKilled           EventKind = "killed"           // Reason: why it was killed
+	EventLeftRunning      EventKind = "left_running"     // the handler continues after its timeout
+	EventExited           EventKind = "exited"           // Reason: the exit status
+	EventLog              EventKind = "log"              // Line
+	EventAwaitingDebugger EventKind = "awaits_debugger"  // the invocation waits for a debugger
+	EventDebuggerPaused   EventKind = "held"             // a debugger paused the process; Reason: any error
+	EventDebuggerResumed  EventKind = "let_go"           // the debugger resumed it; Reason: any error
+	EventThrottled        EventKind = "throttled"        // an asynchronous event waits for an environment
+	EventRetry            EventKind = "retry_scheduled"  // Delay; Reason: the error
+	EventDeadLetter       EventKind = "dead_lettered"    // DeadLetter
 )
 
 // Why a process was frozen, thawed or killed.
 const (
 	ReasonBetween     = "between invocations"
-	ReasonByHand      = "by hand"
+	ReasonManual      = "by hand"
 	ReasonTimeout     = "timeout"
 	ReasonInitTimeout = "init timeout"
 	ReasonInitError   = "init error"
 	ReasonClosed      = "service closed"
-	ReasonRenewed     = "function updated"
+	ReasonUpdated     = "function updated"
 )
 
 // Event is a notification to the observer. Fields that do not apply to its kind are zero. Do

@@ -101,7 +101,7 @@ func TestLeaveRunningSurvivesTimeout(t *testing.T) {
 	}
 	// aws-lambda-go exits when its response is rejected.
 	eventually(t, "its end", func() bool { return len(r.of(lambda.EventExited)) > 0 })
-	left, exited := r.of(lambda.EventLeft), r.of(lambda.EventExited)
+	left, exited := r.of(lambda.EventLeftRunning), r.of(lambda.EventExited)
 	if len(left) != 1 || left[0].RequestID != result.RequestID || exited[0].Environment != "f-1" || exited[0].Reason != "exit status 1" || len(r.of(lambda.EventKilled)) > 0 {
 		t.Errorf("left %+v, exited %+v, killed %+v", left, exited, r.of(lambda.EventKilled))
 	}
@@ -124,7 +124,7 @@ func TestInitFailureFailsInvocation(t *testing.T) {
 				options.InitTimeout, timeout, last = 200*time.Millisecond, time.Second, "f-2"
 			}
 			r := newRig(t, options)
-			r.create(as(name), func(f *lambda.Function) { f.Timeout = timeout })
+			r.create(withRole(name), func(f *lambda.Function) { f.Timeout = timeout })
 			result := r.do(command{})
 			if result.FunctionError != want.kind || !strings.Contains(result.ErrorMessage, want.message) || result.Environment != last {
 				t.Errorf("result %+v", result)
@@ -150,7 +150,7 @@ func TestInitFailureFailsInvocation(t *testing.T) {
 
 func TestRuntimeAPIRejectsInvalidCalls(t *testing.T) {
 	r := newRig(t, lambda.Options{})
-	r.create(as("exit after response"))
+	r.create(withRole("exit after response"))
 	result := r.do(command{})
 	if string(result.Payload) != `"first"` || result.FunctionError != "" {
 		t.Errorf("result %+v", result)
@@ -171,7 +171,7 @@ func TestRuntimeAPIRejectsInvalidCalls(t *testing.T) {
 func TestLateResponseIsRejected(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
-	first := r.ask(command{Do: "describe"})
+	first := r.mustSucceed(command{Do: "describe"})
 	i := slices.IndexFunc(first.Env, func(s string) bool { return strings.HasPrefix(s, "AWS_LAMBDA_RUNTIME_API=") })
 	_, address, _ := strings.Cut(first.Env[i], "=")
 	late := "invocation/" + first.Request + "/response"
@@ -205,7 +205,7 @@ func TestOversizedResponseIsRejected(t *testing.T) {
 	if result.FunctionError != lambda.ErrorResponseSize {
 		t.Errorf("error %q, payload of %d bytes", result.FunctionError, len(result.Payload))
 	}
-	if text := r.ask(command{Do: "large response", Number: lambda.MaxPayload - 1000}).Text; len(text) != lambda.MaxPayload-1000 {
+	if text := r.mustSucceed(command{Do: "large response", Number: lambda.MaxPayload - 1000}).Text; len(text) != lambda.MaxPayload-1000 {
 		t.Errorf("response of %d bytes", len(text))
 	}
 }
@@ -213,8 +213,8 @@ func TestOversizedResponseIsRejected(t *testing.T) {
 func TestProcessGroupDiesWithLeader(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
-	child := r.ask(command{Do: "child"}).Calls
-	stopped(t, child)
+	child := r.mustSucceed(command{Do: "child"}).Calls
+	awaitStopped(t, child)
 	r.do(command{Do: "exit", Number: 1})
 	eventually(t, "the end of the child", func() bool { return procState(child) == "" })
 }
@@ -242,9 +242,9 @@ func TestServiceErrors(t *testing.T) {
 	r.create()
 	large := append(append([]byte{'"'}, strings.Repeat("x", lambda.MaxPayload)...), '"')
 	for name, c := range map[string]struct {
-		err  error
-		want error
-		says string
+		err     error
+		want    error
+		mention string
 	}{
 		"unknown function": {second(r.Invoke(t.Context(), "g", nil)), lambda.ErrUnknownFunction, "[f]"},
 		"unknown, async":   {second(r.InvokeAsync("g", nil, 1)), lambda.ErrUnknownFunction, "[f]"},
@@ -256,14 +256,14 @@ func TestServiceErrors(t *testing.T) {
 		"freeze":           {r.Freeze("f-9"), lambda.ErrUnknownEnvironment, `"f-9"`},
 		"thaw":             {r.Thaw("f-9"), lambda.ErrUnknownEnvironment, `"f-9"`},
 	} {
-		if !errors.Is(c.err, c.want) || !strings.Contains(c.err.Error(), c.says) {
+		if !errors.Is(c.err, c.want) || !strings.Contains(c.err.Error(), c.mention) {
 			t.Errorf("%s: %v", name, c.err)
 		}
 	}
 	if r.Environments("g") != nil || r.DeadLetters("g") != nil {
 		t.Error("an unknown function has environments or dead letters")
 	}
-	r.ask(command{Do: ""})
+	r.mustSucceed(command{Do: ""})
 	if result, err := r.Invoke(t.Context(), "f", nil); err != nil || result.FunctionError != "" {
 		t.Errorf("an empty payload: %+v, %v", result, err)
 	}
@@ -276,7 +276,7 @@ func TestSlowInitIsRetriedWithinTheTimeout(t *testing.T) {
 		f.Bootstrap, f.Args = "/bin/sh", append([]string{"-c", `sleep 1; exec "$0" "$@"`, f.Bootstrap}, f.Args...)
 		f.Timeout, f.MaxEnvironments = time.Minute, 1
 	})
-	if left := r.ask(command{Do: "describe"}).Left; left > 59*time.Second {
+	if left := r.mustSucceed(command{Do: "describe"}).Left; left > 59*time.Second {
 		t.Errorf("the handler had %s: the init must count toward the timeout", left)
 	}
 	if result := r.do(command{}); result.FunctionError != "" || result.Environment != "f-2" {

@@ -66,7 +66,7 @@ func TestFreezeAndThaw(t *testing.T) {
 	if err := r.Freeze(busy.ID); !errors.Is(err, lambda.ErrState) {
 		t.Errorf("second freeze: %v", err)
 	}
-	stopped(t, busy.PID)
+	awaitStopped(t, busy.PID)
 	if got := r.environment(lambda.StateFrozen); got.ID != busy.ID || got.RequestID != busy.RequestID {
 		t.Errorf("environment %+v", got)
 	}
@@ -163,7 +163,7 @@ func TestObserverCanInjectFaults(t *testing.T) {
 func TestExternalKillIsDetected(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
-	first := r.ask(command{})
+	first := r.mustSucceed(command{})
 	if err := syscall.Kill(first.PID, syscall.SIGKILL); err != nil { // a child of this test
 		t.Fatal(err)
 	}

@@ -78,11 +78,11 @@ type Function struct {
 	// RetryDelays are the delays before retries. The last delay repeats if needed. The default
 	// is 1 and 2 minutes. See Options.Speed.
 	RetryDelays []time.Duration
-	// Standstill is the path of this function's pause file; see package clock. If it is set,
+	// PauseFile is the path of this function's pause file; see package clock. If it is set,
 	// debugger pauses are recorded there and do not count toward timeouts.
-	Standstill string
+	PauseFile string
 	// AwaitDebugger delays each process's first invocation until a debugger attaches and resumes
-	// it. It requires Standstill.
+	// it. It requires PauseFile.
 	AwaitDebugger bool
 	// MaxEventAge is how long an asynchronous event may wait, 1 minute to 6
 	// hours; 0 means 6 hours. See Options.Speed.
@@ -94,17 +94,17 @@ type function struct {
 	Function
 	arn          string
 	environments []*environment
-	numbered     int
+	lastNumber   int
 	deadLetters  []DeadLetter
 	updated      time.Time // older environments have outdated code or settings
 	deleted      bool
-	standstill   clock.Pauses
+	pauses       clock.Pauses
 }
 
 // now returns the time excluding debugger pauses. The function's deadlines use this clock.
 func (fn *function) now() time.Time {
 	now := time.Now()
-	return now.Add(-fn.standstill.Total(now))
+	return now.Add(-fn.pauses.Total(now))
 }
 
 var namePattern = regexp.MustCompile(`^[A-Za-z0-9_-]{1,64}$`)
@@ -128,8 +128,8 @@ func (f Function) prepare() (Function, error) {
 		return f, fmt.Errorf("lambda: function %q: %w: %w", f.Name, ErrInvalid, err)
 	}
 	bootstrap, err := filepath.Abs(f.Bootstrap)
-	root, wrong := filepath.Abs(cmp.Or(f.Root, filepath.Dir(bootstrap)))
-	if err := errors.Join(err, wrong); err != nil { // the working directory does not exist
+	root, rootErr := filepath.Abs(cmp.Or(f.Root, filepath.Dir(bootstrap)))
+	if err := errors.Join(err, rootErr); err != nil { // the working directory does not exist
 		return f, fmt.Errorf("lambda: function %q: %w", f.Name, err)
 	}
 	f.Bootstrap, f.Root = bootstrap, root
@@ -208,12 +208,12 @@ func validateEnv(env map[string]string) error {
 
 // environ returns a process's environment variables. Nothing is inherited from the runner.
 func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, error) {
-	own := f.Env
+	custom := f.Env
 	if f.EnvFor != nil {
-		own = make(map[string]string)
-		maps.Copy(own, f.Env)
-		maps.Copy(own, f.EnvFor(id))
-		if err := validateEnv(own); err != nil {
+		custom = make(map[string]string)
+		maps.Copy(custom, f.Env)
+		maps.Copy(custom, f.EnvFor(id))
+		if err := validateEnv(custom); err != nil {
 			return nil, fmt.Errorf("EnvFor %q: %w", id, err)
 		}
 	}
@@ -243,12 +243,12 @@ func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, e
 		vars["AWS_LAMBDA_INITIALIZATION_TYPE"] = "lambda-managed-instances"
 		vars["AWS_LAMBDA_LOG_FORMAT"] = "JSON"
 	}
-	if own["AWS_ACCESS_KEY_ID"] != "" {
+	if custom["AWS_ACCESS_KEY_ID"] != "" {
 		delete(vars, "AWS_SESSION_TOKEN") // the dummy token is valid only with the dummy key
 	}
-	maps.Copy(vars, own)
-	if f.Standstill != "" {
-		vars[clock.PauseFile] = f.Standstill
+	maps.Copy(vars, custom)
+	if f.PauseFile != "" {
+		vars[clock.PauseFile] = f.PauseFile
 	}
 	list := make([]string, 0, len(vars))
 	for key, value := range vars {

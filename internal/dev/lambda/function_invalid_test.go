@@ -25,8 +25,8 @@ func write(t *testing.T, content []byte, mode os.FileMode) string {
 	return path
 }
 
-// foreign returns an executable header for another architecture.
-func foreign() []byte {
+// foreignExecutable returns an executable header for another architecture.
+func foreignExecutable() []byte {
 	header := elf.Header64{
 		Ident: [16]byte{0x7f, 'E', 'L', 'F', byte(elf.ELFCLASS64), byte(elf.ELFDATA2LSB), byte(elf.EV_CURRENT)},
 		Type:  uint16(elf.ET_EXEC), Machine: uint16(elf.EM_AARCH64), Version: uint32(elf.EV_CURRENT), Ehsize: 64,
@@ -43,7 +43,7 @@ func foreign() []byte {
 
 func TestCreateRejectsInvalidFunction(t *testing.T) {
 	r := newRig(t, lambda.Options{})
-	refused := map[string]func(*lambda.Function){
+	cases := map[string]func(*lambda.Function){
 		`function "": invalid: Name`:     func(f *lambda.Function) { f.Name = "" },
 		"1 to 64 letters":                func(f *lambda.Function) { f.Name = "a b" },
 		"Timeout is -1s":                 func(f *lambda.Function) { f.Timeout = -time.Second },
@@ -66,15 +66,15 @@ func TestCreateRejectsInvalidFunction(t *testing.T) {
 		"run `chmod +x":                  func(f *lambda.Function) { f.Bootstrap = write(t, []byte("#!/bin/sh\n"), 0o644) },
 	}
 	if runtime.GOOS == "linux" { // other systems detect these errors at start
-		refused["is not a Linux executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, []byte("PK\x03\x04"), 0o755) }
-		refused["is a damaged executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, foreign()[:20], 0o755) }
-		refused["build it with GOOS=linux GOARCH="+runtime.GOARCH] = func(f *lambda.Function) { f.Bootstrap = write(t, foreign(), 0o755) }
+		cases["is not a Linux executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, []byte("PK\x03\x04"), 0o755) }
+		cases["is a damaged executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, foreignExecutable()[:20], 0o755) }
+		cases["build it with GOOS=linux GOARCH="+runtime.GOARCH] = func(f *lambda.Function) { f.Bootstrap = write(t, foreignExecutable(), 0o755) }
 	}
-	for says, change := range refused {
+	for mention, change := range cases {
 		f := testFunction(t)
 		change(&f)
-		if err := r.Create(f); !errors.Is(err, lambda.ErrInvalid) || !strings.Contains(err.Error(), says) {
-			t.Errorf("error %v, expected %q in it", err, says)
+		if err := r.Create(f); !errors.Is(err, lambda.ErrInvalid) || !strings.Contains(err.Error(), mention) {
+			t.Errorf("error %v, expected %q in it", err, mention)
 		}
 	}
 	r.create()
@@ -84,29 +84,29 @@ func TestCreateRejectsInvalidFunction(t *testing.T) {
 }
 
 func TestChangedBootstrapFailsInvocation(t *testing.T) {
-	for says, replace := range map[string]func(path string) error{
+	for mention, replace := range map[string]func(path string) error{
 		"does not exist": os.Remove,
 		"run `chmod +x":  func(path string) error { return os.Chmod(path, 0o644) },
-		"exec format":    func(path string) error { return os.WriteFile(path, foreign(), 0o755) },
+		"exec format":    func(path string) error { return os.WriteFile(path, foreignExecutable(), 0o755) },
 		"interpreter":    func(path string) error { return os.WriteFile(path, []byte("#!/no/such/shell\n"), 0o755) },
 		"/digest no longer exists": func(path string) error {
-			folder := filepath.Join(filepath.Dir(path), "digest")
-			return os.Rename(folder, folder+"-daily")
+			dir := filepath.Join(filepath.Dir(path), "digest")
+			return os.Rename(dir, dir+"-daily")
 		},
 	} {
 		r := newRig(t, lambda.Options{})
 		path := write(t, []byte("#!/bin/sh\n"), 0o755)
-		folder := filepath.Join(filepath.Dir(path), "digest")
-		if err := os.Mkdir(folder, 0o755); err != nil {
+		dir := filepath.Join(filepath.Dir(path), "digest")
+		if err := os.Mkdir(dir, 0o755); err != nil {
 			t.Fatal(err)
 		}
-		r.create(func(f *lambda.Function) { f.Bootstrap, f.Root = path, folder })
+		r.create(func(f *lambda.Function) { f.Bootstrap, f.Root = path, dir })
 		if err := replace(path); err != nil {
 			t.Fatal(err)
 		}
 		result := r.do(command{})
-		if result.FunctionError != lambda.ErrorEntrypoint || !strings.Contains(result.ErrorMessage, says) {
-			t.Errorf("result %+v, expected %q in it", result, says)
+		if result.FunctionError != lambda.ErrorEntrypoint || !strings.Contains(result.ErrorMessage, mention) {
+			t.Errorf("result %+v, expected %q in it", result, mention)
 		}
 		if left := r.Environments("f"); len(left) != 0 {
 			t.Errorf("environments %+v are left", left)
@@ -138,7 +138,7 @@ func TestEnvForAddsToOneEnvironment(t *testing.T) {
 			return map[string]string{"ENDPOINT": "http://127.0.0.1/" + environment}
 		}
 	})
-	if env := strings.Join(r.ask(command{Do: "describe"}).Env, " "); !strings.Contains(env, "ENDPOINT=http://127.0.0.1/f-1") {
+	if env := strings.Join(r.mustSucceed(command{Do: "describe"}).Env, " "); !strings.Contains(env, "ENDPOINT=http://127.0.0.1/f-1") {
 		t.Errorf("environment %s", env)
 	}
 	r.do(command{Do: "exit", Number: 1})

@@ -107,7 +107,7 @@ func testFunction(t *testing.T) lambda.Function {
 	}}
 }
 
-func as(name string) func(*lambda.Function) {
+func withRole(name string) func(*lambda.Function) {
 	return func(f *lambda.Function) { f.Env[role] = name }
 }
 
@@ -121,8 +121,8 @@ func (r *rig) do(c command) lambda.Result {
 	return result
 }
 
-// ask is like do, but requires success and decodes the response.
-func (r *rig) ask(c command) response {
+// mustSucceed is like do, but requires success and decodes the response.
+func (r *rig) mustSucceed(c command) response {
 	r.t.Helper()
 	return decode(r.t, r.do(c))
 }
@@ -210,7 +210,7 @@ func procState(pid int) string {
 	return string(output[:1])
 }
 
-func stopped(t *testing.T, pid int) {
+func awaitStopped(t *testing.T, pid int) {
 	t.Helper()
 	eventually(t, "the stop of process "+strconv.Itoa(pid), func() bool { return procState(pid) == "T" })
 }

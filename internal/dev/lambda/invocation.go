@@ -55,7 +55,7 @@ type invocation struct {
 	log         []byte        // tail of the output
 	retriesInit bool          // its first init timed out
 	initTime    time.Duration // duration of the second init, which counts toward the timeout
-	answered    bool
+	finished    bool
 	leftRunning bool // it has timed out, and its handler still runs
 	result      Result
 	interrupted bool // interrupted by Close

@@ -12,7 +12,7 @@ func processAttributes() *syscall.SysProcAttr {
 }
 
 // debugged always returns false, because detection requires /proc.
-func (p *process) debugged() (attached, held bool) { return false, false }
+func (p *process) debugged() (attached, paused bool) { return false, false }
 
 // wait waits for the process and returns its exit status. Unlike on Linux, it does not kill
 // the rest of the group. Call it once.

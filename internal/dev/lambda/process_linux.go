@@ -31,7 +31,7 @@ func (p *process) wait() string {
 
 // debugged reports whether a debugger is attached and whether it has paused the process.
 // SIGSTOP alone is not a debugger pause.
-func (p *process) debugged() (attached, held bool) {
+func (p *process) debugged() (attached, paused bool) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid))
 	if err != nil {
 		return false, false // it has ended

@@ -28,7 +28,7 @@ func (p *process) resume() error { return supported() }
 func (p *process) kill()         {}
 func (p *process) wait() string  { return "" }
 
-func (p *process) debugged() (attached, held bool) { return false, false }
+func (p *process) debugged() (attached, paused bool) { return false, false }
 
 func killStrays(string) {}
 

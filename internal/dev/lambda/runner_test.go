@@ -73,8 +73,8 @@ func TestFunctionsEndWithAKilledRunner(t *testing.T) {
 	var o orphans
 	err = json.NewDecoder(output).Decode(&o)
 	if err == nil {
-		stopped(t, o.Frozen)
-		stopped(t, o.Idle)
+		awaitStopped(t, o.Frozen)
+		awaitStopped(t, o.Idle)
 		if state := procState(o.Running); state == "" || state == "T" {
 			t.Errorf("the running process is in state %q", state)
 		}

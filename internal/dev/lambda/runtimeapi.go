@@ -56,7 +56,7 @@ func (a *runtimeAPI) serve(listener net.Listener) {
 
 // close closes the connections and waits for their handlers.
 func (a *runtimeAPI) close() {
-	ctx, cancel := context.WithTimeout(context.Background(), leftovers)
+	ctx, cancel := context.WithTimeout(context.Background(), cleanupTimeout)
 	defer cancel()
 	if a.server.Shutdown(ctx) != nil {
 		_ = a.server.Close()
@@ -70,7 +70,7 @@ func (a *runtimeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	select {
 	case <-a.e.gone:
 		a.service.mu.Unlock()
-		runtimeapi.Reply(w, wrongState("the environment has ended"))
+		runtimeapi.Reply(w, invalidState("the environment has ended"))
 		return
 	default:
 		a.calls.Add(1)
@@ -80,11 +80,11 @@ func (a *runtimeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.routes.ServeHTTP(w, r)
 }
 
-func wrongState(message string) *runtimeapi.Refusal {
+func invalidState(message string) *runtimeapi.Refusal {
 	return runtimeapi.NewRefusal(http.StatusForbidden, "InvalidStateTransition", message)
 }
 
-func wrongRequestID(format, id string) *runtimeapi.Refusal {
+func invalidRequestID(format, id string) *runtimeapi.Refusal {
 	return runtimeapi.NewRefusal(http.StatusBadRequest, "InvalidRequestID", fmt.Sprintf(format, id))
 }
 
@@ -99,7 +99,7 @@ func (a *runtimeAPI) next(w http.ResponseWriter, r *http.Request) {
 	select {
 	case inv, ok := <-request:
 		if !ok {
-			runtimeapi.Reply(w, wrongState("superseded by a newer request for the next invocation"))
+			runtimeapi.Reply(w, invalidState("superseded by a newer request for the next invocation"))
 			return
 		}
 		header := w.Header()
@@ -119,15 +119,15 @@ func (a *runtimeAPI) next(w http.ResponseWriter, r *http.Request) {
 func (a *runtimeAPI) handleResponse(w http.ResponseWriter, r *http.Request) {
 	id := r.PathValue("id")
 	a.service.mu.Lock()
-	_, wrong := a.e.expects(id)
+	_, rejection := a.e.pendingInvocation(id)
 	a.service.mu.Unlock()
-	if wrong != nil {
-		runtimeapi.Reply(w, wrong) // reject before reading a large body
+	if rejection != nil {
+		runtimeapi.Reply(w, rejection) // reject before reading a large body
 		return
 	}
 	if result, size, ok := readResult(w, r); ok {
 		a.logs.drain(drainLimit)
-		runtimeapi.Reply(w, a.service.takeResult(a.e, id, result, size > maxResponse))
+		runtimeapi.Reply(w, a.service.acceptResult(a.e, id, result, size > maxResponse))
 	}
 }
 
@@ -135,7 +135,7 @@ func (a *runtimeAPI) handleResponse(w http.ResponseWriter, r *http.Request) {
 func (a *runtimeAPI) initError(w http.ResponseWriter, r *http.Request) {
 	if result, _, ok := readResult(w, r); ok {
 		a.logs.drain(drainLimit)
-		runtimeapi.Reply(w, a.service.takeInitError(a.e, result))
+		runtimeapi.Reply(w, a.service.acceptInitError(a.e, result))
 	}
 }
 
@@ -143,15 +143,15 @@ func (a *runtimeAPI) initError(w http.ResponseWriter, r *http.Request) {
 func readResult(w http.ResponseWriter, r *http.Request) (result Result, size int64, ok bool) {
 	// Read at most one byte past the limit, because the body could be endless.
 	r.Body, r.ContentLength = io.NopCloser(io.LimitReader(r.Body, maxResponse+1)), min(r.ContentLength, maxResponse+1)
-	answer, wrong := runtimeapi.ReadAnswer(r, maxResponse)
-	if wrong != nil {
-		runtimeapi.Reply(w, wrong)
+	response, rejection := runtimeapi.ReadAnswer(r, maxResponse)
+	if rejection != nil {
+		runtimeapi.Reply(w, rejection)
 		return Result{}, 0, false
 	}
-	if answer.Failure != nil {
-		return reported(answer.Failure), int64(len(answer.Failure.Report)), true
+	if response.Failure != nil {
+		return reported(response.Failure), int64(len(response.Failure.Report)), true
 	}
-	return Result{Payload: answer.Response}, answer.Size, true
+	return Result{Payload: response.Response}, response.Size, true
 }
 
 // The methods below perform state transitions under Service.mu. The HTTP handlers do any
@@ -167,44 +167,44 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Ref
 	for _, inv := range e.invocations {
 		switch {
 		case inv.started.IsZero():
-		case inv.answered:
+		case inv.finished:
 			returned = append(returned, inv)
 		default:
 			running = append(running, inv)
 		}
 	}
-	most := e.config.MaxConcurrency
+	limit := e.config.MaxConcurrency
 	switch {
-	case len(running) >= most:
-		return nil, wrongState("invocation " + running[0].id + " has no response yet")
+	case len(running) >= limit:
+		return nil, invalidState("invocation " + running[0].id + " has no response yet")
 	case e.initFailed:
-		return nil, wrongState("the init has failed")
+		return nil, invalidState("the init has failed")
 	case e.killed != "":
-		return nil, wrongState("the process was killed: " + e.killed)
+		return nil, invalidState("the process was killed: " + e.killed)
 	}
-	if len(running)+len(e.requests) >= most {
+	if len(running)+len(e.requests) >= limit {
 		close(e.requests[0])
 		e.requests = e.requests[1:]
 	}
 	request := make(chan *invocation, 1)
 	e.requests = append(e.requests, request)
 	e.handlers = max(e.handlers, len(running)+len(e.requests))
-	first := !e.initialised
-	if e.initialised = true; first {
+	first := !e.initialized
+	if e.initialized = true; first {
 		s.emit(e, nil, Event{Kind: EventInitDone})
 		if inv := e.current(); e.secondInit && inv != nil {
 			inv.initTime = e.initLimit - e.initEnds.Sub(e.fn.now())
 		}
 	}
 	// Each handler asks for the next invocation when it has returned.
-	for _, inv := range returned[:max(0, len(running)+len(returned)+len(e.requests)-most)] {
+	for _, inv := range returned[:max(0, len(running)+len(returned)+len(e.requests)-limit)] {
 		s.release(e, inv)
 	}
 	switch {
 	case len(e.invocations) == 0:
 		s.suspend(e)
 	case first && e.awaitsDebugger():
-		s.emit(e, nil, Event{Kind: EventAwaits})
+		s.emit(e, nil, Event{Kind: EventAwaitingDebugger})
 	default:
 		s.dispatch(e)
 	}
@@ -218,27 +218,27 @@ func (s *Service) withdraw(e *environment, request chan *invocation) {
 	e.requests = slices.DeleteFunc(e.requests, func(other chan *invocation) bool { return other == request })
 }
 
-// expects returns the invocation with this ID if it can still accept a response.
-func (e *environment) expects(id string) (*invocation, *runtimeapi.Refusal) {
+// pendingInvocation returns the invocation with this ID if it can still accept a response.
+func (e *environment) pendingInvocation(id string) (*invocation, *runtimeapi.Refusal) {
 	for _, inv := range e.invocations {
 		switch {
 		case inv.id != id || inv.started.IsZero():
 		case inv.leftRunning:
 			return nil, runtimeapi.NewRefusal(http.StatusGone, "InvokeTimeout", fmt.Sprintf("invocation %q has timed out", id))
-		case inv.answered:
-			return nil, wrongRequestID("invocation %q has finished", id)
+		case inv.finished:
+			return nil, invalidRequestID("invocation %q has finished", id)
 		default:
 			return inv, nil
 		}
 	}
-	return nil, wrongRequestID("invocation %q is not running here", id)
+	return nil, invalidRequestID("invocation %q is not running here", id)
 }
 
-// takeResult sets the result of a running invocation.
-func (s *Service) takeResult(e *environment, id string, result Result, tooLarge bool) *runtimeapi.Refusal {
+// acceptResult sets the result of a running invocation.
+func (s *Service) acceptResult(e *environment, id string, result Result, tooLarge bool) *runtimeapi.Refusal {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	inv, err := e.expects(id)
+	inv, err := e.pendingInvocation(id)
 	if err != nil {
 		return err
 	}
@@ -254,13 +254,13 @@ func (s *Service) takeResult(e *environment, id string, result Result, tooLarge 
 	return err
 }
 
-// takeInitError ends the init with the function's own error. The process is
+// acceptInitError ends the init with the function's own error. The process is
 // expected to exit, and is killed if it does not.
-func (s *Service) takeInitError(e *environment, result Result) *runtimeapi.Refusal {
+func (s *Service) acceptInitError(e *environment, result Result) *runtimeapi.Refusal {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e.initialised || e.initFailed {
-		return wrongState("init has already finished")
+	if e.initialized || e.initFailed {
+		return invalidState("init has already finished")
 	}
 	s.fail(e, func(*invocation) Result { return result })
 	e.initFailed = true

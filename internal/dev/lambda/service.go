@@ -75,7 +75,7 @@ type Service struct {
 	functions map[string]*function
 	queue     []*asyncEvent // waiting, in order of arrival
 	pending   int           // unfinished invocations and events
-	quiet     chan struct{} // closed while pending is 0
+	idle      chan struct{} // closed while pending is 0
 }
 
 // New starts a Service without functions. A negative InitTimeout or Speed
@@ -95,9 +95,9 @@ func New(options Options) *Service {
 		closing:   make(chan struct{}),
 		queueWake: make(chan struct{}, 1),
 		functions: make(map[string]*function),
-		quiet:     make(chan struct{}),
+		idle:      make(chan struct{}),
 	}
-	close(s.quiet)
+	close(s.idle)
 	s.background.Go(s.forker.run)
 	s.background.Go(s.runQueue)
 	s.observing.Go(s.events.run)
@@ -168,7 +168,7 @@ func (s *Service) Delete(function string) error {
 	})
 	for _, e := range fn.environments {
 		if e.state() == StateIdle {
-			s.kill(e, ReasonRenewed)
+			s.kill(e, ReasonUpdated)
 		}
 	}
 	return nil
@@ -248,10 +248,10 @@ func checkPayload(payload []byte, limit int) ([]byte, error) {
 // caught up. It fails with the cause of ctx or with ErrClosed.
 func (s *Service) Idle(ctx context.Context) error {
 	s.mu.Lock()
-	quiet := s.quiet
+	idle := s.idle
 	s.mu.Unlock()
 	select {
-	case <-quiet:
+	case <-idle:
 	case <-ctx.Done():
 		s.mu.Lock()
 		pending := s.pending
@@ -275,14 +275,14 @@ func (s *Service) Idle(ctx context.Context) error {
 // addPending increases the count that Idle waits on. s.mu must be held.
 func (s *Service) addPending(n int) {
 	if s.pending == 0 && n > 0 {
-		s.quiet = make(chan struct{})
+		s.idle = make(chan struct{})
 	}
 	s.pending += n
 }
 
 func (s *Service) donePending() {
 	if s.pending--; s.pending == 0 {
-		close(s.quiet)
+		close(s.idle)
 	}
 }
 
@@ -301,7 +301,7 @@ func (s *Service) Close() error {
 		for _, fn := range s.functions {
 			for _, e := range fn.environments {
 				for _, inv := range e.invocations {
-					inv.interrupted = !inv.answered
+					inv.interrupted = !inv.finished
 				}
 				s.kill(e, ReasonClosed)
 			}

@@ -16,7 +16,7 @@ import (
 func TestInvokeReusesEnvironment(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
-	first, second := r.ask(command{Text: "one"}), r.ask(command{Text: "two"})
+	first, second := r.mustSucceed(command{Text: "one"}), r.mustSucceed(command{Text: "two"})
 	if first.Text != "one" || second.Text != "two" {
 		t.Errorf("responses %q and %q", first.Text, second.Text)
 	}
@@ -45,15 +45,15 @@ func TestInvokeReusesEnvironment(t *testing.T) {
 func TestEnvironmentIsFrozenBetweenInvocations(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
-	pid := r.ask(command{}).PID
-	stopped(t, pid)
+	pid := r.mustSucceed(command{}).PID
+	awaitStopped(t, pid)
 	if got := r.Environments("f"); len(got) != 1 || got[0].State != lambda.StateIdle || got[0].PID != pid || got[0].RequestID != "" {
 		t.Errorf("environments %+v", got)
 	}
-	if again := r.ask(command{}).PID; again != pid {
+	if again := r.mustSucceed(command{}).PID; again != pid {
 		t.Errorf("process %d after the thaw, expected %d", again, pid)
 	}
-	stopped(t, pid)
+	awaitStopped(t, pid)
 }
 
 func TestEnvironmentRunsOneInvocationAtATime(t *testing.T) {
@@ -99,7 +99,7 @@ func TestInvokeThrottlesAtLimit(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 	decode(t, <-running)
-	r.ask(command{})
+	r.mustSucceed(command{})
 }
 
 func TestAbandonedInvocationContinues(t *testing.T) {
@@ -134,7 +134,7 @@ func TestRunnerEnvironmentDoesNotLeak(t *testing.T) {
 		f.Env["TABLE"] = "locks"
 		f.Timeout = 10 * time.Second
 	})
-	a := r.ask(command{Do: "describe"})
+	a := r.mustSucceed(command{Do: "describe"})
 	env := map[string]string{}
 	for _, variable := range a.Env {
 		key, value, _ := strings.Cut(variable, "=")
@@ -199,7 +199,7 @@ func TestLongLogLinesAreTruncated(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
 	e := r.do(command{Do: "print long", Number: 200_000}).Environment
-	r.ask(command{})
+	r.mustSucceed(command{})
 	if err := r.Kill(e); err != nil {
 		t.Fatal(err)
 	}
@@ -248,7 +248,7 @@ func TestSlowObserverLosesNoLogs(t *testing.T) {
 func TestCloseStopsEverythingAndIsIdempotent(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Retries, f.MaxEnvironments = 2, 3 })
-	idle := r.ask(command{}).PID
+	idle := r.mustSucceed(command{}).PID
 	running := make(chan error, 1)
 	go func() {
 		_, err := r.Invoke(t.Context(), "f", mustJSON(command{Do: "sleep", Millis: 60_000}))
@@ -306,7 +306,7 @@ func TestFunctionUsesArgsAndRoot(t *testing.T) {
 		f.Args = []string{"-c", `exec "$0" "$@"`, f.Bootstrap, "a word"}
 		f.Bootstrap, f.Root, f.Handler = "/bin/sh", root, "app.handler"
 	})
-	a := r.ask(command{Do: "describe"})
+	a := r.mustSucceed(command{Do: "describe"})
 	for _, want := range []string{"_HANDLER=app.handler", "LAMBDA_TASK_ROOT=" + root, "PWD=" + root} {
 		if !slices.Contains(a.Env, want) {
 			t.Errorf("no %s in %q", want, a.Env)

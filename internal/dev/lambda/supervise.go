@@ -18,9 +18,9 @@ import (
 const (
 	// exitTime is how long a process that reported a failed init may take to exit.
 	exitTime = time.Second
-	// leftovers is how long a descendant can keep output and connections open after the
+	// cleanupTimeout is how long a descendant can keep output and connections open after the
 	// function's process exits.
-	leftovers = time.Second
+	cleanupTimeout = time.Second
 )
 
 // supervise runs an environment from the start of its process to its end.
@@ -31,7 +31,7 @@ func (s *Service) supervise(e *environment) {
 	// The environment outlives its first caller, so it cannot use that caller's context.
 	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp4", "127.0.0.1:0")
 	if err != nil {
-		s.unstarted(e, errorSandbox, err)
+		s.handleStartFailure(e, errorSandbox, err)
 		return
 	}
 	api := newRuntimeAPI(s, e)
@@ -39,7 +39,7 @@ func (s *Service) supervise(e *environment) {
 	logs, err := newLogPipe()
 	if err != nil {
 		_ = listener.Close()
-		s.unstarted(e, errorSandbox, err)
+		s.handleStartFailure(e, errorSandbox, err)
 		return
 	}
 	defer logs.close()
@@ -49,13 +49,13 @@ func (s *Service) supervise(e *environment) {
 	env, err := e.config.environ(e.id, s.options.Region, e.logStream, listener.Addr().String())
 	if err != nil {
 		logs.closeWriter()
-		s.unstarted(e, errorSandbox, err)
+		s.handleStartFailure(e, errorSandbox, err)
 		return
 	}
 	process, err := startProcess(s.forker, e.config, env, logs.writer)
 	logs.closeWriter()
 	if err != nil {
-		s.unstarted(e, ErrorEntrypoint, err)
+		s.handleStartFailure(e, ErrorEntrypoint, err)
 		return
 	}
 	exited := make(chan string, 1)
@@ -65,17 +65,17 @@ func (s *Service) supervise(e *environment) {
 		defer close(reading)
 		s.readLogs(e, logs)
 	})
-	s.running(e, process)
+	s.setProcess(e, process)
 	status := s.watch(e, process, exited)
 	killStrays(e.logStream)
 	s.exited(e)
-	logs.end(leftovers)
+	logs.end(cleanupTimeout)
 	<-reading
-	s.ended(e, status)
+	s.handleExit(e, status)
 }
 
-// running records the started process and applies any pending kill.
-func (s *Service) running(e *environment, process *process) {
+// setProcess records the started process and applies any pending kill.
+func (s *Service) setProcess(e *environment, process *process) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e.process = process
@@ -107,7 +107,7 @@ func (s *Service) checkDeadlines(e *environment) time.Duration {
 	now, next := e.fn.now(), time.Hour
 	switch {
 	case e.killed != "":
-	case e.initialised:
+	case e.initialized:
 		for _, inv := range slices.Clone(e.invocations) {
 			switch left := inv.ends.Sub(now); {
 			case inv.ends.IsZero() || inv.leftRunning:
@@ -122,7 +122,7 @@ func (s *Service) checkDeadlines(e *environment) time.Duration {
 	case e.initFailed: // it has reported the error and did not exit
 		s.kill(e, ReasonInitError)
 	case !e.secondInit && e.config.MaxConcurrency == 1:
-		s.kill(e, ReasonInitTimeout) // Service.ended retries the init
+		s.kill(e, ReasonInitTimeout) // Service.handleExit retries the init
 	default:
 		s.fail(e, func(inv *invocation) Result {
 			return failure(inv, ErrorTimeout, fmt.Sprintf("Init timed out after %.2f seconds", e.initLimit.Seconds()))
@@ -136,13 +136,13 @@ func (s *Service) checkDeadlines(e *environment) time.Duration {
 // to keep running.
 func (s *Service) timeOut(e *environment, inv *invocation) {
 	s.finish(e, inv, failure(inv, ErrorTimeout, fmt.Sprintf("Task timed out after %.2f seconds", e.config.Timeout.Seconds())))
-	switch several := e.config.MaxConcurrency > 1; {
-	case !several && (!e.config.LeaveRunning || inv.started.IsZero()):
+	switch concurrent := e.config.MaxConcurrency > 1; {
+	case !concurrent && (!e.config.LeaveRunning || inv.started.IsZero()):
 		s.kill(e, ReasonTimeout)
 	case inv.started.IsZero(): // no handler has asked for it
 		s.release(e, inv)
 	default:
-		s.emit(e, inv, Event{Kind: EventLeft})
+		s.emit(e, inv, Event{Kind: EventLeftRunning})
 		inv.leftRunning = true
 		s.conclude(inv)
 	}
@@ -153,23 +153,23 @@ func (s *Service) exited(e *environment) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e.exited = true
-	s.letGo(e)
+	s.endPause(e)
 }
 
-// unstarted cleans up an environment whose process failed to start.
-func (s *Service) unstarted(e *environment, kind string, err error) {
+// handleStartFailure cleans up an environment whose process failed to start.
+func (s *Service) handleStartFailure(e *environment, kind string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.fail(e, func(inv *invocation) Result { return failure(inv, kind, err.Error()) })
 	s.remove(e)
 }
 
-// ended cleans up an environment whose process has exited.
-func (s *Service) ended(e *environment, status string) {
+// handleExit cleans up an environment whose process has exited.
+func (s *Service) handleExit(e *environment, status string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.emit(e, nil, Event{Kind: EventExited, Reason: status})
-	if inv := e.current(); e.killed == ReasonInitTimeout && inv != nil && !inv.answered && !s.closed && !e.fn.deleted {
+	if inv := e.current(); e.killed == ReasonInitTimeout && inv != nil && !inv.finished && !s.closed && !e.fn.deleted {
 		e.invocations, inv.retriesInit = nil, true
 		s.startEnvironment(e.fn, inv)
 	}
@@ -225,7 +225,7 @@ func (s *Service) logLine(e *environment, line []byte, truncated bool) {
 	s.mu.Lock()
 	request := e.requestOf(string(line))
 	for _, inv := range e.invocations {
-		if inv.id == request && !inv.answered {
+		if inv.id == request && !inv.finished {
 			inv.log = append(append(inv.log, line...), '\n')
 			inv.log = inv.log[max(0, len(inv.log)-maxTail):]
 		}

@@ -12,7 +12,7 @@ import (
 func TestUpdateStartsNewProcess(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create()
-	former := r.ask(command{}).PID
+	former := r.mustSucceed(command{}).PID
 	working := r.background(command{Do: "sleep", Millis: 300})
 	r.environment(lambda.StateBusy)
 	f := testFunction(t)
@@ -20,14 +20,14 @@ func TestUpdateStartsNewProcess(t *testing.T) {
 	if err := r.Update(f); err != nil {
 		t.Fatal(err)
 	}
-	next := r.ask(command{Do: "describe"})
+	next := r.mustSucceed(command{Do: "describe"})
 	if next.PID == former || next.Calls != 1 || !slices.Contains(next.Env, "VERSION=two") {
 		t.Errorf("process %d after %d, call %d, %v: expected a new one", next.PID, former, next.Calls, next.Env)
 	}
 	if result := <-working; result.FunctionError != "" {
 		t.Errorf("the running invocation ended with %s", result.ErrorMessage)
 	}
-	if again := r.ask(command{}); again.PID != next.PID {
+	if again := r.mustSucceed(command{}); again.PID != next.PID {
 		t.Errorf("process %d, expected %d, which is warm", again.PID, next.PID)
 	}
 	if result := r.do(command{Do: "sleep", Millis: 60_000}); result.FunctionError != lambda.ErrorTimeout {
@@ -43,7 +43,7 @@ func TestUpdateStartsNewProcess(t *testing.T) {
 func TestDelete(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Retries, f.MaxEnvironments = 2, 2 })
-	r.ask(command{})
+	r.mustSucceed(command{})
 	working := r.background(command{Do: "sleep", Millis: 300})
 	r.environment(lambda.StateBusy)
 	r.send(command{Do: "fail"}, 1) // this event waits for a retry
@@ -63,7 +63,7 @@ func TestDelete(t *testing.T) {
 	r.idle() // nothing is retried
 	eventually(t, "the end of its processes", func() bool { return len(r.Environments("f")) == 0 })
 	r.create()
-	if again := r.ask(command{}); again.Calls != 1 {
+	if again := r.mustSucceed(command{}); again.Calls != 1 {
 		t.Errorf("the deleted function's process responded, call %d", again.Calls)
 	}
 }

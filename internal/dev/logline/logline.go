@@ -90,8 +90,8 @@ func (o *object) take(names ...string) (value string) {
 func (o *object) rest() (details, blocks string) {
 	var parts []string
 	for _, f := range *o {
-		if said := text(f.value); strings.Contains(said, "\n") && f.value[0] == '"' {
-			blocks += "\n" + f.name + ":\n" + strings.Trim(said, "\n")
+		if s := text(f.value); strings.Contains(s, "\n") && f.value[0] == '"' {
+			blocks += "\n" + f.name + ":\n" + strings.Trim(s, "\n")
 			continue
 		}
 		parts = append(parts, f.name+"="+plain(f.value))
@@ -101,23 +101,23 @@ func (o *object) rest() (details, blocks string) {
 
 // text formats a JSON value, unquoting strings.
 func text(value json.RawMessage) string {
-	var said string
-	if json.Unmarshal(value, &said) == nil {
-		return said
+	var s string
+	if json.Unmarshal(value, &s) == nil {
+		return s
 	}
 	return string(value)
 }
 
 // level normalizes a log level. Some Node.js loggers use numbers, such as 30 for INFO.
-func level(said string) string {
+func level(s string) string {
 	names := map[string]string{"10": "TRACE", "20": "DEBUG", "30": "INFO", "40": "WARN", "50": "ERROR", "60": "FATAL"}
-	return cmp.Or(names[said], strings.ToUpper(said))
+	return cmp.Or(names[s], strings.ToUpper(s))
 }
 
 // plain formats a value without unnecessary quotes.
 func plain(value json.RawMessage) string {
-	if said := text(value); said != "" && !strings.ContainsAny(said, " =\"\n") {
-		return said
+	if s := text(value); s != "" && !strings.ContainsAny(s, " =\"\n") {
+		return s
 	}
 	return string(value)
 }

@@ -63,8 +63,8 @@ func FuzzRead(f *testing.F) {
 				t.Errorf("%q became %q", raw, text)
 			}
 		}
-		if spoken := Summary(raw); len(spoken) > maxSummary+len("…") && !strings.Contains(raw, ended) {
-			t.Errorf("the summary has %d bytes", len(spoken))
+		if summary := Summary(raw); len(summary) > maxSummary+len("…") && !strings.Contains(raw, ended) {
+			t.Errorf("the summary has %d bytes", len(summary))
 		}
 	})
 }

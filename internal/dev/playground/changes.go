@@ -13,18 +13,18 @@ import (
 
 // followChanges applies changes to the project's files until ctx is canceled.
 func (p *Playground) followChanges(ctx context.Context) {
-	wrong := p.options.Problems
+	problems := p.options.Problems
 	for {
 		change, err := p.options.Rebuild(ctx)
 		if err != nil {
 			return
 		}
-		if !slices.Equal(change.Problems, wrong) { // do not repeat the same problems
-			wrong = change.Problems
-			p.showBuildErrors(wrong)
+		if !slices.Equal(change.Problems, problems) { // do not repeat the same problems
+			problems = change.Problems
+			p.showBuildErrors(problems)
 		}
 		for _, text := range change.Notes {
-			p.Board.Say("", "", text)
+			p.Board.AddLine("", "", text)
 			p.printNote(text)
 		}
 		if len(change.Tables) > 0 {
@@ -40,7 +40,7 @@ func (p *Playground) followChanges(ctx context.Context) {
 func (p *Playground) showBuildErrors(errors []string) {
 	p.Board.SetBuildErrors(errors)
 	for _, text := range errors {
-		p.Board.Say("", "trouble", "build failed, still running the previous version: "+text)
+		p.Board.AddLine("", "trouble", "build failed, still running the previous version: "+text)
 		p.print(Message{Event: "broken", Text: "build failed, still running the previous version: " + text})
 	}
 }
@@ -49,7 +49,7 @@ func (p *Playground) showBuildErrors(errors []string) {
 // their old binary.
 func (p *Playground) applyChange(ctx context.Context, change project.Change) {
 	before := p.jobs()
-	now := before.replaceBy(change.Functions)
+	now := before.withFunctions(change.Functions)
 	if !reflect.DeepEqual(now.current, before.current) {
 		p.current.Store(now)
 		p.Board.SetJobs(change.Functions)
@@ -100,7 +100,7 @@ func (p *Playground) applyChange(ctx context.Context, change project.Change) {
 func (p *Playground) showChange(job, what string) {
 	p.failures.forget(job)
 	p.yields.forget(job)
-	p.Board.Say(job, "", what)
+	p.Board.AddLine(job, "", what)
 	p.print(Message{Event: "changed", Job: job, Text: what})
 }
 

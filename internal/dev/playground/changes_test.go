@@ -13,10 +13,10 @@ import (
 
 // Jobs can be added, changed and removed while the playground runs.
 func TestApplyChange(t *testing.T) {
-	o := acme(t)
+	o := stockOptions(t)
 	var output strings.Builder
 	o.Out = &output
-	p, ctx := opened(t, o)
+	p, ctx := mustOpen(t, o)
 	follow := func(c project.Change, want string) []string {
 		t.Helper()
 		output.Reset()
@@ -61,13 +61,13 @@ func TestApplyChange(t *testing.T) {
 }
 
 func TestStartupBuildErrorsCanBeCleared(t *testing.T) {
-	o := acme(t)
+	o := stockOptions(t)
 	o.Problems = []string{"example.com/acme/invoices does not compile"}
-	p, _ := opened(t, o)
-	if v := p.Board.Since(0); v.Broken != o.Problems[0] || v.Notes != nil {
-		t.Errorf("broken is %q, and the notes are %q", v.Broken, v.Notes)
+	p, _ := mustOpen(t, o)
+	if v := p.Board.Since(0); v.BuildErrors != o.Problems[0] || v.Notes != nil {
+		t.Errorf("broken is %q, and the notes are %q", v.BuildErrors, v.Notes)
 	}
-	if p.showBuildErrors(nil); p.Board.Since(0).Broken != "" {
-		t.Errorf("build error was not cleared: %q", p.Board.Since(0).Broken)
+	if p.showBuildErrors(nil); p.Board.Since(0).BuildErrors != "" {
+		t.Errorf("build error was not cleared: %q", p.Board.Since(0).BuildErrors)
 	}
 }

@@ -22,7 +22,7 @@ func (p *Playground) StartObserver() {
 		for wait.For(ctx, p.options.ObserverPeriod) {
 			for _, j := range p.jobs().current {
 				// A debugger pause looks like a crash, and a tour stages its own takeover.
-				if name := j.Spec.Name; !p.Lambda.Held(j.function) && !p.Board.IsOnTour(name) {
+				if name := j.Spec.Name; !p.Lambda.PausedInDebugger(j.function) && !p.Board.IsOnTour(name) {
 					_, err := p.Reconcile(ctx, name)
 					p.reportObserver(ctx, name, err)
 				}
@@ -53,7 +53,7 @@ func (p *Playground) wakeObserver(d events.Detail) {
 
 func (p *Playground) reportObserver(ctx context.Context, job string, err error) {
 	if err != nil && ctx.Err() == nil {
-		p.Board.Say(job, "trouble", "the observer cannot continue the tick: "+err.Error())
+		p.Board.AddLine(job, "trouble", "the observer cannot continue the tick: "+err.Error())
 	}
 }
 

@@ -70,7 +70,7 @@ func counterSpec(within time.Duration, partitions int) job.Spec {
 
 func counter(t *testing.T, within time.Duration, partitions int) Options {
 	t.Helper()
-	o := acme(t)
+	o := stockOptions(t)
 	o.ObserverPeriod = time.Second
 	f := &o.Functions[0]
 	f.Spec = counterSpec(within, partitions).WithDefaults()
@@ -110,14 +110,14 @@ func openWithKills(t *testing.T, o Options, rows ...string) (*Playground, contex
 	var opening sync.WaitGroup
 	opening.Add(1)
 	o.OnRequest = func(c endpoint.Call) {
-		if c.Refused == "" && slices.Contains(rows, c.What()) {
+		if c.ErrorCode == "" && slices.Contains(rows, c.WriteSummary()) {
 			opening.Wait()
 			if err := p.Lambda.Kill(p.Sender(c)); err != nil {
 				t.Error(err)
 			}
 		}
 	}
-	p, ctx := opened(t, o)
+	p, ctx := mustOpen(t, o)
 	opening.Done()
 	return p, ctx
 }
@@ -179,11 +179,11 @@ func TestFirstCheckAfterLeaseInvokesKilledPartitions(t *testing.T) {
 	t.Parallel()
 	o := counter(t, time.Hour, 2)
 	o.ObserverPeriod = 10 * time.Minute // as on AWS
-	p, ctx := opened(t, o)
+	p, ctx := mustOpen(t, o)
 	p.StartObserver()
 	var writes []*endpoint.Hold
 	for _, row := range []string{"row-2", "row-3"} {
-		write := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.What() == row })
+		write := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.WriteSummary() == row })
 		defer write.Release()
 		writes = append(writes, write)
 	}
@@ -191,7 +191,7 @@ func TestFirstCheckAfterLeaseInvokesKilledPartitions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, write := range writes {
-		if !isWithin(ctx, write.Arrived, time.Minute) {
+		if !occursWithin(ctx, write.Arrived, time.Minute) {
 			t.Fatal("a partition did not reach its second row")
 		}
 	}
@@ -211,9 +211,9 @@ func TestFirstCheckAfterLeaseInvokesKilledPartitions(t *testing.T) {
 func TestDatesFollowContinuations(t *testing.T) {
 	t.Parallel()
 	for _, partitions := range []int{0, 3} {
-		p, ctx := opened(t, counter(t, time.Hour, partitions))
+		p, ctx := mustOpen(t, counter(t, time.Hour, partitions))
 		for _, d := range []Dates{{"2090-01-01", "2091-01-01"}, {"2001-01-01", "2001-01-01"}} {
-			if err := p.PlayDates(ctx, "counter", d, Progress{}); err != nil {
+			if err := p.SimulateDates(ctx, "counter", d, Progress{}); err != nil {
 				t.Fatalf("%d partitions, %v: %v", partitions, d, err)
 			}
 		}
@@ -228,10 +228,10 @@ func TestDatesResumeAfterKilledPartition(t *testing.T) {
 	t.Parallel()
 	p, ctx := openWithKills(t, counter(t, time.Hour, 2), "row-5")
 	d := Dates{"2090-01-01", "2090-01-01"}
-	if err := p.PlayDates(ctx, "counter", d, Progress{}); !errors.Is(err, ErrIncomplete) {
+	if err := p.SimulateDates(ctx, "counter", d, Progress{}); !errors.Is(err, ErrIncomplete) {
 		t.Fatalf("first simulation: %v", err)
 	}
-	if err := p.PlayDates(ctx, "counter", d, Progress{}); err != nil {
+	if err := p.SimulateDates(ctx, "counter", d, Progress{}); err != nil {
 		t.Fatalf("second simulation: %v", err)
 	}
 	wantCounts(ctx, t, p, 1)
@@ -239,7 +239,7 @@ func TestDatesResumeAfterKilledPartition(t *testing.T) {
 
 func TestYieldWithoutFinishWithinNamesTheSetting(t *testing.T) {
 	t.Parallel()
-	p, ctx := opened(t, counter(t, 0, 0))
+	p, ctx := mustOpen(t, counter(t, 0, 0))
 	for range 2 {
 		if _, err := p.Deliver("counter", time.Now(), 1); err != nil {
 			t.Fatal(err)
@@ -248,10 +248,10 @@ func TestYieldWithoutFinishWithinNamesTheSetting(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(p.news) != 1 {
-		t.Fatalf("%d messages, want 1", len(p.news))
+	if len(p.messages) != 1 {
+		t.Fatalf("%d messages, want 1", len(p.messages))
 	}
-	if m := <-p.news; m.Event != "yielded" || !strings.Contains(m.Text, "FinishWithin") {
+	if m := <-p.messages; m.Event != "yielded" || !strings.Contains(m.Text, "FinishWithin") {
 		t.Errorf("message = %+v", m)
 	}
 }

@@ -30,7 +30,7 @@ import (
 type dateRunner struct {
 	function string
 	offset   atomic.Int64                   // simulated time minus real time
-	playing  atomic.Pointer[dateSimulation] // nil while idle
+	active   atomic.Pointer[dateSimulation] // nil while idle
 }
 
 // dateSimulation is a date simulation in progress.
@@ -42,7 +42,7 @@ type dateSimulation struct {
 // stopAfterRun stops the simulation after the current run. It reports false if no simulation
 // is in progress.
 func (r *dateRunner) stopAfterRun(cause error) bool {
-	dates := r.playing.Load()
+	dates := r.active.Load()
 	if dates != nil {
 		dates.stop(cause)
 	}
@@ -51,7 +51,7 @@ func (r *dateRunner) stopAfterRun(cause error) bool {
 
 // awaitIdle waits for the simulation to end. It reports false if ctx is canceled first.
 func (r *dateRunner) awaitIdle(ctx context.Context) bool {
-	dates := r.playing.Load()
+	dates := r.active.Load()
 	if dates == nil {
 		return true
 	}
@@ -168,7 +168,7 @@ func (l *dateLocks) deletePartitions(ctx context.Context, spec job.Spec) error {
 }
 
 // adoptSimulatedToken raises a job's regular token to the highest token of its simulated runs.
-// Continuations use more tokens than the one that playOnce reserves.
+// Continuations use more tokens than the one that simulateOnce reserves.
 func (p *Playground) adoptSimulatedToken(ctx context.Context, name string) error {
 	s, err := p.dates.controls.Look(ctx, name)
 	if err != nil {
@@ -186,9 +186,9 @@ func (l *dateLocks) resolveHolder(ctx context.Context, state control.State) (con
 	if state.Holder != datesHolder {
 		return state, nil
 	}
-	played, err := l.controls.Look(ctx, state.Job)
-	state.Owner, state.Holder, state.Lease, state.Renewed, state.Run, state.Prev = played.Owner, played.Holder, played.Lease, played.Renewed, played.Run, played.Prev
-	state.Chain, state.Partitions = played.Chain, played.Partitions
+	simulated, err := l.controls.Look(ctx, state.Job)
+	state.Owner, state.Holder, state.Lease, state.Renewed, state.Run, state.Prev = simulated.Owner, simulated.Holder, simulated.Lease, simulated.Renewed, simulated.Run, simulated.Prev
+	state.Chain, state.Partitions = simulated.Chain, simulated.Partitions
 	return state, err
 }
 

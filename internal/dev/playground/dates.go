@@ -27,9 +27,9 @@ const maxDates = 10_080
 // The years that EventBridge's schedules support.
 const firstYear, lastYear = 1970, 2199
 
-// ErrDatesReachAccount rejects simulated dates when a profile is set. A simulation could
+// ErrDatesWithProfile rejects simulated dates when a profile is set. A simulation could
 // otherwise send a year of real emails or payments within a minute.
-var ErrDatesReachAccount = errors.New("cannot simulate dates with --profile, because each run would reach the real account: omit --profile, or deliver a tick that is due now")
+var ErrDatesWithProfile = errors.New("cannot simulate dates with --profile, because each run would reach the real account: omit --profile, or deliver a tick that is due now")
 
 // ticks returns the job's due times within d.
 func (d Dates) ticks(spec job.Spec) ([]time.Time, error) {
@@ -67,13 +67,13 @@ func (p *Playground) startNext(ctx context.Context, job string) error {
 	if err != nil {
 		return err
 	}
-	played, err := p.dates.controls.Look(ctx, job)
+	simulated, err := p.dates.controls.Look(ctx, job)
 	if err != nil {
 		return err
 	}
 	after := time.Now()
-	if played.Tick.After(after) {
-		after = played.Tick
+	if simulated.Tick.After(after) {
+		after = simulated.Tick
 	}
 	tick := times.Next(after)
 	if tick.IsZero() {
@@ -85,9 +85,9 @@ func (p *Playground) startNext(ctx context.Context, job string) error {
 // startDates simulates ticks in the background and reports the result in the web UI.
 func (p *Playground) startDates(job string, ticks []time.Time) error {
 	if p.options.Profile != nil {
-		return ErrDatesReachAccount
+		return ErrDatesWithProfile
 	}
-	if p.job(job).dates.playing.Load() != nil {
+	if p.job(job).dates.active.Load() != nil {
 		return errBusy(job)
 	}
 	p.start(func(ctx context.Context) {
@@ -96,14 +96,14 @@ func (p *Playground) startDates(job string, ticks []time.Time) error {
 		if n := len(ticks); n > 1 {
 			what = fmt.Sprintf("%d ticks from %s to %s", n, show.Moment(ticks[0], zone), show.Moment(ticks[n-1], zone))
 		}
-		p.Board.Say(job, "you", "simulation requested: "+what)
-		err := p.playTicks(ctx, job, ticks, Progress{})
+		p.Board.AddLine(job, "you", "simulation requested: "+what)
+		err := p.simulateTicks(ctx, job, ticks, Progress{})
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			p.Board.Say(job, "trouble", err.Error())
+			p.Board.AddLine(job, "trouble", err.Error())
 		case len(ticks) > 1:
-			p.Board.Say(job, "done", "simulated "+what)
+			p.Board.AddLine(job, "done", "simulated "+what)
 		}
 	})
 	return nil
@@ -140,21 +140,21 @@ type Progress struct {
 	Ended  func(lambda.Result)             // called after each run
 }
 
-// PlayDates runs the job for each tick in d while the Options.With command runs. It returns a
+// SimulateDates runs the job for each tick in d while the Options.With command runs. It returns a
 // [StoppedError] at the first tick that does not complete.
-func (p *Playground) PlayDates(ctx context.Context, job string, d Dates, progress Progress) error {
+func (p *Playground) SimulateDates(ctx context.Context, job string, d Dates, progress Progress) error {
 	if p.options.Profile != nil {
-		return ErrDatesReachAccount
+		return ErrDatesWithProfile
 	}
 	ticks, err := d.ticks(p.job(job).Spec)
 	if err != nil {
 		return err
 	}
-	p.withSidecar(ctx, func() { err = p.playTicks(ctx, job, ticks, progress) })
+	p.withSidecar(ctx, func() { err = p.simulateTicks(ctx, job, ticks, progress) })
 	return err
 }
 
-func (p *Playground) playTicks(ctx context.Context, job string, ticks []time.Time, progress Progress) error {
+func (p *Playground) simulateTicks(ctx context.Context, job string, ticks []time.Time, progress Progress) error {
 	times, zone, err := parseSchedule(p.job(job).Spec)
 	if err != nil {
 		return err
@@ -162,18 +162,18 @@ func (p *Playground) playTicks(ctx context.Context, job string, ticks []time.Tim
 	stoppable, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	runner, dates := p.job(job).dates, &dateSimulation{stop, make(chan struct{})}
-	if !runner.playing.CompareAndSwap(nil, dates) {
+	if !runner.active.CompareAndSwap(nil, dates) {
 		return errBusy(job)
 	}
 	defer close(dates.ended)
-	defer runner.playing.Store(nil)
+	defer runner.active.Store(nil)
 	before := times.Last(ticks[0].Add(-time.Second))
 	for i, tick := range ticks {
 		at := show.Moment(tick, zone)
 		if progress.Begins != nil {
 			progress.Begins(i+1, len(ticks), at)
 		}
-		if err := p.playTick(ctx, stoppable, job, before, tick, progress.Ended); err != nil {
+		if err := p.simulateTick(ctx, stoppable, job, before, tick, progress.Ended); err != nil {
 			return &StoppedError{At: at, Err: err}
 		}
 		before = tick
@@ -181,11 +181,11 @@ func (p *Playground) playTicks(ctx context.Context, job string, ticks []time.Tim
 	return nil
 }
 
-// playTick runs a tick to completion. If a run is out of time, playTick retries it as Lambda
+// simulateTick runs a tick to completion. If a run is out of time, playTick retries it as Lambda
 // would, but without a delay.
-func (p *Playground) playTick(ctx, stoppable context.Context, job string, before, tick time.Time, ended func(lambda.Result)) error {
+func (p *Playground) simulateTick(ctx, stoppable context.Context, job string, before, tick time.Time, ended func(lambda.Result)) error {
 	for retries := 0; ; retries++ {
-		run, err := p.playOnce(ctx, stoppable, job, before, tick, ended)
+		run, err := p.simulateOnce(ctx, stoppable, job, before, tick, ended)
 		switch {
 		case err != nil:
 			return err
@@ -194,17 +194,17 @@ func (p *Playground) playTick(ctx, stoppable context.Context, job string, before
 		case run.Outcome == string(singleton.Continued):
 			return fmt.Errorf("%w before FinishWithin ended (%s)", ErrIncomplete, p.job(job).Spec.FinishWithin)
 		case run.Outcome != string(singleton.OutOfTime) || p.job(job).Spec.FinishWithin > 0:
-			return fmt.Errorf("%w (%s): %s", ErrIncomplete, run.Look.Text, run.Why)
+			return fmt.Errorf("%w (%s): %s", ErrIncomplete, run.Badge.Text, run.Why)
 		case retries == p.job(job).Spec.Retries:
-			return fmt.Errorf("its run did not complete (%s) and has no retries left: Retries is %d. A long job needs FinishWithin", run.Look.Text, retries)
+			return fmt.Errorf("its run did not complete (%s) and has no retries left: Retries is %d. A long job needs FinishWithin", run.Badge.Text, retries)
 		}
 	}
 }
 
-// playOnce delivers a tick and waits for its run and any continuations to end. It holds the
+// simulateOnce delivers a tick and waits for its run and any continuations to end. It holds the
 // job's regular lock so that no other run uses the same tables. Canceling stoppable does not
 // interrupt a run in progress.
-func (p *Playground) playOnce(ctx, stoppable context.Context, job string, before, tick time.Time, ended func(lambda.Result)) (run board.Run, err error) {
+func (p *Playground) simulateOnce(ctx, stoppable context.Context, job string, before, tick time.Time, ended func(lambda.Result)) (run board.Run, err error) {
 	spec, runner := p.job(job).Spec, p.job(job).dates
 	state, err := p.LockState(stoppable, job)
 	if err != nil {

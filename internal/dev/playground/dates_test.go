@@ -59,7 +59,7 @@ func startInvoices() {
 // monthly returns options for a project with the invoices job.
 func monthly(t *testing.T, fails string) Options {
 	t.Helper()
-	o := acme(t)
+	o := stockOptions(t)
 	o.Functions[0].Spec, o.Functions[0].Env = invoices.WithDefaults(), map[string]string{"INVOICE_TABLE": "invoices", "FAILS": fails}
 	o.Tables[0].TableName = aws.String("invoices")
 	o.Tables[0].AttributeDefinitions[0].AttributeName, o.Tables[0].KeySchema[0].AttributeName = aws.String("tick"), aws.String("tick")
@@ -81,15 +81,15 @@ func written(ctx context.Context, t *testing.T, p *Playground) []string {
 	return all
 }
 
-// held calls begin and waits until the next invoice write is intercepted.
-func held(ctx context.Context, t *testing.T, p *Playground, begin func() error) (release func()) {
+// holdNextWrite calls begin and waits until the next invoice write is intercepted.
+func holdNextWrite(ctx context.Context, t *testing.T, p *Playground, begin func() error) (release func()) {
 	t.Helper()
 	hold := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Operation == "PutItem" && c.Caller != endpoint.Runner })
 	t.Cleanup(hold.Release)
 	if err := begin(); err != nil {
 		t.Fatal(err)
 	}
-	if !isWithin(ctx, hold.Arrived, time.Minute) {
+	if !occursWithin(ctx, hold.Arrived, time.Minute) {
 		t.Fatal("no run wrote an invoice")
 	}
 	return hold.Release
@@ -97,11 +97,11 @@ func held(ctx context.Context, t *testing.T, p *Playground, begin func() error) 
 
 // Simulated runs get the same intervals as real runs would.
 func TestDatesSimulatesYearOfMonthlyJob(t *testing.T) {
-	p, ctx := opened(t, monthly(t, "never"))
+	p, ctx := mustOpen(t, monthly(t, "never"))
 	for _, year := range []int{time.Now().Year() - 1, time.Now().Year() + 1} {
 		t.Run(fmt.Sprint(year), func(t *testing.T) {
 			before := written(ctx, t, p)
-			if err := p.PlayDates(ctx, invoices.Name, Dates{fmt.Sprint(year, "-01-01"), fmt.Sprint(year, "-12-31")}, Progress{}); err != nil {
+			if err := p.SimulateDates(ctx, invoices.Name, Dates{fmt.Sprint(year, "-01-01"), fmt.Sprint(year, "-12-31")}, Progress{}); err != nil {
 				t.Fatal(err)
 			}
 			var want []string
@@ -130,8 +130,8 @@ func TestDatesSimulatesYearOfMonthlyJob(t *testing.T) {
 }
 
 func TestDatesStopsAtFailedRun(t *testing.T) {
-	p, ctx := opened(t, monthly(t, "2025-03"))
-	err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{})
+	p, ctx := mustOpen(t, monthly(t, "2025-03"))
+	err := p.SimulateDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{})
 	if stopped, is := errors.AsType[*StoppedError](err); !is || stopped.At != "2025-03-01 02:00 CET (01:00 UTC)" || !errors.Is(err, ErrIncomplete) || !strings.Contains(err.Error(), "(failed): no paper.") {
 		t.Error(err)
 	}
@@ -144,9 +144,9 @@ func TestDatesStopsAtFailedRun(t *testing.T) {
 func TestDatesRetriesUnfinishedTick(t *testing.T) {
 	o := monthly(t, "2025-02 in two runs")
 	o.Functions[0].Spec.Retries = 1
-	p, ctx := opened(t, o)
+	p, ctx := mustOpen(t, o)
 	runs := 0
-	err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-03-01"}, Progress{Ended: func(lambda.Result) { runs++ }})
+	err := p.SimulateDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-03-01"}, Progress{Ended: func(lambda.Result) { runs++ }})
 	if all := written(ctx, t, p); err != nil || runs != 4 || len(all) != 3 || all[1] != "2025-01-01T01:00:00Z to 2025-02-01T01:00:00Z" {
 		t.Errorf("%d runs, %s, %v", runs, all, err)
 	}
@@ -155,12 +155,12 @@ func TestDatesRetriesUnfinishedTick(t *testing.T) {
 // Scheduled and simulated runs never overlap. They share one increasing token sequence, so
 // fenced resources accept writes from both.
 func TestDatesExcludesScheduledRuns(t *testing.T) {
-	p, ctx := opened(t, monthly(t, "never"))
-	var playing sync.WaitGroup
-	defer playing.Wait()
-	release := held(ctx, t, p, func() error {
-		playing.Go(func() {
-			if err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-02-01"}, Progress{}); err != nil {
+	p, ctx := mustOpen(t, monthly(t, "never"))
+	var simulating sync.WaitGroup
+	defer simulating.Wait()
+	release := holdNextWrite(ctx, t, p, func() error {
+		simulating.Go(func() {
+			if err := p.SimulateDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-02-01"}, Progress{}); err != nil {
 				t.Error(err)
 			}
 		})
@@ -169,32 +169,32 @@ func TestDatesExcludesScheduledRuns(t *testing.T) {
 	if _, err := p.Deliver(invoices.Name, time.Now(), 1); err != nil {
 		t.Fatal(err)
 	}
-	if run, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Played && r.Ended != 0 }); err != nil || run.Outcome != "skipped" {
+	if run, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Simulated && r.Ended != 0 }); err != nil || run.Outcome != "skipped" {
 		t.Errorf("a run during the simulation ended as %s, %v", run.Outcome, err)
 	}
 	if holder := p.Board.Since(0).Jobs[0].Holder; holder == nil || !strings.HasPrefix(holder.Environment, "acme-invoices-dates-") {
 		t.Errorf("holder = %+v", holder)
 	}
 	release()
-	playing.Wait()
+	simulating.Wait()
 	if _, err := p.Deliver(invoices.Name, time.Now(), 1); err != nil {
 		t.Fatal(err)
 	}
-	last, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Played && r.Outcome == "completed" })
+	last, err := p.Board.Await(ctx, func(r board.Run) bool { return !r.Simulated && r.Outcome == "completed" })
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range p.Board.Since(0).Runs {
-		if r.Played && (r.Token == 0 || r.Token >= last.Token) {
+		if r.Simulated && (r.Token == 0 || r.Token >= last.Token) {
 			t.Errorf("simulated run has token %d, later scheduled run has token %d", r.Token, last.Token)
 		}
 	}
 }
 
 func TestDatesActionsStartAndStop(t *testing.T) {
-	p, ctx := opened(t, monthly(t, "never"))
+	p, ctx := mustOpen(t, monthly(t, "never"))
 	year := page.Action{Do: "dates", Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"}
-	release := held(ctx, t, p, func() error { return p.do(ctx, year) })
+	release := holdNextWrite(ctx, t, p, func() error { return p.do(ctx, year) })
 	if err := p.do(ctx, year); err == nil || !strings.Contains(err.Error(), errBusy(invoices.Name).Error()) {
 		t.Errorf("concurrent simulation: %v", err)
 	}
@@ -215,7 +215,7 @@ func TestDatesActionsStartAndStop(t *testing.T) {
 	if err := p.do(ctx, page.Action{Do: "again", Run: first.ID}); err != nil {
 		t.Fatal(err)
 	}
-	if run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID > first.ID && r.Ended != 0 }); err != nil || !run.Played || run.Outcome != "completed" || run.Tick != first.Tick {
+	if run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID > first.ID && r.Ended != 0 }); err != nil || !run.Simulated || run.Outcome != "completed" || run.Tick != first.Tick {
 		t.Errorf("repeated run = %+v, %v", run, err)
 	}
 	p.job(invoices.Name).dates.awaitIdle(ctx)
@@ -238,8 +238,8 @@ func TestDatesActionsStartAndStop(t *testing.T) {
 
 // The run in progress finishes, and the feed explains why the simulation stopped.
 func TestDatesStopsWhenJobIsRemoved(t *testing.T) {
-	p, ctx := opened(t, monthly(t, "never"))
-	release := held(ctx, t, p, func() error {
+	p, ctx := mustOpen(t, monthly(t, "never"))
+	release := holdNextWrite(ctx, t, p, func() error {
 		return p.do(ctx, page.Action{Do: "dates", Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"})
 	})
 	p.applyChange(ctx, project.Change{})
@@ -269,24 +269,24 @@ func TestDatesRejectsProfile(t *testing.T) {
 	account := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the account got %s", r.URL) }))
 	defer account.Close()
 	o.Profile = cloud.NewProfile("dev", aws.Config{Region: "eu-central-1", BaseEndpoint: &account.URL})
-	p, ctx := opened(t, o)
-	played := map[string]error{"by a command": p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{})}
+	p, ctx := mustOpen(t, o)
+	errs := map[string]error{"by a command": p.SimulateDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{})}
 	for _, do := range []string{"next", "dates"} {
-		played[do] = p.do(ctx, page.Action{Do: do, Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"})
+		errs[do] = p.do(ctx, page.Action{Do: do, Job: invoices.Name, From: "2025-01-01", To: "2025-12-31"})
 	}
-	for how, err := range played {
-		if !errors.Is(err, ErrDatesReachAccount) {
+	for how, err := range errs {
+		if !errors.Is(err, ErrDatesWithProfile) {
 			t.Errorf("%s: %v", how, err)
 		}
 	}
 }
 
 func TestDatesRejectsPausedJob(t *testing.T) {
-	p, ctx := opened(t, monthly(t, "never"))
+	p, ctx := mustOpen(t, monthly(t, "never"))
 	if err := p.pause(ctx, invoices.Name); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.PlayDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{}); err == nil || !strings.Contains(err.Error(), "the job is paused: resume it first") {
+	if err := p.SimulateDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{}); err == nil || !strings.Contains(err.Error(), "the job is paused: resume it first") {
 		t.Error(err)
 	}
 }

@@ -139,7 +139,7 @@ func attach(t *testing.T, pid int) *delve {
 	return d
 }
 
-func (d *delve) tell(command string) {
+func (d *delve) send(command string) {
 	d.t.Helper()
 	if _, err := io.WriteString(d.in, command+"\n"); err != nil {
 		d.t.Fatal(err)
@@ -166,16 +166,16 @@ func (d *delve) expect(what string) {
 // stopAt continues the process to a breakpoint in function.
 func (d *delve) stopAt(function string) {
 	d.t.Helper()
-	d.tell("break " + function)
+	d.send("break " + function)
 	d.expect("Breakpoint 1 set")
-	d.tell("continue")
+	d.send("continue")
 	d.expect("> [Breakpoint 1] " + function)
 }
 
-// leave detaches the debugger and resumes the process.
-func (d *delve) leave() {
+// detach detaches the debugger and resumes the process.
+func (d *delve) detach() {
 	d.t.Helper()
-	d.tell("clearall\nquit\nn")
+	d.send("clearall\nquit\nn")
 }
 
 // A job at a breakpoint keeps its lock and does not time out, even if another run is waiting.
@@ -194,9 +194,9 @@ func TestDebuggerPauseOutlastsLease(t *testing.T) {
 	if p.await(t, "a second run", second, func(r board.Run) bool { return r.Invoked != 0 }).Acquired != 0 {
 		t.Error("the lock was taken from a job at a breakpoint")
 	}
-	d.tell("continue")
+	d.send("continue")
 	d.expect("> [Breakpoint 1] main.stock.count") // a second hit proves that the write after the first pause succeeded
-	d.leave()
+	d.detach()
 	run = p.await(t, "the end of the run", first, ended)
 	if run.Outcome != string(singleton.Completed) || len(run.Spans) == 0 {
 		t.Errorf("the run at the breakpoint: %+v", run)
@@ -213,9 +213,9 @@ func TestDebuggerStaysAttachedBetweenTicks(t *testing.T) {
 	p := debugged(t, time.Minute, false)
 	run := p.await(t, "a first run", p.tick(t), ended)
 	d := attach(t, p.processOf(t, run).PID)
-	d.tell("break main.stock.take")
+	d.send("break main.stock.take")
 	d.expect("Breakpoint 1 set")
-	d.tell("continue")
+	d.send("continue")
 	for range 2 {
 		if err := p.Lambda.Idle(t.Context()); err != nil { // otherwise another process gets the tick
 			t.Fatal(err)
@@ -225,7 +225,7 @@ func TestDebuggerStaysAttachedBetweenTicks(t *testing.T) {
 		if at := p.await(t, "the next run", next, func(r board.Run) bool { return r.Invoked != 0 }); at.Environment != run.Environment {
 			t.Errorf("another process got the tick: %+v", at)
 		}
-		d.tell("continue")
+		d.send("continue")
 		p.await(t, "its end", next, ended)
 	}
 }
@@ -236,14 +236,14 @@ func TestDebuggerIsAwaited(t *testing.T) {
 	first := p.tick(t)
 	var d *delve
 	for end := time.Now().Add(time.Minute); d == nil; time.Sleep(10 * time.Millisecond) {
-		if there := p.Lambda.Environments(stocktaker); len(there) > 0 && there[0].State == lambda.StateBusy {
-			d = attach(t, there[0].PID)
+		if found := p.Lambda.Environments(stocktaker); len(found) > 0 && found[0].State == lambda.StateBusy {
+			d = attach(t, found[0].PID)
 		} else if time.Now().After(end) {
-			t.Fatalf("no process is waiting: %+v", there)
+			t.Fatalf("no process is waiting: %+v", found)
 		}
 	}
 	d.stopAt("main.stock.take")
-	d.leave()
+	d.detach()
 	if run := p.await(t, "the end of the run", first, ended); run.Outcome != string(singleton.Completed) {
 		t.Errorf("%+v", run)
 	}

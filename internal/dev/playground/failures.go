@@ -30,10 +30,10 @@ const maxFailures = 5
 var varying = regexp.MustCompile(`\S*\d\S*`)
 
 // add records a job's error and reports whether to print it.
-func (f *failures) add(job, fault string) bool {
+func (f *failures) add(job, message string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	known, kind := f.known[job], varying.ReplaceAllString(fault, "")
+	known, kind := f.known[job], varying.ReplaceAllString(message, "")
 	if len(known) == maxFailures || slices.Contains(known, kind) {
 		return false
 	}
@@ -66,23 +66,23 @@ func (f *failures) forget(job string) {
 // because a blocked terminal would then block the functions.
 func (p *Playground) observeEnd(run board.Run, failed bool) {
 	m := Message{Job: run.Job}
-	fault, _, _ := strings.Cut(strings.TrimSpace(cmp.Or(run.Why, run.Outcome)), "\n") // the web UI shows the full error
+	message, _, _ := strings.Cut(strings.TrimSpace(cmp.Or(run.Why, run.Outcome)), "\n") // the web UI shows the full error
 	switch {
 	case run.Yielded:
 		if !p.yields.add(run.Job, "") {
 			return
 		}
 		m.Event, m.Text = "yielded", fmt.Sprintf("yielded%s. %s", p.atTick(run), run.Why)
-	case failed && p.failures.add(run.Job, fault):
+	case failed && p.failures.add(run.Job, message):
 		m.Event = "failed"
-		m.Text = fmt.Sprintf("failed%s: %.200s (more: %s/#run/%s/%s)", p.atTick(run), show.Clean(strings.TrimSuffix(fault, ".")), p.URL, url.PathEscape(run.Job), run.Name)
+		m.Text = fmt.Sprintf("failed%s: %.200s (more: %s/#run/%s/%s)", p.atTick(run), show.Clean(strings.TrimSuffix(message, ".")), p.URL, url.PathEscape(run.Job), run.Name)
 	case run.Done() && p.failures.end(run.Job):
 		m.Event, m.Text = "recovered", "works again"
 	default:
 		return
 	}
 	select {
-	case p.news <- m:
+	case p.messages <- m:
 	default: // drop the message if the queue is full
 	}
 }
@@ -99,11 +99,11 @@ func (p *Playground) atTick(run board.Run) string {
 	return " at tick " + show.Moment(time.UnixMilli(run.Tick).Truncate(time.Second), zone)
 }
 
-// printNews prints queued failure and recovery messages until ctx is canceled.
-func (p *Playground) printNews(ctx context.Context) {
+// printMessages prints queued failure and recovery messages until ctx is canceled.
+func (p *Playground) printMessages(ctx context.Context) {
 	for {
 		select {
-		case m := <-p.news:
+		case m := <-p.messages:
 			p.print(m)
 		case <-ctx.Done():
 			return

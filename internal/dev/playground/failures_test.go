@@ -15,7 +15,7 @@ import (
 )
 
 func TestRepeatedFailureIsReportedOnce(t *testing.T) {
-	p := &Playground{URL: "http://127.0.0.1:7070", news: make(chan Message, 1)}
+	p := &Playground{URL: "http://127.0.0.1:7070", messages: make(chan Message, 1)}
 	p.current.Store(newJobs([]project.Function{{Spec: spec}}))
 	const more = " (more: http://127.0.0.1:7070/#run/acme.stock/27a6c721)"
 	for i, step := range []struct{ outcome, why, want string }{
@@ -45,7 +45,7 @@ func TestRepeatedFailureIsReportedOnce(t *testing.T) {
 		p.observeEnd(board.Run{Job: spec.Name, Name: "27a6c721", Tick: 1796090400000, Outcome: step.outcome, Why: step.why}, step.outcome == "failed" || step.outcome == "exited")
 		var output Message
 		select {
-		case output = <-p.news:
+		case output = <-p.messages:
 		default:
 		}
 		if output.Text != step.want {
@@ -55,7 +55,7 @@ func TestRepeatedFailureIsReportedOnce(t *testing.T) {
 }
 
 func TestFailureIsPrinted(t *testing.T) {
-	o := acme(t)
+	o := stockOptions(t)
 	o.Functions[0].Bootstrap = filepath.Join(t.TempDir(), "bootstrap")
 	if err := os.WriteFile(o.Functions[0].Bootstrap, []byte("#!/bin/sh\necho no such table\nexit 3\n"), 0o755); err != nil { //nolint:gosec // must be executable
 		t.Fatal(err)

@@ -18,8 +18,8 @@ type heldRequests struct {
 type fault struct{ environment, kind string }
 
 const (
-	frozen = "frozen"  // delays one write
-	cutOff = "cut off" // delays all requests
+	frozen       = "frozen"  // delays one write
+	disconnected = "cut off" // delays all requests
 )
 
 // take removes and returns the fault's hold, or nil.
@@ -53,7 +53,7 @@ func (p *Playground) freeze(ctx context.Context, id string) error {
 	caller := endpoint.CallerOf(env.LogStream)
 	write := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Caller == caller && c.Operation == "TransactWriteItems" })
 	// Wait for a write only if the job uses transactions.
-	sent := p.Board.CommitsNow(id) && isWithin(ctx, write.Arrived, 1500*time.Millisecond)
+	sent := p.Board.ExpectsTransaction(id) && occursWithin(ctx, write.Arrived, 1500*time.Millisecond)
 	return p.freezeWith(id, write, sent)
 }
 
@@ -75,7 +75,7 @@ func (p *Playground) thaw(ctx context.Context, id string) error {
 		write.Release()
 		select {
 		case <-write.Arrived:
-			isWithin(ctx, write.Answered, endpoint.AnswerWithin)
+			occursWithin(ctx, write.Responded, endpoint.RequestTimeout)
 		default: // no write was in flight
 		}
 	}
@@ -89,23 +89,23 @@ func (p *Playground) disconnect(id string) error {
 		return err
 	}
 	caller := endpoint.CallerOf(env.LogStream)
-	p.held.add(fault{id, cutOff}, p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Caller == caller }))
-	p.Board.SetCutOff(id, true)
+	p.held.add(fault{id, disconnected}, p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Caller == caller }))
+	p.Board.SetDisconnected(id, true)
 	return nil
 }
 
 func (p *Playground) reconnect(id string) error {
-	hold := p.held.take(fault{id, cutOff})
+	hold := p.held.take(fault{id, disconnected})
 	if hold == nil {
 		return fmt.Errorf("process %s is not disconnected", id)
 	}
-	p.Board.SetCutOff(id, false)
+	p.Board.SetDisconnected(id, false)
 	hold.Release()
 	return nil
 }
 
-// isWithin reports whether event occurs before the timeout.
-func isWithin(ctx context.Context, event <-chan struct{}, timeout time.Duration) bool {
+// occursWithin reports whether event occurs before the timeout.
+func occursWithin(ctx context.Context, event <-chan struct{}, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	select {

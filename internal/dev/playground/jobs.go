@@ -51,15 +51,15 @@ func (j *deployedJob) tickInput(tick events.Tick, now time.Time) ([]byte, error)
 	return j.Input(input)
 }
 
-func newJobs(functions []project.Function) *jobs { return new(jobs).replaceBy(functions) }
+func newJobs(functions []project.Function) *jobs { return new(jobs).withFunctions(functions) }
 
 func (p *Playground) jobs() *jobs { return p.current.Load() }
 
 // job returns the named job, even if it was removed, or nil.
 func (p *Playground) job(name string) *deployedJob { return p.jobs().byName[name] }
 
-// replaceBy returns a new snapshot for functions. Existing jobs keep their function names.
-func (js *jobs) replaceBy(functions []project.Function) *jobs {
+// withFunctions returns a new snapshot for functions. Existing jobs keep their function names.
+func (js *jobs) withFunctions(functions []project.Function) *jobs {
 	next := &jobs{byName: map[string]*deployedJob{}, jobOf: map[string]string{}}
 	maps.Copy(next.jobOf, js.jobOf)
 	for name, j := range js.byName {
@@ -115,7 +115,7 @@ func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) e
 		return err
 	}
 	if p.debugDir != "" {
-		own.Standstill, dates.Standstill = filepath.Join(p.debugDir, own.Name), filepath.Join(p.debugDir, dates.Name)
+		own.PauseFile, dates.PauseFile = filepath.Join(p.debugDir, own.Name), filepath.Join(p.debugDir, dates.Name)
 	}
 	if err := apply(own); err != nil { // the second function would fail the same way
 		return err

@@ -24,11 +24,11 @@ func (p *Playground) observeLambda(e lambda.Event) {
 	case lambda.EventInitDone:
 		if p.saved != nil {
 			if err := p.saved.AddProcess(e.PID, p.logStream(e.Environment)); err != nil {
-				p.Board.Say("", "trouble", "cannot save the process ID: "+err.Error())
+				p.Board.AddLine("", "trouble", "cannot save the process ID: "+err.Error())
 			}
 		}
 	case lambda.EventExited:
-		p.held.release(fault{e.Environment, frozen}, fault{e.Environment, cutOff})
+		p.held.release(fault{e.Environment, frozen}, fault{e.Environment, disconnected})
 	default:
 	}
 	j := p.job(p.jobs().jobOf[e.Function])
@@ -147,7 +147,7 @@ func (p *Playground) observeEvent(event []byte) {
 		_, err = p.history.Put(context.Background(), e)
 	}
 	if err != nil {
-		p.Board.Say("", "trouble", "cannot add an event to the history: "+err.Error())
+		p.Board.AddLine("", "trouble", "cannot add an event to the history: "+err.Error())
 		return
 	}
 	p.Board.CountHistory()
@@ -168,7 +168,7 @@ func (p *Playground) expireItems(ctx context.Context) {
 		}
 		if p.saved != nil {
 			if err := p.saved.Compact(); err != nil {
-				p.Board.Say("", "trouble", "cannot save the tables: "+err.Error())
+				p.Board.AddLine("", "trouble", "cannot save the tables: "+err.Error())
 			}
 		}
 	}

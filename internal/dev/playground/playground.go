@@ -105,7 +105,7 @@ type Playground struct {
 	held     heldRequests
 	failures failures
 	yields   failures      // yields of jobs without FinishWithin
-	news     chan Message  // for printNews
+	messages chan Message  // for printMessages
 	ready    chan struct{} // closed when startup completes
 	fail     context.CancelCauseFunc
 
@@ -133,7 +133,7 @@ func Open(ctx context.Context, o Options) (*Playground, context.Context, error) 
 	if o.WithOut == nil {
 		o.WithOut = o.Out
 	}
-	p := &Playground{options: o, ready: make(chan struct{}), news: make(chan Message, 100), schedules: map[string]context.CancelFunc{}}
+	p := &Playground{options: o, ready: make(chan struct{}), messages: make(chan Message, 100), schedules: map[string]context.CancelFunc{}}
 	p.current.Store(newJobs(o.Functions))
 	p.Board = board.New(o.Functions, max(o.Speed, 1))
 	if o.Root != "" {
@@ -171,7 +171,7 @@ func (p *Playground) open(ctx context.Context) (err error) {
 	p.account = &cloud.Account{Lambda: functions{p}, Stack: stack, Rule: p.observeEvent, Profile: p.options.Profile}
 	if profile := p.options.Profile; profile != nil {
 		profile.Used = func(address string) {
-			p.Board.Say("", "", "a function is calling "+address+" with profile "+profile.Name)
+			p.Board.AddLine("", "", "a function is calling "+address+" with profile "+profile.Name)
 		}
 	}
 	if db := p.Endpoint.Memory(); db != nil {

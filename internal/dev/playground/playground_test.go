@@ -26,8 +26,8 @@ var spec = job.Spec{Name: "acme.stock", Schedule: "rate(1 minute)", Lease: time.
 
 // TestMain lets the test binary also serve as a Lambda function.
 func TestMain(m *testing.M) {
-	if folder := os.Getenv(playgroundFolder); folder != "" {
-		os.Exit(playWriters(folder))
+	if dir := os.Getenv(playgroundDirVariable); dir != "" {
+		os.Exit(runWriters(dir))
 	}
 	if os.Getenv("AWS_LAMBDA_RUNTIME_API") == "" {
 		os.Exit(m.Run())
@@ -59,8 +59,8 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// acme returns options for a project with the spec job and its table.
-func acme(t *testing.T) Options {
+// stockOptions returns options for a project with the spec job and its table.
+func stockOptions(t *testing.T) Options {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -77,7 +77,7 @@ func acme(t *testing.T) Options {
 	return o
 }
 
-func opened(t *testing.T, o Options) (*Playground, context.Context) {
+func mustOpen(t *testing.T, o Options) (*Playground, context.Context) {
 	t.Helper()
 	p, ctx, err := Open(t.Context(), o)
 	if err != nil {
@@ -94,7 +94,7 @@ func opened(t *testing.T, o Options) (*Playground, context.Context) {
 }
 
 func TestTickRunsAndIsRecorded(t *testing.T) {
-	p, ctx := opened(t, acme(t))
+	p, ctx := mustOpen(t, stockOptions(t))
 	due := time.Now().Truncate(time.Second)
 	if _, err := p.Deliver(spec.Name, due, 1); err != nil {
 		t.Fatal(err)
@@ -114,19 +114,19 @@ func TestTickRunsAndIsRecorded(t *testing.T) {
 
 // The tour works with any job that makes fenced writes.
 func TestTourCompletes(t *testing.T) {
-	p, ctx := opened(t, acme(t))
+	p, ctx := mustOpen(t, stockOptions(t))
 	at := -1
 	if err := p.runTour(ctx, spec.Name, func(step int) { at = step }); err != nil || at != len(tourSteps) {
 		t.Fatalf("the tour ended at step %d of %d: %v", at, len(tourSteps), err)
 	}
-	if n := p.Board.Since(0).Counts.Refused; n != 1 {
+	if n := p.Board.Since(0).Counts.Rejected; n != 1 {
 		t.Errorf("%d stale writes were rejected", n)
 	}
 }
 
 func TestWithCommandLifecycle(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "printed")
-	o := acme(t)
+	o := stockOptions(t)
 	o.With = "echo $STOCK_TABLE $AWS_ENDPOINT_URL $AWS_PROFILE >" + file + "; sleep 300 & wait"
 	t.Setenv("AWS_PROFILE", "production")
 	ctx, stop := context.WithCancel(t.Context())
@@ -147,7 +147,7 @@ func TestWithCommandLifecycle(t *testing.T) {
 
 // The command gets the jobs' environment, and Run returns its exit code.
 func TestCommandExitStopsPlayground(t *testing.T) {
-	o := acme(t)
+	o := stockOptions(t)
 	o.Off = []string{"all"}
 	var printed, output strings.Builder
 	o.Out = &output

@@ -15,9 +15,9 @@ import (
 // "Run again" must call the handler even if the tick is completed. Both runs appear in the log
 // file under their names.
 func TestRepeatForcesCompletedTick(t *testing.T) {
-	o := acme(t)
+	o := stockOptions(t)
 	o.Logs = filepath.Join(t.TempDir(), "logs")
-	p, ctx := opened(t, o)
+	p, ctx := mustOpen(t, o)
 	due := time.Now().Truncate(time.Second)
 	if _, err := p.Deliver(spec.Name, due, 1); err != nil {
 		t.Fatal(err)
@@ -51,9 +51,9 @@ func TestRepeatForcesCompletedTick(t *testing.T) {
 // A repeated run covers its original interval. A duplicate run has no interval, so its repeat
 // starts at the previous due time.
 func TestRepeatUsesOriginalInterval(t *testing.T) {
-	o := acme(t)
+	o := stockOptions(t)
 	o.Functions[0].Spec.Schedule, o.Off = "rate(5 minutes)", []string{"all"}
-	p, ctx := opened(t, o)
+	p, ctx := mustOpen(t, o)
 	last := int64(0)
 	next := func(began error) board.Run {
 		t.Helper()
@@ -89,7 +89,7 @@ func TestRepeatUsesOriginalInterval(t *testing.T) {
 
 // A manual tick must not be used to infer a rate schedule's due times.
 func TestManualTickIsNotMarkedScheduled(t *testing.T) {
-	p, ctx := opened(t, acme(t))
+	p, ctx := mustOpen(t, stockOptions(t))
 	last := int64(0)
 	for _, c := range []struct {
 		want    events.Kind
@@ -117,7 +117,7 @@ func TestManualTickIsNotMarkedScheduled(t *testing.T) {
 }
 
 func TestRepeatSimulatedDate(t *testing.T) {
-	p, ctx := opened(t, monthly(t, "never"))
+	p, ctx := mustOpen(t, monthly(t, "never"))
 	if err := p.do(ctx, page.Action{Do: "next", Job: invoices.Name}); err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestRepeatSimulatedDate(t *testing.T) {
 		t.Fatal(err)
 	}
 	second, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Ended != 0 && r.ID != first.ID })
-	if err != nil || first.Outcome != "completed" || second.Outcome != "completed" || !second.Played || second.Tick != first.Tick || len(written(ctx, t, p)) != 1 {
+	if err != nil || first.Outcome != "completed" || second.Outcome != "completed" || !second.Simulated || second.Tick != first.Tick || len(written(ctx, t, p)) != 1 {
 		t.Errorf("%+v, %+v, %v", first, second, err)
 	}
 }

@@ -42,7 +42,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	caller := ctx
 	p, ctx, err := Open(ctx, o)
-	if left, is := errors.AsType[*leftTablesError](err); is && caller.Err() != nil {
+	if left, is := errors.AsType[*leftoverTablesError](err); is && caller.Err() != nil {
 		return left
 	}
 	if err != nil && caller.Err() != nil { // canceled during startup
@@ -78,7 +78,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if o.Logs != "" {
 		p.printNote("Job logs are in " + o.Logs)
 	}
-	p.start(p.printNews)
+	p.start(p.printMessages)
 	p.startWith(ctx, &p.started)
 	p.StartObserver()
 	for _, j := range p.jobs().current {

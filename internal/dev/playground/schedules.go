@@ -130,9 +130,9 @@ func (p *Playground) stopSchedule(job string) {
 // isDebugged reports whether a job is paused in a debugger. Ticks are skipped during the pause
 // because they would all wait for the lock.
 func (p *Playground) isDebugged(job string) bool {
-	held := p.Lambda.Held(p.job(job).function)
+	held := p.Lambda.PausedInDebugger(p.job(job).function)
 	if held {
-		p.Board.Say(job, "", "tick skipped while the job is paused in a debugger: the next tick covers its interval")
+		p.Board.AddLine(job, "", "tick skipped while the job is paused in a debugger: the next tick covers its interval")
 	}
 	return held
 }
@@ -145,7 +145,7 @@ func (p *Playground) deliverDue(job string, due time.Time) {
 		due = time.Now()
 	}
 	if _, err := p.Deliver(job, due, 1); err != nil {
-		p.Board.Say(job, "trouble", err.Error())
+		p.Board.AddLine(job, "trouble", err.Error())
 	}
 }
 

@@ -97,12 +97,12 @@ func TestOffAcceptsJobThatFailedToLoad(t *testing.T) {
 // Operator commands must not announce a tick that will never fire.
 func TestManifestOmitsDisabledSchedule(t *testing.T) {
 	o := monthly(t, "never")
-	p, _ := opened(t, o)
+	p, _ := mustOpen(t, o)
 	if m := p.manifest(); m.Jobs[0].Spec.Schedule != invoices.Schedule {
 		t.Errorf("the schedule is %q", m.Jobs[0].Spec.Schedule)
 	}
 	o.Off = []string{invoices.Name}
-	p, _ = opened(t, o)
+	p, _ = mustOpen(t, o)
 	if m := p.manifest(); m.Jobs[0].Spec.Schedule != "" {
 		t.Errorf("disabled schedule = %q, want empty", m.Jobs[0].Spec.Schedule)
 	}

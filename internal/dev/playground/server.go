@@ -27,9 +27,9 @@ import (
 // Default ports are below the ephemeral range and are not blocked by browsers.
 const firstPort, ports = 20_000, 10_000
 
-// ownAddress derives a stable default address from the project path. Increment number to get a
+// defaultAddress derives a stable default address from the project path. Increment number to get a
 // fallback address.
-func ownAddress(root string, number byte) string {
+func defaultAddress(root string, number byte) string {
 	sum := sha256.Sum256(append([]byte(root), number))
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(firstPort+int(binary.BigEndian.Uint32(sum[:])%ports)))
 }
@@ -40,12 +40,12 @@ func (p *Playground) serve(ctx context.Context) (err error) {
 		p.server, err = endpoint.Serve(ctx, p.options.Listen, p.handler())
 		return err
 	}
-	own := ownAddress(p.options.Root, 0)
+	preferred := defaultAddress(p.options.Root, 0)
 	for number := range byte(10) {
-		address := ownAddress(p.options.Root, number)
+		address := defaultAddress(p.options.Root, number)
 		if p.server, err = endpoint.Serve(ctx, address, p.handler()); err == nil {
-			if address != own {
-				p.warn(fmt.Sprintf("The default address %s is taken, so the web UI is at %s.", own, address))
+			if address != preferred {
+				p.warn(fmt.Sprintf("The default address %s is taken, so the web UI is at %s.", preferred, address))
 			}
 			return nil
 		}
@@ -59,7 +59,7 @@ func (p *Playground) serve(ctx context.Context) (err error) {
 // requests to loopback. The handler therefore rejects cross-origin requests. It also checks
 // the Host header to prevent DNS rebinding.
 func (p *Playground) handler() http.Handler {
-	shown := page.Handler(p.Board, p.do)
+	ui := page.Handler(p.Board, p.do)
 	route := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.Header.Get("X-Amz-Target"), "DynamoDB") {
 			p.adoptTokens(r)
@@ -75,7 +75,7 @@ func (p *Playground) handler() http.Handler {
 			p.account.ServeHTTP(w, r)
 			return
 		}
-		shown.ServeHTTP(w, r)
+		ui.ServeHTTP(w, r)
 	})
 	sameOrigin := http.NewCrossOriginProtection().Handler(route)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -101,11 +101,11 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 	var j *deployedJob // set for job actions
 	onJob := map[string]func() error{
 		"deliver": func() error {
-			p.Board.Say(a.Job, "you", "delivering a tick")
+			p.Board.AddLine(a.Job, "you", "delivering a tick")
 			return p.deliverNow(a.Job, 1)
 		},
 		"twice": func() error {
-			p.Board.Say(a.Job, "you", "delivering the same tick twice concurrently")
+			p.Board.AddLine(a.Job, "you", "delivering the same tick twice concurrently")
 			return p.deliverNow(a.Job, 2)
 		},
 		"pause":  func() error { return p.pause(ctx, a.Job) },
@@ -163,7 +163,7 @@ func (p *Playground) repeat(ctx context.Context, id int64) error {
 		return fmt.Errorf("job %s was removed, so run %s cannot be repeated", run.Job, run.Name)
 	}
 	tick := time.UnixMilli(run.Tick).UTC()
-	if run.Played && run.Tick != 0 {
+	if run.Simulated && run.Tick != 0 {
 		return p.startDates(run.Job, []time.Time{tick})
 	}
 	state, err := p.LockState(ctx, run.Job)
@@ -178,7 +178,7 @@ func (p *Playground) repeat(ctx context.Context, id int64) error {
 		}
 		text += ", forced because its tick is completed"
 	}
-	p.Board.Say(run.Job, "you", text)
+	p.Board.AddLine(run.Job, "you", text)
 	_, err = p.Lambda.InvokeAsync(j.function, event, 1)
 	return err
 }
@@ -198,7 +198,7 @@ func (p *Playground) pause(ctx context.Context, job string) error {
 	defer p.showLock(ctx, job)
 	_, err := p.controls.Pause(ctx, job, control.Pause{By: "you", Why: "paused in the web UI"})
 	if err == nil {
-		p.Board.Say(job, "you", "paused: no runs start until the job is resumed")
+		p.Board.AddLine(job, "you", "paused: no runs start until the job is resumed")
 	}
 	return err
 }
@@ -215,7 +215,7 @@ func (p *Playground) resume(ctx context.Context, job string) error {
 	if err := p.controls.Resume(ctx, job, state.Paused.ID); err != nil {
 		return err
 	}
-	p.Board.Say(job, "you", "resumed: the next tick covers the paused interval")
+	p.Board.AddLine(job, "you", "resumed: the next tick covers the paused interval")
 	p.wakeObserver(events.ControlChanged{Header: events.Header{Job: job}, Control: events.ControlResume})
 	return nil
 }

@@ -30,7 +30,7 @@ func TestHandlerRejectsCrossOriginRequests(t *testing.T) {
 		path, host string
 		headers    map[string]string
 		status     int
-		says       string
+		wantBody   string
 	}{
 		"web UI":              {"/do", "", map[string]string{"Content-Type": "application/json", "Origin": server.URL, "Sec-Fetch-Site": "same-origin"}, http.StatusConflict, "expected one of again, cut, "},
 		"non-browser client":  {"/do", "", map[string]string{"Content-Type": "application/json"}, http.StatusConflict, "expected one of"},
@@ -53,8 +53,8 @@ func TestHandlerRejectsCrossOriginRequests(t *testing.T) {
 				r.Header.Set(key, value)
 			}
 			status, body := send(t, r)
-			if status != test.status || !strings.Contains(body, test.says) {
-				t.Errorf("status %d, expected %d with %q: %s", status, test.status, test.says, body)
+			if status != test.status || !strings.Contains(body, test.wantBody) {
+				t.Errorf("status %d, expected %d with %q: %s", status, test.status, test.wantBody, body)
 			}
 		})
 	}

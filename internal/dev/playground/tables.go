@@ -72,7 +72,7 @@ func (t *tables) create(ctx context.Context, client *dynamodb.Client, tables []d
 			return err
 		}
 		// Canceling the request could create a table that is never recorded for cleanup.
-		sent, cancel := context.WithTimeout(context.WithoutCancel(ctx), endpoint.AnswerWithin)
+		sent, cancel := context.WithTimeout(context.WithoutCancel(ctx), endpoint.RequestTimeout)
 		_, err := client.CreateTable(sent, &in)
 		cancel()
 		if _, exists := errors.AsType[*types.ResourceInUseException](err); exists {
@@ -94,7 +94,7 @@ func (t *tables) create(ctx context.Context, client *dynamodb.Client, tables []d
 
 // drop deletes the tables in t.created.
 func (t *tables) drop(ctx context.Context, client *dynamodb.Client) error {
-	ctx, cancel := context.WithTimeout(ctx, endpoint.AnswerWithin)
+	ctx, cancel := context.WithTimeout(ctx, endpoint.RequestTimeout)
 	defer cancel()
 	var left []string
 	var why error
@@ -105,15 +105,15 @@ func (t *tables) drop(ctx context.Context, client *dynamodb.Client) error {
 		}
 	}
 	if why != nil {
-		return &leftTablesError{fmt.Sprintf("tables may be left at %s: %s (%s); delete them manually", t.endpoint, strings.Join(left, " and "), endpoint.ReasonOf(why))}
+		return &leftoverTablesError{fmt.Sprintf("tables may be left at %s: %s (%s); delete them manually", t.endpoint, strings.Join(left, " and "), endpoint.ReasonOf(why))}
 	}
 	return nil
 }
 
-// leftTablesError names the tables that could not be deleted.
-type leftTablesError struct{ text string }
+// leftoverTablesError names the tables that could not be deleted.
+type leftoverTablesError struct{ text string }
 
-func (e *leftTablesError) Error() string { return e.text }
+func (e *leftoverTablesError) Error() string { return e.text }
 
 // openTables restores the saved in-memory tables, then creates and seeds new tables. It runs
 // before any request is served.
@@ -209,7 +209,7 @@ func (p *Playground) releaseDeadLocks(ctx context.Context) error {
 			if err := p.controls.Release(ctx, lock, "solotick up", why); err != nil {
 				return err
 			}
-			p.Board.Say(j.Spec.Name, "", "the lock is free: "+why)
+			p.Board.AddLine(j.Spec.Name, "", "the lock is free: "+why)
 		}
 	}
 	return nil
@@ -238,7 +238,7 @@ func (m *memoryTables) defineAll(ctx context.Context, tables []dynamodb.CreateTa
 func (m *memoryTables) define(ctx context.Context, in dynamodb.CreateTableInput) error {
 	name := *in.TableName
 	before, known := m.defined[name]
-	now := state.Table{Key: keyOf(in), Form: checksum(in), Items: before.Items}
+	now := state.Table{Key: keyOf(in), Definition: checksum(in), Items: before.Items}
 	_, err := m.client.DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &name})
 	_, missing := errors.AsType[*types.ResourceNotFoundException](err)
 	switch {
@@ -250,7 +250,7 @@ func (m *memoryTables) define(ctx context.Context, in dynamodb.CreateTableInput)
 		}
 		now.Items = checksum(m.items[name])
 		err = errors.Join(m.create(ctx, in, !missing), m.items.Put(m.db, name))
-	case before.Form != now.Form:
+	case before.Definition != now.Definition:
 		err = m.replaceIndexes(ctx, in)
 	}
 	m.defined[name] = now
@@ -291,14 +291,14 @@ func (m *memoryTables) replaceIndexes(ctx context.Context, in dynamodb.CreateTab
 			return err
 		}
 	}
-	var misfits []error
+	var rejected []error
 	for _, item := range items {
 		if err := m.db.Put(*in.TableName, item); err != nil {
-			misfits = append(misfits, err)
+			rejected = append(rejected, err)
 		}
 	}
-	if misfits != nil {
-		m.warn(fmt.Sprintf("The indexes of table %s changed. Dropped %d of its %d items that are no longer valid: %v", *in.TableName, len(misfits), len(items), misfits[0]))
+	if rejected != nil {
+		m.warn(fmt.Sprintf("The indexes of table %s changed. Dropped %d of its %d items that are no longer valid: %v", *in.TableName, len(rejected), len(items), rejected[0]))
 	}
 	return nil
 }

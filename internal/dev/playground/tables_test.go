@@ -17,9 +17,9 @@ import (
 	"github.com/solotick/solotick/internal/dev/project/schema"
 )
 
-// shelf returns options for a project with saved tables and no jobs.
-func shelf(folder string, tables ...dynamodb.CreateTableInput) Options {
-	o := Options{Listen: "127.0.0.1:0", State: folder}
+// savedOptions returns options for a project with saved tables and no jobs.
+func savedOptions(dir string, tables ...dynamodb.CreateTableInput) Options {
+	o := Options{Listen: "127.0.0.1:0", State: dir}
 	o.Tables = tables
 	return o
 }
@@ -47,9 +47,9 @@ func items(skus ...string) (all []json.RawMessage) {
 
 // Saved tables follow the current definitions and keep their items where possible.
 func TestSavedTablesMigrate(t *testing.T) {
-	folder := t.TempDir()
-	// play opens a playground, checks the stock table and the startup notes, and writes an item.
-	play := func(o Options, want string, says ...string) {
+	dir := t.TempDir()
+	// restart opens a playground, checks the stock table and the startup notes, and writes an item.
+	restart := func(o Options, want string, wantNotes ...string) {
 		t.Helper()
 		p, _, err := Open(t.Context(), o)
 		if err != nil {
@@ -59,10 +59,10 @@ func TestSavedTablesMigrate(t *testing.T) {
 			t.Errorf("the stock has %q, expected %q", got, want)
 		}
 		notes := p.Board.Since(0).Notes
-		if len(notes) != len(says) {
+		if len(notes) != len(wantNotes) {
 			t.Errorf("notes = %q", notes)
 		}
-		for i, text := range says[:min(len(notes), len(says))] {
+		for i, text := range wantNotes[:min(len(notes), len(wantNotes))] {
 			if !strings.Contains(notes[i], text) {
 				t.Errorf("note = %q, want %q", notes[i], text)
 			}
@@ -77,15 +77,15 @@ func TestSavedTablesMigrate(t *testing.T) {
 		}
 	}
 	const restored = "Restored the saved tables"
-	o := shelf(folder, tableOf("stock", "sku"))
+	o := savedOptions(dir, tableOf("stock", "sku"))
 	o.Items = schema.Items{"stock": items("a", "b")}
-	play(o, "a b")
-	play(o, "a b written", restored)
+	restart(o, "a b")
+	restart(o, "a b written", restored)
 
 	o.Items = schema.Items{"stock": items("c")}
-	play(o, "a b written", restored, "--items seed data for stock changed. Run `solotick up --fresh`")
+	restart(o, "a b written", restored, "--items seed data for stock changed. Run `solotick up --fresh`")
 	o.Fresh = true
-	play(o, "c")
+	restart(o, "c")
 	o.Fresh = false
 
 	index := func(attribute string, kind types.ScalarAttributeType) {
@@ -98,33 +98,33 @@ func TestSavedTablesMigrate(t *testing.T) {
 		o.Tables = []dynamodb.CreateTableInput{in}
 	}
 	index("at", "N")
-	play(o, "c written", restored)
+	restart(o, "c written", restored)
 	index("by", "S")
-	folderBefore := copied(t, folder)
-	play(o, "c", restored, "indexes of table stock changed. Dropped 1 of its 2 items")
+	snapshot := copyDir(t, dir)
+	restart(o, "c", restored, "indexes of table stock changed. Dropped 1 of its 2 items")
 
-	o = shelf(folderBefore, tableOf("stock", "sku"), tableOf("orders", "sku"))
+	o = savedOptions(snapshot, tableOf("stock", "sku"), tableOf("orders", "sku"))
 	o.Tables[0].KeySchema = append(o.Tables[0].KeySchema, types.KeySchemaElement{AttributeName: aws.String("at"), KeyType: types.KeyTypeRange})
 	o.Tables[0].AttributeDefinitions = append(o.Tables[0].AttributeDefinitions, types.AttributeDefinition{AttributeName: aws.String("at"), AttributeType: "N"})
 	o.Items = schema.Items{"stock": items("d"), "orders": items("o")}
-	play(o, "d", restored, "stock was recreated because its key changed to sku (S) and at (N) from sku (S).")
+	restart(o, "d", restored, "stock was recreated because its key changed to sku (S) and at (N) from sku (S).")
 
-	o = shelf(folderBefore)
-	play(o, "d written", restored, "No schema defines orders and stock")
-	play(o, "d written", restored)
+	o = savedOptions(snapshot)
+	restart(o, "d written", restored, "No schema defines orders and stock")
+	restart(o, "d written", restored)
 }
 
-func copied(t *testing.T, folder string) string {
+func copyDir(t *testing.T, dir string) string {
 	t.Helper()
 	to := filepath.Join(t.TempDir(), "copy")
-	if err := os.CopyFS(to, os.DirFS(folder)); err != nil {
+	if err := os.CopyFS(to, os.DirFS(dir)); err != nil {
 		t.Fatal(err)
 	}
 	return to
 }
 
 func TestTableAddedAtRuntimeIsSeeded(t *testing.T) {
-	folder := t.TempDir()
+	dir := t.TempDir()
 	table := func(name string) dynamodb.CreateTableInput {
 		return dynamodb.CreateTableInput{
 			TableName: &name, BillingMode: types.BillingModePayPerRequest,
@@ -132,7 +132,7 @@ func TestTableAddedAtRuntimeIsSeeded(t *testing.T) {
 			KeySchema:            []types.KeySchemaElement{{AttributeName: aws.String("sku"), KeyType: types.KeyTypeHash}},
 		}
 	}
-	p, _, err := Open(t.Context(), shelf(folder, table("stock")))
+	p, _, err := Open(t.Context(), savedOptions(dir, table("stock")))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func TestTableAddedAtRuntimeIsSeeded(t *testing.T) {
 	if err := p.Close(t.Context()); err != nil {
 		t.Error(err)
 	}
-	o := shelf(folder, table("stock"), table("orders"))
+	o := savedOptions(dir, table("stock"), table("orders"))
 	o.Items = change.Items
 	if p, _, err = Open(t.Context(), o); err != nil {
 		t.Fatal(err)
@@ -159,12 +159,12 @@ func TestTableAddedAtRuntimeIsSeeded(t *testing.T) {
 
 // Close deletes tables created at an external endpoint, including tables added after startup.
 func TestAddedTableIsDeletedFromEndpoint(t *testing.T) {
-	at, _, err := Open(t.Context(), shelf(""))
+	at, _, err := Open(t.Context(), savedOptions(""))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer at.Close(t.Context())
-	o := shelf("")
+	o := savedOptions("")
 	o.Endpoint = at.URL
 	p, _, err := Open(t.Context(), o)
 	if err != nil {
@@ -188,17 +188,17 @@ func TestAddedTableIsDeletedFromEndpoint(t *testing.T) {
 
 // A second playground in the same project gets separate tables and another address.
 func TestTwoPlaygroundsInOneProject(t *testing.T) {
-	o := shelf(t.TempDir(), tableOf("stock", "sku"))
+	o := savedOptions(t.TempDir(), tableOf("stock", "sku"))
 	o.Listen, o.Root = "", filepath.Join(t.TempDir(), "acme")
 	o.Items = schema.Items{"stock": items("a")}
-	first, _ := opened(t, o)
-	if own := "http://" + ownAddress(o.Root, 0); first.URL != own || first.Board.Since(0).Name != "acme" {
+	first, _ := mustOpen(t, o)
+	if own := "http://" + defaultAddress(o.Root, 0); first.URL != own || first.Board.Since(0).Name != "acme" {
 		t.Errorf("%s of %q, expected %s", first.URL, first.Board.Since(0).Name, own)
 	}
 	if _, err := first.Client.DeleteItem(t.Context(), &dynamodb.DeleteItemInput{TableName: aws.String("stock"), Key: map[string]types.AttributeValue{"sku": &types.AttributeValueMemberS{Value: "a"}}}); err != nil {
 		t.Fatal(err)
 	}
-	second, _ := opened(t, o)
+	second, _ := mustOpen(t, o)
 	notes := strings.Join(second.Board.Since(0).Notes, "\n")
 	if skus(t, second, "stock") != "a" || skus(t, first, "stock") != "" || second.URL == first.URL ||
 		!strings.Contains(notes, "in use by solotick up at "+first.URL) || !strings.Contains(notes, "is taken, so the web UI is at "+second.server.URL[7:]) {
@@ -206,11 +206,11 @@ func TestTwoPlaygroundsInOneProject(t *testing.T) {
 	}
 }
 
-func TestOwnAddress(t *testing.T) {
+func TestDefaultAddress(t *testing.T) {
 	seen := map[string]bool{}
 	for _, root := range []string{"/src/acme", "/src/acme-fix", "/src/other"} {
-		address := ownAddress(root, 0)
-		if address != ownAddress(root, 0) || seen[address] {
+		address := defaultAddress(root, 0)
+		if address != defaultAddress(root, 0) || seen[address] {
 			t.Errorf("%s has %s", root, address)
 		}
 		seen[address] = true

@@ -45,7 +45,7 @@ func (p *Playground) adoptTokens(r *http.Request) {
 			continue
 		}
 		if err := p.raiseToken(r.Context(), job, highest); err != nil && r.Context().Err() == nil {
-			p.Board.Say(job, "trouble", "cannot raise the fencing token: "+err.Error())
+			p.Board.AddLine(job, "trouble", "cannot raise the fencing token: "+err.Error())
 		}
 	}
 }

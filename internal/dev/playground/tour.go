@@ -50,7 +50,7 @@ func (p *Playground) showTour(ctx context.Context, job string) {
 		p.Board.SetTour(&next)
 	})
 	if err != nil {
-		tour.Trouble = fmt.Sprintf("The tour did not finish: %v. Start it again.", err)
+		tour.Error = fmt.Sprintf("The tour did not finish: %v. Start it again.", err)
 		p.Board.SetTour(&tour)
 	}
 }
@@ -137,10 +137,10 @@ func (p *Playground) undoFaults(ctx context.Context, job string) error {
 	var failed []error
 	view := p.Board.Since(0)
 	for _, env := range view.Environments {
-		if env.Job != job || env.Gone != 0 {
+		if env.Job != job || env.Exited != 0 {
 			continue
 		}
-		if env.Cut {
+		if env.Disconnected {
 			failed = append(failed, p.reconnect(env.ID))
 		}
 		if env.Frozen {

@@ -22,7 +22,7 @@ func setUpCache(s *scenario) {
 	publish := func(version int) action {
 		return func(context.Context) error {
 			s.documents.publish(version)
-			s.say("the source has document %s", document(version))
+			s.tracef("the source has document %s", document(version))
 			return nil
 		}
 	}
@@ -48,14 +48,14 @@ type cacheResult struct {
 }
 
 func (r cacheResult) checks() (always, complete []check) {
-	return []check{r.checkPuts}, []check{r.checkRefusal, r.checkCurrent}
+	return []check{r.checkPuts}, []check{r.checkRejection, r.checkCurrent}
 }
 
 // checkPuts verifies that no upload overwrites a newer run's document or is repeated.
 func (r cacheResult) checkPuts(fail failFunc) {
 	var before put
 	seen := map[string]bool{}
-	for _, p := range r.putsThat(false) {
+	for _, p := range r.filterPuts(false) {
 		if r.runOf(p.Token) == "" {
 			fail("document %s was put by token %d, which no run had", p.Document, p.Token)
 		}
@@ -69,13 +69,13 @@ func (r cacheResult) checkPuts(fail failFunc) {
 	}
 }
 
-// checkRefusal verifies that the target rejected the stale holder's upload and no other.
-func (r cacheResult) checkRefusal(fail failFunc) {
-	refused := r.putsThat(true)
-	if len(refused) == 0 {
+// checkRejection verifies that the target rejected the stale holder's upload and no other.
+func (r cacheResult) checkRejection(fail failFunc) {
+	rejected := r.filterPuts(true)
+	if len(rejected) == 0 {
 		fail("no stale put was rejected, although a holder resumed after a takeover")
 	}
-	for _, p := range refused {
+	for _, p := range rejected {
 		if !slices.ContainsFunc(r.runs, func(of run) bool { return of.Token == p.Token && of.Outcome == string(singleton.Lost) }) {
 			fail("document %s of %s was rejected, but that run did not lose its lease", p.Document, r.tokenName(p.Token))
 		}
@@ -85,7 +85,7 @@ func (r cacheResult) checkRefusal(fail failFunc) {
 // checkCurrent verifies that the target has the source's current document.
 func (r cacheResult) checkCurrent(fail failFunc) {
 	last := "(none)"
-	if accepted := r.putsThat(false); len(accepted) > 0 {
+	if accepted := r.filterPuts(false); len(accepted) > 0 {
 		last = accepted[len(accepted)-1].Document
 	}
 	if last != r.published {
@@ -93,17 +93,17 @@ func (r cacheResult) checkCurrent(fail failFunc) {
 	}
 }
 
-// putsThat returns either the rejected or the accepted puts.
-func (r cacheResult) putsThat(refused bool) []put {
-	return slices.DeleteFunc(slices.Clone(r.puts), func(p put) bool { return p.Refused != refused })
+// filterPuts returns either the rejected or the accepted puts.
+func (r cacheResult) filterPuts(rejected bool) []put {
+	return slices.DeleteFunc(slices.Clone(r.puts), func(p put) bool { return p.Rejected != rejected })
 }
 
 func (r cacheResult) summary(t *timeline) {
-	for _, p := range r.putsThat(true) {
+	for _, p := range r.filterPuts(true) {
 		t.printf("  => the HTTP target rejected the stale document %s (token %d)\n", p.Document, p.Token)
 	}
 	var names []string
-	for _, p := range r.putsThat(false) {
+	for _, p := range r.filterPuts(false) {
 		names = append(names, p.Document)
 	}
 	t.printf("  => the target accepted %s; the source has %s\n", strings.Join(names, ", "), r.published)
@@ -117,9 +117,9 @@ type documentServer struct {
 	observe        func(put)
 
 	mu      sync.Mutex
-	version int                                 // current version of the source's document
-	stored  string                              // the target's document
-	held    map[string]func() (answered func()) // each function blocks until its document is released
+	version int                                  // current version of the source's document
+	stored  string                               // the target's document
+	held    map[string]func() (responded func()) // each function blocks until its document is released
 }
 
 // put is a document that was sent to the target.
@@ -127,7 +127,7 @@ type put struct {
 	At       time.Time `json:"at"`
 	Token    int64     `json:"token"`
 	Document string    `json:"document"`
-	Refused  bool      `json:"refused,omitempty"` // with status 412
+	Rejected bool      `json:"refused,omitempty"` // with status 412
 }
 
 // serveDocuments starts both services. The target checks the tokens, unless ignoreTokens is
@@ -174,13 +174,13 @@ func (s *documentServer) serveSource(w http.ResponseWriter, r *http.Request) {
 // hold delays the next put of a document, like [endpoint.Endpoint.Hold].
 func (s *documentServer) hold(document string) *endpoint.Hold {
 	released, release := context.WithCancel(context.Background())
-	hold := &endpoint.Hold{Arrived: make(chan struct{}), Answered: make(chan struct{}), Release: release}
+	hold := &endpoint.Hold{Arrived: make(chan struct{}), Responded: make(chan struct{}), Release: release}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.held[document] = func() func() {
 		close(hold.Arrived)
 		<-released.Done()
-		return func() { close(hold.Answered) }
+		return func() { close(hold.Responded) }
 	}
 	return hold
 }
@@ -200,9 +200,9 @@ func (s *documentServer) holdPuts(target http.Handler) http.Handler {
 		if wait != nil {
 			defer wait()()
 		}
-		answer := endpoint.NewAnswer(w)
-		target.ServeHTTP(answer, r)
-		if document != "" && answer.Status == http.StatusPreconditionFailed {
+		recorder := endpoint.NewRecorder(w)
+		target.ServeHTTP(recorder, r)
+		if document != "" && recorder.Status == http.StatusPreconditionFailed {
 			s.observe(putIn(r, true))
 		}
 	})
@@ -224,7 +224,7 @@ func (s *documentServer) serveTarget(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func putIn(r *http.Request, refused bool) put {
+func putIn(r *http.Request, rejected bool) put {
 	token, _ := strconv.ParseInt(r.Header.Get(fence.Header), 10, 64) // 0 if missing
-	return put{At: time.Now(), Token: token, Document: r.Header.Get("ETag"), Refused: refused}
+	return put{At: time.Now(), Token: token, Document: r.Header.Get("ETag"), Rejected: rejected}
 }

@@ -19,7 +19,7 @@ func goodPuts() cacheResult {
 				{what: "the successor", deliveries: []delivery{{"T2", 1}}, outcomes: []string{"completed"}},
 			},
 		},
-		puts:      []put{{At: at(5), Token: 102, Document: `"v2"`}, {At: at(8), Token: 101, Document: `"v1"`, Refused: true}},
+		puts:      []put{{At: at(5), Token: 102, Document: `"v2"`}, {At: at(8), Token: 101, Document: `"v1"`, Rejected: true}},
 		published: `"v2"`,
 	}
 }
@@ -35,7 +35,7 @@ func TestVerdictAcceptsCorrectPuts(t *testing.T) {
 
 func TestVerdictRejectsWrongPuts(t *testing.T) {
 	for name, change := range map[string]func(*cacheResult){
-		"stale put accepted":     func(e *cacheResult) { e.puts[1].Refused = false },
+		"stale put accepted":     func(e *cacheResult) { e.puts[1].Rejected = false },
 		"nothing rejected":       func(e *cacheResult) { e.puts = e.puts[:1] },
 		"nothing accepted":       func(e *cacheResult) { e.puts = e.puts[1:] },
 		"live run rejected":      func(e *cacheResult) { e.puts[1].Token = 102 },

@@ -43,13 +43,13 @@ func TestTargetChecksTokenOnArrival(t *testing.T) {
 			if status := send(t.Context(), t, s, document(2), 8); status != http.StatusNoContent {
 				t.Errorf("status %d", status)
 			}
-			if b := <-puts; b.Document != document(2) || b.Token != 8 || b.Refused || len(puts) > 0 {
+			if b := <-puts; b.Document != document(2) || b.Token != 8 || b.Rejected || len(puts) > 0 {
 				t.Errorf("%+v came in first", b)
 			}
 			held.Release()
 			held.Release()
-			<-held.Answered
-			if b := <-puts; b.Document != document(1) || b.Token != 7 || b.Refused == ignoreTokens {
+			<-held.Responded
+			if b := <-puts; b.Document != document(1) || b.Token != 7 || b.Rejected == ignoreTokens {
 				t.Errorf("the late one is %+v", b)
 			}
 			want := map[bool]int{false: http.StatusPreconditionFailed, true: http.StatusNoContent}[ignoreTokens]

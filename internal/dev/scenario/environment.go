@@ -99,10 +99,10 @@ func (e *environment) close(ctx context.Context) (err error) {
 func (e *environment) observePut(p put) {
 	e.puts.add(p)
 	verb := "accepted"
-	if p.Refused {
+	if p.Rejected {
 		verb = "REJECTED (412)"
 	}
-	e.Board.Say(functions.CacheRefresh.Name, "", fmt.Sprintf("the target %s document %s of token %d", verb, p.Document, p.Token))
+	e.Board.AddLine(functions.CacheRefresh.Name, "", fmt.Sprintf("the target %s document %s of token %d", verb, p.Document, p.Token))
 }
 
 // addScenarios creates a scenario for each job. It uses the most recent ticks, so that none is
@@ -118,11 +118,11 @@ func (e *environment) addScenarios(now time.Time, o Options) error {
 		{functions.NightlyReport, 5 * time.Minute, 5, setUpReport},
 		{functions.CacheRefresh, time.Minute, 5, setUpCache},
 	} {
-		folder := of.spec.Name
-		if o.WithoutFencing && folder == functions.OrderSweeper.Name {
-			folder = "careless"
+		dir := of.spec.Name
+		if o.WithoutFencing && dir == functions.OrderSweeper.Name {
+			dir = "unfenced"
 		}
-		bootstrap, err := findBootstrap(o.Functions, folder)
+		bootstrap, err := findBootstrap(o.Functions, dir)
 		if err != nil {
 			return err
 		}
@@ -146,8 +146,8 @@ func lastTicks(now time.Time, every time.Duration, n int) []time.Time {
 
 const buildHint = "build it with `make functions-local`, or set --functions to a directory that contains <job>/bootstrap"
 
-func findBootstrap(folder, function string) (string, error) {
-	path := filepath.Join(folder, function, "bootstrap")
+func findBootstrap(dir, function string) (string, error) {
+	path := filepath.Join(dir, function, "bootstrap")
 	_, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -205,15 +205,15 @@ func (e *environment) scan(ctx context.Context, table string, read func(map[stri
 	return nil
 }
 
-// saveLogs writes the observations to folder, if it is set.
-func (e *environment) saveLogs(folder string) error {
-	if folder == "" {
+// saveLogs writes the observations to dir, if it is set.
+func (e *environment) saveLogs(dir string) error {
+	if dir == "" {
 		return nil
 	}
 	return errors.Join(
-		e.events.save(filepath.Join(folder, "events.jsonl")),
-		e.calls.save(filepath.Join(folder, "requests.jsonl")),
-		e.puts.save(filepath.Join(folder, "puts.jsonl")),
+		e.events.save(filepath.Join(dir, "events.jsonl")),
+		e.calls.save(filepath.Join(dir, "requests.jsonl")),
+		e.puts.save(filepath.Join(dir, "puts.jsonl")),
 	)
 }
 

@@ -67,7 +67,7 @@ func (s *reportScenario) sell(tick, n int) action {
 			}
 			s.sales = append(s.sales, order)
 		}
-		s.say("placed %d orders for the report of T%d", n, tick)
+		s.tracef("placed %d orders for the report of T%d", n, tick)
 		return nil
 	}
 }

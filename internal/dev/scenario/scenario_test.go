@@ -40,12 +40,12 @@ func TestRunHasNoVerdictIfEndpointFails(t *testing.T) {
 }
 
 func TestRunReportsFunctionThatCannotStart(t *testing.T) {
-	folder := functionsOf(t, map[string]string{
+	dir := functionsOf(t, map[string]string{
 		functions.OrderSweeper.Name: "exit 3\n", functions.NightlyReport.Name: "exec sleep 60\n", functions.CacheRefresh.Name: "exec sleep 60\n",
 	})
 	var out strings.Builder
-	_, err := Run(t.Context(), Options{Functions: folder, Listen: "127.0.0.1:0", KeepLogs: t.TempDir(), Out: &out})
-	want := "function order-sweeper, " + folder + "/order-sweeper/bootstrap: step \"two normal ticks\": it does not start: Runtime exited with error: exit status 3; no output; build it with"
+	_, err := Run(t.Context(), Options{Functions: dir, Listen: "127.0.0.1:0", KeepLogs: t.TempDir(), Out: &out})
+	want := "function order-sweeper, " + dir + "/order-sweeper/bootstrap: step \"two normal ticks\": it does not start: Runtime exited with error: exit status 3; no output; build it with"
 	if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(out.String(), "verdict") {
 		t.Errorf("got %v\nwant %s", err, want)
 	}
@@ -55,21 +55,21 @@ func TestRunReportsFunctionThatCannotStart(t *testing.T) {
 // nothing.
 func functionsOf(t *testing.T, scripts map[string]string) string {
 	t.Helper()
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for _, spec := range functions.Jobs() {
-		path := folder + "/" + spec.Name
+		path := dir + "/" + spec.Name
 		if err := errors.Join(os.Mkdir(path, 0o755), os.WriteFile(path+"/bootstrap", []byte("#!/bin/sh\n"+scripts[spec.Name]), 0o755)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return folder
+	return dir
 }
 
 func TestScenariosUseValidTicksAndSettings(t *testing.T) {
-	folder := functionsOf(t, nil)
+	dir := functionsOf(t, nil)
 	for _, now := range []time.Time{noon, noon.Add(-time.Nanosecond), noon.Add(5*time.Minute - time.Millisecond)} {
 		e := &environment{documents: &documentServer{}}
-		if err := e.addScenarios(now, Options{Functions: folder}); err != nil {
+		if err := e.addScenarios(now, Options{Functions: dir}); err != nil {
 			t.Fatal(err)
 		}
 		for _, s := range e.scenarios {

@@ -61,7 +61,7 @@ type stepResult struct {
 }
 
 func (s *scenario) runStep(ctx context.Context, step step) error {
-	s.say("-- %s --", step.title)
+	s.tracef("-- %s --", step.title)
 	first := len(s.expected)
 	for _, do := range step.actions {
 		if err := do(ctx); err != nil {
@@ -76,9 +76,9 @@ func (s *scenario) runStep(ctx context.Context, step step) error {
 	return nil
 }
 
-// say adds a line to the trace.
-func (s *scenario) say(format string, args ...any) {
-	s.Board.Say(s.spec.Name, "you", fmt.Sprintf(format, args...))
+// tracef adds a line to the trace.
+func (s *scenario) tracef(format string, args ...any) {
+	s.Board.AddLine(s.spec.Name, "you", fmt.Sprintf(format, args...))
 }
 
 // delivery identifies one attempt at a tick. A retry keeps the request ID.
@@ -145,16 +145,16 @@ type interruptedRun struct {
 	frozen      bool
 }
 
-// holder starts holding a request when it is called.
-type holder func() *endpoint.Hold
+// holdFunc starts holding a request when it is called.
+type holdFunc func() *endpoint.Hold
 
 // holdRequest holds the first request to DynamoDB that matches.
-func (s *scenario) holdRequest(matches func(endpoint.Call) bool) holder {
+func (s *scenario) holdRequest(matches func(endpoint.Call) bool) holdFunc {
 	return func() *endpoint.Hold { return s.Endpoint.Hold(matches) }
 }
 
 // interrupt delivers a tick and holds one of the run's requests until finish.
-func (s *scenario) interrupt(tick int, e expectation, request string, hold holder) action {
+func (s *scenario) interrupt(tick int, e expectation, request string, hold holdFunc) action {
 	return func(ctx context.Context) error {
 		run := &interruptedRun{request: request, held: hold()}
 		s.interrupted[tick] = run
@@ -173,7 +173,7 @@ func (s *scenario) interrupt(tick int, e expectation, request string, hold holde
 }
 
 // kill kills a run while a request is in flight. The request still arrives.
-func (s *scenario) kill(tick int, request string, hold holder) action {
+func (s *scenario) kill(tick int, request string, hold holdFunc) action {
 	interrupt := s.interrupt(tick, expect("the run that is killed", board.Killed), request, hold)
 	return func(ctx context.Context) error {
 		if err := interrupt(ctx); err != nil {
@@ -191,7 +191,7 @@ func (s *scenario) kill(tick int, request string, hold holder) action {
 }
 
 // freeze suspends a run while a request is in flight, until finish.
-func (s *scenario) freeze(tick int, request string, hold holder) action {
+func (s *scenario) freeze(tick int, request string, hold holdFunc) action {
 	interrupt := s.interrupt(tick, expect("the run that is frozen", singleton.Lost), request, hold)
 	return func(ctx context.Context) error {
 		if err := interrupt(ctx); err != nil {
@@ -213,7 +213,7 @@ func (s *scenario) finish(tick int) action {
 	return func(ctx context.Context) error {
 		run := s.interrupted[tick]
 		run.held.Release()
-		if err := waitFor(ctx, run.held.Answered, "the response to "+run.request); err != nil {
+		if err := waitFor(ctx, run.held.Responded, "the response to "+run.request); err != nil {
 			return err
 		}
 		if run.frozen {
@@ -228,9 +228,9 @@ func (s *scenario) finish(tick int) action {
 // retry triggers Lambda's retry of an interrupted run and waits for its end.
 func (s *scenario) retry(tick int, outcome singleton.Outcome, takeover bool) action {
 	return func(ctx context.Context) error {
-		s.say("skipping Lambda's retry delay")
+		s.tracef("skipping Lambda's retry delay")
 		retry := s.interrupted[tick].delivery
-		if err := s.Lambda.Hurry(retry.request); err != nil {
+		if err := s.Lambda.SkipRetryDelay(retry.request); err != nil {
 			return err
 		}
 		retry.attempt++

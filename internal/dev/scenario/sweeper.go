@@ -83,7 +83,7 @@ func (s *sweeperScenario) place(prefix string, n int, due bool) action {
 			}
 			s.placed, names = append(s.placed, placedOrder{id, due}), append(names, id)
 		}
-		s.say("placed %s (%s)", strings.Join(names, ", "), kind)
+		s.tracef("placed %s (%s)", strings.Join(names, ", "), kind)
 		return nil
 	}
 }
@@ -111,16 +111,16 @@ func (s *sweeperScenario) collectOrders(ctx context.Context, common jobResult) (
 }
 
 func (r sweeperResult) checks() (always, complete []check) {
-	return []check{r.checkOrders, r.checkTokens}, []check{r.checkRefusals}
+	return []check{r.checkOrders, r.checkTokens}, []check{r.checkRejections}
 }
 
 // checkOrders verifies that a known run closed each due order exactly once, and that other
 // orders are unchanged.
 func (r sweeperResult) checkOrders(fail failFunc) {
 	for _, p := range r.placed {
-		state, there := r.orders[p.id]
+		state, found := r.orders[p.id]
 		switch {
-		case !there:
+		case !found:
 			fail("%s is not in the table any more", p.id)
 		case !p.due && (len(state.History) > 0 || state.Status != orders.Placed):
 			fail("%s was not due and is %s%s", p.id, state.Status, r.closers(state))
@@ -179,8 +179,8 @@ func (r sweeperResult) checkTokens(fail failFunc) {
 	}
 }
 
-// checkRefusals verifies that the table rejected the stale holder's write.
-func (r sweeperResult) checkRefusals(fail failFunc) {
+// checkRejections verifies that the table rejected the stale holder's write.
+func (r sweeperResult) checkRejections(fail failFunc) {
 	if !slices.ContainsFunc(r.runs, func(of run) bool { return of.HasMark("refused") }) {
 		fail("no stale write was rejected, although one arrived after the takeover")
 	}

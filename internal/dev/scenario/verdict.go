@@ -185,13 +185,13 @@ func (c *cost) add(other cost) { c.lock, c.other = c.lock+other.lock, c.other+ot
 func (r jobResult) costOf(of run) (sum cost) {
 	var next time.Time
 	for _, other := range r.runs {
-		if other.Caller == of.Caller && other.Handed.After(of.Handed) && (next.IsZero() || other.Handed.Before(next)) {
-			next = other.Handed
+		if other.Caller == of.Caller && other.Delivered.After(of.Delivered) && (next.IsZero() || other.Delivered.Before(next)) {
+			next = other.Delivered
 		}
 	}
 	for _, c := range r.calls {
 		switch {
-		case c.Caller != of.Caller || c.Sent.Before(of.Handed) || !next.IsZero() && !c.Sent.Before(next):
+		case c.Caller != of.Caller || c.Sent.Before(of.Delivered) || !next.IsZero() && !c.Sent.Before(next):
 		case c.OnLock:
 			sum.lock++
 		default:

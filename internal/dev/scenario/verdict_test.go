@@ -28,7 +28,7 @@ func ran(n int, outcome singleton.Outcome) run {
 	name := map[int]string{1: "T1", 2: "T2"}[n]
 	return run{name: name, Run: board.Run{
 		Job: "job", Environment: "job-" + name, Caller: name, Request: name, Attempt: 1, Tick: tick(n).UnixMilli(),
-		Token: int64(100 + n), Handed: at(n), Began: at(n).UnixMilli(), Ended: at(10 + n).UnixMilli(),
+		Token: int64(100 + n), Delivered: at(n), Began: at(n).UnixMilli(), Ended: at(10 + n).UnixMilli(),
 		Outcome: string(outcome), Result: &logline.Result{Result: singleton.Result{Outcome: outcome}},
 	}}
 }
@@ -53,7 +53,7 @@ func goodOrders() sweeperResult {
 	lost := ran(1, singleton.Lost)
 	lost.Marks = []board.Mark{{Kind: "refused", At: at(10).UnixMilli(), Text: "b"}}
 	retry := ran(1, singleton.Superseded)
-	retry.name, retry.Attempt, retry.Token, retry.Handed = "T1'", 2, 0, at(30)
+	retry.name, retry.Attempt, retry.Token, retry.Delivered = "T1'", 2, 0, at(30)
 	return sweeperResult{
 		placed: []placedOrder{{"a", true}, {"b", true}, {"c", true}, {"young", false}},
 		orders: map[string]orders.Order{

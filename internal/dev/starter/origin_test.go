@@ -56,18 +56,18 @@ func fromGit(t *testing.T, clone, release string) []string {
 func fromProxy(t *testing.T, clone, release string) []string {
 	t.Helper()
 	proxy := t.TempDir()
-	for path, folder := range modules {
+	for path, subdir := range modules {
 		dir := filepath.Join(proxy, filepath.FromSlash(path), "@v")
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			t.Fatal(err)
 		}
 		var packed bytes.Buffer
-		if err := zip.CreateFromVCS(&packed, module.Version{Path: path, Version: release}, clone, "HEAD", folder); err != nil {
+		if err := zip.CreateFromVCS(&packed, module.Version{Path: path, Version: release}, clone, "HEAD", subdir); err != nil {
 			t.Fatal(err)
 		}
 		for name, text := range map[string]string{
 			"list": release + "\n", release + ".info": fmt.Sprintf(`{"Version":%q}`, release), release + ".zip": packed.String(),
-			release + ".mod": output(t, clone, nil, "git", "show", "HEAD:"+filepath.ToSlash(filepath.Join(folder, "go.mod"))),
+			release + ".mod": output(t, clone, nil, "git", "show", "HEAD:"+filepath.ToSlash(filepath.Join(subdir, "go.mod"))),
 		} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
@@ -78,8 +78,8 @@ func fromProxy(t *testing.T, clone, release string) []string {
 	return []string{"GOPROXY=file://" + proxy + "," + usual, "GONOSUMDB=" + version.Module}
 }
 
-// forgetting returns a function that removes a release from the module cache.
-func forgetting(t *testing.T, release string) func() {
+// cacheCleanup returns a function that removes a release from the module cache.
+func cacheCleanup(t *testing.T, release string) func() {
 	t.Helper()
 	cache := strings.TrimSpace(output(t, ".", nil, "go", "env", "GOMODCACHE"))
 	return func() {
@@ -97,15 +97,15 @@ func forgetting(t *testing.T, release string) func() {
 
 // output runs a command and returns its standard output. It fails the test if the command
 // fails.
-func output(t *testing.T, folder string, env []string, name string, args ...string) string {
+func output(t *testing.T, dir string, env []string, name string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), name, args...)
-	cmd.Dir, cmd.Env = folder, env
-	var faults bytes.Buffer
-	cmd.Stderr = &faults
+	cmd.Dir, cmd.Env = dir, env
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s%s", cmd, err, out, &faults)
+		t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
 	}
 	return string(out)
 }

@@ -32,9 +32,9 @@ type Source struct {
 	Checkout string // the absolute path of a clone
 }
 
-// Made describes the generated files.
-type Made struct {
-	Folder   string   // the new project's directory; empty if the job was added to a module
+// Result describes the generated files.
+type Result struct {
+	Dir      string   // the new project's directory; empty if the job was added to a module
 	Files    []string // relative to the project
 	Requires bool     // go.mod already specifies where to get solotick
 	Deploy   bool     // the CDK app is new
@@ -47,21 +47,21 @@ type Edit struct {
 	Add  string // may have several lines
 }
 
-// New creates a project in folder/name. If folder is the root of a module, New adds the job to
+// New creates a project in dir/name. If dir is the root of a module, New adds the job to
 // that module instead. On failure, it removes everything it created.
-func New(folder, name string, source Source) (made *Made, err error) {
+func New(dir, name string, source Source) (result *Result, err error) {
 	if err := checkName(name); err != nil {
 		return nil, err
 	}
 	d := data{Name: name, Variable: variableOf(name), Module: name, Version: cmp.Or(source.Release, replacedVersion(version.Module)), Checkout: source.Checkout, First: true}
-	mod, err := os.ReadFile(filepath.Join(folder, "go.mod"))
+	mod, err := os.ReadFile(filepath.Join(dir, "go.mod"))
 	switch {
 	case err == nil:
-		return addJob(folder, mod, d)
+		return addJob(dir, mod, d)
 	case !errors.Is(err, fs.ErrNotExist):
 		return nil, err
 	}
-	to := filepath.Join(folder, name)
+	to := filepath.Join(dir, name)
 	if entries, err := os.ReadDir(to); err == nil && len(entries) > 0 {
 		return nil, fmt.Errorf("directory %s is not empty: choose another name, or run cd %s first if it is a Go module", name, name)
 	} else if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -74,14 +74,14 @@ func New(folder, name string, source Source) (made *Made, err error) {
 	if err := write(to, files); err != nil {
 		return nil, err
 	}
-	return &Made{Folder: name, Files: slices.Sorted(maps.Keys(files)), Requires: source != Source{}, Deploy: true}, nil
+	return &Result{Dir: name, Files: slices.Sorted(maps.Keys(files)), Requires: source != Source{}, Deploy: true}, nil
 }
 
-// addJob adds a job to the module in folder. It also adds a CDK app if the module has none.
-func addJob(folder string, mod []byte, d data) (*Made, error) {
+// addJob adds a job to the module in dir. It also adds a CDK app if the module has none.
+func addJob(dir string, mod []byte, d data) (*Result, error) {
 	d.Module = modfile.ModulePath(mod)
 	exists := func(name string) bool {
-		_, err := os.Lstat(filepath.Join(folder, filepath.FromSlash(name)))
+		_, err := os.Lstat(filepath.Join(dir, filepath.FromSlash(name)))
 		return err == nil
 	}
 	function, settings := "functions/"+d.Name, "jobs/"+d.Name+".go"
@@ -90,7 +90,7 @@ func addJob(folder string, mod []byte, d data) (*Made, error) {
 			return nil, fmt.Errorf("%s already exists: choose another job name", name)
 		}
 	}
-	hasJobs, err := checkJobsPackage(filepath.Join(folder, "jobs"), d.Variable)
+	hasJobs, err := checkJobsPackage(filepath.Join(dir, "jobs"), d.Variable)
 	if err != nil {
 		return nil, err
 	}
@@ -100,27 +100,27 @@ func addJob(folder string, mod []byte, d data) (*Made, error) {
 		return nil, err
 	}
 	deployed := exists("infra") || exists("cdk.json")
-	made := &Made{Requires: strings.Contains(string(mod), version.Module), Deploy: !deployed}
-	if !made.Requires {
-		made.Edits = append(made.Edits, Edit{"go.mod", "require solotick, using the commands below"})
+	result := &Result{Requires: strings.Contains(string(mod), version.Module), Deploy: !deployed}
+	if !result.Requires {
+		result.Edits = append(result.Edits, Edit{"go.mod", "require solotick, using the commands below"})
 	}
 	if deployed {
 		app := "your CDK app"
 		if exists("infra/main.go") {
 			app = "infra/main.go"
 		}
-		made.Edits = append(made.Edits, Edit{app, "add jobs." + d.Variable + " to the jobs that it deploys"})
+		result.Edits = append(result.Edits, Edit{app, "add jobs." + d.Variable + " to the jobs that it deploys"})
 	} else {
 		for _, f := range []struct{ name, separator string }{{".gitignore", "\n"}, {"Makefile", "\n\n"}} {
 			if !exists(f.name) {
 				continue
 			}
-			missing, err := missingParts(filepath.Join(folder, f.name), files[f.name], f.separator)
+			missing, err := missingParts(filepath.Join(dir, f.name), files[f.name], f.separator)
 			if err != nil {
 				return nil, err
 			}
 			if missing != "" {
-				made.Edits = append(made.Edits, Edit{f.name, "add these lines as needed:\n" + missing})
+				result.Edits = append(result.Edits, Edit{f.name, "add these lines as needed:\n" + missing})
 			}
 		}
 	}
@@ -128,11 +128,11 @@ func addJob(folder string, mod []byte, d data) (*Made, error) {
 		ofJob := name == settings || strings.HasPrefix(name, function+"/")
 		return !ofJob && (deployed || exists(name))
 	})
-	made.Files = slices.Sorted(maps.Keys(files))
-	if err := write(folder, files); err != nil {
+	result.Files = slices.Sorted(maps.Keys(files))
+	if err := write(dir, files); err != nil {
 		return nil, err
 	}
-	return made, nil
+	return result, nil
 }
 
 // missingParts splits text at separator and returns the parts that file does not contain.
@@ -146,7 +146,7 @@ func missingParts(file, text, separator string) (string, error) {
 }
 
 // write creates all files or none. It fails if a file exists.
-func write(folder string, files map[string]string) (err error) {
+func write(dir string, files map[string]string) (err error) {
 	var created []string // files and directories, parents first
 	defer func() {
 		if err != nil {
@@ -156,9 +156,9 @@ func write(folder string, files map[string]string) (err error) {
 		}
 	}()
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		path := filepath.Join(folder, filepath.FromSlash(name))
-		folders, err := mkdir(filepath.Dir(path))
-		created = append(created, folders...)
+		path := filepath.Join(dir, filepath.FromSlash(name))
+		dirs, err := mkdir(filepath.Dir(path))
+		created = append(created, dirs...)
 		if err != nil {
 			return err
 		}
@@ -176,19 +176,19 @@ func write(folder string, files map[string]string) (err error) {
 }
 
 // mkdir is like [os.MkdirAll], but returns the directories that it created.
-func mkdir(folder string) (made []string, err error) {
-	if _, err := os.Stat(folder); err == nil {
+func mkdir(dir string) (created []string, err error) {
+	if _, err := os.Stat(dir); err == nil {
 		return nil, nil
 	}
-	if above := filepath.Dir(folder); above != folder {
-		if made, err = mkdir(above); err != nil {
-			return made, err
+	if parent := filepath.Dir(dir); parent != dir {
+		if created, err = mkdir(parent); err != nil {
+			return created, err
 		}
 	}
-	if err := os.Mkdir(folder, 0o777); err != nil {
-		return made, err
+	if err := os.Mkdir(dir, 0o777); err != nil {
+		return created, err
 	}
-	return append(made, folder), nil
+	return append(created, dir), nil
 }
 
 // The .tmpl suffix keeps Go from treating the templates as packages or modules.
@@ -278,10 +278,10 @@ func variableOf(name string) string {
 	return b.String()
 }
 
-// checkJobsPackage verifies that variable can be added to the package in folder, and reports
+// checkJobsPackage verifies that variable can be added to the package in dir, and reports
 // whether the package exists.
-func checkJobsPackage(folder, variable string) (exists bool, err error) {
-	paths, err := filepath.Glob(filepath.Join(folder, "*.go"))
+func checkJobsPackage(dir, variable string) (exists bool, err error) {
+	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {
 		return false, err
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/solotick/solotick/internal/version"
 )
 
-// folder returns a temporary directory that contains files.
-func folder(t *testing.T, files map[string]string) string {
+// dirWith returns a temporary directory that contains files.
+func dirWith(t *testing.T, files map[string]string) string {
 	t.Helper()
 	root := t.TempDir()
 	for name, text := range files {
@@ -60,16 +60,16 @@ func read(t *testing.T, root string) map[string]string {
 // TestQuickStart builds and runs the generated files.
 func TestNewCreatesProject(t *testing.T) {
 	root := t.TempDir()
-	made, err := New(root, "invoice-reminder", Source{Release: "v0.9.0"})
+	result, err := New(root, "invoice-reminder", Source{Release: "v0.9.0"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if made.Folder != "invoice-reminder" || !made.Requires || !made.Deploy || made.Edits != nil {
-		t.Errorf("made %+v", made)
+	if result.Dir != "invoice-reminder" || !result.Requires || !result.Deploy || result.Edits != nil {
+		t.Errorf("made %+v", result)
 	}
-	files := read(t, filepath.Join(root, made.Folder))
-	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, made.Files) || len(got) != 9 {
-		t.Errorf("there is %q, and it says %q", got, made.Files)
+	files := read(t, filepath.Join(root, result.Dir))
+	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, result.Files) || len(got) != 9 {
+		t.Errorf("there is %q, and it says %q", got, result.Files)
 	}
 	for name, text := range files {
 		switch {
@@ -94,8 +94,8 @@ func TestNewCreatesProject(t *testing.T) {
 func TestNewReplacesModulesWithCheckout(t *testing.T) {
 	const clone = `/home/me/my "src" (ü)/solotick`
 	root := t.TempDir()
-	if made, err := New(root, "letters", Source{Checkout: clone}); err != nil || !made.Requires {
-		t.Fatalf("%+v, %v", made, err)
+	if result, err := New(root, "letters", Source{Checkout: clone}); err != nil || !result.Requires {
+		t.Fatalf("%+v, %v", result, err)
 	}
 	for name, want := range map[string]map[string]string{
 		"letters/go.mod":       {version.Module: clone},
@@ -140,40 +140,40 @@ func TestNewAddsJobToModule(t *testing.T) {
 	job := []string{"functions/letters/main.go", "functions/letters/main_test.go", "jobs/letters.go"}
 	app := []string{"infra/cdk.json", "infra/go.mod", "infra/main.go"}
 	for name, c := range map[string]struct {
-		has   map[string]string
-		files []string
-		left  map[string]string
+		existing map[string]string
+		files    []string
+		edits    map[string]string
 	}{
 		"one that new has made": {
-			has:   map[string]string{"go.mod": mod, "jobs/invoices.go": "package jobs\n", "infra/main.go": "package main\n", "Makefile": own["Makefile"], ".gitignore": own[".gitignore"]},
-			files: job, left: map[string]string{"infra/main.go": "jobs.Letters"},
+			existing: map[string]string{"go.mod": mod, "jobs/invoices.go": "package jobs\n", "infra/main.go": "package main\n", "Makefile": own["Makefile"], ".gitignore": own[".gitignore"]},
+			files:    job, edits: map[string]string{"infra/main.go": "jobs.Letters"},
 		},
-		"existing CDK app": {has: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, left: map[string]string{"your CDK app": "jobs.Letters"}},
+		"existing CDK app": {existing: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, edits: map[string]string{"your CDK app": "jobs.Letters"}},
 		"one that nothing deploys": {
-			has:   map[string]string{"go.mod": "module example.com/shop\n", "Makefile": "test:\n\tgo test ./...\n", ".gitignore": "/dist/\n"},
-			files: slices.Concat(job, app), left: map[string]string{"go.mod": "require solotick", "Makefile": "functions:\n", ".gitignore": ":\n/infra/cdk.out/"},
+			existing: map[string]string{"go.mod": "module example.com/shop\n", "Makefile": "test:\n\tgo test ./...\n", ".gitignore": "/dist/\n"},
+			files:    slices.Concat(job, app), edits: map[string]string{"go.mod": "require solotick", "Makefile": "functions:\n", ".gitignore": ":\n/infra/cdk.out/"},
 		},
 	} {
-		root := folder(t, c.has)
-		made, err := New(root, "letters", Source{Release: "v0.9.0"})
+		root := dirWith(t, c.existing)
+		result, err := New(root, "letters", Source{Release: "v0.9.0"})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
 		slices.Sort(c.files)
-		if made.Folder != "" || !slices.Equal(made.Files, c.files) {
-			t.Errorf("%s: made %+v, expected %q", name, made, c.files)
+		if result.Dir != "" || !slices.Equal(result.Files, c.files) {
+			t.Errorf("%s: made %+v, expected %q", name, result, c.files)
 		}
-		for _, l := range made.Edits {
-			if want, is := c.left[l.Path]; !is || !strings.Contains(l.Add, want) {
+		for _, l := range result.Edits {
+			if want, is := c.edits[l.Path]; !is || !strings.Contains(l.Add, want) {
 				t.Errorf("%s: %s was left with %q", name, l.Path, l.Add)
 			}
 		}
-		if len(made.Edits) != len(c.left) {
-			t.Errorf("%s: left %+v", name, made.Edits)
+		if len(result.Edits) != len(c.edits) {
+			t.Errorf("%s: left %+v", name, result.Edits)
 		}
 		files := read(t, root)
-		for path, text := range c.has {
+		for path, text := range c.existing {
 			if files[path] != text {
 				t.Errorf("%s: %s has changed to\n%s", name, path, files[path])
 			}
@@ -186,7 +186,7 @@ func TestNewAddsJobToModule(t *testing.T) {
 
 func TestNewMatchesModuleMajorVersion(t *testing.T) {
 	for path, want := range map[string]string{"example.com/shop": "v0.0.0-", "example.com/shop/v2": "v2.0.0-", "gopkg.in/shop.v3": "v3.0.0-"} {
-		root := folder(t, map[string]string{"go.mod": "module " + path + "\n"})
+		root := dirWith(t, map[string]string{"go.mod": "module " + path + "\n"})
 		if _, err := New(root, "letters", Source{Release: "v0.9.0"}); err != nil {
 			t.Fatal(err)
 		}
@@ -205,8 +205,8 @@ func TestNewLeavesNothingOnError(t *testing.T) {
 		return all
 	}
 	for i, c := range []struct {
-		name string
-		has  map[string]string
+		name     string
+		existing map[string]string
 	}{
 		{"", nil},
 		{"invoice_reminder", nil},
@@ -222,12 +222,12 @@ func TestNewLeavesNothingOnError(t *testing.T) {
 		{"letters", with("jobs/jobs.go", "what")},
 		{"letters", with("jobs", "a file")}, // fails after the function's files are written
 	} {
-		root := folder(t, c.has)
+		root := dirWith(t, c.existing)
 		before := read(t, root)
-		made, err := New(root, c.name, Source{Release: "v0.9.0"})
+		result, err := New(root, c.name, Source{Release: "v0.9.0"})
 		golden.Error(t, err, i)
-		if made != nil {
-			t.Errorf("%q: got %+v, want nil", c.name, made)
+		if result != nil {
+			t.Errorf("%q: got %+v, want nil", c.name, result)
 		}
 		if after := read(t, root); !maps.Equal(before, after) {
 			t.Errorf("%q: left %v", c.name, after)

@@ -76,7 +76,7 @@ func sweep(t *testing.T, bootstrap string, partitions, pages int, kills ...strin
 	}}
 	var opened atomic.Pointer[playground.Playground]
 	o.OnRequest = func(c endpoint.Call) {
-		if p := opened.Load(); len(c.Writes) > 0 && c.Refused == "" && slices.Contains(kills, c.Writes[0].Key) {
+		if p := opened.Load(); len(c.Writes) > 0 && c.ErrorCode == "" && slices.Contains(kills, c.Writes[0].Key) {
 			if err := p.Lambda.Kill(p.Sender(c)); err != nil {
 				t.Error(err)
 			}

@@ -19,11 +19,11 @@ import (
 
 // Retention limits. The web UI displays less than this.
 const (
-	maxRuns       = 300
-	minRunsPerJob = 20 // kept even if other jobs fill the board
-	maxLines      = 200
-	maxMarks      = 100 // per run
-	goneFor       = 2 * time.Minute
+	maxRuns         = 300
+	minRunsPerJob   = 20 // kept even if other jobs fill the board
+	maxLines        = 200
+	maxMarks        = 100 // per run
+	exitedRetention = 2 * time.Minute
 )
 
 // Board is safe for concurrent use.
@@ -136,9 +136,9 @@ func (b *Board) AwaitIdle(ctx context.Context, job string) error {
 	return b.await(ctx, func() bool { return !b.isRunning(job) })
 }
 
-// CommitsNow reports whether the environment is likely to send a fenced transaction soon: it
+// ExpectsTransaction reports whether the environment is likely to send a fenced transaction soon: it
 // holds the lock, and its job has committed transactions before.
-func (b *Board) CommitsNow(id string) bool {
+func (b *Board) ExpectsTransaction(id string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	p := b.process(id)
@@ -173,7 +173,7 @@ func (b *Board) SetJobs(jobs []project.Function) {
 				j.Language = f.Runtime.Language
 			}
 			j.Schedule, j.TimeZone, j.Lease = spec.Schedule, spec.TimeZone, spec.WithDefaults().Lease.Milliseconds()
-			j.Trouble, j.removed, j.continues = "", false, spec.FinishWithin > 0
+			j.InactiveReason, j.removed, j.continues = "", false, spec.FinishWithin > 0
 			j.partitioned = spec.Partitions > 0
 			b.jobs = append(b.jobs, j)
 		}
@@ -192,7 +192,7 @@ func (b *Board) SetNext(job string, next time.Time) {
 
 // SetUnscheduled records why a job's schedule is inactive. An empty reason means active.
 func (b *Board) SetUnscheduled(job, why string) {
-	b.changeJob(job, func(j *Job) { j.Trouble = why })
+	b.changeJob(job, func(j *Job) { j.InactiveReason = why })
 }
 
 // SetLogFile sets the path of a job's log file.
@@ -207,7 +207,7 @@ func (b *Board) AddNote(text string) {
 
 // SetBuildErrors records the errors of the last rebuild. Pass nil to clear them.
 func (b *Board) SetBuildErrors(errors []string) {
-	b.change(func() { b.view.Broken = strings.Join(errors, "\n\n") })
+	b.change(func() { b.view.BuildErrors = strings.Join(errors, "\n\n") })
 }
 
 // SetTour records the guided tour's progress, or clears it if t is nil. The caller must not
@@ -218,15 +218,15 @@ func (b *Board) SetTour(t *Tour) { b.change(func() { b.view.Tour = t }) }
 func (b *Board) IsOnTour(job string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.view.Tour != nil && b.view.Tour.Job == job && !b.view.Tour.Over()
+	return b.view.Tour != nil && b.view.Tour.Job == job && !b.view.Tour.Ended()
 }
 
 // CountHistory increments the count of history events.
 func (b *Board) CountHistory() { b.change(func() { b.view.Counts.Events++ }) }
 
-// Say adds a line to the activity feed. job may be empty. See [Line] for the kinds.
-func (b *Board) Say(job, kind, text string) {
-	b.change(func() { b.say(time.Now(), job, "", kind, text) })
+// AddLine adds a line to the activity feed. job may be empty. See [Line] for the kinds.
+func (b *Board) AddLine(job, kind, text string) {
+	b.change(func() { b.addLine(time.Now(), job, "", kind, text) })
 }
 
 // change runs apply under the mutex and publishes a new revision.
@@ -293,7 +293,7 @@ func (b *Board) mark(r *Run, kind string, at time.Time, text string) {
 	}
 }
 
-func (b *Board) say(at time.Time, job, process, kind, text string) {
+func (b *Board) addLine(at time.Time, job, process, kind, text string) {
 	b.lineID++
 	b.lines = append(b.lines, Line{revision: b.view.Revision, ID: b.lineID, At: ms(at), Job: job, Environment: process, Kind: kind, Text: text})
 	if len(b.lines) > maxLines {
@@ -317,7 +317,7 @@ func (b *Board) dropOld(now time.Time) {
 	b.processes = slices.DeleteFunc(b.processes, func(p *process) bool {
 		j := b.job(p.Job)
 		holds := j != nil && j.Holder != nil && j.Holder.Environment == p.ID
-		return p.Gone != 0 && !holds && now.UnixMilli()-p.Gone > goneFor.Milliseconds()
+		return p.Exited != 0 && !holds && now.UnixMilli()-p.Exited > exitedRetention.Milliseconds()
 	})
 }
 

@@ -24,8 +24,8 @@ func newFixture() *fixture {
 	return &fixture{Board: New([]project.Function{{Spec: job.Spec{Name: "job", Lease: 5 * time.Second}}}, 1), at: time.UnixMilli(1_000_000)}
 }
 
-// see advances the clock by one second and reports an event for process n.
-func (s *fixture) see(n int, kind lambda.EventKind, change func(*lambda.Event)) {
+// emit advances the clock by one second and reports an event for process n.
+func (s *fixture) emit(n int, kind lambda.EventKind, change func(*lambda.Event)) {
 	s.at = s.at.Add(time.Second)
 	e := lambda.Event{Time: s.at, Kind: kind, Function: "job", Environment: fmt.Sprintf("job-%d", n), PID: 40 + n, RequestID: fmt.Sprintf("r%d", n), Attempt: 1}
 	if change != nil {
@@ -34,14 +34,14 @@ func (s *fixture) see(n int, kind lambda.EventKind, change func(*lambda.Event)) 
 	s.ObserveLambda(e, fmt.Sprintf("2026/12/01/[$LATEST]%d", n), s.dates)
 }
 
-func (s *fixture) say(n int, line string) {
-	s.see(n, lambda.EventLog, func(e *lambda.Event) { e.Line = fmt.Sprintf(line, n) })
+func (s *fixture) log(n int, line string) {
+	s.emit(n, lambda.EventLog, func(e *lambda.Event) { e.Line = fmt.Sprintf(line, n) })
 }
 
 // begin starts a run in process n that acquires the lock with token 100+n.
 func (s *fixture) begin(n int) {
-	s.see(n, lambda.EventStarting, nil)
-	s.see(n, lambda.EventInvocation, func(e *lambda.Event) {
+	s.emit(n, lambda.EventStarting, nil)
+	s.emit(n, lambda.EventInvocation, func(e *lambda.Event) {
 		e.Payload = fmt.Appendf(nil, `{"tick":%q,"execution_id":"x","attempt":"1"}`, s.at.UTC().Format(time.RFC3339))
 	})
 	s.at = s.at.Add(time.Second)
@@ -77,8 +77,8 @@ func TestBoardTracksRunLifecycle(t *testing.T) {
 		s.ObserveRequest(s.order(caller, "x"))
 	}
 	s.ObserveRequest(s.order("a stranger", "z"))
-	s.say(1, `{"message":"run ended","requestId":"r%d","outcome":"completed","token":101}`)
-	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	s.log(1, `{"message":"run ended","requestId":"r%d","outcome":"completed","token":101}`)
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
 	r := s.run(t, 1)
 	if r.Began >= r.Invoked || r.Invoked >= r.Acquired || r.Acquired >= r.Ended || r.Token != 101 || r.Outcome != "completed" || len(r.Marks) != 1 || !r.HasMark("wrote") {
 		t.Errorf("%+v", r)
@@ -95,18 +95,18 @@ func TestBoardTracksRunLifecycle(t *testing.T) {
 func TestOnlyStaleWritesCountAsRejected(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
-	refused := s.order(endpoint.CallerOf("2026/12/01/[$LATEST]1"), "x")
-	refused.Refused, refused.Stale = "TransactionCanceledException", true
-	s.ObserveRequest(refused)
+	rejected := s.order(endpoint.CallerOf("2026/12/01/[$LATEST]1"), "x")
+	rejected.ErrorCode, rejected.Stale = "TransactionCanceledException", true
+	s.ObserveRequest(rejected)
 	if s.run(t, 1).HasMark("refused") {
 		t.Error("a write with the latest token was counted as stale")
 	}
 	s.begin(2)
-	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
-	s.see(1, lambda.EventInvocation, nil) // the write still belongs to the previous run
-	s.ObserveRequest(refused)
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	s.emit(1, lambda.EventInvocation, nil) // the write still belongs to the previous run
+	s.ObserveRequest(rejected)
 	view := s.Since(0)
-	if !s.run(t, 1).HasMark("refused") || s.run(t, 2).HasMark("refused") || view.Counts.Refused != 1 || view.Counts.Writes != 0 {
+	if !s.run(t, 1).HasMark("refused") || s.run(t, 2).HasMark("refused") || view.Counts.Rejected != 1 || view.Counts.Writes != 0 {
 		t.Errorf("%+v", view)
 	}
 	if last := view.Lines[len(view.Lines)-1]; last.Kind != "refused" || !strings.Contains(last.Text, "REJECTED the write of a: token 101") {
@@ -117,14 +117,14 @@ func TestOnlyStaleWritesCountAsRejected(t *testing.T) {
 func TestBoardExplainsKilledRun(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
-	s.see(1, lambda.EventFrozen, func(e *lambda.Event) { e.Reason = lambda.ReasonByHand })
-	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{FunctionError: lambda.ErrorExit} })
-	s.see(1, lambda.EventExited, nil)
+	s.emit(1, lambda.EventFrozen, func(e *lambda.Event) { e.Reason = lambda.ReasonManual })
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{FunctionError: lambda.ErrorExit} })
+	s.emit(1, lambda.EventExited, nil)
 	r, env := s.run(t, 1), s.Since(0).Environments[0]
 	if r.Outcome != "killed" || !strings.Contains(r.Why, "lease expires") || len(r.Spans) != 1 || r.Spans[0].To != r.Ended {
 		t.Errorf("%+v", r)
 	}
-	if env.Gone == 0 || env.Busy || env.Frozen {
+	if env.Exited == 0 || env.Busy || env.Frozen {
 		t.Errorf("%+v", env)
 	}
 	if s.Since(0).Jobs[0].Missed.Outcome != "killed" {
@@ -135,7 +135,7 @@ func TestBoardExplainsKilledRun(t *testing.T) {
 func TestFeedShowsRetriesAndDeadLetters(t *testing.T) {
 	s := newFixture()
 	for kind, want := range map[lambda.EventKind]string{lambda.EventRetry: "in 1m0s", lambda.EventDeadLetter: "dead-letter queue"} {
-		s.see(1, kind, func(e *lambda.Event) { e.Environment, e.Delay = "", time.Minute })
+		s.emit(1, kind, func(e *lambda.Event) { e.Environment, e.Delay = "", time.Minute })
 		if lines := s.Since(0).Lines; !strings.Contains(lines[len(lines)-1].Text, want) {
 			t.Errorf("%s: %+v", kind, lines)
 		}
@@ -149,8 +149,8 @@ func TestInitFailureIsReportedAsNotStarted(t *testing.T) {
 		`{"errorMessage": "Runtime exited with error: exit status 3"}`: "Runtime exited with error: exit status 3",
 	} {
 		s := newFixture()
-		s.see(1, lambda.EventStarting, nil)
-		s.see(1, lambda.EventEnded, func(e *lambda.Event) {
+		s.emit(1, lambda.EventStarting, nil)
+		s.emit(1, lambda.EventEnded, func(e *lambda.Event) {
 			e.Result = &lambda.Result{FunctionError: lambda.ErrorExit, ErrorMessage: "RequestId: r1 Error: Runtime exited with error: exit status 3", Log: []byte(log)}
 		})
 		if r := s.run(t, 1); r.Outcome != NotStarted || r.Why != want {
@@ -158,8 +158,8 @@ func TestInitFailureIsReportedAsNotStarted(t *testing.T) {
 		}
 	}
 	s := newFixture()
-	s.see(1, lambda.EventStarting, nil)
-	s.see(1, lambda.EventEnded, func(e *lambda.Event) { // as Python's runtime does
+	s.emit(1, lambda.EventStarting, nil)
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { // as Python's runtime does
 		e.Result = &lambda.Result{FunctionError: "KeyError", ErrorMessage: "KeyError: 'ORDERS'", Log: []byte(`{"errorMessage": "'ORDERS'"}`)}
 	})
 	if r := s.run(t, 1); r.Outcome != NotStarted || r.Why != "KeyError: 'ORDERS'" {
@@ -171,18 +171,18 @@ func TestInitFailureIsReportedAsNotStarted(t *testing.T) {
 func TestLockObservedBeforeInvocation(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
-	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
 	started := s.at.Add(1500 * time.Millisecond)
 	state := s.held(1)
 	state.Token, state.Run = 105, &control.Record{Started: started}
 	s.SetLock(state)
-	s.see(1, lambda.EventInvocation, nil) // one second later
+	s.emit(1, lambda.EventInvocation, nil) // one second later
 	runs := s.Since(0).Runs
 	if r := runs[len(runs)-1]; r.Token != 105 || r.Acquired != ms(started) || runs[0].Token != 101 {
 		t.Errorf("%+v", runs)
 	}
-	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
-	s.see(1, lambda.EventInvocation, nil) // the lock still belongs to the previous run
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	s.emit(1, lambda.EventInvocation, nil) // the lock still belongs to the previous run
 	runs = s.Since(0).Runs
 	if r := runs[len(runs)-1]; r.Token != 0 {
 		t.Errorf("%+v", r)
@@ -225,18 +225,18 @@ func TestHolderFollowsLockItem(t *testing.T) {
 func TestBoardSizeIsBounded(t *testing.T) {
 	s := newFixture()
 	ends := func(n int) {
-		s.say(n, `{"message":"run ended","requestId":"r%d","outcome":"completed"}`)
-		s.see(n, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+		s.log(n, `{"message":"run ended","requestId":"r%d","outcome":"completed"}`)
+		s.emit(n, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
 	}
 	for n := range 2 * maxRuns { // one process per run
 		s.begin(n)
 		ends(n)
-		s.see(n, lambda.EventExited, nil)
+		s.emit(n, lambda.EventExited, nil)
 	}
 	s.begin(2 * maxRuns)
 	for range 2 * maxRuns { // all runs in one process
 		ends(2 * maxRuns)
-		s.see(2*maxRuns, lambda.EventInvocation, nil)
+		s.emit(2*maxRuns, lambda.EventInvocation, nil)
 	}
 	for range 2 * maxMarks {
 		s.AddSent(fmt.Sprintf("job-%d", 2*maxRuns), "a write")
@@ -248,9 +248,9 @@ func TestBoardSizeIsBounded(t *testing.T) {
 	if len(all.Runs) != maxRuns || len(all.Lines) != maxLines || len(all.Environments) > 60 {
 		t.Errorf("%d runs, %d lines, %d environments", len(all.Runs), len(all.Lines), len(all.Environments))
 	}
-	s.Say("job", "you", "hello")
-	if news := s.Since(all.Revision); len(news.Runs) != 0 || len(news.Lines) != 1 || news.Lines[0].Text != "hello" {
-		t.Errorf("%+v", news)
+	s.AddLine("job", "you", "hello")
+	if changes := s.Since(all.Revision); len(changes.Runs) != 0 || len(changes.Lines) != 1 || changes.Lines[0].Text != "hello" {
+		t.Errorf("%+v", changes)
 	}
 }
 
@@ -260,8 +260,8 @@ func TestRunDoesNotInheritPreviousLock(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
 	former := s.held(1)
-	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
-	s.see(1, lambda.EventInvocation, func(e *lambda.Event) { e.RequestID = "r2" })
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	s.emit(1, lambda.EventInvocation, func(e *lambda.Event) { e.RequestID = "r2" })
 	s.SetLock(former)
 	runs := s.Since(0).Runs
 	if last := runs[len(runs)-1]; len(runs) != 2 || last.Token != 0 || last.Acquired != 0 {
@@ -283,10 +283,10 @@ func TestViewIsSnapshot(t *testing.T) {
 	s.at = s.at.Add(time.Hour)
 	s.SetLock(s.held(1)) // observed before any event from the process
 	s.at = s.at.Add(-time.Hour)
-	s.see(1, lambda.EventStarting, nil)
+	s.emit(1, lambda.EventStarting, nil)
 	seen := *s.Since(0).Jobs[0].Holder
 	before := s.Since(0).Jobs[0].Holder
-	s.see(1, lambda.EventInvocation, nil)
+	s.emit(1, lambda.EventInvocation, nil)
 	if *before != seen || s.Since(0).Jobs[0].Holder.Environment != "job-1" {
 		t.Errorf("the holder became %+v", before)
 	}
@@ -315,23 +315,23 @@ func TestSetJobsAddsAndRemovesJobs(t *testing.T) {
 		t.Errorf("after its last run the board shows %s", names())
 	}
 	board.SetNext("a", time.Now()) // a late update for the removed job
-	board.ObserveRequest(endpoint.Call{Caller: endpoint.CallerOf("stream"), Stale: true, Refused: "x", Sent: time.Now()})
+	board.ObserveRequest(endpoint.Call{Caller: endpoint.CallerOf("stream"), Stale: true, ErrorCode: "x", Sent: time.Now()})
 }
 
 func TestSimulatedRunIsLabeled(t *testing.T) {
 	s := newFixture()
 	s.dates = true
-	s.see(1, lambda.EventStarting, nil)
-	s.see(1, lambda.EventInvocation, func(e *lambda.Event) {
+	s.emit(1, lambda.EventStarting, nil)
+	s.emit(1, lambda.EventInvocation, func(e *lambda.Event) {
 		e.Payload = []byte(`{"tick":"2031-05-01T02:00:00Z","execution_id":"x","attempt":"1"}`)
 	})
-	s.say(1, `{"message":"run ended","requestId":"r%d","outcome":"completed"}`)
-	s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+	s.log(1, `{"message":"run ended","requestId":"r%d","outcome":"completed"}`)
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
 	view := s.Since(0)
-	if r := view.Runs[0]; !r.Played || r.Tick != time.Date(2031, 5, 1, 2, 0, 0, 0, time.UTC).UnixMilli() {
+	if r := view.Runs[0]; !r.Simulated || r.Tick != time.Date(2031, 5, 1, 2, 0, 0, 0, time.UTC).UnixMilli() {
 		t.Errorf("%+v", r)
 	}
-	if e := view.Environments[0]; !e.Played || e.Number != "1 (dates)" {
+	if e := view.Environments[0]; !e.Simulated || e.Number != "1 (dates)" {
 		t.Errorf("%+v", e)
 	}
 	if why := view.Jobs[0].Last.Why; !strings.HasPrefix(why, "Simulated tick: 2031-05-01 02:00 UTC") {

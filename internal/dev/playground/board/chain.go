@@ -60,8 +60,8 @@ func (b *Board) SetPartitionLock(partition int, s control.State) {
 	})
 }
 
-// isOutranked reports whether a later run has acquired r's lock. The mutex must be held.
-func (b *Board) isOutranked(r *Run, j *Job) bool {
+// hasNewerToken reports whether a later run has acquired r's lock. The mutex must be held.
+func (b *Board) hasNewerToken(r *Run, j *Job) bool {
 	if r.Partition == nil {
 		return r.Token < j.Token
 	}
@@ -77,6 +77,6 @@ func (b *Board) markYield(r *Run) {
 	if j == nil || j.continues || j.Cursor == "" || result.Outcome != singleton.OutOfTime || result.Forced || result.Tick.IsZero() {
 		return
 	}
-	r.Yielded, r.Look = true, Look{"other", "»", "yielded"}
+	r.Yielded, r.Badge = true, Badge{"other", "»", "yielded"}
 	r.Why = "Set FinishWithin to continue immediately. Without it, Lambda counts a yield as an error, and only a retry or the next tick resumes."
 }

@@ -27,24 +27,24 @@ type details struct {
 
 // Details holds a run's event and new log lines.
 type Details struct {
-	Run     Run       `json:"run"`
-	Event   string    `json:"event"`
-	Cut     bool      `json:"cut"`    // Event is truncated
-	Dropped bool      `json:"forgot"` // the event and log were evicted
-	Failure *Failure  `json:"fault,omitempty"`
-	Lines   []LogLine `json:"lines"`
-	From    int       `json:"from"`   // the first omitted line
-	To      int       `json:"to"`     // the first line after the gap; equals From if there is no gap
-	Newest  bool      `json:"newest"` // this is the job's latest run
+	Run       Run       `json:"run"`
+	Event     string    `json:"event"`
+	Truncated bool      `json:"cut"`    // Event is truncated
+	Dropped   bool      `json:"forgot"` // the event and log were evicted
+	Failure   *Failure  `json:"fault,omitempty"`
+	Lines     []LogLine `json:"lines"`
+	From      int       `json:"from"`   // the first omitted line
+	To        int       `json:"to"`     // the first line after the gap; equals From if there is no gap
+	Newest    bool      `json:"newest"` // this is the job's latest run
 }
 
 // LogLine is a line that a function logged.
 type LogLine struct {
-	Number int    `json:"number"` // 1-based within the run
-	At     int64  `json:"at"`
-	Level  string `json:"level"`
-	Text   string `json:"text"`
-	Cut    bool   `json:"cut"`
+	Number    int    `json:"number"` // 1-based within the run
+	At        int64  `json:"at"`
+	Level     string `json:"level"`
+	Text      string `json:"text"`
+	Truncated bool   `json:"cut"`
 }
 
 // Details returns a run's details, with the log lines numbered above after. It reports false
@@ -60,7 +60,7 @@ func (b *Board) Details(id int64, after int) (Details, bool) {
 	event := run.details.event
 	d := Details{
 		Run: run.clone(), Dropped: run.details.dropped, Failure: run.details.failure, Lines: []LogLine{}, Newest: run == newest,
-		Event: strings.ToValidUTF8(string(event[:min(len(event), maxEvent)]), "\uFFFD"), Cut: len(event) > maxEvent,
+		Event: strings.ToValidUTF8(string(event[:min(len(event), maxEvent)]), "\uFFFD"), Truncated: len(event) > maxEvent,
 	}
 	var lines []runlog.Line
 	lines, d.From, d.To = run.details.log.After(after)
@@ -69,7 +69,7 @@ func (b *Board) Details(id int64, after int) (Details, bool) {
 		if d.Failure != nil && logline.RepeatsError(line.Text) {
 			text = "(error reported to Lambda)"
 		}
-		d.Lines = append(d.Lines, LogLine{Number: line.Number, At: ms(line.Time), Level: level, Text: text, Cut: line.Cut})
+		d.Lines = append(d.Lines, LogLine{Number: line.Number, At: ms(line.Time), Level: level, Text: text, Truncated: line.Truncated})
 	}
 	return d, true
 }

@@ -22,9 +22,9 @@ func (s *fixture) details(t *testing.T, n, after int) Details {
 func TestDetailsIncludeEventLogAndError(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
-	s.say(1, `{"msg":"counting","level":"WARN","shop":"north","request_id":"r%d"}`)
+	s.log(1, `{"msg":"counting","level":"WARN","shop":"north","request_id":"r%d"}`)
 	s.begin(2)
-	s.say(2, "from another process %d")
+	s.log(2, "from another process %d")
 	ended, err := json.Marshal(map[string]any{
 		"msg": "run ended", "request_id": "r1", "outcome": "failed", "error": "the work panicked: no luck",
 		"stack": "goroutine 7 [running]:\nruntime/debug.Stack()\n\t/go/stack.go:26\npanic({0x1, 0x2})\n\t/go/panic.go:785\nmain.count()\n\t/acme/main.go:7",
@@ -32,12 +32,12 @@ func TestDetailsIncludeEventLogAndError(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.see(1, lambda.EventLog, func(e *lambda.Event) { e.Line = string(ended) })
-	s.see(1, lambda.EventEnded, func(e *lambda.Event) {
+	s.emit(1, lambda.EventLog, func(e *lambda.Event) { e.Line = string(ended) })
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) {
 		e.Result = &lambda.Result{FunctionError: "errorString", ErrorMessage: "no luck"}
 	})
-	s.say(1, `2026/12/20 10:36:41 {"errorMessage":"no luck","errorType":"errorString %d"}`)
-	s.say(1, "a last word %d")
+	s.log(1, `2026/12/20 10:36:41 {"errorMessage":"no luck","errorType":"errorString %d"}`)
+	s.log(1, "a last word %d")
 
 	got := s.details(t, 1, 0)
 	if len(got.Lines) != 4 || got.Lines[0].Level != "WARN" || got.Lines[0].Text != "counting shop=north" || got.Lines[2].Text != "(error reported to Lambda)" || got.Lines[3].Text != "a last word 1" {
@@ -52,8 +52,8 @@ func TestDetailsIncludeEventLogAndError(t *testing.T) {
 	if event, run, err := s.Event(got.Run.ID); err != nil || string(event) != got.Event || run.Job != "job" {
 		t.Errorf("%s, %+v, %v", event, run, err)
 	}
-	if news := s.details(t, 1, 3); len(news.Lines) != 1 || news.Lines[0].Number != 4 {
-		t.Errorf("%+v", news.Lines)
+	if changes := s.details(t, 1, 3); len(changes.Lines) != 1 || changes.Lines[0].Number != 4 {
+		t.Errorf("%+v", changes.Lines)
 	}
 }
 
@@ -83,7 +83,7 @@ func TestOutcomeFallsBackToLambdaResult(t *testing.T) {
 	} {
 		s := newFixture()
 		s.begin(1)
-		s.see(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &result })
+		s.emit(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &result })
 		got := s.details(t, 1, 0)
 		if got.Run.Outcome != outcome || (got.Failure == nil) != (outcome == Returned) || (s.Since(0).Jobs[0].Missed == nil) != (outcome == Returned) {
 			t.Errorf("%s: %+v, %+v", outcome, got.Run, got.Failure)
@@ -101,19 +101,19 @@ func TestOldestDetailsAreEvicted(t *testing.T) {
 	for n := range runs {
 		s.begin(n)
 		for range 20 {
-			s.see(n, lambda.EventLog, func(e *lambda.Event) { e.Line = strings.Repeat("x", 10<<10) })
+			s.emit(n, lambda.EventLog, func(e *lambda.Event) { e.Line = strings.Repeat("x", 10<<10) })
 		}
-		s.see(n, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
+		s.emit(n, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
 	}
-	size, forgotten := 0, 0
+	size, dropped := 0, 0
 	for _, r := range s.runs {
 		size += r.details.size()
 		if r.details.dropped {
-			forgotten++
+			dropped++
 		}
 	}
-	if size > maxDetails+300<<10 || forgotten == 0 || forgotten > runs*2/3 {
-		t.Errorf("%d bytes, %d of %d details are dropped", size, forgotten, runs)
+	if size > maxDetails+300<<10 || dropped == 0 || dropped > runs*2/3 {
+		t.Errorf("%d bytes, %d of %d details are dropped", size, dropped, runs)
 	}
 	if !s.details(t, 0, 0).Dropped || s.details(t, runs-1, 0).Dropped {
 		t.Error("want the oldest details evicted and the newest kept")
@@ -133,7 +133,7 @@ func TestInfrequentJobKeepsItsRuns(t *testing.T) {
 			function = "rare"
 		}
 		for _, kind := range []lambda.EventKind{lambda.EventStarting, lambda.EventEnded} {
-			s.see(n, kind, func(e *lambda.Event) { e.Function, e.Result = function, &lambda.Result{} })
+			s.emit(n, kind, func(e *lambda.Event) { e.Function, e.Result = function, &lambda.Result{} })
 		}
 	}
 	rare := 0
@@ -148,7 +148,7 @@ func TestInfrequentJobKeepsItsRuns(t *testing.T) {
 }
 
 // The web UI has no list of outcomes, so each outcome needs a kind and a symbol here.
-func TestLookOf(t *testing.T) {
+func TestBadgeOf(t *testing.T) {
 	for kind, outcomes := range map[string][]string{
 		"done":   {string(singleton.Completed), Returned},
 		"failed": {string(singleton.Failed), string(singleton.Lost), string(singleton.OutOfTime), string(singleton.Blocked), Killed, TimedOut, Exited, NotStarted},
@@ -158,8 +158,8 @@ func TestLookOf(t *testing.T) {
 		},
 	} {
 		for _, outcome := range outcomes {
-			if look := lookOf(outcome); look.Kind != kind || look.Sign == "" || look.Text == "" || strings.Contains(look.Text, "_") {
-				t.Errorf("%s: %+v, expected the kind %s", outcome, look, kind)
+			if badge := badgeOf(outcome); badge.Kind != kind || badge.Symbol == "" || badge.Text == "" || strings.Contains(badge.Text, "_") {
+				t.Errorf("%s: %+v, expected the kind %s", outcome, badge, kind)
 			}
 		}
 	}
@@ -169,7 +169,7 @@ func TestLoggedResultSetsFeedKindAndSince(t *testing.T) {
 	for outcome, kind := range map[string]string{"completed": "done", "failed": "trouble", "duplicate": ""} {
 		s := newFixture()
 		s.begin(1)
-		s.say(1, `{"message":"run ended","requestId":"r%d","since":"1970-01-01T00:01:00Z","outcome":"`+outcome+`"}`)
+		s.log(1, `{"message":"run ended","requestId":"r%d","since":"1970-01-01T00:01:00Z","outcome":"`+outcome+`"}`)
 		lines := s.Since(0).Lines
 		if got := lines[len(lines)-1].Kind; got != kind {
 			t.Errorf("%s: feed kind = %q, want %q", outcome, got, kind)

@@ -83,15 +83,15 @@ func (b *Board) ObserveRequest(c endpoint.Call) {
 		run, j := b.lastRun(func(r *Run) bool { return r.Environment == p.ID && r.Began <= ms(c.Sent) }), b.job(p.Job)
 		switch {
 		case run == nil || len(c.Writes) == 0 && !c.Stale:
-		case c.Refused == "":
+		case c.ErrorCode == "":
 			b.addWrite(p, run, c)
 		// The holder's own renewal can also race with a transaction, so count the write as stale
 		// only if a newer token exists.
-		case c.Stale && j != nil && b.isOutranked(run, j):
-			what := cmp.Or(c.What(), "a checkpoint")
-			b.view.Counts.Refused++
+		case c.Stale && j != nil && b.hasNewerToken(run, j):
+			what := cmp.Or(c.WriteSummary(), "a checkpoint")
+			b.view.Counts.Rejected++
 			b.mark(run, "refused", c.At, what)
-			b.say(c.At, run.Job, run.Environment, "refused", fmt.Sprintf("the table REJECTED the write of %s: token %d is stale", what, run.Token))
+			b.addLine(c.At, run.Job, run.Environment, "refused", fmt.Sprintf("the table REJECTED the write of %s: token %d is stale", what, run.Token))
 		}
 	})
 }
@@ -110,18 +110,18 @@ func (b *Board) addWrite(p *process, run *Run, c endpoint.Call) {
 		}
 	}
 	b.view.Counts.Writes++
-	b.mark(run, "wrote", c.At, c.What()+" written")
+	b.mark(run, "wrote", c.At, c.WriteSummary()+" written")
 }
 
-// SetCutOff records whether an environment is disconnected from DynamoDB.
-func (b *Board) SetCutOff(id string, cut bool) {
+// SetDisconnected records whether an environment is disconnected from DynamoDB.
+func (b *Board) SetDisconnected(id string, cut bool) {
 	b.change(func() {
 		p := b.process(id)
 		if p == nil {
 			return
 		}
 		now := time.Now()
-		p.Cut = cut
+		p.Disconnected = cut
 		text := "reconnected to DynamoDB: delayed requests arrive now"
 		if cut {
 			b.beginSpan(p, "cut", now)
@@ -129,7 +129,7 @@ func (b *Board) SetCutOff(id string, cut bool) {
 		} else {
 			b.endSpan(p.run, "cut", now)
 		}
-		b.say(now, p.Job, id, "you", text)
+		b.addLine(now, p.Job, id, "you", text)
 	})
 }
 
@@ -138,7 +138,7 @@ func (b *Board) AddSent(id, what string) {
 	b.change(func() {
 		if p := b.process(id); p != nil && p.run != nil {
 			b.mark(p.run, "sent", time.Now(), what)
-			b.say(time.Now(), p.Job, id, "", "write in flight: "+what)
+			b.addLine(time.Now(), p.Job, id, "", "write in flight: "+what)
 		}
 	})
 }

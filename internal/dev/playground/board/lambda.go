@@ -21,7 +21,7 @@ func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of 
 	b.change(func() {
 		p := b.process(e.Environment)
 		if e.Kind == lambda.EventStarting {
-			p = &process{Environment: Environment{ID: e.Environment, Job: e.Function, Number: NumberOf(e.Environment), Played: dates}, logStream: logStream, caller: endpoint.CallerOf(logStream)}
+			p = &process{Environment: Environment{ID: e.Environment, Job: e.Function, Number: NumberOf(e.Environment), Simulated: dates}, logStream: logStream, caller: endpoint.CallerOf(logStream)}
 			if dates {
 				p.Number += " (dates)"
 			}
@@ -33,9 +33,9 @@ func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of 
 			p.PID = max(p.PID, e.PID)
 			b.observeProcess(p, e)
 		case e.Kind == lambda.EventRetry:
-			b.say(e.Time, e.Function, "", "", fmt.Sprintf("Lambda will retry the tick in %s", e.Delay.Round(100*time.Millisecond)))
+			b.addLine(e.Time, e.Function, "", "", fmt.Sprintf("Lambda will retry the tick in %s", e.Delay.Round(100*time.Millisecond)))
 		case e.Kind == lambda.EventDeadLetter:
-			b.say(e.Time, e.Function, "", "trouble", "retries exhausted: Lambda sent the event to the dead-letter queue")
+			b.addLine(e.Time, e.Function, "", "trouble", "retries exhausted: Lambda sent the event to the dead-letter queue")
 		}
 		if run := b.runOf(e); run != nil {
 			of = *run
@@ -51,7 +51,7 @@ func (b *Board) runOf(e lambda.Event) *Run {
 }
 
 func (b *Board) observeProcess(p *process, e lambda.Event) {
-	say := func(kind, text string) { b.say(e.Time, p.Job, p.ID, kind, text) }
+	addLine := func(kind, text string) { b.addLine(e.Time, p.Job, p.ID, kind, text) }
 	switch e.Kind {
 	case lambda.EventInvocation:
 		b.observeInvocation(p, e)
@@ -62,34 +62,34 @@ func (b *Board) observeProcess(p *process, e lambda.Event) {
 			b.endRun(p, e)
 		}
 	case lambda.EventKilled:
-		if e.Reason == lambda.ReasonByHand {
-			say("you", "kill -9")
-		} else if e.Reason != lambda.ReasonClosed && e.Reason != lambda.ReasonRenewed {
-			say("trouble", "killed by Lambda: "+e.Reason)
+		if e.Reason == lambda.ReasonManual {
+			addLine("you", "kill -9")
+		} else if e.Reason != lambda.ReasonClosed && e.Reason != lambda.ReasonUpdated {
+			addLine("trouble", "killed by Lambda: "+e.Reason)
 		}
 	case lambda.EventFrozen:
-		if e.Reason == lambda.ReasonByHand {
+		if e.Reason == lambda.ReasonManual {
 			p.Frozen = true
 			b.beginSpan(p, "frozen", e.Time)
-			say("you", "frozen (SIGSTOP)")
+			addLine("you", "frozen (SIGSTOP)")
 		}
 	case lambda.EventThawed:
-		if e.Reason == lambda.ReasonByHand {
+		if e.Reason == lambda.ReasonManual {
 			p.Frozen = false
 			b.endSpan(p.run, "frozen", e.Time)
-			say("you", "thawed (SIGCONT)")
+			addLine("you", "thawed (SIGCONT)")
 		}
-	case lambda.EventHeld:
-		p.Held = true
+	case lambda.EventDebuggerPaused:
+		p.DebuggerPaused = true
 		b.beginSpan(p, "debugged", e.Time)
-		say("", strings.TrimSpace("paused in a debugger: the job's clock is stopped "+e.Reason))
-	case lambda.EventLetGo:
-		p.Held = false
+		addLine("", strings.TrimSpace("paused in a debugger: the job's clock is stopped "+e.Reason))
+	case lambda.EventDebuggerResumed:
+		p.DebuggerPaused = false
 		b.endSpan(p.run, "debugged", e.Time)
 	case lambda.EventInitFailed:
-		say("trouble", "the process did not start: "+e.Reason)
+		addLine("trouble", "the process did not start: "+e.Reason)
 	case lambda.EventExited:
-		p.Gone, p.Busy, p.Frozen = ms(e.Time), false, false
+		p.Exited, p.Busy, p.Frozen = ms(e.Time), false, false
 	default: // not shown
 	}
 }
@@ -100,12 +100,12 @@ func (b *Board) beginRun(p *process, e lambda.Event) {
 	p.Busy = true
 	p.run = &Run{
 		ID: b.runID, Name: e.RequestID[:min(len(e.RequestID), 8)], Job: p.Job, Environment: p.ID, Attempt: e.Attempt, Began: ms(e.Time),
-		Spans: []Span{}, Marks: []Mark{}, Request: e.RequestID, Caller: p.caller, details: &details{}, Played: p.Played,
+		Spans: []Span{}, Marks: []Mark{}, Request: e.RequestID, Caller: p.caller, details: &details{}, Simulated: p.Simulated,
 	}
 	if e.Attempt > 1 {
 		p.run.Name += fmt.Sprint("-", e.Attempt)
 	}
-	if p.Cut {
+	if p.Disconnected {
 		b.beginSpan(p, "cut", e.Time)
 	}
 	b.touch(p.run)
@@ -119,7 +119,7 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 		b.beginRun(p, e)
 	}
 	b.touch(p.run)
-	p.run.Invoked, p.run.Handed, p.run.details.event = ms(e.Time), e.Time, e.Payload
+	p.run.Invoked, p.run.Delivered, p.run.details.event = ms(e.Time), e.Time, e.Payload
 	if j := b.job(p.Job); j != nil && j.Holder != nil && j.Holder.Label == p.logStream && j.Holder.Since >= p.run.Invoked {
 		holder := *j.Holder // the lock was read before this event arrived
 		holder.Environment = p.ID
@@ -127,7 +127,7 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 		b.setAcquired(p.run, j.Token, time.UnixMilli(holder.Since))
 	}
 	now := e.Time
-	if p.Played {
+	if p.Simulated {
 		now = now.AddDate(200, 0, 0) // accept future ticks
 	}
 	tick, err := events.Decode(e.Payload, now)
@@ -142,7 +142,7 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 	if !tick.Time.IsZero() {
 		what = "the tick of " + clock(p.run.Tick)
 	}
-	if p.Played {
+	if p.Simulated {
 		verb, what = "simulating", "the tick of "+b.dueTime(p.run)
 	}
 	if tick.Source == events.KindContinuation {
@@ -151,7 +151,7 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 	if tick.Partitioned {
 		p.run.Partition, what = &tick.Partition, fmt.Sprintf("partition %d of %s", tick.Partition, what)
 	}
-	b.say(e.Time, p.Job, p.ID, "", verb+": "+what)
+	b.addLine(e.Time, p.Job, p.ID, "", verb+": "+what)
 }
 
 func (b *Board) observeLog(p *process, e lambda.Event) {
@@ -162,7 +162,7 @@ func (b *Board) observeLog(p *process, e lambda.Event) {
 	l, _ := logline.Read(e.Line)
 	if l.Result != nil && p.run != nil && l.RequestID == p.run.Request {
 		b.setResult(p.run, l.Result, e.Time)
-		switch p.run.Look.Kind {
+		switch p.run.Badge.Kind {
 		case "done":
 			kind = "done"
 		case "failed":
@@ -170,7 +170,7 @@ func (b *Board) observeLog(p *process, e lambda.Event) {
 		}
 	}
 	if text := logline.Summary(e.Line); text != "" {
-		b.say(e.Time, p.Job, p.ID, kind, text)
+		b.addLine(e.Time, p.Job, p.ID, kind, text)
 	}
 }
 
@@ -184,7 +184,7 @@ func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
 	setOutcome(r, string(result.Outcome), b.explain(result))
 	b.markYield(r)
 	if r.Partition = cmp.Or(result.Partition, r.Partition); r.Partition != nil && result.PartitionDone {
-		r.Look.Sign, r.Look.Text = "✓", fmt.Sprintf("partition %d done", *r.Partition)
+		r.Badge.Symbol, r.Badge.Text = "✓", fmt.Sprintf("partition %d done", *r.Partition)
 	}
 	if result.Token != 0 { // a short run may have ended before its lock was read
 		b.setAcquired(r, result.Token, at.Add(-time.Duration(result.WorkedMS)*time.Millisecond))
@@ -204,11 +204,11 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 		switch r.Outcome {
 		case NotStarted: // already reported
 		case Returned:
-			b.say(e.Time, p.Job, p.ID, "done", "returned without a solotick result")
+			b.addLine(e.Time, p.Job, p.ID, "done", "returned without a solotick result")
 		case string(singleton.Failed):
-			b.say(e.Time, p.Job, p.ID, "trouble", "failed: "+r.Why)
+			b.addLine(e.Time, p.Job, p.ID, "trouble", "failed: "+r.Why)
 		default:
-			b.say(e.Time, p.Job, p.ID, "trouble", "ended without a result: "+r.Outcome)
+			b.addLine(e.Time, p.Job, p.ID, "trouble", "ended without a result: "+r.Outcome)
 		}
 	}
 	r.Ended = ms(e.Time)
@@ -218,8 +218,8 @@ func (b *Board) endRun(p *process, e lambda.Event) {
 	p.run, p.Busy = nil, false
 	b.view.Counts.Runs++
 	if j := b.job(p.Job); j != nil {
-		j.Last = &Ended{Run: r.ID, Tick: r.Tick, At: r.Ended, Outcome: r.Outcome, Why: r.Why, Look: r.Look}
-		if r.Played {
+		j.Last = &Ended{Run: r.ID, Tick: r.Tick, At: r.Ended, Outcome: r.Outcome, Why: r.Why, Badge: r.Badge}
+		if r.Simulated {
 			j.Last.Why = strings.TrimSpace("Simulated tick: " + b.dueTime(r) + ". " + r.Why)
 		}
 		j.Missed = j.Last

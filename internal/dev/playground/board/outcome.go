@@ -49,39 +49,39 @@ const (
 	Returned   = "returned"    // succeeded; the function may not use solotick
 )
 
-// Look describes how to display an outcome, so the web UI needs no list of outcomes.
-type Look struct {
-	Kind string `json:"kind"` // "done", "failed" or "other"; empty while running
-	Sign string `json:"sign"` // a symbol, so that color is not the only cue
-	Text string `json:"text"` // a short label
+// Badge describes how to display an outcome, so the web UI needs no list of outcomes.
+type Badge struct {
+	Kind   string `json:"kind"` // "done", "failed" or "other"; empty while running
+	Symbol string `json:"sign"` // a symbol, so that color is not the only cue
+	Text   string `json:"text"` // a short label
 }
 
-func lookOf(outcome string) Look {
+func badgeOf(outcome string) Badge {
 	text := strings.ReplaceAll(outcome, "_", " ")
 	switch o := singleton.Outcome(outcome); {
 	case o == singleton.Completed, outcome == Returned:
-		return Look{"done", "✓", "done"}
+		return Badge{"done", "✓", "done"}
 	case o.Err(), outcome == Killed, outcome == TimedOut, outcome == Exited, outcome == NotStarted:
-		return Look{"failed", "✕", text}
+		return Badge{"failed", "✕", text}
 	case o == singleton.Continued:
-		return Look{"other", "»", text}
+		return Badge{"other", "»", text}
 	case o == singleton.Skipped, o == singleton.Queued:
-		return Look{"other", "→", text}
+		return Badge{"other", "→", text}
 	case o == singleton.Duplicate, o == singleton.Superseded:
-		return Look{"other", "=", text}
+		return Badge{"other", "=", text}
 	case o == singleton.Paused:
-		return Look{"other", "Ⅱ", text}
+		return Badge{"other", "Ⅱ", text}
 	default:
-		return Look{"other", "!", text}
+		return Badge{"other", "!", text}
 	}
 }
 
 func setOutcome(r *Run, outcome, why string) {
-	r.Outcome, r.Why, r.Look = outcome, why, lookOf(outcome)
+	r.Outcome, r.Why, r.Badge = outcome, why, badgeOf(outcome)
 }
 
 // Done reports whether the run succeeded.
-func (r Run) Done() bool { return lookOf(r.Outcome).Kind == "done" }
+func (r Run) Done() bool { return badgeOf(r.Outcome).Kind == "done" }
 
 // outcomeOf derives the outcome from Lambda's result, for a run that logged no result.
 func (r Run) outcomeOf(result *lambda.Result) (outcome, why string) {

@@ -22,26 +22,26 @@ type View struct {
 	Tour         *Tour         `json:"tour,omitempty"`
 	TourJob      string        `json:"tourJob,omitempty"` // the job for the guided tour
 	Notes        []string      `json:"notes,omitempty"`   // warnings
-	Broken       string        `json:"broken,omitempty"`  // errors of the last rebuild
+	BuildErrors  string        `json:"broken,omitempty"`  // errors of the last rebuild
 }
 
 // Job describes a job and the observed state of its lock.
 type Job struct {
-	Name     string  `json:"name"`
-	About    string  `json:"about"`    // short description
-	Language string  `json:"language"` // empty for Go
-	Schedule string  `json:"schedule"` // EventBridge schedule expression
-	TimeZone string  `json:"timeZone"` // empty means UTC
-	Next     int64   `json:"next"`     // time of the next tick, or 0
-	Trouble  string  `json:"trouble"`  // why the schedule is inactive
-	Log      string  `json:"log"`      // log file path, if any
-	Lease    int64   `json:"lease"`    // in milliseconds
-	Token    int64   `json:"token"`    // latest fencing token
-	Done     int64   `json:"done"`     // the last completed tick
-	Cursor   string  `json:"cursor"`   // where an unfinished tick resumes
-	Holder   *Holder `json:"holder,omitempty"`
-	Paused   *Paused `json:"paused,omitempty"`
-	Chain    *Chain  `json:"chain,omitempty"`
+	Name           string  `json:"name"`
+	About          string  `json:"about"`    // short description
+	Language       string  `json:"language"` // empty for Go
+	Schedule       string  `json:"schedule"` // EventBridge schedule expression
+	TimeZone       string  `json:"timeZone"` // empty means UTC
+	Next           int64   `json:"next"`     // time of the next tick, or 0
+	InactiveReason string  `json:"trouble"`  // why the schedule is inactive
+	Log            string  `json:"log"`      // log file path, if any
+	Lease          int64   `json:"lease"`    // in milliseconds
+	Token          int64   `json:"token"`    // latest fencing token
+	Done           int64   `json:"done"`     // the last completed tick
+	Cursor         string  `json:"cursor"`   // where an unfinished tick resumes
+	Holder         *Holder `json:"holder,omitempty"`
+	Paused         *Paused `json:"paused,omitempty"`
+	Chain          *Chain  `json:"chain,omitempty"`
 	// Last is the latest finished run. Missed is the latest run that did not complete its tick,
 	// and is cleared when a run completes.
 	Last   *Ended `json:"last,omitempty"`
@@ -75,22 +75,22 @@ type Ended struct {
 	Tick    int64  `json:"tick"`
 	At      int64  `json:"at"`
 	Outcome string `json:"outcome"`
-	Look    Look   `json:"look"`
+	Badge   Badge  `json:"look"`
 	Why     string `json:"why"`
 }
 
 // Environment is a process of a function.
 type Environment struct {
-	ID     string `json:"id"`
-	Job    string `json:"job"`
-	Number string `json:"number"`
-	PID    int    `json:"pid"`
-	Busy   bool   `json:"busy"`   // handling an invocation
-	Frozen bool   `json:"frozen"` // frozen by the user
-	Held   bool   `json:"held"`   // paused in a debugger
-	Cut    bool   `json:"cut"`    // disconnected from DynamoDB
-	Gone   int64  `json:"gone"`   // exit time
-	Played bool   `json:"played"` // runs simulated dates
+	ID             string `json:"id"`
+	Job            string `json:"job"`
+	Number         string `json:"number"`
+	PID            int    `json:"pid"`
+	Busy           bool   `json:"busy"`   // handling an invocation
+	Frozen         bool   `json:"frozen"` // frozen by the user
+	DebuggerPaused bool   `json:"held"`   // paused in a debugger
+	Disconnected   bool   `json:"cut"`    // disconnected from DynamoDB
+	Exited         int64  `json:"gone"`   // exit time
+	Simulated      bool   `json:"played"` // runs simulated dates
 }
 
 // Run is one delivery of a tick. It waits for the lock from Invoked to Acquired, and runs the
@@ -110,19 +110,19 @@ type Run struct {
 	Token       int64  `json:"token"`
 	TookOver    int64  `json:"tookOver"` // the previous holder's token, after a takeover
 	Outcome     string `json:"outcome"`
-	Look        Look   `json:"look"`
+	Badge       Badge  `json:"look"`
 	Why         string `json:"why"`
 	Spans       []Span `json:"spans"`
 	Marks       []Mark `json:"marks"`
-	Played      bool   `json:"played"` // the tick is a simulated date
+	Simulated   bool   `json:"played"` // the tick is a simulated date
 	Partition   *int   `json:"partition,omitempty"`
 
 	// The remaining fields are not sent to the web UI.
-	Request string          `json:"-"` // Lambda request ID, shared by all attempts
-	Caller  string          `json:"-"` // identifies the process to the DynamoDB endpoint
-	Handed  time.Time       `json:"-"` // when the process received the tick
-	Yielded bool            `json:"-"` // it stored a cursor and ran out of time, and its job has no FinishWithin
-	Result  *logline.Result `json:"-"` // the logged result, or nil
+	Request   string          `json:"-"` // Lambda request ID, shared by all attempts
+	Caller    string          `json:"-"` // identifies the process to the DynamoDB endpoint
+	Delivered time.Time       `json:"-"` // when the process received the tick
+	Yielded   bool            `json:"-"` // it stored a cursor and ran out of time, and its job has no FinishWithin
+	Result    *logline.Result `json:"-"` // the logged result, or nil
 
 	revision int64
 	commits  int // committed transactions
@@ -164,22 +164,22 @@ type Line struct {
 
 // Counts holds totals since startup.
 type Counts struct {
-	Runs    int `json:"runs"`
-	Writes  int `json:"writes"`  // writes to application tables
-	Refused int `json:"refused"` // stale writes
-	Events  int `json:"events"`  // history events
+	Runs     int `json:"runs"`
+	Writes   int `json:"writes"`  // writes to application tables
+	Rejected int `json:"refused"` // stale writes
+	Events   int `json:"events"`  // history events
 }
 
 // Tour is the progress of the guided tour.
 type Tour struct {
-	Job     string   `json:"job"`
-	Steps   []string `json:"steps"`
-	Step    int      `json:"step"`              // 0-based; len(Steps) when finished
-	Trouble string   `json:"trouble,omitempty"` // why it did not finish
+	Job   string   `json:"job"`
+	Steps []string `json:"steps"`
+	Step  int      `json:"step"`              // 0-based; len(Steps) when finished
+	Error string   `json:"trouble,omitempty"` // why it did not finish
 }
 
-// Over reports whether the tour has finished or failed.
-func (t *Tour) Over() bool { return t.Trouble != "" || t.Step >= len(t.Steps) }
+// Ended reports whether the tour has finished or failed.
+func (t *Tour) Ended() bool { return t.Error != "" || t.Step >= len(t.Steps) }
 
 // HasMark reports whether r has a mark of the given kind.
 func (r Run) HasMark(kind string) bool {

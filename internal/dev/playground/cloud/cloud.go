@@ -94,8 +94,8 @@ func (a *Account) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	out, err := run(body)
-	if refused, is := errors.AsType[*apiError](err); is {
-		respond(w, http.StatusBadRequest, refused)
+	if apiErr, is := errors.AsType[*apiError](err); is {
+		respond(w, http.StatusBadRequest, apiErr)
 		return
 	}
 	if err != nil {

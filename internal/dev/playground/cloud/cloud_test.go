@@ -30,9 +30,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// opened returns an account with a function that always fails, and an SDK configuration for
+// newAccount returns an account with a function that always fails, and an SDK configuration for
 // that account.
-func opened(t *testing.T, rule func([]byte)) (*Account, aws.Config) {
+func newAccount(t *testing.T, rule func([]byte)) (*Account, aws.Config) {
 	t.Helper()
 	bootstrap := filepath.Join(t.TempDir(), "bootstrap")
 	if err := os.WriteFile(bootstrap, []byte("#!/bin/sh\necho no table\nexit 3\n"), 0o755); err != nil {
@@ -51,7 +51,7 @@ func opened(t *testing.T, rule func([]byte)) (*Account, aws.Config) {
 }
 
 func TestParametersDescribeStack(t *testing.T) {
-	a, config := opened(t, nil)
+	a, config := newAccount(t, nil)
 	is := a.Manifest()
 	is.Table.Name = "locks"
 	a.Manifest = func() manifest.Manifest { return is }
@@ -78,7 +78,7 @@ func TestParametersDescribeStack(t *testing.T) {
 
 func TestPutEventsDeliversToRule(t *testing.T) {
 	var delivered [][]byte
-	_, config := opened(t, func(event []byte) { delivered = append(delivered, event) })
+	_, config := newAccount(t, func(event []byte) { delivered = append(delivered, event) })
 	client := func() bus.Client { return eventbridge.NewFromConfig(config) }
 	at := time.UnixMilli(1_800_000_000_000).UTC()
 	for _, name := range []string{"another", "ours"} {
@@ -99,7 +99,7 @@ func TestPutEventsDeliversToRule(t *testing.T) {
 }
 
 func TestInvokeReportsErrorAndLog(t *testing.T) {
-	_, config := opened(t, nil)
+	_, config := newAccount(t, nil)
 	client := awslambda.NewFromConfig(config)
 	out, err := client.Invoke(t.Context(), &awslambda.InvokeInput{FunctionName: aws.String("job"), Payload: []byte(`{}`), LogType: lambdatypes.LogTypeTail})
 	if err != nil || aws.ToString(out.LogResult) != base64.StdEncoding.EncodeToString([]byte("no table\n")) || aws.ToString(out.FunctionError) == "" || !strings.Contains(string(out.Payload), "exit status 3") {
@@ -112,7 +112,7 @@ func TestInvokeReportsErrorAndLog(t *testing.T) {
 
 // A received message stays hidden until its visibility is reset.
 func TestReceiveDeadLetters(t *testing.T) {
-	a, config := opened(t, nil)
+	a, config := newAccount(t, nil)
 	client := sqs.NewFromConfig(config)
 	functions, is := a.Lambda.(*lambda.Service)
 	if !is {
@@ -156,7 +156,7 @@ func TestReceiveDeadLetters(t *testing.T) {
 
 // `solotick why` suggests purging the queue. Messages sent after the purge must be kept.
 func TestPurgeDeadLetters(t *testing.T) {
-	a, config := opened(t, nil)
+	a, config := newAccount(t, nil)
 	client, queue := sqs.NewFromConfig(config), aws.String("http://x/failed")
 	functions, is := a.Lambda.(*lambda.Service)
 	if !is {
@@ -187,7 +187,7 @@ func TestPurgeDeadLetters(t *testing.T) {
 // GetSchedule is called by `solotick check` and, unsigned, by a command that `solotick why`
 // suggests.
 func TestGetSchedule(t *testing.T) {
-	a, config := opened(t, nil)
+	a, config := newAccount(t, nil)
 	is := a.Manifest()
 	is.Jobs[0].Schedule, is.Jobs[0].Spec.Schedule, is.Jobs[0].Disabled = "job-due", "rate(5 minutes)", true
 	a.Manifest = func() manifest.Manifest { return is }
@@ -207,7 +207,7 @@ func TestGetSchedule(t *testing.T) {
 
 // The CloudWatch client expects CBOR responses instead of JSON or XML.
 func TestCloudWatchRejectionNamesService(t *testing.T) {
-	_, config := opened(t, nil)
+	_, config := newAccount(t, nil)
 	_, err := cloudwatch.NewFromConfig(config).DescribeAlarms(t.Context(), &cloudwatch.DescribeAlarmsInput{})
 	if api, is := errors.AsType[smithy.APIError](err); !is || api.ErrorCode() != "NotPlayedHere" || !strings.Contains(api.ErrorMessage(), "AWS_ENDPOINT_URL_CLOUDWATCH=") {
 		t.Errorf("%v", err)

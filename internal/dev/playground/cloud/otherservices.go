@@ -187,7 +187,7 @@ func reject(w http.ResponseWriter, r *http.Request, what string) {
 	service := signatureOf(r).service
 	message := fmt.Sprintf("solotick does not emulate %s: set an endpoint for it, for example --env AWS_ENDPOINT_URL_%s=http://127.0.0.1:9000",
 		what, cmp.Or(variables[service], strings.ToUpper(service), "SERVICE"))
-	type fault struct{ Code, Message string }
+	type errorBody struct{ Code, Message string }
 	var body any
 	switch {
 	case r.Header.Get(protocol) == binary: // CloudWatch
@@ -199,13 +199,13 @@ func reject(w http.ResponseWriter, r *http.Request, what string) {
 	case service == "s3":
 		body = struct {
 			XMLName xml.Name `xml:"Error"`
-			fault
-		}{fault: fault{code, message}}
+			errorBody
+		}{errorBody: errorBody{code, message}}
 	case strings.HasPrefix(r.Header.Get("Content-Type"), "application/x-www-form-urlencoded"): // SNS, STS, IAM
 		body = struct {
 			XMLName xml.Name `xml:"ErrorResponse"`
-			Error   fault
-		}{Error: fault{code, message}}
+			Error   errorBody
+		}{Error: errorBody{code, message}}
 	default:
 		respond(w, http.StatusBadRequest, &apiError{code, message})
 		return

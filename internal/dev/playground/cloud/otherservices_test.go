@@ -22,19 +22,19 @@ import (
 // A request is forwarded only if a function sent it and its target is not emulated. It is
 // re-signed with the profile's credentials.
 func TestProfileForwarding(t *testing.T) {
-	var came []string
+	var forwarded []string
 	account := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		signed := r.Header.Get("Authorization")
 		if !strings.Contains(signed, "Credential=AKIAREAL/") || r.Header.Get("X-Amz-Security-Token") != "token" || strings.Contains(signed+string(body), "LOCAL") {
 			t.Errorf("request signed by %s", signed)
 		}
-		came = append(came, signatureOf(r).service+" "+signatureOf(r).region+" "+r.Header.Get("X-Amz-Target"))
+		forwarded = append(forwarded, signatureOf(r).service+" "+signatureOf(r).region+" "+r.Header.Get("X-Amz-Target"))
 		w.Header().Set("Content-Type", "application/x-amz-json-1.0")
 		_, _ = io.WriteString(w, `{"MessageId":"1","Parameters":[]}`)
 	}))
 	defer account.Close()
-	a, config := opened(t, func([]byte) {})
+	a, config := newAccount(t, func([]byte) {})
 	a.Profile = NewProfile("dev", aws.Config{BaseEndpoint: &account.URL, Credentials: credentials.NewStaticCredentialsProvider("AKIAREAL", "secret", "token")})
 	var used []string
 	a.Profile.Used = func(address string) { used = append(used, address) }
@@ -42,7 +42,7 @@ func TestProfileForwarding(t *testing.T) {
 	config.Retryer = func() aws.Retryer { return aws.NopRetryer{} }
 	ctx := context.Background()
 	send := func(config aws.Config) (failed []string) {
-		for name, ask := range map[string]func() error{
+		for name, call := range map[string]func() error{
 			"sqs": func() error {
 				_, err := sqs.NewFromConfig(config).SendMessage(ctx, &sqs.SendMessageInput{QueueUrl: aws.String("https://sqs.eu-central-1.amazonaws.com/1/mails"), MessageBody: aws.String("hi")})
 				return err
@@ -68,21 +68,21 @@ func TestProfileForwarding(t *testing.T) {
 				return err
 			},
 		} {
-			if ask() != nil {
+			if call() != nil {
 				failed = append(failed, name)
 			}
 		}
 		slices.Sort(failed)
 		return failed
 	}
-	if failed := send(config); len(came) > 0 || !slices.Contains(failed, "sqs") {
-		t.Errorf("with the wrong key: forwarded %v, rejected %v", came, failed)
+	if failed := send(config); len(forwarded) > 0 || !slices.Contains(failed, "sqs") {
+		t.Errorf("with the wrong key: forwarded %v, rejected %v", forwarded, failed)
 	}
 	config.Credentials = credentials.NewStaticCredentialsProvider(a.Profile.Key, "local", "")
 	failed := send(config)
-	slices.Sort(came)
-	if want := []string{"sqs eu-central-1 AmazonSQS.SendMessage", "ssm eu-central-1 AmazonSSM.GetParametersByPath"}; !slices.Equal(came, want) || !slices.Equal(failed, []string{"dynamodb", "events"}) {
-		t.Errorf("forwarded %v, rejected %v", came, failed)
+	slices.Sort(forwarded)
+	if want := []string{"sqs eu-central-1 AmazonSQS.SendMessage", "ssm eu-central-1 AmazonSSM.GetParametersByPath"}; !slices.Equal(forwarded, want) || !slices.Equal(failed, []string{"dynamodb", "events"}) {
+		t.Errorf("forwarded %v, rejected %v", forwarded, failed)
 	}
 	if len(used) != 1 {
 		t.Errorf("Used was called with %v", used)

@@ -20,10 +20,10 @@ const (
 
 // Line is a log line of a function.
 type Line struct {
-	Number int // 1-based within the run
-	Time   time.Time
-	Text   string
-	Cut    bool // the line was truncated
+	Number    int // 1-based within the run
+	Time      time.Time
+	Text      string
+	Truncated bool // the line was truncated
 }
 
 // Log has the lines of a run. The zero value is empty. It is not safe for concurrent use.
@@ -34,12 +34,12 @@ type Log struct {
 }
 
 // Add appends a line. cut reports whether the line is already truncated.
-func (l *Log) Add(at time.Time, text string, cut bool) {
+func (l *Log) Add(at time.Time, text string, truncated bool) {
 	if len(text) > maxLine {
-		text, cut = text[:maxLine], true
+		text, truncated = text[:maxLine], true
 	}
 	l.count++
-	line := Line{Number: l.count, Time: at, Text: text, Cut: cut}
+	line := Line{Number: l.count, Time: at, Text: text, Truncated: truncated}
 	if len(l.last) == 0 && len(l.first) < firstLines && l.firstBytes+len(text) <= firstBytes {
 		l.first, l.firstBytes = append(l.first, line), l.firstBytes+len(text)
 		return
@@ -78,21 +78,21 @@ const maxFile = 8 << 20
 
 // Files writes one log file per function. It is not safe for concurrent use.
 type Files struct {
-	folder string
-	max    int64
-	open   map[string]*os.File // by function
+	dir  string
+	max  int64
+	open map[string]*os.File // by function
 }
 
 // Open creates the log directory if needed. Existing files are appended to.
-func Open(folder string) (*Files, error) {
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+func Open(dir string) (*Files, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("create log directory: %w", err)
 	}
-	return &Files{folder: folder, max: maxFile, open: map[string]*os.File{}}, nil
+	return &Files{dir: dir, max: maxFile, open: map[string]*os.File{}}, nil
 }
 
 // Path returns the path of a function's log file.
-func (f *Files) Path(function string) string { return filepath.Join(f.folder, function+".log") }
+func (f *Files) Path(function string) string { return filepath.Join(f.dir, function+".log") }
 
 // Write appends text, prefixing each line with the time and the run name.
 func (f *Files) Write(function, run string, at time.Time, text string) error {

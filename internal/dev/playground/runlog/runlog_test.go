@@ -29,8 +29,8 @@ func TestLinesAreKeptOrCounted(t *testing.T) {
 			if want == from {
 				want = to
 			}
-			if line.Number != want || !strings.HasPrefix(line.Text, strconv.Itoa(want)) || line.Cut != (size >= maxLine) {
-				t.Fatalf("line %d, expected %d, cut: %v", line.Number, want, line.Cut)
+			if line.Number != want || !strings.HasPrefix(line.Text, strconv.Itoa(want)) || line.Truncated != (size >= maxLine) {
+				t.Fatalf("line %d, expected %d, cut: %v", line.Number, want, line.Truncated)
 			}
 			want++
 		}
@@ -44,10 +44,10 @@ func TestLinesAreKeptOrCounted(t *testing.T) {
 }
 
 func TestFilePrefixesLinesWithRun(t *testing.T) {
-	folder := filepath.Join(t.TempDir(), "logs")
+	dir := filepath.Join(t.TempDir(), "logs")
 	at := time.Date(2026, 12, 1, 2, 0, 0, 5e6, time.FixedZone("", 3600))
 	for _, text := range []string{`{"level":"INFO","msg":"sent"}`, "END failed: no luck\nat main.go:7"} { // reopen the file for each write
-		files, err := Open(folder)
+		files, err := Open(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -57,7 +57,7 @@ func TestFilePrefixesLinesWithRun(t *testing.T) {
 	}
 	const head = "2026-12-01T01:00:00.005Z 1a2b3c4d "
 	want := head + `{"level":"INFO","msg":"sent"}` + "\n" + head + "END failed: no luck\n" + head + "at main.go:7\n"
-	if got, err := os.ReadFile(filepath.Join(folder, "daily.log")); err != nil || string(got) != want {
+	if got, err := os.ReadFile(filepath.Join(dir, "daily.log")); err != nil || string(got) != want {
 		t.Errorf("got %s, %v", got, err)
 	}
 }

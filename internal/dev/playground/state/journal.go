@@ -16,7 +16,7 @@ type journal struct {
 	pending []byte // lines that are not in the file yet
 
 	writing   sync.Mutex  // held during a write, which also flushes the waiters' lines
-	lost      func(error) // nil until begin finishes, and after close
+	onError   func(error) // nil until begin finishes, and after close
 	size      int64
 	firstSize int64
 	err       error // the write error that left the file incomplete
@@ -43,7 +43,7 @@ func (all journals) Flush() {
 
 // flush writes the pending lines. The caller must hold j.writing.
 func (j *journal) flush() {
-	if j.lost == nil {
+	if j.onError == nil {
 		return
 	}
 	j.mu.Lock()
@@ -57,12 +57,12 @@ func (j *journal) flush() {
 	j.size += int64(n)
 	if err != nil {
 		j.err = err
-		j.lost(err)
+		j.onError(err)
 	}
 }
 
 // begin writes the header, the snapshot entries and any changes made since the snapshot.
-func (j *journal) begin(header []byte, entries iter.Seq[[]byte], lost func(error)) error {
+func (j *journal) begin(header []byte, entries iter.Seq[[]byte], onError func(error)) error {
 	out := bufio.NewWriterSize(j.file, 1<<16)
 	_, err := out.Write(append(header, '\n'))
 	for entry := range entries {
@@ -79,10 +79,10 @@ func (j *journal) begin(header []byte, entries iter.Seq[[]byte], lost func(error
 		return err
 	}
 	j.writing.Lock()
-	j.size, j.firstSize, j.lost = info.Size(), info.Size(), func(error) {} // the error is returned
+	j.size, j.firstSize, j.onError = info.Size(), info.Size(), func(error) {} // the error is returned
 	j.flush()
 	err = j.err
-	j.lost = lost
+	j.onError = onError
 	j.writing.Unlock()
 	return errors.Join(err, j.file.Sync())
 }
@@ -92,7 +92,7 @@ func (j *journal) close() error {
 	j.writing.Lock()
 	defer j.writing.Unlock()
 	j.flush()
-	j.lost = nil
+	j.onError = nil
 	return j.file.Close()
 }
 

@@ -45,7 +45,7 @@ type Store struct {
 	// Loaded reports whether saved tables were restored.
 	Loaded bool
 
-	folder    string
+	dir       string
 	lock      *os.File
 	db        *locktest.DB
 	processes *os.File       // one line per process: PID and holder label
@@ -53,7 +53,7 @@ type Store struct {
 
 	rewriting sync.Mutex
 	current   journals // empty before Save
-	lost      func(error)
+	onError   func(error)
 	closed    bool
 }
 
@@ -67,9 +67,9 @@ type Header struct {
 
 // Table summarizes a table definition, to detect later changes.
 type Table struct {
-	Key   string `json:"key"`
-	Form  string `json:"form"`  // a checksum of its definition
-	Items string `json:"items"` // a checksum of its seed data
+	Key        string `json:"key"`
+	Definition string `json:"form"`  // a checksum of its definition
+	Items      string `json:"items"` // a checksum of its seed data
 }
 
 // format is the file format version. Increment it only for incompatible changes.
@@ -90,9 +90,9 @@ func (e *InUseError) Error() string {
 // ErrDamaged is wrapped by errors for unreadable saved tables. Its text is the remedy.
 var ErrDamaged = errors.New("run `solotick up --fresh` to reset the tables")
 
-// FolderOf returns a project's state directory. It depends on the full path because several
+// DirOf returns a project's state directory. It depends on the full path because several
 // checkouts may share a name.
-func FolderOf(root string) (string, error) {
+func DirOf(root string) (string, error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", err
@@ -103,11 +103,11 @@ func FolderOf(root string) (string, error) {
 // Open creates and locks the directory. Unless fresh is set, it loads the saved tables into
 // db, which must be empty. The saved tables are not modified until [Store.Save]. Errors
 // include [InUseError] and [ErrDamaged].
-func Open(folder string, db *locktest.DB, fresh bool) (_ *Store, err error) {
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+func Open(dir string, db *locktest.DB, fresh bool) (_ *Store, err error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	lock, err := os.OpenFile(filepath.Join(folder, "lock"), os.O_RDWR|os.O_CREATE, 0o600)
+	lock, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +124,7 @@ func Open(folder string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 		at, err := io.ReadAll(lock)
 		return nil, errors.Join(&InUseError{At: string(at)}, err)
 	}
-	s := &Store{folder: folder, lock: lock, db: db, Header: Header{Format: format, Since: time.Now().UTC().Truncate(time.Second), Tables: map[string]Table{}}}
+	s := &Store{dir: dir, lock: lock, db: db, Header: Header{Format: format, Since: time.Now().UTC().Truncate(time.Second), Tables: map[string]Table{}}}
 	if err := s.openProcesses(); err != nil {
 		return nil, err
 	}
@@ -146,7 +146,7 @@ func Open(folder string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 	return s, nil
 }
 
-func (s *Store) path() string { return filepath.Join(s.folder, "tables.jsonl") }
+func (s *Store) path() string { return filepath.Join(s.dir, "tables.jsonl") }
 
 // load reads the file into the DB, ignoring a partial last line.
 func (s *Store) load(file io.Reader) error {
@@ -187,8 +187,8 @@ func (s *Store) readHeader(line []byte) error {
 
 // Save writes the tables and starts journaling changes. It calls lost if a later write fails,
 // for example on a full disk. [Store.Compact] recovers from such a failure.
-func (s *Store) Save(lost func(error)) error {
-	s.lost = lost
+func (s *Store) Save(onError func(error)) error {
+	s.onError = onError
 	return s.rewrite()
 }
 
@@ -221,13 +221,13 @@ func (s *Store) rewrite() (err error) {
 	if err != nil {
 		return err
 	}
-	file, err := os.Create(filepath.Join(s.folder, "next.jsonl"))
+	file, err := os.Create(filepath.Join(s.dir, "next.jsonl"))
 	if err != nil {
 		return err
 	}
 	before, next := s.current, &journal{file: file}
 	entries := s.db.Keep(append(slices.Clip(before), next))
-	if err = next.begin(header, entries, s.lost); err == nil {
+	if err = next.begin(header, entries, s.onError); err == nil {
 		err = os.Rename(file.Name(), s.path())
 	}
 	if err != nil {
@@ -259,7 +259,7 @@ func (s *Store) Close() error {
 
 // openProcesses reads the previous playground's process list and starts a new list.
 func (s *Store) openProcesses() error {
-	path := filepath.Join(s.folder, "processes")
+	path := filepath.Join(s.dir, "processes")
 	text, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -29,19 +29,19 @@ func content(db *locktest.DB) (all []string) {
 	return all
 }
 
-func opened(t *testing.T, folder string) *Store {
+func mustOpen(t *testing.T, dir string) *Store {
 	t.Helper()
-	s, err := Open(folder, locktest.New(), false)
+	s, err := Open(dir, locktest.New(), false)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return s
 }
 
-// keeping returns a store that journals changes to one table.
-func keeping(t *testing.T, folder string) *Store {
+// newSavedStore returns a store that journals changes to one table.
+func newSavedStore(t *testing.T, dir string) *Store {
 	t.Helper()
-	s := opened(t, folder)
+	s := mustOpen(t, dir)
 	if err := locktest.CreateTable(t.Context(), s.db.Client(), "stock", "sku", ""); err != nil {
 		t.Fatal(err)
 	}
@@ -66,8 +66,8 @@ func countOf(db *locktest.DB, sku string) int {
 	return count
 }
 
-// loaded returns a store loaded from the given file contents.
-func loaded(t *testing.T, file []byte) *Store {
+// mustLoad returns a store loaded from the given file contents.
+func mustLoad(t *testing.T, file []byte) *Store {
 	t.Helper()
 	s := &Store{db: locktest.New()}
 	if err := s.load(bytes.NewReader(file)); err != nil {
@@ -77,8 +77,8 @@ func loaded(t *testing.T, file []byte) *Store {
 }
 
 func TestTablesPersistAcrossRestarts(t *testing.T) {
-	folder := filepath.Join(t.TempDir(), "acme")
-	first := keeping(t, folder)
+	dir := filepath.Join(t.TempDir(), "acme")
+	first := newSavedStore(t, dir)
 	if first.Loaded {
 		t.Error("a new store reports Loaded")
 	}
@@ -92,7 +92,7 @@ func TestTablesPersistAcrossRestarts(t *testing.T) {
 	if err := first.SetAddress("http://127.0.0.1:7"); err != nil {
 		t.Fatal(err)
 	}
-	_, err := Open(folder, locktest.New(), false)
+	_, err := Open(dir, locktest.New(), false)
 	if used, is := errors.AsType[*InUseError](err); !is || used.At != "http://127.0.0.1:7" {
 		t.Errorf("concurrent Open: %v", err)
 	}
@@ -101,7 +101,7 @@ func TestTablesPersistAcrossRestarts(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	second := opened(t, folder)
+	second := mustOpen(t, dir)
 	if got := content(second.db); !second.Loaded || !reflect.DeepEqual(got, want) || !second.Since.Equal(first.Since) || second.Tables["stock"].Key != "sku (S)" {
 		t.Errorf("%+v with %s", second.Header, got)
 	}
@@ -110,14 +110,14 @@ func TestTablesPersistAcrossRestarts(t *testing.T) {
 	}
 
 	// A fresh Open must not destroy the saved tables before Save is called.
-	fresh, err := Open(folder, locktest.New(), true)
+	fresh, err := Open(dir, locktest.New(), true)
 	if err != nil || fresh.Loaded || content(fresh.db) != nil {
 		t.Fatalf("fresh Open: %v, %+v", err, fresh)
 	}
 	if err := fresh.Close(); err != nil {
 		t.Fatal(err)
 	}
-	third := opened(t, folder)
+	third := mustOpen(t, dir)
 	if got := content(third.db); !reflect.DeepEqual(got, want) {
 		t.Errorf("saved tables = %s", got)
 	}
@@ -128,8 +128,8 @@ func TestTablesPersistAcrossRestarts(t *testing.T) {
 
 // A file truncated at any byte yields every complete transaction and no partial transaction.
 func TestLoadTruncatedFile(t *testing.T) {
-	folder := t.TempDir()
-	s := keeping(t, folder)
+	dir := t.TempDir()
+	s := newSavedStore(t, dir)
 	const transactions = 4
 	for n := 1; n <= transactions; n++ {
 		put := func(sku string) types.TransactWriteItem {
@@ -148,21 +148,21 @@ func TestLoadTruncatedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for cut := range len(file) + 1 {
-		rest := loaded(t, file[:cut])
+		rest := mustLoad(t, file[:cut])
 		lines := bytes.Count(file[:cut], []byte("\n"))
 		want := max(0, lines-2) // after the header and the table
 		if a, b := countOf(rest.db, "a"), countOf(rest.db, "b\n"); a != want || b != want || rest.Loaded != (lines > 0) {
 			t.Fatalf("cut after %d of %d bytes: %d and %d, expected %d", cut, len(file), a, b, want)
 		}
 	}
-	if last := countOf(loaded(t, file).db, "a"); last != transactions {
+	if last := countOf(mustLoad(t, file).db, "a"); last != transactions {
 		t.Errorf("count in the complete file = %d", last)
 	}
 }
 
 // The file always contains every acknowledged write, even during compaction.
 func TestFileContainsAcknowledgedWrites(t *testing.T) {
-	s := keeping(t, t.TempDir())
+	s := newSavedStore(t, t.TempDir())
 	var writers sync.WaitGroup
 	var acknowledged [5]atomic.Int64
 	for w := range acknowledged {
@@ -193,7 +193,7 @@ func TestFileContainsAcknowledgedWrites(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		now := loaded(t, file)
+		now := mustLoad(t, file)
 		for w, n := range before {
 			if got := countOf(now.db, fmt.Sprint(w)); got < n {
 				t.Fatalf("saved count is %d for writer %d, but %d was acknowledged", got, w, n)
@@ -209,7 +209,7 @@ func TestFileContainsAcknowledgedWrites(t *testing.T) {
 }
 
 func TestCompactBoundsFileSize(t *testing.T) {
-	s := keeping(t, t.TempDir())
+	s := newSavedStore(t, t.TempDir())
 	long := item("a", 1)
 	long["text"] = &types.AttributeValueMemberS{Value: strings.Repeat("x", 300<<10)}
 	most := int64(0)
@@ -238,10 +238,10 @@ func TestCompactBoundsFileSize(t *testing.T) {
 
 // Requests succeed while the disk is full, and saving recovers afterward.
 func TestCompactRecoversFromWriteError(t *testing.T) {
-	folder := t.TempDir()
-	s := keeping(t, folder)
+	dir := t.TempDir()
+	s := newSavedStore(t, dir)
 	reports := 0
-	s.current[0].lost = func(error) { reports++ }
+	s.current[0].onError = func(error) { reports++ }
 	s.current[0].file.Close()
 	for n := range 3 {
 		if err := s.db.Put("stock", item("a", n)); err != nil {
@@ -257,7 +257,7 @@ func TestCompactRecoversFromWriteError(t *testing.T) {
 	if err := errors.Join(s.db.Put("stock", item("a", 7)), s.Close()); err != nil {
 		t.Fatal(err)
 	}
-	again := opened(t, folder)
+	again := mustOpen(t, dir)
 	defer again.Close()
 	if n := countOf(again.db, "a"); n != 7 {
 		t.Errorf("saved count = %d", n)
@@ -270,23 +270,23 @@ func TestOpenRejectsDamagedFile(t *testing.T) {
 		"{\"solotick_tables\":9}\n": "format 9, expected format 1",
 		"{\"solotick_tables\":1}\n{\"BatchWriteItem\":{\"stock\":[]}}\nx\n{}\n": "line 3: ",
 	} {
-		folder := t.TempDir()
-		if err := os.WriteFile(filepath.Join(folder, "tables.jsonl"), []byte(text), 0o600); err != nil {
+		dir := t.TempDir()
+		if err := os.WriteFile(filepath.Join(dir, "tables.jsonl"), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		for range 2 { // a failed Open leaves the file unchanged
-			if _, err := Open(folder, locktest.New(), false); err == nil || !strings.Contains(err.Error(), want) || !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "--fresh") {
+			if _, err := Open(dir, locktest.New(), false); err == nil || !strings.Contains(err.Error(), want) || !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "--fresh") {
 				t.Errorf("%q: %v", text, err)
 			}
 		}
-		s, err := Open(folder, locktest.New(), true)
+		s, err := Open(dir, locktest.New(), true)
 		if err == nil {
 			err = errors.Join(s.Save(nil), s.Close())
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := opened(t, folder).Close(); err != nil {
+		if err := mustOpen(t, dir).Close(); err != nil {
 			t.Error(err)
 		}
 	}

@@ -1,7 +1,7 @@
 // The build tag hides this job from `solotick up`.
 //go:build demo
 
-// Command careless closes orders with an unfenced read and write. The demo substitutes it for
+// Command unfenced closes orders with an unfenced read and write. The demo substitutes it for
 // order-sweeper to prove that its checks can fail. Do not copy it.
 //
 // It reads SOLOTICK_ORDERS_TABLE, the table with the orders.
@@ -24,7 +24,7 @@ import (
 func main() {
 	s := sweeper{db: solotick.DynamoDB(), table: solotick.Table("SOLOTICK_ORDERS_TABLE", "with the orders"), logger: solotick.Logger()}
 	// The demo runs this job with order-sweeper's name and settings.
-	solotick.Start(job.Spec{Name: "careless"}, s.sweep)
+	solotick.Start(job.Spec{Name: "unfenced"}, s.sweep)
 }
 
 type sweeper struct {

@@ -39,14 +39,14 @@ func readmeCommands(t *testing.T, name string) []string {
 // user is a shell session with a private GOBIN and dummy AWS credentials.
 type user struct {
 	*testing.T
-	folder string
-	env    []string
+	dir string
+	env []string
 }
 
 func newUser(t *testing.T, env []string) *user {
 	t.Helper()
 	bin := t.TempDir()
-	u := &user{T: t, folder: t.TempDir()}
+	u := &user{T: t, dir: t.TempDir()}
 	others := regexp.MustCompile(`^(AWS_|DYNAMODB_|GIT_CONFIG_|MAKE|MFLAGS|ARGS=)`) // set by the emulator and by make
 	u.env = slices.DeleteFunc(os.Environ(), others.MatchString)
 	u.env = append(u.env, "GOBIN="+bin, "PATH="+bin+":"+os.Getenv("PATH"), "GOFLAGS=-modcacherw", "CDK_DISABLE_CLI_TELEMETRY=true")
@@ -55,27 +55,27 @@ func newUser(t *testing.T, env []string) *user {
 	return u
 }
 
-// types runs a shell line and returns its output. A change of directory persists.
-func (u *user) types(line string) string {
+// sh runs a shell line and returns its output. A change of directory persists.
+func (u *user) sh(line string) string {
 	u.Helper()
 	began := time.Now()
 	where := filepath.Join(u.TempDir(), "where")
-	said := output(u.T, u.folder, append(u.env, "WHERE="+where), "bash", "-c", "set -e\n"+line+"\npwd >$WHERE")
+	out := output(u.T, u.dir, append(u.env, "WHERE="+where), "bash", "-c", "set -e\n"+line+"\npwd >$WHERE")
 	at, err := os.ReadFile(where)
 	if err != nil {
 		u.Fatal(err)
 	}
-	u.folder = strings.TrimSpace(string(at))
-	u.Logf("$ %s  (%.1fs)\n%s", line, time.Since(began).Seconds(), said)
-	return said
+	u.dir = strings.TrimSpace(string(at))
+	u.Logf("$ %s  (%.1fs)\n%s", line, time.Since(began).Seconds(), out)
+	return out
 }
 
-// watches runs `solotick up` until a tick completes.
-func (u *user) watches() {
+// runUp runs `solotick up` until a tick completes.
+func (u *user) runUp() {
 	u.Helper()
 	up := exec.CommandContext(u.Context(), "bash", "-c", "exec solotick up")
-	up.Dir, up.Env, up.Stderr = u.folder, u.env, os.Stderr
-	said, err := up.StdoutPipe()
+	up.Dir, up.Env, up.Stderr = u.dir, u.env, os.Stderr
+	out, err := up.StdoutPipe()
 	if err != nil {
 		u.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func (u *user) watches() {
 	}
 	ended := sync.OnceValue(up.Wait)
 	u.Cleanup(func() { _ = ended() }) // in case the test fails early
-	lines := bufio.NewScanner(said)
+	lines := bufio.NewScanner(out)
 	page := ""
 	for page == "" && lines.Scan() {
 		if url, ready := strings.CutPrefix(lines.Text(), "ready: "); ready {
@@ -101,8 +101,8 @@ func (u *user) watches() {
 		for lines.Scan() {
 		}
 	}()
-	here := user{T: u.T, folder: u.folder, env: append(slices.Clip(u.env), "AWS_ENDPOINT_URL="+page, "AWS_EC2_METADATA_DISABLED=true", "SOLOTICK_STACK=local")}
-	here.asks()
+	here := user{T: u.T, dir: u.dir, env: append(slices.Clip(u.env), "AWS_ENDPOINT_URL="+page, "AWS_EC2_METADATA_DISABLED=true", "SOLOTICK_STACK=local")}
+	here.checkStatus()
 	if err := up.Process.Signal(os.Interrupt); err != nil {
 		u.Fatal(err)
 	}
@@ -112,53 +112,53 @@ func (u *user) watches() {
 	}
 }
 
-// asks waits for a completed run in the history, and then checks status and why.
-func (u *user) asks() {
+// checkStatus waits for a completed run in the history, and then checks status and why.
+func (u *user) checkStatus() {
 	u.Helper()
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(200 * time.Millisecond) {
-		if said := output(u.T, u.folder, u.env, "bash", "-c", "solotick history letters"); strings.Contains(said, "completed") {
+		if out := output(u.T, u.dir, u.env, "bash", "-c", "solotick history letters"); strings.Contains(out, "completed") {
 			break
 		} else if time.Now().After(deadline) {
-			u.Fatalf("the history says after a minute:\n%s", said)
+			u.Fatalf("the history says after a minute:\n%s", out)
 		}
 	}
-	for command, says := range map[string]string{"status": "previous run  completed", "why letters": "It did run"} {
-		if said := u.types("solotick " + command); !strings.Contains(said, says) {
-			u.Errorf("solotick %s does not say %q", command, says)
+	for command, want := range map[string]string{"status": "previous run  completed", "why letters": "It did run"} {
+		if out := u.sh("solotick " + command); !strings.Contains(out, want) {
+			u.Errorf("solotick %s does not say %q", command, want)
 		}
 	}
 }
 
 // subtest runs f in the same directory and environment. Use -skip to omit a slow subtest.
 func (u *user) subtest(name string, f func(*user)) {
-	u.Run(name, func(t *testing.T) { f(&user{T: t, folder: u.folder, env: slices.Clip(u.env)}) })
+	u.Run(name, func(t *testing.T) { f(&user{T: t, dir: u.dir, env: slices.Clip(u.env)}) })
 }
 
-// follows runs a block of README commands and checks their output.
-func (u *user) follows(block string) {
+// runReadme runs a block of README commands and checks their output.
+func (u *user) runReadme(block string) {
 	u.Helper()
 	for _, line := range readmeCommands(u.T, block) {
 		command, _, _ := strings.Cut(line, " #")
 		switch command = strings.TrimSpace(command); command {
 		case "make demo":
 			u.subtest(command, func(u *user) {
-				if out := u.types(line); !strings.HasSuffix(out, "\nverdict: ok\n") || strings.Count(out, "\n") > 35 {
+				if out := u.sh(line); !strings.HasSuffix(out, "\nverdict: ok\n") || strings.Count(out, "\n") > 35 {
 					u.Error("want one screen that ends with verdict: ok")
 				}
 			})
 		case "make test":
 			u.subtest(command, func(u *user) {
 				u.env = append(u.env, "ARGS=-v") // CI looks for skipped tests in the log
-				u.types(line)
+				u.sh(line)
 			})
 		case "go test ./...":
-			if out := u.types(command + " -v"); !strings.Contains(out, "the process dies after it, the tick is delivered again") {
+			if out := u.sh(command + " -v"); !strings.Contains(out, "the process dies after it, the tick is delivered again") {
 				u.Error("the test does not crash the job")
 			}
 		case "solotick up":
-			u.watches()
+			u.runUp()
 		default:
-			u.types(line)
+			u.sh(line)
 		}
 	}
 }
@@ -167,17 +167,17 @@ func (u *user) follows(block string) {
 func TestQuickStart(t *testing.T) {
 	origin, _ := published(t)
 	u := newUser(t, nil)
-	u.types(shell.Line("git", "clone", "--quiet", origin) + " && cd solotick")
-	clone := u.folder
+	u.sh(shell.Line("git", "clone", "--quiet", origin) + " && cd solotick")
+	clone := u.dir
 	for _, block := range []string{"quick start", "install", "new project"} {
-		u.follows(block)
+		u.runReadme(block)
 	}
 	u.subtest("make synth", func(u *user) {
 		noAccount := httptest.NewServer(http.NotFoundHandler()) // the CDK looks up the default account
 		defer noAccount.Close()
 		u.env = append(u.env, "AWS_ENDPOINT_URL="+noAccount.URL, "AWS_REGION=us-east-1")
-		u.types("make synth ARGS='--quiet --no-notices'")
-		u.checksTemplate()
+		u.sh("make synth ARGS='--quiet --no-notices'")
+		u.checkTemplate()
 	})
 	if changed := output(t, clone, nil, "git", "status", "--porcelain"); changed != "" {
 		t.Errorf("the commands modified the clone:\n%s", changed)
@@ -196,23 +196,23 @@ func TestPublishedRelease(t *testing.T) {
 		{"from a module proxy", fromProxy},
 	} {
 		t.Run(from.name, func(t *testing.T) {
-			t.Cleanup(forgetting(t, release))
+			t.Cleanup(cacheCleanup(t, release))
 			u := newUser(t, from.env(t, clone, release))
-			u.types("go install github.com/solotick/solotick/cmd/solotick@latest")
-			u.follows("new project")
-			if got := u.types("solotick version"); !strings.Contains(got, release) {
+			u.sh("go install github.com/solotick/solotick/cmd/solotick@latest")
+			u.runReadme("new project")
+			if got := u.sh("solotick version"); !strings.Contains(got, release) {
 				t.Errorf("expected %s", release)
 			}
 			if from.name == "from the repository" {
 				return // deployment is the same in both cases
 			}
-			u.deploys()
+			u.deploy()
 		})
 	}
 }
 
-// deploys runs the README's deployment commands against the AWS emulator.
-func (u *user) deploys() {
+// deploy runs the README's deployment commands against the AWS emulator.
+func (u *user) deploy() {
 	u.Helper()
 	for _, v := range os.Environ() {
 		if strings.HasPrefix(v, "AWS_") {
@@ -221,18 +221,18 @@ func (u *user) deploys() {
 	}
 	// The emulator runs functions locally, and the test cannot answer approval prompts.
 	u.env = append(u.env, "MAKEFLAGS=ARCH="+runtime.GOARCH, "CDK_REQUIRE_APPROVAL=never", "SOLOTICK_STACK=letters")
-	u.follows("deploy")
-	u.checksTemplate()
-	u.types("solotick run letters --tick now --yes")
-	u.asks()
-	if out := u.types("solotick check"); !strings.Contains(out, "held") { // a failed check sets the exit code
+	u.runReadme("deploy")
+	u.checkTemplate()
+	u.sh("solotick run letters --tick now --yes")
+	u.checkStatus()
+	if out := u.sh("solotick check"); !strings.Contains(out, "held") { // a failed check sets the exit code
 		u.Error("no check passed")
 	}
 }
 
-func (u *user) checksTemplate() {
+func (u *user) checkTemplate() {
 	u.Helper()
-	text, err := os.ReadFile(filepath.Join(u.folder, "infra", "cdk.out", "letters.template.json"))
+	text, err := os.ReadFile(filepath.Join(u.dir, "infra", "cdk.out", "letters.template.json"))
 	if err != nil {
 		u.Fatal(err)
 	}

@@ -23,9 +23,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// playgroundFolder names the variable that makes the test binary run a playground for the test
+// playgroundDirVariable names the variable that makes the test binary run a playground for the test
 // to kill.
-const playgroundFolder = "SOLOTICK_TEST_PLAY_IN"
+const playgroundDirVariable = "SOLOTICK_TEST_PLAY_IN"
 
 // writer returns a job that writes continuously. Its lease is too long for the test to wait
 // out.
@@ -63,21 +63,21 @@ func startWriter() {
 
 const writers = 5
 
-// writing returns options for a project with writer jobs and saved tables.
-func writing(folder string) (o Options, err error) {
+// writerOptions returns options for a project with writer jobs and saved tables.
+func writerOptions(dir string) (o Options, err error) {
 	self, err := os.Executable()
-	o.Listen, o.Speed, o.Out, o.State = "127.0.0.1:0", 1, io.Discard, folder
+	o.Listen, o.Speed, o.Out, o.State = "127.0.0.1:0", 1, io.Discard, dir
 	o.Tables = []dynamodb.CreateTableInput{tableOf("stock", "sku")}
 	for n := range writers {
 		o.Functions = append(o.Functions, project.Function{Spec: writer(n).WithDefaults(), Bootstrap: self, Env: map[string]string{
-			"STOCK_TABLE": "stock", "WRITER": strconv.Itoa(n), "ACKNOWLEDGED": acknowledged(folder, n),
+			"STOCK_TABLE": "stock", "WRITER": strconv.Itoa(n), "ACKNOWLEDGED": acknowledged(dir, n),
 		}})
 	}
 	return o, err
 }
 
-func acknowledged(folder string, writer int) string {
-	return filepath.Join(folder, fmt.Sprint("acknowledged-", writer))
+func acknowledged(dir string, writer int) string {
+	return filepath.Join(dir, fmt.Sprint("acknowledged-", writer))
 }
 
 func tableOf(name, key string) dynamodb.CreateTableInput {
@@ -88,8 +88,8 @@ func tableOf(name, key string) dynamodb.CreateTableInput {
 	}
 }
 
-func playWriters(folder string) int {
-	o, err := writing(folder)
+func runWriters(dir string) int {
+	o, err := writerOptions(dir)
 	if err == nil {
 		err = Run(context.Background(), o)
 	}
@@ -100,18 +100,18 @@ func playWriters(folder string) int {
 // After a kill, the next playground has every acknowledged write and no partial transaction.
 // It also releases the locks of dead processes.
 func TestRestartAfterKill(t *testing.T) {
-	folder := t.TempDir()
+	dir := t.TempDir()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	killed := exec.CommandContext(t.Context(), self)
-	killed.Env, killed.Stderr = append(os.Environ(), playgroundFolder+"="+folder), t.Output()
+	killed.Env, killed.Stderr = append(os.Environ(), playgroundDirVariable+"="+dir), t.Output()
 	if err := killed.Start(); err != nil {
 		t.Fatal(err)
 	}
 	numbers := func(n int) []string {
-		text, _ := os.ReadFile(acknowledged(folder, n)) // the file may not exist yet
+		text, _ := os.ReadFile(acknowledged(dir, n)) // the file may not exist yet
 		return strings.Fields(string(text))
 	}
 	for n := range writers {
@@ -126,37 +126,37 @@ func TestRestartAfterKill(t *testing.T) {
 	}
 	_ = killed.Wait() // it was killed
 
-	o, err := writing(folder)
+	o, err := writerOptions(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, ctx := opened(t, o)
-	there := map[string]bool{}
+	p, ctx := mustOpen(t, o)
+	found := map[string]bool{}
 	for pages := dynamodb.NewScanPaginator(p.Client, &dynamodb.ScanInput{TableName: aws.String("stock")}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, item := range page.Items {
-			there[item["sku"].(*types.AttributeValueMemberS).Value] = true
+			found[item["sku"].(*types.AttributeValueMemberS).Value] = true
 		}
 	}
 	total := 0
 	for n := range writers {
 		for _, i := range numbers(n) {
 			total++
-			if !there[fmt.Sprint(n, "-", i, "a")] {
+			if !found[fmt.Sprint(n, "-", i, "a")] {
 				t.Errorf("writer %d: acknowledged write %s is missing", n, i)
 			}
 		}
 	}
-	for sku := range there {
-		if half := sku[:len(sku)-1]; !there[half+"a"] || !there[half+"b"] {
+	for sku := range found {
+		if half := sku[:len(sku)-1]; !found[half+"a"] || !found[half+"b"] {
 			t.Errorf("transaction %s was partially applied", half)
 		}
 	}
-	if len(there) < 2*total || total < 20*writers {
-		t.Errorf("found %d items for %d acknowledged transactions", len(there), total)
+	if len(found) < 2*total || total < 20*writers {
+		t.Errorf("found %d items for %d acknowledged transactions", len(found), total)
 	}
 	if _, err := p.Deliver("writer-0", time.Now(), 1); err != nil {
 		t.Fatal(err)
@@ -167,8 +167,8 @@ func TestRestartAfterKill(t *testing.T) {
 }
 
 func TestRestartReleasesOnlyDeadHoldersLocks(t *testing.T) {
-	folder := t.TempDir()
-	o := shelf(folder)
+	dir := t.TempDir()
+	o := savedOptions(dir)
 	for n := range 2 {
 		o.Functions = append(o.Functions, project.Function{Spec: writer(n).WithDefaults(), Bootstrap: "/bin/false"})
 	}
@@ -176,11 +176,11 @@ func TestRestartReleasesOnlyDeadHoldersLocks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger, err := lockkit.New(first.Client, first.Locks, lockkit.WithHolderLabel("external holder"))
+	external, err := lockkit.New(first.Client, first.Locks, lockkit.WithHolderLabel("external holder"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for n, locks := range []*lockkit.LockTable{first.dates.schedules, stranger} {
+	for n, locks := range []*lockkit.LockTable{first.dates.schedules, external} {
 		if _, err := locks.Acquire(t.Context(), writer(n).Name, time.Hour); err != nil {
 			t.Fatal(err)
 		}
@@ -188,7 +188,7 @@ func TestRestartReleasesOnlyDeadHoldersLocks(t *testing.T) {
 	if err := first.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	second, ctx := opened(t, o)
+	second, ctx := mustOpen(t, o)
 	for n, held := range []bool{false, true} {
 		if state, err := second.LockState(ctx, writer(n).Name); err != nil || state.Held() != held || state.Token == 0 {
 			t.Errorf("%s: %+v, %v", writer(n).Name, state, err)
