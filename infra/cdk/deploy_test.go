@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awskms"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awslambda"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awslambdadestinations"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
 	"github.com/aws/jsii-runtime-go"
 
@@ -135,16 +136,35 @@ func TestFailedCreateRemovesQueuesAndLogs(t *testing.T) {
 }
 
 func TestManagedInstancesConfigureBothVersions(t *testing.T) {
-	w := newWorld(t)
-	f := w.python("Mine", nil)
-	settings(f).SetCapacityProviderConfig(&awslambda.CfnFunction_CapacityProviderConfigProperty{
-		LambdaManagedInstancesCapacityProviderConfig: &awslambda.CfnFunction_LambdaManagedInstancesCapacityProviderConfigProperty{
-			CapacityProviderArn: jsii.String("arn:aws:lambda:eu-central-1:111122223333:capacity-provider:jobs"), PerExecutionEnvironmentMaxConcurrency: jsii.Number(1),
+	attach := func(f awslambda.Function) awslambda.Function {
+		settings(f).SetCapacityProviderConfig(&awslambda.CfnFunction_CapacityProviderConfigProperty{
+			LambdaManagedInstancesCapacityProviderConfig: &awslambda.CfnFunction_LambdaManagedInstancesCapacityProviderConfigProperty{
+				CapacityProviderArn: jsii.String("arn:aws:lambda:eu-central-1:111122223333:capacity-provider:jobs"), PerExecutionEnvironmentMaxConcurrency: jsii.Number(1),
+			},
+		})
+		return f
+	}
+	for name, build := range map[string]func(*world){
+		"before the job": func(w *world) {
+			w.job(cdk.SingletonJobProps{Function: attach(w.python("Mine", nil)), Wrapper: new(w.wrapper())})
 		},
-	})
-	w.job(cdk.SingletonJobProps{Function: f, Wrapper: new(w.wrapper())})
-	for _, version := range []string{"$LATEST", "$LATEST.PUBLISHED"} {
-		w.has("AWS::Lambda::EventInvokeConfig", map[string]any{"Qualifier": version, "MaximumRetryAttempts": spec.Retries, "DestinationConfig": assertions.Match_AnyValue()})
+		"after the job": func(w *world) { attach(w.job(cdk.SingletonJobProps{}).Function) },
+		"configured by the user": func(w *world) {
+			j := w.job(cdk.SingletonJobProps{})
+			awslambda.NewEventInvokeConfig(w.stack, jsii.String("Own"), &awslambda.EventInvokeConfigProps{
+				Function: attach(j.Function), Qualifier: jsii.String("$LATEST.PUBLISHED"),
+				RetryAttempts: jsii.Number(spec.Retries), OnFailure: awslambdadestinations.NewSqsDestination(j.Failed),
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t)
+			build(w)
+			w.template().ResourceCountIs(jsii.String("AWS::Lambda::EventInvokeConfig"), jsii.Number(2))
+			for _, version := range []string{"$LATEST", "$LATEST.PUBLISHED"} {
+				w.has("AWS::Lambda::EventInvokeConfig", map[string]any{"Qualifier": version, "MaximumRetryAttempts": spec.Retries, "DestinationConfig": assertions.Match_AnyValue()})
+			}
+		})
 	}
 }
 

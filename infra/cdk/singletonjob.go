@@ -130,6 +130,7 @@ func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobP
 		p.configureFunction(j.Failed)
 		j.Function, j.Logs = p.Function, p.FunctionLogs
 	}
+	j.configurePublishedVersion()
 	p.Locks.GrantLock(j.Function, p.Spec.Name)
 	if p.Bus != nil {
 		grantPublish(j.Function, p.Bus)
@@ -168,13 +169,6 @@ func (p *SingletonJobProps) configureFunction(failed awssqs.Queue) {
 		RetryAttempts: jsii.Number(p.Spec.Retries),
 		OnFailure:     awslambdadestinations.NewSqsDestination(failed),
 	})
-	// Lambda Managed Instances run $LATEST.PUBLISHED, which may not inherit these settings.
-	if f, ok := p.Function.Node().DefaultChild().(awslambda.CfnFunction); ok && f.CapacityProviderConfig() != nil && f.PublishToLatestPublished() != false {
-		awslambda.NewEventInvokeConfig(p.Function, jsii.String("PublishedInvokeConfig"), &awslambda.EventInvokeConfigProps{
-			Function: p.Function, Qualifier: jsii.String("$LATEST.PUBLISHED"),
-			MaxEventAge: eventAge(p.Spec.MaxAge), RetryAttempts: jsii.Number(p.Spec.Retries), OnFailure: awslambdadestinations.NewSqsDestination(failed),
-		})
-	}
 }
 
 // environment returns the function's variables. p.Environment takes precedence.
