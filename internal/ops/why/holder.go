@@ -105,7 +105,7 @@ func broken(f *Facts) *Answer {
 	}
 	return &Answer{
 		Reason: Blocked, Text: fmt.Sprintf("%s cannot run: the item at its lock's key is not a lock: %s.", f.name(), f.Broken.Why),
-		Next: "The repair steps are in docs/operations.md. First inspect the item:", Command: Command{line: f.Broken.Show},
+		Next: "The repair steps are at https://github.com/solotick/solotick/blob/main/docs/operations.md#repair-a-lock. First inspect the item:", Command: Command{line: f.Broken.Show},
 	}
 }
 
