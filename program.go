@@ -1,6 +1,7 @@
 package solotick
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -8,11 +9,14 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/aws/aws-lambda-go/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/internal/deployed/clock"
+	"github.com/solotick/solotick/internal/deployed/coldstart"
 	"github.com/solotick/solotick/internal/deployed/wiring"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -28,6 +32,7 @@ type program struct {
 	variables []wiring.Variable
 	described []describe.Variable
 	final     singleton.Work // nil: no final handler
+	started   time.Time      // when the process began to initialize
 }
 
 // read returns a variable's value and records the variable for start to validate. If the value
@@ -71,7 +76,17 @@ func (p *program) start(spec job.Spec, work singleton.Work, stderr io.Writer) (c
 		return fail(stderr, spec, err)
 	}
 	clock.AllowDebugger()
-	lambda.Start(singleton.Handler(app.Locks, changed, work, append(app.Options(), singleton.WithFinal(p.final))...))
+	options := append(app.Options(), singleton.WithFinal(p.final))
+	handler, initTime := singleton.Handler(app.Locks, changed, work, options...), time.Since(p.started)
+	var warm atomic.Bool
+	lambda.Start(func(ctx context.Context, event json.RawMessage) (singleton.Result, error) {
+		if deadline, ok := ctx.Deadline(); ok && !warm.Swap(true) {
+			if late, shortened := coldstart.Fit(changed, time.Until(deadline), initTime); shortened {
+				return singleton.Handler(app.Locks, late, work, options...)(ctx, event)
+			}
+		}
+		return handler(ctx, event)
+	})
 	return 0
 }
 

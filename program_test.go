@@ -20,7 +20,9 @@ import (
 
 	"github.com/solotick/solotick"
 	"github.com/solotick/solotick/internal/dev/lambda"
+	"github.com/solotick/solotick/internal/repo/wrappertest"
 	"github.com/solotick/solotick/lockkit/locktest"
+	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -31,6 +33,10 @@ const whichMain = "START_TEST_MAIN"
 var mains = map[string]func(){
 	"without data": func() {
 		solotick.Start(job.Spec{Name: "reminder", Schedule: "rate(1 hour)"}, func(context.Context, *solotick.Run) error { return nil })
+	},
+	"with a slow init": func() {
+		time.Sleep(2 * time.Second)
+		solotick.Start(stockCount, func(context.Context, *solotick.Run) error { return nil })
 	},
 	"with a table": func() {
 		c := counter{db: solotick.DynamoDB(), stock: solotick.Table("STOCK_TABLE", "with the stock")}
@@ -167,4 +173,16 @@ func has(t *testing.T, text string, parts ...string) {
 			t.Errorf("%q is missing in:\n%s", part, text)
 		}
 	}
+}
+
+// The job needs a timeout of 43 seconds. Only the first invocation can have lost time to the init.
+func TestStartAllowsForSlowInit(t *testing.T) {
+	t.Parallel()
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := wrappertest.New(t, lambda.Function{Bootstrap: self, Env: map[string]string{whichMain: "with a slow init"}, Timeout: 42 * time.Second})
+	f.Answered("{}", singleton.Completed)
+	f.Failed("{}", "errorString", "timeout")
 }

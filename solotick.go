@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"os"
 	"sync"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
@@ -69,4 +70,4 @@ func DynamoDB() *dynamodb.Client { return own.dynamoDB() }
 func Logger() *slog.Logger { return wiring.Logger() }
 
 // own is global because a process has only one environment, like flag.CommandLine.
-var own = program{dynamoDB: sync.OnceValue(wiring.Client)}
+var own = program{dynamoDB: sync.OnceValue(wiring.Client), started: time.Now()}

@@ -11,6 +11,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/repo/wrappertest"
 	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // returned is the test handlers' response.
@@ -34,8 +35,11 @@ func TestTickRunsOnce(t *testing.T) {
 	each(t, func(s scene) {
 		t, l := s.T, s.language
 		f := function(t, l, time.Minute)
+		began := time.Now()
 		first := response(t, f.Answered(wrappertest.Tick(1, "work", `"report": "täglich <b>"`), singleton.Completed))
-		if first.Event["report"] != "täglich <b>" || first.Left <= 50_000 || first.Left > 58_000 {
+		// The handler's deadline is the timeout minus the reserve, however long the call took.
+		used := time.Minute - job.DefaultReserve - time.Duration(first.Left)*time.Millisecond
+		if first.Event["report"] != "täglich <b>" || used < 0 || used > time.Since(began) {
 			t.Errorf("the handler got %+v", first)
 		}
 		f.Answered(tick(1, "work"), singleton.Duplicate)
@@ -66,7 +70,7 @@ func TestRunsDoNotOverlap(t *testing.T) {
 		if failure := <-first; failure.FunctionError != "OutcomeError" || !strings.Contains(failure.ErrorMessage, ": out_of_time: the function's process was killed") || failure.Duration >= 12*time.Second {
 			t.Errorf("after %s: %s", failure.Duration, failure.Payload)
 		}
-		if a := f.Answered(tick(1, "work"), singleton.Completed); a.Takeover != nil || a.WaitedMS > 1000 {
+		if a := f.Answered(tick(1, "work"), singleton.Completed); a.Takeover != nil {
 			t.Errorf("%+v", a)
 		}
 	})

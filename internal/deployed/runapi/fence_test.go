@@ -286,13 +286,14 @@ func TestConcurrentWrites(t *testing.T) {
 func TestRejectsForeignRequest(t *testing.T) {
 	const own = "AKIAQNZGKIQY56JQ7WML"
 	w := newFixture(t, func(c *Config) {
+		c.Fence = true
 		c.Client = dynamodb.New(c.Client.Options(), func(o *dynamodb.Options) {
 			o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 				return aws.Credentials{AccessKeyID: own, SecretAccessKey: "x"}, nil
 			})
 		})
 	})
-	w.completes(func(*singleton.Run) {
+	check := func(*singleton.Run) {
 		for key, want := range map[string]string{own: "", "ASIAY34FZKBOKMUTVV7A": "UnrecognizedClientException"} {
 			err := writesOf(t, w.sdk("", func(o *dynamodb.Options) {
 				o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
@@ -303,7 +304,10 @@ func TestRejectsForeignRequest(t *testing.T) {
 				t.Errorf("%s: %v", key, err)
 			}
 		}
-	})
+	}
+	w.completes(check)
+	w.server.Bypass(true)
+	check(nil)
 }
 
 func TestSameCredentials(t *testing.T) {

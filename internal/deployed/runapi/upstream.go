@@ -122,7 +122,8 @@ func signatureOf(r *http.Request) signature {
 const target = "DynamoDB_20120810."
 
 // operation returns the request's DynamoDB operation, or "" for plain HTTP. It rejects
-// requests for another service or account.
+// requests for another service or account, even during a bypass. The client's signature is valid
+// only for this server's host and path, and signing again would change the caller's identity.
 func (s *Server) operation(r *http.Request) (string, error) {
 	full, signed := r.Header.Get("X-Amz-Target"), signatureOf(r)
 	operation, ours := strings.CutPrefix(full, target)

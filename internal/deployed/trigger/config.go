@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/solotick/solotick/internal/deployed/coldstart"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -143,18 +144,32 @@ func (c Config) Spec(lock string, timeout time.Duration) (job.Spec, error) {
 	if least := c.MinTimeout(); timeout < least {
 		return job.Spec{}, &TimeoutError{Timeout: timeout, Min: least}
 	}
-	return c.SpecWithin(lock, timeout)
+	return c.SpecWithin(lock, timeout, 0)
 }
 
 // SpecWithin is like [Config.Spec], but takes the time that an invocation has left. Lambda does
-// not tell a function its timeout, and initialization may have used part of it.
-func (c Config) SpecWithin(lock string, left time.Duration) (job.Spec, error) {
+// not tell a function its timeout, which may be longer by initTime; see package coldstart.
+func (c Config) SpecWithin(lock string, left, initTime time.Duration) (job.Spec, error) {
 	s := c.derive(min(left.Round(time.Second), job.MaxTimeout))
-	if !fits(s) {
-		return job.Spec{}, &TimeoutError{Timeout: s.Timeout, Min: c.MinTimeout()}
+	if c.Settings.WorkTime == 0 { // wait long enough for a holder that had the whole timeout
+		takeover := c.derive((left + initTime).Round(time.Second)).Lease + job.MinMargin
+		s.WorkTime = max(min(s.WorkTime, s.Timeout-s.Reserve-takeover), job.MinWork)
+	}
+	s, shortened := coldstart.Fit(s, left, initTime)
+	if shortened {
+		s.Timeout = 0 // the settings fit the exact time, not the rounded one
+	} else if !fits(s) {
+		return job.Spec{}, c.tooShort(s.Timeout, initTime.Round(time.Second))
 	}
 	s.Name = lock
 	return s, nil
+}
+
+func (c Config) tooShort(left, initTime time.Duration) error {
+	if initTime <= initAllowance {
+		return &TimeoutError{Timeout: left, Min: c.MinTimeout()}
+	}
+	return fmt.Errorf("after %s of initialization, %w", initTime, &TimeoutError{Timeout: left, Min: c.MinTimeout() - initAllowance + initTime})
 }
 
 // derive fills in the settings that the user omitted.

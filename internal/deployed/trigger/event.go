@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math/big"
 	"regexp"
 	"slices"
 	"strconv"
@@ -50,20 +51,21 @@ func (c Config) Classify(payload []byte) Event {
 	if !ok {
 		return Event{Guarantee: Unlocked}
 	}
-	fields, _ := value.(map[string]any)
-	event := classifyFields(maps.Clone(fields))
+	event := classifyFields(value)
 	for _, input := range c.inputs {
 		// A time in a constant input is not a tick: every later delivery would be a duplicate.
-		if matches(input, value) && (event.Guarantee == Unlocked || bytes.Equal(encode(input), encode(value))) {
+		if matches(input, value) && (event.Guarantee == Unlocked || classifyFields(input).Guarantee != Unlocked) {
 			return Event{Guarantee: OneAtATime, Trigger: inputName(encode(input))}
 		}
 	}
 	return event
 }
 
-// classifyFields removes the fields that describe the delivery. The remaining fields describe
+// classifyFields ignores the fields that describe the delivery. The remaining fields describe
 // the work, so events that differ in them are not duplicates and get different locks.
-func classifyFields(fields map[string]any) Event {
+func classifyFields(value any) Event {
+	fields, _ := value.(map[string]any)
+	fields = maps.Clone(fields)
 	event := Event{Guarantee: OncePerTick}
 	var due string
 	if source := fields["source"]; fields["detail-type"] == "Scheduled Event" && (source == "aws.events" || source == "aws.scheduler") {
@@ -155,6 +157,12 @@ func matches(input, value any) bool {
 	case []any:
 		list, ok := value.([]any)
 		return ok && slices.EqualFunc(input, list, matches)
+	case json.Number:
+		number, _ := value.(json.Number)
+		declared, _ := new(big.Rat).SetString(string(input)) // nil if the exponent is huge
+		if delivered, ok := new(big.Rat).SetString(string(number)); ok && declared != nil {
+			return declared.Cmp(delivered) == 0
+		}
 	case string:
 		if text, ok := value.(string); ok && strings.Contains(input, keyword) {
 			literals := regexp.MustCompile(regexp.QuoteMeta(keyword)+`[a-z-]+>`).Split(input, -1)

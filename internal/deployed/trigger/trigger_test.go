@@ -48,6 +48,8 @@ func TestClassify(t *testing.T) {
 		},
 		trigger.OneAtATime: {
 			` { "shelf" : 1 }`:                 "input/5737d685a9de1103",
+			`{"shelf": 1.0}`:                   "input/5737d685a9de1103",
+			`{"shelf": 10E-1}`:                 "input/5737d685a9de1103",
 			`["north"]`:                        "input/e18f9743eb0e19cd",
 			`"text"`:                           "input/1e1d0f251d3a76fa",
 			`{"at": "t=2026-12-01T02:00:00Z"}`: "input/a5ac2f5f3e05c457",
@@ -56,6 +58,7 @@ func TestClassify(t *testing.T) {
 		},
 		trigger.Unlocked: {
 			``: "", `{`: "", `{}`: "", `null`: "", `{"shelf": 2}`: "", `{"shelf": 1} 2`: "", `{"shelf": [1]}`: "", `{"at": "now"}`: "",
+			`{"shelf": "1"}`: "", `{"shelf": 1.00000000000000000001}`: "", `{"shelf": 1e999999999}`: "",
 			`{"id": 1234567890123456788}`: "", `{"tick": 5}`: "", `{"Records": [{` + tick + `}]}`: "", `{` + envelope + `"source": {}}`: "",
 		},
 	} {
@@ -66,6 +69,22 @@ func TestClassify(t *testing.T) {
 				t.Errorf("%s: got %+v, want %q and trigger %q", payload, got, guarantee, name)
 			}
 		}
+	}
+}
+
+func TestDeclaredConstantTimeIsNotATick(t *testing.T) {
+	for declared, delivered := range map[string]string{`1.0`: `1`, `"<aws.scheduler.attempt-number>"`: `"1"`} {
+		config, err := load("", `[{`+tick+`, "n": `+declared+`}]`)
+		if got := config.Classify([]byte(`{` + tick + `, "n": ` + delivered + `}`)); err != nil || got.Guarantee != trigger.OneAtATime {
+			t.Errorf("%s: got %+v, %v", declared, got, err)
+		}
+	}
+}
+
+func TestMinimumTimeoutIncludesSlowInit(t *testing.T) {
+	_, err := trigger.Config{}.SpecWithin("a", 3*time.Second, 12*time.Second)
+	if short, ok := errors.AsType[*trigger.TimeoutError](err); !ok || short.Min != 16*time.Second {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -132,7 +151,7 @@ func TestEveryTimeoutFitsOrNamesTheMinimum(t *testing.T) {
 				}
 				continue
 			}
-			retry, retryErr := config.SpecWithin("a", timeout-2*time.Second) // after a crash and an init
+			retry, retryErr := config.SpecWithin("a", timeout-2*time.Second, 2*time.Second) // after a crash and an init
 			if err := errors.Join(err, retryErr, spec.Validate(), retry.Validate()); err != nil {
 				t.Fatalf("lease %s, timeout %s: %v", lease, timeout, err)
 			}

@@ -41,7 +41,7 @@ func (i *invocation) serveAdopted() error {
 // runLocked runs the handler under the lock of the event's trigger.
 func (i *invocation) runLocked(ctx context.Context, event trigger.Event) (singleton.Result, error) {
 	name := i.config.LockName(i.event.Function, event.Trigger)
-	spec, err := i.config.SpecWithin(name, time.Until(i.event.Deadline))
+	spec, err := i.config.SpecWithin(name, time.Until(i.event.Deadline), i.initTime)
 	if err == nil {
 		err = i.useLease(spec.Lease) //nolint:contextcheck // the client outlives this invocation
 	}

@@ -223,3 +223,18 @@ func TestRunLineFollowsUnfinishedOutput(t *testing.T) {
 		t.Errorf("log:\n%s", log)
 	}
 }
+
+// The lease needs a timeout of 43 seconds. Only the first invocation can have lost time to the init.
+func TestSlowInitDoesNotRejectRun(t *testing.T) {
+	t.Parallel()
+	for spec, kind := range map[string]string{`{"name": "a"}`: "errorString", `{"lease": "30s"}`: "Solotick.Configuration"} {
+		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
+			f := function(t, "slow runtime", map[string]string{"SOLOTICK_SPEC": spec}, 42*time.Second)
+			if res := f.Invoke(tick(1, "work")); res.FunctionError != "" {
+				t.Errorf("first invocation: %s", res.Payload)
+			}
+			f.Failed(tick(2, "work"), kind, "timeout")
+		})
+	}
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-lambda-go/lambdacontext"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/coldstart"
 	"github.com/solotick/solotick/internal/deployed/runapi"
 	"github.com/solotick/solotick/internal/deployed/runtimeapi"
 	"github.com/solotick/solotick/internal/deployed/trigger"
@@ -61,13 +62,14 @@ func (w *wrapper) next() (*runtimeapi.Invocation, error) {
 		if err != nil {
 			return nil, err
 		}
+		w.initStart = time.Now()
 		if err := w.startRuntime(); err != nil {
 			return nil, err
 		}
-		return event, w.api.Await(w.runtime.ended)
+		return event, w.awaitRuntime()
 	}
 	idle := w.runtime.ended
-	if err := w.api.Await(idle); err != nil {
+	if err := w.awaitRuntime(); err != nil {
 		return nil, err
 	}
 	event, err := w.lambda.Next(idle)
@@ -75,6 +77,16 @@ func (w *wrapper) next() (*runtimeapi.Invocation, error) {
 		return nil, context.Cause(idle) // Lambda fails a pending event when the wrapper exits
 	}
 	return event, err
+}
+
+// awaitRuntime waits until the runtime asks for an event, and measures its initialization.
+func (w *wrapper) awaitRuntime() error {
+	err := w.api.Await(w.runtime.ended)
+	w.initTime = 0
+	if !w.initStart.IsZero() {
+		w.initTime, w.initStart = time.Since(w.initStart), time.Time{}
+	}
+	return err
 }
 
 // run calls do with the invocation's context. Package singleton panics if a handler does not
@@ -94,11 +106,15 @@ func (i *invocation) run(do func(context.Context) (singleton.Result, error)) (re
 
 // runNamed runs the job that SOLOTICK_SPEC names.
 func (i *invocation) runNamed(ctx context.Context) (singleton.Result, error) {
+	spec, _ := coldstart.Fit(i.config.Settings, time.Until(i.event.Deadline), i.initTime)
+	if err := i.useLease(spec.WithDefaults().Lease); err != nil { //nolint:contextcheck // the client outlives this invocation
+		return singleton.Result{}, err
+	}
 	options := i.app.Options()
 	if i.final {
 		options = append(options, singleton.WithFinal(i.work))
 	}
-	return singleton.Handler(i.app.Locks, i.config.Settings, i.work, options...)(ctx, tickFields(i.event.Event))
+	return singleton.Handler(i.app.Locks, spec, i.work, options...)(ctx, tickFields(i.event.Event))
 }
 
 // work calls the handler under the lock. If ctx is canceled first, work kills the runtime.

@@ -48,6 +48,7 @@ func ofKind(kind lambda.EventKind) func(lambda.Event) bool {
 func tick(minute int, do string) string { return wrappertest.Tick(minute, do, "") }
 
 func TestUnchangedHandlerRunsOncePerTick(t *testing.T) {
+	began := time.Now()
 	f := function(t, "runtime", nil, time.Minute)
 	event := wrappertest.Tick(1, "", `"report":   "<daily>", "source": "crm"`)
 	first := f.Answered(event, singleton.Completed)
@@ -55,7 +56,7 @@ func TestUnchangedHandlerRunsOncePerTick(t *testing.T) {
 	if err := json.Unmarshal(first.Response, &got); err != nil {
 		t.Fatal(err)
 	}
-	if got.Event != event || got.ID != first.RequestID || !strings.HasSuffix(got.ARN, ":function:function") || got.Left > 58*time.Second || got.Left < 50*time.Second {
+	if got.Event != event || got.ID != first.RequestID || !strings.HasSuffix(got.ARN, ":function:function") || got.Left > 58*time.Second || got.Left < 58*time.Second-time.Since(began) {
 		t.Errorf("the handler got %+v", got)
 	}
 	if !first.Marked || first.Job != "mail-digest" || first.Source != "schedule" || !first.Tick.Equal(time.Date(2026, 12, 1, 2, 1, 0, 0, time.UTC)) {

@@ -87,11 +87,14 @@ type wrapper struct {
 	runtime *process
 	restart bool  // the next event needs a new runtime
 	stuck   error // set if the runtime could not be killed
+
+	initStart time.Time     // zero once the runtime is ready
+	initTime  time.Duration // zero except during a runtime's first event
 }
 
 // serve starts the runtime and handles events until the environment must shut down.
 func serve(command []string, lambda *runtimeapi.Client) (code int, err error) {
-	w := &wrapper{command: command, environ: os.Environ(), lambda: lambda}
+	w := &wrapper{command: command, environ: os.Environ(), lambda: lambda, initStart: time.Now()}
 	if err := w.open(); err != nil {
 		return 1, w.failInit(configurationError, fmt.Errorf("the function cannot start as a job: %w", err))
 	}

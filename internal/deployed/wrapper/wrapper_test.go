@@ -39,6 +39,9 @@ func TestMain(m *testing.M) {
 	case os.Args[1] == "runtime":
 		go cleanUp()
 		lambda.Start(handle)
+	case os.Args[1] == "slow runtime":
+		time.Sleep(3 * time.Second)
+		lambda.Start(handle)
 	case os.Args[1] == "paging runtime":
 		lambda.Start(pagingHandler())
 	case os.Args[1] == "long runtime":
