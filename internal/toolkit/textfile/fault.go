@@ -77,6 +77,7 @@ func likeSpace(r rune) string {
 
 var (
 	lineOfYAML = regexp.MustCompile(`line (\d+): `)
+	yamlKey    = regexp.MustCompile(`^[ -]*(?:[\w:]+:)?`)
 	tabbed     = regexp.MustCompile(`^ *\t\s*\S`)
 )
 
@@ -103,5 +104,19 @@ func YAMLFault(text string, err error) error {
 			return fmt.Errorf("line %d: %s", i+1, likeSpace(r))
 		}
 	}
+	for i, line := range lines { // the parser may fail far from the cause
+		if err := YAMLSpaceFault(i+1, line); err != nil {
+			return fmt.Errorf("%s; %w", said, err)
+		}
+	}
 	return errors.New(said)
+}
+
+// YAMLSpaceFault returns an error if a line has an invisible character, such as a non-breaking
+// space, in its indentation or directly after a key's colon.
+func YAMLSpaceFault(number int, line string) error {
+	if r, _ := utf8.DecodeRuneInString(line[len(yamlKey.FindString(line)):]); r > unicode.MaxASCII && looksLikeSpace(r) {
+		return fmt.Errorf("line %d: %s", number, likeSpace(r))
+	}
+	return nil
 }

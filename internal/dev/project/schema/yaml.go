@@ -26,6 +26,9 @@ func fromYAML(text []byte) ([]byte, error) {
 	var value any
 	err := yaml.Unmarshal(text, &document)
 	if err == nil {
+		if err := checkSpaces(&document, strings.Split(string(text), "\n")); err != nil {
+			return nil, err
+		}
 		plain(&document)
 		err = document.Decode(&value)
 	}
@@ -37,6 +40,20 @@ func fromYAML(text []byte) ([]byte, error) {
 		return nil, errors.New("found a non-string key or a non-finite number; " + expected)
 	}
 	return converted, nil
+}
+
+// checkSpaces rejects a character such as a non-breaking space where YAML needs a space. The
+// parser reads it as part of a key or a value, which silently changes the structure.
+func checkSpaces(n *yaml.Node, lines []string) error {
+	if n.Kind == yaml.ScalarNode && n.Style == 0 && n.Value != "" && n.Line <= len(lines) {
+		return textfile.YAMLSpaceFault(n.Line, lines[n.Line-1])
+	}
+	for _, child := range n.Content {
+		if err := checkSpaces(child, lines); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // lossyNumber matches numbers that decoding would change, such as 010 and 3.10.
