@@ -125,6 +125,9 @@ func (c *command) adopt(function *schema.Adoption, inputs string, o Options) (er
 	if note := guaranteeNote(a, function.Triggers, preview); note != "" {
 		c.notes = append(c.notes, c.spec.Name+": "+note)
 	}
+	if other := sharesLock(a, function.Triggers); other != "" {
+		c.notes = append(c.notes, fmt.Sprintf("%s: warning: on AWS it shares a lock with %s, so only one of them runs if both have the same tick. To run both, add a field that distinguishes their inputs.", c.spec.Name, other))
+	}
 	if preview {
 		a.Env[trigger.InputsVariable] = declaration(a.Trigger)
 		if a.Config, err = trigger.Load(getenv); err != nil {
@@ -156,6 +159,21 @@ func guarantee(config trigger.Config, t schema.Trigger) (g trigger.Guarantee, st
 	}
 	event, stuck := config.Predict(t.Source())
 	return event.Guarantee, stuck
+}
+
+// sharesLock returns the name of an earlier trigger that the deployed wrapper cannot distinguish
+// from this one, or "".
+func sharesLock(a *Adopted, all []schema.Trigger) string {
+	own, _ := a.Config.Predict(a.Trigger.Source())
+	for _, t := range all {
+		if t.Name == a.Trigger.Name || own.Guarantee != trigger.OncePerTick {
+			break
+		}
+		if other, _ := a.Config.Predict(t.Source()); other == own && t.InputErr == nil {
+			return t.Name
+		}
+	}
+	return ""
 }
 
 // declaration returns the SOLOTICK_INPUTS value that locks the triggers' constant inputs, or "".

@@ -105,3 +105,14 @@ func TestLoadRunsCDKAsset(t *testing.T) {
 		t.Errorf("got %+v, %v", p, err)
 	}
 }
+
+func TestLoadWarnsAboutSchedulesThatShareALock(t *testing.T) {
+	const tick = `{"tick": "<aws.scheduler.scheduled-time>"`
+	for fields, notes := range map[string]int{"": 1, `, "step": 2`: 0} {
+		second := `B: {Type: ScheduleV2, Properties: {ScheduleExpression: rate(1 day), Input: '` + tick + fields + "}"
+		p, err := load(t, scheduledProject(t, tick+"}'}}, "+second, ""))
+		if err != nil || len(p.Functions) != 2 || len(p.Notes) != notes {
+			t.Errorf("fields %q: got %+v, %v", fields, p, err)
+		}
+	}
+}

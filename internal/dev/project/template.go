@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/solotick/solotick/internal/dev/project/schema"
-	"github.com/solotick/solotick/internal/shell"
 )
 
 // readSchemas reads the files of --schema with the values of --parameter.
@@ -105,45 +104,17 @@ func (l *loader) findCode(c *command) error {
 
 // needsBuild reports whether the handler's module is missing and SAM would generate it.
 func (c *command) needsBuild() bool {
-	if c.code.Build != "esbuild" && c.code.Build != "makefile" {
-		return false
-	}
-	module := strings.TrimSuffix(c.code.Handler, filepath.Ext(c.code.Handler))
-	suffixes := []string{".js", ".mjs", ".cjs", "/index.js"}
-	if slices.Contains(c.words, pythonClient) {
-		module, suffixes = strings.ReplaceAll(module, ".", "/"), []string{".py", "/__init__.py"}
-	}
-	return !slices.ContainsFunc(suffixes, func(suffix string) bool { return exists(filepath.Join(c.folder, module+suffix)) })
+	return (c.code.Build == "esbuild" || c.code.Build == "makefile") && !hasModule(c.folder, c.code.Runtime, c.code.Handler)
 }
 
-// commandHint returns instructions for starting a template's function with --command.
-func (o Options) commandHint(name string, code schema.Wrapped, keepEvent bool) string {
-	start, requires := "CLIENT HANDLER", ", with the command that starts its runtime client"
-	switch language, client := languageOf(code.Runtime); {
-	case client != nil:
-		start, requires = strings.Join(client, " ")+" "+cmp.Or(code.Handler, "HANDLER"), ""
-	case language == "Java":
-		start, requires = `java -cp ".:*:lib/*" com.amazonaws.services.lambda.runtime.api.client.AWSLambda `+code.Handler, ", with the JAR files of aws-lambda-java-runtime-interface-client in lib"
-	case language == "Ruby":
-		start, requires = "aws_lambda_ric "+code.Handler, ", after `gem install aws_lambda_ric`"
-	case strings.HasPrefix(code.Runtime, "provided"), code.Runtime == "go1.x":
-		start, requires = "./bootstrap", ", after building bootstrap for the local platform"
+// hasModule reports whether dir contains the module of a Python or Node.js handler.
+func hasModule(dir, runtime, handler string) bool {
+	module := strings.TrimSuffix(handler, filepath.Ext(handler))
+	suffixes := []string{".js", ".mjs", ".cjs", "/index.js"}
+	if strings.HasPrefix(runtime, "python") {
+		module, suffixes = strings.ReplaceAll(module, ".", "/"), []string{".py", "/__init__.py"}
 	}
-	words := []string{"solotick", "up"}
-	if o.Only != "" {
-		words = []string{"solotick", "invoke", name}
-	}
-	for _, file := range o.Schemas {
-		absolute, _ := filepath.Abs(file) // succeeded when the file was read
-		words = append(words, "--schema", absolute)
-	}
-	for _, pair := range o.Parameters {
-		words = append(words, "--parameter", pair)
-	}
-	if keepEvent {
-		words = append(words, "--keep-event")
-	}
-	return fmt.Sprintf("in the directory with its code%s, run: %s", requires, shell.Line(append(words, "--command", name+"="+start)...))
+	return slices.ContainsFunc(suffixes, func(suffix string) bool { return exists(filepath.Join(dir, module+suffix)) })
 }
 
 // layerPaths returns the directories that Lambda would search under /opt. A later layer wins.
@@ -211,21 +182,4 @@ func (l *loader) explain(err error) error {
 		return fmt.Errorf("%w\n%s", err, strings.Join(skipped, "\n"))
 	}
 	return err
-}
-
-// otherToolHint explains how to run a project whose deployment tool owns the file, or returns "".
-func otherToolHint(file string) string {
-	const start = `%s belongs to a %s project, which solotick does not read. Run a function in the directory with its code, with your handler instead of app.handler:
-	Python: solotick invoke job --keep-event --command 'job=python3 -m awslambdaric app.handler'
-	Node.js: solotick invoke job --keep-event --command 'job=aws-lambda-ric app.handler'
-	If its schedule has an input, add that JSON as the last argument.`
-	switch name := filepath.Base(file); {
-	case slices.Contains([]string{"serverless.yml", "serverless.yaml", "serverless.json", "serverless.ts", "serverless.js"}, name):
-		return fmt.Sprintf(start, file, "Serverless Framework")
-	case strings.HasSuffix(name, ".tf"), strings.HasSuffix(name, ".tf.json"), name == "terraform":
-		return fmt.Sprintf(start, file, "Terraform")
-	case name == "cdk.json":
-		return file + " belongs to a CDK project: run `cdk synth`, then: solotick up --schema cdk.out/STACK.template.json"
-	}
-	return ""
 }

@@ -1,0 +1,152 @@
+package project
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/solotick/solotick/internal/deployed/trigger"
+	"github.com/solotick/solotick/internal/describe"
+	"github.com/solotick/solotick/internal/dev/project/othertool"
+	"github.com/solotick/solotick/internal/dev/project/schema"
+	"github.com/solotick/solotick/internal/shell"
+	"github.com/solotick/solotick/internal/toolkit/textfile"
+)
+
+// commandHint returns instructions for starting a template's function with --command.
+func (o Options) commandHint(name string, code schema.Wrapped, keepEvent bool) string {
+	start, requires := startCommand(code.Runtime, code.Handler)
+	words := []string{"solotick", "up"}
+	if o.Only != "" {
+		words = []string{"solotick", "invoke", name}
+	}
+	for _, file := range o.Schemas {
+		absolute, _ := filepath.Abs(file) // succeeded when the file was read
+		words = append(words, "--schema", absolute)
+	}
+	for _, pair := range o.Parameters {
+		words = append(words, "--parameter", pair)
+	}
+	if keepEvent {
+		words = append(words, "--keep-event")
+	}
+	return fmt.Sprintf("in the directory with its code%s, run: %s", requires, shell.Line(append(words, "--command", name+"="+start)...))
+}
+
+// startCommand returns the command that starts a runtime client, and a clause with its prerequisites.
+func startCommand(runtime, handler string) (start, requires string) {
+	handler = cmp.Or(handler, "HANDLER")
+	switch language, client := languageOf(runtime); {
+	case client != nil:
+		return strings.Join(client, " ") + " " + handler, ""
+	case language == "Java":
+		return `java -cp ".:*:lib/*" com.amazonaws.services.lambda.runtime.api.client.AWSLambda ` + handler, ", with the JAR files of aws-lambda-java-runtime-interface-client in lib"
+	case language == "Ruby":
+		return "aws_lambda_ric " + handler, ", after `gem install aws_lambda_ric`"
+	case strings.HasPrefix(runtime, "provided"), runtime == "go1.x":
+		return "./bootstrap", ", after building bootstrap for the local platform"
+	}
+	return "CLIENT " + handler, ", with the command that starts its runtime client (Python: python3 -m awslambdaric; Node.js: aws-lambda-ric)"
+}
+
+// otherToolHint explains how to run a project whose deployment tool owns the file, or returns "".
+func otherToolHint(file string) string {
+	var functions []othertool.Function
+	tool, dir := "Terraform", filepath.Dir(file)
+	switch name := filepath.Base(file); {
+	case name == "cdk.json":
+		return cdkHint(file)
+	case slices.Contains([]string{"serverless.yml", "serverless.yaml", "serverless.json", "serverless.ts", "serverless.js"}, name):
+		tool, functions = "Serverless Framework", othertool.Serverless(readAll(file))
+	case name == "terraform":
+		dir = file
+		fallthrough
+	case strings.HasSuffix(name, ".tf"), strings.HasSuffix(name, ".tf.json"):
+		functions = othertool.Terraform(readAll(filesIn(dir, ".tf")...))
+	default:
+		return ""
+	}
+	cause := fmt.Sprintf("%s belongs to a %s project, which solotick cannot run directly. ", file, tool)
+	if functions == nil {
+		return cause + `Run a function in the directory with its code, with your handler instead of app.handler:
+	Python: solotick invoke job --keep-event --command 'job=python3 -m awslambdaric app.handler'
+	Node.js: solotick invoke job --keep-event --command 'job=aws-lambda-ric app.handler'
+	If its schedule has an input, add that JSON as the last argument.`
+	}
+	lines := []string{cause + "Run a function as follows, and add its variables with --env NAME=VALUE:"}
+	for _, f := range functions {
+		lines = append(lines, functionHint(f, filepath.Join(dir, f.Dir)))
+	}
+	return strings.Join(slices.Compact(lines), "\n\t")
+}
+
+// functionHint returns the command that runs a function whose code is expected in dir.
+func functionHint(f othertool.Function, dir string) string {
+	for _, runtime := range []string{"python", "nodejs"} {
+		if f.Runtime == "" && hasModule(dir, runtime, f.Handler) {
+			f.Runtime = runtime
+		}
+	}
+	start, requires := startCommand(f.Runtime, f.Handler)
+	words := []string{"solotick", "invoke", f.Name, "--keep-event", "--command", f.Name + "=" + start}
+	if least := (trigger.Config{}).MinTimeout(); f.Timeout >= least {
+		words = append(words, "--timeout", describe.FormatDuration(f.Timeout))
+	} else if f.Timeout != 0 {
+		requires += fmt.Sprintf(" (raise its timeout to %s or more before you deploy the wrapper)", least)
+	}
+	if f.UnknownInput {
+		requires += ", with its schedule's input, if any, added as a JSON argument"
+	} else if f.Input != "" {
+		words = append(words, "--env", trigger.InputsVariable+"=["+f.Input+"]", f.Input)
+	}
+	line := shell.Line(words...)
+	if !hasModule(dir, f.Runtime, f.Handler) {
+		requires += ", in the directory with its built code"
+	} else if dir != "." {
+		line = "(cd " + shell.Quote(dir) + " && " + line + ")"
+	}
+	return shell.Quote(f.Name) + requires + ": " + line
+}
+
+// cdkHint returns a command for each scheduled function in a CDK app's synthesized templates.
+func cdkHint(file string) string {
+	settings := struct{ Output string }{"cdk.out"}
+	_ = json.Unmarshal([]byte(readAll(file)), &settings) // the CDK reports an invalid file
+	var lines []string
+	for _, template := range filesIn(filepath.Join(filepath.Dir(file), settings.Output), ".template.json") {
+		s, _ := schema.Read([]byte(readAll(template))) // --schema reports the error
+		for _, name := range slices.Sorted(maps.Keys(s.Jobs)) {
+			lines = append(lines, shell.Quote(name)+": "+shell.Line("solotick", "invoke", name, "--schema", template))
+		}
+	}
+	cause := file + " belongs to a CDK project, and solotick reads only its synthesized templates. "
+	if lines == nil {
+		return cause + "Run `cdk synth`, then repeat this command to list the scheduled functions, or add --schema " + settings.Output + "/STACK.template.json"
+	}
+	return cause + "Run a function as of the last `cdk synth`, or pass the same --schema to `solotick up`:\n\t" + strings.Join(lines, "\n\t")
+}
+
+// filesIn returns the paths in dir that end with suffix.
+func filesIn(dir, suffix string) (paths []string) {
+	entries, _ := os.ReadDir(dir) // the directory is optional
+	for _, entry := range entries {
+		if strings.HasSuffix(entry.Name(), suffix) {
+			paths = append(paths, filepath.Join(dir, entry.Name()))
+		}
+	}
+	return paths
+}
+
+// readAll concatenates the files that are readable.
+func readAll(paths ...string) string {
+	texts := make([]string, len(paths))
+	for i, path := range paths {
+		texts[i], _ = textfile.Read(path)
+	}
+	return strings.Join(texts, "\n")
+}
