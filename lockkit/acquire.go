@@ -17,9 +17,9 @@ import (
 
 // TryAcquire acquires the lock without waiting. It returns a [HeldError] if the lock is held.
 //
-// It takes over from a dead holder only if earlier calls on this LockTable have seen no
-// renewal for a whole lease. A process that makes one call and exits should use
-// [LockTable.Acquire] instead.
+// To take over from a dead holder, TryAcquire must be called repeatedly on the same LockTable.
+// It takes over after those calls have seen no renewal for a whole lease. A process that makes
+// one call and exits should use [LockTable.Acquire] instead.
 func (t *LockTable) TryAcquire(ctx context.Context, name string, lease time.Duration, opts ...AcquireOption) (*Lease, error) {
 	return t.acquire(ctx, OpTryAcquire, name, lease, opts)
 }
@@ -38,8 +38,9 @@ func (t *LockTable) TryAcquire(ctx context.Context, name string, lease time.Dura
 // If the response takes longer than the lease, the returned lease has already ended; see
 // [Lease.Err].
 //
-// If ctx carries a live lease on the same lock, Acquire returns [ErrDeadlock] immediately.
-// With an option that gives up on live holders, it returns a [HeldError] instead.
+// If ctx carries a live lease on the same lock (see [Lease.Context]), Acquire returns
+// [ErrDeadlock] immediately. With [GiveUpWhenAlive] or [GiveUpOnSchedule], it returns a
+// [HeldError] instead.
 //
 // Acquiring a free lock costs one UpdateItem. A held lock adds one rejected write and a
 // strongly consistent read per poll. Acquire polls about three times per lease, or every ten
@@ -60,7 +61,7 @@ type acquisition struct {
 	got    *Lease      // set on success
 	item   Item        // latest item from DynamoDB
 	seen   observation // decoded item; zero before the first observation
-	former *Former     // holder that the latest write takes over from, or nil
+	former *Former     // the holder that the latest write tried to replace, or nil
 
 	versions   versions // all record versions sent
 	unresolved bool     // a write's outcome is still unknown
@@ -152,8 +153,8 @@ func (a *acquisition) wait(ctx context.Context) error {
 	return err
 }
 
-// start makes the first attempt. If the cache shows a held lock whose takeover is not due,
-// start reads first. That saves repeated callers the cost of a rejected write.
+// start makes the first attempt, which is normally a write. If the cache shows a held lock
+// that cannot be taken over yet, start reads instead. A read costs less than a rejected write.
 func (a *acquisition) start(ctx context.Context) error {
 	now := a.t.clock.Now()
 	var known bool
@@ -194,8 +195,9 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 		next = p.advance(now.Mono, a.lookEarly(sighting))
 		a.lookEarly = nil
 	}
-	// Skip a poll shortly before the takeover, whose write also returns the item. The window is
-	// capped so that the release of a long lease is still noticed promptly.
+	// Skip the next poll if the takeover is due soon after it. The takeover's write also returns
+	// the item. The extra wait is capped so that Acquire still notices promptly if a long lease
+	// is released.
 	takeover := next >= due-min(a.seen.lease/6, maxPause/2)
 	if takeover {
 		next = due
@@ -233,12 +235,13 @@ func (a *acquisition) read(ctx context.Context) error {
 	}
 }
 
-// maxRejections limits consecutive rejected writes on a lock that appears available. A few can
-// result from lost races. More indicate an extension condition that Refuse does not report.
+// maxRejections limits consecutive rejected writes on a lock that appears available. A few
+// rejections are normal if other contenders get the lock first. Any more mean that an
+// extension's condition is failing and its Refuse method does not report the failure.
 const maxRejections = 5
 
-// write sends the conditional acquire. It succeeds if the lock is free or, with takeover, if
-// the observed holder has not renewed.
+// write sends the conditional write that acquires the lock. The write succeeds if the lock is
+// free. If takeover is true, it also succeeds if the observed holder has not renewed.
 func (a *acquisition) write(ctx context.Context, takeover bool) error {
 	if a.refusals > maxRejections {
 		return errors.New("the lock is available, but DynamoDB rejects every acquire: the Extension's Refuse method must return an error when its condition fails")
@@ -264,8 +267,8 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 	}
 }
 
-// refused evaluates the item that failed the write's condition. It returns other errors
-// unchanged.
+// refused handles a failed write. If the write's condition failed, it evaluates the current
+// item. It returns other errors unchanged.
 func (a *acquisition) refused(ctx context.Context, err error) error {
 	item, refused := failedCondition(err)
 	if !refused {
@@ -336,13 +339,13 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	}
 	if sent, own := a.versions.sent(r.version); own && r.owner == a.owner {
 		if a.former != nil && max(a.former.Token, a.floor)+1 != r.token {
-			a.former = nil // other holders came in between
+			a.former = nil // another process held the lock after the observed holder
 		}
 		a.won(ctx, r.token, r.version, sent)
 		return nil
 	}
 	if r.token == math.MaxInt64 {
-		return fmt.Errorf("fencing token %d cannot be raised: use a new lock name, and reset the tokens stored in fenced resources", r.token)
+		return fmt.Errorf("fencing token %d is at its maximum: use a new lock name, and reset the tokens stored in fenced resources", r.token)
 	}
 	if a.ext != nil {
 		if err := a.ext.Refuse(a.newWrite(clock.Instant{}), item); err != nil {
@@ -358,8 +361,9 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	return nil
 }
 
-// applied starts the lease after a successful write; old is the previous item. Only its token
-// is validated, because some endpoints return just the key for a new item.
+// applied starts the lease after a successful write; old is the item before the write. Only
+// the token in old is validated, because some emulators return a key-only item if the lock is
+// new.
 func (a *acquisition) applied(ctx context.Context, old Item, version string, sent clock.Instant) error {
 	if a.onResponse != nil {
 		a.onResponse()
@@ -400,9 +404,9 @@ func (a *acquisition) newWrite(sent clock.Instant) Write {
 // timeout limits one request, so that a dead connection costs only one quick retry.
 func (a *acquisition) timeout() time.Duration { return min(a.lease/3, 3*time.Second) }
 
-// answered passes the first response date to OnDate and saves err for the final error message.
-// It ignores an error caused by canceling ctx, unless the request was waiting for a
-// connection.
+// answered records the result of a request. It passes the first Date header to the OnDate
+// callback, and saves err for the final error message. An error caused by canceling ctx is
+// saved only if it shows that no HTTP connection was available.
 func (a *acquisition) answered(ctx context.Context, answer middleware.Metadata, err error) {
 	if date, known := dateOf(answer, err); known && a.onDate != nil {
 		a.onDate(date)
@@ -417,9 +421,10 @@ func (a *acquisition) answered(ctx context.Context, answer middleware.Metadata, 
 // cleanupTimeout limits releaseUnconfirmed.
 const cleanupTimeout = 75 * time.Millisecond
 
-// releaseUnconfirmed makes one attempt to release the lock after a write with an unknown
-// outcome. This saves contenders from waiting for an unused lease. If the write is still in
-// flight, it can arrive later and block the lock for one lease.
+// releaseUnconfirmed makes one attempt to release the lock after an acquire write with an
+// unknown outcome. If that write succeeded, contenders would otherwise wait for an unused
+// lease to expire. A write that is still in flight can arrive after the release and block the
+// lock for one lease.
 func (a *acquisition) releaseUnconfirmed(ctx context.Context) {
 	w := a.newWrite(a.t.clock.Now())
 	if in, err := a.t.updateItem(kind{noTTL: a.noTTL}, nil, &w, Item{":lko": attribute.String(a.owner)}); err == nil {

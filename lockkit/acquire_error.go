@@ -32,14 +32,16 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 	return a.t.failed("acquire", a.name, err)
 }
 
-// describeHolder adds the last observed holder to the context's error. It also reports a
-// deadline that is too short for a takeover, because every new process would fail the same way.
+// describeHolder adds the last observed holder to the context's error. If the deadline was too
+// short for a takeover, the error says so. No process with that deadline could ever replace a
+// dead holder.
 func (a *acquisition) describeHolder(err error) error {
 	now := a.t.clock.Now().Mono
-	err = fmt.Errorf("%w; last seen held by %s with token %d, unchanged for %s of its lease of %s", err,
+	err = fmt.Errorf("%w; last seen held by %s with token %d, not renewed for %s (lease %s)", err,
 		labelled(a.seen.holder), a.seen.token, (now - a.seen.since).Round(time.Millisecond), a.seen.lease)
 	waited, needed := now-a.began, add(a.seen.lease, a.t.cfg.takeoverDelay)
-	// One second of slack covers a deadline that equals the lease, whose timer fires slightly late.
+	// A deadline equal to the lease is also too short. Its timer fires slightly late, so allow
+	// one second of slack.
 	if a.sawAlive || waited-time.Second > needed || !errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -20,7 +21,7 @@ func TestFreeLockCostsOneWritePerOperation(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		locks := w.process()
-		for range 2 { // a new item, then a released one
+		for range 2 { // the first pass creates the item, and the second reuses it
 			w.db.ResetRequests()
 			l := w.acquire(locks)
 			if got := w.counts(); got != (counts{writes: 1}) {
@@ -72,7 +73,7 @@ func TestTryAcquire(t *testing.T) {
 			t.Errorf("%q does not name lock, table and holder", err)
 		}
 		w.crash(l)
-		time.Sleep(lease / 2) // the version does not change after this
+		time.Sleep(lease / 2) // the holder's record version no longer changes
 		if _, err := other.TryAcquire(t.Context(), name, lease); !errors.Is(err, lockkit.ErrHeld) {
 			t.Fatalf("got %v, want held", err)
 		}
@@ -130,7 +131,7 @@ func TestAcquireSeesTheReleaseOfADeadHolder(t *testing.T) {
 					t.Fatal(err)
 				}
 				if d := elapsed(wait); d > 15*time.Second {
-					t.Errorf("took the released lock after %s", d)
+					t.Errorf("took the released lock after %s, want at most 15s", d)
 				}
 				w.release(l)
 			})
@@ -138,8 +139,8 @@ func TestAcquireSeesTheReleaseOfADeadHolder(t *testing.T) {
 	}
 }
 
-// If other processes held the lock after the cached holder, the acquire is not a takeover.
-// This must be true even if the response is lost.
+// The cache still shows an old holder, but another process has since acquired and released the
+// lock. The next acquire must not report a takeover, even if its response is lost.
 func TestAcquireIgnoresStaleCachedHolderAfterLostResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -152,7 +153,7 @@ func TestAcquireIgnoresStaleCachedHolderAfterLostResponse(t *testing.T) {
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
 		next := w.acquire(p)
 		if former, ok := next.Takeover(); ok || next.Token() != l.Token()+2 {
-			t.Errorf("token %d after %d, taken over from %+v", next.Token(), l.Token(), former)
+			t.Errorf("token %d after %d, taken over from %+v; want an increase of 2 and no takeover", next.Token(), l.Token(), former)
 		}
 		w.release(next)
 	})
@@ -186,20 +187,20 @@ func TestAcquireReturnsOnCancel(t *testing.T) {
 					t.Errorf("got %v, want the ctx error and its cause", err)
 				}
 				if waited > c.after+100*time.Millisecond {
-					t.Errorf("returned after %s", waited)
+					t.Errorf("returned after %s, want within 100ms of %s", waited, c.after)
 				}
 				if c.after == 0 && len(w.db.Requests()) != 0 {
-					t.Errorf("sent %d requests", len(w.db.Requests()))
+					t.Errorf("sent %d requests, want 0", len(w.db.Requests()))
 				}
 				if o := w.item()["owner"].(*types.AttributeValueMemberS).Value; o != "someone" {
-					t.Errorf("owner is %s", o)
+					t.Errorf("owner is %s, want the original holder", o)
 				}
 			})
 		})
 	}
 }
 
-func TestContextBoundsTheWaitOnly(t *testing.T) {
+func TestCancelAfterAcquireKeepsLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		ctx, cancel := context.WithCancel(t.Context())
@@ -221,7 +222,7 @@ func TestContextBoundsTheWaitOnly(t *testing.T) {
 	})
 }
 
-func TestFiftyContendersOneWins(t *testing.T) {
+func TestContendersHoldLockOneAtATime(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		dead bool
@@ -259,11 +260,11 @@ func TestFiftyContendersOneWins(t *testing.T) {
 				}
 				all.Wait()
 				if most != 1 || len(tokens) != 50 {
-					t.Errorf("%d concurrent holders, %d in total", most, len(tokens))
+					t.Errorf("got %d concurrent holders, %d in total; want 1 and 50", most, len(tokens))
 				}
 				for i := 1; i < len(tokens); i++ {
 					if tokens[i] != tokens[i-1]+1 {
-						t.Errorf("token %d follows %d", tokens[i], tokens[i-1])
+						t.Errorf("token %d follows %d, want consecutive tokens", tokens[i], tokens[i-1])
 					}
 				}
 			})
@@ -306,7 +307,7 @@ func TestKeepTrying(t *testing.T) {
 				var l *lockkit.Lease
 				waited := elapsed(func() { l = w.acquire(w.process(), lockkit.KeepTrying()) })
 				if waited > 25*time.Second || l.Err() != nil {
-					t.Errorf("acquired after %s: %v", waited, l.Err())
+					t.Errorf("acquired after %s: got %v, want a live lease within 25s", waited, l.Err())
 				}
 				w.release(l)
 			})
@@ -315,13 +316,13 @@ func TestKeepTrying(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1})
 		if _, err := w.process().Acquire(w.t.Context(), name, lease, lockkit.KeepTrying()); err == nil || lockkit.IsTransient(err) {
-			w.t.Errorf("permanent error: %v", err)
+			w.t.Errorf("got %v, want a permanent error", err)
 		}
 	})
 }
 
 // The error must show the underlying failure as well as the timeout.
-func TestKeepTryingNamesTheLastFailure(t *testing.T) {
+func TestKeepTryingReportsLastError(t *testing.T) {
 	for text, fault := range map[string]locktest.Fault{
 		"ProvisionedThroughputExceeded":     {Kind: locktest.FaultThrottle},
 		"request timed out":                 {Kind: locktest.FaultBlackHole},
@@ -339,13 +340,13 @@ func TestKeepTryingNamesTheLastFailure(t *testing.T) {
 					ctx, cancel := context.WithTimeout(t.Context(), limit)
 					_, err := w.process().Acquire(ctx, name, lease, lockkit.KeepTrying())
 					cancel()
-					if !errors.Is(err, context.DeadlineExceeded) || !lockkit.IsTransient(err) || !strings.Contains(err.Error(), "; last attempt: ") || !strings.Contains(err.Error(), text) {
+					if !errors.Is(err, context.DeadlineExceeded) || !lockkit.IsTransient(err) || !strings.Contains(err.Error(), text) {
 						t.Errorf("got %v, want DeadlineExceeded and %q", err, text)
 					}
 				}
 				stop()
 
-				// A later response clears the failure.
+				// After a request succeeds, the error no longer includes the earlier failure.
 				l := w.acquire(w.process())
 				defer w.release(l)
 				stop = w.db.Inject(fault)
@@ -353,8 +354,8 @@ func TestKeepTryingNamesTheLastFailure(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 				defer cancel()
 				_, err := w.process().Acquire(ctx, name, lease, lockkit.KeepTrying())
-				if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "last attempt") || !strings.Contains(err.Error(), "last seen held") {
-					t.Errorf("got %v, want the holder and no earlier failure", err)
+				if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), text) || !strings.Contains(err.Error(), strconv.FormatInt(l.Token(), 10)) {
+					t.Errorf("got %v, want the holder's token and no earlier failure", err)
 				}
 			})
 		})
@@ -364,7 +365,7 @@ func TestKeepTryingNamesTheLastFailure(t *testing.T) {
 func TestAcquireWithoutResponseReportsNoHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		w.acquire(w.process())
+		l := w.acquire(w.process())
 		locks := w.process()
 		_, _ = locks.TryAcquire(t.Context(), name, lease)
 		time.Sleep(time.Hour)
@@ -372,20 +373,22 @@ func TestAcquireWithoutResponseReportsNoHolder(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
 		_, err := locks.Acquire(ctx, name, lease, lockkit.KeepTrying())
-		if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "last seen held") {
+		if !errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), strconv.FormatInt(l.Token(), 10)) {
 			t.Errorf("got %v, want DeadlineExceeded without a holder", err)
 		}
 		stop()
 		w.db.Inject(locktest.Fault{Count: -1, Kind: locktest.FaultBlackHole})
 		ctx, cancel = context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := w.process().Acquire(ctx, name, lease); !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "before DynamoDB responded") {
-			t.Errorf("got %v, want an error about the missing response", err)
+		if _, err = w.process().Acquire(ctx, name, lease); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("got %v, want DeadlineExceeded", err)
 		}
+		golden.Error(t, err)
 	})
 }
 
-// keyAsImage returns the key as the old image of a new item. DynamoDB returns no image.
+// keyAsImage imitates an emulator that returns the key as the old attributes of a new item.
+// DynamoDB returns no attributes in that case.
 type keyAsImage struct{ *dynamodb.Client }
 
 func (c keyAsImage) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
@@ -404,7 +407,7 @@ func TestAcquireAcceptsKeyOnlyOldImage(t *testing.T) {
 		}
 		l := w.acquire(locks)
 		if _, taken := l.Takeover(); taken || l.Token() <= 0 {
-			w.t.Errorf("token %d, taken over: %v", l.Token(), taken)
+			w.t.Errorf("got token %d, takeover %v; want a positive token and no takeover", l.Token(), taken)
 		}
 		w.release(l)
 	})

@@ -40,7 +40,7 @@ func TestCancelDuringAcquireReleasesLock(t *testing.T) {
 					t.Errorf("returned after %s, want within 100ms of %s", d, c.after)
 				}
 				if !errors.Is(err, context.Canceled) {
-					t.Errorf("returned %v", err)
+					t.Errorf("returned %v, want context.Canceled", err)
 				}
 				if st, err := w.process().State(t.Context(), name); err != nil || !st.Exists || st.Held {
 					t.Errorf("the lock is %+v, %v, want a released lock", st, err)
@@ -144,11 +144,11 @@ func TestCanceledElectionReleasesLock(t *testing.T) {
 					t.Errorf("returned after %s, want within 100ms of %s", d, c.after)
 				}
 				if !errors.Is(err, context.Canceled) {
-					t.Errorf("returned %v", err)
+					t.Errorf("returned %v, want context.Canceled", err)
 				}
 				stop()
 				if st, err := w.process().State(t.Context(), name); err != nil || st.Held {
-					t.Errorf("the lock is %+v, %v", st, err)
+					t.Errorf("the lock is %+v, %v; want a free lock", st, err)
 				}
 			})
 		})
@@ -173,14 +173,14 @@ func TestReleaseWithConcurrentWaiter(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		cancel()
 		if d := elapsed(waitCut); d != 0 || !errors.Is(cut, context.Canceled) {
-			t.Errorf("the cancelled waiter returned %v after %s", cut, d)
+			t.Errorf("the canceled waiter returned %v after %s, want context.Canceled immediately", cut, d)
 		}
 		if d := elapsed(func() { w.release(first) }); d != 0 {
-			t.Errorf("the release took %s", d)
+			t.Errorf("the release took %s, want 0s", d)
 		}
 		waitNext()
 		if next == nil || next.Err() != nil || next.Token() != first.Token()+1 {
-			t.Fatalf("the other waiter got %+v", next)
+			t.Fatalf("the other waiter got %+v, want a live lease with the next token", next)
 		}
 		w.release(next)
 	})
@@ -200,14 +200,14 @@ func TestWriteSlotWaitHonorsContext(t *testing.T) {
 		defer cancel()
 		var err error
 		if d := elapsed(func() { err = l.Renew(ctx) }); d > 100*time.Millisecond || !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("renew behind a hung transaction: %v after %s", err, d)
+			t.Errorf("renew behind a hung transaction: got %v after %s, want DeadlineExceeded within 100ms", err, d)
 		}
 		if d := elapsed(func() { err = l.Transact(ctx, count()) }); d > 100*time.Millisecond || !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
-			t.Errorf("transact behind a hung transaction: %v after %s", err, d)
+			t.Errorf("transact behind a hung transaction: got %v after %s, want DeadlineExceeded within 100ms and a known outcome", err, d)
 		}
 		stop()
 		if d := elapsed(wait); d > 100*time.Millisecond {
-			t.Errorf("the hung transaction ran for %s", d)
+			t.Errorf("the hung transaction ran for %s, want at most 100ms", d)
 		}
 		w.release(l)
 	})
@@ -227,19 +227,19 @@ func TestAcquireDetectsDeadlock(t *testing.T) {
 			nested, cancel := inner.Context(ctx)
 			defer cancel()
 			if _, err := other.Acquire(nested, name, lease); !errors.Is(err, lockkit.ErrDeadlock) || errors.Is(err, lockkit.ErrHeld) || lockkit.IsTransient(err) {
-				t.Errorf("acquire: %v", err)
+				t.Errorf("acquire: got %v, want only ErrDeadlock", err)
 			}
 			if _, err := other.Acquire(ctx, name, lease, lockkit.GiveUpWhenAlive()); !errors.Is(err, lockkit.ErrHeld) {
-				t.Errorf("acquire that gives up: %v", err)
+				t.Errorf("acquire that gives up: got %v, want ErrHeld", err)
 			}
 			again := other.RunAsLeader(ctx, name, lease, func(context.Context) error { return nil })
 			if _, ended := errors.AsType[*lockkit.ElectionError](again); !ended || !errors.Is(again, lockkit.ErrDeadlock) {
-				t.Errorf("election: %v", again)
+				t.Errorf("election: got %v, want an ElectionError that wraps ErrDeadlock", again)
 			}
 			return nil
 		})
 		if err != nil || time.Since(began) > time.Second {
-			t.Errorf("after %s: %v", time.Since(began), err)
+			t.Errorf("after %s: got %v, want nil within 1s", time.Since(began), err)
 		}
 	})
 }

@@ -50,7 +50,7 @@ func TestLeaseSurvivesDebuggerPause(t *testing.T) {
 		began := time.Now()
 		next := w.acquire(w.process())
 		if _, takenOver := next.Takeover(); !takenOver || time.Since(began) > lease+time.Second {
-			t.Errorf("taken over after %s: %v", time.Since(began), takenOver)
+			t.Errorf("acquired after %s, takeover %v; want a takeover after one lease", time.Since(began), takenOver)
 		}
 		w.release(next)
 	})

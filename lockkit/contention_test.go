@@ -25,7 +25,7 @@ func crowdTime(t *testing.T, opts ...lockkit.Option) time.Duration {
 				locks := w.process(opts...)
 				lockkit.SetRandom(locks, rand.New(rand.NewPCG(seed, i)).Float64)
 				wg.Go(func() {
-					time.Sleep(time.Duration(i)) // fixes the order of arrival
+					time.Sleep(time.Duration(i)) // makes the arrival order deterministic
 					l, err := locks.Acquire(w.t.Context(), name, 3*time.Second)
 					if err == nil {
 						time.Sleep(5 * time.Millisecond)

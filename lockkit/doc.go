@@ -1,6 +1,7 @@
 // Package lockkit provides leases on named locks in a DynamoDB table. A lease is a lock that
 // expires unless its holder renews it. Each lease has a fencing token, an increasing number
-// that lets a data store reject writes from earlier holders.
+// that lets a data store reject writes from earlier holders. A contender is a process that is
+// trying to acquire the lock. If the holder stops renewing, a contender takes over.
 //
 // Create a [LockTable] with [New], call [LockTable.Acquire], and write with [Lease.Write]. For
 // leader election, use [LockTable.RunAsLeader]. LockTable and [Lease] are safe for concurrent
@@ -15,15 +16,15 @@
 //   - A lease that has ended is never renewed.
 //   - A transaction with [Lease.ConditionCheck] commits only while the lock item has the
 //     lease's owner and token.
-//   - [Lease.Write] and [Lease.Transact] apply their items at most once, and only under the
-//     lock. They report an unknown outcome.
+//   - [Lease.Write] and [Lease.Transact] apply their items at most once, and only while the
+//     lease holds the lock. If the result is unknown, they return [ErrUnknownOutcome].
 //   - A waiting contender takes over one lease after it sees the holder's last renewal.
 //   - A delayed renewal cannot make a live holder appear dead.
 //   - If a response is lost, the retry recognizes a successful acquire, renewal or release.
 //   - A late release does not affect the next holder.
 //   - The package never deletes a lock item or overwrites an item that is not a lock.
-//   - An election never releases the lock while its handler runs, and never starts a term on a
-//     lease that has ended.
+//   - RunAsLeader never releases the lock while its handler runs, and never calls the handler
+//     with a lease that has ended.
 //
 // # Limits
 //

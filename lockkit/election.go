@@ -47,15 +47,16 @@ func OnNotLeading(f func(*Lease, TermEnd)) LeaderOption {
 	return func(e *election) { e.onNotLeading = f }
 }
 
-// AcquireWith passes options to every acquire of the election. If an option gives up on a
-// holder, the election waits and then contends again.
+// AcquireWith passes options to every acquire of the election. If an option such as
+// [GiveUpWhenAlive] ends an acquire, the election waits and then contends again.
 func AcquireWith(opts ...AcquireOption) LeaderOption {
 	return func(e *election) { e.acquire = append(e.acquire, opts...) }
 }
 
-// RunAsLeader contends for the lock and calls the handler, work, each time this process
-// acquires it. The handler's context is canceled, with a cause, if ctx is canceled or the
-// lease is lost. [LeaseFromContext] gives the handler its lease and fencing token.
+// RunAsLeader contends for the lock and calls work, the handler, each time this process
+// acquires the lock. The handler's context is canceled if ctx is canceled or the lease is
+// lost, and [context.Cause] returns the reason. [LeaseFromContext] gives the handler its lease
+// and fencing token.
 //
 // A term is one call of the handler. It ends in one of three ways:
 //
@@ -74,7 +75,7 @@ func AcquireWith(opts ...AcquireOption) LeaderOption {
 func (t *LockTable) RunAsLeader(ctx context.Context, name string, lease time.Duration, work func(context.Context) error, opts ...LeaderOption) error {
 	err := errors.Join(checkName(name), checkLease(name, lease))
 	if work == nil {
-		err = errors.Join(err, errors.New("work is nil: pass the leader's handler"))
+		err = errors.Join(err, errors.New("work must not be nil: pass the leader's handler"))
 	}
 	if err != nil {
 		return &ElectionError{Lock: name, Table: t.table, Err: err}
@@ -110,8 +111,8 @@ type election struct {
 	acquire      []AcquireOption
 }
 
-// reminder is the interval between log entries during an outage. An error that looks transient
-// may need an operator, who should find it in recent logs.
+// reminder is the interval between log entries during an outage. Some transient errors persist
+// until an operator fixes the cause, so the error must appear in recent logs.
 const reminder = 10 * time.Minute
 
 // contend acquires the lock, retrying transient errors.
@@ -126,7 +127,8 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 			retries = 0
 		}
 	}
-	// KeepTrying would hide errors from the log. Disable it and retry here at the same rate.
+	// With KeepTrying, Acquire would retry internally and the errors would never be logged.
+	// Disable the option and retry here at the same rate.
 	returnFailures := func(o *acquireOptions) {
 		if o.keepTrying {
 			pause = min(pause, time.Second)

@@ -73,7 +73,7 @@ func TestElectionWaitsForCredentials(t *testing.T) {
 		}
 		led := false
 		if err := locks.RunAsLeader(w.t.Context(), "lock", time.Minute, func(context.Context) error { led = true; return nil }); err != nil || !led {
-			w.t.Errorf("led: %t, %v", led, err)
+			w.t.Errorf("handler ran: %t, error %v; want true and nil", led, err)
 		}
 	})
 }
@@ -105,7 +105,7 @@ func TestElectionLogsOutagePeriodically(t *testing.T) {
 				}
 				last := lines[want-1]
 				if text, _ := last["error"].(string); last["event"] != "contend_failed" || last["level"] != slog.LevelWarn.String() || !strings.Contains(text, "no role is attached") {
-					w.t.Errorf("%v", last)
+					w.t.Errorf("got %v, want a contend_failed warning with the credentials error", last)
 				}
 			}
 			ctx, cancel := context.WithCancel(w.t.Context())

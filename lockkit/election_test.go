@@ -11,6 +11,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -79,7 +80,7 @@ func TestTermEndReasons(t *testing.T) {
 					t.Errorf("returned %v, want %v", err, c.want)
 				}
 				if got := seen.String(); got != "leading work "+c.end {
-					t.Errorf("saw %q", got)
+					t.Errorf("got %q, want a term that ends with %s", got, c.end)
 				}
 				if st, _ := w.process().State(t.Context(), name); st.Held {
 					t.Error("the lock is still held")
@@ -101,9 +102,9 @@ func TestLostLeaseStartsNewTerm(t *testing.T) {
 			w.plant(holder("other", "v", "99"))
 			<-ctx.Done()
 			if !errors.Is(context.Cause(ctx), lockkit.ErrLeaseLost) {
-				t.Errorf("cause %v", context.Cause(ctx))
+				t.Errorf("cause %v, want ErrLeaseLost", context.Cause(ctx))
 			}
-			time.Sleep(2 * lease) // slow to stop: the election waits for it
+			time.Sleep(2 * lease) // the election must wait for a handler that is slow to stop
 			seen.note("stopped")
 			return errors.New("ignored after the loss")
 		}, seen.hooks()...)
@@ -111,7 +112,7 @@ func TestLostLeaseStartsNewTerm(t *testing.T) {
 			t.Error(err)
 		}
 		if got := seen.String(); got != "leading stopped lease_lost leading stopped lease_lost leading work_returned" {
-			t.Errorf("saw %q", got)
+			t.Errorf("got %q, want two lost terms and one that returns", got)
 		}
 	})
 }
@@ -123,13 +124,13 @@ func TestHandlerPanicReleasesLockAndPropagates(t *testing.T) {
 		func() {
 			defer func() {
 				if v := recover(); v != "boom" {
-					t.Errorf("recovered %v", v)
+					t.Errorf("recovered %v, want boom", v)
 				}
 			}()
 			_ = w.process().RunAsLeader(t.Context(), name, lease, func(context.Context) error { panic("boom") }, seen.hooks()...)
 		}()
 		if got := seen.String(); got != "leading work_failed" {
-			t.Errorf("saw %q", got)
+			t.Errorf("got %q, want a term that ends with work_failed", got)
 		}
 		if st, _ := w.process().State(t.Context(), name); st.Held {
 			t.Error("the lock is still held")
@@ -149,7 +150,7 @@ func TestCallbackPanicReleasesLock(t *testing.T) {
 				func() {
 					defer func() {
 						if v := recover(); v != "boom" {
-							t.Errorf("recovered %v", v)
+							t.Errorf("recovered %v, want boom", v)
 						}
 					}()
 					_ = w.process().RunAsLeader(t.Context(), name, lease, func(context.Context) error { return nil }, hook)
@@ -214,9 +215,7 @@ func TestElectionErrors(t *testing.T) {
 		})
 	}
 	inWorld(t, func(w *world) {
-		if err := w.process().RunAsLeader(w.t.Context(), name, time.Millisecond, nil); err == nil || !strings.Contains(err.Error(), "1ms") || !strings.Contains(err.Error(), "work is nil") {
-			w.t.Errorf("1ms lease and nil handler: %v", err)
-		}
+		golden.Error(w.t, w.process().RunAsLeader(w.t.Context(), name, time.Millisecond, nil), "1ms lease and nil handler")
 	})
 }
 
@@ -234,10 +233,10 @@ func TestElectionRetriesThroughOutage(t *testing.T) {
 			return nil
 		})
 		if err != nil || took < 5*time.Minute || took > 5*time.Minute+lease/3+time.Second {
-			t.Errorf("led after %s: %v", took, err)
+			t.Errorf("became leader after %s, error %v; want success within one retry after the 5m outage", took, err)
 		}
 		if got := log.ids(); !slices.Equal(got, []int64{44, 49, 45, 46}) {
-			t.Errorf("logged %v", got)
+			t.Errorf("logged %v, want events 44, 49, 45 and 46", got)
 		}
 	})
 }
@@ -270,7 +269,7 @@ func TestElectionRetriesPromptlyWithLongLease(t *testing.T) {
 			}
 		})
 		if d > 15*time.Second {
-			t.Errorf("became leader after %s; the outage lasted 5s", d)
+			t.Errorf("became leader after %s, want at most 15s for a 5s outage", d)
 		}
 	})
 }
@@ -291,7 +290,7 @@ func TestStandbyAcquiresReleasedLock(t *testing.T) {
 		w.release(l)
 		wait()
 		if d := led.Sub(released); d > lease/3+time.Second {
-			t.Errorf("led %s after the release", d)
+			t.Errorf("became leader %s after the release, want within a third of the lease", d)
 		}
 	})
 }
@@ -299,13 +298,13 @@ func TestStandbyAcquiresReleasedLock(t *testing.T) {
 func TestLeaseFromContext(t *testing.T) {
 	inWorld(t, func(w *world) {
 		if l, err := lockkit.LeaseFromContext(t.Context()); !errors.Is(err, lockkit.ErrNoLease) || l != nil {
-			t.Errorf("without a lease: %v, %v", l, err)
+			t.Errorf("without a lease: got %v, %v; want ErrNoLease", l, err)
 		}
 		own := w.acquire(w.process())
 		ctx, cancel := own.Context(w.t.Context())
 		defer cancel()
 		if l, err := lockkit.LeaseFromContext(ctx); l != own || err != nil {
-			t.Errorf("Lease.Context carries %v, %v", l, err)
+			t.Errorf("Lease.Context carries %v, %v; want its own lease", l, err)
 		}
 		var term *lockkit.Lease
 		err := w.process().RunAsLeader(ctx, "leader", lease, func(ctx context.Context) error {
@@ -326,7 +325,7 @@ func TestConditionCheckFromContext(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		if _, err := lockkit.ConditionCheckFromContext(t.Context()); !errors.Is(err, lockkit.ErrNoLease) {
-			t.Errorf("without a lease: %v", err)
+			t.Errorf("without a lease: got %v, want ErrNoLease", err)
 		}
 		token := func(ctx context.Context) string {
 			check, err := lockkit.ConditionCheckFromContext(ctx)
@@ -340,12 +339,12 @@ func TestConditionCheckFromContext(t *testing.T) {
 			was := token(outer)
 			err := w.process().RunAsLeader(outer, "inner", lease, func(inner context.Context) error {
 				if got := token(inner); !strings.HasSuffix(got, "LOCK#inner") {
-					t.Errorf("inside: %s", got)
+					t.Errorf("in the inner term: got key %s, want LOCK#inner", got)
 				}
 				return nil
 			})
 			if token(outer) != was {
-				t.Error("the outer term lost its lease to the inner")
+				t.Error("the outer context no longer carries the outer lease")
 			}
 			return err
 		})
@@ -355,7 +354,7 @@ func TestConditionCheckFromContext(t *testing.T) {
 	})
 }
 
-func TestGuaranteeLeaderLockOutlastsWork(t *testing.T) {
+func TestGuaranteeLeaderHoldsLockUntilHandlerReturns(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		owner := func() string {
@@ -382,7 +381,7 @@ func TestGuaranteeLeaderLockOutlastsWork(t *testing.T) {
 			})
 			cancel()
 			if cancelled != errors.Is(err, context.Canceled) || owner() != "" {
-				t.Errorf("cancelled %t: returned %v, owner %q", cancelled, err, owner())
+				t.Errorf("canceled %t: got error %v, owner %q; want a matching error and a free lock", cancelled, err, owner())
 			}
 		}
 		// The acquire succeeds, but its responses are lost until the lease has expired.
@@ -391,7 +390,7 @@ func TestGuaranteeLeaderLockOutlastsWork(t *testing.T) {
 		began := time.Now()
 		err := w.process().RunAsLeader(t.Context(), name, 2*time.Second, func(ctx context.Context) error {
 			if ctx.Err() != nil || time.Since(began) < 2*time.Second {
-				t.Errorf("a term began after %s with %v", time.Since(began), context.Cause(ctx))
+				t.Errorf("a term began after %s with %v, want a live lease after at least 2s", time.Since(began), context.Cause(ctx))
 			}
 			return nil
 		})

@@ -41,8 +41,8 @@ type HeldError struct {
 	Holder string        // the holder's label, if any
 	Token  int64         // the holder's fencing token
 	Lease  time.Duration // the holder's lease duration
-	// Alive is true if the record version changed during the Acquire call, or if the holder was
-	// on schedule as defined by [GiveUpOnSchedule].
+	// Alive is true if Acquire saw a renewal or a new holder, or if the holder was on schedule
+	// as defined by [GiveUpOnSchedule].
 	Alive bool
 }
 
@@ -58,7 +58,7 @@ func (e *HeldError) Error() string {
 // labelled formats a holder's label for an error message.
 func labelled(holder string) string {
 	if holder == "" {
-		return "a holder without a label"
+		return "an unlabeled holder"
 	}
 	return strconv.Quote(holder)
 }
@@ -142,7 +142,7 @@ func IsTransient(err error) bool {
 		return false
 	}
 	if api := apiError(err); api != nil {
-		// Credential services use the code ExpiredToken.
+		// Credential services such as STS omit the Exception suffix.
 		return api.ErrorCode() == "ExpiredTokenException" || api.ErrorCode() == "ExpiredToken"
 	}
 	// Other SDK errors without a DynamoDB response may also be transient.
@@ -151,7 +151,8 @@ func IsTransient(err error) bool {
 }
 
 // misconfigured reports whether the client's Region, endpoint or static credentials are
-// missing or invalid. The SDK has no types for most of these errors, so it matches their text.
+// missing or invalid. Most of these errors must be matched by their text, because the SDK has
+// no types for them.
 func misconfigured(err error) bool {
 	if _, empty := errors.AsType[*credentials.StaticCredentialsEmptyError](err); empty {
 		return true
@@ -166,11 +167,11 @@ func transient(err error) bool {
 	if errors.Is(err, errTimeout) || conflict(err) {
 		return true
 	}
-	if misconfigured(err) { // the SDK counts a URL without a scheme as a failure to send
+	if misconfigured(err) { // the SDK would treat a URL without a scheme as a retryable network error
 		return false
 	}
-	// The SDK does not classify a truncated or malformed response as retryable. The request may
-	// have been applied.
+	// Retry a truncated or malformed response like a lost response. The SDK does not classify it
+	// as retryable.
 	if _, unread := errors.AsType[*smithy.DeserializationError](err); unread {
 		return true
 	}
@@ -212,8 +213,8 @@ func mayBeApplied(err error) bool {
 	return sent || canceled
 }
 
-// failedCondition reports whether err is a failed condition, and returns the item that failed it.
-// The item is empty if it does not exist or the endpoint does not return it.
+// failedCondition reports whether err is a ConditionalCheckFailedException, and returns the
+// item attached to the error. The item is empty if it does not exist or the endpoint omits it.
 func failedCondition(err error) (item Item, refused bool) {
 	if failed, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
 		return failed.Item, true
@@ -295,7 +296,7 @@ func WhyCancelled(err error, check int) Cancellation {
 		}
 	}
 	if why == NotCancelled {
-		return CancelledOther // an endpoint that gives no reasons
+		return CancelledOther // the endpoint returned no reasons
 	}
 	return why
 }

@@ -64,7 +64,7 @@ func TestCancellationsHaveNames(t *testing.T) {
 	seen := map[string]bool{}
 	for c := lockkit.NotCancelled; c <= lockkit.CancelledByConflict; c++ {
 		if s := c.String(); s == "" || seen[s] {
-			t.Errorf("cancellation %d is %q", int(c), s)
+			t.Errorf("cancellation %d is %q, want a unique name", int(c), s)
 		} else {
 			seen[s] = true
 		}
@@ -77,7 +77,7 @@ func TestCancellationsHaveNames(t *testing.T) {
 }
 
 // The lease condition check can be at any index in the caller's transaction.
-func TestWhyCancelledAtTheEndpoint(t *testing.T) {
+func TestWhyCancelledClassifiesEndpointErrors(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -88,19 +88,19 @@ func TestWhyCancelledAtTheEndpoint(t *testing.T) {
 			return lockkit.WhyCancelled(err, 1)
 		}
 		if got := send(); got != lockkit.NotCancelled || w.counted() != "1" {
-			t.Errorf("held: %s, counted %s", got, w.counted())
+			t.Errorf("held: got %s, counter %s; want NotCancelled and 1", got, w.counted())
 		}
 		if got := send(); got != lockkit.CancelledByCondition {
-			t.Errorf("a second time: %s", got)
+			t.Errorf("a second time: got %s, want CancelledByCondition", got)
 		}
 		remove := w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultConflict, Count: -1})
 		if got := send(); got != lockkit.CancelledByConflict {
-			t.Errorf("a conflict: %s", got)
+			t.Errorf("a conflict: got %s, want CancelledByConflict", got)
 		}
 		remove()
 		w.release(l)
 		if got := send(); got != lockkit.CancelledLeaseLost {
-			t.Errorf("released: %s", got)
+			t.Errorf("released: got %s, want CancelledLeaseLost", got)
 		}
 	})
 }

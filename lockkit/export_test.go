@@ -8,6 +8,13 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
+// Unexported errors that tests match with errors.Is.
+var (
+	ErrStillHeld          = errStillHeld
+	ErrTimeout            = errTimeout
+	ErrTooManyUnconfirmed = errTooManyUnconfirmed
+)
+
 // Clock lets the simulation control a process's time.
 type Clock struct {
 	Now       func() (mono, wall time.Time)

@@ -30,13 +30,13 @@ const (
 	ifHolder = ifOwner + " AND #lkf = :lkf"
 )
 
-// expression is a write without its values.
+// expression holds the update clauses, condition and attribute aliases of a write.
 type expression struct {
 	set, remove, condition string
 	names                  map[string]string
 }
 
-// kind holds the per-write inputs of an expression.
+// kind holds the properties of a write that determine its expression.
 type kind struct {
 	verb     Verb // 0 for releaseUnconfirmed
 	extended bool // an extension manages the run record
@@ -57,8 +57,8 @@ const (
 	takeoverGone                 // like takeoverSeen, and that owner must have written AttrUntil
 )
 
-// floor is how an acquire expects the value of [TokenAbove] to compare with the stored token.
-// Update expressions have no maximum function, so each case needs a different write.
+// floor says whether an acquire expects the stored token to have reached the value passed to
+// [TokenAbove]. Update expressions have no max function, so each case needs a different write.
 type floor int
 
 const (
@@ -88,7 +88,7 @@ func (t *LockTable) expression(k kind) *expression {
 	default:
 		e.condition = ifOwner
 	}
-	// Set each optional attribute from the placeholder of the same name, or remove it.
+	// Set or remove each optional attribute. The value of alias "#x" is in placeholder ":x".
 	for _, a := range [...]struct {
 		alias     string
 		used, set bool

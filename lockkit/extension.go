@@ -47,7 +47,7 @@ type Write struct {
 	Lock  string    // name of the lock
 	Owner string    // owner id of this acquire, the same for all writes of its lease
 	Token int64     // fencing token; 0 while acquiring
-	Sent  time.Time // this process's clock just before the first send
+	Sent  time.Time // local time just before the write was first sent
 	// Seen is the latest item returned to this acquire or lease, or nil. It may be stale.
 	Seen Item
 }
@@ -82,15 +82,16 @@ type Extension interface {
 	// Refuse returns an error if item fails the extension's condition. The item comes from a
 	// poll or a rejected write. It is a valid lock, or nil if no item exists.
 	//
-	// An acquire returns the error in preference to a [HeldError]. A renewal or release returns
-	// it only if the lease still holds the lock, and the lease then continues.
+	// An acquire returns this error even if the lock is also held. A renewal or release returns
+	// it only if the lease still holds the lock. The error does not end the lease.
 	Refuse(w Write, item Item) error
 	// Wrote is called after a successful write. For an acquire or release, item is the previous
 	// item, or nil if none existed. For a renewal, it is the updated item. For a transaction, it
 	// is nil.
 	//
-	// If a response was lost, item is instead the item that proved the write succeeded. For an
-	// acquire, the owner of that item is w.Owner.
+	// If a response was lost, item is instead the current item, which showed that the write had
+	// succeeded. To detect this case after an acquire, check whether the item's owner is
+	// w.Owner.
 	Wrote(w Write, item Item)
 	// Landed reports whether item proves that a release or transaction succeeded although its
 	// response was lost. The item comes from a rejected retry. After a release, the lock may be
@@ -143,8 +144,9 @@ func rejectedByExtension(err error) bool {
 	return ok
 }
 
-// check validates aliases and placeholders. DynamoDB would miss a collision with the lock's
-// names, and its errors would not mention the extension.
+// check validates aliases and placeholders. A name that collides with one of lockkit's would
+// silently replace it. DynamoDB rejects other invalid names, but its error would not mention
+// the extension.
 func (a Addition) check() error {
 	for alias, name := range a.Names {
 		if !strings.HasPrefix(alias, "#") || strings.HasPrefix(alias, "#lk") {

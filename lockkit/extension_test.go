@@ -87,19 +87,19 @@ func TestExtensionAddsNoRequests(t *testing.T) {
 		}
 		w.release(l)
 		if got := w.counts(); got != (counts{writes: 3}) || sent.Load() != 3 {
-			t.Errorf("%+v and %d counted, want 3 writes in all", got, sent.Load())
+			t.Errorf("got %+v and a CountRequests total of %d, want 3 writes", got, sent.Load())
 		}
 		if got := strings.Join(e.calls, " "); got != "acquire renew release" {
-			t.Errorf("Wrote was called for %s", got)
+			t.Errorf("Wrote was called for %s, want acquire, renew and release", got)
 		}
 		if e.images[0] != nil {
-			t.Error("the acquire of a new item has an image")
+			t.Error("Wrote got a previous item for a new lock, want nil")
 		}
 		if _, ok := e.images[1][lockkit.AttrRun]; !ok {
 			t.Error("the renewal did not return the updated item")
 		}
-		if got := attributes(w.item()); got != "_type fence pk prev rvn sk tick" {
-			t.Errorf("the item has %s", got)
+		if got, want := attributes(w.item()), "_type fence pk prev rvn sk tick"; got != want {
+			t.Errorf("the item has %s, want %s", got, want)
 		}
 
 		// Detecting a duplicate tick costs one rejected write.
@@ -127,13 +127,13 @@ func TestExtensionRejectsDuringPoll(t *testing.T) {
 		w.release(first)
 		wait()
 		if !errors.Is(err, errDone) {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want errDone", err)
 		}
 		item := w.item()
 		item["owner"], item["leaseMs"] = s("other"), n("30000")
 		w.plant(item)
 		if _, err := w.process().TryAcquire(t.Context(), name, lease, lockkit.Extend(&ticker{tick: "200"})); !errors.Is(err, errDone) {
-			t.Errorf("a held lock with a done tick: %v", err)
+			t.Errorf("held lock with a completed tick: got %v, want errDone", err)
 		}
 	})
 }
@@ -238,7 +238,7 @@ func TestTakeoverStopsAfterUnexplainedRejections(t *testing.T) {
 			t.Errorf("got %v, want an error with a remedy", err)
 		}
 		if got := w.counts(); got.refused > 6 {
-			t.Errorf("%+v, want a few tries", got)
+			t.Errorf("got %+v, want only a few attempts", got)
 		}
 	})
 }
@@ -265,7 +265,7 @@ func TestExtensionSeesLatestItem(t *testing.T) {
 		w.release(l)
 		for _, verb := range []lockkit.Verb{lockkit.VerbTransact, lockkit.VerbRelease} {
 			if e.seen[verb][lockkit.AttrFence] == nil {
-				w.t.Errorf("%s was shown %v", verb, e.seen[verb])
+				w.t.Errorf("%s: Write.Seen is %v, want an item with a token", verb, e.seen[verb])
 			}
 		}
 	})

@@ -23,9 +23,9 @@ func TestTokenAbove(t *testing.T) {
 					}
 					w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Skip: lost, Wait: lease / 100})
 					l := w.acquire(w.process(), lockkit.TokenAbove(floor))
-					defer w.release(l) // fails unless the item has the same token
+					defer w.release(l) // the release fails if the stored token differs from l.Token()
 					if _, takeover := l.Takeover(); l.Token() != max(floor, clock)+1 || takeover != (state == "dead") {
-						t.Errorf("%s lock, floor %d, response %d lost: token %d, takeover %t", state, floor, lost, l.Token(), takeover)
+						t.Errorf("%s lock, floor %d, response %d lost: token %d, takeover %t; want %d and %t", state, floor, lost, l.Token(), takeover, max(floor, clock)+1, state == "dead")
 					}
 				})
 			}
@@ -37,7 +37,7 @@ func TestTokenAboveRejectsInvalidFloor(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for _, floor := range []int64{-1, math.MaxInt64} {
 			if _, err := w.process().Acquire(w.t.Context(), name, lease, lockkit.TokenAbove(floor)); err == nil || w.item() != nil {
-				t.Errorf("floor %d: %v, item %v", floor, err, w.item())
+				t.Errorf("floor %d: got %v, item %v; want an error and no item", floor, err, w.item())
 			}
 		}
 	})

@@ -24,14 +24,14 @@ func same(t *testing.T, want, got map[string]types.AttributeValue) {
 	}
 }
 
-func TestGuaranteeTokensRise(t *testing.T) {
+func TestGuaranteeTokensIncrease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		last := time.Now().UnixMilli() // the first token starts from the wall clock
 		for i := range 20 {
 			l := w.acquire(w.process())
 			if l.Token() != last+1 {
-				t.Errorf("acquire %d: token %d follows %d", i, l.Token(), last)
+				t.Errorf("acquire %d: token %d follows %d, want consecutive tokens", i, l.Token(), last)
 			}
 			last = l.Token()
 			if i%2 == 0 {
@@ -53,10 +53,10 @@ func TestGuaranteeTokensSurviveDeletion(t *testing.T) {
 		}
 		next := w.acquire(w.process())
 		if next.Token() <= l.Token() {
-			t.Errorf("token %d after the deletion, %d before", next.Token(), l.Token())
+			t.Errorf("token after the deletion is %d, want more than %d", next.Token(), l.Token())
 		}
 		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
-			t.Errorf("the deleted lock's holder renewed: %v", err)
+			t.Errorf("Renew after the deletion: got %v, want ErrLeaseLost", err)
 		}
 		w.release(next)
 	})
@@ -84,10 +84,10 @@ func TestGuaranteeHolderStopsFirst(t *testing.T) {
 				wait()
 				waitNext()
 				if !lost.Before(taken) {
-					t.Errorf("lost %s and taken over %s after the outage began", lost.Sub(cut), taken.Sub(cut))
+					t.Errorf("the lease ended %s into the outage, want before the takeover at %s", lost.Sub(cut), taken.Sub(cut))
 				}
-				// A renewal with a lost response still updates the item, so it delays the takeover but
-				// not the loss signal.
+				// A renewal with a lost response still updates the item. That delays the takeover, but
+				// Done must still be closed on time.
 				if d := lost.Sub(cut); d > lease {
 					t.Errorf("the loss signal came %s after the outage began, want within one lease", d)
 				}
@@ -117,7 +117,7 @@ func TestLossSignalHonorsSafetyMargin(t *testing.T) {
 	}
 }
 
-func TestGuaranteeLosingIsFinal(t *testing.T) {
+func TestGuaranteeLostLeaseIsNeverRenewed(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -131,7 +131,7 @@ func TestGuaranteeLosingIsFinal(t *testing.T) {
 			t.Errorf("Renew returned %v, want %v", err, first)
 		}
 		if len(w.db.Requests()) != 0 {
-			t.Errorf("%d requests for a lost lease", len(w.db.Requests()))
+			t.Errorf("got %d requests for a lost lease, want 0", len(w.db.Requests()))
 		}
 	})
 }
@@ -156,7 +156,7 @@ func TestAcquireWithLateResponseReturnsEndedLease(t *testing.T) {
 		ctx, cancel := l.Context(t.Context())
 		defer cancel()
 		if !errors.Is(context.Cause(ctx), lockkit.ErrLeaseLost) {
-			t.Errorf("its context has the cause %v", context.Cause(ctx))
+			t.Errorf("its context has the cause %v, want ErrLeaseLost", context.Cause(ctx))
 		}
 		w.release(l)
 		if st, _ := w.process().State(t.Context(), name); st.Held {
@@ -202,7 +202,7 @@ func TestGuaranteeConditionCheckRejectsStaleWrite(t *testing.T) {
 		failedCondition(next, "deleted")
 		got := w.db.Item(table, map[string]types.AttributeValue{"pk": s("report"), "sk": s("report")})
 		if v := got["v"].(*types.AttributeValueMemberS).Value; v != "second" {
-			t.Errorf("the table holds %q", v)
+			t.Errorf("the table holds %q, want the second write", v)
 		}
 	})
 }
@@ -226,7 +226,7 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 			t.Errorf("the waiter took %+v, want no rejected write and at most 4 reads", got)
 		}
 		if former, ok := next.Takeover(); !ok || former.Holder != "pod-1" || former.Token != l.Token() || former.Owner != l.Owner() || former.Lease != lease {
-			t.Errorf("taken over from %+v", former)
+			t.Errorf("taken over from %+v, want pod-1's lease", former)
 		}
 		w.release(next)
 
@@ -237,7 +237,7 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 		w.db.ResetRequests()
 		waited := elapsed(func() { next = w.acquire(w.process()) })
 		if waited < lease || waited > lease*102/100 {
-			t.Errorf("a newcomer waited %s", waited)
+			t.Errorf("a newcomer waited %s, want one lease", waited)
 		}
 		if got := w.counts(); got != (counts{writes: 1, refused: 1, reads: 2}) {
 			t.Errorf("a newcomer took %+v, want 4 requests", got)
@@ -246,7 +246,7 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 	})
 }
 
-func TestGuaranteeForeignItemIsLeftAlone(t *testing.T) {
+func TestGuaranteeNonLockItemIsNotOverwritten(t *testing.T) {
 	// Replace the item while the lock is held. TestNotALock covers invalid items at acquire
 	// time.
 	inWorld(t, func(w *world) {
@@ -256,16 +256,16 @@ func TestGuaranteeForeignItemIsLeftAlone(t *testing.T) {
 		before := w.item()
 		<-l.Done()
 		if ended, ok := errors.AsType[*lockkit.EndedError](l.Err()); !ok || ended.Reason != lockkit.ReasonTakenOver {
-			t.Errorf("ended by %v", l.Err())
+			t.Errorf("ended by %v, want taken_over", l.Err())
 		}
 		if err := l.Release(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
-			t.Errorf("release: %v", err)
+			t.Errorf("release: got %v, want ErrLeaseLost", err)
 		}
 		same(t, before, w.item())
 	})
 }
 
-func TestGuaranteeReleaseSparesSuccessor(t *testing.T) {
+func TestGuaranteeLateReleaseDoesNotAffectSuccessor(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -285,7 +285,7 @@ func TestGuaranteeReleaseSparesSuccessor(t *testing.T) {
 	})
 }
 
-func TestGuaranteeLateRenewalRestoresNoVersion(t *testing.T) {
+func TestGuaranteeLateRenewalDoesNotRestoreOldVersion(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
@@ -331,7 +331,7 @@ func TestGuaranteeLostResponseKeepsLock(t *testing.T) {
 			w.db.Inject(lost)
 			l := w.acquire(w.process())
 			if l.Err() != nil || strconv.FormatInt(l.Token(), 10) != w.item()["fence"].(*types.AttributeValueMemberN).Value {
-				t.Errorf("token %d, %v", l.Token(), l.Err())
+				t.Errorf("token %d, %v; want the stored token and a live lease", l.Token(), l.Err())
 			}
 			if got := w.counts(); got != (counts{writes: 1, refused: 1}) {
 				t.Errorf("got %+v, want one write and one rejected retry", got)
@@ -346,7 +346,7 @@ func TestGuaranteeLostResponseKeepsLock(t *testing.T) {
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Skip: 1})
 			l := w.acquire(w.process())
 			if former, ok := l.Takeover(); !ok || former.Owner != "dead" || l.Token() != 8 {
-				t.Errorf("token %d, taken over from %+v", l.Token(), former)
+				t.Errorf("token %d, taken over from %+v; want token 8 and the dead holder", l.Token(), former)
 			}
 			w.release(l)
 		})

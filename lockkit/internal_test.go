@@ -9,14 +9,14 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// watched models a contender that polls one holder. Requests and responses each take latency
-// to arrive.
+// watched models a contender that polls one holder. latency returns the round-trip time of a
+// request.
 type watched struct {
 	rng     *rand.Rand
 	lease   time.Duration
 	latency func() time.Duration
-	skew    time.Duration // the contender's wall clock is ahead by this
-	hints   bool
+	skew    time.Duration // how far the contender's wall clock is ahead of the holder's
+	hints   bool          // the holder writes renewal timestamps
 }
 
 const epoch = 1_800_000_000 * time.Second
@@ -106,12 +106,12 @@ func TestPollingLatencyAndReads(t *testing.T) {
 		takeover, alive         figures // multiples of the lease
 		takeoverReads, lifeRead int
 	}{
-		{"hint", true, 0, figures{1.03, 1.08}, figures{0.20, 0.40}, 4, 1},
-		{"hint, clock 15 ms ahead", true, 15 * time.Millisecond, figures{1.03, 1.08}, figures{0.20, 0.40}, 4, 2},
-		{"hint, clock 15 ms behind", true, -15 * time.Millisecond, figures{1.035, 1.08}, figures{0.20, 0.40}, 4, 1},
-		{"hint, clock 100 ms ahead", true, 100 * time.Millisecond, figures{1.08, 1.15}, figures{0.40, 0.70}, 5, 2},
-		{"hint, clock 100 ms behind", true, -100 * time.Millisecond, figures{1.08, 1.15}, figures{0.40, 0.70}, 5, 2},
-		{"no hint", false, 0, figures{1.08, 1.15}, figures{0.40, 0.70}, 5, 2},
+		{"timestamp", true, 0, figures{1.03, 1.08}, figures{0.20, 0.40}, 4, 1},
+		{"timestamp, clock 15 ms ahead", true, 15 * time.Millisecond, figures{1.03, 1.08}, figures{0.20, 0.40}, 4, 2},
+		{"timestamp, clock 15 ms behind", true, -15 * time.Millisecond, figures{1.035, 1.08}, figures{0.20, 0.40}, 4, 1},
+		{"timestamp, clock 100 ms ahead", true, 100 * time.Millisecond, figures{1.08, 1.15}, figures{0.40, 0.70}, 5, 2},
+		{"timestamp, clock 100 ms behind", true, -100 * time.Millisecond, figures{1.08, 1.15}, figures{0.40, 0.70}, 5, 2},
+		{"no timestamp", false, 0, figures{1.08, 1.15}, figures{0.40, 0.70}, 5, 2},
 	} {
 		for _, lease := range []time.Duration{3 * time.Second, 10 * time.Second, 30 * time.Second} {
 			t.Run(c.name+" "+lease.String(), func(t *testing.T) {
@@ -123,7 +123,7 @@ func TestPollingLatencyAndReads(t *testing.T) {
 				var reads, lifeReads int
 				const runs = 400
 				for i := range runs {
-					// Spread evenly, or the median would move with the seed.
+					// Space the start times evenly, so that the median does not depend on the seed.
 					from := time.Duration((float64(i) + rng.Float64()) / runs * float64(3*lease))
 					d, n := w.takeover(30+rng.IntN(10), from)
 					takeover, reads = append(takeover, float64(d)/float64(lease)), max(reads, n)
@@ -155,12 +155,12 @@ func TestVersions(t *testing.T) {
 		}
 	}
 	if sent, _ := c.sent("c"); sent.Mono != 2*time.Second {
-		t.Errorf("c was sent at %s", sent.Mono)
+		t.Errorf("c was sent at %s, want 2s", sent.Mono)
 	}
 	c.confirm("x") // an unknown version is ignored
 	c.confirm("d")
 	if len(c) != 1 || c[0].id != "d" {
-		t.Errorf("%+v", c)
+		t.Errorf("got %+v, want only version d", c)
 	}
 }
 

@@ -15,12 +15,13 @@ import (
 // extension share the map.
 type Item = map[string]types.AttributeValue
 
-// Attribute names of a lock item. They are part of the stored format and never change. Clients
-// in other languages share the first group and leave the other attributes untouched.
+// Attribute names of a lock item, with their DynamoDB types. The names are part of the stored
+// format and never change. Lock clients in other languages use AttrType through AttrHolder and
+// leave the rest untouched. Package singleton uses AttrRun and the attributes after it.
 const (
 	AttrType    = "_type"   // S, always "LOCK"
 	AttrOwner   = "owner"   // S, a new id for every acquire; absent while free
-	AttrVersion = "rvn"     // S, a new id on every acquire and renewal
+	AttrVersion = "rvn"     // S, the record version, a new id for every acquire and renewal
 	AttrFence   = "fence"   // N, the fencing token
 	AttrLease   = "leaseMs" // N, the lease in milliseconds; absent while free
 	AttrHolder  = "holder"  // S, optional label; absent while free
@@ -32,14 +33,14 @@ const (
 	AttrPrev    = "prev"    // M, record of the previous run
 	AttrTick    = "tick"    // N, Unix ms, the last completed tick
 	AttrStart   = "t0"      // N, Unix ms, the start of the first interval; ignored once a tick is completed
-	AttrGap     = "gap"     // N, the latest period that no run covers: two Unix times in seconds, ten digits each
-	AttrPending = "pending" // N, Unix ms, a tick that waits for the holder
+	AttrGap     = "gap"     // N, the latest period that no run covered: start and end in Unix seconds, ten digits each
+	AttrPending = "pending" // N, Unix ms, a tick that is queued until the current run ends
 	AttrStep    = "step"    // N, counts the transactions of a job
-	AttrCursor  = "cursor"  // M {tick N, data S, since N, gap N}, where a started interval resumes
-	AttrStop    = "stop"    // M {token N, tick N}, asks one holder to stop
+	AttrCursor  = "cursor"  // M {tick N, data S, since N, gap N}, the checkpoint of an unfinished interval
+	AttrStop    = "stop"    // M {token N, tick N}, a stop request for the holder with that token
 	AttrPaused  = "paused"  // M {id, by, at, why, until}, blocks all runs
-	AttrChain   = "chain"   // M, the allowance of a job with FinishWithin
-	AttrRetry   = "retry"   // M, the observer's attempts to continue a tick
+	AttrChain   = "chain"   // M, the time limit and invocation count of a job with FinishWithin
+	AttrRetry   = "retry"   // M, the observer function's attempts to resume an unfinished tick
 )
 
 const (
@@ -80,8 +81,9 @@ func (r *record) former() *Former {
 	return &Former{Owner: r.owner, Holder: r.holder, Token: r.token, Lease: r.lease}
 }
 
-// decode parses a lock item. It rejects a held lock without a valid lease duration, because a
-// guess could displace a live holder or wait forever for a dead one.
+// decode parses a lock item. It rejects a held lock without a valid lease duration. A
+// contender that guessed the duration could take over from a live holder or wait forever for a
+// dead one.
 func decode(item Item) (r record, err error) {
 	if len(item) == 0 {
 		return r, nil
@@ -92,7 +94,8 @@ func decode(item Item) (r record, err error) {
 	return r, nil
 }
 
-// read fills r from item. It returns the first invalid attribute and the expected value.
+// read fills r from item. If an attribute is invalid, read returns its name and a description
+// of the valid values.
 func (r *record) read(item Item) (name, expected string) {
 	if kind, _ := attribute.Text(item[AttrType]); kind != typeLock {
 		return AttrType, `the string "` + typeLock + `"`
@@ -157,8 +160,9 @@ func label(v types.AttributeValue) string {
 	return text
 }
 
-// stamp decodes an {owner, ms} timestamp. It returns 0 if the owner differs, because clients
-// that do not know the attribute leave an earlier holder's value in place.
+// stamp decodes an {owner, ms} timestamp. It returns 0 if another owner wrote the timestamp.
+// That happens after a client in another language takes over, because such clients leave the
+// attribute in place.
 func stamp(v types.AttributeValue, owner string) time.Duration {
 	if m, ok := v.(*types.AttributeValueMemberM); ok {
 		if by, _ := attribute.Text(m.Value["owner"]); by == owner {
@@ -207,9 +211,9 @@ func (t *LockTable) Read(name string, item Item) (Reading, error) {
 // State is a snapshot of a lock. The zero value is a lock without an item. States are
 // comparable with ==.
 type State struct {
-	Exists  bool          // there is an item
-	Held    bool          // it has an owner; a dead holder's lock is held until it is taken over
-	Holder  string        // label of the holder, "" without one
+	Exists  bool          // the lock item exists
+	Held    bool          // the item has an owner, which may be dead
+	Holder  string        // the holder's label, if any
 	Lease   time.Duration // the holder's lease duration; 0 while free
 	Token   int64         // the fencing token of the newest acquire
 	Version string        // record version; it changes with every acquire and renewal
@@ -227,7 +231,7 @@ func (t *LockTable) State(ctx context.Context, name string) (State, error) {
 	}
 	item, err := t.read(ctx, name, readTimeout, nil)
 	if err != nil {
-		return State{}, t.failed("state of", name, err)
+		return State{}, t.failed("read state of", name, err)
 	}
 	r, err := t.decode(name, item)
 	if err != nil {

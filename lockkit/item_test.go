@@ -27,13 +27,13 @@ func attributes(item map[string]types.AttributeValue) string {
 }
 
 // The item format must stay compatible with other clients and existing items.
-func TestWireForm(t *testing.T) {
+func TestItemFormat(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process(lockkit.WithHolderLabel("pod-1"), lockkit.WithTTL("expires", 48*time.Hour)))
 		item := w.item()
-		if got := attributes(item); got != "_type at expires fence holder leaseMs owner pk rvn sk" {
-			t.Errorf("a held lock has %s", got)
+		if got, want := attributes(item), "_type at expires fence holder leaseMs owner pk rvn sk"; got != want {
+			t.Errorf("a held lock has %s, want %s", got, want)
 		}
 		for name, want := range map[string]string{"pk": "LOCK#nightly-report", "sk": "LOCK", "_type": "LOCK", "owner": l.Owner(), "holder": "pod-1"} {
 			if got, ok := item[name].(*types.AttributeValueMemberS); !ok || got.Value != want {
@@ -48,17 +48,17 @@ func TestWireForm(t *testing.T) {
 		}
 		at := item["at"].(*types.AttributeValueMemberM).Value
 		if at["owner"].(*types.AttributeValueMemberS).Value != l.Owner() || at["ms"].(*types.AttributeValueMemberN).Value != strconv.FormatInt(now.UnixMilli(), 10) {
-			t.Errorf("at is %v", at)
+			t.Errorf("at is %v, want the lease's owner and the current time", at)
 		}
 		w.release(l)
-		if got := attributes(w.item()); got != "_type expires fence pk rvn sk" {
-			t.Errorf("a free lock has %s", got)
+		if got, want := attributes(w.item()), "_type expires fence pk rvn sk"; got != want {
+			t.Errorf("a free lock has %s, want %s", got, want)
 		}
 	})
 }
 
 // Attributes of other writers are preserved. The previous holder's attributes are removed.
-func TestForeignAttributesStay(t *testing.T) {
+func TestAcquirePreservesUnrelatedAttributes(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		item := holder("a .NET process", "v", "41")
@@ -75,15 +75,15 @@ func TestForeignAttributesStay(t *testing.T) {
 		if l.Token() != 42 {
 			t.Errorf("token %d, want 42", l.Token())
 		}
-		if got := attributes(w.item()); got != "_type at cursor fence leaseMs note owner paused pending pk prev rvn sk step stop tick" {
-			t.Errorf("after the acquire: %s", got)
+		if got, want := attributes(w.item()), "_type at cursor fence leaseMs note owner paused pending pk prev rvn sk step stop tick"; got != want {
+			t.Errorf("after the acquire: %s, want %s", got, want)
 		}
 		if err := l.Renew(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		w.release(l)
-		if got := attributes(w.item()); got != "_type cursor fence note paused pending pk prev rvn sk step stop tick" {
-			t.Errorf("after the release: %s", got)
+		if got, want := attributes(w.item()), "_type cursor fence note paused pending pk prev rvn sk step stop tick"; got != want {
+			t.Errorf("after the release: %s, want %s", got, want)
 		}
 	})
 }
@@ -111,7 +111,7 @@ func TestTokensAreExact(t *testing.T) {
 						t.Fatalf("got %v, want an error that names %s", err, c.stored)
 					}
 					if got := w.item()["fence"].(*types.AttributeValueMemberN).Value; got != c.stored {
-						t.Errorf("the token is %s now", got)
+						t.Errorf("the token is %s now, want %s", got, c.stored)
 					}
 					return
 				}
@@ -142,12 +142,12 @@ func TestState(t *testing.T) {
 			return st
 		}
 		if got := state(); got != (lockkit.State{}) {
-			t.Errorf("without an item: %+v", got)
+			t.Errorf("without an item: got %+v, want the zero State", got)
 		}
 		l := w.acquire(locks)
 		version := state().Version
 		if got := state(); version == "" || got != (lockkit.State{Exists: true, Held: true, Holder: "pod-1", Lease: lease, Token: l.Token(), Version: version}) {
-			t.Errorf("held: %+v", got)
+			t.Errorf("held: got %+v, want held by pod-1", got)
 		}
 		if err := l.Renew(t.Context()); err != nil {
 			t.Fatal(err)
@@ -158,12 +158,12 @@ func TestState(t *testing.T) {
 		version = state().Version
 		w.release(l)
 		if got := state(); got != (lockkit.State{Exists: true, Token: l.Token(), Version: version}) {
-			t.Errorf("free: %+v", got)
+			t.Errorf("free: got %+v, want a free lock with the same token and version", got)
 		}
 	})
 }
 
-func TestTableWithoutSortKeyAndOtherNames(t *testing.T) {
+func TestCustomKeyWithoutSortKey(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		if err := locktest.CreateTable(t.Context(), w.client, "single", "id", ""); err != nil {
@@ -177,7 +177,7 @@ func TestTableWithoutSortKeyAndOtherNames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		b, err := locks.Acquire(t.Context(), "a#b", lease) // no collision
+		b, err := locks.Acquire(t.Context(), "a#b", lease) // must not collide with the first lock
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -205,14 +205,14 @@ func TestTTL(t *testing.T) {
 		near := func(when string) {
 			t.Helper()
 			if d := due(); d > month || d < month-time.Second {
-				t.Errorf("%s: due in %s, want 30 days", when, d)
+				t.Errorf("%s: the item expires in %s, want 30 days", when, d)
 			}
 		}
 		l := w.acquire(locks)
 		near("acquired")
 		time.Sleep(time.Hour)
 		if d := due(); d < month-lease/3-time.Second {
-			t.Errorf("renewed: due in %s", d)
+			t.Errorf("after a renewal: the item expires in %s, want about 30 days", d)
 		}
 		w.release(l)
 		near("released")
@@ -227,7 +227,8 @@ func TestTTL(t *testing.T) {
 	})
 }
 
-// vanishing omits the item from a failed condition and deletes it before the next read.
+// vanishing is a client that omits the item from a ConditionalCheckFailedException and then
+// deletes the item.
 type vanishing struct {
 	noItems
 	vanish func()
@@ -241,8 +242,8 @@ func (c vanishing) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput,
 	return out, err
 }
 
-// If the item is deleted between a rejected write and the next read, an acquire retries and a
-// lease ends.
+// The item is deleted between a rejected write and the read that follows it. An acquire must
+// then retry, and an existing lease must end.
 func TestItemDeletedBetweenWriteAndRead(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -253,7 +254,7 @@ func TestItemDeletedBetweenWriteAndRead(t *testing.T) {
 		w.plant(holder("other", "v", "7"))
 		var l *lockkit.Lease
 		if d := elapsed(func() { l = w.acquire(locks) }); d > time.Second || l.Err() != nil {
-			t.Errorf("acquired after %s: %v", d, l.Err())
+			t.Errorf("acquired after %s: got %v, want a live lease within 1s", d, l.Err())
 		}
 		w.release(l)
 
@@ -342,7 +343,7 @@ func TestLockNamesWithCommonPrefix(t *testing.T) {
 		}
 		for _, l := range leases {
 			if st, err := locks.State(t.Context(), l.Name()); err != nil || st.Held || st.Token != l.Token() {
-				t.Errorf("%q is %+v, %v", l.Name(), st, err)
+				t.Errorf("%q is %+v, %v; want a free lock with token %d", l.Name(), st, err, l.Token())
 			}
 		}
 	})
@@ -366,7 +367,7 @@ func TestReadDecodesAsAcquireDoes(t *testing.T) {
 		}
 		w.release(l)
 		if r, err := locks.Read(name, w.item()); err != nil || r.Owner != "" || r.Token != l.Token() {
-			t.Errorf("released: %+v, %v", r, err)
+			t.Errorf("released: got %+v, %v; want a free lock with the same token", r, err)
 		}
 		_, err = locks.Read(name, map[string]types.AttributeValue{"_type": s("ORDER")})
 		if _, odd := errors.AsType[*lockkit.NotALockError](err); !odd {

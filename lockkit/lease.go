@@ -22,8 +22,9 @@ import (
 //
 // # Timing
 //
-// The holder measures the lease from before it sends a write. A contender measures it from
-// after it first sees that write. Each uses its own monotonic clock:
+// The holder starts timing the lease just before it sends a write. A contender starts timing
+// after it first sees that write, so the lease always expires for the holder first. Each
+// process uses its own monotonic clock:
 //
 //	0               the last successful renewal is sent
 //	0.9 of a lease  Done is closed (the loss signal), with the default safety margin
@@ -65,8 +66,8 @@ type Lease struct {
 
 	// Guarded by writeSlot.
 	versions    versions
-	seen        Item // newest item returned, with an extension only
-	released    bool // a release got a definite result, releaseErr
+	seen        Item // latest item from DynamoDB; set only if ext is not nil
+	released    bool // a release got a definite result, which is in releaseErr
 	releaseLost bool // a release got no response and may have been applied
 	releaseErr  error
 }
@@ -75,7 +76,7 @@ type Lease struct {
 // releasing the lock.
 type Former struct {
 	Owner  string // its owner id
-	Holder string // its label, "" without one
+	Holder string // its label, if any
 	Token  int64  // its fencing token
 	Lease  time.Duration
 }
@@ -107,29 +108,30 @@ func (l *Lease) Name() string { return l.name }
 // it with every write to a resource that can reject lower tokens; see package fence.
 //
 // If a resource cannot check tokens, guard it with a conditional write to a row, item or
-// object. Failing that, make the operation idempotent. Otherwise, no lock can ensure
-// correctness: choose the lease to limit the risk, and document it.
+// object. If that is impossible, make the operation idempotent. Without one of these measures,
+// no lock can ensure correctness. A longer lease only reduces the risk.
 //
 // If the lock item is deleted, tokens restart from the wall clock in milliseconds. Tokens can
 // decrease in four cases:
 //
-//   - After a deletion, the next holder's clock is behind by more than the deleted item's
-//     lifetime.
-//   - An acquire request sent before the item was created arrives after its deletion.
+//   - The item is deleted, and the next holder's clock is behind by more than the time that
+//     the item existed.
+//   - An acquire request is delayed for so long that the item is created and deleted before
+//     the request arrives.
 //   - A client in another language recreates the item and starts at 1.
 //   - The table is restored from a backup.
 //
 // If a resource stores tokens, do not delete its lock item or let the item expire.
 func (l *Lease) Token() int64 { return l.token }
 
-// Owner returns the id that this acquire put on the item.
+// Owner returns the random id that identifies this lease on the lock item.
 func (l *Lease) Owner() string { return l.owner }
 
 // Duration returns the requested lease duration.
 func (l *Lease) Duration() time.Duration { return l.duration }
 
-// Takeover returns the holder that this lease was taken over from; ok is false
-// for a lock that was free.
+// Takeover returns the previous holder if the lease was acquired by takeover. If the lock was
+// free, ok is false.
 func (l *Lease) Takeover() (former Former, ok bool) {
 	if l.former == nil {
 		return Former{}, false
@@ -138,8 +140,9 @@ func (l *Lease) Takeover() (former Former, ok bool) {
 }
 
 // Done returns a channel that is closed when the lease ends. If renewals fail, a local timer
-// closes it one safety margin before expiry, even if DynamoDB is unreachable. The timer may
-// fire late in a suspended process, whereas Err checks the clocks on every call.
+// closes the channel shortly before the lease expires (see [WithSafetyMargin]), even if
+// DynamoDB is unreachable. The timer may fire late in a suspended process, whereas Err checks
+// the clocks on every call.
 func (l *Lease) Done() <-chan struct{} { return l.done }
 
 // Err returns nil while the lease is held, and an [EndedError] afterward. It checks only local
@@ -162,7 +165,7 @@ func (l *Lease) check(now clock.Instant) *EndedError {
 	return ended
 }
 
-// remaining returns the time until the loss signal.
+// remaining returns the time until Done is closed, assuming no further renewal.
 func (l *Lease) remaining(now clock.Instant) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -200,7 +203,7 @@ func (l *Lease) expire(now clock.Instant) (ended *EndedError, first bool) {
 	mono, wall := now.Since(l.sent)
 	detail := "the last successful renewal was sent " + mono.Round(time.Millisecond).String() + " ago"
 	if l.until != 0 && now.Wall >= l.until-l.margin() {
-		detail = "the time set by Until is about to pass"
+		detail = "the time passed to Until is less than the safety margin away"
 	} else if wall > mono+l.margin() {
 		detail = "the wall clock jumped ahead: the machine was suspended or its clock was changed"
 	}
@@ -341,8 +344,8 @@ var ErrNoLease = errors.New("lockkit: no lease in this context: use a context fr
 // [Lease.Context], [LockTable.RunAsLeader] and package singleton carry a lease. The lease may
 // already have ended.
 //
-// A handler should return instead of releasing the lease. The code that acquired it releases
-// it.
+// A handler should not release this lease. The code that acquired the lease releases it after
+// the handler returns.
 func LeaseFromContext(ctx context.Context) (*Lease, error) {
 	c, ok := ctx.Value(leaseKey{}).(*carried)
 	if !ok {

@@ -53,7 +53,7 @@ func TestLeaseLossReasons(t *testing.T) {
 					t.Errorf("cause %v, want %s", context.Cause(ctx), c.want)
 				}
 				if !errors.Is(l.Err(), cause) {
-					t.Errorf("Err is %v", l.Err())
+					t.Errorf("Err is %v, want %v", l.Err(), cause)
 				}
 				if lost := errors.Is(cause, lockkit.ErrLeaseLost); lost == (c.want == lockkit.ReasonReleased) || lost == errors.Is(cause, lockkit.ErrReleased) {
 					t.Errorf("%v matches the wrong sentinel", cause)
@@ -100,7 +100,7 @@ func TestRenewTimeoutLeavesTimeForRetry(t *testing.T) {
 		inWorld(t, func(w *world) {
 			w.survivesTimeout(d, func(l *lockkit.Lease) {
 				if err := l.Renew(w.t.Context()); err == nil || errors.Is(err, lockkit.ErrLeaseLost) {
-					w.t.Errorf("lease of %s: Renew without a response returned %v", d, err)
+					w.t.Errorf("lease of %s: Renew without a response returned %v, want an error that does not end the lease", d, err)
 				}
 			})
 		})
@@ -131,7 +131,7 @@ func TestFailedConditionWithoutItem(t *testing.T) {
 		w.db.ResetRequests()
 		l := w.acquire(plain)
 		if got := w.counts(); got.refused != 1 || got.writes != 1 {
-			t.Errorf("took over with %+v", got)
+			t.Errorf("took over with %+v, want 1 rejected and 1 successful write", got)
 		}
 		w.release(l)
 		if err := w.db.Delete(table, key()); err != nil {
@@ -140,7 +140,7 @@ func TestFailedConditionWithoutItem(t *testing.T) {
 		l = w.acquire(plain)
 		w.plant(holder("other", "v", "99"))
 		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
-			t.Errorf("Renew returned %v", err)
+			t.Errorf("Renew returned %v, want ErrLeaseLost", err)
 		}
 		if err := w.db.Delete(table, key()); err != nil {
 			t.Fatal(err)
@@ -183,7 +183,7 @@ func TestRenewAfterLeaseEnds(t *testing.T) {
 				_ = w.db.Delete(table, key())
 			}
 			if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
-				t.Errorf("Renew returned %v", err)
+				t.Errorf("Renew returned %v, want ErrLeaseLost", err)
 			}
 			if deleted && w.item() != nil {
 				t.Error("the deleted item is back")
@@ -221,7 +221,7 @@ func TestLeaseContext(t *testing.T) {
 		child, cancel := l.Context(parent)
 		stop()
 		if <-child.Done(); l.Err() != nil || !errors.Is(context.Cause(child), context.Canceled) {
-			t.Errorf("after canceling the parent: cause %v, lease %v", context.Cause(child), l.Err())
+			t.Errorf("after canceling the parent: cause %v, lease %v; want context.Canceled and a live lease", context.Cause(child), l.Err())
 		}
 		cancel()
 		cancel()
@@ -247,7 +247,7 @@ func TestIdleLeaseHasNoGoroutine(t *testing.T) {
 		}
 		synctest.Wait()
 		if after := trial.Goroutines(); after > before {
-			t.Errorf("%d goroutines with 100 leases, %d before", after, before)
+			t.Errorf("got %d goroutines with 100 leases, want at most %d", after, before)
 		}
 		for _, l := range leases {
 			w.release(l)

@@ -9,7 +9,7 @@ import (
 // event_id. Item data is never logged. By default, logging is off.
 //
 //	40 lease_lost              warning      a lease was lost, with the reason
-//	41 lock_taken_over         information  from a holder that stopped renewing
+//	41 lock_taken_over         information  the previous holder stopped renewing
 //	42 renewal_failed          warning      a heartbeat failed and will be retried
 //	43 release_failed          warning      the lock stays held until its lease expires
 //	44 contend_failed          warning      an election is retrying a transient error; repeats every ten minutes
@@ -22,7 +22,8 @@ func WithLogger(logger *slog.Logger) Option {
 	return func(c *config) { c.logger = logger }
 }
 
-// eventID values match the clients in other languages, so one log filter works for all.
+// eventID identifies a log event. Lock clients in other languages use the same ids, so one log
+// filter works for all clients.
 type eventID int
 
 const (

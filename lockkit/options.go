@@ -18,7 +18,7 @@ type AcquireOption func(*acquireOptions)
 type acquireOptions struct {
 	ext      Extension
 	noTTL    bool
-	floor    int64 // the token must be higher
+	floor    int64 // set by TokenAbove
 	until    time.Time
 	label    string
 	requests *atomic.Int64
@@ -41,9 +41,11 @@ type acquireOptions struct {
 func GiveUpWhenAlive() AcquireOption { return func(o *acquireOptions) { o.giveUpWhenAlive = true } }
 
 // GiveUpOnSchedule is like [GiveUpWhenAlive], but also returns immediately if the holder is on
-// schedule. A holder is on schedule if its latest timestamp is less than half a lease old and
-// not in the future. Clock skew can delay a takeover until the timestamp appears half a lease
-// old, but never affects safety.
+// schedule. A holder is on schedule if the timestamp of its latest write is less than half a
+// lease old and not in the future.
+//
+// Clock skew can make a dead holder appear on schedule for longer. That delays the takeover,
+// but never affects safety.
 func GiveUpOnSchedule() AcquireOption {
 	return func(o *acquireOptions) { o.giveUpWhenAlive, o.giveUpOnSchedule = true, true }
 }
@@ -70,9 +72,9 @@ func KeepTrying() AcquireOption { return func(o *acquireOptions) { o.keepTrying 
 func CountRequests(n *atomic.Int64) AcquireOption { return func(o *acquireOptions) { o.requests = n } }
 
 // Until declares a time by which this process will have been terminated, such as a Lambda
-// timeout. The time must be at least one lease away. The lease ends by then on the local wall
-// clock, and contenders that use [WithMaxClockSkew] can take over without waiting for a whole
-// lease.
+// timeout. The time must be at least one lease away. The lease ends no later than t, according
+// to the local wall clock. After t, contenders that use [WithMaxClockSkew] can take over
+// without waiting for a whole lease.
 //
 // The time is never inferred from a context's deadline, because a process can outlive that
 // deadline.
@@ -86,10 +88,10 @@ func Labelled(label string) AcquireOption { return func(o *acquireOptions) { o.l
 type Sighting struct {
 	Item   Item          // as DynamoDB returned it
 	Owner  string        // the holder's owner id
-	Holder string        // its label, "" without one
+	Holder string        // its label, if any
 	Token  int64         // its fencing token
 	Lease  time.Duration // its lease duration
-	// Alive is true if the record version changed since this call's previous observation.
+	// Alive is true if the lock was renewed or got a new holder since this call last saw it.
 	Alive bool
 	// OnSchedule is true if the holder is on schedule as defined by [GiveUpOnSchedule]. It
 	// compares two wall clocks, so it is only a hint.
@@ -107,10 +109,10 @@ func OnHeld(giveUp func(ctx context.Context, s Sighting) bool) AcquireOption {
 	return func(o *acquireOptions) { o.onHeld = giveUp }
 }
 
-// LookEarly adds one early poll, for callers that can predict from the item that the holder
-// will finish soon. Acquire calls delay the first time it finds the lock held, and polls again
-// after the returned duration. Zero keeps the normal schedule. The poll costs one read and
-// never makes a takeover earlier.
+// LookEarly adds one early poll. Use it if the item can show that the holder is about to
+// finish. Acquire calls delay the first time it finds the lock held, and polls again after the
+// returned duration. Zero keeps the normal schedule. The poll costs one read and never makes a
+// takeover earlier.
 func LookEarly(delay func(s Sighting) time.Duration) AcquireOption {
 	return func(o *acquireOptions) { o.lookEarly = delay }
 }

@@ -18,7 +18,7 @@ func TestGiveUpWhenAlive(t *testing.T) {
 		name  string
 		hint  bool
 		reads int
-	}{{"with the hint", true, 1}, {"without", false, 2}} {
+	}{{"with timestamps", true, 1}, {"without", false, 2}} {
 		t.Run(c.name, func(t *testing.T) {
 			for phase := range 20 {
 				if !c.hint && phase%4 != 0 {
@@ -134,7 +134,7 @@ func TestOnHeldRunsOnEachPoll(t *testing.T) {
 		}
 		for i, s := range seen {
 			if s.Owner != l.Owner() || s.Holder != "pod-1" || s.Token != l.Token() || s.Lease != lease || s.Item[lockkit.AttrOwner] == nil || s.Alive != (i > 0) || !s.OnSchedule {
-				t.Errorf("poll %d: %+v", i, s)
+				t.Errorf("poll %d: got %+v, want pod-1's lease, on schedule, and alive after the first poll", i, s)
 			}
 		}
 	})
@@ -177,7 +177,7 @@ func TestUntilEndsTheHoldersLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		if _, err := w.process().Acquire(t.Context(), name, lease, lockkit.Until(time.Now().Add(lease-time.Second))); err == nil || !strings.Contains(err.Error(), "29s") {
-			t.Errorf("less than a lease ahead: %v", err)
+			t.Errorf("less than a lease ahead: got %v, want an error that mentions 29s", err)
 		}
 		if len(w.db.Requests()) != 0 {
 			t.Error("a request was sent")
@@ -187,7 +187,7 @@ func TestUntilEndsTheHoldersLease(t *testing.T) {
 		l := w.acquire(w.process(), lockkit.Until(gone))
 		<-l.Done()
 		if left := time.Until(gone); left != lease/10 {
-			t.Errorf("the loss was signaled %s before, want the margin of 3s", left)
+			t.Errorf("Done was closed %s before the Until time, want the safety margin of 3s", left)
 		}
 		if err := l.Err(); !strings.Contains(err.Error(), "Until") {
 			t.Errorf("got %v, want an error that mentions Until", err)
@@ -195,11 +195,11 @@ func TestUntilEndsTheHoldersLease(t *testing.T) {
 		w.db.ResetRequests()
 		time.Sleep(time.Second)
 		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
-			t.Errorf("renewed past its end: %v", err)
+			t.Errorf("Renew after the Until time: got %v, want ErrLeaseLost without a request", err)
 		}
 		w.release(l)
 		if _, there := w.item()["until"]; there {
-			t.Error("until is left on a free lock")
+			t.Error("the release did not remove the until attribute")
 		}
 	})
 }
@@ -217,7 +217,7 @@ func TestMaxClockSkewAllowsImmediateTakeover(t *testing.T) {
 			t.Errorf("took over after %s and %d requests, want immediately with 2", waited, len(w.db.Requests()))
 		}
 		if former, ok := l.Takeover(); !ok || former.Token != dead.Token() {
-			t.Errorf("taken over from %+v", former)
+			t.Errorf("taken over from %+v, want token %d", former, dead.Token())
 		}
 		w.release(l)
 
@@ -267,7 +267,7 @@ func TestCanceledAcquireLeavesLockFree(t *testing.T) {
 		time.AfterFunc(10*time.Millisecond, cancel)
 		var err error
 		if d := elapsed(func() { _, err = w.process().Acquire(ctx, name, lease) }); d > 110*time.Millisecond || !errors.Is(err, context.Canceled) {
-			t.Errorf("returned %v after %s", err, d)
+			t.Errorf("returned %v after %s, want context.Canceled within 110ms", err, d)
 		}
 		if st, _ := w.process().State(t.Context(), name); st.Held || !st.Exists {
 			t.Errorf("the lock is %+v, want free", st)
@@ -277,7 +277,7 @@ func TestCanceledAcquireLeavesLockFree(t *testing.T) {
 		}
 		before := len(w.db.Requests())
 		if _, err := w.process().TryAcquire(ctx, name, lease); !errors.Is(err, context.Canceled) || len(w.db.Requests()) != before {
-			t.Errorf("TryAcquire with a canceled context: %v", err)
+			t.Errorf("TryAcquire with a canceled context: got %v, want context.Canceled without a request", err)
 		}
 	})
 }

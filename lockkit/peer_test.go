@@ -77,40 +77,42 @@ func TestInteroperatesWithOtherClients(t *testing.T) {
 		}
 		w.release(ours)
 
-		// The peer holds the lock and renews it. Our leftover timestamp must be ignored.
+		// The peer holds the lock and renews it. lockkit must ignore any timestamp from an earlier
+		// holder.
 		last := ours.Token()
 		token, err := p.acquire("", "")
 		if err != nil || token != last+1 {
-			t.Fatalf("the peer's token is %d, %v; ours was %d", token, err, last)
+			t.Fatalf("the peer got token %d, %v; want the token after %d", token, err, last)
 		}
 		w.plant(with(w.item(), "at", &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(ours.Owner()), "ms": n(strconv.FormatInt(time.Now().UnixMilli(), 10))}}))
 		stop := p.beat()
 		_, err = w.process().Acquire(t.Context(), name, lease, lockkit.GiveUpWhenAlive())
 		if held, ok := errors.AsType[*lockkit.HeldError](err); !ok || !held.Alive || held.Holder != "" || held.Token != token {
-			t.Errorf("a live peer: %v", err)
+			t.Errorf("a live peer: got %v, want a HeldError with Alive set and the peer's token", err)
 		}
 		stop()
 
-		// The peer dies, and we take over.
+		// The peer dies, and lockkit takes over.
 		ours = w.acquire(w.process())
 		if former, ok := ours.Takeover(); !ok || former.Owner != p.owner || ours.Token() != token+1 {
-			t.Errorf("token %d, taken over from %+v", ours.Token(), former)
+			t.Errorf("token %d, taken over from %+v; want the next token and the peer", ours.Token(), former)
 		}
 		if err := p.renew(); err == nil {
 			t.Error("the dead peer renewed")
 		}
 
-		// We die, and the peer takes over, leaving our attributes where they are.
+		// The lockkit holder dies. The peer takes over and leaves lockkit's extra attributes in
+		// place.
 		w.plant(with(w.item(), lockkit.AttrTick, n("5")))
 		w.crash(ours)
 		seen := w.item()
 		time.Sleep(lease)
 		token, err = p.acquire(seen["owner"].(*types.AttributeValueMemberS).Value, seen["rvn"].(*types.AttributeValueMemberS).Value)
 		if err != nil || token != ours.Token()+1 {
-			t.Fatalf("the peer's takeover: token %d, %v", token, err)
+			t.Fatalf("the peer's takeover: token %d, %v; want the next token", token, err)
 		}
-		if got := attributes(w.item()); got != "_type at fence leaseMs owner pk rvn sk tick" {
-			t.Errorf("the item has %s", got)
+		if got, want := attributes(w.item()), "_type at fence leaseMs owner pk rvn sk tick"; got != want {
+			t.Errorf("the item has %s, want %s", got, want)
 		}
 		if err := w.write(ours, "stale"); err == nil {
 			t.Error("our stale write was accepted")
@@ -120,7 +122,7 @@ func TestInteroperatesWithOtherClients(t *testing.T) {
 		}
 		next := w.acquire(w.process())
 		if next.Token() != token+1 {
-			t.Errorf("token %d follows the peer's %d", next.Token(), token)
+			t.Errorf("token %d follows the peer's %d, want consecutive tokens", next.Token(), token)
 		}
 		w.release(next)
 	})
@@ -176,10 +178,10 @@ func TestTokensOfARestoredTableCanBeRaised(t *testing.T) {
 			t.Fatal(err)
 		}
 		if next := w.acquire(w.process()); next.Token() != now+1 || next.Token() <= l.Token() {
-			t.Errorf("token %d after %d, raised to %d", next.Token(), l.Token(), now)
+			t.Errorf("got token %d, want more than both the old token %d and the raised token %d", next.Token(), l.Token(), now)
 		}
 		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
-			t.Errorf("the previous holder renewed: %v", err)
+			t.Errorf("Renew by the previous holder: got %v, want ErrLeaseLost", err)
 		}
 	})
 }

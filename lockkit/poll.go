@@ -6,16 +6,17 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// maxPause is the maximum interval between polls. The wait before a takeover can be 50%
-// longer.
+// maxPause is the maximum interval between polls. The last wait before a takeover can be up to
+// 50% longer; see awaitHolder.
 const maxPause = 10 * time.Second
 
 // polling schedules the polls of one Acquire call. It is not safe for concurrent use.
 //
 // The takeover countdown starts when a waiter sees the holder's last renewal, so the best time
 // to poll is just after each renewal. polling predicts renewals from the timestamp on the
-// item. That timestamp comes from another machine's clock, so it never decides expiry. If
-// predictions miss, polling estimates the renewal times from observed changes.
+// item. That timestamp comes from another machine's clock, so it is never used to decide that
+// a lease has expired. If the predictions are wrong, polling instead estimates the renewal
+// times from the polls that saw a new record version.
 //
 // All times except stamp are monotonic.
 type polling struct {
@@ -130,15 +131,16 @@ func (p *polling) next(now clock.Instant) time.Duration {
 		p.planned = latest
 	}
 	if p.handedOver {
-		// Other waiters are competing. If they all polled at the next renewal, only one
-		// would get the lock per renewal. An earlier poll never delays a takeover.
+		// A new owner means that other waiters are competing, so poll at a random earlier time. If
+		// all waiters polled just after the next renewal, only one per renewal interval would get
+		// the lock. An earlier poll never delays a takeover.
 		return p.advance(now.Mono, time.Duration(p.random()*float64(p.planned-now.Mono)))
 	}
 	return p.planned
 }
 
-// advance moves the next poll to now+d if that is earlier. The moved poll does not expect a
-// renewal.
+// advance moves the next poll to now+d if that is earlier. If the moved poll sees no renewal,
+// that does not count as a wrong prediction.
 func (p *polling) advance(now, d time.Duration) time.Duration {
 	if d > 0 && d < p.planned-now {
 		p.aim, p.planned = aimNone, now+d
@@ -146,8 +148,9 @@ func (p *polling) advance(now, d time.Duration) time.Duration {
 	return p.planned
 }
 
-// afterStamp returns a time just after the renewal predicted by the holder's timestamp. After
-// a miss, it schedules one quick extra poll to distinguish a dead holder from clock skew.
+// afterStamp returns a time just after the renewal predicted by the holder's timestamp. If the
+// last poll did not see the predicted renewal, it schedules one quick extra poll to
+// distinguish a dead holder from clock skew.
 func (p *polling) afterStamp(now clock.Instant) time.Duration {
 	if p.missed && p.spendExtra(now.Mono) {
 		return now.Mono + max(p.lease/24, 40*time.Millisecond)
@@ -155,8 +158,9 @@ func (p *polling) afterStamp(now clock.Instant) time.Duration {
 	return following(now.Mono, now.Mono+p.stamp-now.Wall+p.offset(), p.lease/3)
 }
 
-// afterLearned returns a time just after the estimated window of the next renewal. If the
-// window is wide, it returns the midpoint instead, to halve the window.
+// afterLearned returns a time just after the window in which the next renewal is expected. If
+// the window is wide, it returns the midpoint instead. That poll shows which half contains the
+// renewal.
 func (p *polling) afterLearned(now time.Duration) time.Duration {
 	third := p.lease / 3
 	if width := p.high - p.low; !p.missed && width > max(p.lease/32, 2*p.offset()) && p.spendExtra(now) {

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// Release stops the heartbeat, waits for it, and frees the lock if this lease still owns it.
-// Stop the protected work first: another process may acquire the lock before Done is closed.
+// Release stops the heartbeat and frees the lock if this lease still owns it. Stop the
+// protected work first: another process may acquire the lock before Done is closed.
 //
-// Release works even if ctx is canceled. It takes at most five seconds, or less if ctx has an
-// earlier deadline that has not passed. After a definite result, repeated calls return the
-// same result.
+// Release works even if ctx is canceled or its deadline has passed. It takes at most five
+// seconds, and also honors a deadline that is still in the future. After Release has freed the
+// lock or found it lost, repeated calls return the same result.
 //
 // Releasing an expired lease succeeds unless the lock was taken over or deleted, in which case
 // the error is an [EndedError]. If the request times out, the lock becomes available after one
@@ -27,13 +27,13 @@ func (l *Lease) Release(ctx context.Context) error {
 	bounded, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 	defer cancel()
 
-	l.stopHeartbeat() // makes a renewal in flight free the write slot
+	l.stopHeartbeat() // cancels any renewal in flight, which frees the write slot
 	if err := l.writeSlot.take(bounded); err != nil {
 		// A stalled transaction holds the slot. End the lease anyway.
 		return l.unreleased(ctx, err)
 	}
 	defer l.writeSlot.free()
-	l.stopHeartbeat() // a concurrent release may have resumed it
+	l.stopHeartbeat() // a concurrent, rejected release may have resumed the heartbeat
 	switch ended := l.endedError(); {
 	case l.released:
 		return l.releaseErr
@@ -115,7 +115,7 @@ func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (
 			return releaseFinal, nil
 		}
 		if noTable(err) {
-			return releaseFinal, l.end(ReasonTableNotFound, "the table is gone", err)
+			return releaseFinal, l.end(ReasonTableNotFound, "the table no longer exists", err)
 		}
 		item, refused := failedCondition(err)
 		if refused && len(item) == 0 {
@@ -152,8 +152,11 @@ func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
 }
 
 // freedBefore reports whether item proves that an earlier attempt released the lock. Without
-// an extension, a free lock with our token is proof. A higher token is also proof if a
-// response was lost and the lease has not expired, because no takeover was possible yet.
+// an extension, there are two such cases:
+//
+//   - The lock is free and still has this lease's token.
+//   - A response was lost, and the token has increased although the lease has not expired. No
+//     takeover was possible yet, so the next holder must have found the lock free.
 func (l *Lease) freedBefore(w *Write, item Item, r *record) bool {
 	if l.ext != nil {
 		return l.ext.Landed(*w, item)

@@ -66,7 +66,7 @@ func TestRelease(t *testing.T) {
 				t.Errorf("returned %v after %s, want an error within 5 s", err, d)
 			}
 			if !errors.Is(l.Err(), lockkit.ErrReleased) {
-				t.Errorf("Err is %v", l.Err())
+				t.Errorf("Err is %v, want ErrReleased", l.Err())
 			}
 			stop()
 			w.release(l) // a later call retries
@@ -97,7 +97,7 @@ func TestRelease(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			if d := elapsed(func() { _ = l.Release(ctx) }); d > time.Second {
-				t.Errorf("took %s", d)
+				t.Errorf("took %s, want at most 1s", d)
 			}
 		})
 	})
@@ -143,7 +143,7 @@ func TestRelease(t *testing.T) {
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultBlackHole})
 			time.Sleep(lease/3 + time.Millisecond)
 			if d := elapsed(func() { w.release(l) }); d > 100*time.Millisecond {
-				t.Errorf("waited %s for the renewal", d)
+				t.Errorf("waited %s for the renewal, want at most 100ms", d)
 			}
 		})
 	})
@@ -160,30 +160,30 @@ func TestManyLostLeasesLeaveNoGoroutine(t *testing.T) {
 			ctx, cancel := l.Context(t.Context())
 			slow := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDelay, Wait: 2 * lease / 3, Count: -1})
 			switch i % 3 {
-			case 0: // lost, and the release fails
+			case 0: // the lease is lost, and the release fails
 				<-ctx.Done()
 				if err := l.Release(t.Context()); err == nil {
 					t.Fatalf("cycle %d: got nil, want an error for the lost response", i)
 				}
 				slow()
-			case 1: // lost, and released
+			case 1: // the lease is lost, and the release succeeds
 				<-ctx.Done()
 				slow()
 				w.release(l)
-			case 2: // released in the middle of a heartbeat that hangs
+			case 2: // the lease is released while a heartbeat hangs
 				time.Sleep(lease/2 + time.Duration(i)*time.Millisecond)
 				slow()
 				w.release(l)
 			}
 			if i%2 == 0 {
-				cancel() // without it, the end of the lease frees the context
+				cancel() // optional: the context is also freed when the lease ends
 			}
 			_ = cancel
 		}
 		time.Sleep(lease) // let abandoned requests finish
 		synctest.Wait()
 		if after := trial.Goroutines(); after > before {
-			t.Errorf("%d goroutines, %d before", after, before)
+			t.Errorf("got %d goroutines, want at most %d", after, before)
 		}
 	})
 }
@@ -217,10 +217,10 @@ func TestReleasesAreIndependent(t *testing.T) {
 		}
 		for i, l := range leases {
 			if st, err := locks.State(t.Context(), l.Name()); err != nil || st.Held != (i == 1) {
-				t.Errorf("%s is %+v, %v", l.Name(), st, err)
+				t.Errorf("%s is %+v, %v; want only lock 2 to be held", l.Name(), st, err)
 			}
 			if !errors.Is(l.Err(), lockkit.ErrReleased) {
-				t.Errorf("the lease on %s is %v", l.Name(), l.Err())
+				t.Errorf("the lease on %s is %v, want ErrReleased", l.Name(), l.Err())
 			}
 		}
 		stop()
@@ -291,7 +291,7 @@ func TestLeaseConcurrentUse(t *testing.T) {
 			}
 			all.Wait()
 			if st, err := w.process().State(context.WithoutCancel(t.Context()), name); err != nil || st.Held || st.Token != l.Token() {
-				t.Errorf("the lock is left as %+v, %v", st, err)
+				t.Errorf("the lock is left as %+v, %v; want a free lock with the same token", st, err)
 			}
 		})
 	}

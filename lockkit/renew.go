@@ -15,9 +15,9 @@ import (
 
 // Renew renews the lease immediately. Call it before a step that needs a full lease.
 //
-// It makes one attempt, limited by ctx, half of the remaining lease, and five seconds. It
-// returns an [EndedError] if the lease has ended. After any other error, the heartbeat still
-// has time to renew.
+// It makes one attempt, which times out after five seconds or half of the remaining lease,
+// whichever is shorter. Canceling ctx also ends the attempt. Renew returns an [EndedError] if
+// the lease has ended. After any other error, the heartbeat still has time to renew.
 func (l *Lease) Renew(ctx context.Context) error {
 	if err := l.writeSlot.take(ctx); err != nil {
 		return l.wrap("renew", err)
@@ -66,7 +66,7 @@ func (l *Lease) heartbeat() {
 	}
 	l.scheduleExpiry(now)
 
-	l.writeSlot <- struct{}{} // every request that holds the slot has a timeout
+	l.writeSlot <- struct{}{} // cannot block forever: every request that holds the slot has a timeout
 	defer l.writeSlot.free()
 	now = l.t.clock.Now()
 	if l.check(now) != nil {
@@ -92,14 +92,16 @@ func (l *Lease) heartbeat() {
 	}
 }
 
-// scheduleExpiry makes the loss signal fire on time even if a renewal blocks.
+// scheduleExpiry sets the timer to the end of the lease, so that Done is closed on time even
+// if a renewal blocks.
 func (l *Lease) scheduleExpiry(now clock.Instant) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.schedule(now, l.duration)
 }
 
-// beginHeartbeat reports whether to send a renewal, which cancel can then interrupt.
+// beginHeartbeat reports whether to send a renewal. It saves cancel so that the renewal can be
+// interrupted if the lease is released or ends.
 func (l *Lease) beginHeartbeat(now clock.Instant, cancel func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -144,7 +146,7 @@ func (l *Lease) renew(ctx context.Context) error {
 		return nil
 	}
 	if noTable(err) {
-		return l.end(ReasonTableNotFound, "the table is gone", err)
+		return l.end(ReasonTableNotFound, "the table no longer exists", err)
 	}
 	item, refused := failedCondition(err)
 	if !refused {
@@ -175,12 +177,12 @@ func (l *Lease) compose(w *Write, version string) (*dynamodb.UpdateItemInput, er
 	return l.t.updateItem(k, l.ext, w, values)
 }
 
-// errStillHeld reports a rejected write although the lease still owns the lock. It does not
-// wrap DynamoDB's error, which [WhyCancelled] would classify as a lost lease.
+// errStillHeld means that DynamoDB rejected a write although the lease still owns the lock. It
+// does not wrap DynamoDB's error, which [WhyCancelled] would classify as a lost lease.
 var errStillHeld = errors.New("DynamoDB rejected the write although this lease still holds the lock")
 
 // resolveRenewal determines the outcome of a rejected renewal from the current item. It
-// returns nil if an earlier attempt succeeded. Set unanswered if an earlier attempt got no
+// returns nil if an earlier attempt succeeded. Set responseLost if an earlier attempt got no
 // response.
 func (l *Lease) resolveRenewal(w *Write, version string, item Item, unanswered bool) error {
 	found, ended := l.stillHeld(item)
@@ -217,7 +219,7 @@ func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 	case err != nil:
 		return "", l.end(ReasonTakenOver, "the item is no longer a lock: "+err.Error(), nil)
 	case !r.exists:
-		return "", l.end(ReasonDeleted, "the item is gone", nil)
+		return "", l.end(ReasonDeleted, "the lock item was deleted", nil)
 	case !r.held():
 		return "", l.end(ReasonTakenOver, "the lock was released by another process", nil)
 	case r.owner != l.owner || r.token != l.token:
@@ -228,8 +230,8 @@ func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 	return r.version, nil
 }
 
-// confirm records that version is stored, and extends the lease from the time it was first
-// sent. It never shortens a lease or revives one that has ended.
+// confirm records that DynamoDB has stored version. The lease is then measured from the time
+// that version was first sent. confirm never shortens a lease or revives one that has ended.
 func (l *Lease) confirm(version string) *EndedError {
 	now := l.t.clock.Now()
 	if ended := l.check(now); ended != nil {
@@ -264,8 +266,8 @@ func (l *Lease) newWrite(verb Verb, sent clock.Instant) Write {
 	return Write{Verb: verb, Lock: l.name, Owner: l.owner, Token: l.token, Sent: wallTime(sent.Wall), Seen: l.seen}
 }
 
-// versions lists the record versions that may be stored: the last confirmed version, then
-// every version sent since.
+// versions lists the record versions that the item may currently have: the last confirmed
+// version, followed by every version sent since.
 //
 // A write's condition accepts exactly these versions, so a lost response does not end the
 // lease. The condition also stops a delayed write from restoring an old version, which would
@@ -278,8 +280,8 @@ type version struct {
 	sent clock.Instant
 }
 
-// DynamoDB allows 100 operands for IN. Renew and Transact have a lower limit, which reserves
-// some versions for the heartbeat.
+// Limits on the length of a versions list. DynamoDB allows 100 operands for IN. Renew and
+// Transact stop at maxCallVersions, which leaves room for the heartbeat to keep retrying.
 const (
 	maxVersions     = 95
 	maxCallVersions = 64

@@ -47,7 +47,7 @@ func TestDuplicatedWritesSucceed(t *testing.T) {
 				t.Errorf("renew: %v", err)
 			}
 			if err := l.Transact(t.Context(), count()); err != nil || w.counted() != "1" {
-				t.Errorf("transact: %v, counted %s", err, w.counted())
+				t.Errorf("transact: got %v, counter %s; want nil and 1", err, w.counted())
 			}
 			time.Sleep(2 * lease) // also exercise the heartbeat
 			if err := l.Err(); err != nil {
@@ -55,7 +55,7 @@ func TestDuplicatedWritesSucceed(t *testing.T) {
 			}
 			w.release(l)
 			if st, err := locks.State(t.Context(), name); err != nil || st.Held || st.Token != l.Token() {
-				t.Errorf("after the release: %+v, %v", st, err)
+				t.Errorf("after the release: got %+v, %v; want a free lock with the same token", st, err)
 			}
 		})
 	}
@@ -92,15 +92,15 @@ func TestRenewalRejectedByExtension(t *testing.T) {
 			}
 			l := w.acquire(locks, lockkit.Extend(guard{refusal: errDone}))
 			if err := l.Renew(t.Context()); !errors.Is(err, errDone) || l.Err() != nil {
-				t.Errorf("renew: %v, lease %v", err, l.Err())
+				t.Errorf("renew: got %v, lease %v; want errDone and a live lease", err, l.Err())
 			}
 			if err := l.Transact(t.Context(), count()); !errors.Is(err, errDone) || errors.Is(err, lockkit.ErrUnknownOutcome) || l.Err() != nil || w.counted() != "0" {
-				t.Errorf("transact: %v, lease %v, counted %s", err, l.Err(), w.counted())
+				t.Errorf("transact: got %v, lease %v, counter %s; want errDone, a live lease and 0", err, l.Err(), w.counted())
 			}
 			w.release(l)
 			l = w.acquire(locks, lockkit.Extend(guard{})) // Refuse returns nil
-			if err := l.Renew(t.Context()); err == nil || !strings.Contains(err.Error(), "still holds") || l.Err() != nil {
-				t.Errorf("renew: %v, lease %v", err, l.Err())
+			if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrStillHeld) || l.Err() != nil {
+				t.Errorf("renew: got %v, lease %v; want errStillHeld and a live lease", err, l.Err())
 			}
 			w.release(l)
 		})
@@ -113,19 +113,23 @@ func TestUnknownVersionEndsLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		w.plant(with(w.item(), "rvn", s("meddled")))
-		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "record version") {
-			t.Errorf("got %v", err)
+		w.plant(with(w.item(), "rvn", s("unknown")))
+		err := l.Renew(t.Context())
+		if !errors.Is(err, lockkit.ErrLeaseLost) {
+			t.Errorf("got %v, want ErrLeaseLost", err)
 		}
+		golden.Error(t, err, "changed version")
 	})
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
 		w.plant(with(w.item(), "_type", s("ORDER")))
-		w.plant(with(w.item(), "rvn", s("meddled")))
-		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "no longer a lock") {
-			t.Errorf("got %v", err)
+		w.plant(with(w.item(), "rvn", s("unknown")))
+		err := l.Renew(t.Context())
+		if !errors.Is(err, lockkit.ErrLeaseLost) {
+			t.Errorf("got %v, want ErrLeaseLost", err)
 		}
+		golden.Error(t, err, "changed type")
 	})
 }
 
@@ -136,7 +140,7 @@ func TestLeaseSurvivesRejectionWithUnreadableItem(t *testing.T) {
 		l := w.acquire(w.stripItems(), lockkit.Extend(guard{refusal: errDone}))
 		calm := w.db.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1})
 		if err := l.Renew(t.Context()); err == nil || !strings.Contains(err.Error(), "AccessDenied") || l.Err() != nil {
-			t.Errorf("got %v, lease %v", err, l.Err())
+			t.Errorf("got %v, lease %v; want AccessDeniedException and a live lease", err, l.Err())
 		}
 		calm()
 		w.release(l)
@@ -155,11 +159,11 @@ func TestVersionsAreReservedForHeartbeat(t *testing.T) {
 		for range 100 {
 			err = l.Renew(t.Context())
 		}
-		if err == nil || !strings.Contains(err.Error(), "64 consecutive") {
-			t.Errorf("renew: %v", err)
+		if !errors.Is(err, lockkit.ErrTooManyUnconfirmed) {
+			t.Errorf("renew: got %v, want errTooManyUnconfirmed", err)
 		}
-		if err := l.Transact(t.Context(), count()); err == nil || !strings.Contains(err.Error(), "64 consecutive") || w.counted() != "0" {
-			t.Errorf("transact: %v, counted %s", err, w.counted())
+		if err := l.Transact(t.Context(), count()); !errors.Is(err, lockkit.ErrTooManyUnconfirmed) || w.counted() != "0" {
+			t.Errorf("transact: got %v, counter %s; want errTooManyUnconfirmed and 0", err, w.counted())
 		}
 		calm()
 		time.Sleep(time.Hour)
@@ -211,7 +215,7 @@ func TestElectionRecoversFromWriteFailures(t *testing.T) {
 				t.Errorf("notified after %s, want within the lease", d)
 			}
 			if ended, ok := errors.AsType[*lockkit.EndedError](context.Cause(ctx)); !ok || ended.Reason != lockkit.ReasonExpired {
-				t.Errorf("the handler's context has cause %v", context.Cause(ctx))
+				t.Errorf("the handler's context has cause %v, want an expired lease", context.Cause(ctx))
 			}
 			w.db.ResetRequests()
 			return nil
@@ -220,14 +224,14 @@ func TestElectionRecoversFromWriteFailures(t *testing.T) {
 			t.Error(err)
 		}
 		if got := seen.String(); got != "leading lease_lost leading work_returned" {
-			t.Errorf("saw %q", got)
+			t.Errorf("got %q, want one lost term and one that returns", got)
 		}
 		// The release also failed, so the next term must wait a whole lease for a takeover.
 		if d := time.Since(refused); d < 2*lease || d > 3*lease+lease/3+time.Second {
-			t.Errorf("led again %s after the writes began to fail", d)
+			t.Errorf("became leader again %s after writes began to fail, want 2 to 3.4 leases", d)
 		}
-		// Expect the release, four attempts per third of a lease during the outage, and one lease
-		// of polls.
+		// The expected requests are the release, four acquire attempts every third of a lease
+		// during the outage, and the polls before the takeover.
 		if n := len(w.db.Requests()); n < 10 || n > 40 {
 			t.Errorf("%d requests while writes failed, want a few for each third of the lease", n)
 		}
@@ -268,10 +272,10 @@ func TestElectionFailsOnAccessDenied(t *testing.T) {
 			}
 		}
 		if got := seen.String(); got != "leading lease_lost leading work_returned" || elections < 3 {
-			t.Errorf("saw %q in %d elections", got, elections)
+			t.Errorf("got %q in %d elections, want one lost term and one that returns, in at least 3 elections", got, elections)
 		}
 		if st, err := locks.State(t.Context(), name); err != nil || st.Held {
-			t.Errorf("the lock is left as %+v, %v", st, err)
+			t.Errorf("the lock is left as %+v, %v; want a free lock", st, err)
 		}
 	})
 }
@@ -304,7 +308,7 @@ func TestLeaseSurvivesConsecutiveFailures(t *testing.T) {
 				}
 			}
 			if len(failed) != len(sent) {
-				t.Errorf("lease of %s: failed by %q, want each of %q once within the lease", d, failed, sent)
+				t.Errorf("lease of %s: got errors %q, want each of %q once within the lease", d, failed, sent)
 			}
 			w.release(l)
 		})
@@ -327,7 +331,7 @@ func TestPermanentFailureEndsRenewalRetries(t *testing.T) {
 				w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultThrottle, Count: 2})
 				c.do(w)
 				if d := elapsed(func() { <-l.Done() }); d != lease/3+300*time.Millisecond {
-					t.Errorf("ended after %s, want at the third try", d)
+					t.Errorf("ended after %s, want at the third attempt", d)
 				}
 				if ended, ok := errors.AsType[*lockkit.EndedError](l.Err()); !ok || ended.Reason != c.want {
 					t.Errorf("ended by %v, want %s", l.Err(), c.want)

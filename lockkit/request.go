@@ -23,7 +23,7 @@ const readTimeout = 5 * time.Second
 var errTimeout = errors.New("request timed out")
 
 // errNilOutput guards against wrapped or fake clients that return nil, nil.
-var errNilOutput = errors.New("the client returned neither an output nor an error: it must return DynamoDB's response")
+var errNilOutput = errors.New("the client returned a nil output and a nil error: it must return DynamoDB's response")
 
 // update sends UpdateItem without retries. A timeout is a transient error, after which the
 // write may still be applied.
@@ -101,9 +101,10 @@ type connecting struct{ waits atomic.Bool }
 
 func (c *connecting) stuck() bool { return c != nil && c.waits.Load() }
 
-// limit applies a timeout to one request. After the table's first timeout, it also traces
-// connection waits. Tracing starts late to avoid its cost on healthy clients; a retry still
-// reveals an exhausted pool.
+// limit applies a timeout to one request. After any request of this LockTable has timed out or
+// been canceled, it also traces whether the request is waiting for a connection. Healthy
+// clients thus avoid the cost of tracing, and an exhausted pool is still detected on the first
+// retry.
 func (t *LockTable) limit(ctx context.Context, timeout time.Duration) (context.Context, *connecting, context.CancelFunc) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 	if !t.late.Load() {
@@ -144,7 +145,7 @@ func (t *LockTable) explain(err error) error {
 		if t.cfg.sortKey == "" {
 			keys = fmt.Sprintf("the string key %q and no sort key", t.cfg.partitionKey)
 		}
-		return fmt.Errorf("table %q is expected to have %s: if its keys have other names, pass them to WithKeys: %w", t.table, keys, err)
+		return fmt.Errorf("lockkit expects table %q to have %s: use WithKeys if the table has different keys: %w", t.table, keys, err)
 	}
 	return err
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// pipes is a network without sockets, so that it runs on virtual time.
+// pipes is an in-memory listener and dialer. Unlike sockets, it works with virtual time.
 type pipes struct {
 	accepted chan net.Conn
 	dialled  atomic.Int32
@@ -43,8 +43,8 @@ func (p *pipes) Accept() (net.Conn, error) {
 func (p *pipes) Close() error   { close(p.accepted); return nil }
 func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 
-// served runs f with a client limited to the given number of connections. occupy starts a slow
-// application request.
+// served runs f with a client that is limited to the given number of connections. f can call
+// occupy to block one connection with a slow application request.
 func (w *world) served(connections int, f func(net *pipes, client *dynamodb.Client, occupy func() (end func()))) {
 	w.t.Helper()
 	network := &pipes{accepted: make(chan net.Conn)}
@@ -97,11 +97,11 @@ func TestErrorsReportExhaustedConnectionPool(t *testing.T) {
 				end := occupy()
 				<-l.Done()
 				if err := l.Err(); !strings.Contains(err.Error(), "MaxConnsPerHost") {
-					t.Errorf("a lease of %s: %v", lease, err)
+					t.Errorf("a lease of %s: got %v, want an error that mentions MaxConnsPerHost", lease, err)
 				}
 				ctx, cancel := context.WithTimeout(w.t.Context(), time.Second)
 				if _, err := locks.Acquire(ctx, name, lease); err == nil || !strings.Contains(err.Error(), "MaxConnsPerHost") {
-					t.Errorf("an acquire: %v", err)
+					t.Errorf("an acquire: got %v, want an error that mentions MaxConnsPerHost", err)
 				}
 				cancel()
 				end()
@@ -111,8 +111,8 @@ func TestErrorsReportExhaustedConnectionPool(t *testing.T) {
 	})
 }
 
-// The SDK closes a request body while net/http may still be reading it, which could drop the
-// connection.
+// Connections must be reused. The SDK closes a request body while net/http may still be
+// reading it, which can make net/http drop the connection.
 func TestRequestsKeepTheirConnection(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.served(0, func(network *pipes, client *dynamodb.Client, _ func() func()) {
@@ -124,7 +124,7 @@ func TestRequestsKeepTheirConnection(t *testing.T) {
 				w.release(w.acquire(locks))
 			}
 			if n := network.dialled.Load(); n != 1 {
-				t.Errorf("1000 sequential requests used %d connections", n)
+				t.Errorf("1000 sequential requests used %d connections, want 1", n)
 			}
 		})
 	})
@@ -210,14 +210,14 @@ func TestUnreadableResponseIsTreatedAsLost(t *testing.T) {
 				x.times(2, "UpdateItem", c.spoil)
 				l := w.acquire(locks)
 				if o := w.item()["owner"]; o == nil || l.Err() != nil {
-					t.Errorf("acquired, and the owner is %v: %v", o, l.Err())
+					t.Errorf("after Acquire: got owner %v, error %v; want an owner and a live lease", o, l.Err())
 				}
 				x.times(3, "TransactWriteItems", c.spoil)
 				if err := l.Transact(t.Context(), count()); err != nil {
 					t.Errorf("transact: %v", err)
 				}
 				if got := w.counted(); got != "1" {
-					t.Errorf("the transaction was applied %s times", got)
+					t.Errorf("the transaction was applied %s times, want 1", got)
 				}
 				x.times(3, "UpdateItem", c.spoil)
 				time.Sleep(2 * lease)
@@ -227,12 +227,12 @@ func TestUnreadableResponseIsTreatedAsLost(t *testing.T) {
 				x.times(2, "UpdateItem", c.spoil)
 				w.release(l)
 				if o := w.item()["owner"]; o != nil {
-					t.Errorf("released, and the owner is %v", o)
+					t.Errorf("after Release: got owner %v, want none", o)
 				}
 
 				x.times(3, "GetItem", c.spoil)
 				if st, err := locks.State(t.Context(), name); err != nil || st.Held {
-					t.Errorf("state %+v, %v", st, err)
+					t.Errorf("state %+v, %v; want a free lock", st, err)
 				}
 			})
 		})
@@ -243,8 +243,8 @@ type brokenReader struct{}
 
 func (brokenReader) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 
-// dated adds a Date header to responses. Like DynamoDB, it rejects signatures that are more
-// than five minutes off.
+// dated is an HTTP client that adds a Date header to responses. Like DynamoDB, it rejects a
+// request whose signing time is off by more than five minutes.
 type dated struct {
 	db *locktest.DB
 
@@ -333,14 +333,14 @@ func TestStaleResponseDateCostsOneRetry(t *testing.T) {
 				}
 				x.setResponseAge(0)
 				if d := elapsed(func() { c.next(t, locks, l) }); d > lease/3+100*time.Millisecond {
-					t.Errorf("took %s", d)
+					t.Errorf("took %s, want at most a third of the lease", d)
 				}
 				if n := x.refusals(); n != 1 {
-					t.Errorf("%d requests were refused, want the first after the old date", n)
+					t.Errorf("%d requests were rejected, want only the first request after the stale Date header", n)
 				}
 				if c.name == "release" {
 					if st, err := w.process().State(t.Context(), name); err != nil || st.Held {
-						t.Errorf("released, and the lock is %+v, %v", st, err)
+						t.Errorf("after Release: got %+v, %v; want a free lock", st, err)
 					}
 					return
 				}

@@ -29,7 +29,7 @@ type simHold struct {
 
 	// Guarded by the world's mu.
 	releasing bool // the holder has called Release
-	lapsed    bool // it was seen as not held
+	lapsed    bool // an earlier check found the lease invalid
 	err       error
 	endedAt   time.Duration
 }
@@ -117,7 +117,7 @@ func (h *simHold) checkEnd(w *simWorld, trust reading) {
 	}
 	err, cause := h.lease.Err(), context.Cause(h.ctx)
 	if h.endedAt == w.now() {
-		cause = h.err // its context is being cancelled
+		cause = h.err // the lease has just ended, so its context may not be canceled yet
 	}
 	w.ledger.stays(h.p.id, h.err, err, cause)
 }
@@ -137,7 +137,8 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// use runs the round's operations like a careless handler, without checking the lease.
+// use runs the round's operations. Like a handler that ignores its context, it continues after
+// the lease ends.
 func (p *simProcess) use(ctx context.Context, h *simHold, r simRound) {
 	for _, s := range r.Steps {
 		if !p.sleep(ctx, p.w.plan.units(s.After)) {
@@ -187,7 +188,7 @@ func (p *simProcess) do(ctx context.Context, l *lockkit.Lease, d simOperation) {
 			p.w.report(answersTrue, "a renewal of process %d reports success on a lease that has ended", p.id)
 		}
 	case doAct:
-		_ = l.Err() // step checks for concurrent holders
+		_ = l.Err() // Err expires an overdue lease; step then checks for concurrent holders
 		p.w.mu.Lock()
 		p.w.step()
 		p.w.mu.Unlock()
@@ -239,7 +240,7 @@ func (p *simProcess) deliver(ctx context.Context, l *lockkit.Lease, send func(co
 	}
 }
 
-// newWrite numbers the fenced writes.
+// newWrite returns the id of the next fenced write.
 func (w *simWorld) newWrite() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()

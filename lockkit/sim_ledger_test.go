@@ -13,21 +13,21 @@ type invariant string
 
 const (
 	oneHolder       invariant = "one holder at a time"
-	tokensRise      invariant = "tokens rise"
+	tokensRise      invariant = "tokens increase"
 	staleFenced     invariant = "stale writes are fenced"
 	takenInTime     invariant = "a free or dead lock is taken in time"
 	noEarlyTakeover invariant = "no early takeover"
-	versionsNew     invariant = "no record version comes back"
-	endedStays      invariant = "ended stays ended"
+	versionsNew     invariant = "an old record version is never restored"
+	endedStays      invariant = "an ended lease stays ended"
 	toldInTime      invariant = "the holder is notified in time"
 	answersTrue     invariant = "reported results are accurate"
 	aliveTrue       invariant = "a holder reported alive has written"
 	lossHasCause    invariant = "no loss without a cause"
-	successorSpared invariant = "another's lease is left alone"
+	successorSpared invariant = "a process changes only its own lease"
 	onlyTheLock     invariant = "only the lock is written"
 	appliedOnce     invariant = "a write is applied once"
 	nobodyHammers   invariant = "the request rate is bounded"
-	nothingLeft     invariant = "nothing is left behind"
+	nothingLeft     invariant = "no timers leak"
 	conflictsPass   invariant = "conflicts are retried"
 	oneWrite        invariant = "a lease sends one write at a time"
 )
@@ -63,7 +63,7 @@ type ledger struct {
 	deletions  int
 }
 
-// ownership is an owner's time on the item.
+// ownership records one owner's history on the lock item.
 type ownership struct {
 	process         int
 	tokens          map[int64]bool
@@ -149,7 +149,7 @@ func (l *ledger) renewed(w lockWrite) {
 	switch {
 	case a.version == b.version:
 	case l.were[a.version]:
-		l.broken(versionsNew, "version %.4s of process %d is back", a.version, w.process)
+		l.broken(versionsNew, "old version %.4s was restored by process %d", a.version, w.process)
 	case l.order[a.version] < l.order[b.version]:
 		l.broken(versionsNew, "version %.4s of process %d replaced %.4s, which was sent after it", a.version, w.process, b.version)
 	}
@@ -211,8 +211,9 @@ func (l *ledger) freedByOperator(owner string) bool {
 	return t != nil && t.freedByOperator
 }
 
-// patience returns how long a healthy contender may wait for an unchanged lock. It allows for
-// one poll interval of any earlier holder, one lease, the takeover delay and clock drift.
+// patience returns how long a healthy contender may wait for an unchanged lock. The limit
+// covers one poll interval, one lease, the takeover delay and clock drift. The poll interval
+// may still be based on an earlier holder's longer lease.
 func (l *ledger) patience(delay, extra time.Duration) time.Duration {
 	look := min(l.longest/3, 10*time.Second)
 	return time.Duration(float64(look+l.lease+delay)*1.021) + extra + time.Second/2
@@ -221,7 +222,7 @@ func (l *ledger) patience(delay, extra time.Duration) time.Duration {
 // waited checks how long a healthy contender has waited for an unchanged lock.
 func (l *ledger) waited(process int, quiet, bound time.Duration) {
 	if quiet > bound {
-		l.broken(takenInTime, "process %d waited %s, undisturbed, for a lock that stayed %v; expected at most %s", process, quiet, l.item, bound)
+		l.broken(takenInTime, "process %d waited %s without faults for a lock that stayed %v, want at most %s", process, quiet, l.item, bound)
 	}
 }
 
@@ -245,16 +246,17 @@ type belief struct {
 	process  int
 	believes bool          // Err is nil
 	told     bool          // Done is closed
-	over     bool          // it was seen as not held before, or its context has ended
+	over     bool          // an earlier check found the lease invalid, or its context is canceled
 	since    time.Duration // age of the latest confirmed write, on the clock that has advanced more
 	running  time.Duration // age of that write on the monotonic clock
 	limit    time.Duration // maximum age for a valid lease
 	settled  bool          // overdue timers have fired
-	noticed  bool          // it must have noticed a suspend by now
+	noticed  bool          // the holder has had time to detect a suspension
 }
 
-// checkBelief checks that a lease ends on time. Err must be exact on both clocks. Done uses a timer,
-// which stops during suspension.
+// checkBelief checks that a lease ends on time. Err must report the end as soon as either
+// clock passes the limit. Done may be closed later, because its timer stops while the machine
+// is suspended.
 func (l *ledger) checkBelief(b belief) {
 	switch {
 	case b.believes && b.since > b.limit+tolerance:
@@ -285,7 +287,7 @@ func (l *ledger) left(process, timers int) {
 	}
 }
 
-// most is the request limit per process and lease period.
+// most is the maximum number of requests that one process may send during one lease duration.
 const most = 400
 
 // asked reports whether a process exceeded the request limit, and records the violation.
@@ -331,7 +333,7 @@ func (l *ledger) transacted(id int, success, unknown bool) {
 // fencedOff checks that the sender of a rejected write no longer holds the lock.
 func (l *ledger) fencedOff(process int, owner string, token int64) {
 	if l.item.owner == owner && l.item.token == token {
-		l.broken(answersTrue, "a write of process %d was fenced off, and it holds the lock: %v", process, l.item)
+		l.broken(answersTrue, "a write by process %d was rejected as stale although the process holds the lock: %v", process, l.item)
 	}
 }
 

@@ -30,12 +30,12 @@ type machine struct {
 	began time.Time
 	rate  float64 // clock speed relative to synctest time
 
-	mu       sync.Mutex // a leaf: nothing is called with it held
+	mu       sync.Mutex // no other mutex is locked while mu is held
 	offset   time.Duration
 	state    runState
-	since    time.Time // when it stopped running
-	stood    time.Duration
-	thawed   chan struct{} // closed when it runs again; nil while it runs
+	since    time.Time     // when the machine stopped running
+	stood    time.Duration // total time suspended
+	thawed   chan struct{} // closed when the machine resumes; nil while it runs
 	thawedAt time.Time
 	timers   map[*simTimer]struct{}
 	chance   *rand.Rand
@@ -254,7 +254,7 @@ type simPeer struct {
 	// Guarded by the world's mu.
 	owner string // "" while it contends
 	sent  time.Time
-	seen  string // owner and version
+	seen  string // the last observed owner and version
 	since time.Time
 }
 

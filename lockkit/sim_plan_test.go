@@ -7,10 +7,10 @@ import (
 	"pgregory.net/rapid"
 )
 
-// simPlan is the random input of one simulation. Durations are integer units so that rapid can
-// shrink them.
+// simPlan is the random input of one simulation. Most durations are integers, so that rapid
+// can shrink them. Their unit is one twentieth of Lease.
 type simPlan struct {
-	Lease   time.Duration // the first process's lease, which is 20 units
+	Lease   time.Duration // base lease duration
 	Span    int           // duration of the fault phase
 	Variant variant
 	Busy    time.Duration // time that the endpoint needs for a transaction
@@ -25,16 +25,16 @@ type simPlan struct {
 func (p simPlan) unit() time.Duration       { return p.Lease / 20 }
 func (p simPlan) units(n int) time.Duration { return time.Duration(n) * p.unit() }
 
-// variant selects one of several mutually exclusive scenarios. Combining them would exceed the
-// documented guarantees.
+// variant selects one of several mutually exclusive scenarios. lockkit's guarantees do not
+// cover combinations of them.
 type variant int
 
 const (
-	ordinary variant = iota // wall clocks minutes apart
-	deleting                // the item is deleted; skew is only seconds because tokens restart from the clock
-	mixed                   // other clients contend; they would restart tokens at 1 after a deletion
+	ordinary variant = iota // wall clocks differ by minutes
+	deleting                // the item is deleted; tokens restart from the clock, so clock skew is small
+	mixed                   // other clients contend; no deletions, because those clients restart tokens at 1
 	forward                 // wall clocks are set forward
-	backward                // wall clocks are set back; this would hide a suspension, so there are none
+	backward                // wall clocks are set back; no suspensions, because holders could not detect them
 	bounded                 // holders use Until, and clock skew is bounded
 )
 
@@ -56,9 +56,9 @@ type procPlan struct {
 	Rate      int // clock drift in thousandths
 	Offset    time.Duration
 	Margin    float64
-	Delay     int // takeover delay in units
-	Interval  int // fixed poll interval in units, 0 for none
-	Out, Back time.Duration
+	Delay     int           // takeover delay in units
+	Interval  int           // fixed poll interval in units, 0 for none
+	Out, Back time.Duration // network latency of requests and responses
 	Start     int
 	Rounds    []simRound
 }
@@ -72,7 +72,7 @@ type simRound struct {
 	Lease    int // in quarters of the plan's lease
 	Steps    []simStep
 	End      simEnd
-	Rest     int
+	Rest     int // delay before the next round
 }
 
 type simHow int
@@ -130,11 +130,11 @@ type faultPlan struct {
 	From, For int
 	Who       int
 	Kinds     []faultKind // used in rotation
-	Reads     bool        // reads only; else writes only, unless All
-	All       bool
-	Every     int // affects every nth request
+	Reads     bool        // affects only reads if true, only writes if false
+	All       bool        // affects reads and writes, overriding Reads
+	Every     int         // affects every nth request
 	Wait      int
-	Brief     bool // Wait is in units of 2 ms, to fall between retries
+	Brief     bool // Wait is in units of 2 ms, so that a delayed request arrives between retries
 }
 
 type faultKind int
@@ -142,14 +142,14 @@ type faultKind int
 const (
 	noFault     faultKind = iota
 	fails                 // status 500, not applied
-	throttled             //
-	conflicts             //
+	throttled             // throttling error, not applied
+	conflicts             // transaction conflict, not applied
 	swallowed             // not applied, no response
 	unanswered            // applied, no response
 	broken                // applied, and the connection breaks
 	slowAnswer            // applied, delayed response
 	slowRequest           // delayed request
-	late                  // the connection breaks, and it is applied late
+	late                  // the connection breaks, and the request is applied later
 	bare                  // a failed condition omits the item
 )
 
@@ -157,7 +157,7 @@ const (
 var faultKinds = []faultKind{fails, throttled, conflicts, swallowed, unanswered, broken, slowAnswer, slowRequest, late, bare, noFault, noFault, broken, late, late}
 
 func (f faultKind) String() string {
-	return [...]string{"fine", "fails", "throttled", "conflicts", "swallowed", "unanswered", "broken", "slow response", "slow request", "late", "bare"}[f]
+	return [...]string{"none", "server error", "throttled", "conflict", "lost request", "lost response", "connection reset", "slow response", "slow request", "late request", "omitted item"}[f]
 }
 
 // simEvent is a scheduled change to a process or the item.
@@ -171,7 +171,7 @@ type eventKind int
 
 const (
 	pauses        eventKind = iota
-	pausesSending           // as soon as it has sent its next write
+	pausesSending           // the process stalls right after it sends its next write
 	suspends
 	crashes
 	setsClock
@@ -180,14 +180,14 @@ const (
 )
 
 func (i eventKind) String() string {
-	return [...]string{"pause", "pause when sending", "suspend", "crash", "set clock", "delete", "free"}[i]
+	return [...]string{"stall", "stall after sending", "suspend", "crash", "set clock", "delete", "free"}[i]
 }
 
 func drawPlan(t *rapid.T) simPlan {
 	p := simPlan{
 		Lease:   rapid.SampledFrom([]time.Duration{2 * time.Second, time.Second, 5 * time.Second, 20 * time.Second}).Draw(t, "lease"),
 		Span:    rapid.IntRange(60, 240).Draw(t, "span"),
-		Variant: rapid.SampledFrom([]variant{ordinary, ordinary, deleting, mixed, forward, backward, bounded}).Draw(t, "flavour"),
+		Variant: rapid.SampledFrom([]variant{ordinary, ordinary, deleting, mixed, forward, backward, bounded}).Draw(t, "variant"),
 		Busy:    rapid.SampledFrom([]time.Duration{0, 40 * time.Millisecond, 10 * time.Millisecond, 2 * time.Millisecond}).Draw(t, "busy"),
 		Item:    rapid.SampledFrom([]simOrigin{itemMissing, itemFree, itemHeldByTheDead}).Draw(t, "item"),
 	}
@@ -195,7 +195,7 @@ func drawPlan(t *rapid.T) simPlan {
 	if p.Variant == mixed {
 		p.Peers = rapid.SliceOfN(rapid.Custom(p.drawPeer), 1, 2).Draw(t, "peers")
 	}
-	p.Faults = rapid.SliceOfN(rapid.Custom(p.drawFault), 0, 10).Draw(t, "troubles")
+	p.Faults = rapid.SliceOfN(rapid.Custom(p.drawFault), 0, 10).Draw(t, "faults")
 	p.Events = rapid.SliceOfN(rapid.Custom(p.drawEvent), 0, 10).Draw(t, "events")
 	p.Seed = rapid.Uint64().Draw(t, "seed")
 	return p
@@ -227,10 +227,10 @@ func (p simPlan) drawProc(t *rapid.T) procPlan {
 func (simPlan) drawRound(t *rapid.T) simRound {
 	return simRound{
 		How:      rapid.SampledFrom([]simHow{byAcquire, byAcquire, byAliveness, bySchedule, byTries}).Draw(t, "how"),
-		Patience: rapid.SampledFrom([]int{200, 200, 60, 10, 2}).Draw(t, "patience"),
+		Patience: rapid.SampledFrom([]int{200, 200, 60, 10, 2}).Draw(t, "timeout"),
 		Lease:    rapid.SampledFrom([]int{4, 4, 8, 3}).Draw(t, "lease"),
 		Steps: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) simStep {
-			return simStep{After: rapid.IntRange(0, 30).Draw(t, "after"), Do: rapid.SampledFrom([]simOperation{doNothing, doWrite, doFenced, doCrowd, doTransact, doRenew, doAct, doBoth}).Draw(t, "deed")}
+			return simStep{After: rapid.IntRange(0, 30).Draw(t, "after"), Do: rapid.SampledFrom([]simOperation{doNothing, doWrite, doFenced, doCrowd, doTransact, doRenew, doAct, doBoth}).Draw(t, "operation")}
 		}), 1, 4).Draw(t, "steps"),
 		End:  rapid.SampledFrom([]simEnd{endRelease, endReleaseTwice, endReleaseCancelled, endDie, endDie}).Draw(t, "end"),
 		Rest: rapid.IntRange(0, 30).Draw(t, "rest"),
@@ -277,5 +277,5 @@ func (p simPlan) drawEvent(t *rapid.T) simEvent {
 }
 
 func (t faultPlan) String() string {
-	return fmt.Sprintf("%v for %d of %d, one of %d, wait %d, brief %v reads %v all %v", t.Kinds, t.For, t.Who, t.Every, t.Wait, t.Brief, t.Reads, t.All)
+	return fmt.Sprintf("%v for %d units, target %d, every %d requests, wait %d, brief %v, reads %v, all %v", t.Kinds, t.For, t.Who, t.Every, t.Wait, t.Brief, t.Reads, t.All)
 }

@@ -18,7 +18,7 @@ func freeWith(token int64) lockState {
 	return lockState{exists: true, lock: true, version: "v", token: token, kept: "keep"}
 }
 
-// acquired is a history in which process 1 has just taken a free lock.
+// acquired returns a history in which process 1 has just acquired a free lock.
 func acquired() *ledger {
 	l := newLedger()
 	l.note(0, freeWith(6))
@@ -38,7 +38,7 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 	}{
 		{"two believe", oneHolder, func(l *ledger) { l.believe(later, []believer{{1, "a"}, {2, "b"}}) }},
 		{"a token is used again", tokensRise, func(l *ledger) { l.wrote(lockWrite{later, 2, now, heldBy("b", "b1", 7)}) }},
-		{"a token goes back after a deletion", tokensRise, func(l *ledger) {
+		{"a token decreases after a deletion", tokensRise, func(l *ledger) {
 			l.operated(2*time.Second, lockState{})
 			l.wrote(lockWrite{later, 2, lockState{}, heldBy("b", "b1", 1)})
 		}},
@@ -47,7 +47,7 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		{"a token is handed out twice", tokensRise, func(l *ledger) { l.got("a", 7, true); l.got("b", 7, false) }},
 		{"a stale write commits", staleFenced, func(l *ledger) { l.commit(1, "a", 7, heldBy("b", "b1", 8)) }},
 		{"a write commits on a free lock", staleFenced, func(l *ledger) { l.commit(1, "a", 7, freeWith(7)) }},
-		{"fenced tokens go back", staleFenced, func(l *ledger) { l.commit(1, "b", 8, heldBy("b", "b1", 8)); l.commit(2, "a", 7, now) }},
+		{"tokens of fenced writes decrease", staleFenced, func(l *ledger) { l.commit(1, "b", 8, heldBy("b", "b1", 8)); l.commit(2, "a", 7, now) }},
 		{"a write commits twice", appliedOnce, func(l *ledger) { l.commit(1, "a", 7, now); l.commit(1, "a", 7, now) }},
 		{"a write that failed commits later", answersTrue, func(l *ledger) { l.transacted(1, false, false); l.commit(1, "a", 7, now) }},
 		{"a write that failed had committed", answersTrue, func(l *ledger) { l.commit(1, "a", 7, now); l.transacted(1, false, false) }},
@@ -59,7 +59,7 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		{"a takeover comes early", noEarlyTakeover, func(l *ledger) {
 			l.wrote(lockWrite{time.Second + aLease*97/100, 2, now, heldBy("b", "b1", 8)})
 		}},
-		{"a version comes back", versionsNew, func(l *ledger) {
+		{"an old version is restored", versionsNew, func(l *ledger) {
 			l.wrote(lockWrite{3 * time.Second, 1, now, heldBy("a", "a2", 7)})
 			l.wrote(lockWrite{5 * time.Second, 1, heldBy("a", "a2", 7), now})
 		}},
@@ -76,20 +76,20 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 			l.wrote(lockWrite{later, 2, now, heldBy("b", "b1", 8)})
 			l.released("a")
 		}},
-		{"a holder that did nothing is alive", aliveTrue, func(l *ledger) { l.alive(2, 0) }},
+		{"an idle holder is reported alive", aliveTrue, func(l *ledger) { l.alive(2, 0) }},
 		{"taken over without a successor", lossHasCause, func(l *ledger) { l.lost("a", lockkit.ReasonTakenOver, false) }},
 		{"reported as deleted without a deletion", lossHasCause, func(l *ledger) { l.lost("a", lockkit.ReasonDeleted, false) }},
 		{"expired for no reason", lossHasCause, func(l *ledger) { l.lost("a", lockkit.ReasonExpired, false) }},
-		{"another's lock is freed", successorSpared, func(l *ledger) { l.wrote(lockWrite{later, 2, now, freeWith(7)}) }},
-		{"another's lease is renewed", successorSpared, func(l *ledger) { l.wrote(lockWrite{later, 2, now, heldBy("a", "a2", 7)}) }},
-		{"a holder believes too long", toldInTime, func(l *ledger) {
+		{"a process releases another holder's lock", successorSpared, func(l *ledger) { l.wrote(lockWrite{later, 2, now, freeWith(7)}) }},
+		{"a process renews another holder's lease", successorSpared, func(l *ledger) { l.wrote(lockWrite{later, 2, now, heldBy("a", "a2", 7)}) }},
+		{"a lease stays valid too long", toldInTime, func(l *ledger) {
 			l.checkBelief(belief{believes: true, since: 10 * time.Second, limit: 9 * time.Second})
 		}},
 		{"a holder is not notified", toldInTime, func(l *ledger) {
 			l.checkBelief(belief{running: 10 * time.Second, limit: 9 * time.Second, settled: true})
 		}},
 		{"a holder is not notified after a suspend", toldInTime, func(l *ledger) { l.checkBelief(belief{noticed: true}) }},
-		{"a holder believes again", endedStays, func(l *ledger) { l.checkBelief(belief{believes: true, over: true, limit: aLease}) }},
+		{"an ended lease becomes valid again", endedStays, func(l *ledger) { l.checkBelief(belief{believes: true, over: true, limit: aLease}) }},
 		{"Err is nil after Done is closed", endedStays, func(l *ledger) { l.checkBelief(belief{believes: true, told: true, limit: aLease}) }},
 		{"Err is nil again", endedStays, func(l *ledger) { l.stays(1, lockkit.ErrLeaseLost, nil, lockkit.ErrLeaseLost) }},
 		{"a context outlives its lease", endedStays, func(l *ledger) { l.stays(1, lockkit.ErrLeaseLost, lockkit.ErrLeaseLost, nil) }},
@@ -97,7 +97,7 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		{"a timer is left", nothingLeft, func(l *ledger) { l.left(1, 1) }},
 		{"the item is deleted", onlyTheLock, func(l *ledger) { l.wrote(lockWrite{later, 1, now, lockState{}}) }},
 		{"the item is no longer a lock", onlyTheLock, func(l *ledger) { l.wrote(lockWrite{later, 1, lockState{}, lockState{exists: true}}) }},
-		{"another's attribute is gone", onlyTheLock, func(l *ledger) {
+		{"an unrelated attribute is removed", onlyTheLock, func(l *ledger) {
 			changed := heldBy("a", "a2", 7)
 			changed.kept = ""
 			l.wrote(lockWrite{later, 1, now, changed})
@@ -111,7 +111,7 @@ func TestInvariantsCatchBadHistories(t *testing.T) {
 		}
 		c.last(l)
 		if len(l.found) == 0 {
-			t.Errorf("%s: nothing caught it", c.name)
+			t.Errorf("%s: no invariant was violated", c.name)
 		} else if l.found[0].of != c.of {
 			t.Errorf("%s: caught by %q (%s), want %q", c.name, l.found[0].of, l.found[0].text, c.of)
 		}

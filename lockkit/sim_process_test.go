@@ -288,7 +288,8 @@ func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	return nil
 }
 
-// leave ends the round. It reports false when the process is gone.
+// leave ends the round with a release or a crash. It reports whether the process is still
+// alive.
 func (p *simProcess) leave(ctx context.Context, h *simHold, r simRound) bool {
 	w := p.w
 	if !p.gate() {
@@ -326,7 +327,7 @@ func (p *simProcess) leave(ctx context.Context, h *simHold, r simRound) bool {
 		return true
 	}
 	if again := h.lease.Release(given); err == nil && again != nil && p.gate() {
-		w.report(answersTrue, "process %d: a second release says %v after a first that succeeded", p.id, again)
+		w.report(answersTrue, "process %d: a repeated release returned %v, want nil", p.id, again)
 	}
 	return true
 }

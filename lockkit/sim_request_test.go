@@ -111,7 +111,7 @@ func (r *simRequest) owner() string {
 	return at.M["owner"].S
 }
 
-// holder is the owner whose lock the request checks, changes or takes.
+// holder returns the owner id of the lease that sent the request.
 func (r *simRequest) holder() string {
 	all := []*simUpdate{&r.simUpdate}
 	for _, i := range r.TransactItems {

@@ -24,8 +24,9 @@ import (
 //
 // For a long run: go test ./lockkit -run TestSimulation -rapid.checks=20000.
 //
-// A failure prints the minimized plan, its trace and the flag to replay it. A few plans are
-// nondeterministic, so while shrinking, a plan must pass twice.
+// A failure prints the minimized plan, its trace and the flag to replay it. A few plans fail
+// only intermittently. After the first failure, a plan therefore counts as passing only if it
+// passes twice.
 func TestSimulation(t *testing.T) {
 	trial.Few(t, 20)
 	tries := 1
@@ -45,8 +46,9 @@ func TestSimulation(t *testing.T) {
 	})
 }
 
-// Debugging requires a plan and seed to reproduce the same trace. Goroutine scheduling changes
-// about 3% of traces, so the test requires only one match in three.
+// The same plan and seed should produce the same trace, or failures could not be debugged.
+// Goroutine scheduling changes about 3% of traces, so only one of the three plans has to
+// match.
 func TestReplayIsDeterministic(t *testing.T) {
 	same, others := 0, 0
 	for _, seed := range []int{13, 16, 27} {
@@ -154,11 +156,11 @@ func (w *simWorld) plant() {
 	w.operate(func(map[string]types.AttributeValue) map[string]types.AttributeValue {
 		item := map[string]types.AttributeValue{"_type": s("LOCK"), "rvn": s("old"), "fence": n("41"), "note": s("keep")}
 		if w.plan.Item == itemHeldByTheDead {
-			item["owner"], item["leaseMs"] = s("the dead"), n(strconv.FormatInt(w.plan.Lease.Milliseconds(), 10))
+			item["owner"], item["leaseMs"] = s("dead holder"), n(strconv.FormatInt(w.plan.Lease.Milliseconds(), 10))
 		}
 		return item
 	})
-	w.ledger.ownerships["the dead"] = &ownership{process: nobody, tokens: map[int64]bool{41: true}}
+	w.ledger.ownerships["dead holder"] = &ownership{process: nobody, tokens: map[int64]bool{41: true}}
 	w.ledger.note(0, w.item())
 }
 
@@ -228,7 +230,7 @@ func (w *simWorld) mayDelete() bool {
 
 func (w *simWorld) endFaults() {
 	w.mu.Lock()
-	w.logf("CALM")
+	w.logf("FAULTS END")
 	w.calm, w.activeFaults = true, nil
 	alive := slices.Clone(w.alive)
 	w.mu.Unlock()
@@ -243,7 +245,7 @@ func (w *simWorld) endFaults() {
 // waitForProcesses waits for the live processes to finish.
 func (w *simWorld) waitForProcesses() {
 	w.mu.Lock()
-	alive := slices.Clone(w.alive) // a process that starts now is not waited for
+	alive := slices.Clone(w.alive) // ignore processes that start later
 	w.mu.Unlock()
 	for _, p := range alive {
 		if p == nil {

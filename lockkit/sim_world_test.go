@@ -35,7 +35,7 @@ type simWorld struct {
 	activeFaults    []*ongoingFault
 	openTransaction []*openTransaction
 	overlaps        int  // writes that overlapped a transaction
-	numbered        int  // fenced writes
+	numbered        int  // number of fenced writes so far
 	calm            bool // the fault phase is over
 	trace           []string
 }
@@ -46,7 +46,7 @@ type activeFault struct {
 	wait time.Duration
 }
 
-// ongoingFault is an ongoing fault and its targets.
+// ongoingFault is a faultPlan that is in effect, with its resolved targets.
 type ongoingFault struct {
 	faultPlan
 	affects func(*simProcess) bool
@@ -78,7 +78,7 @@ func (w *simWorld) sent(p *simProcess, r *simRequest) activeFault {
 		p.freeze(dead) // a busy loop would stop virtual time
 	}
 	if p.trap > 0 && r.writes() && p.freeze(paused) {
-		w.logf("process %d: pause while it sends", p.id)
+		w.logf("process %d: stalls after sending", p.id)
 		time.AfterFunc(p.trap, p.thaw)
 		p.trap = 0
 	}
@@ -127,7 +127,7 @@ func (w *simWorld) delivered(p *simProcess, r *simRequest, a simResponse, fault 
 		}
 	}
 	if w.calm || fault.kind != noFault {
-		w.logf("process %d: %s answered %d %s %v %v", p.id, r.operation, a.status, a.Type, a.err, fault.kind)
+		w.logf("process %d: %s returned %d %s %v %v", p.id, r.operation, a.status, a.Type, a.err, fault.kind)
 	}
 	w.step()
 }
@@ -208,7 +208,7 @@ func (w *simWorld) injectFaults(ctx context.Context) {
 		all = append(all, moment{t.From, func() {
 			h.affects = w.affected(t.Who)
 			w.activeFaults = append(w.activeFaults, h)
-			w.logf("TROUBLE %v", t)
+			w.logf("FAULT %v", t)
 		}}, moment{t.From + t.For, func() {
 			w.activeFaults = slices.DeleteFunc(w.activeFaults, func(other *ongoingFault) bool { return other == h })
 		}})
@@ -241,9 +241,9 @@ func elapse(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// maxConflicts limits a process's consecutive conflicts. After that, the competing request
-// loses instead. Otherwise raw transactions could starve a short lease's renewals, which is a
-// documented limit.
+// maxConflicts returns how many consecutive conflicts a process can lose. The process wins the
+// next conflict. Without this limit, raw transactions could block a short lease's renewals
+// until it expires, as Lease.ConditionCheck documents.
 func (p simPlan) maxConflicts() int {
 	if p.Lease < 2*time.Second {
 		return 1
@@ -258,8 +258,8 @@ type openTransaction struct {
 	beaten *simRequest // the conflicting write that won, if any
 }
 
-// admit reports whether to execute a request. Transactions take time, and if two writes
-// overlap on an item, either may be rejected, as in DynamoDB. Callers hold mu, which admit
+// admit reports whether to execute a request. As in DynamoDB, a transaction takes time, and
+// either of two overlapping writes to an item may be rejected. Callers hold mu, which admit
 // releases during the transaction.
 func (w *simWorld) admit(p *simProcess, r *simRequest) (refusal simResponse, ok bool) {
 	if !r.writes() || w.plan.Busy == 0 {
@@ -302,7 +302,7 @@ func (w *simWorld) admit(p *simProcess, r *simRequest) (refusal simResponse, ok 
 	return simResponse{}, true
 }
 
-// keys are the partition keys of what the request writes or checks.
+// keys returns the partition keys of the items that the request writes or checks.
 func (r *simRequest) keys() []string {
 	keys := []string{r.Key["pk"].S}
 	for _, i := range r.TransactItems {

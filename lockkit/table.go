@@ -43,14 +43,15 @@ type Client interface {
 // LockTable acquires leases on the locks in one DynamoDB table. It is safe for concurrent use,
 // starts no goroutines and does not need to be closed.
 //
-// Reuse one LockTable per table, because TryAcquire needs its cached observations to take over
-// from a dead holder. Two LockTables contend like separate processes.
+// Reuse one LockTable per table. It remembers how long each lock has gone without a renewal,
+// which TryAcquire must know to take over from a dead holder. Two LockTables contend like
+// separate processes.
 type LockTable struct {
 	client Client
 	table  string
 	cfg    config
 	cache  observationCache
-	late   atomic.Bool // set after the first request timeout
+	late   atomic.Bool // a request has timed out or been canceled
 	clock  clock.Clock
 	random func() float64 // poll jitter in [0, 1); safe for concurrent use
 }
@@ -155,10 +156,10 @@ func New(client Client, table string, opts ...Option) (*LockTable, error) {
 // check returns all validation errors.
 func (c *config) check(client Client, table string) error {
 	var faults faults
-	faults.expect(client != nil && client != (*dynamodb.Client)(nil), "the client is nil: pass a *dynamodb.Client") // also catches a typed nil
-	faults.expect(table != "", "the table name is empty: pass the name or ARN of the table that holds the locks")
-	faults.expect(table == "" || isTable(table), "invalid table name %q: expected 3 to 255 letters, digits, \"_\", \"-\" and \".\", or the table's ARN", table)
-	faults.expect(c.partitionKey != "", "the partition key's name is empty: name the table's partition key, such as \"pk\"")
+	faults.expect(client != nil && client != (*dynamodb.Client)(nil), "client must not be nil: pass a *dynamodb.Client") // also catches a typed nil
+	faults.expect(table != "", "table name must not be empty: pass the name or ARN of the lock table")
+	faults.expect(table == "" || isTable(table), "invalid table name %q: must be a table ARN or 3 to 255 letters, digits, underscores, hyphens and periods", table)
+	faults.expect(c.partitionKey != "", "partition key name must not be empty: pass an attribute name, such as \"pk\", to WithKeys")
 	names := reserved()
 	for _, name := range []string{c.partitionKey, c.sortKey, c.ttl} {
 		faults.expect(name == "" || !slices.Contains(names, name), "attribute %q is already in use: the key and TTL attributes must differ from each other and from the lock's attributes", name)
@@ -239,18 +240,18 @@ func (t *LockTable) key(name string) Item {
 func checkName(name string) error {
 	switch {
 	case name == "":
-		return errors.New("lockkit: the lock name is empty: expected 1 byte or more")
+		return errors.New("lockkit: lock name must not be empty")
 	case !utf8.ValidString(name):
-		return fmt.Errorf("lockkit: lock name %q is not valid UTF-8", name)
+		return fmt.Errorf("lockkit: invalid lock name %q: must be valid UTF-8", name)
 	case len(name) > maxKeySize-len(keyPrefix):
-		return fmt.Errorf("lockkit: lock name of %d bytes (%.20q…): expected at most %d to fit in a partition key with the prefix %q", len(name), name, maxKeySize-len(keyPrefix), keyPrefix)
+		return fmt.Errorf("lockkit: invalid lock name %.20q… (%d bytes): must be at most %d bytes to fit in a partition key", name, len(name), maxKeySize-len(keyPrefix))
 	}
 	return nil
 }
 
 func checkLabel(label string) error {
 	if n := utf8.RuneCountInString(label); n > maxLabel || !utf8.ValidString(label) {
-		return fmt.Errorf("holder label of %d characters: expected valid UTF-8 of at most %d characters", n, maxLabel)
+		return fmt.Errorf("invalid holder label (%d characters): must be valid UTF-8 and at most %d characters", n, maxLabel)
 	}
 	return nil
 }

@@ -22,11 +22,11 @@ func TestLockTableAccessors(t *testing.T) {
 		t := w.t
 		locks := w.process(lockkit.WithTTL("expires", 0), lockkit.WithHolderLabel("pod-1"), lockkit.WithTakeoverDelay(time.Second))
 		if locks.Client() != w.client || locks.TTLAttribute() != "expires" || locks.Table() != table || locks.HolderLabel() != "pod-1" || locks.TakeoverDelay() != time.Second {
-			t.Errorf("%v, %q, %q, %q, %s", locks.Client(), locks.TTLAttribute(), locks.Table(), locks.HolderLabel(), locks.TakeoverDelay())
+			t.Errorf("got %v, %q, %q, %q, %s; want the values passed to New", locks.Client(), locks.TTLAttribute(), locks.Table(), locks.HolderLabel(), locks.TakeoverDelay())
 		}
 		got, err := locks.Key(name)
 		if err != nil || !reflect.DeepEqual(got, key()) {
-			t.Fatalf("key %v, %v", got, err)
+			t.Fatalf("key %v, %v; want %v", got, err, key())
 		}
 		for _, v := range got { // the caller may modify the key
 			v.(*types.AttributeValueMemberS).Value = "scribbled"
@@ -44,7 +44,7 @@ func TestLockTableAccessors(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := plain.Key(name); err != nil || len(got) != 1 || plain.TTLAttribute() != "" {
-			t.Errorf("without a sort key: %v, %v, TTL %q", got, err, plain.TTLAttribute())
+			t.Errorf("without a sort key: got %v, %v, TTL %q; want one key attribute and no TTL", got, err, plain.TTLAttribute())
 		}
 	})
 }
@@ -63,9 +63,8 @@ func TestNewValidatesTableName(t *testing.T) {
 			"ab", strings.Repeat("t", 256), "a table", "täble", "a/b/c", "arn:", "arn:aws:dynamodb:eu-central-1:123456789012:table/",
 			"arn::table/locks/index/x", "arn:table/locks", "arn:aws:dynamodb:eu-central-1:123456789012:stream/locks",
 		} {
-			if _, err := lockkit.New(w.client, bad); err == nil || !strings.Contains(err.Error(), "expected 3 to 255 letters") {
-				w.t.Errorf("%q: %v", bad, err)
-			}
+			_, err := lockkit.New(w.client, bad)
+			golden.Error(w.t, err, bad)
 		}
 	})
 }
@@ -75,7 +74,7 @@ func TestStateTimesOut(t *testing.T) {
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultBlackHole, Count: -1})
 		var err error
 		took := elapsed(func() { _, err = w.process().State(w.t.Context(), name) })
-		if took < 20*time.Second || took > 21*time.Second || !strings.Contains(err.Error(), "request timed out") {
+		if took < 20*time.Second || took > 21*time.Second || !errors.Is(err, lockkit.ErrTimeout) {
 			w.t.Errorf("after %s: %v, want a timeout after four attempts of 5s", took, err)
 		}
 	})
@@ -126,7 +125,7 @@ func TestNotALock(t *testing.T) {
 					golden.Text(t, bad.Why)
 				}
 				if _, err := w.process().State(t.Context(), name); !errors.Is(err, lockkit.ErrNotALock) {
-					t.Errorf("state: %v", err)
+					t.Errorf("state: got %v, want ErrNotALock", err)
 				}
 				same(t, before, w.item())
 			})
@@ -142,10 +141,10 @@ func TestInvalidTokenLeavesNoHolder(t *testing.T) {
 			t := w.t
 			w.plant(map[string]types.AttributeValue{"_type": s("LOCK"), "fence": n(fence)})
 			if _, err := w.process().Acquire(t.Context(), name, lease); !errors.Is(err, lockkit.ErrNotALock) {
-				t.Errorf("fence %s: %v", fence, err)
+				t.Errorf("fence %s: got %v, want ErrNotALock", fence, err)
 			}
 			if owner := w.item()["owner"]; owner != nil {
-				t.Errorf("fence %s: the lock is left with %v", fence, owner)
+				t.Errorf("fence %s: got owner %v, want none", fence, owner)
 			}
 		})
 	}
@@ -180,7 +179,7 @@ func TestBadInput(t *testing.T) {
 			golden.Error(t, err, c.name)
 		}
 		if got := len(w.db.Requests()); got != 0 {
-			t.Errorf("bad input cost %d requests", got)
+			t.Errorf("bad input cost %d requests, want 0", got)
 		}
 		for _, ok := range []string{"a", strings.Repeat("x", 2043), "日本/ü#:.", "a b", "a#b", "nul\x00byte"} {
 			l, err := locks.Acquire(t.Context(), ok, lease)
@@ -201,9 +200,10 @@ func TestMissingTable(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err = locks.Acquire(t.Context(), name, lease)
-		if _, ok := errors.AsType[*types.ResourceNotFoundException](err); !ok || !strings.Contains(err.Error(), `"nowhere"`) || !strings.Contains(err.Error(), "create it") {
-			t.Errorf("got %v, want an error that names the table and what to do", err)
+		if _, ok := errors.AsType[*types.ResourceNotFoundException](err); !ok {
+			t.Errorf("got %v, want ResourceNotFoundException", err)
 		}
+		golden.Error(t, err)
 	})
 }
 
@@ -249,7 +249,7 @@ func TestOptionsAreChecked(t *testing.T) {
 	}
 	for _, bad := range []string{"lo ck", "ab", "a/b"} {
 		if _, err := lockkit.New(client, bad); err == nil || !strings.Contains(err.Error(), strconv.Quote(bad)) {
-			t.Errorf("table %q: %v", bad, err)
+			t.Errorf("table %q: got %v, want an error that quotes the name", bad, err)
 		}
 	}
 	if _, err := lockkit.New(client, "arn:aws:dynamodb:eu-west-1:123456789012:table/locks"); err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// logged keeps log lines.
+// logged records log output.
 type logged struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
@@ -61,20 +61,20 @@ func TestLog(t *testing.T) {
 		locks := func() *lockkit.LockTable {
 			return w.process(lockkit.WithLogger(log.logger()), lockkit.WithHolderLabel("pod-1"))
 		}
-		// 41, 42 and 40: a takeover, and a lease that cannot be renewed.
+		// A takeover (event 41) is followed by failed renewals (42) and a lost lease (40).
 		w.plant(with(holder("dead", "v", "7"), "holder", s("pod-0")))
 		l := w.acquire(locks())
 		back := w.crash(l)
 		<-l.Done()
 		back()
 		w.release(l)
-		// 43: a release without a response.
+		// A release gets no response (event 43).
 		l = w.acquire(locks())
 		back = w.db.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1})
 		_ = l.Release(t.Context())
 		back()
 		w.release(l)
-		// 44, 49, 45, 46, 47, 48: an election.
+		// An election logs events 44 to 49.
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: 8})
 		ctx, cancel := context.WithCancel(t.Context())
 		round := 0
@@ -104,7 +104,7 @@ func TestLog(t *testing.T) {
 			}
 			for f := range fields {
 				if _, ok := line[f]; !ok && (id != 40 || f != "error") {
-					t.Errorf("%d has no field %s: %v", id, f, line)
+					t.Errorf("event %d has no field %s: %v", id, f, line)
 				}
 			}
 			for f := range line {
@@ -112,7 +112,7 @@ func TestLog(t *testing.T) {
 				case "time", "level", "msg", "event_id", "event", "lock", "table":
 				default:
 					if !fields[f] {
-						t.Errorf("%d has the field %s", id, f)
+						t.Errorf("event %d has unexpected field %s", id, f)
 					}
 				}
 			}
@@ -184,20 +184,20 @@ func TestTracer(t *testing.T) {
 		want := "start:Acquire end:Acquire:lease start:Renew:heartbeat-of-Acquire end:Renew start:Renew end:Renew " +
 			"start:Release end:Release start:TryAcquire end:TryAcquire:error"
 		if got := x.String(); got != want {
-			t.Errorf("saw  %s\nwant %s", got, want)
+			t.Errorf("got  %s\nwant %s", got, want)
 		}
 		x.lines = nil
 		l = w.acquire(locks)
 		_ = w.db.Delete(table, key())
 		_ = l.Renew(t.Context())
-		if got := x.String(); got != "start:Acquire end:Acquire:lease start:Renew loss:deleted end:Renew:error" {
-			t.Errorf("saw %s", got)
+		if got, want := x.String(), "start:Acquire end:Acquire:lease start:Renew loss:deleted end:Renew:error"; got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 		x.lines = nil
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: 4})
 		_ = locks.RunAsLeader(t.Context(), name, lease, func(context.Context) error { return nil })
-		if got := x.String(); got != "start:Acquire end:Acquire:error retry start:Acquire end:Acquire:lease start:Release end:Release" {
-			t.Errorf("saw %s", got)
+		if got, want := x.String(), "start:Acquire end:Acquire:error retry start:Acquire end:Acquire:lease start:Release end:Release"; got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	})
 }
@@ -235,8 +235,8 @@ func TestTracerMarksBenignErrors(t *testing.T) {
 		_, _ = locks.Acquire(ctx, name, lease)
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultError, Code: "AccessDeniedException"})
 		_, _ = locks.Acquire(t.Context(), name, lease)
-		if got := x.String(); got != "TryAcquire:true Release:true Renew:true Acquire:true Acquire:true Acquire:false" {
-			t.Errorf("saw %s", got)
+		if got, want := x.String(), "TryAcquire:true Release:true Renew:true Acquire:true Acquire:true Acquire:false"; got != want {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	})
 }

@@ -46,9 +46,9 @@ func TestTransactCommitsAndRenews(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := w.db.Requests(); len(got) != 1 || got[0].Operation != "TransactWriteItems" || w.counted() != "1" {
-			t.Errorf("%d requests, counted %s", len(got), w.counted())
+			t.Errorf("got %d requests, counter %s; want one transaction, applied once", len(got), w.counted())
 		}
-		time.Sleep(lease/3 - time.Second) // the next renewal counts from the transaction
+		time.Sleep(lease/3 - time.Second) // the transaction restarted the renewal interval
 		if got := len(w.db.Requests()); got != 1 {
 			t.Errorf("%d requests, want no renewal yet", got)
 		}
@@ -89,7 +89,7 @@ func TestGuaranteeTransactionIsAppliedOnce(t *testing.T) {
 				}
 				time.Sleep(3*lease + time.Second)
 				if got := w.counted(); got != "1" {
-					t.Errorf("applied %s times", got)
+					t.Errorf("applied %s times, want 1", got)
 				}
 				if err := l.Err(); err != nil {
 					t.Error(err)
@@ -107,11 +107,11 @@ func TestTransactAfterLeaseLoss(t *testing.T) {
 		w.plant(holder("other", "v", "99"))
 		err := l.Transact(t.Context(), count())
 		if !errors.Is(err, lockkit.ErrLeaseLost) || w.counted() != "0" {
-			t.Errorf("got %v, counted %s", err, w.counted())
+			t.Errorf("got %v, counter %s; want ErrLeaseLost and 0", err, w.counted())
 		}
 		w.db.ResetRequests()
 		if err := l.Transact(t.Context(), count()); !errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
-			t.Errorf("a second time: %v with %d requests", err, len(w.db.Requests()))
+			t.Errorf("a second time: got %v with %d requests, want ErrLeaseLost without a request", err, len(w.db.Requests()))
 		}
 	})
 }
@@ -127,7 +127,7 @@ func TestTransactEndsWithTheLease(t *testing.T) {
 			t.Errorf("got %v after %s, want the unknown outcome within the lease", err, waited)
 		}
 		if got := w.counted(); got != "1" {
-			t.Errorf("applied %s times", got)
+			t.Errorf("applied %s times, want 1", got)
 		}
 	})
 }
@@ -148,7 +148,7 @@ func TestTransactConflictAfterLostResponse(t *testing.T) {
 					t.Error(err)
 				}
 				if w.counted() != "1" {
-					t.Errorf("counted %s, want the transaction applied once", w.counted())
+					t.Errorf("counter %s, want the transaction applied once", w.counted())
 				}
 				w.release(l)
 			})
@@ -156,9 +156,9 @@ func TestTransactConflictAfterLostResponse(t *testing.T) {
 	}
 }
 
-// Transact retries conflicts and throttling without limit, even if no heartbeat clears the
-// version list.
-func TestTransactOutlastsManyConflicts(t *testing.T) {
+// Transact retries conflicts and throttling without limit. Each attempt adds an unconfirmed
+// record version, so Transact must clear the list itself if no heartbeat is due.
+func TestTransactRetriesManyConflicts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l, err := w.process().Acquire(t.Context(), name, time.Hour)
@@ -167,7 +167,7 @@ func TestTransactOutlastsManyConflicts(t *testing.T) {
 		}
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultConflict, Count: 300})
 		if err := l.Transact(t.Context(), count()); err != nil || w.counted() != "1" {
-			t.Errorf("got %v, counted %s", err, w.counted())
+			t.Errorf("got %v, counter %s; want nil and 1", err, w.counted())
 		}
 		w.release(l)
 	})
@@ -189,7 +189,7 @@ func TestCanceledTransactReportsUnknownOutcome(t *testing.T) {
 			defer cancel()
 			err := l.Transact(ctx, count())
 			if !errors.Is(err, lockkit.ErrUnknownOutcome) || !errors.Is(err, context.DeadlineExceeded) || w.counted() != "1" {
-				t.Errorf("canceled after %s: got %v, counted %s", after, err, w.counted())
+				t.Errorf("canceled after %s: got %v, counter %s; want ErrUnknownOutcome, DeadlineExceeded and 1", after, err, w.counted())
 			}
 			w.release(l)
 		})
@@ -211,7 +211,7 @@ func TestTransactKeepsLeaseAfterInterveningRenewal(t *testing.T) {
 			t.Errorf("got %v, want a context error and nothing applied", err)
 		}
 		if why := lockkit.WhyCancelled(err, 0); why != lockkit.NotCancelled || l.Err() != nil {
-			t.Errorf("%v is classified as %q; lease: %v", err, why, l.Err())
+			t.Errorf("%v is classified as %q, lease %v; want NotCancelled and a live lease", err, why, l.Err())
 		}
 		w.release(l)
 	})
@@ -226,7 +226,7 @@ func TestTransactReportsTheCallersCondition(t *testing.T) {
 		err := l.Transact(t.Context(), own)
 		cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
 		if !ok || aws.ToString(cancelled.CancellationReasons[1].Code) != "ConditionalCheckFailed" || l.Err() != nil {
-			t.Errorf("got %v, lease %v", err, l.Err())
+			t.Errorf("got %v, lease %v; want a failed condition at index 1 and a live lease", err, l.Err())
 		}
 		w.release(l)
 	})
@@ -239,7 +239,7 @@ func TestTransactOnAMissingTable(t *testing.T) {
 		item := count()
 		item.Update.TableName = aws.String("nowhere")
 		if err := l.Transact(t.Context(), item, count()); err == nil || !strings.Contains(err.Error(), `"nowhere"`) || l.Err() != nil {
-			t.Errorf("got %v, lease %v", err, l.Err())
+			t.Errorf("got %v, lease %v; want an error that names the table, and a live lease", err, l.Err())
 		}
 		w.release(l)
 	})
@@ -313,10 +313,10 @@ func TestTransactWithAnExtension(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := l.Transact(t.Context(), count()); !errors.Is(err, errDone) {
-			t.Errorf("the same step again: %v", err)
+			t.Errorf("the same step again: got %v, want errDone", err)
 		}
 		if got := w.counted(); got != "1" || l.Err() != nil {
-			t.Errorf("counted %s, lease %v", got, l.Err())
+			t.Errorf("counter %s, lease %v; want 1 and a live lease", got, l.Err())
 		}
 		w.release(l)
 	})

@@ -32,10 +32,12 @@ var ErrUnknownOutcome = errors.New("lockkit: the transaction got no response and
 // lease serializes its writes, so they never conflict with the heartbeat.
 //
 // Write retries conflicts, throttling and lost responses until ctx is canceled or the lease
-// ends. The backoff starts at 50 ms and doubles up to one second. Each attempt is limited to a
-// third of the remaining lease and to five seconds. All attempts share a request token, so
-// DynamoDB applies the transaction at most once. DynamoDB keeps that token for ten minutes, so
-// retries of a lost response stop after nine.
+// ends. The backoff starts at 50 ms and doubles up to one second. Each attempt times out after
+// five seconds or a third of the remaining lease, whichever is shorter.
+//
+// All attempts share a ClientRequestToken, so DynamoDB applies the transaction at most once.
+// DynamoDB remembers that token for only ten minutes. If a response was lost, Write therefore
+// stops retrying nine minutes after the first attempt.
 //
 // Check errors in this order:
 //
@@ -43,14 +45,15 @@ var ErrUnknownOutcome = errors.New("lockkit: the transaction got no response and
 //     write idempotent. The error also wraps the reason that retries stopped. After any other
 //     error, nothing was written.
 //   - [ErrLeaseLost] or [ErrReleased], as an [EndedError]: this holder must stop writing.
-//   - TransactionCanceledException: typically, an item's condition failed. The items' reasons
-//     start at index 1. Pass the error to [WhyCancelled] with check 0.
+//   - TransactionCanceledException: typically, an item's condition failed. In
+//     CancellationReasons, the caller's items start at index 1. To classify the error, call
+//     [WhyCancelled] with a check index of 0.
 //
 // Write rejects more than 99 items, or an action on the lock item, before sending a request.
 // With no items, it only checks the lease. Do not modify items until Write returns. A
 // transaction costs twice the write units of its items, plus two for the check.
 func (l *Lease) Write(ctx context.Context, items ...types.TransactWriteItem) error {
-	return l.transact(ctx, transaction{operation: "write under", items: items})
+	return l.transact(ctx, transaction{operation: "write under lock", items: items})
 }
 
 // Transact is like [Lease.Write], but the first action renews the lease and includes the
@@ -64,7 +67,7 @@ func (l *Lease) Write(ctx context.Context, items ...types.TransactWriteItem) err
 // If the extension rejects the transaction, Transact returns the extension's error. Other
 // errors, limits and costs are the same as for Write.
 func (l *Lease) Transact(ctx context.Context, items ...types.TransactWriteItem) error {
-	return l.transact(ctx, transaction{operation: "transact on", items: items, renews: true})
+	return l.transact(ctx, transaction{operation: "transact under lock", items: items, renews: true})
 }
 
 // transaction is one call of Write or Transact.
@@ -165,8 +168,8 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 	case refused:
 		return l.resolveCancelled(ctx, tx, cancelled)
 	case noTable(err):
-		// If the missing table is the lock table, the heartbeat will end the lease.
-		return fmt.Errorf("a table of the transaction does not exist in this account and Region; the lock is in %q, the items in %s: %w", l.t.table, strings.Join(tables(tx.items), ", "), err)
+		// Do not end the lease here. The heartbeat ends it if the lock table is the missing table.
+		return fmt.Errorf("a table in the transaction does not exist in this account and Region (lock table: %q; item tables: %s): %w", l.t.table, strings.Join(tables(tx.items), ", "), err)
 	case mayBeApplied(err):
 		p.unanswered = true
 		return retryableError{err}
@@ -186,7 +189,7 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clo
 		if versions >= maxCallVersions {
 			return errTooManyUnconfirmed
 		}
-		if versions >= maxCallVersions/2 { // each conflict adds a version, and a renewal clears them
+		if versions >= maxCallVersions/2 { // each conflict adds an unconfirmed version; a renewal clears the list
 			if err := l.renew(ctx); err != nil {
 				return retryableError{err}
 			}
@@ -231,9 +234,9 @@ func (l *Lease) send(ctx context.Context, tx *transaction, now clock.Instant) er
 // resolveCancelled handles a canceled transaction. It returns nil if an earlier attempt
 // succeeded, and a retryableError if the caller should retry. Any other error is final.
 //
-// Write always keeps its pending request, because a new request could write the items twice.
-// Transact keeps it after a lost response, until a newer record version ensures that delayed
-// copies will fail.
+// Write always resends the same request, because a new request could write the items twice.
+// Transact normally builds a new request. After a lost response, it resends the same request
+// until the lock's own condition fails. From then on, delayed copies of that request fail too.
 func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled *types.TransactionCanceledException) error {
 	p := tx.pending
 	if tx.renews && !p.unanswered {
@@ -254,7 +257,8 @@ func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled
 	case err != nil && tx.renews:
 		return err
 	case err != nil:
-		// A failed check is final, because owners and tokens are never reused.
+		// The lease is lost even though the item is unreadable. Owners and tokens are never
+		// reused, so the check cannot succeed again.
 		return l.end(ReasonTakenOver, fmt.Sprintf("the lease condition check failed, and the current holder could not be read: %v", err), nil)
 	case tx.renews:
 		err = l.resolveRenewal(&p.w, p.version, item, p.unanswered)
@@ -268,7 +272,7 @@ func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled
 		err = errStillHeld
 	}
 	if errors.Is(err, errStillHeld) {
-		return retryableError{err} // another write of this lease intervened
+		return retryableError{err} // another write by this lease changed the record version
 	}
 	return err
 }
@@ -308,7 +312,7 @@ const MaxTransactItems = 99
 // DynamoDB's.
 func (l *Lease) checkItems(operation string, items []types.TransactWriteItem) error {
 	if len(items) > MaxTransactItems {
-		return fmt.Errorf("lockkit: %s %q: %d items: expected at most %d, because the lock uses one action", operation, l.name, len(items), MaxTransactItems)
+		return fmt.Errorf("lockkit: %s %q: too many items (%d): must be at most %d, because the lock uses one of the transaction's 100 actions", operation, l.name, len(items), MaxTransactItems)
 	}
 	lock := l.t.key(l.name)
 	for i, it := range items {
@@ -318,7 +322,7 @@ func (l *Lease) checkItems(operation string, items []types.TransactWriteItem) er
 			same = same && reflect.DeepEqual(key[name], v)
 		}
 		if same {
-			return fmt.Errorf("lockkit: %s %q: item %d of %d (index %d) is on the lock's own key: remove it, because the lease is already checked and DynamoDB allows one action per item", operation, l.name, i+1, len(items), i)
+			return fmt.Errorf("lockkit: %s %q: item %d of %d (index %d) must not target the lock item: remove it, because the transaction already checks the lease and DynamoDB allows one action per item", operation, l.name, i+1, len(items), i)
 		}
 	}
 	return nil
@@ -342,7 +346,8 @@ func tables(items []types.TransactWriteItem) []string {
 	return names
 }
 
-// target returns the table and the key of an action; a put's key is in its item.
+// target returns the table and key of an action. For a Put, it returns the whole item, which
+// includes the key.
 func target(it types.TransactWriteItem) (table *string, key Item) {
 	switch {
 	case it.Put != nil:

@@ -35,7 +35,8 @@ func (o *observation) due(c *config, now clock.Instant) time.Duration {
 	return due
 }
 
-// add returns t+d for d >= 0. It saturates, because items and options may hold any duration.
+// add returns t+d for d >= 0, or the maximum Duration on overflow. Durations from items and
+// options can be arbitrarily large.
 func add(t, d time.Duration) time.Duration {
 	if sum := t + d; sum >= t {
 		return sum
@@ -58,9 +59,10 @@ const (
 	evictionInterval = 10 * time.Second
 )
 
-// observationCache keeps observations across the calls of a LockTable. A lock that is tried
-// at least once per lease is never evicted. Otherwise a process that tries more locks than
-// the cache holds could never take over any of them.
+// observationCache keeps observations between the acquire calls of a LockTable. It never
+// evicts a lock that the process tries to acquire at least once per lease, even if the cache
+// is full. Otherwise a process that cycles through many locks could lose each observation
+// before the takeover is due.
 type observationCache struct {
 	mu           sync.Mutex
 	entries      map[string]cacheEntry // by lock name
@@ -85,7 +87,8 @@ func (c *observationCache) get(name string, lease, now time.Duration) (observati
 	return entry.observation, ok
 }
 
-// observe updates the cache and o, the caller's previous observation, with a new record.
+// observe stores the new record r in the cache and in o, the caller's previous observation. It
+// keeps the earliest time at which r's version was seen.
 func (c *observationCache) observe(name string, lease time.Duration, r *record, o *observation, now time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -109,8 +112,9 @@ func (c *observationCache) forget(name string) {
 	delete(c.entries, name)
 }
 
-// put keeps an observation for the longer of the caller's and the holder's lease, plus a
-// quarter for callers that are late. Callers hold mu.
+// put stores an observation and protects it from eviction for 1.25 leases. The extra quarter
+// allows for callers that retry late. It uses the caller's or the holder's lease, whichever is
+// longer. Callers hold mu.
 func (c *observationCache) put(name string, o observation, lease, now time.Duration) {
 	const overhead = 200                       // bytes of the struct and its map slot
 	lease = min(max(lease, o.lease), MaxLease) // other clients may store any duration
@@ -119,8 +123,8 @@ func (c *observationCache) put(name string, o observation, lease, now time.Durat
 	c.entries[name] = cacheEntry{observation: o, keepUntil: now + lease + lease/4, bytes: bytes}
 }
 
-// evict reduces the idle locks to half of maxCacheBytes. It builds a new map because maps do
-// not shrink. Callers hold mu.
+// evict drops entries whose keepUntil has passed, until such entries use at most half of
+// maxCacheBytes. It builds a new map because maps do not shrink. Callers hold mu.
 func (c *observationCache) evict(now time.Duration) {
 	all, spare := c.entries, maxCacheBytes/2
 	c.entries, c.bytes, c.lastEviction = map[string]cacheEntry{}, 0, now

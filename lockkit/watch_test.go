@@ -71,7 +71,7 @@ func TestTryAcquireTakesOverManyDeadLocks(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				g.requests["LOCK#"+name]-- // the release
+				g.requests["LOCK#"+name]-- // do not count the release
 				if err := l.Release(t.Context()); err != nil {
 					t.Fatal(err)
 				}
@@ -83,7 +83,7 @@ func TestTryAcquireTakesOverManyDeadLocks(t *testing.T) {
 			most = max(most, n)
 		}
 		if len(g.taken) != many || most > 4 {
-			t.Errorf("%d of %d dead locks were taken over within 1.2 leases, with up to %d requests each", len(g.taken), many, most)
+			t.Errorf("took over %d of %d dead locks within 1.2 leases, with up to %d requests each; want all, with at most 4", len(g.taken), many, most)
 		}
 	})
 }
@@ -104,7 +104,7 @@ func TestCacheEvictionDoesNotDelayWaiter(t *testing.T) {
 }
 
 // The cache evicts some idle locks and keeps the most recent.
-func TestMemoryIsBounded(t *testing.T) {
+func TestCacheSizeIsBounded(t *testing.T) {
 	locks := newTable(t)
 	const seen = 50_000
 	for i := range seen {
@@ -117,7 +117,7 @@ func TestMemoryIsBounded(t *testing.T) {
 		}
 	}
 	if remembered < 16_384 || remembered > 3*seen/4 || !lockkit.Remembers(locks, fmt.Sprint(seen-1)) {
-		t.Errorf("%d of %d locks are remembered", remembered, seen)
+		t.Errorf("%d of %d locks are cached, want between 16,384 and three quarters, including the latest", remembered, seen)
 	}
 }
 

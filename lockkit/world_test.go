@@ -21,7 +21,7 @@ const (
 	lease = 30 * time.Second
 )
 
-// world is a table on virtual time and the processes that contend for its locks.
+// world is a test fixture with an in-memory lock table that runs on virtual time.
 type world struct {
 	t      *testing.T
 	db     *locktest.DB
@@ -68,7 +68,7 @@ func (w *world) release(l *lockkit.Lease) {
 	}
 }
 
-// crash simulates a killed holder by dropping its requests. Calling back restores them.
+// crash simulates a killed holder by dropping its requests until reconnect is called.
 func (w *world) crash(l *lockkit.Lease) (back func()) {
 	return w.db.Inject(locktest.Fault{
 		Operation: "UpdateItem", Count: -1, Kind: locktest.FaultFailBefore,
@@ -76,8 +76,9 @@ func (w *world) crash(l *lockkit.Lease) (back func()) {
 	})
 }
 
-// sentBy reports whether l sent the request. It matches the :lko placeholder, because a
-// takeover request also contains l's owner id.
+// sentBy reports whether l sent the request. Searching for l's owner id is not enough, because
+// a contender's takeover request also contains it. The :lko placeholder always holds the
+// sender's id.
 func sentBy(r locktest.FaultRequest, l *lockkit.Lease) bool {
 	return bytes.Contains(r.Body, []byte(`":lko":{"S":"`+l.Owner()+`"}`))
 }
@@ -105,7 +106,7 @@ func holder(owner, version, token string) map[string]types.AttributeValue {
 	}
 }
 
-// counts are the requests since the last reset.
+// counts holds the number of requests since the request log was last reset.
 type counts struct{ writes, refused, reads int }
 
 func (w *world) counts() counts {
@@ -140,7 +141,7 @@ func background(f func()) (wait func()) {
 	return func() { <-done }
 }
 
-// noItems is a client that omits the item from a failed condition.
+// noItems is a client that omits the item from a ConditionalCheckFailedException.
 type noItems struct{ *dynamodb.Client }
 
 func (c noItems) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {

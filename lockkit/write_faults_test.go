@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
@@ -61,8 +62,8 @@ func TestGuaranteeWriteIsAppliedOnce(t *testing.T) {
 				l := w.acquire(w.process())
 				time.Sleep(lease/3 - time.Second) // a renewal comes due during the write
 				c.disturb(w)
-				// This condition fails after the first success, so retries depend on the request
-				// token.
+				// This condition fails after the write is applied. A retry can then succeed only if
+				// DynamoDB recognizes its request token.
 				once := count()
 				once.Update.ConditionExpression = aws.String("attribute_not_exists(#n)")
 				if err := l.Write(t.Context(), once); err != nil {
@@ -70,7 +71,7 @@ func TestGuaranteeWriteIsAppliedOnce(t *testing.T) {
 				}
 				time.Sleep(3*lease + time.Second)
 				if got := w.counted(); got != "1" || l.Err() != nil {
-					t.Errorf("applied %s times, lease %v", got, l.Err())
+					t.Errorf("applied %s times, lease %v; want 1 and a live lease", got, l.Err())
 				}
 				w.release(l)
 			})
@@ -93,7 +94,7 @@ func TestWriteReportsUnknownOutcomeAfterLeaseLoss(t *testing.T) {
 		w.disturb(locktest.FaultDropAnswer, 1, 0)
 		err := l.Write(t.Context(), count())
 		if !errors.Is(err, lockkit.ErrUnknownOutcome) || !errors.Is(err, lockkit.ErrLeaseLost) || w.counted() != "1" {
-			t.Errorf("got %v, counted %s", err, w.counted())
+			t.Errorf("got %v, counter %s; want ErrUnknownOutcome, ErrLeaseLost and 1", err, w.counted())
 		}
 	})
 }
@@ -122,7 +123,7 @@ func TestWriteEndsWithTheLease(t *testing.T) {
 					t.Errorf("got %v after %s, want unknown %v at the lease's end", err, waited, c.unknown)
 				}
 				if got := w.counted(); got != c.counted {
-					t.Errorf("applied %s times", got)
+					t.Errorf("applied %s times, want %s", got, c.counted)
 				}
 			})
 		})
@@ -141,11 +142,11 @@ func TestWriteCanceled(t *testing.T) {
 		why     lockkit.Cancellation
 	}{
 		{"between tries", func(w *world) { w.disturb(locktest.FaultDropAnswer, -1, 0) }, 10 * time.Millisecond, true, "1", lockkit.NotCancelled},
-		{"in a later try", func(w *world) {
+		{"during a retry", func(w *world) {
 			w.disturb(locktest.FaultDropAnswer, 1, 0)
 			w.disturb(locktest.FaultBlackHole, -1, 0)
 		}, 60 * time.Millisecond, true, "1", lockkit.NotCancelled},
-		{"in the first try", func(w *world) { w.disturb(locktest.FaultDelayAnswer, -1, lease) }, 2 * time.Second, true, "1", lockkit.NotCancelled},
+		{"during the first attempt", func(w *world) { w.disturb(locktest.FaultDelayAnswer, -1, lease) }, 2 * time.Second, true, "1", lockkit.NotCancelled},
 		{"amid conflicts", func(w *world) { w.disturb(locktest.FaultConflict, -1, 0) }, 2 * time.Second, false, "0", lockkit.CancelledByConflict},
 		{"amid conflicts after a lost response", func(w *world) {
 			w.disturb(locktest.FaultDropAnswer, 1, 0)
@@ -168,7 +169,7 @@ func TestWriteCanceled(t *testing.T) {
 					t.Errorf("got %v after %s, want unknown %v after %s", err, waited, c.unknown, c.after)
 				}
 				if got := lockkit.WhyCancelled(err, 0); got != c.why || w.counted() != c.counted || l.Err() != nil {
-					t.Errorf("%s, counted %s, lease %v", got, w.counted(), l.Err())
+					t.Errorf("%s, counter %s, lease %v; want %s, %s and a live lease", got, w.counted(), l.Err(), c.why, c.counted)
 				}
 				if c.after == 0 && len(w.db.Requests()) != 0 {
 					t.Error("a request was sent")
@@ -189,19 +190,20 @@ func TestQueuedWriteHonorsContext(t *testing.T) {
 		for range 2 { // writes wait for the queue and then for the write slot
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			if err := l.Write(ctx, count()); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want DeadlineExceeded and a known outcome", err)
 			}
 			cancel()
 		}
 		wait()
 		if w.counted() != "1" {
-			t.Errorf("counted %s", w.counted())
+			t.Errorf("counter %s, want 1", w.counted())
 		}
 		w.release(l)
 	})
 }
 
-// DynamoDB forgets a token after ten minutes and would write the items again.
+// DynamoDB forgets a request token after ten minutes. A later retry would write the items
+// again.
 func TestWriteStopsBeforeRequestTokenExpires(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -212,14 +214,14 @@ func TestWriteStopsBeforeRequestTokenExpires(t *testing.T) {
 		calm := w.disturb(locktest.FaultDropAnswer, -1, 0)
 		waited := elapsed(func() { err = l.Write(t.Context(), count()) })
 		if !errors.Is(err, lockkit.ErrUnknownOutcome) || waited < 8*time.Minute || waited > 10*time.Minute || l.Err() != nil || w.counted() != "1" {
-			t.Errorf("got %v after %s, counted %s, lease %v", err, waited, w.counted(), l.Err())
+			t.Errorf("got %v after %s, counter %s, lease %v; want ErrUnknownOutcome after 8m to 10m, 1 and a live lease", err, waited, w.counted(), l.Err())
 		}
 		calm()
 		// If no response was lost, retries have no time limit.
 		w.disturb(locktest.FaultConflict, 700, 0)
 		waited = elapsed(func() { err = l.Write(t.Context(), count()) })
 		if err != nil || waited < 10*time.Minute || w.counted() != "2" {
-			t.Errorf("got %v after %s, counted %s", err, waited, w.counted())
+			t.Errorf("got %v after %s, counter %s; want nil after at least 10m, and 2", err, waited, w.counted())
 		}
 		w.release(l)
 	})
@@ -240,7 +242,7 @@ func TestWriteDoesNotRetryPermanentErrors(t *testing.T) {
 				w.fail(code, -1)
 				err := l.Write(t.Context(), count())
 				if err == nil || !strings.Contains(err.Error(), code) || errors.Is(err, lockkit.ErrUnknownOutcome) != lost || len(w.db.Requests()) != requests || l.Err() != nil {
-					t.Errorf("%s, response lost before %v: %v after %d requests, lease %v", code, lost, err, len(w.db.Requests()), l.Err())
+					t.Errorf("%s, response lost before %v: got %v after %d requests, lease %v; want that error code after %d requests, and a live lease", code, lost, err, len(w.db.Requests()), l.Err(), requests)
 				}
 				w.release(l)
 			})
@@ -275,20 +277,20 @@ func TestWriteWithUnreadableResponse(t *testing.T) {
 		}
 		l := w.acquire(locks)
 		if err := l.Write(t.Context(), count()); err != nil || w.counted() != "1" || g.left != 0 {
-			t.Errorf("got %v, counted %s, %d left", err, w.counted(), g.left)
+			t.Errorf("got %v, counter %s, %d left; want nil, 1 and 0", err, w.counted(), g.left)
 		}
 		g.left = 1000
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := l.Write(ctx, count()); !errors.Is(err, lockkit.ErrUnknownOutcome) || w.counted() != "2" {
-			t.Errorf("got %v, counted %s", err, w.counted())
+			t.Errorf("got %v, counter %s; want ErrUnknownOutcome and 2", err, w.counted())
 		}
 		w.release(l)
 	})
 }
 
 // A request that was never sent has a known outcome.
-func TestWriteThatIsNeverSent(t *testing.T) {
+func TestUnsentWriteHasKnownOutcome(t *testing.T) {
 	errNone := errors.New("no credentials")
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -300,10 +302,10 @@ func TestWriteThatIsNeverSent(t *testing.T) {
 		}
 		l := w.acquire(locks)
 		if err := l.Write(t.Context(), count()); !errors.Is(err, errNone) || errors.Is(err, lockkit.ErrUnknownOutcome) {
-			t.Errorf("got %v", err)
+			t.Errorf("got %v, want %v and a known outcome", err, errNone)
 		}
 		if err := l.Write(t.Context(), types.TransactWriteItem{Put: &types.Put{}}); err == nil || errors.Is(err, lockkit.ErrUnknownOutcome) {
-			t.Errorf("an incomplete item: %v", err)
+			t.Errorf("an incomplete item: got %v, want an error with a known outcome", err)
 		}
 		dials := 0
 		unreachable, err := lockkit.New(transactions{w.client, w.db.Client(func(o *dynamodb.Options) {
@@ -322,14 +324,15 @@ func TestWriteThatIsNeverSent(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := other.Write(ctx, count()); !errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, lockkit.ErrUnknownOutcome) || dials < 2 {
-			t.Errorf("without a connection, after %d tries: %v", dials, err)
+			t.Errorf("without a connection: got %d dials, error %v; want at least 2, ECONNREFUSED and a known outcome", dials, err)
 		}
 		w.release(other)
 		w.release(l)
 	})
 }
 
-// A wrapper's error does not reveal the outcome, so Write treats it as a lost response.
+// A custom error from a client wrapper does not show whether the write was applied, so Write
+// treats it as a lost response.
 func TestWriteRetriesCustomClientError(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -341,7 +344,7 @@ func TestWriteRetriesCustomClientError(t *testing.T) {
 			return w.client.TransactWriteItems(ctx, in, o...)
 		}))
 		if err := l.Write(t.Context(), count()); err != nil || tries != 4 || w.counted() != "1" {
-			t.Errorf("got %v after %d tries, counted %s", err, tries, w.counted())
+			t.Errorf("got %v after %d attempts, counter %s; want nil, 4 and 1", err, tries, w.counted())
 		}
 		w.release(l)
 	})
@@ -354,8 +357,9 @@ func TestWriteReportsLastErrorAfterLeaseEnds(t *testing.T) {
 		w.crash(l)
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Count: -1, Kind: locktest.FaultError, Code: "ThrottlingException"})
 		err := l.Write(t.Context(), count())
-		if !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "last attempt: ") || !strings.Contains(err.Error(), "ThrottlingException") {
-			t.Errorf("got %v", err)
+		if !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "ThrottlingException") {
+			t.Errorf("got %v, want ErrLeaseLost with the ThrottlingException", err)
 		}
+		golden.Error(t, err)
 	})
 }

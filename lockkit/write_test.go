@@ -21,7 +21,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// transactions is a client whose transactions go through a function.
+// transactions is a client that replaces TransactWriteItems with a custom function.
 type transactions struct {
 	*dynamodb.Client
 	send func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error)
@@ -31,7 +31,7 @@ func (c transactions) TransactWriteItems(ctx context.Context, in *dynamodb.Trans
 	return c.send(ctx, in, o...)
 }
 
-// through is a process whose transactions go through a function.
+// through returns a LockTable that calls send instead of TransactWriteItems.
 func (w *world) through(send func(context.Context, *dynamodb.TransactWriteItemsInput, ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error)) *lockkit.LockTable {
 	w.t.Helper()
 	locks, err := lockkit.New(transactions{w.client, send}, table)
@@ -52,7 +52,7 @@ func TestWriteSendsOneRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := w.db.Requests(); len(got) != 1 || got[0].Operation != "TransactWriteItems" || w.counted() != "1" || sent.Load() != 1 {
-			t.Errorf("%d requests, %d counted for the lease, written %s", len(got), sent.Load(), w.counted())
+			t.Errorf("got %d requests, CountRequests total %d, counter %s; want 1 each", len(got), sent.Load(), w.counted())
 		}
 		same(t, before, w.item()) // Write does not renew the lease
 		if err := l.Write(t.Context()); err != nil {
@@ -93,14 +93,14 @@ func TestWriteAfterLeaseLoss(t *testing.T) {
 				err := l.Write(t.Context(), count())
 				ended, ok := errors.AsType[*lockkit.EndedError](err)
 				if !ok || !errors.Is(err, lockkit.ErrLeaseLost) || errors.Is(err, lockkit.ErrUnknownOutcome) || ended.Reason != c.want || w.counted() != "0" {
-					t.Errorf("got %v, counted %s", err, w.counted())
+					t.Errorf("got %v, counter %s; want reason %s and 0", err, w.counted(), c.want)
 				}
 				if !errors.Is(l.Err(), err) || !errors.Is(context.Cause(work), lockkit.ErrLeaseLost) {
 					t.Errorf("the lease has not ended: %v, %v", l.Err(), context.Cause(work))
 				}
 				w.db.ResetRequests()
 				if err := l.Write(t.Context(), count()); !errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
-					t.Errorf("a second time: %v with %d requests", err, len(w.db.Requests()))
+					t.Errorf("a second time: got %v with %d requests, want ErrLeaseLost without a request", err, len(w.db.Requests()))
 				}
 			})
 		})
@@ -114,7 +114,7 @@ func TestWriteAfterTheRelease(t *testing.T) {
 		w.release(l)
 		w.db.ResetRequests()
 		if err := l.Write(t.Context(), count()); !errors.Is(err, lockkit.ErrReleased) || errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
-			t.Errorf("got %v with %d requests", err, len(w.db.Requests()))
+			t.Errorf("got %v with %d requests, want ErrReleased without a request", err, len(w.db.Requests()))
 		}
 	})
 }
@@ -128,7 +128,7 @@ func TestWriteReportsTheCallersCondition(t *testing.T) {
 		own.Update.ConditionExpression = aws.String("attribute_exists(pk)")
 		err := l.Write(t.Context(), own)
 		if lockkit.WhyCancelled(err, 0) != lockkit.CancelledByCondition || errors.Is(err, lockkit.ErrUnknownOutcome) || l.Err() != nil {
-			t.Errorf("got %v, lease %v", err, l.Err())
+			t.Errorf("got %v, lease %v; want CancelledByCondition and a live lease", err, l.Err())
 		}
 		if cancelled, ok := errors.AsType[*types.TransactionCanceledException](err); !ok || aws.ToString(cancelled.CancellationReasons[1].Code) != "ConditionalCheckFailed" || len(w.db.Requests()) != 1 {
 			t.Errorf("got %v after %d requests, want 1 request and a reason at index 1", err, len(w.db.Requests()))
@@ -182,7 +182,7 @@ func TestWriteOnAMissingTable(t *testing.T) {
 		item.Update.TableName = aws.String("nowhere")
 		w.db.ResetRequests()
 		if err := l.Write(t.Context(), count(), item); err == nil || !strings.Contains(err.Error(), `"nowhere"`) || errors.Is(err, lockkit.ErrUnknownOutcome) || l.Err() != nil || len(w.db.Requests()) != 1 {
-			t.Errorf("got %v after %d requests, lease %v", err, len(w.db.Requests()), l.Err())
+			t.Errorf("got %v after %d requests, lease %v; want an error that names the table, 1 request and a live lease", err, len(w.db.Requests()), l.Err())
 		}
 		w.release(l)
 	})
@@ -243,7 +243,7 @@ func TestManyWritersAndTheHeartbeat(t *testing.T) {
 		}
 		all.Wait()
 		if err := l.Err(); err != nil || w.counted() != "180" {
-			t.Errorf("lease %v, counted %s", err, w.counted())
+			t.Errorf("lease %v, counter %s; want a live lease and 180", err, w.counted())
 		}
 		var last locktest.Request
 		for _, r := range w.db.Requests() {
@@ -294,7 +294,7 @@ func TestWriteUnderAnyFaults(t *testing.T) {
 		return rapid.Map(rapid.IntRange(1, most), func(n int) time.Duration { return time.Duration(n) * 100 * time.Millisecond })
 	}
 	writes := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) plannedWrite {
-		return plannedWrite{at: tenths(600).Draw(t, "at"), patience: tenths(200).Draw(t, "patience")}
+		return plannedWrite{at: tenths(600).Draw(t, "at"), patience: tenths(200).Draw(t, "timeout")}
 	}), 1, 12)
 	kinds := []locktest.FaultKind{
 		locktest.FaultDropAnswer, locktest.FaultFailBefore, locktest.FaultDelay, locktest.FaultDelayAnswer,
@@ -309,7 +309,7 @@ func TestWriteUnderAnyFaults(t *testing.T) {
 	}), 0, 8)
 	rapid.Check(t, func(rt *rapid.T) {
 		plan, disturb := writes.Draw(rt, "writes"), faults.Draw(rt, "faults")
-		robbed := tenths(900).Draw(rt, "robbed")
+		robbed := tenths(900).Draw(rt, "takeover time")
 		var broken []string
 		synctest.Test(t, func(t *testing.T) { broken = writeUnderFaults(t, plan, disturb, robbed) })
 		if len(broken) > 0 {

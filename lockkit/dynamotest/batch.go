@@ -190,7 +190,7 @@ func (r *batchWriteRequest) run(db *DB) (any, error) {
 		}
 	}
 	write := make(map[string]float64)
-	for _, c := range changes { // the changes are validated and unconditional
+	for _, c := range changes { // cannot fail: the changes are validated and have no conditions
 		before, after, err := c.compute()
 		if err != nil {
 			return nil, err

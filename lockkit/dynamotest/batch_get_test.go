@@ -37,6 +37,6 @@ func TestBatchGetLeavesKeysUnprocessedAt16MB(t *testing.T) {
 		request.RequestItems = out.UnprocessedKeys
 	}
 	if read != 60 || rounds != 2 {
-		t.Errorf("read %d of 60 in %d rounds", read, rounds)
+		t.Errorf("read %d of 60 in %d rounds, want 60 in 2", read, rounds)
 	}
 }

@@ -61,11 +61,11 @@ func TestThrottledBatchPartiallySucceeds(t *testing.T) {
 	throttle()
 	out, err := client.BatchGetItem(t.Context(), &dynamodb.BatchGetItemInput{RequestItems: keys})
 	if err != nil || len(out.Responses[table]) != 1 || len(out.UnprocessedKeys[table].Keys) != 2 {
-		t.Fatalf("%v, %+v", err, out)
+		t.Fatalf("got %v, %+v; want 1 item and 2 unprocessed keys", err, out)
 	}
 	out, err = client.BatchGetItem(t.Context(), &dynamodb.BatchGetItemInput{RequestItems: out.UnprocessedKeys})
 	if err != nil || len(out.Responses[table]) != 1 || len(out.UnprocessedKeys) != 0 {
-		t.Errorf("retry of unprocessed keys, including one missing item: %v, %+v", err, out)
+		t.Errorf("retry of unprocessed keys, including one missing item: got %v, %+v; want 1 item and no unprocessed keys", err, out)
 	}
 }
 
@@ -90,13 +90,13 @@ func TestBatches(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n := len(got.Responses[table]); n != 24 || len(got.UnprocessedKeys) != 0 {
-		t.Errorf("%d items, unprocessed %v", n, got.UnprocessedKeys)
+		t.Errorf("got %d items, unprocessed %v; want 24 and none", n, got.UnprocessedKeys)
 	}
 	wantError(t, write(append(writes, types.WriteRequest{PutRequest: &types.PutRequest{Item: pk("x")}})), "ValidationException", "")
 	wantError(t, write(append(writes[:2:2], writes[1])), "ValidationException", "Provided list of item keys contains duplicates")
 	_, err = client.BatchGetItem(t.Context(), &dynamodb.BatchGetItemInput{RequestItems: map[string]types.KeysAndAttributes{table: {Keys: append(keys[:1:1], keys[0])}}})
 	wantError(t, err, "ValidationException", "Provided list of item keys contains duplicates")
 	if r := db.Requests(); r[0].Operation != "BatchWriteItem" || r[0].Table != table || !r[0].Applied {
-		t.Errorf("log %+v", r[0])
+		t.Errorf("log %+v, want an applied BatchWriteItem", r[0])
 	}
 }

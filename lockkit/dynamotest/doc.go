@@ -19,7 +19,8 @@
 //   - All expression types, with DynamoDB's validation rules, size limits and error codes.
 //   - ReturnValues, ReturnValuesOnConditionCheckFailure and consumed capacity.
 //
-// Results are ordered by hash wherever DynamoDB guarantees no order. Sets are sorted.
+// Wherever DynamoDB guarantees no order, results are shuffled deterministically. Sets are
+// sorted.
 //
 // A transaction's ClientRequestToken is remembered for 10 minutes. As in DynamoDB Local, a
 // retry must have an identical body. A second SDK call with the same input may be rejected,

@@ -13,7 +13,7 @@ type expr interface{ isExpr() }
 type (
 	// pathExpr refers to a top-level or nested attribute.
 	pathExpr struct{ path path }
-	// valueExpr is a :value; value is filled in by binding.
+	// valueExpr is a placeholder such as :v. Binding fills in its value.
 	valueExpr struct {
 		name  string
 		value value
@@ -28,9 +28,9 @@ type (
 		operator    string
 		left, right expr
 	}
-	// betweenExpr holds when low <= operand <= high.
+	// betweenExpr is true if low <= operand <= high.
 	betweenExpr struct{ operand, low, high expr }
-	// inExpr holds when the operand equals an element of the list.
+	// inExpr is true if the operand equals an element of the list.
 	inExpr struct {
 		operand expr
 		list    []expr
@@ -42,7 +42,7 @@ type (
 	}
 	// notExpr negates a condition.
 	notExpr struct{ operand expr }
-	// sumExpr is + or - of two operands, in SET only.
+	// sumExpr adds or subtracts two operands. It is valid only in a SET action.
 	sumExpr struct {
 		operator    string
 		left, right expr
@@ -154,7 +154,8 @@ func parse(p parameter, source string) (expr, error) {
 // The following checks use a request's values but no item. DynamoDB runs them before it reads
 // the table.
 
-// kindOf returns the type of an operand that is a :value or a size.
+// kindOf returns the type of a placeholder or a call to size. The types of other operands
+// depend on the item.
 func kindOf(e expr) (kind, bool) {
 	switch e := e.(type) {
 	case valueExpr:

@@ -102,8 +102,9 @@ type activeFault struct {
 // Inject adds a fault and returns a function that removes it. Calling remove again has no
 // effect.
 //
-// If several faults match a request, only the earliest injected fault applies and counts the
-// request. A fault that is still skipping requests passes them to the next fault.
+// If several faults match a request, only the fault that was injected first applies, and only
+// its Count decreases. A request that a fault ignores because of Skip is offered to the next
+// fault.
 func (db *DB) Inject(f Fault) (remove func()) {
 	a := &activeFault{Fault: f, skip: f.Skip, left: f.Count}
 	if f.Count == 0 {
@@ -158,8 +159,8 @@ func (f Fault) matches(r FaultRequest) bool {
 		(f.Match == nil || f.Match(r))
 }
 
-// response returns the fault's error response, or nil if its kind has none. The call is nil if
-// the request could not be decoded.
+// response returns the fault's error response, or nil if this kind of fault does not return an
+// error. c is nil if the request could not be decoded.
 func (f Fault) response(c call) *serviceError {
 	var e *serviceError
 	switch f.Kind {

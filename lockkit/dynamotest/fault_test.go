@@ -90,7 +90,7 @@ func TestFaults(t *testing.T) {
 				}
 				requests := db.Requests()
 				if len(requests) != 1 || requests[0].Fault != test.fault.Kind || requests[0].Applied != test.applied {
-					t.Errorf("log = %+v", requests)
+					t.Errorf("log = %+v, want one request with fault %s and applied %t", requests, test.fault.Kind, test.applied)
 				}
 				if test.applied && !requests[0].At.Equal(start) {
 					t.Errorf("logged time %s, want %s", requests[0].At, start)
@@ -174,7 +174,7 @@ func TestFaultSelection(t *testing.T) {
 			remove()
 			remove()
 			if got := outcomes(putIt, getIt); got != ".." {
-				t.Errorf("after removal got %s", got)
+				t.Errorf("after removal got %s, want two successes", got)
 			}
 		})
 	}
@@ -191,8 +191,8 @@ func TestFirstMatchingFaultApplies(t *testing.T) {
 	for _, r := range db.Requests() {
 		kinds = append(kinds, r.Fault.String())
 	}
-	if got := strings.Join(kinds, " "); got != "Throttle FailBefore Throttle None" {
-		t.Errorf("got %s", got)
+	if got, want := strings.Join(kinds, " "), "Throttle FailBefore Throttle None"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
@@ -209,7 +209,7 @@ func TestFaultConflictCancelsTransaction(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := canceled.CancellationReasons; len(r) != 2 || *r[0].Code != "TransactionConflict" || *r[1].Code != "None" {
-		t.Errorf("reasons %+v", r)
+		t.Errorf("reasons %+v, want TransactionConflict and None", r)
 	}
 	if db.Item(table, faultKey) != nil || db.Item(table, other) != nil {
 		t.Error("a canceled transaction was applied")
@@ -234,7 +234,7 @@ func TestClientRetriesInVirtualTime(t *testing.T) {
 		}
 		for i, r := range requests {
 			if r.Seq != i+1 || r.Operation != "PutItem" || r.Table != table || !r.Applied || r.Error != "" {
-				t.Errorf("request %d is %+v", i, r)
+				t.Errorf("request %d is %+v, want an applied PutItem", i, r)
 			}
 		}
 	})
@@ -249,10 +249,10 @@ func TestRetriedTransactionIsAppliedOnce(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := showValue(db.Item(table, pk("n"))["n"]); got != "1" {
-			t.Errorf("n = %s", got)
+			t.Errorf("n = %s, want 1", got)
 		}
 		if r := db.Requests(); len(r) != 2 || !r[0].Applied || r[1].Applied {
-			t.Errorf("log %+v", r)
+			t.Errorf("log %+v, want 2 requests with only the first applied", r)
 		}
 	})
 }

@@ -42,7 +42,7 @@ func send(tb testing.TB, db *dynamotest.DB, method, target, body string) (status
 		tb.Errorf("checksum %s, want %s", got, want)
 	}
 	if h.Get("Content-Type") != "application/x-amz-json-1.0" || h.Get("x-amzn-RequestId") == "" || res.ContentLength != int64(len(response)) {
-		tb.Errorf("headers %v", h)
+		tb.Errorf("headers %v, want a content type, a request ID and the body's length", h)
 	}
 	var e struct {
 		Type    string `json:"__type"`
@@ -110,7 +110,7 @@ func TestBodySizeLimit(t *testing.T) {
 	db, _ := newTable(t)
 	status, _, _ := send(t, db, "POST", "DynamoDB_20120810.PutItem", strings.Repeat(" ", 16<<20+1))
 	if status != http.StatusRequestEntityTooLarge {
-		t.Errorf("status %d", status)
+		t.Errorf("status %d, want 413", status)
 	}
 }
 

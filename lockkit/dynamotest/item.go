@@ -399,8 +399,9 @@ const (
 	readUnit  = 4096 // bytes
 )
 
-// writeUnits returns the cost of a write: one unit per KB of the larger item version, rounded
-// up. The minimum is one unit, even if the condition fails. Index writes are not counted.
+// writeUnits returns the cost of a write: one unit per KB of the old or new item, whichever is
+// larger, rounded up. The minimum is one unit, even if the condition fails. Index writes are
+// not counted.
 func writeUnits(before, after item) float64 {
 	return float64(blocks(max(before.size(), after.size()), writeUnit))
 }

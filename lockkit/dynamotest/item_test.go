@@ -79,7 +79,7 @@ func TestItemErrors(t *testing.T) {
 			_, err := client.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: text(table), Item: test.item})
 			wantError(t, err, "ValidationException", test.message)
 			if err := db.Put(table, test.item); err == nil || err.Error() != "ValidationException: "+test.message {
-				t.Errorf("Put: %v", err)
+				t.Errorf("Put: got %v, want %s", err, test.message)
 			}
 		})
 	}
@@ -155,9 +155,9 @@ func TestFailedConditionReturnsItem(t *testing.T) {
 				}
 				switch {
 				case r == "ALL_OLD" && !reflect.DeepEqual(refused.Item, want):
-					t.Errorf("got %s", show(refused.Item))
+					t.Errorf("got %s, want %s", show(refused.Item), show(want))
 				case r != "ALL_OLD" && refused.Item != nil:
-					t.Errorf("%q: got %s", r, show(refused.Item))
+					t.Errorf("%q: got %s, want no item", r, show(refused.Item))
 				}
 			}
 		})
@@ -175,14 +175,14 @@ func TestPutAndDeleteReturnOldItem(t *testing.T) {
 		return out.Attributes
 	}
 	if got := put(old); got != nil {
-		t.Errorf("the first put returned %s", show(got))
+		t.Errorf("the first put returned %s, want no item", show(got))
 	}
 	if got := put(now); !reflect.DeepEqual(got, old) {
-		t.Errorf("the second put returned %s", show(got))
+		t.Errorf("the second put returned %s, want %s", show(got), show(old))
 	}
 	out, err := client.DeleteItem(t.Context(), &dynamodb.DeleteItemInput{TableName: text(table), Key: attrs{"pk": str("k")}, ReturnValues: types.ReturnValueAllOld})
 	if err != nil || !reflect.DeepEqual(out.Attributes, now) {
-		t.Errorf("the delete returned %v, %v", out, err)
+		t.Errorf("the delete returned %v, %v; want %s", out, err, show(now))
 	}
 	_, err = client.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: text(table), Item: old, ReturnValues: types.ReturnValueAllNew})
 	wantError(t, err, "ValidationException", "ReturnValues can only be ALL_OLD or NONE")
@@ -211,7 +211,7 @@ func TestProjection(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !reflect.DeepEqual(out.Item, test.want) {
-				t.Errorf("got %s", show(out.Item))
+				t.Errorf("got %s, want %s", show(out.Item), show(test.want))
 			}
 		})
 	}
@@ -269,6 +269,6 @@ func TestConsumedCapacity(t *testing.T) {
 	}
 	none, err := client.GetItem(t.Context(), &dynamodb.GetItemInput{TableName: text(table), Key: key})
 	if err != nil || none.ConsumedCapacity != nil {
-		t.Errorf("capacity not requested: got %v, %v", none.ConsumedCapacity, err)
+		t.Errorf("capacity not requested: got %v, %v; want nil", none.ConsumedCapacity, err)
 	}
 }

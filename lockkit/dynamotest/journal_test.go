@@ -118,7 +118,7 @@ func TestReplayRestoresAllState(t *testing.T) {
 		t.Repeat(actions)
 		again := replayed(t, append(entries, kept.entries...)...)
 		if got, want := content(again), content(db); !reflect.DeepEqual(got, want) {
-			t.Fatalf("after a replay\n%s\nexpected\n%s", got, want)
+			t.Fatalf("after a replay\n%s\nwant\n%s", got, want)
 		}
 	})
 }
@@ -156,7 +156,7 @@ func TestReplayRejectsInvalidEntries(t *testing.T) {
 		`{"BatchWriteItem":{"things":[{}]}}`,
 	} {
 		if err := db.Replay([]byte(entry)); err == nil || !reflect.DeepEqual(content(db), before) {
-			t.Errorf("%s: error %v, DB contains %s", entry, err, content(db))
+			t.Errorf("%s: error %v, DB contains %s; want an error and no change", entry, err, content(db))
 		}
 	}
 }

@@ -23,7 +23,7 @@ func TestCountAndPageSize(t *testing.T) {
 		t.Fatal(err)
 	}
 	if out.Count != 11 || len(out.Items) != 0 || out.LastEvaluatedKey == nil { // the page exceeds 1 MB at the eleventh item
-		t.Errorf("count %d, %d items, last key %s", out.Count, len(out.Items), show(out.LastEvaluatedKey))
+		t.Errorf("count %d, %d items, last key %s; want 11, no items and a key", out.Count, len(out.Items), show(out.LastEvaluatedKey))
 	}
 }
 
@@ -59,17 +59,17 @@ func TestScan(t *testing.T) {
 		return &dynamodb.ScanInput{Segment: &i, TotalSegments: aws.Int32(3), Limit: aws.Int32(4)}
 	}
 	if got := collect(&dynamodb.ScanInput{}); !slices.Equal(got, want) {
-		t.Errorf("a scan found %d items", len(got))
+		t.Errorf("a scan found %d items, want %v", len(got), want)
 	}
 	if got := collect(&dynamodb.ScanInput{Limit: aws.Int32(7)}); !slices.Equal(got, want) {
-		t.Errorf("a scan in pages found %d items", len(got))
+		t.Errorf("a scan in pages found %d items, want %v", len(got), want)
 	}
 	if got := collect(segment(0), segment(1), segment(2)); !slices.Equal(got, want) {
-		t.Errorf("a scan in segments found %d items", len(got))
+		t.Errorf("a scan in segments found %d items, want %v", len(got), want)
 	}
 	filtered := &dynamodb.ScanInput{FilterExpression: text("n = :n AND begins_with(pk, :p)"), ExpressionAttributeValues: attrs{":n": num("2"), ":p": str("p")}}
 	if got := collect(filtered); len(got) != 20 {
-		t.Errorf("a filtered scan found %d items", len(got))
+		t.Errorf("a filtered scan found %d items, want 20", len(got))
 	}
 	_, err := client.Scan(t.Context(), &dynamodb.ScanInput{TableName: text(table), Segment: aws.Int32(3), TotalSegments: aws.Int32(3)})
 	wantError(t, err, "ValidationException", "The Segment parameter is zero-based and must be less than parameter TotalSegments: Segment: 3 is not less than TotalSegments: 3")

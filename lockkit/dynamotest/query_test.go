@@ -214,7 +214,7 @@ func TestQueryRejectsStartKeyOutsideRange(t *testing.T) {
 		return sortKeys(out.Items), nil
 	}
 	if got, err := after("p", "3"); err != nil || got != "4 5 6" {
-		t.Errorf("from the beginning: %s, %v", got, err)
+		t.Errorf("from the beginning: got %s, %v; want 4 5 6", got, err)
 	}
 	_, err := after("p", "2")
 	wantError(t, err, "ValidationException", "The provided starting key does not match the range key predicate")
@@ -324,7 +324,7 @@ func TestSortKeyRanges(t *testing.T) {
 					slices.Reverse(got)
 				}
 				if !slices.Equal(got, want) {
-					t.Errorf("%s with %s, forward %t: %v, expected %v", condition, s, forward, got, want)
+					t.Errorf("%s with %s, forward %t: %v, want %v", condition, s, forward, got, want)
 				}
 			}
 		}

@@ -9,18 +9,18 @@ func TestRequestLogKeepsNewest(t *testing.T) {
 	}
 	all := db.Requests()
 	if len(all) != maxRequests {
-		t.Fatalf("%d requests", len(all))
+		t.Fatalf("got %d requests, want %d", len(all), maxRequests)
 	}
 	for i, r := range all {
 		if r.Seq != i+6 {
-			t.Fatalf("request %d has Seq %d", i, r.Seq)
+			t.Fatalf("request %d has Seq %d, want %d", i, r.Seq, i+6)
 		}
 	}
 	db.ResetRequests()
 	if got := db.Requests(); len(got) != 0 {
-		t.Errorf("%d requests after a reset", len(got))
+		t.Errorf("got %d requests after a reset, want 0", len(got))
 	}
 	if r := db.log.add(Request{}); r.Seq != 1 {
-		t.Errorf("Seq %d after a reset", r.Seq)
+		t.Errorf("Seq %d after a reset, want 1", r.Seq)
 	}
 }

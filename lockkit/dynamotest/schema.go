@@ -188,7 +188,7 @@ func (r *createTableRequest) addIndex(t *table, x indexRequest, local bool, at s
 		return err
 	}
 	if (x.Projection.ProjectionType == "INCLUDE") != (len(x.Projection.NonKeyAttributes) > 0) {
-		return invalidParameter("ProjectionType is %s, but NonKeyAttributes does not go with it", x.Projection.ProjectionType)
+		return invalidParameter("ProjectionType is %s, but NonKeyAttributes is required for INCLUDE and not allowed for other types", x.Projection.ProjectionType)
 	}
 	t.indexes = append(t.indexes, &index{
 		name:    x.IndexName,

@@ -65,8 +65,8 @@ func TestListTables(t *testing.T) {
 		}
 		names = append(names, page.TableNames...)
 	}
-	if got := strings.Join(names, " "); got != "table-0 table-1 table-2 table-3 table-4" {
-		t.Errorf("got %s", got)
+	if got, want := strings.Join(names, " "), "table-0 table-1 table-2 table-3 table-4"; got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
 
@@ -116,7 +116,7 @@ func TestCreateTableWaitsForActive(t *testing.T) {
 			t.Error("no error although the table was never seen active")
 		}
 		if took := time.Since(start); took != time.Minute {
-			t.Errorf("took %s", took)
+			t.Errorf("took %s, want 1m", took)
 		}
 	})
 }
@@ -135,7 +135,7 @@ func TestTimeToLive(t *testing.T) {
 		attrs{"pk": str("none")},
 	)
 	if n := db.Expire(now); n != 0 {
-		t.Errorf("%d items expired without TTL", n)
+		t.Errorf("got %d items expired without TTL, want 0", n)
 	}
 	set := func(attribute string, enabled bool) error {
 		_, err := client.UpdateTimeToLive(t.Context(), &dynamodb.UpdateTimeToLiveInput{TableName: text(table), TimeToLiveSpecification: &types.TimeToLiveSpecification{AttributeName: &attribute, Enabled: &enabled}})
@@ -150,26 +150,26 @@ func TestTimeToLive(t *testing.T) {
 	}
 	wantError(t, set("ttl", false), "ValidationException", "TimeToLive is already disabled")
 	if got := status(); got != "DISABLED " {
-		t.Errorf("status %s", got)
+		t.Errorf("status %s, want DISABLED", got)
 	}
 	if err := set("ttl", true); err != nil {
 		t.Fatal(err)
 	}
 	if got := status(); got != "ENABLED ttl" {
-		t.Errorf("status %s", got)
+		t.Errorf("status %s, want ENABLED ttl", got)
 	}
 	wantError(t, set("ttl", true), "ValidationException", "TimeToLive is already enabled")
 	if n := db.Expire(now); n != 1 || db.Item(table, pk("due")) != nil {
-		t.Errorf("%d items expired", n)
+		t.Errorf("got %d items expired, want 1", n)
 	}
 	if n := db.Expire(now); n != 0 {
-		t.Errorf("%d items expired again", n)
+		t.Errorf("got %d items expired again, want 0", n)
 	}
 	if err := set("ttl", false); err != nil {
 		t.Fatal(err)
 	}
 	if n := db.Expire(now.Add(time.Hour)); n != 0 {
-		t.Errorf("%d items expired with TTL off again", n)
+		t.Errorf("got %d items expired with TTL off again, want 0", n)
 	}
 }
 

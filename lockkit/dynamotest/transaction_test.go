@@ -52,7 +52,7 @@ func TestTransactionAppliesAll(t *testing.T) {
 		}
 	}
 	if r := db.Requests(); len(r) != 1 || r[0].Table != table || !r[0].Applied {
-		t.Errorf("log %+v", r)
+		t.Errorf("log %+v, want one applied request", r)
 	}
 }
 
@@ -77,13 +77,13 @@ func TestTransactionAppliesNothing(t *testing.T) {
 		{Code: aws.String("ValidationError"), Message: aws.String("The provided expression refers to an attribute that does not exist in the item")},
 	}
 	if !reflect.DeepEqual(canceled.CancellationReasons, want) {
-		t.Errorf("reasons %+v", canceled.CancellationReasons)
+		t.Errorf("reasons %+v, want %+v", canceled.CancellationReasons, want)
 	}
 	if db.Item(table, pk("put")) != nil {
 		t.Error("a part of the transaction was applied")
 	}
 	if r := db.Requests(); r[0].Applied || r[0].Error != "TransactionCanceledException" {
-		t.Errorf("log %+v", r)
+		t.Errorf("log %+v, want a canceled transaction", r)
 	}
 }
 
@@ -149,24 +149,24 @@ func TestTransactionToken(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := count(); got != "1" {
-				t.Errorf("n = %s after a repeated transaction", got)
+				t.Errorf("n = %s after a repeated transaction, want 1", got)
 			}
 		}
 		if r := db.Requests(); !r[0].Applied || r[1].Applied {
-			t.Errorf("log %+v", r)
+			t.Errorf("log %+v, want only the first request applied", r)
 		}
 		err := transact(t, client, "token", addAction("a", "2"))
 		wantError(t, err, "IdempotentParameterMismatchException", "")
 		if err := transact(t, client, "other", addAction("a", "1")); err != nil || count() != "2" {
-			t.Errorf("another token: n = %s, %v", count(), err)
+			t.Errorf("another token: n = %s, %v; want 2", count(), err)
 		}
 		time.Sleep(10*time.Minute - 1)
 		if err := transact(t, client, "token", addAction("a", "1")); err != nil || count() != "2" {
-			t.Errorf("just before the token expires: n = %s, %v", count(), err)
+			t.Errorf("just before the token expires: n = %s, %v; want 2", count(), err)
 		}
 		time.Sleep(time.Nanosecond)
 		if err := transact(t, client, "token", addAction("a", "2")); err != nil || count() != "4" {
-			t.Errorf("after the token expires: n = %s, %v", count(), err)
+			t.Errorf("after the token expires: n = %s, %v; want 4", count(), err)
 		}
 	})
 }
@@ -192,7 +192,7 @@ func TestTransactGet(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(out.Responses) != 3 || !reflect.DeepEqual(out.Responses[0].Item, attrs{"x": num("1")}) || out.Responses[1].Item != nil || out.Responses[2].Item != nil {
-		t.Errorf("got %+v", out.Responses)
+		t.Errorf("got %+v, want one item and two empty responses", out.Responses)
 	}
 	_, err = client.TransactGetItems(t.Context(), &dynamodb.TransactGetItemsInput{TransactItems: []types.TransactGetItem{get("a", "x"), get("a", "")}})
 	wantError(t, err, "ValidationException", "Transaction request cannot include multiple operations on one item")
@@ -217,6 +217,6 @@ func TestNoIncrementIsLost(t *testing.T) {
 	}
 	all.Wait()
 	if got := showValue(db.Item(table, pk("n"))["n"]); got != fmt.Sprint(workers*each) {
-		t.Errorf("n = %s", got)
+		t.Errorf("n = %s, want %d", got, workers*each)
 	}
 }

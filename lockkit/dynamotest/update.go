@@ -284,7 +284,7 @@ func updateValue(e expr, old item) (value, error) {
 	}
 }
 
-// combine evaluates two operands of one type and joins them.
+// combine evaluates two operands, which must have the wanted type, and passes them to join.
 func combine(left, right expr, old item, wanted kind, join func(v, w value) (value, error)) (value, error) {
 	v, err := updateValue(left, old)
 	if err != nil {

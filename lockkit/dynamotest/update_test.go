@@ -134,7 +134,7 @@ func TestUpdateErrors(t *testing.T) {
 			})
 			wantError(t, err, "ValidationException", test.message)
 			if after := db.Item(table, attrs{"pk": str("k")}); !reflect.DeepEqual(before, after) {
-				t.Errorf("a rejected update left %s", show(after))
+				t.Errorf("a rejected update left %s, want %s", show(after), show(before))
 			}
 		})
 	}
@@ -181,6 +181,6 @@ func TestUpdateWithoutExpressionCreatesItem(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := db.Item(table, key); !reflect.DeepEqual(got, key) {
-		t.Errorf("got %s", show(got))
+		t.Errorf("got %s, want %s", show(got), show(key))
 	}
 }

@@ -36,7 +36,7 @@ type value struct {
 	list   []value          // L, and the elements of SS, NS, BS
 }
 
-// item is one stored item: attribute name to value.
+// item maps the attribute names of a stored item to their values.
 type item map[string]value
 
 func stringValue(s string) value { return value{kind: kindString, text: s} }

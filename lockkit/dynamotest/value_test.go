@@ -98,7 +98,7 @@ func TestNumbersAreExact(t *testing.T) {
 				return // more than 38 digits
 			}
 			if rat(t, got.text).Cmp(want) != 0 {
-				t.Errorf("%s %s %s = %s", a.text, operator, b.text, got.text)
+				t.Errorf("%s %s %s = %s, want %s", a.text, operator, b.text, got.text, want)
 			}
 		}
 		sum, err := a.plus(b)

@@ -3,15 +3,17 @@
 // resource stores the highest token it has seen, called its mark, and rejects writes with a
 // lower token.
 //
-// If the data is in DynamoDB in the lock's account and Region, prefer lockkit's lease
-// condition check. It rejects a stale write even before the new holder has written.
+// If the data is in DynamoDB in the lock's account and Region, prefer Lease.Write or
+// Lease.ConditionCheck from package lockkit. They reject a stale write even before the new
+// holder has written.
 //
 // # Guarantees
 //
 //   - A write is never applied after a write with a higher token.
 //   - Comparing the token, raising the mark and applying the write are one atomic step.
 //   - A [Store] keeps the raised mark even if the guarded operation fails.
-//   - A stale write returns a [StaleError]. A failure of the caller's condition does not.
+//   - A stale write returns a [StaleError]. If only the caller's own condition fails, the
+//     error is not a StaleError.
 //   - Tokens are compared exactly, up to the largest int64.
 //   - An invalid token never changes an existing SQL row.
 //   - An HTTP request with an invalid token or a truncated body has no effect.
@@ -19,8 +21,9 @@
 // # Limits
 //
 //   - A resource accepts stale writes until the new holder has written its token there. A new
-//     holder must therefore raise the mark before it reads, or it may overwrite a change that
-//     it never saw. The examples do both in one request.
+//     holder must therefore raise the mark before it reads. Otherwise a stale write could
+//     arrive between its read and its write. The examples raise the mark and read in one
+//     request.
 //   - Writes that bypass the guard are not checked.
 //   - All writers of a resource must use the same lock. Tokens from different locks are not
 //     comparable.

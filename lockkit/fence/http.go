@@ -32,8 +32,8 @@ func SetToken(r *http.Request, token int64) {
 // nil for every other response, so the caller must still check the status. The resource name
 // is used in the error. CheckResponse does not read or close the body.
 //
-// A rejection has status 412 and the highest token in [Header]. A 412 without that header also
-// counts if the request had no other precondition, such as If-Match.
+// A rejection has status 412 and the highest token in [Header]. A 412 without that header is
+// also treated as a rejection, unless the request had another precondition such as If-Match.
 func CheckResponse(resp *http.Response, resource string) error {
 	if resp.StatusCode != http.StatusPreconditionFailed {
 		return nil
@@ -52,7 +52,7 @@ func CheckResponse(resp *http.Response, resource string) error {
 // hasPrecondition reports whether a request has a precondition besides the token.
 func hasPrecondition(r *http.Request) bool {
 	if r == nil {
-		return true // an unknown request may have had a precondition
+		return true // the request is unknown, so assume that it had one
 	}
 	for _, name := range []string{"If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since", "If-Range", "If"} {
 		if r.Header.Get(name) != "" {
@@ -67,7 +67,7 @@ func hasPrecondition(r *http.Request) bool {
 func parseToken(values []string) (int64, error) {
 	switch len(values) {
 	case 0:
-		return 0, fmt.Errorf("header %s is missing: %s", Header, expected)
+		return 0, fmt.Errorf("missing %s header: %s", Header, expected)
 	case 1:
 	default:
 		return 0, fmt.Errorf("header %s appears %d times: %s", Header, len(values), expected)
@@ -83,7 +83,7 @@ func parseToken(values []string) (int64, error) {
 	return token, nil
 }
 
-var expected = fmt.Sprintf("expected one fencing token, a decimal integer from 1 to %d", int64(math.MaxInt64))
+var expected = fmt.Sprintf("must be a single decimal integer from 1 to %d", int64(math.MaxInt64))
 
 // quoteShort quotes and truncates client input to keep error responses short.
 func quoteShort(v string) string {
@@ -114,8 +114,9 @@ const DefaultMaxBody = 1 << 20
 // finishes before next returns is protected.
 //
 // The response is buffered until the store succeeds, so next cannot stream or hijack the
-// connection. If next responds with status 400 or above, a transactional store rolls back its
-// changes. The mark is still raised, so a new holder can start with a GET that returns 404.
+// connection. If next responds with status 400 or above, a transactional store rolls back the
+// changes that next made. The mark stays raised. For example, a new holder's GET blocks stale
+// writers even if it returns 404.
 //
 // By default, the resource name is the decoded request path. Paths are not normalized: /x, /x/
 // and //x have separate marks. If next treats them as one resource, use [ResourceBy]. All

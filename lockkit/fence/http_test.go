@@ -84,17 +84,17 @@ func TestGuaranteeInvalidHeadersAreRejected(t *testing.T) {
 		w := put(t, h, "new", bad...)
 		text := w.Body.String()
 		if w.Code != http.StatusBadRequest || !strings.Contains(text, fence.Header) || !strings.Contains(text, "1 to 9223372036854775807") {
-			t.Errorf("%q: status %d, %s", bad, w.Code, text)
+			t.Errorf("%q: status %d, %s; want 400 with the header name and the valid range", bad, w.Code, text)
 		}
 		if len(bad) == 1 && !strings.Contains(text, strconv.Quote(bad[0])) {
 			t.Errorf("response does not mention %q: %s", bad[0], text)
 		}
 	}
 	if w := put(t, h, "new", strings.Repeat("9", 100_000)); w.Code != http.StatusBadRequest || w.Body.Len() > 500 {
-		t.Errorf("a very long header: status %d, %d bytes", w.Code, w.Body.Len())
+		t.Errorf("a very long header: status %d, %d bytes; want 400 and at most 500 bytes", w.Code, w.Body.Len())
 	}
 	if calls != 0 || store.Highest("/cache/a") != 0 {
-		t.Errorf("%d effects, highest %d, expected none", calls, store.Highest("/cache/a"))
+		t.Errorf("%d effects, highest %d, want none", calls, store.Highest("/cache/a"))
 	}
 }
 
@@ -107,17 +107,17 @@ func TestHandlerRejectsLowerTokens(t *testing.T) {
 		w := put(t, h, "new", strconv.FormatInt(step.token, 10))
 		if step.highest == 0 {
 			if w.Code != http.StatusCreated || w.Body.String() != "new" || w.Header().Get("X-Kind") != "echo" || w.Header().Get("X-Late") != "" {
-				t.Errorf("token %d: status %d, %s, %v", step.token, w.Code, w.Body, w.Header())
+				t.Errorf("token %d: status %d, %s, %v; want the handler's 201 response", step.token, w.Code, w.Body, w.Header())
 			}
 			continue
 		}
 		highest := strconv.FormatInt(step.highest, 10)
 		if w.Code != http.StatusPreconditionFailed || w.Header().Get(fence.Header) != highest || !strings.Contains(w.Body.String(), highest) {
-			t.Errorf("token %d: status %d, highest %q, %s", step.token, w.Code, w.Header().Get(fence.Header), w.Body)
+			t.Errorf("token %d: status %d, highest %q, %s; want 412 with token %s", step.token, w.Code, w.Header().Get(fence.Header), w.Body, highest)
 		}
 	}
 	if calls != 6 {
-		t.Errorf("%d effects, expected 6", calls)
+		t.Errorf("%d effects, want 6", calls)
 	}
 }
 
@@ -132,7 +132,7 @@ func TestResourcesHaveSeparateMarks(t *testing.T) {
 		h.ServeHTTP(httptest.NewRecorder(), r)
 	}
 	if calls != 2 || store.Highest("a") != 9 || store.Highest("b") != 3 {
-		t.Errorf("%d effects, a %d, b %d", calls, store.Highest("a"), store.Highest("b"))
+		t.Errorf("got %d effects, a %d, b %d; want 2, 9 and 3", calls, store.Highest("a"), store.Highest("b"))
 	}
 }
 
@@ -140,13 +140,13 @@ func TestHandlerLimitsBodySize(t *testing.T) {
 	calls := 0
 	h := fence.Handler(&fence.MemoryStore{}, echo(&calls), fence.MaxBody(3))
 	if w := put(t, h, "abc", "1"); w.Code != http.StatusCreated || w.Body.String() != "abc" {
-		t.Errorf("a body of 3 bytes: status %d, %s", w.Code, w.Body)
+		t.Errorf("a body of 3 bytes: status %d, %s; want 201 and abc", w.Code, w.Body)
 	}
 	if w := put(t, h, "abcd", "1"); w.Code != http.StatusRequestEntityTooLarge || !strings.Contains(w.Body.String(), "3 bytes") {
-		t.Errorf("a body of 4 bytes: status %d, %s", w.Code, w.Body)
+		t.Errorf("a body of 4 bytes: status %d, %s; want 413 with the limit", w.Code, w.Body)
 	}
 	if calls != 1 {
-		t.Errorf("%d effects, expected 1", calls)
+		t.Errorf("%d effects, want 1", calls)
 	}
 }
 
@@ -171,7 +171,7 @@ func TestGuaranteeTruncatedRequestHasNoEffect(t *testing.T) {
 	}
 	_ = resp.Body.Close()
 	if resp.StatusCode != http.StatusCreated {
-		t.Fatalf("while another client is stalled: status %d", resp.StatusCode)
+		t.Fatalf("while another client is stalled: status %d, want 201", resp.StatusCode)
 	}
 
 	_ = conn.(*net.TCPConn).CloseWrite()
@@ -182,7 +182,7 @@ func TestGuaranteeTruncatedRequestHasNoEffect(t *testing.T) {
 	_ = refused.Body.Close()
 	_ = conn.Close()
 	if refused.StatusCode != http.StatusBadRequest || calls != 1 || store.Highest("/cache/a") != 6 {
-		t.Errorf("status %d, %d effects, highest %d; expected 400, 1 and 6", refused.StatusCode, calls, store.Highest("/cache/a"))
+		t.Errorf("status %d, %d effects, highest %d; want 400, 1 and 6", refused.StatusCode, calls, store.Highest("/cache/a"))
 	}
 }
 
@@ -200,14 +200,14 @@ func TestHandlerBuffersResponseUntilStoreSucceeds(t *testing.T) {
 	h := fence.Handler(broken{errors.New("commit failed")}, echo(&calls), fence.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	w := put(t, h, "new", "5")
 	if w.Code != http.StatusServiceUnavailable || w.Header().Get("X-Kind") != "" || strings.Contains(w.Body.String(), "commit") {
-		t.Errorf("status %d, %v, %s", w.Code, w.Header(), w.Body)
+		t.Errorf("status %d, %v, %s; want 503 without the handler's headers or the store's error", w.Code, w.Header(), w.Body)
 	}
 	silent := fence.Handler(broken{errors.New("commit failed")}, echo(&calls), fence.WithLogger(nil))
 	if w := put(t, silent, "new", "5"); w.Code != http.StatusServiceUnavailable {
-		t.Errorf("without a logger: status %d", w.Code)
+		t.Errorf("without a logger: status %d, want 503", w.Code)
 	}
 	if calls != 2 || !strings.Contains(log.String(), "commit failed") || !strings.Contains(log.String(), "token=5") {
-		t.Errorf("%d effects, log: %s", calls, &log)
+		t.Errorf("got %d effects, log %s; want 2, and a log entry with the error and token", calls, &log)
 	}
 }
 
@@ -225,7 +225,8 @@ func (u *recordingStore) Do(ctx context.Context, resource string, token int64, e
 	})
 }
 
-// An error response fails the effect in the store and still reaches the client.
+// If the handler writes an error response, the store sees a failed effect and the client still
+// receives the response.
 func TestErrorResponseFailsEffect(t *testing.T) {
 	for status, fails := range map[int]bool{200: false, 204: false, 304: false, 400: true, 412: true, 500: true} {
 		store := &recordingStore{}
@@ -250,7 +251,7 @@ func TestPanicReleasesResource(t *testing.T) {
 	}()
 	calls := 0
 	if w := put(t, fence.Handler(store, echo(&calls)), "new", "5"); w.Code != http.StatusCreated {
-		t.Errorf("after a panic: status %d", w.Code)
+		t.Errorf("after a panic: status %d, want 201", w.Code)
 	}
 }
 
@@ -268,25 +269,25 @@ func TestMemoryStoreWaitsForPreviousWrite(t *testing.T) {
 		never := func(context.Context) error { t.Error("the effect ran"); return nil }
 		start := time.Now()
 		if err := store.Do(t.Context(), "a", 4, never); !errors.Is(err, fence.ErrStale) || time.Since(start) != 0 {
-			t.Errorf("a stale write: %v after %s", err, time.Since(start))
+			t.Errorf("a stale write: got %v after %s, want ErrStale immediately", err, time.Since(start))
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if err := store.Do(ctx, "a", 6, never); !errors.Is(err, context.DeadlineExceeded) || time.Since(start) != time.Second {
-			t.Errorf("a write that waits: %v after %s", err, time.Since(start))
+			t.Errorf("a write that waits: got %v after %s, want DeadlineExceeded after 1s", err, time.Since(start))
 		}
 		close(release)
 		if err := <-ended; err != nil {
 			t.Error(err)
 		}
 		if err := store.Do(ctx, "a", 6, never); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("write with a canceled context: %v", err)
+			t.Errorf("write with a canceled context: got %v, want DeadlineExceeded", err)
 		}
 		if got := store.Highest("a"); got != 5 {
 			t.Errorf("highest %d, want 5: a write that never ran must not raise the mark", got)
 		}
 		if err := store.Do(t.Context(), "a", 0, never); err == nil || !strings.Contains(err.Error(), "1 to 9223372036854775807") {
-			t.Errorf("token 0: %v", err)
+			t.Errorf("token 0: got %v, want an error with the valid range", err)
 		}
 	})
 }
@@ -296,7 +297,7 @@ func TestSetToken(t *testing.T) {
 	fence.SetToken(r, exact)
 	fence.SetToken(r, greatest)
 	if got := r.Header.Values(fence.Header); len(got) != 1 || got[0] != "9223372036854775807" {
-		t.Errorf("header %q", got)
+		t.Errorf("header %q, want only the maximum token", got)
 	}
 }
 
@@ -329,7 +330,7 @@ func TestCheckResponse(t *testing.T) {
 				t.Errorf("%s: %v", c.name, err)
 			}
 		case !ok || *stale != fence.StaleError{Resource: "cache/a", Token: exact, Highest: c.want} || !errors.Is(err, fence.ErrStale):
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: got %v, want a StaleError with highest token %d", c.name, err, c.want)
 		}
 	}
 	if err := fence.CheckResponse(&http.Response{StatusCode: 412}, "cache/a"); err != nil {
@@ -364,9 +365,9 @@ func TestClientAndServer(t *testing.T) {
 	err := send(exact)
 	stale, ok := errors.AsType[*fence.StaleError](err)
 	if !ok || *stale != (fence.StaleError{Resource: "cache/a", Token: exact, Highest: greatest}) {
-		t.Errorf("a stale write: %v", err)
+		t.Errorf("a stale write: got %v, want a StaleError with both tokens", err)
 	}
 	if calls != 2 {
-		t.Errorf("%d effects, expected 2", calls)
+		t.Errorf("%d effects, want 2", calls)
 	}
 }

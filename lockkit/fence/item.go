@@ -21,10 +21,10 @@ const DefaultAttribute = "fence"
 // Item guards a DynamoDB item in any table, account or Region. The mark is a number attribute
 // on the item that holds the last writer's token.
 //
-// The write methods return a copy of their input that also sets the mark. The copy has a
-// condition that the mark is absent or at most Token. An existing condition is combined with
-// AND, and existing placeholders are preserved. The methods send no requests, and their input
-// can be reused. Inputs must not be nil.
+// The write methods send no requests. Each returns a copy of its input that sets the mark to
+// Token, on the condition that the stored mark is absent or at most Token. An existing
+// condition is combined with AND, and existing placeholders are preserved. The input must not
+// be nil, and can be reused.
 //
 // Deletes cannot be guarded. Deleting the item removes its mark, so a stale write could
 // recreate the item. Instead, flag the item as deleted and let a TTL remove it after all stale
@@ -169,7 +169,8 @@ func (i Item) guard(update, condition string, names map[string]string, values at
 		w.values = attributes{}
 	}
 	w.names[name], w.values[value] = i.attribute(), i.mark()
-	// A non-numeric mark fails the comparison, and Refused reports it.
+	// If the stored mark is not a number, the comparison fails and Refused reports the invalid
+	// mark.
 	w.condition = "(attribute_not_exists(" + name + ") OR " + name + " <= " + value + ")"
 	if strings.TrimSpace(condition) != "" {
 		w.condition += " AND " + inParentheses(condition)

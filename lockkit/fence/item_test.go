@@ -109,11 +109,11 @@ func TestItemGuardsAnyUpdate(t *testing.T) {
 			switch {
 			case mark > 5:
 				if stale, ok := errors.AsType[*fence.StaleError](err); !ok || *stale != (fence.StaleError{Resource: "report", Token: 5, Highest: mark}) {
-					t.Errorf("%s: mark %d: %v", label, mark, err)
+					t.Errorf("%s: mark %d: got %v, want a StaleError", label, mark, err)
 				}
 			case c.refused:
 				if !refused || errors.Is(err, fence.ErrStale) {
-					t.Errorf("%s: mark %d: %v", label, mark, err)
+					t.Errorf("%s: mark %d: got %v, want only a failed condition", label, mark, err)
 				}
 			default:
 				if err != nil {
@@ -124,7 +124,7 @@ func TestItemGuardsAnyUpdate(t *testing.T) {
 				want["fence"] = num(5)
 			}
 			if got := db.Item(shop, reportKey()); !reflect.DeepEqual(got, want) {
-				t.Errorf("%s: mark %d: the item is %v, expected %v", label, mark, got, want)
+				t.Errorf("%s: mark %d: the item is %v, want %v", label, mark, got, want)
 			}
 		}
 	}
@@ -136,7 +136,7 @@ func TestGuaranteeStaleWritesReturnStaleError(t *testing.T) {
 	guard := fence.Item{Resource: "report", Attribute: "token", Token: exact}
 	stale := fence.StaleError{Resource: "report", Token: exact, Highest: exact + 1}
 	own := aws.String("attribute_exists(amount)")
-	item := attributes{"amount": num(3), "token": num(1)} // a mark read earlier is replaced
+	item := attributes{"amount": num(3), "token": num(1)} // Put must replace the old mark in this item
 	maps.Copy(item, reportKey())
 	sends := map[string]func(*testing.T, *dynamodb.Client) error{
 		"put": func(t *testing.T, client *dynamodb.Client) error {
@@ -171,9 +171,9 @@ func TestGuaranteeStaleWritesReturnStaleError(t *testing.T) {
 		}{
 			{"no item", nil, "own"},
 			{"no mark", attributes{}, "own"},
-			{"no mark, caller condition holds", attributes{"amount": num(1)}, "lands"},
-			{"lower mark", attributes{"amount": num(1), "token": num(exact - 1)}, "lands"},
-			{"equal mark", attributes{"amount": num(1), "token": num(exact)}, "lands"},
+			{"no mark, caller condition holds", attributes{"amount": num(1)}, "applied"},
+			{"lower mark", attributes{"amount": num(1), "token": num(exact - 1)}, "applied"},
+			{"equal mark", attributes{"amount": num(1), "token": num(exact)}, "applied"},
 			{"lower mark, caller condition fails", attributes{"token": num(exact - 1)}, "own"},
 			{"higher mark", attributes{"amount": num(1), "token": num(exact + 1)}, "stale"},
 			{"higher mark, caller condition fails", attributes{"token": num(exact + 1)}, "stale"},
@@ -192,7 +192,7 @@ func TestGuaranteeStaleWritesReturnStaleError(t *testing.T) {
 			got := "another error"
 			switch {
 			case err == nil:
-				got = "lands"
+				got = "applied"
 				if left := db.Item(shop, reportKey()); !reflect.DeepEqual(left["token"], num(exact)) {
 					t.Errorf("%s, %s: the mark is %v", name, c.name, left["token"])
 				}
@@ -204,7 +204,7 @@ func TestGuaranteeStaleWritesReturnStaleError(t *testing.T) {
 				got = "own"
 			}
 			if got != c.want {
-				t.Errorf("%s, %s: %s, expected %s: %v", name, c.name, got, c.want, err)
+				t.Errorf("%s, %s: %s, want %s: %v", name, c.name, got, c.want, err)
 			}
 		}
 	}
@@ -246,7 +246,7 @@ func TestTwoMarksOnOneItem(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := db.Item(shop, reportKey()); !reflect.DeepEqual(got["a"], num(5)) || !reflect.DeepEqual(got["b"], num(9)) {
-		t.Errorf("the item is %v", got)
+		t.Errorf("the item is %v, want marks a=5 and b=9", got)
 	}
 	lower := fence.Item{Resource: "report", Attribute: "a", Token: 4}
 	again, err := lower.Update(twice)
@@ -273,7 +273,7 @@ func TestItemRejectsInvalidSettings(t *testing.T) {
 		_, err4 := c.guard.TransactPut(types.Put{Item: reportKey()})
 		for _, err := range []error{err1, err2, err3, err4} {
 			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.Contains(err.Error(), "report") {
-				t.Errorf("%s: %v", name, err)
+				t.Errorf("%s: got %v, want an error with the resource name and %s", name, err, c.want)
 			}
 		}
 	}
@@ -283,14 +283,15 @@ func TestItemRejectsInvalidSettings(t *testing.T) {
 	}
 	other := errors.New("throttled")
 	if err := guard.Refused(other); !errors.Is(err, other) || err.Error() != "throttled" {
-		t.Errorf("another error became %v", err)
+		t.Errorf("another error became %v, want it unchanged", err)
 	}
 	if err := guard.RefusedAt(other, 0); !errors.Is(err, other) || err.Error() != "throttled" {
-		t.Errorf("another error became %v", err)
+		t.Errorf("another error became %v, want it unchanged", err)
 	}
 }
 
-// Without this check, DynamoDB would report only that two document paths overlap.
+// Item rejects an update expression that modifies the mark. DynamoDB would report only that
+// two document paths overlap.
 func TestItemRejectsUpdateOfMark(t *testing.T) {
 	names := map[string]string{"#f": "fence", "#other": "x", "#fence": "y"}
 	guard := fence.Item{Resource: "report", Token: 1}

@@ -70,9 +70,9 @@ type Rows interface {
 //   - an error matching [sql.ErrNoRows] if the row does not exist
 //   - an error matching [ErrNotApplied] if the token is not stale
 //
-// The query must select only the mark, as in "SELECT fence FROM orders WHERE id = $1". A
-// higher mark proves that the token is stale, even if the mark was written after the
-// statement. The resource name is used in errors.
+// The query must select only the mark, as in "SELECT fence FROM orders WHERE id = $1". The
+// mark may change between the statement and the query, but a higher mark still proves that the
+// token is stale. The resource name is used in errors.
 //
 // Inside a transaction, pass the transaction as rows. A second connection could deadlock.
 func (c Column) Check(ctx context.Context, rows Rows, result sql.Result, resource string, token int64, query string, args ...any) error {
@@ -88,7 +88,7 @@ func (c Column) Check(ctx context.Context, rows Rows, result sql.Result, resourc
 	}
 	var mark sql.NullInt64
 	if err := rows.QueryRowContext(ctx, query, args...).Scan(&mark); err != nil {
-		return fmt.Errorf("fence: nothing was written to %q with token %d; read the stored token: %w", resource, token, err)
+		return fmt.Errorf("fence: nothing was written to %q with token %d, and reading the stored token failed: %w", resource, token, err)
 	}
 	if mark.Valid && mark.Int64 > token {
 		return &StaleError{Resource: resource, Token: token, Highest: mark.Int64}
@@ -147,10 +147,12 @@ func (m Marks) Raise(ctx context.Context, tx *sql.Tx, resource string, token int
 	return mark.Check(ctx, tx, result, resource, token, "SELECT token FROM "+m.table()+" WHERE resource = $1", resource)
 }
 
-// SQLStore is a [Store] that runs each effect in an SQL transaction. It works across
-// processes. It raises the mark first, and the effect gets the same transaction from [Tx]. If
-// the effect fails, only the mark is committed. Work outside the transaction has exclusive
-// access to the resource only while the database connection stays open.
+// SQLStore is a [Store] that works across processes. For each effect, it begins an SQL
+// transaction and raises the mark. The effect calls [Tx] to use that transaction. If the
+// effect fails, only the mark is committed.
+//
+// Work outside the transaction is protected only while the database connection stays open. If
+// the connection is lost, another effect can start on the same resource.
 //
 // Each waiting effect holds a connection. Use [sql.DB.SetMaxOpenConns] to limit the number of
 // connections. DB must not be nil. An SQLStore is safe for concurrent use.
@@ -183,11 +185,11 @@ func (s *SQLStore) Do(ctx context.Context, resource string, token int64, effect 
 	}
 	failed := effect(context.WithValue(ctx, txKey{}, tx))
 	if failed != nil {
-		// Keep the mark. The error may be a result such as "not found", which a later stale write
-		// must not invalidate.
+		// Undo the effect but keep the mark. The caller may act on an error such as "not found",
+		// so a stale holder must not be able to change the resource afterward.
 		if _, err := tx.ExecContext(ctx, "ROLLBACK TO SAVEPOINT effect"); err != nil {
-			// Do not wrap the effect's error. The mark is lost, so callers must not rely on that
-			// result.
+			// The mark will not be committed, so callers must not act on the effect's error. Include
+			// its text without wrapping it.
 			return fmt.Errorf("fence: roll back the failed write to %q (%s): %w", resource, failed.Error(), err)
 		}
 	}

@@ -19,9 +19,9 @@ type Store interface {
 	// overlap. The mark is raised before the effect becomes visible.
 	//
 	// If effect fails, Do rolls back what it can and returns an error that matches the effect's
-	// error. The mark stays raised, so that a stale write cannot invalidate a result such as
-	// "not found". If the store itself fails, it is unknown whether the effect was applied or
-	// the mark was raised.
+	// error. The mark stays raised. For example, after an effect reports "not found", a stale
+	// holder can no longer create the resource. If the store itself fails, it is unknown whether
+	// the effect was applied or the mark was raised.
 	//
 	// Canceling ctx stops the wait for an earlier effect. The effect's context derives from ctx.
 	// If effect panics, Do rolls back what it can and propagates the panic.

@@ -15,11 +15,11 @@
 //	Lock.Renew       a renewal by the heartbeat or a caller
 //	Lock.Release     a release
 //
-// Every span has solotick.lock.name and db.collection.name, the table name. Acquisition spans
-// add solotick.lock.acquired and, on success, solotick.lock.takeover and
+// Every span has the lock name in solotick.lock.name and the table name in db.collection.name.
+// Acquisition spans add solotick.lock.acquired and, on success, solotick.lock.takeover and
 // solotick.lock.fencing_token. Spans from an instrumented DynamoDB client are children of
-// these spans. Each heartbeat renewal starts a new trace linked to the acquisition span,
-// because heartbeats outlive that call.
+// these spans. Heartbeats continue after Acquire returns, so each heartbeat starts a new trace
+// with a link to the acquisition span.
 //
 // A failed operation has status Error and an error.type attribute. If the lock is held or the
 // caller cancels the wait, solotick.lock.acquired is false and the status is unset.

@@ -54,7 +54,7 @@ func (failingMeter) Int64Counter(string, ...metric.Int64CounterOption) (metric.I
 
 func TestNewReturnsInstrumentError(t *testing.T) {
 	if _, err := lockotel.New(lockotel.WithMeterProvider(failingProvider{})); !errors.Is(err, io.ErrUnexpectedEOF) {
-		t.Errorf("error %v", err)
+		t.Errorf("error %v, want io.ErrUnexpectedEOF", err)
 	}
 }
 

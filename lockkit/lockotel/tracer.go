@@ -87,14 +87,14 @@ func New(opts ...Option) (lockkit.Tracer, error) {
 	} {
 		made, err := meter.Int64Counter("solotick.lock."+counter.name, metric.WithUnit(counter.unit), metric.WithDescription(counter.about))
 		if err != nil {
-			return nil, fmt.Errorf("lockotel: counter solotick.lock.%s: %w", counter.name, err)
+			return nil, fmt.Errorf("lockotel: create counter solotick.lock.%s: %w", counter.name, err)
 		}
 		*counter.at = made
 	}
 	var err error
 	t.held, err = meter.Int64UpDownCounter("solotick.lock.active_leases", metric.WithUnit("{lease}"), metric.WithDescription("Leases that this process holds"))
 	if err != nil {
-		return nil, fmt.Errorf("lockotel: gauge solotick.lock.active_leases: %w", err)
+		return nil, fmt.Errorf("lockotel: create up-down counter solotick.lock.active_leases: %w", err)
 	}
 	return t, nil
 }

@@ -239,7 +239,7 @@ func TestLabelsAreNotExported(t *testing.T) {
 		_, _ = locks.TryAcquire(t.Context(), name, lease)
 		spans := w.spans.take()
 		if len(spans) < 5 {
-			t.Fatalf("%d spans", len(spans))
+			t.Fatalf("got %d spans, want at least 5", len(spans))
 		}
 		for _, s := range spans {
 			if text := fmt.Sprint(s.name, s.attributes, s.description); strings.Contains(text, secret) {

@@ -94,7 +94,7 @@ func TestSimulateHolder(t *testing.T) {
 		// The lock was just acquired, so GiveUpOnSchedule gives up immediately.
 		_, err := w.process(w.client).Acquire(w.t.Context(), lockName, lease, lockkit.GiveUpOnSchedule())
 		if !errors.Is(err, lockkit.ErrHeld) {
-			w.t.Errorf("acquire: %v", err)
+			w.t.Errorf("acquire: got %v, want ErrHeld", err)
 		}
 		// The lock is never renewed, so a contender takes over after one lease duration.
 		start := time.Now()
@@ -106,7 +106,7 @@ func TestSimulateHolder(t *testing.T) {
 		second := w.holder("")
 		wantReason(w.t, l.Renew(w.t.Context()), lockkit.ReasonTakenOver)
 		if s := w.state(); second != first+2 || s.Token != second || s.Holder != "" {
-			w.t.Errorf("token %d, state %+v", second, s)
+			w.t.Errorf("token %d, state %+v; want token %d and no label", second, s, first+2)
 		}
 	})
 }
@@ -123,7 +123,7 @@ func TestSimulateRelease(t *testing.T) {
 		}
 		next, err := w.process(w.client).TryAcquire(w.t.Context(), lockName, lease)
 		if err != nil || next.Token() != l.Token()+1 {
-			w.t.Errorf("next acquire: %v, %v", next, err)
+			w.t.Errorf("next acquire: got %v, %v; want the next token", next, err)
 		}
 		_ = next.Release(w.t.Context())
 		// Releasing a missing lock creates a free lock without consuming a token.
@@ -131,7 +131,7 @@ func TestSimulateRelease(t *testing.T) {
 			w.t.Fatal(err)
 		}
 		if s, err := w.process(w.client).State(w.t.Context(), "another"); err != nil || !s.Exists || s.Held {
-			w.t.Errorf("state %+v, %v", s, err)
+			w.t.Errorf("state %+v, %v; want a free lock", s, err)
 		}
 	})
 }
@@ -145,7 +145,7 @@ func TestSimulateDelete(t *testing.T) {
 			}
 		}
 		if s := w.state(); s != (lockkit.State{}) {
-			w.t.Errorf("state %+v", s)
+			w.t.Errorf("state %+v, want no item", s)
 		}
 		wantReason(w.t, l.Renew(w.t.Context()), lockkit.ReasonDeleted)
 	})
@@ -166,7 +166,7 @@ func TestSimulateWithoutSortKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	if s, err := locks.State(t.Context(), lockName); err != nil || s.Token != token || !s.Held {
-		t.Errorf("state %+v, %v", s, err)
+		t.Errorf("state %+v, %v; want held with token %d", s, err, token)
 	}
 }
 
@@ -187,7 +187,7 @@ func TestSimulateFailures(t *testing.T) {
 		t.Run(what, func(t *testing.T) {
 			err := simulate(t.Context())
 			if _, missing := errors.AsType[*types.ResourceNotFoundException](err); !missing {
-				t.Errorf("without the table: %v", err)
+				t.Errorf("without the table: got %v, want ResourceNotFoundException", err)
 			}
 		})
 	}
@@ -199,13 +199,14 @@ func TestSimulateBadInput(t *testing.T) {
 		ctx := w.t.Context()
 		for _, lease := range []time.Duration{0, -time.Second, time.Microsecond} {
 			if _, err := locktest.SimulateHolder(ctx, w.client, table, lockName, lease, ""); err == nil || !strings.Contains(err.Error(), "lease "+lease.String()) {
-				w.t.Errorf("a lease of %s: %v", lease, err)
+				w.t.Errorf("a lease of %s: got %v, want an error that mentions the lease", lease, err)
 			}
 		}
+		_, want := w.process(w.client).Key("")
 		_, holder := locktest.SimulateHolder(ctx, w.client, table, "", lease, "")
 		for _, err := range []error{holder, locktest.SimulateRelease(ctx, w.client, table, ""), locktest.SimulateDelete(ctx, w.client, table, "")} {
-			if err == nil || !strings.Contains(err.Error(), "the lock name is empty") {
-				w.t.Errorf("no name: %v", err)
+			if err == nil || !strings.Contains(err.Error(), want.Error()) {
+				w.t.Errorf("no name: got %v, want %v", err, want)
 			}
 		}
 		if got := w.state(); got != (lockkit.State{}) {

@@ -46,8 +46,8 @@ func NewWatcher(client lockkit.Client) *Watcher {
 // The channel is closed when the response arrives, possibly before the contender has processed
 // it. In a synctest bubble, call synctest.Wait to let the contender catch up.
 //
-// A call to State is indistinguishable from a poll. To read the state, use a LockTable with
-// the unwrapped client.
+// The Watcher cannot distinguish a call to [lockkit.LockTable.State] from a poll, so State can
+// also close the channel. To read the state, use a LockTable with the unwrapped client.
 func (w *Watcher) WaitForRefusal(name string) (refused <-chan struct{}) {
 	c := make(chan struct{})
 	w.mu.Lock()

@@ -80,8 +80,8 @@ func TestWaitForRefusalWithoutReturnedItem(t *testing.T) {
 	})
 }
 
-// Successful acquisitions leave the channel open, even if they needed a retry. So do renewals
-// and releases, even if they fail.
+// Successful acquisitions leave the channel open, even if they needed a retry. Renewals and
+// releases also leave it open, even if they fail.
 func TestWaitForRefusalIgnoresOtherRequests(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		watcher := locktest.NewWatcher(w.client)

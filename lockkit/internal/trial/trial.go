@@ -1,5 +1,5 @@
-// Package trial provides helpers for the tests of lockkit and its runners. Production code
-// does not import it.
+// Package trial provides helpers for the tests of lockkit and singleton. Production code does
+// not import it.
 package trial
 
 import (
@@ -11,9 +11,9 @@ import (
 	"testing"
 )
 
-// Few limits the number of cases that rapid generates until the test ends. Use it for
-// expensive property tests. TEST_ROUNDS, which `make test-random` sets, multiplies the limit.
-// The -rapid.checks flag overrides the limit.
+// Few limits the number of cases that rapid generates for the current test. Use it for
+// expensive property tests. The limit is multiplied by the environment variable TEST_ROUNDS,
+// which `make test-random` sets. The -rapid.checks flag overrides the limit.
 func Few(t *testing.T, most int) {
 	t.Helper()
 	const checks = "rapid.checks"
@@ -48,7 +48,7 @@ func Goroutines() int {
 	header, _, _ := strings.Cut(string(own[:runtime.Stack(own, false)]), "]")
 	_, bubble, found := strings.Cut(header, "synctest bubble ")
 	if !found {
-		panic("no bubble in " + header)
+		panic("not in a synctest bubble: " + header)
 	}
 	all := make([]byte, 1<<20)
 	all = all[:runtime.Stack(all, true)]

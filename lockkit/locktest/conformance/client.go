@@ -12,15 +12,15 @@ import (
 )
 
 // withPlainBodies returns a copy of the client that works around an SDK bug. The SDK
-// occasionally loses a successful response and retries, which applies an increment twice. The
-// checks would blame the endpoint for that.
+// occasionally loses a successful response and retries the request. An increment is then
+// applied twice, and a check fails although the endpoint is correct.
 func withPlainBodies(client *dynamodb.Client) *dynamodb.Client {
 	return dynamodb.New(client.Options(), func(o *dynamodb.Options) { o.HTTPClient = httpclient.PlainBodies(o.HTTPClient) })
 }
 
 // repeated is an HTTP client that sends each request several times and returns the last
-// response. A request token needs identical bodies, but the SDK may order map entries
-// differently in each call.
+// response. Requests that share a request token must have identical bodies. Separate SDK calls
+// would not ensure that, because the SDK serializes maps in random order.
 type repeated struct {
 	dynamodb.HTTPClient
 	times int

@@ -13,6 +13,6 @@
 // other table is touched. In addition to lockkit's permissions, the client must be able to
 // create, describe and delete the table, and to write, query and delete its items.
 //
-// This package is separate from locktest so that binaries that serve the in-memory DynamoDB do
-// not link package testing.
+// This package is separate from locktest because it imports package testing. Binaries that
+// serve the in-memory DynamoDB should not depend on testing.
 package conformance

@@ -95,7 +95,7 @@ func reservedWords(ctx context.Context, b *checker) {
 	b.code("a reserved word without an alias", err, invalid)
 }
 
-// AND binds tighter than OR, and NOT tighter than both.
+// precedence checks that NOT binds tighter than AND, and AND tighter than OR.
 func precedence(ctx context.Context, b *checker) {
 	b.put(ctx, with(b.key(""), item{"v": n("1")}))
 	names, values := map[string]string{"#v": "v"}, item{":one": n("1"), ":two": n("2")}
@@ -202,7 +202,7 @@ func brokenExpressions(ctx context.Context, b *checker) {
 	b.wantInvalid(ctx, map[string]expression{
 		"an attribute that is set twice":    {update: "SET #v = :v, #v = :v", names: names, values: values},
 		"an attribute set and removed":      {update: "SET #v = :v REMOVE #v", names: names, values: values},
-		"a key that is set":                 {update: "SET #v = :v", names: map[string]string{"#v": "pk"}, values: values},
+		"an update of a key attribute":      {update: "SET #v = :v", names: map[string]string{"#v": "pk"}, values: values},
 		"a sum of non-numbers":              {update: "SET #v = :v + :v", names: names, values: values},
 		"a truncated update expression":     {update: "SET #v = ", names: names},
 		"a truncated condition":             {update: "SET #v = :v", condition: "#v =", names: names, values: values},

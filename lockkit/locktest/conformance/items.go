@@ -79,7 +79,7 @@ func concurrentCreates(ctx context.Context, b *checker) {
 				won++
 				b.wantStored(ctx, "the item", key, with(key, item{"v": number(i)}))
 			} else {
-				b.code("a create that lost", err, refusal)
+				b.code("a losing concurrent create", err, refusal)
 			}
 		}
 		if won != 1 {
@@ -191,14 +191,15 @@ func indexPages(ctx context.Context, b *checker) {
 		}
 	}
 	if !slices.Equal(got, want) {
-		b.errorf("the index has %v in this order, want %v", got, want)
+		b.errorf("the index returned positions %v, want %v", got, want)
 	}
 	if !slices.Equal(sizes[:min(len(sizes), 3)], []string{"10", "10", "5"}) {
-		b.errorf("pages of %s items, want 10, 10 and 5", strings.Join(sizes, ", "))
+		b.errorf("got pages of %s items, want 10, 10 and 5", strings.Join(sizes, ", "))
 	}
 }
 
-// pages returns the positions in the order of the index, and the size of each page.
+// pages queries the index. It returns the pos attribute of each item, in order, and the size
+// of each page.
 func (b *checker) pages(ctx context.Context, limit int32) (positions, sizes []string, err error) {
 	in := &dynamodb.QueryInput{
 		TableName: &b.table, IndexName: new(index), Limit: &limit, KeyConditionExpression: new("#g = :g"),

@@ -41,7 +41,7 @@ func TestKnown(t *testing.T) {
 		var r recorder
 		report(&r, c.found, c.known)
 		if strings.Join(r.errors, ";") != c.errs || strings.Join(r.logs, ";") != c.log {
-			t.Errorf("%v, known %q: errors %q, log %q", c.found, c.known, r.errors, r.logs)
+			t.Errorf("got %v, known %q: errors %q, log %q; want %q and %q", c.found, c.known, r.errors, r.logs, c.errs, c.log)
 		}
 	}
 }
@@ -55,6 +55,6 @@ func TestKnownNames(t *testing.T) {
 		t.Errorf("unknown: %q, bubble: %t", got, c.bubble)
 	}
 	if got := c.unknown(lockChecks()); len(got) != 2 {
-		t.Errorf("unknown lock checks: %q", got)
+		t.Errorf("unknown lock checks: %q, want 2", got)
 	}
 }

@@ -93,7 +93,7 @@ func acquireRenewRelease(ctx context.Context, b *checker) {
 		return
 	}
 	if next.Token() != l.Token()+1 {
-		b.errorf("token %d after %d", next.Token(), l.Token())
+		b.errorf("token after a release is %d, want %d", next.Token(), l.Token()+1)
 	}
 	b.release(ctx, next)
 }
@@ -111,7 +111,8 @@ func (c noItems) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o
 
 func heldWithoutItem(ctx context.Context, b *checker) { b.contend(ctx, noItems{b.client}) }
 
-// contend acquires the lock and checks that a second process using contender finds it held.
+// contend acquires the lock and checks that a second process finds it held. The second process
+// uses the client contender.
 func (b *checker) contend(ctx context.Context, contender lockkit.Client) {
 	l, ok := b.acquire(ctx, b.process(b.client, "pod-1"))
 	if !ok {
@@ -163,7 +164,7 @@ func heldCheck(ctx context.Context, b *checker) {
 		return
 	}
 	count := b.key("count")
-	b.ok("a transaction of the holder", b.transact(ctx, "", l.ConditionCheck(), b.add(count)))
+	b.ok("a transaction by the holder", b.transact(ctx, "", l.ConditionCheck(), b.add(count)))
 	b.ok("Renew", l.Renew(ctx))
 	b.ok("a transaction after a renewal", b.transact(ctx, "", l.ConditionCheck(), b.add(count)))
 	b.release(ctx, l)
@@ -179,7 +180,7 @@ func takenOver(ctx context.Context, b *checker) {
 	token, err := locktest.SimulateHolder(ctx, b.client, b.table, b.id, lease, "pod-2")
 	b.ok("SimulateHolder", err)
 	if token != l.Token()+1 {
-		b.errorf("token %d after %d", token, l.Token())
+		b.errorf("token after a takeover is %d, want %d", token, l.Token()+1)
 	}
 	b.ended("Renew", l.Renew(ctx), lockkit.ReasonTakenOver)
 	b.wantReasons(b.transact(ctx, "", l.ConditionCheck(), b.add(b.key("count"))), "ConditionalCheckFailed", "None")
@@ -203,7 +204,7 @@ func deleted(ctx context.Context, b *checker) {
 		return
 	}
 	if next.Token() <= l.Token() {
-		b.errorf("token %d after %d and a deletion", next.Token(), l.Token())
+		b.errorf("token after the lock item was deleted is %d, want more than %d", next.Token(), l.Token())
 	}
 	b.release(ctx, next)
 }
@@ -224,8 +225,8 @@ func heartbeat(ctx context.Context, b *checker) {
 		return
 	}
 	wait.For(ctx, 3*lease/2)
-	b.ok("the lease after its duration", l.Err())
-	b.state(ctx, "after its duration", lockkit.State{Exists: true, Held: true, Holder: "pod-1", Lease: lease, Token: l.Token()})
+	b.ok("Err after holding the lock for more than one lease", l.Err())
+	b.state(ctx, "after holding the lock for more than one lease", lockkit.State{Exists: true, Held: true, Holder: "pod-1", Lease: lease, Token: l.Token()})
 	b.release(ctx, l)
 }
 
@@ -240,7 +241,7 @@ func takeover(ctx context.Context, b *checker) {
 	}
 	// Check only the lower bound. The upper bound depends on machine load.
 	if waited := time.Since(start); waited < lease {
-		b.errorf("taken over after %s, want a whole lease of %s", waited, lease)
+		b.errorf("took over after %s, want at least the lease duration %s", waited, lease)
 	}
 	if former, ok := l.Takeover(); !ok || former.Holder != "crashed" || former.Token != token || l.Token() != token+1 {
 		b.errorf("token %d, taken over from %+v; want token %d, from %q with token %d", l.Token(), former, token+1, "crashed", token)

@@ -30,8 +30,8 @@ type config struct {
 	bubble bool
 }
 
-// Known marks the named check as an expected failure. The check still runs. The test fails if
-// the check passes or does not exist, which keeps the list of known failures current.
+// Known marks the named check as an expected failure. The check still runs. To keep the list
+// of known failures current, the test fails if the check passes or does not exist.
 func Known(check, reason string) Option {
 	return func(c *config) { c.known[check] = reason }
 }
@@ -146,7 +146,8 @@ func createTable(ctx context.Context, client *dynamodb.Client, name string) erro
 			IndexName: new(index), KeySchema: keys("grp", "pos"), Projection: &types.Projection{ProjectionType: types.ProjectionTypeAll},
 		}},
 	})
-	// The name is random, so an existing table comes from an attempt whose response was lost.
+	// The name is random. If the table exists, an earlier attempt created it and the response
+	// was lost.
 	if _, exists := errors.AsType[*types.ResourceInUseException](err); err != nil && !exists {
 		return fmt.Errorf("create table %s: %w", name, err)
 	}

@@ -72,12 +72,12 @@ func (b *checker) wantReasons(err error, want ...string) []types.CancellationRea
 	b.code("TransactWriteItems", err, canceled)
 	reasons := canceledReasons(err)
 	if len(reasons) != len(want) {
-		b.errorf("%d reasons, want %d, one for each action", len(reasons), len(want))
+		b.errorf("got %d cancellation reasons, want %d, one for each action", len(reasons), len(want))
 		return make([]types.CancellationReason, len(want))
 	}
 	for i, r := range reasons {
 		if got := aws.ToString(r.Code); got != want[i] {
-			b.errorf("reason %d is %q, want %q", i, got, want[i])
+			b.errorf("cancellation reason %d is %q, want %q", i, got, want[i])
 		}
 	}
 	return reasons
