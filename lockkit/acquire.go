@@ -58,15 +58,15 @@ type acquisition struct {
 	lease       time.Duration
 	began       time.Duration // monotonic
 
-	got    *Lease      // set on success
-	item   Item        // latest item from DynamoDB
-	seen   observation // decoded item; zero before the first observation
-	former *Former     // the holder that the latest write tried to replace, or nil
+	acquired *Lease      // set on success
+	item     Item        // latest item from DynamoDB
+	seen     observation // decoded item; zero before the first observation
+	former   *Former     // the holder that the latest write tried to replace, or nil
 
 	versions   versions // all record versions sent
 	unresolved bool     // a write's outcome is still unknown
 	sawAlive   bool     // a holder wrote while this acquire waited
-	refusals   int      // rejected writes since a holder was last seen alive
+	rejections int      // rejected writes since a holder was last seen alive
 	failure    error    // latest request error; cleared by a response
 }
 
@@ -87,16 +87,16 @@ func (t *LockTable) acquire(ctx context.Context, op Operation, name string, leas
 	default:
 		err = a.wait(ctx)
 	}
-	if a.got == nil && a.unresolved {
+	if a.acquired == nil && a.unresolved {
 		a.releaseUnconfirmed(ctx)
 	}
 	benign := err != nil && (rejectedByExtension(err) || errors.Is(err, ErrHeld) || ctx.Err() != nil)
 	err = a.wrap(ctx, err)
-	t.traceEnd(ctx, TraceEnd{Operation: op, Lock: name, Err: err, Benign: benign, Lease: a.got})
-	if a.got != nil && a.got.former != nil {
-		t.log(ctx, name, eventLockTakenOver, "token", a.got.token, "holder", a.label, "former_holder", a.got.former.Holder, "former_token", a.got.former.Token)
+	t.traceEnd(ctx, TraceEnd{Operation: op, Lock: name, Err: err, Benign: benign, Lease: a.acquired})
+	if a.acquired != nil && a.acquired.former != nil {
+		t.log(ctx, name, eventLockTakenOver, "token", a.acquired.token, "holder", a.label, "former_holder", a.acquired.former.Holder, "former_token", a.acquired.former.Token)
 	}
-	return a.got, err
+	return a.acquired, err
 }
 
 func (a *acquisition) check() error {
@@ -121,10 +121,10 @@ func (a *acquisition) check() error {
 // try acquires the lock if it is free or a takeover is due.
 func (a *acquisition) try(ctx context.Context) error {
 	err := a.start(ctx)
-	for err == nil && a.got == nil && !a.seen.held() {
+	for err == nil && a.acquired == nil && !a.seen.held() {
 		err = a.write(ctx, false)
 	}
-	if err == nil && a.got == nil {
+	if err == nil && a.acquired == nil {
 		err = a.heldError(a.giveUpOnSchedule && a.seen.onSchedule(a.t.clock.Now()))
 	}
 	return err
@@ -134,7 +134,7 @@ func (a *acquisition) try(ctx context.Context) error {
 func (a *acquisition) wait(ctx context.Context) error {
 	err := a.start(ctx)
 	var p *polling // created when the lock is first seen held
-	for a.got == nil {
+	for a.acquired == nil {
 		switch {
 		case err != nil:
 			if !a.keepTrying || !IsTransient(err) || !a.t.clock.Sleep(ctx, min(a.lease/3, time.Second)) {
@@ -173,7 +173,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	alive := p.observe(&a.seen.record, now) || own != nil
 	onSchedule := a.seen.onSchedule(now)
 	if alive {
-		a.refusals, a.sawAlive = 0, true
+		a.rejections, a.sawAlive = 0, true
 	}
 	sighting := Sighting{
 		Item: a.item, Owner: a.seen.owner, Holder: a.seen.holder, Token: a.seen.token, Lease: a.seen.lease,
@@ -198,7 +198,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	// Skip the next poll if the takeover is due soon after it. The takeover's write also returns
 	// the item. The extra wait is capped so that Acquire still notices promptly if a long lease
 	// is released.
-	takeover := next >= due-min(a.seen.lease/6, maxPause/2)
+	takeover := next >= due-min(a.seen.lease/6, maxPollInterval/2)
 	if takeover {
 		next = due
 	}
@@ -214,7 +214,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 // poll reads the item and acquires the lock if it is free.
 func (a *acquisition) poll(ctx context.Context) error {
 	err := a.read(ctx)
-	if err != nil || a.got != nil || a.seen.held() {
+	if err != nil || a.acquired != nil || a.seen.held() {
 		return err
 	}
 	return a.write(ctx, false)
@@ -225,10 +225,10 @@ func (a *acquisition) read(ctx context.Context) error {
 	for {
 		out, err := a.t.get(ctx, a.name, a.timeout(), a.requests)
 		if err == nil {
-			a.answered(ctx, out.ResultMetadata, nil)
+			a.recordResponse(ctx, out.ResultMetadata, nil)
 			return a.evaluate(ctx, out.Item)
 		}
-		a.answered(ctx, middleware.Metadata{}, err)
+		a.recordResponse(ctx, middleware.Metadata{}, err)
 		if !retrier.retry(ctx, a.t.clock, err) {
 			return err
 		}
@@ -243,11 +243,11 @@ const maxRejections = 5
 // write sends the conditional write that acquires the lock. The write succeeds if the lock is
 // free. If takeover is true, it also succeeds if the observed holder has not renewed.
 func (a *acquisition) write(ctx context.Context, takeover bool) error {
-	if a.refusals > maxRejections {
+	if a.rejections > maxRejections {
 		return errors.New("the lock is available, but DynamoDB rejects every acquire: the Extension's Refuse method must return an error when its condition fails")
 	}
 	version, sent := rand.Text(), a.t.clock.Now()
-	in, err := a.compose(version, sent, takeover)
+	in, err := a.buildRequest(version, sent, takeover)
 	if err != nil {
 		return err
 	}
@@ -257,33 +257,33 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 		out, err := a.t.update(ctx, in, a.timeout(), a.requests)
 		a.unresolved = a.unresolved || ctx.Err() != nil || err != nil && mayBeApplied(err)
 		if err == nil {
-			a.answered(ctx, out.ResultMetadata, nil)
-			return a.applied(ctx, out.Attributes, version, sent)
+			a.recordResponse(ctx, out.ResultMetadata, nil)
+			return a.handleSuccess(ctx, out.Attributes, version, sent)
 		}
-		a.answered(ctx, middleware.Metadata{}, err)
+		a.recordResponse(ctx, middleware.Metadata{}, err)
 		if !retrier.retry(ctx, a.t.clock, err) {
-			return a.refused(ctx, err)
+			return a.resolveFailedWrite(ctx, err)
 		}
 	}
 }
 
-// refused handles a failed write. If the write's condition failed, it evaluates the current
+// resolveFailedWrite handles a failed write. If the write's condition failed, it evaluates the current
 // item. It returns other errors unchanged.
-func (a *acquisition) refused(ctx context.Context, err error) error {
-	item, refused := failedCondition(err)
-	if !refused {
+func (a *acquisition) resolveFailedWrite(ctx context.Context, err error) error {
+	item, rejected := failedCondition(err)
+	if !rejected {
 		return err
 	}
-	a.refusals++
+	a.rejections++
 	if len(item) == 0 {
 		return a.read(ctx)
 	}
 	return a.evaluate(ctx, item)
 }
 
-// compose builds the acquire request.
-func (a *acquisition) compose(version string, sent clock.Instant, takeover bool) (*dynamodb.UpdateItemInput, error) {
-	k := kind{verb: VerbAcquire, noTTL: a.noTTL, until: !a.until.IsZero(), labelled: a.label != ""}
+// buildRequest builds the acquire request.
+func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover bool) (*dynamodb.UpdateItemInput, error) {
+	k := writeKind{verb: VerbAcquire, noTTL: a.noTTL, until: !a.until.IsZero(), labeled: a.label != ""}
 	owner, ms := attribute.String(a.owner), attribute.Number(firstToken(sent)-1)
 	values := Item{
 		":lkt": attribute.String(typeLock),
@@ -295,7 +295,7 @@ func (a *acquisition) compose(version string, sent clock.Instant, takeover bool)
 		":lka": stampValue(owner, ms),
 		":lkb": ms,
 	}
-	if k.labelled {
+	if k.labeled {
 		values[":lkh"] = attribute.String(a.label)
 	}
 	if k.until {
@@ -314,7 +314,7 @@ func (a *acquisition) compose(version string, sent clock.Instant, takeover bool)
 		a.former = a.seen.former()
 		values[":lkso"], values[":lksv"] = attribute.String(a.seen.owner), attribute.String(a.seen.version)
 		if k.takeover = takeoverSeen; sent.Mono < a.seen.expires(&a.t.cfg) {
-			k.takeover = takeoverGone // due only because the holder's Until time has passed
+			k.takeover = takeoverUntil // due only because the holder's Until time has passed
 		}
 	}
 	w := a.newWrite(sent)
@@ -341,7 +341,7 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 		if a.former != nil && max(a.former.Token, a.floor)+1 != r.token {
 			a.former = nil // another process held the lock after the observed holder
 		}
-		a.won(ctx, r.token, r.version, sent)
+		a.startLease(ctx, r.token, r.version, sent)
 		return nil
 	}
 	if r.token == math.MaxInt64 {
@@ -361,15 +361,15 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	return nil
 }
 
-// applied starts the lease after a successful write; old is the item before the write. Only
+// handleSuccess starts the lease after a successful write; old is the item before the write. Only
 // the token in old is validated, because some emulators return a key-only item if the lock is
 // new.
-func (a *acquisition) applied(ctx context.Context, old Item, version string, sent clock.Instant) error {
+func (a *acquisition) handleSuccess(ctx context.Context, old Item, version string, sent clock.Instant) error {
 	if a.onResponse != nil {
 		a.onResponse()
 	}
 	token := firstToken(sent)
-	if v, there := old[AttrFence]; there {
+	if v, exists := old[AttrFence]; exists {
 		last, err := attribute.Integer(v)
 		if err != nil || last < 0 {
 			a.unresolved = true // makes acquire release the lock
@@ -381,20 +381,20 @@ func (a *acquisition) applied(ctx context.Context, old Item, version string, sen
 	a.item = old
 	last, _ := decode(old) // an invalid item has no holder
 	a.former = last.former()
-	a.won(ctx, token, version, sent)
+	a.startLease(ctx, token, version, sent)
 	return nil
 }
 
-func (a *acquisition) won(ctx context.Context, token int64, version string, sent clock.Instant) {
+func (a *acquisition) startLease(ctx context.Context, token int64, version string, sent clock.Instant) {
 	a.t.cache.forget(a.name)
-	a.got = newLease(a, token, version, sent)
+	a.acquired = newLease(a, token, version, sent)
 	if a.ext != nil {
-		a.got.seen = a.item
+		a.acquired.seen = a.item
 		w := a.newWrite(sent)
 		w.Token = token
 		a.ext.Wrote(w, a.item)
 	}
-	a.got.start(ctx)
+	a.acquired.start(ctx)
 }
 
 func (a *acquisition) newWrite(sent clock.Instant) Write {
@@ -404,15 +404,15 @@ func (a *acquisition) newWrite(sent clock.Instant) Write {
 // timeout limits one request, so that a dead connection costs only one quick retry.
 func (a *acquisition) timeout() time.Duration { return min(a.lease/3, 3*time.Second) }
 
-// answered records the result of a request. It passes the first Date header to the OnDate
+// recordResponse records the result of a request. It passes the first Date header to the OnDate
 // callback, and saves err for the final error message. An error caused by canceling ctx is
 // saved only if it shows that no HTTP connection was available.
-func (a *acquisition) answered(ctx context.Context, answer middleware.Metadata, err error) {
-	if date, known := dateOf(answer, err); known && a.onDate != nil {
+func (a *acquisition) recordResponse(ctx context.Context, metadata middleware.Metadata, err error) {
+	if date, known := dateOf(metadata, err); known && a.onDate != nil {
 		a.onDate(date)
 		a.onDate = nil
 	}
-	if _, refused := failedCondition(err); err == nil || refused || ctx.Err() != nil && canceled(err) && !errors.Is(err, errNoConnection) {
+	if _, rejected := failedCondition(err); err == nil || rejected || ctx.Err() != nil && canceled(err) && !errors.Is(err, errNoConnection) {
 		return
 	}
 	a.failure = err
@@ -427,7 +427,7 @@ const cleanupTimeout = 75 * time.Millisecond
 // lock for one lease.
 func (a *acquisition) releaseUnconfirmed(ctx context.Context) {
 	w := a.newWrite(a.t.clock.Now())
-	if in, err := a.t.updateItem(kind{noTTL: a.noTTL}, nil, &w, Item{":lko": attribute.String(a.owner)}); err == nil {
+	if in, err := a.t.updateItem(writeKind{noTTL: a.noTTL}, nil, &w, Item{":lko": attribute.String(a.owner)}); err == nil {
 		_, _ = a.t.update(context.WithoutCancel(ctx), in, cleanupTimeout, a.requests)
 	}
 }

@@ -29,7 +29,7 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 		}
 		err = withLastAttempt(err, a.failure)
 	}
-	return a.t.failed("acquire", a.name, err)
+	return a.t.wrap("acquire", a.name, err)
 }
 
 // describeHolder adds the last observed holder to the context's error. If the deadline was too
@@ -37,8 +37,8 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 // dead holder.
 func (a *acquisition) describeHolder(err error) error {
 	now := a.t.clock.Now().Mono
-	err = fmt.Errorf("%w; last seen held by %s with token %d, not renewed for %s (lease %s)", err,
-		labelled(a.seen.holder), a.seen.token, (now - a.seen.since).Round(time.Millisecond), a.seen.lease)
+	err = fmt.Errorf("%w; last seen held by %s with token %d, no renewal seen for %s (lease %s)", err,
+		formatHolder(a.seen.holder), a.seen.token, (now - a.seen.since).Round(time.Millisecond), a.seen.lease)
 	waited, needed := now-a.began, add(a.seen.lease, a.t.cfg.takeoverDelay)
 	// A deadline equal to the lease is also too short. Its timer fires slightly late, so allow
 	// one second of slack.

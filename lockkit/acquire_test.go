@@ -123,7 +123,7 @@ func TestAcquireSeesTheReleaseOfADeadHolder(t *testing.T) {
 		t.Run(long.String(), func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				w.plant(with(holder("dead", "v1", "7"), "leaseMs", n(strconv.FormatInt(long.Milliseconds(), 10))))
+				w.putItem(with(heldItem("dead", "v1", "7"), "leaseMs", n(strconv.FormatInt(long.Milliseconds(), 10))))
 				var l *lockkit.Lease
 				wait := background(func() { l = w.acquire(w.process()) })
 				time.Sleep(long * 9 / 10)
@@ -173,7 +173,7 @@ func TestAcquireReturnsOnCancel(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				w.plant(holder("someone", "v1", "7"))
+				w.putItem(heldItem("someone", "v1", "7"))
 				w.db.Inject(locktest.Fault{Kind: c.fault, Count: -1})
 				ctx, cancel := context.WithCancelCause(t.Context())
 				if c.after == 0 {
@@ -231,7 +231,7 @@ func TestContendersHoldLockOneAtATime(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
 				if c.dead {
-					w.plant(holder("dead", "v1", "7"))
+					w.putItem(heldItem("dead", "v1", "7"))
 				}
 				var mu sync.Mutex
 				holding, most := 0, 0
@@ -277,9 +277,9 @@ func TestTakeoverUsesStoredLeaseDuration(t *testing.T) {
 		t.Run(item.String(), func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				dead := holder("dead", "v1", "7")
+				dead := heldItem("dead", "v1", "7")
 				dead["leaseMs"] = n(strconv.FormatInt(item.Milliseconds(), 10))
-				w.plant(dead)
+				w.putItem(dead)
 				var l *lockkit.Lease
 				waited := elapsed(func() { l = w.acquire(w.process(lockkit.WithTakeoverDelay(time.Second))) })
 				if waited != item+time.Second {

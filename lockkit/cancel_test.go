@@ -106,12 +106,12 @@ func TestAcquireReleasesLockAfterCustomClientError(t *testing.T) {
 func TestAcquireSkipsCleanupOfHeldLock(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		w.plant(holder("other", "v", "7"))
+		w.putItem(heldItem("other", "v", "7"))
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
 		if _, err := w.process().TryAcquire(t.Context(), name, lease); !errors.Is(err, lockkit.ErrHeld) {
 			t.Errorf("got %v, want held", err)
 		}
-		if got := w.counts(); got != (counts{refused: 2}) {
+		if got := w.counts(); got != (counts{rejected: 2}) {
 			t.Errorf("got %+v, want one write and one retry", got)
 		}
 	})
@@ -168,12 +168,12 @@ func TestReleaseWithConcurrentWaiter(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		var next *lockkit.Lease
 		waitNext := background(func() { next, _ = locks.Acquire(t.Context(), name, long) })
-		var cut error
-		waitCut := background(func() { _, cut = locks.Acquire(ctx, name, long) })
+		var canceledErr error
+		waitCanceled := background(func() { _, canceledErr = locks.Acquire(ctx, name, long) })
 		time.Sleep(3 * time.Second)
 		cancel()
-		if d := elapsed(waitCut); d != 0 || !errors.Is(cut, context.Canceled) {
-			t.Errorf("the canceled waiter returned %v after %s, want context.Canceled immediately", cut, d)
+		if d := elapsed(waitCanceled); d != 0 || !errors.Is(canceledErr, context.Canceled) {
+			t.Errorf("the canceled waiter returned %v after %s, want context.Canceled immediately", canceledErr, d)
 		}
 		if d := elapsed(func() { w.release(first) }); d != 0 {
 			t.Errorf("the release took %s, want 0s", d)
@@ -194,7 +194,7 @@ func TestWriteSlotWaitHonorsContext(t *testing.T) {
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultBlackHole, Count: -1})
 		txCtx, stop := context.WithCancel(t.Context())
 		defer stop()
-		wait := background(func() { _ = l.Transact(txCtx, count()) })
+		wait := background(func() { _ = l.Transact(txCtx, increment()) })
 		time.Sleep(time.Millisecond)
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 		defer cancel()
@@ -202,7 +202,7 @@ func TestWriteSlotWaitHonorsContext(t *testing.T) {
 		if d := elapsed(func() { err = l.Renew(ctx) }); d > 100*time.Millisecond || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("renew behind a hung transaction: got %v after %s, want DeadlineExceeded within 100ms", err, d)
 		}
-		if d := elapsed(func() { err = l.Transact(ctx, count()) }); d > 100*time.Millisecond || !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
+		if d := elapsed(func() { err = l.Transact(ctx, increment()) }); d > 100*time.Millisecond || !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
 			t.Errorf("transact behind a hung transaction: got %v after %s, want DeadlineExceeded within 100ms and a known outcome", err, d)
 		}
 		stop()

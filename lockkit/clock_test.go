@@ -29,10 +29,10 @@ func TestLeaseSurvivesDebuggerPause(t *testing.T) {
 		}()
 		time.Sleep(lease / 6)
 
-		held, letThrough := time.Now(), w.crash(l)
+		held, reconnect := time.Now(), w.crash(l)
 		record(clock.Pauses{Since: held})
 		time.Sleep(3 * lease)
-		letThrough()
+		reconnect()
 		if err := l.Err(); err != nil {
 			t.Errorf("immediately after resuming: %v", err)
 		}

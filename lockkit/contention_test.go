@@ -13,9 +13,9 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// crowdTime returns the virtual time until 100 contenders have each held the lock for 5 ms.
+// contentionTime returns the virtual time until 100 contenders have each held the lock for 5 ms.
 // It is the median of three rounds with fixed seeds.
-func crowdTime(t *testing.T, opts ...lockkit.Option) time.Duration {
+func contentionTime(t *testing.T, opts ...lockkit.Option) time.Duration {
 	t.Helper()
 	var times []time.Duration
 	for seed := range uint64(3) {
@@ -45,7 +45,7 @@ func crowdTime(t *testing.T, opts ...lockkit.Option) time.Duration {
 }
 
 func TestAcquireSpreadsPollsUnderContention(t *testing.T) {
-	defaults, fixed := crowdTime(t), crowdTime(t, lockkit.WithPollInterval(time.Second))
+	defaults, fixed := contentionTime(t), contentionTime(t, lockkit.WithPollInterval(time.Second))
 	if defaults > fixed*3/2 {
 		t.Errorf("the defaults took %s, want at most 1.5 times the %s of a fixed interval", defaults, fixed)
 	}

@@ -93,7 +93,7 @@ func (t *LockTable) RunAsLeader(ctx context.Context, name string, lease time.Dur
 			e.release(ctx, l)
 			continue
 		}
-		if over, err := e.term(ctx, l); over {
+		if done, err := e.term(ctx, l); done {
 			return err
 		}
 	}
@@ -111,19 +111,19 @@ type election struct {
 	acquire      []AcquireOption
 }
 
-// reminder is the interval between log entries during an outage. Some transient errors persist
+// outageLogInterval is the interval between log entries during an outage. Some transient errors persist
 // until an operator fixes the cause, so the error must appear in recent logs.
-const reminder = 10 * time.Minute
+const outageLogInterval = 10 * time.Minute
 
 // contend acquires the lock, retrying transient errors.
 func (e *election) contend(ctx context.Context) (*Lease, error) {
 	// Cap the pause so that a lock with a long lease does not stay free for long.
-	pause := min(e.lease/3, maxPause)
-	var failed, told time.Duration
+	pause := min(e.lease/3, maxPollInterval)
+	var firstFailure, lastLogged time.Duration
 	retries := 0
-	answered := func() {
+	logRecovery := func() {
 		if retries > 0 {
-			e.t.log(ctx, e.name, eventContendRecovered, "after", e.t.clock.Now().Mono-failed, "retries", retries)
+			e.t.log(ctx, e.name, eventContendRecovered, "after", e.t.clock.Now().Mono-firstFailure, "retries", retries)
 			retries = 0
 		}
 	}
@@ -133,7 +133,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 		if o.keepTrying {
 			pause = min(pause, time.Second)
 		}
-		o.keepTrying, o.onResponse = false, answered
+		o.keepTrying, o.onResponse = false, logRecovery
 	}
 	for {
 		l, err := e.t.Acquire(ctx, e.name, e.lease, append(e.acquire, returnFailures)...)
@@ -150,13 +150,13 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 		default:
 			now := e.t.clock.Now().Mono
 			if retries++; retries == 1 {
-				failed = now
+				firstFailure = now
 			}
-			if retries == 1 || now-told >= reminder {
-				told = now
+			if retries == 1 || now-lastLogged >= outageLogInterval {
+				lastLogged = now
 				attrs := []any{"error", err, "again_in", pause}
 				if retries > 1 {
-					attrs = append(attrs, "after", now-failed, "retries", retries)
+					attrs = append(attrs, "after", now-firstFailure, "retries", retries)
 				}
 				e.t.log(ctx, e.name, eventContendFailed, attrs...)
 			}
@@ -171,7 +171,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 }
 
 // term runs the handler under a lease and reports whether the election is over.
-func (e *election) term(ctx context.Context, l *Lease) (over bool, err error) {
+func (e *election) term(ctx context.Context, l *Lease) (done bool, err error) {
 	t := e.t
 	defer e.release(ctx, l) // also on panic, or the lease would renew forever
 	end := TermWorkFailed   // reported on panic

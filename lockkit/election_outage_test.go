@@ -55,10 +55,10 @@ func TestElectionFailsOnInvalidClientConfig(t *testing.T) {
 }
 
 // lateCredentials succeeds on the third call.
-type lateCredentials struct{ asked int }
+type lateCredentials struct{ calls int }
 
 func (c *lateCredentials) Retrieve(context.Context) (aws.Credentials, error) {
-	if c.asked++; c.asked < 3 {
+	if c.calls++; c.calls < 3 {
 		return aws.Credentials{}, errors.New("not there yet")
 	}
 	return aws.Credentials{AccessKeyID: "key", SecretAccessKey: "secret"}, nil
@@ -89,13 +89,13 @@ func (missingCredentials) Retrieve(context.Context) (aws.Credentials, error) {
 func TestElectionLogsOutagePeriodically(t *testing.T) {
 	for _, opts := range [][]lockkit.AcquireOption{nil, {lockkit.KeepTrying()}} {
 		inWorld(t, func(w *world) {
-			var log logged
+			var log logRecorder
 			client := w.db.Client(func(o *dynamodb.Options) { o.Credentials = missingCredentials{} })
 			locks, err := lockkit.New(client, table, lockkit.WithLogger(log.logger()))
 			if err != nil {
 				w.t.Fatal(err)
 			}
-			told := func(after time.Duration, want int) {
+			wantLogged := func(after time.Duration, want int) {
 				w.t.Helper()
 				time.Sleep(after)
 				synctest.Wait()
@@ -112,10 +112,10 @@ func TestElectionLogsOutagePeriodically(t *testing.T) {
 			wait := background(func() {
 				_ = locks.RunAsLeader(ctx, name, lease, func(context.Context) error { return nil }, lockkit.AcquireWith(opts...))
 			})
-			told(time.Second, 1)
-			told(9*time.Minute, 1)
-			told(2*time.Minute, 2)
-			told(time.Hour, 8)
+			wantLogged(time.Second, 1)
+			wantLogged(9*time.Minute, 1)
+			wantLogged(2*time.Minute, 2)
+			wantLogged(time.Hour, 8)
 			cancel()
 			wait()
 		})

@@ -16,28 +16,28 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// terms records an election's callbacks.
-type terms struct {
+// eventRecorder records an election's callbacks.
+type eventRecorder struct {
 	mu    sync.Mutex
 	lines []string
 }
 
-func (x *terms) note(line string) {
+func (x *eventRecorder) record(line string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.lines = append(x.lines, line)
 }
 
-func (x *terms) String() string {
+func (x *eventRecorder) String() string {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return strings.Join(x.lines, " ")
 }
 
-func (x *terms) hooks() []lockkit.LeaderOption {
+func (x *eventRecorder) hooks() []lockkit.LeaderOption {
 	return []lockkit.LeaderOption{
-		lockkit.OnLeading(func(*lockkit.Lease) { x.note("leading") }),
-		lockkit.OnNotLeading(func(_ *lockkit.Lease, end lockkit.TermEnd) { x.note(string(end)) }),
+		lockkit.OnLeading(func(*lockkit.Lease) { x.record("leading") }),
+		lockkit.OnNotLeading(func(_ *lockkit.Lease, end lockkit.TermEnd) { x.record(string(end)) }),
 	}
 }
 
@@ -68,9 +68,9 @@ func TestTermEndReasons(t *testing.T) {
 				t := w.t
 				ctx, cancel := context.WithCancel(t.Context())
 				defer cancel()
-				var seen terms
+				var seen eventRecorder
 				err := w.process().RunAsLeader(ctx, name, lease, func(ctx context.Context) error {
-					seen.note("work")
+					seen.record("work")
 					if _, held := w.item()["owner"]; !held {
 						t.Error("the handler ran without the lock")
 					}
@@ -93,19 +93,19 @@ func TestTermEndReasons(t *testing.T) {
 func TestLostLeaseStartsNewTerm(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		var seen terms
+		var seen eventRecorder
 		round := 0
 		err := w.process().RunAsLeader(t.Context(), name, lease, func(ctx context.Context) error {
 			if round++; round == 3 {
 				return nil
 			}
-			w.plant(holder("other", "v", "99"))
+			w.putItem(heldItem("other", "v", "99"))
 			<-ctx.Done()
 			if !errors.Is(context.Cause(ctx), lockkit.ErrLeaseLost) {
 				t.Errorf("cause %v, want ErrLeaseLost", context.Cause(ctx))
 			}
 			time.Sleep(2 * lease) // the election must wait for a handler that is slow to stop
-			seen.note("stopped")
+			seen.record("stopped")
 			return errors.New("ignored after the loss")
 		}, seen.hooks()...)
 		if err != nil {
@@ -120,7 +120,7 @@ func TestLostLeaseStartsNewTerm(t *testing.T) {
 func TestHandlerPanicReleasesLockAndPropagates(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		var seen terms
+		var seen eventRecorder
 		func() {
 			defer func() {
 				if v := recover(); v != "boom" {
@@ -193,7 +193,7 @@ func TestElectionErrors(t *testing.T) {
 		{"no permission", func(w *world) {
 			w.db.Inject(locktest.Fault{Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1})
 		}, table, nil},
-		{"not a lock", func(w *world) { w.plant(nil) }, table, new(*lockkit.NotALockError)},
+		{"not a lock", func(w *world) { w.putItem(nil) }, table, new(*lockkit.NotALockError)},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -223,7 +223,7 @@ func TestElectionErrors(t *testing.T) {
 func TestElectionRetriesThroughOutage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		var log logged
+		var log logRecorder
 		stop := w.db.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1})
 		time.AfterFunc(5*time.Minute, stop)
 		var took time.Duration
@@ -245,8 +245,8 @@ func TestElectionDoesNotLogHeldLockAsOutage(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		time.AfterFunc(5*time.Minute, func() { w.releaseQuietly(l) })
-		var log logged
+		time.AfterFunc(5*time.Minute, func() { w.releaseNonFatal(l) })
+		var log logRecorder
 		err := w.process(lockkit.WithLogger(log.logger())).RunAsLeader(t.Context(), name, lease, func(context.Context) error { return nil },
 			lockkit.AcquireWith(lockkit.GiveUpWhenAlive()))
 		if err != nil {

@@ -52,11 +52,11 @@ func (e *HeldError) Error() string {
 	if e.Alive {
 		state = ", which is alive"
 	}
-	return fmt.Sprintf("lockkit: lock %q in table %q is held by %s%s (token %d, lease %s)", e.Lock, e.Table, labelled(e.Holder), state, e.Token, e.Lease)
+	return fmt.Sprintf("lockkit: lock %q in table %q is held by %s%s (token %d, lease %s)", e.Lock, e.Table, formatHolder(e.Holder), state, e.Token, e.Lease)
 }
 
-// labelled formats a holder's label for an error message.
-func labelled(holder string) string {
+// formatHolder formats a holder's label for an error message.
+func formatHolder(holder string) string {
 	if holder == "" {
 		return "an unlabeled holder"
 	}
@@ -172,7 +172,7 @@ func transient(err error) bool {
 	}
 	// Retry a truncated or malformed response like a lost response. The SDK does not classify it
 	// as retryable.
-	if _, unread := errors.AsType[*smithy.DeserializationError](err); unread {
+	if _, unreadable := errors.AsType[*smithy.DeserializationError](err); unreadable {
 		return true
 	}
 	return retry.IsErrorRetryables(retry.DefaultRetryables).IsErrorRetryable(err) == aws.TrueTernary ||
@@ -200,12 +200,12 @@ func mayBeApplied(err error) bool {
 	if network, ok := errors.AsType[*net.OpError](err); ok && network.Op == "dial" {
 		return false // never connected
 	}
-	response, answered := errors.AsType[*http.ResponseError](err)
+	response, hasResponse := errors.AsType[*http.ResponseError](err)
 	if api := apiError(err); api != nil {
 		// Errors from fake clients have no HTTP status.
-		return answered && response.HTTPStatusCode() >= 500 || api.ErrorFault() == smithy.FaultServer
+		return hasResponse && response.HTTPStatusCode() >= 500 || api.ErrorFault() == smithy.FaultServer
 	}
-	if _, sdk := errors.AsType[*smithy.OperationError](err); !sdk || answered {
+	if _, sdk := errors.AsType[*smithy.OperationError](err); !sdk || hasResponse {
 		return true // a client wrapper's error, our timeout, or an unreadable response
 	}
 	_, sent := errors.AsType[*http.RequestSendError](err)
@@ -215,20 +215,20 @@ func mayBeApplied(err error) bool {
 
 // failedCondition reports whether err is a ConditionalCheckFailedException, and returns the
 // item attached to the error. The item is empty if it does not exist or the endpoint omits it.
-func failedCondition(err error) (item Item, refused bool) {
+func failedCondition(err error) (item Item, rejected bool) {
 	if failed, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
 		return failed.Item, true
 	}
 	return nil, false
 }
 
-func noTable(err error) bool {
+func isTableNotFound(err error) bool {
 	_, ok := errors.AsType[*types.ResourceNotFoundException](err)
 	return ok
 }
 
-// failed adds the operation, lock and table to err.
-func (t *LockTable) failed(operation, lock string, err error) error {
+// wrap adds the operation, lock and table to err.
+func (t *LockTable) wrap(operation, lock string, err error) error {
 	return fmt.Errorf("lockkit: %s %q in table %q: %w", operation, lock, t.table, err)
 }
 
@@ -287,7 +287,7 @@ func WhyCancelled(err error, check int) Cancellation {
 	}
 	why := NotCancelled
 	for i, r := range cancelled.CancellationReasons {
-		c := whyAction(aws.ToString(r.Code))
+		c := classifyCode(aws.ToString(r.Code))
 		if c == CancelledByCondition && i == check {
 			c = CancelledLeaseLost
 		}
@@ -301,8 +301,8 @@ func WhyCancelled(err error, check int) Cancellation {
 	return why
 }
 
-// whyAction classifies the cancellation code of one action.
-func whyAction(code string) Cancellation {
+// classifyCode classifies the cancellation code of one action.
+func classifyCode(code string) Cancellation {
 	switch code {
 	case "", "None":
 		return NotCancelled

@@ -23,7 +23,7 @@ func cancelledFor(codes ...string) error {
 }
 
 func TestWhyCancelled(t *testing.T) {
-	const none, refused, conflict, throttled = "None", "ConditionalCheckFailed", "TransactionConflict", "ThrottlingError"
+	const none, rejected, conflict, throttled = "None", "ConditionalCheckFailed", "TransactionConflict", "ThrottlingError"
 	for _, c := range []struct {
 		err   error
 		check int
@@ -32,16 +32,16 @@ func TestWhyCancelled(t *testing.T) {
 		{nil, 0, lockkit.NotCancelled},
 		{errors.New("no connection"), 0, lockkit.NotCancelled},
 		{&types.TransactionInProgressException{}, 0, lockkit.NotCancelled},
-		{cancelledFor(refused, none), 0, lockkit.CancelledLeaseLost},
-		{fmt.Errorf("close order 5: %w", cancelledFor(refused, none)), 0, lockkit.CancelledLeaseLost},
-		{cancelledFor(none, none, refused), 2, lockkit.CancelledLeaseLost},
-		{cancelledFor(refused, refused), 1, lockkit.CancelledLeaseLost},
-		{cancelledFor(refused, conflict, throttled, "ValidationError"), 0, lockkit.CancelledLeaseLost},
-		{cancelledFor(none, refused), 0, lockkit.CancelledByCondition},
-		{cancelledFor(refused, none), 1, lockkit.CancelledByCondition},
-		{cancelledFor(conflict, refused), 0, lockkit.CancelledByCondition},
-		{cancelledFor(refused, none), -1, lockkit.CancelledByCondition},
-		{cancelledFor(refused, none), 7, lockkit.CancelledByCondition},
+		{cancelledFor(rejected, none), 0, lockkit.CancelledLeaseLost},
+		{fmt.Errorf("close order 5: %w", cancelledFor(rejected, none)), 0, lockkit.CancelledLeaseLost},
+		{cancelledFor(none, none, rejected), 2, lockkit.CancelledLeaseLost},
+		{cancelledFor(rejected, rejected), 1, lockkit.CancelledLeaseLost},
+		{cancelledFor(rejected, conflict, throttled, "ValidationError"), 0, lockkit.CancelledLeaseLost},
+		{cancelledFor(none, rejected), 0, lockkit.CancelledByCondition},
+		{cancelledFor(rejected, none), 1, lockkit.CancelledByCondition},
+		{cancelledFor(conflict, rejected), 0, lockkit.CancelledByCondition},
+		{cancelledFor(rejected, none), -1, lockkit.CancelledByCondition},
+		{cancelledFor(rejected, none), 7, lockkit.CancelledByCondition},
 		{cancelledFor(conflict, none), 0, lockkit.CancelledByConflict},
 		{cancelledFor(none, conflict), 0, lockkit.CancelledByConflict},
 		{cancelledFor(none, throttled), 0, lockkit.CancelledByThrottling},
@@ -49,7 +49,7 @@ func TestWhyCancelled(t *testing.T) {
 		{cancelledFor(conflict, throttled), 0, lockkit.CancelledByThrottling},
 		{cancelledFor(none, "ItemCollectionSizeLimitExceeded"), 0, lockkit.CancelledOther},
 		{cancelledFor(conflict, "ValidationError"), 0, lockkit.CancelledOther},
-		{cancelledFor(none, refused, "ValidationError"), 0, lockkit.CancelledByCondition},
+		{cancelledFor(none, rejected, "ValidationError"), 0, lockkit.CancelledByCondition},
 		{cancelledFor(), 0, lockkit.CancelledOther},
 		{cancelledFor(none, none), 0, lockkit.CancelledOther},
 		{&types.TransactionCanceledException{CancellationReasons: make([]types.CancellationReason, 2)}, 0, lockkit.CancelledOther},
@@ -81,14 +81,14 @@ func TestWhyCancelledClassifiesEndpointErrors(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		own := count()
+		own := increment()
 		own.Update.ConditionExpression = aws.String("attribute_not_exists(#n)")
 		send := func() lockkit.Cancellation {
 			_, err := w.client.TransactWriteItems(t.Context(), &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{own, l.ConditionCheck()}})
 			return lockkit.WhyCancelled(err, 1)
 		}
-		if got := send(); got != lockkit.NotCancelled || w.counted() != "1" {
-			t.Errorf("held: got %s, counter %s; want NotCancelled and 1", got, w.counted())
+		if got := send(); got != lockkit.NotCancelled || w.counter() != "1" {
+			t.Errorf("held: got %s, counter %s; want NotCancelled and 1", got, w.counter())
 		}
 		if got := send(); got != lockkit.CancelledByCondition {
 			t.Errorf("a second time: got %s, want CancelledByCondition", got)

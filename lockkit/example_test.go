@@ -88,8 +88,8 @@ func ExampleLease_ConditionCheck() {
 	}
 	fmt.Println("while held:", closeOrder("1"))
 	_ = lease.Release(ctx)
-	_, refused := errors.AsType[*types.TransactionCanceledException](closeOrder("2"))
-	fmt.Println("rejected afterwards:", refused)
+	_, rejected := errors.AsType[*types.TransactionCanceledException](closeOrder("2"))
+	fmt.Println("rejected afterwards:", rejected)
 	// Output:
 	// while held: <nil>
 	// rejected afterwards: true

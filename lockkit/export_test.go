@@ -45,24 +45,24 @@ func (c simulatedClock) AfterFunc(d time.Duration, f func()) Timer { return c.si
 
 func (c simulatedClock) Sleep(ctx context.Context, d time.Duration) bool { return c.sim.Sleep(ctx, d) }
 
-// Believes reports whether Err would return nil. Unlike Err, it never expires the lease, so it
+// AppearsHeld reports whether Err would return nil. Unlike Err, it never expires the lease, so it
 // cannot affect the simulation.
-func Believes(l *Lease) bool {
+func AppearsHeld(l *Lease) bool {
 	now := l.t.clock.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.ended == nil && l.left(now) > 0
+	return l.ended == nil && l.remainingLocked(now) > 0
 }
 
-// See caches an observation of a held lock at the time now+after.
-func See(t *LockTable, name, holder string, lease, after time.Duration) {
+// CacheObservation caches an observation of a held lock at the time now+after.
+func CacheObservation(t *LockTable, name, holder string, lease, after time.Duration) {
 	now := t.clock.Now().Mono + after
 	r := record{owner: rand.Text(), version: rand.Text(), holder: holder, token: now.Milliseconds(), lease: lease}
 	t.cache.observe(name, lease, &r, &observation{}, now)
 }
 
-// Remembers reports whether the lock is in the observation cache.
-func Remembers(t *LockTable, name string) bool { return t.cache.entries[name].owner != "" }
+// IsCached reports whether the lock is in the observation cache.
+func IsCached(t *LockTable, name string) bool { return t.cache.entries[name].owner != "" }
 
 // SetRandom replaces the source of poll jitter.
 func SetRandom(t *LockTable, random func() float64) { t.random = random }

@@ -20,10 +20,10 @@ const (
 	removeHolder = "#lko, #lkl, #lkh, #lka, #lku"
 
 	// An existing item must be a lock whose token can still be incremented.
-	ifLock = "attribute_not_exists(#lkp) OR #lkt = :lkt AND (attribute_not_exists(#lkf) OR #lkf < :lkm) AND "
-	ifFree = "attribute_not_exists(#lko)"
-	ifSeen = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv)"
-	ifGone = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv AND #lku.#lko = :lkso)"
+	ifLock          = "attribute_not_exists(#lkp) OR #lkt = :lkt AND (attribute_not_exists(#lkf) OR #lkf < :lkm) AND "
+	ifFree          = "attribute_not_exists(#lko)"
+	ifSeen          = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv)"
+	ifSeenWithUntil = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv AND #lku.#lko = :lkso)"
 
 	// A lease's writes require its owner and token. ifVersions also checks the record version.
 	ifOwner  = "#lko = :lko"
@@ -36,13 +36,13 @@ type expression struct {
 	names                  map[string]string
 }
 
-// kind holds the properties of a write that determine its expression.
-type kind struct {
+// writeKind holds the properties of a write that determine its expression.
+type writeKind struct {
 	verb     Verb // 0 for releaseUnconfirmed
 	extended bool // an extension manages the run record
 	noTTL    bool // the item must not expire
 	until    bool // the acquire sets AttrUntil
-	labelled bool // the acquire sets AttrHolder
+	labeled  bool // the acquire sets AttrHolder
 	takeover takeover
 	versions int // number of record versions that a renewal or release accepts
 	floor    floor
@@ -52,9 +52,9 @@ type kind struct {
 type takeover int
 
 const (
-	takeoverNone takeover = iota // the lock must be free
-	takeoverSeen                 // the observed owner and version must be unchanged
-	takeoverGone                 // like takeoverSeen, and that owner must have written AttrUntil
+	takeoverNone  takeover = iota // the lock must be free
+	takeoverSeen                  // the observed owner and version must be unchanged
+	takeoverUntil                 // like takeoverSeen, and that owner must have written AttrUntil
 )
 
 // floor says whether an acquire expects the stored token to have reached the value passed to
@@ -67,12 +67,12 @@ const (
 	floorAbove         // the floor is above the token
 )
 
-func (t *LockTable) expression(k kind) *expression {
+func (t *LockTable) expression(k writeKind) *expression {
 	e := &expression{remove: removeHolder, names: map[string]string{}}
 	switch k.verb {
 	case VerbAcquire:
 		e.set, e.remove = join(setAcquire, setToken), ""
-		e.condition = ifLock + [...]string{ifFree, ifSeen, ifGone}[k.takeover]
+		e.condition = ifLock + [...]string{ifFree, ifSeen, ifSeenWithUntil}[k.takeover]
 		switch k.floor {
 		case floorReached:
 			e.condition += " AND (attribute_not_exists(#lkf) OR #lkf >= :lkg)"
@@ -93,7 +93,7 @@ func (t *LockTable) expression(k kind) *expression {
 		alias     string
 		used, set bool
 	}{
-		{"#lkh", k.verb == VerbAcquire, k.labelled},
+		{"#lkh", k.verb == VerbAcquire, k.labeled},
 		{"#lku", k.verb == VerbAcquire, k.until},
 		{"#lke", t.cfg.ttl != "", !k.noTTL},
 		{"#lkr", k.verb != VerbRenew && !k.extended, false}, // the run record belongs to an earlier holder
@@ -158,7 +158,7 @@ func update(set, remove string) string {
 }
 
 // updateItem builds the request for a write, including the extension's additions.
-func (t *LockTable) updateItem(k kind, ext Extension, w *Write, values Item) (*dynamodb.UpdateItemInput, error) {
+func (t *LockTable) updateItem(k writeKind, ext Extension, w *Write, values Item) (*dynamodb.UpdateItemInput, error) {
 	if t.cfg.ttl != "" && !k.noTTL {
 		values[":lke"] = attribute.Number(w.Sent.Add(t.cfg.retention).Unix())
 	}

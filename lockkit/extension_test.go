@@ -19,10 +19,10 @@ var errDone, errPending = errors.New("tick is done"), errors.New("a tick is pend
 // tick on release, and rejects a release while another tick is pending.
 type ticker struct {
 	lockkit.NoExtension
-	tick    string
-	calls   []string // verbs passed to Wrote
-	images  []lockkit.Item
-	refused int
+	tick     string
+	calls    []string // verbs passed to Wrote
+	images   []lockkit.Item
+	rejected int
 }
 
 func (e *ticker) Add(w lockkit.Write) lockkit.Addition {
@@ -52,7 +52,7 @@ func (e *ticker) Add(w lockkit.Write) lockkit.Addition {
 }
 
 func (e *ticker) Refuse(w lockkit.Write, item lockkit.Item) error {
-	e.refused++
+	e.rejected++
 	if _, pending := item[lockkit.AttrPending]; pending && w.Verb == lockkit.VerbRelease {
 		return errPending
 	}
@@ -98,7 +98,7 @@ func TestExtensionAddsNoRequests(t *testing.T) {
 		if _, ok := e.images[1][lockkit.AttrRun]; !ok {
 			t.Error("the renewal did not return the updated item")
 		}
-		if got, want := attributes(w.item()), "_type fence pk prev rvn sk tick"; got != want {
+		if got, want := attributeNames(w.item()), "_type fence pk prev rvn sk tick"; got != want {
 			t.Errorf("the item has %s, want %s", got, want)
 		}
 
@@ -108,7 +108,7 @@ func TestExtensionAddsNoRequests(t *testing.T) {
 		if !errors.Is(err, errDone) || !strings.Contains(err.Error(), name) {
 			t.Errorf("got %v, want the extension's error with the lock's name", err)
 		}
-		if got := w.counts(); got != (counts{refused: 1}) {
+		if got := w.counts(); got != (counts{rejected: 1}) {
 			t.Errorf("%+v, want 1 rejected write", got)
 		}
 	})
@@ -131,7 +131,7 @@ func TestExtensionRejectsDuringPoll(t *testing.T) {
 		}
 		item := w.item()
 		item["owner"], item["leaseMs"] = s("other"), n("30000")
-		w.plant(item)
+		w.putItem(item)
 		if _, err := w.process().TryAcquire(t.Context(), name, lease, lockkit.Extend(&ticker{tick: "200"})); !errors.Is(err, errDone) {
 			t.Errorf("held lock with a completed tick: got %v, want errDone", err)
 		}
@@ -142,7 +142,7 @@ func TestLeaseContinuesAfterExtensionRejectsRelease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process(), lockkit.Extend(&ticker{tick: "300"}))
-		w.plant(with(w.item(), lockkit.AttrPending, n("301")))
+		w.putItem(with(w.item(), lockkit.AttrPending, n("301")))
 		if err := l.Release(t.Context()); !errors.Is(err, errPending) {
 			t.Fatalf("got %v, want the extension's error", err)
 		}
@@ -155,7 +155,7 @@ func TestLeaseContinuesAfterExtensionRejectsRelease(t *testing.T) {
 		}
 		item := w.item()
 		delete(item, lockkit.AttrPending)
-		w.plant(item)
+		w.putItem(item)
 		w.release(l)
 	})
 }
@@ -231,13 +231,13 @@ func TestInvalidExtensionErrors(t *testing.T) {
 func TestTakeoverStopsAfterUnexplainedRejections(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		w.plant(holder("dead", "v", "7"))
+		w.putItem(heldItem("dead", "v", "7"))
 		unmet := lockkit.Addition{Condition: "attribute_exists(#a)", Names: map[string]string{"#a": "a"}}
 		_, err := w.process().Acquire(t.Context(), name, lease, lockkit.Extend(fixedExtension{add: unmet}))
 		if err == nil || !strings.Contains(err.Error(), "Refuse") {
 			t.Errorf("got %v, want an error with a remedy", err)
 		}
-		if got := w.counts(); got.refused > 6 {
+		if got := w.counts(); got.rejected > 6 {
 			t.Errorf("got %+v, want only a few attempts", got)
 		}
 	})

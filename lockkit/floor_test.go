@@ -14,12 +14,12 @@ func TestTokenAbove(t *testing.T) {
 		for _, floor := range []int64{1, clock - 1, clock, clock + 1, 2 * clock} {
 			for lost := range 4 {
 				inWorld(t, func(w *world) {
-					item := holder("other", "v1", "946684800000")
+					item := heldItem("other", "v1", "946684800000")
 					if state == "free" {
 						delete(item, lockkit.AttrOwner)
 					}
 					if state != "new" {
-						w.plant(item)
+						w.putItem(item)
 					}
 					w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Skip: lost, Wait: lease / 100})
 					l := w.acquire(w.process(), lockkit.TokenAbove(floor))

@@ -16,8 +16,8 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// same fails unless two items are equal.
-func same(t *testing.T, want, got map[string]types.AttributeValue) {
+// assertSameItem fails unless two items are equal.
+func assertSameItem(t *testing.T, want, got map[string]types.AttributeValue) {
 	t.Helper()
 	if !reflect.DeepEqual(want, got) {
 		t.Errorf("the item changed\nfrom %#v\nto   %#v", want, got)
@@ -79,17 +79,17 @@ func TestGuaranteeHolderStopsFirst(t *testing.T) {
 					taken = time.Now()
 				})
 				time.Sleep(lease + lease/2)
-				cut := time.Now()
+				outageStart := time.Now()
 				w.db.Inject(locktest.Fault{Kind: kind, Count: -1, Match: func(r locktest.FaultRequest) bool { return sentBy(r, l) }})
 				wait()
 				waitNext()
 				if !lost.Before(taken) {
-					t.Errorf("the lease ended %s into the outage, want before the takeover at %s", lost.Sub(cut), taken.Sub(cut))
+					t.Errorf("the lease ended %s into the outage, want before the takeover at %s", lost.Sub(outageStart), taken.Sub(outageStart))
 				}
 				// A renewal with a lost response still updates the item. That delays the takeover, but
 				// Done must still be closed on time.
-				if d := lost.Sub(cut); d > lease {
-					t.Errorf("the loss signal came %s after the outage began, want within one lease", d)
+				if d := lost.Sub(outageStart); d > lease {
+					t.Errorf("Done was closed %s after the outage began, want within one lease", d)
 				}
 				ended, ok := errors.AsType[*lockkit.EndedError](l.Err())
 				if !ok || ended.Reason != lockkit.ReasonExpired || ended.Err == nil {
@@ -222,7 +222,7 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 		if part := float64(time.Since(last)) / float64(lease); part < 1 || part > 1.08 {
 			t.Errorf("taken over %.3f leases after the last renewal, want 1.00 to 1.08", part)
 		}
-		if got := w.counts(); got.refused != 0 || got.reads > 4 {
+		if got := w.counts(); got.rejected != 0 || got.reads > 4 {
 			t.Errorf("the waiter took %+v, want no rejected write and at most 4 reads", got)
 		}
 		if former, ok := next.Takeover(); !ok || former.Holder != "pod-1" || former.Token != l.Token() || former.Owner != l.Owner() || former.Lease != lease {
@@ -239,7 +239,7 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 		if waited < lease || waited > lease*102/100 {
 			t.Errorf("a newcomer waited %s, want one lease", waited)
 		}
-		if got := w.counts(); got != (counts{writes: 1, refused: 1, reads: 2}) {
+		if got := w.counts(); got != (counts{writes: 1, rejected: 1, reads: 2}) {
 			t.Errorf("a newcomer took %+v, want 4 requests", got)
 		}
 		w.release(next)
@@ -252,7 +252,7 @@ func TestGuaranteeNonLockItemIsNotOverwritten(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		w.plant(map[string]types.AttributeValue{"_type": s("ORDER"), "total": n("5")})
+		w.putItem(map[string]types.AttributeValue{"_type": s("ORDER"), "total": n("5")})
 		before := w.item()
 		<-l.Done()
 		if ended, ok := errors.AsType[*lockkit.EndedError](l.Err()); !ok || ended.Reason != lockkit.ReasonTakenOver {
@@ -261,7 +261,7 @@ func TestGuaranteeNonLockItemIsNotOverwritten(t *testing.T) {
 		if err := l.Release(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
 			t.Errorf("release: got %v, want ErrLeaseLost", err)
 		}
-		same(t, before, w.item())
+		assertSameItem(t, before, w.item())
 	})
 }
 
@@ -269,15 +269,15 @@ func TestGuaranteeLateReleaseDoesNotAffectSuccessor(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		back := w.crash(l)
+		reconnect := w.crash(l)
 		next := w.acquire(w.process())
 		before := w.item()
 		// The old holder reconnects and sends its release.
-		back()
+		reconnect()
 		if err := l.Release(t.Context()); err == nil {
 			t.Error("a late release reports success")
 		}
-		same(t, before, w.item())
+		assertSameItem(t, before, w.item())
 		if err := next.Err(); err != nil {
 			t.Error(err)
 		}
@@ -333,7 +333,7 @@ func TestGuaranteeLostResponseKeepsLock(t *testing.T) {
 			if l.Err() != nil || strconv.FormatInt(l.Token(), 10) != w.item()["fence"].(*types.AttributeValueMemberN).Value {
 				t.Errorf("token %d, %v; want the stored token and a live lease", l.Token(), l.Err())
 			}
-			if got := w.counts(); got != (counts{writes: 1, refused: 1}) {
+			if got := w.counts(); got != (counts{writes: 1, rejected: 1}) {
 				t.Errorf("got %+v, want one write and one rejected retry", got)
 			}
 			w.release(l)
@@ -342,7 +342,7 @@ func TestGuaranteeLostResponseKeepsLock(t *testing.T) {
 	t.Run("takeover", func(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
-			w.plant(holder("dead", "v", "7"))
+			w.putItem(heldItem("dead", "v", "7"))
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Skip: 1})
 			l := w.acquire(w.process())
 			if former, ok := l.Takeover(); !ok || former.Owner != "dead" || l.Token() != 8 {

@@ -9,38 +9,38 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// watched models a contender that polls one holder. latency returns the round-trip time of a
+// pollModel models a contender that polls one holder. latency returns the round-trip time of a
 // request.
-type watched struct {
-	rng     *rand.Rand
-	lease   time.Duration
-	latency func() time.Duration
-	skew    time.Duration // how far the contender's wall clock is ahead of the holder's
-	hints   bool          // the holder writes renewal timestamps
+type pollModel struct {
+	rng        *rand.Rand
+	lease      time.Duration
+	latency    func() time.Duration
+	skew       time.Duration // how far the contender's wall clock is ahead of the holder's
+	timestamps bool          // the holder writes renewal timestamps
 }
 
 const epoch = 1_800_000_000 * time.Second
 
-// landings returns the send and arrival times of the holder's renewals, up to the nth.
-func (w watched) landings(n int) (sent, landed []time.Duration) {
+// renewals returns the send and arrival times of the holder's renewals, up to the nth.
+func (w pollModel) renewals(n int) (sent, arrived []time.Duration) {
 	for k := range n {
 		at := time.Duration(k) * w.lease / 3
 		sent = append(sent, at)
-		landed = append(landed, at+w.latency()/2)
+		arrived = append(arrived, at+w.latency()/2)
 	}
-	return sent, landed
+	return sent, arrived
 }
 
-// show returns the record that a poll sees at the given time.
-func (w watched) show(sent, landed []time.Duration, at time.Duration) record {
+// recordAt returns the record that a poll sees at the given time.
+func (w pollModel) recordAt(sent, arrived []time.Duration, at time.Duration) record {
 	newest := 0
-	for k := range landed {
-		if landed[k] <= at {
+	for k := range arrived {
+		if arrived[k] <= at {
 			newest = k
 		}
 	}
 	r := record{exists: true, owner: "o", version: time.Duration(newest + 1).String(), lease: w.lease}
-	if w.hints {
+	if w.timestamps {
 		r.sent = epoch + sent[newest]
 	}
 	return r
@@ -48,14 +48,14 @@ func (w watched) show(sent, landed []time.Duration, at time.Duration) record {
 
 // takeover models a holder that dies after its nth renewal. It returns the time and the number
 // of reads between that renewal and the takeover.
-func (w watched) takeover(n int, from time.Duration) (time.Duration, int) {
-	sent, landed := w.landings(n)
+func (w pollModel) takeover(n int, from time.Duration) (time.Duration, int) {
+	sent, arrived := w.renewals(n)
 	p := newPolling(0, w.rng.Float64)
 	instant := func(d time.Duration) clock.Instant { return clock.Instant{Mono: epoch + d, Wall: epoch + d + w.skew} }
 	since, version, reads := time.Duration(0), "", 0
 	last := sent[n-1]
 	for at := from; ; {
-		rec := w.show(sent, landed, at)
+		rec := w.recordAt(sent, arrived, at)
 		now := at + w.latency()/2
 		if rec.version != version {
 			version, since = rec.version, now
@@ -73,13 +73,13 @@ func (w watched) takeover(n int, from time.Duration) (time.Duration, int) {
 }
 
 // alive returns the time and the number of reads needed to observe a renewal.
-func (w watched) alive(from time.Duration) (time.Duration, int) {
-	sent, landed := w.landings(60)
+func (w pollModel) alive(from time.Duration) (time.Duration, int) {
+	sent, arrived := w.renewals(60)
 	p := newPolling(0, w.rng.Float64)
 	instant := func(d time.Duration) clock.Instant { return clock.Instant{Mono: epoch + d, Wall: epoch + d + w.skew} }
 	for at, reads := from, 0; ; reads++ {
 		now := at + w.latency()/2
-		rec := w.show(sent, landed, at)
+		rec := w.recordAt(sent, arrived, at)
 		if p.observe(&rec, instant(now)) {
 			return now - from, reads
 		}
@@ -87,11 +87,11 @@ func (w watched) alive(from time.Duration) (time.Duration, int) {
 	}
 }
 
-type figures struct{ median, max float64 }
+type stats struct{ median, max float64 }
 
-func summary(x []float64) figures {
+func summary(x []float64) stats {
 	slices.Sort(x)
-	return figures{x[len(x)/2], x[len(x)-1]}
+	return stats{x[len(x)/2], x[len(x)-1]}
 }
 
 // With few reads, a contender detects a live holder promptly and replaces a dead one in just
@@ -100,27 +100,27 @@ func TestPollingLatencyAndReads(t *testing.T) {
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)
 	for _, c := range []struct {
-		name                    string
-		hints                   bool
-		skew                    time.Duration
-		takeover, alive         figures // multiples of the lease
-		takeoverReads, lifeRead int
+		name                         string
+		timestamps                   bool
+		skew                         time.Duration
+		takeover, alive              stats // multiples of the lease
+		takeoverReads, livenessReads int
 	}{
-		{"timestamp", true, 0, figures{1.03, 1.08}, figures{0.20, 0.40}, 4, 1},
-		{"timestamp, clock 15 ms ahead", true, 15 * time.Millisecond, figures{1.03, 1.08}, figures{0.20, 0.40}, 4, 2},
-		{"timestamp, clock 15 ms behind", true, -15 * time.Millisecond, figures{1.035, 1.08}, figures{0.20, 0.40}, 4, 1},
-		{"timestamp, clock 100 ms ahead", true, 100 * time.Millisecond, figures{1.08, 1.15}, figures{0.40, 0.70}, 5, 2},
-		{"timestamp, clock 100 ms behind", true, -100 * time.Millisecond, figures{1.08, 1.15}, figures{0.40, 0.70}, 5, 2},
-		{"no timestamp", false, 0, figures{1.08, 1.15}, figures{0.40, 0.70}, 5, 2},
+		{"timestamp", true, 0, stats{1.03, 1.08}, stats{0.20, 0.40}, 4, 1},
+		{"timestamp, clock 15 ms ahead", true, 15 * time.Millisecond, stats{1.03, 1.08}, stats{0.20, 0.40}, 4, 2},
+		{"timestamp, clock 15 ms behind", true, -15 * time.Millisecond, stats{1.035, 1.08}, stats{0.20, 0.40}, 4, 1},
+		{"timestamp, clock 100 ms ahead", true, 100 * time.Millisecond, stats{1.08, 1.15}, stats{0.40, 0.70}, 5, 2},
+		{"timestamp, clock 100 ms behind", true, -100 * time.Millisecond, stats{1.08, 1.15}, stats{0.40, 0.70}, 5, 2},
+		{"no timestamp", false, 0, stats{1.08, 1.15}, stats{0.40, 0.70}, 5, 2},
 	} {
 		for _, lease := range []time.Duration{3 * time.Second, 10 * time.Second, 30 * time.Second} {
 			t.Run(c.name+" "+lease.String(), func(t *testing.T) {
 				rng := rand.New(rand.NewPCG(seed, uint64(lease)))
-				w := watched{rng: rng, lease: lease, skew: c.skew, hints: c.hints, latency: func() time.Duration {
+				w := pollModel{rng: rng, lease: lease, skew: c.skew, timestamps: c.timestamps, latency: func() time.Duration {
 					return time.Duration(10+rng.IntN(21)) * time.Millisecond
 				}}
 				var takeover, alive []float64
-				var reads, lifeReads int
+				var reads, livenessReads int
 				const runs = 400
 				for i := range runs {
 					// Space the start times evenly, so that the median does not depend on the seed.
@@ -128,15 +128,15 @@ func TestPollingLatencyAndReads(t *testing.T) {
 					d, n := w.takeover(30+rng.IntN(10), from)
 					takeover, reads = append(takeover, float64(d)/float64(lease)), max(reads, n)
 					d, n = w.alive(from)
-					alive, lifeReads = append(alive, float64(d)/float64(lease)), max(lifeReads, n)
+					alive, livenessReads = append(alive, float64(d)/float64(lease)), max(livenessReads, n)
 				}
 				to, al := summary(takeover), summary(alive)
-				t.Logf("takeover median %.3f max %.3f, at most %d reads; liveness median %.3f max %.3f, at most %d reads", to.median, to.max, reads, al.median, al.max, lifeReads)
+				t.Logf("takeover median %.3f max %.3f, at most %d reads; liveness median %.3f max %.3f, at most %d reads", to.median, to.max, reads, al.median, al.max, livenessReads)
 				if to.median > c.takeover.median || to.max > c.takeover.max || reads > c.takeoverReads {
 					t.Errorf("takeover: want median ≤ %.3f, max ≤ %.3f, at most %d reads", c.takeover.median, c.takeover.max, c.takeoverReads)
 				}
-				if al.median > c.alive.median || al.max > c.alive.max || lifeReads > c.lifeRead {
-					t.Errorf("liveness: want median ≤ %.3f, max ≤ %.3f, at most %d reads", c.alive.median, c.alive.max, c.lifeRead)
+				if al.median > c.alive.median || al.max > c.alive.max || livenessReads > c.livenessReads {
+					t.Errorf("liveness: want median ≤ %.3f, max ≤ %.3f, at most %d reads", c.alive.median, c.alive.max, c.livenessReads)
 				}
 			})
 		}

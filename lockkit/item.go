@@ -231,7 +231,7 @@ func (t *LockTable) State(ctx context.Context, name string) (State, error) {
 	}
 	item, err := t.read(ctx, name, readTimeout, nil)
 	if err != nil {
-		return State{}, t.failed("read state of", name, err)
+		return State{}, t.wrap("read state of", name, err)
 	}
 	r, err := t.decode(name, item)
 	if err != nil {

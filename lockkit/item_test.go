@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-func attributes(item map[string]types.AttributeValue) string {
+func attributeNames(item map[string]types.AttributeValue) string {
 	var names []string
 	for k := range item {
 		names = append(names, k)
@@ -32,7 +32,7 @@ func TestItemFormat(t *testing.T) {
 		t := w.t
 		l := w.acquire(w.process(lockkit.WithHolderLabel("pod-1"), lockkit.WithTTL("expires", 48*time.Hour)))
 		item := w.item()
-		if got, want := attributes(item), "_type at expires fence holder leaseMs owner pk rvn sk"; got != want {
+		if got, want := attributeNames(item), "_type at expires fence holder leaseMs owner pk rvn sk"; got != want {
 			t.Errorf("a held lock has %s, want %s", got, want)
 		}
 		for name, want := range map[string]string{"pk": "LOCK#nightly-report", "sk": "LOCK", "_type": "LOCK", "owner": l.Owner(), "holder": "pod-1"} {
@@ -51,7 +51,7 @@ func TestItemFormat(t *testing.T) {
 			t.Errorf("at is %v, want the lease's owner and the current time", at)
 		}
 		w.release(l)
-		if got, want := attributes(w.item()), "_type expires fence pk rvn sk"; got != want {
+		if got, want := attributeNames(w.item()), "_type expires fence pk rvn sk"; got != want {
 			t.Errorf("a free lock has %s, want %s", got, want)
 		}
 	})
@@ -61,7 +61,7 @@ func TestItemFormat(t *testing.T) {
 func TestAcquirePreservesUnrelatedAttributes(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		item := holder("a .NET process", "v", "41")
+		item := heldItem("a .NET process", "v", "41")
 		for _, name := range []string{"tick", "pending", "step"} {
 			item[name] = n("5")
 		}
@@ -70,19 +70,19 @@ func TestAcquirePreservesUnrelatedAttributes(t *testing.T) {
 			item[name] = m
 		}
 		item["holder"], item["note"] = s("pod-9"), s("mine")
-		w.plant(item)
+		w.putItem(item)
 		l := w.acquire(w.process())
 		if l.Token() != 42 {
 			t.Errorf("token %d, want 42", l.Token())
 		}
-		if got, want := attributes(w.item()), "_type at cursor fence leaseMs note owner paused pending pk prev rvn sk step stop tick"; got != want {
+		if got, want := attributeNames(w.item()), "_type at cursor fence leaseMs note owner paused pending pk prev rvn sk step stop tick"; got != want {
 			t.Errorf("after the acquire: %s, want %s", got, want)
 		}
 		if err := l.Renew(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		w.release(l)
-		if got, want := attributes(w.item()), "_type cursor fence note paused pending pk prev rvn sk step stop tick"; got != want {
+		if got, want := attributeNames(w.item()), "_type cursor fence note paused pending pk prev rvn sk step stop tick"; got != want {
 			t.Errorf("after the release: %s, want %s", got, want)
 		}
 	})
@@ -104,7 +104,7 @@ func TestTokensAreExact(t *testing.T) {
 		t.Run(c.stored, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				w.plant(map[string]types.AttributeValue{"_type": s("LOCK"), "fence": n(c.stored)})
+				w.putItem(map[string]types.AttributeValue{"_type": s("LOCK"), "fence": n(c.stored)})
 				l, err := w.process().Acquire(t.Context(), name, lease)
 				if c.want == 0 {
 					if err == nil || !strings.Contains(err.Error(), c.stored) {
@@ -227,16 +227,16 @@ func TestTTL(t *testing.T) {
 	})
 }
 
-// vanishing is a client that omits the item from a ConditionalCheckFailedException and then
+// deletingClient is a client that omits the item from a ConditionalCheckFailedException and then
 // deletes the item.
-type vanishing struct {
+type deletingClient struct {
 	noItems
 	vanish func()
 }
 
-func (c vanishing) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
+func (c deletingClient) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	out, err := c.noItems.UpdateItem(ctx, in, o...)
-	if _, refused := errors.AsType[*types.ConditionalCheckFailedException](err); refused {
+	if _, rejected := errors.AsType[*types.ConditionalCheckFailedException](err); rejected {
 		c.vanish()
 	}
 	return out, err
@@ -247,18 +247,18 @@ func (c vanishing) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput,
 func TestItemDeletedBetweenWriteAndRead(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		locks, err := lockkit.New(vanishing{noItems{w.client}, func() { _ = w.db.Delete(table, key()) }}, table)
+		locks, err := lockkit.New(deletingClient{noItems{w.client}, func() { _ = w.db.Delete(table, key()) }}, table)
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.plant(holder("other", "v", "7"))
+		w.putItem(heldItem("other", "v", "7"))
 		var l *lockkit.Lease
 		if d := elapsed(func() { l = w.acquire(locks) }); d > time.Second || l.Err() != nil {
 			t.Errorf("acquired after %s: got %v, want a live lease within 1s", d, l.Err())
 		}
 		w.release(l)
 
-		w.plant(holder("other", "v", "7"))
+		w.putItem(heldItem("other", "v", "7"))
 		// TryAcquire must also retry instead of reporting a held lock.
 		if l, err = locks.TryAcquire(t.Context(), name, lease); err != nil {
 			t.Fatalf("TryAcquire: %v", err)
@@ -271,7 +271,7 @@ func TestItemDeletedBetweenWriteAndRead(t *testing.T) {
 		} {
 			_ = w.db.Delete(table, key())
 			l = w.acquire(locks)
-			w.plant(holder("other", "v", "99"))
+			w.putItem(heldItem("other", "v", "99"))
 			err := end(l)
 			if ended, ok := errors.AsType[*lockkit.EndedError](err); !ok || ended.Reason != lockkit.ReasonDeleted {
 				t.Errorf("%s: %v, want a lease that ended because its item is gone", what, err)
@@ -308,17 +308,17 @@ func TestAcquireClearsPreviousHolder(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.plant(with(w.item(), "run", &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(l.Owner())}}))
+		w.putItem(with(w.item(), "run", &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(l.Owner())}}))
 		w.release(l)
-		same(t, fresh, take(w)) // after a release
+		assertSameItem(t, fresh, take(w)) // after a release
 
 		l, err = full.Acquire(t.Context(), name, 2*lease, lockkit.Until(time.Now().Add(time.Hour)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		w.plant(with(w.item(), "run", &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(l.Owner())}}))
+		w.putItem(with(w.item(), "run", &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(l.Owner())}}))
 		w.crash(l)
-		same(t, fresh, take(w)) // after a takeover
+		assertSameItem(t, fresh, take(w)) // after a takeover
 	})
 }
 
@@ -370,7 +370,7 @@ func TestReadDecodesAsAcquireDoes(t *testing.T) {
 			t.Errorf("released: got %+v, %v; want a free lock with the same token", r, err)
 		}
 		_, err = locks.Read(name, map[string]types.AttributeValue{"_type": s("ORDER")})
-		if _, odd := errors.AsType[*lockkit.NotALockError](err); !odd {
+		if _, ok := errors.AsType[*lockkit.NotALockError](err); !ok {
 			t.Errorf("another item: %v, want a NotALockError", err)
 		}
 	})

@@ -27,7 +27,7 @@ import (
 // process uses its own monotonic clock:
 //
 //	0               the last successful renewal is sent
-//	0.9 of a lease  Done is closed (the loss signal), with the default safety margin
+//	0.9 of a lease  Done is closed, with the default safety margin
 //	1.0 of a lease  the earliest takeover, plus any takeover delay
 //
 // The holder also checks its wall clock, because the monotonic clock stops while a machine is
@@ -57,19 +57,19 @@ type Lease struct {
 	sent     clock.Instant // when the latest confirmed version was first sent
 	failure  error         // error of the latest renewal
 	ended    *EndedError
-	carriers map[*carried]struct{} // contexts to cancel when the lease ends
-	failures int                   // consecutive failed renewals
+	contexts map[*leaseContext]struct{} // contexts to cancel when the lease ends
+	failures int                        // consecutive failed renewals
 
 	releasing     bool        // the heartbeat is suspended
-	timer         clock.Timer // fires at the next renewal or the loss signal
+	timer         clock.Timer // fires at the next renewal or when the lease must end
 	cancelRenewal func()      // cancels the heartbeat's request
 
 	// Guarded by writeSlot.
-	versions    versions
-	seen        Item // latest item from DynamoDB; set only if ext is not nil
-	released    bool // a release got a definite result, which is in releaseErr
-	releaseLost bool // a release got no response and may have been applied
-	releaseErr  error
+	versions            versions
+	seen                Item // latest item from DynamoDB; set only if ext is not nil
+	released            bool // a release got a definite result, which is in releaseErr
+	releaseResponseLost bool // a release got no response and may have been applied
+	releaseErr          error
 }
 
 // Former describes the previous holder after a takeover. That holder stopped renewing without
@@ -85,7 +85,7 @@ func newLease(a *acquisition, token int64, version string, sent clock.Instant) *
 	l := &Lease{
 		t: a.t, name: a.name, owner: a.owner, token: token, duration: a.lease,
 		former: a.former, ext: a.ext, noTTL: a.noTTL, requests: a.requests,
-		writeSlot: make(slot, 1), queue: make(slot, 1), done: make(chan struct{}), carriers: map[*carried]struct{}{},
+		writeSlot: make(slot, 1), queue: make(slot, 1), done: make(chan struct{}), contexts: map[*leaseContext]struct{}{},
 		until: milliseconds(a.until.UnixMilli()), sent: sent, cancelRenewal: func() {},
 	}
 	l.versions.add(version, sent)
@@ -98,7 +98,7 @@ func (l *Lease) start(ctx context.Context) {
 	now := l.t.clock.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.timer = l.t.clock.AfterFunc(min(l.untilRenewal(now), l.left(now)), l.heartbeat)
+	l.timer = l.t.clock.AfterFunc(min(l.untilRenewal(now), l.remainingLocked(now)), l.heartbeat)
 }
 
 // Name returns the name of the lock.
@@ -160,7 +160,7 @@ func (l *Lease) Err() error {
 func (l *Lease) check(now clock.Instant) *EndedError {
 	ended, first := l.expire(now)
 	if first {
-		l.report(ended)
+		l.reportLoss(ended)
 	}
 	return ended
 }
@@ -169,11 +169,11 @@ func (l *Lease) check(now clock.Instant) *EndedError {
 func (l *Lease) remaining(now clock.Instant) time.Duration {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.left(now)
+	return l.remainingLocked(now)
 }
 
-// left is like remaining, but callers hold mu.
-func (l *Lease) left(now clock.Instant) time.Duration {
+// remainingLocked is like remaining, but callers hold mu.
+func (l *Lease) remainingLocked(now clock.Instant) time.Duration {
 	left := timeLeft(l.duration-l.margin(), now, l.sent)
 	if l.until != 0 {
 		left = min(left, l.until-now.Wall-l.margin())
@@ -184,9 +184,9 @@ func (l *Lease) left(now clock.Instant) time.Duration {
 // timeLeft returns the remainder of a period that began at sent. It uses the clock that has
 // advanced more, because the monotonic clock stops during suspension and the wall clock can be
 // set back.
-func timeLeft(of time.Duration, now, sent clock.Instant) time.Duration {
+func timeLeft(period time.Duration, now, sent clock.Instant) time.Duration {
 	monotonic, wall := now.Since(sent)
-	return of - max(monotonic, wall)
+	return period - max(monotonic, wall)
 }
 
 func (l *Lease) margin() time.Duration {
@@ -197,7 +197,7 @@ func (l *Lease) margin() time.Duration {
 func (l *Lease) expire(now clock.Instant) (ended *EndedError, first bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.ended != nil || l.left(now) > 0 {
+	if l.ended != nil || l.remainingLocked(now) > 0 {
 		return l.ended, false
 	}
 	mono, wall := now.Since(l.sent)
@@ -216,7 +216,7 @@ func (l *Lease) end(reason Reason, detail string, err error) *EndedError {
 	ended, first := l.endLocked(reason, detail, err)
 	l.mu.Unlock()
 	if first && reason != ReasonReleased {
-		l.report(ended)
+		l.reportLoss(ended)
 	}
 	return ended
 }
@@ -230,15 +230,15 @@ func (l *Lease) endLocked(reason Reason, detail string, err error) (ended *Ended
 	l.timer.Stop()
 	close(l.done)
 	l.cancelRenewal()
-	for c := range l.carriers {
+	for c := range l.contexts {
 		c.cancel(l.ended)
 	}
-	clear(l.carriers)
+	clear(l.contexts)
 	return l.ended, true
 }
 
-// report logs and traces a lost lease. It calls user code, so callers must not hold mu.
-func (l *Lease) report(ended *EndedError) {
+// reportLoss logs and traces a lost lease. It calls user code, so callers must not hold mu.
+func (l *Lease) reportLoss(ended *EndedError) {
 	attrs := []any{"reason", string(ended.Reason), "detail", ended.Detail, "token", ended.Token}
 	if ended.Err != nil {
 		attrs = append(attrs, "error", ended.Err)
@@ -254,8 +254,8 @@ func (l *Lease) report(ended *EndedError) {
 // [LeaseFromContext]. Its resources are freed when cancel is called, parent is canceled, or
 // the lease ends.
 func (l *Lease) Context(parent context.Context) (ctx context.Context, cancel context.CancelFunc) {
-	c := &carried{lease: l}
-	c.outer, _ = parent.Value(leaseKey{}).(*carried)
+	c := &leaseContext{lease: l}
+	c.outer, _ = parent.Value(leaseKey{}).(*leaseContext)
 	ctx, c.cancel = context.WithCancelCause(context.WithValue(parent, leaseKey{}, c))
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -263,10 +263,10 @@ func (l *Lease) Context(parent context.Context) (ctx context.Context, cancel con
 		c.cancel(l.ended)
 		return ctx, c.forget // there is nothing to free
 	}
-	l.carriers[c] = struct{}{}
-	live := context.AfterFunc(parent, c.forget) // watching ctx instead would start a goroutine when the lease ends
+	l.contexts[c] = struct{}{}
+	stopWatching := context.AfterFunc(parent, c.forget) // watching ctx instead would start a goroutine when the lease ends
 	return ctx, func() {
-		live()
+		stopWatching()
 		c.forget()
 		c.cancel(context.Canceled)
 	}
@@ -309,26 +309,26 @@ func (s slot) take(ctx context.Context) error {
 
 func (s slot) free() { <-s }
 
-// leaseKey is the context key of the current lease, a *carried.
+// leaseKey is the context key of the current lease, a *leaseContext.
 type leaseKey struct{}
 
-// carried is a node in a context's list of nested leases.
-type carried struct {
+// leaseContext is a node in a context's list of nested leases.
+type leaseContext struct {
 	lease  *Lease
-	outer  *carried
+	outer  *leaseContext
 	cancel context.CancelCauseFunc
 }
 
 // forget unregisters the context from the lease.
-func (c *carried) forget() {
+func (c *leaseContext) forget() {
 	c.lease.mu.Lock()
 	defer c.lease.mu.Unlock()
-	delete(c.lease.carriers, c)
+	delete(c.lease.contexts, c)
 }
 
 // leaseOf returns the live lease in ctx that has the given owner, or nil.
 func leaseOf(ctx context.Context, owner string) *Lease {
-	c, _ := ctx.Value(leaseKey{}).(*carried)
+	c, _ := ctx.Value(leaseKey{}).(*leaseContext)
 	for ; c != nil; c = c.outer {
 		if c.lease.owner == owner && c.lease.Err() == nil {
 			return c.lease
@@ -347,7 +347,7 @@ var ErrNoLease = errors.New("lockkit: no lease in this context: use a context fr
 // A handler should not release this lease. The code that acquired the lease releases it after
 // the handler returns.
 func LeaseFromContext(ctx context.Context) (*Lease, error) {
-	c, ok := ctx.Value(leaseKey{}).(*carried)
+	c, ok := ctx.Value(leaseKey{}).(*leaseContext)
 	if !ok {
 		return nil, ErrNoLease
 	}

@@ -18,14 +18,14 @@ func TestLeaseLossReasons(t *testing.T) {
 		want lockkit.Reason
 		do   func(w *world, l *lockkit.Lease)
 	}{
-		{lockkit.ReasonTakenOver, func(w *world, _ *lockkit.Lease) { w.plant(holder("other", "v", "99")) }},
+		{lockkit.ReasonTakenOver, func(w *world, _ *lockkit.Lease) { w.putItem(heldItem("other", "v", "99")) }},
 		{lockkit.ReasonTakenOver, func(w *world, l *lockkit.Lease) { // released by another process
 			item := w.item()
 			delete(item, "owner")
-			w.plant(item)
+			w.putItem(item)
 		}},
 		{lockkit.ReasonTakenOver, func(w *world, l *lockkit.Lease) { // same owner, other token
-			w.plant(with(w.item(), "fence", n("5")))
+			w.putItem(with(w.item(), "fence", n("5")))
 		}},
 		{lockkit.ReasonDeleted, func(w *world, _ *lockkit.Lease) { _ = w.db.Delete(table, key()) }},
 		{lockkit.ReasonTableNotFound, func(w *world, _ *lockkit.Lease) {
@@ -126,11 +126,11 @@ func (w *world) survivesTimeout(d time.Duration, renew func(*lockkit.Lease)) {
 func TestFailedConditionWithoutItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		plain := w.stripItems()
-		w.plant(holder("dead", "v", "7"))
+		plain := w.processWithoutItems()
+		w.putItem(heldItem("dead", "v", "7"))
 		w.db.ResetRequests()
 		l := w.acquire(plain)
-		if got := w.counts(); got.refused != 1 || got.writes != 1 {
+		if got := w.counts(); got.rejected != 1 || got.writes != 1 {
 			t.Errorf("took over with %+v, want 1 rejected and 1 successful write", got)
 		}
 		w.release(l)
@@ -138,7 +138,7 @@ func TestFailedConditionWithoutItem(t *testing.T) {
 			t.Fatal(err)
 		}
 		l = w.acquire(plain)
-		w.plant(holder("other", "v", "99"))
+		w.putItem(heldItem("other", "v", "99"))
 		if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrLeaseLost) {
 			t.Errorf("Renew returned %v, want ErrLeaseLost", err)
 		}

@@ -126,10 +126,10 @@ func OnDate(f func(date time.Time)) AcquireOption {
 }
 
 // dateOf returns the Date header of a successful or failed response.
-func dateOf(answer middleware.Metadata, err error) (date time.Time, known bool) {
-	if refusal, ok := errors.AsType[*http.ResponseError](err); ok && refusal.Response != nil { // the SDK returns no metadata with an error
-		date, err = http.ParseTime(refusal.Response.Header.Get("Date"))
+func dateOf(metadata middleware.Metadata, err error) (date time.Time, known bool) {
+	if responseErr, ok := errors.AsType[*http.ResponseError](err); ok && responseErr.Response != nil { // the SDK returns no metadata with an error
+		date, err = http.ParseTime(responseErr.Response.Header.Get("Date"))
 		return date, err == nil
 	}
-	return awsmiddleware.GetServerTime(answer)
+	return awsmiddleware.GetServerTime(metadata)
 }

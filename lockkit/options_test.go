@@ -15,21 +15,21 @@ import (
 
 func TestGiveUpWhenAlive(t *testing.T) {
 	for _, c := range []struct {
-		name  string
-		hint  bool
-		reads int
+		name       string
+		timestamps bool
+		reads      int
 	}{{"with timestamps", true, 1}, {"without", false, 2}} {
 		t.Run(c.name, func(t *testing.T) {
 			for phase := range 20 {
-				if !c.hint && phase%4 != 0 {
+				if !c.timestamps && phase%4 != 0 {
 					continue // removing the timestamps is slow
 				}
 				inWorld(t, func(w *world) {
 					t := w.t
 					l := w.acquire(w.process(lockkit.WithHolderLabel("pod-1")))
 					defer w.release(l)
-					if !c.hint {
-						stop := w.dropHints()
+					if !c.timestamps {
+						stop := w.dropTimestamps()
 						defer stop()
 					}
 					time.Sleep(lease + time.Duration(phase)*lease/60 + time.Millisecond)
@@ -43,10 +43,10 @@ func TestGiveUpWhenAlive(t *testing.T) {
 						t.Fatalf("got %v (%+v), want a live holder", err, held)
 					}
 					got, limit := w.counts(), 0.40
-					if !c.hint {
+					if !c.timestamps {
 						limit = 0.70
 					}
-					if got.refused != 1 || got.reads > c.reads || got.reads < 1 {
+					if got.rejected != 1 || got.reads > c.reads || got.reads < 1 {
 						t.Errorf("phase %d: %+v, want 1 rejected write and at most %d reads", phase, got, c.reads)
 					}
 					if part := float64(waited) / float64(lease); part > limit {
@@ -58,15 +58,15 @@ func TestGiveUpWhenAlive(t *testing.T) {
 	}
 }
 
-// dropHints continually removes the item's timestamp, to imitate a client that writes none.
-func (w *world) dropHints() (stop func()) {
+// dropTimestamps continually removes the item's timestamp, to imitate a client that writes none.
+func (w *world) dropTimestamps() (stop func()) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	wait := background(func() {
 		for ctx.Err() == nil {
 			item := w.item()
 			if _, ok := item["at"]; ok {
 				delete(item, "at")
-				w.plant(item)
+				w.putItem(item)
 			}
 			select {
 			case <-ctx.Done():
@@ -87,7 +87,7 @@ func TestGiveUpOnSchedule(t *testing.T) {
 		waited := elapsed(func() {
 			_, err = w.process().Acquire(t.Context(), name, lease, lockkit.GiveUpOnSchedule())
 		})
-		if held, ok := errors.AsType[*lockkit.HeldError](err); !ok || !held.Alive || waited != 0 || w.counts() != (counts{refused: 1}) {
+		if held, ok := errors.AsType[*lockkit.HeldError](err); !ok || !held.Alive || waited != 0 || w.counts() != (counts{rejected: 1}) {
 			t.Errorf("got %v after %s with %+v, want a live holder immediately with 1 rejected write", err, waited, w.counts())
 		}
 		w.release(l)
@@ -129,7 +129,7 @@ func TestOnHeldRunsOnEachPoll(t *testing.T) {
 		if held, ok := errors.AsType[*lockkit.HeldError](err); !ok || !held.Alive || held.Token != l.Token() {
 			t.Fatalf("got %v, want held by a live holder", err)
 		}
-		if got := w.counts(); got.refused != 1 || got.reads != 2 || len(seen) != 3 {
+		if got := w.counts(); got.rejected != 1 || got.reads != 2 || len(seen) != 3 {
 			t.Errorf("%+v with %d calls, want one call for the rejected write and for each of two reads", got, len(seen))
 		}
 		for i, s := range seen {
@@ -147,7 +147,7 @@ func TestOnHeldPreservesTakeoverTime(t *testing.T) {
 			t := w.t
 			dead := w.acquire(w.process())
 			w.crash(dead)
-			looks := 0
+			polls := 0
 			var next *lockkit.Lease
 			waited := elapsed(func() {
 				var err error
@@ -155,7 +155,7 @@ func TestOnHeldPreservesTakeoverTime(t *testing.T) {
 					if s.Alive {
 						t.Error("a dead holder is reported as alive")
 					}
-					if looks++; looks == 1 {
+					if polls++; polls == 1 {
 						time.Sleep(pause)
 					}
 					return false
@@ -198,7 +198,7 @@ func TestUntilEndsTheHoldersLease(t *testing.T) {
 			t.Errorf("Renew after the Until time: got %v, want ErrLeaseLost without a request", err)
 		}
 		w.release(l)
-		if _, there := w.item()["until"]; there {
+		if _, exists := w.item()["until"]; exists {
 			t.Error("the release did not remove the until attribute")
 		}
 	})
@@ -248,7 +248,7 @@ func TestUntilOfAnotherOwnerDoesNotCount(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
-				w.plant(with(holder("peer", "v", "7"), "until", past(c.owner)))
+				w.putItem(with(heldItem("peer", "v", "7"), "until", past(c.owner)))
 				ctx, cancel := context.WithTimeout(w.t.Context(), lease-time.Second)
 				defer cancel()
 				if _, err := w.process(c.options...).Acquire(ctx, name, lease); !errors.Is(err, context.DeadlineExceeded) {

@@ -84,8 +84,8 @@ func TestInteroperatesWithOtherClients(t *testing.T) {
 		if err != nil || token != last+1 {
 			t.Fatalf("the peer got token %d, %v; want the token after %d", token, err, last)
 		}
-		w.plant(with(w.item(), "at", &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(ours.Owner()), "ms": n(strconv.FormatInt(time.Now().UnixMilli(), 10))}}))
-		stop := p.beat()
+		w.putItem(with(w.item(), "at", &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(ours.Owner()), "ms": n(strconv.FormatInt(time.Now().UnixMilli(), 10))}}))
+		stop := p.startHeartbeat()
 		_, err = w.process().Acquire(t.Context(), name, lease, lockkit.GiveUpWhenAlive())
 		if held, ok := errors.AsType[*lockkit.HeldError](err); !ok || !held.Alive || held.Holder != "" || held.Token != token {
 			t.Errorf("a live peer: got %v, want a HeldError with Alive set and the peer's token", err)
@@ -103,7 +103,7 @@ func TestInteroperatesWithOtherClients(t *testing.T) {
 
 		// The lockkit holder dies. The peer takes over and leaves lockkit's extra attributes in
 		// place.
-		w.plant(with(w.item(), lockkit.AttrTick, n("5")))
+		w.putItem(with(w.item(), lockkit.AttrTick, n("5")))
 		w.crash(ours)
 		seen := w.item()
 		time.Sleep(lease)
@@ -111,7 +111,7 @@ func TestInteroperatesWithOtherClients(t *testing.T) {
 		if err != nil || token != ours.Token()+1 {
 			t.Fatalf("the peer's takeover: token %d, %v; want the next token", token, err)
 		}
-		if got, want := attributes(w.item()), "_type at fence leaseMs owner pk rvn sk tick"; got != want {
+		if got, want := attributeNames(w.item()), "_type at fence leaseMs owner pk rvn sk tick"; got != want {
 			t.Errorf("the item has %s, want %s", got, want)
 		}
 		if err := w.write(ours, "stale"); err == nil {
@@ -128,8 +128,8 @@ func TestInteroperatesWithOtherClients(t *testing.T) {
 	})
 }
 
-// beat renews the lock until stop is called.
-func (p *peer) beat() (stop func()) {
+// startHeartbeat renews the lock until stop is called.
+func (p *peer) startHeartbeat() (stop func()) {
 	done := make(chan struct{})
 	wait := background(func() {
 		for tick := time.NewTicker(lease / 3); ; {

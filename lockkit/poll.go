@@ -6,9 +6,9 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// maxPause is the maximum interval between polls. The last wait before a takeover can be up to
+// maxPollInterval is the maximum interval between polls. The last wait before a takeover can be up to
 // 50% longer; see awaitHolder.
-const maxPause = 10 * time.Second
+const maxPollInterval = 10 * time.Second
 
 // polling schedules the polls of one Acquire call. It is not safe for concurrent use.
 //
@@ -22,43 +22,43 @@ const maxPause = 10 * time.Second
 type polling struct {
 	interval time.Duration // fixed interval, or 0
 	random   func() float64
-	spread   float64 // this waiter's fixed jitter, in [0, 1)
+	jitter   float64 // this waiter's fixed jitter, in [0, 1)
 
-	owner      string // latest owner seen
-	handedOver bool   // the last poll saw a new owner
-	version    string // latest record version seen; empty before the first poll
-	lease      time.Duration
-	stamp      time.Duration // the holder's timestamp for that version; 0 if unknown
-	planned    time.Duration // scheduled time of the next poll
-	lastPoll   time.Duration // scheduled time of the previous poll
+	owner        string // latest owner seen
+	ownerChanged bool   // the last poll saw a new owner
+	version      string // latest record version seen; empty before the first poll
+	lease        time.Duration
+	stamp        time.Duration // the holder's timestamp for that version; 0 if unknown
+	planned      time.Duration // scheduled time of the next poll
+	lastPoll     time.Duration // scheduled time of the previous poll
 
 	// The latest change happened in (low, high]. Both are 0 until a change is seen.
 	low, high time.Duration
 
-	aim        aim           // strategy of the next poll
+	strategy   strategy      // strategy of the next poll
 	missed     bool          // the last poll expected a renewal and saw none
 	clockWrong bool          // the holder's timestamps failed to predict its renewals
 	lastExtra  time.Duration // time of the last extra poll; one is allowed per lease
 }
 
-// aim is the strategy that scheduled a poll.
-type aim int
+// strategy is the strategy that scheduled a poll.
+type strategy int
 
 const (
-	aimNone  aim = iota // no renewal is predicted
-	aimStamp            // predicted from the holder's timestamp
-	aimLearn            // predicted from observed changes
+	strategyNone      strategy = iota // no renewal is predicted
+	strategyTimestamp                 // predicted from the holder's timestamp
+	strategyEstimate                  // predicted from observed changes
 )
 
 func newPolling(interval time.Duration, random func() float64) *polling {
-	return &polling{interval: interval, random: random, spread: random()}
+	return &polling{interval: interval, random: random, jitter: random()}
 }
 
 // offset returns how long after an expected renewal to poll. It allows for latency and differs
 // between waiters.
 func (p *polling) offset() time.Duration {
 	least, most := max(p.lease/200, 20*time.Millisecond), max(p.lease/50, 40*time.Millisecond)
-	return least + time.Duration(p.spread*float64(most-least))
+	return least + time.Duration(p.jitter*float64(most-least))
 }
 
 // observe records a poll result received at now. It reports whether the record version changed
@@ -66,16 +66,16 @@ func (p *polling) offset() time.Duration {
 func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	first, age := p.version == "", now.Wall-r.sent
 	changed = !first && r.version != p.version
-	p.handedOver, p.owner = !first && r.owner != p.owner, r.owner
+	p.ownerChanged, p.owner = !first && r.owner != p.owner, r.owner
 	switch {
 	case first:
 	case !changed:
-		p.missed = p.aim != aimNone
+		p.missed = p.strategy != strategyNone
 	case r.lease != p.lease:
 		p.low, p.high, p.missed = 0, 0, false // the renewal interval changed
 	default:
-		p.clockWrong = p.clockWrong || p.stamp != 0 && (p.missed || p.aim == aimStamp && age >= p.lease/3)
-		p.learn(now.Mono)
+		p.clockWrong = p.clockWrong || p.stamp != 0 && (p.missed || p.strategy == strategyTimestamp && age >= p.lease/3)
+		p.updateEstimate(now.Mono)
 		p.missed = false
 	}
 	if p.lastPoll = p.planned; first {
@@ -90,9 +90,9 @@ func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	return changed
 }
 
-// learn narrows the estimated time of the latest renewal. The renewal happened since the
+// updateEstimate narrows the estimated time of the latest renewal. The renewal happened since the
 // previous poll, and a whole number of renewal intervals after the previous change.
-func (p *polling) learn(now time.Duration) {
+func (p *polling) updateEstimate(now time.Duration) {
 	low, high := p.lastPoll, now
 	if p.high != 0 {
 		third := p.lease / 3
@@ -112,25 +112,25 @@ func (p *polling) learn(now time.Duration) {
 // earlier.
 func (p *polling) next(now clock.Instant) time.Duration {
 	if p.interval > 0 {
-		p.aim, p.planned = aimNone, now.Mono+time.Duration((0.5+0.5*p.random())*float64(p.interval))
+		p.strategy, p.planned = strategyNone, now.Mono+time.Duration((0.5+0.5*p.random())*float64(p.interval))
 		return p.planned
 	}
 	third := p.lease / 3
 	switch {
 	case p.high != 0 && (p.clockWrong || p.stamp == 0):
-		p.aim, p.planned = aimLearn, p.afterLearned(now.Mono)
+		p.strategy, p.planned = strategyEstimate, p.afterEstimate(now.Mono)
 	case p.stamp != 0:
-		p.aim, p.planned = aimStamp, p.afterStamp(now)
+		p.strategy, p.planned = strategyTimestamp, p.afterStamp(now)
 	default:
-		p.aim, p.planned = aimNone, now.Mono+third
+		p.strategy, p.planned = strategyNone, now.Mono+third
 	}
-	if latest := now.Mono + min(third, maxPause); p.planned > latest {
+	if latest := now.Mono + min(third, maxPollInterval); p.planned > latest {
 		if p.planned-latest > p.offset() {
-			p.aim = aimNone
+			p.strategy = strategyNone
 		}
 		p.planned = latest
 	}
-	if p.handedOver {
+	if p.ownerChanged {
 		// A new owner means that other waiters are competing, so poll at a random earlier time. If
 		// all waiters polled just after the next renewal, only one per renewal interval would get
 		// the lock. An earlier poll never delays a takeover.
@@ -143,7 +143,7 @@ func (p *polling) next(now clock.Instant) time.Duration {
 // that does not count as a wrong prediction.
 func (p *polling) advance(now, d time.Duration) time.Duration {
 	if d > 0 && d < p.planned-now {
-		p.aim, p.planned = aimNone, now+d
+		p.strategy, p.planned = strategyNone, now+d
 	}
 	return p.planned
 }
@@ -152,26 +152,26 @@ func (p *polling) advance(now, d time.Duration) time.Duration {
 // last poll did not see the predicted renewal, it schedules one quick extra poll to
 // distinguish a dead holder from clock skew.
 func (p *polling) afterStamp(now clock.Instant) time.Duration {
-	if p.missed && p.spendExtra(now.Mono) {
+	if p.missed && p.claimExtraPoll(now.Mono) {
 		return now.Mono + max(p.lease/24, 40*time.Millisecond)
 	}
-	return following(now.Mono, now.Mono+p.stamp-now.Wall+p.offset(), p.lease/3)
+	return nextOccurrence(now.Mono, now.Mono+p.stamp-now.Wall+p.offset(), p.lease/3)
 }
 
-// afterLearned returns a time just after the window in which the next renewal is expected. If
+// afterEstimate returns a time just after the window in which the next renewal is expected. If
 // the window is wide, it returns the midpoint instead. That poll shows which half contains the
 // renewal.
-func (p *polling) afterLearned(now time.Duration) time.Duration {
+func (p *polling) afterEstimate(now time.Duration) time.Duration {
 	third := p.lease / 3
-	if width := p.high - p.low; !p.missed && width > max(p.lease/32, 2*p.offset()) && p.spendExtra(now) {
-		return following(now, p.low+width/2, third)
+	if width := p.high - p.low; !p.missed && width > max(p.lease/32, 2*p.offset()) && p.claimExtraPoll(now) {
+		return nextOccurrence(now, p.low+width/2, third)
 	}
-	return following(now, p.high+p.offset(), third)
+	return nextOccurrence(now, p.high+p.offset(), third)
 }
 
-// spendExtra claims the one extra poll allowed per lease, and reports whether it was
+// claimExtraPoll claims the one extra poll allowed per lease, and reports whether it was
 // available.
-func (p *polling) spendExtra(now time.Duration) bool {
+func (p *polling) claimExtraPoll(now time.Duration) bool {
 	if p.lastExtra != 0 && now-p.lastExtra < p.lease {
 		return false
 	}
@@ -179,8 +179,8 @@ func (p *polling) spendExtra(now time.Duration) bool {
 	return true
 }
 
-// following returns the first from+n*period that is after now, with n >= 1.
-func following(now, from, period time.Duration) time.Duration {
+// nextOccurrence returns the first from+n*period that is after now, with n >= 1.
+func nextOccurrence(now, from, period time.Duration) time.Duration {
 	passed := now - from
 	return from + max(passed-passed%period, 0) + period
 }

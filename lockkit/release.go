@@ -30,7 +30,7 @@ func (l *Lease) Release(ctx context.Context) error {
 	l.stopHeartbeat() // cancels any renewal in flight, which frees the write slot
 	if err := l.writeSlot.take(bounded); err != nil {
 		// A stalled transaction holds the slot. End the lease anyway.
-		return l.unreleased(ctx, err)
+		return l.abandonRelease(ctx, err)
 	}
 	defer l.writeSlot.free()
 	l.stopHeartbeat() // a concurrent, rejected release may have resumed the heartbeat
@@ -45,7 +45,7 @@ func (l *Lease) Release(ctx context.Context) error {
 	l.t.traceEnd(context.WithoutCancel(traced), TraceEnd{Operation: OpRelease, Lock: l.name, Err: err, Benign: result == releaseRejected})
 	switch result {
 	case releaseUnknown:
-		return l.unreleased(ctx, err)
+		return l.abandonRelease(ctx, err)
 	case releaseRejected:
 		l.resumeHeartbeat()
 	default:
@@ -55,8 +55,8 @@ func (l *Lease) Release(ctx context.Context) error {
 	return l.wrap("release", err)
 }
 
-// unreleased ends the lease after a release without a definite result.
-func (l *Lease) unreleased(ctx context.Context, err error) error {
+// abandonRelease ends the lease after a release without a definite result.
+func (l *Lease) abandonRelease(ctx context.Context, err error) error {
 	_ = l.end(ReasonReleased, "", nil)
 	l.t.log(ctx, l.name, eventReleaseFailed, "error", err, "token", l.token)
 	return l.wrap("release", fmt.Errorf("the lock may stay held until its lease expires: %w", err))
@@ -104,7 +104,7 @@ const (
 // attempt sends the same write, so a retry can recognize the success of an earlier attempt.
 func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (releaseResult, error) {
 	w := l.newWrite(VerbRelease, l.t.clock.Now())
-	in, err := l.compose(&w, "")
+	in, err := l.buildRequest(&w, "")
 	if err != nil {
 		return releaseUnknown, err
 	}
@@ -114,21 +114,21 @@ func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (
 			l.wrote(&w, out.Attributes)
 			return releaseFinal, nil
 		}
-		if noTable(err) {
+		if isTableNotFound(err) {
 			return releaseFinal, l.end(ReasonTableNotFound, "the table no longer exists", err)
 		}
-		item, refused := failedCondition(err)
-		if refused && len(item) == 0 {
+		item, rejected := failedCondition(err)
+		if rejected && len(item) == 0 {
 			item, err = l.t.read(ctx, l.name, readTimeout, l.requests)
-			refused = err == nil
+			rejected = err == nil
 		}
 		result := releaseUnknown
-		if refused {
+		if rejected {
 			result, err = l.resolveRelease(&w, item)
 		} else {
-			l.releaseLost = true
+			l.releaseResponseLost = true
 		}
-		retry := result == releaseUnknown && (refused || transient(err))
+		retry := result == releaseUnknown && (rejected || transient(err))
 		if !retry || !delay.wait(ctx, l.t.clock, time.Second) {
 			return result, err
 		}
@@ -138,26 +138,26 @@ func (l *Lease) sendRelease(ctx context.Context, attemptTimeout time.Duration) (
 // resolveRelease determines the outcome of a rejected release from the current item.
 func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
 	r, err := decode(item)
-	if err == nil && r.exists && (r.owner != l.owner || r.token != l.token) && l.freedBefore(w, item, &r) {
+	if err == nil && r.exists && (r.owner != l.owner || r.token != l.token) && l.alreadyReleased(w, item, &r) {
 		l.wrote(w, item)
 		return releaseFinal, nil
 	}
 	if _, ended := l.stillHeld(item); ended != nil {
 		return releaseFinal, ended
 	}
-	if err := l.refused(w, item); !errors.Is(err, errStillHeld) {
+	if err := l.rejectionError(w, item); !errors.Is(err, errStillHeld) {
 		return releaseRejected, err
 	}
 	return releaseUnknown, errStillHeld
 }
 
-// freedBefore reports whether item proves that an earlier attempt released the lock. Without
+// alreadyReleased reports whether item proves that an earlier attempt released the lock. Without
 // an extension, there are two such cases:
 //
 //   - The lock is free and still has this lease's token.
 //   - A response was lost, and the token has increased although the lease has not expired. No
 //     takeover was possible yet, so the next holder must have found the lock free.
-func (l *Lease) freedBefore(w *Write, item Item, r *record) bool {
+func (l *Lease) alreadyReleased(w *Write, item Item, r *record) bool {
 	if l.ext != nil {
 		return l.ext.Landed(*w, item)
 	}
@@ -166,5 +166,5 @@ func (l *Lease) freedBefore(w *Write, item Item, r *record) bool {
 	}
 	ended := l.endedError()
 	running := (ended == nil || ended.Reason == ReasonReleased) && l.remaining(l.t.clock.Now()) > 0
-	return l.releaseLost && running && r.token > l.token
+	return l.releaseResponseLost && running && r.token > l.token
 }

@@ -17,11 +17,11 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// thawed is a context whose deadline has passed but whose timer has not fired, as after a
+// pastDeadlineContext is a context whose deadline has passed but whose timer has not fired, as after a
 // process freeze.
-type thawed struct{ context.Context }
+type pastDeadlineContext struct{ context.Context }
 
-func (thawed) Deadline() (time.Time, bool) { return time.Now().Add(-time.Minute), true }
+func (pastDeadlineContext) Deadline() (time.Time, bool) { return time.Now().Add(-time.Minute), true }
 
 func TestRelease(t *testing.T) {
 	t.Run("twice, and from many goroutines", func(t *testing.T) {
@@ -105,7 +105,7 @@ func TestRelease(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
 			l := w.acquire(w.process())
-			if err := l.Release(thawed{t.Context()}); err != nil {
+			if err := l.Release(pastDeadlineContext{t.Context()}); err != nil {
 				t.Error(err)
 			}
 		})
@@ -278,7 +278,7 @@ func TestLeaseConcurrentUse(t *testing.T) {
 					}
 				})
 			}
-			all.Go(func() { _ = l.Transact(t.Context(), count()) })
+			all.Go(func() { _ = l.Transact(t.Context(), increment()) })
 			time.Sleep(2*time.Second + time.Duration(rng.IntN(1000))*time.Millisecond)
 			if err := l.Err(); err != nil {
 				t.Error(err)
@@ -287,7 +287,7 @@ func TestLeaseConcurrentUse(t *testing.T) {
 				t.Errorf("%d requests: the heartbeat did not run", n)
 			}
 			for range 3 {
-				all.Go(func() { w.releaseQuietly(l) })
+				all.Go(func() { w.releaseNonFatal(l) })
 			}
 			all.Wait()
 			if st, err := w.process().State(context.WithoutCancel(t.Context()), name); err != nil || st.Held || st.Token != l.Token() {
@@ -297,8 +297,8 @@ func TestLeaseConcurrentUse(t *testing.T) {
 	}
 }
 
-// releaseQuietly is like release, but is safe to call from any goroutine.
-func (w *world) releaseQuietly(l *lockkit.Lease) {
+// releaseNonFatal is like release, but is safe to call from any goroutine.
+func (w *world) releaseNonFatal(l *lockkit.Lease) {
 	if err := l.Release(w.t.Context()); err != nil {
 		w.t.Error(err)
 	}

@@ -40,7 +40,7 @@ func (l *Lease) wrap(operation string, err error) error {
 	if _, ended := errors.AsType[*EndedError](err); err == nil || ended {
 		return err
 	}
-	return l.t.failed(operation, l.name, err)
+	return l.t.wrap(operation, l.name, err)
 }
 
 // untilRenewal returns the time until the next renewal. The interval starts when the last
@@ -53,7 +53,7 @@ func (l *Lease) untilRenewal(now clock.Instant) time.Duration {
 // Callers hold mu.
 func (l *Lease) schedule(now clock.Instant, d time.Duration) {
 	if l.ended == nil {
-		l.timer.Reset(min(d, l.left(now)))
+		l.timer.Reset(min(d, l.remainingLocked(now)))
 	}
 }
 
@@ -129,7 +129,7 @@ func (l *Lease) scheduleRetry(now clock.Instant, err error) time.Duration {
 func (l *Lease) renew(ctx context.Context) error {
 	version, sent := rand.Text(), l.t.clock.Now()
 	w := l.newWrite(VerbRenew, sent)
-	in, err := l.compose(&w, version)
+	in, err := l.buildRequest(&w, version)
 	if err != nil {
 		return err
 	}
@@ -145,11 +145,11 @@ func (l *Lease) renew(ctx context.Context) error {
 		l.wrote(&w, out.Attributes)
 		return nil
 	}
-	if noTable(err) {
+	if isTableNotFound(err) {
 		return l.end(ReasonTableNotFound, "the table no longer exists", err)
 	}
-	item, refused := failedCondition(err)
-	if !refused {
+	item, rejected := failedCondition(err)
+	if !rejected {
 		return err
 	}
 	if len(item) == 0 {
@@ -160,12 +160,12 @@ func (l *Lease) renew(ctx context.Context) error {
 	return l.resolveRenewal(&w, version, item, false)
 }
 
-// compose builds a write that succeeds only if the lease still owns the lock. Every write
+// buildRequest builds a write that succeeds only if the lease still owns the lock. Every write
 // except a release sets a new record version.
-func (l *Lease) compose(w *Write, version string) (*dynamodb.UpdateItemInput, error) {
+func (l *Lease) buildRequest(w *Write, version string) (*dynamodb.UpdateItemInput, error) {
 	owner := attribute.String(l.owner)
 	values := Item{":lko": owner, ":lkf": attribute.Number(l.token)}
-	k := kind{verb: VerbRelease, noTTL: l.noTTL}
+	k := writeKind{verb: VerbRelease, noTTL: l.noTTL}
 	if w.Verb != VerbRelease {
 		k.verb = VerbRenew // also for VerbTransact
 		values[":lkv"], values[":lka"] = attribute.String(version), stampValue(owner, attribute.Number(w.Sent.UnixMilli()))
@@ -184,7 +184,7 @@ var errStillHeld = errors.New("DynamoDB rejected the write although this lease s
 // resolveRenewal determines the outcome of a rejected renewal from the current item. It
 // returns nil if an earlier attempt succeeded. Set responseLost if an earlier attempt got no
 // response.
-func (l *Lease) resolveRenewal(w *Write, version string, item Item, unanswered bool) error {
+func (l *Lease) resolveRenewal(w *Write, version string, item Item, responseLost bool) error {
 	found, ended := l.stillHeld(item)
 	if ended == nil {
 		ended = l.confirm(found)
@@ -192,16 +192,16 @@ func (l *Lease) resolveRenewal(w *Write, version string, item Item, unanswered b
 	if ended != nil {
 		return ended
 	}
-	if found == version || unanswered && l.ext != nil && l.ext.Landed(*w, item) {
+	if found == version || responseLost && l.ext != nil && l.ext.Landed(*w, item) {
 		l.wrote(w, item)
 		return nil
 	}
-	return l.refused(w, item)
+	return l.rejectionError(w, item)
 }
 
-// refused explains a rejected write while the lease still owns the lock. It returns the
+// rejectionError explains a rejected write while the lease still owns the lock. It returns the
 // extension's error or errStillHeld.
-func (l *Lease) refused(w *Write, item Item) error {
+func (l *Lease) rejectionError(w *Write, item Item) error {
 	if l.ext != nil {
 		if err := l.ext.Refuse(*w, item); err != nil {
 			return &extensionError{err}
@@ -223,7 +223,7 @@ func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 	case !r.held():
 		return "", l.end(ReasonTakenOver, "the lock was released by another process", nil)
 	case r.owner != l.owner || r.token != l.token:
-		return "", l.end(ReasonTakenOver, fmt.Sprintf("held by %s with token %d", labelled(r.holder), r.token), nil)
+		return "", l.end(ReasonTakenOver, fmt.Sprintf("held by %s with token %d", formatHolder(r.holder), r.token), nil)
 	case !known:
 		return "", l.end(ReasonTakenOver, "another writer changed the record version", nil)
 	}

@@ -18,16 +18,16 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// twice sends each write twice and returns the second response, like a client with hidden
+// duplicatingClient sends each write twice and returns the second response, like a client with hidden
 // retries. It ignores request tokens.
-type twice struct{ *dynamodb.Client }
+type duplicatingClient struct{ *dynamodb.Client }
 
-func (c twice) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
+func (c duplicatingClient) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	_, _ = c.Client.UpdateItem(ctx, in, o...)
 	return c.Client.UpdateItem(ctx, in, o...)
 }
 
-func (c twice) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
+func (c duplicatingClient) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
 	_, _ = c.Client.TransactWriteItems(ctx, in, o...)
 	again := *in
 	again.ClientRequestToken = aws.String(rand.Text())
@@ -38,7 +38,7 @@ func TestDuplicatedWritesSucceed(t *testing.T) {
 	for _, opts := range [][]lockkit.AcquireOption{nil, {lockkit.Extend(lockkit.NoExtension{})}} {
 		inWorld(t, func(w *world) {
 			t := w.t
-			locks, err := lockkit.New(twice{w.client}, table)
+			locks, err := lockkit.New(duplicatingClient{w.client}, table)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -46,8 +46,8 @@ func TestDuplicatedWritesSucceed(t *testing.T) {
 			if err := l.Renew(t.Context()); err != nil {
 				t.Errorf("renew: %v", err)
 			}
-			if err := l.Transact(t.Context(), count()); err != nil || w.counted() != "1" {
-				t.Errorf("transact: got %v, counter %s; want nil and 1", err, w.counted())
+			if err := l.Transact(t.Context(), increment()); err != nil || w.counter() != "1" {
+				t.Errorf("transact: got %v, counter %s; want nil and 1", err, w.counter())
 			}
 			time.Sleep(2 * lease) // also exercise the heartbeat
 			if err := l.Err(); err != nil {
@@ -61,24 +61,24 @@ func TestDuplicatedWritesSucceed(t *testing.T) {
 	}
 }
 
-// guard is an extension whose renewal condition always fails.
-type guard struct {
+// rejectingExtension is an extension whose renewal condition always fails.
+type rejectingExtension struct {
 	lockkit.NoExtension
-	refusal error
+	err error
 }
 
-func (guard) Add(w lockkit.Write) lockkit.Addition {
+func (rejectingExtension) Add(w lockkit.Write) lockkit.Addition {
 	if w.Verb != lockkit.VerbRenew && w.Verb != lockkit.VerbTransact {
 		return lockkit.Addition{}
 	}
 	return lockkit.Addition{Condition: "attribute_exists(#g)", Names: map[string]string{"#g": "guarded"}}
 }
 
-func (g guard) Refuse(w lockkit.Write, _ lockkit.Item) error {
+func (g rejectingExtension) Refuse(w lockkit.Write, _ lockkit.Item) error {
 	if w.Verb == lockkit.VerbAcquire {
 		return nil
 	}
-	return g.refusal
+	return g.err
 }
 
 // The renewal returns the extension's error, and the lease continues.
@@ -88,17 +88,17 @@ func TestRenewalRejectedByExtension(t *testing.T) {
 			t := w.t
 			locks := w.process()
 			if strip {
-				locks = w.stripItems()
+				locks = w.processWithoutItems()
 			}
-			l := w.acquire(locks, lockkit.Extend(guard{refusal: errDone}))
+			l := w.acquire(locks, lockkit.Extend(rejectingExtension{err: errDone}))
 			if err := l.Renew(t.Context()); !errors.Is(err, errDone) || l.Err() != nil {
 				t.Errorf("renew: got %v, lease %v; want errDone and a live lease", err, l.Err())
 			}
-			if err := l.Transact(t.Context(), count()); !errors.Is(err, errDone) || errors.Is(err, lockkit.ErrUnknownOutcome) || l.Err() != nil || w.counted() != "0" {
-				t.Errorf("transact: got %v, lease %v, counter %s; want errDone, a live lease and 0", err, l.Err(), w.counted())
+			if err := l.Transact(t.Context(), increment()); !errors.Is(err, errDone) || errors.Is(err, lockkit.ErrUnknownOutcome) || l.Err() != nil || w.counter() != "0" {
+				t.Errorf("transact: got %v, lease %v, counter %s; want errDone, a live lease and 0", err, l.Err(), w.counter())
 			}
 			w.release(l)
-			l = w.acquire(locks, lockkit.Extend(guard{})) // Refuse returns nil
+			l = w.acquire(locks, lockkit.Extend(rejectingExtension{})) // Refuse returns nil
 			if err := l.Renew(t.Context()); !errors.Is(err, lockkit.ErrStillHeld) || l.Err() != nil {
 				t.Errorf("renew: got %v, lease %v; want errStillHeld and a live lease", err, l.Err())
 			}
@@ -113,7 +113,7 @@ func TestUnknownVersionEndsLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		w.plant(with(w.item(), "rvn", s("unknown")))
+		w.putItem(with(w.item(), "rvn", s("unknown")))
 		err := l.Renew(t.Context())
 		if !errors.Is(err, lockkit.ErrLeaseLost) {
 			t.Errorf("got %v, want ErrLeaseLost", err)
@@ -123,8 +123,8 @@ func TestUnknownVersionEndsLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		w.plant(with(w.item(), "_type", s("ORDER")))
-		w.plant(with(w.item(), "rvn", s("unknown")))
+		w.putItem(with(w.item(), "_type", s("ORDER")))
+		w.putItem(with(w.item(), "rvn", s("unknown")))
 		err := l.Renew(t.Context())
 		if !errors.Is(err, lockkit.ErrLeaseLost) {
 			t.Errorf("got %v, want ErrLeaseLost", err)
@@ -137,12 +137,12 @@ func TestUnknownVersionEndsLease(t *testing.T) {
 func TestLeaseSurvivesRejectionWithUnreadableItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		l := w.acquire(w.stripItems(), lockkit.Extend(guard{refusal: errDone}))
-		calm := w.db.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1})
+		l := w.acquire(w.processWithoutItems(), lockkit.Extend(rejectingExtension{err: errDone}))
+		removeFault := w.db.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1})
 		if err := l.Renew(t.Context()); err == nil || !strings.Contains(err.Error(), "AccessDenied") || l.Err() != nil {
 			t.Errorf("got %v, lease %v; want AccessDeniedException and a live lease", err, l.Err())
 		}
-		calm()
+		removeFault()
 		w.release(l)
 	})
 }
@@ -155,17 +155,17 @@ func TestVersionsAreReservedForHeartbeat(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		calm := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultFailBefore, Count: -1})
+		removeFault := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultFailBefore, Count: -1})
 		for range 100 {
 			err = l.Renew(t.Context())
 		}
 		if !errors.Is(err, lockkit.ErrTooManyUnconfirmed) {
 			t.Errorf("renew: got %v, want errTooManyUnconfirmed", err)
 		}
-		if err := l.Transact(t.Context(), count()); !errors.Is(err, lockkit.ErrTooManyUnconfirmed) || w.counted() != "0" {
-			t.Errorf("transact: got %v, counter %s; want errTooManyUnconfirmed and 0", err, w.counted())
+		if err := l.Transact(t.Context(), increment()); !errors.Is(err, lockkit.ErrTooManyUnconfirmed) || w.counter() != "0" {
+			t.Errorf("transact: got %v, counter %s; want errTooManyUnconfirmed and 0", err, w.counter())
 		}
-		calm()
+		removeFault()
 		time.Sleep(time.Hour)
 		if err := l.Err(); err != nil {
 			t.Errorf("the heartbeat could not renew: %v", err)
@@ -204,13 +204,13 @@ func (w *world) failWrites(code string, status int) (since time.Time) {
 func TestElectionRecoversFromWriteFailures(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		var seen terms
-		var refused time.Time
+		var seen eventRecorder
+		var outageStart time.Time
 		err := w.process().RunAsLeader(t.Context(), name, lease, func(ctx context.Context) error {
-			if !refused.IsZero() {
+			if !outageStart.IsZero() {
 				return nil
 			}
-			refused = w.failWrites("InternalServerError", http.StatusInternalServerError)
+			outageStart = w.failWrites("InternalServerError", http.StatusInternalServerError)
 			if d := elapsed(func() { <-ctx.Done() }); d > lease {
 				t.Errorf("notified after %s, want within the lease", d)
 			}
@@ -227,7 +227,7 @@ func TestElectionRecoversFromWriteFailures(t *testing.T) {
 			t.Errorf("got %q, want one lost term and one that returns", got)
 		}
 		// The release also failed, so the next term must wait a whole lease for a takeover.
-		if d := time.Since(refused); d < 2*lease || d > 3*lease+lease/3+time.Second {
+		if d := time.Since(outageStart); d < 2*lease || d > 3*lease+lease/3+time.Second {
 			t.Errorf("became leader again %s after writes began to fail, want 2 to 3.4 leases", d)
 		}
 		// The expected requests are the release, four acquire attempts every third of a lease
@@ -243,21 +243,21 @@ func TestElectionRecoversFromWriteFailures(t *testing.T) {
 func TestElectionFailsOnAccessDenied(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		var seen terms
+		var seen eventRecorder
 		locks := w.process()
-		var refused time.Time
+		var outageStart time.Time
 		work := func(ctx context.Context) error {
-			if !refused.IsZero() {
+			if !outageStart.IsZero() {
 				return nil
 			}
-			refused = w.failWrites("AccessDeniedException", http.StatusBadRequest)
+			outageStart = w.failWrites("AccessDeniedException", http.StatusBadRequest)
 			if d := elapsed(func() { <-ctx.Done() }); d > lease {
 				t.Errorf("notified after %s, want within the lease", d)
 			}
 			return nil
 		}
 		elections := 0
-		for ; time.Since(refused) < 3*lease || refused.IsZero(); time.Sleep(lease / 3) {
+		for ; time.Since(outageStart) < 3*lease || outageStart.IsZero(); time.Sleep(lease / 3) {
 			elections++
 			err := locks.RunAsLeader(t.Context(), name, lease, work, seen.hooks()...)
 			if err == nil {
@@ -291,7 +291,7 @@ func TestLeaseSurvivesConsecutiveFailures(t *testing.T) {
 			}
 			sent := codes
 			if d == lockkit.MinLease {
-				sent = codes[:3] // only three attempts fit before the loss signal
+				sent = codes[:3] // only three attempts fit before the lease ends
 			}
 			for _, code := range sent {
 				w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultError, Code: code})
@@ -321,7 +321,7 @@ func TestPermanentFailureEndsRenewalRetries(t *testing.T) {
 		do   func(*world)
 		want lockkit.Reason
 	}{
-		{func(w *world) { w.plant(holder("other", "v", "99")) }, lockkit.ReasonTakenOver},
+		{func(w *world) { w.putItem(heldItem("other", "v", "99")) }, lockkit.ReasonTakenOver},
 		{func(w *world) { _ = w.db.Delete(table, key()) }, lockkit.ReasonDeleted},
 	} {
 		t.Run(string(c.want), func(t *testing.T) {

@@ -28,27 +28,27 @@ var errNilOutput = errors.New("the client returned a nil output and a nil error:
 // update sends UpdateItem without retries. A timeout is a transient error, after which the
 // write may still be applied.
 func (t *LockTable) update(ctx context.Context, in *dynamodb.UpdateItemInput, timeout time.Duration, requests *atomic.Int64) (*dynamodb.UpdateItemOutput, error) {
-	ctx, connecting, cancel := t.limit(ctx, timeout)
+	ctx, connecting, cancel := t.withTimeout(ctx, timeout)
 	defer cancel()
 	count(requests)
 	out, err := t.client.UpdateItem(ctx, in, httpclient.Once)
 	if err == nil && out == nil {
 		err = errNilOutput
 	}
-	return out, t.explain(t.timedOut(ctx, connecting, err))
+	return out, t.addRemedy(t.wrapCancellation(ctx, connecting, err))
 }
 
 // get makes one strongly consistent read of a lock item.
 func (t *LockTable) get(ctx context.Context, name string, timeout time.Duration, requests *atomic.Int64) (*dynamodb.GetItemOutput, error) {
 	in := &dynamodb.GetItemInput{TableName: &t.table, Key: t.key(name), ConsistentRead: aws.Bool(true)}
-	ctx, connecting, cancel := t.limit(ctx, timeout)
+	ctx, connecting, cancel := t.withTimeout(ctx, timeout)
 	defer cancel()
 	count(requests)
 	out, err := t.client.GetItem(ctx, in, httpclient.Once)
 	if err == nil && out == nil {
 		err = errNilOutput
 	}
-	return out, t.explain(t.timedOut(ctx, connecting, err))
+	return out, t.addRemedy(t.wrapCancellation(ctx, connecting, err))
 }
 
 // read is like get, but retries transient errors. It returns nil if the item does not exist.
@@ -101,13 +101,13 @@ type connecting struct{ waits atomic.Bool }
 
 func (c *connecting) stuck() bool { return c != nil && c.waits.Load() }
 
-// limit applies a timeout to one request. After any request of this LockTable has timed out or
+// withTimeout applies a timeout to one request. After any request of this LockTable has timed out or
 // been canceled, it also traces whether the request is waiting for a connection. Healthy
 // clients thus avoid the cost of tracing, and an exhausted pool is still detected on the first
 // retry.
-func (t *LockTable) limit(ctx context.Context, timeout time.Duration) (context.Context, *connecting, context.CancelFunc) {
+func (t *LockTable) withTimeout(ctx context.Context, timeout time.Duration) (context.Context, *connecting, context.CancelFunc) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
-	if !t.late.Load() {
+	if !t.traceConnections.Load() {
 		return ctx, nil, cancel
 	}
 	c := &connecting{}
@@ -119,13 +119,13 @@ func (t *LockTable) limit(ctx context.Context, timeout time.Duration) (context.C
 	}), c, cancel
 }
 
-// timedOut annotates a cancellation error if our timeout expired or the request never got a
+// wrapCancellation annotates a cancellation error if our timeout expired or the request never got a
 // connection. It returns other errors unchanged.
-func (t *LockTable) timedOut(ctx context.Context, c *connecting, err error) error {
+func (t *LockTable) wrapCancellation(ctx context.Context, c *connecting, err error) error {
 	if !canceled(err) {
 		return err
 	}
-	t.late.Store(true)
+	t.traceConnections.Store(true)
 	if c.stuck() {
 		err = &unsentError{err}
 	}
@@ -135,9 +135,9 @@ func (t *LockTable) timedOut(ctx context.Context, c *connecting, err error) erro
 	return err
 }
 
-// explain adds a remedy to errors about a missing table or mismatched keys.
-func (t *LockTable) explain(err error) error {
-	if noTable(err) {
+// addRemedy adds a remedy to errors about a missing table or mismatched keys.
+func (t *LockTable) addRemedy(err error) error {
+	if isTableNotFound(err) {
 		return fmt.Errorf("table %q does not exist in this account and Region: create it, or correct its name: %w", t.table, err)
 	}
 	if api := apiError(err); api != nil && api.ErrorCode() == "ValidationException" && strings.Contains(api.ErrorMessage(), "key") {

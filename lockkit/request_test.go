@@ -19,20 +19,20 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// pipes is an in-memory listener and dialer. Unlike sockets, it works with virtual time.
-type pipes struct {
+// pipeNetwork is an in-memory listener and dialer. Unlike sockets, it works with virtual time.
+type pipeNetwork struct {
 	accepted chan net.Conn
 	dialled  atomic.Int32
 }
 
-func (p *pipes) DialContext(context.Context, string, string) (net.Conn, error) {
+func (p *pipeNetwork) DialContext(context.Context, string, string) (net.Conn, error) {
 	near, far := net.Pipe()
 	p.dialled.Add(1)
 	p.accepted <- far
 	return near, nil
 }
 
-func (p *pipes) Accept() (net.Conn, error) {
+func (p *pipeNetwork) Accept() (net.Conn, error) {
 	conn, open := <-p.accepted
 	if !open {
 		return nil, net.ErrClosed
@@ -40,14 +40,14 @@ func (p *pipes) Accept() (net.Conn, error) {
 	return conn, nil
 }
 
-func (p *pipes) Close() error   { close(p.accepted); return nil }
-func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
+func (p *pipeNetwork) Close() error   { close(p.accepted); return nil }
+func (p *pipeNetwork) Addr() net.Addr { return &net.TCPAddr{} }
 
-// served runs f with a client that is limited to the given number of connections. f can call
+// withConnectionLimit runs f with a client that is limited to the given number of connections. f can call
 // occupy to block one connection with a slow application request.
-func (w *world) served(connections int, f func(net *pipes, client *dynamodb.Client, occupy func() (end func()))) {
+func (w *world) withConnectionLimit(connections int, f func(net *pipeNetwork, client *dynamodb.Client, occupy func() (end func()))) {
 	w.t.Helper()
-	network := &pipes{accepted: make(chan net.Conn)}
+	network := &pipeNetwork{accepted: make(chan net.Conn)}
 	server := &http.Server{ReadHeaderTimeout: time.Hour, Handler: http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/slow" {
 			<-r.Context().Done()
@@ -84,7 +84,7 @@ func (w *world) served(connections int, f func(net *pipes, client *dynamodb.Clie
 // If the application uses all connections, the error must not blame DynamoDB.
 func TestErrorsReportExhaustedConnectionPool(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.served(1, func(_ *pipes, client *dynamodb.Client, occupy func() func()) {
+		w.withConnectionLimit(1, func(_ *pipeNetwork, client *dynamodb.Client, occupy func() func()) {
 			locks, err := lockkit.New(client, table)
 			if err != nil {
 				t.Fatal(err)
@@ -115,7 +115,7 @@ func TestErrorsReportExhaustedConnectionPool(t *testing.T) {
 // reading it, which can make net/http drop the connection.
 func TestRequestsKeepTheirConnection(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.served(0, func(network *pipes, client *dynamodb.Client, _ func() func()) {
+		w.withConnectionLimit(0, func(network *pipeNetwork, client *dynamodb.Client, _ func() func()) {
 			locks, err := lockkit.New(client, table)
 			if err != nil {
 				t.Fatal(err)
@@ -134,8 +134,8 @@ func TestRequestsKeepTheirConnection(t *testing.T) {
 type corrupter struct {
 	next dynamodb.HTTPClient
 
-	mu    sync.Mutex
-	spoil func(operation string, answer *http.Response)
+	mu      sync.Mutex
+	corrupt func(operation string, resp *http.Response)
 }
 
 // corruptingClient returns a corrupter and a DynamoDB client that uses it.
@@ -144,34 +144,34 @@ func (w *world) corruptingClient() (*corrupter, *dynamodb.Client) {
 	return x, w.db.Client(func(o *dynamodb.Options) { o.HTTPClient = x })
 }
 
-func (x *corrupter) set(f func(operation string, answer *http.Response)) {
+func (x *corrupter) set(f func(operation string, resp *http.Response)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	x.spoil = f
+	x.corrupt = f
 }
 
-// times corrupts the next n responses to an operation.
-func (x *corrupter) times(n int, operation string, f func(*http.Response)) {
-	x.set(func(op string, answer *http.Response) {
+// corruptNext corrupts the next n responses to an operation.
+func (x *corrupter) corruptNext(n int, operation string, f func(*http.Response)) {
+	x.set(func(op string, resp *http.Response) {
 		if op == operation && n > 0 {
 			n--
-			f(answer)
+			f(resp)
 		}
 	})
 }
 
 func (x *corrupter) Do(r *http.Request) (*http.Response, error) {
-	answer, err := x.next.Do(r)
+	resp, err := x.next.Do(r)
 	if err != nil {
 		return nil, err
 	}
 	_, operation, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.spoil != nil {
-		x.spoil(operation, answer)
+	if x.corrupt != nil {
+		x.corrupt(operation, resp)
 	}
-	return answer, nil
+	return resp, nil
 }
 
 func (x *corrupter) process(t *testing.T, client *dynamodb.Client) *lockkit.LockTable {
@@ -185,8 +185,8 @@ func (x *corrupter) process(t *testing.T, client *dynamodb.Client) *lockkit.Lock
 
 func TestUnreadableResponseIsTreatedAsLost(t *testing.T) {
 	for _, c := range []struct {
-		name  string
-		spoil func(*http.Response)
+		name    string
+		corrupt func(*http.Response)
 	}{
 		{"truncated at the start", func(a *http.Response) { a.Body = io.NopCloser(brokenReader{}) }},
 		{"truncated in the middle", func(a *http.Response) {
@@ -207,30 +207,30 @@ func TestUnreadableResponseIsTreatedAsLost(t *testing.T) {
 				x, client := w.corruptingClient()
 				locks := x.process(t, client)
 
-				x.times(2, "UpdateItem", c.spoil)
+				x.corruptNext(2, "UpdateItem", c.corrupt)
 				l := w.acquire(locks)
 				if o := w.item()["owner"]; o == nil || l.Err() != nil {
 					t.Errorf("after Acquire: got owner %v, error %v; want an owner and a live lease", o, l.Err())
 				}
-				x.times(3, "TransactWriteItems", c.spoil)
-				if err := l.Transact(t.Context(), count()); err != nil {
+				x.corruptNext(3, "TransactWriteItems", c.corrupt)
+				if err := l.Transact(t.Context(), increment()); err != nil {
 					t.Errorf("transact: %v", err)
 				}
-				if got := w.counted(); got != "1" {
+				if got := w.counter(); got != "1" {
 					t.Errorf("the transaction was applied %s times, want 1", got)
 				}
-				x.times(3, "UpdateItem", c.spoil)
+				x.corruptNext(3, "UpdateItem", c.corrupt)
 				time.Sleep(2 * lease)
 				if err := l.Err(); err != nil {
 					t.Errorf("renewals: %v", err)
 				}
-				x.times(2, "UpdateItem", c.spoil)
+				x.corruptNext(2, "UpdateItem", c.corrupt)
 				w.release(l)
 				if o := w.item()["owner"]; o != nil {
 					t.Errorf("after Release: got owner %v, want none", o)
 				}
 
-				x.times(3, "GetItem", c.spoil)
+				x.corruptNext(3, "GetItem", c.corrupt)
 				if st, err := locks.State(t.Context(), name); err != nil || st.Held {
 					t.Errorf("state %+v, %v; want a free lock", st, err)
 				}
@@ -243,17 +243,17 @@ type brokenReader struct{}
 
 func (brokenReader) Read([]byte) (int, error) { return 0, io.ErrUnexpectedEOF }
 
-// dated is an HTTP client that adds a Date header to responses. Like DynamoDB, it rejects a
+// dateCheckingClient is an HTTP client that adds a Date header to responses. Like DynamoDB, it rejects a
 // request whose signing time is off by more than five minutes.
-type dated struct {
+type dateCheckingClient struct {
 	db *locktest.DB
 
-	mu      sync.Mutex
-	late    time.Duration // age of responses on arrival
-	refused int
+	mu       sync.Mutex
+	late     time.Duration // age of responses on arrival
+	rejected int
 }
 
-func (x *dated) Do(r *http.Request) (*http.Response, error) {
+func (x *dateCheckingClient) Do(r *http.Request) (*http.Response, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	signed, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date"))
@@ -261,29 +261,29 @@ func (x *dated) Do(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if time.Since(signed).Abs() > 5*time.Minute {
-		x.refused++
+		x.rejected++
 		stop := x.db.Inject(locktest.Fault{Kind: locktest.FaultError, Code: "InvalidSignatureException", Message: "Signature expired"})
 		defer stop()
 	}
-	answer, err := x.db.Do(r)
+	resp, err := x.db.Do(r)
 	if err != nil {
 		return nil, err
 	}
-	answer.Header.Set("Date", time.Now().Add(-x.late).UTC().Format(http.TimeFormat))
-	return answer, nil
+	resp.Header.Set("Date", time.Now().Add(-x.late).UTC().Format(http.TimeFormat))
+	return resp, nil
 }
 
 // setResponseAge sets the age of subsequent responses.
-func (x *dated) setResponseAge(late time.Duration) {
+func (x *dateCheckingClient) setResponseAge(late time.Duration) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.late = late
 }
 
-func (x *dated) refusals() int {
+func (x *dateCheckingClient) rejections() int {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return x.refused
+	return x.rejected
 }
 
 // A process that stalls before reading a response sees an old date, which the SDK mistakes for
@@ -306,7 +306,7 @@ func TestStaleResponseDateCostsOneRetry(t *testing.T) {
 		{"renewal", func(*testing.T, *lockkit.LockTable, *lockkit.Lease) { time.Sleep(lease/3 + 100*time.Millisecond) }},
 		{"transaction", func(t *testing.T, _ *lockkit.LockTable, l *lockkit.Lease) {
 			t.Helper()
-			if err := l.Transact(t.Context(), count()); err != nil {
+			if err := l.Transact(t.Context(), increment()); err != nil {
 				t.Error(err)
 			}
 		}},
@@ -320,7 +320,7 @@ func TestStaleResponseDateCostsOneRetry(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				x := &dated{db: w.db}
+				x := &dateCheckingClient{db: w.db}
 				client := w.db.Client(func(o *dynamodb.Options) { o.HTTPClient = x })
 				locks, err := lockkit.New(client, table)
 				if err != nil {
@@ -335,7 +335,7 @@ func TestStaleResponseDateCostsOneRetry(t *testing.T) {
 				if d := elapsed(func() { c.next(t, locks, l) }); d > lease/3+100*time.Millisecond {
 					t.Errorf("took %s, want at most a third of the lease", d)
 				}
-				if n := x.refusals(); n != 1 {
+				if n := x.rejections(); n != 1 {
 					t.Errorf("%d requests were rejected, want only the first request after the stale Date header", n)
 				}
 				if c.name == "release" {

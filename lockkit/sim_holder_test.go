@@ -19,10 +19,10 @@ const tolerance = 100 * time.Microsecond
 
 // simHold tracks a lease returned to a simulated process.
 type simHold struct {
-	p     *simProcess
-	lease *lockkit.Lease
-	limit time.Duration // how long the lease may stay valid after a write is sent
-	got   time.Time
+	p          *simProcess
+	lease      *lockkit.Lease
+	limit      time.Duration // how long the lease may stay valid after a write is sent
+	acquiredAt time.Time
 
 	ctx     context.Context // from Lease.Context
 	release context.CancelFunc
@@ -36,14 +36,14 @@ type simHold struct {
 
 // watch starts tracking a lease that p acquired.
 func (w *simWorld) watch(p *simProcess, l *lockkit.Lease) *simHold {
-	h := &simHold{p: p, lease: l, got: time.Now(), limit: l.Duration() - time.Duration(p.cfg.Margin*float64(l.Duration()))}
+	h := &simHold{p: p, lease: l, acquiredAt: time.Now(), limit: l.Duration() - time.Duration(p.cfg.Margin*float64(l.Duration()))}
 	h.ctx, h.release = l.Context(context.Background())
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.holds = append(w.holds, h)
-	held := lockkit.Believes(l)
+	held := lockkit.AppearsHeld(l)
 	w.logf("process %d: got the lock with token %d, held %v", p.id, l.Token(), held)
-	w.ledger.got(l.Owner(), l.Token(), held)
+	w.ledger.checkAcquire(l.Owner(), l.Token(), held)
 	w.step()
 	return h
 }
@@ -51,75 +51,75 @@ func (w *simWorld) watch(p *simProcess, l *lockkit.Lease) *simHold {
 // step checks all leases. It runs periodically and after every change to the table or a
 // process. Callers hold mu.
 func (w *simWorld) step() {
-	var all []believer
+	var all []claimant
 	for _, h := range w.holds {
 		if state, _ := h.p.status(); state != running {
 			continue
 		}
 		if h.check(w) && !h.releasing && !w.ledger.freedByOperator(h.lease.Owner()) {
-			all = append(all, believer{h.p.id, h.lease.Owner()})
+			all = append(all, claimant{h.p.id, h.lease.Owner()})
 		}
 	}
 	for _, p := range w.peers {
-		if state, _ := p.status(); state == running && p.believes() && !w.ledger.freedByOperator(p.owner) {
-			all = append(all, believer{p.id, p.owner})
+		if state, _ := p.status(); state == running && p.appearsHeld() && !w.ledger.freedByOperator(p.owner) {
+			all = append(all, claimant{p.id, p.owner})
 		}
 	}
-	w.ledger.believe(w.now(), all)
+	w.ledger.checkSingleHolder(w.now(), all)
 }
 
 // check verifies one lease and reports whether its holder considers it valid.
 func (h *simHold) check(w *simWorld) bool {
-	now, trust := h.p.read(), h.p.trusts[h.lease.Owner()]
+	now, confirmed := h.p.read(), h.p.confirmed[h.lease.Owner()]
 	third := h.lease.Duration() / 3
-	b := belief{
-		process: h.p.id, believes: lockkit.Believes(h.lease), over: h.lapsed || !h.releasing && h.ctx.Err() != nil, told: closed(h.lease.Done()),
-		since: now.since(trust), running: now.mono.Sub(trust.mono), limit: h.limit,
+	b := leaseSnapshot{
+		process: h.p.id, held: lockkit.AppearsHeld(h.lease), endedBefore: h.lapsed || !h.releasing && h.ctx.Err() != nil, doneClosed: closed(h.lease.Done()),
+		since: now.since(confirmed), running: now.mono.Sub(confirmed.mono), limit: h.limit,
 		settled: h.settled(0),
 		// The heartbeat detects a suspension within a third of the lease, unless Release has
 		// stopped it.
-		noticed: now.since(trust) > h.limit+third && h.settled(third) && !h.jumped() && !h.releasing,
+		suspensionDetectable: now.since(confirmed) > h.limit+third && h.settled(third) && !h.clocksMayJump() && !h.releasing,
 	}
-	w.ledger.checkBelief(b)
-	h.lapsed = h.lapsed || !b.believes
-	if b.told {
-		h.checkEnd(w, trust)
+	w.ledger.checkExpiry(b)
+	h.lapsed = h.lapsed || !b.held
+	if b.doneClosed {
+		h.checkEnd(w, confirmed)
 	}
-	return b.believes
+	return b.held
 }
 
 // settled reports whether the process has run long enough to fire the timers that came due
 // during a stall.
 func (h *simHold) settled(d time.Duration) bool {
 	_, since := h.p.status()
-	return time.Since(since) > d+tolerance && time.Since(h.got) > d+tolerance
+	return time.Since(since) > d+tolerance && time.Since(h.acquiredAt) > d+tolerance
 }
 
-// jumped reports whether wall clocks can jump in this simulation. If so, there is no deadline
+// clocksMayJump reports whether wall clocks can jump in this simulation. If so, there is no deadline
 // for detecting a suspension.
-func (h *simHold) jumped() bool {
+func (h *simHold) clocksMayJump() bool {
 	return h.p.w.plan.Variant == forward || h.p.w.plan.Variant == backward
 }
 
 // checkEnd verifies a lease whose Done is closed.
-func (h *simHold) checkEnd(w *simWorld, trust reading) {
+func (h *simHold) checkEnd(w *simWorld, confirmed reading) {
 	if h.err == nil {
 		h.err, h.endedAt = h.lease.Err(), w.now()
 		ended, ok := errors.AsType[*lockkit.EndedError](h.err)
 		if !ok {
-			w.ledger.broken(endedStays, "process %d: Done is closed, and Err is %v", h.p.id, h.err)
+			w.ledger.violate(endIsFinal, "process %d: Done is closed, and Err is %v", h.p.id, h.err)
 			return
 		}
 		w.logf("process %d: token %d ended: %s", h.p.id, h.lease.Token(), ended.Reason)
 		if !h.releasing {
-			w.ledger.lost(h.lease.Owner(), ended.Reason, h.p.disturbedSince(trust.at) || w.plan.Variant == bounded)
+			w.ledger.checkLoss(h.lease.Owner(), ended.Reason, h.p.disturbedSince(confirmed.at) || w.plan.Variant == bounded)
 		}
 	}
 	err, cause := h.lease.Err(), context.Cause(h.ctx)
 	if h.endedAt == w.now() {
 		cause = h.err // the lease has just ended, so its context may not be canceled yet
 	}
-	w.ledger.stays(h.p.id, h.err, err, cause)
+	w.ledger.checkEndIsFinal(h.p.id, h.err, err, cause)
 }
 
 // disturbedSince reports whether a fault has affected the process since at.
@@ -137,9 +137,9 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// use runs the round's operations. Like a handler that ignores its context, it continues after
+// runSteps runs the round's operations. Like a handler that ignores its context, it continues after
 // the lease ends.
-func (p *simProcess) use(ctx context.Context, h *simHold, r simRound) {
+func (p *simProcess) runSteps(ctx context.Context, h *simHold, r simRound) {
 	for _, s := range r.Steps {
 		if !p.sleep(ctx, p.w.plan.units(s.After)) {
 			return
@@ -152,42 +152,42 @@ func (p *simProcess) do(ctx context.Context, l *lockkit.Lease, d simOperation) {
 	ctx, stop := context.WithTimeout(ctx, 3*time.Second)
 	defer stop()
 	switch d {
-	case doWrite:
-		p.write(ctx, l)
-	case doCrowd:
-		var crowd sync.WaitGroup
+	case doRawWrite:
+		p.writeRaw(ctx, l)
+	case doConcurrentWrites:
+		var writers sync.WaitGroup
 		for i := range 4 {
-			crowd.Go(func() {
+			writers.Go(func() {
 				for range 8 {
 					switch {
 					case !p.sleep(ctx, p.w.plan.unit()+stagger(i)):
 					case i%2 == 0:
-						p.write(ctx, l)
+						p.writeRaw(ctx, l)
 					default:
-						p.deliver(ctx, l, l.Write)
+						p.writeWithLease(ctx, l, l.Write)
 					}
 				}
 			})
 		}
-		crowd.Wait()
+		writers.Wait()
 	case doTransact:
-		p.deliver(ctx, l, l.Transact)
-	case doFenced:
-		p.deliver(ctx, l, l.Write)
-	case doBoth:
+		p.writeWithLease(ctx, l, l.Transact)
+	case doWrite:
+		p.writeWithLease(ctx, l, l.Write)
+	case doTransactAndRenew:
 		for range 3 {
 			var both sync.WaitGroup
-			both.Go(func() { p.deliver(ctx, l, l.Transact) })
+			both.Go(func() { p.writeWithLease(ctx, l, l.Transact) })
 			if p.sleep(ctx, 20*time.Millisecond) {
 				p.do(ctx, l, doRenew)
 			}
 			both.Wait()
 		}
 	case doRenew:
-		if err := l.Renew(ctx); err == nil && !lockkit.Believes(l) {
-			p.w.report(answersTrue, "a renewal of process %d reports success on a lease that has ended", p.id)
+		if err := l.Renew(ctx); err == nil && !lockkit.AppearsHeld(l) {
+			p.w.report(accurateResults, "a renewal of process %d reports success on a lease that has ended", p.id)
 		}
-	case doAct:
+	case doCheckLease:
 		_ = l.Err() // Err expires an overdue lease; step then checks for concurrent holders
 		p.w.mu.Lock()
 		p.w.step()
@@ -199,8 +199,8 @@ func (p *simProcess) do(ctx context.Context, l *lockkit.Lease, d simOperation) {
 // rawWrite is a context key that marks requests sent without lockkit.
 type rawWrite struct{}
 
-// write sends a raw transaction with the lease condition check, retrying conflicts.
-func (p *simProcess) write(ctx context.Context, l *lockkit.Lease) {
+// writeRaw sends a raw transaction with the lease condition check, retrying conflicts.
+func (p *simProcess) writeRaw(ctx context.Context, l *lockkit.Lease) {
 	id := p.w.newWrite()
 	ctx = context.WithValue(ctx, rawWrite{}, true)
 	for {
@@ -216,16 +216,16 @@ func (p *simProcess) write(ctx context.Context, l *lockkit.Lease) {
 		}
 		p.w.mu.Lock()
 		defer p.w.mu.Unlock()
-		p.w.ledger.transacted(id, err == nil, err != nil && why == lockkit.NotCancelled)
+		p.w.ledger.checkTransaction(id, err == nil, err != nil && why == lockkit.NotCancelled)
 		if why == lockkit.CancelledLeaseLost {
-			p.w.ledger.fencedOff(p.id, l.Owner(), l.Token())
+			p.w.ledger.checkStaleRejection(p.id, l.Owner(), l.Token())
 		}
 		return
 	}
 }
 
-// deliver sends a write with Write or Transact.
-func (p *simProcess) deliver(ctx context.Context, l *lockkit.Lease, send func(context.Context, ...types.TransactWriteItem) error) {
+// writeWithLease sends a write with Write or Transact.
+func (p *simProcess) writeWithLease(ctx context.Context, l *lockkit.Lease, send func(context.Context, ...types.TransactWriteItem) error) {
 	id := p.w.newWrite()
 	err := send(ctx, logWrite(l, id))
 	if state, _ := p.status(); state == dead {
@@ -234,9 +234,9 @@ func (p *simProcess) deliver(ctx context.Context, l *lockkit.Lease, send func(co
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
 	p.w.logf("process %d: transaction %d: %v", p.id, id, err)
-	p.w.ledger.transacted(id, err == nil, errors.Is(err, lockkit.ErrUnknownOutcome))
+	p.w.ledger.checkTransaction(id, err == nil, errors.Is(err, lockkit.ErrUnknownOutcome))
 	if lockkit.WhyCancelled(err, 0) == lockkit.CancelledByConflict {
-		p.w.ledger.met(p.id, ctx.Err() != nil || !lockkit.Believes(l))
+		p.w.ledger.checkConflict(p.id, ctx.Err() != nil || !lockkit.AppearsHeld(l))
 	}
 }
 
@@ -244,8 +244,8 @@ func (p *simProcess) deliver(ctx context.Context, l *lockkit.Lease, send func(co
 func (w *simWorld) newWrite() int {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.numbered++
-	return w.numbered
+	w.fencedWrites++
+	return w.fencedWrites
 }
 
 // logWrite returns an update that records its owner, token and id.

@@ -19,31 +19,31 @@ type runState int
 
 const (
 	running   runState = iota
-	paused             // the process stalls, but its clocks run
+	stalled            // the process stalls, but its clocks run
 	suspended          // the process and its monotonic clock both stop
 	dead               // permanently stopped
 )
 
 // machine simulates one process's clocks and scheduler on synctest time. While the machine is
-// stopped, its timers do not fire and gate blocks.
+// stopped, its timers do not fire and waitUntilRunning blocks.
 type machine struct {
 	began time.Time
 	rate  float64 // clock speed relative to synctest time
 
-	mu       sync.Mutex // no other mutex is locked while mu is held
-	offset   time.Duration
-	state    runState
-	since    time.Time     // when the machine stopped running
-	stood    time.Duration // total time suspended
-	thawed   chan struct{} // closed when the machine resumes; nil while it runs
-	thawedAt time.Time
-	timers   map[*simTimer]struct{}
-	chance   *rand.Rand
-	over     <-chan struct{} // closed after the simulation, to unblock dead processes
+	mu           sync.Mutex // no other mutex is locked while mu is held
+	offset       time.Duration
+	state        runState
+	since        time.Time     // when the machine stopped running
+	suspendedFor time.Duration // total time suspended
+	thawed       chan struct{} // closed when the machine resumes; nil while it runs
+	thawedAt     time.Time
+	timers       map[*simTimer]struct{}
+	rng          *rand.Rand
+	finished     <-chan struct{} // closed after the simulation, to unblock dead processes
 }
 
-func newMachine(rate float64, offset time.Duration, chance rand.Source, over <-chan struct{}) *machine {
-	return &machine{began: time.Now(), rate: rate, offset: offset, timers: map[*simTimer]struct{}{}, chance: rand.New(chance), over: over}
+func newMachine(rate float64, offset time.Duration, rng rand.Source, finished <-chan struct{}) *machine {
+	return &machine{began: time.Now(), rate: rate, offset: offset, timers: map[*simTimer]struct{}{}, rng: rand.New(rng), finished: finished}
 }
 
 // clock returns the machine's clock for lockkit.
@@ -59,7 +59,7 @@ func (m *machine) clock() lockkit.Clock {
 func (m *machine) random() float64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.chance.Float64()
+	return m.rng.Float64()
 }
 
 // now reads both clocks.
@@ -71,11 +71,11 @@ func (m *machine) now() (mono, wall time.Time) {
 
 // mono reads the monotonic clock. Callers hold mu.
 func (m *machine) mono() time.Time {
-	gone := time.Since(m.began) - m.stood
+	runTime := time.Since(m.began) - m.suspendedFor
 	if m.state == suspended {
-		gone -= time.Since(m.since)
+		runTime -= time.Since(m.since)
 	}
-	return time.Unix(1<<30, 0).Add(m.scaled(gone))
+	return time.Unix(1<<30, 0).Add(m.scaled(runTime))
 }
 
 func (m *machine) scaled(d time.Duration) time.Duration {
@@ -107,7 +107,7 @@ func (m *machine) thaw() {
 		return
 	}
 	if m.state == suspended {
-		m.stood += time.Since(m.since)
+		m.suspendedFor += time.Since(m.since)
 	}
 	m.state, m.thawedAt = running, time.Now()
 	close(m.thawed)
@@ -137,9 +137,9 @@ func (m *machine) pending() int {
 	return len(m.timers)
 }
 
-// gate blocks until the process runs. For a dead process, it returns false when the simulation
+// waitUntilRunning blocks until the process runs. For a dead process, it returns false when the simulation
 // ends.
-func (m *machine) gate() bool {
+func (m *machine) waitUntilRunning() bool {
 	for {
 		m.mu.Lock()
 		state, thawed := m.state, m.thawed
@@ -148,12 +148,12 @@ func (m *machine) gate() bool {
 		case running:
 			return true
 		case dead:
-			<-m.over
+			<-m.finished
 			return false
 		default:
 			select {
 			case <-thawed:
-			case <-m.over:
+			case <-m.finished:
 				return false
 			}
 		}
@@ -166,11 +166,11 @@ func (m *machine) sleep(ctx context.Context, d time.Duration) bool {
 	defer t.Stop()
 	select {
 	case <-fired:
-		return m.gate()
+		return m.waitUntilRunning()
 	case <-ctx.Done():
-		m.gate()
+		m.waitUntilRunning()
 		return false
-	case <-m.over: // a dead process's timers never fire
+	case <-m.finished: // a dead process's timers never fire
 		return false
 	}
 }
@@ -261,13 +261,13 @@ type simPeer struct {
 func (w *simWorld) newPeer(cfg peerPlan) *simPeer {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	p := &simPeer{machine: newMachine(1+float64(cfg.Rate)/1000, 0, rand.NewPCG(w.plan.Seed, 0), w.over), w: w, id: 1000 + len(w.peers), cfg: cfg}
+	p := &simPeer{machine: newMachine(1+float64(cfg.Rate)/1000, 0, rand.NewPCG(w.plan.Seed, 0), w.finished), w: w, id: 1000 + len(w.peers), cfg: cfg}
 	w.peers = append(w.peers, p)
 	return p
 }
 
-// believes reports whether the peer considers itself the holder. Callers hold mu.
-func (p *simPeer) believes() bool {
+// appearsHeld reports whether the peer considers itself the holder. Callers hold mu.
+func (p *simPeer) appearsHeld() bool {
 	now, _ := p.now()
 	return p.owner != "" && now.Sub(p.sent) < p.w.plan.Lease*9/10
 }
@@ -345,7 +345,7 @@ func (p *simPeer) leave(dies bool) {
 // write changes the item. Callers hold mu.
 func (p *simPeer) write(change func(map[string]types.AttributeValue)) {
 	before := p.w.item()
-	p.w.operate(func(item map[string]types.AttributeValue) map[string]types.AttributeValue {
+	p.w.editItem(func(item map[string]types.AttributeValue) map[string]types.AttributeValue {
 		if item == nil {
 			item = map[string]types.AttributeValue{}
 		}

@@ -10,16 +10,16 @@ import (
 // simPlan is the random input of one simulation. Most durations are integers, so that rapid
 // can shrink them. Their unit is one twentieth of Lease.
 type simPlan struct {
-	Lease   time.Duration // base lease duration
-	Span    int           // duration of the fault phase
-	Variant variant
-	Busy    time.Duration // time that the endpoint needs for a transaction
-	Item    simOrigin
-	Procs   []procPlan
-	Peers   []peerPlan
-	Faults  []faultPlan
-	Events  []simEvent
-	Seed    uint64 // seeds lockkit's poll jitter
+	Lease           time.Duration // base lease duration
+	Span            int           // duration of the fault phase
+	Variant         variant
+	TransactionTime time.Duration // time that the endpoint needs for a transaction
+	Item            initialItem
+	Procs           []procPlan
+	Peers           []peerPlan
+	Faults          []faultPlan
+	Events          []simEvent
+	Seed            uint64 // seeds lockkit's poll jitter
 }
 
 func (p simPlan) unit() time.Duration       { return p.Lease / 20 }
@@ -42,13 +42,13 @@ func (f variant) String() string {
 	return [...]string{"ordinary", "deleting", "mixed", "forward", "backward", "bounded"}[f]
 }
 
-// simOrigin is the initial state of the item.
-type simOrigin int
+// initialItem is the initial state of the item.
+type initialItem int
 
 const (
-	itemMissing simOrigin = iota
+	itemMissing initialItem = iota
 	itemFree
-	itemHeldByTheDead
+	itemHeldByDeadProcess
 )
 
 // procPlan configures a process and its replacements after crashes.
@@ -67,21 +67,21 @@ func (p procPlan) rate() float64 { return 1 + float64(p.Rate)/1000 }
 
 // simRound is one acquire and the operations under its lease.
 type simRound struct {
-	How      simHow
-	Patience int // acquire timeout
-	Lease    int // in quarters of the plan's lease
-	Steps    []simStep
-	End      simEnd
-	Rest     int // delay before the next round
+	Method  acquireMethod
+	Timeout int // acquire timeout
+	Lease   int // in quarters of the plan's lease
+	Steps   []simStep
+	End     simEnd
+	Idle    int // delay before the next round
 }
 
-type simHow int
+type acquireMethod int
 
 const (
-	byAcquire simHow = iota
-	byAliveness
-	bySchedule
-	byTries
+	byAcquire acquireMethod = iota
+	byGiveUpWhenAlive
+	byGiveUpOnSchedule
+	byTryAcquire
 )
 
 type simStep struct {
@@ -93,13 +93,13 @@ type simOperation int
 
 const (
 	doNothing simOperation = iota
+	doRawWrite
 	doWrite
-	doFenced
-	doCrowd // concurrent writes until a renewal is due
+	doConcurrentWrites // concurrent writes until a renewal is due
 	doTransact
-	doBoth // a transaction and a concurrent renewal
+	doTransactAndRenew // a transaction and a concurrent renewal
 	doRenew
-	doAct
+	doCheckLease
 )
 
 type simEnd int
@@ -120,15 +120,15 @@ type peerPlan struct {
 
 // Special targets of a fault or event. Other values are process numbers.
 const (
-	everybody = -1 - iota
-	theHolder // the holder when the fault begins
-	theOthers // all other processes
+	targetAll    = -1 - iota
+	targetHolder // the holder when the fault begins
+	targetOthers // all other processes
 )
 
 // faultPlan describes a period of request faults.
 type faultPlan struct {
 	From, For int
-	Who       int
+	Target    int
 	Kinds     []faultKind // used in rotation
 	Reads     bool        // affects only reads if true, only writes if false
 	All       bool        // affects reads and writes, overriding Reads
@@ -140,21 +140,21 @@ type faultPlan struct {
 type faultKind int
 
 const (
-	noFault     faultKind = iota
-	fails                 // status 500, not applied
-	throttled             // throttling error, not applied
-	conflicts             // transaction conflict, not applied
-	swallowed             // not applied, no response
-	unanswered            // applied, no response
-	broken                // applied, and the connection breaks
-	slowAnswer            // applied, delayed response
-	slowRequest           // delayed request
-	late                  // the connection breaks, and the request is applied later
-	bare                  // a failed condition omits the item
+	noFault         faultKind = iota
+	serverError               // status 500, not applied
+	throttled                 // throttling error, not applied
+	conflicts                 // transaction conflict, not applied
+	lostRequest               // not applied, no response
+	lostResponse              // applied, no response
+	connectionReset           // applied, and the connection breaks
+	slowResponse              // applied, delayed response
+	slowRequest               // delayed request
+	lateRequest               // the connection breaks, and the request is applied later
+	omittedItem               // a failed condition omits the item
 )
 
 // faultKinds lists all kinds, with extra weight on faults that reorder writes.
-var faultKinds = []faultKind{fails, throttled, conflicts, swallowed, unanswered, broken, slowAnswer, slowRequest, late, bare, noFault, noFault, broken, late, late}
+var faultKinds = []faultKind{serverError, throttled, conflicts, lostRequest, lostResponse, connectionReset, slowResponse, slowRequest, lateRequest, omittedItem, noFault, noFault, connectionReset, lateRequest, lateRequest}
 
 func (f faultKind) String() string {
 	return [...]string{"none", "server error", "throttled", "conflict", "lost request", "lost response", "connection reset", "slow response", "slow request", "late request", "omitted item"}[f]
@@ -163,15 +163,15 @@ func (f faultKind) String() string {
 // simEvent is a scheduled change to a process or the item.
 type simEvent struct {
 	At, For int
-	Who     int
+	Target  int
 	Kind    eventKind
 }
 
 type eventKind int
 
 const (
-	pauses        eventKind = iota
-	pausesSending           // the process stalls right after it sends its next write
+	stalls             eventKind = iota
+	stallsAfterSending           // the process stalls right after it sends its next write
 	suspends
 	crashes
 	setsClock
@@ -185,11 +185,11 @@ func (i eventKind) String() string {
 
 func drawPlan(t *rapid.T) simPlan {
 	p := simPlan{
-		Lease:   rapid.SampledFrom([]time.Duration{2 * time.Second, time.Second, 5 * time.Second, 20 * time.Second}).Draw(t, "lease"),
-		Span:    rapid.IntRange(60, 240).Draw(t, "span"),
-		Variant: rapid.SampledFrom([]variant{ordinary, ordinary, deleting, mixed, forward, backward, bounded}).Draw(t, "variant"),
-		Busy:    rapid.SampledFrom([]time.Duration{0, 40 * time.Millisecond, 10 * time.Millisecond, 2 * time.Millisecond}).Draw(t, "busy"),
-		Item:    rapid.SampledFrom([]simOrigin{itemMissing, itemFree, itemHeldByTheDead}).Draw(t, "item"),
+		Lease:           rapid.SampledFrom([]time.Duration{2 * time.Second, time.Second, 5 * time.Second, 20 * time.Second}).Draw(t, "lease"),
+		Span:            rapid.IntRange(60, 240).Draw(t, "span"),
+		Variant:         rapid.SampledFrom([]variant{ordinary, ordinary, deleting, mixed, forward, backward, bounded}).Draw(t, "variant"),
+		TransactionTime: rapid.SampledFrom([]time.Duration{0, 40 * time.Millisecond, 10 * time.Millisecond, 2 * time.Millisecond}).Draw(t, "busy"),
+		Item:            rapid.SampledFrom([]initialItem{itemMissing, itemFree, itemHeldByDeadProcess}).Draw(t, "item"),
 	}
 	p.Procs = rapid.SliceOfN(rapid.Custom(p.drawProc), 2, 8).Draw(t, "processes")
 	if p.Variant == mixed {
@@ -205,13 +205,13 @@ func (p simPlan) drawProc(t *rapid.T) procPlan {
 	ms := func(name string, most int) time.Duration {
 		return time.Duration(rapid.IntRange(0, most).Draw(t, name)) * time.Millisecond
 	}
-	stagger := 5 * 60_000
+	maxOffset := 5 * 60_000
 	if p.Variant == deleting || p.Variant == bounded {
-		stagger = 1000
+		maxOffset = 1000
 	}
 	c := procPlan{
 		Rate:   rapid.SampledFrom([]int{0, 20, -20, 7, -13}).Draw(t, "rate"),
-		Offset: time.Duration(rapid.IntRange(-stagger, stagger).Draw(t, "offset")) * time.Millisecond,
+		Offset: time.Duration(rapid.IntRange(-maxOffset, maxOffset).Draw(t, "offset")) * time.Millisecond,
 		// The default, the minimum for 2% clock drift, and a larger margin.
 		Margin: rapid.SampledFrom([]float64{0.1, 0.04, 0.2}).Draw(t, "margin"),
 		Out:    ms("out", 20), Back: ms("back", 20),
@@ -226,14 +226,14 @@ func (p simPlan) drawProc(t *rapid.T) procPlan {
 
 func (simPlan) drawRound(t *rapid.T) simRound {
 	return simRound{
-		How:      rapid.SampledFrom([]simHow{byAcquire, byAcquire, byAliveness, bySchedule, byTries}).Draw(t, "how"),
-		Patience: rapid.SampledFrom([]int{200, 200, 60, 10, 2}).Draw(t, "timeout"),
-		Lease:    rapid.SampledFrom([]int{4, 4, 8, 3}).Draw(t, "lease"),
+		Method:  rapid.SampledFrom([]acquireMethod{byAcquire, byAcquire, byGiveUpWhenAlive, byGiveUpOnSchedule, byTryAcquire}).Draw(t, "how"),
+		Timeout: rapid.SampledFrom([]int{200, 200, 60, 10, 2}).Draw(t, "timeout"),
+		Lease:   rapid.SampledFrom([]int{4, 4, 8, 3}).Draw(t, "lease"),
 		Steps: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) simStep {
-			return simStep{After: rapid.IntRange(0, 30).Draw(t, "after"), Do: rapid.SampledFrom([]simOperation{doNothing, doWrite, doFenced, doCrowd, doTransact, doRenew, doAct, doBoth}).Draw(t, "operation")}
+			return simStep{After: rapid.IntRange(0, 30).Draw(t, "after"), Do: rapid.SampledFrom([]simOperation{doNothing, doRawWrite, doWrite, doConcurrentWrites, doTransact, doRenew, doCheckLease, doTransactAndRenew}).Draw(t, "operation")}
 		}), 1, 4).Draw(t, "steps"),
 		End:  rapid.SampledFrom([]simEnd{endRelease, endReleaseTwice, endReleaseCancelled, endDie, endDie}).Draw(t, "end"),
-		Rest: rapid.IntRange(0, 30).Draw(t, "rest"),
+		Idle: rapid.IntRange(0, 30).Draw(t, "rest"),
 	}
 }
 
@@ -249,9 +249,9 @@ func (simPlan) drawPeer(t *rapid.T) peerPlan {
 func (p simPlan) drawFault(t *rapid.T) faultPlan {
 	return faultPlan{
 		From: rapid.IntRange(0, p.Span).Draw(t, "from"), For: rapid.IntRange(1, 60).Draw(t, "for"),
-		Who:   rapid.SampledFrom([]int{theHolder, theOthers, everybody, 0, 1, 2, 3, theHolder}).Draw(t, "who"),
-		Kinds: rapid.SliceOfN(rapid.SampledFrom(faultKinds), 1, 4).Draw(t, "kinds"),
-		Reads: rapid.Bool().Draw(t, "reads"), All: rapid.Bool().Draw(t, "all"),
+		Target: rapid.SampledFrom([]int{targetHolder, targetOthers, targetAll, 0, 1, 2, 3, targetHolder}).Draw(t, "who"),
+		Kinds:  rapid.SliceOfN(rapid.SampledFrom(faultKinds), 1, 4).Draw(t, "kinds"),
+		Reads:  rapid.Bool().Draw(t, "reads"), All: rapid.Bool().Draw(t, "all"),
 		Every: rapid.IntRange(1, 3).Draw(t, "every"),
 		Wait:  rapid.IntRange(1, 50).Draw(t, "wait"),
 		Brief: rapid.Bool().Draw(t, "brief"),
@@ -259,23 +259,23 @@ func (p simPlan) drawFault(t *rapid.T) faultPlan {
 }
 
 func (p simPlan) drawEvent(t *rapid.T) simEvent {
-	kinds := []eventKind{pauses, pausesSending, suspends, crashes, freesItem}
+	kinds := []eventKind{stalls, stallsAfterSending, suspends, crashes, freesItem}
 	switch p.Variant {
 	case deleting:
 		kinds = append(kinds, deletesItem, deletesItem)
 	case forward:
 		kinds = append(kinds, setsClock, setsClock)
 	case backward:
-		kinds = []eventKind{pauses, pausesSending, crashes, setsClock, setsClock, freesItem}
+		kinds = []eventKind{stalls, stallsAfterSending, crashes, setsClock, setsClock, freesItem}
 	default:
 	}
 	return simEvent{
 		At: rapid.IntRange(0, p.Span).Draw(t, "at"), For: rapid.IntRange(1, 60).Draw(t, "for"),
-		Who:  rapid.SampledFrom([]int{theHolder, 0, 1, 2, 3, theOthers, everybody}).Draw(t, "who"),
-		Kind: rapid.SampledFrom(kinds).Draw(t, "kind"),
+		Target: rapid.SampledFrom([]int{targetHolder, 0, 1, 2, 3, targetOthers, targetAll}).Draw(t, "who"),
+		Kind:   rapid.SampledFrom(kinds).Draw(t, "kind"),
 	}
 }
 
 func (t faultPlan) String() string {
-	return fmt.Sprintf("%v for %d units, target %d, every %d requests, wait %d, brief %v, reads %v, all %v", t.Kinds, t.For, t.Who, t.Every, t.Wait, t.Brief, t.Reads, t.All)
+	return fmt.Sprintf("%v for %d units, target %d, every %d requests, wait %d, brief %v, reads %v, all %v", t.Kinds, t.For, t.Target, t.Every, t.Wait, t.Brief, t.Reads, t.All)
 }

@@ -27,17 +27,17 @@ type simProcess struct {
 	locks  *lockkit.LockTable
 
 	// Guarded by the world's mu.
-	sends       map[string]reading // first send of each record version
-	trusts      map[string]reading // send time of the latest confirmed version, by owner
-	disturbedAt time.Duration      // time of the last fault
-	faulty      int                // faulty requests in flight
-	trap        time.Duration      // stall duration after the next write, or 0
-	contends    *contention        // the acquire in progress
-	conflicts   map[string]int     // consecutive conflicts, by operation
-	inFlight    map[string]int     // requests in flight, by lease
-	burst       int                // requests since burstAt
-	burstAt     time.Duration
-	done        chan struct{} // closed when its goroutine has returned
+	sends           map[string]reading // first send of each record version
+	confirmed       map[string]reading // send time of the latest confirmed version, by owner
+	disturbedAt     time.Duration      // time of the last fault
+	faulty          int                // faulty requests in flight
+	stallAfterWrite time.Duration      // stall duration after the next write, or 0
+	contends        *contention        // the acquire in progress
+	conflicts       map[string]int     // consecutive conflicts, by operation
+	inFlight        map[string]int     // requests in flight, by lease
+	burst           int                // requests since burstAt
+	burstAt         time.Duration
+	done            chan struct{} // closed when its goroutine has returned
 }
 
 // reading is the world's time and the process's clocks at one moment.
@@ -57,8 +57,8 @@ func (r reading) since(earlier reading) time.Duration {
 }
 
 var (
-	errGone   = errors.New("the process is gone")
-	errBroken = errors.New("connection reset by peer")
+	errGone            = errors.New("the process is gone")
+	errConnectionReset = errors.New("connection reset by peer")
 )
 
 // detached returns a context for a request that outlives its sender.
@@ -66,8 +66,8 @@ func detached(ctx context.Context) context.Context { return context.WithoutCance
 
 func (w *simWorld) newProcess(slot int, cfg procPlan) *simProcess {
 	p := &simProcess{
-		machine: newMachine(cfg.rate(), cfg.Offset, rand.NewPCG(w.plan.Seed, uint64(slot)), w.over), w: w, slot: slot, cfg: cfg,
-		sends: map[string]reading{}, trusts: map[string]reading{}, conflicts: map[string]int{}, inFlight: map[string]int{}, done: make(chan struct{}),
+		machine: newMachine(cfg.rate(), cfg.Offset, rand.NewPCG(w.plan.Seed, uint64(slot)), w.finished), w: w, slot: slot, cfg: cfg,
+		sends: map[string]reading{}, confirmed: map[string]reading{}, conflicts: map[string]int{}, inFlight: map[string]int{}, done: make(chan struct{}),
 	}
 	p.client = dynamodb.New(dynamodb.Options{
 		Region: "us-east-1", Credentials: credentials.NewStaticCredentialsProvider("sim", "sim", ""),
@@ -97,7 +97,7 @@ func (w *simWorld) newProcess(slot int, cfg procPlan) *simProcess {
 // Do sends a request asynchronously and waits for the response or cancellation. A stalled
 // process receives the response after it resumes.
 func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
-	if !p.gate() {
+	if !p.waitUntilRunning() {
 		return nil, errGone
 	}
 	r, err := readRequest(req)
@@ -106,20 +106,20 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 	}
 	defer p.writing(req.Context(), r)()
 	fault := p.w.sent(p, r)
-	answers := make(chan simResponse, 1)
-	p.w.wires.Go(func() { answers <- p.w.carry(p, r, req, fault) })
+	responses := make(chan simResponse, 1)
+	p.w.network.Go(func() { responses <- p.w.transmit(p, r, req, fault) })
 	a := simResponse{err: context.Canceled}
 	select {
-	case a = <-answers:
+	case a = <-responses:
 	case <-req.Context().Done():
 		a.err = req.Context().Err()
 	}
-	if !p.gate() {
+	if !p.waitUntilRunning() {
 		return nil, errGone
 	}
 	if a.err != nil && req.Context().Err() != nil {
 		select {
-		case a = <-answers: // arrived during the stall
+		case a = <-responses: // arrived during the stall
 		default:
 		}
 	}
@@ -139,7 +139,7 @@ func (p *simProcess) writing(ctx context.Context, r *simRequest) (done func()) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()
 	p.inFlight[owner]++
-	p.w.ledger.writing(p.id, p.inFlight[owner])
+	p.w.ledger.checkWritesInFlight(p.id, p.inFlight[owner])
 	return func() {
 		p.w.mu.Lock()
 		defer p.w.mu.Unlock()
@@ -147,39 +147,39 @@ func (p *simProcess) writing(ctx context.Context, r *simRequest) (done func()) {
 	}
 }
 
-// carry delivers a request to the endpoint, applying the fault.
-func (w *simWorld) carry(p *simProcess, r *simRequest, req *http.Request, fault activeFault) simResponse {
+// transmit delivers a request to the endpoint, applying the fault.
+func (w *simWorld) transmit(p *simProcess, r *simRequest, req *http.Request, fault activeFault) simResponse {
 	time.Sleep(p.cfg.Out + stagger(p.slot))
 	switch fault.kind {
-	case fails:
+	case serverError:
 		return failure(http.StatusInternalServerError, "InternalServerError")
 	case throttled:
 		return failure(http.StatusBadRequest, "ProvisionedThroughputExceededException")
 	case conflicts:
 		return conflictOf(r)
-	case swallowed:
+	case lostRequest:
 		<-req.Context().Done()
 		return simResponse{err: req.Context().Err()}
-	case late:
-		w.wires.Go(func() {
+	case lateRequest:
+		w.network.Go(func() {
 			time.Sleep(fault.wait)
 			w.apply(p, r, req)
 		})
-		return simResponse{err: errBroken}
+		return simResponse{err: errConnectionReset}
 	case slowRequest:
 		time.Sleep(fault.wait)
 	default:
 	}
 	a := w.apply(p, r, req)
 	switch fault.kind {
-	case broken:
-		return simResponse{err: errBroken}
-	case unanswered:
+	case connectionReset:
+		return simResponse{err: errConnectionReset}
+	case lostResponse:
 		<-req.Context().Done()
 		return simResponse{err: req.Context().Err()}
-	case slowAnswer:
+	case slowResponse:
 		time.Sleep(fault.wait)
-	case bare:
+	case omittedItem:
 		a = a.withoutItem()
 	default:
 	}
@@ -206,26 +206,26 @@ type contention struct {
 }
 
 // kill terminates a process and schedules its replacement. Callers hold mu.
-func (w *simWorld) kill(p *simProcess, rest int) {
+func (w *simWorld) kill(p *simProcess, idle int) {
 	if p.freeze(dead) {
 		w.logf("process %d: dies", p.id)
-		w.spawn(p.slot, p.cfg, rest)
+		w.spawn(p.slot, p.cfg, idle)
 	}
 }
 
-// live runs the process until it dies or ctx is canceled.
-func (p *simProcess) live(ctx context.Context) {
+// run runs the process until it dies or ctx is canceled.
+func (p *simProcess) run(ctx context.Context) {
 	defer close(p.done)
 	for i := 0; ctx.Err() == nil; i++ {
 		r := p.cfg.Rounds[i%len(p.cfg.Rounds)]
 		if l := p.contend(ctx, r); l != nil {
 			h := p.w.watch(p, l)
-			p.use(ctx, h, r)
-			if !p.leave(ctx, h, r) {
+			p.runSteps(ctx, h, r)
+			if !p.endRound(ctx, h, r) {
 				return
 			}
 		}
-		if !p.sleep(ctx, p.w.plan.units(r.Rest+2)) {
+		if !p.sleep(ctx, p.w.plan.units(r.Idle+2)) {
 			return
 		}
 	}
@@ -234,17 +234,17 @@ func (p *simProcess) live(ctx context.Context) {
 // contend acquires the lock with the round's method and timeout.
 func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	w := p.w
-	patience, stop := context.WithTimeout(ctx, w.plan.units(r.Patience))
+	acquireCtx, stop := context.WithTimeout(ctx, w.plan.units(r.Timeout))
 	defer stop()
 	duration := max(w.plan.Lease*time.Duration(r.Lease)/4, lockkit.MinLease)
 	c := &contention{since: w.now(), extra: w.plan.units(p.cfg.Interval) + 8*(p.cfg.Out+p.cfg.Back)}
 	var opts []lockkit.AcquireOption
-	switch r.How {
-	case byAliveness:
+	switch r.Method {
+	case byGiveUpWhenAlive:
 		opts = append(opts, lockkit.GiveUpWhenAlive())
-	case bySchedule:
+	case byGiveUpOnSchedule:
 		opts = append(opts, lockkit.GiveUpOnSchedule())
-	case byTries:
+	case byTryAcquire:
 		c.extra += w.plan.Lease / 2
 	default:
 	}
@@ -253,18 +253,18 @@ func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	changes := w.ledger.changes
 	w.mu.Unlock()
 	until := func() []lockkit.AcquireOption {
-		if w.plan.Variant != bounded || w.isCalm() {
+		if w.plan.Variant != bounded || w.faultsEnded() {
 			return opts
 		}
 		_, wall := p.now()
 		return append(slices.Clip(opts), lockkit.Until(wall.Add(duration*2)))
 	}
-	get := func() (*lockkit.Lease, error) { return p.locks.Acquire(patience, name, duration, until()...) }
-	if r.How == byTries {
+	get := func() (*lockkit.Lease, error) { return p.locks.Acquire(acquireCtx, name, duration, until()...) }
+	if r.Method == byTryAcquire {
 		get = func() (*lockkit.Lease, error) {
 			for {
-				l, err := p.locks.TryAcquire(patience, name, duration, until()...)
-				if l != nil || !errors.Is(err, lockkit.ErrHeld) || !p.sleep(patience, w.plan.Lease/4) {
+				l, err := p.locks.TryAcquire(acquireCtx, name, duration, until()...)
+				if l != nil || !errors.Is(err, lockkit.ErrHeld) || !p.sleep(acquireCtx, w.plan.Lease/4) {
 					return l, err
 				}
 			}
@@ -279,55 +279,55 @@ func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	}
 	held, ok := errors.AsType[*lockkit.HeldError](err)
 	switch {
-	case ok && held.Alive && r.How == byAliveness:
-		w.ledger.alive(p.id, w.ledger.changes-changes)
-	case ok || patience.Err() != nil || p.disturbedSince(c.since):
+	case ok && held.Alive && r.Method == byGiveUpWhenAlive:
+		w.ledger.checkAlive(p.id, w.ledger.changes-changes)
+	case ok || acquireCtx.Err() != nil || p.disturbedSince(c.since):
 	default:
-		w.ledger.broken(answersTrue, "an acquire of process %d failed without a fault: %v", p.id, err)
+		w.ledger.violate(accurateResults, "an acquire of process %d failed without a fault: %v", p.id, err)
 	}
 	return nil
 }
 
-// leave ends the round with a release or a crash. It reports whether the process is still
+// endRound ends the round with a release or a crash. It reports whether the process is still
 // alive.
-func (p *simProcess) leave(ctx context.Context, h *simHold, r simRound) bool {
+func (p *simProcess) endRound(ctx context.Context, h *simHold, r simRound) bool {
 	w := p.w
-	if !p.gate() {
+	if !p.waitUntilRunning() {
 		return false
 	}
 	defer h.release()
 	w.mu.Lock()
 	if r.End == endDie && ctx.Err() == nil {
-		w.kill(p, r.Rest)
+		w.kill(p, r.Idle)
 		w.mu.Unlock()
 		return false
 	}
 	h.releasing = true
 	w.mu.Unlock()
-	given := context.WithoutCancel(ctx)
+	releaseCtx := context.WithoutCancel(ctx)
 	if r.End == endReleaseCancelled {
 		var cancel context.CancelFunc
-		given, cancel = context.WithCancel(given)
+		releaseCtx, cancel = context.WithCancel(releaseCtx)
 		cancel()
 	}
-	err := h.lease.Release(given)
+	err := h.lease.Release(releaseCtx)
 	if state, _ := p.status(); state == dead {
 		return false
 	}
 	w.mu.Lock()
 	w.logf("process %d: released token %d: %v", p.id, h.lease.Token(), err)
 	if err == nil {
-		w.ledger.released(h.lease.Owner())
-		if lockkit.Believes(h.lease) {
-			w.ledger.broken(endedStays, "process %d still holds a released lease", p.id)
+		w.ledger.checkRelease(h.lease.Owner())
+		if lockkit.AppearsHeld(h.lease) {
+			w.ledger.violate(endIsFinal, "process %d still holds a released lease", p.id)
 		}
 	}
 	w.mu.Unlock()
 	if r.End != endReleaseTwice {
 		return true
 	}
-	if again := h.lease.Release(given); err == nil && again != nil && p.gate() {
-		w.report(answersTrue, "process %d: a repeated release returned %v, want nil", p.id, again)
+	if again := h.lease.Release(releaseCtx); err == nil && again != nil && p.waitUntilRunning() {
+		w.report(accurateResults, "process %d: a repeated release returned %v, want nil", p.id, again)
 	}
 	return true
 }
@@ -335,5 +335,5 @@ func (p *simProcess) leave(ctx context.Context, h *simHold, r simRound) bool {
 func (w *simWorld) report(of invariant, format string, args ...any) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.ledger.broken(of, format, args...)
+	w.ledger.violate(of, format, args...)
 }

@@ -134,8 +134,8 @@ const (
 	logKey  = "LOG"
 )
 
-// again copies the request so that it survives the sender's cancellation.
-func (r *simRequest) again(req *http.Request) *http.Request {
+// clone copies the request so that it survives the sender's cancellation.
+func (r *simRequest) clone(req *http.Request) *http.Request {
 	copied := req.Clone(detached(req.Context()))
 	copied.Body = io.NopCloser(bytes.NewReader(r.body))
 	return copied
@@ -152,8 +152,8 @@ type simResponse struct {
 	CancellationReasons []struct{ Item simItem }
 }
 
-// shows returns the item in the response, or nil.
-func (a simResponse) shows() simItem {
+// item returns the item in the response, or nil.
+func (a simResponse) item() simItem {
 	if a.Item == nil && len(a.CancellationReasons) > 0 {
 		return a.CancellationReasons[0].Item
 	}

@@ -29,19 +29,19 @@ import (
 // passes twice.
 func TestSimulation(t *testing.T) {
 	trial.Few(t, 20)
-	tries := 1
+	attempts := 1
 	rapid.Check(t, func(rt *rapid.T) {
 		p := drawPlan(rt)
-		for range tries {
+		for range attempts {
 			var w *simWorld
 			synctest.Test(t, func(t *testing.T) { w = simulate(t.Context(), p) })
-			if len(w.ledger.found) == 0 {
+			if len(w.ledger.violations) == 0 {
 				continue
 			}
-			tries = 2
-			v := w.ledger.found[0]
-			rt.Logf("%s\nWORLD\n%+v\nINVARIANT %q: %s", strings.Join(w.trace[max(len(w.trace)-150, 0):], "\n"), p, v.of, v.text)
-			rt.Fatalf("broken: %s", v.of)
+			attempts = 2
+			v := w.ledger.violations[0]
+			rt.Logf("%s\nWORLD\n%+v\nINVARIANT %q: %s", strings.Join(w.trace[max(len(w.trace)-150, 0):], "\n"), p, v.invariant, v.text)
+			rt.Fatalf("broken: %s", v.invariant)
 		}
 	})
 }
@@ -53,12 +53,12 @@ func TestReplayIsDeterministic(t *testing.T) {
 	same, others := 0, 0
 	for _, seed := range []int{13, 16, 27} {
 		p := rapid.Custom(drawPlan).Example(seed)
-		first := play(t, p)
-		if play(t, p) == first {
+		first := traceOf(t, p)
+		if traceOf(t, p) == first {
 			same++
 		}
 		p.Seed++
-		if play(t, p) != first {
+		if traceOf(t, p) != first {
 			others++
 		}
 	}
@@ -70,12 +70,12 @@ func TestReplayIsDeterministic(t *testing.T) {
 // ids matches the random owner ids and record versions in a trace.
 var ids = regexp.MustCompile(`(held by|version) [A-Z2-7]{4}`)
 
-func play(t *testing.T, p simPlan) string {
+func traceOf(t *testing.T, p simPlan) string {
 	t.Helper()
 	var w *simWorld
 	synctest.Test(t, func(t *testing.T) { w = simulate(t.Context(), p) })
-	for _, v := range w.ledger.found {
-		t.Errorf("broken: %s: %s", v.of, v.text)
+	for _, v := range w.ledger.violations {
+		t.Errorf("broken: %s: %s", v.invariant, v.text)
 	}
 	return ids.ReplaceAllString(strings.Join(w.trace, "\n"), "$1")
 }
@@ -83,7 +83,7 @@ func play(t *testing.T, p simPlan) string {
 // simulate runs a plan. It must be called in a synctest bubble.
 func simulate(ctx context.Context, p simPlan) *simWorld {
 	w := &simWorld{
-		plan: p, db: locktest.New(), began: time.Now(), over: make(chan struct{}),
+		plan: p, db: locktest.New(), began: time.Now(), finished: make(chan struct{}),
 		ledger: newLedger(), alive: make([]*simProcess, len(p.Procs)+1),
 	}
 	w.ledger.lease, w.ledger.longest = p.Lease, p.Lease
@@ -92,14 +92,14 @@ func simulate(ctx context.Context, p simPlan) *simWorld {
 	if err := locktest.CreateTable(ctx, w.db.Client(), table, "pk", "sk"); err != nil {
 		panic(err)
 	}
-	w.plant()
+	w.seedItem()
 
-	living, end := context.WithCancel(ctx)
-	w.spawn = func(slot int, cfg procPlan, rest int) {
+	processCtx, end := context.WithCancel(ctx)
+	w.spawn = func(slot int, cfg procPlan, idle int) {
 		w.actors.Go(func() {
-			own := staggered(living, slot)
-			if elapse(own, p.units(rest)+stagger(slot)) {
-				w.newProcess(slot, cfg).live(own)
+			own := staggered(processCtx, slot)
+			if elapse(own, p.units(idle)+stagger(slot)) {
+				w.newProcess(slot, cfg).run(own)
 			}
 		})
 	}
@@ -110,7 +110,7 @@ func simulate(ctx context.Context, p simPlan) *simWorld {
 		slot := len(p.Procs) + 1 + i
 		peer := w.newPeer(cfg)
 		w.actors.Go(func() {
-			own := staggered(living, slot)
+			own := staggered(processCtx, slot)
 			if peer.sleep(own, p.units(cfg.Start)+stagger(slot)) {
 				peer.run(own)
 			}
@@ -125,11 +125,11 @@ func simulate(ctx context.Context, p simPlan) *simWorld {
 	w.waitForProcesses()
 	w.acquireLast(ctx)
 	unwatch()
-	w.wires.Wait()
+	w.network.Wait()
 	w.mu.Lock()
-	w.leftovers()
+	w.checkTimers()
 	w.mu.Unlock()
-	close(w.over)
+	close(w.finished)
 	w.actors.Wait()
 	return w
 }
@@ -148,20 +148,20 @@ func staggered(ctx context.Context, slot int) context.Context {
 	return own
 }
 
-// plant stores the initial item.
-func (w *simWorld) plant() {
+// seedItem stores the initial item.
+func (w *simWorld) seedItem() {
 	if w.plan.Item == itemMissing {
 		return
 	}
-	w.operate(func(map[string]types.AttributeValue) map[string]types.AttributeValue {
+	w.editItem(func(map[string]types.AttributeValue) map[string]types.AttributeValue {
 		item := map[string]types.AttributeValue{"_type": s("LOCK"), "rvn": s("old"), "fence": n("41"), "note": s("keep")}
-		if w.plan.Item == itemHeldByTheDead {
+		if w.plan.Item == itemHeldByDeadProcess {
 			item["owner"], item["leaseMs"] = s("dead holder"), n(strconv.FormatInt(w.plan.Lease.Milliseconds(), 10))
 		}
 		return item
 	})
-	w.ledger.ownerships["dead holder"] = &ownership{process: nobody, tokens: map[int64]bool{41: true}}
-	w.ledger.note(0, w.item())
+	w.ledger.ownerships["dead holder"] = &ownership{process: noProcess, tokens: map[int64]bool{41: true}}
+	w.ledger.recordState(0, w.item())
 }
 
 // applyEvent applies an event to its targets. Callers hold mu.
@@ -170,13 +170,13 @@ func (w *simWorld) applyEvent(e simEvent) {
 	case deletesItem:
 		if w.mayDelete() {
 			w.logf("DELETED")
-			w.operate(func(map[string]types.AttributeValue) map[string]types.AttributeValue { return nil })
-			w.ledger.operated(w.now(), w.item())
+			w.editItem(func(map[string]types.AttributeValue) map[string]types.AttributeValue { return nil })
+			w.ledger.recordManualChange(w.now(), w.item())
 		}
 		return
 	case freesItem:
 		if w.item().owner != "" {
-			w.operate(func(item map[string]types.AttributeValue) map[string]types.AttributeValue {
+			w.editItem(func(item map[string]types.AttributeValue) map[string]types.AttributeValue {
 				delete(item, "owner")
 				delete(item, "leaseMs")
 				delete(item, "holder")
@@ -184,28 +184,28 @@ func (w *simWorld) applyEvent(e simEvent) {
 				return item
 			})
 			w.logf("FREED")
-			w.ledger.operated(w.now(), w.item())
+			w.ledger.recordManualChange(w.now(), w.item())
 		}
 		return
 	default:
 	}
-	affects := w.affected(e.Who)
+	affects := w.affected(e.Target)
 	for _, p := range w.alive {
 		if p == nil || !affects(p) {
 			continue
 		}
 		w.logf("process %d: %v for %d", p.id, e.Kind, e.For)
 		switch e.Kind {
-		case pauses, suspends:
-			how := paused
+		case stalls, suspends:
+			how := stalled
 			if e.Kind == suspends {
 				how = suspended
 			}
 			if p.freeze(how) {
 				time.AfterFunc(w.plan.units(e.For)+stagger(p.slot), p.thaw)
 			}
-		case pausesSending:
-			p.trap = w.plan.units(e.For)
+		case stallsAfterSending:
+			p.stallAfterWrite = w.plan.units(e.For)
 		case crashes:
 			w.kill(p, e.For)
 		case setsClock:
@@ -231,7 +231,7 @@ func (w *simWorld) mayDelete() bool {
 func (w *simWorld) endFaults() {
 	w.mu.Lock()
 	w.logf("FAULTS END")
-	w.calm, w.activeFaults = true, nil
+	w.faultsOver, w.activeFaults = true, nil
 	alive := slices.Clone(w.alive)
 	w.mu.Unlock()
 	for _, p := range alive {
@@ -261,7 +261,7 @@ func (w *simWorld) waitForProcesses() {
 func (w *simWorld) acquireLast(ctx context.Context) {
 	p := w.newProcess(len(w.plan.Procs), procPlan{Margin: 0.1})
 	defer close(p.done)
-	l := p.contend(ctx, simRound{Patience: 400, Lease: 4})
+	l := p.contend(ctx, simRound{Timeout: 400, Lease: 4})
 	if l == nil {
 		w.report(takenInTime, "the last process did not get the lock: %v", w.item())
 		return
@@ -270,17 +270,17 @@ func (w *simWorld) acquireLast(ctx context.Context) {
 	if err := l.Err(); err != nil {
 		w.report(lossHasCause, "the last process got a lease that has ended: %v", err)
 	}
-	p.leave(ctx, h, simRound{End: endRelease})
+	p.endRound(ctx, h, simRound{End: endRelease})
 	if it := w.item(); it.owner == l.Owner() {
-		w.report(answersTrue, "the last process could not release the lock: %v", it)
+		w.report(accurateResults, "the last process could not release the lock: %v", it)
 	}
 }
 
-// leftovers checks that ended leases leaked no timers. Callers hold mu.
-func (w *simWorld) leftovers() {
+// checkTimers checks that ended leases leaked no timers. Callers hold mu.
+func (w *simWorld) checkTimers() {
 	for _, p := range w.processes {
 		if state, _ := p.status(); state == running {
-			w.ledger.left(p.id, p.pending())
+			w.ledger.checkTimers(p.id, p.pending())
 		}
 	}
 }
@@ -295,15 +295,15 @@ func (w *simWorld) monitor(ctx context.Context) {
 				continue
 			}
 			from := max(p.contends.since, p.disturbedAt, w.ledger.changed, since.Sub(w.began))
-			w.ledger.waited(p.id, w.now()-from, w.ledger.patience(w.plan.units(p.cfg.Delay), p.contends.extra))
+			w.ledger.checkWait(p.id, w.now()-from, w.ledger.maxWait(w.plan.units(p.cfg.Delay), p.contends.extra))
 		}
 		w.step()
 		w.mu.Unlock()
 	}
 }
 
-func (w *simWorld) isCalm() bool {
+func (w *simWorld) faultsEnded() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.calm
+	return w.faultsOver
 }

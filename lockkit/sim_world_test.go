@@ -21,10 +21,10 @@ type simWorld struct {
 	began time.Time
 	skew  time.Duration // maximum clock skew in the bounded variant
 
-	over   chan struct{}                          // closed to unblock dead processes
-	wires  sync.WaitGroup                         // requests and responses in flight
-	actors sync.WaitGroup                         // processes
-	spawn  func(slot int, cfg procPlan, rest int) // starts a process
+	finished chan struct{}                          // closed to unblock dead processes
+	network  sync.WaitGroup                         // requests and responses in flight
+	actors   sync.WaitGroup                         // processes
+	spawn    func(slot int, cfg procPlan, idle int) // starts a process
 
 	mu              sync.Mutex // lock before any lease or machine mutex; never held while waiting
 	ledger          *ledger
@@ -35,8 +35,8 @@ type simWorld struct {
 	activeFaults    []*ongoingFault
 	openTransaction []*openTransaction
 	overlaps        int  // writes that overlapped a transaction
-	numbered        int  // number of fenced writes so far
-	calm            bool // the fault phase is over
+	fencedWrites    int  // number of fenced writes so far
+	faultsOver      bool // the fault phase is over
 	trace           []string
 }
 
@@ -74,13 +74,13 @@ func (w *simWorld) sent(p *simProcess, r *simRequest) activeFault {
 	if w.now()-p.burstAt > w.plan.Lease {
 		p.burst, p.burstAt = 0, w.now()
 	}
-	if p.burst++; w.ledger.asked(p.id, p.burst) {
+	if p.burst++; w.ledger.exceedsRequestLimit(p.id, p.burst) {
 		p.freeze(dead) // a busy loop would stop virtual time
 	}
-	if p.trap > 0 && r.writes() && p.freeze(paused) {
+	if p.stallAfterWrite > 0 && r.writes() && p.freeze(stalled) {
 		w.logf("process %d: stalls after sending", p.id)
-		time.AfterFunc(p.trap, p.thaw)
-		p.trap = 0
+		time.AfterFunc(p.stallAfterWrite, p.thaw)
+		p.stallAfterWrite = 0
 	}
 	for _, h := range w.activeFaults {
 		if !h.affects(p) || !h.All && h.Reads == r.writes() {
@@ -116,17 +116,17 @@ func (w *simWorld) delivered(p *simProcess, r *simRequest, a simResponse, fault 
 		if a.status == http.StatusOK {
 			version = r.version()
 		}
-		if shown := a.shows(); version == "" {
-			version = shown["rvn"].S
+		if returned := a.item(); version == "" {
+			version = returned["rvn"].S
 		}
 		if sent, own := p.sends[version]; own {
 			owner := w.ledger.versions[version]
-			if known, ok := p.trusts[owner]; !ok || sent.at > known.at {
-				p.trusts[owner] = sent
+			if known, ok := p.confirmed[owner]; !ok || sent.at > known.at {
+				p.confirmed[owner] = sent
 			}
 		}
 	}
-	if w.calm || fault.kind != noFault {
+	if w.faultsOver || fault.kind != noFault {
 		w.logf("process %d: %s returned %d %s %v %v", p.id, r.operation, a.status, a.Type, a.err, fault.kind)
 	}
 	w.step()
@@ -136,11 +136,11 @@ func (w *simWorld) delivered(p *simProcess, r *simRequest, a simResponse, fault 
 func (w *simWorld) apply(p *simProcess, r *simRequest, req *http.Request) simResponse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if refusal, ok := w.admit(p, r); !ok {
-		return refusal
+	if rejection, ok := w.admit(p, r); !ok {
+		return rejection
 	}
 	before, written := w.item(), w.logged()
-	res, err := w.db.Do(r.again(req))
+	res, err := w.db.Do(r.clone(req))
 	if err == nil {
 		defer func() { _ = res.Body.Close() }()
 	}
@@ -163,8 +163,8 @@ func (w *simWorld) apply(p *simProcess, r *simRequest, req *http.Request) simRes
 // item returns the current lock state.
 func (w *simWorld) item() lockState { return stateOf(w.db.Item(table, key())) }
 
-// operate changes the item directly, as an operator or another client does.
-func (w *simWorld) operate(change func(map[string]types.AttributeValue) map[string]types.AttributeValue) {
+// editItem changes the item directly, as an operator or another client does.
+func (w *simWorld) editItem(change func(map[string]types.AttributeValue) map[string]types.AttributeValue) {
 	it := w.db.Item(table, key())
 	var err error
 	if changed := change(maps.Clone(it)); changed != nil {
@@ -179,20 +179,20 @@ func (w *simWorld) operate(change func(map[string]types.AttributeValue) map[stri
 }
 
 // affected resolves a target to the processes that currently match it. Callers hold mu.
-func (w *simWorld) affected(who int) func(*simProcess) bool {
-	holder := nobody
+func (w *simWorld) affected(target int) func(*simProcess) bool {
+	holder := noProcess
 	if t := w.ledger.ownerships[w.ledger.item.owner]; t != nil {
 		holder = t.process
 	}
-	switch who {
-	case everybody:
+	switch target {
+	case targetAll:
 		return func(*simProcess) bool { return true }
-	case theHolder:
+	case targetHolder:
 		return func(p *simProcess) bool { return p.id == holder }
-	case theOthers:
+	case targetOthers:
 		return func(p *simProcess) bool { return p.id != holder }
 	default:
-		return func(p *simProcess) bool { return p.slot == who }
+		return func(p *simProcess) bool { return p.slot == target }
 	}
 }
 
@@ -206,7 +206,7 @@ func (w *simWorld) injectFaults(ctx context.Context) {
 	for _, t := range w.plan.Faults {
 		h := &ongoingFault{faultPlan: t}
 		all = append(all, moment{t.From, func() {
-			h.affects = w.affected(t.Who)
+			h.affects = w.affected(t.Target)
 			w.activeFaults = append(w.activeFaults, h)
 			w.logf("FAULT %v", t)
 		}}, moment{t.From + t.For, func() {
@@ -255,17 +255,17 @@ func (p simPlan) maxConflicts() int {
 type openTransaction struct {
 	p      *simProcess
 	r      *simRequest
-	beaten *simRequest // the conflicting write that won, if any
+	lostTo *simRequest // the conflicting write that won, if any
 }
 
 // admit reports whether to execute a request. As in DynamoDB, a transaction takes time, and
 // either of two overlapping writes to an item may be rejected. Callers hold mu, which admit
 // releases during the transaction.
-func (w *simWorld) admit(p *simProcess, r *simRequest) (refusal simResponse, ok bool) {
-	if !r.writes() || w.plan.Busy == 0 {
+func (w *simWorld) admit(p *simProcess, r *simRequest) (rejection simResponse, ok bool) {
+	if !r.writes() || w.plan.TransactionTime == 0 {
 		return simResponse{}, true
 	}
-	in := func(t *openTransaction) bool { return t.beaten == nil && t.r.meets(r) }
+	in := func(t *openTransaction) bool { return t.lostTo == nil && t.r.overlaps(r) }
 	if i := slices.IndexFunc(w.openTransaction, in); i >= 0 {
 		other := w.openTransaction[i]
 		w.overlaps++
@@ -281,7 +281,7 @@ func (w *simWorld) admit(p *simProcess, r *simRequest) (refusal simResponse, ok 
 		}
 		for _, t := range w.openTransaction {
 			if in(t) {
-				t.beaten = r
+				t.lostTo = r
 			}
 		}
 	}
@@ -289,13 +289,13 @@ func (w *simWorld) admit(p *simProcess, r *simRequest) (refusal simResponse, ok 
 		t := &openTransaction{p: p, r: r}
 		w.openTransaction = append(w.openTransaction, t)
 		w.mu.Unlock()
-		time.Sleep(w.plan.Busy)
+		time.Sleep(w.plan.TransactionTime)
 		w.mu.Lock()
 		w.openTransaction = slices.DeleteFunc(w.openTransaction, func(u *openTransaction) bool { return u == t })
-		if t.beaten != nil {
-			w.logf("process %d: its transaction conflicts with %s", p.id, t.beaten.operation)
+		if t.lostTo != nil {
+			w.logf("process %d: its transaction conflicts with %s", p.id, t.lostTo.operation)
 			p.conflicts[r.operation]++
-			return r.conflict(t.beaten), false
+			return r.conflict(t.lostTo), false
 		}
 	}
 	p.conflicts[r.operation] = 0
@@ -311,7 +311,7 @@ func (r *simRequest) keys() []string {
 	return keys
 }
 
-func (r *simRequest) meets(other *simRequest) bool {
+func (r *simRequest) overlaps(other *simRequest) bool {
 	return slices.ContainsFunc(r.keys(), func(k string) bool { return k != "" && slices.Contains(other.keys(), k) })
 }
 

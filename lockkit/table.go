@@ -47,13 +47,13 @@ type Client interface {
 // which TryAcquire must know to take over from a dead holder. Two LockTables contend like
 // separate processes.
 type LockTable struct {
-	client Client
-	table  string
-	cfg    config
-	cache  observationCache
-	late   atomic.Bool // a request has timed out or been canceled
-	clock  clock.Clock
-	random func() float64 // poll jitter in [0, 1); safe for concurrent use
+	client           Client
+	table            string
+	cfg              config
+	cache            observationCache
+	traceConnections atomic.Bool // a request has timed out or been canceled
+	clock            clock.Clock
+	random           func() float64 // poll jitter in [0, 1); safe for concurrent use
 }
 
 type config struct {
@@ -66,7 +66,7 @@ type config struct {
 	margin        float64
 	interval      time.Duration // poll interval; 0 polls after each expected renewal
 	skew          time.Duration // set by WithMaxClockSkew
-	bounded       bool          // skew is set, so a holder's Until time allows a takeover
+	hasMaxSkew    bool          // skew is set, so a holder's Until time allows a takeover
 	logger        *slog.Logger  // may be nil
 	tracer        Tracer        // may be nil
 }
@@ -124,7 +124,7 @@ func WithPollInterval(d time.Duration) Option {
 // in the past. This is the only option whose safety depends on comparing wall clocks. Use it
 // only if the clocks are known to differ by at most d.
 func WithMaxClockSkew(d time.Duration) Option {
-	return func(c *config) { c.skew, c.bounded = d, true }
+	return func(c *config) { c.skew, c.hasMaxSkew = d, true }
 }
 
 // New returns a LockTable for an existing table. It sends no request, so a missing table is
@@ -155,31 +155,31 @@ func New(client Client, table string, opts ...Option) (*LockTable, error) {
 
 // check returns all validation errors.
 func (c *config) check(client Client, table string) error {
-	var faults faults
-	faults.expect(client != nil && client != (*dynamodb.Client)(nil), "client must not be nil: pass a *dynamodb.Client") // also catches a typed nil
-	faults.expect(table != "", "table name must not be empty: pass the name or ARN of the lock table")
-	faults.expect(table == "" || isTable(table), "invalid table name %q: must be a table ARN or 3 to 255 letters, digits, underscores, hyphens and periods", table)
-	faults.expect(c.partitionKey != "", "partition key name must not be empty: pass an attribute name, such as \"pk\", to WithKeys")
+	var errs validationErrors
+	errs.expect(client != nil && client != (*dynamodb.Client)(nil), "client must not be nil: pass a *dynamodb.Client") // also catches a typed nil
+	errs.expect(table != "", "table name must not be empty: pass the name or ARN of the lock table")
+	errs.expect(table == "" || isTable(table), "invalid table name %q: must be a table ARN or 3 to 255 letters, digits, underscores, hyphens and periods", table)
+	errs.expect(c.partitionKey != "", "partition key name must not be empty: pass an attribute name, such as \"pk\", to WithKeys")
 	names := reserved()
 	for _, name := range []string{c.partitionKey, c.sortKey, c.ttl} {
-		faults.expect(name == "" || !slices.Contains(names, name), "attribute %q is already in use: the key and TTL attributes must differ from each other and from the lock's attributes", name)
+		errs.expect(name == "" || !slices.Contains(names, name), "attribute %q is already in use: the key and TTL attributes must differ from each other and from the lock's attributes", name)
 		names = append(names, name)
 	}
-	faults.expect(c.ttl == "" || c.retention >= MaxLease, "invalid TTL retention %s: must be at least %s, the longest lease", c.retention, MaxLease)
-	faults.expect(c.takeoverDelay >= 0, "invalid takeover delay %s: must not be negative", c.takeoverDelay)
-	faults.expect(c.margin >= 0 && c.margin < 0.5, "invalid safety margin %v: must be at least 0 and less than 0.5", c.margin)
-	faults.expect(c.skew >= 0, "invalid maximum clock skew %s: must not be negative", c.skew)
-	faults.expect(c.interval == 0 || c.interval >= 10*time.Millisecond, "invalid poll interval %s: must be at least 10ms, or 0 to poll after each renewal", c.interval)
-	return errors.Join(append(faults, checkLabel(c.label))...)
+	errs.expect(c.ttl == "" || c.retention >= MaxLease, "invalid TTL retention %s: must be at least %s, the longest lease", c.retention, MaxLease)
+	errs.expect(c.takeoverDelay >= 0, "invalid takeover delay %s: must not be negative", c.takeoverDelay)
+	errs.expect(c.margin >= 0 && c.margin < 0.5, "invalid safety margin %v: must be at least 0 and less than 0.5", c.margin)
+	errs.expect(c.skew >= 0, "invalid maximum clock skew %s: must not be negative", c.skew)
+	errs.expect(c.interval == 0 || c.interval >= 10*time.Millisecond, "invalid poll interval %s: must be at least 10ms, or 0 to poll after each renewal", c.interval)
+	return errors.Join(append(errs, checkLabel(c.label))...)
 }
 
-// faults collects configuration errors.
-type faults []error
+// validationErrors collects configuration errors.
+type validationErrors []error
 
 // expect adds an error if ok is false.
-func (f *faults) expect(ok bool, otherwise string, values ...any) {
+func (f *validationErrors) expect(ok bool, format string, values ...any) {
 	if !ok {
-		*f = append(*f, fmt.Errorf(otherwise, values...))
+		*f = append(*f, fmt.Errorf(format, values...))
 	}
 }
 

@@ -89,32 +89,32 @@ func TestNotALock(t *testing.T) {
 		{"an entity", map[string]types.AttributeValue{"_type": s("ORDER")}},
 		{"another spelling", map[string]types.AttributeValue{"_type": s("lock")}},
 		{"an empty type", map[string]types.AttributeValue{"_type": s("")}},
-		{"an empty owner", with(holder("o", "v", "1"), "owner", s(""))},
-		{"an empty version", with(holder("o", "v", "1"), "rvn", s(""))},
-		{"a boolean as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberBOOL{Value: true})},
-		{"null as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberNULL{Value: true})},
-		{"a list as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberL{})},
-		{"a set as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberSS{Value: []string{"o"}})},
-		{"bytes as owner", with(holder("o", "v", "1"), "owner", &types.AttributeValueMemberB{Value: []byte("o")})},
-		{"a map as lease", with(holder("o", "v", "1"), "leaseMs", &types.AttributeValueMemberM{})},
-		{"a token of 1e40", with(holder("o", "v", "1"), "fence", n("1e40"))},
-		{"a negative token", with(holder("o", "v", "1"), "fence", n("-1"))},
+		{"an empty owner", with(heldItem("o", "v", "1"), "owner", s(""))},
+		{"an empty version", with(heldItem("o", "v", "1"), "rvn", s(""))},
+		{"a boolean as owner", with(heldItem("o", "v", "1"), "owner", &types.AttributeValueMemberBOOL{Value: true})},
+		{"null as owner", with(heldItem("o", "v", "1"), "owner", &types.AttributeValueMemberNULL{Value: true})},
+		{"a list as owner", with(heldItem("o", "v", "1"), "owner", &types.AttributeValueMemberL{})},
+		{"a set as owner", with(heldItem("o", "v", "1"), "owner", &types.AttributeValueMemberSS{Value: []string{"o"}})},
+		{"bytes as owner", with(heldItem("o", "v", "1"), "owner", &types.AttributeValueMemberB{Value: []byte("o")})},
+		{"a map as lease", with(heldItem("o", "v", "1"), "leaseMs", &types.AttributeValueMemberM{})},
+		{"a token of 1e40", with(heldItem("o", "v", "1"), "fence", n("1e40"))},
+		{"a negative token", with(heldItem("o", "v", "1"), "fence", n("-1"))},
 		{"an owner without a type", map[string]types.AttributeValue{"owner": s("o")}},
 		{"an owner and no version", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": s("o"), "fence": n("1"), "leaseMs": n("1000")}},
 		{"an owner and no lease", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": s("o"), "rvn": s("v"), "fence": n("1")}},
 		{"an owner and no token", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": s("o"), "rvn": s("v"), "leaseMs": n("1000")}},
 		{"a number as owner", map[string]types.AttributeValue{"_type": s("LOCK"), "owner": n("5"), "rvn": s("v"), "fence": n("1"), "leaseMs": n("1000")}},
-		{"a lease of 0", with(holder("o", "v", "1"), "leaseMs", n("0"))},
-		{"a negative lease", with(holder("o", "v", "1"), "leaseMs", n("-5"))},
-		{"a lease of 1e18", with(holder("o", "v", "1"), "leaseMs", n("1000000000000000000"))},
-		{"a string as lease", with(holder("o", "v", "1"), "leaseMs", s("30000"))},
+		{"a lease of 0", with(heldItem("o", "v", "1"), "leaseMs", n("0"))},
+		{"a negative lease", with(heldItem("o", "v", "1"), "leaseMs", n("-5"))},
+		{"a lease of 1e18", with(heldItem("o", "v", "1"), "leaseMs", n("1000000000000000000"))},
+		{"a string as lease", with(heldItem("o", "v", "1"), "leaseMs", s("30000"))},
 		{"a string as token", map[string]types.AttributeValue{"_type": s("LOCK"), "fence": s("1")}},
-		{"a fraction as token", with(holder("o", "v", "1"), "fence", n("1.5"))},
+		{"a fraction as token", with(heldItem("o", "v", "1"), "fence", n("1.5"))},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				w.plant(c.item)
+				w.putItem(c.item)
 				before := w.item()
 				for range 2 {
 					_, err := w.process().Acquire(t.Context(), name, lease)
@@ -127,7 +127,7 @@ func TestNotALock(t *testing.T) {
 				if _, err := w.process().State(t.Context(), name); !errors.Is(err, lockkit.ErrNotALock) {
 					t.Errorf("state: got %v, want ErrNotALock", err)
 				}
-				same(t, before, w.item())
+				assertSameItem(t, before, w.item())
 			})
 		})
 	}
@@ -139,7 +139,7 @@ func TestInvalidTokenLeavesNoHolder(t *testing.T) {
 	for _, fence := range []string{"1.5", "-5"} {
 		inWorld(t, func(w *world) {
 			t := w.t
-			w.plant(map[string]types.AttributeValue{"_type": s("LOCK"), "fence": n(fence)})
+			w.putItem(map[string]types.AttributeValue{"_type": s("LOCK"), "fence": n(fence)})
 			if _, err := w.process().Acquire(t.Context(), name, lease); !errors.Is(err, lockkit.ErrNotALock) {
 				t.Errorf("fence %s: got %v, want ErrNotALock", fence, err)
 			}

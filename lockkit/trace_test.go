@@ -15,23 +15,23 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// logged records log output.
-type logged struct {
+// logRecorder records log output.
+type logRecorder struct {
 	mu  sync.Mutex
 	buf bytes.Buffer
 }
 
-func (x *logged) Write(p []byte) (int, error) {
+func (x *logRecorder) Write(p []byte) (int, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	return x.buf.Write(p)
 }
 
-func (x *logged) logger() *slog.Logger {
+func (x *logRecorder) logger() *slog.Logger {
 	return slog.New(slog.NewJSONHandler(x, &slog.HandlerOptions{Level: slog.LevelDebug}))
 }
 
-func (x *logged) lines() []map[string]any {
+func (x *logRecorder) lines() []map[string]any {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	var out []map[string]any
@@ -45,7 +45,7 @@ func (x *logged) lines() []map[string]any {
 	return out
 }
 
-func (x *logged) ids() []int64 {
+func (x *logRecorder) ids() []int64 {
 	var ids []int64
 	for _, line := range x.lines() {
 		ids = append(ids, int64(line["event_id"].(float64)))
@@ -57,12 +57,12 @@ func (x *logged) ids() []int64 {
 func TestLog(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		var log logged
+		var log logRecorder
 		locks := func() *lockkit.LockTable {
 			return w.process(lockkit.WithLogger(log.logger()), lockkit.WithHolderLabel("pod-1"))
 		}
 		// A takeover (event 41) is followed by failed renewals (42) and a lost lease (40).
-		w.plant(with(holder("dead", "v", "7"), "holder", s("pod-0")))
+		w.putItem(with(heldItem("dead", "v", "7"), "holder", s("pod-0")))
 		l := w.acquire(locks())
 		back := w.crash(l)
 		<-l.Done()
@@ -80,7 +80,7 @@ func TestLog(t *testing.T) {
 		round := 0
 		_ = locks().RunAsLeader(ctx, name, lease, func(work context.Context) error {
 			if round++; round == 1 {
-				w.plant(with(holder("other", "v", "99"), "leaseMs", n("1000")))
+				w.putItem(with(heldItem("other", "v", "99"), "leaseMs", n("1000")))
 			} else {
 				cancel()
 			}
@@ -135,7 +135,7 @@ func TestLog(t *testing.T) {
 // spy is a tracer that records its calls and marks the contexts it returns.
 type spy struct {
 	lockkit.NoTracer
-	terms
+	eventRecorder
 }
 
 type markKey struct{}
@@ -148,7 +148,7 @@ func (x *spy) TraceStart(ctx context.Context, s lockkit.TraceStart) context.Cont
 			line += "-not-a-root"
 		}
 	}
-	x.note(line)
+	x.record(line)
 	return context.WithValue(ctx, markKey{}, string(s.Operation))
 }
 
@@ -163,12 +163,12 @@ func (x *spy) TraceEnd(ctx context.Context, e lockkit.TraceEnd) {
 	if e.Lease != nil {
 		line += ":lease"
 	}
-	x.note(line)
+	x.record(line)
 }
 
-func (x *spy) TraceLoss(_ context.Context, l lockkit.Loss) { x.note("loss:" + string(l.Reason)) }
+func (x *spy) TraceLoss(_ context.Context, l lockkit.Loss) { x.record("loss:" + string(l.Reason)) }
 
-func (x *spy) TraceContentionRetry(context.Context, lockkit.ContentionRetry) { x.note("retry") }
+func (x *spy) TraceContentionRetry(context.Context, lockkit.ContentionRetry) { x.record("retry") }
 
 func TestTracer(t *testing.T) {
 	inWorld(t, func(w *world) {
@@ -179,7 +179,7 @@ func TestTracer(t *testing.T) {
 		time.Sleep(lease/3 + time.Millisecond)
 		_ = l.Renew(t.Context())
 		w.release(l)
-		w.plant(holder("other", "v", "99"))
+		w.putItem(heldItem("other", "v", "99"))
 		_, _ = locks.TryAcquire(t.Context(), name, lease)
 		want := "start:Acquire end:Acquire:lease start:Renew:heartbeat-of-Acquire end:Renew start:Renew end:Renew " +
 			"start:Release end:Release start:TryAcquire end:TryAcquire:error"
@@ -202,30 +202,30 @@ func TestTracer(t *testing.T) {
 	})
 }
 
-// benign records TraceEnd.Benign for each error.
-type benign struct {
+// benignRecorder records TraceEnd.Benign for each error.
+type benignRecorder struct {
 	lockkit.NoTracer
-	terms
+	eventRecorder
 }
 
-func (x *benign) TraceEnd(_ context.Context, e lockkit.TraceEnd) {
+func (x *benignRecorder) TraceEnd(_ context.Context, e lockkit.TraceEnd) {
 	if e.Err != nil {
-		x.note(fmt.Sprintf("%s:%t", e.Operation, e.Benign))
+		x.record(fmt.Sprintf("%s:%t", e.Operation, e.Benign))
 	}
 }
 
 func TestTracerMarksBenignErrors(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		x := &benign{}
+		x := &benignRecorder{}
 		locks := w.process(lockkit.WithTracer(x))
 		l := w.acquire(locks, lockkit.Extend(&ticker{tick: "100"}))
 		_, _ = w.process(lockkit.WithTracer(x)).TryAcquire(t.Context(), name, lease) // held
-		w.plant(with(w.item(), lockkit.AttrPending, n("101")))
+		w.putItem(with(w.item(), lockkit.AttrPending, n("101")))
 		_ = l.Release(t.Context()) // rejected by the extension
 		item := w.item()
 		delete(item, lockkit.AttrPending)
-		w.plant(item)
+		w.putItem(item)
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultBlackHole})
 		time.Sleep(lease/3 + time.Millisecond)
 		w.release(l) // interrupts the heartbeat

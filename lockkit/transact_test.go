@@ -18,8 +18,8 @@ import (
 
 var counterKey = map[string]types.AttributeValue{"pk": s("counter"), "sk": s("counter")}
 
-// count returns an action that increments a counter, which reveals duplicate writes.
-func count() types.TransactWriteItem {
+// increment returns an action that increments a counter, which reveals duplicate writes.
+func increment() types.TransactWriteItem {
 	return types.TransactWriteItem{Update: &types.Update{
 		TableName: aws.String(table), Key: counterKey,
 		UpdateExpression:          aws.String("ADD #n :one"),
@@ -28,7 +28,7 @@ func count() types.TransactWriteItem {
 	}}
 }
 
-func (w *world) counted() string {
+func (w *world) counter() string {
 	v, ok := w.db.Item(table, counterKey)["n"].(*types.AttributeValueMemberN)
 	if !ok {
 		return "0"
@@ -42,11 +42,11 @@ func TestTransactCommitsAndRenews(t *testing.T) {
 		l := w.acquire(w.process())
 		time.Sleep(lease/3 - time.Second)
 		w.db.ResetRequests()
-		if err := l.Transact(t.Context(), count()); err != nil {
+		if err := l.Transact(t.Context(), increment()); err != nil {
 			t.Fatal(err)
 		}
-		if got := w.db.Requests(); len(got) != 1 || got[0].Operation != "TransactWriteItems" || w.counted() != "1" {
-			t.Errorf("got %d requests, counter %s; want one transaction, applied once", len(got), w.counted())
+		if got := w.db.Requests(); len(got) != 1 || got[0].Operation != "TransactWriteItems" || w.counter() != "1" {
+			t.Errorf("got %d requests, counter %s; want one transaction, applied once", len(got), w.counter())
 		}
 		time.Sleep(lease/3 - time.Second) // the transaction restarted the renewal interval
 		if got := len(w.db.Requests()); got != 1 {
@@ -84,11 +84,11 @@ func TestGuaranteeTransactionIsAppliedOnce(t *testing.T) {
 				for _, f := range c.faults {
 					w.db.Inject(f)
 				}
-				if err := l.Transact(t.Context(), count()); err != nil {
+				if err := l.Transact(t.Context(), increment()); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(3*lease + time.Second)
-				if got := w.counted(); got != "1" {
+				if got := w.counter(); got != "1" {
 					t.Errorf("applied %s times, want 1", got)
 				}
 				if err := l.Err(); err != nil {
@@ -104,13 +104,13 @@ func TestTransactAfterLeaseLoss(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		w.plant(holder("other", "v", "99"))
-		err := l.Transact(t.Context(), count())
-		if !errors.Is(err, lockkit.ErrLeaseLost) || w.counted() != "0" {
-			t.Errorf("got %v, counter %s; want ErrLeaseLost and 0", err, w.counted())
+		w.putItem(heldItem("other", "v", "99"))
+		err := l.Transact(t.Context(), increment())
+		if !errors.Is(err, lockkit.ErrLeaseLost) || w.counter() != "0" {
+			t.Errorf("got %v, counter %s; want ErrLeaseLost and 0", err, w.counter())
 		}
 		w.db.ResetRequests()
-		if err := l.Transact(t.Context(), count()); !errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
+		if err := l.Transact(t.Context(), increment()); !errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
 			t.Errorf("a second time: got %v with %d requests, want ErrLeaseLost without a request", err, len(w.db.Requests()))
 		}
 	})
@@ -122,11 +122,11 @@ func TestTransactEndsWithTheLease(t *testing.T) {
 		l := w.acquire(w.process())
 		w.db.Inject(locktest.Fault{Kind: locktest.FaultDropAnswer, Count: -1})
 		var err error
-		waited := elapsed(func() { err = l.Transact(t.Context(), count()) })
+		waited := elapsed(func() { err = l.Transact(t.Context(), increment()) })
 		if !errors.Is(err, lockkit.ErrUnknownOutcome) || waited > lease {
 			t.Errorf("got %v after %s, want the unknown outcome within the lease", err, waited)
 		}
-		if got := w.counted(); got != "1" {
+		if got := w.counter(); got != "1" {
 			t.Errorf("applied %s times, want 1", got)
 		}
 	})
@@ -144,11 +144,11 @@ func TestTransactConflictAfterLostResponse(t *testing.T) {
 				l := w.acquire(w.process())
 				w.db.Inject(first)
 				w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultConflict})
-				if err := l.Transact(t.Context(), count()); err != nil {
+				if err := l.Transact(t.Context(), increment()); err != nil {
 					t.Error(err)
 				}
-				if w.counted() != "1" {
-					t.Errorf("counter %s, want the transaction applied once", w.counted())
+				if w.counter() != "1" {
+					t.Errorf("counter %s, want the transaction applied once", w.counter())
 				}
 				w.release(l)
 			})
@@ -166,8 +166,8 @@ func TestTransactRetriesManyConflicts(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultConflict, Count: 300})
-		if err := l.Transact(t.Context(), count()); err != nil || w.counted() != "1" {
-			t.Errorf("got %v, counter %s; want nil and 1", err, w.counted())
+		if err := l.Transact(t.Context(), increment()); err != nil || w.counter() != "1" {
+			t.Errorf("got %v, counter %s; want nil and 1", err, w.counter())
 		}
 		w.release(l)
 	})
@@ -187,9 +187,9 @@ func TestCanceledTransactReportsUnknownOutcome(t *testing.T) {
 			w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultBlackHole, Count: -1})
 			ctx, cancel := context.WithTimeout(t.Context(), after)
 			defer cancel()
-			err := l.Transact(ctx, count())
-			if !errors.Is(err, lockkit.ErrUnknownOutcome) || !errors.Is(err, context.DeadlineExceeded) || w.counted() != "1" {
-				t.Errorf("canceled after %s: got %v, counter %s; want ErrUnknownOutcome, DeadlineExceeded and 1", after, err, w.counted())
+			err := l.Transact(ctx, increment())
+			if !errors.Is(err, lockkit.ErrUnknownOutcome) || !errors.Is(err, context.DeadlineExceeded) || w.counter() != "1" {
+				t.Errorf("canceled after %s: got %v, counter %s; want ErrUnknownOutcome, DeadlineExceeded and 1", after, err, w.counter())
 			}
 			w.release(l)
 		})
@@ -206,7 +206,7 @@ func TestTransactKeepsLeaseAfterInterveningRenewal(t *testing.T) {
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultBlackHole})
 		ctx, cancel := context.WithTimeout(t.Context(), 5100*time.Millisecond) // the first send takes five seconds
 		defer cancel()
-		err := l.Transact(ctx, count())
+		err := l.Transact(ctx, increment())
 		if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
 			t.Errorf("got %v, want a context error and nothing applied", err)
 		}
@@ -221,7 +221,7 @@ func TestTransactReportsTheCallersCondition(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		own := count()
+		own := increment()
 		own.Update.ConditionExpression = aws.String("attribute_exists(pk)")
 		err := l.Transact(t.Context(), own)
 		cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
@@ -236,9 +236,9 @@ func TestTransactOnAMissingTable(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		item := count()
+		item := increment()
 		item.Update.TableName = aws.String("nowhere")
-		if err := l.Transact(t.Context(), item, count()); err == nil || !strings.Contains(err.Error(), `"nowhere"`) || l.Err() != nil {
+		if err := l.Transact(t.Context(), item, increment()); err == nil || !strings.Contains(err.Error(), `"nowhere"`) || l.Err() != nil {
 			t.Errorf("got %v, lease %v; want an error that names the table, and a live lease", err, l.Err())
 		}
 		w.release(l)
@@ -252,11 +252,11 @@ func TestTransactChecksItems(t *testing.T) {
 		w.db.ResetRequests()
 		var many []types.TransactWriteItem
 		for range 100 {
-			many = append(many, count())
+			many = append(many, increment())
 		}
 		for i, items := range [][]types.TransactWriteItem{
 			many,
-			{count(), l.ConditionCheck()},
+			{increment(), l.ConditionCheck()},
 			{{Put: &types.Put{TableName: aws.String(table), Item: with(key(), "x", n("1"))}}},
 			{{Delete: &types.Delete{TableName: aws.String(table), Key: key()}}},
 		} {
@@ -285,13 +285,13 @@ func (e stepper) Add(w lockkit.Write) lockkit.Addition {
 	}
 }
 
-func (e stepper) shows(item lockkit.Item) bool {
+func (e stepper) hasStep(item lockkit.Item) bool {
 	v, ok := item[lockkit.AttrStep].(*types.AttributeValueMemberN)
 	return ok && v.Value >= e.step
 }
 
 func (e stepper) Refuse(w lockkit.Write, item lockkit.Item) error {
-	if w.Verb == lockkit.VerbTransact && e.shows(item) {
+	if w.Verb == lockkit.VerbTransact && e.hasStep(item) {
 		return errDone
 	}
 	return nil
@@ -299,7 +299,7 @@ func (e stepper) Refuse(w lockkit.Write, item lockkit.Item) error {
 
 func (e stepper) Landed(w lockkit.Write, item lockkit.Item) bool {
 	if w.Verb == lockkit.VerbTransact {
-		return e.shows(item)
+		return e.hasStep(item)
 	}
 	return e.NoExtension.Landed(w, item)
 }
@@ -309,13 +309,13 @@ func TestTransactWithAnExtension(t *testing.T) {
 		t := w.t
 		l := w.acquire(w.process(), lockkit.Extend(stepper{step: "5"}))
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultDropAnswer})
-		if err := l.Transact(t.Context(), count()); err != nil {
+		if err := l.Transact(t.Context(), increment()); err != nil {
 			t.Fatal(err)
 		}
-		if err := l.Transact(t.Context(), count()); !errors.Is(err, errDone) {
+		if err := l.Transact(t.Context(), increment()); !errors.Is(err, errDone) {
 			t.Errorf("the same step again: got %v, want errDone", err)
 		}
-		if got := w.counted(); got != "1" || l.Err() != nil {
+		if got := w.counter(); got != "1" || l.Err() != nil {
 			t.Errorf("counter %s, lease %v; want 1 and a live lease", got, l.Err())
 		}
 		w.release(l)
@@ -333,11 +333,11 @@ func TestTransactionRetrySendsIdenticalBody(t *testing.T) {
 	inWorld(t, func(w *world) {
 		l := w.acquire(w.process())
 		for range 5 {
-			w.disturb(locktest.FaultDropAnswer, 1, 0)
+			w.injectFault(locktest.FaultDropAnswer, 1, 0)
 			if err := l.Write(w.t.Context(), item); err != nil {
 				w.t.Error("write:", err)
 			}
-			w.disturb(locktest.FaultDropAnswer, 1, 0)
+			w.injectFault(locktest.FaultDropAnswer, 1, 0)
 			if err := l.Transact(w.t.Context(), item); err != nil {
 				w.t.Error("transact:", err)
 			}

@@ -80,10 +80,10 @@ type transaction struct {
 
 // pending is a transaction request. It is resent unchanged until it has a definite result.
 type pending struct {
-	in         *dynamodb.TransactWriteItemsInput
-	text       []byte        // request body, saved by the first attempt
-	sent       clock.Instant // time of the first attempt
-	unanswered bool          // an attempt may have been applied
+	in           *dynamodb.TransactWriteItemsInput
+	body         []byte        // request body, saved by the first attempt
+	sent         clock.Instant // time of the first attempt
+	responseLost bool          // an attempt may have been applied
 
 	// Set only by Transact.
 	version string
@@ -108,8 +108,8 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 	var err error
 	for delay := backoff(0); ; {
 		err = l.try(ctx, &tx)
-		failure, again := errors.AsType[retryableError](err)
-		if !again {
+		failure, retryable := errors.AsType[retryableError](err)
+		if !retryable {
 			break
 		}
 		waited := delay.wait(ctx, l.t.clock, time.Second)
@@ -122,7 +122,7 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 			break
 		}
 	}
-	if err != nil && tx.pending != nil && tx.pending.unanswered {
+	if err != nil && tx.pending != nil && tx.pending.responseLost {
 		err = fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 	}
 	return l.wrap(tx.operation, err)
@@ -148,16 +148,16 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 		return ended
 	}
 	if tx.pending == nil {
-		if err := l.composeTransaction(ctx, tx, now); err != nil {
+		if err := l.buildTransaction(ctx, tx, now); err != nil {
 			return err
 		}
 	}
 	p := tx.pending
-	if age := now.Age(p.sent); p.unanswered && age > requestTokenLife {
+	if age := now.Age(p.sent); p.responseLost && age > requestTokenLife {
 		return fmt.Errorf("cannot retry: the first attempt was %s ago, and DynamoDB request tokens expire after 10 minutes", age.Round(time.Second))
 	}
 	err := l.send(ctx, tx, now)
-	cancelled, refused := errors.AsType[*types.TransactionCanceledException](err)
+	cancelled, rejected := errors.AsType[*types.TransactionCanceledException](err)
 	switch {
 	case err == nil:
 		if tx.renews {
@@ -165,13 +165,13 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 			l.wrote(&p.w, nil)
 		}
 		return nil
-	case refused:
+	case rejected:
 		return l.resolveCancelled(ctx, tx, cancelled)
-	case noTable(err):
+	case isTableNotFound(err):
 		// Do not end the lease here. The heartbeat ends it if the lock table is the missing table.
 		return fmt.Errorf("a table in the transaction does not exist in this account and Region (lock table: %q; item tables: %s): %w", l.t.table, strings.Join(tables(tx.items), ", "), err)
 	case mayBeApplied(err):
-		p.unanswered = true
+		p.responseLost = true
 		return retryableError{err}
 	case transient(err): // not applied, for example because of throttling
 		return retryableError{err}
@@ -180,10 +180,10 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 	}
 }
 
-// composeTransaction builds the request from the lock's action and the caller's items.
-func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clock.Instant) error {
+// buildTransaction builds the request from the lock's action and the caller's items.
+func (l *Lease) buildTransaction(ctx context.Context, tx *transaction, now clock.Instant) error {
 	p := &pending{sent: now}
-	var own types.TransactWriteItem
+	var lockAction types.TransactWriteItem
 	if tx.renews {
 		versions := len(l.versions)
 		if versions >= maxCallVersions {
@@ -195,11 +195,11 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clo
 			}
 		}
 		p.version, p.w = rand.Text(), l.newWrite(VerbTransact, now)
-		renewal, err := l.compose(&p.w, p.version)
+		renewal, err := l.buildRequest(&p.w, p.version)
 		if err != nil {
 			return err
 		}
-		own.Update = &types.Update{
+		lockAction.Update = &types.Update{
 			TableName: renewal.TableName, Key: renewal.Key,
 			UpdateExpression: renewal.UpdateExpression, ConditionExpression: renewal.ConditionExpression,
 			ExpressionAttributeNames: renewal.ExpressionAttributeNames, ExpressionAttributeValues: renewal.ExpressionAttributeValues,
@@ -207,12 +207,12 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clo
 		}
 		l.versions.add(p.version, now)
 	} else {
-		own = l.ConditionCheck()
+		lockAction = l.ConditionCheck()
 		// The returned item identifies the current holder.
-		own.ConditionCheck.ReturnValuesOnConditionCheckFailure = types.ReturnValuesOnConditionCheckFailureAllOld
+		lockAction.ConditionCheck.ReturnValuesOnConditionCheckFailure = types.ReturnValuesOnConditionCheckFailureAllOld
 	}
 	p.in = &dynamodb.TransactWriteItemsInput{
-		TransactItems:      append([]types.TransactWriteItem{own}, tx.items...),
+		TransactItems:      append([]types.TransactWriteItem{lockAction}, tx.items...),
 		ClientRequestToken: aws.String(rand.Text()),
 	}
 	tx.pending = p
@@ -222,13 +222,13 @@ func (l *Lease) composeTransaction(ctx context.Context, tx *transaction, now clo
 // send sends a transaction once. Its timeout leaves the heartbeat enough time to renew.
 func (l *Lease) send(ctx context.Context, tx *transaction, now clock.Instant) error {
 	timeout := min(max(l.remaining(now)/3, 20*time.Millisecond), readTimeout)
-	ctx, connecting, cancel := l.t.limit(ctx, timeout)
+	ctx, connecting, cancel := l.t.withTimeout(ctx, timeout)
 	defer cancel()
 	if tx.renews { // CountRequests excludes Write
 		count(l.requests)
 	}
 	_, err := l.t.client.TransactWriteItems(ctx, tx.pending.in, tx.pending.options)
-	return l.t.timedOut(ctx, connecting, err)
+	return l.t.wrapCancellation(ctx, connecting, err)
 }
 
 // resolveCancelled handles a canceled transaction. It returns nil if an earlier attempt
@@ -239,7 +239,7 @@ func (l *Lease) send(ctx context.Context, tx *transaction, now clock.Instant) er
 // until the lock's own condition fails. From then on, delayed copies of that request fail too.
 func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled *types.TransactionCanceledException) error {
 	p := tx.pending
-	if tx.renews && !p.unanswered {
+	if tx.renews && !p.responseLost {
 		tx.pending = nil
 	}
 	switch WhyCancelled(cancelled, 0) {
@@ -261,7 +261,7 @@ func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled
 		// reused, so the check cannot succeed again.
 		return l.end(ReasonTakenOver, fmt.Sprintf("the lease condition check failed, and the current holder could not be read: %v", err), nil)
 	case tx.renews:
-		err = l.resolveRenewal(&p.w, p.version, item, p.unanswered)
+		err = l.resolveRenewal(&p.w, p.version, item, p.responseLost)
 		if _, ended := errors.AsType[*EndedError](err); !ended {
 			tx.pending = nil
 		}
@@ -293,12 +293,12 @@ func (p *pending) serialize(ctx context.Context, in middleware.SerializeInput, n
 		return next.HandleSerialize(ctx, in)
 	}
 	var err error
-	if p.text == nil {
-		if p.text, err = io.ReadAll(request.GetStream()); err != nil {
+	if p.body == nil {
+		if p.body, err = io.ReadAll(request.GetStream()); err != nil {
 			return middleware.SerializeOutput{}, middleware.Metadata{}, fmt.Errorf("save the transaction's request body: %w", err)
 		}
 	}
-	if in.Request, err = request.SetStream(bytes.NewReader(p.text)); err != nil {
+	if in.Request, err = request.SetStream(bytes.NewReader(p.body)); err != nil {
 		return middleware.SerializeOutput{}, middleware.Metadata{}, fmt.Errorf("set the transaction's request body: %w", err)
 	}
 	return next.HandleSerialize(ctx, in)

@@ -69,7 +69,7 @@ func (w *world) release(l *lockkit.Lease) {
 }
 
 // crash simulates a killed holder by dropping its requests until reconnect is called.
-func (w *world) crash(l *lockkit.Lease) (back func()) {
+func (w *world) crash(l *lockkit.Lease) (reconnect func()) {
 	return w.db.Inject(locktest.Fault{
 		Operation: "UpdateItem", Count: -1, Kind: locktest.FaultFailBefore,
 		Match: func(r locktest.FaultRequest) bool { return sentBy(r, l) },
@@ -89,8 +89,8 @@ func key() map[string]types.AttributeValue {
 
 func (w *world) item() map[string]types.AttributeValue { return w.db.Item(table, key()) }
 
-// plant puts an item at the lock's key.
-func (w *world) plant(attributes map[string]types.AttributeValue) {
+// putItem puts an item at the lock's key.
+func (w *world) putItem(attributes map[string]types.AttributeValue) {
 	w.t.Helper()
 	item := key()
 	maps.Copy(item, attributes)
@@ -99,15 +99,15 @@ func (w *world) plant(attributes map[string]types.AttributeValue) {
 	}
 }
 
-// holder returns the item of a lock held by another client.
-func holder(owner, version, token string) map[string]types.AttributeValue {
+// heldItem returns the item of a lock held by another client.
+func heldItem(owner, version, token string) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{
 		"_type": s("LOCK"), "owner": s(owner), "rvn": s(version), "fence": n(token), "leaseMs": n("30000"),
 	}
 }
 
 // counts holds the number of requests since the request log was last reset.
-type counts struct{ writes, refused, reads int }
+type counts struct{ writes, rejected, reads int }
 
 func (w *world) counts() counts {
 	var c counts
@@ -116,7 +116,7 @@ func (w *world) counts() counts {
 		case r.Operation == "GetItem":
 			c.reads++
 		case r.Error == "ConditionalCheckFailedException":
-			c.refused++
+			c.rejected++
 		default:
 			c.writes++
 		}
@@ -150,7 +150,7 @@ func (c noItems) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o
 	return c.Client.UpdateItem(ctx, &plain, o...)
 }
 
-func (w *world) stripItems() *lockkit.LockTable {
+func (w *world) processWithoutItems() *lockkit.LockTable {
 	w.t.Helper()
 	locks, err := lockkit.New(noItems{w.client}, table)
 	if err != nil {

@@ -22,55 +22,55 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// disturb injects a fault into transactions.
-func (w *world) disturb(kind locktest.FaultKind, count int, wait time.Duration) (calm func()) {
+// injectFault injects a fault into transactions.
+func (w *world) injectFault(kind locktest.FaultKind, count int, wait time.Duration) (removeFault func()) {
 	return w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: kind, Count: count, Wait: wait})
 }
 
-func (w *world) fail(code string, count int) (calm func()) {
+func (w *world) injectError(code string, count int) (removeFault func()) {
 	return w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultError, Code: code, Count: count})
 }
 
 func TestGuaranteeWriteIsAppliedOnce(t *testing.T) {
 	for _, c := range []struct {
-		name    string
-		disturb func(*world)
+		name   string
+		inject func(*world)
 	}{
 		{"nothing", func(*world) {}},
-		{"a lost response", func(w *world) { w.disturb(locktest.FaultDropAnswer, 1, 0) }},
-		{"lost responses", func(w *world) { w.disturb(locktest.FaultDropAnswer, 5, 0) }},
-		{"failed before", func(w *world) { w.disturb(locktest.FaultFailBefore, 3, 0) }},
-		{"conflicts", func(w *world) { w.disturb(locktest.FaultConflict, 4, 0) }},
+		{"a lost response", func(w *world) { w.injectFault(locktest.FaultDropAnswer, 1, 0) }},
+		{"lost responses", func(w *world) { w.injectFault(locktest.FaultDropAnswer, 5, 0) }},
+		{"failed before", func(w *world) { w.injectFault(locktest.FaultFailBefore, 3, 0) }},
+		{"conflicts", func(w *world) { w.injectFault(locktest.FaultConflict, 4, 0) }},
 		{"conflicts after a lost response", func(w *world) {
-			w.disturb(locktest.FaultDropAnswer, 1, 0)
-			w.disturb(locktest.FaultConflict, 2, 0)
+			w.injectFault(locktest.FaultDropAnswer, 1, 0)
+			w.injectFault(locktest.FaultConflict, 2, 0)
 		}},
 		{"a conflict while the first attempt is in flight", func(w *world) {
-			w.disturb(locktest.FaultLate, 1, 75*time.Millisecond)
-			w.disturb(locktest.FaultConflict, 1, 0)
+			w.injectFault(locktest.FaultLate, 1, 75*time.Millisecond)
+			w.injectFault(locktest.FaultConflict, 1, 0)
 		}},
-		{"throttled", func(w *world) { w.disturb(locktest.FaultThrottle, 3, 0) }},
-		{"in progress", func(w *world) { w.fail("TransactionInProgressException", 3) }},
-		{"a black hole", func(w *world) { w.disturb(locktest.FaultBlackHole, 1, 0) }},
-		{"a slow response", func(w *world) { w.disturb(locktest.FaultDelayAnswer, 1, 20*time.Second) }},
-		{"late by a second", func(w *world) { w.disturb(locktest.FaultLate, 1, time.Second) }},
-		{"late by two leases", func(w *world) { w.disturb(locktest.FaultLate, 1, 2*lease) }},
+		{"throttled", func(w *world) { w.injectFault(locktest.FaultThrottle, 3, 0) }},
+		{"in progress", func(w *world) { w.injectError("TransactionInProgressException", 3) }},
+		{"a black hole", func(w *world) { w.injectFault(locktest.FaultBlackHole, 1, 0) }},
+		{"a slow response", func(w *world) { w.injectFault(locktest.FaultDelayAnswer, 1, 20*time.Second) }},
+		{"late by a second", func(w *world) { w.injectFault(locktest.FaultLate, 1, time.Second) }},
+		{"late by two leases", func(w *world) { w.injectFault(locktest.FaultLate, 1, 2*lease) }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
 				l := w.acquire(w.process())
 				time.Sleep(lease/3 - time.Second) // a renewal comes due during the write
-				c.disturb(w)
+				c.inject(w)
 				// This condition fails after the write is applied. A retry can then succeed only if
 				// DynamoDB recognizes its request token.
-				once := count()
+				once := increment()
 				once.Update.ConditionExpression = aws.String("attribute_not_exists(#n)")
 				if err := l.Write(t.Context(), once); err != nil {
 					t.Fatal(err)
 				}
 				time.Sleep(3*lease + time.Second)
-				if got := w.counted(); got != "1" || l.Err() != nil {
+				if got := w.counter(); got != "1" || l.Err() != nil {
 					t.Errorf("applied %s times, lease %v; want 1 and a live lease", got, l.Err())
 				}
 				w.release(l)
@@ -84,17 +84,17 @@ func TestGuaranteeWriteIsAppliedOnce(t *testing.T) {
 func TestWriteReportsUnknownOutcomeAfterLeaseLoss(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		l := w.acquire(w.through(func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
-			forgotten := *in
-			forgotten.ClientRequestToken = aws.String(rand.Text())
-			out, err := w.client.TransactWriteItems(ctx, &forgotten, o...)
-			w.plant(holder("other", "v", "99"))
+		l := w.acquire(w.processWithTransact(func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
+			withoutToken := *in
+			withoutToken.ClientRequestToken = aws.String(rand.Text())
+			out, err := w.client.TransactWriteItems(ctx, &withoutToken, o...)
+			w.putItem(heldItem("other", "v", "99"))
 			return out, err
 		}))
-		w.disturb(locktest.FaultDropAnswer, 1, 0)
-		err := l.Write(t.Context(), count())
-		if !errors.Is(err, lockkit.ErrUnknownOutcome) || !errors.Is(err, lockkit.ErrLeaseLost) || w.counted() != "1" {
-			t.Errorf("got %v, counter %s; want ErrUnknownOutcome, ErrLeaseLost and 1", err, w.counted())
+		w.injectFault(locktest.FaultDropAnswer, 1, 0)
+		err := l.Write(t.Context(), increment())
+		if !errors.Is(err, lockkit.ErrUnknownOutcome) || !errors.Is(err, lockkit.ErrLeaseLost) || w.counter() != "1" {
+			t.Errorf("got %v, counter %s; want ErrUnknownOutcome, ErrLeaseLost and 1", err, w.counter())
 		}
 	})
 }
@@ -103,7 +103,7 @@ func TestWriteEndsWithTheLease(t *testing.T) {
 	for _, c := range []struct {
 		kind    locktest.FaultKind
 		unknown bool
-		counted string
+		counter string
 	}{
 		{locktest.FaultDropAnswer, true, "1"},
 		{locktest.FaultBlackHole, true, "0"},
@@ -116,14 +116,14 @@ func TestWriteEndsWithTheLease(t *testing.T) {
 				t := w.t
 				l := w.acquire(w.process())
 				w.crash(l)
-				w.disturb(c.kind, -1, 0)
+				w.injectFault(c.kind, -1, 0)
 				var err error
-				waited := elapsed(func() { err = l.Write(t.Context(), count()) })
+				waited := elapsed(func() { err = l.Write(t.Context(), increment()) })
 				if errors.Is(err, lockkit.ErrUnknownOutcome) != c.unknown || !errors.Is(err, lockkit.ErrLeaseLost) || waited > lease || waited < lease*8/10 {
 					t.Errorf("got %v after %s, want unknown %v at the lease's end", err, waited, c.unknown)
 				}
-				if got := w.counted(); got != c.counted {
-					t.Errorf("applied %s times, want %s", got, c.counted)
+				if got := w.counter(); got != c.counter {
+					t.Errorf("applied %s times, want %s", got, c.counter)
 				}
 			})
 		})
@@ -135,24 +135,24 @@ var errStop = errors.New("an operator stopped it")
 func TestWriteCanceled(t *testing.T) {
 	for _, c := range []struct {
 		name    string
-		disturb func(*world)
+		inject  func(*world)
 		after   time.Duration
 		unknown bool
-		counted string
+		counter string
 		why     lockkit.Cancellation
 	}{
-		{"between tries", func(w *world) { w.disturb(locktest.FaultDropAnswer, -1, 0) }, 10 * time.Millisecond, true, "1", lockkit.NotCancelled},
+		{"between tries", func(w *world) { w.injectFault(locktest.FaultDropAnswer, -1, 0) }, 10 * time.Millisecond, true, "1", lockkit.NotCancelled},
 		{"during a retry", func(w *world) {
-			w.disturb(locktest.FaultDropAnswer, 1, 0)
-			w.disturb(locktest.FaultBlackHole, -1, 0)
+			w.injectFault(locktest.FaultDropAnswer, 1, 0)
+			w.injectFault(locktest.FaultBlackHole, -1, 0)
 		}, 60 * time.Millisecond, true, "1", lockkit.NotCancelled},
-		{"during the first attempt", func(w *world) { w.disturb(locktest.FaultDelayAnswer, -1, lease) }, 2 * time.Second, true, "1", lockkit.NotCancelled},
-		{"amid conflicts", func(w *world) { w.disturb(locktest.FaultConflict, -1, 0) }, 2 * time.Second, false, "0", lockkit.CancelledByConflict},
+		{"during the first attempt", func(w *world) { w.injectFault(locktest.FaultDelayAnswer, -1, lease) }, 2 * time.Second, true, "1", lockkit.NotCancelled},
+		{"amid conflicts", func(w *world) { w.injectFault(locktest.FaultConflict, -1, 0) }, 2 * time.Second, false, "0", lockkit.CancelledByConflict},
 		{"amid conflicts after a lost response", func(w *world) {
-			w.disturb(locktest.FaultDropAnswer, 1, 0)
-			w.disturb(locktest.FaultConflict, -1, 0)
+			w.injectFault(locktest.FaultDropAnswer, 1, 0)
+			w.injectFault(locktest.FaultConflict, -1, 0)
 		}, 2 * time.Second, true, "1", lockkit.CancelledByConflict},
-		{"while throttled", func(w *world) { w.disturb(locktest.FaultThrottle, -1, 0) }, 2 * time.Second, false, "0", lockkit.NotCancelled},
+		{"while throttled", func(w *world) { w.injectFault(locktest.FaultThrottle, -1, 0) }, 2 * time.Second, false, "0", lockkit.NotCancelled},
 		{"before it began", func(*world) {}, 0, false, "0", lockkit.NotCancelled},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -160,16 +160,16 @@ func TestWriteCanceled(t *testing.T) {
 				t := w.t
 				l := w.acquire(w.process())
 				w.db.ResetRequests()
-				c.disturb(w)
+				c.inject(w)
 				ctx, cancel := context.WithTimeoutCause(t.Context(), c.after, errStop)
 				defer cancel()
 				var err error
-				waited := elapsed(func() { err = l.Write(ctx, count()) })
+				waited := elapsed(func() { err = l.Write(ctx, increment()) })
 				if errors.Is(err, lockkit.ErrUnknownOutcome) != c.unknown || !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, errStop) || waited != c.after {
 					t.Errorf("got %v after %s, want unknown %v after %s", err, waited, c.unknown, c.after)
 				}
-				if got := lockkit.WhyCancelled(err, 0); got != c.why || w.counted() != c.counted || l.Err() != nil {
-					t.Errorf("%s, counter %s, lease %v; want %s, %s and a live lease", got, w.counted(), l.Err(), c.why, c.counted)
+				if got := lockkit.WhyCancelled(err, 0); got != c.why || w.counter() != c.counter || l.Err() != nil {
+					t.Errorf("%s, counter %s, lease %v; want %s, %s and a live lease", got, w.counter(), l.Err(), c.why, c.counter)
 				}
 				if c.after == 0 && len(w.db.Requests()) != 0 {
 					t.Error("a request was sent")
@@ -184,19 +184,19 @@ func TestQueuedWriteHonorsContext(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		w.disturb(locktest.FaultDelayAnswer, 1, 3*time.Second)
-		wait := background(func() { _ = l.Write(t.Context(), count()) })
+		w.injectFault(locktest.FaultDelayAnswer, 1, 3*time.Second)
+		wait := background(func() { _ = l.Write(t.Context(), increment()) })
 		time.Sleep(time.Millisecond)
 		for range 2 { // writes wait for the queue and then for the write slot
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			if err := l.Write(ctx, count()); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
+			if err := l.Write(ctx, increment()); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
 				t.Errorf("got %v, want DeadlineExceeded and a known outcome", err)
 			}
 			cancel()
 		}
 		wait()
-		if w.counted() != "1" {
-			t.Errorf("counter %s, want 1", w.counted())
+		if w.counter() != "1" {
+			t.Errorf("counter %s, want 1", w.counter())
 		}
 		w.release(l)
 	})
@@ -211,17 +211,17 @@ func TestWriteStopsBeforeRequestTokenExpires(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		calm := w.disturb(locktest.FaultDropAnswer, -1, 0)
-		waited := elapsed(func() { err = l.Write(t.Context(), count()) })
-		if !errors.Is(err, lockkit.ErrUnknownOutcome) || waited < 8*time.Minute || waited > 10*time.Minute || l.Err() != nil || w.counted() != "1" {
-			t.Errorf("got %v after %s, counter %s, lease %v; want ErrUnknownOutcome after 8m to 10m, 1 and a live lease", err, waited, w.counted(), l.Err())
+		removeFault := w.injectFault(locktest.FaultDropAnswer, -1, 0)
+		waited := elapsed(func() { err = l.Write(t.Context(), increment()) })
+		if !errors.Is(err, lockkit.ErrUnknownOutcome) || waited < 8*time.Minute || waited > 10*time.Minute || l.Err() != nil || w.counter() != "1" {
+			t.Errorf("got %v after %s, counter %s, lease %v; want ErrUnknownOutcome after 8m to 10m, 1 and a live lease", err, waited, w.counter(), l.Err())
 		}
-		calm()
+		removeFault()
 		// If no response was lost, retries have no time limit.
-		w.disturb(locktest.FaultConflict, 700, 0)
-		waited = elapsed(func() { err = l.Write(t.Context(), count()) })
-		if err != nil || waited < 10*time.Minute || w.counted() != "2" {
-			t.Errorf("got %v after %s, counter %s; want nil after at least 10m, and 2", err, waited, w.counted())
+		w.injectFault(locktest.FaultConflict, 700, 0)
+		waited = elapsed(func() { err = l.Write(t.Context(), increment()) })
+		if err != nil || waited < 10*time.Minute || w.counter() != "2" {
+			t.Errorf("got %v after %s, counter %s; want nil after at least 10m, and 2", err, waited, w.counter())
 		}
 		w.release(l)
 	})
@@ -236,11 +236,11 @@ func TestWriteDoesNotRetryPermanentErrors(t *testing.T) {
 				w.db.ResetRequests()
 				requests := 1
 				if lost {
-					w.disturb(locktest.FaultDropAnswer, 1, 0)
+					w.injectFault(locktest.FaultDropAnswer, 1, 0)
 					requests = 2
 				}
-				w.fail(code, -1)
-				err := l.Write(t.Context(), count())
+				w.injectError(code, -1)
+				err := l.Write(t.Context(), increment())
 				if err == nil || !strings.Contains(err.Error(), code) || errors.Is(err, lockkit.ErrUnknownOutcome) != lost || len(w.db.Requests()) != requests || l.Err() != nil {
 					t.Errorf("%s, response lost before %v: got %v after %d requests, lease %v; want that error code after %d requests, and a live lease", code, lost, err, len(w.db.Requests()), l.Err(), requests)
 				}
@@ -250,13 +250,13 @@ func TestWriteDoesNotRetryPermanentErrors(t *testing.T) {
 	}
 }
 
-// garbler applies transactions and then truncates their responses.
-type garbler struct {
+// truncatingClient applies transactions and then truncates their responses.
+type truncatingClient struct {
 	db   *locktest.DB
 	left int
 }
 
-func (g *garbler) Do(r *http.Request) (*http.Response, error) {
+func (g *truncatingClient) Do(r *http.Request) (*http.Response, error) {
 	res, err := g.db.Do(r)
 	if err == nil && g.left > 0 && strings.HasSuffix(r.Header.Get("X-Amz-Target"), "TransactWriteItems") {
 		g.left--
@@ -270,20 +270,20 @@ func (g *garbler) Do(r *http.Request) (*http.Response, error) {
 func TestWriteWithUnreadableResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		g := &garbler{db: w.db, left: 2}
+		g := &truncatingClient{db: w.db, left: 2}
 		locks, err := lockkit.New(w.db.Client(func(o *dynamodb.Options) { o.HTTPClient = g }), table)
 		if err != nil {
 			t.Fatal(err)
 		}
 		l := w.acquire(locks)
-		if err := l.Write(t.Context(), count()); err != nil || w.counted() != "1" || g.left != 0 {
-			t.Errorf("got %v, counter %s, %d left; want nil, 1 and 0", err, w.counted(), g.left)
+		if err := l.Write(t.Context(), increment()); err != nil || w.counter() != "1" || g.left != 0 {
+			t.Errorf("got %v, counter %s, %d left; want nil, 1 and 0", err, w.counter(), g.left)
 		}
 		g.left = 1000
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := l.Write(ctx, count()); !errors.Is(err, lockkit.ErrUnknownOutcome) || w.counted() != "2" {
-			t.Errorf("got %v, counter %s; want ErrUnknownOutcome and 2", err, w.counted())
+		if err := l.Write(ctx, increment()); !errors.Is(err, lockkit.ErrUnknownOutcome) || w.counter() != "2" {
+			t.Errorf("got %v, counter %s; want ErrUnknownOutcome and 2", err, w.counter())
 		}
 		w.release(l)
 	})
@@ -294,21 +294,21 @@ func TestUnsentWriteHasKnownOutcome(t *testing.T) {
 	errNone := errors.New("no credentials")
 	inWorld(t, func(w *world) {
 		t := w.t
-		locks, err := lockkit.New(transactions{w.client, w.db.Client(func(o *dynamodb.Options) {
+		locks, err := lockkit.New(transactClient{w.client, w.db.Client(func(o *dynamodb.Options) {
 			o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) { return aws.Credentials{}, errNone })
 		}).TransactWriteItems}, table)
 		if err != nil {
 			t.Fatal(err)
 		}
 		l := w.acquire(locks)
-		if err := l.Write(t.Context(), count()); !errors.Is(err, errNone) || errors.Is(err, lockkit.ErrUnknownOutcome) {
+		if err := l.Write(t.Context(), increment()); !errors.Is(err, errNone) || errors.Is(err, lockkit.ErrUnknownOutcome) {
 			t.Errorf("got %v, want %v and a known outcome", err, errNone)
 		}
 		if err := l.Write(t.Context(), types.TransactWriteItem{Put: &types.Put{}}); err == nil || errors.Is(err, lockkit.ErrUnknownOutcome) {
 			t.Errorf("an incomplete item: got %v, want an error with a known outcome", err)
 		}
 		dials := 0
-		unreachable, err := lockkit.New(transactions{w.client, w.db.Client(func(o *dynamodb.Options) {
+		unreachable, err := lockkit.New(transactClient{w.client, w.db.Client(func(o *dynamodb.Options) {
 			o.HTTPClient = smithyhttp.ClientDoFunc(func(*http.Request) (*http.Response, error) {
 				dials++
 				return nil, &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED}
@@ -323,7 +323,7 @@ func TestUnsentWriteHasKnownOutcome(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := other.Write(ctx, count()); !errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, lockkit.ErrUnknownOutcome) || dials < 2 {
+		if err := other.Write(ctx, increment()); !errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, lockkit.ErrUnknownOutcome) || dials < 2 {
 			t.Errorf("without a connection: got %d dials, error %v; want at least 2, ECONNREFUSED and a known outcome", dials, err)
 		}
 		w.release(other)
@@ -336,15 +336,15 @@ func TestUnsentWriteHasKnownOutcome(t *testing.T) {
 func TestWriteRetriesCustomClientError(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		tries := 0
-		l := w.acquire(w.through(func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
-			if tries++; tries < 4 {
+		attempts := 0
+		l := w.acquire(w.processWithTransact(func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
+			if attempts++; attempts < 4 {
 				return nil, errStop
 			}
 			return w.client.TransactWriteItems(ctx, in, o...)
 		}))
-		if err := l.Write(t.Context(), count()); err != nil || tries != 4 || w.counted() != "1" {
-			t.Errorf("got %v after %d attempts, counter %s; want nil, 4 and 1", err, tries, w.counted())
+		if err := l.Write(t.Context(), increment()); err != nil || attempts != 4 || w.counter() != "1" {
+			t.Errorf("got %v after %d attempts, counter %s; want nil, 4 and 1", err, attempts, w.counter())
 		}
 		w.release(l)
 	})
@@ -356,7 +356,7 @@ func TestWriteReportsLastErrorAfterLeaseEnds(t *testing.T) {
 		l := w.acquire(w.process())
 		w.crash(l)
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Count: -1, Kind: locktest.FaultError, Code: "ThrottlingException"})
-		err := l.Write(t.Context(), count())
+		err := l.Write(t.Context(), increment())
 		if !errors.Is(err, lockkit.ErrLeaseLost) || !strings.Contains(err.Error(), "ThrottlingException") {
 			t.Errorf("got %v, want ErrLeaseLost with the ThrottlingException", err)
 		}

@@ -21,20 +21,20 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// transactions is a client that replaces TransactWriteItems with a custom function.
-type transactions struct {
+// transactClient is a client that replaces TransactWriteItems with a custom function.
+type transactClient struct {
 	*dynamodb.Client
 	send func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error)
 }
 
-func (c transactions) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
+func (c transactClient) TransactWriteItems(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
 	return c.send(ctx, in, o...)
 }
 
-// through returns a LockTable that calls send instead of TransactWriteItems.
-func (w *world) through(send func(context.Context, *dynamodb.TransactWriteItemsInput, ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error)) *lockkit.LockTable {
+// processWithTransact returns a LockTable that calls send instead of TransactWriteItems.
+func (w *world) processWithTransact(send func(context.Context, *dynamodb.TransactWriteItemsInput, ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error)) *lockkit.LockTable {
 	w.t.Helper()
-	locks, err := lockkit.New(transactions{w.client, send}, table)
+	locks, err := lockkit.New(transactClient{w.client, send}, table)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -48,13 +48,13 @@ func TestWriteSendsOneRequest(t *testing.T) {
 		l := w.acquire(w.process(), lockkit.CountRequests(&sent))
 		before := w.item()
 		w.db.ResetRequests()
-		if err := l.Write(t.Context(), count()); err != nil {
+		if err := l.Write(t.Context(), increment()); err != nil {
 			t.Fatal(err)
 		}
-		if got := w.db.Requests(); len(got) != 1 || got[0].Operation != "TransactWriteItems" || w.counted() != "1" || sent.Load() != 1 {
-			t.Errorf("got %d requests, CountRequests total %d, counter %s; want 1 each", len(got), sent.Load(), w.counted())
+		if got := w.db.Requests(); len(got) != 1 || got[0].Operation != "TransactWriteItems" || w.counter() != "1" || sent.Load() != 1 {
+			t.Errorf("got %d requests, CountRequests total %d, counter %s; want 1 each", len(got), sent.Load(), w.counter())
 		}
-		same(t, before, w.item()) // Write does not renew the lease
+		assertSameItem(t, before, w.item()) // Write does not renew the lease
 		if err := l.Write(t.Context()); err != nil {
 			t.Errorf("without items: %v", err)
 		}
@@ -69,19 +69,19 @@ func TestWriteAfterLeaseLoss(t *testing.T) {
 		want  lockkit.Reason
 		strip bool // the endpoint omits the item
 	}{
-		{"taken over", func(w *world) { w.plant(holder("other", "v", "99")) }, lockkit.ReasonTakenOver, false},
-		{"taken over, without the item", func(w *world) { w.plant(holder("other", "v", "99")) }, lockkit.ReasonTakenOver, true},
+		{"taken over", func(w *world) { w.putItem(heldItem("other", "v", "99")) }, lockkit.ReasonTakenOver, false},
+		{"taken over, without the item", func(w *world) { w.putItem(heldItem("other", "v", "99")) }, lockkit.ReasonTakenOver, true},
 		{"freed", func(w *world) { _ = locktest.SimulateRelease(w.t.Context(), w.client, table, name) }, lockkit.ReasonTakenOver, false},
 		{"deleted", func(w *world) { _ = w.db.Delete(table, key()) }, lockkit.ReasonDeleted, false},
 		{"unreadable", func(w *world) {
-			w.plant(holder("other", "v", "99"))
+			w.putItem(heldItem("other", "v", "99"))
 			w.db.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultFailBefore, Count: -1})
 		}, lockkit.ReasonTakenOver, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
-				l := w.acquire(w.through(func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
+				l := w.acquire(w.processWithTransact(func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
 					if c.strip {
 						in.TransactItems[0].ConditionCheck.ReturnValuesOnConditionCheckFailure = ""
 					}
@@ -90,16 +90,16 @@ func TestWriteAfterLeaseLoss(t *testing.T) {
 				work, cancel := l.Context(t.Context())
 				defer cancel()
 				c.lose(w)
-				err := l.Write(t.Context(), count())
+				err := l.Write(t.Context(), increment())
 				ended, ok := errors.AsType[*lockkit.EndedError](err)
-				if !ok || !errors.Is(err, lockkit.ErrLeaseLost) || errors.Is(err, lockkit.ErrUnknownOutcome) || ended.Reason != c.want || w.counted() != "0" {
-					t.Errorf("got %v, counter %s; want reason %s and 0", err, w.counted(), c.want)
+				if !ok || !errors.Is(err, lockkit.ErrLeaseLost) || errors.Is(err, lockkit.ErrUnknownOutcome) || ended.Reason != c.want || w.counter() != "0" {
+					t.Errorf("got %v, counter %s; want reason %s and 0", err, w.counter(), c.want)
 				}
 				if !errors.Is(l.Err(), err) || !errors.Is(context.Cause(work), lockkit.ErrLeaseLost) {
 					t.Errorf("the lease has not ended: %v, %v", l.Err(), context.Cause(work))
 				}
 				w.db.ResetRequests()
-				if err := l.Write(t.Context(), count()); !errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
+				if err := l.Write(t.Context(), increment()); !errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
 					t.Errorf("a second time: got %v with %d requests, want ErrLeaseLost without a request", err, len(w.db.Requests()))
 				}
 			})
@@ -113,7 +113,7 @@ func TestWriteAfterTheRelease(t *testing.T) {
 		l := w.acquire(w.process())
 		w.release(l)
 		w.db.ResetRequests()
-		if err := l.Write(t.Context(), count()); !errors.Is(err, lockkit.ErrReleased) || errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
+		if err := l.Write(t.Context(), increment()); !errors.Is(err, lockkit.ErrReleased) || errors.Is(err, lockkit.ErrLeaseLost) || len(w.db.Requests()) != 0 {
 			t.Errorf("got %v with %d requests, want ErrReleased without a request", err, len(w.db.Requests()))
 		}
 	})
@@ -124,7 +124,7 @@ func TestWriteReportsTheCallersCondition(t *testing.T) {
 		t := w.t
 		l := w.acquire(w.process())
 		w.db.ResetRequests()
-		own := count()
+		own := increment()
 		own.Update.ConditionExpression = aws.String("attribute_exists(pk)")
 		err := l.Write(t.Context(), own)
 		if lockkit.WhyCancelled(err, 0) != lockkit.CancelledByCondition || errors.Is(err, lockkit.ErrUnknownOutcome) || l.Err() != nil {
@@ -145,11 +145,11 @@ func TestWriteChecksItems(t *testing.T) {
 		arn := "arn:aws:dynamodb:eu-west-1:123456789012:table/" + table
 		var many []types.TransactWriteItem
 		for range 100 {
-			many = append(many, count())
+			many = append(many, increment())
 		}
 		for i, items := range [][]types.TransactWriteItem{
 			many,
-			{count(), l.ConditionCheck()},
+			{increment(), l.ConditionCheck()},
 			{{Put: &types.Put{TableName: aws.String(table), Item: with(key(), "x", n("1"))}}},
 			{{Delete: &types.Delete{TableName: aws.String(arn), Key: key()}}},
 			{{Update: &types.Update{TableName: aws.String(table), Key: key()}}},
@@ -178,10 +178,10 @@ func TestWriteOnAMissingTable(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
 		l := w.acquire(w.process())
-		item := count()
+		item := increment()
 		item.Update.TableName = aws.String("nowhere")
 		w.db.ResetRequests()
-		if err := l.Write(t.Context(), count(), item); err == nil || !strings.Contains(err.Error(), `"nowhere"`) || errors.Is(err, lockkit.ErrUnknownOutcome) || l.Err() != nil || len(w.db.Requests()) != 1 {
+		if err := l.Write(t.Context(), increment(), item); err == nil || !strings.Contains(err.Error(), `"nowhere"`) || errors.Is(err, lockkit.ErrUnknownOutcome) || l.Err() != nil || len(w.db.Requests()) != 1 {
 			t.Errorf("got %v after %d requests, lease %v; want an error that names the table, 1 request and a live lease", err, len(w.db.Requests()), l.Err())
 		}
 		w.release(l)
@@ -191,10 +191,10 @@ func TestWriteOnAMissingTable(t *testing.T) {
 func TestClientReturningNilOutput(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		l := w.acquire(w.through(func(context.Context, *dynamodb.TransactWriteItemsInput, ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
+		l := w.acquire(w.processWithTransact(func(context.Context, *dynamodb.TransactWriteItemsInput, ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
 			return nil, nil
 		}))
-		if err := l.Write(t.Context(), count()); err != nil {
+		if err := l.Write(t.Context(), increment()); err != nil {
 			t.Errorf("write: %v", err)
 		}
 		w.release(l)
@@ -234,7 +234,7 @@ func TestManyWritersAndTheHeartbeat(t *testing.T) {
 		for range 60 {
 			all.Go(func() {
 				for range 3 {
-					if err := l.Write(t.Context(), count()); err != nil {
+					if err := l.Write(t.Context(), increment()); err != nil {
 						t.Error(err)
 						return
 					}
@@ -242,8 +242,8 @@ func TestManyWritersAndTheHeartbeat(t *testing.T) {
 			})
 		}
 		all.Wait()
-		if err := l.Err(); err != nil || w.counted() != "180" {
-			t.Errorf("lease %v, counter %s; want a live lease and 180", err, w.counted())
+		if err := l.Err(); err != nil || w.counter() != "180" {
+			t.Errorf("lease %v, counter %s; want a live lease and 180", err, w.counter())
 		}
 		var last locktest.Request
 		for _, r := range w.db.Requests() {
@@ -257,11 +257,11 @@ func TestManyWritersAndTheHeartbeat(t *testing.T) {
 }
 
 // plannedWrite is the start time and timeout of one Write.
-type plannedWrite struct{ at, patience time.Duration }
+type plannedWrite struct{ at, timeout time.Duration }
 
-// mark returns actions that increment the write's counter and append its token to a shared
+// trackedWrite returns actions that increment the write's counter and append its token to a shared
 // list.
-func mark(id int, token int64) []types.TransactWriteItem {
+func trackedWrite(id int, token int64) []types.TransactWriteItem {
 	written := fmt.Sprint(token)
 	return []types.TransactWriteItem{
 		{Update: &types.Update{
@@ -269,7 +269,7 @@ func mark(id int, token int64) []types.TransactWriteItem {
 			ExpressionAttributeNames: map[string]string{"#n": "n"}, ExpressionAttributeValues: map[string]types.AttributeValue{":one": n("1")},
 		}},
 		{Update: &types.Update{
-			TableName: aws.String(table), Key: lineKey(), UpdateExpression: aws.String("SET #l = list_append(if_not_exists(#l, :none), :l)"),
+			TableName: aws.String(table), Key: tokenLogKey(), UpdateExpression: aws.String("SET #l = list_append(if_not_exists(#l, :none), :l)"),
 			ExpressionAttributeNames: map[string]string{"#l": "line"},
 			ExpressionAttributeValues: map[string]types.AttributeValue{
 				":none": &types.AttributeValueMemberL{}, ":l": &types.AttributeValueMemberL{Value: []types.AttributeValue{n(written)}},
@@ -282,7 +282,7 @@ func rowKey(id int) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": s("mark"), "sk": s(fmt.Sprint(id))}
 }
 
-func lineKey() map[string]types.AttributeValue {
+func tokenLogKey() map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": s("line"), "sk": s("line")}
 }
 
@@ -294,7 +294,7 @@ func TestWriteUnderAnyFaults(t *testing.T) {
 		return rapid.Map(rapid.IntRange(1, most), func(n int) time.Duration { return time.Duration(n) * 100 * time.Millisecond })
 	}
 	writes := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) plannedWrite {
-		return plannedWrite{at: tenths(600).Draw(t, "at"), patience: tenths(200).Draw(t, "timeout")}
+		return plannedWrite{at: tenths(600).Draw(t, "at"), timeout: tenths(200).Draw(t, "timeout")}
 	}), 1, 12)
 	kinds := []locktest.FaultKind{
 		locktest.FaultDropAnswer, locktest.FaultFailBefore, locktest.FaultDelay, locktest.FaultDelayAnswer,
@@ -308,18 +308,18 @@ func TestWriteUnderAnyFaults(t *testing.T) {
 		}
 	}), 0, 8)
 	rapid.Check(t, func(rt *rapid.T) {
-		plan, disturb := writes.Draw(rt, "writes"), faults.Draw(rt, "faults")
-		robbed := tenths(900).Draw(rt, "takeover time")
-		var broken []string
-		synctest.Test(t, func(t *testing.T) { broken = writeUnderFaults(t, plan, disturb, robbed) })
-		if len(broken) > 0 {
-			rt.Fatalf("%d violations, the first: %s", len(broken), broken[0])
+		plan, injected := writes.Draw(rt, "writes"), faults.Draw(rt, "faults")
+		takeoverAt := tenths(900).Draw(rt, "takeover time")
+		var violations []string
+		synctest.Test(t, func(t *testing.T) { violations = writeUnderFaults(t, plan, injected, takeoverAt) })
+		if len(violations) > 0 {
+			rt.Fatalf("%d violations, the first: %s", len(violations), violations[0])
 		}
 	})
 }
 
 // writeUnderFaults runs one plan and returns its violations.
-func writeUnderFaults(t *testing.T, plan []plannedWrite, disturb []locktest.Fault, robbed time.Duration) (broken []string) {
+func writeUnderFaults(t *testing.T, plan []plannedWrite, injected []locktest.Fault, takeoverAt time.Duration) (violations []string) {
 	t.Helper()
 	w := &world{t: t, db: locktest.New()}
 	w.client = w.db.Client()
@@ -327,66 +327,66 @@ func writeUnderFaults(t *testing.T, plan []plannedWrite, disturb []locktest.Faul
 		t.Fatal(err)
 	}
 	l := w.acquire(w.process())
-	var calm []func()
-	for _, f := range disturb {
-		calm = append(calm, w.db.Inject(f))
+	var removeFault []func()
+	for _, f := range injected {
+		removeFault = append(removeFault, w.db.Inject(f))
 	}
-	told := make([]error, len(plan))
+	results := make([]error, len(plan))
 	var all sync.WaitGroup
 	for i, p := range plan {
 		all.Go(func() {
 			time.Sleep(p.at)
-			ctx, cancel := context.WithTimeout(t.Context(), p.patience)
+			ctx, cancel := context.WithTimeout(t.Context(), p.timeout)
 			defer cancel()
-			told[i] = l.Write(ctx, mark(i, l.Token())...)
+			results[i] = l.Write(ctx, trackedWrite(i, l.Token())...)
 		})
 	}
 	all.Go(func() {
-		time.Sleep(robbed)
+		time.Sleep(takeoverAt)
 		// Direct table access bypasses the faults.
 		item, successor := w.item(), l.Token()+1
 		item["owner"], item["rvn"], item["fence"] = s("successor"), s("v"), n(fmt.Sprint(successor))
-		w.plant(item)
-		line := lineKey()
-		line["line"] = &types.AttributeValueMemberL{Value: append(w.line(), n(fmt.Sprint(successor)))}
-		if err := w.db.Put(table, line); err != nil {
+		w.putItem(item)
+		logItem := tokenLogKey()
+		logItem["line"] = &types.AttributeValueMemberL{Value: append(w.tokenLog(), n(fmt.Sprint(successor)))}
+		if err := w.db.Put(table, logItem); err != nil {
 			t.Error(err)
 		}
 	})
 	all.Wait()
-	for _, stop := range calm {
+	for _, stop := range removeFault {
 		stop()
 	}
 	_ = l.Release(t.Context())
 	time.Sleep(3 * time.Minute) // let delayed requests arrive
-	fault := func(format string, args ...any) { broken = append(broken, fmt.Sprintf(format, args...)) }
+	violate := func(format string, args ...any) { violations = append(violations, fmt.Sprintf(format, args...)) }
 	highest := "0"
-	for _, v := range w.line() {
+	for _, v := range w.tokenLog() {
 		token := v.(*types.AttributeValueMemberN).Value
 		if token < highest {
-			fault("a write with token %s came after one with %s", token, highest)
+			violate("a write with token %s came after one with %s", token, highest)
 		}
 		highest = max(highest, token)
 	}
-	for i, err := range told {
+	for i, err := range results {
 		times := "0"
 		if v, ok := w.db.Item(table, rowKey(i))["n"].(*types.AttributeValueMemberN); ok {
 			times = v.Value
 		}
 		switch {
 		case times != "0" && times != "1":
-			fault("write %d was applied %s times", i, times)
+			violate("write %d was applied %s times", i, times)
 		case err == nil && times == "0":
-			fault("write %d reports success and was not applied", i)
+			violate("write %d reports success and was not applied", i)
 		case err != nil && !errors.Is(err, lockkit.ErrUnknownOutcome) && times == "1":
-			fault("write %d was applied and reports %v", i, err)
+			violate("write %d was applied and reports %v", i, err)
 		}
 	}
-	return broken
+	return violations
 }
 
-func (w *world) line() []types.AttributeValue {
-	l, ok := w.db.Item(table, lineKey())["line"].(*types.AttributeValueMemberL)
+func (w *world) tokenLog() []types.AttributeValue {
+	l, ok := w.db.Item(table, tokenLogKey())["line"].(*types.AttributeValueMemberL)
 	if !ok {
 		return nil
 	}

@@ -131,9 +131,9 @@ func CreateTable(ctx context.Context, client *dynamodb.Client, table, partitionK
 	if sortKey != "" {
 		addKey(sortKey, types.KeyTypeRange)
 	}
-	tries := &countingClient{}
-	_, err := client.CreateTable(ctx, in, func(o *dynamodb.Options) { tries.HTTPClient, o.HTTPClient = o.HTTPClient, tries })
-	if _, exists := errors.AsType[*types.ResourceInUseException](err); exists && tries.n > 1 {
+	attempts := &countingClient{}
+	_, err := client.CreateTable(ctx, in, func(o *dynamodb.Options) { attempts.HTTPClient, o.HTTPClient = o.HTTPClient, attempts })
+	if _, exists := errors.AsType[*types.ResourceInUseException](err); exists && attempts.n > 1 {
 		err = nil // an earlier attempt succeeded, but its response was lost
 	}
 	if err != nil {

@@ -59,8 +59,8 @@ func ExampleDB_Inject() {
 	}
 	fmt.Println("got a response:", create() == nil)
 	err := create()
-	var refused *types.ConditionalCheckFailedException
-	fmt.Println("condition failed:", errors.As(err, &refused))
+	var rejected *types.ConditionalCheckFailedException
+	fmt.Println("condition failed:", errors.As(err, &rejected))
 	for _, r := range db.Requests() {
 		fmt.Printf("%d %s: fault %s, applied %t\n", r.Seq, r.Operation, r.Fault, r.Applied)
 	}

@@ -146,18 +146,18 @@ func TestFailedConditionReturnsItem(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			want := db.Item(table, key)
 			for _, r := range []types.ReturnValuesOnConditionCheckFailure{"ALL_OLD", "NONE", ""} {
-				var refused *types.ConditionalCheckFailedException
-				if err := call(r); !errors.As(err, &refused) {
+				var rejected *types.ConditionalCheckFailedException
+				if err := call(r); !errors.As(err, &rejected) {
 					t.Fatal(err)
 				}
-				if refused.ErrorMessage() != "The conditional request failed" {
-					t.Errorf("message %q", refused.ErrorMessage())
+				if rejected.ErrorMessage() != "The conditional request failed" {
+					t.Errorf("message %q", rejected.ErrorMessage())
 				}
 				switch {
-				case r == "ALL_OLD" && !reflect.DeepEqual(refused.Item, want):
-					t.Errorf("got %s, want %s", show(refused.Item), show(want))
-				case r != "ALL_OLD" && refused.Item != nil:
-					t.Errorf("%q: got %s, want no item", r, show(refused.Item))
+				case r == "ALL_OLD" && !reflect.DeepEqual(rejected.Item, want):
+					t.Errorf("got %s, want %s", show(rejected.Item), show(want))
+				case r != "ALL_OLD" && rejected.Item != nil:
+					t.Errorf("%q: got %s, want no item", r, show(rejected.Item))
 				}
 			}
 		})

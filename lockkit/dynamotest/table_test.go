@@ -183,22 +183,22 @@ func TestInvalidNames(t *testing.T) {
 		"a table":                "satisfy regular expression pattern: [a-zA-Z0-9_.-]+",
 		"table/x":                "satisfy regular expression pattern: [a-zA-Z0-9_.-]+",
 	} {
-		refused := func(at string) string {
+		rejected := func(at string) string {
 			return fmt.Sprintf("1 validation error detected: Value '%s' at '%s' failed to satisfy constraint: Member must %s", name, at, rule)
 		}
 		create := &dynamodb.CreateTableInput{
 			TableName: &name, BillingMode: types.BillingModePayPerRequest, KeySchema: hash, AttributeDefinitions: []types.AttributeDefinition{{AttributeName: text("pk"), AttributeType: "S"}},
 		}
 		_, err := client.CreateTable(t.Context(), create)
-		wantError(t, err, "ValidationException", refused("tableName"))
+		wantError(t, err, "ValidationException", rejected("tableName"))
 		create.TableName = text(table)
 		create.GlobalSecondaryIndexes = []types.GlobalSecondaryIndex{{IndexName: &name, KeySchema: hash, Projection: &types.Projection{ProjectionType: "ALL"}}}
 		_, err = client.CreateTable(t.Context(), create)
-		wantError(t, err, "ValidationException", refused("globalSecondaryIndexes.1.member.indexName"))
+		wantError(t, err, "ValidationException", rejected("globalSecondaryIndexes.1.member.indexName"))
 		_, err = client.GetItem(t.Context(), &dynamodb.GetItemInput{TableName: &name, Key: pk("a")})
-		wantError(t, err, "ValidationException", refused("tableName"))
+		wantError(t, err, "ValidationException", rejected("tableName"))
 		_, err = client.DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: &name})
-		wantError(t, err, "ValidationException", refused("tableName"))
+		wantError(t, err, "ValidationException", rejected("tableName"))
 	}
 }
 

@@ -247,18 +247,18 @@ func (t *table) itemID(key item) string {
 func computeAll(changes []change) ([]item, error) {
 	after := make([]item, len(changes))
 	reasons := noReasons(len(changes))
-	refused, bytes := false, 0
+	rejected, bytes := false, 0
 	for i, c := range changes {
 		before, next, err := c.compute()
 		if err != nil {
-			refused = true
+			rejected = true
 			reasons[i] = reasonFor(err)
 			continue
 		}
 		after[i] = next
 		bytes += max(before.size(), next.size())
 	}
-	if refused {
+	if rejected {
 		return nil, canceled(reasons)
 	}
 	if bytes > maxTransactionBytes {

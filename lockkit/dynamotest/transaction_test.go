@@ -59,12 +59,12 @@ func TestTransactionAppliesAll(t *testing.T) {
 func TestTransactionAppliesNothing(t *testing.T) {
 	db, client := newTable(t)
 	putItems(t, db, attrs{"pk": str("taken"), "owner": str("other")})
-	refused := types.TransactWriteItem{Put: &types.Put{
+	rejected := types.TransactWriteItem{Put: &types.Put{
 		TableName: text(table), Item: pk("taken"), ConditionExpression: text("attribute_not_exists(pk)"), ReturnValuesOnConditionCheckFailure: "ALL_OLD",
 	}}
-	silent := types.TransactWriteItem{Delete: &types.Delete{TableName: text(table), Key: pk("gone"), ConditionExpression: text("attribute_exists(pk)"), ReturnValuesOnConditionCheckFailure: "ALL_OLD"}}
+	withoutItem := types.TransactWriteItem{Delete: &types.Delete{TableName: text(table), Key: pk("gone"), ConditionExpression: text("attribute_exists(pk)"), ReturnValuesOnConditionCheckFailure: "ALL_OLD"}}
 	invalid := types.TransactWriteItem{Update: &types.Update{TableName: text(table), Key: pk("x"), UpdateExpression: text("SET a = b")}}
-	err := transact(t, client, "", putAction(pk("put")), refused, silent, invalid)
+	err := transact(t, client, "", putAction(pk("put")), rejected, withoutItem, invalid)
 	wantError(t, err, "TransactionCanceledException", "Transaction cancelled, please refer cancellation reasons for specific reasons [None, ConditionalCheckFailed, ConditionalCheckFailed, ValidationError]")
 	var canceled *types.TransactionCanceledException
 	if !errors.As(err, &canceled) {

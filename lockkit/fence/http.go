@@ -67,23 +67,23 @@ func hasPrecondition(r *http.Request) bool {
 func parseToken(values []string) (int64, error) {
 	switch len(values) {
 	case 0:
-		return 0, fmt.Errorf("missing %s header: %s", Header, expected)
+		return 0, fmt.Errorf("missing %s header: %s", Header, tokenFormat)
 	case 1:
 	default:
-		return 0, fmt.Errorf("header %s appears %d times: %s", Header, len(values), expected)
+		return 0, fmt.Errorf("header %s appears %d times: %s", Header, len(values), tokenFormat)
 	}
 	v := values[0]
 	if v == "" || strings.Trim(v, "0123456789") != "" {
-		return 0, fmt.Errorf("invalid %s header %s: %s", Header, quoteShort(v), expected)
+		return 0, fmt.Errorf("invalid %s header %s: %s", Header, quoteShort(v), tokenFormat)
 	}
 	token, err := strconv.ParseInt(v, 10, 64)
 	if err != nil || token < 1 {
-		return 0, fmt.Errorf("invalid %s header %s: %s", Header, quoteShort(v), expected)
+		return 0, fmt.Errorf("invalid %s header %s: %s", Header, quoteShort(v), tokenFormat)
 	}
 	return token, nil
 }
 
-var expected = fmt.Sprintf("must be a single decimal integer from 1 to %d", int64(math.MaxInt64))
+var tokenFormat = fmt.Sprintf("must be a single decimal integer from 1 to %d", int64(math.MaxInt64))
 
 // quoteShort quotes and truncates client input to keep error responses short.
 func quoteShort(v string) string {

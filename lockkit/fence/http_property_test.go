@@ -31,7 +31,7 @@ func requests() *rapid.Generator[[]request] {
 }
 
 // serve sends the planned writes to a Handler with a MemoryStore and returns any violations.
-func serve(t *testing.T, plan []request) (faults []string) {
+func serve(t *testing.T, plan []request) (violations []string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		l := &fencetest.Ledger{}
@@ -71,15 +71,15 @@ func serve(t *testing.T, plan []request) (faults []string) {
 		if highest := store.Highest("/cache/a"); highest != left {
 			l.Fault("the store has mark %d, but the resource has token %d", highest, left)
 		}
-		faults = l.Check(sent, left)
+		violations = l.Check(sent, left)
 	})
-	return faults
+	return violations
 }
 
 func TestGuaranteeHandlerKeepsHighestToken(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		for _, fault := range serve(t, requests().Draw(rt, "plan")) {
-			rt.Error(fault)
+		for _, violation := range serve(t, requests().Draw(rt, "plan")) {
+			rt.Error(violation)
 		}
 	})
 }
@@ -91,7 +91,7 @@ func TestGuaranteeEffectsDoNotOverlap(t *testing.T) {
 	for i := range int64(50) {
 		plan = append(plan, request{token: exact + i%10, duration: time.Millisecond})
 	}
-	for _, fault := range serve(t, plan) {
-		t.Error(fault)
+	for _, violation := range serve(t, plan) {
+		t.Error(violation)
 	}
 }

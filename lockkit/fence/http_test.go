@@ -175,21 +175,21 @@ func TestGuaranteeTruncatedRequestHasNoEffect(t *testing.T) {
 	}
 
 	_ = conn.(*net.TCPConn).CloseWrite()
-	refused, err := http.ReadResponse(bufio.NewReader(conn), nil)
+	rejected, err := http.ReadResponse(bufio.NewReader(conn), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	_ = refused.Body.Close()
+	_ = rejected.Body.Close()
 	_ = conn.Close()
-	if refused.StatusCode != http.StatusBadRequest || calls != 1 || store.Highest("/cache/a") != 6 {
-		t.Errorf("status %d, %d effects, highest %d; want 400, 1 and 6", refused.StatusCode, calls, store.Highest("/cache/a"))
+	if rejected.StatusCode != http.StatusBadRequest || calls != 1 || store.Highest("/cache/a") != 6 {
+		t.Errorf("status %d, %d effects, highest %d; want 400, 1 and 6", rejected.StatusCode, calls, store.Highest("/cache/a"))
 	}
 }
 
-// broken is a store that runs the effect and then returns err.
-type broken struct{ err error }
+// failingStore is a store that runs the effect and then returns err.
+type failingStore struct{ err error }
 
-func (b broken) Do(ctx context.Context, _ string, _ int64, effect func(context.Context) error) error {
+func (b failingStore) Do(ctx context.Context, _ string, _ int64, effect func(context.Context) error) error {
 	return errors.Join(effect(ctx), b.err)
 }
 
@@ -197,13 +197,13 @@ func (b broken) Do(ctx context.Context, _ string, _ int64, effect func(context.C
 func TestHandlerBuffersResponseUntilStoreSucceeds(t *testing.T) {
 	calls := 0
 	var log bytes.Buffer
-	h := fence.Handler(broken{errors.New("commit failed")}, echo(&calls), fence.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	h := fence.Handler(failingStore{errors.New("commit failed")}, echo(&calls), fence.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 	w := put(t, h, "new", "5")
 	if w.Code != http.StatusServiceUnavailable || w.Header().Get("X-Kind") != "" || strings.Contains(w.Body.String(), "commit") {
 		t.Errorf("status %d, %v, %s; want 503 without the handler's headers or the store's error", w.Code, w.Header(), w.Body)
 	}
-	silent := fence.Handler(broken{errors.New("commit failed")}, echo(&calls), fence.WithLogger(nil))
-	if w := put(t, silent, "new", "5"); w.Code != http.StatusServiceUnavailable {
+	unlogged := fence.Handler(failingStore{errors.New("commit failed")}, echo(&calls), fence.WithLogger(nil))
+	if w := put(t, unlogged, "new", "5"); w.Code != http.StatusServiceUnavailable {
 		t.Errorf("without a logger: status %d, want 503", w.Code)
 	}
 	if calls != 2 || !strings.Contains(log.String(), "commit failed") || !strings.Contains(log.String(), "token=5") {

@@ -195,11 +195,11 @@ func freeAlias(alias string, taken func(string) bool) string {
 // Refused relies on the item that DynamoDB returns with a failed condition. If an emulator
 // omits that item, a stale write looks like a failure of the caller's condition.
 func (i Item) Refused(err error) error {
-	refused, ok := errors.AsType[*types.ConditionalCheckFailedException](err)
+	rejected, ok := errors.AsType[*types.ConditionalCheckFailedException](err)
 	if !ok {
 		return err
 	}
-	return i.explain(err, refused.Item)
+	return i.explain(err, rejected.Item)
 }
 
 // RefusedAt is like [Item.Refused] for a transaction, where action is the index of the guarded

@@ -23,9 +23,9 @@ import (
 
 // itemWrite is a planned write that uses one of Item's write methods.
 type itemWrite struct {
-	token int64
-	at    time.Duration
-	way   int
+	token  int64
+	at     time.Duration
+	method int
 }
 
 // send performs the write. It stores the token in the item's content too.
@@ -42,7 +42,7 @@ func (w itemWrite) send(ctx context.Context, client *dynamodb.Client) error {
 		_, err = client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{TransactItems: []types.TransactWriteItem{action}})
 		return guard.RefusedAt(err, 0)
 	}
-	switch w.way {
+	switch w.method {
 	case 0:
 		in, err := guard.Put(&dynamodb.PutItemInput{TableName: aws.String(shop), Item: item})
 		if err != nil {
@@ -66,7 +66,7 @@ func (w itemWrite) send(ctx context.Context, client *dynamodb.Client) error {
 
 // storedMark returns the item's mark, or 0 before the first write. It checks that the same
 // holder wrote the mark and the content.
-func storedMark(db *dynamotest.DB) (mark int64, fault string) {
+func storedMark(db *dynamotest.DB) (mark int64, violation string) {
 	item := db.Item(shop, reportKey())
 	if item == nil {
 		return 0, ""
@@ -89,7 +89,7 @@ func TestGuaranteeItemKeepsHighestToken(t *testing.T) {
 		return time.Duration(rapid.IntRange(0, 40).Draw(t, name)) * time.Millisecond
 	}
 	plans := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) itemWrite {
-		return itemWrite{token: fencetest.Tokens().Draw(t, "token"), at: ms(t, "at"), way: rapid.IntRange(0, 3).Draw(t, "way")}
+		return itemWrite{token: fencetest.Tokens().Draw(t, "token"), at: ms(t, "at"), method: rapid.IntRange(0, 3).Draw(t, "way")}
 	}), 1, 12)
 	kinds := []dynamotest.FaultKind{dynamotest.FaultDropAnswer, dynamotest.FaultFailBefore, dynamotest.FaultLate}
 	faults := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) dynamotest.Fault {
@@ -99,11 +99,11 @@ func TestGuaranteeItemKeepsHighestToken(t *testing.T) {
 		}
 	}), 0, 4)
 	rapid.Check(t, func(rt *rapid.T) {
-		plan, disturb := plans.Draw(rt, "plan"), faults.Draw(rt, "faults")
+		plan, injected := plans.Draw(rt, "plan"), faults.Draw(rt, "faults")
 		var l fencetest.Ledger
 		synctest.Test(t, func(t *testing.T) {
 			db, client := newTable(t)
-			for _, f := range disturb {
+			for _, f := range injected {
 				db.Inject(f)
 			}
 			var all sync.WaitGroup
@@ -111,11 +111,11 @@ func TestGuaranteeItemKeepsHighestToken(t *testing.T) {
 				all.Go(func() {
 					time.Sleep(w.at)
 					err := w.send(t.Context(), client)
-					mark, fault := storedMark(db)
+					mark, violation := storedMark(db)
 					stale, isStale := errors.AsType[*fence.StaleError](err)
 					switch {
-					case fault != "":
-						l.Fault("%s", fault)
+					case violation != "":
+						l.Fault("%s", violation)
 					case err == nil && mark < w.token:
 						l.Fault("token %d was accepted, but the mark is %d", w.token, mark)
 					case isStale && (stale.Token != w.token || stale.Highest <= w.token || mark < stale.Highest):
@@ -124,9 +124,9 @@ func TestGuaranteeItemKeepsHighestToken(t *testing.T) {
 				})
 			}
 			for highest, i := int64(0), 0; i < 100; i++ { // late requests arrive within 80 ms
-				mark, fault := storedMark(db)
-				if fault != "" || mark < highest {
-					l.Fault("the mark went from %d to %d %s", highest, mark, fault)
+				mark, violation := storedMark(db)
+				if violation != "" || mark < highest {
+					l.Fault("the mark went from %d to %d %s", highest, mark, violation)
 				}
 				highest = mark
 				time.Sleep(time.Millisecond)
@@ -136,12 +136,12 @@ func TestGuaranteeItemKeepsHighestToken(t *testing.T) {
 			for _, w := range plan {
 				top = max(top, w.token)
 			}
-			if mark, _ := storedMark(db); len(disturb) == 0 && mark != top {
+			if mark, _ := storedMark(db); len(injected) == 0 && mark != top {
 				l.Fault("final mark is %d, want %d", mark, top)
 			}
 		})
-		for _, fault := range l.Faults {
-			rt.Error(fault)
+		for _, violation := range l.Faults {
+			rt.Error(violation)
 		}
 	})
 }

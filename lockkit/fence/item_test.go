@@ -57,7 +57,7 @@ func TestItemGuardsAnyUpdate(t *testing.T) {
 		names                 map[string]string
 		values                attributes
 		want                  attributes // excluding the key and the mark
-		refused               bool       // whether the caller's condition fails
+		rejected              bool       // whether the caller's condition fails
 	}{
 		{want: attributes{"a": num(1), "n": num(1)}},
 		{expression: "SET a = :v", values: attributes{":v": num(7)}, want: attributes{"a": num(7), "n": num(1)}},
@@ -78,10 +78,10 @@ func TestItemGuardsAnyUpdate(t *testing.T) {
 		{condition: " ", want: attributes{"a": num(1), "n": num(1)}},
 		{condition: "attribute_exists(x) OR attribute_exists(a)", want: attributes{"a": num(1), "n": num(1)}},
 		{condition: "(attribute_exists(x)) OR (attribute_exists(a))", want: attributes{"a": num(1), "n": num(1)}},
-		{condition: "attribute_not_exists(a)", refused: true},
-		{condition: "attribute_exists(x) OR attribute_not_exists(a)", refused: true},
-		{condition: "(attribute_exists(x)) OR (attribute_not_exists(a))", refused: true},
-		{condition: "NOT attribute_exists(a)", refused: true},
+		{condition: "attribute_not_exists(a)", rejected: true},
+		{condition: "attribute_exists(x) OR attribute_not_exists(a)", rejected: true},
+		{condition: "(attribute_exists(x)) OR (attribute_not_exists(a))", rejected: true},
+		{condition: "NOT attribute_exists(a)", rejected: true},
 	} {
 		label := c.expression + " / " + c.condition
 		for _, mark := range []int64{0, 4, 5, 6} { // 0 means no mark
@@ -105,14 +105,14 @@ func TestItemGuardsAnyUpdate(t *testing.T) {
 				t.Errorf("%s: the caller's maps were changed: %v, %v", label, c.names, c.values)
 			}
 			want := before
-			_, refused := errors.AsType[*types.ConditionalCheckFailedException](err)
+			_, rejected := errors.AsType[*types.ConditionalCheckFailedException](err)
 			switch {
 			case mark > 5:
 				if stale, ok := errors.AsType[*fence.StaleError](err); !ok || *stale != (fence.StaleError{Resource: "report", Token: 5, Highest: mark}) {
 					t.Errorf("%s: mark %d: got %v, want a StaleError", label, mark, err)
 				}
-			case c.refused:
-				if !refused || errors.Is(err, fence.ErrStale) {
+			case c.rejected:
+				if !rejected || errors.Is(err, fence.ErrStale) {
 					t.Errorf("%s: mark %d: got %v, want only a failed condition", label, mark, err)
 				}
 			default:
@@ -187,7 +187,7 @@ func TestGuaranteeStaleWritesReturnStaleError(t *testing.T) {
 			}
 			err := send(t, client)
 			e, isStale := errors.AsType[*fence.StaleError](err)
-			_, refused := errors.AsType[*types.ConditionalCheckFailedException](err)
+			_, rejected := errors.AsType[*types.ConditionalCheckFailedException](err)
 			_, cancelled := errors.AsType[*types.TransactionCanceledException](err)
 			got := "another error"
 			switch {
@@ -200,7 +200,7 @@ func TestGuaranteeStaleWritesReturnStaleError(t *testing.T) {
 				got = "stale"
 			case strings.Contains(err.Error(), "1 to 9223372036854775807"):
 				got = "broken"
-			case refused || cancelled:
+			case rejected || cancelled:
 				got = "own"
 			}
 			if got != c.want {
@@ -316,7 +316,7 @@ func TestItemRejectsUpdateOfMark(t *testing.T) {
 		_, err := guard.Update(&in)
 		_, err2 := guard.TransactUpdate(types.Update{Key: reportKey(), UpdateExpression: in.UpdateExpression, ExpressionAttributeNames: names})
 		for _, err := range []error{err, err2} {
-			if refused := err != nil; refused != touches || refused && !strings.Contains(err.Error(), `"fence"`) {
+			if rejected := err != nil; rejected != touches || rejected && !strings.Contains(err.Error(), `"fence"`) {
 				t.Errorf("%q: got %v, want error: %v", expression, err, touches)
 			}
 		}
@@ -338,13 +338,13 @@ func TestItemDescribesInvalidMark(t *testing.T) {
 		"is the number 1.5,":        &types.AttributeValueMemberN{Value: "1.5"},
 		"is the number 1" + zeros40: &types.AttributeValueMemberN{Value: "1" + zeros40},
 	} {
-		refused := guard.Refused(&types.ConditionalCheckFailedException{Item: attributes{"fence": v}})
+		rejected := guard.Refused(&types.ConditionalCheckFailedException{Item: attributes{"fence": v}})
 		_, put := guard.Put(&dynamodb.PutItemInput{Item: attributes{"fence": v}})
 		switch v.(type) {
 		case *types.AttributeValueMemberN, *types.AttributeValueMemberNULL:
-			put = refused // Put accepts and overwrites this type
+			put = rejected // Put accepts and overwrites this type
 		}
-		for _, err := range []error{refused, put} {
+		for _, err := range []error{rejected, put} {
 			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 				t.Errorf("%v, want %q", err, want)
 			}

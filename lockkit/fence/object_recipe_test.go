@@ -89,8 +89,8 @@ func writeConcurrently(t *testing.T, plan []request, content func(int64) string)
 func TestRecipeForObjects(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		plan := requests().Draw(rt, "plan")
-		for _, fault := range writeConcurrently(t, plan, func(token int64) string { return fmt.Sprintf("token %d: the report", token) }) {
-			rt.Error(fault)
+		for _, violation := range writeConcurrently(t, plan, func(token int64) string { return fmt.Sprintf("token %d: the report", token) }) {
+			rt.Error(violation)
 		}
 	})
 }
@@ -105,7 +105,7 @@ func TestRecipeForObjectsNeedsTokenInContent(t *testing.T) {
 		t.Error("the stale write was rejected, so the warning in the docs is wrong")
 	}
 	named := func(token int64) string { return fmt.Sprintf("token %d: the report", token) }
-	for _, fault := range writeConcurrently(t, plan, named) {
-		t.Error(fault)
+	for _, violation := range writeConcurrently(t, plan, named) {
+		t.Error(violation)
 	}
 }

@@ -27,10 +27,10 @@ func errorType(err error) string {
 	}](err); ok {
 		return api.ErrorCode()
 	}
-	if late, ok := errors.AsType[interface {
+	if timeout, ok := errors.AsType[interface {
 		error
 		Timeout() bool
-	}](err); ok && late.Timeout() {
+	}](err); ok && timeout.Timeout() {
 		return "timeout"
 	}
 	if canceled, ok := errors.AsType[interface {

@@ -75,14 +75,14 @@ func TestErrorType(t *testing.T) {
 		"*smithy.OperationError":     &smithy.OperationError{Err: errors.New("x")},
 		"*smithy.SerializationError": &smithy.OperationError{Err: &smithy.SerializationError{Err: errors.New("x")}},
 	} {
-		told := &spans{}
-		tracer, failed := lockotel.New(lockotel.WithTracerProvider(told))
+		recorded := &spans{}
+		tracer, failed := lockotel.New(lockotel.WithTracerProvider(recorded))
 		if failed != nil {
 			t.Fatal(failed)
 		}
 		end := lockkit.TraceEnd{Operation: lockkit.OpRelease, Err: err}
 		tracer.TraceEnd(tracer.TraceStart(t.Context(), lockkit.TraceStart{Operation: lockkit.OpRelease}), end)
-		if got := told.take()[0].description; got != want {
+		if got := recorded.take()[0].description; got != want {
 			t.Errorf("%v is %q, want %q", err, got, want)
 		}
 	}

@@ -76,8 +76,8 @@ func New(opts ...Option) (lockkit.Tracer, error) {
 	t := &tracer{spans: c.tracers.Tracer(scope)}
 	meter := c.meters.Meter(scope)
 	for _, counter := range []struct {
-		at                *metric.Int64Counter
-		name, unit, about string
+		at                      *metric.Int64Counter
+		name, unit, description string
 	}{
 		{&t.acquisitions, "acquisitions", "{lease}", "Leases acquired"},
 		{&t.renewals, "renewals", "{renewal}", "Lease renewals, including failures"},
@@ -85,11 +85,11 @@ func New(opts ...Option) (lockkit.Tracer, error) {
 		{&t.losses, "losses", "{lease}", "Leases lost before they were released"},
 		{&t.retries, "contention_retries", "{retry}", "Election retries after a transient acquisition error"},
 	} {
-		made, err := meter.Int64Counter("solotick.lock."+counter.name, metric.WithUnit(counter.unit), metric.WithDescription(counter.about))
+		instrument, err := meter.Int64Counter("solotick.lock."+counter.name, metric.WithUnit(counter.unit), metric.WithDescription(counter.description))
 		if err != nil {
 			return nil, fmt.Errorf("lockotel: create counter solotick.lock.%s: %w", counter.name, err)
 		}
-		*counter.at = made
+		*counter.at = instrument
 	}
 	var err error
 	t.held, err = meter.Int64UpDownCounter("solotick.lock.active_leases", metric.WithUnit("{lease}"), metric.WithDescription("Leases that this process holds"))

@@ -95,9 +95,9 @@ func ExampleWatcher_WaitForRefusal() {
 
 	watcher := locktest.NewWatcher(client)
 	follower := newSweeper(watcher, "pod-2")
-	refused := watcher.WaitForRefusal("order-sweeper")
+	rejected := watcher.WaitForRefusal("order-sweeper")
 	stopFollower := follower.start()
-	<-refused
+	<-rejected
 	fmt.Println("pod-2 is waiting; swept:", len(follower.swept) > 0)
 
 	fmt.Println("pod-2:", stopFollower())

@@ -48,7 +48,7 @@ func NewWatcher(client lockkit.Client) *Watcher {
 //
 // The Watcher cannot distinguish a call to [lockkit.LockTable.State] from a poll, so State can
 // also close the channel. To read the state, use a LockTable with the unwrapped client.
-func (w *Watcher) WaitForRefusal(name string) (refused <-chan struct{}) {
+func (w *Watcher) WaitForRefusal(name string) (rejected <-chan struct{}) {
 	c := make(chan struct{})
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -70,8 +70,8 @@ func (w *Watcher) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, 
 	}
 	if err == nil {
 		w.succeeded(owner)
-	} else if refused, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
-		w.sawItem(in.Key, refused.Item)
+	} else if rejected, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
+		w.sawItem(in.Key, rejected.Item)
 	}
 	return out, err
 }

@@ -33,14 +33,14 @@ func TestWaitForRefusal(t *testing.T) {
 
 		// The first attempt is a write. The second is a read, because the holder is known.
 		for range 2 {
-			refused := watcher.WaitForRefusal(lockName)
-			if closed(refused) {
+			rejected := watcher.WaitForRefusal(lockName)
+			if closed(rejected) {
 				w.t.Fatal("channel closed before any attempt")
 			}
 			if _, err := locks.TryAcquire(w.t.Context(), lockName, lease); !errors.Is(err, lockkit.ErrHeld) {
 				w.t.Fatal(err)
 			}
-			if !closed(refused) {
+			if !closed(rejected) {
 				w.t.Error("channel still open after a rejected TryAcquire")
 			}
 		}
@@ -72,9 +72,9 @@ func TestWaitForRefusalWithoutReturnedItem(t *testing.T) {
 		w.holder("")
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultError, Code: "ConditionalCheckFailedException"})
 		watcher := locktest.NewWatcher(w.client)
-		refused := watcher.WaitForRefusal(lockName)
+		rejected := watcher.WaitForRefusal(lockName)
 		_, _ = w.process(watcher).TryAcquire(w.t.Context(), lockName, lease)
-		if !closed(refused) {
+		if !closed(rejected) {
 			w.t.Error("not closed")
 		}
 	})
@@ -86,7 +86,7 @@ func TestWaitForRefusalIgnoresOtherRequests(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		watcher := locktest.NewWatcher(w.client)
 		locks := w.process(watcher)
-		refused := watcher.WaitForRefusal(lockName)
+		rejected := watcher.WaitForRefusal(lockName)
 		l := w.acquire(locks)
 		time.Sleep(lease)
 		if err := l.Release(w.t.Context()); err != nil {
@@ -100,7 +100,7 @@ func TestWaitForRefusalIgnoresOtherRequests(t *testing.T) {
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer})
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultError, Code: "ConditionalCheckFailedException"})
 		l = w.acquire(locks)
-		if closed(refused) {
+		if closed(rejected) {
 			w.t.Fatal("channel closed without a rejected attempt")
 		}
 		w.holder("another-pod")
@@ -108,7 +108,7 @@ func TestWaitForRefusalIgnoresOtherRequests(t *testing.T) {
 		if err := l.Release(w.t.Context()); err == nil {
 			w.t.Error("released")
 		}
-		if closed(refused) {
+		if closed(rejected) {
 			w.t.Error("closed by a renewal or a release")
 		}
 	})
@@ -121,9 +121,9 @@ func TestWaitForRefusalInSameProcess(t *testing.T) {
 		locks := w.process(watcher)
 		l := w.acquire(locks)
 		for range 2 {
-			refused := watcher.WaitForRefusal(lockName)
+			rejected := watcher.WaitForRefusal(lockName)
 			_, _ = locks.TryAcquire(w.t.Context(), lockName, lease)
-			if !closed(refused) {
+			if !closed(rejected) {
 				w.t.Error("not closed")
 			}
 		}

@@ -8,7 +8,7 @@ func contenderMutants() []mutant {
 			{"acquire.go", "		out, err := a.t.get(", "		a.asked = a.t.clock.Now().Mono\n		out, err := a.t.get("},
 			{"acquire.go", "	now := a.t.clock.Now().Mono\n", "	now := a.t.clock.Now().Mono\n	if a.asked != 0 {\n		now, a.asked = a.asked, 0\n	}\n"},
 		}},
-		one("a takeover after half a lease", "watch.go", "add(add(o.since, o.lease), ", "add(add(o.since, o.lease/2), "),
+		one("a takeover after half a lease", "observation.go", "add(add(o.since, o.lease), ", "add(add(o.since, o.lease/2), "),
 		one("a takeover after the contender's own lease", "acquire.go", "&r, &a.seen, now)\n", "&r, &a.seen, now)\n		a.seen.lease = a.lease\n"),
 		one("takeover ignores the observed version", "expression.go", "#lko = :lkso AND #lkv = :lksv)\"", "#lko = :lkso AND (#lkv = :lksv OR attribute_exists(#lkv)))\""),
 		one("takeover ignores the observed owner", "expression.go", "#lko = :lkso AND #lkv = :lksv)\"", "(#lko = :lkso OR attribute_exists(#lko)) AND (#lkv = :lksv OR attribute_exists(#lkv)))\""),
@@ -18,22 +18,22 @@ func contenderMutants() []mutant {
 		}
 `),
 		one("tokens of a new item start at 1", "acquire.go", "{ return sent.Wall.Milliseconds() + 1 }", "{ _ = sent; return 1 }"),
-		one("acquire without a response counts as successful", "acquire.go", "			return a.refused(ctx, err)\n", `			if transient(err) {
-				a.won(ctx, a.seen.token+1, version, sent)
+		one("acquire without a response counts as successful", "acquire.go", "			return a.resolveFailedWrite(ctx, err)\n", `			if transient(err) {
+				a.startLease(ctx, a.seen.token+1, version, sent)
 				return nil
 			}
-			return a.refused(ctx, err)
+			return a.resolveFailedWrite(ctx, err)
 `),
 		one("retry does not recognize its own acquire", "acquire.go", "; own && r.owner == a.owner {", "; false && own && r.owner == a.owner {"),
-		one("every poll resets the observation", "watch.go", "return o.owner == r.owner && o.version == r.version", "return false"),
-		one("observation ignores a new version", "watch.go", "o.owner == r.owner && o.version == r.version", "o.owner == r.owner"),
+		one("every poll resets the observation", "observation.go", "return o.owner == r.owner && o.version == r.version", "return false"),
+		one("observation ignores a new version", "observation.go", "o.owner == r.owner && o.version == r.version", "o.owner == r.owner"),
 		one("first poll treats the holder as alive", "poll.go", "changed = !first && r.version", "changed = r.version"),
 		one("acquire does not retry a conflict", "errors.go", "errors.Is(err, errTimeout) || conflict(err)", "errors.Is(err, errTimeout)"),
 		one("giving up an acquire frees any holder's lock", "expression.go", "		e.condition = ifOwner\n", "		e.condition = ifOwner + \" OR attribute_exists(#lko)\"\n"),
 		{"acquire overwrites unrelated attributes", []edit{
 			{"expression.go", "	{\"#lkr\", AttrRun},\n", "	{\"#lkr\", AttrRun},\n	{\"#note\", \"note\"},\n"},
-			{"expression.go", "		{\"#lkh\", k.verb == VerbAcquire, k.labelled},\n", "		{\"#note\", k.verb == VerbAcquire, false},\n		{\"#lkh\", k.verb == VerbAcquire, k.labelled},\n"},
+			{"expression.go", "		{\"#lkh\", k.verb == VerbAcquire, k.labeled},\n", "		{\"#note\", k.verb == VerbAcquire, false},\n		{\"#lkh\", k.verb == VerbAcquire, k.labeled},\n"},
 		}},
-		one("fast wall clock causes an early takeover", "watch.go", "now.Mono+time.Millisecond, c.skew)", "now.Mono-c.skew, 0)"),
+		one("fast wall clock causes an early takeover", "observation.go", "now.Mono+time.Millisecond, c.skew)", "now.Mono-c.skew, 0)"),
 	}
 }

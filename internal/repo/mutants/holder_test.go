@@ -4,8 +4,8 @@ package mutants
 func holderMutants() []mutant {
 	return []mutant{
 		one("renewed lease is timed from the response", "renew.go", "		l.sent = sent\n", "		l.sent = now\n"),
-		one("acquired lease is timed from the response", "acquire.go", "	a.won(ctx, token, version, sent)\n", "	a.won(ctx, token, version, a.t.clock.Now())\n"),
-		one("the loss signal waits for the next renewal", "renew.go", "l.timer.Reset(min(d, l.left(now)))", "l.timer.Reset(d)"),
+		one("acquired lease is timed from the response", "acquire.go", "	a.startLease(ctx, token, version, sent)\n", "	a.startLease(ctx, token, version, a.t.clock.Now())\n"),
+		one("the loss signal waits for the next renewal", "renew.go", "l.timer.Reset(min(d, l.remainingLocked(now)))", "l.timer.Reset(d)"),
 		one("a failed renewal prolongs the lease", "renew.go", "	l.failures++\n", "	l.failures++\n	l.sent = now\n"),
 		one("late response revives an ended lease", "renew.go", `	if ended := l.check(now); ended != nil {
 		return ended
@@ -18,8 +18,8 @@ func holderMutants() []mutant {
 		l.ended, l.done = nil, make(chan struct{})
 	}
 `),
-		one("wall clock is ignored", "lease.go", "monotonic, wall := now.Since(sent)\n	return of - max(monotonic, wall)", "monotonic, _ := now.Since(sent)\n	return of - monotonic"),
-		one("monotonic clock is ignored", "lease.go", "monotonic, wall := now.Since(sent)\n	return of - max(monotonic, wall)", "_, wall := now.Since(sent)\n	return of - wall"),
+		one("wall clock is ignored", "lease.go", "monotonic, wall := now.Since(sent)\n	return period - max(monotonic, wall)", "monotonic, _ := now.Since(sent)\n	return period - monotonic"),
+		one("monotonic clock is ignored", "lease.go", "monotonic, wall := now.Since(sent)\n	return period - max(monotonic, wall)", "_, wall := now.Since(sent)\n	return period - wall"),
 		one("there is no safety margin", "lease.go", "return time.Duration(l.t.cfg.margin * float64(l.duration))", "return 0"),
 		one("the heartbeat waits for the lease's end", "renew.go", "max(l.duration/3-(now.Mono", "max(l.duration-l.margin()-(now.Mono"),
 		{"renewal checks only the owner", []edit{
@@ -38,15 +38,15 @@ func holderMutants() []mutant {
 		one("release accepts any owner", "expression.go", "	case VerbRelease:\n		e.condition = ifVersions(k.versions)\n",
 			"	case VerbRelease:\n		e.condition = ifVersions(k.versions) + \" OR attribute_exists(#lko)\"\n"),
 		one("rejected release counts as successful", "release.go", "		return releaseFinal, ended\n", "		return releaseFinal, nil\n"),
-		one("ended lease does not cancel its contexts", "lease.go", "	for c := range l.carriers {\n		c.cancel(l.ended)\n", "	for range l.carriers {\n"),
+		one("ended lease does not cancel its contexts", "lease.go", "	for c := range l.contexts {\n		c.cancel(l.ended)\n", "	for range l.contexts {\n"),
 		one("ended lease does not stop its timer", "lease.go", "	l.timer.Stop()\n", ""),
 		one("lease condition check accepts a later holder", "lease.go", "aws.String(ifHolder)", `aws.String("(#lko = :lko OR attribute_exists(#lko)) AND #lkf >= :lkf")`),
-		one("transaction is rebuilt after a lost response", "transaction.go", "		p.unanswered = true\n", "		tx.pending = nil\n"),
-		one("conflict rebuilds a transaction with an unknown outcome", "transaction.go", "	if tx.renews && !p.unanswered {\n", "	if tx.renews {\n"),
-		one("renewal treats a conflict as a lost lease", "renew.go", "	if !refused {\n		return err\n	}\n", `	if conflict(err) {
+		one("transaction is rebuilt after a lost response", "transaction.go", "		p.responseLost = true\n", "		tx.pending = nil\n"),
+		one("conflict rebuilds a transaction with an unknown outcome", "transaction.go", "	if tx.renews && !p.responseLost {\n", "	if tx.renews {\n"),
+		one("renewal treats a conflict as a lost lease", "renew.go", "	if !rejected {\n		return err\n	}\n", `	if conflict(err) {
 		return l.end(ReasonTakenOver, "a conflict", err)
 	}
-	if !refused {
+	if !rejected {
 		return err
 	}
 `),
@@ -61,9 +61,9 @@ func holderMutants() []mutant {
 	}
 }`},
 		}},
-		one("each retry uses a new request token", "transaction.go", "		p.unanswered = true\n", "		p.unanswered, p.in.ClientRequestToken, p.text = true, nil, nil\n"),
-		one("write without a response counts as failed", "transaction.go", "	if err != nil && tx.pending != nil && tx.pending.unanswered {\n", "	if false {\n"),
-		one("a write is not fenced", "transaction.go", "	// The returned item identifies", "	*own.ConditionCheck.ConditionExpression += \" OR attribute_exists(#lkf)\"\n	// The returned item identifies"),
+		one("each retry uses a new request token", "transaction.go", "		p.responseLost = true\n", "		p.responseLost, p.in.ClientRequestToken, p.body = true, nil, nil\n"),
+		one("write without a response counts as failed", "transaction.go", "	if err != nil && tx.pending != nil && tx.pending.responseLost {\n", "	if false {\n"),
+		one("a write is not fenced", "transaction.go", "	// The returned item identifies", "	*lockAction.ConditionCheck.ConditionExpression += \" OR attribute_exists(#lkf)\"\n	// The returned item identifies"),
 		one("lease ignores the holder's deadline", "lease.go", "	if l.until != 0 {\n", "	if false {\n"),
 	}
 }

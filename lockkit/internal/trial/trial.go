@@ -14,7 +14,7 @@ import (
 // Few limits the number of cases that rapid generates for the current test. Use it for
 // expensive property tests. The limit is multiplied by the environment variable TEST_ROUNDS,
 // which `make test-random` sets. The -rapid.checks flag overrides the limit.
-func Few(t *testing.T, most int) {
+func Few(t *testing.T, limit int) {
 	t.Helper()
 	const checks = "rapid.checks"
 	given := false
@@ -27,16 +27,16 @@ func Few(t *testing.T, most int) {
 		if err != nil || rounds < 1 {
 			t.Fatalf("invalid TEST_ROUNDS %q: must be a positive integer", text)
 		}
-		most *= rounds
+		limit *= rounds
 	}
 	f := flag.Lookup(checks)
-	usual := f.Value.String()
+	previous := f.Value.String()
 	t.Cleanup(func() {
-		if err := f.Value.Set(usual); err != nil {
+		if err := f.Value.Set(previous); err != nil {
 			t.Error(err)
 		}
 	})
-	if err := f.Value.Set(strconv.Itoa(most)); err != nil {
+	if err := f.Value.Set(strconv.Itoa(limit)); err != nil {
 		t.Fatal(err)
 	}
 }

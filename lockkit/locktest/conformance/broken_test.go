@@ -54,7 +54,7 @@ func brokenEndpoints() map[string]func(call) response {
 		},
 		"rejects nested paths": func(c call) response {
 			if condition, _ := c.body["ConditionExpression"].(string); strings.Contains(condition, ".") {
-				return errorResponse(refusal)
+				return errorResponse(conditionFailed)
 			}
 			return c.send(c.body)
 		},

@@ -18,13 +18,13 @@ import (
 
 // Error codes that lockkit distinguishes.
 const (
-	refusal  = "ConditionalCheckFailedException"
-	invalid  = "ValidationException"
-	canceled = "TransactionCanceledException"
-	noTable  = "ResourceNotFoundException"
-	mismatch = "IdempotentParameterMismatchException"
+	conditionFailed = "ConditionalCheckFailedException"
+	invalid         = "ValidationException"
+	canceled        = "TransactionCanceledException"
+	noTable         = "ResourceNotFoundException"
+	mismatch        = "IdempotentParameterMismatchException"
 
-	pause = 100 * time.Millisecond // polling interval
+	pollInterval = 100 * time.Millisecond // polling interval
 )
 
 // check tests one behavior that lockkit requires. Check names are public API, because callers
@@ -34,8 +34,8 @@ type check struct {
 	run  func(context.Context, *checker)
 }
 
-// on runs the check and returns all of its failures.
-func (c check) on(ctx context.Context, client *dynamodb.Client, table string) error {
+// execute runs the check and returns all of its failures.
+func (c check) execute(ctx context.Context, client *dynamodb.Client, table string) error {
 	b := &checker{client: client, table: table, id: rand.Text()}
 	c.run(ctx, b)
 	return errors.Join(b.failures...)
@@ -62,8 +62,8 @@ func (b *checker) ok(what string, err error) bool {
 	return err == nil
 }
 
-// code records a failure unless err has the wanted error code.
-func (b *checker) code(what string, err error, want string) {
+// wantCode records a failure unless err has the wanted error code.
+func (b *checker) wantCode(what string, err error, want string) {
 	if err == nil {
 		b.errorf("%s succeeded, want %s", what, want)
 		return
@@ -73,8 +73,8 @@ func (b *checker) code(what string, err error, want string) {
 	}
 }
 
-// same records a failure if the items differ.
-func (b *checker) same(what string, got, want item) {
+// wantEqual records a failure if the items differ.
+func (b *checker) wantEqual(what string, got, want item) {
 	if !reflect.DeepEqual(got, want) && (len(got) != 0 || len(want) != 0) {
 		b.errorf("%s is %s, want %s", what, show(got), show(want))
 	}
@@ -116,7 +116,7 @@ func (b *checker) get(ctx context.Context, key item) item {
 
 // wantStored records a failure unless the stored item equals want.
 func (b *checker) wantStored(ctx context.Context, what string, key, want item) {
-	b.same(what, b.get(ctx, key), want)
+	b.wantEqual(what, b.get(ctx, key), want)
 }
 
 // expression is an update with its condition; either may be empty.
@@ -144,8 +144,8 @@ func (b *checker) update(ctx context.Context, key item, e expression) error {
 
 // returnedItem returns the item attached to a ConditionalCheckFailedException.
 func returnedItem(err error) item {
-	if refused, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
-		return refused.Item
+	if rejected, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
+		return rejected.Item
 	}
 	return nil
 }

@@ -57,8 +57,8 @@ func (e endpoint) send(r *http.Request, body map[string]any) (a response) {
 	return a
 }
 
-// findings maps each defect to the checks that must detect it.
-var findings = map[string][]string{
+// detectedBy maps each defect to the checks that must detect it.
+var detectedBy = map[string][]string{
 	"ignores conditions": {
 		"conditional create", "concurrent creates", "lock: one winner", "lock: takeover", "lock: deleted", "lock: not a lock", "lock: failover",
 		"lock: held", "lock: held, refused without the item",
@@ -85,23 +85,23 @@ var findings = map[string][]string{
 
 // Every defect must be detected, and every check must detect at least one defect.
 func TestBrokenEndpoints(t *testing.T) {
-	checks, useful := map[string]check{}, map[string]bool{}
+	checks, detectsDefect := map[string]check{}, map[string]bool{}
 	for _, check := range append(endpointChecks(), lockChecks()...) {
 		checks[check.name] = check
 	}
 	for name, defect := range brokenEndpoints() {
-		if len(findings[name]) == 0 {
-			t.Errorf("findings lists no checks for an endpoint that %s", name)
+		if len(detectedBy[name]) == 0 {
+			t.Errorf("detectedBy lists no checks for an endpoint that %s", name)
 		}
-		for _, finder := range findings[name] {
-			useful[finder] = true
-			if found := checkBroken(t, checks[finder], defect); found == nil {
-				t.Errorf("an endpoint that %s passes the check %q", name, finder)
+		for _, checkName := range detectedBy[name] {
+			detectsDefect[checkName] = true
+			if found := checkBroken(t, checks[checkName], defect); found == nil {
+				t.Errorf("an endpoint that %s passes the check %q", name, checkName)
 			}
 		}
 	}
 	for name := range checks {
-		if !useful[name] {
+		if !detectsDefect[name] {
 			t.Errorf("no broken endpoint fails the check %q", name)
 		}
 	}
@@ -121,7 +121,7 @@ func checkBroken(t *testing.T, check check, defect func(call) response) (found e
 		})
 		ctx, cancel := context.WithTimeout(t.Context(), checkTimeout)
 		defer cancel()
-		found = check.on(ctx, client, "things")
+		found = check.execute(ctx, client, "things")
 	})
 	return found
 }

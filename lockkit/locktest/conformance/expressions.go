@@ -58,7 +58,7 @@ func (b *checker) wantCondition(ctx context.Context, key item, condition string,
 	if want {
 		b.ok(condition, err)
 	} else {
-		b.code(condition, err, refusal)
+		b.wantCode(condition, err, conditionFailed)
 	}
 }
 
@@ -92,7 +92,7 @@ func reservedWords(ctx context.Context, b *checker) {
 	b.ok("aliased reserved words", err)
 	b.wantStored(ctx, "the item", b.key(""), want)
 	err = b.update(ctx, b.key(""), expression{update: "SET token = :v", values: item{":v": s("x")}})
-	b.code("a reserved word without an alias", err, invalid)
+	b.wantCode("a reserved word without an alias", err, invalid)
 }
 
 // precedence checks that NOT binds tighter than AND, and AND tighter than OR.
@@ -155,11 +155,11 @@ func keySizes(ctx context.Context, b *checker) {
 		return b.update(ctx, key, create)
 	}
 	b.ok("keys of 2048 and 1024 bytes", write(key(2048, 1024)))
-	b.code("a partition key of 2049 bytes", write(key(2049, 1)), invalid)
-	b.code("a sort key of 1025 bytes", write(key(100, 1025)), invalid)
-	b.code("an empty key", write(item{"pk": s(""), "sk": s("x")}), invalid)
-	b.code("a key of the wrong type", write(item{"pk": n("1"), "sk": s("x")}), invalid)
-	b.code("a missing sort key", write(item{"pk": s(b.id)}), invalid)
+	b.wantCode("a partition key of 2049 bytes", write(key(2049, 1)), invalid)
+	b.wantCode("a sort key of 1025 bytes", write(key(100, 1025)), invalid)
+	b.wantCode("an empty key", write(item{"pk": s(""), "sk": s("x")}), invalid)
+	b.wantCode("a key of the wrong type", write(item{"pk": n("1"), "sk": s("x")}), invalid)
+	b.wantCode("a missing sort key", write(item{"pk": s(b.id)}), invalid)
 }
 
 func itemSizes(ctx context.Context, b *checker) {
@@ -170,19 +170,19 @@ func itemSizes(ctx context.Context, b *checker) {
 	err := b.update(ctx, b.key(""), expression{
 		update: "SET #w = :w", names: map[string]string{"#w": "w"}, values: item{":w": s("w")},
 	})
-	b.code("an update to more than 400 KB", err, invalid)
+	b.wantCode("an update to more than 400 KB", err, invalid)
 	_, err = b.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &b.table, Item: with(fits, item{"w": s("w")})})
-	b.code("a put of more than 400 KB", err, invalid)
+	b.wantCode("a put of more than 400 KB", err, invalid)
 	if got := b.get(ctx, b.key("")); len(got) != 3 {
 		b.errorf("the item has %d attributes after the rejected writes, want 3", len(got))
 	}
 }
 
 // wantInvalid checks that each invalid update is rejected and writes nothing.
-func (b *checker) wantInvalid(ctx context.Context, mistakes map[string]expression) {
-	for what, e := range mistakes {
+func (b *checker) wantInvalid(ctx context.Context, updates map[string]expression) {
+	for what, e := range updates {
 		err := b.update(ctx, b.key(""), e)
-		b.code(what, err, invalid)
+		b.wantCode(what, err, invalid)
 	}
 	b.wantStored(ctx, "the item that was never written", b.key(""), nil)
 }
@@ -197,7 +197,7 @@ func placeholders(ctx context.Context, b *checker) {
 	})
 }
 
-func brokenExpressions(ctx context.Context, b *checker) {
+func invalidExpressions(ctx context.Context, b *checker) {
 	names, values := map[string]string{"#v": "v"}, item{":v": s("x")}
 	b.wantInvalid(ctx, map[string]expression{
 		"an attribute that is set twice":    {update: "SET #v = :v, #v = :v", names: names, values: values},

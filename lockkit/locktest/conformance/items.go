@@ -21,8 +21,8 @@ func endpointChecks() []check {
 		{"concurrent creates", concurrentCreates},
 		{"old image", oldImage},
 		{"old image of a new item", noOldImage},
-		{"refusal with the item", refusalWithItem},
-		{"refusal without the item", refusalWithoutItem},
+		{"refusal with the item", failedConditionWithItem},
+		{"refusal without the item", failedConditionWithoutItem},
 		{"exact numbers", exactNumbers},
 		{"arithmetic", arithmetic},
 		{"comparison of numbers", compareNumbers},
@@ -32,7 +32,7 @@ func endpointChecks() []check {
 		{"nested paths", nestedPaths},
 		{"removal", removal},
 		{"transaction commits", transactionCommits},
-		{"transaction is refused", transactionRefused},
+		{"transaction is refused", transactionCanceled},
 		{"transaction all or nothing", allOrNothing},
 		{"transaction touches an item once", oncePerItem},
 		{"request token", requestToken},
@@ -43,7 +43,7 @@ func endpointChecks() []check {
 		{"size of keys", keySizes},
 		{"size of items", itemSizes},
 		{"placeholders", placeholders},
-		{"broken expressions", brokenExpressions},
+		{"broken expressions", invalidExpressions},
 	}
 }
 
@@ -56,30 +56,30 @@ func conditionalCreate(ctx context.Context, b *checker) {
 	err := b.update(ctx, b.key(""), create)
 	b.ok("the first create", err)
 	err = b.update(ctx, b.key(""), create)
-	b.code("the second create", err, refusal)
+	b.wantCode("the second create", err, conditionFailed)
 }
 
 func concurrentCreates(ctx context.Context, b *checker) {
 	const rounds, writers = 5, 12
 	for round := range rounds {
 		key := b.key(fmt.Sprint(round))
-		answers := make([]error, writers)
+		results := make([]error, writers)
 		var all sync.WaitGroup
 		for i := range writers {
 			all.Go(func() {
 				e := create
 				e.values = item{":v": number(i)}
-				answers[i] = b.update(ctx, key, e)
+				results[i] = b.update(ctx, key, e)
 			})
 		}
 		all.Wait()
 		won := 0
-		for i, err := range answers {
+		for i, err := range results {
 			if err == nil {
 				won++
 				b.wantStored(ctx, "the item", key, with(key, item{"v": number(i)}))
 			} else {
-				b.code("a losing concurrent create", err, refusal)
+				b.wantCode("a losing concurrent create", err, conditionFailed)
 			}
 		}
 		if won != 1 {
@@ -101,46 +101,46 @@ func (b *checker) write(ctx context.Context, v string, image types.ReturnValue) 
 
 func oldImage(ctx context.Context, b *checker) {
 	b.write(ctx, "first", types.ReturnValueNone)
-	b.same("the old image", b.write(ctx, "second", types.ReturnValueAllOld), with(b.key(""), item{"v": s("first")}))
-	b.same("the new image", b.write(ctx, "third", types.ReturnValueAllNew), with(b.key(""), item{"v": s("third")}))
-	b.same("no image", b.write(ctx, "fourth", types.ReturnValueNone), nil)
+	b.wantEqual("the old image", b.write(ctx, "second", types.ReturnValueAllOld), with(b.key(""), item{"v": s("first")}))
+	b.wantEqual("the new image", b.write(ctx, "third", types.ReturnValueAllNew), with(b.key(""), item{"v": s("third")}))
+	b.wantEqual("no image", b.write(ctx, "fourth", types.ReturnValueNone), nil)
 }
 
 func noOldImage(ctx context.Context, b *checker) {
-	b.same("the old image of a new item", b.write(ctx, "first", types.ReturnValueAllOld), nil)
+	b.wantEqual("the old image of a new item", b.write(ctx, "first", types.ReturnValueAllOld), nil)
 }
 
-func refusalWithItem(ctx context.Context, b *checker) {
+func failedConditionWithItem(ctx context.Context, b *checker) {
 	stored := with(b.key(""), item{"owner": s("somebody"), "fence": n("9007199254740993"), "at": m(item{"owner": s("somebody"), "ms": n("1")})})
 	b.put(ctx, stored)
 	err := b.update(ctx, b.key(""), create)
-	b.code("the create", err, refusal)
-	b.same("the item returned with the failed condition", returnedItem(err), stored)
+	b.wantCode("the create", err, conditionFailed)
+	b.wantEqual("the item returned with the failed condition", returnedItem(err), stored)
 }
 
-func refusalWithoutItem(ctx context.Context, b *checker) {
+func failedConditionWithoutItem(ctx context.Context, b *checker) {
 	stored := with(b.key(""), item{"v": s("first")})
 	b.put(ctx, stored)
 	in := b.input(b.key(""), create)
 	in.ReturnValuesOnConditionCheckFailure = ""
 	_, err := b.client.UpdateItem(ctx, in)
-	b.code("the create", err, refusal)
-	b.same("the item returned with the failed condition without ALL_OLD", returnedItem(err), nil)
+	b.wantCode("the create", err, conditionFailed)
+	b.wantEqual("the item returned with the failed condition without ALL_OLD", returnedItem(err), nil)
 	b.wantStored(ctx, "the item after the failed condition", b.key(""), stored)
 	// A failed condition on a missing item must not create the item.
 	missing := b.key("missing")
 	err = b.update(ctx, missing, expression{
 		update: "SET #v = :v", condition: "#o = :o", names: map[string]string{"#v": "v", "#o": "owner"}, values: item{":v": s("x"), ":o": s("somebody")},
 	})
-	b.code("a conditional update of a missing item", err, refusal)
-	b.same("the item returned for a missing key", returnedItem(err), nil)
+	b.wantCode("a conditional update of a missing item", err, conditionFailed)
+	b.wantEqual("the item returned for a missing key", returnedItem(err), nil)
 	b.wantStored(ctx, "the item after the rejected update", missing, nil)
 }
 
 // canceledReasons returns the cancellation reasons of a failed transaction.
 func canceledReasons(err error) []types.CancellationReason {
-	if refused, ok := errors.AsType[*types.TransactionCanceledException](err); ok {
-		return refused.CancellationReasons
+	if rejected, ok := errors.AsType[*types.TransactionCanceledException](err); ok {
+		return rejected.CancellationReasons
 	}
 	return nil
 }
@@ -161,13 +161,13 @@ func missingTable(ctx context.Context, b *checker) {
 	gone := *b
 	gone.table += "-not"
 	err := gone.update(ctx, b.key(""), create)
-	b.code("UpdateItem in a table that does not exist", err, noTable)
+	b.wantCode("UpdateItem in a table that does not exist", err, noTable)
 	_, err = b.client.GetItem(ctx, &dynamodb.GetItemInput{TableName: &gone.table, Key: b.key("")})
-	b.code("GetItem in a table that does not exist", err, noTable)
+	b.wantCode("GetItem in a table that does not exist", err, noTable)
 }
 
-// indexTries is the maximum number of reads while waiting for an index to catch up.
-const indexTries = 100
+// maxIndexReads is the maximum number of reads while waiting for an index to catch up.
+const maxIndexReads = 100
 
 // indexPages checks index pagination. An index is eventually consistent, so the check retries
 // until all items appear.
@@ -181,12 +181,12 @@ func indexPages(ctx context.Context, b *checker) {
 	}
 	b.put(ctx, with(b.key("another group"), item{"grp": s(b.id + "!"), "pos": n("1")}))
 	var got, sizes []string
-	for range indexTries {
+	for range maxIndexReads {
 		var err error
 		if got, sizes, err = b.pages(ctx, limit); !b.ok("Query", err) {
 			return
 		}
-		if len(got) >= items || !wait.For(ctx, pause) {
+		if len(got) >= items || !wait.For(ctx, pollInterval) {
 			break
 		}
 	}

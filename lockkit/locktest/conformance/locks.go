@@ -24,7 +24,7 @@ func lockChecks() []check {
 		{"lock: held", heldLock},
 		{"lock: held, refused without the item", heldWithoutItem},
 		{"lock: one winner", oneWinner},
-		{"lock: held check", heldCheck},
+		{"lock: held check", leaseConditionCheck},
 		{"lock: taken over", takenOver},
 		{"lock: deleted", deleted},
 		{"lock: not a lock", notALock},
@@ -51,9 +51,9 @@ func (b *checker) acquire(ctx context.Context, locks *lockkit.LockTable) (l *loc
 
 func (b *checker) release(ctx context.Context, l *lockkit.Lease) { b.ok("Release", l.Release(ctx)) }
 
-// state compares the lock state with want, ignoring the record version. It returns the record
+// wantState compares the lock state with want, ignoring the record version. It returns the record
 // version.
-func (b *checker) state(ctx context.Context, what string, want lockkit.State) (version string) {
+func (b *checker) wantState(ctx context.Context, what string, want lockkit.State) (version string) {
 	got, err := b.process(b.client, "").State(ctx, b.id)
 	b.ok("State", err)
 	version = got.Version
@@ -66,8 +66,8 @@ func (b *checker) state(ctx context.Context, what string, want lockkit.State) (v
 	return version
 }
 
-// ended records a failure unless err reports that the lease ended for the given reason.
-func (b *checker) ended(what string, err error, reason lockkit.Reason) {
+// wantEnded records a failure unless err reports that the lease ended for the given reason.
+func (b *checker) wantEnded(what string, err error, reason lockkit.Reason) {
 	if ended, ok := errors.AsType[*lockkit.EndedError](err); !ok || ended.Reason != reason {
 		b.errorf("%s: want lease end reason %s, got: %w", what, reason, err)
 	}
@@ -75,19 +75,19 @@ func (b *checker) ended(what string, err error, reason lockkit.Reason) {
 
 func acquireRenewRelease(ctx context.Context, b *checker) {
 	locks := b.process(b.client, "pod-1")
-	b.state(ctx, "before", lockkit.State{})
+	b.wantState(ctx, "before", lockkit.State{})
 	l, ok := b.acquire(ctx, locks)
 	if !ok {
 		return
 	}
 	held := lockkit.State{Exists: true, Held: true, Holder: "pod-1", Lease: lease, Token: l.Token()}
-	before := b.state(ctx, "acquired", held)
+	before := b.wantState(ctx, "acquired", held)
 	b.ok("Renew", l.Renew(ctx))
-	if after := b.state(ctx, "renewed", held); after == before {
+	if after := b.wantState(ctx, "renewed", held); after == before {
 		b.errorf("the renewal did not change the record version")
 	}
 	b.release(ctx, l)
-	b.state(ctx, "released", lockkit.State{Exists: true, Token: l.Token()})
+	b.wantState(ctx, "released", lockkit.State{Exists: true, Token: l.Token()})
 	next, ok := b.acquire(ctx, locks)
 	if !ok {
 		return
@@ -119,17 +119,17 @@ func (b *checker) contend(ctx context.Context, contender lockkit.Client) {
 		return
 	}
 	want := lockkit.HeldError{Lock: b.id, Table: b.table, Holder: "pod-1", Token: l.Token(), Lease: lease}
-	refused := func(what string, err error) {
+	rejected := func(what string, err error) {
 		if held, ok := errors.AsType[*lockkit.HeldError](err); !ok || *held != want {
 			b.errorf("%s: got: %w, want: %w", what, err, &want)
 		}
 	}
 	other := b.process(contender, "pod-2")
 	_, err := other.TryAcquire(ctx, b.id, lease)
-	refused("TryAcquire", err)
+	rejected("TryAcquire", err)
 	want.Alive = true
 	_, err = other.Acquire(ctx, b.id, lease, lockkit.GiveUpWhenAlive())
-	refused("Acquire", err)
+	rejected("Acquire", err)
 	b.ok("Renew", l.Renew(ctx))
 	b.release(ctx, l)
 }
@@ -158,7 +158,7 @@ func oneWinner(ctx context.Context, b *checker) {
 	}
 }
 
-func heldCheck(ctx context.Context, b *checker) {
+func leaseConditionCheck(ctx context.Context, b *checker) {
 	l, ok := b.acquire(ctx, b.process(b.client, ""))
 	if !ok {
 		return
@@ -182,10 +182,10 @@ func takenOver(ctx context.Context, b *checker) {
 	if token != l.Token()+1 {
 		b.errorf("token after a takeover is %d, want %d", token, l.Token()+1)
 	}
-	b.ended("Renew", l.Renew(ctx), lockkit.ReasonTakenOver)
+	b.wantEnded("Renew", l.Renew(ctx), lockkit.ReasonTakenOver)
 	b.wantReasons(b.transact(ctx, "", l.ConditionCheck(), b.add(b.key("count"))), "ConditionalCheckFailed", "None")
-	b.ended("Release", l.Release(ctx), lockkit.ReasonTakenOver)
-	b.state(ctx, "after the release", lockkit.State{Exists: true, Held: true, Holder: "pod-2", Lease: lease, Token: token})
+	b.wantEnded("Release", l.Release(ctx), lockkit.ReasonTakenOver)
+	b.wantState(ctx, "after the release", lockkit.State{Exists: true, Held: true, Holder: "pod-2", Lease: lease, Token: token})
 }
 
 func deleted(ctx context.Context, b *checker) {
@@ -195,10 +195,10 @@ func deleted(ctx context.Context, b *checker) {
 		return
 	}
 	b.ok("SimulateDelete", locktest.SimulateDelete(ctx, b.client, b.table, b.id))
-	b.ended("Renew", l.Renew(ctx), lockkit.ReasonDeleted)
-	b.state(ctx, "after the renewal", lockkit.State{})
+	b.wantEnded("Renew", l.Renew(ctx), lockkit.ReasonDeleted)
+	b.wantState(ctx, "after the renewal", lockkit.State{})
 	b.wantReasons(b.transact(ctx, "", l.ConditionCheck(), b.add(b.key("count"))), "ConditionalCheckFailed", "None")
-	wait.For(ctx, pause) // a new item's token starts from the current time in milliseconds
+	wait.For(ctx, pollInterval) // a new item's token starts from the current time in milliseconds
 	next, ok := b.acquire(ctx, locks)
 	if !ok {
 		return
@@ -215,7 +215,7 @@ func notALock(ctx context.Context, b *checker) {
 	if _, err := b.process(b.client, "").TryAcquire(ctx, b.id, lease); !errors.Is(err, lockkit.ErrNotALock) {
 		b.errorf("TryAcquire: %w, want: %w", err, lockkit.ErrNotALock)
 	}
-	b.same("the item that is not a lock", b.get(ctx, item{"pk": foreign["pk"], "sk": foreign["sk"]}), foreign)
+	b.wantEqual("the item that is not a lock", b.get(ctx, item{"pk": foreign["pk"], "sk": foreign["sk"]}), foreign)
 }
 
 // heartbeat holds a lock for longer than its lease.
@@ -226,7 +226,7 @@ func heartbeat(ctx context.Context, b *checker) {
 	}
 	wait.For(ctx, 3*lease/2)
 	b.ok("Err after holding the lock for more than one lease", l.Err())
-	b.state(ctx, "after holding the lock for more than one lease", lockkit.State{Exists: true, Held: true, Holder: "pod-1", Lease: lease, Token: l.Token()})
+	b.wantState(ctx, "after holding the lock for more than one lease", lockkit.State{Exists: true, Held: true, Holder: "pod-1", Lease: lease, Token: l.Token()})
 	b.release(ctx, l)
 }
 
@@ -283,10 +283,10 @@ func failover(ctx context.Context, b *checker) {
 	}
 	go lead(first, stop)
 	expect("pod-1")
-	refused := watcher.WaitForRefusal(b.id)
+	rejected := watcher.WaitForRefusal(b.id)
 	go lead(second, nil)
 	select {
-	case <-refused:
+	case <-rejected:
 	case <-ctx.Done():
 		b.errorf("the second contender never found the lock held")
 	}

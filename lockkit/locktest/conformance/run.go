@@ -77,7 +77,7 @@ func run(t *testing.T, newClient func(testing.TB) *dynamodb.Client, checks []che
 			t.Helper()
 			ctx, cancel := context.WithTimeout(t.Context(), checkTimeout)
 			defer cancel()
-			report(t, check.on(ctx, withPlainBodies(newClient(t)), table), c.known[check.name])
+			report(t, check.execute(ctx, withPlainBodies(newClient(t)), table), c.known[check.name])
 		}
 		t.Run(check.name, func(t *testing.T) {
 			if c.bubble {
@@ -151,7 +151,7 @@ func createTable(ctx context.Context, client *dynamodb.Client, name string) erro
 	if _, exists := errors.AsType[*types.ResourceInUseException](err); err != nil && !exists {
 		return fmt.Errorf("create table %s: %w", name, err)
 	}
-	waiter := dynamodb.NewTableExistsWaiter(client, func(o *dynamodb.TableExistsWaiterOptions) { o.MinDelay, o.MaxDelay = pause, 10*pause })
+	waiter := dynamodb.NewTableExistsWaiter(client, func(o *dynamodb.TableExistsWaiterOptions) { o.MinDelay, o.MaxDelay = pollInterval, 10*pollInterval })
 	if err := waiter.Wait(ctx, &dynamodb.DescribeTableInput{TableName: &name}, tableTimeout); err != nil {
 		return fmt.Errorf("create table %s: wait until it is active: %w", name, err)
 	}

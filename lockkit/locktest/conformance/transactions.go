@@ -13,8 +13,8 @@ func deleteOf(table string, key item) *dynamodb.DeleteItemInput {
 	return &dynamodb.DeleteItemInput{TableName: &table, Key: key}
 }
 
-// held returns a condition check on the owner and the token, like lockkit's lease check.
-func (b *checker) held(key item, token string) types.TransactWriteItem {
+// leaseCheck returns a condition check on the owner and the token, like lockkit's lease check.
+func (b *checker) leaseCheck(key item, token string) types.TransactWriteItem {
 	return types.TransactWriteItem{ConditionCheck: &types.ConditionCheck{
 		TableName: &b.table, Key: key, ConditionExpression: new("#o = :o AND #f = :f"),
 		ExpressionAttributeNames: map[string]string{"#o": "owner", "#f": "fence"}, ExpressionAttributeValues: item{":o": s("somebody"), ":f": n(token)},
@@ -58,7 +58,7 @@ func (b *checker) lock(ctx context.Context) (key, stored item) {
 func transactionCommits(ctx context.Context, b *checker) {
 	lock, stored := b.lock(ctx)
 	b.put(ctx, with(b.key("gone"), nil))
-	err := b.transact(ctx, "", b.held(lock, large[0]), b.add(b.key("count")), b.putNew(b.key("new")),
+	err := b.transact(ctx, "", b.leaseCheck(lock, large[0]), b.add(b.key("count")), b.putNew(b.key("new")),
 		types.TransactWriteItem{Delete: &types.Delete{TableName: &b.table, Key: b.key("gone")}})
 	b.ok("TransactWriteItems", err)
 	b.wantStored(ctx, "the item that was checked", lock, stored)
@@ -69,7 +69,7 @@ func transactionCommits(ctx context.Context, b *checker) {
 
 // wantReasons checks the cancellation reason code of each action, in order.
 func (b *checker) wantReasons(err error, want ...string) []types.CancellationReason {
-	b.code("TransactWriteItems", err, canceled)
+	b.wantCode("TransactWriteItems", err, canceled)
 	reasons := canceledReasons(err)
 	if len(reasons) != len(want) {
 		b.errorf("got %d cancellation reasons, want %d, one for each action", len(reasons), len(want))
@@ -83,19 +83,19 @@ func (b *checker) wantReasons(err error, want ...string) []types.CancellationRea
 	return reasons
 }
 
-func transactionRefused(ctx context.Context, b *checker) {
+func transactionCanceled(ctx context.Context, b *checker) {
 	lock, stored := b.lock(ctx)
-	there := with(b.key("there"), item{"v": s("stays")})
-	b.put(ctx, there)
+	existing := with(b.key("there"), item{"v": s("stays")})
+	b.put(ctx, existing)
 	// This token differs from the stored token, but both round to the same float64.
-	err := b.transact(ctx, "", b.held(lock, "9007199254740992"), b.add(b.key("count")), b.putNew(b.key("there")))
+	err := b.transact(ctx, "", b.leaseCheck(lock, "9007199254740992"), b.add(b.key("count")), b.putNew(b.key("there")))
 	reasons := b.wantReasons(err, "ConditionalCheckFailed", "None", "ConditionalCheckFailed")
-	b.same("the item returned for the failed lease check", reasons[0].Item, stored)
-	b.same("the item returned for the action that did not fail", reasons[1].Item, nil)
-	b.same("the item returned for the failed put", reasons[2].Item, there)
+	b.wantEqual("the item returned for the failed lease check", reasons[0].Item, stored)
+	b.wantEqual("the item returned for the action that did not fail", reasons[1].Item, nil)
+	b.wantEqual("the item returned for the failed put", reasons[2].Item, existing)
 	b.wantStored(ctx, "the counter after the canceled transaction", b.key("count"), nil)
 	// A condition check on a missing item also fails.
-	b.wantReasons(b.transact(ctx, "", b.add(b.key("count")), b.held(b.key("nothing"), "1")), "None", "ConditionalCheckFailed")
+	b.wantReasons(b.transact(ctx, "", b.add(b.key("count")), b.leaseCheck(b.key("nothing"), "1")), "None", "ConditionalCheckFailed")
 	b.wantStored(ctx, "the counter after the canceled transaction", b.key("count"), nil)
 }
 
@@ -109,7 +109,7 @@ func allOrNothing(ctx context.Context, b *checker) {
 
 func oncePerItem(ctx context.Context, b *checker) {
 	lock, _ := b.lock(ctx)
-	b.code("two actions on one item", b.transact(ctx, "", b.held(lock, large[0]), b.add(lock)), invalid)
+	b.wantCode("two actions on one item", b.transact(ctx, "", b.leaseCheck(lock, large[0]), b.add(lock)), invalid)
 }
 
 func requestToken(ctx context.Context, b *checker) {
@@ -119,7 +119,7 @@ func requestToken(ctx context.Context, b *checker) {
 	}, func(o *dynamodb.Options) { o.HTTPClient = repeated{o.HTTPClient, 3} })
 	b.ok("TransactWriteItems", err)
 	b.wantStored(ctx, "the counter after three requests with the same token", b.key("count"), with(b.key("count"), item{"v": n("1")}))
-	b.code("a different transaction with the same token", b.transact(ctx, token, b.add(b.key("other"))), mismatch)
+	b.wantCode("a different transaction with the same token", b.transact(ctx, token, b.add(b.key("other"))), mismatch)
 	b.ok("another token", b.transact(ctx, rand.Text(), b.add(b.key("count"))))
 	b.wantStored(ctx, "the counter after a request with a second token", b.key("count"), with(b.key("count"), item{"v": n("2")}))
 }

@@ -16,8 +16,8 @@ type observation struct {
 	since time.Duration
 }
 
-// shows reports whether r has the observed owner and version.
-func (o *observation) shows(r *record) bool { return o.owner == r.owner && o.version == r.version }
+// matches reports whether r has the observed owner and version.
+func (o *observation) matches(r *record) bool { return o.owner == r.owner && o.version == r.version }
 
 // expires returns when the record will have been unchanged for a whole lease plus the takeover
 // delay.
@@ -29,7 +29,7 @@ func (o *observation) expires(c *config) time.Duration {
 // can make it earlier than expires.
 func (o *observation) due(c *config, now clock.Instant) time.Duration {
 	due := o.expires(c)
-	if c.bounded && o.until != 0 {
+	if c.hasMaxSkew && o.until != 0 {
 		due = min(due, add(o.until-now.Wall+now.Mono+time.Millisecond, c.skew))
 	}
 	return due
@@ -92,11 +92,11 @@ func (c *observationCache) get(name string, lease, now time.Duration) (observati
 func (c *observationCache) observe(name string, lease time.Duration, r *record, o *observation, now time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !o.shows(r) {
+	if !o.matches(r) {
 		o.since = now
 	}
 	o.record = *r
-	if cached, ok := c.entries[name]; ok && cached.shows(r) {
+	if cached, ok := c.entries[name]; ok && cached.matches(r) {
 		o.since = min(o.since, cached.since)
 	}
 	c.put(name, *o, lease, now)

@@ -18,20 +18,20 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// graveyard is a fake table whose holders are all dead. It bypasses the SDK for speed.
-type graveyard struct {
+// deadHoldersClient is a fake table whose holders are all dead. It bypasses the SDK for speed.
+type deadHoldersClient struct {
 	lockkit.Client
 	requests map[string]int
 	taken    map[string]bool
 }
 
-func (g *graveyard) item(key map[string]types.AttributeValue) (lock string, item map[string]types.AttributeValue) {
+func (g *deadHoldersClient) item(key map[string]types.AttributeValue) (lock string, item map[string]types.AttributeValue) {
 	pk, _ := key["pk"].(*types.AttributeValueMemberS)
 	g.requests[pk.Value]++
-	return pk.Value, holder("dead-"+pk.Value, "last", "7")
+	return pk.Value, heldItem("dead-"+pk.Value, "last", "7")
 }
 
-func (g *graveyard) UpdateItem(_ context.Context, in *dynamodb.UpdateItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
+func (g *deadHoldersClient) UpdateItem(_ context.Context, in *dynamodb.UpdateItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	lock, item := g.item(in.Key)
 	if g.taken[lock] {
 		return &dynamodb.UpdateItemOutput{}, nil // a release
@@ -43,7 +43,7 @@ func (g *graveyard) UpdateItem(_ context.Context, in *dynamodb.UpdateItemInput, 
 	return &dynamodb.UpdateItemOutput{Attributes: item}, nil
 }
 
-func (g *graveyard) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
+func (g *deadHoldersClient) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
 	_, item := g.item(in.Key)
 	return &dynamodb.GetItemOutput{Item: item}, nil
 }
@@ -52,7 +52,7 @@ func (g *graveyard) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ ...f
 func TestTryAcquireTakesOverManyDeadLocks(t *testing.T) {
 	const many = 20_000
 	synctest.Test(t, func(t *testing.T) {
-		g := &graveyard{requests: map[string]int{}, taken: map[string]bool{}}
+		g := &deadHoldersClient{requests: map[string]int{}, taken: map[string]bool{}}
 		locks, err := lockkit.New(g, table)
 		if err != nil {
 			t.Fatal(err)
@@ -90,11 +90,11 @@ func TestTryAcquireTakesOverManyDeadLocks(t *testing.T) {
 
 func TestCacheEvictionDoesNotDelayWaiter(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.plant(holder("dead", "last", "7"))
+		w.putItem(heldItem("dead", "last", "7"))
 		locks := w.process()
 		go func() {
 			for i := range 50_000 {
-				lockkit.See(locks, strings.Repeat("x", 64)+fmt.Sprint(i), "", lockkit.MinLease, time.Duration(i)*time.Minute)
+				lockkit.CacheObservation(locks, strings.Repeat("x", 64)+fmt.Sprint(i), "", lockkit.MinLease, time.Duration(i)*time.Minute)
 			}
 		}()
 		if took := elapsed(func() { w.release(w.acquire(locks)) }); took > lease+time.Second {
@@ -108,16 +108,16 @@ func TestCacheSizeIsBounded(t *testing.T) {
 	locks := newTable(t)
 	const seen = 50_000
 	for i := range seen {
-		lockkit.See(locks, fmt.Sprint(i), "", time.Second, time.Duration(i)*time.Millisecond)
+		lockkit.CacheObservation(locks, fmt.Sprint(i), "", time.Second, time.Duration(i)*time.Millisecond)
 	}
-	remembered := 0
+	cached := 0
 	for i := range seen {
-		if lockkit.Remembers(locks, fmt.Sprint(i)) {
-			remembered++
+		if lockkit.IsCached(locks, fmt.Sprint(i)) {
+			cached++
 		}
 	}
-	if remembered < 16_384 || remembered > 3*seen/4 || !lockkit.Remembers(locks, fmt.Sprint(seen-1)) {
-		t.Errorf("%d of %d locks are cached, want between 16,384 and three quarters, including the latest", remembered, seen)
+	if cached < 16_384 || cached > 3*seen/4 || !lockkit.IsCached(locks, fmt.Sprint(seen-1)) {
+		t.Errorf("%d of %d locks are cached, want between 16,384 and three quarters, including the latest", cached, seen)
 	}
 }
 
@@ -140,11 +140,11 @@ func TestLateRenewalRestartsTakeoverWait(t *testing.T) {
 		inWorld(t, func(w *world) {
 			t := w.t
 			renew := func(version string) {
-				item := holder("slow", version, "7")
+				item := heldItem("slow", version, "7")
 				if stamped {
 					item["at"] = stampAt("slow", time.Now())
 				}
-				w.plant(item)
+				w.putItem(item)
 			}
 			renew("v1")
 			var l *lockkit.Lease
@@ -169,7 +169,7 @@ func TestTakeoverUsesChangedLeaseDuration(t *testing.T) {
 			inWorld(t, func(w *world) {
 				t := w.t
 				hold := func(version string, d time.Duration) {
-					w.plant(with(holder("other", version, "7"), "leaseMs", n(strconv.FormatInt(d.Milliseconds(), 10))))
+					w.putItem(with(heldItem("other", version, "7"), "leaseMs", n(strconv.FormatInt(d.Milliseconds(), 10))))
 				}
 				hold("v1", c.before)
 				var l *lockkit.Lease
@@ -193,7 +193,7 @@ func TestTakeoverUsesChangedLeaseDuration(t *testing.T) {
 func TestHugeStoredLeaseDoesNotOverflow(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
-		w.plant(with(holder("other", "v", "7"), "leaseMs", n(strconv.FormatInt(int64(math.MaxInt64/time.Millisecond), 10))))
+		w.putItem(with(heldItem("other", "v", "7"), "leaseMs", n(strconv.FormatInt(int64(math.MaxInt64/time.Millisecond), 10))))
 		locks := w.process(lockkit.WithTakeoverDelay(time.Hour))
 		for range 3 {
 			if _, err := locks.TryAcquire(t.Context(), name, lease); !errors.Is(err, lockkit.ErrHeld) {
