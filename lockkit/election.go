@@ -176,12 +176,12 @@ func (e *election) term(ctx context.Context, l *Lease) (done bool, err error) {
 	defer e.release(ctx, l) // also on panic, or the lease would renew forever
 	end := TermWorkFailed   // reported on panic
 	defer func() {
-		t.log(ctx, e.name, eventNotLeading, "reason", string(end), "token", l.token, "holder", t.cfg.label)
+		t.log(ctx, e.name, eventNotLeading, "reason", string(end), "token", l.token, "holder", l.label)
 		if e.onNotLeading != nil {
 			e.onNotLeading(l, end)
 		}
 	}()
-	t.log(ctx, e.name, eventLeading, "token", l.token, "holder", t.cfg.label)
+	t.log(ctx, e.name, eventLeading, "token", l.token, "holder", l.label)
 	if e.onLeading != nil {
 		e.onLeading(l)
 	}

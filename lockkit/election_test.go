@@ -258,6 +258,19 @@ func TestElectionDoesNotLogHeldLockAsOutage(t *testing.T) {
 	})
 }
 
+func TestElectionLogsLeaseLabel(t *testing.T) {
+	for want, opts := range map[string][]lockkit.AcquireOption{"pod-1": nil, "worker-2": {lockkit.Labelled("worker-2")}} {
+		inWorld(t, func(w *world) {
+			var log logRecorder
+			locks := w.process(lockkit.WithLogger(log.logger()), lockkit.WithHolderLabel("pod-1"))
+			err := locks.RunAsLeader(w.t.Context(), name, lease, func(context.Context) error { return nil }, lockkit.AcquireWith(opts...))
+			if got := log.lines(); err != nil || len(got) != 2 || got[0]["holder"] != want || got[1]["holder"] != want {
+				w.t.Errorf("got %v, log %v; want two entries with holder %q", err, got, want)
+			}
+		})
+	}
+}
+
 func TestElectionRetriesPromptlyWithLongLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t

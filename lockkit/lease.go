@@ -40,6 +40,7 @@ import (
 type Lease struct {
 	t           *LockTable
 	name, owner string
+	label       string
 	token       int64
 	duration    time.Duration
 	former      *Former         // nil unless acquired by takeover
@@ -83,7 +84,7 @@ type Former struct {
 
 func newLease(a *acquisition, token int64, version string, sent clock.Instant) *Lease {
 	l := &Lease{
-		t: a.t, name: a.name, owner: a.owner, token: token, duration: a.lease,
+		t: a.t, name: a.name, owner: a.owner, label: a.label, token: token, duration: a.lease,
 		former: a.former, ext: a.ext, noTTL: a.noTTL, requests: a.requests,
 		writeSlot: make(slot, 1), queue: make(slot, 1), done: make(chan struct{}), contexts: map[*leaseContext]struct{}{},
 		until: milliseconds(a.until.UnixMilli()), sent: sent, cancelRenewal: func() {},
