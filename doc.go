@@ -36,31 +36,5 @@
 // package singletontest. To supply your own lock table, logger or publisher, use
 // singleton.Handler.
 //
-// # Environment
-//
-//	variable                       set by     meaning
-//	SOLOTICK_LOCK_TABLE            construct  table that holds the locks, name or ARN; required
-//	SOLOTICK_LOCK_PARTITION_KEY    construct  partition key; default pk
-//	SOLOTICK_LOCK_SORT_KEY         construct  sort key, or "none" for a table without one; default sk
-//	SOLOTICK_LOCK_TTL_ATTRIBUTE    construct  TTL attribute; default: none
-//	SOLOTICK_EVENT_BUS             construct  event bus for run events, name or ARN; default: none are published
-//	DYNAMODB_ENDPOINT              you        custom DynamoDB endpoint, such as http://127.0.0.1:8000
-//	AWS_ENDPOINT_URL_DYNAMODB      you        used if DYNAMODB_ENDPOINT is not set
-//	AWS_ENDPOINT_URL_EVENTBRIDGE   you        custom EventBridge endpoint
-//	AWS_ENDPOINT_URL               you        fallback endpoint for both services
-//	AWS_REGION                     Lambda     required
-//	AWS_ACCESS_KEY_ID              Lambda     required
-//	AWS_SECRET_ACCESS_KEY          Lambda     required
-//	AWS_SESSION_TOKEN              Lambda     token for temporary credentials
-//	AWS_LAMBDA_LOG_STREAM_NAME     Lambda     the holder label that operators see on a held lock
-//	AWS_LAMBDA_FUNCTION_NAME       Lambda     the holder label if there is no log stream
-//	AWS_LAMBDA_LOG_FORMAT          Lambda     log format: JSON or Text
-//	AWS_LAMBDA_LOG_LEVEL           Lambda     minimum log level
-//	AWS_LAMBDA_RUNTIME_API         Lambda     Runtime API address; not set outside Lambda
-//	SOLOTICK_SPEC                  solotick   overrides for the job's settings, as JSON: {"lease": "5s"}
-//	SOLOTICK_STANDSTILL            solotick   file that records debugger pauses, which the job's clock excludes
-//	SOLOTICK_DESCRIBE              solotick   outside Lambda: output file for the job's JSON description
-//
-// Metrics and alarms depend on the "run ended" log line, so that line is always JSON. Its
-// level is raised to the function's log level if Lambda would otherwise drop it.
+// docs/configuration.md in the repository lists all settings and environment variables.
 package solotick

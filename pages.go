@@ -8,7 +8,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// Key is a DynamoDB LastEvaluatedKey for use as a cursor of [Pages], or as a field of one.
+// Key is a DynamoDB LastEvaluatedKey. Use it as the cursor of [Pages], or as a field of a
+// struct cursor.
 type Key = singleton.Key
 
 // Pages processes a tick page by page, and yields before the function times out. Return its

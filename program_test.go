@@ -93,8 +93,8 @@ func (c counter) count(ctx context.Context, run *solotick.Run) error {
 	}})
 }
 
-// started runs a main function outside Lambda, with env as its entire environment.
-func started(t *testing.T, program string, env ...string) (code int, output string) {
+// runMain runs a main function outside Lambda, with env as its entire environment.
+func runMain(t *testing.T, program string, env ...string) (code int, output string) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -166,7 +166,7 @@ func (f *function) invoke(tick string) (res lambda.Result, output []string) {
 	return res, f.lines
 }
 
-func has(t *testing.T, text string, parts ...string) {
+func wantContains(t *testing.T, text string, parts ...string) {
 	t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(text, part) {

@@ -26,14 +26,14 @@ type Run = singleton.Run
 //
 // If the settings or environment variables are invalid, Start prints all the errors and exits.
 func Start(spec job.Spec, work func(ctx context.Context, run *Run) error) {
-	os.Exit(own.start(spec, work, os.Stderr))
+	os.Exit(current.start(spec, work, os.Stderr))
 }
 
-// StartWithFinal is like [Start] for a job with Partitions. work runs in each partition. final
-// runs after all partitions of a tick are done, and can combine their results. See
-// [singleton.WithFinal].
+// StartWithFinal is like [Start] for a job with Partitions. It calls work for each partition.
+// After all partitions of a tick are done, it calls final, which can combine their results.
+// See [singleton.WithFinal].
 func StartWithFinal(spec job.Spec, work, final func(ctx context.Context, run *Run) error) {
-	p := own
+	p := current
 	p.final = final
 	os.Exit(p.start(spec, work, os.Stderr))
 }
@@ -44,30 +44,34 @@ func StartWithFinal(spec job.Spec, work, final func(ctx context.Context, run *Ru
 // Call Table, [URL] and [Text] from main, on one goroutine. If the variable is missing or
 // invalid, they return a placeholder and [Start] reports the error.
 func Table(variable, what string) string {
-	return own.read(describe.Table, wiring.Table, variable, what, "not-set")
+	return current.read(describe.Table, wiring.Table, variable, what, "not-set")
 }
 
 // URL returns the HTTP or HTTPS URL in an environment variable. The URL may have a query, but
 // no credentials or fragment. The what argument describes the URL in error messages, for
 // example "of the partner's prices". See [Table].
 func URL(variable, what string) string {
-	return own.read(describe.URL, wiring.URL, variable, what, "http://not-set.invalid")
+	return current.read(describe.URL, wiring.URL, variable, what, "http://not-set.invalid")
 }
 
 // Text returns the value of a required environment variable. The what argument describes the
 // value in error messages, for example "the sender of the reminders". See [Table].
 func Text(variable, what string) string {
-	return own.read(describe.Text, wiring.Text, variable, what, "not set")
+	return current.read(describe.Text, wiring.Text, variable, what, "not set")
 }
 
 // DynamoDB returns the client that the job's lock uses. Sharing the client saves a connection
 // at cold start. Every call returns the same client and sends no request. If the AWS
 // environment variables are invalid, the client's requests fail with that error.
-func DynamoDB() *dynamodb.Client { return own.dynamoDB() }
+func DynamoDB() *dynamodb.Client { return current.dynamoDB() }
 
 // Logger returns a logger that follows the function's logging configuration. Records logged
 // with the handler's context include the request ID. Using this logger is optional.
+//
+// Metrics and alarms depend on the "run ended" log line, so that line is always JSON. Its
+// level is raised to the function's log level if Lambda would otherwise drop it.
 func Logger() *slog.Logger { return wiring.Logger() }
 
-// own is global because a process has only one environment, like flag.CommandLine.
-var own = program{dynamoDB: sync.OnceValue(wiring.Client), started: time.Now()}
+// current is the running program. Like flag.CommandLine, it is global because a process has only
+// one environment.
+var current = program{dynamoDB: sync.OnceValue(wiring.Client), started: time.Now()}

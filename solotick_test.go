@@ -61,7 +61,7 @@ func TestRunLineIgnoresLoggerSettings(t *testing.T) {
 			}
 		}
 		text := strings.Join(output, "\n")
-		has(t, text, "msg=counting")
+		wantContains(t, text, "msg=counting")
 		if found != 1 || strings.Contains(text, "shelf counted") != (env["AWS_LAMBDA_LOG_LEVEL"] == "") {
 			t.Errorf("%v: %d run lines in:\n%s", env, found, text)
 		}
@@ -75,7 +75,7 @@ func TestStartReportsAllErrors(t *testing.T) {
 	if res.FunctionError == "" {
 		t.Errorf("the invalid job ran: %+v", res)
 	}
-	has(t, strings.Join(output, "\n"), `"stock-count"`,
+	wantContains(t, strings.Join(output, "\n"), `"stock-count"`,
 		`Schedule is "daily"`, "handler is nil", "SOLOTICK_LOCK_TABLE is not set",
 		`SUPPLIER_URL is "supplier.example"`, "of the supplier's prices",
 		`SOLOTICK_SPEC is "{\"Leas\": 1}"`, `unknown field "Leas"`)
@@ -89,30 +89,30 @@ func TestSpecVariableOverridesSettings(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"lease": "5 s"}`: "expected a duration", `{"lease": "1ns"}`: "Lease is 1ns", `{}x`: "or remove it",
 	} {
-		code, output := started(t, "with a table", "SOLOTICK_SPEC="+text)
+		code, output := runMain(t, "with a table", "SOLOTICK_SPEC="+text)
 		if code != 1 {
 			t.Errorf("%s: exit code %d", text, code)
 		}
-		has(t, output, want)
+		wantContains(t, output, want)
 	}
 }
 
 func TestStartPrintsUsageOutsideLambda(t *testing.T) {
-	code, output := started(t, "with a table")
+	code, output := runMain(t, "with a table")
 	if code != 1 {
 		t.Errorf("exit code %d", code)
 	}
-	has(t, output, "job stock-count, cron(0 2 * * ? *) Europe/Berlin", "solotick up", "solotick invoke stock-count")
-	code, output = started(t, "with mistakes")
+	wantContains(t, output, "job stock-count, cron(0 2 * * ? *) Europe/Berlin", "solotick up", "solotick invoke stock-count")
+	code, output = runMain(t, "with mistakes")
 	if code != 1 || strings.Contains(output, "solotick up") {
 		t.Errorf("exit code %d", code)
 	}
-	has(t, output, `Schedule is "daily"`, "handler is nil")
+	wantContains(t, output, `Schedule is "daily"`, "handler is nil")
 }
 
 func TestStartWritesDescription(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "description.json")
-	code, output := started(t, "with everything", describe.File+"="+file)
+	code, output := runMain(t, "with everything", describe.File+"="+file)
 	if code != 0 || output != "" {
 		t.Fatalf("exit code %d: %s", code, output)
 	}
@@ -133,26 +133,26 @@ func TestStartWritesDescription(t *testing.T) {
 		t.Errorf("got\n%+v, expected\n%+v", got, want)
 	}
 
-	code, output = started(t, "with everything", describe.File+"="+filepath.Join(file, "nowhere"))
+	code, output = runMain(t, "with everything", describe.File+"="+filepath.Join(file, "nowhere"))
 	if code != 1 {
 		t.Errorf("exit code %d", code)
 	}
-	has(t, output, "SOLOTICK_DESCRIBE", "nowhere")
+	wantContains(t, output, "SOLOTICK_DESCRIBE", "nowhere")
 	broken := filepath.Join(t.TempDir(), "broken.json")
-	code, output = started(t, "with mistakes", describe.File+"="+broken)
+	code, output = runMain(t, "with mistakes", describe.File+"="+broken)
 	if _, err := os.Stat(broken); code != 1 || !os.IsNotExist(err) {
 		t.Errorf("an invalid job was described: exit code %d, %v", code, err)
 	}
-	has(t, output, `Schedule is "daily"`)
+	wantContains(t, output, `Schedule is "daily"`)
 }
 
 // The CLI runs the binary without credentials to read its settings. A request before Start
 // must fail immediately.
 func TestRequestBeforeStartReportsMissingVariables(t *testing.T) {
 	begin := time.Now()
-	code, output := started(t, "connects too early")
+	code, output := runMain(t, "connects too early")
 	if code != 3 || time.Since(begin) > 5*time.Second {
 		t.Errorf("exit code %d after %s", code, time.Since(begin))
 	}
-	has(t, output, "AWS_ACCESS_KEY_ID is not set", "AWS_REGION is not set")
+	wantContains(t, output, "AWS_ACCESS_KEY_ID is not set", "AWS_REGION is not set")
 }

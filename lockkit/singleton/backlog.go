@@ -10,13 +10,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// A backlog is a started interval that ends before the delivered tick. The invocation
-// finishes it first and then hands the lease over to the delivered tick (handover.go).
-// Under the policy Queue, a newer queued tick takes the delivered tick's place.
+// A backlog is an older tick that an earlier run left unfinished, with a cursor. An invocation
+// finishes the backlog first, and then runs the delivered tick under the same lease; see
+// handover.go. With the Queue policy, a newer queued tick replaces the delivered tick.
 //
-// If the backlog does not complete, its outcome is the delivery's outcome, with RunsTick
-// set. If it completes, it is reported under its own tick, so that no log line or event
-// calls the delivered tick completed before that tick has run.
+// If the backlog does not complete, its outcome becomes the delivery's outcome, with RunsTick
+// set. A completed backlog is reported under its own tick. Otherwise logs and events would
+// show the delivered tick as completed before it has run.
 
 // reportBacklog reports a completed backlog and resets the result for the delivered tick.
 // For any other interval or outcome it does nothing and returns false. next reports whether
@@ -26,7 +26,7 @@ func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, next 
 		return false
 	}
 	if !next && !inv.res.Tick.After(inv.ext.interval.tick) {
-		return false // the delivered tick is covered, and only a queued tick remains
+		return false // the backlog includes the delivered tick, and the next run gets the queued tick
 	}
 	r, requests := inv.res, inv.requests.Load()
 	inv.res = Result{

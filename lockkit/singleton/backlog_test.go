@@ -18,10 +18,11 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// leaveBacklog completes minute 0 and leaves minute 1 at cursor "2".
+// leaveBacklog completes the first tick, and leaves the tick one minute later unfinished at
+// cursor "2".
 func (w *world) leaveBacklog(j job.Spec) {
 	w.Helper()
-	res, err := w.invoke(w.process("a"), j, w.scheduled(0), does(0))
+	res, err := w.invoke(w.process("a"), j, w.scheduled(0), sleepsFor(0))
 	w.want(res, err, singleton.Completed)
 	res, err = w.invoke(w.process("a"), j, w.scheduled(time.Minute), pages(3, 2, yields))
 	w.want(res, err, singleton.OutOfTime)
@@ -156,7 +157,7 @@ func TestBacklogHandoverSurvivesNetworkFaults(t *testing.T) {
 			w.leaveBacklog(spec)
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Kind: kind, Wait: 10 * time.Millisecond})
 			w.wantCalls(spec, w.scheduled(2*time.Minute), "(0,1]2 (1,2]")
-			time.Sleep(time.Second) // for the late request
+			time.Sleep(time.Second) // wait for the delayed request
 		})
 	}
 }
@@ -174,7 +175,7 @@ func TestRerunCursorIsResumedOrReportedAsDiscarded(t *testing.T) {
 		{time.Minute, 0, "(0,1]", true},
 	} {
 		inWorld(t, func(w *world) {
-			_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+			_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 			_, _ = w.invoke(w.process("a"), spec, events.Tick{Time: w.due, Since: w.due.Add(-2 * time.Minute), Force: true}, pages(3, 2, yields))
 			tick := events.Tick{Time: w.due.Add(c.tick), Force: c.tick <= 0}
 			if c.since != 0 {

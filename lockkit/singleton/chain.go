@@ -16,13 +16,13 @@ import (
 // an invocation contends for the lock, it reads the job's item and records its tick there.
 // Package reconcile sends continuations until every recorded tick is completed.
 
-// role is an invocation's part in a chain. It is zero for a simple run, and does not change
-// after the acquire starts.
+// role describes an invocation's task in a chain. It is zero for a run outside a chain, and
+// does not change after the acquire starts.
 type role struct {
-	chained   bool
+	chained   bool        // the run belongs to a chain
 	partition bool        // the run takes a partition's lock
-	open      wire.Cursor // the open tick that the run works on or closes
-	floor     int64       // the run's token must be higher
+	open      wire.Cursor // the partitioned tick that the run processes or closes; see partition.go
+	floor     int64       // the run's fencing token must exceed this value
 }
 
 // errNothingToDo rejects an invocation whose work is finished or belongs to other invocations.
@@ -41,7 +41,8 @@ func (inv *invocation) store() wire.Store {
 	return wire.Store{Locks: inv.locks, Requests: &inv.requests}
 }
 
-// acquire returns a lease, or the outcome of a run that gets none.
+// acquire returns a lease. If the run does not get the lock, it returns the run's outcome
+// instead.
 func (inv *invocation) acquire(ctx context.Context) (*lockkit.Lease, Outcome, error) {
 	if inv.tick.Time.IsZero() || inv.spec.FinishWithin == 0 && !inv.isContinuation() {
 		return inv.contend(ctx)
@@ -132,7 +133,8 @@ func (inv *invocation) rejection(err error) (Outcome, error) {
 	return Blocked, fmt.Errorf("check the job's progress: %w", err)
 }
 
-// leftToChain returns the outcome of an invocation whose tick is recorded for other invocations.
+// leftToChain returns the outcome of an invocation that leaves its tick to other invocations
+// of the chain.
 func (inv *invocation) leftToChain() Outcome {
 	if inv.isContinuation() {
 		return Skipped
@@ -140,7 +142,8 @@ func (inv *invocation) leftToChain() Outcome {
 	return Queued
 }
 
-// chainOutcome turns the outcome of an unfinished run into Continued if the run made progress.
+// chainOutcome returns Continued for a run in a chain that moved its cursor before running out
+// of time, or that opened a partitioned tick. Other outcomes are unchanged.
 func (inv *invocation) chainOutcome(r workResult, c interval) (Outcome, error) {
 	moved := r.outcome == OutOfTime && r.run.transactions.movedFrom(r.run.Cursor)
 	if inv.ext.role.chained && (moved || r.outcome == Completed && c.opens) {
@@ -149,7 +152,8 @@ func (inv *invocation) chainOutcome(r workResult, c interval) (Outcome, error) {
 	return r.outcome, r.err
 }
 
-// requireRole makes the acquire fail if the job's item has changed since joinChain read it.
+// requireRole makes the acquire fail if the chain was stopped, or another partitioned tick was
+// opened, after joinChain read the job's item.
 func (e *runExtension) requireRole(add *lockkit.Addition) {
 	if !e.role.chained || e.role.partition {
 		return
@@ -175,7 +179,8 @@ func (e *runExtension) checkRole(item lockkit.Item) error {
 	return nil
 }
 
-// checkpointCursor returns the cursor that a checkpoint stores. In a chain it includes the time.
+// checkpointCursor returns the cursor that a checkpoint stores. In a chain, the cursor
+// includes the time of the checkpoint for status reports.
 func (e *runExtension) checkpointCursor(data string) wire.Cursor {
 	c := e.interval.cursorAt(data)
 	if e.role.chained {

@@ -55,7 +55,7 @@ func TestEarlyTickIsNotRecorded(t *testing.T) {
 	})
 }
 
-// The hashes start the SHA-256 test vectors for "" and "abc".
+// The expected hashes are the first four bytes of the SHA-256 test vectors for "" and "abc".
 func TestOwnsUsesTheDocumentedHash(t *testing.T) {
 	for key, hash := range map[string]int64{"": 0xe3b0c442, "abc": 0xba7816bf} {
 		for count := 1; count <= job.MaxPartitions; count++ {

@@ -89,7 +89,7 @@ func TestNextTickFinishesTheStartedIntervalFirst(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				p := w.process("a")
-				_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
+				_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 				res, err := w.invoke(p, spec, w.scheduled(time.Minute), pages(3, 2, end))
 				if err == nil {
 					t.Fatalf("%+v", res)
@@ -112,7 +112,7 @@ func TestLateTickFinishesStartedNewerTick(t *testing.T) {
 		w.wantPages(3)
 		newer := w.due.Add(2 * time.Minute)
 		if prev := w.item()["prev"].(*types.AttributeValueMemberM).Value["t"].(*types.AttributeValueMemberN).Value; prev != strconv.FormatInt(newer.UnixMilli(), 10) {
-			t.Errorf("the record is of tick %s, want the one that was run", prev)
+			t.Errorf("recorded tick = %s, want the tick that ran", prev)
 		}
 		w.wantSum("1", newer)
 		if !res.Tick.Equal(w.due.Add(time.Minute)) || !res.RunsTick.Equal(newer) || log.one(t)["runs_tick"] == nil {
@@ -137,7 +137,7 @@ func TestPlainCompletionClearsTheCursor(t *testing.T) {
 }
 
 func TestCheckpointsAreWrittenOnceThroughFaults(t *testing.T) {
-	for name, faults := range disturbances {
+	for name, faults := range networkFaults {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				p := w.process("a")
@@ -232,7 +232,9 @@ func TestNilAfterCheckpointWithUnknownOutcome(t *testing.T) {
 
 // The handlers in this test ignore a Checkpoint error and return nil.
 func TestGuaranteeFailedCheckpointPreventsCompletion(t *testing.T) {
-	fails := func(ctx context.Context, run *singleton.Run) error { return run.Checkpoint(ctx, "1", fresh("taken")) }
+	fails := func(ctx context.Context, run *singleton.Run) error {
+		return run.Checkpoint(ctx, "1", putIfAbsent("taken"))
+	}
 	for name, c := range map[string]struct {
 		first, then func(ctx context.Context, run *singleton.Run) error
 		want        singleton.Outcome

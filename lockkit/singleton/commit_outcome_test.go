@@ -201,7 +201,7 @@ func TestCommitWhoseLeaseExpiredIsResolved(t *testing.T) {
 				}
 				w.wantSum("1", w.due)
 				if prev := w.item()["prev"].(*types.AttributeValueMemberM).Value["o"].(*types.AttributeValueMemberS).Value; prev != c.record {
-					t.Errorf("the record says %q, want %q", prev, c.record)
+					t.Errorf("recorded outcome = %q, want %q", prev, c.record)
 				}
 				if res.Requests != len(w.db.Requests()) {
 					t.Errorf("%d requests reported, %d sent", res.Requests, len(w.db.Requests()))
@@ -294,19 +294,19 @@ func TestReleaseDetectsLateCommit(t *testing.T) {
 // mistake that Commit for its own, which never arrived.
 func TestSuccessorCommitIsNotMisattributed(t *testing.T) {
 	inWorld(t, func(w *world) {
-		calm := w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1})
+		removeFaults := w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1})
 		second := make(chan singleton.Result, 1)
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			short, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			err := commits(short, run)
-			calm()
+			removeFaults()
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultBlackHole, Count: 2}) // the renewals that would resolve the Commit
 			w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultDropAnswer, Wait: 400 * time.Millisecond})
 			go func() { //nolint:contextcheck // an independent invocation
 				time.Sleep(1100 * time.Millisecond)
 				res, _ := w.invoke(w.process("b"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-					return errors.Join(commits(ctx, run), does(10*time.Second)(ctx, run))
+					return errors.Join(commits(ctx, run), sleepsFor(10*time.Second)(ctx, run))
 				})
 				second <- res
 			}()

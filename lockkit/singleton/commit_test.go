@@ -28,8 +28,8 @@ func add(name string) types.TransactWriteItem {
 	}}
 }
 
-// fresh returns an action whose condition fails if it was already applied.
-func fresh(name string) types.TransactWriteItem {
+// putIfAbsent returns an action whose condition fails if it was already applied.
+func putIfAbsent(name string) types.TransactWriteItem {
 	return types.TransactWriteItem{Put: &types.Put{
 		TableName: new(table), Item: map[string]av{"pk": s(name), "sk": s("counter"), "n": n(1)}, ConditionExpression: new("attribute_not_exists(pk)"),
 	}}
@@ -88,12 +88,11 @@ func TestGuaranteeFailedCommitPreventsCompletion(t *testing.T) {
 		requests string
 	}{
 		"item condition failed": {func(w *world, ctx context.Context, run *singleton.Run) error {
-			w.put(nil) // so that the test's item below exists
 			if err := w.db.Put(table, map[string]av{"pk": s("there"), "sk": s("counter")}); err != nil {
 				w.Error(err)
 			}
-			err := run.Commit(ctx, add("sum"), fresh("there"))
-			if cancelled, ok := errors.AsType[*types.TransactionCanceledException](err); !ok || *cancelled.CancellationReasons[2].Code != "ConditionalCheckFailed" {
+			err := run.Commit(ctx, add("sum"), putIfAbsent("there"))
+			if canceled, ok := errors.AsType[*types.TransactionCanceledException](err); !ok || *canceled.CancellationReasons[2].Code != "ConditionalCheckFailed" {
 				w.Errorf("error %v", err)
 			}
 			return err
@@ -203,7 +202,7 @@ func TestCommitOfAForcedRunNeverMovesTheTickBack(t *testing.T) {
 }
 
 func TestForcedRunReplacesInvalidTick(t *testing.T) {
-	for name, work := range map[string]singleton.Work{"with Commit": commits, "by returning nil": does(0)} {
+	for name, work := range map[string]singleton.Work{"with Commit": commits, "by returning nil": sleepsFor(0)} {
 		for _, odd := range []av{s("yesterday"), &types.AttributeValueMemberN{Value: "1e30"}} {
 			t.Run(name, func(t *testing.T) {
 				inWorld(t, func(w *world) {
@@ -226,7 +225,7 @@ func TestCommitFailsAfterExternalTickChange(t *testing.T) {
 			return commits(ctx, run)
 		})
 		w.want(res, err, singleton.Failed)
-		if !strings.Contains(err.Error(), "is not newer than the last completed one") {
+		if !strings.Contains(err.Error(), w.due.Add(time.Hour).Format(time.RFC3339)) {
 			t.Error(err)
 		}
 		w.wantSum("0", w.due.Add(time.Hour))

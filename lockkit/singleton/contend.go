@@ -23,7 +23,7 @@ type contender struct {
 	*invocation
 	policy  policy
 	stop    context.CancelCauseFunc // cancels the wait
-	timeout clock.Timer             // starts when a holder is observed; nil for a patient policy
+	timeout clock.Timer             // starts when a holder is observed; nil if policy.patient is true
 	lease   time.Duration           // lease duration of the first observed holder, or 0
 	seen    time.Time               // when the first holder was observed
 	item    lockkit.Item            // as last observed
@@ -114,8 +114,9 @@ func (c *contender) onHeld(ctx context.Context, s lockkit.Sighting) (giveUp bool
 	return !early && c.policy.onHeld(ctx, s) // s is stale after waiting for the tick
 }
 
-// warnIfShared warns a run that did not get its tick if another function completed the
-// job's last run. Two stages that share a table and a job name take each other's ticks.
+// warnIfShared adds a warning to a skipped or duplicate run if a different Lambda function
+// completed the previous run. If two deployments share a table and a job name, each tick runs
+// in only one of them.
 func (inv *invocation) warnIfShared(item lockkit.Item) {
 	prev, _ := wire.ReadRecord(item[lockkit.AttrPrev])
 	if own := inv.ext.request.function; own != "" && prev.Function != "" && prev.Function != own {
@@ -134,7 +135,8 @@ func (c *contender) pollEarly(s lockkit.Sighting) time.Duration {
 	return min(s.Lease/10, time.Second)
 }
 
-// maxLease prevents overflow in sums of durations. Another client can store any lease.
+// maxLease caps the lease duration read from the item, so that sums of durations cannot
+// overflow. Other clients can store any value.
 const maxLease = 100 * 365 * 24 * time.Hour
 
 // blocked returns the error for a holder that is not renewing and whose lease outlasts this

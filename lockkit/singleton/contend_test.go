@@ -22,7 +22,7 @@ type av = types.AttributeValue
 
 // hold starts a run whose handler takes d, and waits for the handler to start.
 func (w *world) hold(label string, tick, d time.Duration) (result <-chan singleton.Result) {
-	return w.holdFor(label, spec, w.scheduled(tick), does(d))
+	return w.holdFor(label, spec, w.scheduled(tick), sleepsFor(d))
 }
 
 // holdFor starts a run and waits for its handler to start.
@@ -116,7 +116,7 @@ func TestGuaranteeCrashedRunIsTakenOver(t *testing.T) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		time.Sleep(time.Minute) // even an old lock must be observed for a full lease
 		begin := time.Now()
-		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if waited := time.Since(begin); waited < spec.Lease || waited > spec.Lease+2*time.Second {
 			t.Errorf("took over after %s, want a whole lease", waited)
@@ -136,7 +136,7 @@ func TestTakeoverFindsRecordAfterLostResponse(t *testing.T) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		// The first write is rejected; the second is the takeover.
 		w.db.Inject(faultDrop("UpdateItem", 1))
-		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if got := res.Takeover; got == nil || got.UnknownClient || got.RequestID != "req-dead" || got.Holder != "pod-1" {
 			t.Errorf("takeover %+v", got)
@@ -150,7 +150,7 @@ func TestLastMomentReleaseIsNotATakeover(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Kind: locktest.FaultLate, Wait: 2 * time.Second})
-		calm := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Count: -1, Kind: locktest.FaultFailBefore})
+		removeFaults := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Count: -1, Kind: locktest.FaultFailBefore})
 		time.AfterFunc(spec.Lease+time.Second, func() {
 			record := w.item()["run"].(*types.AttributeValueMemberM).Value
 			record["e"], record["o"] = n(time.Now().UnixMilli()), s("failed")
@@ -158,9 +158,9 @@ func TestLastMomentReleaseIsNotATakeover(t *testing.T) {
 		})
 		time.AfterFunc(spec.Lease+500*time.Millisecond, func() {
 			read := w.db.Inject(locktest.Fault{Operation: "GetItem", Count: -1, Kind: locktest.FaultFailBefore})
-			time.AfterFunc(2500*time.Millisecond, func() { calm(); read() })
+			time.AfterFunc(2500*time.Millisecond, func() { removeFaults(); read() })
 		})
-		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if res.Takeover != nil || res.WaitedMS < (spec.Lease+3*time.Second).Milliseconds() {
 			t.Errorf("after %d ms: takeover %+v", res.WaitedMS, res.Takeover)
@@ -172,7 +172,7 @@ func TestTakeoverFromAnotherClientIsNotAttributedToOurOldRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		w.foreign(spec.Lease) // takes over and leaves the old run record
-		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if got := res.Takeover; got == nil || !got.UnknownClient || got.Holder != "dotnet" || got.Token != 7 || got.RequestID != "" || !got.Tick.IsZero() {
 			t.Errorf("takeover %+v", got)
@@ -184,7 +184,7 @@ func TestTakeoverUsesStoredLeaseDuration(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(2 * time.Minute)
 		begin := time.Now()
-		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if waited := time.Since(begin); waited < 2*time.Minute || waited > 2*time.Minute+time.Second {
 			t.Errorf("took over after %s", waited)
@@ -228,7 +228,7 @@ func TestTakeoverWaitsForTakeoverDelay(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.foreign(spec.Lease)
 		begin := time.Now()
-		res, err := w.invoke(w.process("a", lockkit.WithTakeoverDelay(20*time.Second)), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("a", lockkit.WithTakeoverDelay(20*time.Second)), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if waited := time.Since(begin); waited < 50*time.Second || waited > 51*time.Second {
 			t.Errorf("took over after %s", waited)
@@ -239,7 +239,7 @@ func TestTakeoverWaitsForTakeoverDelay(t *testing.T) {
 func TestAcquireRemovesStopAndTTL(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a", lockkit.WithTTL("expires", 0))
-		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
+		_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 		w.put(map[string]av{"expires": n(1), "stop": &types.AttributeValueMemberM{Value: map[string]av{"token": n(1)}}})
 		res, err := w.invoke(p, spec, w.scheduled(time.Second), func(context.Context, *singleton.Run) error {
 			if it := w.item(); it["expires"] != nil || it["stop"] != nil {

@@ -108,7 +108,8 @@ func checkPaused(item lockkit.Item, now time.Time) error {
 
 // noteStop cancels the handler's context if item has a stop request for this lease. It
 // compares tokens, because a request stays on the item until the next acquire. It ignores
-// requests once a Commit has started, because canceling could only lose the response.
+// requests once a Commit has started. Canceling would not undo the Commit, but would hide its
+// result.
 func (e *runExtension) noteStop(w lockkit.Write, item lockkit.Item) {
 	stop, err := wire.ReadStop(item[lockkit.AttrStop])
 	if err != nil || stop.Token != w.Token || e.stop != nil || e.transactions.committing() {

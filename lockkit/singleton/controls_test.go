@@ -27,8 +27,8 @@ func (w *world) pause(more lockkit.Item) {
 	w.db.ResetRequests()
 }
 
-// askToStop writes a stop request for the holder of token.
-func (w *world) askToStop(token int64) {
+// requestStop writes a stop request for the holder of token.
+func (w *world) requestStop(token int64) {
 	w.Helper()
 	w.put(lockkit.Item{"stop": m(lockkit.Item{"token": n(token), "by": s("jane")})})
 }
@@ -53,7 +53,7 @@ func TestGuaranteePausedJobDoesNotRun(t *testing.T) {
 			w.want(res, err, singleton.Paused)
 		}
 		w.put(lockkit.Item{"paused": nil})
-		res, err = w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+		res, err = w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if res.Token != 8 {
 			t.Errorf("token %d, want 8", res.Token)
@@ -72,7 +72,7 @@ func TestPauseExpires(t *testing.T) {
 		}
 		time.Sleep(time.Millisecond)
 		w.db.ResetRequests()
-		res, err = w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+		res, err = w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		w.requests("WW")
 	})
@@ -99,7 +99,7 @@ func TestMalformedPauseBlocksRuns(t *testing.T) {
 
 func TestCompletedTickTakesPrecedenceOverPause(t *testing.T) {
 	inWorld(t, func(w *world) {
-		_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+		_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 		w.pause(nil)
 		for after, want := range map[time.Duration]singleton.Outcome{0: singleton.Duplicate, -time.Minute: singleton.Superseded} {
 			res, err := w.invoke(w.process("a"), spec, w.scheduled(after), mustNotRun(t))
@@ -171,7 +171,7 @@ func TestGuaranteeStopCancelsHandler(t *testing.T) {
 				var began, ended time.Time
 				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 					began = time.Now()
-					time.AfterFunc(5*time.Second, func() { w.askToStop(run.Token()) })
+					time.AfterFunc(5*time.Second, func() { w.requestStop(run.Token()) })
 					<-ctx.Done()
 					ended = time.Now()
 					if !errors.Is(context.Cause(ctx), singleton.ErrStopped) || !strings.Contains(context.Cause(ctx).Error(), `"jane"`) {
@@ -195,7 +195,7 @@ func TestGuaranteeStopCancelsHandler(t *testing.T) {
 					t.Errorf("line %v", line)
 				}
 				// The next run's acquire removes the stop request.
-				res, err = w.invoke(w.process("b"), spec, w.scheduled(0), does(35*time.Second))
+				res, err = w.invoke(w.process("b"), spec, w.scheduled(0), sleepsFor(35*time.Second))
 				w.want(res, err, singleton.Completed)
 			})
 		})
@@ -205,8 +205,8 @@ func TestGuaranteeStopCancelsHandler(t *testing.T) {
 func TestStopForAnotherTokenIsIgnored(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-			w.askToStop(run.Token() - 1)
-			return does(time.Minute)(ctx, run)
+			w.requestStop(run.Token() - 1)
+			return sleepsFor(time.Minute)(ctx, run)
 		})
 		w.want(res, err, singleton.Completed)
 		if res.Stopped != nil {
@@ -218,7 +218,7 @@ func TestStopForAnotherTokenIsIgnored(t *testing.T) {
 func TestRenewObservesStop(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-			w.askToStop(run.Token())
+			w.requestStop(run.Token())
 			if err := run.Renew(ctx); err != nil || !errors.Is(context.Cause(ctx), singleton.ErrStopped) {
 				t.Errorf("%v, cause %v", err, context.Cause(ctx))
 			}
@@ -232,7 +232,7 @@ func TestRenewObservesStop(t *testing.T) {
 func TestUnobservedStopChangesNothing(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(_ context.Context, run *singleton.Run) error {
-			w.askToStop(run.Token())
+			w.requestStop(run.Token())
 			return nil
 		})
 		w.want(res, err, singleton.Completed)
@@ -248,8 +248,8 @@ func TestStopAfterCommitChangesNothing(t *testing.T) {
 			if err := run.Commit(ctx); err != nil {
 				return err
 			}
-			w.askToStop(run.Token())
-			return does(time.Minute)(ctx, run)
+			w.requestStop(run.Token())
+			return sleepsFor(time.Minute)(ctx, run)
 		})
 		w.want(res, err, singleton.Completed)
 		if !res.Committed || !res.Marked || res.Stopped != nil || res.WorkedMS != 60_000 || res.Error != "" {
@@ -263,7 +263,7 @@ func TestStopDuringCommitKeepsResponse(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultThrottle, Count: 60})
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-			w.askToStop(run.Token())
+			w.requestStop(run.Token())
 			return run.Commit(ctx)
 		})
 		w.want(res, err, singleton.Completed)
@@ -279,7 +279,7 @@ func TestStopBetweenCheckpointsKeepsTheCursor(t *testing.T) {
 			if err := run.Checkpoint(ctx, "page 2"); err != nil {
 				return err
 			}
-			w.askToStop(run.Token())
+			w.requestStop(run.Token())
 			<-ctx.Done()
 			return run.Checkpoint(ctx, "page 3")
 		})
@@ -305,7 +305,7 @@ func TestGuaranteeStoppedRunCompletesNothing(t *testing.T) {
 			t.Run(name+" "+shows, func(t *testing.T) {
 				inWorld(t, func(w *world) {
 					res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-						w.askToStop(run.Token())
+						w.requestStop(run.Token())
 						<-ctx.Done()
 						err := call(context.WithoutCancel(ctx), run)
 						if !errors.Is(err, singleton.ErrStopped) {
@@ -332,7 +332,7 @@ func TestStopDoesNotCancelSentCommit(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			w.db.Inject(locktest.Fault{Operation: transaction, Kind: locktest.FaultThrottle, Count: 3})
-			w.askToStop(run.Token())
+			w.requestStop(run.Token())
 			return commits(ctx, run)
 		})
 		w.want(res, err, singleton.Completed)

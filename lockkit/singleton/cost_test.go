@@ -71,7 +71,7 @@ func checkItemSize(t *testing.T, nameLength int, catchUp time.Duration) {
 		for cursor, units := range map[int]int{512: 2, 4096: 6} {
 			with := most + size(lockkit.Item{"cursor": m(lockkit.Item{"tick": n(time.Now().UnixMilli()), "data": s(strings.Repeat("c", cursor))})})
 			if got := (with + 1023) / 1024; got != units {
-				t.Errorf("with a cursor of %d bytes it has %d, %d units, want %d", cursor, with, got, units)
+				t.Errorf("cursor of %d bytes: item has %d bytes and costs %d units, want %d units", cursor, with, got, units)
 			}
 		}
 	})
@@ -113,9 +113,9 @@ func TestRequestsPerTick(t *testing.T) {
 				t.Errorf("%q: %d requests in the result, want %d", outcome, res.Requests, len(requests))
 			}
 		}
-		tick(0, does(0), singleton.Completed, "WW") // the first tick creates the item
+		tick(0, sleepsFor(0), singleton.Completed, "WW") // the first tick creates the item
 		time.Sleep(time.Hour)
-		tick(time.Hour, does(0), singleton.Completed, "WW")
+		tick(time.Hour, sleepsFor(0), singleton.Completed, "WW")
 		tick(time.Hour, mustNotRun(t), singleton.Duplicate, "w")
 		if _, err := control.New(p.locks).Pause(w.Context(), spec.Name, control.Pause{By: "jane", Why: "the database moves"}); err != nil {
 			t.Fatal(err)
@@ -127,7 +127,7 @@ func TestRequestsPerTick(t *testing.T) {
 
 func TestHeartbeatCostsThreeWritesPerLease(t *testing.T) {
 	inWorld(t, func(w *world) {
-		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(35*time.Second))
+		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(35*time.Second))
 		w.want(res, err, singleton.Completed)
 		w.requests("WWWWW") // acquire, renewals at 10, 20 and 30 s, release
 		if res.Requests != 5 {
@@ -140,7 +140,7 @@ func TestCheckpointAndCommitCostOneTransactionEach(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			for i := range 5 {
-				if err := does(6*time.Second)(ctx, run); err != nil {
+				if err := sleepsFor(6*time.Second)(ctx, run); err != nil {
 					return err
 				}
 				if err := run.Checkpoint(ctx, strconv.Itoa(i), add("page")); err != nil {
@@ -161,7 +161,7 @@ func TestTakeoverRequestCount(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		time.Sleep(time.Hour)
-		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if got := w.sent(); !strings.HasPrefix(got, "wR") || !strings.HasSuffix(got, "RWW") || len(got) > 7 || res.Requests != len(got) {
 			t.Errorf("requests %s, %d in the result", got, res.Requests)
@@ -172,7 +172,7 @@ func TestTakeoverRequestCount(t *testing.T) {
 func TestConditionFailureWithoutItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
-		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
+		_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultError, Code: "ConditionalCheckFailedException", Message: "The conditional request failed"})
 		res, err := w.invoke(p, spec, w.scheduled(0), mustNotRun(t))
 		w.want(res, err, singleton.Duplicate)
@@ -193,8 +193,8 @@ func (m *meter) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o 
 	counted.ReturnConsumedCapacity = types.ReturnConsumedCapacityTotal
 	out, err := m.Client.UpdateItem(ctx, &counted, o...)
 	m.requests++
-	if refused, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
-		m.writes += math.Ceil(float64(size(refused.Item)) / 1024)
+	if rejected, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
+		m.writes += math.Ceil(float64(size(rejected.Item)) / 1024)
 	} else if err == nil {
 		m.writes += *out.ConsumedCapacity.CapacityUnits
 	}
@@ -219,10 +219,10 @@ type sample struct {
 	waited                  float64 // as a multiple of the holder's lease
 }
 
-// meet measures a run that arrives at the given phase of the holder's renewal period.
-func meet(w *world, p job.Policy, holder string, phase time.Duration) sample {
+// measureOverlap measures a run that arrives at the given phase of the holder's renewal period.
+func measureOverlap(w *world, p job.Policy, holder string, phase time.Duration) sample {
 	j := with(p)
-	_, _ = w.invoke(w.process("before"), j, w.scheduled(-time.Minute), does(0))
+	_, _ = w.invoke(w.process("before"), j, w.scheduled(-time.Minute), sleepsFor(0))
 	var result <-chan singleton.Result
 	measured := make(chan struct{})
 	switch holder {
@@ -242,7 +242,7 @@ func meet(w *world, p job.Policy, holder string, phase time.Duration) sample {
 		w.crash("pod-1", j, w.scheduled(0))
 		time.Sleep(spec.Lease + phase)
 	case "released":
-		<-w.holdFor("pod-1", j, w.scheduled(0), does(phase))
+		<-w.holdFor("pod-1", j, w.scheduled(0), sleepsFor(phase))
 	}
 	m := &meter{Client: w.db.Client()}
 	locks, err := lockkit.New(m, table)
@@ -251,7 +251,7 @@ func meet(w *world, p job.Policy, holder string, phase time.Duration) sample {
 	}
 	ctx, cancel := context.WithTimeout(w.Context(), j.Timeout)
 	defer cancel()
-	res, _ := singleton.Do(ctx, locks, j, w.scheduled(time.Minute), does(0))
+	res, _ := singleton.Do(ctx, locks, j, w.scheduled(time.Minute), sleepsFor(0))
 	if res.Requests != m.requests {
 		w.Errorf("%d requests in the result, %d were sent", res.Requests, m.requests)
 	}
@@ -286,7 +286,7 @@ func TestPolicyCostsMatchDocs(t *testing.T) {
 				}
 				for i := range moments {
 					inWorld(t, func(w *world) {
-						all = append(all, meet(w, p, holder, time.Duration(i)*spec.Lease/3/time.Duration(moments)+time.Millisecond))
+						all = append(all, measureOverlap(w, p, holder, time.Duration(i)*spec.Lease/3/time.Duration(moments)+time.Millisecond))
 					})
 				}
 				outcome := all[0].outcome

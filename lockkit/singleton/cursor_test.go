@@ -32,7 +32,7 @@ func TestCursorIsCheckedBeforeAnyRequest(t *testing.T) {
 			})
 			w.want(res, err, singleton.Failed)
 			if !strings.Contains(err.Error(), c.word) {
-				t.Errorf("%v does not say %q", err, c.word)
+				t.Errorf("got %v, want an error containing %q", err, c.word)
 			}
 		}
 		for i, j := range []struct{ max, length int }{{0, 512}, {4096, 4096}, {1, 1}} {
@@ -60,7 +60,7 @@ func TestManualRunsPreserveStoredCursor(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				p := w.process("a")
-				_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
+				_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 				_, _ = w.invoke(p, spec, w.scheduled(time.Minute), pages(3, 2, yields)) // leaves a cursor
 				for _, last := range []func(context.Context, *singleton.Run) error{yields, commits, func(context.Context, *singleton.Run) error { return nil }} {
 					res, err := w.invoke(p, spec, tick(w), func(ctx context.Context, run *singleton.Run) error {
@@ -93,7 +93,7 @@ func TestManualRunsPreserveStoredCursor(t *testing.T) {
 func TestForcedRerunResumesItsCursor(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
-		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
+		_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 		forced := events.Tick{Time: w.due, Force: true}
 		res, err := w.invoke(p, spec, forced, pages(3, 2, yields))
 		w.want(res, err, singleton.OutOfTime)
@@ -150,7 +150,7 @@ func TestInvalidCursorFailsBeforeHandler(t *testing.T) {
 	for _, bad := range []av{s("x"), &types.AttributeValueMemberM{Value: map[string]av{"tick": n(1)}}, &types.AttributeValueMemberM{Value: map[string]av{"tick": s("1"), "data": s("x")}}} {
 		inWorld(t, func(w *world) {
 			p := w.process("a")
-			_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
+			_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 			w.put(map[string]av{"cursor": bad})
 			res, err := w.invoke(p, spec, w.scheduled(time.Second), mustNotRun(t))
 			w.want(res, err, singleton.Failed)

@@ -31,12 +31,13 @@ func Due(fired time.Time, every time.Duration) events.Tick {
 	return events.Tick{Time: fired.Add(min(maxEarly, every/2)).UTC().Truncate(every), Source: events.KindSchedule}
 }
 
-// lastDay replaces the current time during input validation. This defers the check for future
-// ticks until DynamoDB's time is known. It is the last day that JSON can encode.
+// lastDay is the last day that JSON can encode. Input validation uses it as the current time,
+// and therefore accepts future ticks. The run rejects those ticks later, using DynamoDB's
+// time.
 var lastDay = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
 
 // serverTime estimates DynamoDB's time, which decides whether a tick is due. It is set before
-// the lease exists, so the heartbeat can read it without a lock.
+// the lease exists, so the heartbeat can read it without a mutex.
 type serverTime struct {
 	wall     func() time.Time // the local clock
 	date     time.Time        // Date header of DynamoDB's first response, or zero
@@ -82,16 +83,16 @@ func (c *serverTime) waitUntilDue(ctx context.Context, tick time.Time) bool {
 
 // notDue returns the error for a tick that is too far in the future.
 func (inv *invocation) notDue(tick time.Time) error {
-	now, whose := inv.serverTime.wall(), "the local clock"
+	now, source := inv.serverTime.wall(), "the local clock"
 	if !inv.serverTime.date.IsZero() {
-		now, whose = inv.serverTime.atDynamoDB(), "DynamoDB's clock"
+		now, source = inv.serverTime.atDynamoDB(), "DynamoDB's clock"
 	}
 	fix := "check its year" // probably a typo, and the wait could overflow a Duration
 	if tick.Before(now.AddDate(1, 0, 0)) {
 		fix = fmt.Sprintf("run it in %s, when it is due", max(inv.serverTime.until(tick), time.Second).Round(time.Second))
 	}
 	return fmt.Errorf("singleton: job %q: %w", inv.spec.Name, &events.InputError{
-		Got:  fmt.Sprintf("the tick is %s and now is %s by %s", tick.Format(time.RFC3339Nano), now.In(tick.Location()).Format(time.RFC3339), whose),
+		Got:  fmt.Sprintf("the tick is %s and now is %s by %s", tick.Format(time.RFC3339Nano), now.In(tick.Location()).Format(time.RFC3339), source),
 		Want: "a tick that is due, because an early run would miss data that has not arrived yet",
 		Fix:  fix + ", or run the job now with `--tick now`",
 	})

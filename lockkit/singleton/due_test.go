@@ -25,11 +25,11 @@ type skewedDB struct {
 }
 
 func (a skewedDB) Do(r *http.Request) (*http.Response, error) {
-	answer, err := a.HTTPClient.Do(r)
+	resp, err := a.HTTPClient.Do(r)
 	if err == nil {
-		answer.Header.Set("Date", time.Now().Add(a.behind).UTC().Format(http.TimeFormat))
+		resp.Header.Set("Date", time.Now().Add(a.behind).UTC().Format(http.TimeFormat))
 	}
-	return answer, err
+	return resp, err
 }
 
 // behind returns a process whose clock is d behind DynamoDB's.
@@ -107,7 +107,7 @@ func TestFutureTickErrorShowsCurrentTime(t *testing.T) {
 		for tick, fix := range map[time.Time]string{now.Add(time.Hour): "run it in 1h0m0s", now.AddDate(900, 0, 0): "check its year"} {
 			_, err := w.invoke(w.behind(0), spec, events.Tick{Time: tick}, mustNotRun(t))
 			if err == nil || !strings.Contains(err.Error(), "now is "+now.Format(time.RFC3339)) || !strings.Contains(err.Error(), fix) {
-				t.Errorf("%s: %v, expected the time %s and %q", tick, err, now, fix)
+				t.Errorf("%s: %v, want the time %s and %q", tick, err, now, fix)
 			}
 		}
 	})
@@ -126,14 +126,14 @@ func TestEarlyTickDoesNotAffectHolder(t *testing.T) {
 				done := make(chan struct{})
 				go func() {
 					defer close(done)
-					_, _ = w.invoke(w.process("next"), j, events.Tick{Time: time.Now().Add(4 * time.Second)}, does(0))
+					_, _ = w.invoke(w.process("next"), j, events.Tick{Time: time.Now().Add(4 * time.Second)}, sleepsFor(0))
 				}()
 				time.Sleep(3900 * time.Millisecond)
 				if it := w.item(); it["pending"] != nil || it["stop"] != nil {
 					t.Errorf("the item changed before the tick was due: %v", it)
 				}
 				<-done
-				if _, err := w.invoke(w.process("early"), j, events.Tick{Time: time.Now().Add(time.Minute)}, does(0)); !errors.Is(err, events.ErrInput) {
+				if _, err := w.invoke(w.process("early"), j, events.Tick{Time: time.Now().Add(time.Minute)}, sleepsFor(0)); !errors.Is(err, events.ErrInput) {
 					t.Errorf("a minute ahead: %v", err)
 				}
 			})
@@ -166,7 +166,7 @@ func TestDue(t *testing.T) {
 	}
 }
 
-// Three replicas fire for the 09:00 tick. One of them fires early.
+// Four replicas fire for the same tick. One of them fires early.
 func TestReplicasRunATickOnce(t *testing.T) {
 	inWorld(t, func(w *world) {
 		time.Sleep(time.Hour - 5*time.Second)

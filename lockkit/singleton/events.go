@@ -132,7 +132,7 @@ func (o *outbox) runEnded(r *Result) {
 	o.runID = newRunID(now) // for the next tick under this lease
 }
 
-// backlogEnded makes the events of a completed backlog. They get a separate run ID, because
+// backlogEnded buffers the events of a completed backlog. They get a separate run ID, because
 // the delivered tick's run has not ended.
 func (o *outbox) backlogEnded(r *Result) {
 	if o == nil {

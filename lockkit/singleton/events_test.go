@@ -38,7 +38,7 @@ func (l *listener) Publish(ctx context.Context, details ...events.Detail) error 
 	}
 	l.busy++
 	l.mu.Unlock()
-	err := does(l.takes)(ctx, nil)
+	err := sleepsFor(l.takes)(ctx, nil)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.busy--
@@ -74,7 +74,7 @@ func TestGuaranteeEventsDoNotDelayHandlerOrRelease(t *testing.T) {
 		var startDelay time.Duration
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			startDelay = time.Since(began)
-			return does(time.Minute)(ctx, run)
+			return sleepsFor(time.Minute)(ctx, run)
 		}, l.option())
 		w.want(res, err, singleton.Completed)
 		if took := time.Since(began); startDelay != 0 || took != time.Minute+l.takes || res.Unpublished != 0 {
@@ -102,7 +102,7 @@ func TestGuaranteePublishFailureIsBoundedAndHarmless(t *testing.T) {
 			inWorld(t, func(w *world) {
 				l, log, began := test.l, &lines{}, time.Now()
 				l.w = w
-				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(test.work), l.option(), log.option())
+				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(test.work), l.option(), log.option())
 				w.want(res, err, singleton.Completed)
 				if took := time.Since(began); took != test.takes || !res.Marked || res.Unpublished != 2 || l.busy != 0 {
 					t.Errorf("took %s, %d calls in flight: %+v", took, l.busy, res)
@@ -160,7 +160,7 @@ func TestEventsLeaveTimeForResponse(t *testing.T) {
 		j.Reserve = 400 * time.Millisecond
 		l := &listener{w: w, takes: time.Hour}
 		deadline := time.Now().Add(j.Timeout)
-		res, err := w.invoke(w.process("a"), j, w.scheduled(0), does(time.Hour), l.option())
+		res, err := w.invoke(w.process("a"), j, w.scheduled(0), sleepsFor(time.Hour), l.option())
 		w.want(res, err, singleton.OutOfTime)
 		if left := time.Until(deadline); left != j.Reserve/16 {
 			t.Errorf("%s before the deadline", left)
@@ -193,7 +193,7 @@ func TestEventsMatchResult(t *testing.T) {
 	inWorld(t, func(w *world) {
 		j := spec
 		j.CatchUp = 3 * time.Hour
-		if res, err := w.invoke(w.process("before"), j, w.scheduled(-10*time.Hour), does(0)); err != nil {
+		if res, err := w.invoke(w.process("before"), j, w.scheduled(-10*time.Hour), sleepsFor(0)); err != nil {
 			t.Fatalf("%+v, %v", res, err)
 		}
 		w.crash("pod-1", j, w.scheduled(0))
@@ -252,7 +252,7 @@ func TestEachQueuedTickHasItsEvents(t *testing.T) {
 				other, err := singleton.Do(ctx, w.process("pod-2").locks, j, w.scheduled(time.Second), mustNotRun(t))
 				w.want(other, err, singleton.Queued)
 			}
-			return does(time.Second)(ctx, run)
+			return sleepsFor(time.Second)(ctx, run)
 		}, l.option())
 		w.want(res, err, singleton.Completed)
 		byRun := map[string]string{}

@@ -21,8 +21,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// disturbances lists faults that a Commit must survive.
-var disturbances = map[string][]locktest.Fault{
+// networkFaults lists faults that a Commit must survive.
+var networkFaults = map[string][]locktest.Fault{
 	"nothing":                           nil,
 	"lost response":                     {{Operation: transaction, Kind: locktest.FaultDropAnswer}},
 	"three lost responses":              {{Operation: transaction, Kind: locktest.FaultDropAnswer, Count: 3}},
@@ -40,7 +40,7 @@ var disturbances = map[string][]locktest.Fault{
 }
 
 func TestGuaranteeExactlyOnceWithCommit(t *testing.T) {
-	for name, faults := range disturbances {
+	for name, faults := range networkFaults {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				for _, f := range faults {
@@ -188,8 +188,8 @@ func TestGuaranteeOlderCheckpointDoesNotLandAfterANewerOne(t *testing.T) {
 			return p.Client.TransactWriteItems(ctx, in, o...)
 		}
 		res, err := w.invoke(p, spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-			if err := run.Checkpoint(ctx, "1", fresh("page1")); err == nil {
-				t.Error("its condition did not fail")
+			if err := run.Checkpoint(ctx, "1", putIfAbsent("page1")); err == nil {
+				t.Error("Checkpoint succeeded, want a failed condition")
 			}
 			if err := w.db.Delete(table, map[string]av{"pk": s("page1"), "sk": s("counter")}); err != nil {
 				t.Error(err)
@@ -220,18 +220,18 @@ func order(i int) string { return "order" + strconv.Itoa(i) }
 
 // orderRun describes one invocation of the order job and its faults.
 type orderRun struct {
-	at, tick time.Duration
-	pause    time.Duration // before each page
-	most     int           // pages to process before yielding
-	killed   time.Duration // delay before the process is killed; 0 for never
-	replays  int           // number of the transaction to redeliver; 0 for none
-	late     time.Duration // delay of the redelivery
-	careless bool          // ignores the error of its Commit
-	panics   bool          // after its Commit
+	at, tick      time.Duration
+	pause         time.Duration // before each page
+	most          int           // pages to process before yielding
+	killed        time.Duration // delay before the process is killed; 0 for never
+	replays       int           // number of the transaction to redeliver; 0 for none
+	late          time.Duration // delay of the redelivery
+	ignoresErrors bool          // ignores the error of its Commit
+	panics        bool          // after its Commit
 }
 
 func (s orderRun) String() string {
-	return fmt.Sprintf("at %s tick %s pause %s most %d killed %s replays %d late %s careless %v panics %v", s.at, s.tick, s.pause, s.most, s.killed, s.replays, s.late, s.careless, s.panics)
+	return fmt.Sprintf("at %s tick %s pause %s most %d killed %s replays %d late %s ignores errors %v panics %v", s.at, s.tick, s.pause, s.most, s.killed, s.replays, s.late, s.ignoresErrors, s.panics)
 }
 
 // work returns a handler that processes the interval's remaining orders.
@@ -253,7 +253,7 @@ func (s orderRun) work(w *world) singleton.Work {
 				if did == s.most {
 					return run.Yield()
 				}
-				if err := does(s.pause)(ctx, run); err != nil {
+				if err := sleepsFor(s.pause)(ctx, run); err != nil {
 					return err
 				}
 				before := at.Add(-orderEvery)
@@ -264,14 +264,14 @@ func (s orderRun) work(w *world) singleton.Work {
 			}
 			items = append(items, add(order(i)))
 		}
-		if err := does(s.pause)(ctx, run); err != nil {
+		if err := sleepsFor(s.pause)(ctx, run); err != nil {
 			return err
 		}
 		err := run.Commit(ctx, append(items, add("tick"+run.Tick.String()))...)
 		switch {
 		case err == nil && s.panics:
 			panic("after the Commit")
-		case s.careless:
+		case s.ignoresErrors:
 			return nil
 		}
 		return err
@@ -317,7 +317,7 @@ func TestGuaranteeEveryEffectOnce(t *testing.T) {
 			at: tenths(240).Draw(t, "at"), tick: time.Duration(rapid.IntRange(0, 5).Draw(t, "tick")) * 40 * time.Second,
 			pause: tenths(12).Draw(t, "pause"), most: rapid.IntRange(1, 6).Draw(t, "most"),
 			replays: rapid.IntRange(0, 5).Draw(t, "replays"), late: rapid.OneOf(tenths(20), rapid.Map(rapid.IntRange(0, 40), func(n int) time.Duration { return time.Duration(n) * 5 * time.Millisecond })).Draw(t, "late"),
-			careless: rapid.Bool().Draw(t, "careless"), panics: rapid.IntRange(0, 4).Draw(t, "panics") == 4,
+			ignoresErrors: rapid.Bool().Draw(t, "ignores errors"), panics: rapid.IntRange(0, 4).Draw(t, "panics") == 4,
 		}
 		s.at = max(s.at, s.tick)
 		if rapid.IntRange(0, 2).Draw(t, "dies") == 2 {
@@ -338,9 +338,9 @@ func TestGuaranteeEveryEffectOnce(t *testing.T) {
 		var wrong []string
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
-			var calm []func()
+			var removeFaults []func()
 			for _, f := range disturb {
-				calm = append(calm, w.db.Inject(f))
+				removeFaults = append(removeFaults, w.db.Inject(f))
 			}
 			var all sync.WaitGroup
 			var mu sync.Mutex
@@ -354,7 +354,7 @@ func TestGuaranteeEveryEffectOnce(t *testing.T) {
 				})
 			}
 			all.Wait()
-			for _, stop := range calm {
+			for _, stop := range removeFaults {
 				stop()
 			}
 			time.Sleep(time.Minute)

@@ -25,7 +25,7 @@ type runExtension struct {
 	serverTime *serverTime
 	role       role
 
-	mu       sync.Mutex   // guards what follows
+	mu       sync.Mutex   // guards the fields below
 	tick     events.Tick  // the current tick
 	began    time.Time    // start of the run, for the MaxAge check
 	started  time.Time    // when the acquire or handover was sent
@@ -55,13 +55,14 @@ type ending struct {
 	restores  bool // the release undoes the acquire and records no outcome
 }
 
-func newRunExtension(spec job.Spec, tick events.Tick, req request, by *serverTime, began time.Time) *runExtension {
-	e := &runExtension{spec: spec, request: req, serverTime: by, tick: tick, began: began}
+func newRunExtension(spec job.Spec, tick events.Tick, req request, server *serverTime, began time.Time) *runExtension {
+	e := &runExtension{spec: spec, request: req, serverTime: server, tick: tick, began: began}
 	e.transactions = &transactions{ext: e}
 	return e
 }
 
-// once reports whether the tick must be newer than the last completed tick.
+// once reports whether the tick may run only once, so that the acquire must reject a completed
+// tick.
 func (e *runExtension) once() bool { return !e.tick.Time.IsZero() && !e.tick.Force }
 
 // Add implements [lockkit.Extension].
@@ -148,8 +149,9 @@ func (e *runExtension) addToAcquire(w lockkit.Write) lockkit.Addition {
 	e.started = w.Sent
 	add := newAddition()
 	set(&add, lockkit.AttrRun, e.workingRecord(e.record(w.Owner)))
-	// A record left in run belongs to a run that never released. Move it to prev, so that a
-	// retry of this acquire can still read it. Both clauses see the item before the write.
+	// If the run attribute exists, the previous holder never released the lock. Move its record
+	// to prev, where a retry of this acquire can still read it. DynamoDB evaluates #run before
+	// this write replaces it.
 	add.Set = append(add.Set, "#prev = if_not_exists(#run, if_not_exists(#prev, :none))")
 	add.Names["#prev"] = lockkit.AttrPrev
 	add.Values[":none"] = &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{}}

@@ -79,7 +79,7 @@ func TestGuaranteeAtLeastOnce(t *testing.T) {
 func TestGuaranteeLeaseEndsWithTheHandler(t *testing.T) {
 	all := map[string]func(w *world){
 		"completed": func(w *world) {
-			res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(time.Minute))
+			res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(time.Minute))
 			w.want(res, err, singleton.Completed)
 		},
 	}
@@ -92,7 +92,7 @@ func TestGuaranteeLeaseEndsWithTheHandler(t *testing.T) {
 					t.Errorf("still held: %v", w.item())
 				}
 				w.db.ResetRequests()
-				res, err := w.invoke(w.process("b"), spec, w.scheduled(time.Minute), does(0))
+				res, err := w.invoke(w.process("b"), spec, w.scheduled(time.Minute), sleepsFor(0))
 				w.want(res, err, singleton.Completed)
 				w.requests("WW") // no takeover wait and no leftover heartbeat
 				if res.WaitedMS != 0 || res.Takeover != nil {
@@ -119,34 +119,34 @@ func (d delivery) String() string {
 
 // history checks invariants across all runs as they execute.
 type history struct {
-	mu      sync.Mutex
-	working int
-	token   int64
-	marked  time.Time          // the newest tick reported as marked
-	done    map[time.Time]bool // ticks whose handler returned nil before cancellation
-	queues  bool               // a run may have several ticks under one token
-	faults  []string
+	mu         sync.Mutex
+	working    int
+	token      int64
+	marked     time.Time          // the newest tick reported as marked
+	done       map[time.Time]bool // ticks whose handler returned nil before cancellation
+	queues     bool               // a run may have several ticks under one token
+	violations []string
 }
 
-func (h *history) fault(format string, args ...any) {
-	h.faults = append(h.faults, fmt.Sprintf(format, args...))
+func (h *history) violatef(format string, args ...any) {
+	h.violations = append(h.violations, fmt.Sprintf(format, args...))
 }
 
 func (h *history) begins(run *singleton.Run) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.working++; h.working > 1 {
-		h.fault("%d runs at a time at tick %v", h.working, run.Tick)
+		h.violatef("%d runs at a time at tick %v", h.working, run.Tick)
 	}
 	if run.Token() < h.token || run.Token() == h.token && !h.queues {
-		h.fault("token %d after %d", run.Token(), h.token)
+		h.violatef("token %d after %d", run.Token(), h.token)
 	}
 	h.token = run.Token()
 	if !run.Tick.After(h.marked) {
-		h.fault("tick %v runs after %v was marked", run.Tick, h.marked)
+		h.violatef("tick %v runs after %v was marked", run.Tick, h.marked)
 	}
 	if run.Since.Before(h.marked) || !run.Since.IsZero() && !h.done[run.Since] {
-		h.fault("tick %v runs since %v: marked is %v, done are %v", run.Tick, run.Since, h.marked, h.done)
+		h.violatef("tick %v runs since %v: marked is %v, done are %v", run.Tick, run.Since, h.marked, h.done)
 	}
 }
 
@@ -159,7 +159,7 @@ func (h *history) ends(run *singleton.Run, done bool) {
 	}
 }
 
-func (h *history) answered(res singleton.Result) {
+func (h *history) recordResult(res singleton.Result) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if res.Outcome == singleton.Completed && res.Marked && res.Tick.After(h.marked) {
@@ -203,24 +203,24 @@ func TestGuaranteeOneRunAtATime(t *testing.T) {
 		var done time.Time
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
-			var calm []func()
+			var removeFaults []func()
 			for _, f := range disturb {
-				calm = append(calm, w.db.Inject(f))
+				removeFaults = append(removeFaults, w.db.Inject(f))
 			}
 			var all sync.WaitGroup
 			for _, d := range plan {
 				all.Go(func() { h.deliver(w, j, d) })
 			}
 			all.Wait()
-			for _, stop := range calm {
+			for _, stop := range removeFaults {
 				stop()
 			}
 			time.Sleep(time.Minute)
 			// A final tick without faults must run within one lease.
-			last, lastErr = w.invoke(w.process("last"), j, w.scheduled(5*time.Minute), does(0))
+			last, lastErr = w.invoke(w.process("last"), j, w.scheduled(5*time.Minute), sleepsFor(0))
 			done = w.doneTick()
 		})
-		for _, f := range h.faults {
+		for _, f := range h.violations {
 			rt.Error(f)
 		}
 		if last.Outcome != singleton.Completed || !last.Marked || done != last.Tick {
@@ -237,12 +237,12 @@ func (h *history) deliver(w *world, j job.Spec, d delivery) {
 	}
 	res, _ := w.invoke(p, j, w.scheduled(d.tick), func(ctx context.Context, run *singleton.Run) error {
 		h.begins(run)
-		err := does(d.work)(ctx, run)
+		err := sleepsFor(d.work)(ctx, run)
 		if err == nil && d.fails {
 			err = errBoom
 		}
 		h.ends(run, err == nil)
 		return err
 	})
-	h.answered(res)
+	h.recordResult(res)
 }

@@ -135,7 +135,7 @@ type invocation struct {
 	tick       events.Tick
 	budget     budget
 	serverTime *serverTime
-	ext        *runExtension // what the run adds to the lease's writes
+	ext        *runExtension // adds the job's state to the lease's writes
 	outbox     *outbox       // nil: no events are published
 	res        Result
 	// expired lists queued ticks that exceeded MaxAge before they could run.

@@ -38,7 +38,7 @@ func TestHandlerRunsSchedulerEvent(t *testing.T) {
 			t.Errorf("run %+v", seen)
 		}
 		line, fields := log.one(t), asJSON(t, res)
-		sameFacts(t, line, fields)
+		wantSameFields(t, line, fields)
 		if line["msg"] != "run ended" || line["level"] != "INFO" || fields["outcome"] != "completed" || fields["tick"] != w.due.Format(time.RFC3339) {
 			t.Errorf("line %v", line)
 		}
@@ -59,7 +59,7 @@ func asJSON(t *testing.T, res singleton.Result) map[string]any {
 	return m
 }
 
-func sameFacts(t *testing.T, line, response map[string]any) {
+func wantSameFields(t *testing.T, line, response map[string]any) {
 	t.Helper()
 	for key, value := range response {
 		if !reflect.DeepEqual(line[key], value) {
@@ -75,27 +75,27 @@ func sameFacts(t *testing.T, line, response map[string]any) {
 
 func TestHandlerWorksWithLambdaStart(t *testing.T) {
 	inWorld(t, func(w *world) {
-		handler := lambda.NewHandler(singleton.Handler(w.process("a").locks, spec, does(0)))
-		answer, err := handler.Invoke(w.lambda("req-1"), []byte(`{"tick":"`+w.due.Format(time.RFC3339)+`"}`))
-		if err != nil || !strings.Contains(string(answer), `"outcome":"completed"`) {
-			t.Errorf("%s, %v", answer, err)
+		handler := lambda.NewHandler(singleton.Handler(w.process("a").locks, spec, sleepsFor(0)))
+		resp, err := handler.Invoke(w.lambda("req-1"), []byte(`{"tick":"`+w.due.Format(time.RFC3339)+`"}`))
+		if err != nil || !strings.Contains(string(resp), `"outcome":"completed"`) {
+			t.Errorf("%s, %v", resp, err)
 		}
 	})
 }
 
 func TestTakeoverIsInResponseAndLog(t *testing.T) {
-	for name, harm := range map[string]func(*world){
+	for name, disrupt := range map[string]func(*world){
 		"crashed run":    func(w *world) { w.crash("pod-1", spec, w.scheduled(0)) },
 		"another client": func(w *world) { w.foreign(spec.Lease) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				var log lines
-				harm(w)
-				res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), does(0), log.option())
+				disrupt(w)
+				res, err := w.invoke(w.process("pod-2"), spec, w.scheduled(0), sleepsFor(0), log.option())
 				w.want(res, err, singleton.Completed)
 				line := log.one(t)
-				sameFacts(t, line, asJSON(t, res))
+				wantSameFields(t, line, asJSON(t, res))
 				if line["takeover"] == nil {
 					t.Errorf("line %v", line)
 				}
@@ -154,7 +154,7 @@ func TestShortDeadlineIsRejected(t *testing.T) {
 			}
 			for _, word := range c.words {
 				if !strings.Contains(err.Error(), word) {
-					t.Errorf("%s: error does not name %q: %v", c.left, word, err)
+					t.Errorf("%s: want %q in error: %v", c.left, word, err)
 				}
 			}
 		}
@@ -172,7 +172,7 @@ func TestShortDeadlineIsRejected(t *testing.T) {
 		w.requests("")
 		ctx, cancel = context.WithTimeout(w.Context(), 42*time.Second+time.Millisecond)
 		defer cancel()
-		res, err := singleton.Do(ctx, p.locks, spec, w.scheduled(0), does(0))
+		res, err := singleton.Do(ctx, p.locks, spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 	})
 }
@@ -201,8 +201,8 @@ func TestEachRunIsOneLogLine(t *testing.T) {
 			level string
 			want  singleton.Outcome
 		}{
-			{w.scheduled(0), does(0), "INFO", singleton.Completed},
-			{w.scheduled(0), does(0), "INFO", singleton.Duplicate},
+			{w.scheduled(0), sleepsFor(0), "INFO", singleton.Completed},
+			{w.scheduled(0), sleepsFor(0), "INFO", singleton.Duplicate},
 			{w.scheduled(time.Second), func(context.Context, *singleton.Run) error { return errBoom }, "ERROR", singleton.Failed},
 		} {
 			var log lines
@@ -271,7 +271,7 @@ func TestBreakpointExtendsDeadline(t *testing.T) {
 				defer cancel()
 				res, err := handler(ctx, json.RawMessage(input))
 				if res.Outcome != test.want || (err != nil) != test.want.Err() {
-					t.Errorf("%s, %v; expected %s", res.Outcome, err, test.want)
+					t.Errorf("%s, %v; want %s", res.Outcome, err, test.want)
 				}
 				if left := spec.Timeout - worked; test.want == singleton.OutOfTime && (!errors.Is(err, singleton.ErrOutOfTime) || left < time.Second || left > 5*time.Second) {
 					t.Errorf("the handler was canceled %s before the timeout: %v", left, err)

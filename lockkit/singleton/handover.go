@@ -19,7 +19,8 @@ import (
 // fails, the run performs a handover: a renewal that completes the current tick and starts the
 // queued tick. A pause or stop request rejects the handover.
 //
-// All policies use a handover to move from a backlog to the delivered tick; see backlog.go.
+// Without FinishWithin, all policies also use a handover to move from a backlog to the
+// delivered tick; see backlog.go.
 
 // handover is the renewal from one tick to the next under one lease.
 type handover struct {
@@ -71,9 +72,9 @@ func (inv *invocation) takeNext(ctx context.Context, lease *lockkit.Lease, next 
 		ext.mu.Lock()
 		defer ext.mu.Unlock()
 		_, gone := errors.AsType[*lockkit.EndedError](err)
-		_, refused := errors.AsType[*pendingError](err)
+		_, rejected := errors.AsType[*pendingError](err)
 		taken = h.item != nil && !gone
-		return h.item != nil || gone || refused
+		return h.item != nil || gone || rejected
 	})
 	return taken
 }
@@ -119,7 +120,8 @@ func (e *runExtension) requireNonePending(add *lockkit.Addition) {
 	add.Values[":done"] = attribute.Number(e.newestHandled().UnixMilli())
 }
 
-// newestHandled returns the newest tick that is completed or expired once this run completes.
+// newestHandled returns the newest tick that needs no further run after this one, because it
+// is completed or expired.
 func (e *runExtension) newestHandled() time.Time {
 	if done := e.newestDone(); done.After(e.expired) {
 		return done
@@ -141,7 +143,7 @@ func (e *runExtension) explainRejectedRelease(w lockkit.Write, item lockkit.Item
 		return nil
 	case tooOld(pending, e.spec.MaxAge, now):
 		return &pendingError{tick: pending, expired: true}
-	case e.stop != nil || mayNotBegin(w, item) || e.serverTime.until(pending) > 0:
+	case e.stop != nil || blocksHandover(w, item) || e.serverTime.until(pending) > 0:
 		return &pendingError{}
 	default:
 		return &pendingError{tick: pending}
@@ -168,8 +170,8 @@ func (e *runExtension) addToRenewal(w lockkit.Write) lockkit.Addition {
 	return add
 }
 
-// mayNotBegin reports whether item fails the condition of addToRenewal.
-func mayNotBegin(w lockkit.Write, item lockkit.Item) bool {
+// blocksHandover reports whether item fails the condition of addToRenewal.
+func blocksHandover(w lockkit.Write, item lockkit.Item) bool {
 	stop, err := wire.ReadStop(item[lockkit.AttrStop])
 	return err == nil && stop.Token == w.Token || checkPaused(item, time.Now()) != nil
 }
@@ -178,15 +180,16 @@ func mayNotBegin(w lockkit.Write, item lockkit.Item) bool {
 // handover.
 func (e *runExtension) explainRejectedRenewal(w lockkit.Write, item lockkit.Item) error {
 	e.confirmHandover(w, item)
-	if e.handover != nil && e.handover.item == nil && mayNotBegin(w, item) {
+	if e.handover != nil && e.handover.item == nil && blocksHandover(w, item) {
 		e.rejected = item
 		return &pendingError{}
 	}
 	return nil
 }
 
-// confirmHandover detects that a renewal carried the handover. It checks both records,
-// because during a backlog the running record names the next tick from the start.
+// confirmHandover records item if it shows that the handover was applied. It checks both the
+// run and prev records. The run record alone is not enough, because it already names the
+// delivered tick while a backlog is running.
 func (e *runExtension) confirmHandover(w lockkit.Write, item lockkit.Item) {
 	if e.handover == nil {
 		return

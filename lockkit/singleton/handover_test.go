@@ -118,7 +118,7 @@ func TestRetryRunsFailedQueuedTick(t *testing.T) {
 			if calls++; calls == 2 {
 				return errBoom
 			}
-			return does(time.Minute)(ctx, run)
+			return sleepsFor(time.Minute)(ctx, run)
 		})
 		time.Sleep(time.Second)
 		q.deliver(time.Second, singleton.Queued)
@@ -220,7 +220,7 @@ func TestPanicOfAHolderLeavesTheQueuedTick(t *testing.T) {
 			defer func() { panicked <- recover() }()
 			_, _ = q.invoke(q.process("pod-1"), q.job, q.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 				close(started)
-				_ = does(time.Minute)(ctx, run)
+				_ = sleepsFor(time.Minute)(ctx, run)
 				_ = run.Commit(ctx)
 				panic("boom")
 			})
@@ -238,7 +238,7 @@ func TestPanicOfAHolderLeavesTheQueuedTick(t *testing.T) {
 
 // A handover has no acquire, so it must check for pauses and stop requests itself.
 func TestStopOrPausePreventsHandover(t *testing.T) {
-	stop := func(q *queued) { q.askToStop(numberIn(q.item()["fence"])) }
+	stop := func(q *queued) { q.requestStop(numberIn(q.item()["fence"])) }
 	pause := func(q *queued) { q.put(lockkit.Item{"paused": m(lockkit.Item{"id": s("p1")})}) }
 	commits := func(ctx context.Context, run *singleton.Run) error { return run.Commit(ctx) }
 	returns := func(context.Context, *singleton.Run) error { return nil }

@@ -26,7 +26,8 @@ func (g *Gap) attr() slog.Attr {
 	return slog.Group("gap", slog.Time("from", g.From), slog.Time("to", g.To))
 }
 
-// interval is the time (since, tick] that a run covers, and what it may change on the item.
+// interval describes the period (since, tick] that a run processes, and the run's rights to
+// the stored cursor.
 type interval struct {
 	tick, since time.Time // both are zero without a tick; a zero since has no lower bound
 	first       bool      // no tick is completed yet
@@ -45,8 +46,8 @@ type interval struct {
 }
 
 // planInterval derives a run's interval from the item that its acquire found. began is the
-// start of the run by its own clock. The spec has its defaults.
-func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, by *serverTime, began time.Time) (interval, error) {
+// start of the run by the local clock. The spec must have its defaults applied.
+func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, server *serverTime, began time.Time) (interval, error) {
 	if tick.Time.IsZero() {
 		return interval{}, nil
 	}
@@ -64,7 +65,7 @@ func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, by *server
 	if tick.Force && !done.Before(tick.Time) {
 		return rerunInterval(tick, done, found, spec), nil
 	}
-	newest, err := newestTick(tick, item, spec, by, began)
+	newest, err := newestTick(tick, item, spec, server, began)
 	if err != nil {
 		return interval{}, err
 	}
@@ -74,9 +75,9 @@ func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, by *server
 		return c, err
 	}
 
-	// A cursor is valid only in its own interval. In a wider one, a job that pages in key
-	// order would skip the additional rows that sort before the cursor.
-	if err := checkAhead(lockkit.AttrCursor, found.Tick, by.now(), "correct its tick, or remove the attribute to restart the interval"); err != nil {
+	// A cursor is valid only in its own interval. Suppose a job pages in key order and resumes
+	// the cursor in a longer interval. It would skip the new rows that sort before the cursor.
+	if err := checkAhead(lockkit.AttrCursor, found.Tick, server.now(), "correct its tick, or remove the attribute to restart the interval"); err != nil {
 		return interval{}, err
 	}
 	c, err := newInterval(found.Tick, done, item, spec)
@@ -131,7 +132,8 @@ func firstStart(tick time.Time, spec job.Spec) time.Time {
 	return lookBack(tick, cmp.Or(spec.CatchUp, 3*spec.ExpectedInterval))
 }
 
-// lookBack returns the time d before tick, in the item's precision, or zero if d is not set.
+// lookBack returns tick minus d, truncated to milliseconds. It returns zero if tick or d is
+// not set.
 func lookBack(tick time.Time, d time.Duration) time.Time {
 	if d <= 0 || tick.IsZero() {
 		return time.Time{}
@@ -165,18 +167,18 @@ func (c *interval) cursorAt(data string) wire.Cursor {
 
 // newestTick returns the tick to run. With the Queue policy or FinishWithin, a newer queued tick
 // replaces the delivered tick if it is due and has not expired.
-func newestTick(own events.Tick, item lockkit.Item, spec job.Spec, by *serverTime, began time.Time) (time.Time, error) {
-	if spec.Policy != job.Queue && spec.FinishWithin == 0 || own.Time.IsZero() || own.Force {
-		return own.Time, nil
+func newestTick(delivered events.Tick, item lockkit.Item, spec job.Spec, server *serverTime, began time.Time) (time.Time, error) {
+	if spec.Policy != job.Queue && spec.FinishWithin == 0 || delivered.Time.IsZero() || delivered.Force {
+		return delivered.Time, nil
 	}
 	if spec.FinishWithin > 0 {
 		spec.MaxAge = 0 // a recorded tick does not expire
 	}
-	pending, err := pendingTick(item, by.now())
-	if err == nil && pending.After(own.Time) && by.until(pending) <= 0 && !tooOld(pending, spec.MaxAge, began.Add(by.offset)) {
+	pending, err := pendingTick(item, server.now())
+	if err == nil && pending.After(delivered.Time) && server.until(pending) <= 0 && !tooOld(pending, spec.MaxAge, began.Add(server.offset)) {
 		return pending, nil
 	}
-	return own.Time, err
+	return delivered.Time, err
 }
 
 // doneTick returns the last completed tick, or zero.
@@ -195,7 +197,7 @@ type doneError struct {
 }
 
 func (e *doneError) Error() string {
-	return fmt.Sprintf("singleton: tick %s is not newer than the last completed one, %s", e.tick.Format(time.RFC3339Nano), e.done.Format(time.RFC3339Nano))
+	return fmt.Sprintf("singleton: tick %s is not newer than the last completed tick, %s", e.tick.Format(time.RFC3339Nano), e.done.Format(time.RFC3339Nano))
 }
 
 // outcome distinguishes Duplicate from Superseded. Calling an older tick a duplicate would
@@ -222,6 +224,6 @@ func checkAhead(attr string, tick, now time.Time, fix string) error {
 	if tick.Sub(now) <= events.MaxAhead {
 		return nil
 	}
-	return fmt.Errorf("singleton: attribute %s of the lock's item has tick %s, expected at most %s in the future: %s",
+	return fmt.Errorf("singleton: lock attribute %s has tick %s, expected at most %s in the future: %s",
 		attr, tick.Format(time.RFC3339Nano), events.MaxAhead, fix)
 }

@@ -63,17 +63,17 @@ func TestCatchUpReportsGap(t *testing.T) {
 		j := spec
 		j.CatchUp = 2 * time.Hour
 		p := w.process("a")
-		_, _ = w.invoke(p, j, w.scheduled(0), does(0))
+		_, _ = w.invoke(p, j, w.scheduled(0), sleepsFor(0))
 		time.Sleep(24 * time.Hour)
 		var log lines
-		res, err := w.invoke(p, j, w.scheduled(24*time.Hour), does(0), log.option())
+		res, err := w.invoke(p, j, w.scheduled(24*time.Hour), sleepsFor(0), log.option())
 		w.want(res, err, singleton.Completed)
 		want := singleton.Gap{From: w.due, To: w.due.Add(22 * time.Hour)}
 		if res.Gap == nil || *res.Gap != want || !res.Since.Equal(want.To) {
 			t.Errorf("%+v", res)
 		}
 		line, fields := log.one(t), asJSON(t, res)
-		sameFacts(t, line, fields)
+		wantSameFields(t, line, fields)
 		if gap, _ := line["gap"].(map[string]any); line["level"] != "WARN" || gap["from"] != want.From.Format(time.RFC3339) || gap["to"] != want.To.Format(time.RFC3339) {
 			t.Errorf("line %v", line)
 		}
@@ -93,13 +93,13 @@ func (w *world) gap() *control.Gap {
 // The write that completes the tick must also store the gap, because the process can crash
 // before logging it.
 func TestGuaranteeGapIsStoredWithTheTick(t *testing.T) {
-	for name, work := range map[string]singleton.Work{"by the release": does(0), "by a Commit": commits} {
+	for name, work := range map[string]singleton.Work{"by the release": sleepsFor(0), "by a Commit": commits} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				j := spec
 				j.CatchUp = 2 * time.Hour
 				first := w.due
-				_, _ = w.invoke(w.process("a"), j, w.scheduled(0), does(0))
+				_, _ = w.invoke(w.process("a"), j, w.scheduled(0), sleepsFor(0))
 				if got := w.gap(); got == nil || !got.From.IsZero() || !got.To.Equal(first.Add(-j.CatchUp)) {
 					t.Errorf("after the first run: %+v", got)
 				}
@@ -124,7 +124,7 @@ func TestGuaranteeGapIsStoredWithTheTick(t *testing.T) {
 				<-ended
 				// A normal run preserves the stored gap. A rerun that covers the gap removes it.
 				time.Sleep(time.Hour)
-				res, err := w.invoke(w.process("c"), j, w.scheduled(25*time.Hour), does(0))
+				res, err := w.invoke(w.process("c"), j, w.scheduled(25*time.Hour), sleepsFor(0))
 				w.want(res, err, singleton.Completed)
 				if got := w.gap(); got == nil || *got != want {
 					t.Errorf("after another run: %+v", got)
@@ -148,13 +148,13 @@ func TestGuaranteeNoGapWithoutCatchUp(t *testing.T) {
 		j := spec
 		j.ExpectedInterval = time.Minute
 		p := w.process("a")
-		res, err := w.invoke(p, j, w.scheduled(0), does(0))
+		res, err := w.invoke(p, j, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if !res.First || !res.Since.Equal(w.due.Add(-3*time.Minute)) {
 			t.Errorf("the first run: %+v", res)
 		}
 		time.Sleep(300 * 24 * time.Hour)
-		res, err = w.invoke(p, j, w.scheduled(300*24*time.Hour), does(0))
+		res, err = w.invoke(p, j, w.scheduled(300*24*time.Hour), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if res.First || res.Gap != nil || !res.Since.Equal(w.due) {
 			t.Errorf("%+v", res)
@@ -186,7 +186,7 @@ func (c *covered) work(takes time.Duration) singleton.Work {
 		c.most = max(c.most, c.busy)
 		c.mu.Unlock()
 		defer func() { c.mu.Lock(); c.busy--; c.mu.Unlock() }()
-		return does(takes)(ctx, run)
+		return sleepsFor(takes)(ctx, run)
 	}
 }
 
@@ -234,7 +234,7 @@ func TestMaxAgeReducesTickBurstToOneRun(t *testing.T) {
 			t.Errorf("runs for %q, outcomes %v, done %v", c.all, got, w.doneTick())
 		}
 		if n := len(w.db.Requests()); n > 10 {
-			t.Errorf("%d requests: an expired tick costs none", n)
+			t.Errorf("got %d requests, want at most 10 because expired ticks send none", n)
 		}
 	})
 }
@@ -281,7 +281,7 @@ func TestTickIsNotLostWhenItsProcessChanges(t *testing.T) {
 	const week = 7 * day
 	for name, c := range map[string]struct {
 		retried bool
-		harm    func(w *world, j job.Spec) // disrupts the first delivery
+		disrupt func(w *world, j job.Spec) // disrupts the first delivery
 	}{
 		"before it was delivered": {true, func(*world, job.Spec) {}},
 		"crash with retry":        {true, func(w *world, j job.Spec) { w.crash("old", j, w.scheduled(week)) }},
@@ -308,9 +308,9 @@ func TestTickIsNotLostWhenItsProcessChanges(t *testing.T) {
 			inWorld(t, func(w *world) {
 				old := daily
 				old.ExpectedInterval, old.CatchUp = week, 3*week
-				_, _ = w.invoke(w.process("old"), old, w.scheduled(0), does(time.Minute))
+				_, _ = w.invoke(w.process("old"), old, w.scheduled(0), sleepsFor(time.Minute))
 				time.Sleep(time.Until(w.due.Add(week)))
-				c.harm(w, old)
+				c.disrupt(w, old)
 				deployed := old
 				deployed.Lease, deployed.Timeout = 10*time.Second, 2*time.Minute
 				ran, end := week, w.due
@@ -345,7 +345,7 @@ func TestMigratedJobResumesFromLastTick(t *testing.T) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(_ context.Context, run *singleton.Run) error { seen = run; return nil })
 		w.want(res, err, singleton.Completed)
 		if !seen.Since.Equal(last) || res.Gap != nil || res.Token <= time.Now().Add(-time.Minute).UnixMilli() {
-			t.Errorf("the run covers from %s, with gap %v and token %d, expected from %s", seen.Since, res.Gap, res.Token, last)
+			t.Errorf("the run covers from %s, with gap %v and token %d, want from %s", seen.Since, res.Gap, res.Token, last)
 		}
 	})
 }

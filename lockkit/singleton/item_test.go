@@ -50,7 +50,7 @@ func TestUnexpectedAttributesAreReadSafely(t *testing.T) {
 			inRecord(t, r.Died, func(w *world) {
 				base := w.item()
 				base["until"] = m(lockkit.Item{"owner": base["owner"], "ms": n(time.Now().Add(time.Hour).UnixMilli())})
-				w.putEach("dead", base, map[string]types.AttributeValue{"unsafe text": s(unsafeText)}) // each costs a takeover
+				w.putEach("dead", base, map[string]types.AttributeValue{"unsafe text": s(unsafeText)}) // only one value, because each case waits for a takeover
 				for _, held := range []string{"owner", "leaseMs", "holder"} {
 					delete(base, held)
 				}
@@ -121,7 +121,7 @@ func (w *world) readByAll(what string, item lockkit.Item) {
 	runs := 1
 	res, err := w.invoke(p, spec, at(died.Add(time.Minute)), func(ctx context.Context, run *singleton.Run) (err error) {
 		defer func() {
-			if err == nil && !run.Tick.After(died) { // the cursor's tick has a separate line
+			if err == nil && !run.Tick.After(died) { // finishing the cursor's older tick adds a log line
 				runs++
 			}
 		}()
@@ -187,10 +187,10 @@ func inRecord(t *testing.T, item json.RawMessage, test func(w *world)) {
 		body := `{"TableName":"` + table + `","Item":` + string(item) + `}`
 		r := httptest.NewRequestWithContext(w.Context(), http.MethodPost, "/", strings.NewReader(body))
 		r.Header.Set("X-Amz-Target", "DynamoDB_20120810.PutItem")
-		answer := httptest.NewRecorder()
-		w.db.ServeHTTP(answer, r)
-		if answer.Code != http.StatusOK {
-			w.Fatalf("%s", answer.Body)
+		resp := httptest.NewRecorder()
+		w.db.ServeHTTP(resp, r)
+		if resp.Code != http.StatusOK {
+			w.Fatalf("%s", resp.Body)
 		}
 		test(w)
 	})
@@ -206,7 +206,7 @@ func TestOldFormatFreeLockIsUsable(t *testing.T) {
 			inRecord(t, r.Free, func(w *world) {
 				res, err := w.invoke(w.process("new"), spec, at(midnight), mustNotRun(t))
 				w.want(res, err, singleton.Duplicate)
-				res, err = w.invoke(w.process("new"), spec, at(midnight.Add(time.Hour)), does(0))
+				res, err = w.invoke(w.process("new"), spec, at(midnight.Add(time.Hour)), sleepsFor(0))
 				w.want(res, err, singleton.Completed)
 				if res.Takeover != nil || !res.Since.Equal(midnight) || res.Token != 946684801002 {
 					t.Errorf("%+v", res)
@@ -234,7 +234,7 @@ func TestOldFormatDeadRunIsTakenOver(t *testing.T) {
 				// The dead run's stop request is ignored. Its queued tick runs after the cursor's
 				// interval.
 				if !ran[0].Tick.Equal(died) || !ran[0].Since.Equal(midnight) || ran[0].Cursor != was.cursor {
-					t.Errorf("the first run is %+v, expected %+v", ran[0], was)
+					t.Errorf("the first run is %+v, want %+v", ran[0], was)
 				}
 				if was.newest.After(died) && (len(ran) != 2 || !ran[1].Since.Equal(died) || !ran[1].Tick.Equal(was.newest) || ran[1].Cursor != "") {
 					t.Errorf("%d runs, the last is %+v", len(ran), ran[len(ran)-1])
@@ -289,7 +289,7 @@ func TestOldFormatPauseIsHonored(t *testing.T) {
 				if err := control.New(p.locks).Resume(w.Context(), spec.Name, res.Paused.ID); err != nil {
 					t.Fatal(err)
 				}
-				res, err = w.invoke(p, spec, at(died), does(0))
+				res, err = w.invoke(p, spec, at(died), sleepsFor(0))
 				w.want(res, err, singleton.Completed)
 			})
 		})
@@ -330,7 +330,7 @@ func TestBasicLockClientPreservesJobState(t *testing.T) {
 				was := left(after)
 				res, err := w.invoke(w.process("new"), spec, at(died), func(_ context.Context, run *singleton.Run) error {
 					if !run.Since.Equal(midnight) || run.Cursor != was.cursor {
-						t.Errorf("%+v, expected %+v", run, was)
+						t.Errorf("%+v, want %+v", run, was)
 					}
 					return nil
 				})

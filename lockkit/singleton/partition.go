@@ -21,10 +21,13 @@ import (
 //	partition  holds the partition's lock, and calls the handler
 //	closing    holds the job's lock, calls the final handler, and completes the tick
 //
-// Each kind gets higher tokens than the kind before it, because keys move between partitions
-// when the count changes.
+// The tick is open from the opening run until the closing run completes it.
+//
+// Each kind of run gets higher fencing tokens than the kind before it. A key can move to another
+// partition when the count changes, and its next writer must still have a higher token.
 
-// ErrTickOpen rejects a run without partitions while the partitions of a tick are unfinished.
+// ErrTickOpen means that a partitioned tick is unfinished. Until that tick is completed or
+// skipped, runs that do not use partitions fail with this error.
 var ErrTickOpen = errors.New("a partitioned tick is open")
 
 // WithFinal sets a handler that runs after all partitions of a tick are done. It can combine
@@ -78,8 +81,9 @@ func (inv *invocation) joinOpenTick(ctx context.Context, c wire.Cursor) error {
 	if !c.IsOpen() || inv.spec.Partitions == 0 {
 		return nil
 	}
-	// These reads stay valid under the job's lock. A completed partition cannot be acquired again
-	// until the next tick opens, and requireClosable detects that.
+	// Check that all partitions are done. These reads do not need the job's lock, because a
+	// completed partition does not run again until the next tick opens. If that happens before
+	// the acquire, requireClosable rejects the acquire.
 	tokens := make([]int64, c.Open.Count)
 	err := wire.EachPartition(c.Open.Count, func(p int) error {
 		item, err := inv.store().Get(ctx, job.PartitionLock(inv.spec.Name, p))
@@ -142,8 +146,8 @@ func (e *runExtension) planRole(c interval, hasFinal bool) (interval, error) {
 	case c.cursor.Data == "":
 		c.opens, c.open = true, wire.Open{Count: e.spec.Partitions}
 	case hasFinal:
-		// A cursor from before the job had partitions cannot be split. As the only partition it
-		// still gets its final step.
+		// A cursor from before the job had partitions cannot be split. Finish this tick as a
+		// single partition, so that the final handler still runs.
 		c.opens, c.open = true, wire.Open{Count: 1, Inherited: c.cursor.Data}
 	}
 	return c, nil

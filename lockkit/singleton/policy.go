@@ -39,8 +39,8 @@ func (inv *invocation) newPolicy() policy {
 	}
 	watch := skipWhenAlive{tick: inv.tick}
 	if inv.ext.role.chained && inv.spec.Policy != job.SkipAtOnce {
-		// The tick is already recorded. Waiting could take the lock between two continuations, with
-		// too little time left to make progress.
+		// The chain will run the recorded tick, so there is no need to wait. A waiting run could
+		// get the lock between two continuations, with too little time left to make progress.
 		return &watch
 	}
 	switch inv.spec.Policy {
@@ -84,10 +84,10 @@ func (p *skipWhenAlive) outcome() (Outcome, error) {
 	}
 }
 
-// skipAtOnce skips immediately if the holder's timestamp is recent. The holder may have
-// crashed since, so a possible retry falls back to skipWhenAlive. Otherwise no run would take
-// over before the next tick. A Lambda retry has the same tick as the holder. A Scheduler retry
-// has an attempt number above 1.
+// skipAtOnce skips immediately if the holder's timestamp is recent. However, the holder may
+// have just crashed, and its retry may be the last delivery before the next tick. A delivery
+// that could be a retry therefore behaves like skipWhenAlive. A Lambda retry has the same tick
+// as the holder. A Scheduler retry has an attempt number above 1.
 type skipAtOnce struct {
 	skipWhenAlive
 	onSchedule bool // skipped because of a recent timestamp
@@ -123,10 +123,10 @@ func (p *waitForLock) patient() bool { return true }
 // the tick; see handover.go. If the holder does not accept queued ticks, the tick is skipped.
 type queue struct {
 	skipWhenAlive
-	inv   *invocation
-	asked string    // owner ID of the last holder that was offered the tick
-	waits bool      // this tick or a newer one is queued
-	done  time.Time // the last completed tick, if it covers this tick
+	inv      *invocation
+	notified string    // owner ID of the last holder that was offered the tick
+	queued   bool      // this tick or a newer one is queued
+	done     time.Time // the last completed tick, if it covers this tick
 }
 
 func (p *queue) onHeld(ctx context.Context, s lockkit.Sighting) bool {
@@ -139,20 +139,20 @@ func (p *queue) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 		return alive
 	}
 	if _, ours := holderRun(s); !ours || !wire.IsQueueing(s.Item[lockkit.AttrRun]) {
-		p.waits = false // even if the tick was queued for an earlier holder
+		p.queued = false // even if the tick was queued for an earlier holder
 		return alive
 	}
-	if s.Owner != p.asked && !p.leaveTick(ctx, s) {
+	if s.Owner != p.notified && !p.enqueue(ctx, s) {
 		return false // retry at the next poll
 	}
 	return alive
 }
 
-// leaveTick queues the tick for the observed holder. It has no effect if this tick or a newer
+// enqueue queues the tick for the observed holder. It has no effect if this tick or a newer
 // one is already queued, running or completed. It reports whether the holder is confirmed to
 // still hold the lock.
-func (p *queue) leaveTick(ctx context.Context, s lockkit.Sighting) bool {
-	refused, err := p.inv.askHolder(ctx, s, wire.Update{
+func (p *queue) enqueue(ctx context.Context, s lockkit.Sighting) bool {
+	rejected, err := p.inv.writeIfHeld(ctx, s, wire.Update{
 		Expression: "SET #pending = :tick",
 		Condition: "(attribute_not_exists(#pending) OR #pending < :tick) AND (attribute_not_exists(#tick) OR #tick < :tick) AND " +
 			"(attribute_not_exists(#run.#t) OR #run.#owner <> :owner OR #run.#t < :tick)",
@@ -162,20 +162,20 @@ func (p *queue) leaveTick(ctx context.Context, s lockkit.Sighting) bool {
 	if err != nil {
 		return false
 	}
-	if refused == nil {
-		p.asked, p.waits = s.Owner, true
+	if rejected == nil {
+		p.notified, p.queued = s.Owner, true
 		return true
 	}
-	p.waits = false
-	if owner, ok := attribute.Text(refused[lockkit.AttrOwner]); !ok || owner != s.Owner {
+	p.queued = false
+	if owner, ok := attribute.Text(rejected[lockkit.AttrOwner]); !ok || owner != s.Owner {
 		return false // the holder has changed or released
 	}
-	p.asked = s.Owner
+	p.notified = s.Owner
 	// The pending attribute remains set while its tick is running.
-	pending, err := pendingTick(refused, p.inv.serverTime.now())
-	run, ours := wire.ReadRecord(refused[lockkit.AttrRun])
+	pending, err := pendingTick(rejected, p.inv.serverTime.now())
+	run, ours := wire.ReadRecord(rejected[lockkit.AttrRun])
 	running := ours && run.Owner == s.Owner && !run.Tick.Before(p.tick.Time)
-	p.waits = err == nil && !pending.Before(p.tick.Time) && !running
+	p.queued = err == nil && !pending.Before(p.tick.Time) && !running
 	return true
 }
 
@@ -184,7 +184,7 @@ func (p *queue) outcome() (Outcome, error) {
 	case p.alive && !p.done.IsZero():
 		p.inv.res.DoneTick = p.done
 		return (&doneError{tick: p.tick.Time, done: p.done}).outcome(), nil
-	case p.alive && p.waits && !p.sameTick:
+	case p.alive && p.queued && !p.sameTick:
 		return Queued, nil
 	default:
 		return p.skipWhenAlive.outcome()
@@ -192,16 +192,15 @@ func (p *queue) outcome() (Outcome, error) {
 }
 
 // supersede asks a holder with an older tick to stop, and then waits for the lock. The newer
-// interval covers the unfinished work. All other holders are treated as in skipWhenAlive. A
-// run whose predecessor was stopped is also exempt, because otherwise constant overlap would
-// prevent any run from completing.
+// run covers the unfinished work. All other holders are treated as in skipWhenAlive. It never
+// stops two consecutive runs, because no run would complete if runs always overlap.
 type supersede struct {
 	skipWhenAlive
-	inv   *invocation
-	asked string // owner ID of the last holder with a confirmed stop request
-	stops bool   // a stop request was written, or may have been
-	newer bool   // the last observed holder is running a newer tick
-	err   error  // error of the last stop request
+	inv           *invocation
+	notified      string // owner ID of the last holder with a confirmed stop request
+	stopRequested bool   // a stop request was written, or may have been
+	newer         bool   // the last observed holder is running a newer tick
+	err           error  // error of the last stop request
 }
 
 func (p *supersede) onHeld(ctx context.Context, s lockkit.Sighting) bool {
@@ -209,29 +208,29 @@ func (p *supersede) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 	run, ours := holderRun(s)
 	p.newer = ours && run.Tick.After(p.tick.Time)
 	switch {
-	case s.Owner == p.asked:
+	case s.Owner == p.notified:
 		return false
-	case p.mayAsk(s):
-		p.askToStop(ctx, s)
+	case p.mayStop(s):
+		p.requestStop(ctx, s)
 		return false
 	case p.sameTick, p.newer:
 		return alive
 	default:
 		// After stopping a run, keep waiting so that its interval is still processed.
-		return alive && !p.stops
+		return alive && !p.stopRequested
 	}
 }
 
-// mayAsk reports whether the observed holder may be asked to stop. The predecessor's record
+// mayStop reports whether the observed holder may be asked to stop. The predecessor's record
 // does not change while the holder runs its tick.
-func (p *supersede) mayAsk(s lockkit.Sighting) bool {
+func (p *supersede) mayStop(s lockkit.Sighting) bool {
 	run, ours := holderRun(s)
 	before, _ := wire.ReadRecord(s.Item[lockkit.AttrPrev])
 	return ours && !p.tick.Time.IsZero() && !run.Tick.IsZero() && run.Tick.Before(p.tick.Time) && before.Outcome != string(Stopped)
 }
 
-func (p *supersede) askToStop(ctx context.Context, s lockkit.Sighting) {
-	refused, err := p.inv.askHolder(ctx, s, wire.Update{
+func (p *supersede) requestStop(ctx context.Context, s lockkit.Sighting) {
+	rejected, err := p.inv.writeIfHeld(ctx, s, wire.Update{
 		Expression: "SET #stop = :stop",
 		Condition:  "#run.#t < :tick AND (attribute_not_exists(#stop.#token) OR #stop.#token <> :token)",
 		Names: map[string]string{
@@ -242,12 +241,12 @@ func (p *supersede) askToStop(ctx context.Context, s lockkit.Sighting) {
 		},
 	})
 	p.err = err
-	stop, _ := wire.ReadStop(refused[lockkit.AttrStop])
+	stop, _ := wire.ReadStop(rejected[lockkit.AttrStop])
 	switch {
 	case err != nil:
-		p.stops = true
-	case refused == nil || stop.Token == s.Token: // written by this run or another
-		p.asked, p.stops = s.Owner, true
+		p.stopRequested = true
+	case rejected == nil || stop.Token == s.Token: // written by this run or another
+		p.notified, p.stopRequested = s.Owner, true
 	}
 	// An unconfirmed request is reconsidered at the next poll.
 }
@@ -256,7 +255,7 @@ func (p *supersede) askToStop(ctx context.Context, s lockkit.Sighting) {
 func (p *supersede) patient() bool { return true }
 
 func (p *supersede) outcome() (Outcome, error) {
-	if !p.stops || !p.alive || p.sameTick || p.newer {
+	if !p.stopRequested || !p.alive || p.sameTick || p.newer {
 		return p.skipWhenAlive.outcome()
 	}
 	// Fail instead of skipping, because no other run is processing this tick.
@@ -266,10 +265,10 @@ func (p *supersede) outcome() (Outcome, error) {
 	return OutOfTime, errors.New("an older run was asked to stop but did not release the lock in time: the handler must return promptly after cancellation or Commit")
 }
 
-// askHolder applies u if the observed holder still holds the lock. It returns the item if the
+// writeIfHeld applies u if the observed holder still holds the lock. It returns the item if the
 // condition failed, and nil on success. After a lost response, the retry fails its condition
 // because the first attempt was applied.
-func (inv *invocation) askHolder(ctx context.Context, s lockkit.Sighting, u wire.Update) (refused lockkit.Item, err error) {
+func (inv *invocation) writeIfHeld(ctx context.Context, s lockkit.Sighting, u wire.Update) (rejected lockkit.Item, err error) {
 	if u.Key, err = inv.locks.Key(inv.spec.Name); err != nil {
 		return nil, err
 	}
@@ -277,11 +276,11 @@ func (inv *invocation) askHolder(ctx context.Context, s lockkit.Sighting, u wire
 	u.Names["#owner"], u.Names["#fence"] = lockkit.AttrOwner, lockkit.AttrFence
 	u.Values[":owner"], u.Values[":token"] = attribute.String(s.Owner), attribute.Number(s.Token)
 	u.Timeout, u.Requests = min(s.Lease/3, wire.Timeout), &inv.requests
-	answer, err := u.Send(ctx, inv.locks)
-	if answer.Refused && answer.Item == nil { // the endpoint omitted the item; rely on the next poll
+	res, err := u.Send(ctx, inv.locks)
+	if res.Rejected && res.Item == nil { // the endpoint omitted the item; rely on the next poll
 		return lockkit.Item{}, nil
 	}
-	return answer.Item, err
+	return res.Item, err
 }
 
 // holderRun returns the holder's run record. ok is false if the holder is a different kind of

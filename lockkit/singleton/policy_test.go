@@ -58,7 +58,7 @@ func TestGuaranteeSkipAtOnceWaitsOnRetry(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				w.crash("pod-1", spec, w.scheduled(0))
-				res, err := w.invoke(w.process("pod-2"), with(job.SkipAtOnce), tick(w), does(0))
+				res, err := w.invoke(w.process("pod-2"), with(job.SkipAtOnce), tick(w), sleepsFor(0))
 				w.want(res, err, singleton.Completed)
 				if res.Takeover == nil || res.WaitedMS < spec.Lease.Milliseconds() {
 					t.Errorf("%+v", res)
@@ -91,7 +91,7 @@ func TestSkipAtOnceTakesOverAfterStaleTimestamp(t *testing.T) {
 		res, err := w.invoke(w.process("pod-2"), with(job.SkipAtOnce), w.scheduled(time.Second), mustNotRun(t))
 		w.want(res, err, singleton.Skipped)
 		time.Sleep(2 * time.Millisecond)
-		res, err = w.invoke(w.process("pod-2"), with(job.SkipAtOnce), w.scheduled(time.Second), does(0))
+		res, err = w.invoke(w.process("pod-2"), with(job.SkipAtOnce), w.scheduled(time.Second), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 	})
 }
@@ -110,16 +110,16 @@ func TestSkipAtOncePollsHolderWithoutTimestamp(t *testing.T) {
 
 func TestGuaranteeWaitRunsAfterALiveHolder(t *testing.T) {
 	for name, work := range map[string]singleton.Work{
-		"that completes": does(2 * time.Minute),
+		"that completes": sleepsFor(2 * time.Minute),
 		"that fails": func(ctx context.Context, run *singleton.Run) error {
-			return errors.Join(does(2*time.Minute)(ctx, run), errBoom)
+			return errors.Join(sleepsFor(2*time.Minute)(ctx, run), errBoom)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				holder := w.holdFor("pod-1", spec, w.scheduled(0), work)
 				time.Sleep(time.Second)
-				res, err := w.invoke(w.process("pod-2"), with(job.Wait), w.scheduled(time.Second), does(time.Minute))
+				res, err := w.invoke(w.process("pod-2"), with(job.Wait), w.scheduled(time.Second), sleepsFor(time.Minute))
 				w.want(res, err, singleton.Completed)
 				if waited := time.Duration(res.WaitedMS) * time.Millisecond; waited < 2*time.Minute-time.Second || waited > 2*time.Minute+spec.Lease/3 || res.Takeover != nil || res.Holder != "" {
 					t.Errorf("%+v", res)
@@ -160,7 +160,7 @@ func TestGuaranteeWaitDoesNotSkipForDeadHolder(t *testing.T) {
 func TestWaitTakesADeadHolderOver(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
-		res, err := w.invoke(w.process("pod-2"), with(job.Wait), w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("pod-2"), with(job.Wait), w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if res.Takeover == nil || res.WaitedMS > spec.Lease.Milliseconds()+1000 {
 			t.Errorf("%+v", res)
@@ -174,10 +174,10 @@ func TestWaitForTheHolderOfTheSameTick(t *testing.T) {
 		t.Run(string(want), func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				holder := w.holdFor("pod-1", spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-					return errors.Join(does(time.Minute)(ctx, run), end)
+					return errors.Join(sleepsFor(time.Minute)(ctx, run), end)
 				})
 				time.Sleep(time.Second)
-				res, err := w.invoke(w.process("pod-2"), with(job.Wait), w.scheduled(0), does(0))
+				res, err := w.invoke(w.process("pod-2"), with(job.Wait), w.scheduled(0), sleepsFor(0))
 				w.want(res, err, want)
 				if res.WaitedMS < 59_000 || res.DoneTick.IsZero() != (end != nil) {
 					t.Errorf("%+v", res)
@@ -198,9 +198,9 @@ func TestWaitForTheHolderOfTheSameTick(t *testing.T) {
 func TestFreeLockRunsImmediatelyUnderEveryPolicy(t *testing.T) {
 	for _, p := range []job.Policy{"", job.SkipWhenAlive, job.SkipAtOnce, job.Wait} {
 		inWorld(t, func(w *world) {
-			_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+			_, _ = w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 			w.db.ResetRequests()
-			res, err := w.invoke(w.process("b"), with(p), w.scheduled(time.Second), does(0))
+			res, err := w.invoke(w.process("b"), with(p), w.scheduled(time.Second), sleepsFor(0))
 			w.want(res, err, singleton.Completed)
 			w.requests("WW")
 			if res.WaitedMS != 0 {
@@ -217,7 +217,7 @@ func TestDeadlineWithoutWorkTimeIsRejected(t *testing.T) {
 		do := func(left time.Duration) error {
 			ctx, cancel := context.WithTimeout(w.Context(), left)
 			defer cancel()
-			_, err := singleton.Do(ctx, w.process("a").locks, j, w.scheduled(0), does(0))
+			_, err := singleton.Do(ctx, w.process("a").locks, j, w.scheduled(0), sleepsFor(0))
 			return err
 		}
 		// 30s lease + 10s margin + 2s reserve + 60s work time - 1s startup allowance.

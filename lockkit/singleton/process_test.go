@@ -25,7 +25,7 @@ func TestConcurrentInvocationsInOneProcessAreOneAtATime(t *testing.T) {
 		work := func(ctx context.Context, run *singleton.Run) error {
 			most.Store(max(most.Load(), working.Add(1)))
 			defer working.Add(-1)
-			return does(20*time.Second)(ctx, run)
+			return sleepsFor(20*time.Second)(ctx, run)
 		}
 		got := make(chan singleton.Result, 2)
 		for i := range 2 {
@@ -46,8 +46,8 @@ func TestJobsOfOneProcessDoNotDisturbEachOther(t *testing.T) {
 		p, other := w.process("a"), spec
 		other.Name = "other"
 		got := make(chan singleton.Result, 1)
-		go func() { res, _ := w.invoke(p, other, w.scheduled(0), does(time.Minute)); got <- res }()
-		res, err := w.invoke(p, spec, w.scheduled(0), does(time.Minute))
+		go func() { res, _ := w.invoke(p, other, w.scheduled(0), sleepsFor(time.Minute)); got <- res }()
+		res, err := w.invoke(p, spec, w.scheduled(0), sleepsFor(time.Minute))
 		w.want(res, err, singleton.Completed)
 		if res := <-got; res.Outcome != singleton.Completed {
 			t.Errorf("%+v", res)
@@ -60,7 +60,7 @@ func TestFrozenEnvironmentServesALaterInvocation(t *testing.T) {
 		p := w.process("a")
 		for i := range 3 {
 			w.db.ResetRequests()
-			res, err := w.invoke(p, spec, w.scheduled(time.Duration(i)*24*time.Hour), does(15*time.Second))
+			res, err := w.invoke(p, spec, w.scheduled(time.Duration(i)*24*time.Hour), sleepsFor(15*time.Second))
 			w.want(res, err, singleton.Completed)
 			w.requests("WWW") // acquire, one renewal, release; nothing in between invocations
 			time.Sleep(24*time.Hour - 15*time.Second)
@@ -72,11 +72,11 @@ func TestFrozenEnvironmentServesALaterInvocation(t *testing.T) {
 func TestNoGoroutineIsLeftBehind(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
-		_, _ = w.invoke(p, spec, w.scheduled(0), does(time.Minute))
+		_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(time.Minute))
 		synctest.Wait()
 		before := trial.Goroutines()
 		for i := range 50 {
-			_, _ = w.invoke(p, spec, w.scheduled(time.Duration(i)*time.Second), does(time.Minute))
+			_, _ = w.invoke(p, spec, w.scheduled(time.Duration(i)*time.Second), sleepsFor(time.Minute))
 		}
 		synctest.Wait()
 		if after := trial.Goroutines(); after > before {
@@ -117,10 +117,10 @@ func TestStuckHandlerCancelsWaitsInProcess(t *testing.T) {
 		free := make(chan struct{})
 		defer close(free)
 		h := singleton.Handler(w.process("a").locks, patient, func(context.Context, *singleton.Run) error { <-free; return nil })
-		stubborn := w.serve(h, "req-1")
+		stuck := w.serve(h, "req-1")
 		time.Sleep(time.Minute)
 		waits := w.serve(h, "req-2")
-		first, second := <-stubborn, <-waits
+		first, second := <-stuck, <-waits
 		if err, _ := first.panicked.(error); !errors.Is(err, singleton.ErrStillWorking) {
 			t.Errorf("panicked with %v", first.panicked)
 		}
@@ -140,12 +140,12 @@ func TestGuaranteeTimedOutHandlerIsFenced(t *testing.T) {
 				"pk": &types.AttributeValueMemberS{Value: "REPORT"}, "sk": &types.AttributeValueMemberS{Value: "1"}, "by": &types.AttributeValueMemberS{Value: by},
 			}}})
 		}
-		var refused error
+		var rejected error
 		later, tried := make(chan struct{}), make(chan struct{})
 		h := singleton.Handler(p.locks, spec, func(_ context.Context, run *singleton.Run) error {
 			if run.RequestID == "req-1" {
 				<-later // ignores cancellation
-				refused = put(run, "old")
+				rejected = put(run, "old")
 				close(tried)
 				return nil
 			}
@@ -162,8 +162,8 @@ func TestGuaranteeTimedOutHandlerIsFenced(t *testing.T) {
 		if next.err != nil || next.res.Outcome != singleton.Completed || next.res.Takeover == nil {
 			t.Errorf("the next invocation: %+v", next)
 		}
-		if !errors.Is(refused, lockkit.ErrLeaseLost) {
-			t.Errorf("the old handler's write: %v", refused)
+		if !errors.Is(rejected, lockkit.ErrLeaseLost) {
+			t.Errorf("the old handler's write: %v", rejected)
 		}
 		if was := <-old; was.panicked != nil || was.res.Outcome != singleton.Lost {
 			t.Errorf("the old invocation: %+v", was)
@@ -185,7 +185,7 @@ func TestLabelIdentifiesInvocation(t *testing.T) {
 			locks := w.process(c.label).locks
 			h := singleton.Handler(locks, spec, func(ctx context.Context, _ *singleton.Run) error {
 				if s, err := locks.State(ctx, spec.Name); err != nil || s.Holder != c.want {
-					t.Errorf("held by %q, expected %q; %v", s.Holder, c.want, err)
+					t.Errorf("held by %q, want %q; %v", s.Holder, c.want, err)
 				}
 				return nil
 			}, c.opts...)
@@ -196,8 +196,8 @@ func TestLabelIdentifiesInvocation(t *testing.T) {
 	})
 }
 
-// A recursive run knows that the holder is alive without polling. Waiting for the lock would
-// deadlock.
+// A handler that runs its own job again must not wait for the lock, which would deadlock. The
+// context already shows that the holder is alive.
 func TestRecursiveRunReturnsImmediately(t *testing.T) {
 	for policy, want := range map[job.Policy]struct {
 		outcome singleton.Outcome

@@ -29,7 +29,7 @@ func inQueue(t *testing.T, test func(q *queued)) {
 	t.Helper()
 	inWorld(t, func(w *world) {
 		q := &queued{world: w, job: with(job.Queue)}
-		if res, err := w.invoke(w.process("before"), q.job, w.scheduled(-time.Minute), does(0)); res.Outcome != singleton.Completed {
+		if res, err := w.invoke(w.process("before"), q.job, w.scheduled(-time.Minute), sleepsFor(0)); res.Outcome != singleton.Completed {
 			t.Fatal(err)
 		}
 		w.db.ResetRequests()
@@ -44,7 +44,7 @@ func (q *queued) work(takes ...time.Duration) singleton.Work {
 		q.ran = append(q.ran, interval{run.Since.Sub(q.due), run.Tick.Sub(q.due)})
 		q.tokens = append(q.tokens, run.Token())
 		calls++
-		return does(takes[min(calls, len(takes))-1])(ctx, run)
+		return sleepsFor(takes[min(calls, len(takes))-1])(ctx, run)
 	}
 }
 
@@ -256,7 +256,7 @@ func TestInvalidPendingTickIsAnErrorUnderQueueOnly(t *testing.T) {
 		if !strings.Contains(err.Error(), "attribute pending") {
 			t.Error(err)
 		}
-		res, err = q.invoke(q.process("a"), spec, q.scheduled(0), does(0))
+		res, err = q.invoke(q.process("a"), spec, q.scheduled(0), sleepsFor(0))
 		q.want(res, err, singleton.Completed)
 	})
 }

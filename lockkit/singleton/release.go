@@ -17,12 +17,12 @@ func (inv *invocation) release(ctx context.Context, w workResult) (_ Outcome, ne
 	end := inv.planEnding(w)
 	inv.ext.setEnding(end)
 	before := inv.requests.Load()
-	next, left, err := inv.releaseOrTakeNext(ctx, w.run.lease)
+	next, invalidPending, err := inv.releaseOrTakeNext(ctx, w.run.lease)
 	if err == nil {
 		w.run.transactions.resolve(false)
 	}
-	if err == nil && left != nil {
-		inv.res.Warning = "an invalid queued tick was left on the lock item: " + left.Error()
+	if err == nil && invalidPending != nil {
+		inv.res.Warning = "an invalid queued tick was left on the lock item: " + invalidPending.Error()
 	}
 	outcome, err := inv.outcomeAfterRelease(w, end, err, inv.requests.Load() > before+1)
 	return outcome, next, err
@@ -76,41 +76,41 @@ func (inv *invocation) outcomeAfterRelease(w workResult, end ending, err error, 
 	return outcome, w.err
 }
 
-// releaseOrTakeNext releases the lock, or keeps it for the next tick. left says why a queued
-// tick is invalid and stays on the item.
+// releaseOrTakeNext releases the lock, or keeps it for the next tick. invalidPending is set if
+// an invalid queued tick remains on the item.
 //
 // Unlike [lockkit.Lease.Release], it retries every error for the whole reserve, because a
 // finished tick runs again if its release is not applied.
-func (inv *invocation) releaseOrTakeNext(ctx context.Context, lease *lockkit.Lease) (next bool, left, err error) {
+func (inv *invocation) releaseOrTakeNext(ctx context.Context, lease *lockkit.Lease) (next bool, invalidPending, err error) {
 	if inv.ext.interval.backlog && inv.ext.ending.takesNext {
 		if inv.takeNext(ctx, lease, inv.tick.Time) {
 			return true, nil, nil
 		}
 		inv.ext.leavePending()
 	}
-	deadline, pause := inv.budget.releaseEnd(time.Now()), initialBackoff
+	deadline, delay := inv.budget.releaseEnd(time.Now()), initialBackoff
 	for {
 		bounded, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
 		err = lease.Release(bounded)
 		_, gone := errors.AsType[*lockkit.EndedError](err)
 		pending, queued := errors.AsType[*pendingError](err)
-		retry := err != nil && !gone && !queued && wait.For(bounded, pause)
+		retry := err != nil && !gone && !queued && wait.For(bounded, delay)
 		cancel()
 		switch {
 		case retry:
-			pause *= 2
+			delay *= 2
 			continue
 		case !queued:
-			return false, left, err
+			return false, invalidPending, err
 		case pending.expired:
 			inv.ext.dropPending(pending.tick)
 			inv.expired = append(inv.expired, pending.tick)
 		case inv.takeNext(ctx, lease, pending.tick):
 			return true, nil, nil
 		default:
-			left = pending.invalid
+			invalidPending = pending.invalid
 			inv.ext.leavePending()
 		}
-		deadline, pause = inv.budget.releaseEnd(time.Now()), initialBackoff // the next write is a different one
+		deadline, delay = inv.budget.releaseEnd(time.Now()), initialBackoff // the release has changed, so restart its retries
 	}
 }

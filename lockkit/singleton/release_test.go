@@ -35,7 +35,7 @@ func TestLostAcquireResponseRunsOnce(t *testing.T) {
 func TestLostReleaseResponseIsResolved(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.db.Inject(faultDrop("UpdateItem", 1))
-		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if !res.Marked || res.Warning != "" {
 			t.Errorf("%+v", res)
@@ -48,7 +48,7 @@ func TestLostReleaseResponseIsResolvedUnderSuccessor(t *testing.T) {
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Kind: locktest.FaultDropAnswer, Wait: 2 * time.Second})
 		first := make(chan singleton.Result, 1)
 		go func() {
-			res, _ := w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+			res, _ := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 			first <- res
 		}()
 		time.Sleep(time.Second) // the release is applied, but has no response yet
@@ -81,7 +81,7 @@ func TestLostReleaseResponseAfterSuccessorFinished(t *testing.T) {
 					res, _ := w.invoke(w.process("b"), spec, w.scheduled(time.Second), func(context.Context, *singleton.Run) error { return c.fails })
 					next <- res.Outcome
 				}()
-				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 				w.want(res, err, singleton.Completed)
 				if res.Marked || !strings.Contains(res.Warning, "completed the tick") {
 					t.Errorf("%+v", res)
@@ -111,7 +111,7 @@ func TestReleaseTimeoutIsCompletedButNotMarked(t *testing.T) {
 		var log lines
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Count: -1, Kind: locktest.FaultBlackHole})
 		begin := time.Now()
-		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(0), log.option())
+		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0), log.option())
 		w.want(res, err, singleton.Completed)
 		if res.Marked || !strings.Contains(res.Warning, "may run again") {
 			t.Errorf("%+v", res)
@@ -132,7 +132,7 @@ func TestReleaseRetriesForWholeReserve(t *testing.T) {
 	inWorld(t, func(w *world) {
 		remove := w.db.Inject(locktest.Fault{Operation: "UpdateItem", Skip: 1, Count: -1, Kind: locktest.FaultError, Code: "AccessDeniedException"})
 		time.AfterFunc(1500*time.Millisecond, remove)
-		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if !res.Marked || !w.doneTick().Equal(w.due) {
 			t.Errorf("%+v", res)
@@ -177,14 +177,14 @@ func TestLeaseTakenOverWhileWorkingIsLost(t *testing.T) {
 }
 
 func TestLeaseFoundGoneByTheReleaseIsLost(t *testing.T) {
-	for name, harm := range map[string]func(*world){
+	for name, disrupt := range map[string]func(*world){
 		"taken over": func(w *world) { w.foreign(time.Minute) },
 		"deleted":    func(w *world) { _ = w.db.Delete(table, w.key()) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
 				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(context.Context, *singleton.Run) error {
-					harm(w)
+					disrupt(w)
 					return nil // before any renewal could notice
 				})
 				w.want(res, err, singleton.Lost)

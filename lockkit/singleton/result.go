@@ -312,8 +312,8 @@ func errorText(err error) string { return wire.Truncate(err.Error(), maxError) }
 // prefixes that only name a package, job, lock or table.
 func shortCause(err error) string {
 	text := err.Error()
-	if cancelled, ok := err.(*types.TransactionCanceledException); ok { //nolint:errorlint // unwraps one layer at a time
-		return cancellation(cancelled)
+	if canceled, ok := err.(*types.TransactionCanceledException); ok { //nolint:errorlint // unwraps one layer at a time
+		return cancellation(canceled)
 	}
 	switch e := err.(type) { //nolint:errorlint // unwraps one layer at a time
 	case interface{ Unwrap() error }:
@@ -349,11 +349,12 @@ func onlyNames(before string) bool {
 }
 
 // cancellation describes the first action that canceled a transaction. The caller's items
-// start at index 1. DynamoDB's message is so long that truncation would remove the reasons.
+// start at index 1. It replaces DynamoDB's message, which is too long for the run record and
+// has the reasons at the end.
 func cancellation(e *types.TransactionCanceledException) string {
 	for i, reason := range e.CancellationReasons {
 		if code := aws.ToString(reason.Code); code != "" && code != "None" {
-			text := fmt.Sprintf("transaction cancelled by reason %d, %s", i, code)
+			text := fmt.Sprintf("transaction canceled at item %d: %s", i, code)
 			if message := aws.ToString(reason.Message); message != "" {
 				text += ": " + message
 			}

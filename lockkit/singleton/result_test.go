@@ -42,26 +42,26 @@ func TestRecordOfAFailedTransactionNamesItsCause(t *testing.T) {
 	}{
 		"Commit": {
 			func(ctx context.Context, run *singleton.Run) error {
-				return run.Commit(ctx, add("sum"), fresh("taken"))
+				return run.Commit(ctx, add("sum"), putIfAbsent("taken"))
 			},
 			false,
 		},
 		"Checkpoint error wrapped by the handler": {
 			func(ctx context.Context, run *singleton.Run) error {
-				return fmt.Errorf("closing the day: %w", run.Checkpoint(ctx, "1", fresh("taken")))
+				return fmt.Errorf("closing the day: %w", run.Checkpoint(ctx, "1", putIfAbsent("taken")))
 			},
 			false,
 		},
 		"Commit, ignored": {
 			func(ctx context.Context, run *singleton.Run) error {
-				_ = run.Commit(ctx, fresh("taken"))
+				_ = run.Commit(ctx, putIfAbsent("taken"))
 				return nil
 			},
 			false,
 		},
 		"Commit, joined with another": {
 			func(ctx context.Context, run *singleton.Run) error {
-				return errors.Join(errBoom, run.Commit(ctx, fresh("taken")))
+				return errors.Join(errBoom, run.Commit(ctx, putIfAbsent("taken")))
 			},
 			false,
 		},

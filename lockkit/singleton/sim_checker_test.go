@@ -180,8 +180,8 @@ func (l *checker) checkAcquire(w lockWrite) {
 	t := &simRun{process: w.process, owner: a.owner, acquired: w.at, raised: map[time.Time]bool{}, named: map[time.Time]bool{}}
 	if b.owner != "" {
 		t.from = b.token
-		if stood := w.at.Sub(l.versions[b.version]); stood < b.lease {
-			l.broken(noEarly, "process %d took over %s after the last renewal, but the lease is %s", w.process, stood, b.lease)
+		if elapsed := w.at.Sub(l.versions[b.version]); elapsed < b.lease {
+			l.broken(noEarly, "process %d took over %s after the last renewal, but the lease is %s", w.process, elapsed, b.lease)
 		}
 	}
 	l.byToken[a.token] = t
@@ -249,12 +249,12 @@ func (l *checker) note(w lockWrite) {
 	l.state = w.after
 }
 
-// checkCovered checks that every unit up to a completed tick was counted. Units up to gone are
-// exempt because of CatchUp.
-func (l *checker) checkCovered(tick time.Time, gone, last int, counts func(n int) (normal, forced int64)) {
+// checkCovered checks that every unit up to a completed tick was counted. CatchUp may exclude
+// the units up to lastExcluded.
+func (l *checker) checkCovered(tick time.Time, lastExcluded, last int, counts func(n int) (normal, forced int64)) {
 	for n := 1; n <= last; n++ {
 		normal, forced := counts(n)
-		if normal+forced == 0 && n > gone {
+		if normal+forced == 0 && n > lastExcluded {
 			l.broken(nothingLost, "tick %s is completed, and unit %d was never counted", hour(tick), n)
 			return
 		}

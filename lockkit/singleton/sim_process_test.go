@@ -25,8 +25,8 @@ const (
 	fails                            // HTTP 500; not applied
 	throttled                        // not applied
 	conflicts                        // transaction conflict; not applied
-	swallowed                        // not applied; no response
-	unanswered                       // applied; no response
+	requestLost                      // not applied; no response
+	responseLost                     // applied; no response
 	broken                           // applied, and the connection breaks
 	slowRequest                      // applied later
 	slowResponse                     // applied; the response is delayed
@@ -34,10 +34,10 @@ const (
 	conflictThenApplied              // transaction conflict, but a copy is applied later
 )
 
-var simFaultKinds = []simFaultKind{fails, throttled, conflicts, swallowed, unanswered, broken, slowRequest, slowResponse, late, broken, late, late, conflictThenApplied, conflictThenApplied}
+var simFaultKinds = []simFaultKind{fails, throttled, conflicts, requestLost, responseLost, broken, slowRequest, slowResponse, late, broken, late, late, conflictThenApplied, conflictThenApplied}
 
 func (f simFaultKind) String() string {
-	return [...]string{"fine", "fails", "throttled", "conflicts", "swallowed", "unanswered", "broken", "slow request", "slow answer", "late", "comes back"}[f]
+	return [...]string{"none", "server error", "throttled", "conflict", "request lost", "response lost", "connection reset", "slow request", "slow response", "late", "conflict, then applied"}[f]
 }
 
 // simProcess is a simulated process that can be killed or frozen. It acts as the HTTP client
@@ -134,11 +134,11 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	fault := p.w.nextFault(p, operation)
-	answers := make(chan simResponse, 1)
-	p.w.inFlight.Go(func() { answers <- p.roundTrip(req, operation, body, fault) })
+	responses := make(chan simResponse, 1)
+	p.w.inFlight.Go(func() { responses <- p.roundTrip(req, operation, body, fault) })
 	var a simResponse
 	select {
-	case a = <-answers:
+	case a = <-responses:
 	case <-req.Context().Done():
 		a.err = req.Context().Err()
 	}
@@ -173,9 +173,9 @@ func (p *simProcess) roundTrip(req *http.Request, operation string, body []byte,
 		return failure(http.StatusBadRequest, "ProvisionedThroughputExceededException", "")
 	case conflicts:
 		return conflictWith(operation, body)
-	case swallowed:
+	case requestLost:
 		return never()
-	case unanswered:
+	case responseLost:
 		apply()
 		return never()
 	case broken:

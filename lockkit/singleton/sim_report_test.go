@@ -28,34 +28,34 @@ func (s report) ranTick() time.Time {
 
 // checkReport checks the result that a live process returned.
 func (l *checker) checkReport(s report) {
-	untrue := func(why string) {
+	reportViolation := func(why string) {
 		l.broken(reportTrue, "process %d reported tick %s, token %d: %s; %s", s.process, hour(s.res.Tick), s.res.Token, s.res.Outcome, why)
 	}
 	switch s.res.Outcome {
 	case singleton.Completed:
-		l.checkCompleted(s, untrue)
+		l.checkCompleted(s, reportViolation)
 	case singleton.Skipped:
 		if !l.sawRenewal(s) {
-			untrue("no other holder renewed")
+			reportViolation("no other holder renewed")
 		}
 		if l.leftUndone(s) {
-			untrue("it stopped an older run, and no run covered that interval")
+			reportViolation("it stopped an older run, and no run covered that interval")
 		}
 	case singleton.Duplicate:
 		if !l.done[s.res.Tick] && !l.wasRun(s.res.Tick, s.end) {
-			untrue("the tick is neither completed nor running")
+			reportViolation("the tick is neither completed nor running")
 		}
 	case singleton.Queued:
 		if !l.wasQueued(s.res.Tick) {
-			untrue("neither this tick nor a newer one was queued")
+			reportViolation("neither this tick nor a newer one was queued")
 		}
 	case singleton.Superseded:
 		if !l.doneAfter(s.res.Tick) {
-			untrue("no newer tick is completed")
+			reportViolation("no newer tick is completed")
 		}
 	case singleton.Paused:
 		if !l.pausedIn(s.begin, s.end) {
-			untrue("the job was not paused")
+			reportViolation("the job was not paused")
 		}
 	case singleton.Stopped:
 		if !l.stops[s.res.Token] {
@@ -63,31 +63,31 @@ func (l *checker) checkReport(s report) {
 		}
 	case singleton.Expired:
 		if s.maxAge == 0 || s.begin.Sub(s.res.Tick) <= s.maxAge {
-			untrue("the tick is within MaxAge")
+			reportViolation("the tick is within MaxAge")
 		}
 	case singleton.Blocked:
 		if !s.disturbed {
-			untrue("no fault was injected: " + s.err.Error())
+			reportViolation("no fault was injected: " + s.err.Error())
 		}
 	default: // failed, lost and out_of_time depend on the handler
 	}
 	if s.res.Outcome != singleton.Completed && (s.res.Marked || s.res.Committed) {
-		untrue("it also reports the tick as completed")
+		reportViolation("it also reports the tick as completed")
 	}
 	// Only the first tick under a lease reports the takeover.
 	if t := l.byToken[s.res.Token]; t != nil && (s.res.Takeover != nil) != (t.from != 0 && !s.res.Queued) {
-		untrue(fmt.Sprintf("it took over from token %d, but reports %+v", t.from, s.res.Takeover))
+		reportViolation(fmt.Sprintf("it took over from token %d, but reports %+v", t.from, s.res.Takeover))
 	} else if t != nil && s.res.Takeover != nil {
 		if from := l.byToken[t.from]; s.res.Takeover.Token != t.from || from != nil && !s.res.Takeover.Tick.Equal(from.tick) {
-			untrue("it reports the wrong previous holder")
+			reportViolation("it reports the wrong previous holder")
 		}
 	}
 }
 
 // checkCompleted verifies a Completed outcome.
-func (l *checker) checkCompleted(s report, untrue func(string)) {
+func (l *checker) checkCompleted(s report, reportViolation func(string)) {
 	if s.ranTick().Before(s.res.Tick) {
-		untrue("it completed only an older tick")
+		reportViolation("it completed only an older tick")
 	}
 	if s.ranTick().IsZero() || s.res.Forced {
 		return
@@ -95,13 +95,13 @@ func (l *checker) checkCompleted(s report, untrue func(string)) {
 	t := l.byToken[s.res.Token]
 	switch {
 	case t == nil:
-		untrue("it never held the lock")
+		reportViolation("it never held the lock")
 	case s.res.Marked || s.res.Committed:
 		if !t.raised[s.ranTick()] {
-			untrue(fmt.Sprintf("its writes completed %v", t.raised))
+			reportViolation(fmt.Sprintf("its writes completed %v", t.raised))
 		}
 	case s.res.Warning == "":
-		untrue("it is not marked and has no warning")
+		reportViolation("it is not marked and has no warning")
 	}
 }
 
@@ -123,8 +123,8 @@ func (l *checker) sawRenewal(s report) bool {
 // leftUndone reports whether a run sent a stop request and then returned before any run
 // started its tick or a newer tick.
 func (l *checker) leftUndone(s report) bool {
-	a, stopRequests := l.stopRequests[s.res.Tick]
-	if !stopRequests || a.process != s.process || a.at.Before(s.begin) || a.at.After(s.end) {
+	a, ok := l.stopRequests[s.res.Tick]
+	if !ok || a.process != s.process || a.at.Before(s.begin) || a.at.After(s.end) {
 		return false
 	}
 	for _, t := range l.byToken {
@@ -175,9 +175,9 @@ func (l *checker) pausedIn(from, to time.Time) bool {
 	return false
 }
 
-// undecided reports whether the run may be unaware that it completed its tick. A careless
-// handler can hide an unknown Commit result behind a lost lease. A delayed copy of a
-// conflicting Commit also goes unnoticed if the release gets no response.
+// undecided reports whether the run may be unaware that it completed its tick. If a handler
+// ignores a Commit with an unknown result, the run may report only a lost lease. A run also
+// misses a delayed copy of a rejected Commit if its release gets no response.
 func (e tokenReport) undecided() bool {
 	lost, late := e.outcome == singleton.Lost, e.outcome == singleton.OutOfTime
 	return lost && e.disturbed || e.unknown && (lost || late) || e.warned && e.disturbed

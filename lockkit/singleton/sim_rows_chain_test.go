@@ -80,7 +80,7 @@ func (w *rowsWorld) startObserver() (stop func()) {
 	}), rowsPeriod)
 	ctx, cancel := context.WithCancel(w.T.Context())
 	c.background.Go(func() {
-		for tick := 0; nap(ctx, time.Until(rowsTick(tick).Add(rowsPeriod/2))) == nil; tick++ {
+		for tick := 0; sleep(ctx, time.Until(rowsTick(tick).Add(rowsPeriod/2))) == nil; tick++ {
 			w.observe(func(j reconcile.Job) error { return c.reconciler.Check(ctx, j, rowsTick(min(tick, rowsTicks))) })
 		}
 	})
@@ -102,17 +102,18 @@ func (w *rowsWorld) observe(call func(reconcile.Job) error) {
 	}
 }
 
-// transmit delivers a message. Until the faults end, it may be lost, repeated or late. The draw
-// depends on the time and partition, so that the order of goroutines does not change it.
+// transmit delivers a message. Until the faults end, the message may be lost, repeated or
+// late. The random choices depend only on the seed, time and partition, so goroutine
+// scheduling does not affect them.
 func (w *rowsWorld) transmit(partition int, receive func(rowsFault)) {
 	rng := rand.New(rand.NewPCG(w.plan.seed, uint64(time.Now().UnixNano())+uint64(partition)))
-	rough, copies := time.Now().Before(rowsTick(rowsTicks)), 1
-	if rough {
+	faulty, copies := time.Now().Before(rowsTick(rowsTicks)), 1
+	if faulty {
 		copies = pick(rng, 0, 1, 1, 1, 1, 2, 2)
 	}
 	for range copies {
 		delay, fault := time.Duration(rng.Int64N(int64(time.Second))), rowsFault{}
-		if rough {
+		if faulty {
 			delay, fault = pick(rng, delay, delay, delay, 20*delay, 150*delay), pick(rng, fault, drawRowsFault(rng))
 		}
 		w.chain.background.Go(func() {
@@ -133,8 +134,8 @@ func (w *rowsWorld) publish(res singleton.Result) {
 	})
 }
 
-// awaitChain waits for the observer to finish tick. An operator helps only where the job needs
-// one: after FinishWithin has passed, and after Partitions was removed during an open tick.
+// awaitChain waits for the observer to finish tick. It intervenes only in the two cases that
+// need an operator: FinishWithin has passed, or Partitions was removed during an open tick.
 func (w *rowsWorld) awaitChain(tick time.Time) {
 	for w.plan.spec.FinishWithin > 0 && w.Completed(w.plan.spec.Name).Before(tick) && time.Since(tick) < 2*time.Hour {
 		state, _ := w.operator.Look(w.T.Context(), w.plan.spec.Name)
@@ -175,7 +176,8 @@ func (w *rowsWorld) forgeContinuation(s rowsStep) {
 	w.deliver(tick, drawRowsFault(s.rng))
 }
 
-// presentToken writes to the fenced resource for each customer of a run that holds its lock.
+// presentToken sends the run's token to the fenced resource, once for each customer that the
+// run owns. It does nothing if the run has lost its lock.
 func (w *rowsWorld) presentToken(ctx context.Context, run *singleton.Run) {
 	lease, _ := lockkit.LeaseFromContext(ctx)
 	if textIn(w.Lock(lease.Name())[lockkit.AttrOwner]) != lease.Owner() {
@@ -196,7 +198,8 @@ func (w *rowsWorld) presentToken(ctx context.Context, run *singleton.Run) {
 	}
 }
 
-// finalProgram takes two steps, and has the fault of its invocation.
+// finalProgram returns a final handler that checkpoints, triggers the invocation's fault, and
+// commits.
 func (w *rowsWorld) finalProgram(p *singletontest.Process) singleton.Work {
 	if !w.plan.final {
 		return nil
@@ -206,7 +209,7 @@ func (w *rowsWorld) finalProgram(p *singletontest.Process) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
 		w.presentToken(ctx, run)
 		if run.Tick.IsZero() || fault.forced && !run.Tick.After(w.Completed(w.plan.spec.Name)) {
-			return run.Checkpoint(ctx, "~") // must not become the cursor of a rerun
+			return run.Checkpoint(ctx, "~") // must never become the cursor of the main handler
 		}
 		if run.Cursor == "" {
 			if err := run.Checkpoint(ctx, "combined"); err != nil {

@@ -47,7 +47,7 @@ const (
 
 const (
 	rowsPeriod = time.Minute // between ticks
-	rowsTicks  = 8           // with faults
+	rowsTicks  = 8           // number of ticks during which faults occur
 )
 
 // rowsTick returns the time of the nth tick.
@@ -86,7 +86,8 @@ type rowsStep struct {
 
 func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))] }
 
-// drawRowsPlan draws uniformly. Rapid's generators prefer small plans, which rarely combine features.
+// drawRowsPlan generates a plan with uniform random choices. It avoids rapid's generators,
+// because they prefer small plans that rarely combine features.
 func drawRowsPlan(seed uint64) rowsPlan {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	p := rowsPlan{
@@ -123,7 +124,7 @@ func drawRowsPlan(seed uint64) rowsPlan {
 	return p
 }
 
-// rowsActions lists what can happen between two ticks.
+// rowsActions lists the actions that can occur between two ticks.
 func rowsActions() []func(*rowsWorld, rowsStep) {
 	return []func(*rowsWorld, rowsStep){
 		(*rowsWorld).deliverOnTime, (*rowsWorld).deliverLate, (*rowsWorld).deliverEarly,

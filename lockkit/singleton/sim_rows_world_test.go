@@ -78,7 +78,7 @@ func (w *rowsWorld) collectGap() {
 	gap, catchUp := span{stored.From, stored.To}, w.plan.spec.CatchUp
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if gap.from.IsZero() || slices.Contains(w.gaps, gap) { // without From it only marks the first interval
+	if gap.from.IsZero() || slices.Contains(w.gaps, gap) { // a gap without From only marks the start of the first interval
 		return
 	}
 	w.gaps = append(w.gaps, gap)
@@ -140,7 +140,8 @@ func (w *rowsWorld) deliver(tick events.Tick, fault rowsFault) {
 	}
 }
 
-// program is the user's job. Its writes are not idempotent, so repeated pages show.
+// program returns the simulated user's job. Its writes increment counters, which reveals
+// repeated pages.
 func (w *rowsWorld) program(fault rowsFault) singletontest.Program {
 	return func(p *singletontest.Process) singleton.Work {
 		point := -1
@@ -157,7 +158,7 @@ func (w *rowsWorld) program(fault rowsFault) singletontest.Program {
 			}
 			counter := w.begin(run, fault.forced)
 			for cursor, more := run.Cursor, true; more; {
-				if err := nap(ctx, fault.pageTime); err != nil {
+				if err := sleep(ctx, fault.pageTime); err != nil {
 					return err
 				}
 				if err := reach(run); err != nil {

@@ -24,7 +24,7 @@ import (
 // For a long run: go test ./lockkit/singleton -run TestSimulation -rapid.checks=20000.
 //
 // A failure prints the minimized plan, its trace and the flag to replay it. Goroutine
-// scheduling is not deterministic, so during shrinking a plan must pass twice to count as
+// scheduling is not deterministic, so during shrinking a plan must pass ten times to count as
 // passing.
 func TestSimulation(t *testing.T) {
 	trial.Few(t, 50)
@@ -72,25 +72,25 @@ type simDelivery struct {
 	At   time.Duration
 	Tick int // tick index; -1 for a manual run without a tick
 	// Process selects the execution environment. A killed process is replaced.
-	Process int
-	Attempt int
-	Force   bool
-	Page    int           // units per page
-	Nap     time.Duration // delay before each page
-	Stamps  bool          // each page begins with a Write
-	After   time.Duration // delay after the Commit
-	Lingers time.Duration // delay after cancellation
-	FailAt  int           // the page at which the handler fails; -1 for never
-	YieldAt int
-	// RefusedAt is the page whose transaction fails its condition.
-	RefusedAt int
-	Patience  time.Duration // timeout per transaction; 0 for none
-	Again     bool          // retry a failed Checkpoint once, without the timeout
-	// Careless makes the handler return nil after cancellation or a failed transaction.
-	Careless bool
-	Killed   time.Duration // delay before the process is killed; 0 for never
-	Frozen   time.Duration
-	For      time.Duration
+	Process   int
+	Attempt   int
+	Force     bool
+	Page      int           // units per page
+	PageDelay time.Duration // delay before each page
+	Stamps    bool          // each page begins with a Write
+	After     time.Duration // delay after the Commit
+	Lingers   time.Duration // delay after cancellation
+	FailAt    int           // the page at which the handler fails; -1 for never
+	YieldAt   int
+	// RejectedAt is the page whose transaction fails its condition.
+	RejectedAt int
+	TxTimeout  time.Duration // timeout per transaction; 0 for none
+	Again      bool          // retry a failed Checkpoint once, without the timeout
+	// IgnoresErrors makes the handler return nil after cancellation or a failed transaction.
+	IgnoresErrors bool
+	Killed        time.Duration // delay before the process is killed; 0 for never
+	Frozen        time.Duration // delay before the process stalls; 0 for never
+	For           time.Duration // duration of the stall
 }
 
 // simFault is a fault at the nth request or transaction, counted from 1 across all processes.
@@ -169,7 +169,7 @@ func drawJobPlan(t *rapid.T) jobPlan {
 		most := 60
 		if f.Transactions {
 			most = 15
-			if oneIn(t, "comes back", 3) {
+			if oneIn(t, "conflict, then applied", 3) {
 				f.Kind = conflictThenApplied
 			}
 		}
@@ -190,8 +190,8 @@ func drawDelivery(t *rapid.T) simDelivery {
 	const grain = 100 * time.Millisecond
 	d := simDelivery{
 		Tick: rapid.IntRange(0, simTicks-1).Draw(t, "tick"), Process: rapid.IntRange(0, 3).Draw(t, "process"),
-		Attempt: 1, FailAt: -1, YieldAt: -1, RefusedAt: -1, Page: rapid.IntRange(1, 3).Draw(t, "page"),
-		Nap: upTo(t, "nap", 8*time.Second, grain),
+		Attempt: 1, FailAt: -1, YieldAt: -1, RejectedAt: -1, Page: rapid.IntRange(1, 3).Draw(t, "page"),
+		PageDelay: upTo(t, "nap", 8*time.Second, grain),
 	}
 	d.At = aroundTick(t, d.Tick)
 	if oneIn(t, "again", 3) {
@@ -217,14 +217,14 @@ func drawDelivery(t *rapid.T) simDelivery {
 		d.YieldAt = rapid.IntRange(0, 3).Draw(t, "yield")
 	}
 	d.Stamps = oneIn(t, "stamps", 6)
-	if oneIn(t, "refused", 6) {
-		d.RefusedAt = rapid.IntRange(0, 3).Draw(t, "refuse")
+	if oneIn(t, "rejected", 6) {
+		d.RejectedAt = rapid.IntRange(0, 3).Draw(t, "rejected at")
 	}
 	if oneIn(t, "impatient", 3) {
-		d.Patience = upTo(t, "patience", 5*time.Second, grain) + grain
+		d.TxTimeout = upTo(t, "patience", 5*time.Second, grain) + grain
 	}
 	d.Again = rapid.Bool().Draw(t, "again")
-	d.Careless = oneIn(t, "careless", 3)
+	d.IgnoresErrors = oneIn(t, "ignores errors", 3)
 	switch rapid.IntRange(0, 5).Draw(t, "fate") {
 	case 4:
 		d.Killed = upTo(t, "killed", 40*time.Second, grain) + time.Millisecond

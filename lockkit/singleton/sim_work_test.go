@@ -71,14 +71,14 @@ func (w *simWorld) work(d simDelivery) singleton.Work {
 		if ctx.Err() != nil {
 			time.Sleep(d.Lingers)
 		}
-		if d.Careless && (ctx.Err() != nil || errors.Is(err, errIgnored)) {
+		if d.IgnoresErrors && (ctx.Err() != nil || errors.Is(err, errIgnored)) {
 			return nil
 		}
 		return err
 	}
 }
 
-// errIgnored marks a transaction error that a careless handler ignores.
+// errIgnored marks a transaction error that a handler with IgnoresErrors discards.
 var errIgnored = errors.New("the transaction failed")
 
 // failingCondition returns an action whose condition always fails.
@@ -98,7 +98,7 @@ func (w *simWorld) count(ctx context.Context, run *singleton.Run, d simDelivery)
 		done = max(done, at)
 	}
 	for page := 0; ; page++ {
-		if err := nap(ctx, time.Duration(w.plan.Slow)*d.Nap); err != nil {
+		if err := sleep(ctx, time.Duration(w.plan.Slow)*d.PageDelay); err != nil {
 			return err
 		}
 		if d.Stamps {
@@ -123,13 +123,13 @@ func (w *simWorld) count(ctx context.Context, run *singleton.Run, d simDelivery)
 		for n := done + 1; n <= next; n++ {
 			items = append(items, count(n, d.Force))
 		}
-		completes, sound := next == last && w.plan.Style != stored, items
-		if page == d.RefusedAt {
+		completes, validItems := next == last && w.plan.Style != stored, items
+		if page == d.RejectedAt {
 			items = append(items, failingCondition())
 		}
 		err := d.transact(ctx, run, next, completes, items)
 		if d.Again && err != nil && !completes && !errors.Is(err, lockkit.ErrUnknownOutcome) {
-			err = transact(ctx, run, next, completes, sound)
+			err = transact(ctx, run, next, completes, validItems)
 		}
 		switch {
 		case err == nil:
@@ -139,7 +139,7 @@ func (w *simWorld) count(ctx context.Context, run *singleton.Run, d simDelivery)
 			return fmt.Errorf("%w: %w", errIgnored, err)
 		}
 		if next == last {
-			return nap(ctx, d.After)
+			return sleep(ctx, d.After)
 		}
 		done = next
 	}
@@ -147,9 +147,9 @@ func (w *simWorld) count(ctx context.Context, run *singleton.Run, d simDelivery)
 
 // transact sends a transaction and waits for it no longer than the delivery's Patience.
 func (d simDelivery) transact(ctx context.Context, run *singleton.Run, upTo int, completes bool, items []types.TransactWriteItem) error {
-	if d.Patience > 0 {
+	if d.TxTimeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, d.Patience)
+		ctx, cancel = context.WithTimeout(ctx, d.TxTimeout)
 		defer cancel()
 	}
 	return transact(ctx, run, upTo, completes, items)
@@ -163,7 +163,7 @@ func transact(ctx context.Context, run *singleton.Run, upTo int, completes bool,
 	return run.Checkpoint(ctx, strconv.Itoa(upTo), items...)
 }
 
-func nap(ctx context.Context, d time.Duration) error {
+func sleep(ctx context.Context, d time.Duration) error {
 	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {

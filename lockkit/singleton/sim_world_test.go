@@ -91,7 +91,7 @@ func (w *simWorld) finalTick(ctx context.Context) {
 	w.mu.Lock()
 	w.quiet = true
 	w.mu.Unlock()
-	d := simDelivery{Tick: lastTick, Process: math.MaxInt, Attempt: 1, Page: 20, FailAt: -1, YieldAt: -1, RefusedAt: -1}
+	d := simDelivery{Tick: lastTick, Process: math.MaxInt, Attempt: 1, Page: 20, FailAt: -1, YieldAt: -1, RejectedAt: -1}
 	time.Sleep(time.Until(w.tickAt(d.Tick)))
 	tick := w.tickAt(d.Tick)
 	d.At = 0
@@ -245,7 +245,7 @@ func (w *simWorld) lock() lockkit.Item {
 	return w.db.Item(table, lockkit.Item{"pk": s("LOCK#" + spec.Name), "sk": s("LOCK")})
 }
 
-// checkItem checks what a write did to the lock and the effects.
+// checkItem checks a write's changes to the lock item and the effects table.
 func (w *simWorld) checkItem(process int, operation string, item lockkit.Item) {
 	before, after := readState(item), readState(w.lock())
 	if before == after {

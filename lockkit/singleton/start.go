@@ -9,8 +9,9 @@ import (
 // Until a job completes a tick, its item stores the start of the first interval. Otherwise
 // each failed tick would move Since forward. Completing a tick removes the attribute.
 
-// proposeStart makes the acquire store the start, so that it survives a crash. The acquire
-// cannot know whether a tick is completed already. If one is, runs ignore the attribute.
+// proposeStart makes the acquire store the start, so that it survives a crash. The item has
+// not been read yet, so this also happens for a job that has a completed tick. Runs of such a
+// job ignore the attribute.
 func (e *runExtension) proposeStart(add *lockkit.Addition) {
 	start := firstStart(e.tick.Time, e.spec)
 	if start.IsZero() || e.serverTime.until(e.tick.Time) > maxEarly {
@@ -28,8 +29,9 @@ func (e *runExtension) withdrawStart(add *lockkit.Addition) {
 	}
 }
 
-// settleStart corrects the start when a run releases without completing its tick. A late
-// delivery can start before the stored time, and a slow local clock proposes nothing.
+// settleStart corrects the stored start when a run releases without completing its tick. The
+// interval of a late delivery can begin before the stored start. The start can also be
+// missing, because proposeStart skips a tick that is not due by the local clock.
 func (e *runExtension) settleStart(add *lockkit.Addition) {
 	switch c := &e.interval; {
 	case c.tick.IsZero() || c.since.IsZero():

@@ -27,8 +27,8 @@ func checkpointsEverySecond(ctx context.Context, run *singleton.Run) error {
 func TestStopRejectsNextCheckpoint(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-			w.askToStop(run.Token() - 1) // addressed to an earlier run
-			time.AfterFunc(2500*time.Millisecond, func() { w.askToStop(run.Token()) })
+			w.requestStop(run.Token() - 1) // addressed to an earlier run
+			time.AfterFunc(2500*time.Millisecond, func() { w.requestStop(run.Token()) })
 			err := checkpointsEverySecond(ctx, run)
 			if !errors.Is(err, singleton.ErrStopped) || !errors.Is(context.Cause(ctx), singleton.ErrStopped) {
 				t.Errorf("error %v, context cause %v, want ErrStopped", err, context.Cause(ctx))
@@ -44,7 +44,7 @@ func TestStopRejectsNextCheckpoint(t *testing.T) {
 func TestStopReachesRunThatOnlyCallsTransact(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
-			w.askToStop(run.Token())
+			w.requestStop(run.Token())
 			lease, err := lockkit.LeaseFromContext(ctx)
 			for i := 0; i < 60 && err == nil; i++ {
 				time.Sleep(time.Second)
@@ -66,7 +66,7 @@ func TestSupersedeStopsRunThatCheckpointsOften(t *testing.T) {
 			older <- res
 		}()
 		time.Sleep(2500 * time.Millisecond)
-		res, err := w.invoke(w.process("b"), spec, w.scheduled(time.Minute), does(0))
+		res, err := w.invoke(w.process("b"), spec, w.scheduled(time.Minute), sleepsFor(0))
 		if got := <-older; got.Outcome != singleton.Stopped {
 			t.Errorf("the older run is %s, want stopped", got.Outcome)
 		}

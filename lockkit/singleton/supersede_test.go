@@ -20,7 +20,7 @@ import (
 func TestGuaranteeSupersedeStopsAnOlderRunAndCoversIt(t *testing.T) {
 	for _, after := range []time.Duration{time.Millisecond, 3 * time.Second, 9 * time.Second} {
 		inWorld(t, func(w *world) {
-			_, _ = w.invoke(w.process("before"), spec, w.scheduled(-time.Minute), does(0))
+			_, _ = w.invoke(w.process("before"), spec, w.scheduled(-time.Minute), sleepsFor(0))
 			holder := w.hold("pod-1", 0, 10*time.Minute)
 			time.Sleep(after)
 			w.db.ResetRequests()
@@ -123,7 +123,7 @@ func TestSupersedeFailsIfOlderRunDoesNotStop(t *testing.T) {
 func TestSupersedeTakesOverFromDeadHolder(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
-		res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Second), does(0))
+		res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Second), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if res.Takeover == nil || res.WaitedMS < spec.Lease.Milliseconds() || res.WaitedMS > spec.Lease.Milliseconds()+1000 || w.item()["stop"] != nil {
 			t.Errorf("%+v, item %v", res, w.item())
@@ -131,14 +131,14 @@ func TestSupersedeTakesOverFromDeadHolder(t *testing.T) {
 	})
 }
 
-// The older run's Commit stands, and the newer run covers the remaining interval.
+// The older run's Commit remains in effect, and the newer run covers the remaining interval.
 func TestSupersedeAfterCommitWaitsForTheRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		holder := w.holdFor("pod-1", spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 			if err := run.Commit(ctx); err != nil {
 				return err
 			}
-			return does(40*time.Second)(ctx, run)
+			return sleepsFor(40*time.Second)(ctx, run)
 		})
 		time.Sleep(time.Second)
 		res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Second), func(_ context.Context, run *singleton.Run) error {
@@ -163,7 +163,7 @@ func TestSupersedeSurvivesLostStopResponse(t *testing.T) {
 			inWorld(t, func(w *world) {
 				holder := w.hold("pod-1", 0, 10*time.Minute)
 				w.db.Inject(fault)
-				res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Second), does(0))
+				res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Second), sleepsFor(0))
 				w.want(res, err, singleton.Completed)
 				if res := <-holder; res.Outcome != singleton.Stopped {
 					t.Errorf("holder: %+v", res)
@@ -182,9 +182,9 @@ func TestSupersedeFailsAfterUnconfirmedStop(t *testing.T) {
 			time.Sleep(20 * time.Second) // keep renewing after the stop request
 			return context.Cause(ctx)
 		})
-		asks := func(r locktest.FaultRequest) bool { return strings.Contains(string(r.Body), "#stop = :stop") }
-		w.db.Inject(locktest.Fault{Match: asks, Kind: locktest.FaultDropAnswer})
-		time.AfterFunc(10*time.Millisecond, func() { w.db.Inject(locktest.Fault{Match: asks, Kind: locktest.FaultFailBefore, Count: -1}) })
+		isStopRequest := func(r locktest.FaultRequest) bool { return strings.Contains(string(r.Body), "#stop = :stop") }
+		w.db.Inject(locktest.Fault{Match: isStopRequest, Kind: locktest.FaultDropAnswer})
+		time.AfterFunc(10*time.Millisecond, func() { w.db.Inject(locktest.Fault{Match: isStopRequest, Kind: locktest.FaultFailBefore, Count: -1}) })
 		p := w.process("pod-2")
 		time.AfterFunc(spec.Lease/3+5*time.Second, p.kill)
 		res, err := w.invoke(p, with(job.Supersede), w.scheduled(time.Second), mustNotRun(t))
@@ -220,7 +220,7 @@ func TestGuaranteeSupersedeProgressesUnderConstantOverlap(t *testing.T) {
 		for i := range 20 {
 			go func() {
 				time.Sleep(time.Duration(i) * time.Minute)
-				res, _ := w.invoke(w.process("pod"), with(job.Supersede), w.scheduled(time.Duration(i)*time.Minute), does(90*time.Second))
+				res, _ := w.invoke(w.process("pod"), with(job.Supersede), w.scheduled(time.Duration(i)*time.Minute), sleepsFor(90*time.Second))
 				results <- res
 			}()
 		}
@@ -241,11 +241,11 @@ func TestSupersedeWaitsForInterveningHolder(t *testing.T) {
 		first := w.hold("pod-1", 0, 10*time.Minute)
 		quicker := make(chan singleton.Result, 1)
 		time.AfterFunc(spec.Lease/3+50*time.Millisecond, func() { // after the first run stops, before the next poll
-			res, _ := w.invoke(w.process("pod-3"), spec, w.scheduled(time.Second), does(time.Minute))
+			res, _ := w.invoke(w.process("pod-3"), spec, w.scheduled(time.Second), sleepsFor(time.Minute))
 			quicker <- res
 		})
 		time.Sleep(time.Second)
-		res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Minute), does(0))
+		res, err := w.invoke(w.process("pod-2"), with(job.Supersede), w.scheduled(time.Minute), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if a, b := <-first, <-quicker; a.Outcome != singleton.Stopped || b.Outcome != singleton.Completed {
 			t.Errorf("first: %+v, quicker: %+v", a, b)

@@ -15,7 +15,7 @@ import (
 
 func TestCompletedTickCostsTwoRequestsOnAFreeLock(t *testing.T) {
 	inWorld(t, func(w *world) {
-		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), does(time.Second))
+		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), sleepsFor(time.Second))
 		w.want(res, err, singleton.Completed)
 		w.requests("WW")
 		if !res.Marked || !w.doneTick().Equal(w.due) || w.held() {
@@ -30,7 +30,7 @@ func TestCompletedTickCostsTwoRequestsOnAFreeLock(t *testing.T) {
 func TestGuaranteeDoneTickIsNotRunAgain(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
-		res, err := w.invoke(p, spec, w.scheduled(0), does(0))
+		res, err := w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		time.Sleep(time.Hour)
 		for _, q := range []*process{p, w.process("b")} {
@@ -48,7 +48,7 @@ func TestGuaranteeDoneTickIsNotRunAgain(t *testing.T) {
 func TestGuaranteeOlderTickIsNotRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
-		_, err := w.invoke(p, spec, w.scheduled(time.Second), does(0))
+		_, err := w.invoke(p, spec, w.scheduled(time.Second), sleepsFor(0))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,7 +85,7 @@ func TestManyDeliveriesOfOneTickAreOneRun(t *testing.T) {
 			all.Go(func() {
 				res, err := w.invoke(p, spec, w.scheduled(0), func(ctx context.Context, run *singleton.Run) error {
 					ran.Add(1)
-					return does(20*time.Second)(ctx, run)
+					return sleepsFor(20*time.Second)(ctx, run)
 				})
 				if err != nil {
 					t.Error(err)
@@ -137,7 +137,7 @@ func TestScheduleFasterThanTheJobDoesNotPileUp(t *testing.T) {
 				res, _ := w.invoke(w.process(""), spec, w.scheduled(time.Duration(i)*time.Minute), func(ctx context.Context, run *singleton.Run) error {
 					most.Store(max(most.Load(), working.Add(1)))
 					defer working.Add(-1)
-					return does(80*time.Second)(ctx, run)
+					return sleepsFor(80*time.Second)(ctx, run)
 				})
 				got[i] = res.Outcome
 			})
@@ -172,7 +172,7 @@ func TestMaxAgeLimitsBacklog(t *testing.T) {
 				if age := time.Since(run.Tick); age > j.MaxAge {
 					t.Errorf("tick %d runs %s late", i, age)
 				}
-				return does(80*time.Second)(ctx, run)
+				return sleepsFor(80*time.Second)(ctx, run)
 			}, log.option())
 			if err != nil {
 				t.Error(err)
@@ -201,7 +201,7 @@ func TestTickOlderThanTheAgeLimitIsExpiredWithoutARequest(t *testing.T) {
 		s.MaxAge = time.Minute
 		w.justDue()
 		time.Sleep(59 * time.Second) // the tick was already one second old
-		if res, err := w.invoke(p, s, w.scheduled(0), does(0)); res.Outcome != singleton.Completed {
+		if res, err := w.invoke(p, s, w.scheduled(0), sleepsFor(0)); res.Outcome != singleton.Completed {
 			t.Errorf("at the limit: %+v, %v", res, err)
 		}
 		time.Sleep(time.Millisecond)
@@ -210,7 +210,7 @@ func TestTickOlderThanTheAgeLimitIsExpiredWithoutARequest(t *testing.T) {
 		w.want(res, err, singleton.Expired)
 		w.requests("")
 		time.Sleep(24 * time.Hour)
-		res, err = w.invoke(p, s, events.Tick{Time: w.due.Add(time.Millisecond)}, does(0))
+		res, err = w.invoke(p, s, events.Tick{Time: w.due.Add(time.Millisecond)}, sleepsFor(0))
 		w.want(res, err, singleton.Completed) // MaxAge does not apply to manual runs
 	})
 }
@@ -218,7 +218,7 @@ func TestTickOlderThanTheAgeLimitIsExpiredWithoutARequest(t *testing.T) {
 func TestManualRunWithoutATickLeavesTicksAlone(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
-		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
+		_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 		var seen *singleton.Run
 		res, err := w.invoke(p, spec, events.Tick{}, func(_ context.Context, run *singleton.Run) error { seen = run; return nil })
 		w.want(res, err, singleton.Completed)
@@ -231,7 +231,7 @@ func TestManualRunWithoutATickLeavesTicksAlone(t *testing.T) {
 func TestForceRunsADoneTickAndNeverMovesTheTickBack(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
-		_, _ = w.invoke(p, spec, w.scheduled(2*time.Second), does(0))
+		_, _ = w.invoke(p, spec, w.scheduled(2*time.Second), sleepsFor(0))
 		for _, at := range []time.Duration{0, 2 * time.Second} {
 			var ran time.Time
 			res, err := w.invoke(p, spec, events.Tick{Time: w.due.Add(at), Force: true}, func(_ context.Context, run *singleton.Run) error { ran = run.Tick; return nil })
@@ -240,7 +240,7 @@ func TestForceRunsADoneTickAndNeverMovesTheTickBack(t *testing.T) {
 				t.Errorf("forced %s: ran %v, done %v, %+v", at, ran, w.doneTick(), res)
 			}
 		}
-		res, err := w.invoke(p, spec, events.Tick{Time: w.due.Add(4 * time.Second), Force: true}, does(0))
+		res, err := w.invoke(p, spec, events.Tick{Time: w.due.Add(4 * time.Second), Force: true}, sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if !w.doneTick().Equal(w.due.Add(4 * time.Second)) {
 			t.Errorf("a forced newer tick is not marked: %v", w.doneTick())
@@ -251,14 +251,14 @@ func TestForceRunsADoneTickAndNeverMovesTheTickBack(t *testing.T) {
 func TestFailedTickStaysOpen(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
-		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
+		_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 		boom := func(context.Context, *singleton.Run) error { return errBoom }
 		res, err := w.invoke(p, spec, w.scheduled(time.Second), boom)
 		w.want(res, err, singleton.Failed)
 		if !w.doneTick().Equal(w.due) || w.held() || res.Marked {
 			t.Errorf("done %v, held %v", w.doneTick(), w.held())
 		}
-		res, err = w.invoke(p, spec, w.scheduled(time.Second), does(0))
+		res, err = w.invoke(p, spec, w.scheduled(time.Second), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 	})
 }
@@ -266,7 +266,7 @@ func TestFailedTickStaysOpen(t *testing.T) {
 func TestInvalidTickAttributeBlocksRun(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
-		_, _ = w.invoke(p, spec, w.scheduled(0), does(0))
+		_, _ = w.invoke(p, spec, w.scheduled(0), sleepsFor(0))
 		w.put(map[string]av{"tick": s("yesterday")})
 		res, err := w.invoke(p, spec, w.scheduled(time.Second), mustNotRun(t))
 		w.want(res, err, singleton.Blocked)

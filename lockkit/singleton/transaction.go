@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// txState is what a run knows about a Commit or Checkpoint.
+// txState is the known state of a Commit or Checkpoint.
 //
 //	txPreparing -> txInFlight -> txApplied
 //	                          -> txRejected -> txApplied (a delayed copy of a Commit)
@@ -34,7 +34,7 @@ const (
 // unresolved reports whether the transaction has no definite result yet.
 func (s txState) unresolved() bool { return s == txPreparing || s == txInFlight || s == txUnknown }
 
-// runPhase says whether a run accepts more transactions.
+// runPhase determines whether a run accepts more transactions.
 type runPhase int
 
 const (
@@ -46,12 +46,12 @@ const (
 // transaction is one call of Commit or Checkpoint.
 type transaction struct {
 	commit bool
-	cursor string // of a checkpoint
+	cursor string // empty for a Commit
 	// step is a sequence number that the transaction writes to the lock item. It shows which
 	// transaction was applied even if the response is lost. Failed calls leave gaps.
 	step  int64
 	state txState
-	err   error // what the call returned
+	err   error // the call's error
 }
 
 func (tx *transaction) name() string {
@@ -71,7 +71,7 @@ func (tx *transaction) checkCursor(maxCursor int) error {
 	case !utf8.ValidString(tx.cursor):
 		return errors.New("cursor is not valid UTF-8: encode it, for example with base64")
 	case len(tx.cursor) > maxCursor:
-		return fmt.Errorf("cursor has %d bytes, expected at most %d: store only a position, or raise MaxCursor in the job's spec", len(tx.cursor), maxCursor)
+		return fmt.Errorf("cursor has %d bytes: must be at most %d; store only a position, or raise MaxCursor in the job's spec", len(tx.cursor), maxCursor)
 	}
 	return nil
 }
@@ -95,13 +95,13 @@ type transactions struct {
 	queue chan struct{} // held by the active call
 	ext   *runExtension
 
-	mu     sync.Mutex // guards what follows; lock ext.mu first if both are needed
+	mu     sync.Mutex // guards the fields below; lock ext.mu first if both are needed
 	phase  runPhase
 	last   transaction // the most recently admitted call
 	active bool        // last is inside Lease.Transact
 	known  int64       // step of the last call that succeeded
 	shown  int64       // step last seen on the item under this lease
-	cursor string      // of the last applied checkpoint before last
+	cursor string      // the newest applied cursor, not counting the call in last
 
 	// A handler that ignores these errors must not complete its tick.
 	commitErr, checkpointErr error
@@ -149,7 +149,7 @@ func (t *transactions) send(ctx context.Context, run *Run, tx *transaction, item
 	return err
 }
 
-// recordResult stores what a call returns to the handler, even if nothing was sent.
+// recordResult stores the error that a call returns to the handler, even if nothing was sent.
 func (t *transactions) recordResult(tx *transaction, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -190,7 +190,7 @@ func (t *transactions) begin(tx *transaction) error {
 	if t.last.state == txApplied {
 		t.cursor = t.last.cursor
 	}
-	step++ // also after a failed call, whose delayed copy must not be mistaken for this one
+	step++ // never reuse a failed call's step, because a delayed copy of that call may still be applied
 	t.last, t.active = transaction{commit: tx.commit, cursor: tx.cursor, step: step, state: txPreparing}, true
 	return nil
 }
@@ -216,13 +216,14 @@ func (t *transactions) end(err error) {
 	}
 }
 
-// add returns what the active call writes to the lock item. Callers hold ext.mu.
+// add returns the active call's changes to the lock item. Callers hold ext.mu.
 func (t *transactions) add(token int64) lockkit.Addition {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	add, tx, covers := newAddition(), &t.last, &t.ext.interval
-	// A successful transaction postpones the heartbeat and returns no item. Only a failed
-	// condition shows a stop request to a run that sends transactions frequently.
+	// Heartbeats normally detect stop requests, but each successful transaction postpones the
+	// heartbeat. A transaction returns the item only if its condition fails. Without this
+	// condition, a run that checkpoints frequently would never see a stop request.
 	if !tx.commit && (t.active || t.ext.stop == nil) {
 		requireNotStopped(&add, token)
 	}
@@ -265,8 +266,8 @@ func (t *transactions) invalidTick() types.AttributeValue {
 	return nil
 }
 
-// explainRejection returns why the item rejected the active call, or nil if only a renewal of
-// this lease intervened. Callers hold ext.mu.
+// explainRejection returns the reason why the active call failed its condition. It returns nil
+// if the only change to the item was a renewal of this lease. Callers hold ext.mu.
 func (t *transactions) explainRejection(item lockkit.Item) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -281,7 +282,7 @@ func (t *transactions) explainRejection(item lockkit.Item) error {
 	case step == tx.step:
 		return errApplied
 	case step > tx.step:
-		return fmt.Errorf("attribute %s of the lock's item is %d, but this run is at step %d: another client has changed it", lockkit.AttrStep, step, tx.step)
+		return fmt.Errorf("lock attribute %s is %d, but this run is at step %d: another client has changed it", lockkit.AttrStep, step, tx.step)
 	case step > t.known:
 		return errAppliedLate
 	case t.ext.stop != nil:
@@ -399,8 +400,8 @@ func (t *transactions) unknown() error {
 	}
 }
 
-// incomplete returns why a handler that returned nil without a successful Commit does not
-// complete its tick. The error is nil if it does.
+// incomplete checks a run whose handler returned nil without a successful Commit. It returns
+// an outcome and an error if the tick must stay incomplete, for example after a Yield.
 func (t *transactions) incomplete() (Outcome, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

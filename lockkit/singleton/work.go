@@ -159,8 +159,8 @@ func (inv *invocation) abandonWork(ctx context.Context, run *Run) {
 
 // resolveTransaction determines whether a transaction without a response was applied. It uses
 // at most half of the release's time. A renewal gives a definite result, because it returns
-// the item and invalidates delayed copies of the transaction. An expired lease cannot renew,
-// so it reads the item instead and relies on the release to invalidate copies.
+// the item and invalidates delayed copies of the transaction. If the lease has expired,
+// resolveTransaction reads the item instead, and the release invalidates the copies.
 func (inv *invocation) resolveTransaction(ctx context.Context, run *Run) {
 	if run.transactions.unknown() == nil {
 		return

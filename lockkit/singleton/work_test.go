@@ -86,7 +86,7 @@ func TestGuaranteeStuckHandlerExitsProcess(t *testing.T) {
 		}
 		// Exit the process, as aws-lambda-go does after a panic.
 		p.kill()
-		res, err := w.invoke(w.process("b"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("b"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if res.WaitedMS < 30_000 || res.WaitedMS > 42_000 {
 			t.Errorf("took over after %d ms", res.WaitedMS)
@@ -116,7 +116,7 @@ func TestPanicReleasesAndPropagates(t *testing.T) {
 		if line["outcome"] != "failed" || !strings.Contains(line["stack"].(string), "explode") || !strings.Contains(line["error"].(string), "panicked: {7}") {
 			t.Errorf("line %v", line)
 		}
-		res, err := w.invoke(w.process("b"), spec, w.scheduled(0), does(0))
+		res, err := w.invoke(w.process("b"), spec, w.scheduled(0), sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		if res.WaitedMS != 0 || res.Takeover != nil {
 			t.Errorf("%+v", res)
@@ -187,7 +187,7 @@ func TestRunFencesWrites(t *testing.T) {
 
 func TestRunWithoutDeadlineWaitsForHandler(t *testing.T) {
 	inWorld(t, func(w *world) {
-		res, err := singleton.Do(w.Context(), w.process("a").locks, spec, w.scheduled(0), does(3*time.Hour))
+		res, err := singleton.Do(w.Context(), w.process("a").locks, spec, w.scheduled(0), sleepsFor(3*time.Hour))
 		w.want(res, err, singleton.Completed)
 		if res.WorkedMS != (3 * time.Hour).Milliseconds() {
 			t.Errorf("%+v", res)

@@ -186,7 +186,7 @@ func (w *world) key() map[string]types.AttributeValue {
 
 func (w *world) item() lockkit.Item { return w.db.Item(table, w.key()) }
 
-// put changes attributes of the lock's item, as another client would.
+// put changes attributes of the lock item, as another client would.
 func (w *world) put(attrs lockkit.Item) {
 	w.Helper()
 	it := w.item()
@@ -232,8 +232,8 @@ func (w *world) doneTick() time.Time {
 
 func (w *world) held() bool { return w.item()["owner"] != nil }
 
-// does returns a handler that runs for d or until it is canceled.
-func does(d time.Duration) singleton.Work {
+// sleepsFor returns a handler that runs for d or until it is canceled.
+func sleepsFor(d time.Duration) singleton.Work {
 	return func(ctx context.Context, _ *singleton.Run) error {
 		select {
 		case <-time.NewTimer(d).C:

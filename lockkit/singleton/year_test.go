@@ -42,13 +42,14 @@ type incident struct {
 	N    int           // selects a variant
 }
 
-// incidentKind identifies an incident. The kinds listed first apply to the next run.
+// incidentKind identifies an incident. The kinds up to clockBehind apply to the next run. The
+// others apply immediately.
 type incidentKind int
 
 const (
 	failsOnce incidentKind = iota
 	failsAlways
-	diesAtWork
+	diesWhileRunning
 	diesAfterCommit
 	diesAfterCheckpoint
 	worksLong
@@ -61,7 +62,7 @@ const (
 	runWithoutTick
 	deliveredTwice
 	pausedFor
-	silentFor
+	undeliveredFor
 	deployed
 	allIncidentKinds // the number of kinds
 )
@@ -123,7 +124,7 @@ func drawYear(t *rapid.T) year {
 		switch i.What {
 		case worksLong, runLate:
 			longest = 3 * day
-		case pausedFor, silentFor:
+		case pausedFor, undeliveredFor:
 			longest = 20 * day
 		default:
 		}
@@ -140,12 +141,12 @@ func TestGuaranteeNoMomentWithoutARun(t *testing.T) {
 	trial.Few(t, 2)
 	rapid.Check(t, func(rt *rapid.T) {
 		y := drawYear(rt)
-		var faults []string
-		synctest.Test(t, func(t *testing.T) { faults = simulateYear(t, y) })
-		for _, f := range faults {
+		var violations []string
+		synctest.Test(t, func(t *testing.T) { violations = simulateYear(t, y) })
+		for _, f := range violations {
 			rt.Error(f)
 		}
-		if len(faults) > 0 {
+		if len(violations) > 0 {
 			rt.Log(y)
 		}
 	})
@@ -168,7 +169,7 @@ type yearWorld struct {
 	reportedGaps []period   // gaps shown in the status or the log
 	begins       time.Time  // start of the first interval
 	done         time.Time  // the last completed tick
-	faults       []string
+	violations   []string
 }
 
 // simulateYear executes a plan and returns its violations.
@@ -186,15 +187,15 @@ func simulateYear(t *testing.T, y year) []string {
 	begin := time.Now()
 	end := begin.Add(365 * day)
 	incidents := slices.SortedStableFunc(slices.Values(y.Incidents), func(a, b incident) int { return int((a.At - b.At) / time.Minute) })
-	var silent time.Time
+	var undeliveredUntil time.Time
 	for {
 		due := l.rule.Next(time.Now())
 		if len(incidents) > 0 && !begin.Add(incidents[0].At).After(due) {
 			i := incidents[0]
 			incidents = incidents[1:]
 			time.Sleep(time.Until(begin.Add(i.At)))
-			if i.What == silentFor {
-				silent = time.Now().Add(i.For)
+			if i.What == undeliveredFor {
+				undeliveredUntil = time.Now().Add(i.For)
 			}
 			l.apply(i)
 			continue
@@ -203,7 +204,7 @@ func simulateYear(t *testing.T, y year) []string {
 			break
 		}
 		time.Sleep(time.Until(due))
-		if due.After(silent) {
+		if due.After(undeliveredUntil) {
 			l.runs.Go(func() { l.deliver(due, time.Duration(due.Unix()%50)*time.Second) })
 		}
 	}
@@ -218,10 +219,10 @@ func simulateYear(t *testing.T, y year) []string {
 	time.Sleep(time.Until(last))
 	l.deliver(last, 0)
 	if !l.doneTick().Equal(last) {
-		l.faults = append(l.faults, fmt.Sprintf("without faults, tick %s did not complete; the last completed tick is %s", last, l.doneTick()))
+		l.violations = append(l.violations, fmt.Sprintf("without faults, tick %s did not complete; the last completed tick is %s", last, l.doneTick()))
 	}
 	l.checkCovered()
-	return l.faults
+	return l.violations
 }
 
 // apply applies an incident, or saves it for the next run.
@@ -248,7 +249,7 @@ func (l *yearWorld) apply(i incident) {
 		if _, err := control.New(l.process("").locks).Pause(l.Context(), spec.Name, p); err != nil && !errors.Is(err, control.ErrPaused) {
 			l.Error(err)
 		}
-	case silentFor:
+	case undeliveredFor:
 	case deployed:
 		l.rule = l.rules[i.N%len(l.rules)]
 	default:
@@ -285,9 +286,9 @@ func (l *yearWorld) nextIncident() (i incident, ok bool) {
 
 // run invokes the job in a new process.
 func (l *yearWorld) run(tick events.Tick) error {
-	p, fate, off := l.process("pod"), incident{What: -1}, time.Duration(0)
+	p, planned, off := l.process("pod"), incident{What: -1}, time.Duration(0)
 	if i, ok := l.nextIncident(); ok {
-		switch fate = i; i.What {
+		switch planned = i; i.What {
 		case clockAhead:
 			off = i.For
 		case clockBehind:
@@ -305,16 +306,16 @@ func (l *yearWorld) run(tick events.Tick) error {
 			l.completed(open, began, tick.Force) //nolint:contextcheck // reads the status with the test's context
 		}
 		open, began = run, time.Now()
-		this := fate
-		fate = incident{What: -1}
+		this := planned
+		planned = incident{What: -1}
 		switch this.What {
 		case failsOnce, failsAlways:
 			return errBoom
-		case diesAtWork:
+		case diesWhileRunning:
 			p.kill()
 			return errBoom
 		case worksLong:
-			if err := does(min(this.For, 60*l.Lease))(ctx, run); err != nil { // limit renewals to keep the test fast
+			if err := sleepsFor(min(this.For, 60*l.Lease))(ctx, run); err != nil { // limit renewals to keep the test fast
 				return err
 			}
 		case diesAfterCheckpoint:
@@ -360,8 +361,8 @@ func (l *yearWorld) completed(run *singleton.Run, began time.Time, forced bool) 
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	fault := func(format string, args ...any) {
-		l.faults = append(l.faults, fmt.Sprintf("run of %s since %s, which began at %s: ", run.Tick, run.Since, began)+fmt.Sprintf(format, args...))
+	violatef := func(format string, args ...any) {
+		l.violations = append(l.violations, fmt.Sprintf("run of %s since %s, which began at %s: ", run.Tick, run.Since, began)+fmt.Sprintf(format, args...))
 	}
 	if gap != nil && !gap.From.IsZero() {
 		l.reportedGaps = append(l.reportedGaps, period{gap.From, gap.To})
@@ -371,11 +372,11 @@ func (l *yearWorld) completed(run *singleton.Run, began time.Time, forced bool) 
 	}
 	if run.Tick.After(l.done) {
 		if run.Since.Before(l.done) {
-			fault("begins before the last completed tick, %s", l.done)
+			violatef("begins before the last completed tick, %s", l.done)
 		}
 		l.done = run.Tick
 	} else if !forced {
-		fault("%s was done", l.done)
+		violatef("repeats a completed tick; the last completed tick is %s", l.done)
 	}
 	to := run.Tick
 	if to.After(began) { // a run cannot cover data that arrived after it started
@@ -391,13 +392,13 @@ func (l *yearWorld) checkCovered() {
 	until := l.begins
 	for _, s := range all {
 		if s.from.After(until) {
-			l.faults = append(l.faults, fmt.Sprintf("unreported gap from %s to %s", until, s.from))
+			l.violations = append(l.violations, fmt.Sprintf("unreported gap from %s to %s", until, s.from))
 		}
 		if s.to.After(until) {
 			until = s.to
 		}
 	}
 	if until.Before(l.done) {
-		l.faults = append(l.faults, fmt.Sprintf("unreported gap from %s to %s", until, l.done))
+		l.violations = append(l.violations, fmt.Sprintf("unreported gap from %s to %s", until, l.done))
 	}
 }

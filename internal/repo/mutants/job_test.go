@@ -33,7 +33,7 @@ func policyMutants() []mutant {
 		one("every run is stopped by the next", "singleton/policy.go", "before.Outcome != string(Stopped)", "before.Outcome != \"\""),
 		one("stop request targets the next holder", "singleton/policy.go", "wire.Stop{Token: s.Token,", "wire.Stop{Token: s.Token + 1,"),
 		{"run skips after asking the holder to stop", []edit{
-			{"singleton/policy.go", "	case s.Owner == p.asked:\n		return false\n", "	case s.Owner == p.asked:\n		return alive\n"},
+			{"singleton/policy.go", "	case s.Owner == p.notified:\n		return false\n", "	case s.Owner == p.notified:\n		return alive\n"},
 			{"singleton/policy.go", "	if !p.stops || !p.alive", "	if true || !p.alive"},
 		}},
 	}

@@ -15,12 +15,12 @@ var ErrNoChain = errors.New("no unfinished tick is being continued")
 // Chain describes the invocations that finish one tick of a job with FinishWithin.
 type Chain struct {
 	Tick         time.Time `json:"tick"`
-	Started      time.Time `json:"started,omitzero"`      // the first attempt or latest renewal; zero before the first attempt
+	Started      time.Time `json:"started,omitzero"`      // the first attempt or the latest Renew; zero before the first attempt
 	Deadline     time.Time `json:"deadline,omitzero"`     // when continuations stop; zero before the first attempt
 	Checkpointed time.Time `json:"checkpointed,omitzero"` // the latest checkpoint, in any unfinished partition
 	Invocations  int       `json:"invocations"`           // sent so far, including all partitions
-	// Attempts counts the observer's invocations since the last progress, and NextAttempt is the
-	// earliest time for another. Each partition has separate values.
+	// Attempts counts the observer's invocations since the last progress. NextAttempt is the
+	// earliest time for the next invocation. Each partition has separate values.
 	Attempts    int       `json:"attempts,omitempty"`
 	NextAttempt time.Time `json:"next_attempt,omitzero"`
 	StoppedBy   string    `json:"stopped_by,omitempty"` // the operator who stopped the chain
@@ -84,9 +84,9 @@ func (c *Controls) StopTick(ctx context.Context, job, by string) error {
 	return errors.Join(stop(state), wire.EachPartition(len(state.Partitions), func(p int) error { return stop(state.Partitions[p].State) }))
 }
 
-// Renew gives the unfinished tick a new FinishWithin, ends a stop and resets the retry delay. The
-// observer continues the tick at its next event or check. Renew returns [ErrNoChain] if there is
-// no chain.
+// Renew restarts the FinishWithin period of the unfinished tick, undoes [Controls.StopTick]
+// and resets the retry delay. The observer continues the tick at its next event or check.
+// Renew returns [ErrNoChain] if there is no chain.
 func (c *Controls) Renew(ctx context.Context, job string) error {
 	return c.changeChain(ctx, job, "renewal", func(p *wire.Progress) { p.Renew(time.Now()) })
 }
@@ -105,8 +105,8 @@ func (c *Controls) changeChain(ctx context.Context, job, op string, change func(
 	return nil
 }
 
-// sendUnlessChained is like send, but a job with FinishWithin rejects the write. The caller can
-// then also change the chain, while other jobs need only one request.
+// sendUnlessChained is like send, but the write is rejected if the job has a chain attribute.
+// The caller must then update the chain too. This saves a read for jobs without FinishWithin.
 func (c *Controls) sendUnlessChained(ctx context.Context, job, op string, u wire.Update) (response, error) {
 	u.Condition += " AND attribute_not_exists(#chain)"
 	u.Names["#chain"] = lockkit.AttrChain

@@ -50,19 +50,19 @@ func (c *Controls) send(ctx context.Context, job, op string, u wire.Update) (res
 		return response{}, c.fail(job, op, notSent(ctx))
 	}
 	out, err := u.Send(ctx, c.locks)
-	if err == nil && !out.Refused {
+	if err == nil && !out.Rejected {
 		return response{}, nil
 	}
 	if err == nil && len(out.Item) == 0 { // the item does not exist, or the endpoint omits it
 		out.Item, err = c.read(ctx, job)
 	}
 	if err != nil {
-		if out.Unanswered {
+		if out.Uncertain {
 			err = fmt.Errorf("%w: %w", ErrNoAnswer, err)
 		}
 		return response{}, c.fail(job, op, err)
 	}
-	r := response{rejected: true, uncertain: out.Unanswered}
+	r := response{rejected: true, uncertain: out.Uncertain}
 	r.now, err = c.decode(job, out.Item)
 	return r, err
 }
@@ -108,7 +108,7 @@ func checkText(what, text string, limit int) error {
 	case strings.TrimSpace(text) == "":
 		return fmt.Errorf("control: %s is empty", what)
 	case len(text) > limit:
-		return fmt.Errorf("control: %s has %d bytes, expected at most %d", what, len(text), limit)
+		return fmt.Errorf("control: %s has %d bytes: must be at most %d", what, len(text), limit)
 	case !utf8.ValidString(text):
 		return fmt.Errorf("control: %s is not valid UTF-8: %q", what, text)
 	case strings.ContainsFunc(text, unicode.IsControl):

@@ -22,7 +22,7 @@ func TestLimitsMatchWireFormat(t *testing.T) {
 	}
 }
 
-func TestSecondPauseNamesTheFirst(t *testing.T) {
+func TestSecondPauseReportsExistingPause(t *testing.T) {
 	inWorld(t, func(w *world) {
 		first := w.pause(maintenance)
 		w.db.ResetRequests()
@@ -48,7 +48,7 @@ func TestPauseOverwritesExpiredPause(t *testing.T) {
 		first := w.pause(control.Pause{By: "jane", Why: "an hour", Until: until})
 		time.Sleep(time.Hour - time.Millisecond)
 		if _, err := w.ctl.Pause(w.Context(), report.Name, maintenance); !errors.Is(err, control.ErrPaused) {
-			t.Errorf("before its end: %v", err)
+			t.Errorf("Pause before the expiry: got %v, want ErrPaused", err)
 		}
 		time.Sleep(time.Millisecond)
 		if now := w.look(); *now.Paused != first {
@@ -124,8 +124,8 @@ func TestStopEndsObservedRun(t *testing.T) {
 			t.Errorf("%+v", now)
 		}
 		w.run(0, func(ctx context.Context, _ *singleton.Run) error {
-			if now := w.lookIn(ctx); now.Stop != nil {
-				t.Errorf("the next run finds the stop: %+v", now.Stop)
+			if now := w.lookContext(ctx); now.Stop != nil {
+				t.Errorf("stop request in the next run = %+v, want nil", now.Stop)
 			}
 			return nil
 		})
@@ -187,7 +187,7 @@ func TestReleaseRejectsRenewedHolder(t *testing.T) {
 		time.Sleep(report.Lease / 2)
 		before := w.item()
 		err := w.ctl.Release(w.Context(), was, "jane", "it seems dead")
-		if !errors.Is(err, control.ErrChanged) || !strings.Contains(err.Error(), "has renewed its lease since") || !reflect.DeepEqual(w.item(), before) {
+		if !errors.Is(err, control.ErrChanged) || !strings.Contains(err.Error(), "renewed") || !reflect.DeepEqual(w.item(), before) {
 			t.Errorf("got %v", err)
 		}
 		<-result
@@ -224,7 +224,7 @@ func TestReleaseRecognizesLostResponseAfterNextAcquire(t *testing.T) {
 	})
 }
 
-// The run stops and its successor acquires the lock before the retry.
+// The run stops and its successor acquires the lock before Stop retries its request.
 func TestStopRecognizesLostResponseAfterNextAcquire(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was, stopped := w.hold()
@@ -240,8 +240,8 @@ func TestStopRecognizesLostResponseAfterNextAcquire(t *testing.T) {
 	})
 }
 
-// The successor has also finished before the retry, so the item no longer shows whether the
-// first attempt was applied.
+// The control's response is lost, and the next run finishes before the control retries. The
+// item then no longer shows whether the first attempt was applied.
 func TestControlReportsUnknownOutcome(t *testing.T) {
 	for name, do := range map[string]func(w *world, was control.State) error{
 		"stop": func(w *world, was control.State) error {
@@ -296,7 +296,7 @@ func TestOneOfManyPausesWins(t *testing.T) {
 		}
 		all.Wait()
 		if now := w.look(); len(won) != 1 || *now.Paused != won[0] {
-			t.Errorf("%d pauses succeeded: %+v, and %+v is there", len(won), won, now.Paused)
+			t.Errorf("got %d successful pauses %+v and stored pause %+v, want one matching pause", len(won), won, now.Paused)
 		}
 	})
 }

@@ -17,7 +17,7 @@
 //   - An item that is not a lock is never overwritten (TestGuaranteeForeignItemIsLeftAlone).
 //   - No control counts as a heartbeat (TestGuaranteeControlsAreNotHeartbeats).
 //   - A retry recognizes a write whose response was lost (TestGuaranteeLostResponseIsRecognized).
-//     If later runs have removed the evidence, the error matches [ErrNoAnswer].
+//     If later runs have overwritten the result of that write, the error matches [ErrNoAnswer].
 //
 // # Limits
 //
@@ -27,9 +27,11 @@
 // # Cost
 //
 // Look is one consistent read (dynamodb:GetItem). Every other method is one conditional
-// write (dynamodb:UpdateItem), which costs one write unit if the item is under 1 KB.
+// write (dynamodb:UpdateItem), which costs one write unit if the item is under 1 KB. With
+// FinishWithin, stopping or resuming takes several requests. While a partitioned tick is
+// unfinished, Look, Stop and Skip also send requests for each partition.
 //
-// A request gets up to four attempts of 3 seconds, so a call takes at most 13 seconds. It can
+// A request gets up to four attempts of 3 seconds, and takes at most 13 seconds. A write can
 // take twice as long on an endpoint that omits the item from a failed condition. If the
 // context is canceled during a write, the error matches [ErrNoAnswer].
 package control

@@ -18,11 +18,13 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// ErrInvalidEdit reports an edit that does not fit the job's state. No request was sent.
+// ErrInvalidEdit reports an edit that is not valid in the job's current state. No request was
+// sent.
 var ErrInvalidEdit = errors.New("invalid edit")
 
-// Unfinished returns the tick that the job started but did not complete: the cursor's tick,
-// or else the last run's tick. It returns the zero time if there is no such tick.
+// Unfinished returns the tick that the job started but did not complete. It uses the cursor,
+// the [Chain] or the last run, in that order. It returns the zero time if there is no such
+// tick.
 func (s State) Unfinished() time.Time {
 	if s.resumesCursor() {
 		return s.CursorTick
@@ -49,8 +51,8 @@ func (s State) cursorAt(data string) wire.Cursor {
 	return c
 }
 
-// start returns where the time begins that the job has yet to cover. If there is no lower
-// bound, it returns the earliest time that a gap can store.
+// start returns the start of the job's next interval. If that interval has no lower bound, it
+// returns the earliest time that a gap can store.
 func (s State) start() time.Time {
 	first := s.firstStart
 	if s.cursor.HasSince {
@@ -76,7 +78,7 @@ func (c *Controls) SetCursor(ctx context.Context, seen State, tick time.Time, cu
 	case seen.Cursor != "":
 		return c.invalid(seen, op, "the stored cursor belongs to tick %s, not %s: use that tick, or clear the cursor first", format(seen.CursorTick), format(tick))
 	default:
-		if err := c.checkOpenTick(seen, op, tick); err != nil {
+		if err := c.checkOutstanding(seen, op, tick); err != nil {
 			return err
 		}
 		e.set = lockkit.Item{lockkit.AttrCursor: wire.Cursor{Tick: tick, Data: cursor}.Value()}
@@ -101,15 +103,16 @@ func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
 // cursor. The tick must be due, not yet completed, and not older than the cursor's tick.
 //
 // Skip stores and returns the gap, which includes any pages that were already written. If the
-// start of the job's first interval is unknown, the gap starts in 1970. If the tick is open, the
-// locks of its unfinished partitions must be free, and the final handler does not run.
+// start of the job's first interval is unknown, the gap starts in 1970. If the tick is
+// partitioned, the locks of its unfinished partitions must be free, and the final handler does
+// not run.
 func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, error) {
 	const op = "skip"
 	if seen.partition {
 		return Gap{}, c.invalid(seen, op, "a single partition cannot be skipped: skip the job's tick")
 	}
 	tick = tick.UTC().Truncate(time.Millisecond)
-	if err := c.checkOpenTick(seen, op, tick); err != nil {
+	if err := c.checkOutstanding(seen, op, tick); err != nil {
 		return Gap{}, err
 	}
 	if seen.resumesCursor() && tick.Before(seen.CursorTick) {
@@ -177,8 +180,8 @@ func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 	return c.apply(ctx, seen, e)
 }
 
-// checkOpenTick requires a tick that is due and that the job has yet to cover.
-func (c *Controls) checkOpenTick(seen State, op string, tick time.Time) error {
+// checkOutstanding returns an error unless tick is due and not yet completed.
+func (c *Controls) checkOutstanding(seen State, op string, tick time.Time) error {
 	after, now := seen.start(), time.Now()
 	// A tick that a run has started is due, even if the local clock is behind.
 	if !tick.After(after) || tick.After(now) && !tick.Equal(seen.CursorTick) {
@@ -198,12 +201,13 @@ type edit struct {
 	op       string
 	set      lockkit.Item
 	remove   []string
-	minToken int64            // the new token is higher
+	minToken int64            // the new fencing token must exceed this value
 	applied  func(State) bool // recognizes the edit after a lost response
 }
 
-// apply acquires the lock, edits the item and releases the lock in a single write. Every acquire
-// and edit raises the token, so an unchanged token proves that seen has the current progress.
+// apply edits the item of a free lock and raises its fencing token in a single write. The
+// write requires the token in seen. Every acquire and edit raises the token, so an unchanged
+// token proves that the job's progress is also unchanged.
 func (c *Controls) apply(ctx context.Context, seen State, e edit) error {
 	token := max(seen.Token, e.minToken)
 	switch {
@@ -246,7 +250,7 @@ func (c *Controls) update(seen State, e edit, token int64) (wire.Update, error) 
 		u.Values[value] = e.set[attr]
 	}
 	var remove []string
-	for _, attr := range append(e.remove, c.locks.TTLAttribute()) { // An expired item would lose the edit.
+	for _, attr := range append(e.remove, c.locks.TTLAttribute()) { // If TTL deleted the item, the edit would be lost.
 		if attr != "" {
 			remove = append(remove, name(attr))
 		}

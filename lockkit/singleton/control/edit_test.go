@@ -15,7 +15,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// stuck completes the first tick, and fails the tick a minute later after a checkpoint.
+// stuck completes the first tick. The next tick, one minute later, fails after a checkpoint.
 func (w *world) stuck() control.State {
 	w.Helper()
 	w.run(0, nothing)
@@ -26,7 +26,7 @@ func (w *world) stuck() control.State {
 	return w.look()
 }
 
-// call is what a handler received, with times relative to the first tick.
+// call holds a handler's input, with times relative to the first tick.
 type call struct {
 	since, tick time.Duration
 	cursor      string

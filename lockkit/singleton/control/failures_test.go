@@ -61,12 +61,12 @@ func TestControlHandlesDynamoDBErrors(t *testing.T) {
 		unknown  bool
 		requests int
 	}{
-		"passes":           {locktest.Fault{Kind: locktest.FaultThrottle, Count: 3}, true, false, 4},
-		"conflict":         {locktest.Fault{Kind: locktest.FaultConflict, Count: 3}, true, false, 4},
-		"stays":            {locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1}, false, true, 4},
-		"swallowed":        {locktest.Fault{Kind: locktest.FaultBlackHole, Count: 1}, true, false, 2},
-		"swallowed always": {locktest.Fault{Kind: locktest.FaultBlackHole, Count: -1}, false, true, 4},
-		"not allowed":      {locktest.Fault{Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1}, false, false, 1},
+		"brief throttling":        {locktest.Fault{Kind: locktest.FaultThrottle, Count: 3}, true, false, 4},
+		"conflict":                {locktest.Fault{Kind: locktest.FaultConflict, Count: 3}, true, false, 4},
+		"persistent error":        {locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1}, false, true, 4},
+		"one timeout":             {locktest.Fault{Kind: locktest.FaultBlackHole, Count: 1}, true, false, 2},
+		"every attempt times out": {locktest.Fault{Kind: locktest.FaultBlackHole, Count: -1}, false, true, 4},
+		"access denied":           {locktest.Fault{Kind: locktest.FaultError, Code: "AccessDeniedException", Count: -1}, false, false, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inWorld(t, func(w *world) {
@@ -77,7 +77,7 @@ func TestControlHandlesDynamoDBErrors(t *testing.T) {
 					t.Errorf("%v after %d requests", err, len(w.db.Requests()))
 				}
 				if took := time.Since(begin); took > 13*time.Second {
-					t.Errorf("it took %s", took)
+					t.Errorf("took %s, want at most 13s", took)
 				}
 				if err != nil && !strings.Contains(err.Error(), `"report" in table "locks"`) {
 					t.Errorf("the error does not name job and table: %v", err)
@@ -104,9 +104,9 @@ func TestCanceledContextSendsNothing(t *testing.T) {
 		ctx, cancel := context.WithCancel(w.Context())
 		cancel()
 		_, paused := w.ctl.Pause(ctx, report.Name, maintenance)
-		_, looked := w.ctl.Look(ctx, report.Name)
+		_, lookErr := w.ctl.Look(ctx, report.Name)
 		for _, err := range []error{
-			paused, looked, w.ctl.Resume(ctx, report.Name, "p1"), w.ctl.Stop(ctx, report.Name, 7, "jane"),
+			paused, lookErr, w.ctl.Resume(ctx, report.Name, "p1"), w.ctl.Stop(ctx, report.Name, 7, "jane"),
 			w.ctl.Release(ctx, control.State{Job: report.Name, Table: table, Owner: "o", Token: 7}, "jane", "dead"),
 		} {
 			if !errors.Is(err, context.Canceled) || errors.Is(err, control.ErrNoAnswer) || !strings.Contains(err.Error(), "nothing was sent") {
@@ -124,9 +124,9 @@ func TestControlsWithoutADeadlineAreBounded(t *testing.T) {
 		begin := time.Now()
 		_, paused := w.ctl.Pause(w.Context(), report.Name, maintenance)
 		took := time.Since(begin)
-		_, looked := w.ctl.Look(w.Context(), report.Name)
-		if paused == nil || looked == nil || took > 13*time.Second || time.Since(begin)-took > 13*time.Second {
-			t.Errorf("%v after %s, %v after %s", paused, took, looked, time.Since(begin)-took)
+		_, lookErr := w.ctl.Look(w.Context(), report.Name)
+		if paused == nil || lookErr == nil || took > 13*time.Second || time.Since(begin)-took > 13*time.Second {
+			t.Errorf("%v after %s, %v after %s", paused, took, lookErr, time.Since(begin)-took)
 		}
 	})
 }
@@ -135,8 +135,8 @@ func TestErrorsEscapeAndTruncateJobNames(t *testing.T) {
 	inWorld(t, func(w *world) {
 		for name, words := range map[string]string{"a\x1b[2Jb": "control character", strings.Repeat("n", 3000): "… (3000 bytes)"} {
 			_, paused := w.ctl.Pause(w.Context(), name, maintenance)
-			_, looked := w.ctl.Look(w.Context(), name)
-			for _, err := range []error{paused, looked, w.ctl.Resume(w.Context(), name, "p1"), w.ctl.Stop(w.Context(), name, 7, "jane")} {
+			_, lookErr := w.ctl.Look(w.Context(), name)
+			for _, err := range []error{paused, lookErr, w.ctl.Resume(w.Context(), name, "p1"), w.ctl.Stop(w.Context(), name, 7, "jane")} {
 				if err == nil || !strings.Contains(err.Error(), words) || len(err.Error()) > 500 || strings.Contains(err.Error(), "\x1b") {
 					t.Errorf("got %.1000v, want an error about %q", err, words)
 				}

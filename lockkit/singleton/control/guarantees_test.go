@@ -13,8 +13,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// seen lists the controls that are conditional on an observed holder or pause.
-var seen = map[string]func(w *world, was control.State, p control.Pause) error{
+// conditionalControls lists the controls that are conditional on an observed holder or pause.
+var conditionalControls = map[string]func(w *world, was control.State, p control.Pause) error{
 	"resume": func(w *world, _ control.State, p control.Pause) error {
 		return w.ctl.Resume(w.Context(), report.Name, p.ID)
 	},
@@ -49,7 +49,7 @@ func TestGuaranteeControlsRequireObservedState(t *testing.T) {
 			}
 		},
 	}
-	for name, do := range seen {
+	for name, do := range conditionalControls {
 		for what, change := range meanwhile {
 			t.Run(name+", "+what, func(t *testing.T) {
 				inWorld(t, func(w *world) {
@@ -64,7 +64,7 @@ func TestGuaranteeControlsRequireObservedState(t *testing.T) {
 						t.Fatalf("got %v (%+v)", err, changed)
 					}
 					if now := w.look(); !reflect.DeepEqual(changed.Now, now) {
-						t.Errorf("the error shows %+v, the item %+v", changed.Now, now)
+						t.Errorf("ChangedError.Now = %+v, want %+v", changed.Now, now)
 					}
 					if after := w.item(); !reflect.DeepEqual(before, after) {
 						t.Errorf("the item was changed: %v, before %v", after, before)
@@ -180,7 +180,7 @@ func TestGuaranteeLostResponseIsRecognized(t *testing.T) {
 		"pause": func(w *world, _ control.State) error {
 			p, err := w.ctl.Pause(w.Context(), report.Name, maintenance)
 			if now := w.look(); err == nil && *now.Paused != p {
-				w.Errorf("returned %+v, and %+v is there", p, now.Paused)
+				w.Errorf("Pause returned %+v, want the stored pause %+v", p, now.Paused)
 			}
 			return err
 		},

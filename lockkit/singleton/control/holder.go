@@ -77,11 +77,11 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 	case seen.Token == math.MaxInt64:
 		return fmt.Errorf("control: release of job %s in table %q: its token %d cannot be raised: use a new job name, and reset the tokens stored in fenced resources", quoteJob(seen.Job), seen.Table, seen.Token)
 	}
-	left := wire.Record{Owner: seen.Owner}
+	record := wire.Record{Owner: seen.Owner}
 	if seen.Run != nil {
-		left = wire.Record(*seen.Run)
+		record = wire.Record(*seen.Run)
 	}
-	left.Ended, left.Outcome, left.Err = time.Now().UTC().Truncate(time.Millisecond), wire.Released, by+": "+why
+	record.Ended, record.Outcome, record.Err = time.Now().UTC().Truncate(time.Millisecond), wire.Released, by+": "+why
 	r, err := c.send(ctx, seen.Job, "release", wire.Update{
 		// Keep the record version: contenders would treat a new version as a heartbeat.
 		Expression: "SET #fence = #fence + :one, #prev = :prev REMOVE #owner, #lease, #holder, #at, #until, #run",
@@ -92,13 +92,13 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 		},
 		Values: lockkit.Item{
 			":lock": attribute.String("LOCK"), ":owner": attribute.String(seen.Owner), ":token": attribute.Number(seen.Token),
-			":version": attribute.String(seen.Version), ":one": attribute.Number(1), ":prev": left.Value(),
+			":version": attribute.String(seen.Version), ":one": attribute.Number(1), ":prev": record.Value(),
 		},
 	})
 	switch {
 	case err != nil || !r.rejected:
 		return err
-	case r.uncertain && showsRelease(r.now, left):
+	case r.uncertain && showsRelease(r.now, record):
 		return nil
 	}
 	want := fmt.Sprintf("the holder with owner %.64q and token %d", seen.Owner, seen.Token)
@@ -110,8 +110,8 @@ func (c *Controls) Release(ctx context.Context, seen State, by, why string) erro
 }
 
 // showsRelease reports whether the item has the record that this release wrote.
-func showsRelease(s State, left wire.Record) bool {
-	return s.Prev != nil && s.Prev.Owner == left.Owner && s.Prev.Outcome == wire.Released && s.Prev.Ended.Equal(left.Ended)
+func showsRelease(s State, record wire.Record) bool {
+	return s.Prev != nil && s.Prev.Owner == record.Owner && s.Prev.Outcome == wire.Released && s.Prev.Ended.Equal(record.Ended)
 }
 
 func stopRequest(token int64, by string) wire.Update {

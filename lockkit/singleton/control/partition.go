@@ -23,18 +23,19 @@ const (
 	PartitionWaiting PartitionStatus = "waiting" // for its first or next invocation
 )
 
-// Partition is one partition of an open tick.
+// Partition is one partition of an open tick. A partitioned tick is open from its first run
+// until it is completed.
 type Partition struct {
 	Index       int             `json:"index"`
 	Status      PartitionStatus `json:"status"`
 	Attempts    int             `json:"attempts,omitempty"`    // invocations since its last progress
-	NextAttempt time.Time       `json:"next_attempt,omitzero"` // the earliest time for another
+	NextAttempt time.Time       `json:"next_attempt,omitzero"` // the earliest time for the next invocation
 	// State describes the partition's lock. Pass it to SetCursor, ClearCursor or Release.
 	State State `json:"state"`
 }
 
-// PartitionSummary returns a text such as "14 of 16 done, 1 running, 1 failed", or "" if no tick
-// is open.
+// PartitionSummary returns a string such as "14 of 16 done, 1 running, 1 failed", or "" if no
+// tick is open.
 func (s State) PartitionSummary() string {
 	if len(s.Partitions) == 0 {
 		return ""
@@ -139,7 +140,8 @@ func (c *Controls) skipOpenTick(ctx context.Context, seen State, gap wire.Gap, c
 	return nil
 }
 
-// clearOpenCursor removes the final handler's cursor and an inherited cursor. The tick stays open.
+// clearOpenCursor removes the final handler's cursor and any cursor from before the job had
+// partitions. The tick stays open.
 func (c *Controls) clearOpenCursor(ctx context.Context, seen State, op string) error {
 	open := seen.cursor
 	if open.Data == "" && open.Open.Inherited == "" {

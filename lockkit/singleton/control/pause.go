@@ -69,7 +69,7 @@ func (c *Controls) pause(ctx context.Context, job string, p Pause, replaces stri
 		Names:      map[string]string{"#type": lockkit.AttrType, "#fence": lockkit.AttrFence, "#paused": lockkit.AttrPaused, "#id": wire.KeyID},
 		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":base": attribute.Number(now.UnixMilli()), ":pause": wire.Pause(p).Value()},
 	}
-	// An expired item would lose the pause and the last completed tick.
+	// If TTL deleted the item, the pause and the last completed tick would be lost.
 	if ttl := c.locks.TTLAttribute(); ttl != "" {
 		u.Expression += " REMOVE #ttl"
 		u.Names["#ttl"] = ttl
@@ -123,9 +123,9 @@ func (p Pause) prepare(now time.Time) (Pause, error) {
 // idLength gives 80 random bits, which keeps IDs unique and the item small.
 const idLength = 16
 
-// Resume ends the pause with this ID, even if it has already expired. The next tick covers
-// what was due during the pause, up to the job's CatchUp. Resume returns a [ChangedError] if
-// the job has a different pause or none. It also restarts a [Chain], like [Controls.Renew].
+// Resume ends the pause with this ID, even if it has already expired. The next tick's interval
+// includes the paused time, up to the job's CatchUp. Resume returns a [ChangedError] if the
+// job has a different pause or none. It also restarts a [Chain], like [Controls.Renew].
 func (c *Controls) Resume(ctx context.Context, job, id string) error {
 	if id == "" {
 		return fmt.Errorf("control: resume of job %s: the pause ID is empty: get it from Look", quoteJob(job))

@@ -40,9 +40,9 @@ func (w *world) deliver(spec job.Spec, tick time.Time, work singleton.Work) map[
 func TestLogAndItemExplainIncompleteTick(t *testing.T) {
 	waits := func(ctx context.Context, _ *singleton.Run) error { <-ctx.Done(); return nil }
 	for name, c := range map[string]struct {
-		happens func(w *world, tick time.Time) (line map[string]any)
-		says    map[string]any                                  // expected log fields
-		item    func(s control.State, tick, due time.Time) bool // due is the previous, completed tick
+		scenario func(w *world, tick time.Time) (line map[string]any)
+		wantLog  map[string]any                                  // expected log fields
+		item     func(s control.State, tick, due time.Time) bool // due is the previous, completed tick
 	}{
 		"paused": {
 			func(w *world, tick time.Time) map[string]any {
@@ -76,13 +76,13 @@ func TestLogAndItemExplainIncompleteTick(t *testing.T) {
 		},
 		"another client held the lock": {
 			func(w *world, tick time.Time) map[string]any {
-				// It took over from a run, whose record it leaves in place.
+				// The other client took over from a run and left that run's record in place.
 				var left lockkit.Item
 				w.deliver(report, tick.Add(-time.Minute), func(context.Context, *singleton.Run) error { left = w.item(); return errors.New("gone") })
 				left["owner"], left["rvn"], left["holder"], left["leaseMs"] = s("foreign"), s("v1"), s("dotnet"), n("86400000")
 				w.put(left)
 				line := w.deliver(report, tick, nothing)
-				if line["held_since"] != nil { // it would come from the previous run's record
+				if line["held_since"] != nil { // held_since must not come from the stale run record
 					t.Errorf("held since %v", line["held_since"])
 				}
 				return line
@@ -159,11 +159,11 @@ func TestLogAndItemExplainIncompleteTick(t *testing.T) {
 				w.deliver(report, w.due, nothing)
 				tick := w.due.Add(time.Hour)
 				time.Sleep(time.Until(tick))
-				line := c.happens(w, tick)
+				line := c.scenario(w, tick)
 				if line != nil && line["tick"] != tick.Format(time.RFC3339Nano) {
-					t.Errorf("the line is of tick %v", line["tick"])
+					t.Errorf("logged tick = %v, want the delivered tick", line["tick"])
 				}
-				for key, want := range c.says {
+				for key, want := range c.wantLog {
 					got, there := line[key]
 					if group, ok := want.([]string); ok {
 						fields, _ := got.(map[string]any)
@@ -177,7 +177,7 @@ func TestLogAndItemExplainIncompleteTick(t *testing.T) {
 					}
 				}
 				if s := w.look(); !c.item(s, tick, w.due) {
-					t.Errorf("the item says %+v, run %+v, prev %+v", s, s.Run, s.Prev)
+					t.Errorf("unexpected state %+v, run %+v, prev %+v", s, s.Run, s.Prev)
 				}
 			})
 		})

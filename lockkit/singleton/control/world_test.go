@@ -81,7 +81,7 @@ func (w *world) hold() (state control.State, result <-chan singleton.Result) {
 	return state, out
 }
 
-// dead makes a holder that never writes again.
+// dead gives the lock to a holder that never renews.
 func (w *world) dead(lease time.Duration) control.State {
 	w.Helper()
 	if _, err := locktest.SimulateHolder(w.Context(), w.db.Client(), table, report.Name, lease, "pod"); err != nil {
@@ -94,10 +94,10 @@ func (w *world) dead(lease time.Duration) control.State {
 
 func (w *world) look() control.State {
 	w.Helper()
-	return w.lookIn(w.Context())
+	return w.lookContext(w.Context())
 }
 
-func (w *world) lookIn(ctx context.Context) control.State {
+func (w *world) lookContext(ctx context.Context) control.State {
 	w.Helper()
 	state, err := w.ctl.Look(ctx, report.Name)
 	if err != nil {

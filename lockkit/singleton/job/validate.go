@@ -128,33 +128,33 @@ func (s Spec) checkSchedule(report reportFunc) {
 	if s.Schedule == "" {
 		return
 	}
-	wrong := func(why string) { report("Schedule is %s: %s; %s", quoted(s.Schedule), why, wantSchedule) }
-	if inner, is := inside("cron", s.Schedule); is {
+	invalid := func(why string) { report("Schedule is %s: %s; %s", quoted(s.Schedule), why, wantSchedule) }
+	if inner, ok := inside("cron", s.Schedule); ok {
 		fields := strings.Fields(inner)
 		if len(fields) != 6 {
-			wrong("cron has " + fieldCount(len(fields)) + ", but EventBridge requires six")
+			invalid("cron has " + fieldCount(len(fields)) + ", but EventBridge requires six")
 			return
 		}
 		for _, f := range fields {
 			if !isCronField(f) {
-				wrong("the field " + quoted(f) + " has an invalid character")
+				invalid("the field " + quoted(f) + " has an invalid character")
 				return
 			}
 		}
 		// EventBridge does not accept both a day of month and a day of week.
 		if (fields[2] == "?") == (fields[4] == "?") {
-			wrong("exactly one of day of month and day of week must be \"?\"")
+			invalid("exactly one of day of month and day of week must be \"?\"")
 		}
 		return
 	}
-	if inner, is := inside("at", s.Schedule); is {
+	if inner, ok := inside("at", s.Schedule); ok {
 		if !isTime(inner) {
-			wrong("at requires a time without a zone (set the zone in TimeZone)")
+			invalid("at requires a time without a zone (set the zone in TimeZone)")
 		}
 		return
 	}
 	if !isRate(s.Schedule) {
-		wrong("not a valid EventBridge expression")
+		invalid("not a valid EventBridge expression")
 	}
 }
 
@@ -199,9 +199,9 @@ var isZone = regexp.MustCompile(`^[A-Za-z][\w+-]*(/[\w+-]+)*$`).MatchString
 
 // quoted quotes and truncates s for an error message.
 func quoted(s string) string {
-	const most = 80
-	if len(s) > most {
-		end := most
+	const limit = 80
+	if len(s) > limit {
+		end := limit
 		for end > 0 && !utf8.RuneStart(s[end]) {
 			end--
 		}

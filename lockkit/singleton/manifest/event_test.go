@@ -11,7 +11,7 @@ import (
 
 func TestInputMergesCustomFields(t *testing.T) {
 	due := events.Tick{Time: time.Now().Truncate(time.Second)}
-	asked, err := events.Encode(due, time.Now())
+	encoded, err := events.Encode(due, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,16 +22,16 @@ func TestInputMergesCustomFields(t *testing.T) {
 	}{
 		{manifest.Job{}, `{}`, `{}`},
 		{daily, `{}`, `{"force":false,"report":"daily"}`},
-		{daily, string(asked), `{"report":"daily",` + string(asked[1:])},
+		{daily, string(encoded), `{"report":"daily",` + string(encoded[1:])},
 		{daily, events.ScheduleInput, `{"attempt":"<aws.scheduler.attempt-number>","execution_id":"<aws.scheduler.execution-id>","report":"daily","tick":"<aws.scheduler.scheduled-time>"}`},
 	} {
 		if got, err := test.job.Input([]byte(test.tick)); err != nil || string(got) != test.want {
-			t.Errorf("%s becomes %s (%v), expected %s", test.tick, got, err, test.want)
+			t.Errorf("%s becomes %s (%v), want %s", test.tick, got, err, test.want)
 		}
 	}
 	for want, own := range map[string]map[string]any{`field "tick"`: {"tick": 1}, "unsupported type": {"f": func() {}}} {
 		if _, err := (manifest.Job{Event: own}).Input([]byte(`{}`)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v: got %v, expected %s", own, err, want)
+			t.Errorf("%v: got %v, want %s", own, err, want)
 		}
 	}
 }

@@ -104,8 +104,9 @@ const (
 	perParameter = 2    // jobs that fit in freeSize with the longest names and no Event
 )
 
-// escapeBraces hides double braces, which Parameter Store rejects. In JSON they can open only
-// inside a string. Dynamic references are kept because CloudFormation resolves them first.
+// escapeBraces escapes "{{", which Parameter Store rejects. In JSON, that sequence occurs only
+// inside strings, where Unicode escapes are equivalent. Dynamic references are kept because
+// CloudFormation resolves them first.
 var escapeBraces = strings.NewReplacer("{{resolve:", "{{resolve:", "{{", `\u007b\u007b`)
 
 // Parameter is a Parameter Store entry under a stack's Path.

@@ -35,7 +35,7 @@ func TestManifestCompatibility(t *testing.T) {
 	}
 	got, err := manifest.Read([]manifest.Parameter{{Value: string(text)}})
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, %v\nexpected %+v", got, err, want)
+		t.Errorf("got %+v, %v\nwant %+v", got, err, want)
 	}
 	// The current encoding must contain every field that an older CLI reads.
 	now, err := json.Marshal(want)

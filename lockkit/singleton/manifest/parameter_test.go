@@ -52,9 +52,9 @@ func TestAStackWithoutJobsHasAParameter(t *testing.T) {
 	if got, err := manifest.Read(all); err != nil || got.Table != m.Table {
 		t.Errorf("%+v, %v", got, err)
 	}
-	for _, wrong := range [][]manifest.Parameter{nil, {{Name: "/x", Value: "x"}}, {all[0], {Name: "/x", Value: "{}"}}} {
-		if _, err := manifest.Read(wrong); err == nil || len(wrong) > 0 && !strings.Contains(err.Error(), "/x ") {
-			t.Errorf("%v: %v", wrong, err)
+	for _, invalid := range [][]manifest.Parameter{nil, {{Name: "/x", Value: "x"}}, {all[0], {Name: "/x", Value: "{}"}}} {
+		if _, err := manifest.Read(invalid); err == nil || len(invalid) > 0 && !strings.Contains(err.Error(), "/x ") {
+			t.Errorf("%v: %v", invalid, err)
 		}
 	}
 }

@@ -13,8 +13,9 @@ const maxDelay = 24 * time.Hour
 // backoff computes retry delays from the job's lease and the period of the check.
 type backoff struct{ lease, period time.Duration }
 
-// after returns the delay after the given number of attempts without progress. The first delay is
-// the time for a takeover. Later delays do not shrink with the lease, which would add attempts.
+// after returns the delay after the given number of attempts without progress. The first delay
+// is one lease, or one period if that is shorter. Each later delay doubles and is at least a
+// tenth of the period. Without that minimum, a job with a short lease would get more attempts.
 func (b backoff) after(attempts int) time.Duration {
 	delay := min(b.lease, b.period)
 	for n := 1; n < attempts && delay < maxDelay; n++ {
@@ -30,11 +31,12 @@ type target struct {
 	partition bool
 }
 
-// decide reports whether to invoke the job for a target now, and returns the retry state to
-// store first.
+// decide reports whether to invoke the job for a target now. The caller must store the
+// returned retry state before invoking the job.
 func decide(p wire.Progress, t target, delay backoff, now time.Time) (_ wire.Retry, invoke bool) {
 	retry := p.Retry(t.item)
-	// A scheduled delivery runs only the job's own lock, so the observer passes it on to partitions.
+	// A new tick bypasses the retry delay and the deadline. The schedule does not invoke
+	// partitions, so the observer invokes each of them once for every new tick.
 	scheduled := t.partition && p.Pending.After(retry.Pending)
 	switch {
 	case p.Unfinished().IsZero(), p.Paused, p.Chain.StoppedBy != "", wire.Renewing(t.lock, now):

@@ -64,8 +64,9 @@ func New(locks *lockkit.LockTable, invoker Invoker, period time.Duration) *Recon
 	return &Reconciler{store: wire.Store{Locks: locks}, invoker: invoker, period: cmp.Or(max(period, 0), 10*time.Minute)}
 }
 
-// Wakes reports whether an event signals progress, a new tick or an operator's action. Failures
-// and skips wait for the periodic check, so that they cannot form a loop.
+// Wakes reports whether an event signals progress, a new tick or an operator's action. Failed
+// and skipped runs are retried only by the periodic check. Retrying them immediately could
+// cause an endless loop of invocations.
 func Wakes(d events.Detail) bool {
 	switch d := d.(type) {
 	case events.RunEnded:
@@ -89,8 +90,9 @@ func (r *Reconciler) OnEvent(ctx context.Context, j Job, d events.Detail) error 
 
 // Check continues any unfinished work of j whose retry delay has passed.
 //
-// missed is the newest tick that the schedule should have delivered, or zero. If it left no trace
-// on the item, Check runs it, unless it is older than FinishWithin or MaxAge.
+// missed is the newest tick that the schedule should have delivered, or zero. If the item has
+// no record of that tick, Check invokes the job for it. It ignores a missed tick that is older
+// than FinishWithin or MaxAge.
 func (r *Reconciler) Check(ctx context.Context, j Job, missed time.Time) error {
 	if age := time.Since(missed); age < 0 || age > j.FinishWithin || j.MaxAge > 0 && age > j.MaxAge {
 		missed = time.Time{}
@@ -115,7 +117,8 @@ func (r *Reconciler) reconcile(ctx context.Context, j Job, missed time.Time, par
 	return nil
 }
 
-// load reads a job's progress. It records a missed tick and the start of the allowance.
+// load reads a job's progress. It records a missed tick and the start of the FinishWithin
+// period.
 func (r *Reconciler) load(ctx context.Context, j Job, missed time.Time) (wire.Progress, error) {
 	return r.store.Change(ctx, j.Name, func(p *wire.Progress, invalid error) error {
 		if !p.Paused {
@@ -125,7 +128,8 @@ func (r *Reconciler) load(ctx context.Context, j Job, missed time.Time) (wire.Pr
 	})
 }
 
-// attempt invokes the job for one lock if that is due. tick selects the partition.
+// attempt invokes the job if the named lock is due for another attempt. tick selects the
+// partition.
 func (r *Reconciler) attempt(ctx context.Context, j Job, p wire.Progress, name string, item lockkit.Item, tick events.Tick) error {
 	lock, err := r.store.Locks.Read(name, item)
 	if err != nil {

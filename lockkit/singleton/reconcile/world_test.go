@@ -38,7 +38,8 @@ func daily(within time.Duration, partitions int) job.Spec {
 	return job.Spec{Name: name, Schedule: "cron(0 2 * * ? *)", Timeout: job.DefaultTimeout, FinishWithin: within, Partitions: partitions}
 }
 
-// function is a deployed job. Without work, it crashes during init.
+// function is a deployed job. If work is nil, it fails before sending any request, like a
+// crash during init.
 type function struct {
 	spec        job.Spec
 	work, final singleton.Work
@@ -57,7 +58,7 @@ type stack struct {
 	log record
 }
 
-// record is what has happened in a stack.
+// record holds the invocations, events and alarms of a stack.
 type record struct {
 	invocations int
 	failures    int
@@ -118,7 +119,7 @@ func (s *stack) look() control.State {
 	return state
 }
 
-// check does what the observer function does every period.
+// check runs the observer's periodic check.
 func (s *stack) check() {
 	j := overdue.NewJob(s.deployed().spec, 0, false)
 	watch, err := j.Watch()

@@ -100,7 +100,8 @@ func (o *observer) onEnded(e Ended) []events.Tick {
 	return o.take(o.reconciler.OnEvent(o.w.T.Context(), o.job, events.RunEnded{Outcome: string(e.Result.Outcome), Partition: e.Result.Partition}))
 }
 
-// check runs the periodic check. The observer knows about delivered only if it was scheduled.
+// check runs the periodic check. It reports the delivered tick as missed unless the tick is
+// manual, because the real observer knows only the schedule.
 func (o *observer) check(delivered events.Tick) []events.Tick {
 	if delivered.Manual() {
 		delivered.Time = time.Time{}

@@ -96,7 +96,7 @@ func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World
 	case check == nil:
 		return Report{}, fmt.Errorf("singletontest: check of job %q is nil: pass a function that verifies the job's effects", spec.Name)
 	case program == nil:
-		return Report{}, fmt.Errorf("singletontest: the program of job %q is nil: pass a function that returns the handler", spec.Name)
+		return Report{}, fmt.Errorf("singletontest: program of job %q is nil: pass a function that returns the handler", spec.Name)
 	}
 	c := crash{settings: newSettings(opts), spec: spec, program: program, check: check}
 	if c.first.IsZero() {
@@ -111,7 +111,7 @@ func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World
 	}
 	r := Report{Job: spec.Name}
 	if !c.next.After(c.first) {
-		return r, fmt.Errorf("singletontest: the next tick, %s, is not after the first, %s: correct the option Ticks", c.next, c.first)
+		return r, fmt.Errorf("singletontest: invalid Ticks option: the next tick, %s, must be after the first, %s", c.next, c.first)
 	}
 	c.deliveries = maxDeliveries
 	undisturbed := c.world(t, 0, disturbance{name: "undisturbed"}, (*scenario).redeliver)
@@ -140,9 +140,9 @@ type worldResult struct {
 	deliveries int
 }
 
-// world runs one case, with fault d at request n. It calls after once the tick is completed,
-// and skips the check if after returns false.
-func (c *crash) world(t *testing.T, n int, d disturbance, after func(*scenario) bool) worldResult {
+// world runs one case, with fault d at request n. Once the tick is completed, it calls
+// followUp, which reports whether to run the user's check.
+func (c *crash) world(t *testing.T, n int, d disturbance, followUp func(*scenario) bool) worldResult {
 	t.Helper()
 	got := worldResult{point: Point{Number: n, Disturbance: d.name, kind: d}}
 	bubble(t, func(t *testing.T) {
@@ -162,7 +162,7 @@ func (c *crash) world(t *testing.T, n int, d disturbance, after func(*scenario) 
 		if c.between != nil && len(s.errs) == 0 {
 			s.completeNext()
 		}
-		needsCheck := len(s.errs) > 0 || after(&s)
+		needsCheck := len(s.errs) > 0 || followUp(&s)
 		synctest.Wait()
 		if needsCheck {
 			if err := c.check(w); err != nil {

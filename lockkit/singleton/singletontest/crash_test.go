@@ -20,7 +20,7 @@ import (
 )
 
 func TestIdempotentJobPassesEveryPoint(t *testing.T) {
-	r := singletontest.CrashEverywhere(t, spec, billing(repeatable), sentOnce, singletontest.Setup(billsTable))
+	r := singletontest.CrashEverywhere(t, spec, billing(idempotent), sentOnce, singletontest.Setup(billsTable))
 	t.Log(r)
 	const requests, disturbances = 3, 10 // acquire, transaction, release
 	if len(r.Requests) != requests || len(r.Points) != requests*disturbances {
@@ -87,7 +87,7 @@ func TestEachRenewalIsAPoint(t *testing.T) {
 	slow := func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 		select {
 		case <-time.NewTimer(5 * time.Second).C:
-			return repeatable(ctx, client, run)
+			return idempotent(ctx, client, run)
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -101,7 +101,7 @@ func TestEachRenewalIsAPoint(t *testing.T) {
 func TestNextTickCoversExpiredRetry(t *testing.T) {
 	young := spec
 	young.MaxAge = time.Minute
-	r := singletontest.CrashEverywhere(t, young, billing(repeatable), sentOnce, singletontest.Setup(billsTable), singletontest.Ticks(
+	r := singletontest.CrashEverywhere(t, young, billing(idempotent), sentOnce, singletontest.Setup(billsTable), singletontest.Ticks(
 		time.Date(2000, 3, 1, 2, 0, 0, 0, time.UTC), time.Date(2000, 3, 2, 2, 0, 0, 0, time.UTC)))
 	for _, p := range r.Points {
 		if len(p.Story) == 0 || !strings.Contains(p.Story[0], "2000-03-01 02:00:00") {
@@ -115,10 +115,10 @@ func TestJobThatNeverCompletesIsRejected(t *testing.T) {
 	_, err := singletontest.Enumerate(t, spec, billing(fails), sentOnce, singletontest.Setup(billsTable))
 	for _, part := range []string{`"billing" fails without`, "not completed after 10 deliveries", "no paper"} {
 		if err == nil || !strings.Contains(err.Error(), part) {
-			t.Errorf("%v does not say %q", err, part)
+			t.Errorf("got %v, want an error containing %q", err, part)
 		}
 	}
-	_, err = singletontest.Enumerate(t, spec, billing(repeatable), sentOnce, singletontest.Ticks(time.Unix(1, 0), time.Unix(1, 0)))
+	_, err = singletontest.Enumerate(t, spec, billing(idempotent), sentOnce, singletontest.Ticks(time.Unix(1, 0), time.Unix(1, 0)))
 	if err == nil || !strings.Contains(err.Error(), "Ticks") {
 		t.Errorf("two equal ticks: %v", err)
 	}
@@ -138,29 +138,29 @@ func TestRunWithoutTickExposesBugs(t *testing.T) {
 		write func(context.Context, *dynamodb.Client, *singleton.Run) error
 		want  string // empty if the case passes
 	}{
-		"refuses": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
+		"returns an error": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 			if run.Tick.IsZero() {
 				return errors.New("a bill is for a tick")
 			}
-			return repeatable(ctx, client, run)
+			return idempotent(ctx, client, run)
 		}, ""},
 		"panics on a zero Tick": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 			if run.Tick.Year() < 2000 {
 				panic("no price list for the year 1")
 			}
-			return repeatable(ctx, client, run)
+			return idempotent(ctx, client, run)
 		}, "Since were zero: no price list for the year 1"},
 		"panics on a zero Since": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 			hours := make([]int, run.Tick.Sub(run.Since)/time.Hour) // length 1 for a normal tick
 			hours[0]++
-			return repeatable(ctx, client, run)
+			return idempotent(ctx, client, run)
 		}, "were zero: runtime error: index out of range"},
 		"bills the last tick again": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 			if run.Tick.IsZero() {
 				run.Tick = time.Now().UTC().Truncate(time.Hour)
 				return fenced(ctx, client, run)
 			}
-			return repeatable(ctx, client, run)
+			return idempotent(ctx, client, run)
 		}, "check: the bill 2000-01-02T00:00:00Z was sent 2 times"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -199,7 +199,7 @@ func TestReadOnlyRunWithoutTickPasses(t *testing.T) {
 }
 
 func TestNilCheckOrProgramIsRejected(t *testing.T) {
-	if _, err := singletontest.Enumerate(t, spec, billing(repeatable), nil); err == nil || !strings.Contains(err.Error(), "check of job") {
+	if _, err := singletontest.Enumerate(t, spec, billing(idempotent), nil); err == nil || !strings.Contains(err.Error(), "check of job") {
 		t.Error(err)
 	}
 	if _, err := singletontest.Enumerate(t, spec, nil, sentOnce); err == nil || !strings.Contains(err.Error(), "program of job") {
@@ -213,7 +213,7 @@ func TestGapIsReported(t *testing.T) {
 	short := spec
 	short.CatchUp = time.Hour
 	fail := func(*singletontest.World) error { return fmt.Errorf("the first is missing") }
-	_, err := singletontest.Enumerate(t, short, billing(repeatable), fail, singletontest.Setup(billsTable), singletontest.Ticks(
+	_, err := singletontest.Enumerate(t, short, billing(idempotent), fail, singletontest.Setup(billsTable), singletontest.Ticks(
 		time.Date(2000, 3, 1, 2, 0, 0, 0, time.UTC), time.Date(2000, 3, 2, 2, 0, 0, 0, time.UTC)))
 	if err == nil || !strings.Contains(err.Error(), "CatchUp left a gap") {
 		t.Error(err)
@@ -227,7 +227,7 @@ func TestRepeatedTickIsDetected(t *testing.T) {
 			delete(lock, lockkit.AttrTick)
 			p.World().Put("locks", lock)
 		}
-		return billing(repeatable)(p)
+		return billing(idempotent)(p)
 	}
 	_, err := singletontest.Enumerate(t, spec, forgets, sentOnce, singletontest.Setup(billsTable))
 	if err == nil || !strings.Contains(err.Error(), "unexpected result: completed") {

@@ -69,15 +69,15 @@ func fenced(ctx context.Context, client *dynamodb.Client, run *singleton.Run) er
 	return err
 }
 
-// repeatable is like fenced, but skips a bill that already exists.
-func repeatable(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
+// idempotent is like fenced, but skips a bill that already exists.
+func idempotent(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 	u := sendUpdate(run)
 	u.ConditionExpression = aws.String("attribute_not_exists(id)")
 	_, err := client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{
 		TransactItems: []types.TransactWriteItem{run.ConditionCheck(), {Update: u}},
 	})
-	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
-	if ok && aws.ToString(cancelled.CancellationReasons[0].Code) == "None" && aws.ToString(cancelled.CancellationReasons[1].Code) == "ConditionalCheckFailed" {
+	canceled, ok := errors.AsType[*types.TransactionCanceledException](err)
+	if ok && aws.ToString(canceled.CancellationReasons[0].Code) == "None" && aws.ToString(canceled.CancellationReasons[1].Code) == "ConditionalCheckFailed" {
 		return nil // an earlier delivery has sent it
 	}
 	return err

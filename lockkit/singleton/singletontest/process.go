@@ -201,8 +201,8 @@ func (p *Process) run(ctx context.Context, spec job.Spec, program Program, tick 
 		}
 	}()
 	var final singleton.Work
-	if p.w.table.final != nil && spec.Partitions > 0 {
-		final = p.w.tracked(p.w.table.final(p))
+	if p.w.settings.final != nil && spec.Partitions > 0 {
+		final = p.w.tracked(p.w.settings.final(p))
 	}
 	e.Result, e.Err = singleton.Do(ctx, p.locks, spec, tick, p.w.tracked(program(p)), singleton.WithFinal(final))
 	return e

@@ -42,11 +42,11 @@ func (x connection) Do(req *http.Request) (*http.Response, error) {
 	if _, err := x.process.waitThawed(); err != nil {
 		return nil, err
 	}
-	about, err := x.read(req)
+	request, err := x.read(req)
 	if err != nil {
 		return nil, err
 	}
-	switch x.process.w.nextFault(about) {
+	switch x.process.w.nextFault(request) {
 	case diesBefore:
 		x.process.Kill()
 	case freezesBefore:
@@ -55,19 +55,19 @@ func (x connection) Do(req *http.Request) (*http.Response, error) {
 		}
 		// The request was already in flight, so it arrives even if the process has died.
 		resp, err := x.sendDetached(req)
-		return x.answer(req, resp, err)
+		return x.receive(req, resp, err)
 	case requestLost:
 		return nil, errBroken
-	case answerLost:
-		x.sendUnanswered(req)
+	case responseLost:
+		x.sendAndDiscard(req)
 		return nil, errBroken
 	case diesAfter:
-		x.sendUnanswered(req)
+		x.sendAndDiscard(req)
 		x.process.Kill()
 	case freezesAfter:
 		resp, err := x.sendDetached(req)
 		x.process.Freeze()
-		return x.answer(req, resp, err)
+		return x.receive(req, resp, err)
 	default:
 	}
 	stale, err := x.process.waitThawed()
@@ -77,17 +77,17 @@ func (x connection) Do(req *http.Request) (*http.Response, error) {
 	if stale {
 		// A thawed process can send a request before it notices that its deadline has passed.
 		resp, err := x.sendDetached(req)
-		return x.answer(req, resp, err)
+		return x.receive(req, resp, err)
 	}
 	resp, err := x.send(req)
-	return x.answer(req, resp, err)
+	return x.receive(req, resp, err)
 }
 
 // RoundTrip implements http.RoundTripper.
 func (x connection) RoundTrip(req *http.Request) (*http.Response, error) { return x.Do(req) }
 
-// sendUnanswered sends a request and discards the response.
-func (x connection) sendUnanswered(req *http.Request) {
+// sendAndDiscard sends a request and discards the response.
+func (x connection) sendAndDiscard(req *http.Request) {
 	resp, err := x.sendDetached(req)
 	if err == nil {
 		_ = resp.Body.Close()
@@ -99,8 +99,8 @@ func (x connection) sendDetached(req *http.Request) (*http.Response, error) {
 	return x.send(req.WithContext(context.WithoutCancel(req.Context())))
 }
 
-// answer returns the response unless the process is dead or the request is canceled.
-func (x connection) answer(req *http.Request, resp *http.Response, err error) (*http.Response, error) {
+// receive returns the response unless the process is dead or the request is canceled.
+func (x connection) receive(req *http.Request, resp *http.Response, err error) (*http.Response, error) {
 	_, gone := x.process.waitThawed()
 	if gone == nil {
 		gone = req.Context().Err()
@@ -204,7 +204,7 @@ const (
 	diesBefore              // the process dies before sending the request
 	diesAfter               // the process dies after the request is applied
 	requestLost             // the connection breaks before the request is applied
-	answerLost              // the connection breaks after the request is applied
+	responseLost            // the connection breaks after the request is applied
 	freezesBefore           // the process stalls before sending the request
 	freezesAfter            // the process stalls before receiving the response
 )
@@ -227,7 +227,7 @@ func disturbances() []disturbance {
 		{"the process dies before it, the next tick follows", diesBefore, true},
 		{"the process dies after it, the next tick follows", diesAfter, true},
 		{"the connection breaks before it, the process lives", requestLost, false},
-		{"its answer is lost, the process lives", answerLost, false},
+		{"its answer is lost, the process lives", responseLost, false},
 		{"taken over before it by the same tick, then it is sent", freezesBefore, false},
 		{"taken over after it by the same tick, then the run goes on", freezesAfter, false},
 		{"taken over before it by the next tick, then it is sent", freezesBefore, true},
@@ -240,7 +240,7 @@ type plannedFault struct {
 	at        int // request number across all processes, starting at 1; 0 for no fault
 	faultKind faultKind
 	injected  bool
-	about     Request
+	request   Request
 }
 
 // nextFault counts a request and returns its fault.
@@ -251,15 +251,15 @@ func (w *World) nextFault(r Request) faultKind {
 	if w.plannedFault.injected || w.plannedFault.at != len(w.sent) {
 		return noFault
 	}
-	w.plannedFault.injected, w.plannedFault.about = true, r
+	w.plannedFault.injected, w.plannedFault.request = true, r
 	return w.plannedFault.faultKind
 }
 
 // clearFault removes the planned fault and returns the affected request, if any.
-func (w *World) clearFault() (about Request, injected bool) {
+func (w *World) clearFault() (request Request, injected bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	about, injected = w.plannedFault.about, w.plannedFault.injected
+	request, injected = w.plannedFault.request, w.plannedFault.injected
 	w.plannedFault = plannedFault{}
-	return about, injected
+	return request, injected
 }

@@ -35,16 +35,16 @@ type World struct {
 	// CrashEverywhere. DB remains readable after the bubble ends.
 	DB *locktest.DB
 
-	table settings
-	over  chan struct{} // closed at the end of the test to unblock dead processes
-	runs  sync.WaitGroup
+	settings settings
+	over     chan struct{} // closed at the end of the test to unblock dead processes
+	runs     sync.WaitGroup
 
 	mu           sync.Mutex // guards the rest, and the state of processes
 	processes    int
 	deliveries   int
 	sent         []Request // by all processes
 	plannedFault plannedFault
-	works        []chan struct{} // each is closed when a handler returns, which can be after its run ends
+	handlers     []chan struct{} // each is closed when a handler returns, which can be after its run ends
 }
 
 // settings holds the values of the options.
@@ -128,15 +128,15 @@ func newSettings(opts []Option) settings {
 
 func newWorld(t *testing.T, s settings) *World {
 	t.Helper()
-	w := &World{T: t, DB: locktest.New(), table: s, over: make(chan struct{})}
+	w := &World{T: t, DB: locktest.New(), settings: s, over: make(chan struct{})}
 	w.CreateTable(s.name, s.partitionKey, s.sortKey)
 	return w
 }
 
 func (w *World) lockTable(client lockkit.Client, label string) *lockkit.LockTable {
 	w.T.Helper()
-	opts := append([]lockkit.Option{lockkit.WithKeys(w.table.partitionKey, w.table.sortKey), lockkit.WithHolderLabel(label)}, w.table.locks...)
-	locks, err := lockkit.New(client, w.table.name, opts...)
+	opts := append([]lockkit.Option{lockkit.WithKeys(w.settings.partitionKey, w.settings.sortKey), lockkit.WithHolderLabel(label)}, w.settings.locks...)
+	locks, err := lockkit.New(client, w.settings.name, opts...)
 	if err != nil {
 		w.T.Fatal(err)
 	}
@@ -149,21 +149,21 @@ func (w *World) end() {
 	close(w.over)
 	w.runs.Wait()
 	w.mu.Lock()
-	works := w.works // final, because all runs have ended
+	handlers := w.handlers // final, because all runs have ended
 	w.mu.Unlock()
-	never := time.NewTimer(longestWork)
-	defer never.Stop()
-	for _, returned := range works {
+	timeout := time.NewTimer(maxHandlerWait)
+	defer timeout.Stop()
+	for _, returned := range handlers {
 		select {
 		case <-returned:
-		case <-never.C:
-			panic(fmt.Sprintf("singletontest: test %s: a handler is still running %s after the scenario ended: it must return when ctx.Done() is closed", w.T.Name(), longestWork))
+		case <-timeout.C:
+			panic(fmt.Sprintf("singletontest: test %s: a handler is still running %s after the scenario ended: it must return when ctx.Done() is closed", w.T.Name(), maxHandlerWait))
 		}
 	}
 }
 
-// longestWork is how long end waits for a handler that ignores cancellation, in virtual time.
-const longestWork = 7 * 24 * time.Hour
+// maxHandlerWait is how long end waits for a handler that ignores cancellation, in virtual time.
+const maxHandlerWait = 7 * 24 * time.Hour
 
 // tracked wraps work so that end waits for it. Panics propagate unchanged.
 func (w *World) tracked(work singleton.Work) singleton.Work {
@@ -173,7 +173,7 @@ func (w *World) tracked(work singleton.Work) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
 		returned := make(chan struct{})
 		w.mu.Lock()
-		w.works = append(w.works, returned)
+		w.handlers = append(w.handlers, returned)
 		w.mu.Unlock()
 		defer close(returned)
 		return work(ctx, run)
@@ -203,11 +203,11 @@ func (w *World) Put(table string, item map[string]types.AttributeValue) {
 
 // Lock returns a job's lock item, or nil if it does not exist.
 func (w *World) Lock(job string) lockkit.Item {
-	key := lockkit.Item{w.table.partitionKey: &types.AttributeValueMemberS{Value: "LOCK#" + job}}
-	if w.table.sortKey != "" {
-		key[w.table.sortKey] = &types.AttributeValueMemberS{Value: "LOCK"}
+	key := lockkit.Item{w.settings.partitionKey: &types.AttributeValueMemberS{Value: "LOCK#" + job}}
+	if w.settings.sortKey != "" {
+		key[w.settings.sortKey] = &types.AttributeValueMemberS{Value: "LOCK"}
 	}
-	return w.DB.Item(w.table.name, key)
+	return w.DB.Item(w.settings.name, key)
 }
 
 // Completed returns a job's last completed tick, or zero.
@@ -248,8 +248,8 @@ func bubble(t *testing.T, scenario func(t *testing.T)) {
 // slowAfter is how long a test may take in real time before a warning.
 const slowAfter = 30 * time.Second
 
-// warnIfSlow prints a hint unless end is called in time. Go's test timeout prints only stack
-// traces.
+// warnIfSlow prints a hint unless end is called in time. Without the hint, a blocked test
+// would end with only the stack traces of Go's test timeout.
 func warnIfSlow(to io.Writer, name string, after time.Duration) (end func() bool) {
 	return time.AfterFunc(after, func() {
 		fmt.Fprintf(to, "singletontest: test %s has taken %s of real time. A handler may be blocking virtual time by waiting on something outside the synctest bubble, such as the outer t.Context(). Use the context passed to the handler.\n", name, after)

@@ -43,11 +43,11 @@ func TestHandlerCanUseOuterTestContext(t *testing.T) {
 }
 
 func TestSlowTestPrintsHint(t *testing.T) {
-	said, to := io.Pipe()
+	output, to := io.Pipe()
 	end := warnIfSlow(to, "TestReport", time.Millisecond)
 	defer end()
 	text := make([]byte, 1000)
-	if n, err := said.Read(text); err != nil || !strings.Contains(string(text[:n]), "test TestReport has taken 1ms of real time") || !strings.Contains(string(text[:n]), "t.Context()") {
+	if n, err := output.Read(text); err != nil || !strings.Contains(string(text[:n]), "test TestReport has taken 1ms of real time") || !strings.Contains(string(text[:n]), "t.Context()") {
 		t.Errorf("%v: %s", err, text[:n])
 	}
 }

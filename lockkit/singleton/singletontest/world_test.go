@@ -22,7 +22,7 @@ import (
 func TestRunDeliversOneTickAndLeavesTheTables(t *testing.T) {
 	due := time.Date(2031, 2, 3, 4, 5, 6, 7_000_999, time.UTC)
 	began := time.Now()
-	got := singletontest.Run(t, spec, billing(repeatable), singletontest.At(due), singletontest.Setup(billsTable))
+	got := singletontest.Run(t, spec, billing(idempotent), singletontest.At(due), singletontest.Setup(billsTable))
 	due = due.Truncate(time.Millisecond)
 	if got.Err != nil || got.Result.Outcome != singleton.Completed || !got.Result.Tick.Equal(due) || got.Result.RequestID != "request-1" {
 		t.Errorf("%+v, %v", got.Result, got.Err)
@@ -37,7 +37,7 @@ func TestRunDeliversOneTickAndLeavesTheTables(t *testing.T) {
 
 func TestRunSetsUpWhenItsTickIsDue(t *testing.T) {
 	due := time.Date(2031, 2, 3, 4, 5, 0, 0, time.UTC)
-	singletontest.Run(t, spec, billing(repeatable), singletontest.At(due), singletontest.Setup(func(w *singletontest.World) {
+	singletontest.Run(t, spec, billing(idempotent), singletontest.At(due), singletontest.Setup(func(w *singletontest.World) {
 		if !time.Now().Equal(due) {
 			t.Errorf("set up at %s for the tick of %s", time.Now(), due)
 		}
@@ -67,7 +67,7 @@ func TestKilledProcessSendsNothingAndIsTakenOver(t *testing.T) {
 		if now := len(w.Requests()); now != sent {
 			t.Errorf("the dead process sent %d requests", now-sent)
 		}
-		got := w.Deliver(spec, billing(repeatable), singletontest.At(time.Now()))
+		got := w.Deliver(spec, billing(idempotent), singletontest.At(time.Now()))
 		if got.Result.Outcome != singleton.Completed || got.Result.Takeover == nil || got.Result.Takeover.Holder != "process-1" {
 			t.Errorf("%+v, %v", got.Result, got.Err)
 		}
@@ -86,7 +86,7 @@ func TestFrozenProcessResumesAfterThaw(t *testing.T) {
 		<-working
 		p.Freeze()
 		p.Freeze()
-		got := w.Deliver(spec, billing(repeatable), singletontest.At(time.Now()))
+		got := w.Deliver(spec, billing(idempotent), singletontest.At(time.Now()))
 		if got.Result.Outcome != singleton.Completed || got.Result.Takeover == nil {
 			t.Errorf("%+v, %v", got.Result, got.Err)
 		}
@@ -95,7 +95,7 @@ func TestFrozenProcessResumesAfterThaw(t *testing.T) {
 		if e := <-ended; e.Result.Outcome != singleton.Lost || !errors.Is(e.Err, lockkit.ErrLeaseLost) {
 			t.Errorf("%+v, %v", e.Result, e.Err)
 		}
-		if redeliver := p.Start(spec, billing(repeatable), singletontest.At(time.Now())); (<-redeliver).Result.Outcome != singleton.Completed {
+		if redeliver := p.Start(spec, billing(idempotent), singletontest.At(time.Now())); (<-redeliver).Result.Outcome != singleton.Completed {
 			t.Error("the environment cannot be used again")
 		}
 	}, singletontest.Setup(billsTable))

@@ -17,8 +17,9 @@ import (
 // KeyStopped is present in the chain attribute while the chain is stopped.
 const KeyStopped = "stop"
 
-// Chain is the value of the chain attribute: the allowance of a job with FinishWithin.
-// Deliveries, the observer and operators change it with [Store.Change], without the lock.
+// Chain is the value of the chain attribute. It tracks the FinishWithin period, during which
+// the observer continues an unfinished tick. Runs, the observer and operators change it with
+// [Store.Change], without holding the lock.
 type Chain struct {
 	Within    time.Duration // the job's FinishWithin
 	StoppedBy string        // the operator who stopped the chain, or ""
@@ -42,7 +43,8 @@ func (c Chain) Value() types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: m}
 }
 
-// ReadChain decodes the chain. Malformed fields are zero, which only restarts the allowance.
+// ReadChain decodes the chain. Malformed fields decode as zero. At worst, that restarts the
+// FinishWithin period.
 func ReadChain(item lockkit.Item) Chain {
 	m := mapOf(item[lockkit.AttrChain])
 	c := Chain{
@@ -55,7 +57,8 @@ func ReadChain(item lockkit.Item) Chain {
 	return c
 }
 
-// Retry is the value of the retry attribute: the observer's invocations for one lock.
+// Retry is the value of the retry attribute. It counts the observer's invocations for one
+// lock.
 type Retry struct {
 	After   time.Time // the job's last completed tick at the latest attempt
 	Total   int       // attempts since After was completed
@@ -74,7 +77,7 @@ func (r Retry) Value() types.AttributeValue {
 	}}
 }
 
-// Progress is the state of a job's item that decides whether a tick continues.
+// Progress holds the attributes of a job's item that determine whether a tick is continued.
 type Progress struct { //nolint:recvcheck // only the methods that modify it take a pointer
 	Item          lockkit.Item
 	Done, Pending time.Time
@@ -111,23 +114,24 @@ func (p Progress) Unfinished() time.Time {
 }
 
 // Deadline returns when continuations stop, or zero before the first attempt.
-func (p Progress) Deadline() time.Time { return p.allowanceFrom(p.Chain.Began) }
+func (p Progress) Deadline() time.Time { return p.deadlineFrom(p.Chain.Began) }
 
-// OverdueAt returns when the unfinished tick is overdue. Each new tick replaces a tick without
-// a cursor and moves the deadline, which must not hide a job that always fails.
+// OverdueAt returns when the unfinished tick is overdue. If there is no cursor, each new tick
+// replaces the unfinished tick and moves the deadline. OverdueAt then counts from the first of
+// those ticks, so that a job that always fails still becomes overdue.
 func (p Progress) OverdueAt() time.Time {
 	switch {
 	case p.Chain.First.IsZero(): // the tick waits for its first attempt
 		prev, _ := ReadRecord(p.Item[lockkit.AttrPrev])
-		return p.allowanceFrom(cmp.Or(prev.Ended, p.Pending))
+		return p.deadlineFrom(cmp.Or(prev.Ended, p.Pending))
 	case p.Cursor.Tick.IsZero():
-		return p.allowanceFrom(p.Chain.First)
+		return p.deadlineFrom(p.Chain.First)
 	default:
 		return p.Deadline()
 	}
 }
 
-func (p Progress) allowanceFrom(start time.Time) time.Time {
+func (p Progress) deadlineFrom(start time.Time) time.Time {
 	if start.IsZero() {
 		return time.Time{}
 	}
@@ -137,7 +141,8 @@ func (p Progress) allowanceFrom(start time.Time) time.Time {
 	return start.Add(p.Chain.Within)
 }
 
-// Record notes that tick is due, and starts the allowance if a tick is unfinished.
+// Record queues tick if it is the newest so far. If any tick is unfinished, it also starts the
+// FinishWithin period unless that period has already started.
 func (p *Progress) Record(tick time.Time, within time.Duration, now time.Time) {
 	now = now.UTC().Truncate(time.Millisecond)
 	if tick.After(p.Pending) && tick.After(p.Done) {
@@ -152,7 +157,8 @@ func (p *Progress) Record(tick time.Time, within time.Duration, now time.Time) {
 	}
 }
 
-// Renew restarts the allowance, ends a stop, and resets the retry delay of every lock.
+// Renew restarts the FinishWithin period and clears any stop. It also resets the retry delay
+// of every lock, because First is part of [Retry.Position].
 func (p *Progress) Renew(now time.Time) {
 	now = now.UTC().Truncate(time.Millisecond)
 	p.Chain.First, p.Chain.Began, p.Chain.StoppedBy = now, now, ""
@@ -176,8 +182,9 @@ func (p Progress) Retry(item lockkit.Item) Retry {
 	return r
 }
 
-// Renewing reports whether a lock has a holder with a recent heartbeat. It compares two wall
-// clocks, so it may decide when to invoke a job but never when to take over its lock.
+// Renewing reports whether a lock has a holder with a recent heartbeat. It compares the clocks
+// of two machines and can be wrong. Use it to decide when to invoke a job, never when to take
+// over a lock.
 func Renewing(lock lockkit.Reading, now time.Time) bool {
 	return lock.Owner != "" && now.Sub(lock.Sent).Abs() < lock.Lease/2
 }

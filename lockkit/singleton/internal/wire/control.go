@@ -61,21 +61,21 @@ func Paused(v types.AttributeValue, now time.Time) (p Pause, on bool, err error)
 	}
 	m, ok := v.(*types.AttributeValueMemberM)
 	if !ok {
-		return Pause{}, true, fmt.Errorf("attribute paused of the lock's item is %s, expected a map with the pause ID: %s", attribute.Describe(v), pauseRemedy)
+		return Pause{}, true, fmt.Errorf("lock attribute paused is %s, expected a map with the pause ID: %s", attribute.Describe(v), pauseRemedy)
 	}
 	id, _ := attribute.Text(m.Value[KeyID]) // not truncated, because conditions compare it
 	p = Pause{ID: id, By: text(m.Value[KeyBy]), Why: text(m.Value[KeyWhy]), At: readTime(m.Value[KeyAt])}
 	until, ends := m.Value[KeyUntil]
 	if ends {
-		p.Until, ok = readEnd(until)
+		p.Until, ok = readExpiry(until)
 	}
 	switch {
 	case ends && ok && !now.Before(p.Until):
 		return p, false, nil
 	case p.ID == "":
-		return p, true, fmt.Errorf("%q in the attribute paused of the lock's item is %s, expected a string that identifies the pause: %s", KeyID, attribute.Describe(m.Value[KeyID]), pauseRemedy)
+		return p, true, fmt.Errorf("%q in lock attribute paused is %s, expected a string that identifies the pause: %s", KeyID, attribute.Describe(m.Value[KeyID]), pauseRemedy)
 	case !ok:
-		return p, true, fmt.Errorf("%q in the attribute paused of the lock's item is %s, expected a number of Unix milliseconds: replace the pause, or remove the attribute", KeyUntil, attribute.Describe(until))
+		return p, true, fmt.Errorf("%q in lock attribute paused is %s, expected a number of Unix milliseconds: replace the pause, or remove the attribute", KeyUntil, attribute.Describe(until))
 	default:
 		return p, true, nil
 	}
@@ -111,12 +111,12 @@ func ReadStop(v types.AttributeValue) (Stop, error) {
 	}
 	m, ok := v.(*types.AttributeValueMemberM)
 	if !ok {
-		return Stop{}, fmt.Errorf("attribute stop of the lock's item is %s, expected a map with the holder's token: %s", attribute.Describe(v), stopRemedy)
+		return Stop{}, fmt.Errorf("lock attribute stop is %s, expected a map with the holder's token: %s", attribute.Describe(v), stopRemedy)
 	}
 	s := Stop{By: text(m.Value[KeyBy]), Tick: readTime(m.Value[KeyTick])}
 	token, err := attribute.Integer(m.Value[KeyToken])
 	if err != nil {
-		return Stop{}, fmt.Errorf("%q in the attribute stop of the lock's item is %s, expected the holder's token: %s", KeyToken, attribute.Describe(m.Value[KeyToken]), stopRemedy)
+		return Stop{}, fmt.Errorf("%q in lock attribute stop is %s, expected the holder's token: %s", KeyToken, attribute.Describe(m.Value[KeyToken]), stopRemedy)
 	}
 	s.Token = token
 	return s, nil

@@ -96,14 +96,13 @@ func TestReadStopRejectsMalformedValue(t *testing.T) {
 	m := func(v types.AttributeValue) types.AttributeValue {
 		return &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{KeyToken: v}}
 	}
-	for words, v := range map[string]types.AttributeValue{
-		"is the number 1, expected a map":              attribute.Number(1),
-		"is absent, expected the holder's":             &types.AttributeValueMemberM{},
-		"is a string (1 bytes), expected the holder's": m(attribute.String("1")),
-		"is the number 1.5, expected":                  m(&types.AttributeValueMemberN{Value: "1.5"}),
+	for name, v := range map[string]types.AttributeValue{
+		"number":           attribute.Number(1),
+		"no token":         &types.AttributeValueMemberM{},
+		"string token":     m(attribute.String("1")),
+		"fractional token": m(&types.AttributeValueMemberN{Value: "1.5"}),
 	} {
-		if s, err := ReadStop(v); err == nil || !strings.Contains(err.Error(), words) {
-			t.Errorf("%v was read as %+v, %v", v, s, err)
-		}
+		_, err := ReadStop(v)
+		golden.Error(t, err, name)
 	}
 }

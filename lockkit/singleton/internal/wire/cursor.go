@@ -90,6 +90,6 @@ func ReadCursor(item lockkit.Item) (Cursor, error) {
 }
 
 func invalidCursor(field string, got types.AttributeValue, want string) error {
-	return fmt.Errorf("attribute %s of the lock's item is invalid: %s is %s, expected %s: correct it, or remove it to restart the interval and repeat its pages",
+	return fmt.Errorf("lock attribute %s is invalid: %s is %s, expected %s: correct it, or remove it to restart the interval and repeat its pages",
 		lockkit.AttrCursor, field, attribute.Describe(got), want)
 }

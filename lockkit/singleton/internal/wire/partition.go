@@ -15,8 +15,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// An open tick is stored as a cursor without the data key. Releases that do not know
-// partitions reject such a cursor, so they cannot repeat the tick. These are its other keys.
+// An open tick is a tick that was split into partitions and is not yet completed. It is stored
+// as a cursor without the data key. Versions that predate partitions reject such a cursor, so
+// they cannot repeat the tick. The cursor has these additional keys.
 const (
 	KeyPartitions = "parts" // N
 	keyFloor      = "floor" // N
@@ -31,9 +32,11 @@ type Open struct {
 	Count int
 	Floor int64 // the opening run's token
 	Skip  bool  // an operator is skipping the tick, so no handler runs
-	// Inherited is a cursor from before the job had partitions. The only partition starts there.
+	// Inherited is a cursor from before the job had partitions. If it is set, the tick has a
+	// single partition, which starts at this cursor.
 	Inherited string
-	// Done saves the observer from reading every partition at every event. It may lag behind.
+	// Done lists the partitions that the observer has seen completed, so that it need not read
+	// them again. It may lag behind the partitions' own items.
 	Done [job.MaxPartitions]bool
 }
 

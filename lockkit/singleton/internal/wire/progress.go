@@ -29,27 +29,27 @@ func PendingTick(item lockkit.Item) (time.Time, error) {
 	return tick(item, lockkit.AttrPending, "to drop the queued tick")
 }
 
-func tick(item lockkit.Item, name, removed string) (time.Time, error) {
-	v, there := item[name]
-	if !there {
+func tick(item lockkit.Item, name, removalEffect string) (time.Time, error) {
+	v, ok := item[name]
+	if !ok {
 		return time.Time{}, nil
 	}
 	at := readTime(v)
 	if at.IsZero() {
-		return at, fmt.Errorf("attribute %s of the lock's item is %s, expected %s: correct it, or remove it %s", name, attribute.Describe(v), expectedTime, removed)
+		return at, fmt.Errorf("lock attribute %s is %s, expected %s: correct it, or remove it %s", name, attribute.Describe(v), expectedTime, removalEffect)
 	}
 	return at, nil
 }
 
 // ReadStep returns the job's transaction counter, or 0 if it is absent.
 func ReadStep(item lockkit.Item) (int64, error) {
-	v, there := item[lockkit.AttrStep]
-	if !there {
+	v, ok := item[lockkit.AttrStep]
+	if !ok {
 		return 0, nil
 	}
 	n, err := attribute.Integer(v)
 	if err != nil || n < 0 {
-		return 0, fmt.Errorf("attribute %s of the lock's item is %s, expected a non-negative integer: remove it while the job is idle", lockkit.AttrStep, attribute.Describe(v))
+		return 0, fmt.Errorf("lock attribute %s is %s, expected a non-negative integer: remove it while the job is idle", lockkit.AttrStep, attribute.Describe(v))
 	}
 	return n, nil
 }
@@ -61,7 +61,7 @@ func NextStep(item lockkit.Item) (int64, error) {
 		return 0, err
 	}
 	if n == math.MaxInt64 {
-		return 0, fmt.Errorf("attribute %s of the lock's item is %d and would overflow: remove it while the job is idle", lockkit.AttrStep, n)
+		return 0, fmt.Errorf("lock attribute %s is %d and would overflow: remove it while the job is idle", lockkit.AttrStep, n)
 	}
 	return n + 1, nil
 }

@@ -11,7 +11,7 @@
 //	prev     record of the previous run
 //	paused   operator's pause
 //	stop     stop request
-//	chain    allowance of a job with FinishWithin
+//	chain    the FinishWithin period of an unfinished tick
 //	retry    the observer's attempts
 package wire
 

@@ -18,8 +18,7 @@ import (
 )
 
 // Update is a conditional write to a lock item by a client that does not hold the lock. It
-// must not change the lease's attributes. In particular, a new record version would look like
-// a heartbeat.
+// must not change the record version, because contenders would mistake that for a heartbeat.
 type Update struct {
 	Key                   lockkit.Item
 	Expression, Condition string
@@ -29,26 +28,26 @@ type Update struct {
 	Requests              *atomic.Int64 // optional counter of attempts
 }
 
-// Answer is the result of an Update.
-type Answer struct {
-	Refused bool
-	Item    lockkit.Item // the item that failed the condition, if DynamoDB returned it
-	// Unanswered is true if any attempt got no response. The update may then have been applied,
+// Result is the result of an Update.
+type Result struct {
+	Rejected bool         // the condition failed
+	Item     lockkit.Item // the item that failed the condition, if DynamoDB returned it
+	// Uncertain is true if any attempt got no response. The update may then have been applied,
 	// even if a later attempt failed.
-	Unanswered bool
+	Uncertain bool
 }
 
-// Tries is the maximum number of attempts per request. Timeout limits each attempt.
+// maxAttempts is the maximum number of attempts per request. Timeout limits each attempt.
 const (
-	Tries   = 4
-	Timeout = 3 * time.Second
+	maxAttempts = 4
+	Timeout     = 3 * time.Second
 )
 
 var errTimeout = errors.New("request timed out")
 
 // Send sends the update and retries transient errors. It disables SDK retries, because the
 // caller must know whether an earlier attempt may have been applied.
-func (u Update) Send(ctx context.Context, locks *lockkit.LockTable) (a Answer, err error) {
+func (u Update) Send(ctx context.Context, locks *lockkit.LockTable) (res Result, err error) {
 	in := &dynamodb.UpdateItemInput{
 		TableName: aws.String(locks.Table()), Key: u.Key,
 		UpdateExpression: &u.Expression, ConditionExpression: &u.Condition,
@@ -59,17 +58,17 @@ func (u Update) Send(ctx context.Context, locks *lockkit.LockTable) (a Answer, e
 	if timeout == 0 {
 		timeout = Timeout
 	}
-	a.Unanswered, err = send(ctx, timeout, func(ctx context.Context) error {
+	res.Uncertain, err = send(ctx, timeout, func(ctx context.Context) error {
 		if u.Requests != nil {
 			u.Requests.Add(1)
 		}
 		_, err := locks.Client().UpdateItem(ctx, in, httpclient.Once)
 		return err
 	})
-	if refused, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
-		a.Refused, a.Item, err = true, refused.Item, nil
+	if rejected, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
+		res.Rejected, res.Item, err = true, rejected.Item, nil
 	}
-	return a, err
+	return res, err
 }
 
 // Read gets an item with a strongly consistent read.
@@ -97,10 +96,10 @@ func (s Store) read(ctx context.Context, key lockkit.Item) (item lockkit.Item, e
 
 // send calls request and retries transient errors. unanswered reports whether a failed attempt
 // may have been applied.
-func send(ctx context.Context, timeout time.Duration, request func(ctx context.Context) error) (unanswered bool, err error) {
-	tries := 0
+func send(ctx context.Context, timeout time.Duration, request func(ctx context.Context) error) (uncertain bool, err error) {
+	attempts := 0
 	wait.Retry(ctx, 100*time.Millisecond, func() (done bool) {
-		tries++
+		attempts++
 		once, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 		defer cancel()
 		err = request(once)
@@ -109,8 +108,8 @@ func send(ctx context.Context, timeout time.Duration, request func(ctx context.C
 		} else if err == nil || !lockkit.IsTransient(err) {
 			return true
 		}
-		unanswered = true
-		return tries == Tries
+		uncertain = true
+		return attempts == maxAttempts
 	})
-	return unanswered, err
+	return uncertain, err
 }

@@ -36,8 +36,9 @@ func (s Store) Get(ctx context.Context, name string) (lockkit.Item, error) {
 	return item, err
 }
 
-// Swap sets attributes if they and the last completed tick still have their values in seen.
-// Otherwise it returns [ErrConflict]. It creates the item if necessary.
+// Swap writes the attributes in set, provided that those attributes and the last completed
+// tick are the same as in seen. Otherwise it returns [ErrConflict]. It creates the item if
+// necessary.
 func (s Store) Swap(ctx context.Context, name string, seen, set lockkit.Item) error {
 	key, err := s.Locks.Key(name)
 	if err != nil {
@@ -63,23 +64,24 @@ func (s Store) Swap(ctx context.Context, name string, seen, set lockkit.Item) er
 		u.Expression += ", #" + attr + " = :" + attr
 		u.Values[":"+attr] = set[attr]
 	}
-	answer, err := u.Send(ctx, s.Locks)
-	if err != nil || !answer.Refused {
+	res, err := u.Send(ctx, s.Locks)
+	if err != nil || !res.Rejected {
 		return err
 	}
 	for attr, v := range set { // an attempt without a response may have been applied
-		if !answer.Unanswered || !reflect.DeepEqual(answer.Item[attr], v) {
+		if !res.Uncertain || !reflect.DeepEqual(res.Item[attr], v) {
 			return ErrConflict
 		}
 	}
 	return nil
 }
 
-// Change reads a job's progress, calls change, and stores the chain and the pending tick if
-// they differ. After a conflict it starts again. invalid is the error of [ReadProgress].
+// Change reads a job's progress and passes it to change, along with any error from
+// [ReadProgress]. If change modifies the chain or the pending tick, Change stores both. After
+// a conflict it starts again.
 func (s Store) Change(ctx context.Context, name string, change func(p *Progress, invalid error) error) (Progress, error) {
-	const tries = 10
-	for range tries {
+	const attempts = 10
+	for range attempts {
 		item, err := s.Get(ctx, name)
 		if err != nil {
 			return Progress{}, err

@@ -53,9 +53,9 @@ func readTime(v types.AttributeValue) time.Time {
 	return time.UnixMilli(ms).UTC()
 }
 
-// readEnd decodes the expiry time of a pause. It rounds fractions up to the next millisecond
+// readExpiry decodes the expiry time of a pause. It rounds fractions up to the next millisecond
 // to match DynamoDB's numeric comparison. ok is false if v is not a number.
-func readEnd(v types.AttributeValue) (at time.Time, ok bool) {
+func readExpiry(v types.AttributeValue) (at time.Time, ok bool) {
 	n, ok := v.(*types.AttributeValueMemberN)
 	if !ok {
 		return time.Time{}, false

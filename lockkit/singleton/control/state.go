@@ -41,7 +41,7 @@ type State struct {
 	Stop   *Stop  `json:"stop,omitempty"`   // applies only to the holder with the same token
 
 	Chain      *Chain      `json:"chain,omitempty"`      // set if a job with FinishWithin has an unfinished tick
-	Partitions []Partition `json:"partitions,omitempty"` // set by Look while CursorTick is open
+	Partitions []Partition `json:"partitions,omitempty"` // set by Look while a partitioned tick is unfinished
 
 	// Faults describes invalid attributes, each with its effect and remedy.
 	Faults []string `json:"faults,omitempty"`
@@ -60,7 +60,7 @@ func (s State) String() string {
 	var parts []string
 	switch {
 	case !s.Exists:
-		parts = append(parts, "it has no item now")
+		parts = append(parts, "the lock item does not exist")
 	case s.Held():
 		parts = append(parts, fmt.Sprintf("the lock is now held by %s (owner %.64q, token %d)", describeHolder(s.Holder), s.Owner, s.Token))
 	default:
@@ -84,7 +84,7 @@ func (s State) String() string {
 
 func describeHolder(holder string) string {
 	if holder == "" {
-		return "a holder without a label"
+		return "an unlabeled holder"
 	}
 	return quote(holder)
 }
@@ -117,8 +117,8 @@ type Stop struct {
 }
 
 // Look returns a job's state, using one strongly consistent read. A missing item is not an
-// error. If the item is not a lock, Look returns a [lockkit.NotALockError].
-// While a tick is open, Look also reads each partition.
+// error. If the item is not a lock, Look returns a [lockkit.NotALockError]. While a
+// partitioned tick is unfinished, Look also reads each partition's lock.
 func (c *Controls) Look(ctx context.Context, job string) (State, error) {
 	item, err := c.read(ctx, job)
 	if err != nil {
@@ -175,7 +175,7 @@ func readRecords(item lockkit.Item, owner string) (run, prev *Record) {
 	case owner != "" && r.Owner == owner:
 		run = new(Record(r))
 	default:
-		prev = new(Record(r)) // newer than prev, where the next acquire will move it
+		prev = new(Record(r)) // a stale run record is newer than the stored prev record
 	}
 	return run, prev
 }
@@ -184,55 +184,55 @@ func readRecords(item lockkit.Item, owner string) (run, prev *Record) {
 func readProgress(s *State, item lockkit.Item) {
 	var err error
 	if s.Token == math.MaxInt64 {
-		addFault(s, "no run begins", fmt.Errorf("attribute %s of the lock's item is %d, which cannot be raised: use a new job name, and reset the tokens stored in fenced resources", lockkit.AttrFence, s.Token))
+		addInvalid(s, "no run can start", fmt.Errorf("lock attribute %s is %d, which cannot be raised: use a new job name, and reset the tokens stored in fenced resources", lockkit.AttrFence, s.Token))
 	}
 	if s.Tick, err = wire.DoneTick(item); err != nil {
-		addFault(s, "every tick fails unless it is forced", err)
+		addInvalid(s, "every tick fails unless it is forced", err)
 	}
 	if gap := wire.ReadGap(item); gap != (wire.Gap{}) {
 		s.Gap = new(Gap(gap))
 	}
 	if s.Pending, err = wire.PendingTick(item); err != nil {
-		addFault(s, "every tick fails under the queue policy unless it is forced", err)
+		addInvalid(s, "every tick fails under the queue policy unless it is forced", err)
 	}
 	if s.Step, err = wire.ReadStep(item); err == nil {
 		_, err = wire.NextStep(item)
 	}
 	if err != nil {
-		addFault(s, "every Checkpoint and Commit fails", err)
+		addInvalid(s, "every Checkpoint and Commit fails", err)
 	}
 	c, err := wire.ReadCursor(item)
 	if err != nil {
-		addFault(s, "every tick fails", err)
+		addInvalid(s, "every tick fails", err)
 	}
 	s.Cursor, s.CursorTick, s.cursor = c.Data, c.Tick, c
 	if s.Tick.IsZero() {
 		if s.firstStart, err = wire.Start(item); err != nil {
-			addFault(s, "every tick fails", err)
+			addInvalid(s, "every tick fails", err)
 		}
 	}
 }
 
 // readControls decodes the pause and the stop request.
 func readControls(s *State, item lockkit.Item, now time.Time) {
-	p, rests, err := wire.Paused(item[lockkit.AttrPaused], now)
+	p, paused, err := wire.Paused(item[lockkit.AttrPaused], now)
 	if err != nil {
-		addFault(s, "no run begins", err)
+		addInvalid(s, "no run can start", err)
 	}
-	s.Rests = rests
+	s.Rests = paused
 	if p.ID != "" { // Replace and Resume need the ID
 		s.Paused = new(Pause(p))
 	}
 	stop, err := wire.ReadStop(item[lockkit.AttrStop])
 	switch {
 	case err != nil:
-		addFault(s, "the stop request is ignored", err)
+		addInvalid(s, "the stop request is ignored", err)
 	case stop != (wire.Stop{}):
 		s.Stop = new(Stop(stop))
 	}
 }
 
-// addFault records an invalid attribute and its effect.
-func addFault(s *State, effect string, err error) {
-	s.Faults = append(s.Faults, fmt.Sprintf("%v; until then %s", err, effect))
+// addInvalid records an invalid attribute and its effect.
+func addInvalid(s *State, effect string, err error) {
+	s.Faults = append(s.Faults, fmt.Sprintf("%v; until it is fixed, %s", err, effect))
 }

@@ -20,7 +20,7 @@ func TestLook(t *testing.T) {
 			if err := run.Checkpoint(ctx, "page 2"); err != nil {
 				t.Error(err)
 			}
-			got := w.lookIn(ctx)
+			got := w.lookContext(ctx)
 			if got.Run == nil || got.Run.Owner != got.Owner || got.Prev != nil || got.Cursor != "page 2" || !got.CursorTick.Equal(w.due) || got.Step != 1 || got.Token != run.Token() || got.Renewed.IsZero() {
 				t.Errorf("%+v", got)
 			}
