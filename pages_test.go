@@ -56,6 +56,37 @@ func TestPagesWithoutTickDoesNotYield(t *testing.T) {
 	}
 }
 
+func TestPagesDoesNotYieldInRerunThatCannotStoreItsCursor(t *testing.T) {
+	singletontest.Test(t, func(w *singletontest.World) {
+		first := time.Now()
+		w.Deliver(pagedJob, paged(0, func(int) int { return 0 }), singletontest.At(first))
+		w.Deliver(pagedJob, storing("1"), singletontest.At(first.Add(time.Hour)))
+		program := paged(70*time.Second, func(n int) int { return (n + 1) % 4 })
+		if e := w.Deliver(pagedJob, program, events.Tick{Time: first, Force: true}); e.Result.Outcome != singleton.Completed {
+			t.Errorf("got %s, want completed", e)
+		}
+	})
+}
+
+func TestPagesAcceptsCursorWithEquivalentEncoding(t *testing.T) {
+	type position struct {
+		At    time.Time
+		Seen  []string `json:",omitempty"`
+		Raw   json.RawMessage
+		Any   map[string]any
+		After solotick.Key
+	}
+	program := paged(0, func(p *position) *position {
+		if p != nil {
+			return nil
+		}
+		return &position{time.Now().In(time.FixedZone("east", 3600)), []string{}, []byte("[1, 2]"), map[string]any{"id": "a", "none": nil}, nil}
+	})
+	if e := singletontest.Run(t, pagedJob, program, events.Tick{}); e.Result.Outcome != singleton.Completed {
+		t.Errorf("got %s, want completed", e)
+	}
+}
+
 // resumes checks that the second run gets the cursor of the first, and that last ends the tick.
 func resumes[C any](t *testing.T, want, last C) {
 	t.Helper()
@@ -86,6 +117,14 @@ func TestPagesCursorTypes(t *testing.T) {
 
 func TestPagesRejectsCursorThatCannotResume(t *testing.T) {
 	type hidden struct{ sum int }
+	type embedsTime struct {
+		time.Time // its MarshalJSON omits Sum
+		Sum       int
+	}
+	type ignored struct {
+		Page int
+		Sum  int `json:"-"`
+	}
 	type rawKey struct {
 		Key map[string]types.AttributeValue
 	}
@@ -93,6 +132,10 @@ func TestPagesRejectsCursorThatCannotResume(t *testing.T) {
 		"unexported field": paged(0, func([]hidden) []hidden { return []hidden{{sum: 1}} }),
 		"not decodable":    paged(0, func(rawKey) rawKey { return rawKey{lockkit.Item{"id": &types.AttributeValueMemberS{}}} }),
 		"not encodable":    paged(0, func(complex128) complex128 { return 1 }),
+		"invalid UTF-8":    paged(0, func(string) string { return "id\x80" }),
+		"rounded number":   paged(0, func(map[string]any) map[string]any { return map[string]any{"id": int64(1<<53 + 1)} }),
+		"embedded encoder": paged(0, func(embedsTime) embedsTime { return embedsTime{time.Now(), 1} }),
+		"ignored field":    paged(0, func([]ignored) []ignored { return []ignored{{1, 1}} }),
 		"unchanged":        paged(0, func(int) int { return 1 }),
 	} {
 		singletontest.Test(t, func(w *singletontest.World) {
@@ -138,6 +181,19 @@ func TestPagesNamesPartitionToReset(t *testing.T) {
 			t.Error(e)
 		}
 	})
+}
+
+// A cursor from before the job had partitions is stored on the job's item.
+func TestPagesNamesJobToResetInheritedCursor(t *testing.T) {
+	onePage := paged(0, func(int) int { return 0 })
+	singletontest.Test(t, func(w *singletontest.World) {
+		tick := singletontest.At(time.Now())
+		w.Deliver(job.Spec{Name: "split"}, storing("text"), tick)
+		e := w.Finish(job.Spec{Name: "split", FinishWithin: time.Minute, Partitions: 3}, onePage, tick)[1]
+		if want := "progress split --clear-cursor"; !strings.HasSuffix(e.String(), want) {
+			t.Errorf("got %s, want suffix %q", e, want)
+		}
+	}, singletontest.Final(onePage))
 }
 
 func roundTrip(key solotick.Key) (decoded solotick.Key, err error) {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
 	"github.com/solotick/solotick/internal/shell"
-	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
 // ErrInvalidCursor reports a cursor that [Pages] cannot store or decode.
@@ -30,11 +29,12 @@ var ErrInvalidCursor = errors.New("invalid cursor")
 // effect of page can repeat after a crash.
 //
 // The cursor is stored as JSON and must change with every page. Use a number, a UTF-8 string,
-// a [Key] or a struct with exported fields. A struct can also carry running totals.
+// a [Key] or a struct with exported fields. A struct can also carry running totals. Pages
+// returns [ErrInvalidCursor] for a cursor that JSON would alter, before writing its page.
 //
-// Pages yields if the remaining time is less than twice that of the run's slowest page. Set
-// FinishWithin in the job's spec to continue immediately. A run without a tick cannot be
-// resumed, so it does not yield.
+// Pages yields when there is no time for two more pages, judging by the run's slowest page. Set
+// FinishWithin in the job's spec to continue immediately. Pages does not yield in a run that
+// cannot store its cursor, such as a run without a tick; see [Run.Checkpoint].
 func Pages[C any](ctx context.Context, run *Run, page func(ctx context.Context, cursor C) (writes []types.TransactWriteItem, next C, err error)) error {
 	if field := unexportedField(reflect.TypeFor[C](), map[reflect.Type]bool{}); field != "" {
 		return fmt.Errorf("singleton: %w type %s: field %s would not be stored; export it", ErrInvalidCursor, reflect.TypeFor[C](), field)
@@ -62,7 +62,7 @@ func Pages[C any](ctx context.Context, run *Run, page func(ctx context.Context, 
 		}
 		left, limited := timeLeft(ctx)
 		slowest = max(slowest, before-left) // unlike elapsed time, this excludes debugger pauses
-		if limited && left < 2*slowest && !run.Tick.IsZero() {
+		if limited && left < 2*slowest && run.resumable {
 			return run.Yield()
 		}
 	}
@@ -77,10 +77,10 @@ func timeLeft(ctx context.Context) (left time.Duration, limited bool) {
 }
 
 func clearCursorCommand(run *Run) string {
-	if name, p, ok := job.SplitPartitionLock(run.lease.Name()); ok {
-		return shell.Line("solotick", "progress", name, "--clear-cursor", "--partition", strconv.Itoa(p))
+	if run.partitionCursor {
+		return shell.Line("solotick", "progress", run.job, "--clear-cursor", "--partition", strconv.Itoa(run.Partition))
 	}
-	return shell.Line("solotick", "progress", run.lease.Name(), "--clear-cursor")
+	return shell.Line("solotick", "progress", run.job, "--clear-cursor")
 }
 
 func isLastPage[C any](next C) bool {
@@ -99,7 +99,51 @@ func advanceCursor[C any](stored string, next C) (text string, decoded C, err er
 		return "", decoded, fmt.Errorf("the page returned its own cursor %s: return the next position, or the zero value after the last page", text)
 	}
 	decoded, err = decodeCursor[C](text)
+	if err == nil && !sameValue(reflect.ValueOf(next), reflect.ValueOf(decoded)) {
+		err = fmt.Errorf("the value changes when it is stored as JSON (%s): use valid UTF-8, concrete types instead of any, and only fields that JSON encodes", text)
+	}
 	return text, decoded, err
+}
+
+// sameValue reports whether a value survived a JSON round trip. Unlike reflect.DeepEqual, it treats
+// nil and empty as equal. It also trusts custom encodings, except for a struct's exported fields:
+// a struct that embeds time.Time inherits an encoding that drops them.
+func sameValue(a, b reflect.Value) bool {
+	if !a.IsValid() || !b.IsValid() {
+		return a.IsValid() == b.IsValid()
+	}
+	if a.Type() != b.Type() {
+		return false
+	}
+	same := true
+	switch kind := a.Kind(); {
+	case kind == reflect.Struct:
+		for i := range a.NumField() {
+			if f := a.Type().Field(i); f.IsExported() || f.Anonymous {
+				same = same && sameValue(a.Field(i), b.Field(i))
+			}
+		}
+	case hasCustomEncoding(a.Type()):
+	case kind == reflect.Pointer, kind == reflect.Interface:
+		same = sameValue(a.Elem(), b.Elem())
+	case kind == reflect.Slice, kind == reflect.Array:
+		same = a.Len() == b.Len()
+		for i := range a.Len() {
+			same = same && sameValue(a.Index(i), b.Index(i))
+		}
+	case kind == reflect.Map:
+		for key, value := range a.Seq2() {
+			same = same && (hasCustomEncoding(key.Type()) || sameValue(value, b.MapIndex(key)))
+		}
+	default:
+		same = a.Comparable() && a.Equal(b)
+	}
+	return same
+}
+
+func hasCustomEncoding(t reflect.Type) bool {
+	methods := reflect.PointerTo(t)
+	return methods.Implements(reflect.TypeFor[json.Marshaler]()) || methods.Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }
 
 // decodeCursor rejects unknown fields. Otherwise renaming a field would silently repeat pages.
@@ -126,8 +170,7 @@ func jsonTarget(cursor any) any {
 
 // unexportedField returns the name of a field within t that encoding/json would drop, or "".
 func unexportedField(t reflect.Type, seen map[reflect.Type]bool) string {
-	methods := reflect.PointerTo(t)
-	if seen[t] || methods.Implements(reflect.TypeFor[json.Marshaler]()) || methods.Implements(reflect.TypeFor[encoding.TextMarshaler]()) {
+	if seen[t] || hasCustomEncoding(t) {
 		return ""
 	}
 	seen[t] = true

@@ -53,6 +53,10 @@ type Run struct {
 	transactions *transactions
 	maxCursor    int
 	counts       counts
+	resumable    bool // checkpoints store their cursor
+	// partitionCursor means that Cursor came from a partition's item instead of the job's item.
+	partitionCursor bool
+	job             string
 }
 
 func (inv *invocation) newRun(lease *lockkit.Lease, c interval) *Run {
@@ -61,6 +65,7 @@ func (inv *invocation) newRun(lease *lockkit.Lease, c interval) *Run {
 		Partition: inv.tick.Partition, Partitions: max(c.open.Count, 1), Final: c.final,
 		Attempt: inv.tick.Attempt, RequestID: inv.res.RequestID,
 		lease: lease, transactions: inv.ext.transactions, maxCursor: inv.spec.MaxCursor,
+		resumable: c.ownsCursor, partitionCursor: inv.ext.role.partition && c.cursor.Data != c.open.Inherited, job: inv.spec.Name,
 	}
 	if run.Cursor != "" {
 		run.CursorTick = c.tick
