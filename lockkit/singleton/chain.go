@@ -35,6 +35,14 @@ func (e *stoppedError) Error() string {
 	return fmt.Sprintf("singleton: the tick was stopped by %q", e.by)
 }
 
+// checkStopped returns a stoppedError if the chain on a job's item is stopped.
+func checkStopped(item lockkit.Item) error {
+	if by := wire.ReadChain(item).StoppedBy; by != "" {
+		return &stoppedError{by: by}
+	}
+	return nil
+}
+
 func (inv *invocation) isContinuation() bool { return inv.tick.Source == events.KindContinuation }
 
 func (inv *invocation) store() wire.Store {
@@ -52,10 +60,7 @@ func (inv *invocation) acquire(ctx context.Context) (*lockkit.Lease, Outcome, er
 		return nil, outcome, err
 	}
 	lease, outcome, err := inv.contend(ctx)
-	switch {
-	case lease != nil && inv.ext.role.partition:
-		inv.recheckStop(ctx)
-	case outcome == Skipped && inv.ext.role.chained:
+	if outcome == Skipped && inv.ext.role.chained {
 		outcome = inv.leftToChain()
 	}
 	return lease, outcome, err
@@ -170,8 +175,8 @@ func (e *runExtension) checkRole(item lockkit.Item) error {
 	if !e.role.chained || e.role.partition {
 		return nil
 	}
-	if by := wire.ReadChain(item).StoppedBy; by != "" {
-		return &stoppedError{by: by}
+	if err := checkStopped(item); err != nil {
+		return err
 	}
 	if e.spec.Partitions > 0 {
 		return e.checkClosable(item)

@@ -43,6 +43,8 @@ type interval struct {
 	open  wire.Open
 	opens bool // the run only opens the tick
 	final bool // the run calls the final handler
+	// beforeFinal means that the final handler follows in the same run; see runFinalInline.
+	beforeFinal bool
 }
 
 // planInterval derives a run's interval from the item that its acquire found. began is the
@@ -59,7 +61,7 @@ func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, server *se
 	if err != nil {
 		return interval{}, fmt.Errorf("singleton: %w", err)
 	}
-	if found.Data == "" && !found.IsOpen() {
+	if !found.Exists() {
 		found = wire.Cursor{}
 	}
 	if tick.Force && !done.Before(tick.Time) {
@@ -160,7 +162,7 @@ func (c *interval) cursorAt(data string) wire.Cursor {
 		cursor.GapFrom = c.gap.From
 	}
 	if c.opens || c.final {
-		cursor.Open = c.open
+		cursor.Open, cursor.Final = c.open, c.open.Count == 0
 	}
 	return cursor
 }

@@ -1,6 +1,7 @@
 package singleton
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
@@ -34,8 +35,9 @@ var ErrTickOpen = errors.New("a partitioned tick is open")
 // their results and [Run.Commit] exactly once, or use checkpoints like any handler. The job must
 // set Partitions.
 //
-// It also follows a forced rerun or a run without a tick, in the same invocation. Those runs
-// have one partition, and do not store the final handler's cursor.
+// The final handler also follows a forced rerun or a run without a tick, in the same invocation.
+// Those runs have one partition. If the final handler of a rerun does not finish, forcing the tick
+// again resumes the rerun from its last Commit or Checkpoint.
 func WithFinal(final Work) Option {
 	return func(r *runner) { r.final = final }
 }
@@ -115,17 +117,18 @@ func (e *runExtension) checkClosable(item lockkit.Item) error {
 	return err
 }
 
-// recheckStop finds a stop that arrived between joinChain and a partition's acquire. The operator
-// saw no holder to stop. If the read fails, the stop takes effect after this run.
-func (inv *invocation) recheckStop(ctx context.Context) {
-	ctx, cancel := inv.budget.workContext(ctx)
-	defer cancel()
-	item, err := inv.store().Get(ctx, inv.spec.Name)
-	if by := wire.ReadChain(item).StoppedBy; err == nil && by != "" {
-		inv.ext.mu.Lock()
-		defer inv.ext.mu.Unlock()
-		inv.ext.stop = &Stop{By: by}
+// recheckControls returns Stopped or Paused if an operator stopped or paused the job while this
+// partition was acquiring its lock, and "" otherwise. The acquire cannot check this, because the
+// controls are on the job's item. If the read fails, they take effect after this run.
+func (inv *invocation) recheckControls(ctx context.Context) Outcome {
+	if !inv.ext.role.partition {
+		return ""
 	}
+	item, err := inv.store().Get(ctx, inv.spec.Name)
+	if err != nil {
+		return ""
+	}
+	return inv.declined(cmp.Or(checkStopped(item), checkPaused(item, time.Now())))
 }
 
 // planRole adapts the interval of an ordinary run to the run's role. Callers hold mu.
@@ -134,10 +137,13 @@ func (e *runExtension) planRole(c interval, hasFinal bool) (interval, error) {
 	switch {
 	case e.role.partition:
 		return partitionInterval(e.role.open, stored), nil
+	case c.cursor.Final:
+		c.final = true
 	case !e.role.chained || e.spec.Partitions == 0:
 		if stored.IsOpen() {
 			return interval{}, tickOpenError(stored, e.spec)
 		}
+		c.beforeFinal = hasFinal
 	case c.cursor.IsOpen():
 		c.final, c.open = true, c.cursor.Open
 		if c.open.Skip {
@@ -184,13 +190,20 @@ func (inv *invocation) handlerFor(c interval) Work {
 
 // runFinalInline calls the final handler after a successful rerun or run without a tick.
 func (inv *invocation) runFinalInline(ctx, working context.Context, r workResult) workResult {
-	if inv.final == nil || inv.ext.role.chained || r.outcome != Completed || r.panicked || !r.run.transactions.close() {
+	if !inv.ext.interval.beforeFinal || r.outcome != Completed {
 		return r
+	}
+	if r.panicked || !r.run.transactions.close() {
+		r.outcome, r.err = Failed, cmp.Or(r.err, errUnresolved)
+		return r
+	}
+	if r.err != nil {
+		inv.res.warn("the handler failed after its Commit: " + r.err.Error())
 	}
 	e := inv.ext
 	e.mu.Lock()
 	e.transactions = e.transactions.next()
-	e.interval.final, e.interval.cursor = true, wire.Cursor{}
+	e.interval.beforeFinal, e.interval.final, e.interval.cursor = false, true, wire.Cursor{}
 	e.mu.Unlock()
 	final, worked := workResult{run: inv.newRun(r.run.lease, e.interval)}, inv.res.WorkedMS
 	final.run.counts.of = r.run.counts.copy()
@@ -201,6 +214,11 @@ func (inv *invocation) runFinalInline(ctx, working context.Context, r workResult
 	inv.resolveTransaction(ctx, final.run)
 	final.outcome, final.err = inv.workOutcome(working, final)
 	return final
+}
+
+// completedByCommit reports whether a Commit was applied and no final handler remains to be called.
+func (inv *invocation) completedByCommit(run *Run) bool {
+	return run.transactions.isCommitted() && !inv.ext.interval.beforeFinal
 }
 
 // setPartitionOutcome keeps a partition's result from reporting that the whole tick is completed.

@@ -49,7 +49,7 @@ func (inv *invocation) planEnding(w workResult) ending {
 // release attempt may have been applied.
 func (inv *invocation) outcomeAfterRelease(w workResult, end ending, err error, retried bool) (Outcome, error) {
 	ended, gone := errors.AsType[*lockkit.EndedError](err)
-	committed := w.run.transactions.isCommitted()
+	committed := inv.completedByCommit(w.run)
 	if committed {
 		inv.res.setCommitted(w.run)
 	}

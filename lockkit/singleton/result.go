@@ -19,8 +19,9 @@ import (
 
 // Outcome describes how a run ended.
 //
-// After a successful [Run.Commit], the outcome is always Completed, or Continued in a partition.
-// Any later error appears in [Result.Error]. If a run cannot determine whether its Commit was
+// After a successful [Run.Commit], the outcome is Completed, or Continued in a partition. Any later
+// error appears in [Result.Error]. If a final handler follows in the same run, that handler
+// determines the outcome; see [WithFinal]. If a run cannot determine whether its Commit was
 // applied, the outcome is Lost or OutOfTime.
 type Outcome string
 

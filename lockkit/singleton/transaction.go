@@ -240,6 +240,12 @@ func (t *transactions) add(token int64) lockkit.Addition {
 	set(&add, lockkit.AttrStep, attribute.Number(tx.step))
 	switch {
 	case covers.tick.IsZero():
+	case tx.commit && covers.beforeFinal: // only the final handler completes the interval
+		if covers.ownsCursor {
+			cursor := covers.cursorAt("")
+			cursor.Final = true
+			set(&add, lockkit.AttrCursor, cursor.Value())
+		}
 	case tx.commit:
 		if !covers.rerun {
 			older := "attribute_not_exists(#tick) OR #tick < :tick"
@@ -250,7 +256,6 @@ func (t *transactions) add(token int64) lockkit.Addition {
 			addCondition(&add, older)
 		}
 		t.ext.completeTick(&add)
-	case covers.final && covers.rerun: // the stored cursor belongs to the main handler
 	case covers.ownsCursor:
 		set(&add, lockkit.AttrCursor, t.ext.checkpointCursor(tx.cursor).Value())
 	}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
-
 	"github.com/solotick/solotick/internal/deployed/wait"
 	"github.com/solotick/solotick/lockkit"
 )
@@ -71,6 +69,9 @@ func (inv *invocation) runWork(ctx, working context.Context, lease *lockkit.Leas
 		inv.res.WaitedMS += time.Since(began).Milliseconds()
 	}
 	inv.res.setInterval(covers)
+	if r.outcome = inv.recheckControls(working); r.outcome != "" {
+		return r
+	}
 	if err == nil && inv.handlerFor(covers) != nil && working.Err() == nil && leaseErr(lease) == nil { // the acquire's response may have been delayed
 		r = inv.callWork(ctx, working, r.run)
 	}
@@ -142,7 +143,7 @@ func (inv *invocation) abandonWork(ctx context.Context, run *Run) {
 	if err := leaseErr(run.lease); err != nil {
 		outcome, cause = Lost, fmt.Errorf("%w; %w", err, errStillWorking)
 	}
-	if run.transactions.isCommitted() {
+	if inv.completedByCommit(run) {
 		outcome = Completed
 		inv.res.setCommitted(run)
 	}
@@ -187,16 +188,11 @@ func (inv *invocation) resolveTransaction(ctx context.Context, run *Run) {
 
 // readStep reads the lock item and records its step.
 func (inv *invocation) readStep(ctx context.Context, run *Run) error {
-	key, err := inv.locks.Key(run.lease.Name())
+	item, err := inv.store().Get(ctx, run.lease.Name())
 	if err != nil {
 		return err
 	}
-	inv.requests.Add(1)
-	out, err := inv.locks.Client().GetItem(ctx, &dynamodb.GetItemInput{TableName: new(inv.locks.Table()), Key: key, ConsistentRead: new(true)})
-	if err != nil {
-		return err
-	}
-	run.transactions.observeStep(run.lease.Owner(), run.lease.Token(), out.Item)
+	run.transactions.observeStep(run.lease.Owner(), run.lease.Token(), item)
 	return nil
 }
 

@@ -38,10 +38,13 @@ func (s State) Unfinished() time.Time {
 	return time.Time{}
 }
 
+// hasCursor checks both fields, because a State that was decoded from JSON has only Cursor.
+func (s State) hasCursor() bool { return s.Cursor != "" || s.cursor.Exists() }
+
 // resumesCursor reports whether the next scheduled run gets the stored cursor. It does not get
 // the cursor of a forced rerun.
 func (s State) resumesCursor() bool {
-	return (s.Cursor != "" || s.cursor.IsOpen()) && s.CursorTick.After(s.Tick)
+	return s.hasCursor() && s.CursorTick.After(s.Tick)
 }
 
 // cursorAt returns a position in the interval of the stored cursor.
@@ -93,10 +96,10 @@ func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
 	if seen.cursor.IsOpen() {
 		return c.clearOpenCursor(ctx, seen, op)
 	}
-	if seen.Cursor == "" && len(seen.Faults) == 0 {
+	if !seen.hasCursor() && len(seen.Faults) == 0 {
 		return c.invalid(seen, op, "the job has no cursor")
 	}
-	return c.apply(ctx, seen, edit{op: op, remove: []string{lockkit.AttrCursor}, applied: func(s State) bool { return s.Cursor == "" }})
+	return c.apply(ctx, seen, edit{op: op, remove: []string{lockkit.AttrCursor}, applied: func(s State) bool { return !s.hasCursor() }})
 }
 
 // Skip marks tick and all earlier ticks as completed without running them, and removes their
@@ -129,7 +132,7 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 		remove:  []string{lockkit.AttrStart},
 		applied: func(s State) bool { return s.Tick.Equal(tick) && s.Gap != nil && !s.Gap.To.Before(tick) },
 	}
-	if rerun := seen.Cursor != "" && !seen.resumesCursor(); !rerun {
+	if rerun := seen.hasCursor() && !seen.resumesCursor(); !rerun {
 		e.remove = append(e.remove, lockkit.AttrCursor)
 	}
 	var err error
@@ -152,7 +155,7 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 	const op = "initialization"
 	switch {
-	case !seen.Tick.IsZero() || seen.Cursor != "" || seen.cursor.IsOpen():
+	case !seen.Tick.IsZero() || seen.hasCursor():
 		return c.invalid(seen, op, "the job already has progress for tick %s", format(cmp.Or(seen.Tick, seen.CursorTick)))
 	case len(old.Faults) > 0:
 		return c.invalid(seen, op, "job %s has a damaged lock item: %s", quoteJob(old.Job), old.Faults[0])

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -93,7 +94,7 @@ func partitionStatus(s State, tick time.Time) PartitionStatus {
 		return PartitionDone
 	case wire.Renewing(lockkit.Reading{Owner: s.Owner, Sent: s.Renewed, Lease: s.Lease}, time.Now()):
 		return PartitionRunning
-	case s.Held(), s.Prev != nil && s.Prev.Tick.Equal(tick) && s.Prev.Outcome != "continued" && s.Prev.Outcome != "stopped":
+	case s.Held(), s.Prev != nil && s.Prev.Tick.Equal(tick) && !slices.Contains([]string{"continued", "stopped", "paused"}, s.Prev.Outcome):
 		return PartitionFailed
 	default:
 		return PartitionWaiting

@@ -129,14 +129,7 @@ func TestStopReachesRunThatIsAboutToAcquire(t *testing.T) {
 		inStack(t, function{spec: daily(time.Hour, partitions), work: step(4)}, func(t *testing.T, s *stack) {
 			t.Helper()
 			s.want(scheduled(0), singleton.Continued)
-			time.Sleep(1500 * time.Millisecond)
-			heal := s.DB.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1, Match: func(r locktest.FaultRequest) bool {
-				return bytes.Contains(r.Body, []byte(lockkit.AttrLease))
-			}})
-			time.Sleep(time.Second)
-			s.ok(s.ctl.StopTick(t.Context(), name, "operator"))
-			heal()
-			time.Sleep(time.Minute)
+			s.beforeNextAcquire(func() error { return s.ctl.StopTick(t.Context(), name, "operator") })
 			if len(s.events(singleton.Stopped)) != 1 || len(s.seen().ended) != 2 {
 				t.Errorf("%d partitions: %+v", partitions, s.seen().ended)
 			}
@@ -231,4 +224,102 @@ func TestKitFollowsChains(t *testing.T) {
 	singletontest.CrashEverywhere(t, daily(time.Hour, 1), program(step(2)), func(w *singletontest.World) error {
 		return checkTick(w, w.Completed(name), 2, 1)
 	}, opts...)
+}
+
+func TestPauseReachesRunThatIsAboutToAcquire(t *testing.T) {
+	for partitions := range 2 {
+		inStack(t, function{spec: daily(time.Hour, partitions), work: step(4)}, func(t *testing.T, s *stack) {
+			t.Helper()
+			s.want(scheduled(0), singleton.Continued)
+			var pause control.Pause
+			s.beforeNextAcquire(func() (err error) {
+				pause, err = s.ctl.Pause(t.Context(), name, control.Pause{By: "operator", Why: "test"})
+				return err
+			})
+			nextPage := 1 - partitions // the opening run writes no page
+			if writes, paused := counter(s.World, night, nextPage), len(s.events(singleton.Paused)); writes != 0 || paused != 1 {
+				t.Errorf("%d partitions: got %d writes and %d paused runs, want 0 and 1", partitions, writes, paused)
+			}
+			for _, p := range s.look().Partitions {
+				if p.Status != control.PartitionWaiting {
+					t.Errorf("partition status = %s, want waiting", p.Status)
+				}
+			}
+			s.ok(s.ctl.Resume(t.Context(), name, pause.ID))
+			s.wantCompleted(night, overdue.Every)
+			s.ok(checkPages(s.World, night, 4))
+		})
+	}
+}
+
+// beforeNextAcquire calls apply after the next continuation has read the job's item and before
+// it acquires its lock. It then waits for the continuation to end.
+func (s *stack) beforeNextAcquire(apply func() error) {
+	time.Sleep(1500 * time.Millisecond)
+	heal := s.DB.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1, Match: func(r locktest.FaultRequest) bool {
+		return bytes.Contains(r.Body, []byte(lockkit.AttrLease))
+	}})
+	time.Sleep(time.Second)
+	s.ok(apply())
+	heal()
+	time.Sleep(time.Minute)
+}
+
+func TestRerunWithLostCommitResponseStillRunsFinalHandler(t *testing.T) {
+	inStack(t, function{spec: daily(time.Hour, 2), final: combine}, func(t *testing.T, s *stack) {
+		t.Helper()
+		_, err := s.ctl.Skip(t.Context(), s.look(), night)
+		s.ok(err)
+		var healReads func()
+		work := func(ctx context.Context, run *singleton.Run) error {
+			// The lease expires during the Commit, and only the release finds that it was applied.
+			healReads = s.DB.Inject(locktest.Fault{Operation: "GetItem", Kind: locktest.FaultBlackHole, Count: -1})
+			defer s.DB.Inject(locktest.Fault{Kind: locktest.FaultDropAnswer, Count: -1, Wait: time.Hour})()
+			return step(1)(ctx, run)
+		}
+		s.update(func() { s.fn.work = work })
+		rerun := events.Tick{Time: night, Force: true}
+		s.want(rerun, singleton.Lost)
+		healReads()
+		s.want(rerun, singleton.Completed)
+		s.ok(checkTick(s.World, night, 1, 1))
+	})
+}
+
+func TestRerunResumesItsFinalHandler(t *testing.T) {
+	twoSteps := func(ctx context.Context, run *singleton.Run) error {
+		if run.Cursor == "" {
+			return errors.Join(run.Checkpoint(ctx, "half", increment(run.Tick, "half")), run.Yield())
+		}
+		return combine(ctx, run)
+	}
+	for ending, work := range map[string]singleton.Work{"commit": step(1), "return nil": pages(1, time.Second)} {
+		inStack(t, function{daily(time.Hour, 2), work, fails}, func(t *testing.T, s *stack) {
+			t.Helper()
+			_, err := s.ctl.Skip(t.Context(), s.look(), night)
+			s.ok(err)
+			rerun := events.Tick{Time: night, Force: true}
+			s.want(rerun, singleton.Failed)
+			if s.look().Gap == nil {
+				t.Errorf("%s: the gap was removed before the final handler succeeded", ending)
+			}
+			s.update(func() { s.fn.final = twoSteps })
+			s.want(rerun, singleton.OutOfTime)
+			s.ok(checkPages(s.World, night, 1))
+			s.want(rerun, singleton.Completed)
+			s.ok(checkTick(s.World, night, 1, 1))
+			if n, item := counter(s.World, night, "half"), s.Lock(name); n != 1 || item[lockkit.AttrCursor] != nil || item[lockkit.AttrGap] != nil {
+				t.Errorf("%s: got %d writes and item %v, want 1 write, no cursor and no gap", ending, n, item)
+			}
+
+			// Clearing the cursor restarts a rerun from its first page.
+			s.update(func() { s.fn.final = fails })
+			s.want(rerun, singleton.Failed)
+			s.ok(s.ctl.ClearCursor(t.Context(), s.look()))
+			s.want(rerun, singleton.Failed)
+			if n := counter(s.World, night, 0); n != 3 {
+				t.Errorf("%s: got %d writes after three reruns, want 3", ending, n)
+			}
+		})
+	}
 }

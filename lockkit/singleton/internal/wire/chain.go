@@ -95,7 +95,7 @@ func ReadProgress(item lockkit.Item, now time.Time) (Progress, error) {
 	p.Pending, errs[1] = PendingTick(item)
 	p.Cursor, errs[2] = ReadCursor(item)
 	p.Pause, p.Paused, errs[3] = Paused(item[lockkit.AttrPaused], now)
-	if !p.Cursor.Tick.After(p.Done) || p.Cursor.Data == "" && !p.Cursor.IsOpen() {
+	if !p.Cursor.Tick.After(p.Done) || !p.Cursor.Exists() {
 		p.Cursor = Cursor{}
 	}
 	if !p.Chain.After.Equal(p.Done) {

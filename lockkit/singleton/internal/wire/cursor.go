@@ -31,9 +31,16 @@ type Cursor struct { //nolint:recvcheck // only decoding takes a pointer
 	// GapFrom is set if CatchUp excluded the time from GapFrom to Since.
 	GapFrom time.Time
 
+	// Final is set if a run without partitions, such as a forced rerun, has finished its main
+	// handler. Data then belongs to the final handler and may be empty.
+	Final bool
+
 	Saved time.Time // when the checkpoint was sent; set only with FinishWithin
 	Open  Open      // set if the tick runs as partitions
 }
+
+// Exists reports whether the cursor records any progress.
+func (c Cursor) Exists() bool { return c.Data != "" || c.Final || c.IsOpen() }
 
 // Value encodes the cursor.
 func (c Cursor) Value() types.AttributeValue {
@@ -49,6 +56,8 @@ func (c Cursor) Value() types.AttributeValue {
 	}
 	if c.IsOpen() {
 		c.encodeOpen(m)
+	} else if c.Final { // older versions must not pass this cursor to the main handler
+		m[keyCursorData], m[keyFinalData] = attribute.String(""), attribute.String(c.Data)
 	}
 	return &types.AttributeValueMemberM{Value: m}
 }
@@ -74,6 +83,10 @@ func ReadCursor(item lockkit.Item) (Cursor, error) {
 		}
 	} else if c.Data, ok = attribute.Text(m.Value[keyCursorData]); !ok {
 		return Cursor{}, invalidCursor(keyCursorData, m.Value[keyCursorData], "a string")
+	} else if v := m.Value[keyFinalData]; v != nil {
+		if c.Data, c.Final = attribute.Text(v); !c.Final {
+			return Cursor{}, invalidCursor(keyFinalData, v, "a string")
+		}
 	}
 	if v, ok := m.Value[keyCursorSince]; ok {
 		c.HasSince, c.Since = true, readTime(v)

@@ -15,7 +15,7 @@ func TestCursorRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		upTo := func(ms int64) time.Time { return time.UnixMilli(rapid.Int64Range(-1e12, ms).Draw(t, "ms")).UTC() }
 		fields := rapid.IntRange(0, 3).Draw(t, "optional fields")
-		want := wire.Cursor{Tick: upTo(1e13), Data: rapid.String().Draw(t, "data"), HasSince: fields > 0}
+		want := wire.Cursor{Tick: upTo(1e13), Data: rapid.String().Draw(t, "data"), HasSince: fields > 0, Final: rapid.Bool().Draw(t, "final")}
 		if fields > 1 {
 			want.Since = upTo(want.Tick.UnixMilli())
 		}
@@ -26,6 +26,17 @@ func TestCursorRoundTrip(t *testing.T) {
 			t.Fatalf("got %+v, %v, want %+v", got, err, want)
 		}
 	})
+}
+
+func TestFinalCursorIsHiddenFromOlderVersions(t *testing.T) {
+	stored := wire.Cursor{Tick: time.Unix(1e9, 0), Data: "x", Final: true}.Value().(*types.AttributeValueMemberM)
+	if got := stored.Value["data"].(*types.AttributeValueMemberS).Value; got != "" {
+		t.Errorf("data = %q, want an empty string", got)
+	}
+	stored.Value["final"] = &types.AttributeValueMemberN{Value: "1"}
+	if got, err := wire.ReadCursor(lockkit.Item{lockkit.AttrCursor: stored}); err == nil {
+		t.Errorf("got %+v, want an error for a numeric cursor", got)
+	}
 }
 
 func FuzzReadCursor(f *testing.F) {
