@@ -43,7 +43,7 @@ func (c *Client) SetCursor(ctx context.Context, e Edit, tick time.Time, cursor s
 
 // ClearCursor removes the job's cursor.
 func (c *Client) ClearCursor(ctx context.Context, e Edit) (Changed, error) {
-	if e.Seen.Cursor == "" && len(e.Seen.Faults) == 0 && len(e.Seen.Partitions) == 0 {
+	if e.Seen.Cursor == "" && e.Seen.CursorTick.IsZero() && len(e.Seen.Faults) == 0 && len(e.Seen.Partitions) == 0 {
 		return Changed{Job: e.Job.Spec.Name, Control: events.ControlClearCursor, Text: e.Seen.Job + " has no cursor."}, nil
 	}
 	effect := e.Seen.Job + " will restart its interval without a cursor. Pages that were already written will repeat"
