@@ -135,7 +135,7 @@ func (inv *invocation) rejection(err error) (Outcome, error) {
 	if errors.Is(err, ErrTickOpen) {
 		return Failed, err
 	}
-	return Blocked, fmt.Errorf("check the job's progress: %w", err)
+	return Blocked, fmt.Errorf("cannot read or update the job's progress: %w", err)
 }
 
 // leftToChain returns the outcome of an invocation that leaves its tick to other invocations

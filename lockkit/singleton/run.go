@@ -129,8 +129,8 @@ func (r *Run) Commit(ctx context.Context, items ...types.TransactWriteItem) erro
 // last Checkpoint failed. A failed call can be corrected and repeated. The repeat fails if a
 // delayed copy of the first call was applied; return that error.
 //
-// The first Checkpoint fixes the interval. If this run does not complete it, the next run gets
-// the same Since and Tick, with [Run.Cursor]. Completing the tick removes the cursor.
+// The first Checkpoint also stores the interval. If this run does not complete it, the next run
+// gets the same Since and Tick, with [Run.Cursor]. Completing the tick removes the cursor.
 //
 // The cursor is an opaque UTF-8 string of 1 to MaxCursor bytes. A call costs 2 write units per
 // KB of each item, including the lock item, and also renews the lease.

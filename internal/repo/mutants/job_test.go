@@ -34,7 +34,7 @@ func policyMutants() []mutant {
 		one("stop request targets the next holder", "singleton/policy.go", "wire.Stop{Token: s.Token,", "wire.Stop{Token: s.Token + 1,"),
 		{"run skips after asking the holder to stop", []edit{
 			{"singleton/policy.go", "	case s.Owner == p.notified:\n		return false\n", "	case s.Owner == p.notified:\n		return alive\n"},
-			{"singleton/policy.go", "	if !p.stops || !p.alive", "	if true || !p.alive"},
+			{"singleton/policy.go", "	if !p.stopRequested || !p.alive", "	if true || !p.alive"},
 		}},
 	}
 }
