@@ -15,9 +15,13 @@ import (
 	"github.com/aws/aws-cdk-go/awscdk/v2"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsdynamodb"
 	"github.com/aws/aws-cdk-go/awscdk/v2/awsevents"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awsiam"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awssns"
+	"github.com/aws/aws-cdk-go/awscdk/v2/awssqs"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/jsii-runtime-go"
 
@@ -65,7 +69,12 @@ func uploadLongStack(t *testing.T, code string, partitions int) *string {
 	}
 	observer, err := filepath.Abs(root + "/dist/lambda/observer")
 	noError(t, err)
-	_, err = cdk.NewObserver(stack, "Observer", &cdk.ObserverProps{Code: observer, Locks: locks, Bus: bus, Jobs: jobs})
+	o, err := cdk.NewObserver(stack, "Observer", &cdk.ObserverProps{Code: observer, Locks: locks, Bus: bus, Jobs: jobs})
+	noError(t, err)
+	topic, inbox := awssns.NewTopic(stack, new("Alerts"), nil), awssqs.NewQueue(stack, new("Inbox"), &awssqs.QueueProps{QueueName: new("alerts")})
+	inbox.GrantSendMessages(awsiam.NewServicePrincipal(new("sns.amazonaws.com"), nil))
+	awssns.NewCfnSubscription(stack, new("Subscription"), &awssns.CfnSubscriptionProps{TopicArn: topic.TopicArn(), Protocol: new("sqs"), Endpoint: inbox.QueueArn()})
+	_, err = cdk.NewMonitoring(stack, "Monitoring", &cdk.MonitoringProps{Jobs: jobs, Observer: o, Topic: topic, Shared: true})
 	noError(t, err)
 	noError(t, cdk.NewManifest(stack, "Manifest", &cdk.ManifestProps{Locks: locks, Bus: bus, Jobs: jobs}))
 	app.Synth(nil)
@@ -104,6 +113,33 @@ func (d *deployment) wantRows(t *testing.T, tick time.Time, rows, partitions int
 	}
 	if found != rows {
 		t.Errorf("the tick wrote %d rows, want %d", found, rows)
+	}
+}
+
+// wantAlert runs the observer's scheduled check twice, and expects one message with all the words.
+func (d *deployment) wantAlert(t *testing.T, words ...string) {
+	t.Helper()
+	s, err := d.schedules.GetSchedule(t.Context(), &scheduler.GetScheduleInput{Name: new(d.job(t, "split").ObserverSchedule)})
+	noError(t, err)
+	for range 2 {
+		if _, failure := d.invoke(t, *s.Target.Arn, []byte(*s.Target.Input)); failure != "" {
+			t.Fatal(failure)
+		}
+	}
+	inbox, err := d.queues.GetQueueUrl(t.Context(), &sqs.GetQueueUrlInput{QueueName: new("alerts")})
+	noError(t, err)
+	out, err := d.queues.ReceiveMessage(t.Context(), &sqs.ReceiveMessageInput{QueueUrl: inbox.QueueUrl, MaxNumberOfMessages: 10, WaitTimeSeconds: 10, VisibilityTimeout: 3600})
+	noError(t, err)
+	var alerts []string
+	for _, m := range out.Messages {
+		if !strings.Contains(*m.Body, "AlarmName") { // the observer's alarms use the same topic
+			alerts = append(alerts, *m.Body)
+		}
+	}
+	for _, word := range words {
+		if len(alerts) != 1 || !strings.Contains(alerts[0], word) {
+			t.Fatalf("got %q, want one alert with %q", alerts, word)
+		}
 	}
 }
 
@@ -164,6 +200,7 @@ func TestLongJobs(t *testing.T) {
 			}
 			return ""
 		})
+		d.wantAlert(t, "split is failing", "the source is unavailable", "solotick --stack "+longStack+" why split")
 		deploy(5)
 		d.wantRows(t, tick, 30, 3)
 		_, err = d.db.DeleteItem(t.Context(), &dynamodb.DeleteItemInput{TableName: new("rows"), Key: outage})
@@ -172,6 +209,7 @@ func TestLongJobs(t *testing.T) {
 			t.Fatal(out)
 		}
 		finishes(tick, 3)
+		d.wantAlert(t, "split recovered")
 		finishes(d.startTick(t, "split"), 5)
 		deploy(1)
 		finishes(d.startTick(t, "split"), 1)

@@ -1,4 +1,4 @@
-"""Authorizes Parameter Store paths and IAM policy simulations against their ARNs instead of "*".
+"""Authorizes Parameter Store paths, rule targets and IAM policy simulations against the ARNs that AWS uses.
 
 Also adds the IAM actions GetFunctionEventInvokeConfig and GetFunctionRecursionConfig."""
 
@@ -12,6 +12,9 @@ def resource_arn(service, method, path, headers, body, params, region, account):
         return f"arn:aws:ssm:{region}:{account}:parameter{name}"
     if service == "iam" and (source := iam_actions._query_param(params, "PolicySourceArn")):
         return source
+    if service == "events" and (rule := iam_actions._param(body, params, "Rule")):
+        bus = iam_actions._param(body, params, "EventBusName") or "default"
+        return f"arn:aws:events:{region}:{account}:rule/" + f"{bus}/{rule}".removeprefix("default/")
     return extract(service, method, path, headers, body, params, region, account)
 
 
