@@ -121,7 +121,8 @@ func For(p Parts) Policy {
 	policy := Policy{Version: "2012-10-17"}
 	for _, s := range append(all, forContinuations(p)...) {
 		s.Effect = "Allow"
-		if len(s.Resource) > 0 && s.Resource[0] != "" {
+		keys, limited := s.Condition["ForAllValues:StringEquals"]["dynamodb:LeadingKeys"] // a new installation has no locks
+		if len(s.Resource) > 0 && s.Resource[0] != "" && (!limited || len(keys) > 0) {
 			policy.Statement = append(policy.Statement, s)
 		}
 	}

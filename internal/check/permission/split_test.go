@@ -36,3 +36,13 @@ func TestSplitFitsIAMLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestPolicyWithoutJobsHasNoEmptyCondition(t *testing.T) {
+	for _, s := range For(Parts{Table: "table"}).Statement {
+		for operator, keys := range s.Condition {
+			if len(keys["dynamodb:LeadingKeys"]) == 0 {
+				t.Errorf("%v has no value for %s", s.Action, operator)
+			}
+		}
+	}
+}
