@@ -69,10 +69,11 @@ test-random: ## run the simulations and property tests with more cases (ROUNDS=5
 # by tests are not instrumented. Both take minutes under the race detector, so they are
 # omitted.
 WATCHED := . ./events/bus ./lockkit ./lockkit/dynamotest ./lockkit/fence ./lockkit/locktest ./lockkit/singleton \
-	$(addprefix ./internal/,ops/check ops/operator dev/endpoint dev/lambda dev/playground dev/playground/board dev/playground/cloud dev/playground/state deployed/runapi deployed/runtimeapi deployed/wrapper)
+	$(addprefix ./internal/,ops/check ops/operator dev/endpoint dev/lambda dev/playground dev/playground/board dev/playground/cloud dev/playground/state deployed/discovery deployed/runapi deployed/runtimeapi deployed/wrapper)
 .PHONY: test-race
 test-race: ## run the concurrent tests with the race detector (needs a C compiler)
 	go test -race -skip '^TestSimulation$$|^TestGuaranteeNoMoment|^TestTryAcquireTakesOverManyDeadLocks|^TestUnexpectedAttributesAreReadSafely$$|^TestPolicyCosts' $(ARGS) $(WATCHED)
+	go test -race -skip 'TestKit|SixHours|Cost|Pause|MissedTick|Tick.*Chain|Attempts|TestStop' $(ARGS) ./cmd/observer ./lockkit/singleton/reconcile
 	go -C integration test -race $(ARGS) ./sqlfence
 
 # go.mod has the minimum versions, which `make test` uses. This target upgrades a copy.
