@@ -222,16 +222,20 @@ e2e-cdk: node_modules ## bootstrap, deploy, update and destroy with the CDK CLI 
 	AUTH=true .ci/with-ministack go -C infra test -tags e2e_cdk -count=1 -v $(ARGS) ./e2e
 
 adoption = AUTH=true SOLOTICK_BINARY="$(CURDIR)/$(1)" ADOPTION_TOOLS='$(2)' .ci/with-deploy-tools '$(2)' .ci/with-runtimes .ci/with-ministack \
-	go -C integration test -tags adoption -count=1 -timeout 30m -parallel 4 -v $(ARGS) ./adoption
+	go -C integration test -tags adoption -count=1 -timeout 30m -parallel 4 -v $(3) $(ARGS) ./adoption
+# These tests are slow, and each needs an empty account.
+SKIP_LIFECYCLE := -skip 'TestUpgrade|TestMigration'
 
 .PHONY: e2e-adoption
 e2e-adoption: ## install on the emulator, then adopt a function with SAM and the CDK
 	@go build -o dist/solotick ./cmd/solotick
-	$(call adoption,dist/solotick,sam cdk)
+	$(call adoption,dist/solotick,sam cdk,$(SKIP_LIFECYCLE))
 
 .PHONY: e2e-adoption-all
-e2e-adoption-all: snapshot ## the same with a release binary, plus Serverless and OpenTofu (needs micromamba)
-	$(call adoption,dist/solotick-snapshot,sam cdk serverless terraform)
+e2e-adoption-all: snapshot ## the same with a release binary, plus Serverless, OpenTofu, upgrade and migration (needs micromamba)
+	$(call adoption,dist/solotick-snapshot,sam cdk serverless terraform,$(SKIP_LIFECYCLE))
+	$(call adoption,dist/solotick-snapshot,sam cdk serverless terraform,-run TestUpgrade)
+	$(call adoption,dist/solotick-snapshot,sam,-run TestMigration)
 
 .PHONY: test-quickstart
 test-quickstart: ## run the README's commands in a fresh clone, including make demo and make test; needs Node

@@ -40,19 +40,10 @@ func newAccount(t *testing.T) account {
 func TestAdoption(t *testing.T) {
 	a, tools := newAccount(t), strings.Fields(os.Getenv("ADOPTION_TOOLS"))
 	deployAll := func(phase string, adopt bool, runs int) {
-		passed := t.Run(phase, func(t *testing.T) {
-			for _, tool := range tools {
-				t.Run(tool, func(t *testing.T) {
-					t.Parallel()
-					a := account{t, a.cfg, a.dir}
-					a.deploy(tool, adopt)
-					a.wantRuns("digest-"+tool, runs)
-				})
-			}
+		a.eachTool(phase, func(a account, tool string) {
+			a.deploy(tool, adopt)
+			a.wantRuns("digest-"+tool, runs)
 		})
-		if !passed {
-			t.FailNow()
-		}
 	}
 
 	a.solotick(2, "install") // cannot ask for confirmation
@@ -83,6 +74,21 @@ func TestAdoption(t *testing.T) {
 	}
 }
 
+// eachTool runs a phase for all tools in parallel.
+func (a account) eachTool(phase string, test func(a account, tool string)) {
+	passed := a.Run(phase, func(t *testing.T) {
+		for tool := range strings.FieldsSeq(os.Getenv("ADOPTION_TOOLS")) {
+			t.Run(tool, func(t *testing.T) {
+				t.Parallel()
+				test(account{t, a.cfg, a.dir}, tool)
+			})
+		}
+	})
+	if !passed {
+		a.FailNow()
+	}
+}
+
 func (a account) check(err error) {
 	a.Helper()
 	if err != nil {
@@ -97,14 +103,19 @@ func (a account) arn(service, resource string) string {
 // rule returns the resource name of the rule that the function's project declares.
 func (a account) rule(function string) string { return "rule/" + function }
 
-// solotick runs the CLI, checks its exit code and returns its output.
-func (a account) solotick(code int, args ...string) string {
-	a.Helper()
+func (a account) command(args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(a.Context(), os.Getenv("SOLOTICK_BINARY"), args...)
 	cmd.Dir, cmd.Stderr = a.dir, a.Output()
 	if strings.HasSuffix(cmd.Path, "-snapshot") { // a release needs neither Go nor Node.js
 		cmd.Env = append(cmd.Environ(), "PATH="+a.TempDir())
 	}
+	return cmd
+}
+
+// solotick runs the CLI, checks its exit code and returns its output.
+func (a account) solotick(code int, args ...string) string {
+	a.Helper()
+	cmd := a.command(args...)
 	out, err := cmd.Output()
 	a.Logf("solotick %s\n%s", strings.Join(args, " "), out)
 	if cmd.ProcessState.ExitCode() != code {
@@ -127,10 +138,12 @@ func (a account) install(flags ...string) (i installed) {
 	return i
 }
 
-// deploy deploys a tool's project once, with or without the solotick lines.
-func (a account) deploy(tool string, adopt bool) {
+// deploy deploys a tool's project once, with or without the solotick lines. edits holds pairs
+// of old and new text.
+func (a account) deploy(tool string, adopt bool, edits ...string) {
 	a.Helper()
 	dir, source := filepath.Join(a.dir, tool, "project"), read(a.T, "testdata", tool, projects[tool])
+	source = strings.NewReplacer(edits...).Replace(source)
 	if !adopt {
 		source = added.ReplaceAllString(source, "")
 	}
@@ -166,16 +179,19 @@ func (a account) tick(function, id string) map[string]any {
 	}
 }
 
-// wantRuns sends one tick twice and counts how often the handler runs.
-func (a account) wantRuns(function string, want int) {
+// wantRuns sends one tick twice and counts how often the handler runs. It returns the
+// handler's record.
+func (a account) wantRuns(function string, want int) string {
 	a.Helper()
 	file := filepath.Join(a.TempDir(), "runs")
 	event := a.tick(function, file)
 	a.invoke(function, event, false)
 	a.invoke(function, event, false)
-	if got := strings.Count(read(a.T, file), "\n"); got != want {
+	runs := read(a.T, file)
+	if got := strings.Count(runs, "\n"); got != want {
 		a.Errorf("the handler ran %d times, want %d", got, want)
 	}
+	return runs
 }
 
 // wantAlert fails a run, and checks that the observer's role lets it find and report the job.

@@ -9,6 +9,8 @@ from ministack.services.cloudformation import provisioners
 def schedule_properties(name, properties):
     schedule = scheduler._schedules[f"{properties.get('GroupName', 'default')}/{name}"]
     schedule["ScheduleExpressionTimezone"] = properties.get("ScheduleExpressionTimezone", "UTC")
+    if retries := schedule["Target"].get("RetryPolicy"):  # template parameters arrive as strings
+        schedule["Target"] = schedule["Target"] | {"RetryPolicy": {k: int(v) for k, v in retries.items()}}
 
 
 def function_properties(name, properties):

@@ -1,3 +1,4 @@
+import os
 from typing import Any
 
 
@@ -8,5 +9,5 @@ def handler(event: dict[str, Any], context: object) -> str:
         raise RuntimeError("the mail server is down")
     if instruction.startswith("/"):
         with open(instruction, "a") as runs:
-            runs.write("run\n")
+            runs.write(os.environ.get("LAYER", "current") + "\n")
     return "sent"
