@@ -15,8 +15,8 @@ import (
 
 // progressFlags are the flags of the progress command.
 type progressFlags struct {
-	cursor, oldJob, tick, reason string
-	clearCursor, skip, yes       bool
+	cursor, oldJob, oldStack, tick, reason string
+	clearCursor, skip, yes                 bool
 }
 
 func newProgress(t *target) *cobra.Command {
@@ -38,6 +38,8 @@ while the job is paused. The history records your name and the reason.`,
 			switch {
 			case f.cursor == "" && f.oldJob == "" && !f.clearCursor && !f.skip:
 				return errors.New("missing edit: add --set-cursor CURSOR, --clear-cursor, --skip or --start-from JOB")
+			case f.oldStack != "" && f.oldJob == "":
+				return errors.New("--from-stack requires --start-from JOB")
 			case strings.TrimSpace(f.reason) == "":
 				return errors.New("missing --reason: the history records it")
 			case len(f.reason) > events.MaxText:
@@ -59,6 +61,7 @@ while the job is paused. The history records your name and the reason.`,
 	flags.BoolVar(&f.clearCursor, "clear-cursor", false, "restart the unfinished tick; pages that were already written will repeat")
 	flags.BoolVar(&f.skip, "skip", false, "mark the unfinished tick as done and record a gap")
 	flags.StringVar(&f.oldJob, "start-from", "", "copy the last completed tick and the cursor from this `job`")
+	flags.StringVar(&f.oldStack, "from-stack", "", "`stack` of the --start-from job, if it has another lock table")
 	timeFlag(flags, &f.tick, "tick", "due `time` for --skip or --set-cursor (default: the unfinished tick)")
 	flags.StringVar(&f.reason, "reason", "", fmt.Sprintf("`text` for the history, up to %d bytes; required", events.MaxText))
 	flags.BoolVar(&f.yes, "yes", false, "skip confirmation")
@@ -103,7 +106,13 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j man
 	case f.skip:
 		return client.Skip(ctx, edit, tick)
 	case f.oldJob != "":
-		return client.StartFrom(ctx, edit, f.oldJob)
+		source := client
+		if f.oldStack != "" {
+			if source, err = operator.OpenStack(ctx, t.access(ctx), f.oldStack, t.who()); err != nil {
+				return operator.Changed{}, err
+			}
+		}
+		return client.StartFrom(ctx, edit, source, f.oldJob)
 	default:
 		return client.SetCursor(ctx, edit, tick, f.cursor)
 	}

@@ -37,6 +37,7 @@ func TestMigration(t *testing.T) {
 	parameters["Disabled"] = "true" // steps 2 and 3
 	a.deployStack("old", template, parameters)
 	a.want(0, "--stack old status --json", `"idle"`, last)
+	a.want(0, "--stack old pause report --reason migration")
 	deliver(last, false)
 
 	const layer, policy = `Layers: ["{{resolve:ssm:/solotick/layer}}"]`, `Policies: ["{{resolve:ssm:/solotick/policy}}"]`
@@ -44,7 +45,9 @@ func TestMigration(t *testing.T) {
 	a.deployReport(layer, policy, fmt.Sprintf(variables, `{"maxAge": "1m"}`)) // step 4
 	deliver(last, true)
 
-	a.want(0, "progress report --skip --tick "+last+" --reason migration --yes") // step 5
+	a.want(2, "progress report --skip --tick "+last+" --from-stack old --reason migration --yes")
+	a.want(2, "progress report --start-from report --from-stack missing --reason migration --yes")
+	a.want(0, "progress report --start-from report --from-stack old --reason migration --yes") // step 5
 	deliver(last, true)
 
 	a.deleteStack("old") // step 6
@@ -65,7 +68,9 @@ func TestMigration(t *testing.T) {
 	deliver(next, false)
 	deliver(last, false)
 	a.want(0, "scan report --json", `"state": "job"`)
-	a.want(0, "status report")
+	if strings.Contains(a.solotick(0, "status", "report", "--json"), `"from"`) {
+		t.Error("the migration left a gap")
+	}
 }
 
 // deployNamedJob deploys the function with the per-function template, as the stack "old".

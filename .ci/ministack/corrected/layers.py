@@ -49,6 +49,7 @@ def dispatch_wrapped(function: dict[str, Any], config: dict[str, Any], *rest: An
 def conditions_with_function(conditions: Any, request: Any) -> Any:
     name = request.principal_arn.rsplit("/", 1)[-1]  # the role session has the function's name
     arn = f"arn:aws:lambda:{request.region}:{request.principal_account}:function:{name}"
+    arn = (request.service_context or {}).get("lambda:sourcefunctionarn", [arn])[0]  # set in a simulation
     return conditions_met(json.loads(json.dumps(conditions).replace("${lambda:SourceFunctionArn}", arn)), request)
 
 

@@ -75,14 +75,14 @@ func (c *Client) Skip(ctx context.Context, e Edit, tick time.Time) (Changed, err
 }
 
 // StartFrom makes a renamed job continue where the old job stopped. The old job need not be in
-// the stack, but its lock must be in the same table.
-func (c *Client) StartFrom(ctx context.Context, e Edit, oldName string) (Changed, error) {
-	old, err := c.Look(ctx, oldName)
+// a stack, but its lock must be in the table of source.
+func (c *Client) StartFrom(ctx context.Context, e Edit, source *Client, oldName string) (Changed, error) {
+	old, err := source.Look(ctx, oldName)
 	if err != nil {
 		return Changed{}, err
 	}
 	if old.Tick.IsZero() {
-		return Changed{}, fmt.Errorf("job %s has no completed tick in %s: check the name", show.Quote(oldName), c.table())
+		return Changed{}, fmt.Errorf("job %s has no completed tick in %s: check the name", show.Quote(oldName), source.table())
 	}
 	effect := fmt.Sprintf("%s will continue after %s, the last completed tick of %s", e.Seen.Job, e.moment(old.Tick), oldName)
 	if !old.Rests {
@@ -91,7 +91,7 @@ func (c *Client) StartFrom(ctx context.Context, e Edit, oldName string) (Changed
 	if err := e.Confirm(effect); err != nil {
 		return Changed{}, err
 	}
-	if now, err := c.Look(ctx, oldName); err != nil || now.Token != old.Token {
+	if now, err := source.Look(ctx, oldName); err != nil || now.Token != old.Token {
 		return Changed{}, cmp.Or(err, fmt.Errorf("job %s has run in the meantime: pause it and retry", show.Quote(oldName)))
 	}
 	if err := c.controls.StartFrom(ctx, e.Seen, old); err != nil {
