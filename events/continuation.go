@@ -31,7 +31,7 @@ func decodeContinuation(f fields, now time.Time) (Tick, error) {
 		delete(marker, "partition")
 	}
 	if err != nil || len(marker) > 0 || t.Partition < 0 {
-		return Tick{}, &InputError{Got: ContinuationField + " is " + quote(string(f[ContinuationField])), Want: `{} or a partition from 0, such as {"partition": 3}`, Fix: fixContinuation}
+		return Tick{}, &InputError{Got: ContinuationField + " is " + quote(string(f[ContinuationField])), Want: `{} or a non-negative partition index, such as {"partition": 3}`, Fix: fixContinuation}
 	}
 	return t, nil
 }
@@ -49,6 +49,6 @@ func (t Tick) checkPartition() error {
 	}
 	return &InputError{
 		Got:  fmt.Sprintf("partition %d in a tick of kind %s", t.Partition, quote(string(t.Source))),
-		Want: "a partition from 0 in a continuation that sets Partitioned", Fix: fixContinuation,
+		Want: "a non-negative partition index, and only in a continuation with Partitioned set", Fix: fixContinuation,
 	}
 }

@@ -12,11 +12,11 @@ import (
 
 // Shared parts of error messages.
 const (
-	wantForms    = `an EventBridge Scheduler event with the input ` + ScheduleInput + `, an EventBridge rule's "Scheduled Event", or a manual {}, {"tick": "2026-12-01T02:00:00Z"} or {"tick": "2026-12-01T02:00:00Z", "force": true}`
-	fixForms     = `use that input in the schedule, or invoke manually with {}`
+	wantForms    = `an EventBridge Scheduler event with the input ` + ScheduleInput + `, an EventBridge rule's "Scheduled Event", or a manual input such as {}, {"tick": "2026-12-01T02:00:00Z"} or {"tick": "2026-12-01T02:00:00Z", "force": true}`
+	fixForms     = `set the schedule's input as shown, or invoke the function manually with {}`
 	fixSchedule  = `set the schedule's input to ` + ScheduleInput
 	wantTime     = `an RFC 3339 time with a zone, such as "2026-12-01T02:00:00Z"`
-	fixTime      = `write it as a string in UTC, such as "2026-12-01T02:00:00Z"`
+	fixTime      = `pass the time as a string in UTC, such as "2026-12-01T02:00:00Z"`
 	wantSchedule = "the fields tick, execution_id and attempt from EventBridge Scheduler"
 )
 
@@ -62,7 +62,7 @@ func checkFilled(text []byte) error {
 		keyword = keyword[:end+1]
 	}
 	return &InputError{
-		Got:  "the input still has the keyword " + quote(keyword),
+		Got:  "the input contains the unsubstituted keyword " + quote(keyword),
 		Want: "the value substituted by EventBridge Scheduler",
 		Fix:  "check the keyword's spelling and that \"<\" is not written as an escape; outside a schedule, send " + `{} or {"tick": "2026-12-01T02:00:00Z"}`,
 	}
@@ -93,7 +93,7 @@ func object(input []byte) (fields, error) {
 // json would silently keep the last value.
 func distinctFields(object []byte) (fields, error) {
 	dec := json.NewDecoder(bytes.NewReader(object))
-	_, err := dec.Token() // the brace
+	_, err := dec.Token() // the opening brace
 	f := fields{}
 	for err == nil && dec.More() {
 		var key json.Token
@@ -189,7 +189,7 @@ func decodeManual(f fields, now time.Time) (Tick, error) {
 			t.Force = true
 		case "false":
 		default:
-			return Tick{}, &InputError{Got: "force is " + show(raw), Want: "true or false", Fix: "write it without quotes"}
+			return Tick{}, &InputError{Got: "force is " + show(raw), Want: "true or false", Fix: "use an unquoted JSON boolean"}
 		}
 	}
 	var err error

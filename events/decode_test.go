@@ -219,7 +219,7 @@ func FuzzDecode(f *testing.F) {
 			t.Fatalf("%+v does not encode: %v", tick, err)
 		}
 		if back, err := events.Decode(again, now); err != nil || back != tick {
-			t.Fatalf("%+v became %+v by way of %s (%v)", tick, back, again, err)
+			t.Fatalf("round trip of %+v: got %+v from %s (%v)", tick, back, again, err)
 		}
 	})
 }

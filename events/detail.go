@@ -22,13 +22,13 @@ const (
 // UTF-8 with U+FFFD. It returns an error if d is nil or has no job or time.
 func EncodeDetail(d Detail) ([]byte, error) {
 	if d == nil {
-		return nil, fmt.Errorf("events: the detail is nil: expected one of %s", strings.Join([]string{TypeRunStarted, TypeRunEnded, TypeLockTakenOver, TypeControlChanged, TypeGap}, ", "))
+		return nil, fmt.Errorf("events: detail must not be nil: expected one of %s", strings.Join([]string{TypeRunStarted, TypeRunEnded, TypeLockTakenOver, TypeControlChanged, TypeGap}, ", "))
 	}
 	switch h := d.About(); {
 	case h.Job == "":
-		return nil, fmt.Errorf("events: a %q event without a job: set Job", d.DetailType())
+		return nil, fmt.Errorf("events: invalid %q event: Job is required", d.DetailType())
 	case h.At.IsZero():
-		return nil, fmt.Errorf("events: a %q event of job %q without a time: set At", d.DetailType(), h.Job)
+		return nil, fmt.Errorf("events: invalid %q event for job %q: At is required", d.DetailType(), h.Job)
 	}
 	given := reflect.Indirect(reflect.ValueOf(d))
 	sent := reflect.New(given.Type()).Elem()
@@ -37,7 +37,7 @@ func EncodeDetail(d Detail) ([]byte, error) {
 	sent.FieldByName("Version").SetInt(SchemaVersion)
 	b, err := json.Marshal(sent.Interface())
 	if err != nil { // a time beyond year 9999
-		return nil, fmt.Errorf("events: a %q event of job %q: %w", d.DetailType(), d.About().Job, err)
+		return nil, fmt.Errorf("events: encode %q event for job %q: %w", d.DetailType(), d.About().Job, err)
 	}
 	return b, nil
 }
@@ -117,7 +117,7 @@ func DecodeOutbound(input []byte) (Envelope, error) {
 		return Envelope{}, &InputError{Got: "an event with source " + quote(raw.Source), Want: wantEnvelope, Fix: fixEnvelope}
 	}
 	if raw.ID == "" {
-		return Envelope{}, &InputError{Got: "an event without an id", Want: wantEnvelope, Fix: "send it through EventBridge, which gives each event an id"}
+		return Envelope{}, &InputError{Got: "an event without an id", Want: wantEnvelope, Fix: "publish the event through EventBridge, which assigns the id"}
 	}
 	detail, err := DecodeDetail(raw.DetailType, raw.Detail)
 	if err != nil {
@@ -128,11 +128,11 @@ func DecodeOutbound(input []byte) (Envelope, error) {
 
 const (
 	wantEnvelope = `an EventBridge event with source "` + Source + `", an id, a detail-type and a detail`
-	fixEnvelope  = `give the rule the event pattern {"source": ["` + Source + `"]}`
+	fixEnvelope  = `set the rule's event pattern to {"source": ["` + Source + `"]}`
 )
 
-// DecodeDetail parses a detail without its envelope, such as a stored one. It returns the same
-// errors as [DecodeOutbound].
+// DecodeDetail parses a detail that has no envelope, for example from the history. It returns
+// the same errors as [DecodeOutbound].
 func DecodeDetail(kind string, raw json.RawMessage) (Detail, error) {
 	switch kind {
 	case TypeRunStarted:
@@ -152,7 +152,7 @@ func DecodeDetail(kind string, raw json.RawMessage) (Detail, error) {
 
 func read[D Detail](kind string, raw json.RawMessage) (Detail, error) {
 	bad := func(got string) (Detail, error) {
-		return nil, &InputError{Got: "a " + quote(kind) + " event, " + got, Want: "a detail object with version, job and at (see events/schema)", Fix: "correct its producer"}
+		return nil, &InputError{Got: "a " + quote(kind) + " event " + got, Want: "a detail object with version, job and at (see events/schema)", Fix: "correct the code that publishes the event"}
 	}
 	if len(raw) == 0 {
 		return bad("without a detail")

@@ -3,16 +3,17 @@
 //
 // # Input
 //
-// A [Tick] is one scheduled time of a job. [Decode] accepts three formats:
+// A [Tick] is one scheduled time of a job. [Decode] accepts four formats:
 //
 //   - An EventBridge Scheduler event whose target input is [ScheduleInput].
 //   - A "Scheduled Event" from an EventBridge rule.
 //   - A manual invocation: {} or {"tick": "2026-12-01T02:00:00Z"}. Add "force": true to rerun
 //     a completed tick. A forced run can set the start of its interval with "since".
+//   - A continuation, which resumes an unfinished tick. See [ContinuationField].
 //
-// The testdata directory has a sample of each format. Any other input is an [InputError].
-// Decode is strict because a job skips ticks older than its last completed tick. A time
-// misread as far in the future would block all later ticks.
+// Any other input is an [InputError]. The testdata directory has sample inputs. Decode is
+// strict because a job skips ticks older than its last completed tick. If a job completed a
+// tick that was misread as far in the future, it would skip every tick until then.
 //
 // # Published events
 //
@@ -23,7 +24,8 @@
 // # Delivery
 //
 // EventBridge delivers events at least once and in any order. Deduplicate by envelope ID and
-// order by timestamp. Events are not replayed, so a consumer depends on its rule's retries.
+// order by timestamp. solotick does not replay events, so configure retries on the consumer's
+// rule.
 //
 // A run continues if it cannot publish. The lock item holds the job's state, so a lost event
 // only leaves a gap in the history.

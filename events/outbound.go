@@ -55,7 +55,7 @@ type RunStarted struct {
 
 	Partition  *int `json:"partition,omitempty"`  // set if the run is for one partition
 	Partitions int  `json:"partitions,omitempty"` // the tick's partition count
-	Final      bool `json:"final,omitempty"`      // the run closes a partitioned tick
+	Final      bool `json:"final,omitempty"`      // the run is the final step of a partitioned tick
 }
 
 // RunEnded reports a run's outcome, even if the run never acquired the lock.
@@ -91,7 +91,7 @@ type RunEnded struct {
 
 	Partition     *int `json:"partition,omitempty"`      // set if the run is for one partition
 	Partitions    int  `json:"partitions,omitempty"`     // the tick's partition count
-	Final         bool `json:"final,omitempty"`          // the run closes a partitioned tick
+	Final         bool `json:"final,omitempty"`          // the run is the final step of a partitioned tick
 	PartitionDone bool `json:"partition_done,omitempty"` // the run completed its partition
 }
 
@@ -154,9 +154,9 @@ type ControlChanged struct {
 	Error     string    `json:"error,omitempty"`   // why the manual run failed
 }
 
-// Gap reports that no run will cover the ticks in (From, To]. Either they exceeded the job's
-// catch-up limit or an operator skipped them. For a skip, Tick equals To, and a
-// [ControlChanged] event has the reason.
+// Gap reports that no run will cover the ticks in (From, To]. Either the ticks exceeded the
+// job's catch-up limit or an operator skipped them. If an operator skipped them, Tick equals
+// To, and a [ControlChanged] event has the reason.
 type Gap struct {
 	Header
 	From time.Time `json:"from"`

@@ -81,7 +81,7 @@ func TestDetailRoundTrip(t *testing.T) {
 	for _, d := range full() {
 		got, err := events.DecodeOutbound(envelope(t, d))
 		if err != nil || !reflect.DeepEqual(got.Detail, d) {
-			t.Errorf("%s: got %+v, %v, expected %+v", d.DetailType(), got.Detail, err, d)
+			t.Errorf("%s: got %+v, %v, want %+v", d.DetailType(), got.Detail, err, d)
 		}
 	}
 }
@@ -182,7 +182,7 @@ func (d description) compare(t *testing.T, of string, fields map[string]any) {
 	t.Helper()
 	known, sent := slices.Sorted(maps.Keys(d.Properties)), slices.Sorted(maps.Keys(fields))
 	if !slices.Equal(known, sent) {
-		t.Errorf("%s describes %v, and the detail has %v", of, known, sent)
+		t.Errorf("%s: schema has fields %v, want %v", of, known, sent)
 	}
 	for name, within := range d.Properties {
 		if inner, ok := fields[name].(map[string]any); ok && len(within.Properties) > 0 {
@@ -215,7 +215,7 @@ func TestEncodeDetailTruncatesAtRuneBoundary(t *testing.T) {
 		t.Errorf("holder %d bytes, error %d bytes", len(got.Holder), len(got.Error))
 	}
 	if got.RequestID != "a\uFFFDb\"\n\x00" || len(got.Counts) != events.MaxCounts || len(d.Counts) != 30 {
-		t.Errorf("request id %q, %d counts, the caller's %d", got.RequestID, len(got.Counts), len(d.Counts))
+		t.Errorf("got request ID %q and %d counts; the argument now has %d counts", got.RequestID, len(got.Counts), len(d.Counts))
 	}
 }
 

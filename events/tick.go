@@ -52,7 +52,8 @@ type Tick struct {
 	// Since sets the start of the interval when a completed tick is forced. If it is zero, the
 	// start is derived from the job's settings.
 	Since time.Time
-	// Partitioned marks a continuation for the single partition with the index Partition.
+	// Partitioned is true if a continuation applies to only one partition. Partition is then the
+	// index of that partition, starting at 0.
 	Partitioned bool
 	Partition   int
 }
@@ -77,14 +78,14 @@ func (t Tick) Check(now time.Time) error {
 		}
 	case KindManual, "":
 		if t.Time.IsZero() && t.Force {
-			return &InputError{Got: "force without a tick", Want: "the tick to run again", Fix: `add it, such as {"tick": "2026-12-01T02:00:00Z", "force": true}; without force, {} runs the job without a tick`}
+			return &InputError{Got: "force without a tick", Want: "the tick to run again", Fix: `add a tick, as in {"tick": "2026-12-01T02:00:00Z", "force": true}; without force, {} runs the job without a tick`}
 		}
 	default:
 		return &InputError{Got: fmt.Sprintf("a tick of kind %s", quote(string(t.Source))), Want: fmt.Sprintf("%q, %q or %q", KindSchedule, KindRule, KindManual), Fix: "set Source"}
 	}
 	if !t.Since.IsZero() {
 		if !t.Force {
-			return &InputError{Got: "since without force", Want: "since only in a forced run, because other runs start at the last completed tick", Fix: "omit since, or force the tick"}
+			return &InputError{Got: `"since" without "force"`, Want: `"since" only in a forced run, because other runs start at the last completed tick`, Fix: `omit "since", or add "force": true`}
 		}
 		if !t.Since.Before(t.Time) {
 			return &InputError{

@@ -11,9 +11,10 @@ import (
 
 // OrderSweeper closes orders that were not confirmed in time.
 //
-// A crash blocks the job for one lease. The 30 s lease is long enough to tolerate the stalls
-// of a small function. The five-minute timeout allows a takeover and several hundred orders.
-// Ticks older than an hour are dropped, because a newer tick closes the same orders.
+// After a crash, the job is blocked until the lease expires. The 30 s lease is long enough to
+// tolerate the stalls of a function with little CPU. The five-minute timeout leaves time to
+// take over the lock and close several hundred orders. Ticks older than an hour are dropped,
+// because a newer tick closes the same orders.
 var OrderSweeper = job.Spec{
 	Name:             "order-sweeper",
 	Schedule:         "rate(5 minutes)",
@@ -27,10 +28,9 @@ var OrderSweeper = job.Spec{
 
 // NightlyReport totals the orders placed since the last report.
 //
-// The schedule uses the readers' time zone. FinishWithin resumes a long or interrupted run in
-// the same night, which repeats at most one page.
-// After a long outage the report covers only the last seven days, and the run's result records
-// the skipped period.
+// The schedule uses the time zone of the report's readers. With FinishWithin, a long or
+// interrupted run resumes the same night and repeats at most one page. After a long outage,
+// the report covers only the last seven days, and the run's result records the skipped period.
 var NightlyReport = job.Spec{
 	Name:             "nightly-report",
 	Schedule:         "cron(0 2 * * ? *)",
@@ -40,15 +40,15 @@ var NightlyReport = job.Spec{
 	MemoryMB:         256,
 	FinishWithin:     6 * time.Hour,
 	MaxAge:           6 * time.Hour,
-	ExpectedInterval: 47 * time.Hour, // in spring the clocks skip 02:00
+	ExpectedInterval: 47 * time.Hour, // daylight saving time skips 02:00 once a year
 	CatchUp:          7 * 24 * time.Hour,
 }
 
 // CacheRefresh keeps a document in an external service up to date.
 //
-// Repeating a run is cheap, so the lease is short. The next tick arrives sooner than a second
-// retry would, so it recovers from failed runs. The one-minute timeout allows a takeover and
-// three slow requests.
+// Repeating a run is cheap, so the lease is short. One retry is enough, because the next tick
+// does the same work a few minutes later. The one-minute timeout leaves time for a takeover
+// and three slow requests.
 var CacheRefresh = job.Spec{
 	Name:             "cache-refresh",
 	Schedule:         "rate(5 minutes)",

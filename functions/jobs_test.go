@@ -17,7 +17,7 @@ func TestEveryJobIsValidAndHasAFunction(t *testing.T) {
 			t.Errorf("%s: %v", spec.Name, err)
 		}
 		if spec.Schedule == "" || spec.Timeout == 0 || spec.ExpectedInterval == 0 {
-			t.Errorf("%s: schedule %q, timeout %v, expected interval %v: deploying needs all three", spec.Name, spec.Schedule, spec.Timeout, spec.ExpectedInterval)
+			t.Errorf("%s: schedule %q, timeout %v, want interval %v: deploying needs all three", spec.Name, spec.Schedule, spec.Timeout, spec.ExpectedInterval)
 		}
 		if _, err := os.Stat(spec.Name + "/main.go"); err != nil {
 			t.Errorf("%s: no directory named after the job: %v", spec.Name, err)
@@ -32,7 +32,7 @@ func TestEveryJobIsValidAndHasAFunction(t *testing.T) {
 func TestJobFilesMatchStackSettings(t *testing.T) {
 	for _, spec := range []job.Spec{functions.MailDigest, functions.OrdersExport} {
 		if text, err := os.ReadFile(spec.Name + "/job.json"); err != nil || strings.TrimSpace(string(text)) != describe.WriteSpec(spec) {
-			t.Errorf("%s/job.json is %s, %v, expected %s", spec.Name, text, err, describe.WriteSpec(spec))
+			t.Errorf("%s/job.json is %s, %v, want %s", spec.Name, text, err, describe.WriteSpec(spec))
 		}
 	}
 }

@@ -25,7 +25,7 @@ func TestCommandsWithoutStack(t *testing.T) {
 		{"why backup", "is paused"},
 		{"resume backup", "is resumed"},
 		{"exec backup --tick 2026-12-01T02:00:00Z -- echo once", "once"},
-		{"exec backup --tick 2026-12-01T02:00:00Z -- echo twice", "is done"},
+		{"exec backup --tick 2026-12-01T02:00:00Z -- echo twice", "already completed"},
 		{"why backup --at 2026-12-01T02:00:00Z", "It did run"},
 		{"status backup", "idle"},
 	} {

@@ -50,9 +50,9 @@ func counted(t *testing.T, url, table, name string) int {
 	return n
 }
 
-// A connection that breaks at any point of a request must only cause a retry. If the first
-// attempt was applied, the retry detects that from the lock item. Some endpoints omit the item
-// from a failed condition, which costs one more read.
+// A connection that breaks at any point of a request must only cause a retry. The retry learns
+// from the lock item whether the first attempt was applied. Some endpoints do not return the
+// item when a condition fails, so the retry needs an extra read.
 func TestBrokenConnectionIsRetried(t *testing.T) {
 	t.Parallel()
 	url := endpoint(t)
@@ -130,8 +130,8 @@ func TestAcquireRetriesOnDeadIdleConnection(t *testing.T) {
 	}{
 		{"closed", (*proxy).closeAll, stableLease, stableLease},
 		{"reset", (*proxy).resetAll, stableLease, stableLease},
-		{"forgotten", (*proxy).blackHoleAll, stableLease, stableLease},
-		{"forgotten, long lease", (*proxy).blackHoleAll, 30 * time.Second, 10 * time.Second},
+		{"black hole", (*proxy).blackHoleAll, stableLease, stableLease},
+		{"black hole, long lease", (*proxy).blackHoleAll, 30 * time.Second, 10 * time.Second},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()

@@ -291,7 +291,8 @@ type tracedCall struct {
 	lease *tracedCall  // for a renewal, the acquire that started the lease
 	token atomic.Int64 // for an acquire, the token that it obtained
 	// Send times of the last two requests that returned the lock's state. In a successful
-	// acquire, the last request took the lock, so the lease started after the previous request.
+	// acquire, the last request took the lock. The request before it gives a lower bound for the
+	// start of the lease.
 	seen, before time.Duration
 }
 

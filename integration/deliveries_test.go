@@ -45,7 +45,7 @@ func TestFrozenEnvironmentRecoversFromDeadConnections(t *testing.T) {
 			})
 			s.mustComplete(s.deliver())
 			fault(w)
-			time.Sleep(lease) // frozen
+			time.Sleep(lease) // the environment is frozen during this time
 			s.due(time.Now())
 			next := s.deliver()
 			if res := s.mustComplete(next); next.Environment != firstEnvironment || res.Takeover != nil {
@@ -71,8 +71,8 @@ func TestTakeoverAfterTimeout(t *testing.T) {
 	s.checkRuns(1)
 }
 
-// A run is frozen for longer than its lease and resumes after a takeover. Its outcome is lost,
-// and its commit is rejected.
+// A run is frozen for longer than its lease and resumes after a takeover. It must end with the
+// outcome "lost", and its commit must be rejected.
 func TestThawedRunCannotCommit(t *testing.T) {
 	t.Parallel()
 	frozen := make(chan struct{})
@@ -93,7 +93,7 @@ func TestThawedRunCannotCommit(t *testing.T) {
 		t.Fatal(err)
 	}
 	if res := s.mustComplete(second); res.Takeover == nil {
-		t.Errorf("%+v, want a takeover", res)
+		t.Errorf("got %+v, want a takeover", res)
 	}
 	if err := s.Thaw(firstEnvironment); err != nil {
 		t.Fatal(err)

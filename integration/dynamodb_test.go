@@ -32,7 +32,7 @@ func TestDynamoDB(t *testing.T) {
 	if name := os.Getenv("DYNAMODB_IMPLEMENTATION"); name != "" {
 		failures, ok := known[name]
 		if !ok {
-			t.Fatalf("DYNAMODB_IMPLEMENTATION is %q: expected one of %q, or nothing", name, slices.Sorted(maps.Keys(known)))
+			t.Fatalf("DYNAMODB_IMPLEMENTATION is %q: want one of %q, or nothing", name, slices.Sorted(maps.Keys(known)))
 		}
 		for check, why := range failures {
 			opts = append(opts, conformance.Known(check, why))

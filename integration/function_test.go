@@ -26,7 +26,7 @@ import (
 
 // These variables make the test binary a Lambda function.
 const (
-	workEnv     = "INTEGRATION_DOES"  // key in works: the handler for the process's first run
+	workEnv     = "INTEGRATION_DOES"  // key in handlers; selects the handler for the process's first run
 	tableEnv    = "INTEGRATION_TABLE" // lock table
 	endpointEnv = "INTEGRATION_DYNAMODB"
 	soakEnv     = "INTEGRATION_SOAK" // if set, runs are slow and record their intervals
@@ -120,7 +120,7 @@ func runTests(m *testing.M) int {
 	return m.Run()
 }
 
-// firstEnvironment is the local Lambda's name for the function's first process.
+// firstEnvironment is the Lambda emulator's name for the function's first process.
 const firstEnvironment = "cut-off-1"
 
 // service runs the function in real processes under the Lambda emulator. Each test chooses the
@@ -136,7 +136,7 @@ type service struct {
 	events []local.Event
 }
 
-// newService starts a service. If then is not nil, it is called with the environment's name
+// newService starts a service. If onStart is not nil, it is called with the environment's name
 // after the first run starts. The change callbacks can modify the function before it is
 // created.
 func newService(t *testing.T, first string, then func(*service, string), change ...func(*local.Function)) *service {

@@ -198,8 +198,8 @@ func (c *group) freeze(m *member, d time.Duration) {
 	c.disturb(history.Frozen, m, func() { m.signal(syscall.SIGSTOP) }, d, func() { m.signal(syscall.SIGCONT) })
 }
 
-// cut disconnects a process from the endpoint for d. Depending on h, its connections hang or
-// are reset.
+// cut disconnects a process from the endpoint for d. The fault h determines whether its
+// connections hang or are reset.
 func (c *group) cut(m *member, h fault, d time.Duration) {
 	c.disturb(history.CutOff, m, func() {
 		m.proxy.setFault(func(string) fault { return h })

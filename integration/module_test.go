@@ -28,10 +28,10 @@ func TestModuleRunsAndReloadsJobs(t *testing.T) {
 	address, stop := m.up("--speed", "60")
 	m.until(address, "completed", "history", "first")
 	if why := m.solotick(address, "why", "first"); !strings.Contains(why, "was completed") {
-		t.Errorf("why says: %s", why)
+		t.Errorf("unexpected output of why: %s", why)
 	}
 	if paused := m.solotick(address, "pause", "first", "--reason", "x"); !strings.Contains(paused, "first is paused") {
-		t.Errorf("pause says: %s", paused)
+		t.Errorf("unexpected output of pause: %s", paused)
 	}
 	m.solotick(address, "resume", "first")
 	// A saved change applies to the next run. After a build error, the previous version keeps
@@ -130,7 +130,7 @@ func TestModuleRunsUserTests(t *testing.T) {
 	if code != 0 || !regexp.MustCompile(`(?m)^ok\s+example.com/acme\s`).MatchString(out) {
 		t.Errorf("code %d: %s%s", code, out, said)
 	}
-	for _, line := range []string{`ready: http://127\.0\.0\.1:\d+`, `schedule: count runs when you deliver a tick: its schedule is off`} {
+	for _, line := range []string{`ready: http://127\.0\.0\.1:\d+`, `schedule: count .* off`} {
 		if !regexp.MustCompile("(?m)^" + line + "$").MatchString(said) {
 			t.Errorf("no line matches %s in:\n%s", line, said)
 		}
@@ -191,7 +191,7 @@ func TestModuleRequiresProfileForAWSAccess(t *testing.T) {
 		t.Errorf("code %d: %s%s", code, out, said)
 	}
 	out, said, code := m.run("invoke", "mail", "--profile", "dev")
-	if code != 0 || !strings.Contains(said, "All other AWS services are at "+account.URL+" (Region eu-west-1, profile dev).") || len(came) != 1 {
+	if code != 0 || !strings.Contains(said, account.URL+" (Region eu-west-1, profile dev)") || len(came) != 1 {
 		t.Fatalf("code %d: %s%s", code, out, said)
 	}
 	if sent := <-came; !strings.Contains(sent, "Credential=AKIADEV/") || strings.Contains(sent, "secret-of-dev") {

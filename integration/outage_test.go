@@ -80,7 +80,7 @@ func (s *nameserver) answer(question []byte) []byte {
 	return answer
 }
 
-// term is the lease of the candidates.
+// term is the lease duration of the candidates.
 const term = 2 * lease
 
 // candidate records the activity of one participant in an election.

@@ -97,7 +97,7 @@ func TestOneOfTwentyContendersTakesOver(t *testing.T) {
 			waited++
 		}
 	}
-	if waited < rounds/2 { // some need not wait, because a starved holder releases the lock
+	if waited < rounds/2 { // on a busy machine, a holder may release the lock before it is killed
 		t.Errorf("%d acquires waited for a held lock, want most of %d", waited, rounds)
 	}
 	for token := first; token < last; token++ {

@@ -109,7 +109,7 @@ func TestSDKBodyRaceLosesNoResponses(t *testing.T) {
 	}
 	all.Wait()
 	const calls = 4 * workers * cycles
-	if n := requests.Load(); n > calls+calls/20 { // allow a few retries under load; the unprotected SDK loses one in four
+	if n := requests.Load(); n > calls+calls/20 { // allow a few retries under load; without the workaround, one response in four is lost
 		t.Errorf("%d requests for %d calls: responses were lost", n, calls)
 	}
 }

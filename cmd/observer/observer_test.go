@@ -142,7 +142,7 @@ func TestObserverRejectsInvalidInput(t *testing.T) {
 			`{}`:                  `an event with source ""`,
 			`{"source":"aws.s3"}`: `an event with source "aws.s3"`,
 			`{"overdue":7}`:       `job list 7`,
-			`{"overdue":[{"job":"j","schedule":"rate(1 day)"}]}`:         `job "j" has a takes_s of 0`,
+			`{"overdue":[{"job":"j","schedule":"rate(1 day)"}]}`:         `"j" with takes_s 0`,
 			`{"overdue":[{"job":"j","schedule":"@daily","takes_s":60}]}`: `"@daily": invalid expression`,
 			`7`: "invalid EventBridge envelope",
 		} {

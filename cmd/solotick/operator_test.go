@@ -47,7 +47,7 @@ func TestOperatorWorkflow(t *testing.T) {
 	w.want(exitOK, "status", "ago, overdue")
 	tick := minute().Format(time.RFC3339)
 	w.want(exitOK, "run report --tick "+tick, "was completed after")
-	w.want(exitFailed, "run report --tick "+tick, "is done", "--force")
+	w.want(exitFailed, "run report --tick "+tick, "already completed", "--force")
 	w.want(exitCannot, "run report --force --tick "+tick, "repeats", "--yes")
 	w.want(exitOK, "run report --force --yes --tick "+tick, "was completed")
 	w.want(exitCannot, "run report --force --yes", "add --tick TIME")

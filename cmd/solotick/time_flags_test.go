@@ -70,7 +70,7 @@ func TestTimeInputResolvesToTick(t *testing.T) {
 	w.want(exitCannot, "why report --at yesterday", "report was due several times on "+yesterday, "select one")
 	w.want(exitOK, "run nightly --tick 2026-01-10", "was completed", "2026-01-10 04:00 CET (03:00 UTC)")
 	w.want(exitOK, "run nightly --from 2026-01-11 --to 2026-01-12", "2 of 2: 2026-01-12 04:00 CET")
-	if w.solotick("history", "nightly", "--from", "2026-10-25 02:30"); !strings.Contains(w.err, "can mean 2026-10-25T02:30+02:00 or 2026-10-25T02:30+01:00") {
+	if w.solotick("history", "nightly", "--from", "2026-10-25 02:30"); !strings.Contains(w.err, "2026-10-25T02:30+02:00 or 2026-10-25T02:30+01:00") {
 		t.Error(w.out, w.err)
 	}
 }

@@ -88,7 +88,7 @@ func TestTickNowSelectsRateTickInCurrentMinute(t *testing.T) {
 		}
 	}
 	for i, want := range []string{
-		"sweeper of " + show.Moment(due, time.UTC) + " was completed", "sweeper of " + show.Moment(due, time.UTC) + " was not run again because it is done",
+		"sweeper of " + show.Moment(due, time.UTC) + " was completed", "sweeper of " + show.Moment(due, time.UTC) + " was not run again because it was already completed",
 		"report of " + show.Moment(began, operator.Zone(w.Manifest.Jobs[0])) + " was completed",
 	} {
 		if !strings.HasPrefix(said[i], want) {

@@ -57,10 +57,10 @@ type Bus struct {
 // the cold start.
 func New(name string, connect func() Client) (*Bus, error) {
 	if name == "" {
-		return nil, errors.New("bus: the name of the event bus is empty: pass its name or ARN")
+		return nil, errors.New("bus: event bus name must not be empty: pass a name or ARN")
 	}
 	if connect == nil {
-		return nil, fmt.Errorf("bus: connect is nil for bus %q: pass a function that returns an EventBridge client", name)
+		return nil, fmt.Errorf("bus: connect must not be nil for event bus %q: pass a function that returns an EventBridge client", name)
 	}
 	return &Bus{name: name, client: sync.OnceValue(connect)}, nil
 }
@@ -68,9 +68,9 @@ func New(name string, connect func() Client) (*Bus, error) {
 // Name returns the name or ARN passed to New.
 func (b *Bus) Name() string { return b.name }
 
-// Publish sends the details as events, in order and in as few requests as possible. If some
-// are not accepted, it returns a [PublishError], and the others stay published. If a detail
-// cannot be encoded, nothing is sent.
+// Publish sends the details as events, in order and in as few requests as possible. If
+// EventBridge rejects some events, Publish returns a [PublishError]; the accepted events stay
+// published. If a detail cannot be encoded, nothing is sent.
 func (b *Bus) Publish(ctx context.Context, details ...events.Detail) error {
 	if len(details) == 0 {
 		return nil
@@ -79,7 +79,7 @@ func (b *Bus) Publish(ctx context.Context, details ...events.Detail) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, MaxTime, fmt.Errorf("bus: not accepted within %s", MaxTime))
+	ctx, cancel := context.WithTimeoutCause(ctx, MaxTime, fmt.Errorf("bus: timed out after %s", MaxTime))
 	defer cancel()
 	missing, causes := 0, []error(nil)
 	for _, call := range calls(entries) {
@@ -92,7 +92,7 @@ func (b *Bus) Publish(ctx context.Context, details ...events.Detail) error {
 	return nil
 }
 
-// The service's limits for one call.
+// Limits for one PutEvents request.
 const (
 	maxEntries = 10
 	maxBytes   = 256 << 10 // exclusive limit for all entries together
@@ -161,14 +161,14 @@ func (b *Bus) deliver(ctx context.Context, entries []types.PutEventsRequestEntry
 		case len(entries) == 0:
 			return missing, errors.Join(refusals...)
 		case try == maxTries:
-			return missing + len(entries), errors.Join(append(refusals, fmt.Errorf("tried %d times: %w", try, transient))...)
+			return missing + len(entries), errors.Join(append(refusals, fmt.Errorf("failed after %d attempts: %w", try, transient))...)
 		case !wait.For(ctx, pause):
 			return missing + len(entries), errors.Join(append(refusals, context.Cause(ctx), transient)...)
 		}
 	}
 }
 
-var errNoID = errors.New("EventBridge returned neither an id nor an error for an event")
+var errNoID = errors.New("EventBridge returned neither an ID nor an error for an event")
 
 // put sends the entries once and returns an error or nil for each.
 func (b *Bus) put(ctx context.Context, entries []types.PutEventsRequestEntry) []error {
@@ -208,7 +208,7 @@ func explain(err error) error {
 // PublishError reports events that were not accepted.
 type PublishError struct {
 	Bus     string
-	Missing int // events without an id
+	Missing int // number of events that were not accepted
 	Of      int // total number of events
 	Err     error
 }

@@ -95,7 +95,7 @@ func TestGuaranteeCallsStayWithinTheLimits(t *testing.T) {
 				t.Fatalf("%d events: %v, accepted %v", n, err, s.accepted)
 			}
 			if want := (n + 9) / 10; len(s.calls) != want {
-				t.Errorf("%d events in %d calls, expected %d", n, len(s.calls), want)
+				t.Errorf("%d events in %d calls, want %d", n, len(s.calls), want)
 			}
 		}
 		// Use maximum-length strings in which every byte needs a six-byte escape.
@@ -172,7 +172,7 @@ func TestGuaranteeNilMeansAccepted(t *testing.T) {
 		want    string
 	}{
 		{name: "temporary outage", err: func(call int) error { return map[int]error{0: errors.New("reset"), 1: throttled}[call] }, calls: 3},
-		{name: "persistent outage", err: func(int) error { return errors.New("reset") }, missing: 3, calls: 4, want: "tried 4 times: reset"},
+		{name: "persistent outage", err: func(int) error { return errors.New("reset") }, missing: 3, calls: 4, want: "4 attempts: reset"},
 		{name: "an entry that is always throttled", fails: func(_ int, job string) string { return map[string]string{"job-01": "ThrottlingException"}[job] }, missing: 1, calls: 4, want: "ThrottlingException: said no"},
 		{name: "access denied", err: func(int) error { return denied }, missing: 3, calls: 1, want: "AccessDeniedException"},
 		{name: "entry not authorized", fails: func(_ int, job string) string {
@@ -186,7 +186,7 @@ func TestGuaranteeNilMeansAccepted(t *testing.T) {
 			details, _ := gaps(3)
 			err := s.bus(t).Publish(t.Context(), details...)
 			if len(s.calls) != test.calls {
-				t.Errorf("%s: %d calls, expected %d", test.name, len(s.calls), test.calls)
+				t.Errorf("%s: %d calls, want %d", test.name, len(s.calls), test.calls)
 			}
 			failed, typed := errors.AsType[*bus.PublishError](err)
 			switch {
@@ -194,7 +194,7 @@ func TestGuaranteeNilMeansAccepted(t *testing.T) {
 				t.Errorf("%s: %v", test.name, err)
 			case test.missing == 0:
 			case !typed || failed.Missing != test.missing || failed.Unpublished() != test.missing || failed.Of != 3 || failed.Bus != "main" || !strings.Contains(err.Error(), test.want):
-				t.Errorf("%s: got %v, expected %d missing and %s", test.name, err, test.missing, test.want)
+				t.Errorf("%s: got %v, want %d missing and %s", test.name, err, test.missing, test.want)
 			}
 			if strings.HasPrefix(test.name, "no such bus") != errors.Is(err, bus.ErrNoBus) {
 				t.Errorf("%s: %v", test.name, err)
@@ -238,7 +238,7 @@ func TestPublishTakesABoundedTime(t *testing.T) {
 		}
 		begin = time.Now()
 		err = b.Publish(t.Context(), details...)
-		if took := time.Since(begin); took != bus.MaxTime || !strings.Contains(err.Error(), "25 of 25") || !strings.Contains(err.Error(), "not accepted within 5s") {
+		if took := time.Since(begin); took != bus.MaxTime || !strings.Contains(err.Error(), "25 of 25") || !strings.Contains(err.Error(), bus.MaxTime.String()) {
 			t.Errorf("without a deadline: %v after %s", err, took)
 		}
 	})
@@ -256,7 +256,7 @@ func TestPublishSendsNothingAfterEncodingError(t *testing.T) {
 	s := &service{}
 	details, _ := gaps(2)
 	err := s.bus(t).Publish(t.Context(), append(details, events.Gap{})...)
-	if err == nil || !strings.Contains(err.Error(), "without a job") || len(s.calls) != 0 {
+	if err == nil || !strings.Contains(err.Error(), "Job") || len(s.calls) != 0 {
 		t.Errorf("%v, %d calls", err, len(s.calls))
 	}
 }
@@ -315,6 +315,6 @@ func TestPublishWithSDKClient(t *testing.T) {
 	}
 	want := fmt.Sprintf(`AWSEvents.PutEvents main solotick gap {"version":%d,"job":"j","at":"2026-12-01T01:00:00Z","from":"2026-12-01T01:00:00Z","to":"2026-12-01T01:00:00Z"}`, events.SchemaVersion)
 	if len(bodies) != 2 || bodies[1] != want {
-		t.Errorf("got %q, expected twice %q", bodies, want)
+		t.Errorf("got %q, want twice %q", bodies, want)
 	}
 }

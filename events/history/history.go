@@ -3,8 +3,8 @@
 // correctness.
 //
 // Events can arrive more than once and in any order without changing the result. Each run has
-// one item: its end replaces its start, but never the reverse. The same applies to the two
-// control events of a manual run.
+// one item. The run's end event overwrites its start event, but a late start event is ignored.
+// The two control events of a manual run share an item in the same way.
 //
 // # Table layout
 //
@@ -86,7 +86,7 @@ func sortable(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.0
 // later event of the same run has replaced it.
 func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err error) {
 	if e.ID == "" || e.Detail == nil {
-		return false, errors.New("history: an event without an id or a detail: pass what events.DecodeOutbound returned")
+		return false, errors.New("history: event ID and Detail are required: pass an envelope from events.DecodeOutbound")
 	}
 	detail, err := events.EncodeDetail(e.Detail)
 	if err != nil {
@@ -194,7 +194,7 @@ func (s *Store) All(ctx context.Context, job string, q Query) iter.Seq2[Entry, e
 		for pages := dynamodb.NewQueryPaginator(s.client, s.query(job, q)); pages.HasMorePages(); {
 			page, err := pages.NextPage(ctx)
 			if err != nil {
-				yield(Entry{}, fmt.Errorf("history: read the history of job %q in table %q: %w", job, s.table, err))
+				yield(Entry{}, fmt.Errorf("history: query job %q in table %q: %w", job, s.table, err))
 				return
 			}
 			for _, item := range page.Items {
@@ -225,7 +225,7 @@ func (s *Store) query(job string, q Query) *dynamodb.QueryInput {
 			from = sortable(q.From)
 		}
 		if !q.To.IsZero() {
-			to = sortable(q.To) + "$" // after "#"
+			to = sortable(q.To) + "$" // "$" sorts after the separator "#"
 		}
 		*in.KeyConditionExpression += " AND #sk BETWEEN :from AND :to"
 		in.ExpressionAttributeNames["#sk"] = s.sort

@@ -114,7 +114,7 @@ func TestAnyOrderGivesTheSameHistory(t *testing.T) {
 			}
 		}
 		if got := list(t, s, history.Query{}); !slices.Equal(got, want) {
-			r.Fatalf("got %v, expected %v", got, want)
+			r.Fatalf("got %v, want %v", got, want)
 		}
 		if kept < 8 || kept > 12 {
 			r.Fatalf("Put stored %d of 12 events", kept)
@@ -145,7 +145,7 @@ func TestListAppliesQuery(t *testing.T) {
 	} {
 		got := list(t, s, test.q)
 		if len(got) != test.n || !strings.HasPrefix(got[0], test.first) || !strings.HasPrefix(got[len(got)-1], test.last) {
-			t.Errorf("%+v: got %v, expected %d from %s to %s", test.q, got, test.n, test.first, test.last)
+			t.Errorf("%+v: got %v, want %d from %s to %s", test.q, got, test.n, test.first, test.last)
 		}
 	}
 	if got, err := s.List(t.Context(), "other", history.Query{}); err != nil || len(got) != 0 {
@@ -175,16 +175,16 @@ func TestPutStoresEventWithTTL(t *testing.T) {
 func TestStoreReportsErrors(t *testing.T) {
 	_, s := store(t)
 	for want, e := range map[string]events.Envelope{
-		"without an id or a detail": {},
-		"without a job":             {ID: "1", Detail: events.Gap{}},
+		"ID and Detail": {},
+		"Job":           {ID: "1", Detail: events.Gap{}},
 	} {
 		if _, err := s.Put(t.Context(), e); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, expected %s", err, want)
+			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 	for _, c := range []history.Config{{}, {Table: "locks"}, {Table: "locks", PartitionKey: "pk"}} {
 		if _, err := history.New(dynamotest.New().Client(), c); err == nil {
-			t.Errorf("%+v is accepted", c)
+			t.Errorf("%+v: got nil, want an error", c)
 		}
 	}
 	missing, err := history.New(dynamotest.New().Client(), history.Config{Table: "none", PartitionKey: "pk", SortKey: "sk"})
@@ -194,7 +194,7 @@ func TestStoreReportsErrors(t *testing.T) {
 	if _, err := missing.Put(t.Context(), ended("1", "r", noon, "failed")); err == nil || !strings.Contains(err.Error(), `event 1 (run ended of job "j") in table "none"`) {
 		t.Errorf("a missing table: %v", err)
 	}
-	if _, err := missing.List(t.Context(), "j", history.Query{}); err == nil || !strings.Contains(err.Error(), `the history of job "j" in table "none"`) {
+	if _, err := missing.List(t.Context(), "j", history.Query{}); err == nil || !strings.Contains(err.Error(), `job "j" in table "none"`) {
 		t.Errorf("a missing table: %v", err)
 	}
 }
@@ -206,14 +206,14 @@ func TestWatchedRoundTrip(t *testing.T) {
 	}
 	since, err := s.WatchedSince(t.Context(), "j") // older observers use this method
 	if w, err2 := s.Watched(t.Context(), "j"); err != nil || err2 != nil || !w.Since.Equal(since) || w.Rhythm != "" {
-		t.Errorf("%+v, %v, %v, expected %s", w, err, err2, since)
+		t.Errorf("%+v, %v, %v, want %s", w, err, err2, since)
 	}
 	want := history.Watched{Rhythm: "rate(1 day)", Changed: noon, Since: noon.Add(time.Hour), Rests: true}
 	if err := s.Watch(t.Context(), "j", want); err != nil {
 		t.Fatal(err)
 	}
 	if w, err := s.Watched(t.Context(), "j"); err != nil || w != want {
-		t.Errorf("%+v, %v, expected %+v", w, err, want)
+		t.Errorf("got %+v, %v, want %+v", w, err, want)
 	}
 	if got := list(t, s, history.Query{}); len(got) != 0 {
 		t.Errorf("the monitoring item appears in the history: %v", got)
@@ -238,7 +238,7 @@ func TestDeliveredReturnsNewestScheduledTick(t *testing.T) {
 	}
 	for after, want := range map[time.Time]time.Time{{}: noon.Add(time.Hour), noon.Add(90 * time.Minute): {}} {
 		if got, err := s.Delivered(t.Context(), "j", after); err != nil || !got.Equal(want) {
-			t.Errorf("after %s: %s, %v, expected %s", after, got, err, want)
+			t.Errorf("after %s: %s, %v, want %s", after, got, err, want)
 		}
 	}
 }
@@ -265,7 +265,7 @@ func TestAllReadsPagesOnDemand(t *testing.T) {
 		t.Errorf("%d requests for %d entries", got, read)
 	}
 	if all, err := s.List(t.Context(), "j", history.Query{}); err != nil || len(all) != entries || len(db.Requests()) < 3 {
-		t.Errorf("%d entries by %d requests, %v", len(all), len(db.Requests())-1, err)
+		t.Errorf("got %d entries in %d requests, %v", len(all), len(db.Requests())-1, err)
 	}
 }
 

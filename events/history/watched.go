@@ -107,7 +107,7 @@ func (s *Store) WatchedSince(ctx context.Context, job string) (time.Time, error)
 	since := refused.Item[attrSince]
 	ms, err := attribute.Integer(since)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("history: attribute %s of item RUN#%s %s of table %q is %s, expected Unix milliseconds: delete the item", attrSince, job, watchedSort, s.table, attribute.Describe(since))
+		return time.Time{}, fmt.Errorf("history: invalid attribute %s in item RUN#%s %s of table %q: must be Unix milliseconds, but is %s; delete the item", attrSince, job, watchedSort, s.table, attribute.Describe(since))
 	}
 	return time.UnixMilli(ms), nil
 }

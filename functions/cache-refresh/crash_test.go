@@ -68,7 +68,7 @@ func (s *shop) fresh(w *singletontest.World) error {
 		return fmt.Errorf("an old document replaced a newer one: %v", puts)
 	}
 	if due := edition(w.Completed(functions.CacheRefresh.Name)); len(puts) == 0 || puts[len(puts)-1] < due {
-		return fmt.Errorf("the target got %v, and the completed tick was due at %s", puts, due)
+		return fmt.Errorf("the target received versions %v, want the last to be at least %s", puts, due)
 	}
 	return nil
 }

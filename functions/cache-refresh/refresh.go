@@ -34,7 +34,7 @@ type refresher struct {
 // Counters in the run's result.
 const (
 	countBytes     = "bytes"     // bytes written to the target
-	countUnchanged = "unchanged" // 1 when there was nothing new to put
+	countUnchanged = "unchanged" // 1 if the target was already up to date
 )
 
 // work copies the document to the target if it has changed.
@@ -75,6 +75,6 @@ func (r *refresher) logStale(ctx context.Context, err error, attrs ...slog.Attr)
 	if !errors.Is(err, fence.ErrStale) {
 		return err
 	}
-	r.logger.LogAttrs(ctx, slog.LevelWarn, "stale write refused", attrs...)
-	return fmt.Errorf("the lock is lost: %w", err)
+	r.logger.LogAttrs(ctx, slog.LevelWarn, "stale write rejected", attrs...)
+	return fmt.Errorf("lost the lock: %w", err)
 }

@@ -35,7 +35,7 @@ func TestRefreshWritesOnlyChangedDocuments(t *testing.T) {
 			w.log.Reset()
 			res, err := w.run()
 			if err != nil || res.Outcome != singleton.Completed || !slices.Equal(w.shelf.puts, step.puts) {
-				t.Errorf("step %d: %+v, %v; puts %q, expected %q", i, res, err, w.shelf.puts, step.puts)
+				t.Errorf("step %d: %+v, %v; puts %q, want %q", i, res, err, w.shelf.puts, step.puts)
 			}
 			w.wantLog(step.counts)
 			time.Sleep(time.Minute)
@@ -61,7 +61,7 @@ func TestSourceWithoutConditionalRequests(t *testing.T) {
 				_, _ = io.WriteString(h, "same")
 			})
 			if _, err := w.run(); err != nil || len(w.shelf.puts) != step.puts {
-				t.Errorf("ETag %q: %v, %d puts, expected %d", step.etag, err, len(w.shelf.puts), step.puts)
+				t.Errorf("ETag %q: %v, %d puts, want %d", step.etag, err, len(w.shelf.puts), step.puts)
 			}
 			time.Sleep(time.Minute)
 		}
@@ -91,9 +91,9 @@ func TestWriteAfterTakeoverIsRejected(t *testing.T) {
 			t.Fatalf("%+v, %v; puts %q", res, err, w.shelf.puts)
 		}
 		if res.Outcome != singleton.Lost || !errors.Is(err, lockkit.ErrLeaseLost) {
-			t.Errorf("outcome %s, expected lost: %v", res.Outcome, err)
+			t.Errorf("outcome %s, want lost: %v", res.Outcome, err)
 		}
-		w.wantLog(`level=WARN msg="stale write refused" token=`)
+		w.wantLog(`level=WARN msg="stale write rejected" token=`)
 	})
 }
 
@@ -108,7 +108,7 @@ func TestStaleTokenFailsRun(t *testing.T) {
 		// The first request is rejected, so the download never starts.
 		w.source = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("unexpected request to the source") })
 		res, err := w.run()
-		if !errors.Is(err, fence.ErrStale) || !strings.Contains(err.Error(), "the lock is lost") || res.Outcome != singleton.Failed || !slices.Equal(w.shelf.puts, []string{"new"}) {
+		if !errors.Is(err, fence.ErrStale) || !strings.Contains(err.Error(), "lost the lock") || res.Outcome != singleton.Failed || !slices.Equal(w.shelf.puts, []string{"new"}) {
 			t.Errorf("%+v, %v; puts %q", res, err, w.shelf.puts)
 		}
 	})
@@ -151,7 +151,7 @@ func TestServiceErrorsIdentifyRequest(t *testing.T) {
 				}
 				for _, want := range test.want {
 					if !strings.Contains(err.Error(), want) {
-						t.Errorf("%q is missing in: %v", want, err)
+						t.Errorf("got %v, want an error containing %q", err, want)
 					}
 				}
 				if strings.Contains(err.Error(), "hunter2") {

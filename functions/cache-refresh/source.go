@@ -19,8 +19,8 @@ const (
 	maxDocument = 1 << 20
 )
 
-// newClient returns a client for the source or the target. Runs reuse its connections, and
-// Lambda freezes the process between runs.
+// newClient returns a client for the source or the target. It keeps one idle connection, which
+// the next run can reuse.
 func newClient() *http.Client {
 	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true,
@@ -38,7 +38,7 @@ type source struct {
 // errUnchanged means that the target already has the current document.
 var errUnchanged = errors.New("the document has not changed")
 
-// pull downloads the document. It returns errUnchanged if the ETag equals have.
+// pull downloads the document. It returns errUnchanged if the source's ETag equals storedETag.
 func (s source) pull(ctx context.Context, have string) (document, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, s.url, http.NoBody)
 	if err != nil {
@@ -65,7 +65,7 @@ func (s source) pull(ctx context.Context, have string) (document, error) {
 		return document{}, requestError("pull", s.url, sourceVariable, fmt.Errorf("read the response: %w", err))
 	}
 	if len(body) > maxDocument {
-		return document{}, requestError("pull", s.url, sourceVariable, tooLong("more"))
+		return document{}, requestError("pull", s.url, sourceVariable, tooLong("at least "+strconv.Itoa(len(body))))
 	}
 	etag := resp.Header.Get("ETag")
 	if etag != "" && etag == have { // the source ignores If-None-Match
@@ -75,7 +75,7 @@ func (s source) pull(ctx context.Context, have string) (document, error) {
 }
 
 func tooLong(size string) error {
-	return fmt.Errorf("the document has %s bytes, expected at most %d: check the source URL", size, maxDocument)
+	return fmt.Errorf("document too large (%s bytes): must be at most %d bytes; check the source URL", size, maxDocument)
 }
 
 // requestError identifies the failed request in err. Unlike net/http's errors, it omits the

@@ -10,19 +10,19 @@ import (
 )
 
 // graceTime is how long a write may continue after the run's context is canceled, so that the
-// run learns its outcome. This is safe because the target rejects stale tokens. It must be
-// shorter than the job's Reserve.
+// run learns whether the write succeeded. A late write is safe because the target rejects
+// stale tokens. The period must be shorter than the job's Reserve.
 const graceTime = time.Second
 
-// fenced is a target that checks the token of every request, as
-// [fence.Handler] does. It keeps the ETag that comes with a document.
+// fenced is the client for a service that checks the token of every request, as
+// [fence.Handler] does. The service stores each document's ETag.
 type fenced struct {
 	client *http.Client
 	url    string
 }
 
-// newFenced disables the client's redirects. net/http follows a redirected PUT with a GET,
-// which would look like a successful write.
+// newFenced returns a target for url and disables the client's redirects. net/http follows a
+// redirected PUT with a GET, which would look like a successful write.
 func newFenced(client *http.Client, url string) fenced {
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return fenced{client: client, url: url}

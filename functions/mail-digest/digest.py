@@ -21,7 +21,7 @@ from urllib.request import urlopen
 import boto3
 
 # An order may reach the index some time after it was placed.
-SETTLES = timedelta(minutes=10)
+SETTLE_TIME = timedelta(minutes=10)
 
 client = cache(boto3.client)  # reuse clients across runs
 
@@ -32,7 +32,7 @@ class Run:
 
     since: datetime
     tick: datetime
-    began_to_send: bool
+    send_started: bool
 
 
 @dataclass
@@ -43,13 +43,13 @@ class Order:
 
 
 def handler(event: dict[str, Any], context: object) -> dict[str, int]:
-    run = this_run()
-    orders = list(placed(run.since - SETTLES, run.tick - SETTLES))
+    run = current_run()
+    orders = list(orders_between(run.since - SETTLE_TIME, run.tick - SETTLE_TIME))
     if not orders:
         return {"orders": 0}
     subject, text = digest(orders)
-    if run.began_to_send:
-        subject += " (you may have this already)"
+    if run.send_started:
+        subject += " (possible duplicate)"
     else:
         run_api("/checkpoint", {"Cursor": "sending"})
     client("sesv2").send_email(
@@ -67,7 +67,7 @@ def digest(orders: list[Order]) -> tuple[str, str]:
     return f"{len(orders)} new orders for {total:.2f}", "\n".join(lines) + "\n"
 
 
-def placed(after: datetime, until: datetime) -> Iterator[Order]:
+def orders_between(after: datetime, until: datetime) -> Iterator[Order]:
     """Yields the orders placed in (after, until], querying one daily partition at a time."""
     first, last = milliseconds(after) + 1, milliseconds(until)
     pages = client("dynamodb").get_paginator("query")
@@ -93,7 +93,7 @@ def milliseconds(time: datetime) -> int:
     return round(time.timestamp() * 1000)
 
 
-def this_run() -> Run:
+def current_run() -> Run:
     run = run_api("/run")
     if not run["tick"] or not run["since"]:
         raise ValueError("a digest requires a tick: pass --tick")

@@ -16,10 +16,10 @@ import digest
 class Run(HTTPServer):
     """A fake run API."""
 
-    def __init__(self, **facts: str | None) -> None:
-        super().__init__(("127.0.0.1", 0), Answer)
-        self.facts = {"tick": "2026-12-02T01:00:00Z", "since": "2026-12-01T23:00:00Z", "cursor": None} | facts
-        self.told: list[tuple[str, Any]] = []
+    def __init__(self, **state: str | None) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.state = {"tick": "2026-12-02T01:00:00Z", "since": "2026-12-01T23:00:00Z", "cursor": None} | state
+        self.posts: list[tuple[str, Any]] = []
 
     def __enter__(self) -> Run:
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
@@ -30,18 +30,18 @@ class Run(HTTPServer):
         self.server_close()
 
 
-class Answer(BaseHTTPRequestHandler):
+class Handler(BaseHTTPRequestHandler):
     server: Run
 
     def do_GET(self) -> None:
-        self.answer(self.server.facts)
+        self.respond(self.server.state)
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"]))
-        self.server.told.append((self.path, json.loads(body)))
-        self.answer({})
+        self.server.posts.append((self.path, json.loads(body)))
+        self.respond({})
 
-    def answer(self, value: object) -> None:
+    def respond(self, value: object) -> None:
         self.send_response(200)
         self.end_headers()
         self.wfile.write(json.dumps(value).encode())
@@ -71,8 +71,8 @@ class Digest(unittest.TestCase):
     def test_has_the_orders_of_both_days(self) -> None:
         run = Run()
         before_midnight, after = 1796169599000, 1796169601000
-        answer, client = self.digest(run, [[order("a", before_midnight, 1250)], [order("b", after, 50)]])
-        self.assertEqual(answer, {"orders": 2})
+        result, client = self.digest(run, [[order("a", before_midnight, 1250)], [order("b", after, 50)]])
+        self.assertEqual(result, {"orders": 2})
         mail = client.send_email.call_args.kwargs["Content"]["Simple"]
         self.assertEqual(mail["Subject"]["Data"], "2 new orders for 13.00")
         self.assertEqual(
@@ -81,18 +81,18 @@ class Digest(unittest.TestCase):
         )
         days = [q.kwargs["ExpressionAttributeValues"] for q in client.get_paginator().paginate.call_args_list]
         self.assertEqual([d[":day"]["S"] for d in days], ["2026-12-01", "2026-12-02"])
-        self.assertEqual(run.told, [("/checkpoint", {"Cursor": "sending"})])
+        self.assertEqual(run.posts, [("/checkpoint", {"Cursor": "sending"})])
 
     def test_marks_possible_duplicate(self) -> None:
         run = Run(cursor="sending")
         _, client = self.digest(run, [[order("a", 1, 100)], []])
         subject = client.send_email.call_args.kwargs["Content"]["Simple"]["Subject"]["Data"]
-        self.assertEqual(subject, "1 new orders for 1.00 (you may have this already)")
-        self.assertEqual(run.told, [])
+        self.assertEqual(subject, "1 new orders for 1.00 (possible duplicate)")
+        self.assertEqual(run.posts, [])
 
     def test_sends_nothing_without_orders(self) -> None:
-        answer, client = self.digest(Run(), [[], []])
-        self.assertEqual(answer, {"orders": 0})
+        result, client = self.digest(Run(), [[], []])
+        self.assertEqual(result, {"orders": 0})
         client.send_email.assert_not_called()
 
     def test_needs_a_tick(self) -> None:

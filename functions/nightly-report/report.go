@@ -87,8 +87,8 @@ func (r *reporter) addPage(ctx context.Context, run *singleton.Run, s sums) (nex
 	}
 }
 
-// begin returns empty totals. A forced rerun of a completed tick reuses the interval of the
-// original report.
+// begin returns empty totals that start at the beginning of the run's interval. A forced rerun
+// of a completed tick reuses the interval of the original report.
 func (r *reporter) begin(ctx context.Context, run *singleton.Run) (sums, error) {
 	first, found, err := r.reports.find(ctx, run.Tick)
 	if err != nil || found {

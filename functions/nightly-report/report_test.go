@@ -27,7 +27,7 @@ var first = mondayEnd.Add(-spec.CatchUp)
 func completed(w *singletontest.World, e singletontest.Ended) {
 	w.T.Helper()
 	if e.Err != nil || e.Result.Outcome != singleton.Completed {
-		w.T.Fatalf("ended %s, expected completed", e)
+		w.T.Fatalf("ended %s, want completed", e)
 	}
 }
 
@@ -128,20 +128,21 @@ func TestRetryResumesAfterLastPage(t *testing.T) {
 		retry := w.Deliver(spec, program, singletontest.At(monday))
 		completed(w, retry)
 		if n := queries(w) - read; n != 1 || retry.Result.Counts[countOrders] != 7 || retry.Result.Counts[countPages] != 1 {
-			t.Errorf("the retry read %d pages, expected the last one only; counts %v", n, retry.Result.Counts)
+			t.Errorf("the retry read %d pages, want the last one only; counts %v", n, retry.Result.Counts)
 		}
 		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)})
 	}, seven())
 }
 
-// The older tick's report is finished from its checkpoint, and the newer tick gets a separate one.
+// The next run finishes the older tick's report from its checkpoint. It then writes a separate
+// report for the newer tick.
 func TestNextTickFinishesInterruptedReport(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		killed(w, 3)
 		read := queries(w)
 		w.Finish(spec, program, singletontest.At(tuesday))
-		if n := queries(w) - read; n != 3 { // the rest of the 9th, the 10th, the 11th until midnight
-			t.Errorf("the next tick read %d pages, expected 3", n)
+		if n := queries(w) - read; n != 3 { // one query each for January 9, 10 and 11
+			t.Errorf("the next tick read %d pages, want 3", n)
 		}
 		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)}, span{tuesday, mondayEnd, tuesday.Add(-orders.SettleTime), 2, total(7, 8)})
 		late := w.Deliver(spec, program, events.Tick{Time: monday, Source: events.KindManual})
@@ -161,7 +162,7 @@ func TestYieldsBeforeDeadline(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		ended := w.Deliver(spec, slowly, singletontest.At(monday))
 		if ended.Result.Outcome != singleton.Continued || ended.Err != nil || ended.Result.Counts[countOrders] != 6 {
-			t.Fatalf("ended %s with counts %v, expected it to yield after two pages", ended, ended.Result.Counts)
+			t.Fatalf("ended %s with counts %v, want a yield after two pages", ended, ended.Result.Counts)
 		}
 		wantReports(w)
 		completed(w, w.Deliver(spec, program, singletontest.At(monday)))
@@ -206,7 +207,7 @@ func TestNoWritesAfterTakeover(t *testing.T) {
 			}()
 		}), singletontest.At(monday))
 		if !errors.Is(stale.Err, lockkit.ErrLeaseLost) || stale.Result.Outcome != singleton.Lost {
-			t.Errorf("ended %s, expected lost", stale)
+			t.Errorf("ended %s, want lost", stale)
 		}
 		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)}, span{next, mondayEnd, next.Add(-orders.SettleTime), 0, 0})
 	}, seven())
@@ -217,19 +218,19 @@ func TestErrorsIdentifyBadTableOrItem(t *testing.T) {
 		setup func(*singletontest.World, *reporter)
 		want  []string
 	}{
-		"no orders table":  {func(_ *singletontest.World, r *reporter) { r.orders = other(r, "nowhere") }, []string{`table "nowhere" (SOLOTICK_ORDERS_TABLE) by its index byDay: set SOLOTICK_ORDERS_TABLE to a table in this Region`}},
-		"no index":         {func(_ *singletontest.World, r *reporter) { r.orders = other(r, "locks") }, []string{"byDay: set SOLOTICK_ORDERS_TABLE to the table with the orders, or create the index"}},
-		"no reports table": {func(_ *singletontest.World, r *reporter) { r.reports.table = "nowhere" }, []string{`table "nowhere" (SOLOTICK_REPORTS_TABLE): set SOLOTICK_REPORTS_TABLE to a table`}},
+		"no orders table":  {func(_ *singletontest.World, r *reporter) { r.orders = other(r, "nowhere") }, []string{`"nowhere"`, orders.IndexByDay, "set " + ordersTableVariable, "Region"}},
+		"no index":         {func(_ *singletontest.World, r *reporter) { r.orders = other(r, "locks") }, []string{`"locks"`, orders.IndexByDay, "set " + ordersTableVariable, "create the index"}},
+		"no reports table": {func(_ *singletontest.World, r *reporter) { r.reports.table = "nowhere" }, []string{`"nowhere"`, "set " + reportsTableVariable, "Region"}},
 		"no total": {func(w *singletontest.World, _ *reporter) {
 			item := orders.New("free", mondayEnd, 0)
 			delete(item, orders.AttrTotal)
 			w.Put("orders", item)
-		}, []string{`order "free" has no numeric attribute total`}},
+		}, []string{`"free"`, orders.AttrTotal, "numeric"}},
 		"half a cent": {func(w *singletontest.World, _ *reporter) {
 			item := orders.New("half", mondayEnd, 0)
 			item[orders.AttrTotal] = &types.AttributeValueMemberN{Value: "0.5"}
 			w.Put("orders", item)
-		}, []string{`order "half": attribute total, expected a whole number of cents`}},
+		}, []string{`"half"`, orders.AttrTotal, `"0.5"`, "cents"}},
 		"broken report": {func(w *singletontest.World, _ *reporter) {
 			w.Put("reports", orders.ReportKey(monday))
 		}, []string{`report "2000-01-10T01:00:00Z": attribute`}},
@@ -242,11 +243,11 @@ func TestErrorsIdentifyBadTableOrItem(t *testing.T) {
 					return r.work
 				}, singletontest.At(monday))
 				if ended.Result.Outcome != singleton.Failed {
-					t.Fatalf("ended %s, expected failed", ended)
+					t.Fatalf("ended %s, want failed", ended)
 				}
 				for _, want := range test.want {
 					if !strings.Contains(ended.Err.Error(), want) {
-						t.Errorf("%q is missing in: %v", want, ended.Err)
+						t.Errorf("got %v, want an error containing %q", ended.Err, want)
 					}
 				}
 			}, sold())

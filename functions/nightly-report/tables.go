@@ -46,7 +46,7 @@ func (b byDay) after(ctx context.Context, p place, until time.Time) (page, error
 	}
 	out, err := b.client.Query(ctx, in)
 	if err != nil {
-		return page{}, fmt.Errorf("read the orders of %s in table %q (%s) by its index %s: %w", orders.Day(day), b.table, ordersTableVariable, orders.IndexByDay, orders.Advised(err, ordersTableVariable))
+		return page{}, fmt.Errorf("query index %s of table %q (%s) for orders placed on %s: %w", orders.IndexByDay, b.table, ordersTableVariable, orders.Day(day), orders.Advised(err, ordersTableVariable))
 	}
 	read := page{orders: int64(len(out.Items)), end: place{At: dayEnd}, last: dayEnd == end}
 	for _, item := range out.Items {
@@ -70,7 +70,7 @@ func totalOf(item map[string]types.AttributeValue) (int64, error) {
 	}
 	total, err := strconv.ParseInt(n.Value, 10, 64)
 	if err != nil {
-		return 0, fmt.Errorf("order %q: attribute %s, expected a whole number of cents: %w", idOf(item), orders.AttrTotal, err)
+		return 0, fmt.Errorf("order %q: invalid %s: must be a whole number of cents: %w", idOf(item), orders.AttrTotal, err)
 	}
 	return total, nil
 }
@@ -78,11 +78,11 @@ func totalOf(item map[string]types.AttributeValue) (int64, error) {
 func placeOf(key map[string]types.AttributeValue) (place, error) {
 	n, ok := key[orders.AttrPlacedAt].(*types.AttributeValueMemberN)
 	if !ok || idOf(key) == "" {
-		return place{}, fmt.Errorf("the page's last key %v has no %s or no %s", key, orders.AttrPlacedAt, orders.AttrID)
+		return place{}, fmt.Errorf("invalid LastEvaluatedKey %v: must contain %s and %s", key, orders.AttrPlacedAt, orders.AttrID)
 	}
 	at, err := strconv.ParseInt(n.Value, 10, 64)
 	if err != nil {
-		return place{}, fmt.Errorf("order %q: attribute %s, expected whole milliseconds: %w", idOf(key), orders.AttrPlacedAt, err)
+		return place{}, fmt.Errorf("order %q: invalid %s: must be a whole number of milliseconds: %w", idOf(key), orders.AttrPlacedAt, err)
 	}
 	return place{At: at, ID: idOf(key)}, nil
 }

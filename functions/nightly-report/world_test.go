@@ -138,6 +138,6 @@ func spans(list []orders.Report) []span {
 func wantReports(w *singletontest.World, want ...span) {
 	w.T.Helper()
 	if got := spans(reports(w)); !slices.Equal(got, want) {
-		w.T.Errorf("reports are\n%+v\nexpected\n%+v", got, want)
+		w.T.Errorf("reports are\n%+v\nwant\n%+v", got, want)
 	}
 }

@@ -24,7 +24,7 @@ func snapshot(db *dynamodb.Client, orders, snapshots string) singleton.Work {
 	return func(ctx context.Context, run *solotick.Run) error {
 		return solotick.Pages(ctx, run, func(ctx context.Context, after solotick.Key) (writes []types.TransactWriteItem, next solotick.Key, err error) {
 			page, err := db.Scan(ctx, &dynamodb.ScanInput{
-				TableName: &orders, ExclusiveStartKey: after, Limit: new(int32(99)), // one transaction
+				TableName: &orders, ExclusiveStartKey: after, Limit: new(int32(99)), // a page and its checkpoint fit in one transaction
 				Segment: new(int32(run.Partition)), TotalSegments: new(int32(run.Partitions)),
 			})
 			if err != nil {

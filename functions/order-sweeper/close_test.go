@@ -45,7 +45,7 @@ func TestCloseAfterTakeoverIsRejected(t *testing.T) {
 		if !errors.Is(err, lockkit.ErrLeaseLost) || w.closes("due-1") != nil || w.closes("due-2") != nil {
 			t.Errorf("%+v, %v; due-1 closed by %v, due-2 by %v", res, err, w.closes("due-1"), w.closes("due-2"))
 		}
-		w.wantLog(`msg="stale write refused" order=due-1`)
+		w.wantLog(`msg="stale write rejected" order=due-1`)
 		w.wantLog("counts.closed=1 counts.skipped=0")
 	})
 }
@@ -60,8 +60,8 @@ func TestUnknownOutcomeIsNotLoggedAsRejected(t *testing.T) {
 		if !errors.Is(err, lockkit.ErrLeaseLost) || len(w.closes("due-0")) != 1 {
 			t.Errorf("%+v, %v, closed by %v", res, err, w.closes("due-0"))
 		}
-		w.wantLog(`level=WARN msg="write unanswered" order=due-0`)
-		if strings.Contains(w.log.String(), "refused") {
+		w.wantLog(`level=WARN msg="write outcome unknown" order=due-0`)
+		if strings.Contains(w.log.String(), "rejected") {
 			t.Errorf("the log reports a rejected write:\n%s", w.log)
 		}
 	})

@@ -31,7 +31,7 @@ type holder interface {
 }
 
 // errNotPlaced means that another client changed the order's status.
-var errNotPlaced = errors.New("the order is no longer placed")
+var errNotPlaced = errors.New("order status is no longer \"placed\"")
 
 // sweeper closes orders that are due.
 type sweeper struct {
@@ -90,18 +90,19 @@ func (s *sweeper) closeAndLog(ctx context.Context, h holder, id string) error {
 		s.logger.LogAttrs(ctx, slog.LevelDebug, "order skipped", attrs...)
 		return nil
 	case errors.Is(err, lockkit.ErrUnknownOutcome): // takes precedence over a lost lease
-		s.logger.LogAttrs(ctx, slog.LevelWarn, "write unanswered", attrs...)
+		s.logger.LogAttrs(ctx, slog.LevelWarn, "write outcome unknown", attrs...)
 	case errors.Is(err, lockkit.ErrLeaseLost):
-		s.logger.LogAttrs(ctx, slog.LevelWarn, "stale write refused", attrs...)
+		s.logger.LogAttrs(ctx, slog.LevelWarn, "stale write rejected", attrs...)
 	}
 	return fmt.Errorf("close order %s with token %d: %w", id, h.Token(), err)
 }
 
-// close closes one order with a fenced write. The write commits only if the order is still
-// placed and the run still holds the lock.
+// close closes one order with a fenced write. The write commits only if the order's status is
+// still "placed" and the run still holds the lock.
 //
-// errNotPlaced is accurate even after a lost response. If the first attempt had been applied,
-// the idempotent retry would have succeeded.
+// errNotPlaced always means that another client changed the order, even if Write retried after
+// a lost response. Retries are idempotent: if the first attempt had closed the order, the
+// retry would have succeeded.
 func (s *sweeper) close(ctx context.Context, h holder, id string) error {
 	change := orders.Change{Status: orders.Closed, At: time.Now(), Token: h.Token()}
 	err := h.Write(ctx, types.TransactWriteItem{Update: &types.Update{

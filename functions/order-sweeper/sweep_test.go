@@ -27,7 +27,7 @@ func TestClosesEveryDueOrderOverAllPages(t *testing.T) {
 		w.wantLog("counts.closed=7 counts.skipped=0")
 		for i := range 7 {
 			if got := w.closes(fmt.Sprintf("due-%d", i)); len(got) != 1 || got[0] != res.Token {
-				t.Errorf("due-%d was closed by %v, expected once by %d", i, got, res.Token)
+				t.Errorf("due-%d was closed by %v, want once by %d", i, got, res.Token)
 			}
 		}
 		for _, id := range []string{"young-0", "young-1", "confirmed"} {
@@ -53,7 +53,7 @@ func TestNothingDue(t *testing.T) {
 			}
 		}
 		if queries != 1 || res.Requests != 2 {
-			t.Errorf("%d queries and %d requests for the lock, expected 1 and 2", queries, res.Requests)
+			t.Errorf("%d queries and %d requests for the lock, want 1 and 2", queries, res.Requests)
 		}
 	})
 }

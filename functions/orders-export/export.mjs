@@ -11,14 +11,14 @@ import { PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
 /** @typedef {{tick: string | null, since: string | null, cursor: string | null}} Run the current run */
 
 /**
- * @typedef {object} Place the position to resume from
+ * @typedef {object} Position the position to resume from
  * @property {string} folder key prefix in the bucket
  * @property {number} page
  * @property {number} after orders up to this time (Unix ms) are already exported
- * @property {Record<string, AttributeValue>} [key] the last order that was read, if its day has more
+ * @property {Record<string, AttributeValue>} [key] LastEvaluatedKey, if the current day has more pages
  */
 
-const settles = 10 * 60_000; // an order may reach the index some time after it was placed
+const settleTime = 10 * 60_000; // an order may reach the index some time after it was placed
 const day = 24 * 60 * 60_000;
 const pageSize = 500;
 
@@ -29,40 +29,40 @@ export async function handler() {
   /** @type {Run} */
   const run = await runAPI("/run");
   if (!run.tick || !run.since) throw new Error("an export requires a tick: pass --tick");
-  const until = Date.parse(run.tick) - settles;
-  /** @type {Place} */
-  let place = run.cursor ? JSON.parse(run.cursor) : { folder: run.since, page: 1, after: Date.parse(run.since) - settles };
-  while (place.after < until) {
-    const { items, next } = await read(place, until);
+  const until = Date.parse(run.tick) - settleTime;
+  /** @type {Position} */
+  let position = run.cursor ? JSON.parse(run.cursor) : { folder: run.since, page: 1, after: Date.parse(run.since) - settleTime };
+  while (position.after < until) {
+    const { items, next } = await read(position, until);
     if (items.length > 0) {
-      await write(place, items);
+      await write(position, items);
       await runAPI("/count", { orders: items.length, pages: 1 });
       next.page++;
     }
-    place = next;
-    if (items.length > 0 && place.after < until) await runAPI("/checkpoint", { Cursor: JSON.stringify(place) });
+    position = next;
+    if (items.length > 0 && position.after < until) await runAPI("/checkpoint", { Cursor: JSON.stringify(position) });
   }
 }
 
 /** read returns a page of orders, and the next position. No page spans two days, because
  * the index has one partition per day.
- * @param {Place} place
+ * @param {Position} position
  * @param {number} until */
-async function read(place, until) {
-  const first = place.after + 1;
+async function read(position, until) {
+  const first = position.after + 1;
   const last = Math.min(until, first - (first % day) + day - 1);
   const { Items: items = [], LastEvaluatedKey: key } = await orders.send(new QueryCommand({
-    TableName: process.env.SOLOTICK_ORDERS_TABLE, IndexName: "byDay", Limit: pageSize, ExclusiveStartKey: place.key,
+    TableName: process.env.SOLOTICK_ORDERS_TABLE, IndexName: "byDay", Limit: pageSize, ExclusiveStartKey: position.key,
     KeyConditionExpression: "placedOn = :day AND placedAt BETWEEN :first AND :last",
     ExpressionAttributeValues: { ":day": { S: new Date(first).toISOString().slice(0, 10) }, ":first": { N: String(first) }, ":last": { N: String(last) } },
   }));
-  /** @type {Place} */
-  const next = key ? { ...place, key } : { folder: place.folder, page: place.page, after: last };
+  /** @type {Position} */
+  const next = key ? { ...position, key } : { folder: position.folder, page: position.page, after: last };
   return { items, next };
 }
 
-/** write puts a page into the bucket: a line of JSON for each order.
- * @param {Place} place
+/** write uploads a page to the bucket, with one line of JSON per order.
+ * @param {Position} position
  * @param {Record<string, AttributeValue>[]} items */
 async function write({ folder, page }, items) {
   const lines = items.map(({ orderId, placedAt, total }) =>

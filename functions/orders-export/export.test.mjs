@@ -12,25 +12,25 @@ let run;
 /** @type {Map<string, string>} */
 let objects;
 /** @type {[string, Record<string, unknown>][]} */
-let told;
+let posts;
 let pageSize = 2; // items per query response
-let full = false; // if true, the bucket rejects writes
+let denyWrites = false; // if true, the bucket rejects writes
 
 // A fake run API, DynamoDB table and S3 bucket.
 const server = createServer(async (request, response) => {
   let body = "";
   for await (const part of request) body += part;
   const path = new URL(request.url ?? "", "http://x").pathname;
-  let answer = {};
-  if (path === "/run/run") answer = run;
-  else if (path.startsWith("/run/")) told.push([path.slice(4), JSON.parse(body)]);
-  else if (request.method === "PUT" && full) response.statusCode = 403;
+  let result = {};
+  if (path === "/run/run") result = run;
+  else if (path.startsWith("/run/")) posts.push([path.slice(4), JSON.parse(body)]);
+  else if (request.method === "PUT" && denyWrites) response.statusCode = 403;
   else if (request.method === "PUT") objects.set(path, body);
-  else answer = query(JSON.parse(body));
-  response.end(request.method === "PUT" ? "" : JSON.stringify(answer));
+  else result = query(JSON.parse(body));
+  response.end(request.method === "PUT" ? "" : JSON.stringify(result));
 });
 
-/** @param {{ExpressionAttributeValues: Record<string, Record<string, string>>, ExclusiveStartKey?: {orderId: {S: string}}}} asked */
+/** @param {{ExpressionAttributeValues: Record<string, Record<string, string>>, ExclusiveStartKey?: {orderId: {S: string}}}} input */
 function query({ ExpressionAttributeValues: { ":day": day, ":first": first, ":last": last }, ExclusiveStartKey: key }) {
   let found = orders.filter((o) => o.placedOn === day?.S && o.placedAt >= Number(first?.N) && o.placedAt <= Number(last?.N));
   if (key) found = found.slice(found.findIndex((o) => o.orderId === key.orderId.S) + 1);
@@ -59,22 +59,22 @@ after(() => { server.close(); server.closeAllConnections(); });
 beforeEach(() => {
   orders = [order("a", "2026-12-01T23:30:00Z"), order("b", "2026-12-01T23:40:00Z"), order("c", "2026-12-01T23:50:00Z"), order("d", "2026-12-02T00:10:00Z"), order("late", "2026-12-02T00:55:00Z")];
   run = { tick: "2026-12-02T01:00:00Z", since: "2026-12-01T23:00:00Z", cursor: null };
-  [objects, told, full] = [new Map(), [], false];
+  [objects, posts, denyWrites] = [new Map(), [], false];
 });
 
-const folder = "/exports/orders/2026-12-01T23%3A00%3A00Z";
-const ids = () => Object.fromEntries([...objects].map(([name, text]) => [name.replace(`${folder}/`, ""), text.trim().split("\n").map((line) => JSON.parse(line).id).join("")]));
+const prefix = "/exports/orders/2026-12-01T23%3A00%3A00Z";
+const ids = () => Object.fromEntries([...objects].map(([name, text]) => [name.replace(`${prefix}/`, ""), text.trim().split("\n").map((line) => JSON.parse(line).id).join("")]));
 
 test("each page is an object", async () => {
   await handler();
   assert.deepEqual(ids(), { "1.jsonl": "ab", "2.jsonl": "c", "3.jsonl": "d" });
-  assert.equal(objects.get(`${folder}/3.jsonl`), '{"id":"d","placed":"2026-12-02T00:10:00.000Z","cents":100}\n');
-  assert.deepEqual(told.filter(([path]) => path === "/count").map(([, counts]) => counts.orders), [2, 1, 1]);
+  assert.equal(objects.get(`${prefix}/3.jsonl`), '{"id":"d","placed":"2026-12-02T00:10:00.000Z","cents":100}\n');
+  assert.deepEqual(posts.filter(([path]) => path === "/count").map(([, counts]) => counts.orders), [2, 1, 1]);
 });
 
 test("the next run resumes from the checkpoint", async () => {
   await handler();
-  const [, first] = told.find(([path]) => path === "/checkpoint") ?? [];
+  const [, first] = posts.find(([path]) => path === "/checkpoint") ?? [];
   objects.clear();
   run = { tick: "2026-12-02T01:15:00Z", since: "2026-12-01T23:00:00Z", cursor: String(first?.Cursor) };
   await handler();
@@ -82,9 +82,9 @@ test("the next run resumes from the checkpoint", async () => {
 });
 
 test("a failed upload saves no checkpoint", async () => {
-  full = true;
+  denyWrites = true;
   await assert.rejects(handler());
-  assert.deepEqual(told, []);
+  assert.deepEqual(posts, []);
 });
 
 test("an export needs a tick", async () => {

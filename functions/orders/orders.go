@@ -22,8 +22,9 @@ const (
 	AttrTotal    = "total"    // N, in cents
 	AttrClosedAt = "closedAt" // N, Unix ms; absent until it is closed
 	AttrClosedBy = "closedBy" // N, the fencing token of the run that closed it
-	// AttrHistory is an append-only list with one entry per close. Each entry is a map of status
-	// (S), at (N, Unix ms) and token (N). Only this list reveals a duplicate close.
+	// AttrHistory is an append-only list with an entry for each time the order was closed. Each
+	// entry is a map of status (S), at (N, Unix ms) and token (N). Tests use the list to detect
+	// an order that was closed twice.
 	AttrHistory = "history"
 )
 
@@ -92,20 +93,20 @@ func Read(item map[string]types.AttributeValue) (Order, error) {
 	}
 	list, ok := history.(*types.AttributeValueMemberL)
 	if !ok {
-		return o, fmt.Errorf("order %q: %s is a %T, expected a list", o.ID, AttrHistory, history)
+		return o, fmt.Errorf("order %q: invalid %s of type %T: must be a list", o.ID, AttrHistory, history)
 	}
 	for i, entry := range list.Value {
 		m, ok := entry.(*types.AttributeValueMemberM)
 		if !ok {
-			return o, fmt.Errorf("order %q: entry %d of %s is a %T, expected a map", o.ID, i, AttrHistory, entry)
+			return o, fmt.Errorf("order %q: invalid %s[%d] of type %T: must be a map", o.ID, AttrHistory, i, entry)
 		}
 		at, err := number(m.Value["at"])
 		if err != nil {
-			return o, fmt.Errorf("order %q: timestamp in entry %d of %s: %w", o.ID, i, AttrHistory, err)
+			return o, fmt.Errorf("order %q: %s[%d].at: %w", o.ID, AttrHistory, i, err)
 		}
 		token, err := number(m.Value["token"])
 		if err != nil {
-			return o, fmt.Errorf("order %q: token of entry %d of %s: %w", o.ID, i, AttrHistory, err)
+			return o, fmt.Errorf("order %q: %s[%d].token: %w", o.ID, AttrHistory, i, err)
 		}
 		o.History = append(o.History, Change{Status: text(m.Value["status"]), At: time.UnixMilli(at), Token: token})
 	}
@@ -130,7 +131,7 @@ func text(v types.AttributeValue) string {
 func number(v types.AttributeValue) (int64, error) {
 	n, ok := v.(*types.AttributeValueMemberN)
 	if !ok {
-		return 0, fmt.Errorf("it is a %T, expected a number", v)
+		return 0, fmt.Errorf("invalid type %T: must be a number", v)
 	}
 	return strconv.ParseInt(n.Value, 10, 64)
 }
@@ -139,11 +140,11 @@ func number(v types.AttributeValue) (int64, error) {
 // variable that holds the table name.
 func Advised(err error, variable string) error {
 	if _, ok := errors.AsType[*types.ResourceNotFoundException](err); ok {
-		return fmt.Errorf("set %s to a table in this Region, or create it: %w", variable, err)
+		return fmt.Errorf("set %s to a table in this Region, or create the table: %w", variable, err)
 	}
 	// The SDK has no error type for a missing index.
 	if api, ok := errors.AsType[smithy.APIError](err); ok && strings.Contains(api.ErrorMessage(), "does not have the specified index") {
-		return fmt.Errorf("set %s to the table with the orders, or create the index: %w", variable, err)
+		return fmt.Errorf("set %s to the orders table, or create the index: %w", variable, err)
 	}
 	return err
 }

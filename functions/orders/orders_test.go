@@ -25,7 +25,7 @@ func TestOrderRoundTrip(t *testing.T) {
 	}
 	got, err := orders.Read(db.Item("orders", orders.Key("a")))
 	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, %v; expected %+v", got, err, want)
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 }
 
@@ -52,7 +52,7 @@ func TestReportRoundTrip(t *testing.T) {
 		Orders: 7, Total: 9007199254740993, Token: 11,
 	}
 	if got, err := orders.ReadReport(want.Item()); err != nil || got != want {
-		t.Errorf("%+v, %v; expected %+v", got, err, want)
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
 	}
 	for _, attribute := range []string{orders.AttrReport, orders.AttrAfter, orders.AttrUpTo, orders.AttrOrders, orders.AttrTotal, orders.AttrReportedBy} {
 		item := want.Item()

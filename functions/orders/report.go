@@ -16,9 +16,9 @@ const (
 	AttrReportedBy = "reportedBy" // N, the fencing token of the run that wrote it
 )
 
-// SettleTime is how long before its tick a report's interval ends. The delay allows for clock
-// skew, in-flight writes and index lag. An order that takes longer to reach the index is never
-// reported.
+// SettleTime is the time between the end of a report's interval and its tick. The delay allows
+// for clock skew, in-flight writes and index lag. An order that takes longer to reach the
+// index is never reported.
 const SettleTime = 10 * time.Minute
 
 // Report totals the orders placed in (After, UpTo], regardless of status. Consecutive reports

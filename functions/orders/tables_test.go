@@ -43,7 +43,7 @@ func TestTablesFileMatchesCreateTable(t *testing.T) {
 			indexes = append(indexes, types.GlobalSecondaryIndex{IndexName: x.IndexName, KeySchema: x.KeySchema, Projection: x.Projection})
 		}
 		if !reflect.DeepEqual(in.KeySchema, made.Table.KeySchema) || !reflect.DeepEqual(in.GlobalSecondaryIndexes, indexes) || len(in.AttributeDefinitions) != len(made.Table.AttributeDefinitions) {
-			t.Errorf("%s: the file has %+v and %+v, and the jobs work with %+v and %+v", *in.TableName, in.KeySchema, in.GlobalSecondaryIndexes, made.Table.KeySchema, indexes)
+			t.Errorf("%s: tables.json has keys %+v and indexes %+v, want %+v and %+v", *in.TableName, in.KeySchema, in.GlobalSecondaryIndexes, made.Table.KeySchema, indexes)
 		}
 	}
 }

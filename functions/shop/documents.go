@@ -12,7 +12,7 @@ import (
 
 const (
 	newEvery  = 10 * time.Second // interval between document versions
-	takesTime = 3 * time.Second  // duration of a write, long enough to watch
+	takesTime = 3 * time.Second  // writes are slow so that runs are visible in the web UI
 )
 
 // newDocuments serves /source and /target. The source's document changes periodically. The

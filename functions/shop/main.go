@@ -62,7 +62,7 @@ func run(ctx context.Context) error {
 
 const (
 	refill  = 250 * time.Millisecond
-	waiting = 9                // open orders per run: enough to watch, few enough to finish
+	waiting = 9                // enough to make a run visible in the web UI, but short
 	due     = 30 * time.Minute // age at which order-sweeper closes an order
 	old     = 1000             // number of orders to keep
 
@@ -98,8 +98,8 @@ func (s *stock) sell(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// fill adds due orders until enough are waiting. It does nothing if no orders table is
-// configured.
+// fill adds expired orders for order-sweeper until the table has openOrders of them. It does
+// nothing if no orders table is configured.
 func (s *stock) fill(ctx context.Context) error {
 	if s.table == "" {
 		return nil
@@ -120,7 +120,7 @@ func (s *stock) fill(ctx context.Context) error {
 	return nil
 }
 
-// place places an order, and deletes an old one.
+// place adds an order. It deletes the oldest order if there are more than maxOrders.
 func (s *stock) place(ctx context.Context) error {
 	name := func(n int) string { return fmt.Sprint("order-", n) }
 	s.placed++

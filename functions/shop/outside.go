@@ -60,13 +60,13 @@ func (o *outside) send(w http.ResponseWriter, body []byte) {
 	}
 	to, simple := strings.Join(mail.Destination.ToAddresses, ", "), mail.Content.Simple
 	n := o.keep(kept{"/ses/" + to, simple.Subject.Data + "\n\n" + simple.Body.Text.Data})
-	fmt.Fprintf(o.out, "shop: a mail to %s: %s\n", to, simple.Subject.Data)
+	fmt.Fprintf(o.out, "shop: email to %s: %s\n", to, simple.Subject.Data)
 	w.Header().Set("Content-Type", "application/json")
 	fmt.Fprintf(w, `{"MessageId": "%d"}`, n)
 }
 
-// keep stores k and returns the number of entries. An object replaces any object with the same
-// name.
+// keep stores e and returns the number of entries. An S3 object replaces any object with the
+// same name.
 func (o *outside) keep(k kept) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()

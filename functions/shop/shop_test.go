@@ -25,7 +25,7 @@ func TestOrderCountIsBounded(t *testing.T) {
 		s := stock{client: db.Client(), table: "orders"}
 		for range 2 {
 			if err := s.fill(t.Context()); err != nil || s.placed != waiting {
-				t.Errorf("%d orders, %v, expected %d", s.placed, err, waiting)
+				t.Errorf("%d orders, %v, want %d", s.placed, err, waiting)
 			}
 		}
 		for s.placed < old+waiting {
@@ -36,7 +36,7 @@ func TestOrderCountIsBounded(t *testing.T) {
 		table := "orders"
 		out, err := s.client.Scan(t.Context(), &dynamodb.ScanInput{TableName: &table})
 		if err != nil || len(out.Items) != old {
-			t.Errorf("%d orders, %v, expected %d", len(out.Items), err, old)
+			t.Errorf("%d orders, %v, want %d", len(out.Items), err, old)
 		}
 	})
 }
@@ -62,7 +62,7 @@ func TestTargetRejectsStaleToken(t *testing.T) {
 			t.Errorf("a stale put: %d", code)
 		}
 		if got := ask(http.MethodHead, "/target", "", 8).Header().Get("ETag"); got != name || name == "" {
-			t.Errorf("the target has %q, expected %q", got, name)
+			t.Errorf("the target has %q, want %q", got, name)
 		}
 		time.Sleep(newEvery)
 		if next := ask(http.MethodGet, "/source", "", 7).Header().Get("ETag"); next == name {
@@ -84,7 +84,7 @@ func TestSellCreatesNoDuplicates(t *testing.T) {
 			}
 			out, err := s.client.Scan(t.Context(), &dynamodb.ScanInput{TableName: &s.table})
 			if err != nil || len(out.Items) != want {
-				t.Errorf("%d orders, %v, expected %d", len(out.Items), err, want)
+				t.Errorf("%d orders, %v, want %d", len(out.Items), err, want)
 			}
 			time.Sleep(sold / 2)
 		}
@@ -109,10 +109,10 @@ func TestEmailAndObjectRoundTrip(t *testing.T) {
 		"/s3/": "/s3/exports/a.jsonl one\n", "/s3/exports/a.jsonl": "one\ntwo\n", "/ses/": "/ses/team@example.com 2 orders\n", "/ses/team@example.com": "2 orders\n\na, b",
 	} {
 		if got := ask(http.MethodGet, path, "").Body.String(); got != want {
-			t.Errorf("%s: %q, expected %q", path, got, want)
+			t.Errorf("%s: got %q, want %q", path, got, want)
 		}
 	}
-	if want := "shop: exports/a.jsonl has 1 lines\nshop: exports/a.jsonl has 2 lines\nshop: a mail to team@example.com: 2 orders\n"; said.String() != want {
+	if want := "shop: exports/a.jsonl has 1 lines\nshop: exports/a.jsonl has 2 lines\nshop: email to team@example.com: 2 orders\n"; said.String() != want {
 		t.Errorf("output = %q, want %q", said.String(), want)
 	}
 	if code := ask(http.MethodDelete, "/s3/exports/a.jsonl", "").Code; code != http.StatusNotImplemented {

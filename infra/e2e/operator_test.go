@@ -27,7 +27,7 @@ func TestOperatorCommands(t *testing.T) {
 		{"status " + job, 0, "moving"},
 		{"resume " + job + " --yes", 0, job + " is resumed"},
 		{"run " + job + " --tick " + tick + " --yes", 0, "was completed"},
-		{"run " + job + " --tick " + tick + " --yes", 1, "is done"},
+		{"run " + job + " --tick " + tick + " --yes", 1, "already completed"},
 		{"why " + job, 0, "Nothing to do"},
 		{"run nothing --yes", 2, `has no job "nothing"`},
 	} {

@@ -25,7 +25,7 @@ func (s *script) holds(process string, token int64, asked, from, to time.Duratio
 	s.note(process, Record{Kind: Holds, Token: token, From: to})
 }
 
-// waits records an acquire whose last unsuccessful poll was at notYet. The lease is never
+// waits records an acquire whose last unsuccessful poll was at lastPoll. The lease is never
 // renewed.
 func (s *script) waits(process string, token int64, asked, notYet, got time.Duration) {
 	s.note(process, Record{Kind: Acquired, Token: token, From: asked, NotYet: notYet * tenth, To: got})
@@ -46,9 +46,10 @@ func (s *script) entry(token int64, id string) {
 	s.h.Entries = append(s.h.Entries, Entry{Lock: "l", Number: len(s.h.Entries) + 1, Token: token, ID: id})
 }
 
-// good returns a valid history with every kind of event. Process a writes, renews at 5 and
-// freezes. Process b takes over at 16 and is killed during a write. Process c takes over, a's
-// last write is rejected, and c releases the lock to d.
+// good returns a valid history with every kind of event. Process "a" writes, renews at time 5
+// and freezes. Process "b" takes over at time 16 and is killed during a write. Process "c"
+// then takes over, and the last write of "a" is rejected. Finally, "c" releases the lock and
+// "d" acquires it.
 func good() *script {
 	s := &script{h: History{Lease: 10 * tenth}}
 	s.holds("a", 1, 0, 1, 13)

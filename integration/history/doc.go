@@ -1,7 +1,7 @@
 // Package history verifies a lock's guarantees from its contenders' logs and the entries that
 // they wrote to the table.
 //
-// [History.Faults] checks that:
+// [History.Violations] checks that:
 //
 //   - The lock is linearizable. Each acquire follows the previous holder's release or lease
 //     expiry, and no fenced write commits after a takeover.

@@ -19,8 +19,8 @@ type Figures struct {
 	Lost                 int // acknowledged writes missing from the table
 	Doubled              int // writes stored more than once
 	// Takeover is the longest time from a dead holder's last acknowledged renewal to the next
-	// acquire. It counts only contenders that were already waiting and had no injected fault. A
-	// lost renewal response inflates it.
+	// acquire. It counts only contenders that were already waiting and had no injected fault.
+	// The value is too high if a later renewal succeeded but its response was lost.
 	Takeover time.Duration
 	// Warning is the shortest time between a loss signal and the lease's expiry, excluding
 	// frozen processes. It is valid only if Warned is positive.
@@ -100,7 +100,7 @@ func (h History) disturbed(process string, from, to time.Duration, kinds ...Kind
 	})
 }
 
-// String returns the figures as lines.
+// String formats the summary on several lines.
 func (f Figures) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "survived: %d kills, %d freezes, %d cuts, %d network faults\n", f.Kills, f.Freezes, f.Cuts, f.BadNetworks)

@@ -124,7 +124,7 @@ func (c crash) story(t *testing.T, l sdk) {
 	if says, err := deliver(); err != nil {
 		t.Errorf("second delivery: %v, %s", err, says)
 	}
-	if says, err := deliver(); err != nil || !strings.Contains(says, "is done") {
+	if says, err := deliver(); err != nil || !strings.Contains(says, "already completed") {
 		t.Errorf("third delivery, a duplicate: %v, %s", err, says)
 	}
 	for _, name := range []string{"page 0", "page 1", "page 2", "summary"} {

@@ -21,8 +21,9 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// database is a real database with three tables. The orders table has a mark column, the
-// landed table logs writes in order, and the third table belongs to Marks.
+// database is a real database with three tables. The orders table has a column for the mark,
+// which is the highest token seen. The applied table logs writes in order. The third table
+// belongs to fence.Marks.
 type database struct {
 	*sql.DB
 }
@@ -38,7 +39,7 @@ func newDatabase(tb testing.TB, db *sql.DB, serial string) *database {
 	db.SetMaxOpenConns(12)
 	for _, statement := range []string{
 		"CREATE TABLE orders (id TEXT PRIMARY KEY, status TEXT NOT NULL, fence BIGINT)",
-		"CREATE TABLE landed (seq " + serial + ", id TEXT NOT NULL, token BIGINT NOT NULL)",
+		"CREATE TABLE applied (seq " + serial + ", id TEXT NOT NULL, token BIGINT NOT NULL)",
 		fence.Marks{}.Schema(),
 		fence.Marks{}.Schema(), // must be idempotent
 	} {
@@ -94,13 +95,13 @@ func inTransaction(ctx context.Context, db *database, f func(*sql.Tx) error) err
 }
 
 func land(ctx context.Context, s session, id string, token int64) error {
-	_, err := s.ExecContext(ctx, "INSERT INTO landed (id, token) VALUES ($1, $2)", id, token)
+	_, err := s.ExecContext(ctx, "INSERT INTO applied (id, token) VALUES ($1, $2)", id, token)
 	return err
 }
 
 // appliedTokens returns the tokens of the writes applied to a row, in order.
 func (db *database) appliedTokens(ctx context.Context, id string) (tokens []int64, err error) {
-	found, err := db.QueryContext(ctx, "SELECT token FROM landed WHERE id = $1 ORDER BY seq", id)
+	found, err := db.QueryContext(ctx, "SELECT token FROM applied WHERE id = $1 ORDER BY seq", id)
 	if err != nil {
 		return nil, err
 	}
@@ -126,10 +127,10 @@ func testColumn(t *testing.T, db *database) {
 			update string
 			upsert string
 		}{
-			{"no row", nil, "no row", "lands"},
-			{"NULL", []any{"placed", nil}, "lands", "lands"},
-			{"lower", []any{"placed", exact - 1}, "lands", "lands"},
-			{"equal", []any{"placed", exact}, "lands", "lands"},
+			{"no row", nil, "no row", "applied"},
+			{"NULL", []any{"placed", nil}, "applied", "applied"},
+			{"lower", []any{"placed", exact - 1}, "applied", "applied"},
+			{"equal", []any{"placed", exact}, "applied", "applied"},
 			{"higher", []any{"placed", exact + 1}, "stale", "stale"},
 			{"NULL, caller condition fails", []any{"cancelled", nil}, "not applied", "not applied"},
 			{"lower, caller condition fails", []any{"cancelled", exact - 1}, "not applied", "not applied"},
@@ -146,7 +147,7 @@ func testColumn(t *testing.T, db *database) {
 			stale, isStale := errors.AsType[*fence.StaleError](err)
 			switch {
 			case err == nil:
-				got = "lands"
+				got = "applied"
 			case isStale && *stale == fence.StaleError{Resource: id, Token: exact, Highest: exact + 1}:
 				got = "stale"
 			case errors.Is(err, sql.ErrNoRows):
@@ -155,12 +156,12 @@ func testColumn(t *testing.T, db *database) {
 				got = "not applied"
 			}
 			if got != want {
-				t.Errorf("%s, %s: %s, expected %s: %v", way, c.name, got, want, err)
+				t.Errorf("%s, %s: %s, want %s: %v", way, c.name, got, want, err)
 			}
 			var status string
 			var mark sql.NullInt64
 			err = db.QueryRowContext(t.Context(), "SELECT status, fence FROM orders WHERE id = $1", id).Scan(&status, &mark)
-			if landed := err == nil && status == "closed" && mark.Int64 == exact; landed != (want == "lands") {
+			if landed := err == nil && status == "closed" && mark.Int64 == exact; landed != (want == "applied") {
 				t.Errorf("%s, %s: the row is %q, %v, %v", way, c.name, status, mark, err)
 			}
 		}
@@ -206,7 +207,7 @@ func testMarks(t *testing.T, db *database) {
 			continue
 		}
 		if !errors.Is(err, step.want) {
-			t.Errorf("token %d: %v, expected %v", step.token, err, step.want)
+			t.Errorf("token %d: %v, want %v", step.token, err, step.want)
 		}
 		if stale, ok := errors.AsType[*fence.StaleError](err); ok && (stale.Resource != id || stale.Token != step.token || stale.Highest <= step.token) {
 			t.Errorf("token %d: %+v", step.token, stale)
@@ -292,7 +293,7 @@ func testSQLStore(t *testing.T, db *database) {
 func testFailedEffectKeepsMark(t *testing.T, db *database) {
 	t.Helper()
 	store := &fence.SQLStore{DB: db.DB}
-	for _, query := range []string{"SELECT token FROM landed WHERE id = $1", "SELECT token FROM no_such_table WHERE id = $1"} {
+	for _, query := range []string{"SELECT token FROM applied WHERE id = $1", "SELECT token FROM no_such_table WHERE id = $1"} {
 		id := row()
 		read := func(ctx context.Context) error {
 			tx, err := fence.Tx(ctx)
@@ -319,8 +320,9 @@ func testFailedEffectKeepsMark(t *testing.T, db *database) {
 			t.Errorf("%s: the failed effect left %v, %v", query, landed, err)
 		}
 	}
-	// If the transaction is aborted during the effect, the mark is lost. The returned error must
-	// then not match the effect's error, because the caller would trust that result.
+	// If the transaction is aborted during the effect, the mark is not stored. The returned
+	// error must then not match the effect's error. Otherwise the caller would assume that the
+	// effect ran with stale writers fenced out.
 	id, errEffect := row(), errors.New("nothing there")
 	ctx, cancel := context.WithCancel(t.Context())
 	err := store.Do(ctx, id, exact, func(context.Context) error { cancel(); return errEffect })
@@ -488,7 +490,7 @@ func TestColumnWithoutTableName(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := mark.Check(t.Context(), db, result, id, step.token, markOf, id); !errors.Is(err, step.want) {
-			t.Errorf("token %d: %v, expected %v", step.token, err, step.want)
+			t.Errorf("token %d: %v, want %v", step.token, err, step.want)
 		}
 	}
 }

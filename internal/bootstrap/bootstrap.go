@@ -10,8 +10,8 @@ import (
 	"os"
 )
 
-// Architecture returns the GOARCH of a Linux executable, or the ELF machine name if Lambda
-// does not support it. It returns "" for a script.
+// Architecture returns the GOARCH of a Linux executable. For an architecture that Lambda does
+// not support, it returns the ELF machine name. It returns "" for a script.
 func Architecture(path string) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {

@@ -21,8 +21,9 @@ const (
 	// Spec names the variable that holds [job.Spec] fields; see [DecodeSpec]. The fields
 	// override a Go job's compiled settings. A wrapped function gets all its settings this way.
 	Spec = "SOLOTICK_SPEC"
-	// Continuations names the variable that is "true" if an observer invokes a wrapped function
-	// again. The wrapper rejects FinishWithin without it, because a tick would stall silently.
+	// Continuations names the variable that is "true" if an observer continues a wrapped
+	// function's unfinished ticks. The wrapper rejects FinishWithin unless the variable is set,
+	// because nothing would resume an unfinished tick.
 	Continuations = "SOLOTICK_CONTINUATIONS"
 	// Final names the variable that is "true" if a wrapped function handles the final step of a
 	// partitioned tick.
@@ -51,7 +52,7 @@ type Variable struct {
 // Kind is the type of a variable's value.
 type Kind string
 
-// The kinds.
+// The kinds of variables.
 const (
 	Table Kind = "table" // the name or ARN of a table
 	URL   Kind = "url"   // the address of an HTTP service
@@ -62,7 +63,7 @@ const (
 func ReadSpec(spec job.Spec, text string) (job.Spec, error) {
 	changed, err := DecodeSpec(spec, text)
 	if err != nil {
-		return spec, fmt.Errorf(`%s is %q (%w): expected fields of a job in one JSON object, such as {"name": "mail-digest", "schedule": "rate(1 hour)", "lease": "30s"}`, Spec, text, err)
+		return spec, fmt.Errorf(`%s is %q (%w): must be a JSON object of job settings, such as {"name": "mail-digest", "schedule": "rate(1 hour)", "lease": "30s"}`, Spec, text, err)
 	}
 	return changed, nil
 }
@@ -102,18 +103,18 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 		field, known := spec.Type().FieldByNameFunc(func(field string) bool { return strings.EqualFold(field, name) })
 		switch {
 		case !known:
-			faults = append(faults, fmt.Errorf("unknown field %q, the fields are %s", name, strings.Join(fieldNames(spec.Type()), ", ")))
+			faults = append(faults, fmt.Errorf("unknown field %q: must be one of %s", name, strings.Join(fieldNames(spec.Type()), ", ")))
 		case given[field.Name]:
 			faults = append(faults, fmt.Errorf("duplicate field %s", name))
 		default:
 			if want := setField(spec.FieldByIndex(field.Index), value); want != "" {
-				faults = append(faults, fmt.Errorf("%s is %s, expected %s", name, value, want))
+				faults = append(faults, fmt.Errorf("invalid %s %s: must be %s", name, value, want))
 			}
 		}
 		given[field.Name] = true
 	}
 	if err == nil {
-		_, err = d.Token() // the brace
+		_, err = d.Token() // the closing brace
 	}
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return errors.New("unexpected end of JSON")

@@ -1,10 +1,10 @@
 // Package overdue decides whether a job has missed a tick. It performs no I/O. The observer
 // and `solotick status` use it.
 //
-// Each tick has an allowance, [Takes], in which to complete. The awaited tick is the first one
-// due after the allowance of the last completed tick. The job is overdue if the awaited tick
-// exceeds its allowance. A tick skipped during another run does not count, and neither does a
-// day without ticks.
+// Each tick must complete within a time allowance, which [Takes] computes. The awaited tick is
+// the first tick that is due after the last completed tick's allowance has ended. The job is
+// overdue if the awaited tick does not complete within its own allowance. Ticks skipped during
+// a long run therefore do not make a job overdue. Neither do days with no scheduled tick.
 package overdue
 
 import (
@@ -22,7 +22,7 @@ import (
 func Takes(spec job.Spec, window time.Duration) time.Duration {
 	timeout := cmp.Or(spec.Timeout, job.DefaultTimeout)
 	tries := time.Duration(spec.Retries+1) * timeout
-	waits := time.Duration(spec.Retries*(spec.Retries+1)/2) * time.Minute // one minute, then two
+	waits := time.Duration(spec.Retries*(spec.Retries+1)/2) * time.Minute // Lambda retries after one minute, then after two
 	return window + time.Minute + min(tries+waits, cmp.Or(spec.MaxAge, job.MaxAge)+timeout)
 }
 
@@ -34,12 +34,13 @@ type Watch struct {
 	// means no lower bound.
 	Since time.Time
 	Done  time.Time // the latest completed tick, if any
-	// Delivered is any tick delivered by the current schedule, or zero if none is known. It
-	// gives the phase of a rate schedule.
+	// Delivered is any tick delivered by the current schedule, or zero if none is known. A rate
+	// schedule needs it, because the expression gives the interval but not the start (the
+	// phase).
 	Delivered time.Time
 
-	// FinishWithin extends the awaited tick's allowance. It is not part of Takes, which also
-	// decides which tick is awaited.
+	// FinishWithin extends the awaited tick's allowance. It is separate from Takes, because a
+	// longer Takes would also select a later tick as the awaited tick.
 	FinishWithin time.Duration
 	Window       time.Duration // the schedule's flexible window
 	// Deadline is when the unfinished tick of a job with FinishWithin becomes overdue, or zero.
@@ -93,9 +94,9 @@ type Job struct {
 	Takes    float64 `json:"takes_s,omitempty"`
 	Disabled bool    `json:"disabled,omitempty"` // the schedule is disabled
 
-	// Discovery sets these.
+	// These fields are set for a job that the observer discovered.
 	Label    string `json:"label,omitempty"`    // the name that commands accept
-	Tickless bool   `json:"tickless,omitempty"` // runs complete no tick, so their start counts instead
+	Tickless bool   `json:"tickless,omitempty"` // runs have no tick, so the observer monitors their start times
 
 	// The standalone template sets these instead of Takes, because CloudFormation has no
 	// arithmetic.
@@ -136,7 +137,7 @@ func seconds(n float64) time.Duration { return time.Duration(n * float64(time.Se
 func (j Job) Watch() (Watch, error) {
 	takes := j.takes()
 	if j.Name == "" || takes <= 0 {
-		return Watch{}, fmt.Errorf("job %q has a takes_s of %v: expected a name and a positive value", j.Name, j.Takes)
+		return Watch{}, fmt.Errorf("invalid job %q with takes_s %v: the name must not be empty and takes_s must be positive", j.Name, j.Takes)
 	}
 	s, err := schedule.Parse(j.Schedule, j.TimeZone)
 	if err != nil {
@@ -145,7 +146,7 @@ func (j Job) Watch() (Watch, error) {
 	return Watch{Schedule: s, Takes: takes, FinishWithin: seconds(j.FinishWithin), Window: seconds(j.Window)}, nil
 }
 
-// Disabled is the [Job.Rhythm] of a disabled schedule.
+// Disabled is the [Job.Fingerprint] of a disabled schedule.
 const Disabled = "disabled"
 
 // Rhythm returns a string that changes whenever the job's schedule changes.

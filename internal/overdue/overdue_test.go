@@ -52,8 +52,8 @@ func firstOverdue(w overdue.Watch, from, last, end time.Time) time.Time {
 	return time.Time{}
 }
 
-// No schedule is overdue during 2028, which has a leap day and two clock changes. After the
-// job stops, the first poll past the next tick's allowance reports it.
+// A healthy job is never overdue during 2028, which has a leap day and two clock changes.
+// After the job stops, it is overdue at the first poll after the next tick's allowance.
 func TestOverdueOnlyAfterMissedTick(t *testing.T) {
 	for expression, want := range map[string]struct {
 		missed string        // the first tick that does not complete
@@ -80,7 +80,7 @@ func TestOverdueOnlyAfterMissedTick(t *testing.T) {
 		}
 		missed := w.Schedule.Next(last)
 		if !missed.Equal(at(t, want.missed)) || rang.Sub(missed) != want.after {
-			t.Errorf("%s first misses %s and is overdue at %s, %s later: expected %s and %s", expression, missed, rang, rang.Sub(missed), want.missed, want.after)
+			t.Errorf("%s: first missed tick = %s, overdue at %s (%s later); want %s and %s", expression, missed, rang, rang.Sub(missed), want.missed, want.after)
 		}
 	}
 }
@@ -98,7 +98,7 @@ func TestTakes(t *testing.T) {
 		"the default timeout": {job.Spec{}, 0, 6 * minute},
 	} {
 		if got := overdue.Takes(c.spec, c.window); got != c.want {
-			t.Errorf("%s: %s, expected %s", name, got, c.want)
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 		if c.window > 0 || c.spec.Timeout == 0 {
 			continue
@@ -106,7 +106,7 @@ func TestTakes(t *testing.T) {
 		// The standalone template passes the raw settings.
 		parts := overdue.Job{Name: name, Schedule: "rate(1 hour)", Timeout: c.spec.Timeout.Seconds(), Retries: c.spec.Retries, MaxAge: c.spec.MaxAge.Seconds()}
 		if got, err := parts.Watch(); err != nil || got.Takes != c.want {
-			t.Errorf("%s, from raw settings: %s (%v), expected %s", name, got.Takes, err, c.want)
+			t.Errorf("%s, from raw settings: %s (%v), want %s", name, got.Takes, err, c.want)
 		}
 	}
 }
@@ -140,7 +140,7 @@ func TestAwaited(t *testing.T) {
 			got = due.Format(time.RFC3339)
 		}
 		if got != c.want {
-			t.Errorf("%s: %s, expected %s", name, got, c.want)
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }
@@ -172,7 +172,7 @@ func TestSkippedAndRepeatedTicksAreNotMissed(t *testing.T) {
 func TestWatchRejectsIncompleteJob(t *testing.T) {
 	for _, j := range []overdue.Job{{}, {Name: "report"}, {Name: "report", Takes: 60, Schedule: "daily"}, {Name: "report", Takes: 60}} {
 		if _, err := j.Watch(); err == nil {
-			t.Errorf("%+v is accepted", j)
+			t.Errorf("%+v: got nil, want an error", j)
 		}
 	}
 }

@@ -123,7 +123,7 @@ func TestNextMatchesBruteForceSearch(t *testing.T) {
 			}
 			if minuteFits(local, local.Minute()) && hourFits(local, local.Hour()) && !isSecond(local) {
 				if !got.Equal(at) {
-					t.Fatalf("%s in %s after %s: %s, expected %s", expression, zone, start, got, at)
+					t.Fatalf("%s in %s after %s: %s, want %s", expression, zone, start, got, at)
 				}
 				return
 			}
@@ -163,7 +163,7 @@ func TestLongestBoundsAllIntervals(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := s.Longest(); got != c.want {
-			t.Errorf("%s in %q: %s, expected %s", c.expression, c.zone, got, c.want)
+			t.Errorf("%s in %q: %s, want %s", c.expression, c.zone, got, c.want)
 		}
 		before := s.Next(century)
 		for range 2000 {

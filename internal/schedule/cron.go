@@ -22,7 +22,7 @@ const maxYears = 100
 func newCron(text string, location *time.Location) (expression, error) {
 	f := strings.FieldsFunc(text, func(r rune) bool { return r == ' ' || r == '\t' })
 	if len(f) != 6 {
-		return nil, fmt.Errorf("cron has %d fields, expected six: minutes, hours, day of month, month, day of week, year", len(f))
+		return nil, fmt.Errorf("cron expression has %d fields: must have six (minutes, hours, day of month, month, day of week, year)", len(f))
 	}
 	if (f[2] == "?") == (f[4] == "?") {
 		return nil, errors.New(`exactly one of day of month and day of week must be "?"`)
@@ -119,12 +119,12 @@ func firstAt(wall time.Time, location *time.Location) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// century starts the search for the longest interval. A fixed date keeps synthesis
-// deterministic, and 100 years include every calendar layout.
+// century is the first day that longest examines. A fixed date keeps CDK synthesis
+// deterministic. The following 100 years include every calendar layout.
 var century = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// maxDays limits the search. It covers ten years of a daily schedule, or the whole century for
-// February 29.
+// maxDays is the number of due days that longest examines. It covers ten years of a daily
+// schedule, and all 100 years of a schedule that is due only on February 29.
 const maxDays = 4000
 
 func (c cron) longest() time.Duration {
@@ -162,7 +162,7 @@ func (c cron) longest() time.Duration {
 	return longest
 }
 
-// since is the time from one due time to the next; 0 for the first.
+// since returns the time between two due times, or 0 if there is no previous due time.
 func since(before, at time.Time) time.Duration {
 	if before.IsZero() {
 		return 0

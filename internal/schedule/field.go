@@ -14,7 +14,8 @@ type field struct {
 	name     string
 	min, max int
 	names    []string // value names, starting at min
-	// open fields accept out-of-range values, which never match. Their ranges cannot wrap.
+	// If unbounded is true, the field accepts out-of-range values, which never match. Its ranges
+	// cannot wrap around.
 	open bool
 }
 
@@ -41,7 +42,7 @@ func (f field) values(list string) ([]int, error) {
 	return slices.Compact(all), nil
 }
 
-// item reads a value, a range or all values, with or without steps.
+// item parses a value, a range or "*", with an optional step.
 func (f field) item(text string) ([]int, error) {
 	span, steps, stepped := strings.Cut(text, "/")
 	from, to, ranged := strings.Cut(span, "-")
@@ -83,7 +84,7 @@ func (f field) item(text string) ([]int, error) {
 	return all, nil
 }
 
-// value reads a number of the field or a name.
+// value parses a number or a name, such as 1 or JAN.
 func (f field) value(text string) (int, error) {
 	for i, name := range f.names {
 		if strings.EqualFold(text, name) || strings.EqualFold(text, name[:3]) {
@@ -108,7 +109,7 @@ func (f field) errorf(format string, args ...any) error {
 // number parses an unsigned number of up to four digits.
 func number(text string) (int, error) {
 	if len(text) > 4 || strings.Trim(text, "0123456789") != "" {
-		return 0, errors.New("no number")
+		return 0, errors.New("not a number")
 	}
 	return strconv.Atoi(text)
 }
@@ -123,7 +124,7 @@ func newMonth(year int, m time.Month) month {
 	return month{int(time.Date(year, m, 1, 0, 0, 0, 0, time.UTC).Weekday()), time.Date(year, m+1, 0, 0, 0, 0, 0, time.UTC).Day()}
 }
 
-// weekday returns the number of a day in its week, where Sunday is 1.
+// weekday returns the day of the week for a day of the month. Sunday is 1.
 func (m month) weekday(day int) int { return (m.begins+day-1)%7 + 1 }
 
 const (
@@ -187,8 +188,8 @@ func dayOfMonth(item string) (dayRule, error) {
 	}, err
 }
 
-// nearestWeekday returns the closest Monday to Friday in the same month, or 0 if the month has
-// no such day number.
+// nearestWeekday returns the day from Monday to Friday that is closest to day in the same
+// month. It returns 0 if day is outside the month.
 func (m month) nearestWeekday(day int) int {
 	if day < 1 || day > m.last {
 		return 0
@@ -226,7 +227,7 @@ func dayOfWeek(item string) (dayRule, error) {
 	n, err := daysOfWeek.value(name)
 	k, wrong := number(which)
 	if err == nil && (wrong != nil || k < 1 || k > 5) {
-		err = daysOfWeek.errorf("invalid value %.40q: expected # and 1 to 5", item)
+		err = daysOfWeek.errorf("invalid value %.40q: the number after # must be 1 to 5", item)
 	}
 	return func(m month, day int) bool { return m.weekday(day) == n && (day+6)/7 == k }, err
 }

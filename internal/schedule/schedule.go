@@ -20,12 +20,13 @@
 // Spaces or tabs separate the fields. Names and units are case-insensitive. Exactly one of the
 // two day fields is "?". Sunday is day 1 of the week.
 //
-// A descending range wraps around, even with a step: hours 20-2 are 20 to 23 and 0 to 2. 5/15
-// steps from 5 to the end of the field. A step of 0 is ignored, so 5/0 means 5.
+// A descending range wraps around, even with a step: hours 20-2 are 20 to 23 and 0 to 2. The
+// item 5/15 means every 15th value from 5 to the field's maximum. A step of 0 is ignored, so
+// 5/0 means 5.
 //
-// L is the last day of the month, L-3 three days before it, and LW its last weekday.
-// 15W is the weekday nearest to the 15th in the same month. Among days of the week, L
-// is Saturday, 6L the last Friday of the month and 6#3 its third one.
+// In the day-of-month field, L is the last day, L-3 is three days earlier, and LW is the last
+// weekday. 15W is the weekday nearest to the 15th in the same month. In the day-of-week field,
+// L is Saturday, 6L is the last Friday of the month, and 6#3 is the third Friday.
 //
 // # Daylight saving time
 //
@@ -61,7 +62,7 @@ type Schedule struct{ expression expression }
 
 // expression is a parsed schedule expression.
 type expression interface {
-	// next returns the first time after t, zero if there is none.
+	// next returns the first due time after t, or zero if there is none.
 	next(t time.Time) time.Time
 	// longest returns the longest interval, or 0 if there are fewer than two due times.
 	longest() time.Duration
@@ -180,12 +181,12 @@ func (s Schedule) Check(now time.Time) (warning string, err error) {
 	}
 	last := s.Last(now)
 	if _, once := s.expression.(once); once {
-		return fmt.Sprintf("it was due at %s, in the past: EventBridge runs it immediately if the schedule is new", last.Format(time.RFC3339)), nil
+		return fmt.Sprintf("the due time %s is in the past: if the schedule is new, EventBridge runs it immediately", last.Format(time.RFC3339)), nil
 	}
 	if last.IsZero() {
-		return "", errors.New("it is never due: EventBridge requires a matching day within 100 years")
+		return "", errors.New("the schedule is never due: EventBridge requires a matching day within 100 years")
 	}
-	return fmt.Sprintf("it was due for the last time at %s: EventBridge rejects it if the schedule is new", last.Format(time.RFC3339)), nil
+	return fmt.Sprintf("the last due time was %s: if the schedule is new, EventBridge rejects it", last.Format(time.RFC3339)), nil
 }
 
 // rate is due at every multiple of an interval, shifted by a phase.
@@ -200,11 +201,11 @@ func newRate(inner string) (expression, error) {
 	number, unit, _ := strings.Cut(inner, " ")
 	length := map[string]time.Duration{"minute": time.Minute, "hour": time.Hour, "day": day}[strings.TrimSuffix(strings.ToLower(unit), "s")]
 	if length == 0 || number == "" || strings.Trim(number, "0123456789") != "" {
-		return nil, errors.New("a rate is a whole number, one space, and minutes, hours or days: write rate(5 minutes)")
+		return nil, errors.New("invalid rate: must be a whole number, one space and a unit (minutes, hours or days), such as rate(5 minutes)")
 	}
 	n, err := strconv.ParseInt(number, 10, 64)
 	if most := math.MaxInt64 / int64(length); err != nil || n > most {
-		return nil, fmt.Errorf("the number %s is too large: the longest rate here is %d %ss", number, most, strings.TrimSuffix(strings.ToLower(unit), "s"))
+		return nil, fmt.Errorf("rate %s is too large: must be at most %d %ss", number, most, strings.TrimSuffix(strings.ToLower(unit), "s"))
 	}
 	if n == 0 {
 		return nil, errors.New("the rate must be at least 1")
@@ -224,7 +225,7 @@ func (r rate) next(t time.Time) time.Time {
 
 func (r rate) longest() time.Duration { return r.every }
 
-// once is due one time.
+// once is a one-time schedule, written as at(...).
 type once time.Time
 
 func newOnce(inner string, location *time.Location) (expression, error) {
@@ -240,7 +241,7 @@ func newOnce(inner string, location *time.Location) (expression, error) {
 	}
 	at, exists := firstAt(wall, location)
 	if !exists {
-		return nil, fmt.Errorf("the clocks of %s skip that time: choose another", location)
+		return nil, fmt.Errorf("the time does not exist in %s because of a clock change: choose another time", location)
 	}
 	return once(at), nil
 }
@@ -255,8 +256,8 @@ func (o once) next(t time.Time) time.Time {
 func (o once) longest() time.Duration { return 0 }
 
 // WithInterval fills in a missing ExpectedInterval with the longest time between two ticks.
-// The value is capped at CatchUp, so a valid spec stays valid. Go functions run without the
-// derived value because they include neither this package nor time zone data.
+// The value is capped at CatchUp, so a valid spec stays valid. Deployed Go jobs do not derive
+// the value, because their binaries include neither this package nor time zone data.
 func WithInterval(spec job.Spec) job.Spec {
 	if s, err := Parse(spec.Schedule, spec.TimeZone); err == nil && spec.ExpectedInterval == 0 {
 		spec.ExpectedInterval = s.Longest()
@@ -289,7 +290,7 @@ func Warnings(spec job.Spec, now time.Time) []string {
 	}
 	longest := s.Longest()
 	if d := spec.ExpectedInterval; d > 0 && d < longest {
-		all = append(all, fmt.Sprintf("ExpectedInterval is %s, but up to %s can pass between ticks of %s: omit it to derive it from the schedule", describe.FormatDuration(d), describe.FormatDuration(longest), spec.Schedule))
+		all = append(all, fmt.Sprintf("ExpectedInterval is %s, but up to %s can pass between ticks of %s: omit ExpectedInterval to derive it from the schedule", describe.FormatDuration(d), describe.FormatDuration(longest), spec.Schedule))
 	}
 	if d := spec.CatchUp; d > 0 && d < longest {
 		all = append(all, fmt.Sprintf("CatchUp is %s, but up to %s can pass between ticks of %s: some runs will leave a gap; raise CatchUp to %[2]s or more, or omit it", describe.FormatDuration(d), describe.FormatDuration(longest), spec.Schedule))

@@ -54,15 +54,15 @@ func TestNext(t *testing.T) {
 				next := s.Next(now)
 				if want == "" {
 					if !next.IsZero() {
-						t.Fatalf("after %s: %s, expected never again", now, next)
+						t.Fatalf("after %s: %s, want never again", now, next)
 					}
 					return
 				}
 				if !next.Equal(at(t, want)) {
-					t.Fatalf("after %s: %s, expected %s", now, next, want)
+					t.Fatalf("after %s: %s, want %s", now, next, want)
 				}
 				if last := s.Last(next.Add(time.Second)); !last.Equal(next) {
-					t.Fatalf("Last(%s) = %s, expected %s", next.Add(time.Second), last, next)
+					t.Fatalf("Last(%s) = %s, want %s", next.Add(time.Second), last, next)
 				}
 				now = next
 			}

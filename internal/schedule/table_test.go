@@ -18,14 +18,14 @@ func TestParseMatchesEventBridge(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSpace(string(raw)), "\n")[1:]
 	if len(lines) != 103 {
-		t.Fatalf("the table has %d cases, expected 103", len(lines))
+		t.Fatalf("the table has %d cases, want 103", len(lines))
 	}
 	for _, line := range lines {
 		c := strings.Split(line, "\t")
 		t.Run(c[5], func(t *testing.T) {
 			s, err := Parse(strings.ReplaceAll(c[0], `\t`, "\t"), c[1])
 			if (err != nil) != (c[3] == "refused") {
-				t.Fatalf("%s: %v, expected: %s", c[0], err, c[3])
+				t.Fatalf("%s: got %v, want %s", c[0], err, c[3])
 			}
 			if err != nil {
 				return
@@ -44,7 +44,7 @@ func TestParseMatchesEventBridge(t *testing.T) {
 				due = append(due, next.Format(time.RFC3339))
 			}
 			if got := strings.Join(due, ","); got != c[4] {
-				t.Errorf("%s is due at\n%s, expected\n%s", c[0], got, c[4])
+				t.Errorf("%s is due at\n%s, want\n%s", c[0], got, c[4])
 			}
 		})
 	}

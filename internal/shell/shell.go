@@ -31,8 +31,8 @@ func Quote(word string) string {
 	}
 }
 
-// plain reports whether a word needs no quotes. A leading = needs them, because zsh expands
-// it.
+// plain reports whether a word is safe without quotes. A word that starts with = is not,
+// because zsh expands it.
 func plain(word string) bool {
 	return word != "" && word[0] != '=' && !strings.ContainsFunc(word, func(r rune) bool {
 		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9'
@@ -40,8 +40,9 @@ func plain(word string) bool {
 	})
 }
 
-// escaped uses octal escapes, because bash on macOS lacks \u, and \x can consume more than two
-// digits. It also escapes ! to prevent history expansion.
+// escaped quotes a word in the $'...' syntax. It uses octal escapes, because bash on macOS
+// lacks \u, and \x can consume more than two digits. It also escapes ! to prevent history
+// expansion.
 func escaped(word string) string {
 	var b strings.Builder
 	b.WriteString("$'")

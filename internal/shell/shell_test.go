@@ -19,7 +19,7 @@ func TestLine(t *testing.T) {
 		`$'a\033[2J\012it\047s\041\134' $'\342\200\256x'`: {"a\x1b[2J\nit's!\\", "\u202ex"},
 	} {
 		if got := Line(words...); got != want {
-			t.Errorf("got %s, expected %s", got, want)
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }
@@ -41,7 +41,7 @@ func TestQuoteRoundTrip(t *testing.T) {
 				}
 				out, err := exec.CommandContext(t.Context(), path, "-c", `printf '%s\0' `+Line(words...)).Output()
 				if got := strings.Split(strings.TrimSuffix(string(out), "\x00"), "\x00"); err != nil || len(words) > 0 && !slices.Equal(got, words) {
-					r.Fatalf("got %q, %v, expected %q", got, err, words)
+					r.Fatalf("got %q, %v, want %q", got, err, words)
 				}
 			})
 		})

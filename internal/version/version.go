@@ -64,5 +64,5 @@ func Older(one, other string) bool {
 	if a, b := semver.MajorMinor(one), semver.MajorMinor(other); a != b || a != "v0.0" {
 		return semver.Compare(a, b) < 0
 	}
-	return semver.Compare(one, other) < 0 // commits before the first release
+	return semver.Compare(one, other) < 0 // pseudo-versions of commits before the first release
 }

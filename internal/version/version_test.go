@@ -22,7 +22,7 @@ func TestOf(t *testing.T) {
 		"replaced by a directory": {dep(debug.Module{Path: Module, Version: "v0.9.0", Replace: &debug.Module{Path: "../solotick"}}), ""},
 	} {
 		if got := Of(c.program, Module); got != c.want {
-			t.Errorf("%s: %q, expected %q", name, got, c.want)
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }

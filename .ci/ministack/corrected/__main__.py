@@ -18,14 +18,14 @@ from ministack.app import main  # noqa: E402
 from . import conditions, functions, layers, resources, schedules, simulator, stacks  # noqa: E402
 
 
-def end_with(parent):
+def exit_with(parent):
     """Stops this server and its functions after the parent process exits."""
     while os.getppid() == parent:
         time.sleep(1)
     os.killpg(0, signal.SIGTERM)
 
 
-threading.Thread(target=end_with, args=(os.getppid(),), daemon=True).start()
+threading.Thread(target=exit_with, args=(os.getppid(),), daemon=True).start()
 for part in conditions, functions, layers, resources, schedules, simulator, stacks:
-    part.correct()
+    part.patch()
 main()

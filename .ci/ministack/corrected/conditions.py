@@ -16,7 +16,7 @@ LEADING_KEYS = "dynamodb:leadingkeys"
 tag_context, enforce, pin_request_origin = iam_actions.request_tag_context, iam_evaluator.enforce, app.pin_request_origin
 
 
-def name_of(table):
+def table_name(table):
     """Extracts the table name from a name, a table ARN or an index ARN."""
     return str(table).rsplit(":table/", 1)[-1].split("/")[0]
 
@@ -25,7 +25,7 @@ def leading_keys(request):
     """Returns the request's partition keys, grouped by table."""
     keys = {}
     for operation in [v for item in request.get("TransactItems") or [] for v in item.values()] or [request]:
-        table = name_of(operation.get("TableName"))
+        table = table_name(operation.get("TableName"))
         item = operation.get("Key") or operation.get("Item") or {}
         if table in dynamodb._tables:
             for name, value in re.findall(r"(#?\w+) *= *(:\w+)", operation.get("KeyConditionExpression", "")):
@@ -47,12 +47,12 @@ def request_context(service, action, body, params):
 
 def enforce_on_table(*request, resource_arn="*", service_context=None):
     context = dict(service_context or {})
-    if keys := context.pop(LEADING_KEYS, {}).get(name_of(resource_arn)):
+    if keys := context.pop(LEADING_KEYS, {}).get(table_name(resource_arn)):
         context[LEADING_KEYS] = keys
     return enforce(*request, resource_arn=resource_arn, service_context=context)
 
 
-def correct():
+def patch():
     iam_actions.request_tag_context = request_context
     iam_evaluator.enforce = enforce_on_table
     app.pin_request_origin = lambda source, _: pin_request_origin(source, True)

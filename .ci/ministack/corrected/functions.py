@@ -11,5 +11,5 @@ def environment_with_format(config, *rest):
     return variables
 
 
-def correct():
+def patch():
     lambda_svc._provided_worker_env = environment_with_format

@@ -1,7 +1,7 @@
 """Starts a Python function through the exec wrapper in its layers.
 
 Also substitutes ${lambda:SourceFunctionArn} in IAM conditions. This tests a policy's
-patterns, but it is no evidence that AWS substitutes the variable."""
+patterns, but it does not prove that AWS substitutes the variable."""
 
 import functools
 import io
@@ -53,6 +53,6 @@ def conditions_with_function(conditions: Any, request: Any) -> Any:
     return conditions_met(json.loads(json.dumps(conditions).replace("${lambda:SourceFunctionArn}", arn)), request)
 
 
-def correct() -> None:
+def patch() -> None:
     lambda_svc._execute_function_dispatch = dispatch_wrapped
     iam_evaluator._conditions_met = conditions_with_function

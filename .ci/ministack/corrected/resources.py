@@ -18,7 +18,7 @@ def resource_arn(service, method, path, headers, body, params, region, account):
     return extract(service, method, path, headers, body, params, region, account)
 
 
-def action_of_lambda(method, path):
+def extended_lambda_action(method, path):
     if method == "GET" and path.endswith("/event-invoke-config"):
         return "GetFunctionEventInvokeConfig"
     if method == "GET" and path.endswith("/recursion-config"):
@@ -26,6 +26,6 @@ def action_of_lambda(method, path):
     return lambda_action(method, path)
 
 
-def correct():
-    iam_actions._lambda_action = action_of_lambda
+def patch():
+    iam_actions._lambda_action = extended_lambda_action
     iam_actions.extract_resource_arn = resource_arn

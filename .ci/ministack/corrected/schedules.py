@@ -11,7 +11,7 @@ from zoneinfo import ZoneInfo
 from ministack.core.responses import get_account_id, get_region, new_uuid, set_request_account_id, set_request_region
 from ministack.services import eventbridge, lambda_svc, scheduler
 
-due: dict[str, tuple] = {}  # key of a schedule -> (what it was computed from, next due time or None)
+due: dict[str, tuple] = {}  # schedule key -> (schedule settings, next due time or None)
 
 
 def invoke(arn, payload):
@@ -78,7 +78,7 @@ def poll():
         set_request_region(before[1])
 
 
-def correct():
+def patch():
     scheduler._SCHEDULE_TICK_INTERVAL = 0.5
     scheduler._tick_schedules = poll
     eventbridge._dispatch_to_lambda = invoke

@@ -25,8 +25,8 @@ def extract_with_context(params):
     return actions, (resource, context)
 
 
-def results(actions, asked, principal, account, policies):
-    resource, context = asked
+def results(actions, target, principal, account, policies):
+    resource, context = target
     found = ""
     for action in actions:
         request = iam_evaluator.EvalContext(
@@ -41,6 +41,6 @@ def results(actions, asked, principal, account, policies):
     return found
 
 
-def correct():
+def patch():
     iam._extract_simulate_params = extract_with_context
     iam._build_simulate_results_real = results

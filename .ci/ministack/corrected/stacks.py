@@ -30,19 +30,19 @@ def is_true(value):
     return value in (True, "true")
 
 
-def keep(kind, properties_of):
+def extend_handlers(kind, apply_properties):
     """Wraps a resource type's handlers to apply the properties that they ignore."""
     handlers = provisioners._RESOURCE_HANDLERS[kind]
     create, update = handlers["create"], handlers["update"]
 
     def created(logical_id, properties, stack):
         name, attributes = create(logical_id, properties, stack)
-        properties_of(name, properties)
+        apply_properties(name, properties)
         return name, attributes
 
     def updated(name, old, new, stack, *rest, **more):
         name, attributes = update(name, old, new, stack, *rest, **more)
-        properties_of(name, new)
+        apply_properties(name, new)
         return name, attributes
 
     handlers.update(create=created, update=updated)
@@ -58,8 +58,8 @@ def alarm_of_one_metric(name, properties):
     return alarm_record(name, properties)
 
 
-def correct():
+def patch():
     provisioners._cw_metric_alarm_record = alarm_of_one_metric
-    keep("AWS::Lambda::Function", function_properties)
-    keep("AWS::Scheduler::Schedule", schedule_properties)
-    keep("AWS::DynamoDB::GlobalTable", table_properties)
+    extend_handlers("AWS::Lambda::Function", function_properties)
+    extend_handlers("AWS::Scheduler::Schedule", schedule_properties)
+    extend_handlers("AWS::DynamoDB::GlobalTable", table_properties)

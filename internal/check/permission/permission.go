@@ -8,13 +8,14 @@ import (
 	"strings"
 )
 
-// Temporary resources have fixed names, so that a run can clean up after an earlier one.
+// Temporary resources have fixed names, so that a check can remove the leftovers of an earlier
+// check.
 const (
 	// Prefix starts the names of temporary schedules and tables.
 	Prefix = "solotick-check-"
 	// Lock is the lock that prevents concurrent checks.
 	Lock = "solotick-check"
-	// Tried is the lock for test acquires. Data is the item for test writes.
+	// Tried is the lock that the check acquires as a test. Data is the item for test writes.
 	Tried = "solotick-check-tried"
 	Data  = "solotick-check-data"
 	// Other is a lock that the check role must not be able to access.
@@ -153,7 +154,7 @@ func forContinuations(p Parts) []Statement {
 	}
 	if len(partitions) > 0 {
 		all = append(all, Statement{
-			Why: "read the partitions of an open tick", Action: []string{"dynamodb:GetItem"}, Resource: []string{p.Table},
+			Why: "read the partitions of an unfinished tick", Action: []string{"dynamodb:GetItem"}, Resource: []string{p.Table},
 			Condition: leadingBy("ForAllValues:StringLike", partitions),
 		})
 	}

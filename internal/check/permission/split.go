@@ -16,7 +16,8 @@ func (p Policy) Size() int {
 }
 
 // Split divides p into policies of at most MaxSize that together grant the same permissions.
-// It never divides a condition; the lock names of a full stack fit in one policy.
+// It splits only resource lists. Conditions need no splitting, because the lock names of the
+// largest possible stack fit in one policy.
 func (p Policy) Split() []Policy {
 	parts := []Policy{{Version: p.Version}}
 	for _, s := range p.Statement {

@@ -5,8 +5,9 @@ import (
 	"syscall"
 )
 
-// AllowDebugger lets any of the user's debuggers attach, even if Yama normally allows only a
-// parent. It does nothing in a deployed process.
+// AllowDebugger lets any of the user's debuggers attach to this process. By default, Linux's
+// Yama security module allows only an ancestor to attach. AllowDebugger does nothing in a
+// deployed process.
 func AllowDebugger() {
 	if os.Getenv(PauseFile) != "" {
 		const anybody = ^uintptr(0)

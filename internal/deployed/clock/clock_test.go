@@ -63,7 +63,7 @@ func TestNowExcludesPauses(t *testing.T) {
 		} {
 			step.do()
 			if now, still := c.Now().Mono, c.Now().Paused; now-begin != step.job || still != step.still {
-				t.Errorf("%s elapsed and %s paused, expected %s and %s", now-begin, still, step.job, step.still)
+				t.Errorf("%s elapsed and %s paused, want %s and %s", now-begin, still, step.job, step.still)
 			}
 		}
 	})

@@ -11,18 +11,18 @@ import (
 // minPoll is the shortest wait between two readings of a paused clock.
 const minPoll = 10 * time.Millisecond
 
-// pausable is system time minus the [Pauses] in a file.
+// pausable is a Clock that subtracts the [Pauses] recorded in a file from system time.
 type pausable struct {
 	file string
 
 	mu     sync.Mutex
 	last   Instant
-	readAt time.Time // system time of last
+	readAt time.Time // system time of the last reading
 }
 
 func newPausable(file string) *pausable {
 	c := &pausable{file: file, last: Instant{Mono: 1}, readAt: time.Now()}
-	c.Now() // earlier pauses must not be subtracted from later time
+	c.Now() // record earlier pauses now, so that the next reading does not subtract them
 	return c
 }
 
@@ -31,7 +31,8 @@ func (c *pausable) Now() Instant {
 	defer c.mu.Unlock()
 	now := time.Now()
 	paused := max(readPauses(c.file).Total(now), c.last.Paused)
-	// Pauses are wall time, which can exceed monotonic time if the machine was suspended.
+	// Pauses are measured in wall time. If the machine was suspended, a pause can exceed the
+	// elapsed monotonic time.
 	elapsed := max(now.Sub(c.readAt)-(paused-c.last.Paused), 0)
 	c.last, c.readAt = Instant{Mono: c.last.Mono + elapsed, Wall: time.Duration(now.UnixNano()), Paused: paused}, now
 	return c.last
@@ -64,11 +65,12 @@ type pausableTimer struct {
 
 	mu     sync.Mutex
 	system *time.Timer
-	due    time.Duration // monotonic time of clock
+	due    time.Duration // expiry, as an Instant.Mono value
 	active bool
 }
 
-// expire reports whether the timer is due. After a pause, it restarts the system timer.
+// expire reports whether the timer is due. If a pause has delayed it, expire restarts the
+// system timer for the remaining time.
 func (t *pausableTimer) expire() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

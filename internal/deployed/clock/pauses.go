@@ -9,8 +9,9 @@ import (
 // PauseFile is the environment variable that names the file with a job's [Pauses].
 const PauseFile = "SOLOTICK_STANDSTILL"
 
-// Pauses records how long a debugger has stopped a job. The Lambda emulator writes it. It
-// includes the start of the current pause, so a process knows the total as soon as it resumes.
+// Pauses records how long a debugger has stopped a job. The Lambda emulator writes the record.
+// It includes the start of the current pause, so that a resumed process can compute the total
+// before the emulator updates the file.
 type Pauses struct {
 	Past  time.Duration // total of the finished pauses
 	Since time.Time     // start of the current pause, or zero
@@ -39,7 +40,7 @@ func (p Pauses) Write(file string) error {
 
 // readPauses returns the zero value if the file is missing or invalid.
 func readPauses(file string) (p Pauses) {
-	text, _ := os.ReadFile(file) // it does not exist before the first pause
+	text, _ := os.ReadFile(file) // the file does not exist before the first pause
 	var since int64
 	if _, err := fmt.Sscan(string(text), &p.Past, &since); err != nil {
 		return Pauses{}

@@ -114,7 +114,7 @@ func TestSDKRejectsMalformedValues(t *testing.T) {
 		_, err := item.SDK()
 		fault, _ := errors.AsType[dynamojson.ValueError](err)
 		if fault != want {
-			t.Errorf("%.40s: %v, expected %q", text, err, want)
+			t.Errorf("%.40s: %v, want %q", text, err, want)
 		}
 	}
 }

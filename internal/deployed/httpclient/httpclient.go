@@ -18,7 +18,8 @@ func Once(o *dynamodb.Options) {
 	o.HTTPClient = PlainBodies(o.HTTPClient)
 }
 
-// once retries nothing. It uses the standard retryer, which is already linked into the binary.
+// once is a retryer that never retries. It is based on the standard retryer, which is already
+// linked into the binary.
 var once = retry.NewStandard(func(o *retry.StandardOptions) { o.Retryables = nil })
 
 // PlainBodies returns a client whose request bodies expose only Read and Close to net/http.

@@ -1,4 +1,4 @@
-// Package wait provides cancelable sleeps and retries.
+// Package wait provides cancelable sleeps, retries and bounded concurrency.
 package wait
 
 import (
@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// For sleeps for d or until ctx is canceled. It reports whether ctx is still active.
+// For sleeps for d. It returns false if ctx is canceled first.
 func For(ctx context.Context, d time.Duration) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

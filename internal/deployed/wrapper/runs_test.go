@@ -282,7 +282,7 @@ func TestInvalidConfigurationFailsInit(t *testing.T) {
 		want []string
 	}{
 		"inputs":    {map[string]string{"SOLOTICK_SPEC": "", "SOLOTICK_INPUTS": "{}"}, []string{"invalid SOLOTICK_INPUTS"}},
-		"malformed": {map[string]string{"SOLOTICK_SPEC": `{"lease": "half"}`, "SOLOTICK_LOCK_TABLE": "a b"}, []string{`lease is "half", expected a duration such as "30s"`, `SOLOTICK_LOCK_TABLE is "a b"`}},
+		"malformed": {map[string]string{"SOLOTICK_SPEC": `{"lease": "half"}`, "SOLOTICK_LOCK_TABLE": "a b"}, []string{`lease "half"`, "duration", `SOLOTICK_LOCK_TABLE is "a b"`}},
 		"settings":  {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "lease": "30s", "timeout": "20s"}`}, []string{`SOLOTICK_SPEC is "{\"name\"`, "raise Timeout to"}},
 		"queue":     {map[string]string{"SOLOTICK_SPEC": `{"name": "x", "policy": "queue"}`}, []string{`the policy "queue"`, `choose "wait"`}},
 		"fence":     {map[string]string{"SOLOTICK_FENCE": "s3"}, []string{`SOLOTICK_FENCE is "s3" (must begin with "dynamodb"): expected`}},

@@ -44,7 +44,7 @@ func eachFile(t *testing.T, mode parser.Mode, visit func(path string, file *ast.
 
 // banned lists forbidden imports by directory.
 var banned = []struct {
-	in, except string // directories; an empty in matches all, and an empty except matches none
+	in, except string // directories; by default a rule applies everywhere
 	imports    func(path string) bool
 	why        string
 }{
@@ -91,7 +91,8 @@ func TestNoFileHasABannedImport(t *testing.T) {
 	}
 }
 
-// guarded takes its address from a flag and rejects non-loopback addresses at run time.
+// guarded is exempt from the test below. It takes its address from a flag and rejects
+// non-loopback addresses at run time.
 const guarded = "internal/dev/endpoint/server.go"
 
 // The local servers have no access control, so every listener must use a literal loopback
@@ -112,7 +113,7 @@ func TestEveryListenerIsOnLoopback(t *testing.T) {
 		})
 	})
 	if listeners < 3 {
-		t.Errorf("found only %d listeners: update the listens function", listeners)
+		t.Errorf("found only %d listeners: update opensPort", listeners)
 	}
 }
 

@@ -15,8 +15,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// TestContention has 100 contenders take one lock once each, over loopback in real time. It
-// compares the defaults with a fixed poll interval in alternating rounds.
+// TestContention measures how long 100 contenders need to acquire the same lock once each,
+// over loopback in real time. Alternating rounds compare the defaults with a fixed poll
+// interval.
 func TestContention(t *testing.T) {
 	const lease = 3 * time.Second
 	contenders := scaled(100, 3)

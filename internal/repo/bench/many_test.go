@@ -119,7 +119,7 @@ func (w *writeGaps) worstGap() time.Duration {
 	return worst
 }
 
-// inParallel calls f for 0 to n-1, with at most atOnce concurrent calls.
+// inParallel calls f for 0 to n-1, with at most limit concurrent calls.
 func inParallel(atOnce, n int, f func(int)) {
 	var wg sync.WaitGroup
 	for first := range atOnce {

@@ -156,9 +156,9 @@ func (w *world) abandon(name string, lease time.Duration, opts ...lockkit.Acquir
 	p.dead.Store(true)
 }
 
-// TestAbandonedLockSingleAttempts has a series of new processes each try an abandoned lock
-// once. Acquire must take over. TryAcquire has no earlier observation, so it must report the
-// lock as held.
+// TestAbandonedLockSingleAttempts starts a series of new processes, each of which makes one
+// call on an abandoned lock. Acquire must take over. TryAcquire has no earlier observation, so
+// it must report the lock as held.
 func TestAbandonedLockSingleAttempts(t *testing.T) {
 	runs, tries := scaled(100, 3), 20
 	for _, lease := range leases {
@@ -186,9 +186,9 @@ func TestAbandonedLockSingleAttempts(t *testing.T) {
 	}
 }
 
-// singleTries returns the time that Acquire needs to take an abandoned lock. named counts the
-// TryAcquire calls from new processes that identified the holder. known reports whether
-// TryAcquire took over when it reused a LockTable.
+// singleTries returns the time that Acquire needs to take an abandoned lock. It also returns
+// how many TryAcquire calls from new processes identified the holder, and whether TryAcquire
+// took over when it reused a LockTable.
 func (w *world) singleTries(name string, lease time.Duration, tries int) (acquired time.Duration, named int, known bool) {
 	w.t.Helper()
 	w.abandon(name, lease)

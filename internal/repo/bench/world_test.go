@@ -43,7 +43,7 @@ type world struct {
 	sdk *dynamodb.Client
 }
 
-// withLatency runs f in a world with request latencies in [least, most].
+// withLatency runs f in a world with request latencies in [low, high].
 func withLatency(t *testing.T, least, most time.Duration, f func(*world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -17,8 +17,8 @@ type command struct {
 	Fields    []string `json:"fields,omitempty"` // documented fields of the --json output
 }
 
-// samples has a value for each flag type. A flag that accepts "=text" is a string flag. A flag
-// that accepts "" needs no value.
+// samples has one argument suffix for each flag type. For example, only a string flag accepts
+// "=text", and the empty suffix detects a flag that needs no value.
 var samples = []string{"=text", "", "=1", "=2.5", "=10s", "=NAME=value"}
 
 var (

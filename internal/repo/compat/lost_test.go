@@ -30,7 +30,7 @@ func lost(at string, was, is any) []string {
 			now, there := is[key]
 			switch {
 			case !there:
-				faults = append(faults, fmt.Sprintf("%s.%s is gone, it was %s", at, key, show(was[key])))
+				faults = append(faults, fmt.Sprintf("%s.%s is missing, want %s", at, key, show(was[key])))
 			case !slices.Contains(messageKeys, key) || reflect.TypeOf(was[key]) != reflect.TypeOf(now):
 				faults = append(faults, lost(at+"."+key, was[key], now)...)
 			}
@@ -48,7 +48,7 @@ func lost(at string, was, is any) []string {
 					faults = append(faults, fmt.Sprintf("%s no longer contains %s", at, show(v)))
 				}
 			} else if i >= len(is) {
-				faults = append(faults, fmt.Sprintf("%s[%d] is gone, it was %s", at, i, show(v)))
+				faults = append(faults, fmt.Sprintf("%s[%d] is missing, want %s", at, i, show(v)))
 			} else {
 				faults = append(faults, lost(fmt.Sprintf("%s[%d]", at, i), v, is[i])...)
 			}
@@ -56,7 +56,7 @@ func lost(at string, was, is any) []string {
 		return faults
 	}
 	if !reflect.DeepEqual(was, is) {
-		return []string{fmt.Sprintf("%s is %s, it was %s", at, show(is), show(was))}
+		return []string{fmt.Sprintf("%s = %s, want %s", at, show(is), show(was))}
 	}
 	return nil
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// snapshot is a snapshot of the items and events that jobs produced, with the results of
-// reading them an hour later.
+// snapshot holds the items and events that jobs produced, with the results of reading them an
+// hour later.
 type snapshot struct {
 	At      time.Time         `json:"at"` // time of the snapshot
 	Items   []json.RawMessage `json:"items"`

@@ -62,8 +62,8 @@ func (l *Ledger) Fault(format string, args ...any) {
 	l.Faults = append(l.Faults, fmt.Sprintf(format, args...))
 }
 
-// Check compares the recorded writes with the tokens that were sent. left is the resource's
-// final token.
+// Check compares the recorded writes with the tokens that were sent. final is the resource's
+// last stored token.
 func (l *Ledger) Check(sent []int64, left int64) []string {
 	faults := l.Faults
 	highest := int64(0)

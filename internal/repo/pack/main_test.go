@@ -48,7 +48,7 @@ func TestPackRejectsInvalidArguments(t *testing.T) {
 		"no such file": {filepath.Join(t.TempDir(), "layer.zip"), filepath.Join(t.TempDir(), "solotick")},
 	} {
 		if err := run(args); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: got %v, expected %s", args, err, want)
+			t.Errorf("%q: got %v, want %s", args, err, want)
 		}
 	}
 }

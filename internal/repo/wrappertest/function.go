@@ -149,7 +149,7 @@ func (f *Function) Answered(event string, want singleton.Outcome) Answer {
 	result := f.Invoke(event)
 	var a Answer
 	if err := json.Unmarshal(result.Payload, &a); err != nil || result.FunctionError != "" || a.Outcome != want {
-		f.Fatalf("%s: %q, expected %q: %s: %s\n%s", event, a.Outcome, want, result.FunctionError, result.Payload, f.Printed())
+		f.Fatalf("%s: got %q, want %q: %s: %s\n%s", event, a.Outcome, want, result.FunctionError, result.Payload, f.Printed())
 	}
 	return a
 }
@@ -159,13 +159,13 @@ func (f *Function) Failed(event, kind, message string) lambda.Result {
 	f.Helper()
 	result := f.Invoke(event)
 	if result.FunctionError != kind || !strings.Contains(result.ErrorMessage, message) {
-		f.Fatalf("%s: %s, expected %s with %q: %s\n%s", event, result.FunctionError, kind, message, result.Payload, f.Printed())
+		f.Fatalf("%s: got %s, want %s with %q: %s\n%s", event, result.FunctionError, kind, message, result.Payload, f.Printed())
 	}
 	return result
 }
 
 // Tick returns a Scheduler event for the given minute. It adds the field "do" and the JSON
-// fields in own.
+// fields in extra.
 func Tick(minute int, do, own string) string {
 	if own != "" {
 		own = ", " + own

@@ -6,7 +6,7 @@ package group
 
 import "os/exec"
 
-// Own changes nothing.
+// Own does nothing.
 func Own(*exec.Cmd) (end func()) { return func() {} }
 
 // Gone always reports false.

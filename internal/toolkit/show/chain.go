@@ -17,8 +17,8 @@ func Invocations(n int) string {
 	return fmt.Sprintf("%d invocations", n)
 }
 
-// Progress counts the invocations and partitions of an unfinished tick. The text changes only if
-// the state does. It is empty if the job has no chain.
+// Progress summarizes the invocations and partitions of an unfinished tick. The text contains
+// no times, so it changes only if the state does. It is empty if s.Chain is nil.
 func Progress(s control.State) string {
 	if s.Chain == nil {
 		return ""
@@ -84,8 +84,8 @@ func NextAttempt(s control.State, now time.Time) (next time.Time) {
 	return next
 }
 
-// Failure describes why the last run under a lock left its tick unfinished. It returns "" if
-// that run is still alive or did not fail.
+// Failure describes why the lock's latest run left its tick unfinished. It returns "" if that
+// run is still running or did not fail.
 func Failure(s control.State, now time.Time) string {
 	r := s.Prev
 	switch {

@@ -50,7 +50,7 @@ func TestJSONListMatchesJSON(t *testing.T) {
 			t.Fatal(err)
 		}
 		if streamed.String() != whole.String() {
-			t.Errorf("%d entries:\n%.300s\nexpected\n%.300s", n, &streamed, &whole)
+			t.Errorf("%d entries:\n%.300s\nwant\n%.300s", n, &streamed, &whole)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestLongTableMatchesTable(t *testing.T) {
 			}
 			// IDs from 1000 up overflow the column, so longer tables are aligned differently.
 			if n <= 1000 && long.String() != whole.String() || strings.Count(long.String(), "word") != strings.Count(whole.String(), "word") {
-				t.Errorf("width %d, %d rows:\n%.300s\nexpected\n%.300s", screen.Width, n, &long, &whole)
+				t.Errorf("width %d, %d rows:\n%.300s\nwant\n%.300s", screen.Width, n, &long, &whole)
 			}
 		}
 	}
@@ -119,7 +119,7 @@ func TestLongListsUseBoundedMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 		if kept > n*200/10 {
-			t.Errorf("%s: %d bytes are in memory at the end of %d", name, kept, n*200)
+			t.Errorf("%s: %d bytes retained after writing %d bytes", name, kept, n*200)
 		}
 	}
 }

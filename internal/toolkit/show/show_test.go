@@ -13,7 +13,7 @@ const evil = "a\x1b[2J\r\n\t\u009b1m\u202e\U000e0001\x00é日 b\xff"
 
 func TestControlCharactersAreEscaped(t *testing.T) {
 	if got, want := show.Clean(evil), `a\x1b[2J\r\n\t\u009b1m\u202e\U000e0001\x00é日 b`+"\ufffd"; got != want {
-		t.Errorf("got %q, expected %q", got, want)
+		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := show.Clean("a\x9b1m"); got != "a\ufffd1m" { // an 8-bit control code
 		t.Errorf("got %q", got)
@@ -41,19 +41,19 @@ func TestControlCharactersAreEscaped(t *testing.T) {
 func TestPrintableTextIsPreserved(t *testing.T) {
 	for _, text := range []string{"テーブル\u3000移動", "déplacement\u00a0: la table", "می\u200cروم", "👩\u200d🚀", "soft\u00adhyphen", "\ue0b0", "two  spaces"} {
 		if got := show.Clean(text); got != text {
-			t.Errorf("got %q, expected %q", got, text)
+			t.Errorf("got %q, want %q", got, text)
 		}
 		var out strings.Builder
 		show.Screen{To: &out, Width: 60}.Say(text)
 		if out.String() != text+"\n" {
-			t.Errorf("got %q, expected %q", &out, text)
+			t.Errorf("got %q, want %q", &out, text)
 		}
 	}
 	// Wrapping breaks lines only between words.
 	var out strings.Builder
 	show.Screen{To: &out, Width: 12}.Say("a  b\u00a0c テ\u3000移 end of it")
 	if want := "a  b\u00a0c\nテ\u3000移 end\nof it\n"; out.String() != want {
-		t.Errorf("got %q, expected %q", &out, want)
+		t.Errorf("got %q, want %q", &out, want)
 	}
 }
 
@@ -80,7 +80,7 @@ func TestMoment(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := show.Moment(at, c.zone); got != c.want {
-			t.Errorf("got %q, expected %q", got, c.want)
+			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}
 	if got := show.Moment(time.Time{}, berlin); got != "an unknown time" {
@@ -95,7 +95,7 @@ func TestSpan(t *testing.T) {
 		-1 << 63: "-106751d 23h", // Negating this value overflows.
 	} {
 		if got := show.Span(d); got != want {
-			t.Errorf("%v: got %q, expected %q", d, got, want)
+			t.Errorf("%v: got %q, want %q", d, got, want)
 		}
 	}
 }
@@ -126,7 +126,7 @@ NOW   idle\x1b
 		var out strings.Builder
 		show.Screen{To: &out, Width: width}.Table(head, rows)
 		if out.String() != want {
-			t.Errorf("width %d: got\n%sexpected\n%s", width, &out, want)
+			t.Errorf("width %d: got\n%swant\n%s", width, &out, want)
 		}
 	}
 	var out strings.Builder

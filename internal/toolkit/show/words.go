@@ -144,7 +144,7 @@ func (w Wording) Holder(s control.State) string {
 
 // Pause describes a pause: its author, start, end and reason.
 func (w Wording) Pause(p control.Pause) string {
-	text := "by " + cmp.Or(p.By, "somebody")
+	text := "by " + cmp.Or(p.By, "an unknown operator")
 	if !p.At.IsZero() {
 		text += " since " + w.Time(p.At)
 	}
@@ -173,7 +173,8 @@ func In(zone *time.Location) Wording {
 	}
 }
 
-// Released is the outcome of a run whose lock an operator has freed. No run reports it.
+// Released is the outcome shown for a run whose lock an operator released. Runs never return
+// this outcome themselves.
 const Released singleton.Outcome = "released"
 
 // Outcome describes a result as a verb phrase, such as "was skipped", and an optional reason,
@@ -206,16 +207,16 @@ func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 		if r.DoneTick.IsZero() {
 			return "was not run again", holder("had been running it")
 		}
-		return "was not run again", "it is done"
+		return "was not run again", "it was already completed"
 	case singleton.Superseded:
-		return "was not run", "the newer tick of " + w.Tick(r.DoneTick) + " is done"
+		return "was not run", "the newer tick of " + w.Tick(r.DoneTick) + " was already completed"
 	case singleton.Paused:
 		if r.Paused == nil {
 			return "was not run", "the job was paused"
 		}
 		return "was not run", "the job was paused " + w.Pause(control.Pause(*r.Paused))
 	case singleton.Expired:
-		return "was not run", "it arrived after the job's age limit"
+		return "was not run", "it was older than the job's MaxAge"
 	case singleton.Stopped:
 		switch {
 		case r.Stopped == nil:
@@ -235,7 +236,7 @@ func (w Wording) Outcome(r singleton.Result) (became, reason string) {
 	case Released:
 		return "had its lock released by an operator", ""
 	default:
-		return "ended as " + string(r.Outcome), ""
+		return "ended with outcome " + string(r.Outcome), ""
 	}
 }
 

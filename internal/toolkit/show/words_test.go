@@ -14,7 +14,7 @@ func TestAgoRoundsDown(t *testing.T) {
 		24*time.Hour - time.Millisecond:       "23h 59m ago",
 	} {
 		if got := Ago(now, now.Add(-before)); got != want {
-			t.Errorf("%s before is %q, expected %q", before, got, want)
+			t.Errorf("%s before is %q, want %q", before, got, want)
 		}
 	}
 }
@@ -23,7 +23,7 @@ func TestBetweenHandlesDurationOverflow(t *testing.T) {
 	now := time.Date(2026, 12, 17, 2, 0, 0, 0, time.UTC)
 	for years, want := range map[int]string{1: "365d", 292: "106650d", 293: "293 years", 900: "900 years", -1000: "-1000 years"} {
 		if got := Between(now, now.AddDate(years, 0, 0), 0); got != want {
-			t.Errorf("%d years are %q, expected %q", years, got, want)
+			t.Errorf("%d years are %q, want %q", years, got, want)
 		}
 	}
 }

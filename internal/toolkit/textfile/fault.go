@@ -55,7 +55,7 @@ func inJSON(before, after, fault string) string {
 	if word := lastWord.FindString(before) + firstWord.FindString(after); word != "" {
 		return fmt.Sprintf(`%s is not quoted: expected a double-quoted string, a number, true, false or null`, word)
 	}
-	return fmt.Sprintf("%s is not expected here (%s)", head(after), fault)
+	return fmt.Sprintf("unexpected %s (%s)", head(after), fault)
 }
 
 const strayFence = fence + " is a Markdown code fence: remove it"

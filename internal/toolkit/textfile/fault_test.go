@@ -54,7 +54,7 @@ func TestJSONFault(t *testing.T) {
 		}
 		_, reason, _ := strings.Cut(want.Error(), ":")
 		if got := JSONFault("{}\n"+text, err); !strings.Contains(got.Error(), reason) {
-			t.Errorf("%s\nafter another value got %v\nexpected %s", text, got, want)
+			t.Errorf("%s\nafter another value got %v\nwant %s", text, got, want)
 		}
 	}
 	if other := errors.New("other"); JSONFault("{}", other) != other { //nolint:errorlint // checks identity
@@ -74,7 +74,7 @@ func TestYAMLFault(t *testing.T) {
 	} {
 		err := yaml.Unmarshal([]byte(text), new(yaml.Node))
 		if err == nil {
-			t.Errorf("%q is YAML", text)
+			t.Errorf("%q: got nil, want a syntax error", text)
 		} else {
 			golden.Error(t, YAMLFault(text, err), text)
 		}

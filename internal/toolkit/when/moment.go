@@ -13,14 +13,14 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// moment is a parsed time without the part in parentheses.
+// moment holds the parsed words of an absolute time. See the grammar in the package comment.
 type moment struct {
 	days     []time.Time // candidate dates, each as midnight UTC
 	relative *int        // days from today
 	weekday  *time.Weekday
 	clock    *time.Duration // wall-clock time since midnight
-	zones    []string       // as they were typed
-	// A date with the name of its month.
+	zones    []string       // zone names, as typed
+	// These fields hold a date with a month name, such as 17 Dec 2026.
 	month   time.Month
 	numbers []int
 }
@@ -49,7 +49,7 @@ func parseMoment(text string) (*moment, error) {
 		return m, m.setDate()
 	}
 	if m.days == nil && m.relative == nil && m.weekday == nil && m.clock == nil && m.zones == nil {
-		return nil, errors.New("it is empty")
+		return nil, errors.New("empty value")
 	}
 	return m, nil
 }
@@ -58,17 +58,17 @@ func parseMoment(text string) (*moment, error) {
 // produce non-ASCII spaces.
 func isSeparator(r rune) bool { return r == ',' || unicode.IsSpace(r) }
 
-// add reads one more word.
+// add parses a word and records it in m.
 func (m *moment) add(word string) error {
 	lower := strings.ToLower(word)
 	if lower == "at" || lower == "on" {
 		return nil
 	}
 	if days, is := map[string]int{"yesterday": -1, "today": 0, "tomorrow": 1}[lower]; is {
-		return setOnce(&m.relative, days, "two days")
+		return setOnce(&m.relative, days, "date")
 	}
 	if of, is := map[string]time.Duration{"midnight": 0, "noon": 12 * time.Hour}[lower]; is {
-		return setOnce(&m.clock, of, "two times of day")
+		return setOnce(&m.clock, of, "time of day")
 	}
 	if found := numberForm.FindStringSubmatch(lower); found != nil {
 		n, err := strconv.Atoi(found[1])
@@ -83,17 +83,17 @@ func (m *moment) add(word string) error {
 		if found[6] != "" {
 			m.zones = append(m.zones, found[6])
 		}
-		return setOnce(&m.clock, of, "two times of day")
+		return setOnce(&m.clock, of, "time of day")
 	}
 	if days, err := dates(lower); days != nil || err != nil {
 		if m.days != nil {
-			return errors.New("it has two dates")
+			return errors.New("more than one date")
 		}
 		m.days = days
 		return err
 	}
 	if d, is := named(lower, time.Sunday, time.Saturday); is {
-		return setOnce(&m.weekday, d, "two weekdays")
+		return setOnce(&m.weekday, d, "weekday")
 	}
 	if n, is := named(lower, time.January, time.December); is && m.month == 0 {
 		m.month = n
@@ -105,7 +105,7 @@ func (m *moment) add(word string) error {
 
 func setOnce[T any](to **T, value T, twice string) error {
 	if *to != nil {
-		return errors.New("it has " + twice)
+		return errors.New("more than one " + twice)
 	}
 	*to = &value
 	return nil
@@ -119,9 +119,9 @@ func clock(found []string) (time.Duration, error) {
 	}
 	switch half := found[5]; {
 	case half != "" && (of[0] < 1 || of[0] > 12):
-		return 0, fmt.Errorf("there is no %d%s", of[0], half)
+		return 0, fmt.Errorf("invalid hour %d%s: must be 1 to 12", of[0], half)
 	case half == "" && found[2] == "":
-		return 0, fmt.Errorf("%d has no minutes", of[0])
+		return 0, fmt.Errorf("missing minutes after hour %d", of[0])
 	case half != "":
 		of[0] %= 12
 		if half == "pm" {
@@ -129,7 +129,7 @@ func clock(found []string) (time.Duration, error) {
 		}
 	}
 	if of[0] > 23 || of[1] > 59 || of[2] > 59 {
-		return 0, errors.New("a day ends at 23:59:59")
+		return 0, errors.New("time of day must be at most 23:59:59")
 	}
 	fraction, _ := strconv.Atoi((found[4] + "000000000")[:9])
 	return time.Duration(of[0])*time.Hour + time.Duration(of[1])*time.Minute + time.Duration(of[2])*time.Second + time.Duration(fraction), nil
@@ -156,18 +156,18 @@ func dates(word string) (all []time.Time, err error) {
 	return all, nil
 }
 
-var errNoSuchDay = errors.New("the calendar has no such day")
+var errNoSuchDay = errors.New("no such date")
 
-// setDate sets the day from the name of a month and two numbers.
+// setDate builds the date from the month name and the two numbers, which are the day and year.
 func (m *moment) setDate() error {
 	switch {
 	case m.month == 0 && m.zones != nil:
 		return fmt.Errorf("unknown word %s", show.Quote(m.zones[0]))
 	case m.month == 0 && len(m.numbers) == 1:
 		n := m.numbers[0]
-		return fmt.Errorf("%d alone can be %s%dh or %dd", n, clockOf(n), n, n)
+		return fmt.Errorf("%d is ambiguous: use %s%dh or %dd", n, clockOf(n), n, n)
 	case m.month == 0 || len(m.numbers) != 2 || m.days != nil || m.relative != nil:
-		return errors.New("write the date like 17 Dec 2026")
+		return errors.New("a date needs one day, month and year, such as 17 Dec 2026")
 	}
 	day, year := min(m.numbers[0], m.numbers[1]), max(m.numbers[0], m.numbers[1])
 	d := time.Date(year, m.month, day, 0, 0, 0, 0, time.UTC)

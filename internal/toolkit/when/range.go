@@ -24,7 +24,7 @@ func Range(from, to string, zone *time.Location, now time.Time) (first, last tim
 	}
 	end, err := read("--to", to, begin.First)
 	if err == nil && !end.Last.IsZero() && end.Last.Before(begin.First) {
-		err = fmt.Errorf("--to %s is before --from %s: exchange them", show.Moment(end.Last, zone), show.Moment(begin.First, zone))
+		err = fmt.Errorf("--to %s is before --from %s: swap the values", show.Moment(end.Last, zone), show.Moment(begin.First, zone))
 	}
 	return begin.First, end.Last, err
 }

@@ -34,7 +34,7 @@ func (o Options) readings(text string, m *moment) ([]Time, error) {
 		if here == nil {
 			return nil, o.notATime(text, err)
 		}
-		if i > 0 { // as in 01:00:00 +0000 UTC
+		if i > 0 { // Several zones must agree, as in 01:00:00 +0000 UTC.
 			here = common(all, here)
 		}
 		all = here
@@ -55,7 +55,7 @@ func common(times, others []Time) []Time {
 	})
 }
 
-// readingsIn is like readings for a single zone.
+// readingsIn is like candidates for a single zone.
 func (o Options) readingsIn(z zone, m *moment) ([]Time, error) {
 	days, err := o.days(z, m)
 	if err != nil {
@@ -83,9 +83,9 @@ func (o Options) readingsIn(z zone, m *moment) ([]Time, error) {
 // skipped returns the error for a wall-clock time that does not exist in the zone.
 func (z zone) skipped(d time.Time) error {
 	if z.name != "" {
-		return fmt.Errorf("%s has no %s on %s", z, z.name, d.Format(time.DateOnly))
+		return fmt.Errorf("%s does not use %s on %s", z, z.name, d.Format(time.DateOnly))
 	}
-	return fmt.Errorf("the clocks of %s skip it on %s", z, d.Format(time.DateOnly))
+	return fmt.Errorf("a clock change in %s skips this time on %s", z, d.Format(time.DateOnly))
 }
 
 // days returns the candidate dates, or nil if m has only a time of day.
@@ -94,14 +94,14 @@ func (o Options) days(z zone, m *moment) ([]time.Time, error) {
 	days := m.days
 	switch {
 	case m.relative != nil && days != nil:
-		return nil, errors.New("it has two days")
+		return nil, errors.New("more than one date")
 	case m.relative != nil:
 		days = []time.Time{today.AddDate(0, 0, *m.relative)}
 	case days == nil && m.weekday == nil && m.clock == nil:
-		return nil, errors.New("it has no day and no time of day")
+		return nil, errors.New("missing date or time of day")
 	case days == nil && m.weekday == nil:
 		return nil, nil
-	case days == nil: // Use the nearest such weekday. Today's weekday is ambiguous.
+	case days == nil: // Use the nearest matching weekday. If today matches, so does the day a week away.
 		step := -1
 		if o.Ahead {
 			step = 1
@@ -145,7 +145,8 @@ func (o Options) nearest(z zone, clock time.Duration) ([]Time, error) {
 	return found, nil
 }
 
-// search looks for a time of day one day at a time, because a clock change can skip it.
+// search returns the nearest occurrences of a time of day that satisfy fits. It tries up to
+// three days, because a clock change can skip the time on one day.
 func (z zone) search(clock time.Duration, from time.Time, step int, fits func(time.Time) bool) (found []Time) {
 	for n := 0; n < 3 && found == nil; n++ {
 		for _, t := range z.instants(dateOf(from.In(z.Location)).AddDate(0, 0, n*step), clock) {
@@ -157,11 +158,11 @@ func (z zone) search(clock time.Duration, from time.Time, step int, fits func(ti
 	return found
 }
 
-// reversed reports whether the ends of a range were probably swapped. The arguments are the
-// occurrences of the end time just before and after the start.
+// reversed reports whether the ends of a range were probably swapped. before and after are the
+// occurrences of the end time on either side of the range's start.
 //
-// 21:48 to 21:44 is reversed. 18:00 to 08:00 is an overnight range, unless that 08:00 is still
-// in the future. Midnight always means the end of the day.
+// For example, 21:48 to 21:44 is reversed. 18:00 to 08:00 is an overnight range, unless the
+// following 08:00 is still in the future. Midnight always means the end of the day.
 func (o Options) reversed(z zone, before, after time.Time) bool {
 	if !dateOf(before.Add(-1).In(z.Location)).Equal(dateOf(o.Since.In(z.Location))) {
 		return false
@@ -209,7 +210,7 @@ func (o Options) zones(name string, about time.Time) ([]zone, error) {
 		hours, _ := strconv.Atoi(found[2])         // The pattern matches only digits.
 		minutes, _ := strconv.Atoi("0" + found[3]) // Minutes are optional.
 		if hours > 14 || minutes > 59 {
-			return nil, fmt.Errorf("invalid offset %s from UTC", name)
+			return nil, fmt.Errorf("invalid UTC offset %s", name)
 		}
 		east := hours*60 + minutes
 		if found[1] == "-" {

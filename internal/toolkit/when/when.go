@@ -8,26 +8,26 @@
 // Parsing ignores case, commas, "at" and "on". It accepts full-width digits and typographic
 // dashes.
 //
-//	time    = "now" | length [ "ago" ] | "in" length | moment [ "(" moment ")" ]
-//	moment  = { day | clock | zone }          in any order; a day, a clock or both
-//	day     = "today" | "yesterday" | "tomorrow" | weekday
-//	        | 2026-12-17 | 2026/12/17 | 17.12.2026 | 17/12/2026 | 17 month 2026 | month 17 2026
-//	clock   = 9:00 | 09:00:30.5 | 9am | 9:30 pm | "noon" | "midnight"
-//	zone    = "Z" | "UTC" | +01:00 | "UTC+1" | "Europe/Berlin" | "CET" | "local"
-//	length  = [ "-" ] { number unit }         such as 1d, 2 hours, 1h30m or 1h 30m
+//	time     = "now" | duration [ "ago" ] | "in" duration | moment [ "(" moment ")" ]
+//	moment   = { day | clock | zone }          in any order; a day, a clock or both
+//	day      = "today" | "yesterday" | "tomorrow" | weekday
+//	         | 2026-12-17 | 2026/12/17 | 17.12.2026 | 17/12/2026 | 17 month 2026 | month 17 2026
+//	clock    = 9:00 | 09:00:30.5 | 9am | 9:30 pm | "noon" | "midnight"
+//	zone     = "Z" | "UTC" | +01:00 | "UTC+1" | "Europe/Berlin" | "CET" | "local"
+//	duration = [ "-" ] { number unit }         such as 1d, 2 hours, 1h30m or 1h 30m
 //
 // A T may separate the date and clock, as in RFC 3339. A moment in parentheses must be the
 // same instant in another zone. A weekday must match its date.
 //
 // # Meaning
 //
-// A length counts back from now, and a clock without a day means its last occurrence. With
-// Options.Ahead, both count forward. A date alone means the whole day. The length 1d is always
-// 24 hours.
+// A duration counts back from now, and a time of day without a date means its most recent
+// occurrence. With Options.Ahead, both refer to the future. A date alone means the whole day.
+// The duration 1d is always 24 hours.
 //
 // An abbreviation such as CET is looked up in the job's zone and the local zone first. IST and
-// CST are ambiguous. A time that daylight saving repeats is ambiguous, and a time that it
-// skips is invalid.
+// CST are ambiguous. At a daylight saving change, a repeated time is ambiguous and a skipped
+// time is invalid.
 package when
 
 import (
@@ -87,7 +87,7 @@ func (e *AmbiguousError) Error() string {
 	for i, t := range e.Times {
 		all[i] = t.String()
 	}
-	return fmt.Sprintf("%s can mean %s: write the one that you mean", show.Quote(e.Text), strings.Join(all, " or "))
+	return fmt.Sprintf("ambiguous time %s: use %s", show.Quote(e.Text), strings.Join(all, " or "))
 }
 
 var (
@@ -150,9 +150,9 @@ func Parse(text string, o Options) (Time, error) {
 	return times[0], nil
 }
 
-// relativeTo parses an offset from now. Whole minutes in the past count from the start of the
-// current minute, so different machines get the same tick. Future times are not rounded,
-// because they would arrive early.
+// relativeTo parses an offset from now. A past offset in whole minutes counts from the start
+// of the current minute, so that different machines get the same tick. A future offset counts
+// from the current second, because rounding down to the minute would shorten it.
 func relativeTo(text string, now time.Time, back bool) (Time, error) {
 	length, err := Length(text)
 	if err != nil {
@@ -194,7 +194,7 @@ func (o Options) inBoth(text string, m, second *moment) ([]Time, error) {
 	if second.days == nil {
 		second.days, second.relative = m.days, m.relative
 	}
-	if second.clock == nil { // a zone alone
+	if second.clock == nil { // The parentheses contain only a zone.
 		second.clock = m.clock
 	}
 	times, err := o.readings(text, m)
@@ -207,7 +207,7 @@ func (o Options) inBoth(text string, m, second *moment) ([]Time, error) {
 	}
 	times = common(times, others)
 	if len(times) == 0 {
-		return nil, o.notATime(text, fmt.Errorf("the part in parentheses is another time, %s", others[0].First.Format(time.RFC3339)))
+		return nil, o.notATime(text, fmt.Errorf("the part in parentheses is a different time, %s", others[0].First.Format(time.RFC3339)))
 	}
 	return times, nil
 }
@@ -278,7 +278,7 @@ func Length(text string) (time.Duration, error) {
 
 func notALength(text, rest string) error {
 	if number.MatchString(rest) {
-		return fmt.Errorf("%s has no unit: expected %ss, %sm, %sh or %sd", show.Quote(text), rest, rest, rest, rest)
+		return fmt.Errorf("missing unit in duration %s: use %ss, %sm, %sh or %sd", show.Quote(text), rest, rest, rest, rest)
 	}
 	return fmt.Errorf("invalid duration %s: expected a value such as 90s, 2h, 1h 30m or 1d", show.Quote(text))
 }
@@ -286,9 +286,9 @@ func notALength(text, rest string) error {
 func notAUnit(text, unit string) error {
 	switch strings.ToLower(unit) {
 	case "m", "mo", "month", "months", "y", "yr", "yrs", "year", "years":
-		return fmt.Errorf("%s %w", show.Quote(text), errVagueUnit)
+		return fmt.Errorf("invalid duration %s: %w", show.Quote(text), errVagueUnit)
 	}
-	return fmt.Errorf("%s has the unit %s: expected s, m, h, d or w, such as 1h 30m", show.Quote(text), show.Quote(unit))
+	return fmt.Errorf("unknown unit %s in duration %s: use s, m, h, d or w, such as 1h 30m", show.Quote(unit), show.Quote(text))
 }
 
-var errVagueUnit = errors.New("can be months or years, which have no fixed length: write m for minutes, days such as 30d, or a date")
+var errVagueUnit = errors.New("months and years have no fixed length; use m for minutes, days such as 30d, or a date")

@@ -1,6 +1,7 @@
 package when
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -37,7 +38,7 @@ func at(tb testing.TB, text string) time.Time {
 	return v
 }
 
-// It is 07:00:30 on a Thursday in Berlin, 23:00:30 of the day before in San Francisco.
+// now is Thursday 07:00:30 in Berlin and Wednesday 22:00:30 in San Francisco.
 const now = "2026-12-17T06:00:30Z"
 
 func TestParseFormats(t *testing.T) {
@@ -80,7 +81,7 @@ func TestParseFormats(t *testing.T) {
 	} {
 		got, err := Parse(text, f)
 		if err != nil || !got.First.Equal(at(t, want)) || !got.Last.Equal(got.First) || got.Day {
-			t.Errorf("%s: got %s to %s, %v, expected %s", text, got.First.UTC().Format(time.RFC3339Nano), got.Last.UTC(), err, want)
+			t.Errorf("%s: got %s to %s, %v, want %s", text, got.First.UTC().Format(time.RFC3339Nano), got.Last.UTC(), err, want)
 		}
 	}
 }
@@ -100,11 +101,11 @@ func TestParseTimeOfDayPicksNearest(t *testing.T) {
 	} {
 		past, err := Parse(c.text, Options{Now: at(t, c.now), Zone: load(t, "Europe/Berlin")})
 		if err != nil || !past.First.Equal(at(t, c.past)) {
-			t.Errorf("the last %s at %s: %s, %v, expected %s", c.text, c.now, past.First.UTC(), err, c.past)
+			t.Errorf("the last %s at %s: %s, %v, want %s", c.text, c.now, past.First.UTC(), err, c.past)
 		}
 		future, err := Parse(c.text, Options{Now: at(t, c.now), Zone: load(t, "Europe/Berlin"), Ahead: true})
 		if err != nil || !future.First.Equal(at(t, c.future)) {
-			t.Errorf("the next %s at %s: %s, %v, expected %s", c.text, c.now, future.First.UTC(), err, c.future)
+			t.Errorf("the next %s at %s: %s, %v, want %s", c.text, c.now, future.First.UTC(), err, c.future)
 		}
 	}
 }
@@ -125,7 +126,7 @@ func TestParseAhead(t *testing.T) {
 		"2h ago": "2026-12-17T04:00:00Z",
 	} {
 		if got, err := Parse(text, f); err != nil || !got.First.Equal(at(t, want)) {
-			t.Errorf("%s: got %s, %v, expected %s", text, got.First.UTC(), err, want)
+			t.Errorf("%s: got %s, %v, want %s", text, got.First.UTC(), err, want)
 		}
 	}
 }
@@ -140,7 +141,7 @@ func TestParseDateCoversWholeDay(t *testing.T) {
 		"2018-11-04 America/Sao_Paulo": {"2018-11-04T03:00:00Z", "2018-11-05T01:59:59.999Z"}, // That day started at 01:00.
 	} {
 		if got, err := Parse(text, f); err != nil || !got.Day || !got.First.Equal(at(t, want[0])) || !got.Last.Equal(at(t, want[1])) {
-			t.Errorf("%s: got %s to %s, %v, expected %s", text, got.First.UTC(), got.Last.UTC(), err, want)
+			t.Errorf("%s: got %s to %s, %v, want %s", text, got.First.UTC(), got.Last.UTC(), err, want)
 		}
 	}
 }
@@ -168,12 +169,12 @@ func TestParseRangeEnd(t *testing.T) {
 	} {
 		got, err := Parse(c.text, Options{Now: at(t, c.now), Zone: time.UTC, Since: at(t, c.since)})
 		if err != nil || !got.First.Equal(at(t, c.want)) {
-			t.Errorf("from %s to %s at %s: got %s, %v, expected %s", c.since, c.text, c.now, got.First.UTC(), err, c.want)
+			t.Errorf("from %s to %s at %s: got %s, %v, want %s", c.since, c.text, c.now, got.First.UTC(), err, c.want)
 		}
 	}
 }
 
-func TestParseListsAmbiguousReadings(t *testing.T) {
+func TestParseListsAmbiguousTimes(t *testing.T) {
 	setLocalZone(t, "America/Chicago")
 	for _, c := range []struct{ text, zone, want string }{
 		{"01/02/2026", "Europe/Berlin", "2026-01-02 or 2026-02-01"},
@@ -184,8 +185,8 @@ func TestParseListsAmbiguousReadings(t *testing.T) {
 		{"thursday 02:00", "Europe/Berlin", "2026-12-10T02:00+01:00 or 2026-12-17T02:00+01:00"},
 	} {
 		_, err := Parse(c.text, Options{Now: at(t, now), Zone: load(t, c.zone)})
-		if want := `"` + c.text + `" can mean ` + c.want + ": write the one that you mean"; err == nil || err.Error() != want {
-			t.Errorf("%s: got %v", c.text, err)
+		if got, ok := errors.AsType[*AmbiguousError](err); !ok || got.Text != c.text || len(got.Times) != strings.Count(c.want, " or ")+1 || !strings.HasSuffix(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want an AmbiguousError that lists %s", c.text, err, c.want)
 		}
 	}
 }
@@ -223,7 +224,7 @@ func TestPrintedTimesRoundTrip(t *testing.T) {
 		f := Options{Now: moment.Add(time.Duration(rapid.Int64Range(0, 1e6).Draw(r, "later")) * time.Second), Zone: zone, Ahead: rapid.Bool().Draw(r, "ahead")}
 		for _, text := range []string{show.Moment(moment, zone), moment.In(zone).Format(time.RFC3339), moment.UTC().Format(time.RFC3339Nano), moment.UTC().String()} {
 			if got, err := Parse(text, f); err != nil || !got.First.Equal(moment) {
-				r.Fatalf("%s: got %s, %v, expected %s", text, got.First.In(zone), err, moment.In(zone))
+				r.Fatalf("%s: got %s, %v, want %s", text, got.First.In(zone), err, moment.In(zone))
 			}
 		}
 		length := time.Duration(rapid.Int64Range(0, 1e7).Draw(r, "length")) * time.Second
@@ -276,7 +277,7 @@ func FuzzParse(f *testing.F) {
 		if open, is := err.(*AmbiguousError); is { //nolint:errorlint // it is never wrapped
 			for _, one := range open.Times {
 				if again, err := Parse(one.String(), how); err != nil || !again.First.Equal(one.First) {
-					t.Errorf("%q: its reading %s is %s, %v", text, one, again.First, err)
+					t.Errorf("%q: candidate %s parses as %s, %v", text, one, again.First, err)
 				}
 			}
 		}
