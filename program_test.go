@@ -183,6 +183,6 @@ func TestStartAllowsForSlowInit(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := wrappertest.New(t, lambda.Function{Bootstrap: self, Env: map[string]string{whichMain: "with a slow init"}, Timeout: 42 * time.Second})
-	f.Answered("{}", singleton.Completed)
-	f.Failed("{}", "errorString", "timeout")
+	f.MustSucceed("{}", singleton.Completed)
+	f.MustFail("{}", "errorString", "timeout")
 }

@@ -21,7 +21,7 @@ func decodeContinuation(f fields, now time.Time) (Tick, error) {
 		return Tick{}, err
 	}
 	if len(f) != 2 {
-		return Tick{}, &InputError{Got: "a continuation with the fields " + names(f), Want: "only tick and " + ContinuationField, Fix: fixContinuation}
+		return Tick{}, &InputError{Got: "a continuation with the fields " + listFields(f), Want: "only tick and " + ContinuationField, Fix: fixContinuation}
 	}
 	t := Tick{Time: at, Source: KindContinuation}
 	marker, err := object(f[ContinuationField])

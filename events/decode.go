@@ -12,8 +12,8 @@ import (
 
 // Shared parts of error messages.
 const (
-	wantForms    = `an EventBridge Scheduler event with the input ` + ScheduleInput + `, an EventBridge rule's "Scheduled Event", or a manual input such as {}, {"tick": "2026-12-01T02:00:00Z"} or {"tick": "2026-12-01T02:00:00Z", "force": true}`
-	fixForms     = `set the schedule's input as shown, or invoke the function manually with {}`
+	wantFormats  = `an EventBridge Scheduler event with the input ` + ScheduleInput + `, an EventBridge rule's "Scheduled Event", or a manual input such as {}, {"tick": "2026-12-01T02:00:00Z"} or {"tick": "2026-12-01T02:00:00Z", "force": true}`
+	fixFormats   = `set the schedule's input as shown, or invoke the function manually with {}`
 	fixSchedule  = `set the schedule's input to ` + ScheduleInput
 	wantTime     = `an RFC 3339 time with a zone, such as "2026-12-01T02:00:00Z"`
 	fixTime      = `pass the time as a string in UTC, such as "2026-12-01T02:00:00Z"`
@@ -33,7 +33,7 @@ func Decode(input []byte, now time.Time) (Tick, error) {
 	if has(f, "detail-type") || has(f, "source") {
 		return decodeRule(f, now)
 	}
-	if err := checkFilled(input); err != nil {
+	if err := checkSubstituted(input); err != nil {
 		return Tick{}, err
 	}
 	if has(f, ContinuationField) {
@@ -45,9 +45,9 @@ func Decode(input []byte, now time.Time) (Tick, error) {
 	return decodeManual(f, now)
 }
 
-// checkFilled rejects keywords that EventBridge Scheduler did not substitute. A common cause
+// checkSubstituted rejects keywords that EventBridge Scheduler did not substitute. A common cause
 // is a JSON encoder that escapes "<".
-func checkFilled(text []byte) error {
+func checkSubstituted(text []byte) error {
 	first := len(text)
 	for _, open := range []string{"<", `\u003c`, `\u003C`} {
 		if at := bytes.Index(text, []byte(open+"aws.scheduler")); at >= 0 {
@@ -72,7 +72,7 @@ func checkFilled(text []byte) error {
 // distinguishes absent from null.
 func object(input []byte) (fields, error) {
 	text := bytes.Trim(input, " \t\r\n") // bytes.TrimSpace would also trim invalid JSON whitespace
-	bad := &InputError{Want: "a JSON object: " + wantForms, Fix: fixForms}
+	bad := &InputError{Want: "a JSON object: " + wantFormats, Fix: fixFormats}
 	switch err := json.Unmarshal(text, new(json.RawMessage)); {
 	case len(text) == 0:
 		bad.Got = "the input is empty"
@@ -81,7 +81,7 @@ func object(input []byte) (fields, error) {
 	case text[0] == '{':
 		return distinctFields(text)
 	default:
-		bad.Got = "the input is " + show(text)
+		bad.Got = "the input is " + describeValue(text)
 		if numeric(text[0]) {
 			bad.Fix = "a number could be seconds or milliseconds: send " + `{"tick": "2026-12-01T02:00:00Z"}`
 		}
@@ -109,7 +109,7 @@ func distinctFields(object []byte) (fields, error) {
 		f[name] = value
 	}
 	if err != nil { // unreachable: the object was validated
-		return nil, &InputError{Got: "the input is not JSON (" + err.Error() + ")", Want: wantForms, Fix: fixForms}
+		return nil, &InputError{Got: "the input is not JSON (" + err.Error() + ")", Want: wantFormats, Fix: fixFormats}
 	}
 	return f, nil
 }
@@ -120,17 +120,17 @@ func decodeSchedule(f fields, now time.Time) (Tick, error) {
 	}
 	for _, name := range []string{"tick", "execution_id", "attempt"} {
 		if !has(f, name) {
-			return Tick{}, &InputError{Got: "the field " + name + " is missing from an input with " + names(f), Want: wantSchedule, Fix: fixSchedule}
+			return Tick{}, &InputError{Got: "the field " + name + " is missing from an input with " + listFields(f), Want: wantSchedule, Fix: fixSchedule}
 		}
 	}
 	t, err := decodeDelivery(f, "tick", "execution_id", now)
 	if err != nil {
 		return Tick{}, err
 	}
-	attempt, ok := text(f["attempt"])
+	attempt, ok := stringValue(f["attempt"])
 	n, err := strconv.Atoi(attempt)
 	if !ok || err != nil || n < 1 || attempt != strconv.Itoa(n) {
-		return Tick{}, &InputError{Got: "attempt is " + show(f["attempt"]), Want: `a positive integer in a string, such as "1"`, Fix: fixSchedule}
+		return Tick{}, &InputError{Got: "attempt is " + describeValue(f["attempt"]), Want: `a positive integer in a string, such as "1"`, Fix: fixSchedule}
 	}
 	t.Source, t.Attempt = KindSchedule, n
 	return t, nil
@@ -139,11 +139,11 @@ func decodeSchedule(f fields, now time.Time) (Tick, error) {
 // decodeRule parses an EventBridge envelope. It ignores unknown fields, because AWS may add
 // some.
 func decodeRule(f fields, now time.Time) (Tick, error) {
-	source, _ := text(f["source"])
-	kind, _ := text(f["detail-type"])
+	source, _ := stringValue(f["source"])
+	kind, _ := stringValue(f["detail-type"])
 	if source != "aws.events" || kind != "Scheduled Event" {
 		bad := &InputError{
-			Got:  "an EventBridge event with source " + shown(f, "source") + " and detail-type " + shown(f, "detail-type"),
+			Got:  "an EventBridge event with source " + describeField(f, "source") + " and detail-type " + describeField(f, "detail-type"),
 			Want: `source "aws.events" and detail-type "Scheduled Event", which a rule with a schedule expression sends`,
 			Fix:  "remove this function from the rule's targets: only scheduled events have a due time",
 		}
@@ -153,7 +153,7 @@ func decodeRule(f fields, now time.Time) (Tick, error) {
 		return Tick{}, bad
 	}
 	for _, name := range []string{"time", "id"} {
-		if err := checkFilled(f[name]); err != nil {
+		if err := checkSubstituted(f[name]); err != nil {
 			return Tick{}, err
 		}
 	}
@@ -170,9 +170,9 @@ func decodeDelivery(f fields, at, id string, now time.Time) (t Tick, err error) 
 	if t.Time, err = decodeTime(f, at, now); err != nil {
 		return Tick{}, err
 	}
-	s, ok := text(f[id])
+	s, ok := stringValue(f[id])
 	if !ok || s == "" || len(s) > maxID {
-		return Tick{}, &InputError{Got: id + " is " + shown(f, id), Want: "a string of 1 to " + strconv.Itoa(maxID) + " bytes", Fix: "forward the event unchanged"}
+		return Tick{}, &InputError{Got: id + " is " + describeField(f, id), Want: "a string of 1 to " + strconv.Itoa(maxID) + " bytes", Fix: "forward the event unchanged"}
 	}
 	t.ID = s
 	return t, nil
@@ -189,7 +189,7 @@ func decodeManual(f fields, now time.Time) (Tick, error) {
 			t.Force = true
 		case "false":
 		default:
-			return Tick{}, &InputError{Got: "force is " + show(raw), Want: "true or false", Fix: "use an unquoted JSON boolean"}
+			return Tick{}, &InputError{Got: "force is " + describeValue(raw), Want: "true or false", Fix: "use an unquoted JSON boolean"}
 		}
 	}
 	var err error
@@ -209,8 +209,8 @@ func decodeManual(f fields, now time.Time) (Tick, error) {
 }
 
 func decodeTime(f fields, name string, now time.Time) (time.Time, error) {
-	bad := &InputError{Got: name + " is " + shown(f, name), Want: wantTime, Fix: fixTime}
-	s, ok := text(f[name])
+	bad := &InputError{Got: name + " is " + describeField(f, name), Want: wantTime, Fix: fixTime}
+	s, ok := stringValue(f[name])
 	if !ok {
 		if raw := f[name]; len(raw) > 0 && numeric(raw[0]) {
 			bad.Fix = "a number could be seconds or milliseconds: " + fixTime
@@ -237,13 +237,13 @@ func rejectUnknown(f fields, known ...string) error {
 	if len(unknown) == 0 {
 		return nil
 	}
-	bad := &InputError{Got: "unknown fields " + names(unknown), Want: wantForms, Fix: fixForms}
+	bad := &InputError{Got: "unknown fields " + listFields(unknown), Want: wantFormats, Fix: fixFormats}
 	switch {
 	case has(f, "requestContext"), has(f, "httpMethod"), has(f, "rawPath"):
-		bad.Got = "an HTTP request (fields " + names(f) + ")"
+		bad.Got = "an HTTP request (fields " + listFields(f) + ")"
 		bad.Fix = "remove the API or function URL trigger; to run the job manually, invoke it with {}"
 	case has(f, "Records"):
-		bad.Got = "a batch of records (fields " + names(f) + ") from a source such as S3, SNS, SQS or a stream"
+		bad.Got = "a batch of records (fields " + listFields(f) + ") from a source such as S3, SNS, SQS or a stream"
 		bad.Fix = "remove the event source: records have no due time"
 	}
 	return bad
@@ -253,21 +253,21 @@ func numeric(c byte) bool { return c == '-' || c >= '0' && c <= '9' }
 
 func has(f fields, name string) bool { _, ok := f[name]; return ok }
 
-func shown(f fields, name string) string {
+func describeField(f fields, name string) string {
 	if !has(f, name) {
 		return "missing"
 	}
-	return show(f[name])
+	return describeValue(f[name])
 }
 
-// names lists the first few field names in sorted order.
-func names(f fields) string {
+// listFields lists the first few field names in sorted order.
+func listFields(f fields) string {
 	all := slices.Sorted(maps.Keys(f))
-	const most = 6
-	out := make([]string, 0, most+1)
+	const limit = 6
+	out := make([]string, 0, limit+1)
 	for i, name := range all {
-		if i == most {
-			out = append(out, "and "+strconv.Itoa(len(all)-most)+" more")
+		if i == limit {
+			out = append(out, "and "+strconv.Itoa(len(all)-limit)+" more")
 			break
 		}
 		out = append(out, quote(name))
@@ -275,7 +275,7 @@ func names(f fields) string {
 	return strings.Join(out, ", ")
 }
 
-func text(raw json.RawMessage) (string, bool) {
+func stringValue(raw json.RawMessage) (string, bool) {
 	var s string
 	if len(raw) == 0 || raw[0] != '"' || json.Unmarshal(raw, &s) != nil {
 		return "", false

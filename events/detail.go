@@ -30,21 +30,21 @@ func EncodeDetail(d Detail) ([]byte, error) {
 	case h.At.IsZero():
 		return nil, fmt.Errorf("events: invalid %q event for job %q: At is required", d.DetailType(), h.Job)
 	}
-	given := reflect.Indirect(reflect.ValueOf(d))
-	sent := reflect.New(given.Type()).Elem()
-	sent.Set(given)
-	bound(sent)
-	sent.FieldByName("Version").SetInt(SchemaVersion)
-	b, err := json.Marshal(sent.Interface())
+	original := reflect.Indirect(reflect.ValueOf(d))
+	normalized := reflect.New(original.Type()).Elem()
+	normalized.Set(original)
+	normalize(normalized)
+	normalized.FieldByName("Version").SetInt(SchemaVersion)
+	b, err := json.Marshal(normalized.Interface())
 	if err != nil { // a time beyond year 9999
 		return nil, fmt.Errorf("events: encode %q event for job %q: %w", d.DetailType(), d.About().Job, err)
 	}
 	return b, nil
 }
 
-// bound truncates strings and converts times to UTC. It copies maps and pointed-to values
+// normalize truncates strings and converts times to UTC. It copies maps and pointed-to values
 // before changing them.
-func bound(v reflect.Value) {
+func normalize(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.String:
 		v.SetString(truncate(v.String()))
@@ -52,19 +52,19 @@ func bound(v reflect.Value) {
 		if !v.IsNil() {
 			c := reflect.New(v.Type().Elem())
 			c.Elem().Set(v.Elem())
-			bound(c.Elem())
+			normalize(c.Elem())
 			v.Set(c)
 		}
 	case reflect.Struct:
-		if at, is := reflect.TypeAssert[time.Time](v); is {
+		if at, ok := reflect.TypeAssert[time.Time](v); ok {
 			v.Set(reflect.ValueOf(at.UTC()))
 			return
 		}
 		for _, field := range v.Fields() {
-			bound(field)
+			normalize(field)
 		}
 	case reflect.Map:
-		if all, is := reflect.TypeAssert[map[string]int64](v); is && all != nil {
+		if all, ok := reflect.TypeAssert[map[string]int64](v); ok && all != nil {
 			counts := map[string]int64{}
 			for _, name := range slices.Sorted(maps.Keys(all))[:min(len(all), MaxCounts)] {
 				counts[truncate(name)] = all[name]
@@ -77,7 +77,7 @@ func bound(v reflect.Value) {
 
 // truncate shortens s to MaxText at a rune boundary.
 func truncate(s string) string {
-	return head(strings.ToValidUTF8(s, "\uFFFD"), MaxText)
+	return truncateTo(strings.ToValidUTF8(s, "\uFFFD"), MaxText)
 }
 
 // ErrUnknownType means that an event's detail-type comes from a newer version of solotick.
@@ -111,7 +111,7 @@ func DecodeOutbound(input []byte) (Envelope, error) {
 		Detail     json.RawMessage `json:"detail"`
 	}
 	if err := json.Unmarshal(input, &raw); err != nil {
-		return Envelope{}, &InputError{Got: "invalid EventBridge envelope (" + reason(err) + "): " + quote(string(input)), Want: wantEnvelope, Fix: fixEnvelope}
+		return Envelope{}, &InputError{Got: "invalid EventBridge envelope (" + truncateError(err) + "): " + quote(string(input)), Want: wantEnvelope, Fix: fixEnvelope}
 	}
 	if raw.Source != Source {
 		return Envelope{}, &InputError{Got: "an event with source " + quote(raw.Source), Want: wantEnvelope, Fix: fixEnvelope}
@@ -136,21 +136,21 @@ const (
 func DecodeDetail(kind string, raw json.RawMessage) (Detail, error) {
 	switch kind {
 	case TypeRunStarted:
-		return read[RunStarted](kind, raw)
+		return decodeAs[RunStarted](kind, raw)
 	case TypeRunEnded:
-		return read[RunEnded](kind, raw)
+		return decodeAs[RunEnded](kind, raw)
 	case TypeLockTakenOver:
-		return read[LockTakenOver](kind, raw)
+		return decodeAs[LockTakenOver](kind, raw)
 	case TypeControlChanged:
-		return read[ControlChanged](kind, raw)
+		return decodeAs[ControlChanged](kind, raw)
 	case TypeGap:
-		return read[Gap](kind, raw)
+		return decodeAs[Gap](kind, raw)
 	default:
 		return nil, fmt.Errorf("%w: %s", ErrUnknownType, quote(kind))
 	}
 }
 
-func read[D Detail](kind string, raw json.RawMessage) (Detail, error) {
+func decodeAs[D Detail](kind string, raw json.RawMessage) (Detail, error) {
 	bad := func(got string) (Detail, error) {
 		return nil, &InputError{Got: "a " + quote(kind) + " event " + got, Want: "a detail object with version, job and at (see events/schema)", Fix: "correct the code that publishes the event"}
 	}
@@ -159,7 +159,7 @@ func read[D Detail](kind string, raw json.RawMessage) (Detail, error) {
 	}
 	var d D
 	if err := json.Unmarshal(raw, &d); err != nil {
-		return bad("with an invalid detail (" + reason(err) + ")")
+		return bad("with an invalid detail (" + truncateError(err) + ")")
 	}
 	switch h := d.About(); {
 	case h.Version < 1:

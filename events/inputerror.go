@@ -31,36 +31,36 @@ const maxShown = 80
 
 // quote truncates and quotes input text, escaping control characters.
 func quote(s string) string {
-	short := head(s, maxShown)
+	short := truncateTo(s, maxShown)
 	if len(short) == len(s) {
 		return strconv.Quote(s)
 	}
 	return strconv.Quote(short) + "…"
 }
 
-// head truncates s to a byte limit, at a rune boundary.
-func head(s string, most int) string {
-	if len(s) <= most {
+// truncateTo truncates s to a byte limit, at a rune boundary.
+func truncateTo(s string, limit int) string {
+	if len(s) <= limit {
 		return s
 	}
-	for most > 0 && !utf8.RuneStart(s[most]) {
-		most--
+	for limit > 0 && !utf8.RuneStart(s[limit]) {
+		limit--
 	}
-	return s[:most]
+	return s[:limit]
 }
 
-// reason truncates a JSON error, which can contain arbitrarily long input.
-func reason(err error) string {
+// truncateError truncates a JSON error, which can contain arbitrarily long input.
+func truncateError(err error) string {
 	text := err.Error()
-	if short := head(text, 2*maxShown); len(short) < len(text) {
+	if short := truncateTo(text, 2*maxShown); len(short) < len(text) {
 		return short + "…"
 	}
 	return text
 }
 
-// show describes a JSON value by its type and truncated contents. raw must have no surrounding
+// describeValue describes a JSON value by its type and truncated contents. raw must have no surrounding
 // whitespace.
-func show(raw json.RawMessage) string {
+func describeValue(raw json.RawMessage) string {
 	text := string(raw)
 	if text == "" {
 		return "nothing"

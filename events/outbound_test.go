@@ -284,9 +284,9 @@ func TestDecodeRejectsOutboundEvents(t *testing.T) {
 	}
 }
 
-func readFixture(tb testing.TB, folder, file string) []byte {
+func readFixture(tb testing.TB, dir, file string) []byte {
 	tb.Helper()
-	b, err := os.ReadFile(filepath.Join(folder, file+".json"))
+	b, err := os.ReadFile(filepath.Join(dir, file+".json"))
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -17,7 +17,7 @@ func TestCommandsWithoutStack(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "go", "-C", "..", "build", "-o", program, "./cmd/solotick").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	for _, c := range []struct{ args, says string }{
+	for _, c := range []struct{ args, message string }{
 		{"status backup", "no lock has this name"},
 		{"exec backup -- printenv SOLOTICK_TOKEN", "1"},
 		{"pause backup --reason moving", "is paused"},
@@ -32,8 +32,8 @@ func TestCommandsWithoutStack(t *testing.T) {
 		cmd := exec.CommandContext(t.Context(), program, append([]string{"--table", table}, strings.Fields(c.args)...)...)
 		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "DYNAMODB_ENDPOINT=" + url, "AWS_CONFIG_FILE=/dev/null", "AWS_SHARED_CREDENTIALS_FILE=/dev/null"}
 		out, _ := cmd.CombinedOutput() // some commands fail on purpose; the output is checked below
-		if !strings.Contains(string(out), c.says) {
-			t.Errorf("solotick %s: output lacks %q:\n%s", c.args, c.says, out)
+		if !strings.Contains(string(out), c.message) {
+			t.Errorf("solotick %s: output lacks %q:\n%s", c.args, c.message, out)
 		}
 	}
 }

@@ -57,16 +57,16 @@ func TestBrokenConnectionIsRetried(t *testing.T) {
 	t.Parallel()
 	url := endpoint(t)
 	table := newTable(t, url)
-	cut := func(name string, h fault, forgetful bool) {
+	cut := func(name string, h fault, dropItems bool) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newProxy(t, url)
-			w.gap, w.dropItems = 20*time.Millisecond, forgetful
+			w.gap, w.dropItems = 20*time.Millisecond, dropItems
 			locks := newLocks(t, plainClient(w.url, nil), table)
 
 			w.faultNext("UpdateItem", h)
 			l, requests, _ := acquire(t, locks, name, stableLease)
-			if forgetful && requests != 3 {
+			if dropItems && requests != 3 {
 				t.Errorf("acquired with %d requests, want a lost write, a rejected retry and a read", requests)
 			}
 			if st := state(t, url, table, name); !st.Held || st.Token != l.Token() || l.Err() != nil {
@@ -95,7 +95,7 @@ func TestBrokenConnectionIsRetried(t *testing.T) {
 			}
 		})
 	}
-	for _, h := range []fault{cutBefore, cutAfter, resetAfter, cutInHead, cutInBody, split, swallow, failed} {
+	for _, h := range []fault{cutBefore, cutAfter, resetAfter, cutInHead, cutInBody, split, blackHole, failed} {
 		cut(h.String(), h, false)
 	}
 	cut("cut after, without the item", cutAfter, true)

@@ -85,22 +85,22 @@ func (c *contender) term(ctx context.Context, lock string) error {
 		return err
 	}
 	c.holds(l)
-	signalled := make(chan struct{})
+	signaled := make(chan struct{})
 	go func() {
-		defer close(signalled)
+		defer close(signaled)
 		<-l.Done()
 		if !errors.Is(l.Err(), lockkit.ErrReleased) {
-			c.log.Note(history.Record{Kind: history.Lost, Lock: lock, Token: l.Token(), To: history.Now()})
+			c.log.Append(history.Record{Kind: history.Lost, Lock: lock, Token: l.Token(), To: history.Now()})
 		}
 	}()
 	// Renew to get an exact send time. The acquire may have waited before it sent its request.
 	from := history.Now()
 	if l.Renew(ctx) == nil {
-		c.log.Note(history.Record{Kind: history.Renewed, Lock: lock, Token: l.Token(), From: from, To: history.Now()})
+		c.log.Append(history.Record{Kind: history.Renewed, Lock: lock, Token: l.Token(), From: from, To: history.Now()})
 	}
 	c.work(ctx, l)
 	r := history.Record{Kind: history.Releasing, Lock: lock, Token: l.Token(), From: history.Now()}
-	c.log.Note(r)
+	c.log.Append(r)
 	err = l.Release(context.WithoutCancel(ctx))
 	r.Kind, r.To = history.Released, history.Now()
 	switch {
@@ -111,8 +111,8 @@ func (c *contender) term(ctx context.Context, lock string) error {
 	default:
 		r.Outcome = history.Unknown
 	}
-	c.log.Note(r)
-	<-signalled
+	c.log.Append(r)
+	<-signaled
 	return nil
 }
 
@@ -122,7 +122,7 @@ func (c *contender) holds(l *lockkit.Lease) bool {
 	if l.Err() != nil {
 		return false
 	}
-	c.log.Note(history.Record{Kind: history.Holds, Lock: l.Name(), Token: l.Token(), From: from})
+	c.log.Append(history.Record{Kind: history.Holds, Lock: l.Name(), Token: l.Token(), From: from})
 	return true
 }
 
@@ -137,14 +137,14 @@ func (c *contender) work(ctx context.Context, l *lockkit.Lease) {
 	}
 	pause := time.NewTicker(40 * time.Millisecond)
 	defer pause.Stop()
-	for number, by := 0, byWrite; ; by = (by + 1) % ways {
+	for number, by := 0, byWrite; ; by = (by + 1) % writeMethods {
 		held := c.holds(l)
 		if number == 0 || !held { // use a fresh number, so that only the lease check can reject a late write
 			number = c.nextNumber(ctx, l.Name())
 		}
 		if number != 0 {
 			if !held {
-				by = bare
+				by = byRawTransaction
 			}
 			number = c.write(ctx, l, number, by)
 		}
@@ -178,18 +178,18 @@ func (c *contender) nextNumber(ctx context.Context, lock string) int {
 	return entry(lock, out.Items[0]).Number + 1
 }
 
-// way selects how a fenced write is sent.
-type way int
+// writeMethod selects how a fenced write is sent.
+type writeMethod int
 
 const (
-	byWrite    way = iota // Lease.Write
-	byTransact            // Lease.Transact, which renews the lease
-	bare                  // a caller-built transaction, sent even after the lease has ended
-	ways
+	byWrite          writeMethod = iota // Lease.Write
+	byTransact                          // Lease.Transact, which renews the lease
+	byRawTransaction                    // a caller-built transaction, sent even after the lease has ended
+	writeMethods
 )
 
 // write sends an entry. It returns the next entry's number, or 0 if that number is unknown.
-func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by way) int {
+func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by writeMethod) int {
 	id := cryptorand.Text()
 	put := types.TransactWriteItem{Put: &types.Put{
 		TableName: &c.Table, ConditionExpression: aws.String("attribute_not_exists(pk)"),
@@ -199,14 +199,14 @@ func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by 
 		},
 	}}
 	r := history.Record{Kind: history.Writing, Lock: l.Name(), Token: l.Token(), ID: id, From: history.Now()}
-	c.log.Note(r)
+	c.log.Append(r)
 	var err error
 	switch by {
 	case byWrite:
 		err = l.Write(ctx, put)
 	case byTransact:
 		if err = l.Transact(ctx, put); err == nil {
-			c.log.Note(history.Record{Kind: history.Renewed, Lock: l.Name(), Token: l.Token(), From: r.From, To: history.Now()})
+			c.log.Append(history.Record{Kind: history.Renewed, Lock: l.Name(), Token: l.Token(), From: r.From, To: history.Now()})
 		}
 	default:
 		ctx, cancel := context.WithTimeout(ctx, c.Lease)
@@ -216,7 +216,7 @@ func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by 
 		}, func(o *dynamodb.Options) { o.RetryMaxAttempts = 1 }) // a rejected retry could hide an applied first attempt
 	}
 	r.Kind, r.To, r.Outcome = history.Wrote, history.Now(), outcome(err, by)
-	c.log.Note(r)
+	c.log.Append(r)
 	if r.Outcome == history.Done {
 		return number + 1
 	}
@@ -224,16 +224,16 @@ func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by 
 }
 
 // outcome classifies a write's error.
-func outcome(err error, by way) history.Outcome {
+func outcome(err error, by writeMethod) history.Outcome {
 	switch why := lockkit.WhyCancelled(err, 0); {
 	case err == nil:
 		return history.Done
-	case errors.Is(err, lockkit.ErrUnknownOutcome), by == bare && why == lockkit.NotCancelled:
+	case errors.Is(err, lockkit.ErrUnknownOutcome), by == byRawTransaction && why == lockkit.NotCancelled:
 		return history.Unknown
 	case why == lockkit.CancelledLeaseLost:
 		return history.Stale
 	default:
-		return history.Nothing
+		return history.NotApplied
 	}
 }
 
@@ -306,8 +306,8 @@ func (n *recorder) GetItem(ctx context.Context, in *dynamodb.GetItemInput, opts 
 func (n *recorder) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, opts ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	sent := history.Now()
 	out, err := n.Client.UpdateItem(ctx, in, opts...)
-	refused, ok := errors.AsType[*types.ConditionalCheckFailedException](err)
-	recordResponse(ctx, sent, err == nil || ok && len(refused.Item) > 0)
+	rejected, ok := errors.AsType[*types.ConditionalCheckFailedException](err)
+	recordResponse(ctx, sent, err == nil || ok && len(rejected.Item) > 0)
 	return out, err
 }
 
@@ -334,12 +334,12 @@ func (n *recorder) TraceEnd(ctx context.Context, end lockkit.TraceEnd) {
 	case end.Err != nil:
 		return
 	case end.Operation == lockkit.OpAcquire:
-		r.Kind, r.Token, r.NotYet = history.Acquired, end.Lease.Token(), about.before
+		r.Kind, r.Token, r.LastPoll = history.Acquired, end.Lease.Token(), about.before
 		about.token.Store(r.Token)
 	case end.Operation == lockkit.OpRenew && about.lease != nil:
 		r.Kind, r.Token = history.Renewed, about.lease.token.Load()
 	default:
 		return
 	}
-	n.log.Note(r)
+	n.log.Append(r)
 }

@@ -195,28 +195,28 @@ func TestTakeoverAfterProcessDies(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
 		work    string
-		then    func(*service, string)
+		onStart func(*service, string)
 		exit    string // exit status of the process
-		says    string // function error reported by Lambda
+		message string // function error reported by Lambda
 		prints  string
 		outcome string // logged outcome, if the run logged one
 	}{
 		"kill -9": {
-			work: "waits for cancellation", then: (*service).kill, exit: "signal: killed", says: "killed",
+			work: "waits for cancellation", onStart: (*service).kill, exit: "signal: killed", message: "killed",
 		},
 		"panic in a background goroutine": {
-			work: "panics in a goroutine", exit: "exit status 2", says: "exit status 2", prints: "panic: out of sight",
+			work: "panics in a goroutine", exit: "exit status 2", message: "exit status 2", prints: "panic: out of sight",
 		},
 		"handler ignores cancellation": {
-			work: "ignores its context", exit: "exit status 1", says: "ignores its context", outcome: "out_of_time",
+			work: "ignores its context", exit: "exit status 1", message: "ignores its context", outcome: "out_of_time",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := newService(t, c.work, c.then)
+			s := newService(t, c.work, c.onStart)
 			first := s.deliver()
 			ended := time.Now()
-			if first.FunctionError == "" || first.FunctionError == local.ErrorTimeout || !strings.Contains(first.ErrorMessage, c.says) || s.outcome(first.RequestID) != c.outcome || !s.printed(c.prints) {
+			if first.FunctionError == "" || first.FunctionError == local.ErrorTimeout || !strings.Contains(first.ErrorMessage, c.message) || s.outcome(first.RequestID) != c.outcome || !s.printed(c.prints) {
 				t.Errorf("%s: %s; outcome %q", first.FunctionError, first.ErrorMessage, s.outcome(first.RequestID))
 			}
 			if exited := s.eventsOf(local.EventExited); len(exited) != 1 || exited[0].Reason != c.exit {

@@ -26,7 +26,7 @@ import (
 
 // These variables make the test binary a Lambda function.
 const (
-	workEnv     = "INTEGRATION_DOES"  // key in handlers; selects the handler for the process's first run
+	handlerEnv  = "INTEGRATION_DOES"  // key in handlers; selects the handler for the process's first run
 	tableEnv    = "INTEGRATION_TABLE" // lock table
 	endpointEnv = "INTEGRATION_DYNAMODB"
 	soakEnv     = "INTEGRATION_SOAK" // if set, runs are slow and record their intervals
@@ -44,8 +44,8 @@ func commits(ctx context.Context, run *singleton.Run) error {
 	return run.Commit(ctx, count(os.Getenv(tableEnv), "runs"))
 }
 
-// works lists the handlers available for a process's first run.
-var works = map[string]singleton.Work{
+// handlers lists the handlers available for a process's first run.
+var handlers = map[string]singleton.Work{
 	"commits": commits,
 	"fails":   func(context.Context, *singleton.Run) error { return errors.New("out of order") },
 	"commits after cancellation": func(ctx context.Context, run *singleton.Run) error {
@@ -93,12 +93,12 @@ func runFunction() error {
 	}
 	spec, otherwise := testJob, commits
 	if os.Getenv(soakEnv) != "" {
-		spec.Lease, otherwise = lease, covers
+		spec.Lease, otherwise = lease, recordInterval
 	}
 	var runs atomic.Int64
 	work := func(ctx context.Context, run *singleton.Run) error {
 		fmt.Println(startedMessage)
-		if do, ok := works[os.Getenv(workEnv)]; ok && runs.Add(1) == 1 {
+		if do, ok := handlers[os.Getenv(handlerEnv)]; ok && runs.Add(1) == 1 {
 			return do(ctx, run)
 		}
 		return otherwise(ctx, run)
@@ -112,11 +112,11 @@ func runFunction() error {
 func runTests(m *testing.M) int {
 	began := time.Now()
 	code := m.Run()
-	leap := time.Since(began.Round(0)) - time.Since(began) // wall time minus monotonic time
-	if code == 0 || leap.Abs() < lease/10 {
+	jump := time.Since(began.Round(0)) - time.Since(began) // wall time minus monotonic time
+	if code == 0 || jump.Abs() < lease/10 {
 		return code
 	}
-	fmt.Fprintf(os.Stderr, "The wall clock jumped by %s because of a suspend or a clock change. Running all tests again.\n", leap)
+	fmt.Fprintf(os.Stderr, "The wall clock jumped by %s because of a suspend or a clock change. Running all tests again.\n", jump)
 	return m.Run()
 }
 
@@ -130,7 +130,7 @@ type service struct {
 	t          *testing.T
 	url, table string
 	tick       []byte // Scheduler event payload
-	then       func(*service, string)
+	onStart    func(*service, string)
 
 	mu     sync.Mutex
 	events []local.Event
@@ -139,16 +139,16 @@ type service struct {
 // newService starts a service. If onStart is not nil, it is called with the environment's name
 // after the first run starts. The change callbacks can modify the function before it is
 // created.
-func newService(t *testing.T, first string, then func(*service, string), change ...func(*local.Function)) *service {
+func newService(t *testing.T, first string, onStart func(*service, string), change ...func(*local.Function)) *service {
 	t.Helper()
-	if _, ok := works[first]; !ok {
+	if _, ok := handlers[first]; !ok {
 		t.Fatalf("unknown handler %q", first)
 	}
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &service{t: t, url: endpoint(t), then: then}
+	s := &service{t: t, url: endpoint(t), onStart: onStart}
 	s.table = newTable(t, s.url)
 	s.due(time.Now().Add(-time.Second))
 	s.Service = local.New(local.Options{Observer: s.observe})
@@ -158,7 +158,7 @@ func newService(t *testing.T, first string, then func(*service, string), change 
 		Env: map[string]string{endpointEnv: s.url, tableEnv: s.table, "AWS_LAMBDA_LOG_FORMAT": "JSON", "GORACE": "atexit_sleep_ms=0"},
 		EnvFor: func(environment string) map[string]string {
 			if environment == firstEnvironment {
-				return map[string]string{workEnv: first}
+				return map[string]string{handlerEnv: first}
 			}
 			return nil
 		},
@@ -180,14 +180,14 @@ func (s *service) due(at time.Time) {
 func (s *service) observe(e local.Event) {
 	s.mu.Lock()
 	s.events = append(s.events, e)
-	first := s.then != nil && e.Line == startedMessage && e.Environment == firstEnvironment
-	then := s.then
+	first := s.onStart != nil && e.Line == startedMessage && e.Environment == firstEnvironment
+	onStart := s.onStart
 	if first {
-		s.then = nil
+		s.onStart = nil
 	}
 	s.mu.Unlock()
 	if first {
-		then(s, e.Environment)
+		onStart(s, e.Environment)
 	}
 }
 

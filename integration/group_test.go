@@ -84,8 +84,8 @@ func (c *group) start(w *proxy) *member {
 	// With a separate process group, the kernel terminates even a frozen process if the test
 	// dies.
 	m.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	var said strings.Builder
-	m.Stderr = &said
+	var logged strings.Builder
+	m.Stderr = &logged
 	if m.stdin, err = m.StdinPipe(); err != nil {
 		c.t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func (c *group) start(w *proxy) *member {
 	go func() {
 		defer close(m.ended)
 		if err := m.Wait(); err != nil {
-			m.err = fmt.Errorf("%s: %w\n%s", m.name, err, said.String())
+			m.err = fmt.Errorf("%s: %w\n%s", m.name, err, logged.String())
 		}
 	}()
 	c.t.Cleanup(func() { m.signal(syscall.SIGKILL); <-m.ended })
@@ -180,7 +180,7 @@ func (c *group) kill(m *member) {
 	m.killed = true
 	m.signal(syscall.SIGKILL)
 	<-m.ended
-	c.log.Note(history.Record{Kind: history.Killed, Process: m.name, From: now, To: history.Now()})
+	c.log.Append(history.Record{Kind: history.Killed, Process: m.name, From: now, To: history.Now()})
 }
 
 // disturb applies a fault to a process and undoes it after d.
@@ -190,7 +190,7 @@ func (c *group) disturb(kind history.Kind, m *member, do func(), d time.Duration
 	time.Sleep(d)
 	undo()
 	r.To = history.Now()
-	c.log.Note(r)
+	c.log.Append(r)
 }
 
 // freeze stops a process for d.
@@ -203,7 +203,7 @@ func (c *group) freeze(m *member, d time.Duration) {
 func (c *group) cut(m *member, h fault, d time.Duration) {
 	c.disturb(history.CutOff, m, func() {
 		m.proxy.setFault(func(string) fault { return h })
-		if h == swallow {
+		if h == blackHole {
 			m.proxy.blackHoleAll()
 		} else {
 			m.proxy.resetAll()
@@ -236,8 +236,8 @@ func (c *group) each(do func(*member)) {
 // down makes the endpoint unreachable for all processes for d.
 func (c *group) down(d time.Duration) { c.each(func(m *member) { c.cut(m, cutBefore, d) }) }
 
-// nameless removes the endpoint's DNS name for d.
-func (c *group) nameless(d time.Duration) {
+// dnsOutage removes the endpoint's DNS name for d.
+func (c *group) dnsOutage(d time.Duration) {
 	c.names.lost.Store(true)
 	c.each(func(m *member) { c.disturb(history.CutOff, m, m.proxy.resetAll, d, func() {}) })
 	c.names.lost.Store(false)

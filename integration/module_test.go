@@ -26,7 +26,7 @@ func TestModuleRunsAndReloadsJobs(t *testing.T) {
 	m := newModule(t)
 	m.job("first", "rate(1 minute)")
 	address, stop := m.up("--speed", "60")
-	m.until(address, "completed", "history", "first")
+	m.awaitOutput(address, "completed", "history", "first")
 	if why := m.solotick(address, "why", "first"); !strings.Contains(why, "was completed") {
 		t.Errorf("unexpected output of why: %s", why)
 	}
@@ -38,9 +38,9 @@ func TestModuleRunsAndReloadsJobs(t *testing.T) {
 	// running.
 	source := m.read("jobs/first/main.go")
 	m.write("jobs/first/main.go", strings.Replace(source, "error { return nil }", "error { println(`edited`); return nil }", 1))
-	m.shows(address, `"text":"edited"`)
+	m.awaitUI(address, `"text":"edited"`)
 	m.write("jobs/first/main.go", "package main\n\nfunc main() { nonsense() }\n")
-	m.shows(address, "undefined: nonsense")
+	m.awaitUI(address, "undefined: nonsense")
 	completed := func() int { return strings.Count(m.solotick(address, "history", "first", "--limit", "0"), "completed") }
 	for before, end := completed(), time.Now().Add(time.Minute); completed() <= before; time.Sleep(100 * time.Millisecond) {
 		if time.Now().After(end) {
@@ -48,18 +48,18 @@ func TestModuleRunsAndReloadsJobs(t *testing.T) {
 		}
 	}
 	m.write("jobs/first/main.go", strings.Replace(source, "error { return nil }", "error { println(`fixed`); return nil }", 1))
-	m.shows(address, `"text":"fixed"`)
+	m.awaitUI(address, `"text":"fixed"`)
 	// Adding or removing a directory adds or removes its job without a restart.
 	m.job("second", "cron(0 2 * * ? *)")
-	m.shows(address, `"is new"`)
-	m.until(address, "completed", "history", "second")
+	m.awaitUI(address, `"is new"`)
+	m.awaitOutput(address, "completed", "history", "second")
 	if status := m.solotick(address, "status"); !strings.Contains(status, "first") || !strings.Contains(status, "second") {
 		t.Errorf("status says:\n%s", status)
 	}
 	if err := os.RemoveAll(filepath.Join(m.dir, "jobs/first")); err != nil {
 		t.Fatal(err)
 	}
-	m.shows(address, `"text":"removed"`)
+	m.awaitUI(address, `"text":"removed"`)
 	if status := m.solotick(address, "status"); strings.Contains(status, "first") {
 		t.Errorf("status says:\n%s", status)
 	}
@@ -68,8 +68,8 @@ func TestModuleRunsAndReloadsJobs(t *testing.T) {
 
 const (
 	stock = `{"TableName":"stock","AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}],"KeySchema":[{"AttributeName":"id","KeyType":"HASH"}]}`
-	// counts is a job with a table.
-	counts = `package main
+	// countJob is a job with a table.
+	countJob = `package main
 
 import (
 	"context"
@@ -89,8 +89,8 @@ func main() {
 	})
 }
 `
-	// whole is a user's end-to-end test. It runs the job and checks its table.
-	whole = `package acme
+	// userTest is a user's end-to-end test. It runs the job and checks its table.
+	userTest = `package acme
 
 import (
 	"os"
@@ -124,25 +124,25 @@ func TestModuleRunsUserTests(t *testing.T) {
 	m := newModule(t)
 	m.write("tables.json", stock)
 	m.write("solotick.flags", "--schema tables.json\n")
-	m.write("jobs/count/main.go", counts)
-	m.write("whole_test.go", strings.Replace(whole, "PROGRAM", m.program, 1))
-	out, said, code := m.run("up", "--off", "all", "--", "go", "test", "./...")
+	m.write("jobs/count/main.go", countJob)
+	m.write("whole_test.go", strings.Replace(userTest, "PROGRAM", m.program, 1))
+	out, logged, code := m.run("up", "--off", "all", "--", "go", "test", "./...")
 	if code != 0 || !regexp.MustCompile(`(?m)^ok\s+example.com/acme\s`).MatchString(out) {
-		t.Errorf("code %d: %s%s", code, out, said)
+		t.Errorf("code %d: %s%s", code, out, logged)
 	}
 	for _, line := range []string{`ready: http://127\.0\.0\.1:\d+`, `schedule: count .* off`} {
-		if !regexp.MustCompile("(?m)^" + line + "$").MatchString(said) {
-			t.Errorf("no line matches %s in:\n%s", line, said)
+		if !regexp.MustCompile("(?m)^" + line + "$").MatchString(logged) {
+			t.Errorf("no line matches %s in:\n%s", line, logged)
 		}
 	}
-	m.write("whole_test.go", strings.Replace(strings.Replace(whole, "PROGRAM", m.program, 1), "Count != 1", "Count != 2", 1))
-	if out, said, code := m.run("up", "--off", "all", "--", "go", "test", "./..."); code != 1 || !strings.Contains(out, "--- FAIL: TestTheJobCounts") {
-		t.Errorf("code %d: %s%s", code, out, said)
+	m.write("whole_test.go", strings.Replace(strings.Replace(userTest, "PROGRAM", m.program, 1), "Count != 1", "Count != 2", 1))
+	if out, logged, code := m.run("up", "--off", "all", "--", "go", "test", "./..."); code != 1 || !strings.Contains(out, "--- FAIL: TestTheJobCounts") {
+		t.Errorf("code %d: %s%s", code, out, logged)
 	}
 }
 
-// mails is a job that calls SQS, which solotick does not emulate.
-const mails = `package main
+// mailJob is a job that calls SQS, which solotick does not emulate.
+const mailJob = `package main
 
 import (
 	"context"
@@ -172,12 +172,12 @@ func main() {
 // profile's credentials.
 func TestModuleRequiresProfileForAWSAccess(t *testing.T) {
 	m := newModule(t)
-	m.write("jobs/mail/main.go", mails)
+	m.write("jobs/mail/main.go", mailJob)
 	m.write(".env", "QUEUE_URL=https://sqs.eu-west-1.amazonaws.com/123456789012/mails\n")
-	came := make(chan string, 10)
+	received := make(chan string, 10)
 	account := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
-		came <- r.Header.Get("Authorization") + string(body)
+		received <- r.Header.Get("Authorization") + string(body)
 		w.Header().Set("Content-Type", "application/x-amz-json-1.0")
 		_, _ = io.WriteString(w, `{"MessageId":"1"}`)
 	}))
@@ -187,14 +187,14 @@ func TestModuleRequiresProfileForAWSAccess(t *testing.T) {
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", os.DevNull)
 	t.Setenv("AWS_PROFILE", "dev")
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
-	if out, said, code := m.run("invoke", "mail"); code != 1 || !strings.Contains(out, "does not emulate AmazonSQS.SendMessage") || len(came) > 0 {
-		t.Errorf("code %d: %s%s", code, out, said)
+	if out, logged, code := m.run("invoke", "mail"); code != 1 || !strings.Contains(out, "does not emulate AmazonSQS.SendMessage") || len(received) > 0 {
+		t.Errorf("code %d: %s%s", code, out, logged)
 	}
-	out, said, code := m.run("invoke", "mail", "--profile", "dev")
-	if code != 0 || !strings.Contains(said, account.URL+" (Region eu-west-1, profile dev)") || len(came) != 1 {
-		t.Fatalf("code %d: %s%s", code, out, said)
+	out, logged, code := m.run("invoke", "mail", "--profile", "dev")
+	if code != 0 || !strings.Contains(logged, account.URL+" (Region eu-west-1, profile dev)") || len(received) != 1 {
+		t.Fatalf("code %d: %s%s", code, out, logged)
 	}
-	if sent := <-came; !strings.Contains(sent, "Credential=AKIADEV/") || strings.Contains(sent, "secret-of-dev") {
+	if sent := <-received; !strings.Contains(sent, "Credential=AKIADEV/") || strings.Contains(sent, "secret-of-dev") {
 		t.Errorf("the function has the credentials: %s", sent)
 	}
 }
@@ -256,7 +256,7 @@ func (m *module) read(path string) string {
 }
 
 // run runs the CLI in the module's directory and waits for it to exit.
-func (m *module) run(args ...string) (out, said string, code int) {
+func (m *module) run(args ...string) (out, logged string, code int) {
 	m.Helper()
 	cmd := exec.CommandContext(m.Context(), m.program, args...)
 	var stdout, stderr bytes.Buffer
@@ -267,8 +267,8 @@ func (m *module) run(args ...string) (out, said string, code int) {
 	return stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()
 }
 
-// shows waits until want appears in the web UI's event stream.
-func (m *module) shows(address, want string) {
+// awaitUI waits until want appears in the web UI's event stream.
+func (m *module) awaitUI(address, want string) {
 	m.Helper()
 	ctx, cancel := context.WithTimeout(m.Context(), time.Minute)
 	defer cancel()
@@ -320,24 +320,24 @@ func (m *module) up(flags ...string) (address string, stop func()) {
 func (m *module) upWithOutput(flags ...string) (address string, stop func(), _ *output) {
 	m.Helper()
 	cmd := exec.CommandContext(m.Context(), m.program, append([]string{"up"}, flags...)...)
-	said := &output{found: make(chan string, 1)}
-	cmd.Dir, cmd.Stdout, cmd.Stderr = m.dir, said, said
+	logged := &output{found: make(chan string, 1)}
+	cmd.Dir, cmd.Stdout, cmd.Stderr = m.dir, logged, logged
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
 	cmd.WaitDelay = time.Minute
 	if err := cmd.Start(); err != nil {
 		m.Fatal(err)
 	}
 	select {
-	case address = <-said.found:
+	case address = <-logged.found:
 	case <-time.After(10 * time.Minute): // the first build compiles all dependencies
-		m.Fatalf("solotick up did not become ready:\n%s", said)
+		m.Fatalf("solotick up did not become ready:\n%s", logged)
 	}
 	return address, sync.OnceFunc(func() {
 		_ = cmd.Process.Signal(syscall.SIGINT)
 		if err := cmd.Wait(); err != nil {
-			m.Errorf("%v\n%s", err, said)
+			m.Errorf("%v\n%s", err, logged)
 		}
-	}), said
+	}), logged
 }
 
 // solotick runs an operator command against the local jobs and returns its output.
@@ -356,16 +356,16 @@ func (m *module) solotick(address string, args ...string) string {
 	return string(out)
 }
 
-// until repeats a command until its output contains want.
-func (m *module) until(address, want string, args ...string) {
+// awaitOutput repeats a command until its output contains want.
+func (m *module) awaitOutput(address, want string, args ...string) {
 	m.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		said := m.solotick(address, args...)
-		if strings.Contains(said, want) {
+		logged := m.solotick(address, args...)
+		if strings.Contains(logged, want) {
 			return
 		}
 		if time.Now().After(end) {
-			m.Fatalf("%v never printed %q:\n%s", args, want, said)
+			m.Fatalf("%v never printed %q:\n%s", args, want, logged)
 		}
 	}
 }

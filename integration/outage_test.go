@@ -20,7 +20,7 @@ import (
 type nameserver struct {
 	address string
 	lost    atomic.Bool
-	asked   atomic.Int64 // queries during the outage
+	queries atomic.Int64 // queries during the outage
 }
 
 func newNameserver(t *testing.T) *nameserver {
@@ -38,8 +38,8 @@ func newNameserver(t *testing.T) *nameserver {
 			if err != nil {
 				return
 			}
-			if answer := s.answer(question[:n]); answer != nil {
-				_, _ = conn.WriteTo(answer, from)
+			if response := s.respond(question[:n]); response != nil {
+				_, _ = conn.WriteTo(response, from)
 			}
 		}
 	}()
@@ -55,8 +55,8 @@ func (s *nameserver) dial(ctx context.Context, network, address string) (net.Con
 	return (&net.Dialer{Resolver: resolver}).DialContext(ctx, network, address)
 }
 
-// answer builds the response to a DNS query with one question. It ignores additional records.
-func (s *nameserver) answer(question []byte) []byte {
+// respond builds the response to a DNS query with one question. It ignores additional records.
+func (s *nameserver) respond(question []byte) []byte {
 	const header, typeA = 12, 1
 	end := header
 	for end < len(question) && question[end] != 0 {
@@ -66,22 +66,22 @@ func (s *nameserver) answer(question []byte) []byte {
 	if end > len(question) {
 		return nil
 	}
-	answer := append([]byte(nil), question[:end]...)
-	answer[2], answer[3] = 0x81, 0x80 // flags: response, recursion available
-	clear(answer[6:header])           // no records yet
+	response := append([]byte(nil), question[:end]...)
+	response[2], response[3] = 0x81, 0x80 // flags: response, recursion available
+	clear(response[6:header])             // no records yet
 	switch {
 	case s.lost.Load():
-		s.asked.Add(1)
-		answer[3] |= 3 // no such name
+		s.queries.Add(1)
+		response[3] |= 3 // no such name
 	case question[end-3] == typeA:
-		answer[7] = 1
-		answer = append(answer, 0xc0, header, 0, typeA, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, 1)
+		response[7] = 1
+		response = append(response, 0xc0, header, 0, typeA, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, 1)
 	}
-	return answer
+	return response
 }
 
-// term is the lease duration of the candidates.
-const term = 2 * lease
+// candidateLease is the lease duration of the candidates.
+const candidateLease = 2 * lease
 
 // candidate records the activity of one participant in an election.
 type candidate struct {
@@ -92,7 +92,7 @@ type candidate struct {
 
 // run contends for the lock until ctx is canceled.
 func (c *candidate) run(ctx context.Context, locks *lockkit.LockTable, name string) error {
-	return locks.RunAsLeader(ctx, name, term, func(work context.Context) error {
+	return locks.RunAsLeader(ctx, name, candidateLease, func(work context.Context) error {
 		c.leading.Add(1)
 		<-work.Done()
 		c.leading.Add(-1) // before notifying the test
@@ -132,7 +132,7 @@ func TestElectionSurvivesDNSOutage(t *testing.T) {
 	}
 	elected := func() *candidate { // also gives a second leader time to appear
 		t.Helper()
-		time.Sleep(term)
+		time.Sleep(candidateLease)
 		for end := time.Now().Add(waitLimit); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
 			if leader, n := leaders(); n == 1 {
 				return leader
@@ -159,7 +159,7 @@ func TestElectionSurvivesDNSOutage(t *testing.T) {
 	if ended, ok := errors.AsType[*lockkit.EndedError](err); !ok || ended.Reason != lockkit.ReasonExpired {
 		t.Errorf("lease ended with %v, want expiry", err)
 	}
-	for time.Since(gone) < 2*term {
+	for time.Since(gone) < 2*candidateLease {
 		if _, n := leaders(); n > 0 {
 			t.Fatal("a process leads during the outage")
 		}
@@ -172,7 +172,7 @@ func TestElectionSurvivesDNSOutage(t *testing.T) {
 			t.Errorf("process %d sent %d requests in two leases without an endpoint, want a few", i, n)
 		}
 	}
-	if names.asked.Load() == 0 {
+	if names.queries.Load() == 0 {
 		t.Error("no DNS queries during the outage")
 	}
 

@@ -29,10 +29,10 @@ func TestLockSurvivesProcessAndNetworkFaults(t *testing.T) {
 		"kill -9":                             {(*group).kill, true},
 		"frozen over several leases":          {func(c *group, holder *member) { c.freeze(holder, long) }, true},
 		"frozen for half a lease":             {func(c *group, holder *member) { c.freeze(holder, lease/2) }, false},
-		"connections hang":                    {func(c *group, holder *member) { c.cut(holder, swallow, long) }, true},
+		"connections hang":                    {func(c *group, holder *member) { c.cut(holder, blackHole, long) }, true},
 		"connections are reset":               {func(c *group, holder *member) { c.cut(holder, cutBefore, long) }, true},
 		"the endpoint is down for two leases": {func(c *group, _ *member) { c.down(2 * lease) }, true},
-		"DNS fails for two leases":            {func(c *group, _ *member) { c.nameless(2 * lease) }, true},
+		"DNS fails for two leases":            {func(c *group, _ *member) { c.dnsOutage(2 * lease) }, true},
 		"a slow network":                      {func(c *group, _ *member) { c.each(func(m *member) { c.fault(m, slow, long) }) }, false},
 		"responses are lost":                  {func(c *group, _ *member) { c.each(func(m *member) { c.fault(m, resetAfter, long) }) }, false},
 		"requests arrive late":                {func(c *group, _ *member) { c.each(func(m *member) { c.fault(m, late, long) }) }, false},
@@ -52,10 +52,10 @@ func TestLockSurvivesProcessAndNetworkFaults(t *testing.T) {
 // checkHistory checks the history against the lock's guarantees.
 func checkHistory(t *testing.T, h history.History) {
 	t.Helper()
-	for _, fault := range h.Faults() {
+	for _, fault := range h.Violations() {
 		t.Error(fault)
 	}
-	t.Logf("\n%s", h.Figures())
+	t.Logf("\n%s", h.Stats())
 	if !t.Failed() {
 		return
 	}
@@ -87,13 +87,13 @@ func TestOneOfTwentyContendersTakesOver(t *testing.T) {
 	}
 	h := group.stop()
 	checkHistory(t, h)
-	told, waited := map[int64]bool{}, 0
+	recorded, waited := map[int64]bool{}, 0
 	for _, r := range h.Records {
 		if r.Kind != history.Acquired {
 			continue
 		}
-		told[r.Token] = true
-		if r.NotYet > r.From {
+		recorded[r.Token] = true
+		if r.LastPoll > r.From {
 			waited++
 		}
 	}
@@ -101,7 +101,7 @@ func TestOneOfTwentyContendersTakesOver(t *testing.T) {
 		t.Errorf("%d acquires waited for a held lock, want most of %d", waited, rounds)
 	}
 	for token := first; token < last; token++ {
-		if !told[token] {
+		if !recorded[token] {
 			t.Errorf("no record of token %d: an unknown process held the lock", token)
 		}
 	}
@@ -148,7 +148,7 @@ func partition(t *testing.T, lease, delay time.Duration) (signal, takeover time.
 	t.Helper()
 	group := newGroup(t, contender{Locks: []string{"l"}, Lease: lease, Delay: delay}, 2)
 	holder := group.await("a first holder", wrote(0))
-	group.cut(group.member(holder.Process), swallow, 3*lease/2+delay)
+	group.cut(group.member(holder.Process), blackHole, 3*lease/2+delay)
 	lost := group.await("the signal", func(r history.Record) bool { return r.Kind == history.Lost && r.Token == holder.Token })
 	next := group.await("the takeover", func(r history.Record) bool { return r.Kind == history.Acquired && r.Token > holder.Token })
 	h := group.stop()
@@ -167,8 +167,8 @@ var (
 	soakSeed = flag.Uint64("seed", 0, "seed for TestSoak; 0 picks a random seed")
 )
 
-// drawSeed logs and returns the -seed value, or a random seed if the flag is unset.
-func drawSeed(t *testing.T) uint64 {
+// chooseSeed logs and returns the -seed value, or a random seed if the flag is unset.
+func chooseSeed(t *testing.T) uint64 {
 	t.Helper()
 	seed := *soakSeed
 	if seed == 0 {
@@ -190,7 +190,7 @@ type soak struct {
 // together. The seed reproduces the random choices but not the timing.
 func TestSoak(t *testing.T) {
 	t.Parallel()
-	seed := drawSeed(t)
+	seed := chooseSeed(t)
 	locks := []string{"a", "b", "c"}
 	const size = 8
 	s := &soak{group: newGroup(t, contender{Locks: locks, Lease: lease, Hold: 4 * lease}, size), until: time.Now().Add(*soakFor)}
@@ -237,7 +237,7 @@ func (s *soak) injectFault(draw *rand.Rand, m *member) *member {
 	case 1, 2:
 		s.freeze(m, d)
 	case 3:
-		s.cut(m, swallow, d)
+		s.cut(m, blackHole, d)
 	case 4:
 		s.cut(m, resetAfter, d)
 	case 5:
@@ -253,7 +253,7 @@ func (s *soak) disturbAll(draw *rand.Rand) {
 		if draw.IntN(2) == 0 {
 			s.down(2 * lease)
 		} else {
-			s.nameless(2 * lease)
+			s.dnsOutage(2 * lease)
 		}
 		s.network.Unlock()
 	}

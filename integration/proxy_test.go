@@ -179,7 +179,7 @@ const (
 	split            // delay the headers, then delay the body
 	slow             // delay the request and the response
 	late             // close the connection immediately and forward the request later
-	swallow          // drop the request and keep the connection open
+	blackHole        // drop the request and keep the connection open
 	failed           // return an internal server error without forwarding the request
 )
 
@@ -197,13 +197,13 @@ func (w *proxy) handle(c *proxyConn, request *http.Request, body []byte) bool {
 		h = w.fault(operation)
 	}
 	if c.dead {
-		h = swallow
+		h = blackHole
 	}
 	w.mu.Unlock()
 	switch h {
 	case cutBefore:
 		return false
-	case swallow:
+	case blackHole:
 		_, _ = io.Copy(io.Discard, c.Conn) // until the client disconnects
 		return false
 	case failed:
@@ -220,7 +220,7 @@ func (w *proxy) handle(c *proxyConn, request *http.Request, body []byte) bool {
 		time.Sleep(w.gap)
 	default:
 	}
-	head, answer, err := w.forward(request, body)
+	head, response, err := w.forward(request, body)
 	if err != nil {
 		return false
 	}
@@ -234,25 +234,25 @@ func (w *proxy) handle(c *proxyConn, request *http.Request, body []byte) bool {
 		_, _ = c.Write(head[:len(head)/2])
 		return false
 	case cutInBody:
-		_, _ = c.Write(append(head, answer[:len(answer)/2]...))
+		_, _ = c.Write(append(head, response[:len(response)/2]...))
 		return false
 	case split:
 		time.Sleep(w.gap)
 		_, err = c.Write(head)
 		time.Sleep(w.gap)
-		_, second := c.Write(answer)
+		_, second := c.Write(response)
 		err = errors.Join(err, second)
 	case slow:
 		time.Sleep(w.gap)
 		fallthrough
 	default:
-		_, err = c.Write(append(head, answer...))
+		_, err = c.Write(append(head, response...))
 	}
 	return err == nil
 }
 
 // forward sends a request to the endpoint and returns the response's headers and body.
-func (w *proxy) forward(request *http.Request, body []byte) (head, answer []byte, err error) {
+func (w *proxy) forward(request *http.Request, body []byte) (head, response []byte, err error) {
 	if w.dropItems {
 		body = bytes.ReplaceAll(body, []byte(`"ReturnValuesOnConditionCheckFailure":"ALL_OLD"`), []byte(`"ReturnValuesOnConditionCheckFailure":"NONE"`))
 	}
@@ -266,13 +266,13 @@ func (w *proxy) forward(request *http.Request, body []byte) (head, answer []byte
 		return nil, nil, err
 	}
 	defer in.Body.Close()
-	if answer, err = io.ReadAll(in.Body); err != nil {
+	if response, err = io.ReadAll(in.Body); err != nil {
 		return nil, nil, err
 	}
 	var b bytes.Buffer
 	fmt.Fprintf(&b, "HTTP/1.1 %s\r\n", in.Status)
-	in.Header.Set("Content-Length", fmt.Sprint(len(answer)))
+	in.Header.Set("Content-Length", fmt.Sprint(len(response)))
 	_ = in.Header.Write(&b)
 	b.WriteString("\r\n")
-	return b.Bytes(), answer, nil
+	return b.Bytes(), response, nil
 }

@@ -19,18 +19,18 @@ import (
 	"time"
 )
 
-const itself = "github.com/solotick/solotick"
+const modulePath = "github.com/solotick/solotick"
 
-// raised lists the modules that adding lockkit may upgrade in a user's program. Go selects the
+// upgradable lists the modules that adding lockkit may upgrade in a user's program. Go selects the
 // highest required version, so all other requirements in go.mod must be at least a year old.
-var raised = []string{itself, "github.com/aws/aws-sdk-go-v2", "github.com/aws/smithy-go"}
+var upgradable = []string{modulePath, "github.com/aws/aws-sdk-go-v2", "github.com/aws/smithy-go"}
 
 // versionCutoff is the cutoff date for required versions. Advance it only when needed, and keep it
 // at least a year in the past.
 var versionCutoff = time.Date(2025, time.December, 20, 0, 0, 0, 0, time.UTC)
 
-func mayRise(path string) bool {
-	return slices.ContainsFunc(raised, func(m string) bool { return path == m || strings.HasPrefix(path, m+"/") })
+func mayUpgrade(path string) bool {
+	return slices.ContainsFunc(upgradable, func(m string) bool { return path == m || strings.HasPrefix(path, m+"/") })
 }
 
 // requirement is a go.mod requirement in the go command's JSON output.
@@ -46,7 +46,7 @@ func TestModuleRequiresOldVersions(t *testing.T) {
 	}
 	list := []string{"list", "-m", "-json"}
 	for _, r := range mod.Require {
-		if !mayRise(r.Path) {
+		if !mayUpgrade(r.Path) {
 			list = append(list, r.Path+"@"+r.Version)
 		}
 	}
@@ -80,7 +80,7 @@ func TestModulePreservesUserDependencyVersions(t *testing.T) {
 	// checkouts publish different code under the same version.
 	env := []string{
 		"GOPROXY=file://" + served + ",file://" + filepath.Join(cache, "cache", "download") + "," + proxy,
-		"GONOSUMDB=" + itself, "GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw", "GOWORK=off",
+		"GONOSUMDB=" + modulePath, "GOMODCACHE=" + t.TempDir(), "GOFLAGS=-modcacherw", "GOWORK=off",
 	}
 	const imports = "package main\n\nimport (\n\t_ \"github.com/google/uuid\"\n\t_ \"github.com/jackc/pgx/v5\"\n\t_ \"github.com/lib/pq\"\n\t_ \"github.com/spf13/cobra\"\n)\n\nfunc main() {}\n"
 	write("main.go", imports)
@@ -90,8 +90,8 @@ func TestModulePreservesUserDependencyVersions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	write("main.go", strings.Replace(imports, "import (", "import (\n\t_ \""+itself+"/lockkit\"", 1))
-	goCommand(t, dir, env, "get", itself+"/lockkit@"+version)
+	write("main.go", strings.Replace(imports, "import (", "import (\n\t_ \""+modulePath+"/lockkit\"", 1))
+	goCommand(t, dir, env, "get", modulePath+"/lockkit@"+version)
 	goCommand(t, dir, env, "mod", "tidy")
 	goCommand(t, dir, env, "list", "-deps", ".")
 	write("before", string(before))
@@ -103,11 +103,11 @@ func TestModulePreservesUserDependencyVersions(t *testing.T) {
 	}
 	t.Logf("%s", out)
 	lines := regexp.MustCompile(`(?m)^[-+]\s+(\S+) v\S+`).FindAllSubmatch(out, -1)
-	if len(lines) < len(raised) {
-		t.Errorf("%d lines of go.mod changed, want at least one for each of %v", len(lines), raised)
+	if len(lines) < len(upgradable) {
+		t.Errorf("%d lines of go.mod changed, want at least one for each of %v", len(lines), upgradable)
 	}
 	for _, line := range lines {
-		if !mayRise(string(line[1])) {
+		if !mayUpgrade(string(line[1])) {
 			t.Errorf("lockkit changes the program's %s", line[1])
 		}
 	}
@@ -116,7 +116,7 @@ func TestModulePreservesUserDependencyVersions(t *testing.T) {
 // serveModule writes this module to a directory in the module proxy layout.
 func serveModule(t *testing.T, dir, version string) {
 	t.Helper()
-	at := filepath.Join(dir, filepath.FromSlash(itself), "@v")
+	at := filepath.Join(dir, filepath.FromSlash(modulePath), "@v")
 	mod, err := os.ReadFile("../go.mod")
 	if err != nil {
 		t.Fatal(err)
@@ -141,7 +141,7 @@ func serveModule(t *testing.T, dir, version string) {
 		if err != nil {
 			return err
 		}
-		file, err := archive.Create(itself + "@" + version + "/" + filepath.ToSlash(strings.TrimPrefix(path, ".."+string(filepath.Separator))))
+		file, err := archive.Create(modulePath + "@" + version + "/" + filepath.ToSlash(strings.TrimPrefix(path, ".."+string(filepath.Separator))))
 		if err != nil {
 			return err
 		}

@@ -20,7 +20,7 @@ func BenchmarkSavedChange(b *testing.B) {
 			for i := range jobs {
 				m.job(fmt.Sprint("job-", i), "rate(1 hour)")
 			}
-			address, stop, said := m.upWithOutput("--off", "all")
+			address, stop, logged := m.upWithOutput("--off", "all")
 			defer stop()
 			source := m.read("jobs/job-0/main.go")
 			var ready, ran time.Duration
@@ -30,12 +30,12 @@ func BenchmarkSavedChange(b *testing.B) {
 				text := fmt.Sprint("edit-", n)
 				m.write("jobs/job-0/main.go", strings.Replace(source, "error { return nil }", "error { println(`"+text+"`); return nil }", 1))
 				saved := time.Now()
-				for strings.Count(said.String(), "changed: job-0 rebuilt") < n {
+				for strings.Count(logged.String(), "changed: job-0 rebuilt") < n {
 					time.Sleep(5 * time.Millisecond)
 				}
 				ready += time.Since(saved)
 				m.post(address, `{"do":"deliver","job":"job-0"}`)
-				m.shows(address, `"text":"`+text+`"`)
+				m.awaitUI(address, `"text":"`+text+`"`)
 				ran += time.Since(saved)
 			}
 			b.ReportMetric(ready.Seconds()/float64(n), "s/ready")

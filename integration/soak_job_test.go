@@ -20,35 +20,35 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// covers is the soak test's handler. It waits briefly and records the run's interval.
-func covers(ctx context.Context, run *singleton.Run) error {
+// recordInterval is the soak test's handler. It waits briefly and records the run's interval.
+func recordInterval(ctx context.Context, run *singleton.Run) error {
 	time.Sleep(rand.N(lease / 2))
 	return run.Commit(ctx, types.TransactWriteItem{Put: &types.Put{
 		TableName: aws.String(os.Getenv(tableEnv)), ConditionExpression: aws.String("attribute_not_exists(pk)"),
-		Item: map[string]types.AttributeValue{"pk": intervals, "sk": moment(run.Tick), "since": moment(run.Since)},
+		Item: map[string]types.AttributeValue{"pk": intervals, "sk": sortableTime(run.Tick), "since": sortableTime(run.Since)},
 	}})
 }
 
 var intervals = &types.AttributeValueMemberS{Value: "INTERVALS"}
 
-// moment formats a time so that string order matches time order.
-func moment(at time.Time) *types.AttributeValueMemberS {
+// sortableTime formats a time so that string order matches time order.
+func sortableTime(at time.Time) *types.AttributeValueMemberS {
 	return &types.AttributeValueMemberS{Value: at.Format("2006-01-02T15:04:05.000Z")}
 }
 
 // soakedJob is a service under random faults, with counts of those faults.
 type soakedJob struct {
 	*service
-	proxy                                   *proxy
-	until                                   time.Time
-	deliveries, kills, freezes, badNetworks int
+	proxy                                     *proxy
+	until                                     time.Time
+	deliveries, kills, freezes, networkFaults int
 }
 
 // The test delivers duplicate ticks, kills and freezes processes, and drops requests. The
 // committed intervals must have no gaps or overlaps.
 func TestSoakJob(t *testing.T) {
 	t.Parallel()
-	seed := drawSeed(t)
+	seed := chooseSeed(t)
 	s := &soakedJob{until: time.Now().Add(*soakFor)}
 	s.service = newService(t, "commits", nil, func(f *local.Function) {
 		s.proxy = newProxy(t, f.Env[endpointEnv])
@@ -57,7 +57,7 @@ func TestSoakJob(t *testing.T) {
 		f.EnvFor, f.Retries, f.RetryDelays = nil, 2, []time.Duration{lease / 5}
 	})
 	var all sync.WaitGroup
-	all.Go(func() { s.deliveriesOf(rand.New(rand.NewPCG(seed, 1))) })
+	all.Go(func() { s.deliverTicks(rand.New(rand.NewPCG(seed, 1))) })
 	all.Go(func() { s.faults(rand.New(rand.NewPCG(seed, 2))) })
 	all.Wait()
 	s.waitIdle()
@@ -66,7 +66,7 @@ func TestSoakJob(t *testing.T) {
 	s.verdict()
 }
 
-func (s *soakedJob) deliveriesOf(draw *rand.Rand) {
+func (s *soakedJob) deliverTicks(draw *rand.Rand) {
 	for ; time.Now().Before(s.until); time.Sleep(time.Duration(draw.Int64N(int64(lease)))) {
 		s.due(time.Now())
 		copies := 1 + draw.IntN(3)
@@ -85,7 +85,7 @@ func (s *soakedJob) faults(draw *rand.Rand) {
 			s.proxy.faultMost(1 + fault(draw.IntN(int(failed))))
 			time.Sleep(d)
 			s.proxy.setFault(nil)
-			s.badNetworks++
+			s.networkFaults++
 			continue
 		}
 		busy := slices.DeleteFunc(s.Environments(testJob.Name), func(e local.Environment) bool { return e.RequestID == "" })
@@ -137,7 +137,7 @@ func (s *soakedJob) verdict() {
 		}
 		if json.Unmarshal([]byte(e.Line), &line) == nil && line.Outcome == singleton.Completed {
 			completed++
-			if tick := moment(line.Tick).Value; !done[tick] {
+			if tick := sortableTime(line.Tick).Value; !done[tick] {
 				lost++
 				s.t.Errorf("tick %s completed, but its write is missing", tick)
 			}
@@ -147,5 +147,5 @@ func (s *soakedJob) verdict() {
 		s.t.Errorf("%d runs completed, but %d committed", completed, len(done))
 	}
 	s.t.Logf("\nsurvived: %d kills, %d freezes, %d network faults\ndeliveries: %d; commits: %d, of which %d were reported; lost: %d, with a gap or an overlap: %d",
-		s.kills, s.freezes, s.badNetworks, s.deliveries, len(done), completed, lost, gaps)
+		s.kills, s.freezes, s.networkFaults, s.deliveries, len(done), completed, lost, gaps)
 }

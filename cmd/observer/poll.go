@@ -103,7 +103,7 @@ func (o *observer) checkJob(ctx context.Context, p *polledJob) error {
 	if err != nil {
 		return err
 	}
-	if current := watched(noted, j.Rhythm(), state, now); current != noted {
+	if current := watched(noted, j.Fingerprint(), state, now); current != noted {
 		if err := o.history.Watch(ctx, j.Name, current); err != nil {
 			return err
 		}

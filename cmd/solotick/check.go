@@ -114,7 +114,7 @@ func (t *target) check(cmd *cobra.Command, stack *check.Stack, all []check.Check
 		err = show.JSON(t.Out, report)
 	} else {
 		fmt.Fprintln(t.Out)
-		t.screen().Say(fmt.Sprintf("%d held, %d broken, %d not tried.", report.Held, report.Broken, report.NotTried))
+		t.screen().Println(fmt.Sprintf("%d held, %d broken, %d not tried.", report.Held, report.Broken, report.NotTried))
 	}
 	if err != nil {
 		return err

@@ -36,7 +36,7 @@ func durationFlag(flags *pflag.FlagSet, to *time.Duration, name string, value ti
 type length time.Duration
 
 func (l *length) Set(text string) error {
-	d, err := when.Length(text)
+	d, err := when.ParseDuration(text)
 	*l = length(d)
 	return err
 }

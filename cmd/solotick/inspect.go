@@ -117,7 +117,7 @@ costs one read unit per job and open partition.`,
 					_ = show.JSONLine(t.Out, c) // The run function reports write errors.
 					return
 				}
-				t.screen().Say(fmt.Sprintf("%s  %s  %s", c.At.Format(time.TimeOnly+" MST"), c.Job, c.Text))
+				t.screen().Println(fmt.Sprintf("%s  %s  %s", c.At.Format(time.TimeOnly+" MST"), c.Job, c.Text))
 			})
 			return nil // Ctrl-C is the normal way to exit.
 		},
@@ -156,7 +156,7 @@ was lost is missing here. "solotick status" always shows the last run.`, operato
 					return err
 				}
 				if len(jobs) > 1 && !t.json {
-					t.screen().Say(j.Spec.Name + ":")
+					t.screen().Println(j.Spec.Name + ":")
 				}
 				return t.printHistory(cmd, client, j.Spec.Name, q, zone, j.Spec.FinishWithin > 0 && !invocations)
 			})
@@ -185,7 +185,7 @@ func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name 
 	if merge {
 		entries = operator.MergeContinuations(client.History(cmd.Context(), name, history.Query{From: q.From, To: q.To}), q.Limit)
 		if s, err := client.Look(cmd.Context(), name); err == nil && s.Chain != nil { // The lock only adds detail.
-			t.screen().Say(fmt.Sprintf("Tick %s is unfinished: %s.", show.Moment(s.Chain.Tick, zone), show.Chain(s, client.Now())))
+			t.screen().Println(fmt.Sprintf("Tick %s is unfinished: %s.", show.Moment(s.Chain.Tick, zone), show.Chain(s, client.Now())))
 		}
 	}
 	if n, err := operator.PrintHistory(t.screen(), entries, zone); n > 0 || err != nil {
@@ -198,6 +198,6 @@ func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name 
 	if !q.To.IsZero() {
 		text += " to " + show.Moment(q.To, zone)
 	}
-	t.screen().Say(strings.TrimSpace(text + ". " + client.NoLock(client.SimilarTo(cmd.Context(), name))))
+	t.screen().Println(strings.TrimSpace(text + ". " + client.NoLock(client.SimilarTo(cmd.Context(), name))))
 	return nil
 }

@@ -62,7 +62,7 @@ receives that trigger's event, with the current time by default.`,
 				}
 				for i, at := range ticks {
 					if from != "" && !t.json {
-						t.screen().Say(fmt.Sprintf("%d of %d: %s", i+1, len(ticks), show.Moment(at, operator.Zone(j))))
+						t.screen().Println(fmt.Sprintf("%d of %d: %s", i+1, len(ticks), show.Moment(at, operator.Zone(j))))
 					}
 					if err := t.invoke(cmd, client, j, at, force, reason); err != nil {
 						return err
@@ -163,11 +163,11 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 		}
 	} else {
 		if tick.IsZero() && !client.IsInstallation() && (ran.Done() || ran.Error != "") {
-			t.screen().Say("This run had no interval, so it completed no tick. To process what is due, add --tick now.")
+			t.screen().Println("This run had no interval, so it completed no tick. To process what is due, add --tick now.")
 		}
 		zone := operator.Zone(j)
 		if !ran.Followed() || ran.Done() {
-			t.screen().Say(strings.TrimSpace(ran.Text(zone) + " " + rerunHint(ran, zone)))
+			t.screen().Println(strings.TrimSpace(ran.Text(zone) + " " + rerunHint(ran, zone)))
 		}
 		if ran.Why != nil {
 			ran.Why.Print(t.screen())
@@ -194,7 +194,7 @@ func (t *target) runTick(ctx context.Context, client *operator.Client, j manifes
 	}
 	return client.Follow(ctx, j, before, ran, t.typed, func(progress string) {
 		if !t.json {
-			t.screen().Say(progress)
+			t.screen().Println(progress)
 		}
 	})
 }

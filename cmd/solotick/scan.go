@@ -39,7 +39,7 @@ function is broken.`,
 			case t.json:
 				err = show.JSON(t.Out, map[string]any{"functions": all})
 			case len(all) == 0:
-				t.screen().Say("No scheduled functions in Region " + cfg.Region + ".")
+				t.screen().Println("No scheduled functions in Region " + cfg.Region + ".")
 			default:
 				printScan(t.screen(), all)
 			}
@@ -80,6 +80,6 @@ func printScan(s show.Screen, all []check.Scanned) {
 		fmt.Fprintln(s.To)
 	}
 	for _, note := range notes {
-		s.Say(note)
+		s.Println(note)
 	}
 }

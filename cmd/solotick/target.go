@@ -249,7 +249,7 @@ func (t *target) change(jobs []manifest.Job, apply func(manifest.Job) (operator.
 		done = append(done, c)
 		t.warn(c.Warning)
 		if !t.json {
-			t.screen().Say(c.Text)
+			t.screen().Println(c.Text)
 		}
 	}
 	if t.json && len(done) > 0 {

@@ -82,8 +82,8 @@ func (b *Bus) Publish(ctx context.Context, details ...events.Detail) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, MaxTime, fmt.Errorf("bus: timed out after %s", MaxTime))
 	defer cancel()
 	missing, causes := 0, []error(nil)
-	for _, call := range calls(entries) {
-		n, err := b.deliver(ctx, call)
+	for _, batch := range batches(entries) {
+		n, err := b.deliver(ctx, batch)
 		missing, causes = missing+n, append(causes, err)
 	}
 	if err := errors.Join(causes...); err != nil {
@@ -116,9 +116,9 @@ func (b *Bus) encode(details []events.Detail) ([]types.PutEventsRequestEntry, er
 	return entries, nil
 }
 
-// calls splits the entries into requests. A single entry always fits, because package events
+// batches splits the entries into requests. A single entry always fits, because package events
 // limits the length of every string.
-func calls(entries []types.PutEventsRequestEntry) [][]types.PutEventsRequestEntry {
+func batches(entries []types.PutEventsRequestEntry) [][]types.PutEventsRequestEntry {
 	var all [][]types.PutEventsRequestEntry
 	first, bytes := 0, 0
 	for i, e := range entries {
@@ -134,36 +134,36 @@ func calls(entries []types.PutEventsRequestEntry) [][]types.PutEventsRequestEntr
 }
 
 const (
-	maxTries   = 4
-	firstPause = 50 * time.Millisecond // doubles after each attempt
+	maxAttempts = 4
+	firstDelay  = 50 * time.Millisecond // doubles after each attempt
 )
 
 // deliver sends one batch and retries transient failures. It returns the number of entries
 // that were not accepted.
 func (b *Bus) deliver(ctx context.Context, entries []types.PutEventsRequestEntry) (missing int, err error) {
-	var refusals []error
-	for pause, try := firstPause, 1; ; pause, try = 2*pause, try+1 {
-		var again []types.PutEventsRequestEntry
-		var transient, refusal error // the last error of each kind
+	var permanentErrs []error
+	for delay, attempt := firstDelay, 1; ; delay, attempt = 2*delay, attempt+1 {
+		var retry []types.PutEventsRequestEntry
+		var transient, permanent error // the last error of each kind
 		for i, err := range b.put(ctx, entries) {
 			switch {
 			case err == nil:
 			case isTransient(err):
-				again, transient = append(again, entries[i]), err
+				retry, transient = append(retry, entries[i]), err
 			default:
-				missing, refusal = missing+1, explain(err)
+				missing, permanent = missing+1, markMissingBus(err)
 			}
 		}
-		if refusal != nil {
-			refusals = append(refusals, refusal)
+		if permanent != nil {
+			permanentErrs = append(permanentErrs, permanent)
 		}
-		switch entries = again; {
+		switch entries = retry; {
 		case len(entries) == 0:
-			return missing, errors.Join(refusals...)
-		case try == maxTries:
-			return missing + len(entries), errors.Join(append(refusals, fmt.Errorf("failed after %d attempts: %w", try, transient))...)
-		case !wait.For(ctx, pause):
-			return missing + len(entries), errors.Join(append(refusals, context.Cause(ctx), transient)...)
+			return missing, errors.Join(permanentErrs...)
+		case attempt == maxAttempts:
+			return missing + len(entries), errors.Join(append(permanentErrs, fmt.Errorf("failed after %d attempts: %w", attempt, transient))...)
+		case !wait.For(ctx, delay):
+			return missing + len(entries), errors.Join(append(permanentErrs, context.Cause(ctx), transient)...)
 		}
 	}
 }
@@ -191,14 +191,14 @@ func (b *Bus) put(ctx context.Context, entries []types.PutEventsRequestEntry) []
 
 // isTransient reports whether err is a network error, a server error or throttling.
 func isTransient(err error) bool {
-	api, answered := errors.AsType[smithy.APIError](err)
-	if !answered {
+	api, ok := errors.AsType[smithy.APIError](err)
+	if !ok {
 		return !errors.Is(err, errNoID)
 	}
 	return api.ErrorFault() == smithy.FaultServer || slices.Contains([]string{"InternalFailure", "InternalException", "ThrottlingException"}, api.ErrorCode())
 }
 
-func explain(err error) error {
+func markMissingBus(err error) error {
 	if api, ok := errors.AsType[smithy.APIError](err); ok && api.ErrorCode() == "ResourceNotFoundException" {
 		return errors.Join(ErrNoBus, err)
 	}

@@ -207,7 +207,7 @@ func TestGuaranteeNilMeansAccepted(t *testing.T) {
 }
 
 func TestPublishFailsForEntryWithoutID(t *testing.T) {
-	b, err := bus.New("main", func() bus.Client { return silent{} })
+	b, err := bus.New("main", func() bus.Client { return emptyResponder{} })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -215,10 +215,10 @@ func TestPublishFailsForEntryWithoutID(t *testing.T) {
 	golden.Error(t, b.Publish(t.Context(), details...))
 }
 
-// silent returns a response without entry results.
-type silent struct{}
+// emptyResponder returns a response without entry results.
+type emptyResponder struct{}
 
-func (silent) PutEvents(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
+func (emptyResponder) PutEvents(context.Context, *eventbridge.PutEventsInput, ...func(*eventbridge.Options)) (*eventbridge.PutEventsOutput, error) {
 	return &eventbridge.PutEventsOutput{}, nil
 }
 

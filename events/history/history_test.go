@@ -52,9 +52,9 @@ func control(id string, at time.Time) events.Envelope {
 	}}
 }
 
-// asked returns a manual run's control event. An empty outcome means that the run is in
+// manualRun returns a manual run's control event. An empty outcome means that the run is in
 // progress.
-func asked(id, run string, at time.Time, outcome string) events.Envelope {
+func manualRun(id, run string, at time.Time, outcome string) events.Envelope {
 	return events.Envelope{ID: id, Detail: events.ControlChanged{
 		Header:  events.Header{Version: events.SchemaVersion, Job: "j", Tick: noon.Add(-time.Hour), At: at},
 		Control: events.ControlRun, ControlID: run, By: "ana", Outcome: outcome,
@@ -96,28 +96,28 @@ func TestAnyOrderGivesTheSameHistory(t *testing.T) {
 		ended("6", "r4", noon.Add(2*time.Hour), "skipped"),
 		started("7", "m", time.Time{}), ended("8", "m", time.Time{}, "completed"), // without a tick
 		control("9", noon.Add(30*time.Minute)),
-		asked("10", "a", noon.Add(40*time.Minute), ""), asked("11", "a", noon.Add(40*time.Minute), "failed"),
-		asked("12", "b", noon.Add(50*time.Minute), ""), // the operator did not wait for the outcome
+		manualRun("10", "a", noon.Add(40*time.Minute), ""), manualRun("11", "a", noon.Add(40*time.Minute), "failed"),
+		manualRun("12", "b", noon.Add(50*time.Minute), ""), // the operator did not wait for the outcome
 	}
 	want := []string{"r4 skipped", "r3 started", "run b", "run a failed", "pause", "r2 lost", "r1 completed", "m completed"}
 	rapid.Check(t, func(r *rapid.T) {
 		_, s := store(t)
 		order := rapid.Permutation(slices.Concat(all, all)).Draw(r, "order") // each twice
-		kept := 0
+		stored := 0
 		for _, e := range order {
 			ok, err := s.Put(t.Context(), e)
 			if err != nil {
 				r.Fatal(err)
 			}
 			if ok {
-				kept++
+				stored++
 			}
 		}
 		if got := list(t, s, history.Query{}); !slices.Equal(got, want) {
 			r.Fatalf("got %v, want %v", got, want)
 		}
-		if kept < 8 || kept > 12 {
-			r.Fatalf("Put stored %d of 12 events", kept)
+		if stored < 8 || stored > 12 {
+			r.Fatalf("Put stored %d of 12 events", stored)
 		}
 	})
 }

@@ -18,7 +18,7 @@ const (
 func main() {
 	r := &refresher{
 		source: source{client: newClient(), url: solotick.URL(sourceVariable, "to get the document from")},
-		target: newFenced(newClient(), solotick.URL(targetVariable, "to put the document to")),
+		target: newFencedTarget(newClient(), solotick.URL(targetVariable, "to put the document to")),
 		logger: solotick.Logger(),
 	}
 	solotick.Start(functions.CacheRefresh, r.work)

@@ -11,9 +11,9 @@ import (
 )
 
 type document struct {
-	body []byte
-	kind string // Content-Type
-	etag string // empty if the source sends no ETag
+	body        []byte
+	contentType string // Content-Type
+	etag        string // empty if the source sends no ETag
 }
 
 // target is the service that serves the document. Both methods send the run's fencing token.
@@ -47,14 +47,14 @@ const (
 func (r *refresher) work(ctx context.Context, run *singleton.Run) error {
 	token := slog.Int64("token", run.Token())
 	r.logger.LogAttrs(ctx, slog.LevelDebug, "refresh started", token)
-	have, err := r.target.etag(ctx, run.Token())
+	storedETag, err := r.target.etag(ctx, run.Token())
 	if err != nil {
 		return r.logStale(ctx, err, token)
 	}
-	d, err := r.source.pull(ctx, have)
+	d, err := r.source.pull(ctx, storedETag)
 	if errors.Is(err, errUnchanged) {
 		run.Count(countUnchanged, 1)
-		r.logger.LogAttrs(ctx, slog.LevelDebug, "document unchanged", token, slog.String("on", have))
+		r.logger.LogAttrs(ctx, slog.LevelDebug, "document unchanged", token, slog.String("on", storedETag))
 		return nil
 	}
 	if err != nil {

@@ -34,14 +34,14 @@ func TestRefreshWritesOnlyChangedDocuments(t *testing.T) {
 			w.source = version(step.version)
 			w.log.Reset()
 			res, err := w.run()
-			if err != nil || res.Outcome != singleton.Completed || !slices.Equal(w.shelf.puts, step.puts) {
-				t.Errorf("step %d: %+v, %v; puts %q, want %q", i, res, err, w.shelf.puts, step.puts)
+			if err != nil || res.Outcome != singleton.Completed || !slices.Equal(w.fakeTarget.puts, step.puts) {
+				t.Errorf("step %d: %+v, %v; puts %q, want %q", i, res, err, w.fakeTarget.puts, step.puts)
 			}
 			w.wantLog(step.counts)
 			time.Sleep(time.Minute)
 		}
-		if w.shelf.kind != "text/plain" || w.shelf.etag != `"v1"` {
-			t.Errorf("type %q and ETag %q", w.shelf.kind, w.shelf.etag)
+		if w.fakeTarget.contentType != "text/plain" || w.fakeTarget.etag != `"v1"` {
+			t.Errorf("type %q and ETag %q", w.fakeTarget.contentType, w.fakeTarget.etag)
 		}
 	})
 }
@@ -60,8 +60,8 @@ func TestSourceWithoutConditionalRequests(t *testing.T) {
 				}
 				_, _ = io.WriteString(h, "same")
 			})
-			if _, err := w.run(); err != nil || len(w.shelf.puts) != step.puts {
-				t.Errorf("ETag %q: %v, %d puts, want %d", step.etag, err, len(w.shelf.puts), step.puts)
+			if _, err := w.run(); err != nil || len(w.fakeTarget.puts) != step.puts {
+				t.Errorf("ETag %q: %v, %d puts, want %d", step.etag, err, len(w.fakeTarget.puts), step.puts)
 			}
 			time.Sleep(time.Minute)
 		}
@@ -73,22 +73,22 @@ func TestSourceWithoutConditionalRequests(t *testing.T) {
 func TestWriteAfterTakeoverIsRejected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		honest := w.r.target
+		direct := w.r.target
 		var successor int64
-		w.r.target = before{honest, func(ctx context.Context) {
+		w.r.target = hookedTarget{direct, func(ctx context.Context) {
 			var err error
 			if successor, err = locktest.SimulateHolder(ctx, w.db.Client(), "locks", functions.CacheRefresh.Name, time.Minute, "successor"); err != nil {
 				t.Error(err)
 			}
-			if err := honest.put(ctx, document{body: []byte("v2"), etag: `"v2"`}, successor); err != nil {
+			if err := direct.put(ctx, document{body: []byte("v2"), etag: `"v2"`}, successor); err != nil {
 				t.Error(err)
 			}
 			time.Sleep(functions.CacheRefresh.Lease)
 		}}
 		res, err := w.run()
 		stale, ok := errors.AsType[*fence.StaleError](err)
-		if !ok || stale.Token != res.Token || stale.Highest != successor || !slices.Equal(w.shelf.puts, []string{"v2"}) {
-			t.Fatalf("%+v, %v; puts %q", res, err, w.shelf.puts)
+		if !ok || stale.Token != res.Token || stale.Highest != successor || !slices.Equal(w.fakeTarget.puts, []string{"v2"}) {
+			t.Fatalf("%+v, %v; puts %q", res, err, w.fakeTarget.puts)
 		}
 		if res.Outcome != singleton.Lost || !errors.Is(err, lockkit.ErrLeaseLost) {
 			t.Errorf("outcome %s, want lost: %v", res.Outcome, err)
@@ -108,14 +108,14 @@ func TestStaleTokenFailsRun(t *testing.T) {
 		// The first request is rejected, so the download never starts.
 		w.source = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("unexpected request to the source") })
 		res, err := w.run()
-		if !errors.Is(err, fence.ErrStale) || !strings.Contains(err.Error(), "lost the lock") || res.Outcome != singleton.Failed || !slices.Equal(w.shelf.puts, []string{"new"}) {
-			t.Errorf("%+v, %v; puts %q", res, err, w.shelf.puts)
+		if !errors.Is(err, fence.ErrStale) || !strings.Contains(err.Error(), "lost the lock") || res.Outcome != singleton.Failed || !slices.Equal(w.fakeTarget.puts, []string{"new"}) {
+			t.Errorf("%+v, %v; puts %q", res, err, w.fakeTarget.puts)
 		}
 	})
 }
 
 func TestServiceErrorsIdentifyRequest(t *testing.T) {
-	long := strings.Repeat("x", maxDocument+1)
+	long := strings.Repeat("x", maxDocumentSize+1)
 	respond := func(status int, body string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(status)
@@ -125,29 +125,29 @@ func TestServiceErrorsIdentifyRequest(t *testing.T) {
 	hang := func(http.ResponseWriter, *http.Request) { time.Sleep(time.Hour) }
 	head := func(w *world, h http.HandlerFunc) { w.r.target = w.refresher(h, h).target }
 	for name, test := range map[string]struct {
-		plant func(*world)
+		setup func(*world)
 		took  time.Duration
 		want  []string
 	}{
 		"source 500":     {func(w *world) { w.source = respond(500, "on fire") }, 0, []string{"pull http://source.example/document (SOLOTICK_CACHE_SOURCE): ", "500", "expected 200", "on fire"}},
 		"source 204":     {func(w *world) { w.source = respond(204, "") }, 0, []string{"204", "expected 200"}},
 		"304, unasked":   {func(w *world) { w.source = respond(304, "") }, 0, []string{"304", "expected 200"}},
-		"source hangs":   {func(w *world) { w.source = http.HandlerFunc(hang) }, requestTime, []string{"pull http://source.example/document", "deadline"}},
+		"source hangs":   {func(w *world) { w.source = http.HandlerFunc(hang) }, requestTimeout, []string{"pull http://source.example/document", "deadline"}},
 		"too long":       {func(w *world) { w.source = respond(200, long) }, 0, []string{"more bytes", "1048576"}},
-		"announced long": {func(w *world) { w.source = announced(long) }, 0, []string{"1048577 bytes", "1048576"}},
-		"put 500":        {func(w *world) { w.shelf.answer = 500 }, 0, []string{"put http://target.example/document (SOLOTICK_CACHE_TARGET): ", "500", "expected 2xx", "not today"}},
-		"put moved":      {func(w *world) { w.shelf.answer = 302 }, 0, []string{"302", "expected 2xx"}},
-		"target hangs":   {func(w *world) { head(w, hang) }, requestTime, []string{"get the ETag of http://target.example/document (SOLOTICK_CACHE_TARGET)", "deadline"}},
+		"announced long": {func(w *world) { w.source = withContentLength(long) }, 0, []string{"1048577 bytes", "1048576"}},
+		"put 500":        {func(w *world) { w.fakeTarget.status = 500 }, 0, []string{"put http://target.example/document (SOLOTICK_CACHE_TARGET): ", "500", "expected 2xx", "not today"}},
+		"put moved":      {func(w *world) { w.fakeTarget.status = 302 }, 0, []string{"302", "expected 2xx"}},
+		"target hangs":   {func(w *world) { head(w, hang) }, requestTimeout, []string{"get the ETag of http://target.example/document (SOLOTICK_CACHE_TARGET)", "deadline"}},
 		"target 403":     {func(w *world) { head(w, respond(403, "")) }, 0, []string{"403", "expected 200 or 404"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				w := newWorld(t)
-				test.plant(w)
+				test.setup(w)
 				begin := time.Now()
 				res, err := w.run()
-				if err == nil || res.Outcome != singleton.Failed || len(w.shelf.puts) != 0 || time.Since(begin) != test.took {
-					t.Fatalf("%+v, %v after %s; puts %d", res, err, time.Since(begin), len(w.shelf.puts))
+				if err == nil || res.Outcome != singleton.Failed || len(w.fakeTarget.puts) != 0 || time.Since(begin) != test.took {
+					t.Fatalf("%+v, %v after %s; puts %d", res, err, time.Since(begin), len(w.fakeTarget.puts))
 				}
 				for _, want := range test.want {
 					if !strings.Contains(err.Error(), want) {
@@ -165,8 +165,8 @@ func TestServiceErrorsIdentifyRequest(t *testing.T) {
 	}
 }
 
-// announced returns a source that sets Content-Length.
-func announced(body string) http.HandlerFunc {
+// withContentLength returns a source that sets Content-Length.
+func withContentLength(body string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 		_, _ = io.WriteString(w, body)
@@ -177,16 +177,16 @@ func announced(body string) http.HandlerFunc {
 func TestDocumentAtSizeLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld(t)
-		w.source = announced(strings.Repeat("x", maxDocument))
-		if res, err := w.run(); err != nil || len(w.shelf.puts) != 1 || len(w.shelf.puts[0]) != maxDocument {
-			t.Errorf("%+v, %v; puts %d", res, err, len(w.shelf.puts))
+		w.source = withContentLength(strings.Repeat("x", maxDocumentSize))
+		if res, err := w.run(); err != nil || len(w.fakeTarget.puts) != 1 || len(w.fakeTarget.puts[0]) != maxDocumentSize {
+			t.Errorf("%+v, %v; puts %d", res, err, len(w.fakeTarget.puts))
 		}
 	})
 }
 
 // An in-flight write gets one more second after the context is canceled.
 func TestPutGracePeriod(t *testing.T) {
-	for took, ok := range map[time.Duration]bool{graceTime - time.Millisecond: true, graceTime + time.Millisecond: false} {
+	for took, ok := range map[time.Duration]bool{gracePeriod - time.Millisecond: true, gracePeriod + time.Millisecond: false} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
 			r := w.refresher(version("v1"), func(http.ResponseWriter, *http.Request) { time.Sleep(took) })
@@ -194,7 +194,7 @@ func TestPutGracePeriod(t *testing.T) {
 			cancel()
 			begin := time.Now()
 			err := r.target.put(ctx, document{}, 1)
-			if (err == nil) != ok || time.Since(begin) != min(took, graceTime) {
+			if (err == nil) != ok || time.Since(begin) != min(took, gracePeriod) {
 				t.Errorf("a put of %s: %v after %s", took, err, time.Since(begin))
 			}
 			time.Sleep(time.Minute) // let in-flight requests finish

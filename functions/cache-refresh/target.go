@@ -9,27 +9,27 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// graceTime is how long a write may continue after the run's context is canceled, so that the
+// gracePeriod is how long a write may continue after the run's context is canceled, so that the
 // run learns whether the write succeeded. A late write is safe because the target rejects
 // stale tokens. The period must be shorter than the job's Reserve.
-const graceTime = time.Second
+const gracePeriod = time.Second
 
-// fenced is the client for a service that checks the token of every request, as
+// fencedTarget is the client for a service that checks the token of every request, as
 // [fence.Handler] does. The service stores each document's ETag.
-type fenced struct {
+type fencedTarget struct {
 	client *http.Client
 	url    string
 }
 
-// newFenced returns a target for url and disables the client's redirects. net/http follows a
+// newFencedTarget returns a target for url and disables the client's redirects. net/http follows a
 // redirected PUT with a GET, which would look like a successful write.
-func newFenced(client *http.Client, url string) fenced {
+func newFencedTarget(client *http.Client, url string) fencedTarget {
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return fenced{client: client, url: url}
+	return fencedTarget{client: client, url: url}
 }
 
 // etag implements target.
-func (f fenced) etag(ctx context.Context, token int64) (string, error) {
+func (f fencedTarget) etag(ctx context.Context, token int64) (string, error) {
 	const verb = "get the ETag of"
 	r, err := http.NewRequestWithContext(ctx, http.MethodHead, f.url, http.NoBody)
 	if err != nil {
@@ -51,14 +51,14 @@ func (f fenced) etag(ctx context.Context, token int64) (string, error) {
 }
 
 // put implements target.
-func (f fenced) put(ctx context.Context, d document, token int64) error {
-	ctx, cancel := extend(ctx, graceTime)
+func (f fencedTarget) put(ctx context.Context, d document, token int64) error {
+	ctx, cancel := extend(ctx, gracePeriod)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodPut, f.url, bytes.NewReader(d.body))
 	if err != nil {
 		return requestError("put", f.url, targetVariable, err)
 	}
-	for name, value := range map[string]string{"Content-Type": d.kind, "ETag": d.etag} {
+	for name, value := range map[string]string{"Content-Type": d.contentType, "ETag": d.etag} {
 		if value != "" {
 			r.Header.Set(name, value)
 		}
@@ -78,7 +78,7 @@ func (f fenced) put(ctx context.Context, d document, token int64) error {
 }
 
 // send sends r with the token. It returns a [fence.StaleError] if the token is rejected.
-func (f fenced) send(r *http.Request, token int64) (*http.Response, error) {
+func (f fencedTarget) send(r *http.Request, token int64) (*http.Response, error) {
 	fence.SetToken(r, token)
 	resp, err := f.client.Do(r)
 	if err != nil {

@@ -21,7 +21,7 @@ func TestPutRetriesOnClosedConnection(t *testing.T) {
 			connection.Close()
 			return
 		}
-		if _, there := r.Header["Idempotency-Key"]; there {
+		if _, exists := r.Header["Idempotency-Key"]; exists {
 			t.Error("unexpected Idempotency-Key header")
 		}
 		puts.Add(1)
@@ -29,7 +29,7 @@ func TestPutRetriesOnClosedConnection(t *testing.T) {
 	defer server.Close()
 	client := newClient()
 	defer client.CloseIdleConnections()
-	target := newFenced(client, server.URL)
+	target := newFencedTarget(client, server.URL)
 	for range 2 {
 		if err := target.put(t.Context(), document{body: []byte("x")}, 7); err != nil {
 			t.Error(err)

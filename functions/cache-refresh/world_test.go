@@ -22,13 +22,13 @@ import (
 
 // world is a test fixture with a lock table, a source, a fenced target and a refresher.
 type world struct {
-	t      *testing.T
-	db     *locktest.DB
-	locks  *lockkit.LockTable
-	r      *refresher
-	source http.Handler
-	shelf  *shelf
-	log    *bytes.Buffer
+	t          *testing.T
+	db         *locktest.DB
+	locks      *lockkit.LockTable
+	r          *refresher
+	source     http.Handler
+	fakeTarget *fakeTarget
+	log        *bytes.Buffer
 }
 
 func newWorld(t *testing.T) *world {
@@ -41,18 +41,20 @@ func newWorld(t *testing.T) *world {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &world{t: t, db: db, locks: locks, shelf: &shelf{}, log: &bytes.Buffer{}}
+	w := &world{t: t, db: db, locks: locks, fakeTarget: &fakeTarget{}, log: &bytes.Buffer{}}
 	w.source = version("v1")
-	guard := fence.Handler(&fence.MemoryStore{}, w.shelf)
+	guard := fence.Handler(&fence.MemoryStore{}, w.fakeTarget)
 	w.r = w.refresher(func(h http.ResponseWriter, r *http.Request) { w.source.ServeHTTP(h, r) }, guard.ServeHTTP)
 	return w
 }
 
 func (w *world) refresher(from, to http.HandlerFunc) *refresher {
-	client := func(h http.Handler) *http.Client { return &http.Client{Transport: within{h}, Timeout: requestTime} }
+	client := func(h http.Handler) *http.Client {
+		return &http.Client{Transport: inProcessTransport{h}, Timeout: requestTimeout}
+	}
 	return &refresher{
 		source: source{client: client(from), url: "http://source.example/document?key=hunter2"},
-		target: newFenced(client(to), "http://target.example/document?key=hunter2"),
+		target: newFencedTarget(client(to), "http://target.example/document?key=hunter2"),
 		logger: slog.New(slog.NewTextHandler(w.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}
 }
@@ -84,17 +86,17 @@ func version(word string) http.HandlerFunc {
 	}
 }
 
-// shelf is a fake target that records writes in order.
-type shelf struct {
-	mu   sync.Mutex
-	puts []string
-	etag string
-	kind string
-	// answer is the response status for writes. Zero means 204.
-	answer int
+// fakeTarget is a fake target that records writes in order.
+type fakeTarget struct {
+	mu          sync.Mutex
+	puts        []string
+	etag        string
+	contentType string
+	// status is the response status for writes. Zero means 204.
+	status int
 }
 
-func (s *shelf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s *fakeTarget) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch {
@@ -102,55 +104,55 @@ func (s *shelf) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNotFound)
 	case r.Method == http.MethodHead:
 		w.Header().Set("ETag", s.etag)
-	case s.answer != 0:
+	case s.status != 0:
 		w.Header().Set("Location", "/elsewhere")
-		http.Error(w, "not today", s.answer)
+		http.Error(w, "not today", s.status)
 	default:
 		body, _ := io.ReadAll(r.Body)
-		s.puts, s.etag, s.kind = append(s.puts, string(body)), r.Header.Get("ETag"), r.Header.Get("Content-Type")
+		s.puts, s.etag, s.contentType = append(s.puts, string(body)), r.Header.Get("ETag"), r.Header.Get("Content-Type")
 		w.WriteHeader(http.StatusNoContent)
 	}
 }
 
-// before is a target that calls a hook before each write.
-type before struct {
+// hookedTarget is a target that calls a hook before each write.
+type hookedTarget struct {
 	target
 	do func(ctx context.Context)
 }
 
-func (b before) put(ctx context.Context, d document, token int64) error {
+func (b hookedTarget) put(ctx context.Context, d document, token int64) error {
 	b.do(ctx)
 	return b.target.put(ctx, d, token)
 }
 
-// within is an in-process transport, which allows virtual time. If the request's context is
+// inProcessTransport is an in-process transport, which allows virtual time. If the request's context is
 // canceled, the client returns but the handler keeps running.
-type within struct{ handler http.Handler }
+type inProcessTransport struct{ handler http.Handler }
 
-func (n within) RoundTrip(r *http.Request) (*http.Response, error) {
-	body, err := io.ReadAll(orNothing(r.Body))
+func (n inProcessTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	body, err := io.ReadAll(orEmpty(r.Body))
 	if err != nil {
 		return nil, err
 	}
-	there := httptest.NewRequestWithContext(context.WithoutCancel(r.Context()), r.Method, r.URL.String(), bytes.NewReader(body))
-	there.Header = r.Header
-	answer := make(chan *http.Response, 1)
+	exists := httptest.NewRequestWithContext(context.WithoutCancel(r.Context()), r.Method, r.URL.String(), bytes.NewReader(body))
+	exists.Header = r.Header
+	status := make(chan *http.Response, 1)
 	go func() {
 		recorder := httptest.NewRecorder()
-		n.handler.ServeHTTP(recorder, there)
+		n.handler.ServeHTTP(recorder, exists)
 		resp := recorder.Result()
 		resp.Request = r
-		answer <- resp
+		status <- resp
 	}()
 	select {
-	case resp := <-answer:
+	case resp := <-status:
 		return resp, nil
 	case <-r.Context().Done():
 		return nil, context.Cause(r.Context())
 	}
 }
 
-func orNothing(body io.Reader) io.Reader {
+func orEmpty(body io.Reader) io.Reader {
 	if body == nil {
 		return http.NoBody
 	}

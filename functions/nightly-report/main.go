@@ -19,7 +19,7 @@ func main() {
 	db := solotick.DynamoDB()
 	r := &reporter{
 		orders:  byDay{client: db, table: solotick.Table(ordersTableVariable, "with the orders"), pageSize: pageSize},
-		reports: archive{client: db, table: solotick.Table(reportsTableVariable, "with the reports")},
+		reports: reportTable{client: db, table: solotick.Table(reportsTableVariable, "with the reports")},
 		logger:  solotick.Logger(),
 	}
 	solotick.Start(functions.NightlyReport, r.work)

@@ -20,14 +20,14 @@ const pageSize = 500
 // reporter builds the report for a tick.
 type reporter struct {
 	orders  pages
-	reports archive
+	reports reportTable
 	logger  *slog.Logger
 }
 
 // pages reads orders, oldest first.
 type pages interface {
 	// after reads the page that follows p. It omits orders placed after until.
-	after(ctx context.Context, p place, until time.Time) (page, error)
+	after(ctx context.Context, p position, until time.Time) (page, error)
 }
 
 // Counters in the run's result.
@@ -76,7 +76,7 @@ func (r *reporter) addPage(ctx context.Context, run *singleton.Run, s sums) (nex
 		}
 	}
 	for {
-		page, err := r.orders.after(ctx, s.Place, run.Tick.Add(-orders.SettleTime))
+		page, err := r.orders.after(ctx, s.Position, run.Tick.Add(-orders.SettleTime))
 		if err != nil {
 			return s, false, err
 		}
@@ -92,7 +92,7 @@ func (r *reporter) addPage(ctx context.Context, run *singleton.Run, s sums) (nex
 func (r *reporter) begin(ctx context.Context, run *singleton.Run) (sums, error) {
 	first, found, err := r.reports.find(ctx, run.Tick)
 	if err != nil || found {
-		return from(first.After), err
+		return newSums(first.After), err
 	}
-	return from(run.Since.Add(-orders.SettleTime)), nil
+	return newSums(run.Since.Add(-orders.SettleTime)), nil
 }

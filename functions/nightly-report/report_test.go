@@ -24,7 +24,7 @@ var spec = functions.NightlyReport
 // first is the exclusive start of the first report's interval.
 var first = mondayEnd.Add(-spec.CatchUp)
 
-func completed(w *singletontest.World, e singletontest.Ended) {
+func wantCompleted(w *singletontest.World, e singletontest.Ended) {
 	w.T.Helper()
 	if e.Err != nil || e.Result.Outcome != singleton.Completed {
 		w.T.Fatalf("ended %s, want completed", e)
@@ -33,13 +33,13 @@ func completed(w *singletontest.World, e singletontest.Ended) {
 
 func TestReportIntervalBoundaries(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
-		completed(w, w.Deliver(spec, program, singletontest.At(monday)))
-		completed(w, w.Deliver(spec, program, singletontest.At(tuesday)))
+		wantCompleted(w, w.Deliver(spec, program, singletontest.At(monday)))
+		wantCompleted(w, w.Deliver(spec, program, singletontest.At(tuesday)))
 		wantReports(w,
 			span{monday, first, mondayEnd, 4, total(1, 2, 3, 4)},
 			span{tuesday, mondayEnd, tuesday.Add(-orders.SettleTime), 2, total(5, 6)},
 		)
-	}, sold(
+	}, withOrders(
 		first,                          // 0: the boundary belongs to the previous interval
 		first.Add(time.Millisecond),    // 1
 		mondayEnd.Add(-3*24*time.Hour), // 2
@@ -55,21 +55,21 @@ func TestLateOrderWithinSettleTime(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		time.Sleep(time.Until(monday))
 		w.Put("orders", orders.New("in time", mondayEnd, 5))
-		completed(w, w.Deliver(spec, program, singletontest.At(monday)))
+		wantCompleted(w, w.Deliver(spec, program, singletontest.At(monday)))
 		w.Put("orders", orders.New("too late", mondayEnd, 7))
-		completed(w, w.Deliver(spec, program, singletontest.At(tuesday)))
+		wantCompleted(w, w.Deliver(spec, program, singletontest.At(tuesday)))
 		wantReports(w,
 			span{monday, first, mondayEnd, 1, 5},
 			span{tuesday, mondayEnd, tuesday.Add(-orders.SettleTime), 0, 0},
 		)
-	}, sold())
+	}, withOrders())
 }
 
 func TestReportWithoutOrders(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
-		completed(w, w.Deliver(spec, program, singletontest.At(monday)))
+		wantCompleted(w, w.Deliver(spec, program, singletontest.At(monday)))
 		wantReports(w, span{monday, first, mondayEnd, 0, 0})
-	}, sold())
+	}, withOrders())
 }
 
 // TestCrashPoints injects a fault at every request. Each order must appear in exactly one
@@ -101,44 +101,44 @@ func TestCrashPoints(t *testing.T) {
 		}
 		return nil
 	}
-	t.Log(singletontest.CrashEverywhere(t, spec, program, check, sold(placed...), singletontest.Ticks(monday, tuesday), singletontest.CheckWithoutTick()))
+	t.Log(singletontest.CrashEverywhere(t, spec, program, check, withOrders(placed...), singletontest.Ticks(monday, tuesday), singletontest.CheckWithoutTick()))
 }
 
-// seven seeds seven orders (three pages) before the first tick and two orders after it.
-func seven() singletontest.Option {
+// withThreePages seeds seven orders (three pages) before the first tick and two orders after it.
+func withThreePages() singletontest.Option {
 	var placed []time.Time
 	for i := range 7 {
 		placed = append(placed, mondayEnd.Add(time.Duration(i-10)*time.Second))
 	}
-	return sold(append(placed, mondayEnd.Add(time.Hour), mondayEnd.Add(2*time.Hour))...)
+	return withOrders(append(placed, mondayEnd.Add(time.Hour), mondayEnd.Add(2*time.Hour))...)
 }
 
 // emptyDays is the number of queries for empty days in the first interval.
 const emptyDays = 7
 
-func killed(w *singletontest.World, beforePage int) {
+func killRun(w *singletontest.World, beforePage int) {
 	w.Process().Start(spec, before(emptyDays+beforePage, func(p *singletontest.Process) { p.Kill() }), singletontest.At(monday))
 	time.Sleep(time.Until(monday) + time.Minute)
 }
 
 func TestRetryResumesAfterLastPage(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
-		killed(w, 3)
+		killRun(w, 3)
 		read := queries(w)
 		retry := w.Deliver(spec, program, singletontest.At(monday))
-		completed(w, retry)
+		wantCompleted(w, retry)
 		if n := queries(w) - read; n != 1 || retry.Result.Counts[countOrders] != 7 || retry.Result.Counts[countPages] != 1 {
 			t.Errorf("the retry read %d pages, want the last one only; counts %v", n, retry.Result.Counts)
 		}
 		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)})
-	}, seven())
+	}, withThreePages())
 }
 
 // The next run finishes the older tick's report from its checkpoint. It then writes a separate
 // report for the newer tick.
 func TestNextTickFinishesInterruptedReport(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
-		killed(w, 3)
+		killRun(w, 3)
 		read := queries(w)
 		w.Finish(spec, program, singletontest.At(tuesday))
 		if n := queries(w) - read; n != 3 { // one query each for January 9, 10 and 11
@@ -149,14 +149,14 @@ func TestNextTickFinishesInterruptedReport(t *testing.T) {
 		if late.Result.Outcome != singleton.Superseded {
 			t.Errorf("manual run of the older tick ended %s, want superseded", late)
 		}
-	}, seven())
+	}, withThreePages())
 }
 
 // Each page takes 90 s, so a third page would end too close to the deadline.
 func TestYieldsBeforeDeadline(t *testing.T) {
 	slowly := func(p *singletontest.Process) singleton.Work {
 		r := reporterOf(p)
-		r.orders = slow{r.orders, 90 * time.Second}
+		r.orders = slowPages{r.orders, 90 * time.Second}
 		return r.work
 	}
 	singletontest.Test(t, func(w *singletontest.World) {
@@ -165,24 +165,24 @@ func TestYieldsBeforeDeadline(t *testing.T) {
 			t.Fatalf("ended %s with counts %v, want a yield after two pages", ended, ended.Result.Counts)
 		}
 		wantReports(w)
-		completed(w, w.Deliver(spec, program, singletontest.At(monday)))
+		wantCompleted(w, w.Deliver(spec, program, singletontest.At(monday)))
 		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)})
-	}, seven())
+	}, withThreePages())
 }
 
 // After an order is corrected, a forced run rebuilds the report for the same interval.
 func TestForcedRunRebuildsReport(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
-		completed(w, w.Deliver(spec, program, singletontest.At(monday)))
-		completed(w, w.Deliver(spec, program, singletontest.At(tuesday)))
+		wantCompleted(w, w.Deliver(spec, program, singletontest.At(monday)))
+		wantCompleted(w, w.Deliver(spec, program, singletontest.At(tuesday)))
 		w.Put("orders", orders.New("order-00", mondayEnd, 1<<20))
 		again := events.Tick{Time: monday, Source: events.KindManual, Force: true}
-		completed(w, w.Deliver(spec, program, again))
+		wantCompleted(w, w.Deliver(spec, program, again))
 		wantReports(w,
 			span{monday, first, mondayEnd, 7, 1<<20 + total(1, 2, 3, 4, 5, 6)},
 			span{tuesday, mondayEnd, tuesday.Add(-orders.SettleTime), 2, total(7, 8)},
 		)
-	}, seven())
+	}, withThreePages())
 }
 
 func TestRunWithoutTickFails(t *testing.T) {
@@ -192,7 +192,7 @@ func TestRunWithoutTickFails(t *testing.T) {
 			t.Errorf("ended %s", ended)
 		}
 		wantReports(w)
-	}, seven())
+	}, withThreePages())
 }
 
 // Another run takes over between two pages. The first run must store nothing after that.
@@ -210,7 +210,7 @@ func TestNoWritesAfterTakeover(t *testing.T) {
 			t.Errorf("ended %s, want lost", stale)
 		}
 		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)}, span{next, mondayEnd, next.Add(-orders.SettleTime), 0, 0})
-	}, seven())
+	}, withThreePages())
 }
 
 func TestErrorsIdentifyBadTableOrItem(t *testing.T) {
@@ -218,8 +218,8 @@ func TestErrorsIdentifyBadTableOrItem(t *testing.T) {
 		setup func(*singletontest.World, *reporter)
 		want  []string
 	}{
-		"no orders table":  {func(_ *singletontest.World, r *reporter) { r.orders = other(r, "nowhere") }, []string{`"nowhere"`, orders.IndexByDay, "set " + ordersTableVariable, "Region"}},
-		"no index":         {func(_ *singletontest.World, r *reporter) { r.orders = other(r, "locks") }, []string{`"locks"`, orders.IndexByDay, "set " + ordersTableVariable, "create the index"}},
+		"no orders table":  {func(_ *singletontest.World, r *reporter) { r.orders = ordersIn(r, "nowhere") }, []string{`"nowhere"`, orders.IndexByDay, "set " + ordersTableVariable, "Region"}},
+		"no index":         {func(_ *singletontest.World, r *reporter) { r.orders = ordersIn(r, "locks") }, []string{`"locks"`, orders.IndexByDay, "set " + ordersTableVariable, "create the index"}},
 		"no reports table": {func(_ *singletontest.World, r *reporter) { r.reports.table = "nowhere" }, []string{`"nowhere"`, "set " + reportsTableVariable, "Region"}},
 		"no total": {func(w *singletontest.World, _ *reporter) {
 			item := orders.New("free", mondayEnd, 0)
@@ -250,12 +250,12 @@ func TestErrorsIdentifyBadTableOrItem(t *testing.T) {
 						t.Errorf("got %v, want an error containing %q", ended.Err, want)
 					}
 				}
-			}, sold())
+			}, withOrders())
 		})
 	}
 }
 
-func other(r *reporter, table string) byDay {
+func ordersIn(r *reporter, table string) byDay {
 	days := r.orders.(byDay)
 	days.table = table
 	return days
@@ -277,22 +277,22 @@ func TestReportRejectsInvalidCursor(t *testing.T) {
 			if ended := resume(w, cursor); !errors.Is(ended.Err, singleton.ErrInvalidCursor) {
 				t.Errorf("%s: %s", cursor, ended)
 			}
-		}, seven())
+		}, withThreePages())
 	}
 }
 
 func TestReportResumesCursorOfEarlierRelease(t *testing.T) {
 	singletontest.Test(t, func(w *singletontest.World) {
 		const cursor = `{"after":%d,"place":{"at":%d,"id":"order-02"},"orders":3,"total":7}`
-		completed(w, resume(w, fmt.Sprintf(cursor, first.UnixMilli(), mondayEnd.Add(-8*time.Second).UnixMilli())))
+		wantCompleted(w, resume(w, fmt.Sprintf(cursor, first.UnixMilli(), mondayEnd.Add(-8*time.Second).UnixMilli())))
 		wantReports(w, span{monday, first, mondayEnd, 7, total(0, 1, 2, 3, 4, 5, 6)})
-	}, seven())
+	}, withThreePages())
 }
 
 // A cursor with the longest order ID fits within the default cursor size limit.
 func TestCursorFitsSizeLimit(t *testing.T) {
 	const most = int64(1) << 62
-	s := sums{After: most, Place: place{At: most, ID: strings.Repeat("x", orders.MaxID)}, Orders: most, Total: most}
+	s := sums{After: most, Position: position{At: most, ID: strings.Repeat("x", orders.MaxID)}, Orders: most, Total: most}
 	if cursor, err := json.Marshal(s); err != nil || len(cursor) > 512 {
 		t.Errorf("the cursor can have %d bytes: %v", len(cursor), err)
 	}

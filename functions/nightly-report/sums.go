@@ -12,15 +12,15 @@ import (
 // sums is a report in progress. It is stored as the cursor, so that the position and the
 // totals always belong to the same page.
 type sums struct {
-	After  int64 `json:"after"` // start of the interval, Unix ms
-	Place  place `json:"place"` // position of the last counted order
-	Orders int64 `json:"orders"`
-	Total  int64 `json:"total"` // in cents
+	After    int64    `json:"after"` // start of the interval, Unix ms
+	Position position `json:"place"` // position of the last counted order
+	Orders   int64    `json:"orders"`
+	Total    int64    `json:"total"` // in cents
 }
 
-// place is a position in the sequence of orders, just after the order with the given ID. If ID
+// position is a position in the sequence of orders, just after the order with the given ID. If ID
 // is empty, the position is after all orders placed up to At.
-type place struct {
+type position struct {
 	At int64  `json:"at"` // Unix ms
 	ID string `json:"id,omitempty"`
 }
@@ -28,19 +28,19 @@ type place struct {
 // page is the result of one query.
 type page struct {
 	orders, total int64
-	end           place
+	end           position
 	last          bool // no more pages follow
 }
 
-// from returns empty totals for an interval that starts after the given time.
-func from(after time.Time) sums {
-	return sums{After: after.UnixMilli(), Place: place{At: after.UnixMilli()}}
+// newSums returns empty totals for an interval that starts after the given time.
+func newSums(after time.Time) sums {
+	return sums{After: after.UnixMilli(), Position: position{At: after.UnixMilli()}}
 }
 
 func (s sums) plus(p page) sums {
 	s.Orders += p.orders
 	s.Total += p.total
-	s.Place = p.end
+	s.Position = p.end
 	return s
 }
 
@@ -55,8 +55,8 @@ func (s sums) report(run *singleton.Run) orders.Report {
 func (s *sums) UnmarshalJSON(data []byte) error {
 	type fields sums
 	err := json.Unmarshal(data, (*fields)(s))
-	if err == nil && (s.Place.At < s.After || s.Orders < 0) {
-		err = fmt.Errorf("position %d is before the interval start %d, or order count %d is negative", s.Place.At, s.After, s.Orders)
+	if err == nil && (s.Position.At < s.After || s.Orders < 0) {
+		err = fmt.Errorf("position %d is before the interval start %d, or order count %d is negative", s.Position.At, s.After, s.Orders)
 	}
 	return err
 }

@@ -21,7 +21,7 @@ type byDay struct {
 }
 
 // after implements pages. A page never spans two days.
-func (b byDay) after(ctx context.Context, p place, until time.Time) (page, error) {
+func (b byDay) after(ctx context.Context, p position, until time.Time) (page, error) {
 	begin := p.At
 	if p.ID == "" {
 		begin++ // orders at exactly this time are already counted
@@ -48,7 +48,7 @@ func (b byDay) after(ctx context.Context, p place, until time.Time) (page, error
 	if err != nil {
 		return page{}, fmt.Errorf("query index %s of table %q (%s) for orders placed on %s: %w", orders.IndexByDay, b.table, ordersTableVariable, orders.Day(day), orders.Advised(err, ordersTableVariable))
 	}
-	read := page{orders: int64(len(out.Items)), end: place{At: dayEnd}, last: dayEnd == end}
+	read := page{orders: int64(len(out.Items)), end: position{At: dayEnd}, last: dayEnd == end}
 	for _, item := range out.Items {
 		total, err := totalOf(item)
 		if err != nil {
@@ -58,7 +58,7 @@ func (b byDay) after(ctx context.Context, p place, until time.Time) (page, error
 	}
 	if out.LastEvaluatedKey != nil {
 		read.last = false
-		read.end, err = placeOf(out.LastEvaluatedKey)
+		read.end, err = positionOf(out.LastEvaluatedKey)
 	}
 	return read, err
 }
@@ -75,16 +75,16 @@ func totalOf(item map[string]types.AttributeValue) (int64, error) {
 	return total, nil
 }
 
-func placeOf(key map[string]types.AttributeValue) (place, error) {
+func positionOf(key map[string]types.AttributeValue) (position, error) {
 	n, ok := key[orders.AttrPlacedAt].(*types.AttributeValueMemberN)
 	if !ok || idOf(key) == "" {
-		return place{}, fmt.Errorf("invalid LastEvaluatedKey %v: must contain %s and %s", key, orders.AttrPlacedAt, orders.AttrID)
+		return position{}, fmt.Errorf("invalid LastEvaluatedKey %v: must contain %s and %s", key, orders.AttrPlacedAt, orders.AttrID)
 	}
 	at, err := strconv.ParseInt(n.Value, 10, 64)
 	if err != nil {
-		return place{}, fmt.Errorf("order %q: invalid %s: must be a whole number of milliseconds: %w", idOf(key), orders.AttrPlacedAt, err)
+		return position{}, fmt.Errorf("order %q: invalid %s: must be a whole number of milliseconds: %w", idOf(key), orders.AttrPlacedAt, err)
 	}
-	return place{At: at, ID: idOf(key)}, nil
+	return position{At: at, ID: idOf(key)}, nil
 }
 
 func idOf(item map[string]types.AttributeValue) string {
@@ -94,19 +94,19 @@ func idOf(item map[string]types.AttributeValue) string {
 	return ""
 }
 
-// archive is the reports table.
-type archive struct {
+// reportTable is the reports table.
+type reportTable struct {
 	client *dynamodb.Client
 	table  string
 }
 
 // put returns the write that stores r in the transaction that completes the tick.
-func (a archive) put(r orders.Report) types.TransactWriteItem {
+func (a reportTable) put(r orders.Report) types.TransactWriteItem {
 	return types.TransactWriteItem{Put: &types.Put{TableName: aws.String(a.table), Item: r.Item()}}
 }
 
 // find reads the report for a tick.
-func (a archive) find(ctx context.Context, tick time.Time) (report orders.Report, found bool, err error) {
+func (a reportTable) find(ctx context.Context, tick time.Time) (report orders.Report, found bool, err error) {
 	out, err := a.client.GetItem(ctx, &dynamodb.GetItemInput{
 		TableName: aws.String(a.table), Key: orders.ReportKey(tick), ConsistentRead: aws.Bool(true),
 	})

@@ -28,7 +28,7 @@ func program(p *singletontest.Process) singleton.Work { return reporterOf(p).wor
 func reporterOf(p *singletontest.Process) *reporter {
 	return &reporter{
 		orders:  byDay{client: p.Client(), table: "orders", pageSize: 3},
-		reports: archive{client: p.Client(), table: "reports"},
+		reports: reportTable{client: p.Client(), table: "reports"},
 		logger:  slog.New(slog.DiscardHandler),
 	}
 }
@@ -38,7 +38,7 @@ func before(n int, do func(p *singletontest.Process)) singletontest.Program {
 	return func(p *singletontest.Process) singleton.Work {
 		r := reporterOf(p)
 		read := 0
-		r.orders = hooked{r.orders, func() {
+		r.orders = hookedPages{r.orders, func() {
 			if read++; read == n {
 				do(p)
 			}
@@ -47,32 +47,32 @@ func before(n int, do func(p *singletontest.Process)) singletontest.Program {
 	}
 }
 
-type hooked struct {
+type hookedPages struct {
 	pages
-	tell func()
+	onPage func()
 }
 
-func (p hooked) after(ctx context.Context, from place, until time.Time) (page, error) {
-	p.tell()
+func (p hookedPages) after(ctx context.Context, from position, until time.Time) (page, error) {
+	p.onPage()
 	return p.pages.after(ctx, from, until)
 }
 
-// slow delays each non-empty page.
-type slow struct {
+// slowPages delays each non-empty page.
+type slowPages struct {
 	pages
-	takes time.Duration
+	delay time.Duration
 }
 
-func (s slow) after(ctx context.Context, from place, until time.Time) (page, error) {
+func (s slowPages) after(ctx context.Context, from position, until time.Time) (page, error) {
 	read, err := s.pages.after(ctx, from, until)
 	if read.orders > 0 {
-		time.Sleep(s.takes)
+		time.Sleep(s.delay)
 	}
 	return read, err
 }
 
-// sold creates the tables and seeds orders, each with a different total.
-func sold(placedAt ...time.Time) singletontest.Option {
+// withOrders creates the tables and seeds orders, each with a different total.
+func withOrders(placedAt ...time.Time) singletontest.Option {
 	return singletontest.Setup(func(w *singletontest.World) {
 		if err := orders.CreateTable(w.T.Context(), w.Client(), "orders"); err != nil {
 			w.T.Fatal(err)

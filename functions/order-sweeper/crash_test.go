@@ -21,7 +21,7 @@ const (
 // TestCrashPoints injects a fault at every request. Each due order must be closed exactly
 // once, and all other orders must stay open.
 func TestCrashPoints(t *testing.T) {
-	t.Log(singletontest.CrashEverywhere(t, functions.OrderSweeper, sweeperOf, closedOnce, singletontest.Setup(placed), singletontest.CheckWithoutTick()))
+	t.Log(singletontest.CrashEverywhere(t, functions.OrderSweeper, sweeperOf, checkClosedOnce, singletontest.Setup(seedOrders), singletontest.CheckWithoutTick()))
 }
 
 // sweeperOf builds the sweeper as main does, with three orders per page.
@@ -30,9 +30,9 @@ func sweeperOf(p *singletontest.Process) singleton.Work {
 	return s.work
 }
 
-// placed seeds two pages of orders that are due at the first tick. It also seeds orders that
+// seedOrders seeds two pages of orders that are due at the first tick. It also seeds orders that
 // become due only after the second tick.
-func placed(w *singletontest.World) {
+func seedOrders(w *singletontest.World) {
 	if err := orders.CreateTable(w.T.Context(), w.Client(), "orders"); err != nil {
 		w.T.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func placed(w *singletontest.World) {
 	}
 }
 
-func closedOnce(w *singletontest.World) error {
+func checkClosedOnce(w *singletontest.World) error {
 	want := func(id string, closes int) error {
 		o, err := orders.Read(w.DB.Item("orders", orders.Key(id)))
 		if err != nil {

@@ -87,8 +87,8 @@ func Day(placedAt time.Time) string { return placedAt.UTC().Format(time.DateOnly
 // Read decodes an order item.
 func Read(item map[string]types.AttributeValue) (Order, error) {
 	o := Order{ID: text(item[AttrID]), Status: text(item[AttrStatus])}
-	history, there := item[AttrHistory]
-	if !there {
+	history, exists := item[AttrHistory]
+	if !exists {
 		return o, nil
 	}
 	list, ok := history.(*types.AttributeValueMemberL)

@@ -34,16 +34,16 @@ func TestTablesFileMatchesCreateTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, in := range file {
-		made, err := client.DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: in.TableName})
+		created, err := client.DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: in.TableName})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var indexes []types.GlobalSecondaryIndex
-		for _, x := range made.Table.GlobalSecondaryIndexes {
+		for _, x := range created.Table.GlobalSecondaryIndexes {
 			indexes = append(indexes, types.GlobalSecondaryIndex{IndexName: x.IndexName, KeySchema: x.KeySchema, Projection: x.Projection})
 		}
-		if !reflect.DeepEqual(in.KeySchema, made.Table.KeySchema) || !reflect.DeepEqual(in.GlobalSecondaryIndexes, indexes) || len(in.AttributeDefinitions) != len(made.Table.AttributeDefinitions) {
-			t.Errorf("%s: tables.json has keys %+v and indexes %+v, want %+v and %+v", *in.TableName, in.KeySchema, in.GlobalSecondaryIndexes, made.Table.KeySchema, indexes)
+		if !reflect.DeepEqual(in.KeySchema, created.Table.KeySchema) || !reflect.DeepEqual(in.GlobalSecondaryIndexes, indexes) || len(in.AttributeDefinitions) != len(created.Table.AttributeDefinitions) {
+			t.Errorf("%s: tables.json has keys %+v and indexes %+v, want %+v and %+v", *in.TableName, in.KeySchema, in.GlobalSecondaryIndexes, created.Table.KeySchema, indexes)
 		}
 	}
 }

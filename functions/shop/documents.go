@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	newEvery  = 10 * time.Second // interval between document versions
-	takesTime = 3 * time.Second  // writes are slow so that runs are visible in the web UI
+	versionInterval = 10 * time.Second // interval between document versions
+	writeDuration   = 3 * time.Second  // writes are slow so that runs are visible in the web UI
 )
 
 // newDocuments serves /source and /target. The source's document changes periodically. The
@@ -21,7 +21,7 @@ func newDocuments(now func() time.Time) http.Handler {
 	t := &target{}
 	mux := http.NewServeMux()
 	mux.HandleFunc("/source", func(w http.ResponseWriter, r *http.Request) {
-		name := fmt.Sprintf(`"v%d"`, now().Unix()/int64(newEvery/time.Second))
+		name := fmt.Sprintf(`"v%d"`, now().Unix()/int64(versionInterval/time.Second))
 		w.Header().Set("ETag", name)
 		if r.Header.Get("If-None-Match") == name {
 			w.WriteHeader(http.StatusNotModified)
@@ -35,24 +35,24 @@ func newDocuments(now func() time.Time) http.Handler {
 
 // target stores the ETag of the last document.
 type target struct {
-	mu  sync.Mutex
-	has string
+	mu   sync.Mutex
+	etag string
 }
 
 func (t *target) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodPut {
-		time.Sleep(takesTime)
+		time.Sleep(writeDuration)
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		t.has = r.Header.Get("ETag")
+		t.etag = r.Header.Get("ETag")
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.has == "" {
+	if t.etag == "" {
 		w.WriteHeader(http.StatusNotFound)
 		return
 	}
-	w.Header().Set("ETag", t.has)
+	w.Header().Set("ETag", t.etag)
 }

@@ -28,7 +28,7 @@ func main() {
 }
 
 func run(ctx context.Context) error {
-	s := stock{table: os.Getenv("SOLOTICK_ORDERS_TABLE"), client: dynamodb.New(dynamodb.Options{
+	s := orderGenerator{table: os.Getenv("SOLOTICK_ORDERS_TABLE"), client: dynamodb.New(dynamodb.Options{
 		Region: os.Getenv("AWS_REGION"), BaseEndpoint: aws.String(os.Getenv("AWS_ENDPOINT_URL_DYNAMODB")),
 		Credentials: credentials.NewStaticCredentialsProvider("local", "local", ""),
 	})}
@@ -42,13 +42,13 @@ func run(ctx context.Context) error {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("/", newDocuments(time.Now))
-	aws := &outside{out: os.Stdout}
+	aws := &fakeAWS{out: os.Stdout}
 	mux.Handle("/s3/", aws)
 	mux.Handle("/ses/", aws)
 	server := &http.Server{Handler: mux, ReadHeaderTimeout: time.Minute}
 	ended := make(chan error, 1)
 	go func() { ended <- server.Serve(listener) }()
-	for next := time.NewTicker(refill); ; {
+	for next := time.NewTicker(refillInterval); ; {
 		select {
 		case err := <-ended:
 			return err
@@ -61,17 +61,17 @@ func run(ctx context.Context) error {
 }
 
 const (
-	refill  = 250 * time.Millisecond
-	waiting = 9                // enough to make a run visible in the web UI, but short
-	due     = 30 * time.Minute // age at which order-sweeper closes an order
-	old     = 1000             // number of orders to keep
+	refillInterval = 250 * time.Millisecond
+	openOrders     = 9                // enough to make a run visible in the web UI, but short
+	expiryAge      = 30 * time.Minute // age at which order-sweeper closes an order
+	maxOrders      = 1000             // number of orders to keep
 
-	sold   = time.Minute   // interval between paid orders
-	begins = 2 * time.Hour // how far back the initial orders go
+	saleInterval   = time.Minute   // interval between paid orders
+	initialHistory = 2 * time.Hour // how far back the initial orders go
 )
 
-// stock generates orders.
-type stock struct {
+// orderGenerator generates orders.
+type orderGenerator struct {
 	client *dynamodb.Client
 	table  string
 	placed int
@@ -80,14 +80,14 @@ type stock struct {
 
 // sell adds paid orders for the time since the last call. They appear in reports, digests and
 // exports, but order-sweeper ignores them.
-func (s *stock) sell(ctx context.Context, now time.Time) error {
+func (s *orderGenerator) sell(ctx context.Context, now time.Time) error {
 	if s.table == "" {
 		return nil
 	}
 	if s.until.IsZero() {
-		s.until = now.Add(-begins).Truncate(sold)
+		s.until = now.Add(-initialHistory).Truncate(saleInterval)
 	}
-	for next := s.until.Add(sold); !next.After(now); next = next.Add(sold) {
+	for next := s.until.Add(saleInterval); !next.After(now); next = next.Add(saleInterval) {
 		order := orders.New(fmt.Sprint("sale-", next.Unix()), next, 100*(1+next.Unix()/60%50))
 		order[orders.AttrStatus] = orders.Text("paid")
 		if _, err := s.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &s.table, Item: order}); err != nil {
@@ -100,7 +100,7 @@ func (s *stock) sell(ctx context.Context, now time.Time) error {
 
 // fill adds expired orders for order-sweeper until the table has openOrders of them. It does
 // nothing if no orders table is configured.
-func (s *stock) fill(ctx context.Context) error {
+func (s *orderGenerator) fill(ctx context.Context) error {
 	if s.table == "" {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (s *stock) fill(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("count the orders in table %q: %w", s.table, err)
 	}
-	for range waiting - int(out.Count) {
+	for range openOrders - int(out.Count) {
 		if err := s.place(ctx); err != nil {
 			return err
 		}
@@ -121,15 +121,15 @@ func (s *stock) fill(ctx context.Context) error {
 }
 
 // place adds an order. It deletes the oldest order if there are more than maxOrders.
-func (s *stock) place(ctx context.Context) error {
+func (s *orderGenerator) place(ctx context.Context) error {
 	name := func(n int) string { return fmt.Sprint("order-", n) }
 	s.placed++
-	if done := s.placed - old; done > 0 {
+	if done := s.placed - maxOrders; done > 0 {
 		if _, err := s.client.DeleteItem(ctx, &dynamodb.DeleteItemInput{TableName: &s.table, Key: orders.Key(name(done))}); err != nil {
 			return fmt.Errorf("delete an order from table %q: %w", s.table, err)
 		}
 	}
-	_, err := s.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &s.table, Item: orders.New(name(s.placed), time.Now().Add(-due), 100)})
+	_, err := s.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: &s.table, Item: orders.New(name(s.placed), time.Now().Add(-expiryAge), 100)})
 	if err != nil {
 		return fmt.Errorf("place an order in table %q: %w", s.table, err)
 	}

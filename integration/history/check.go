@@ -10,71 +10,71 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Faults describes each violated guarantee.
-func (h History) Faults() []string {
-	var faults []string
+// Violations describes each violated guarantee.
+func (h History) Violations() []string {
+	var violations []string
 	for _, lock := range h.locks() {
 		leases := h.leases(lock)
 		entries := slices.DeleteFunc(slices.Clone(h.Entries), func(e Entry) bool { return e.Lock != lock })
 		slices.SortFunc(entries, func(a, b Entry) int { return cmp.Compare(a.Number, b.Number) })
-		for _, found := range [][]string{tokensRise(leases), overlaps(leases), entryOrder(entries), writesApplied(leases, entries), linearizable(leases, entries, h.Lease)} {
-			for _, fault := range found {
-				faults = append(faults, fmt.Sprintf("lock %q: %s", lock, fault))
+		for _, found := range [][]string{tokensIncrease(leases), overlaps(leases), entryOrder(entries), writesApplied(leases, entries), linearizable(leases, entries, h.Lease)} {
+			for _, violation := range found {
+				violations = append(violations, fmt.Sprintf("lock %q: %s", lock, violation))
 			}
 		}
 	}
-	return faults
+	return violations
 }
 
-// tokensRise checks that every acquire increased the token. leases must be sorted by token.
-func tokensRise(leases []*heldLease) (faults []string) {
+// tokensIncrease checks that every acquire increased the token. leases must be sorted by token.
+func tokensIncrease(leases []*heldLease) (violations []string) {
 	for i, next := range leases {
 		if i == 0 {
 			continue
 		}
 		switch last := leases[i-1]; {
 		case next.token == last.token:
-			faults = append(faults, fmt.Sprintf("token %d was given to %s and to %s", next.token, last.process, next.process))
+			violations = append(violations, fmt.Sprintf("token %d was given to %s and to %s", next.token, last.process, next.process))
 		case next.acquired.To < last.acquired.From:
-			faults = append(faults, fmt.Sprintf("%s got token %d before %s started acquiring token %d", next.process, next.token, last.process, last.token))
+			violations = append(violations, fmt.Sprintf("%s got token %d before %s started acquiring token %d", next.process, next.token, last.process, last.token))
 		}
 	}
-	return faults
+	return violations
 }
 
 // overlaps checks that no two leases were reported as held at the same time. This includes
 // frozen processes, which must detect expiry as soon as they resume.
-func overlaps(leases []*heldLease) (faults []string) {
+func overlaps(leases []*heldLease) (violations []string) {
 	var latest *heldLease // the earlier lease that ended last
 	for _, l := range leases {
 		if !l.ok {
 			continue
 		}
 		if latest != nil && latest.last >= l.first {
-			faults = append(faults, fmt.Sprintf("%s still held token %d %s after %s held token %d", latest.process, latest.token, latest.last-l.first, l.process, l.token))
+			violations = append(violations, fmt.Sprintf("%s still held token %d %s after %s held token %d", latest.process, latest.token, latest.last-l.first, l.process, l.token))
 		}
 		if latest == nil || l.last > latest.last {
 			latest = l
 		}
 	}
-	return faults
+	return violations
 }
 
 // entryOrder checks that a stale holder never wrote after its successor.
-func entryOrder(entries []Entry) (faults []string) {
+func entryOrder(entries []Entry) (violations []string) {
 	for i, e := range entries {
 		if e.Number != i+1 {
-			return append(faults, fmt.Sprintf("entry %d is missing", i+1))
+			return append(violations, fmt.Sprintf("entry %d is missing", i+1))
 		}
 		if i > 0 && e.Token < entries[i-1].Token {
-			faults = append(faults, fmt.Sprintf("entry %d has token %d but follows token %d: a stale write was committed", e.Number, e.Token, entries[i-1].Token))
+			violations = append(violations, fmt.Sprintf("entry %d has token %d but follows token %d: a stale write was committed", e.Number, e.Token, entries[i-1].Token))
 		}
 	}
-	return faults
+	return violations
 }
 
 // writesApplied checks that the table's entries match each write's reported outcome.
-func writesApplied(leases []*heldLease, entries []Entry) (faults []string) {
+func writesApplied(leases []*heldLease, entries []Entry) (violations []string) {
 	found := map[string][]Entry{}
 	for _, e := range entries {
 		found[e.ID] = append(found[e.ID], e)
@@ -85,29 +85,29 @@ func writesApplied(leases []*heldLease, entries []Entry) (faults []string) {
 			delete(found, w.id)
 			switch {
 			case len(left) > 1:
-				faults = append(faults, fmt.Sprintf("write %s was applied %d times", w.id, len(left)))
+				violations = append(violations, fmt.Sprintf("write %s was applied %d times", w.id, len(left)))
 			case len(left) == 0 && w.outcome == Done:
-				faults = append(faults, fmt.Sprintf("write %s was acknowledged but is missing", w.id))
-			case len(left) == 1 && (w.outcome == Stale || w.outcome == Nothing):
-				faults = append(faults, fmt.Sprintf("write %s was rejected but is stored", w.id))
+				violations = append(violations, fmt.Sprintf("write %s was acknowledged but is missing", w.id))
+			case len(left) == 1 && (w.outcome == Stale || w.outcome == NotApplied):
+				violations = append(violations, fmt.Sprintf("write %s was rejected but is stored", w.id))
 			case len(left) == 1 && left[0].Token != l.token:
-				faults = append(faults, fmt.Sprintf("write %s used token %d but is stored with token %d", w.id, l.token, left[0].Token))
+				violations = append(violations, fmt.Sprintf("write %s used token %d but is stored with token %d", w.id, l.token, left[0].Token))
 			}
 		}
 	}
 	for _, e := range entries {
 		if _, ok := found[e.ID]; ok {
-			faults = append(faults, fmt.Sprintf("entry %d with token %d matches no logged write", e.Number, e.Token))
+			violations = append(violations, fmt.Sprintf("entry %d with token %d matches no logged write", e.Number, e.Token))
 		}
 	}
-	return faults
+	return violations
 }
 
 // item is the model's state of the lock item.
 type item struct {
 	token    int64 // token of the newest known acquire
 	released bool
-	over     bool // the lease expired, so any contender may take over
+	expired  bool // the lease expired, so any contender may take over
 }
 
 // operation is one operation on the lock by the lease with this token.
@@ -134,15 +134,15 @@ var model = porcupine.Model{
 		current := s.token == op.token
 		switch op.kind {
 		case acquires:
-			return s.token == op.before && (s.released || s.over), item{token: op.token}
+			return s.token == op.before && (s.released || s.expired), item{token: op.token}
 		case releases:
 			return current && !s.released, item{token: s.token, released: true}
 		case ends:
-			return current, item{token: s.token, released: s.released, over: true}
+			return current, item{token: s.token, released: s.released, expired: true}
 		case writes:
 			return current && !s.released, s
 		case stale: // the successor may have been killed before it logged its acquire
-			return !current || s.released || s.over, s
+			return !current || s.released || s.expired, s
 		default:
 			return false, s
 		}
@@ -187,13 +187,13 @@ func operations(leases []*heldLease, entries []Entry, lease time.Duration) (all 
 		if i+1 < len(leases) {
 			end = leases[i+1].acquired.To
 		}
-		switch over := l.renewed + lease; {
+		switch expired := l.renewed + lease; {
 		case l.released != nil && l.released.Outcome == Done:
 			add(releases, l, 0, l.releasing, l.released.To)
 		case l.releasing != 0: // the release may have been applied even without a response
-			add(ends, l, 0, min(over, l.releasing), end)
+			add(ends, l, 0, min(expired, l.releasing), end)
 		default:
-			add(ends, l, 0, over, end)
+			add(ends, l, 0, expired, end)
 		}
 		for _, w := range l.writes {
 			switch {

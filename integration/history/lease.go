@@ -45,7 +45,7 @@ func (h History) leases(lock string) []*heldLease {
 		}
 		k := key{r.Process, r.Token}
 		if r.Kind == Acquired {
-			begun := max(r.From, r.NotYet)
+			begun := max(r.From, r.LastPoll)
 			all[k] = &heldLease{process: r.Process, token: r.Token, acquired: r, begun: begun, renewed: begun}
 			continue
 		}

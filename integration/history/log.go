@@ -38,23 +38,23 @@ type Outcome string
 
 // The outcomes of a release and of a write.
 const (
-	Done    Outcome = "done"
-	Stale   Outcome = "stale"   // rejected because the lease no longer holds the lock
-	Nothing Outcome = "nothing" // not applied for another reason
-	Unknown Outcome = "unknown" // no response arrived
+	Done       Outcome = "done"
+	Stale      Outcome = "stale"   // rejected because the lease no longer holds the lock
+	NotApplied Outcome = "nothing" // not applied for another reason
+	Unknown    Outcome = "unknown" // no response arrived
 )
 
 // Record is one line of a process's log. Times come from [Now].
 type Record struct {
-	Kind    Kind          `json:"kind"`
-	Process string        `json:"process"`
-	Lock    string        `json:"lock,omitempty"`
-	Token   int64         `json:"token,omitempty"`
-	From    time.Duration `json:"from"`
-	To      time.Duration `json:"to"`
-	NotYet  time.Duration `json:"not_yet,omitempty"` // for an acquire, the last poll before it took the lock
-	ID      string        `json:"id,omitempty"`      // unique ID of a write
-	Outcome Outcome       `json:"outcome,omitempty"`
+	Kind     Kind          `json:"kind"`
+	Process  string        `json:"process"`
+	Lock     string        `json:"lock,omitempty"`
+	Token    int64         `json:"token,omitempty"`
+	From     time.Duration `json:"from"`
+	To       time.Duration `json:"to"`
+	LastPoll time.Duration `json:"last_poll,omitempty"` // for an acquire, the last poll before it took the lock
+	ID       string        `json:"id,omitempty"`        // unique ID of a write
+	Outcome  Outcome       `json:"outcome,omitempty"`
 }
 
 // Entry is the item stored by one write. A lock's entries are numbered from 1 in commit order.
@@ -95,8 +95,8 @@ type Log struct {
 // NewLog returns a log that uses process as the default for [Record.Process].
 func NewLog(process string, file io.Writer) *Log { return &Log{process: process, file: file} }
 
-// Note appends a record.
-func (l *Log) Note(r Record) {
+// Append appends a record.
+func (l *Log) Append(r Record) {
 	if r.Process == "" {
 		r.Process = l.process
 	}

@@ -29,7 +29,7 @@ func TestFenceVariableFencesWrites(t *testing.T) {
 				if err := locktest.CreateTable(t.Context(), f.DB.Client(), "bills", "id", ""); err != nil {
 					t.Fatal(err)
 				}
-				f.Answered(wrappertest.Tick(1, "", `"customer": "anna"`), singleton.Completed)
+				f.MustSucceed(wrappertest.Tick(1, "", `"customer": "anna"`), singleton.Completed)
 				if (shelf{DB: f.DB}).bill("anna") == nil {
 					t.Error("nothing was written")
 				}

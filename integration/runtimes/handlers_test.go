@@ -23,7 +23,7 @@ type returned struct {
 
 func tick(minute int, do string) string { return wrappertest.Tick(minute, do, "") }
 
-func response(t *testing.T, a wrappertest.Answer) (r returned) {
+func response(t *testing.T, a wrappertest.Reply) (r returned) {
 	t.Helper()
 	if err := json.Unmarshal(a.Response, &r); err != nil {
 		t.Fatalf("%v: %s", err, a.Response)
@@ -36,15 +36,15 @@ func TestTickRunsOnce(t *testing.T) {
 		t, l := s.T, s.language
 		f := function(t, l, time.Minute)
 		began := time.Now()
-		first := response(t, f.Answered(wrappertest.Tick(1, "work", `"report": "täglich <b>"`), singleton.Completed))
+		first := response(t, f.MustSucceed(wrappertest.Tick(1, "work", `"report": "täglich <b>"`), singleton.Completed))
 		// The handler's deadline is the timeout minus the reserve, however long the call took.
 		used := time.Minute - job.DefaultReserve - time.Duration(first.Left)*time.Millisecond
 		if first.Event["report"] != "täglich <b>" || used < 0 || used > time.Since(began) {
 			t.Errorf("the handler got %+v", first)
 		}
-		f.Answered(tick(1, "work"), singleton.Duplicate)
-		f.Answered(tick(0, "work"), singleton.Superseded)
-		if second := response(t, f.Answered(tick(2, "work"), singleton.Completed)); second.PID != first.PID {
+		f.MustSucceed(tick(1, "work"), singleton.Duplicate)
+		f.MustSucceed(tick(0, "work"), singleton.Superseded)
+		if second := response(t, f.MustSucceed(tick(2, "work"), singleton.Completed)); second.PID != first.PID {
 			t.Errorf("the process was not reused: %+v, %+v", first, second)
 		}
 		if ran := strings.Count(f.Printed(), "handler started"); ran != 2 {
@@ -61,8 +61,8 @@ func TestRunsDoNotOverlap(t *testing.T) {
 		first := make(chan lambda.Result)
 		go func() { first <- f.Invoke(tick(1, "sleep")) }()
 		f.Await("the first run", func(e lambda.Event) bool { return strings.Contains(e.Line, "handler started") })
-		f.Answered(tick(1, "work"), singleton.Duplicate)
-		f.Answered(tick(2, "work"), singleton.Skipped)
+		f.MustSucceed(tick(1, "work"), singleton.Duplicate)
+		f.MustSucceed(tick(2, "work"), singleton.Skipped)
 		if ran := strings.Count(f.Printed(), "handler started"); ran != 1 {
 			t.Errorf("the handler ran %d times", ran)
 		}
@@ -70,7 +70,7 @@ func TestRunsDoNotOverlap(t *testing.T) {
 		if failure := <-first; failure.FunctionError != "OutcomeError" || !strings.Contains(failure.ErrorMessage, ": out_of_time: the function's process was killed") || failure.Duration >= 12*time.Second {
 			t.Errorf("after %s: %s", failure.Duration, failure.Payload)
 		}
-		if a := f.Answered(tick(1, "work"), singleton.Completed); a.Takeover != nil {
+		if a := f.MustSucceed(tick(1, "work"), singleton.Completed); a.Takeover != nil {
 			t.Errorf("%+v", a)
 		}
 	})
@@ -81,7 +81,7 @@ func TestHandlerErrorReachesLambda(t *testing.T) {
 	each(t, func(s scene) {
 		t, l := s.T, s.language
 		f := function(t, l, time.Minute)
-		failure := f.Failed(tick(1, "fail"), l.raises, `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: `+l.raises+": no such customer")
+		failure := f.MustFail(tick(1, "fail"), l.raises, `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: `+l.raises+": no such customer")
 		if !strings.Contains(string(failure.Payload), l.stack) {
 			t.Errorf("no stack trace in %s", failure.Payload)
 		}
@@ -92,7 +92,7 @@ func TestHandlerErrorReachesLambda(t *testing.T) {
 		if last.Attempts != 3 || last.ErrorType != l.raises {
 			t.Errorf("%+v", last)
 		}
-		f.Answered(tick(2, "work"), singleton.Completed)
+		f.MustSucceed(tick(2, "work"), singleton.Completed)
 		if started := len(f.Seen(lambda.EventStarting)); started != 1 {
 			t.Errorf("%d processes", started)
 		}
@@ -105,7 +105,7 @@ func TestMissingModule(t *testing.T) {
 		l.command = append(l.command[:len(l.command)-1:len(l.command)-1], l.missing)
 		l.handler = l.missing
 		f := function(t, l, time.Minute)
-		f.Failed(tick(1, "work"), l.notLoaded, "owhere")
+		f.MustFail(tick(1, "work"), l.notLoaded, "owhere")
 	})
 }
 
@@ -118,9 +118,9 @@ func TestAdoptedFunctionKeepsEventsResponsesAndErrors(t *testing.T) {
 				s.Errorf("%s: response %s", event, res.Payload)
 			}
 		}
-		f.Answered(tick(1, "work"), singleton.Duplicate)
+		f.MustSucceed(tick(1, "work"), singleton.Duplicate)
 		for _, event := range []string{tick(2, "fail"), `{"do": "fail"}`} {
-			if res := f.Failed(event, s.raises, ""); res.ErrorMessage != "no such customer" {
+			if res := f.MustFail(event, s.raises, ""); res.ErrorMessage != "no such customer" {
 				s.Errorf("%s: error %s", event, res.Payload)
 			}
 		}

@@ -86,9 +86,9 @@ func (m *marking) stopped() {
 // timestamp to the start of the next run's handler.
 func (m *marking) cutOff() time.Duration {
 	m.Helper()
-	m.Answered(tick(1, "work"), singleton.Duplicate) // warm up a process for the next run
+	m.MustSucceed(tick(1, "work"), singleton.Duplicate) // warm up a process for the next run
 	m.Cut(m.first.Environment)
-	next := m.Answered(tick(1, "work"), singleton.Completed)
+	next := m.MustSucceed(tick(1, "work"), singleton.Completed)
 	if next.Takeover == nil || next.Takeover.RequestID != m.first.RequestID {
 		m.Errorf("no takeover from the first run: %+v", next.Result)
 	}

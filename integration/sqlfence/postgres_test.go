@@ -55,9 +55,9 @@ func TestPostgresRejectsInvalidToken(t *testing.T)   { testRejectsInvalidToken(t
 // committed mark. A guard that used separate read and write statements would fail this test.
 func TestPostgresComparesWithCommittedMark(t *testing.T) {
 	db := newPostgres(t)
-	ways := map[string]struct {
-		there bool // whether the row already exists
-		write func(context.Context, *sql.Tx, string, int64) error
+	methods := map[string]struct {
+		exists bool // whether the row already exists
+		write  func(context.Context, *sql.Tx, string, int64) error
 	}{
 		"update": {true, func(ctx context.Context, tx *sql.Tx, id string, token int64) error {
 			return setStatus(ctx, tx, id, "closed", token)
@@ -75,7 +75,7 @@ func TestPostgresComparesWithCommittedMark(t *testing.T) {
 			return fence.Marks{}.Raise(ctx, tx, id, token)
 		}},
 	}
-	for name, way := range ways {
+	for name, method := range methods {
 		for _, c := range []struct {
 			first, second int64
 			commit        bool // whether the first writer commits or rolls back
@@ -88,13 +88,13 @@ func TestPostgresComparesWithCommittedMark(t *testing.T) {
 		} {
 			label := fmt.Sprintf("%s, %d then %d, commit %t", name, c.first, c.second, c.commit)
 			id := row()
-			if way.there {
+			if method.exists {
 				if _, err := db.ExecContext(t.Context(), "INSERT INTO orders (id, status) VALUES ($1, 'placed')", id); err != nil {
 					t.Fatal(err)
 				}
 			}
 			if name == "marks, used" {
-				if err := inTransaction(t.Context(), db, func(tx *sql.Tx) error { return way.write(t.Context(), tx, id, 1) }); err != nil {
+				if err := inTransaction(t.Context(), db, func(tx *sql.Tx) error { return method.write(t.Context(), tx, id, 1) }); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -102,12 +102,12 @@ func TestPostgresComparesWithCommittedMark(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := way.write(t.Context(), tx, id, c.first); err != nil {
+			if err := method.write(t.Context(), tx, id, c.first); err != nil {
 				t.Fatalf("%s: first write: %v", label, err)
 			}
 			second := make(chan error, 1)
 			go func() {
-				second <- inTransaction(t.Context(), db, func(tx *sql.Tx) error { return way.write(t.Context(), tx, id, c.second) })
+				second <- inTransaction(t.Context(), db, func(tx *sql.Tx) error { return method.write(t.Context(), tx, id, c.second) })
 			}()
 			waitForLock(t, db)
 			end := tx.Rollback

@@ -56,7 +56,7 @@ type session interface {
 	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
 }
 
-const markOf = "SELECT fence FROM orders WHERE id = $1"
+const selectMark = "SELECT fence FROM orders WHERE id = $1"
 
 var orders = fence.Column{Table: "orders", Name: "fence"}
 
@@ -67,7 +67,7 @@ func setStatus(ctx context.Context, s session, id, status string, token int64) e
 	if err != nil {
 		return err
 	}
-	return orders.Check(ctx, s, result, id, token, markOf, id)
+	return orders.Check(ctx, s, result, id, token, selectMark, id)
 }
 
 // putStatus updates an order or inserts it.
@@ -78,7 +78,7 @@ func putStatus(ctx context.Context, s session, id, status string, token int64) e
 	if err != nil {
 		return err
 	}
-	return orders.Check(ctx, s, result, id, token, markOf, id)
+	return orders.Check(ctx, s, result, id, token, selectMark, id)
 }
 
 // inTransaction runs f in a transaction and commits it unless f fails.
@@ -94,7 +94,7 @@ func inTransaction(ctx context.Context, db *database, f func(*sql.Tx) error) err
 	return tx.Commit()
 }
 
-func land(ctx context.Context, s session, id string, token int64) error {
+func logWrite(ctx context.Context, s session, id string, token int64) error {
 	_, err := s.ExecContext(ctx, "INSERT INTO applied (id, token) VALUES ($1, $2)", id, token)
 	return err
 }
@@ -120,7 +120,7 @@ func (db *database) appliedTokens(ctx context.Context, id string) (tokens []int6
 func testColumn(t *testing.T, db *database) {
 	t.Helper()
 	writes := map[string]func(context.Context, session, string, string, int64) error{"update": setStatus, "upsert": putStatus}
-	for way, write := range writes {
+	for method, write := range writes {
 		for _, c := range []struct {
 			name   string
 			row    []any // status and mark, or nil if the row is missing
@@ -143,7 +143,7 @@ func testColumn(t *testing.T, db *database) {
 				}
 			}
 			err := write(t.Context(), db, id, "closed", exact)
-			got, want := "another error", map[string]string{"update": c.update, "upsert": c.upsert}[way]
+			got, want := "another error", map[string]string{"update": c.update, "upsert": c.upsert}[method]
 			stale, isStale := errors.AsType[*fence.StaleError](err)
 			switch {
 			case err == nil:
@@ -156,13 +156,13 @@ func testColumn(t *testing.T, db *database) {
 				got = "not applied"
 			}
 			if got != want {
-				t.Errorf("%s, %s: %s, want %s: %v", way, c.name, got, want, err)
+				t.Errorf("%s, %s: %s, want %s: %v", method, c.name, got, want, err)
 			}
 			var status string
 			var mark sql.NullInt64
 			err = db.QueryRowContext(t.Context(), "SELECT status, fence FROM orders WHERE id = $1", id).Scan(&status, &mark)
-			if landed := err == nil && status == "closed" && mark.Int64 == exact; landed != (want == "applied") {
-				t.Errorf("%s, %s: the row is %q, %v, %v", way, c.name, status, mark, err)
+			if applied := err == nil && status == "closed" && mark.Int64 == exact; applied != (want == "applied") {
+				t.Errorf("%s, %s: the row is %q, %v, %v", method, c.name, status, mark, err)
 			}
 		}
 	}
@@ -177,7 +177,7 @@ func testMarks(t *testing.T, db *database) {
 			if err := (fence.Marks{}).Raise(t.Context(), tx, id, token); err != nil {
 				return err
 			}
-			if err := land(t.Context(), tx, id, token); err != nil {
+			if err := logWrite(t.Context(), tx, id, token); err != nil {
 				return err
 			}
 			return fails
@@ -213,9 +213,9 @@ func testMarks(t *testing.T, db *database) {
 			t.Errorf("token %d: %+v", step.token, stale)
 		}
 	}
-	landed, err := db.appliedTokens(t.Context(), id)
-	if want := fmt.Sprint([]int64{exact, exact, exact + 1, greatest}); err != nil || fmt.Sprint(landed) != want {
-		t.Errorf("applied tokens %v, %v; want %s", landed, err, want)
+	applied, err := db.appliedTokens(t.Context(), id)
+	if want := fmt.Sprint([]int64{exact, exact, exact + 1, greatest}); err != nil || fmt.Sprint(applied) != want {
+		t.Errorf("applied tokens %v, %v; want %s", applied, err, want)
 	}
 }
 
@@ -231,7 +231,7 @@ func testSQLStore(t *testing.T, db *database) {
 			t.Error(err)
 			return
 		}
-		if err := land(r.Context(), tx, id, fencetest.TokenOf(r)); err != nil {
+		if err := logWrite(r.Context(), tx, id, fencetest.TokenOf(r)); err != nil {
 			t.Error(err)
 		}
 		if status == 0 {
@@ -239,9 +239,9 @@ func testSQLStore(t *testing.T, db *database) {
 		}
 		w.WriteHeader(status)
 	}), fence.ResourceBy(func(*http.Request) string { return id }))
-	send := func(token int64, answer int) (w *httptest.ResponseRecorder) {
+	send := func(token int64, code int) (w *httptest.ResponseRecorder) {
 		defer func() { _ = recover() }()
-		status = answer
+		status = code
 		w = httptest.NewRecorder()
 		r := httptest.NewRequestWithContext(t.Context(), http.MethodPut, "/", http.NoBody)
 		fence.SetToken(r, token)
@@ -250,29 +250,29 @@ func testSQLStore(t *testing.T, db *database) {
 	}
 	for _, step := range []struct {
 		token        int64
-		answer, want int
+		status, want int
 		highest      string
 	}{
-		{token: 5, answer: 201, want: 201},
-		{token: 9, answer: 0}, // a panic rolls back both the effect and the mark
-		{token: 6, answer: 200, want: 200},
-		{token: 5, answer: 200, want: 412, highest: "6"},
-		{token: 9, answer: 409, want: 409}, // rolls back the effect but keeps the mark
-		{token: 8, answer: 200, want: 412, highest: "9"},
-		{token: exact, answer: 200, want: 200},
-		{token: exact - 1, answer: 200, want: 412, highest: strconv.FormatInt(exact, 10)},
+		{token: 5, status: 201, want: 201},
+		{token: 9, status: 0}, // a panic rolls back both the effect and the mark
+		{token: 6, status: 200, want: 200},
+		{token: 5, status: 200, want: 412, highest: "6"},
+		{token: 9, status: 409, want: 409}, // rolls back the effect but keeps the mark
+		{token: 8, status: 200, want: 412, highest: "9"},
+		{token: exact, status: 200, want: 200},
+		{token: exact - 1, status: 200, want: 412, highest: strconv.FormatInt(exact, 10)},
 	} {
-		w := send(step.token, step.answer)
-		if step.answer == 0 {
+		w := send(step.token, step.status)
+		if step.status == 0 {
 			continue
 		}
 		if w.Code != step.want || w.Header().Get(fence.Header) != step.highest {
 			t.Errorf("token %d: status %d, highest %q: %s", step.token, w.Code, w.Header().Get(fence.Header), w.Body)
 		}
 	}
-	landed, err := db.appliedTokens(t.Context(), id)
-	if want := fmt.Sprint([]int64{5, 6, exact}); err != nil || fmt.Sprint(landed) != want {
-		t.Errorf("applied tokens %v, %v; want %s", landed, err, want)
+	applied, err := db.appliedTokens(t.Context(), id)
+	if want := fmt.Sprint([]int64{5, 6, exact}); err != nil || fmt.Sprint(applied) != want {
+		t.Errorf("applied tokens %v, %v; want %s", applied, err, want)
 	}
 	never := func(context.Context) error { t.Error("the effect ran"); return nil }
 	ended, cancel := context.WithCancel(t.Context())
@@ -300,7 +300,7 @@ func testFailedEffectKeepsMark(t *testing.T, db *database) {
 			if err != nil {
 				return err
 			}
-			if err := land(ctx, tx, id, exact); err != nil { // rolled back
+			if err := logWrite(ctx, tx, id, exact); err != nil { // rolled back
 				return err
 			}
 			var found int64
@@ -316,8 +316,8 @@ func testFailedEffectKeepsMark(t *testing.T, db *database) {
 		if !errors.Is(err, fence.ErrStale) {
 			t.Errorf("%s: stale write after the read: %v", query, err)
 		}
-		if landed, err := db.appliedTokens(t.Context(), id); err != nil || len(landed) != 0 {
-			t.Errorf("%s: the failed effect left %v, %v", query, landed, err)
+		if applied, err := db.appliedTokens(t.Context(), id); err != nil || len(applied) != 0 {
+			t.Errorf("%s: the failed effect left %v, %v", query, applied, err)
 		}
 	}
 	// If the transaction is aborted during the effect, the mark is not stored. The returned
@@ -342,41 +342,41 @@ func testKeepsHighestToken(t *testing.T, db *database) {
 				if err := write(ctx, tx, id, "closed", token); err != nil {
 					return err
 				}
-				return land(ctx, tx, id, token)
+				return logWrite(ctx, tx, id, token)
 			})
 		}
 	}
-	const markOfResource = "SELECT token FROM fencing_marks WHERE resource = $1"
-	ways := []struct {
+	const selectResourceMark = "SELECT token FROM fencing_marks WHERE resource = $1"
+	methods := []struct {
 		mark     string
 		needsRow bool
 		write    func(ctx context.Context, id string, token int64) error
 	}{
-		{markOf, true, marked(setStatus)},
-		{markOf, false, marked(putStatus)},
-		{markOfResource, false, func(ctx context.Context, id string, token int64) error {
+		{selectMark, true, marked(setStatus)},
+		{selectMark, false, marked(putStatus)},
+		{selectResourceMark, false, func(ctx context.Context, id string, token int64) error {
 			return inTransaction(ctx, db, func(tx *sql.Tx) error {
 				if err := (fence.Marks{}).Raise(ctx, tx, id, token); err != nil {
 					return err
 				}
-				return land(ctx, tx, id, token)
+				return logWrite(ctx, tx, id, token)
 			})
 		}},
-		{markOfResource, false, func(ctx context.Context, id string, token int64) error {
+		{selectResourceMark, false, func(ctx context.Context, id string, token int64) error {
 			return store.Do(ctx, id, token, func(ctx context.Context) error {
 				tx, err := fence.Tx(ctx)
 				if err != nil {
 					return err
 				}
-				return land(ctx, tx, id, token)
+				return logWrite(ctx, tx, id, token)
 			})
 		}},
 	}
 	rapid.Check(t, func(rt *rapid.T) {
-		way := ways[rapid.IntRange(0, len(ways)-1).Draw(rt, "way")]
+		method := methods[rapid.IntRange(0, len(methods)-1).Draw(rt, "way")]
 		sent := rapid.SliceOfN(fencetest.Tokens(), 1, 8).Draw(rt, "tokens")
 		id := row()
-		if way.needsRow {
+		if method.needsRow {
 			if _, err := db.ExecContext(t.Context(), "INSERT INTO orders (id, status) VALUES ($1, 'placed')", id); err != nil {
 				rt.Fatal(err)
 			}
@@ -385,28 +385,28 @@ func testKeepsHighestToken(t *testing.T, db *database) {
 		var all sync.WaitGroup
 		for _, token := range sent {
 			all.Go(func() {
-				err := way.write(t.Context(), id, token)
+				err := method.write(t.Context(), id, token)
 				switch stale, ok := errors.AsType[*fence.StaleError](err); {
 				case ok && (stale.Token != token || stale.Highest <= token):
-					l.Fault("%v", err)
+					l.Errorf("%v", err)
 				case ok:
-					l.Refuse(token)
+					l.Reject(token)
 				case err != nil:
-					l.Fault("token %d: %v", token, err)
+					l.Errorf("token %d: %v", token, err)
 				}
 			})
 		}
 		all.Wait()
 		var err error
-		if l.Landed, err = db.appliedTokens(t.Context(), id); err != nil {
+		if l.Applied, err = db.appliedTokens(t.Context(), id); err != nil {
 			rt.Fatal(err)
 		}
 		var left int64
-		if err := db.QueryRowContext(t.Context(), way.mark, id).Scan(&left); err != nil {
+		if err := db.QueryRowContext(t.Context(), method.mark, id).Scan(&left); err != nil {
 			rt.Fatal(err)
 		}
-		for _, fault := range l.Check(sent, left) {
-			rt.Error(fault)
+		for _, violation := range l.Check(sent, left) {
+			rt.Error(violation)
 		}
 	})
 }
@@ -416,7 +416,7 @@ func testKeepsHighestToken(t *testing.T, db *database) {
 func testRejectsInvalidToken(t *testing.T, db *database) {
 	t.Helper()
 	ctx := t.Context()
-	for way, write := range map[string]func(context.Context, session, string, string, int64) error{"update": setStatus, "upsert": putStatus} {
+	for method, write := range map[string]func(context.Context, session, string, string, int64) error{"update": setStatus, "upsert": putStatus} {
 		for _, mark := range []any{nil, int64(-1), int64(0), int64(1), exact} {
 			for _, token := range []int64{0, -1, -exact} {
 				id := row()
@@ -424,7 +424,7 @@ func testRejectsInvalidToken(t *testing.T, db *database) {
 					t.Fatal(err)
 				}
 				if err := write(ctx, db, id, "closed", token); err == nil || !strings.Contains(err.Error(), "1 to 9223372036854775807") {
-					t.Errorf("%s, token %d on %v: %v", way, token, mark, err)
+					t.Errorf("%s, token %d on %v: %v", method, token, mark, err)
 				}
 				var status string
 				var found sql.NullInt64
@@ -433,7 +433,7 @@ func testRejectsInvalidToken(t *testing.T, db *database) {
 				}
 				before, had := mark.(int64)
 				if status != "placed" || found.Valid != had || found.Int64 != before {
-					t.Errorf("%s, token %d on %v: the row is %q with %v now", way, token, mark, status, found)
+					t.Errorf("%s, token %d on %v: the row is %q with %v now", method, token, mark, status, found)
 				}
 			}
 		}
@@ -489,7 +489,7 @@ func TestColumnWithoutTableName(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := mark.Check(t.Context(), db, result, id, step.token, markOf, id); !errors.Is(err, step.want) {
+		if err := mark.Check(t.Context(), db, result, id, step.token, selectMark, id); !errors.Is(err, step.want) {
 			t.Errorf("token %d: %v, want %v", step.token, err, step.want)
 		}
 	}

@@ -28,16 +28,16 @@ func Architecture(path string) (string, error) {
 	if string(magic) != elf.ELFMAG {
 		return "", fmt.Errorf("%q is not a Linux executable", path)
 	}
-	program, err := elf.NewFile(file)
+	binary, err := elf.NewFile(file)
 	if err != nil {
 		return "", fmt.Errorf("%q is a damaged executable (%w)", path, err)
 	}
-	switch program.Machine {
+	switch binary.Machine {
 	case elf.EM_X86_64:
 		return "amd64", nil
 	case elf.EM_AARCH64:
 		return "arm64", nil
 	default:
-		return program.Machine.String(), nil
+		return binary.Machine.String(), nil
 	}
 }

@@ -88,8 +88,8 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 	if err == nil && start != json.Delim('{') {
 		return errors.New("not an object")
 	}
-	var faults []error
-	given := map[string]bool{}
+	var errs []error
+	seen := map[string]bool{}
 	for err == nil && d.More() {
 		var key json.Token
 		var value json.RawMessage
@@ -103,15 +103,15 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 		field, known := spec.Type().FieldByNameFunc(func(field string) bool { return strings.EqualFold(field, name) })
 		switch {
 		case !known:
-			faults = append(faults, fmt.Errorf("unknown field %q: must be one of %s", name, strings.Join(fieldNames(spec.Type()), ", ")))
-		case given[field.Name]:
-			faults = append(faults, fmt.Errorf("duplicate field %s", name))
+			errs = append(errs, fmt.Errorf("unknown field %q: must be one of %s", name, strings.Join(fieldNames(spec.Type()), ", ")))
+		case seen[field.Name]:
+			errs = append(errs, fmt.Errorf("duplicate field %s", name))
 		default:
 			if want := setField(spec.FieldByIndex(field.Index), value); want != "" {
-				faults = append(faults, fmt.Errorf("invalid %s %s: must be %s", name, value, want))
+				errs = append(errs, fmt.Errorf("invalid %s %s: must be %s", name, value, want))
 			}
 		}
-		given[field.Name] = true
+		seen[field.Name] = true
 	}
 	if err == nil {
 		_, err = d.Token() // the closing brace
@@ -125,13 +125,13 @@ func readFields(spec reflect.Value, d *json.Decoder) error {
 	if _, err := d.Token(); !errors.Is(err, io.EOF) {
 		return errors.New("trailing data after the object")
 	}
-	return errors.Join(faults...)
+	return errors.Join(errs...)
 }
 
 // setField sets a field. If the value is invalid, it returns a description of valid values.
 func setField(field reflect.Value, value json.RawMessage) (want string) {
 	var text string
-	if duration, is := reflect.TypeAssert[*time.Duration](field.Addr()); is && json.Unmarshal(value, &text) == nil && text != "" {
+	if duration, ok := reflect.TypeAssert[*time.Duration](field.Addr()); ok && json.Unmarshal(value, &text) == nil && text != "" {
 		parsed, err := time.ParseDuration(text)
 		if err != nil {
 			return wantDuration
@@ -164,7 +164,7 @@ func WriteSpec(spec job.Spec) string {
 			continue
 		}
 		value := v.Field(i).Interface()
-		if d, is := value.(time.Duration); is {
+		if d, ok := value.(time.Duration); ok {
 			value = FormatDuration(d)
 		}
 		text, _ := json.Marshal(value) //nolint:errchkjson // strings and numbers always encode
@@ -186,10 +186,10 @@ func FormatDuration(d time.Duration) string {
 }
 
 // fieldNames returns a struct's field names in lower camel case.
-func fieldNames(of reflect.Type) []string {
-	all := make([]string, of.NumField())
+func fieldNames(typ reflect.Type) []string {
+	all := make([]string, typ.NumField())
 	for i := range all {
-		name := of.Field(i).Name
+		name := typ.Field(i).Name
 		all[i] = strings.ToLower(name[:1]) + name[1:]
 	}
 	return all

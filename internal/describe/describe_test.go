@@ -11,22 +11,22 @@ import (
 )
 
 func TestReadSpecAcceptsBothFormats(t *testing.T) {
-	own := job.Spec{Name: "own", Lease: 10 * time.Second, Retries: 1}
+	defaults := job.Spec{Name: "own", Lease: 10 * time.Second, Retries: 1}
 	for text, want := range map[string]job.Spec{
-		`{}`: own,
+		`{}`: defaults,
 		`{"name": "mail-digest", "schedule": "rate(1 hour)", "lease": "30s"}`:           {Name: "mail-digest", Schedule: "rate(1 hour)", Lease: 30 * time.Second, Retries: 1},
 		` {"Lease":5000000000,"Retries":0} `:                                            {Name: "own", Lease: 5 * time.Second},
 		`{"timezone": "Europe/Berlin", "MEMORYMB": 256, "maxAge": "1h30m", "lease": 0}`: {Name: "own", TimeZone: "Europe/Berlin", MemoryMB: 256, MaxAge: 90 * time.Minute, Retries: 1},
 		`{"policy": "queue", "lease": null}`:                                            {Name: "own", Lease: 10 * time.Second, Retries: 1, Policy: job.Queue},
 	} {
-		if got, err := describe.ReadSpec(own, text); err != nil || got != want {
+		if got, err := describe.ReadSpec(defaults, text); err != nil || got != want {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
 }
 
 func TestReadSpecRejectsInvalidInput(t *testing.T) {
-	own := job.Spec{Name: "own"}
+	defaults := job.Spec{Name: "own"}
 	for _, text := range []string{
 		``,
 		`x`,
@@ -39,8 +39,8 @@ func TestReadSpecRejectsInvalidInput(t *testing.T) {
 		`{"lease": "30s", "Lease": 1}`,
 		`{"leas": "30s", "lease": "half a minute", "retries": "two", "name": 7, "reserve": 1.5, "timeout": ""}`,
 	} {
-		got, err := describe.ReadSpec(own, text)
-		if err == nil || got != own {
+		got, err := describe.ReadSpec(defaults, text)
+		if err == nil || got != defaults {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 		golden.Error(t, err, text)

@@ -21,9 +21,9 @@ import (
 // maximum event age.
 func Takes(spec job.Spec, window time.Duration) time.Duration {
 	timeout := cmp.Or(spec.Timeout, job.DefaultTimeout)
-	tries := time.Duration(spec.Retries+1) * timeout
+	attempts := time.Duration(spec.Retries+1) * timeout
 	waits := time.Duration(spec.Retries*(spec.Retries+1)/2) * time.Minute // Lambda retries after one minute, then after two
-	return window + time.Minute + min(tries+waits, cmp.Or(spec.MaxAge, job.MaxAge)+timeout)
+	return window + time.Minute + min(attempts+waits, cmp.Or(spec.MaxAge, job.MaxAge)+timeout)
 }
 
 // Watch holds the state needed to decide whether a job is overdue.
@@ -149,8 +149,8 @@ func (j Job) Watch() (Watch, error) {
 // Disabled is the [Job.Fingerprint] of a disabled schedule.
 const Disabled = "disabled"
 
-// Rhythm returns a string that changes whenever the job's schedule changes.
-func (j Job) Rhythm() string {
+// Fingerprint returns a string that changes whenever the job's schedule changes.
+func (j Job) Fingerprint() string {
 	if j.Disabled {
 		return Disabled
 	}

@@ -71,16 +71,16 @@ func TestOverdueOnlyAfterMissedTick(t *testing.T) {
 	} {
 		w := watch(t, expression, 0)
 		from, last := at(t, "2027-12-20T00:00:00Z"), at(t, "2028-12-31T12:00:00Z")
-		rang := firstOverdue(w, from, last, at(t, "2029-02-10T00:00:00Z"))
+		overdueAt := firstOverdue(w, from, last, at(t, "2029-02-10T00:00:00Z"))
 		if want.missed == "" {
-			if !rang.IsZero() {
-				t.Errorf("%s has expired but is overdue at %s", expression, rang)
+			if !overdueAt.IsZero() {
+				t.Errorf("%s has expired but is overdue at %s", expression, overdueAt)
 			}
 			continue
 		}
 		missed := w.Schedule.Next(last)
-		if !missed.Equal(at(t, want.missed)) || rang.Sub(missed) != want.after {
-			t.Errorf("%s: first missed tick = %s, overdue at %s (%s later); want %s and %s", expression, missed, rang, rang.Sub(missed), want.missed, want.after)
+		if !missed.Equal(at(t, want.missed)) || overdueAt.Sub(missed) != want.after {
+			t.Errorf("%s: first missed tick = %s, overdue at %s (%s later); want %s and %s", expression, missed, overdueAt, overdueAt.Sub(missed), want.missed, want.after)
 		}
 	}
 }

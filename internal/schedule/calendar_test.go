@@ -165,7 +165,7 @@ func TestLongestBoundsAllIntervals(t *testing.T) {
 		if got := s.Longest(); got != c.want {
 			t.Errorf("%s in %q: %s, want %s", c.expression, c.zone, got, c.want)
 		}
-		before := s.Next(century)
+		before := s.Next(searchStart)
 		for range 2000 {
 			next := s.Next(before)
 			if next.IsZero() {
@@ -200,7 +200,7 @@ func FuzzParse(f *testing.F) {
 		if again := s.Next(next.Add(-time.Second)); !again.Equal(next) {
 			t.Fatalf("%q in %q: due at %s, but Next from one second earlier is %s", expression, zone, next, again)
 		}
-		if second := s.Next(next); s.Longest() == 0 && !second.IsZero() && second.Year() < century.Year()+maxYears && next.After(century) {
+		if second := s.Next(next); s.Longest() == 0 && !second.IsZero() && second.Year() < searchStart.Year()+maxYears && next.After(searchStart) {
 			t.Fatalf("%q in %q is due at %s and %s, but Longest is zero", expression, zone, next, second)
 		}
 	})

@@ -28,14 +28,14 @@ func newCron(text string, location *time.Location) (expression, error) {
 		return nil, errors.New(`exactly one of day of month and day of week must be "?"`)
 	}
 	c := cron{location: location}
-	var faults [5]error
-	c.minutes, faults[0] = minutes.values(f[0])
-	c.hours, faults[1] = hours.values(f[1])
-	c.days, faults[2] = newDayRules(f[2], f[4])
-	c.months, faults[3] = months.values(f[3])
-	c.years, faults[4] = years.values(f[5])
+	var errs [5]error
+	c.minutes, errs[0] = minutes.values(f[0])
+	c.hours, errs[1] = hours.values(f[1])
+	c.days, errs[2] = newDayRules(f[2], f[4])
+	c.months, errs[3] = months.values(f[3])
+	c.years, errs[4] = years.values(f[5])
 	c.years = slices.DeleteFunc(c.years, func(y int) bool { return y < years.min || y > years.max })
-	return c, errors.Join(faults[:]...)
+	return c, errors.Join(errs[:]...)
 }
 
 func (c cron) next(t time.Time) time.Time {
@@ -119,9 +119,9 @@ func firstAt(wall time.Time, location *time.Location) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// century is the first day that longest examines. A fixed date keeps CDK synthesis
+// searchStart is the first day that longest examines. A fixed date keeps CDK synthesis
 // deterministic. The following 100 years include every calendar layout.
-var century = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
+var searchStart = time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)
 
 // maxDays is the number of due days that longest examines. It covers ten years of a daily
 // schedule, and all 100 years of a schedule that is due only on February 29.
@@ -141,14 +141,14 @@ func (c cron) longest() time.Duration {
 	var longest time.Duration
 	var before time.Time
 	days := 0
-	for date := range c.dates(century) {
+	for date := range c.dates(searchStart) {
 		if days++; days > maxDays {
 			break
 		}
 		ahead := offset(date.Add(-day), c.location)
 		if ahead == offset(date.Add(day-ahead), c.location) { // no clock change on this day
-			begins, ends := date.Add(times[0]-ahead), date.Add(times[len(times)-1]-ahead)
-			longest = max(longest, within, since(before, begins))
+			first, ends := date.Add(times[0]-ahead), date.Add(times[len(times)-1]-ahead)
+			longest = max(longest, within, since(before, first))
 			before = ends
 			continue
 		}

@@ -16,7 +16,7 @@ type field struct {
 	names    []string // value names, starting at min
 	// If unbounded is true, the field accepts out-of-range values, which never match. Its ranges
 	// cannot wrap around.
-	open bool
+	unbounded bool
 }
 
 var (
@@ -25,7 +25,7 @@ var (
 	daysOfMonth = field{name: "day of month", min: 1, max: 31}
 	months      = field{name: "month", min: 1, max: 12, names: []string{"JANUARY", "FEBRUARY", "MARCH", "APRIL", "MAY", "JUNE", "JULY", "AUGUST", "SEPTEMBER", "OCTOBER", "NOVEMBER", "DECEMBER"}}
 	daysOfWeek  = field{name: "day of week", min: 1, max: 7, names: []string{"SUNDAY", "MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY"}}
-	years       = field{name: "year", min: 1970, max: 2199, open: true}
+	years       = field{name: "year", min: 1970, max: 2199, unbounded: true}
 )
 
 // values parses a list into sorted, distinct values.
@@ -66,7 +66,7 @@ func (f field) item(text string) ([]int, error) {
 	if span != "*" && (!ranged && !stepped || step == 0) {
 		last = first
 	}
-	if last < first && f.open {
+	if last < first && f.unbounded {
 		return nil, f.errorf("invalid range %.40q: must be ascending", text)
 	}
 	size := f.max - f.min + 1
@@ -75,7 +75,7 @@ func (f field) item(text string) ([]int, error) {
 	}
 	var all []int
 	for v := first; v <= last; v += max(step, 1) {
-		if v > f.max && !f.open {
+		if v > f.max && !f.unbounded {
 			all = append(all, v-size)
 		} else {
 			all = append(all, v)
@@ -92,7 +92,7 @@ func (f field) value(text string) (int, error) {
 		}
 	}
 	n, err := number(text)
-	if err == nil && (f.open || f.min <= n && n <= f.max) {
+	if err == nil && (f.unbounded || f.min <= n && n <= f.max) {
 		return n, nil
 	}
 	names := ""
@@ -116,8 +116,8 @@ func number(text string) (int, error) {
 
 // month describes the calendar layout of a month.
 type month struct {
-	begins int // weekday of the first day; Sunday is 0
-	last   int // last day of the month
+	first int // weekday of the first day; Sunday is 0
+	last  int // last day of the month
 }
 
 func newMonth(year int, m time.Month) month {
@@ -125,7 +125,7 @@ func newMonth(year int, m time.Month) month {
 }
 
 // weekday returns the day of the week for a day of the month. Sunday is 1.
-func (m month) weekday(day int) int { return (m.begins+day-1)%7 + 1 }
+func (m month) weekday(day int) int { return (m.first+day-1)%7 + 1 }
 
 const (
 	sunday   = 1
@@ -166,10 +166,10 @@ func dayOfMonth(item string) (dayRule, error) {
 	}
 	var n int
 	var err error
-	switch before, is := strings.CutPrefix(back, "-"); {
+	switch before, ok := strings.CutPrefix(back, "-"); {
 	case !fromLast:
 		n, err = daysOfMonth.value(text)
-	case is:
+	case ok:
 		if n, err = number(before); err != nil || n >= daysOfMonth.max {
 			err = daysOfMonth.errorf("invalid value %.40q: expected L-1 to L-30", item)
 		}
@@ -225,8 +225,8 @@ func dayOfWeek(item string) (dayRule, error) {
 		return func(m month, day int) bool { return slices.Contains(days, m.weekday(day)) }, err
 	}
 	n, err := daysOfWeek.value(name)
-	k, wrong := number(which)
-	if err == nil && (wrong != nil || k < 1 || k > 5) {
+	k, parseErr := number(which)
+	if err == nil && (parseErr != nil || k < 1 || k > 5) {
 		err = daysOfWeek.errorf("invalid value %.40q: the number after # must be 1 to 5", item)
 	}
 	return func(m month, day int) bool { return m.weekday(day) == n && (day+6)/7 == k }, err

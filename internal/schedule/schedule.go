@@ -50,8 +50,8 @@ import (
 
 // EventBridge Scheduler's length limits, in characters.
 const (
-	longestExpression = 256
-	longestZone       = 50
+	maxExpressionLength = 256
+	maxZoneLength       = 50
 )
 
 const examples = "use rate(5 minutes), cron(0 2 * * ? *) or at(2026-12-01T02:00:00)"
@@ -72,7 +72,7 @@ type expression interface {
 // accepts valid expressions that are never due; use [Schedule.Check] to reject them.
 func Parse(text, zone string) (Schedule, error) {
 	location, err := time.LoadLocation(zone)
-	if err != nil || zone == "Local" || len(zone) > longestZone {
+	if err != nil || zone == "Local" || len(zone) > maxZoneLength {
 		return Schedule{}, fmt.Errorf("schedule: unknown time zone %.80q: use an IANA name, such as Europe/Berlin", zone)
 	}
 	read, err := parse(text, location)
@@ -86,8 +86,8 @@ func parse(text string, location *time.Location) (expression, error) {
 	if text == "" {
 		return nil, errors.New("the expression is empty: " + examples)
 	}
-	if len(text) > longestExpression {
-		return nil, fmt.Errorf("the expression has %d characters: must be at most %d", len(text), longestExpression)
+	if len(text) > maxExpressionLength {
+		return nil, fmt.Errorf("the expression has %d characters: must be at most %d", len(text), maxExpressionLength)
 	}
 	kind, rest, opened := strings.Cut(text, "(")
 	inner, closed := strings.CutSuffix(rest, ")")
@@ -146,13 +146,13 @@ func (s Schedule) Last(t time.Time) time.Time {
 
 // Every returns the interval of a rate, and false for any other schedule.
 func (s Schedule) Every() (time.Duration, bool) {
-	r, is := s.expression.(rate)
-	return r.every, is
+	r, ok := s.expression.(rate)
+	return r.every, ok
 }
 
 // From aligns a rate schedule with a known tick. It returns other schedules unchanged.
 func (s Schedule) From(tick time.Time) Schedule {
-	if r, is := s.expression.(rate); is {
+	if r, ok := s.expression.(rate); ok {
 		r.phase = tick.UnixMilli() % r.every.Milliseconds()
 		s.expression = r
 	}
@@ -204,8 +204,8 @@ func newRate(inner string) (expression, error) {
 		return nil, errors.New("invalid rate: must be a whole number, one space and a unit (minutes, hours or days), such as rate(5 minutes)")
 	}
 	n, err := strconv.ParseInt(number, 10, 64)
-	if most := math.MaxInt64 / int64(length); err != nil || n > most {
-		return nil, fmt.Errorf("rate %s is too large: must be at most %d %ss", number, most, strings.TrimSuffix(strings.ToLower(unit), "s"))
+	if limit := math.MaxInt64 / int64(length); err != nil || n > limit {
+		return nil, fmt.Errorf("rate %s is too large: must be at most %d %ss", number, limit, strings.TrimSuffix(strings.ToLower(unit), "s"))
 	}
 	if n == 0 {
 		return nil, errors.New("the rate must be at least 1")
@@ -229,14 +229,14 @@ func (r rate) longest() time.Duration { return r.every }
 type once time.Time
 
 func newOnce(inner string, location *time.Location) (expression, error) {
-	wall, is := time.Time{}, false
+	wall, ok := time.Time{}, false
 	for _, form := range []string{"2006-01-02T15:04:05", "2006-01-02T15:04"} {
 		t, err := time.Parse(form, inner)
 		if err == nil && t.Format(form) == inner { // time.Parse also accepts a one-digit hour and fractional seconds
-			wall, is = t, true
+			wall, ok = t, true
 		}
 	}
-	if !is {
+	if !ok {
 		return nil, fmt.Errorf("invalid time %.40q: use at(2026-12-01T02:00:00) and set the time zone separately", inner)
 	}
 	at, exists := firstAt(wall, location)
@@ -285,8 +285,8 @@ func Warnings(spec job.Spec, now time.Time) []string {
 		return nil
 	}
 	var all []string
-	if over, err := s.Check(now); err == nil && over != "" {
-		all = append(all, fmt.Sprintf("Schedule is %s: %s", spec.Schedule, over))
+	if warning, err := s.Check(now); err == nil && warning != "" {
+		all = append(all, fmt.Sprintf("Schedule is %s: %s", spec.Schedule, warning))
 	}
 	longest := s.Longest()
 	if d := spec.ExpectedInterval; d > 0 && d < longest {

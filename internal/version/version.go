@@ -16,17 +16,17 @@ const (
 
 // Of returns the version of a module in a binary. It returns "" if the module is absent or was
 // built from a local directory.
-func Of(program *debug.BuildInfo, module string) string {
-	if program == nil {
+func Of(binary *debug.BuildInfo, module string) string {
+	if binary == nil {
 		return ""
 	}
-	if program.Main.Path == module {
-		if program.Main.Sum == "" { // Go derived this version from the checkout's last commit.
+	if binary.Main.Path == module {
+		if binary.Main.Sum == "" { // Go derived this version from the checkout's last commit.
 			return ""
 		}
-		return program.Main.Version
+		return binary.Main.Version
 	}
-	for _, m := range program.Deps {
+	for _, m := range binary.Deps {
 		if m.Path != module {
 			continue
 		}

@@ -10,8 +10,8 @@ func TestOf(t *testing.T) {
 		return &debug.BuildInfo{Main: debug.Module{Path: "shop"}, Deps: []*debug.Module{{Path: "other", Version: "v9.0.0"}, &m}}
 	}
 	for name, c := range map[string]struct {
-		program *debug.BuildInfo
-		want    string
+		binary *debug.BuildInfo
+		want   string
 	}{
 		"unknown":                 {nil, ""},
 		"installed":               {&debug.BuildInfo{Main: debug.Module{Path: Module, Version: "v0.9.0", Sum: "h1:x"}}, "v0.9.0"},
@@ -21,7 +21,7 @@ func TestOf(t *testing.T) {
 		"replaced by a fork":      {dep(debug.Module{Path: Module, Version: "v0.9.0", Replace: &debug.Module{Path: "fork", Version: "v0.8.0"}}), "v0.8.0"},
 		"replaced by a directory": {dep(debug.Module{Path: Module, Version: "v0.9.0", Replace: &debug.Module{Path: "../solotick"}}), ""},
 	} {
-		if got := Of(c.program, Module); got != c.want {
+		if got := Of(c.binary, Module); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

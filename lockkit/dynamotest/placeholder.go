@@ -41,7 +41,7 @@ func newBinder(parsed *parseCache, p placeholders, hasExpression bool) (*binder,
 		}
 		for alias, name := range p.ExpressionAttributeNames {
 			if name == "" {
-				return nil, validation("ExpressionAttributeNames contains invalid value: %s for key %s", dynamojson.ErrUnnamed, alias)
+				return nil, validation("ExpressionAttributeNames contains invalid value: %s for key %s", dynamojson.ErrEmptyName, alias)
 			}
 		}
 		b.names, b.usedNames = p.ExpressionAttributeNames, make(map[string]bool, len(p.ExpressionAttributeNames))

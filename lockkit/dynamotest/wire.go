@@ -22,7 +22,7 @@ func (w wireItem) decode() (item, error) {
 	it := make(item, len(w))
 	for name, wv := range w {
 		if name == "" {
-			return nil, malformed(dynamojson.ErrUnnamed)
+			return nil, malformed(dynamojson.ErrEmptyName)
 		}
 		v, err := (*wireValue)(wv).decode(1)
 		if err != nil {
@@ -68,7 +68,7 @@ func (w *wireValue) decodeMap(depth int) (value, error) {
 	fields := make(map[string]value, len(w.M))
 	for name, wv := range w.M {
 		if name == "" {
-			return value{}, malformed(dynamojson.ErrUnnamed)
+			return value{}, malformed(dynamojson.ErrEmptyName)
 		}
 		v, err := (*wireValue)(wv).decode(depth + 1)
 		if err != nil {

@@ -43,10 +43,10 @@ func serve(t *testing.T, plan []request) (violations []string) {
 			before := left
 			time.Sleep(durationOf(r))
 			if left != before {
-				l.Fault("the resource changed from %d to %d during the write with token %d", before, left, token)
+				l.Errorf("the resource changed from %d to %d during the write with token %d", before, left, token)
 			}
 			left = token
-			l.Land(token)
+			l.Apply(token)
 		}))
 		var sent []int64
 		var all sync.WaitGroup
@@ -61,15 +61,15 @@ func serve(t *testing.T, plan []request) (violations []string) {
 				switch w.Code {
 				case http.StatusOK:
 				case http.StatusPreconditionFailed:
-					l.Refuse(p.token)
+					l.Reject(p.token)
 				default:
-					l.Fault("status %d for token %d: %s", w.Code, p.token, w.Body)
+					l.Errorf("status %d for token %d: %s", w.Code, p.token, w.Body)
 				}
 			})
 		}
 		all.Wait()
 		if highest := store.Highest("/cache/a"); highest != left {
-			l.Fault("the store has mark %d, but the resource has token %d", highest, left)
+			l.Errorf("the store has mark %d, but the resource has token %d", highest, left)
 		}
 		violations = l.Check(sent, left)
 	})

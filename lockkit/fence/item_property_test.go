@@ -115,18 +115,18 @@ func TestGuaranteeItemKeepsHighestToken(t *testing.T) {
 					stale, isStale := errors.AsType[*fence.StaleError](err)
 					switch {
 					case violation != "":
-						l.Fault("%s", violation)
+						l.Errorf("%s", violation)
 					case err == nil && mark < w.token:
-						l.Fault("token %d was accepted, but the mark is %d", w.token, mark)
+						l.Errorf("token %d was accepted, but the mark is %d", w.token, mark)
 					case isStale && (stale.Token != w.token || stale.Highest <= w.token || mark < stale.Highest):
-						l.Fault("%v, but the mark is %d", stale, mark)
+						l.Errorf("%v, but the mark is %d", stale, mark)
 					}
 				})
 			}
 			for highest, i := int64(0), 0; i < 100; i++ { // late requests arrive within 80 ms
 				mark, violation := storedMark(db)
 				if violation != "" || mark < highest {
-					l.Fault("the mark went from %d to %d %s", highest, mark, violation)
+					l.Errorf("the mark went from %d to %d %s", highest, mark, violation)
 				}
 				highest = mark
 				time.Sleep(time.Millisecond)
@@ -137,10 +137,10 @@ func TestGuaranteeItemKeepsHighestToken(t *testing.T) {
 				top = max(top, w.token)
 			}
 			if mark, _ := storedMark(db); len(injected) == 0 && mark != top {
-				l.Fault("final mark is %d, want %d", mark, top)
+				l.Errorf("final mark is %d, want %d", mark, top)
 			}
 		})
-		for _, violation := range l.Faults {
+		for _, violation := range l.Violations {
 			rt.Error(violation)
 		}
 	})

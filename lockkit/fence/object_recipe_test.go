@@ -75,13 +75,13 @@ func writeConcurrently(t *testing.T, plan []request, content func(int64) string)
 			all.Go(func() {
 				time.Sleep(p.at)
 				if err := putFenced(&o, content, p.token, p.duration); err != nil {
-					l.Refuse(p.token)
+					l.Reject(p.token)
 				}
 			})
 		}
 		all.Wait()
 	})
-	l.Landed = o.landed
+	l.Applied = o.landed
 	return l.Check(sent, o.token)
 }
 

@@ -15,9 +15,9 @@ const (
 	Prefix = "solotick-check-"
 	// Lock is the lock that prevents concurrent checks.
 	Lock = "solotick-check"
-	// Tried is the lock that the check acquires as a test. Data is the item for test writes.
-	Tried = "solotick-check-tried"
-	Data  = "solotick-check-data"
+	// TestLock is the lock that the check acquires as a test. Data is the item for test writes.
+	TestLock = "solotick-check-tried"
+	Data     = "solotick-check-data"
 	// Other is a lock that the check role must not be able to access.
 	Other = "solotick-check-other"
 )
@@ -97,7 +97,7 @@ func For(p Parts) Policy {
 		{
 			Why:    "test locking on temporary items",
 			Action: []string{"dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem", "dynamodb:DeleteItem"}, Resource: []string{p.Table},
-			Condition: leading("LOCK#"+Lock, "LOCK#"+Tried, "LOCK#"+Data),
+			Condition: leading("LOCK#"+Lock, "LOCK#"+TestLock, "LOCK#"+Data),
 		},
 		{Why: "read which tick a job has completed", Action: []string{"dynamodb:GetItem"}, Resource: []string{p.Table}, Condition: leading(locks...)},
 		{

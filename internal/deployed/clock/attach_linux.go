@@ -10,7 +10,7 @@ import (
 // deployed process.
 func AllowDebugger() {
 	if os.Getenv(PauseFile) != "" {
-		const anybody = ^uintptr(0)
-		_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_SET_PTRACER, anybody, 0) // fails harmlessly without Yama
+		const anyProcess = ^uintptr(0)
+		_, _, _ = syscall.Syscall(syscall.SYS_PRCTL, syscall.PR_SET_PTRACER, anyProcess, 0) // fails harmlessly without Yama
 	}
 }

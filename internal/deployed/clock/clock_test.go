@@ -16,7 +16,7 @@ type job struct {
 	record Pauses
 }
 
-func inWorld(t *testing.T, test func(j *job, c Clock)) {
+func withClock(t *testing.T, test func(j *job, c Clock)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		j := &job{T: t, file: filepath.Join(t.TempDir(), "still")}
@@ -31,39 +31,39 @@ func (j *job) write() {
 	}
 }
 
-func (j *job) hold() {
+func (j *job) pause() {
 	j.record.Since = time.Now()
 	j.write()
 }
 
-func (j *job) letGo() {
+func (j *job) resume() {
 	j.record = Pauses{Past: j.record.Total(time.Now())}
 	j.write()
 }
 
-// held pauses the job's clock for d.
-func (j *job) held(d time.Duration) {
-	j.hold()
+// pauseFor pauses the job's clock for d.
+func (j *job) pauseFor(d time.Duration) {
+	j.pause()
 	time.Sleep(d)
-	j.letGo()
+	j.resume()
 }
 
 func TestNowExcludesPauses(t *testing.T) {
-	inWorld(t, func(j *job, c Clock) {
+	withClock(t, func(j *job, c Clock) {
 		begin := c.Now().Mono
 		for _, step := range []struct {
-			do         func()
-			job, still time.Duration
+			do          func()
+			job, paused time.Duration
 		}{
 			{func() { time.Sleep(time.Second) }, time.Second, 0},
-			{func() { j.held(time.Hour) }, time.Second, time.Hour},
+			{func() { j.pauseFor(time.Hour) }, time.Second, time.Hour},
 			{func() { time.Sleep(time.Second) }, 2 * time.Second, time.Hour},
-			{func() { j.hold(); time.Sleep(time.Minute) }, 2 * time.Second, time.Hour + time.Minute}, // resumed, but not yet recorded
-			{func() { j.letGo(); time.Sleep(time.Second) }, 3 * time.Second, time.Hour + time.Minute},
+			{func() { j.pause(); time.Sleep(time.Minute) }, 2 * time.Second, time.Hour + time.Minute}, // resumed, but not yet recorded
+			{func() { j.resume(); time.Sleep(time.Second) }, 3 * time.Second, time.Hour + time.Minute},
 		} {
 			step.do()
-			if now, still := c.Now().Mono, c.Now().Paused; now-begin != step.job || still != step.still {
-				t.Errorf("%s elapsed and %s paused, want %s and %s", now-begin, still, step.job, step.still)
+			if now, paused := c.Now().Mono, c.Now().Paused; now-begin != step.job || paused != step.paused {
+				t.Errorf("%s elapsed and %s paused, want %s and %s", now-begin, paused, step.job, step.paused)
 			}
 		}
 	})
@@ -72,7 +72,7 @@ func TestNowExcludesPauses(t *testing.T) {
 // If the machine is suspended during a debugger pause, wall time advances but monotonic time
 // does not.
 func TestNowNeverGoesBack(t *testing.T) {
-	inWorld(t, func(j *job, c Clock) {
+	withClock(t, func(j *job, c Clock) {
 		before := c.Now().Mono
 		j.record.Past = 8 * time.Hour
 		j.write()
@@ -115,11 +115,11 @@ func TestPauseExtendsWaits(t *testing.T) {
 	}
 	for name, wait := range waits {
 		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(j *job, c Clock) {
+			withClock(t, func(j *job, c Clock) {
 				begin := time.Now()
 				over := wait(j.Context(), c, 10*time.Second)
 				time.Sleep(4 * time.Second)
-				j.held(time.Minute)
+				j.pauseFor(time.Minute)
 				<-over
 				if took := time.Since(begin); took < 70*time.Second || took > 70*time.Second+minPoll {
 					t.Errorf("10s with a one-minute pause took %s", took)
@@ -135,15 +135,15 @@ func TestPauseExtendsWaits(t *testing.T) {
 }
 
 func TestStoppedTimerNeverFires(t *testing.T) {
-	inWorld(t, func(j *job, c Clock) {
+	withClock(t, func(j *job, c Clock) {
 		timer := c.AfterFunc(time.Second, func() { t.Error("a stopped timer fired") })
-		j.held(time.Minute)
+		j.pauseFor(time.Minute)
 		if !timer.Stop() || timer.Stop() {
 			t.Error("Stop returned the wrong result")
 		}
 		ctx, cancel := context.WithTimeout(j.Context(), time.Second)
 		defer cancel()
-		j.hold()
+		j.pause()
 		if c.Sleep(ctx, 100*time.Millisecond) {
 			t.Error("Sleep finished during a pause")
 		}
@@ -155,7 +155,7 @@ type key struct{}
 
 func TestDeadline(t *testing.T) {
 	cause := errors.New("out of time")
-	inWorld(t, func(j *job, c Clock) {
+	withClock(t, func(j *job, c Clock) {
 		begin := time.Now()
 		caller, stop := context.WithTimeout(context.WithValue(j.Context(), key{}, "value"), time.Minute)
 		defer stop()
@@ -165,11 +165,11 @@ func TestDeadline(t *testing.T) {
 		defer cancel()
 		inner, cancel := context.WithCancel(work)
 		defer cancel()
-		j.held(time.Hour)
+		j.pauseFor(time.Hour)
 		if caller.Err() == nil || ctx.Err() != nil || work.Err() != nil || inner.Err() != nil {
 			t.Errorf("after the pause: %v, %v, %v", ctx.Err(), work.Err(), inner.Err())
 		}
-		if d, is := work.Deadline(); !is || d.Sub(begin) != time.Hour+50*time.Second {
+		if d, ok := work.Deadline(); !ok || d.Sub(begin) != time.Hour+50*time.Second {
 			t.Errorf("the deadline is after %s", d.Sub(begin))
 		}
 		<-inner.Done()
@@ -190,7 +190,7 @@ func TestDeadline(t *testing.T) {
 
 func TestContextIsCanceledWithParent(t *testing.T) {
 	cause := errors.New("stopped")
-	inWorld(t, func(j *job, c Clock) {
+	withClock(t, func(j *job, c Clock) {
 		parent, stop := context.WithCancelCause(j.Context())
 		ctx, cancel := c.WithDeadlineCause(parent, time.Now().Add(time.Hour), nil)
 		stop(cause)

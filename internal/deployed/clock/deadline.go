@@ -18,8 +18,8 @@ func (c *pausable) WithDeadlineCause(parent context.Context, d time.Time, cause 
 }
 
 func (c *pausable) Adopt(ctx context.Context) (context.Context, context.CancelFunc) {
-	deadline, is := ctx.Deadline()
-	if !is {
+	deadline, ok := ctx.Deadline()
+	if !ok {
 		return ctx, func() {}
 	}
 	return c.WithDeadlineCause(context.WithoutCancel(ctx), deadline, nil)
@@ -52,8 +52,8 @@ func (l *pausableContext) end(err, cause error) {
 // Deadline returns the current deadline, including pauses so far.
 func (l *pausableContext) Deadline() (time.Time, bool) {
 	d := l.deadline.Add(l.clock.Now().Paused - l.paused)
-	if of, is := l.Context.Deadline(); is && of.Before(d) {
-		return of, true
+	if parent, ok := l.Context.Deadline(); ok && parent.Before(d) {
+		return parent, true
 	}
 	return d, true
 }

@@ -36,10 +36,10 @@ func (f ValueError) Error() string { return string(f) }
 // These errors concern a value's structure. DynamoDB validates the contents, such as number
 // syntax.
 const (
-	ErrEmpty   ValueError = "Supplied AttributeValue is empty, must contain exactly one of the supported datatypes"
-	ErrSeveral ValueError = "Supplied AttributeValue has more than one datatypes set, must contain exactly one of the supported datatypes"
-	ErrTooDeep ValueError = "Nesting Levels have exceeded supported limits"
-	ErrUnnamed ValueError = "Empty attribute name"
+	ErrEmpty         ValueError = "Supplied AttributeValue is empty, must contain exactly one of the supported datatypes"
+	ErrMultipleTypes ValueError = "Supplied AttributeValue has more than one datatypes set, must contain exactly one of the supported datatypes"
+	ErrTooDeep       ValueError = "Nesting Levels have exceeded supported limits"
+	ErrEmptyName     ValueError = "Empty attribute name"
 )
 
 // Check validates the structure of v, but not of nested values. The top level has depth 1.
@@ -59,7 +59,7 @@ func (v *Value) Check(depth int) error {
 	case n == 0:
 		return ErrEmpty
 	case n > 1:
-		return ErrSeveral
+		return ErrMultipleTypes
 	case depth > MaxDepth:
 		return ErrTooDeep
 	}
@@ -77,7 +77,7 @@ func (i Item) sdk(depth int) (map[string]types.AttributeValue, error) {
 	out := make(map[string]types.AttributeValue, len(i))
 	for name, v := range i {
 		if name == "" {
-			return nil, ErrUnnamed
+			return nil, ErrEmptyName
 		}
 		av, err := v.sdk(depth)
 		if err != nil {

@@ -49,10 +49,10 @@ func TestRoundTripThroughSDK(t *testing.T) {
 			rt.Fatal(err)
 		}
 		if !reflect.DeepEqual(e.got, item) {
-			rt.Fatalf("request decoded as %s", shown(e.got))
+			rt.Fatalf("request decoded as %s", encode(e.got))
 		}
 		if !reflect.DeepEqual(out.Attributes, item) {
-			rt.Fatalf("response decoded as %s", shown(out.Attributes))
+			rt.Fatalf("response decoded as %s", encode(out.Attributes))
 		}
 	})
 }
@@ -85,7 +85,7 @@ func values(depth int) *rapid.Generator[types.AttributeValue] {
 	return rapid.OneOf(kinds...)
 }
 
-func shown(item map[string]types.AttributeValue) []byte {
+func encode(item map[string]types.AttributeValue) []byte {
 	text, err := json.Marshal(dynamojson.FromSDK(item))
 	if err != nil {
 		return []byte(err.Error())
@@ -99,9 +99,9 @@ func TestSDKRejectsMalformedValues(t *testing.T) {
 		`{"a":null}`:                    dynamojson.ErrEmpty,
 		`{"a":{"S":null}}`:              dynamojson.ErrEmpty,
 		`{"a":{"L":[{"S":"x"},{}]}}`:    dynamojson.ErrEmpty,
-		`{"a":{"S":"x","N":"1"}}`:       dynamojson.ErrSeveral,
-		`{"":{"S":"x"}}`:                dynamojson.ErrUnnamed,
-		`{"a":{"M":{"":{"S":"x"}}}}`:    dynamojson.ErrUnnamed,
+		`{"a":{"S":"x","N":"1"}}`:       dynamojson.ErrMultipleTypes,
+		`{"":{"S":"x"}}`:                dynamojson.ErrEmptyName,
+		`{"a":{"M":{"":{"S":"x"}}}}`:    dynamojson.ErrEmptyName,
 		`{"a":` + nested(33) + `}`:      dynamojson.ErrTooDeep,
 		`{"a":` + nested(32) + `}`:      "",
 		`{"a":{"SS":[]},"b":{"B":""}}`:  "", // DynamoDB validates the contents
@@ -112,8 +112,8 @@ func TestSDKRejectsMalformedValues(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := item.SDK()
-		fault, _ := errors.AsType[dynamojson.ValueError](err)
-		if fault != want {
+		valueErr, _ := errors.AsType[dynamojson.ValueError](err)
+		if valueErr != want {
 			t.Errorf("%.40s: %v, want %q", text, err, want)
 		}
 	}

@@ -29,7 +29,7 @@ var once = retry.NewStandard(func(o *retry.StandardOptions) { o.Retryables = nil
 // endpoint, this affects a quarter of requests and sometimes loses the response. The SDK then
 // retries, and a conditional write fails because it was already applied.
 func PlainBodies(client aws.HTTPClient) aws.HTTPClient {
-	if _, is := client.(plainBodies); is {
+	if _, ok := client.(plainBodies); ok {
 		return client
 	}
 	return plainBodies{client}

@@ -16,11 +16,11 @@ func TestPlainBodiesHideTheirWriteTo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, is := r.Body.(io.WriterTo); !is {
+	if _, ok := r.Body.(io.WriterTo); !ok {
 		t.Fatal("the test needs a body that implements WriteTo")
 	}
 	_, err = PlainBodies(client(func(r *http.Request) (*http.Response, error) {
-		if _, is := r.Body.(io.WriterTo); is {
+		if _, ok := r.Body.(io.WriterTo); ok {
 			t.Error("the body's WriteTo is visible")
 		}
 		if body, err := io.ReadAll(r.Body); string(body) != "{}" || err != nil {

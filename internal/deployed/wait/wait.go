@@ -18,10 +18,10 @@ func For(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Retry calls try until it returns true or ctx is canceled. The delay starts at pause and
-// doubles after each attempt.
-func Retry(ctx context.Context, pause time.Duration, try func() (done bool)) {
-	for !try() && For(ctx, pause) {
-		pause *= 2
+// Retry calls try until it returns true or ctx is canceled. The delay between attempts
+// doubles each time.
+func Retry(ctx context.Context, delay time.Duration, try func() (done bool)) {
+	for !try() && For(ctx, delay) {
+		delay *= 2
 	}
 }

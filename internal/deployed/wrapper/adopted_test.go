@@ -87,8 +87,8 @@ func TestAdoptedFunctionNeedsNoVariables(t *testing.T) {
 	if run := loggedRun(f, first.ID); run.Job != first.ARN+"#rule/remind" || !run.Marked {
 		t.Errorf("run %+v", run)
 	}
-	f.Answered(scheduled("remind", 1, "repeat"), singleton.Duplicate)
-	f.Failed(scheduled("remind", 0, ""), "OutcomeError", ": superseded: ")
+	f.MustSucceed(scheduled("remind", 1, "repeat"), singleton.Duplicate)
+	f.MustFail(scheduled("remind", 0, ""), "OutcomeError", ": superseded: ")
 	if other := echoes(t, f, scheduled("purge", 1, "")); other.Seen != 2 {
 		t.Errorf("the handler ran %d times, want once for each rule", other.Seen)
 	}
@@ -110,8 +110,8 @@ func TestAdoptedFunctionKeepsResponsesAndErrors(t *testing.T) {
 			t.Errorf("%s: direct %.200s, locked %.200s", do, direct.Payload, locked.Payload)
 		}
 	}
-	f.Failed(scheduled("a", 5, "too long"), lambda.ErrorResponseSize, "")
-	f.Failed(`{"do": "exit"}`, lambda.ErrorExit, "exit status 9")
+	f.MustFail(scheduled("a", 5, "too long"), lambda.ErrorResponseSize, "")
+	f.MustFail(`{"do": "exit"}`, lambda.ErrorExit, "exit status 9")
 }
 
 func TestOtherEventsBypassTheLock(t *testing.T) {
@@ -121,7 +121,7 @@ func TestOtherEventsBypassTheLock(t *testing.T) {
 	for _, event := range []string{`{"requestContext": {}}`, `{"Records": []}`, `{"RequestType": "Create"}`, `{"shelf":  2}`, `{}`, `[1]`, `null`} {
 		echoes(t, f, event)
 	}
-	f.Failed(`{"shelf": 1}`, "Solotick.Configuration", " 6 seconds")
+	f.MustFail(`{"shelf": 1}`, "Solotick.Configuration", " 6 seconds")
 	if sent := f.DB.Requests()[before:]; len(sent) > 0 {
 		t.Errorf("requests to DynamoDB: %v", sent)
 	}
@@ -157,9 +157,9 @@ func TestDroppedTickFailsUnlessSkippingIsChosen(t *testing.T) {
 			f := adopted(t, time.Minute, `SOLOTICK_SPEC={"lease": "1s", "workTime": "55s", "policy": "`+policy+`"}`)
 			dropped := func(event string, outcome singleton.Outcome) {
 				if policy == "" {
-					f.Failed(event, "OutcomeError", ": "+string(outcome)+": ")
+					f.MustFail(event, "OutcomeError", ": "+string(outcome)+": ")
 				} else {
-					f.Answered(event, outcome)
+					f.MustSucceed(event, outcome)
 				}
 			}
 			name := echoes(t, f, `{}`).ARN + "#rule/a"
@@ -234,7 +234,7 @@ func TestSlowInitDoesNotRejectRun(t *testing.T) {
 			if res := f.Invoke(tick(1, "work")); res.FunctionError != "" {
 				t.Errorf("first invocation: %s", res.Payload)
 			}
-			f.Failed(tick(2, "work"), kind, "timeout")
+			f.MustFail(tick(2, "work"), kind, "timeout")
 		})
 	}
 }

@@ -41,7 +41,7 @@ func TestHandlerRunsPartitionsAndFinalStep(t *testing.T) {
 	f := function(t, "long runtime", map[string]string{
 		describe.Spec: `{"name": "long", "finishWithin": "1h", "partitions": 2}`, describe.Continuations: "true", describe.Final: "true",
 	}, time.Minute)
-	if a := f.Answered(tick(1, ""), singleton.Continued); a.Response != nil {
+	if a := f.MustSucceed(tick(1, ""), singleton.Continued); a.Response != nil {
 		t.Errorf("the opening run called the handler: %s", a.Response)
 	}
 	for _, step := range []struct {
@@ -54,7 +54,7 @@ func TestHandlerRunsPartitionsAndFinalStep(t *testing.T) {
 		{`{"partition": 1}`, "own {half 1 2 false}", singleton.Continued},
 		{`{}`, "own { 0 2 true}", singleton.Completed},
 	} {
-		if got := f.Answered(continuation(step.marker), step.outcome).Response; string(got) != strconv.Quote(step.response) {
+		if got := f.MustSucceed(continuation(step.marker), step.outcome).Response; string(got) != strconv.Quote(step.response) {
 			t.Errorf("%s: response %s, want %q", step.marker, got, step.response)
 		}
 	}
@@ -65,8 +65,8 @@ func TestHandlerKilledAfterCheckpointIsContinued(t *testing.T) {
 	f := function(t, "long runtime", map[string]string{
 		describe.Spec: `{"name": "long", "finishWithin": "1h", "lease": "2s", "contendMargin": "10ms"}`, describe.Continuations: "true",
 	}, 6*time.Second)
-	f.Answered(tick(1, "hang"), singleton.Continued)
-	if got := f.Answered(continuation("{}"), singleton.Completed).Response; string(got) != `"own {half 0 1 false}"` {
+	f.MustSucceed(tick(1, "hang"), singleton.Continued)
+	if got := f.MustSucceed(continuation("{}"), singleton.Completed).Response; string(got) != `"own {half 0 1 false}"` {
 		t.Errorf("response %s", got)
 	}
 }
@@ -77,6 +77,6 @@ func TestFinishWithinRequiresConstruct(t *testing.T) {
 		{describe.Spec: `{"finishWithin": "1h"}`, describe.Continuations: "true"},
 		{describe.Spec: `{"partitions": 2}`},
 	} {
-		function(t, "long runtime", env, time.Minute).Failed(tick(1, ""), "Solotick.Configuration", "cdk.NewSingletonJob")
+		function(t, "long runtime", env, time.Minute).MustFail(tick(1, ""), "Solotick.Configuration", "cdk.NewSingletonJob")
 	}
 }

@@ -57,10 +57,10 @@ func TestHandlerResumesACursorInItsOwnInterval(t *testing.T) {
 		5: {"event 3: (1,3]m", "event 5: (3,5]"},
 	} {
 		f := function(t, "paging runtime", map[string]string{"SOLOTICK_SPEC": `{"name": "billing", "lease": "10s"}`}, time.Minute)
-		f.Answered(tick(1, ""), singleton.Completed)
-		f.Failed(tick(3, ""), "joinError", "bad row")
+		f.MustSucceed(tick(1, ""), singleton.Completed)
+		f.MustFail(tick(3, ""), "joinError", "bad row")
 		var calls []string
-		if err := json.Unmarshal(f.Answered(tick(delivered, ""), singleton.Completed).Response, &calls); err != nil || len(calls) < 2 || !slices.Equal(calls[2:], want) {
+		if err := json.Unmarshal(f.MustSucceed(tick(delivered, ""), singleton.Completed).Response, &calls); err != nil || len(calls) < 2 || !slices.Equal(calls[2:], want) {
 			t.Errorf("tick %d: calls %q, %v, want them to end with %q", delivered, calls, err, want)
 		}
 	}

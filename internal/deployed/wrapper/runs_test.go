@@ -51,7 +51,7 @@ func TestUnchangedHandlerRunsOncePerTick(t *testing.T) {
 	began := time.Now()
 	f := function(t, "runtime", nil, time.Minute)
 	event := wrappertest.Tick(1, "", `"report":   "<daily>", "source": "crm"`)
-	first := f.Answered(event, singleton.Completed)
+	first := f.MustSucceed(event, singleton.Completed)
 	var got returned
 	if err := json.Unmarshal(first.Response, &got); err != nil {
 		t.Fatal(err)
@@ -62,25 +62,25 @@ func TestUnchangedHandlerRunsOncePerTick(t *testing.T) {
 	if !first.Marked || first.Job != "mail-digest" || first.Source != "schedule" || !first.Tick.Equal(time.Date(2026, 12, 1, 2, 1, 0, 0, time.UTC)) {
 		t.Errorf("%+v", first.Result)
 	}
-	f.Answered(event, singleton.Duplicate)
-	f.Answered(tick(0, ""), singleton.Superseded)
-	second := f.Answered(tick(2, ""), singleton.Completed)
+	f.MustSucceed(event, singleton.Duplicate)
+	f.MustSucceed(tick(0, ""), singleton.Superseded)
+	second := f.MustSucceed(tick(2, ""), singleton.Completed)
 	was := got
 	if err := json.Unmarshal(second.Response, &got); err != nil || got.Seen != 2 || got.PID != was.PID {
 		t.Errorf("a skipped tick reached the handler: %+v, %v", got, err)
 	}
-	if f.Answered(tick(3, "nothing"), singleton.Completed); strings.Count(f.Printed(), `"message":"run ended"`) != 5 {
+	if f.MustSucceed(tick(3, "nothing"), singleton.Completed); strings.Count(f.Printed(), `"message":"run ended"`) != 5 {
 		t.Errorf("want one log line for each run:\n%s", f.Printed())
 	}
 }
 
 func TestFailureKeepsTypeAndStack(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
-	res := f.Failed(tick(1, "fail"), "CustomerError", `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: CustomerError: no such customer`)
+	res := f.MustFail(tick(1, "fail"), "CustomerError", `singleton: job "mail-digest" tick 2026-12-01T02:01:00Z: failed: CustomerError: no such customer`)
 	if !strings.Contains(string(res.Payload), `"stackTrace":[{"path":"app.go","line":7,"label":"find"}]`) {
 		t.Errorf("%s", res.Payload)
 	}
-	f.Answered(tick(1, ""), singleton.Completed)
+	f.MustSucceed(tick(1, ""), singleton.Completed)
 	if started := len(f.Seen(lambda.EventStarting)); started != 1 {
 		t.Errorf("%d environments", started)
 	}
@@ -88,20 +88,20 @@ func TestFailureKeepsTypeAndStack(t *testing.T) {
 
 func TestRuntimeExitFailsRun(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
-	f.Failed(tick(1, "exit"), "Runtime.ExitError", `: failed: the runtime exited: exit status 9`)
+	f.MustFail(tick(1, "exit"), "Runtime.ExitError", `: failed: the runtime exited: exit status 9`)
 	if exited := f.Await("its end", ofKind(lambda.EventExited)); exited.Reason != "exit status 9" {
 		t.Errorf("%+v", exited)
 	}
-	if a := f.Answered(tick(1, ""), singleton.Completed); a.Takeover != nil {
+	if a := f.MustSucceed(tick(1, ""), singleton.Completed); a.Takeover != nil {
 		t.Errorf("its lock was not released: %+v", a)
 	}
 }
 
 func TestTimeoutKillsRuntime(t *testing.T) {
 	f := function(t, "runtime", nil, 6*time.Second)
-	f.Failed(tick(1, "start others and sleep"), "OutcomeError", "s: singleton: the run is out of time; raise its timeout")
+	f.MustFail(tick(1, "start others and sleep"), "OutcomeError", "s: singleton: the run is out of time; raise its timeout")
 	noneLeft(t, f)
-	if a := f.Answered(tick(1, ""), singleton.Completed); a.Takeover != nil {
+	if a := f.MustSucceed(tick(1, ""), singleton.Completed); a.Takeover != nil {
 		t.Errorf("its lock was not released: %+v", a)
 	}
 }
@@ -134,7 +134,7 @@ func TestLostLeaseKillsRuntimeBeforeNextRun(t *testing.T) {
 	go func() { lost <- f.Invoke(tick(1, "start others and sleep")) }()
 	first := f.Await("the first run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "started") })
 	f.Cut(first.Environment)
-	if a := f.Answered(tick(1, ""), singleton.Completed); a.Takeover == nil || a.Takeover.RequestID != first.RequestID {
+	if a := f.MustSucceed(tick(1, ""), singleton.Completed); a.Takeover == nil || a.Takeover.RequestID != first.RequestID {
 		t.Errorf("%+v", a)
 	}
 	noneLeft(t, f)
@@ -176,12 +176,12 @@ func TestChainedWrapper(t *testing.T) {
 		t.Fatal(err)
 	}
 	f := function(t, "runtime", map[string]string{wrapper.Other: other}, time.Minute)
-	f.Answered(tick(1, ""), singleton.Completed)
+	f.MustSucceed(tick(1, ""), singleton.Completed)
 	if output := f.Printed(); strings.Count(output, "other: ") != 1 || !strings.Contains(output, " wrapper ") {
 		t.Errorf("printed:\n%s", output)
 	}
 	f = function(t, "runtime", map[string]string{wrapper.Other: "/nowhere"}, time.Minute)
-	f.Failed(tick(1, ""), lambda.ErrorExit, "exit status 127")
+	f.MustFail(tick(1, ""), lambda.ErrorExit, "exit status 127")
 	if output := f.Printed(); !strings.Contains(output, `SOLOTICK_WRAPPER is "/nowhere", which cannot be started`) {
 		t.Errorf("printed:\n%s", output)
 	}
@@ -208,7 +208,7 @@ func TestStoppedRun(t *testing.T) {
 	if res := <-done; res.FunctionError != "" || !strings.Contains(string(res.Payload), `"outcome":"stopped"`) {
 		t.Errorf("%s: %s", res.FunctionError, res.Payload)
 	}
-	f.Answered(tick(2, ""), singleton.Completed)
+	f.MustSucceed(tick(2, ""), singleton.Completed)
 	if started := len(f.Seen(lambda.EventStarting)); started != 1 {
 		t.Errorf("%d environments", started)
 	}
@@ -220,7 +220,7 @@ func TestSupersededRun(t *testing.T) {
 	done := make(chan lambda.Result)
 	go func() { done <- f.Invoke(tick(1, "start others and sleep")) }()
 	f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "started") })
-	f.Answered(tick(2, ""), singleton.Completed)
+	f.MustSucceed(tick(2, ""), singleton.Completed)
 	noneLeft(t, f)
 	if res := <-done; res.FunctionError != "" || !strings.Contains(string(res.Payload), `"outcome":"stopped"`) {
 		t.Errorf("%s: %s", res.FunctionError, res.Payload)
@@ -229,14 +229,14 @@ func TestSupersededRun(t *testing.T) {
 
 func TestLargeResponseIsOmitted(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
-	if a := f.Answered(tick(1, "long"), singleton.Completed); a.Response != nil || !strings.Contains(a.Warning, "the function returned 200002 bytes") {
+	if a := f.MustSucceed(tick(1, "long"), singleton.Completed); a.Response != nil || !strings.Contains(a.Warning, "the function returned 200002 bytes") {
 		t.Errorf("%+v, response %.10s", a.Result, a.Response)
 	}
 }
 
 func TestForwardsRuntimeInitError(t *testing.T) {
 	f := function(t, "broken runtime", nil, time.Minute)
-	f.Failed(tick(1, ""), "KeyError", "KeyError: 'ORDERS'")
+	f.MustFail(tick(1, ""), "KeyError", "KeyError: 'ORDERS'")
 	if exited := f.Await("its end", ofKind(lambda.EventExited)); exited.Reason != "exit status 3" {
 		t.Errorf("%+v", exited)
 	}
@@ -251,7 +251,7 @@ func TestRejectsEventWithoutTick(t *testing.T) {
 		`{"report": "daily", "tick": 1764554400}`:                          "seconds or milliseconds",
 		`{"tick": "2026-12-01T02:00:00Z", "tick": "2026-12-01T03:00:00Z"}`: "more than once",
 	} {
-		f.Failed(event, "InputError", want)
+		f.MustFail(event, "InputError", want)
 	}
 	if strings.Contains(f.Printed(), "handling") {
 		t.Errorf("the handler has run:\n%s", f.Printed())
@@ -270,7 +270,7 @@ func TestEventAlwaysHasTickField(t *testing.T) {
 		{`{` + ofRule, `{"tick":"2026-12-01T03:00:00Z",` + ofRule},
 	} {
 		var got returned
-		if a := f.Answered(c.event, singleton.Completed); json.Unmarshal(a.Response, &got) != nil || got.Event != c.want {
+		if a := f.MustSucceed(c.event, singleton.Completed); json.Unmarshal(a.Response, &got) != nil || got.Event != c.want {
 			t.Errorf("%s: the function got %s\nexpected %s", c.event, got.Event, c.want)
 		}
 	}
@@ -290,7 +290,7 @@ func TestInvalidConfigurationFailsInit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := function(t, "runtime", c.env, time.Minute)
-			f.Failed(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
+			f.MustFail(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
 			for _, want := range c.want {
 				if !strings.Contains(f.Printed(), want) {
 					t.Errorf("output lacks %s:\n%s", want, f.Printed())
@@ -302,7 +302,7 @@ func TestInvalidConfigurationFailsInit(t *testing.T) {
 
 func TestRejectsConcurrentEnvironment(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute, func(f *lambda.Function) { f.MaxConcurrency = 10 })
-	f.Failed(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
+	f.MustFail(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
 	if want := `AWS_LAMBDA_MAX_CONCURRENCY is "10": expected 1`; !strings.Contains(f.Printed(), want) {
 		t.Errorf("output lacks %s:\n%s", want, f.Printed())
 	}
@@ -310,10 +310,10 @@ func TestRejectsConcurrentEnvironment(t *testing.T) {
 
 func TestUnusedFenceIsAWarning(t *testing.T) {
 	f := function(t, "runtime", map[string]string{"SOLOTICK_FENCE": "dynamodb"}, time.Minute)
-	if a := f.Answered(tick(1, ""), singleton.Completed); a.Warning != runapi.UnusedFenceWarning {
+	if a := f.MustSucceed(tick(1, ""), singleton.Completed); a.Warning != runapi.UnusedFenceWarning {
 		t.Errorf("without a request: %+v", a.Result)
 	}
-	if a := f.Answered(tick(2, "put"), singleton.Completed); a.Warning != "" || a.Counts["fenced_requests"] != 1 {
+	if a := f.MustSucceed(tick(2, "put"), singleton.Completed); a.Warning != "" || a.Counts["fenced_requests"] != 1 {
 		t.Errorf("with a request: %+v", a.Result)
 	}
 }

@@ -65,7 +65,7 @@ func fromText(of, text string) ([]byte, error) {
 	}
 	var value any
 	if err := json.Unmarshal([]byte(text), &value); err != nil {
-		return nil, fmt.Errorf("%s is not valid JSON, %w", of, textfile.JSONFault(text, err))
+		return nil, fmt.Errorf("%s is not valid JSON, %w", of, textfile.ExplainJSONError(text, err))
 	}
 	return []byte(text), nil
 }

@@ -143,7 +143,7 @@ func parseCommand(text string) (c command, err error) {
 func readSpec(path string) (spec job.Spec, err error) {
 	err = readFile(path, func(text []byte) (err error) {
 		if err := json.Unmarshal(text, new(any)); err != nil {
-			return fmt.Errorf("invalid JSON: %w", textfile.JSONFault(string(text), err))
+			return fmt.Errorf("invalid JSON: %w", textfile.ExplainJSONError(string(text), err))
 		}
 		spec, err = describe.DecodeSpec(spec, string(text))
 		return err

@@ -29,11 +29,11 @@ const testLease = 10 * time.Second
 func checkAcquire(ctx context.Context, s *Stack) Finding {
 	var tokens []int64
 	for range 2 {
-		lease, err := s.locks.TryAcquire(ctx, permission.Tried, testLease)
+		lease, err := s.locks.TryAcquire(ctx, permission.TestLock, testLease)
 		if err != nil {
 			return unexpected(err, "to acquire a free lock")
 		}
-		_, err = s.locks.TryAcquire(ctx, permission.Tried, testLease)
+		_, err = s.locks.TryAcquire(ctx, permission.TestLock, testLease)
 		tokens = append(tokens, lease.Token())
 		released := lease.Release(ctx)
 		if !errors.Is(err, lockkit.ErrHeld) {
@@ -51,7 +51,7 @@ func checkAcquire(ctx context.Context, s *Stack) Finding {
 
 // checkHeldCheck writes with a lease condition check before and after the release.
 func checkHeldCheck(ctx context.Context, s *Stack) Finding {
-	lease, err := s.locks.TryAcquire(ctx, permission.Tried, testLease)
+	lease, err := s.locks.TryAcquire(ctx, permission.TestLock, testLease)
 	if err != nil {
 		return unexpected(err, "to acquire a free lock")
 	}
@@ -94,7 +94,7 @@ func checkReplay(ctx context.Context, s *Stack) Finding {
 	if err != nil {
 		return unexpected(err, "a lock table")
 	}
-	lease, err := locks.TryAcquire(ctx, permission.Tried, testLease)
+	lease, err := locks.TryAcquire(ctx, permission.TestLock, testLease)
 	if err != nil {
 		return unexpected(err, "to acquire a free lock")
 	}

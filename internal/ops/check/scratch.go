@@ -110,7 +110,7 @@ func (s *Stack) remove(ctx context.Context, mayExist func(name string) bool) (le
 			left = append(left, fmt.Sprintf("could not delete %s; the next check will retry: %s", what, causeOf(err)))
 		}
 	}
-	for _, name := range []string{permission.Tried, permission.Data} {
+	for _, name := range []string{permission.TestLock, permission.Data} {
 		failed("the item "+name, s.deleteItem(ctx, name))
 	}
 	if table := permission.Scratch(s.Name); mayExist(table) {

@@ -146,15 +146,15 @@ func (r Reason) Ran() bool { return r == Completed || r == Running || r == Conti
 // Print writes the explanation, the next step, the notes and any further steps.
 func (a Answer) Print(s show.Screen) {
 	step := func(text string, command Command) {
-		s.Say(text)
+		s.Println(text)
 		if command != (Command{}) {
-			show.Screen{To: s.To}.Say("  " + command.String()) // not wrapped, so that it can be copied
+			show.Screen{To: s.To}.Println("  " + command.String()) // not wrapped, so that it can be copied
 		}
 	}
-	s.Say(a.Text)
+	s.Println(a.Text)
 	step(a.Next, a.Command)
 	for _, note := range a.Notes {
-		s.Say("Note: " + note)
+		s.Println("Note: " + note)
 	}
 	for _, more := range a.Also {
 		step(more.Text, more.Command)

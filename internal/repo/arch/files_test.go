@@ -102,7 +102,7 @@ func TestEveryListenerIsOnLoopback(t *testing.T) {
 	eachFile(t, parser.SkipObjectResolution, func(name string, file *ast.File, files *token.FileSet) {
 		ast.Inspect(file, func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
-			if !ok || !listens(call) {
+			if !ok || !opensPort(call) {
 				return true
 			}
 			listeners++
@@ -117,8 +117,8 @@ func TestEveryListenerIsOnLoopback(t *testing.T) {
 	}
 }
 
-// listens reports whether call opens a port through net or net/http.
-func listens(call *ast.CallExpr) bool {
+// opensPort reports whether call opens a port through net or net/http.
+func opensPort(call *ast.CallExpr) bool {
 	f, ok := call.Fun.(*ast.SelectorExpr)
 	if !ok {
 		return false

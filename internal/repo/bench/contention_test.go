@@ -59,11 +59,11 @@ func TestGiveUpWhenAlive(t *testing.T) {
 	for _, c := range []struct {
 		what     string
 		noHints  bool
-		limit    figures
+		limit    stats
 		requests int
 	}{
-		{"with the hint", false, figures{0.20, 0.40}, 2},
-		{"without the hint", true, figures{0.40, 0.70}, 3},
+		{"with the hint", false, stats{0.20, 0.40}, 2},
+		{"without the hint", true, stats{0.40, 0.70}, 3},
 	} {
 		for _, lease := range leases {
 			var waits []float64

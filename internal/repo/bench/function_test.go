@@ -170,10 +170,10 @@ func build(t *testing.T, pkg string) string {
 	bootstrap := filepath.Join(t.TempDir(), "bootstrap")
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", scaled(buildCommand(t, root), "go build")+` -o "$0" "$1"`, bootstrap, "./"+pkg)
 	cmd.Dir = root
-	var said bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &said, &said
+	var output bytes.Buffer
+	cmd.Stdout, cmd.Stderr = &output, &output
 	if err := cmd.Run(); err != nil {
-		t.Fatalf("build %s: %v\n%s", pkg, err, said.Bytes())
+		t.Fatalf("build %s: %v\n%s", pkg, err, output.Bytes())
 	}
 	return bootstrap
 }

@@ -120,11 +120,11 @@ func (w *writeGaps) worstGap() time.Duration {
 }
 
 // inParallel calls f for 0 to n-1, with at most limit concurrent calls.
-func inParallel(atOnce, n int, f func(int)) {
+func inParallel(limit, n int, f func(int)) {
 	var wg sync.WaitGroup
-	for first := range atOnce {
+	for first := range limit {
 		wg.Go(func() {
-			for i := first; i < n; i += atOnce {
+			for i := first; i < n; i += limit {
 				f(i)
 			}
 		})

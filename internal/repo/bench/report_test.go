@@ -84,14 +84,14 @@ func printTable(rows []row) {
 	}
 	failed, goals := map[string]bool{}, map[string]bool{}
 	for i, r := range rows {
-		says := map[verdict]string{holds: "holds", missed: "MISSED", control: ""}[r.verdict]
+		result := map[verdict]string{holds: "holds", missed: "MISSED", control: ""}[r.verdict]
 		if i == 0 {
-			says = ""
+			result = ""
 		} else if r.verdict != control {
 			goals[r.goal] = true
 			failed[r.goal] = failed[r.goal] || r.verdict == missed
 		}
-		line := fmt.Sprintf("%-11s %-*s  %-*s  %-*s  %s", r.goal, what, r.what, want, r.want, measured, r.measured, says)
+		line := fmt.Sprintf("%-11s %-*s  %-*s  %-*s  %s", r.goal, what, r.what, want, r.want, measured, r.measured, result)
 		fmt.Println(strings.TrimRight(line, " "))
 	}
 	hold := 0
@@ -121,20 +121,20 @@ func TestMain(m *testing.M) {
 // leases are the lease durations to measure.
 var leases = []time.Duration{3 * time.Second, 10 * time.Second, 30 * time.Second}
 
-// figures holds the median and maximum of a sample.
-type figures struct{ median, max float64 }
+// stats holds the median and maximum of a sample.
+type stats struct{ median, max float64 }
 
-func summary(x []float64) figures { return figures{median(x), slices.Max(x)} }
+func summary(x []float64) stats { return stats{median(x), slices.Max(x)} }
 
 func median(x []float64) float64 {
 	x = slices.Sorted(slices.Values(x))
 	return x[len(x)/2]
 }
 
-func (f figures) String() string { return fmt.Sprintf("median %.3f, max %.3f", f.median, f.max) }
+func (f stats) String() string { return fmt.Sprintf("median %.3f, max %.3f", f.median, f.max) }
 
 // within reports whether the figures meet the limit after rounding to the printed precision.
-func (f figures) within(limit figures) bool {
+func (f stats) within(limit stats) bool {
 	return f.median <= limit.median && f.max <= limit.max
 }
 

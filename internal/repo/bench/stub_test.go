@@ -26,18 +26,18 @@ type stubEndpoint struct {
 // The responses need valid checksums. Otherwise the SDK allocates an error for each response,
 // which distorts the results.
 var (
-	free    = newAnswer(`{"Attributes":{"pk":{"S":"LOCK#nightly-report"},"sk":{"S":"LOCK"},"_type":{"S":"LOCK"},"rvn":{"S":"BC4XPMR2HYVSOQLJWJ3E7ZTG5I"},"fence":{"N":"1900000000000"}}}`)
-	nothing = newAnswer(`{}`)
-	askOld  = []byte(`"ReturnValues":"ALL_OLD"`) // only an acquire requests the old item
+	free      = newResponse(`{"Attributes":{"pk":{"S":"LOCK#nightly-report"},"sk":{"S":"LOCK"},"_type":{"S":"LOCK"},"rvn":{"S":"BC4XPMR2HYVSOQLJWJ3E7ZTG5I"},"fence":{"N":"1900000000000"}}}`)
+	nothing   = newResponse(`{}`)
+	returnOld = []byte(`"ReturnValues":"ALL_OLD"`) // only an acquire requests the old item
 )
 
-type answer struct {
+type response struct {
 	body   []byte
 	header http.Header
 }
 
-func newAnswer(body string) answer {
-	return answer{[]byte(body), http.Header{
+func newResponse(body string) response {
+	return response{[]byte(body), http.Header{
 		"Content-Type":     {"application/x-amz-json-1.0"},
 		"Content-Length":   {strconv.Itoa(len(body))},
 		"X-Amz-Crc32":      {strconv.FormatUint(uint64(crc32.ChecksumIEEE([]byte(body))), 10)},
@@ -57,7 +57,7 @@ func (c *stubEndpoint) Do(req *http.Request) (*http.Response, error) {
 		}
 	}
 	a := nothing
-	if bytes.Contains(body, askOld) {
+	if bytes.Contains(body, returnOld) {
 		a = free
 	}
 	return &http.Response{

@@ -27,12 +27,12 @@ type waiter struct {
 	noHints,
 	control bool
 	options func(lease time.Duration) []lockkit.Option
-	limit   figures
+	limit   stats
 }
 
 var (
-	withHint    = figures{1.03, 1.08}
-	withoutHint = figures{1.08, 1.15}
+	withHint    = stats{1.03, 1.08}
+	withoutHint = stats{1.08, 1.15}
 )
 
 func fixedSkew(d time.Duration) func(*world) time.Duration {
@@ -54,25 +54,25 @@ func waiters() []waiter {
 
 // takeoverStats summarizes many takeovers.
 type takeoverStats struct {
-	after          []float64 // time since the last renewal was sent, in leases
-	reads, refused int       // maximum reads per lease, and maximum rejected writes per takeover
+	after           []float64 // time since the last renewal was sent, in leases
+	reads, rejected int       // maximum reads per lease, and maximum rejected writes per takeover
 }
 
 // TestTakeoverByAWaiter kills a holder at a random time while a contender is waiting. It
 // measures from when the last renewal was sent until Acquire returns.
 func TestTakeoverByAWaiter(t *testing.T) {
-	for _, way := range waiters() {
+	for _, config := range waiters() {
 		for _, lease := range leases {
 			var got takeoverStats
-			typicalLatency(t, func(w *world) { got = w.takeovers(way, lease, scaled(150, 3)) })
+			typicalLatency(t, func(w *world) { got = w.takeovers(config, lease, scaled(150, 3)) })
 			f := summary(got.after)
 			r := row{
-				goalTakeover, fmt.Sprintf("takeover by a waiter, %s, %s", lease, way.what),
-				fmt.Sprintf("median ≤ %.2f, max ≤ %.2f, reads per lease ≤ 4, rejected 1", way.limit.median, way.limit.max),
-				fmt.Sprintf("%s, reads %d, rejected %d", f, got.reads, got.refused),
-				check(f.within(way.limit) && got.reads <= 4 && got.refused <= 1),
+				goalTakeover, fmt.Sprintf("takeover by a waiter, %s, %s", lease, config.what),
+				fmt.Sprintf("median ≤ %.2f, max ≤ %.2f, reads per lease ≤ 4, rejected 1", config.limit.median, config.limit.max),
+				fmt.Sprintf("%s, reads %d, rejected %d", f, got.reads, got.rejected),
+				check(f.within(config.limit) && got.reads <= 4 && got.rejected <= 1),
 			}
-			if way.control {
+			if config.control {
 				r.want, r.verdict = "", control
 			}
 			report(t, r)
@@ -80,23 +80,23 @@ func TestTakeoverByAWaiter(t *testing.T) {
 	}
 }
 
-func (w *world) takeovers(way waiter, lease time.Duration, runs int) takeoverStats {
+func (w *world) takeovers(config waiter, lease time.Duration, runs int) takeoverStats {
 	w.t.Helper()
 	var got takeoverStats
 	for i := range runs {
 		name := fmt.Sprintf("%s-%d", lockName, i)
-		holder, waiter := &process{}, &process{ahead: way.ahead(w), noHints: way.noHints}
+		holder, waiter := &process{}, &process{ahead: config.ahead(w), noHints: config.noHints}
 		w.acquire(w.locks(holder), name, lease)
 		time.AfterFunc(10*lease+w.between(0, lease), func() { holder.dead.Store(true) })
 		time.Sleep(w.spread(i, runs, 3*lease))
 		var opts []lockkit.Option
-		if way.options != nil {
-			opts = way.options(lease)
+		if config.options != nil {
+			opts = config.options(lease)
 		}
 		l := w.acquire(w.locks(waiter, opts...), name, lease)
 		got.after = append(got.after, ratio(time.Since(holder.lastWrite()), lease))
 		got.reads = max(got.reads, waiter.maxReadsPerLease(lease))
-		got.refused = max(got.refused, waiter.since(time.Time{}).refused)
+		got.rejected = max(got.rejected, waiter.since(time.Time{}).rejected)
 		w.release(l)
 	}
 	return got
@@ -160,15 +160,15 @@ func (w *world) abandon(name string, lease time.Duration, opts ...lockkit.Acquir
 // call on an abandoned lock. Acquire must take over. TryAcquire has no earlier observation, so
 // it must report the lock as held.
 func TestAbandonedLockSingleAttempts(t *testing.T) {
-	runs, tries := scaled(100, 3), 20
+	runs, attempts := scaled(100, 3), 20
 	for _, lease := range leases {
 		var acquired []float64
-		silent, remembered := 0, 0
+		unidentified, remembered := 0, 0
 		typicalLatency(t, func(w *world) {
 			for i := range runs {
-				d, all, known := w.singleTries(fmt.Sprint(i), lease, tries)
+				d, all, known := w.singleAttempts(fmt.Sprint(i), lease, attempts)
 				acquired = append(acquired, ratio(d, lease))
-				silent += tries - all
+				unidentified += attempts - all
 				if known {
 					remembered++
 				}
@@ -181,19 +181,19 @@ func TestAbandonedLockSingleAttempts(t *testing.T) {
 		})
 		report(t, row{
 			goalTakeover, fmt.Sprintf("  TryAcquire, %s: errors without a holder; takeovers with a reused LockTable", lease), fmt.Sprintf("0; %d of %d", runs, runs),
-			fmt.Sprintf("%d; %d of %d", silent, remembered, runs), check(silent == 0 && remembered == runs),
+			fmt.Sprintf("%d; %d of %d", unidentified, remembered, runs), check(unidentified == 0 && remembered == runs),
 		})
 	}
 }
 
-// singleTries returns the time that Acquire needs to take an abandoned lock. It also returns
+// singleAttempts returns the time that Acquire needs to take an abandoned lock. It also returns
 // how many TryAcquire calls from new processes identified the holder, and whether TryAcquire
 // took over when it reused a LockTable.
-func (w *world) singleTries(name string, lease time.Duration, tries int) (acquired time.Duration, named int, known bool) {
+func (w *world) singleAttempts(name string, lease time.Duration, attempts int) (acquired time.Duration, named int, known bool) {
 	w.t.Helper()
 	w.abandon(name, lease)
 	time.Sleep(lease)
-	for range tries {
+	for range attempts {
 		_, err := w.locks(&process{ahead: w.skew()}).TryAcquire(w.t.Context(), name, lease)
 		if held, ok := errors.AsType[*lockkit.HeldError](err); ok && held.Token > 0 {
 			named++
@@ -287,8 +287,8 @@ func (d *deadHolders) try(t *testing.T, locks *lockkit.LockTable, i int) {
 	}
 }
 
-// answer counts a request and returns the requested lock item.
-func (d *deadHolders) answer(key attributes) (attributes, error) {
+// respond counts a request and returns the requested lock item.
+func (d *deadHolders) respond(key attributes) (attributes, error) {
 	time.Sleep(10*time.Millisecond + rand.N(maxLatency-10*time.Millisecond))
 	pk, ok := key["pk"].(*types.AttributeValueMemberS)
 	if !ok {
@@ -309,13 +309,13 @@ func (d *deadHolders) answer(key attributes) (attributes, error) {
 }
 
 func (d *deadHolders) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.GetItemOutput, error) {
-	item, err := d.answer(in.Key)
+	item, err := d.respond(in.Key)
 	return &dynamodb.GetItemOutput{Item: item}, err
 }
 
 // UpdateItem accepts only writes whose condition names the holder: takeovers and releases.
 func (d *deadHolders) UpdateItem(_ context.Context, in *dynamodb.UpdateItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
-	item, err := d.answer(in.Key)
+	item, err := d.respond(in.Key)
 	if err != nil {
 		return nil, err
 	}

@@ -44,14 +44,14 @@ type world struct {
 }
 
 // withLatency runs f in a world with request latencies in [low, high].
-func withLatency(t *testing.T, least, most time.Duration, f func(*world)) {
+func withLatency(t *testing.T, low, high time.Duration, f func(*world)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, rng: rand.New(rand.NewPCG(*seed, 0)), db: dynamotest.New()}
 		if err := dynamotest.CreateTable(t.Context(), w.db.Client(), lockTable, "pk", "sk"); err != nil {
 			t.Fatal(err)
 		}
-		endpoint := &delayedEndpoint{db: w.db, rng: rand.New(rand.NewPCG(*seed, 1)), least: least, most: most}
+		endpoint := &delayedEndpoint{db: w.db, rng: rand.New(rand.NewPCG(*seed, 1)), low: low, high: high}
 		w.sdk = w.db.Client(func(o *dynamodb.Options) { o.HTTPClient = endpoint })
 		f(w)
 	})
@@ -68,15 +68,15 @@ func typicalLatency(t *testing.T, f func(*world)) {
 
 // delayedEndpoint adds network latency: half before a request is applied and half after.
 type delayedEndpoint struct {
-	db          *dynamotest.DB
-	mu          sync.Mutex
-	rng         *rand.Rand
-	least, most time.Duration
+	db        *dynamotest.DB
+	mu        sync.Mutex
+	rng       *rand.Rand
+	low, high time.Duration
 }
 
 func (f *delayedEndpoint) Do(req *http.Request) (*http.Response, error) {
 	f.mu.Lock()
-	way := (f.least + time.Duration(f.rng.Int64N(int64(f.most-f.least)+1))) / 2
+	way := (f.low + time.Duration(f.rng.Int64N(int64(f.high-f.low)+1))) / 2
 	f.mu.Unlock()
 	if !wait.For(req.Context(), way) {
 		return nil, req.Context().Err()
@@ -105,10 +105,10 @@ type process struct {
 
 // call is one request of a process.
 type call struct {
-	sent    time.Time
-	read    bool
-	refused bool
-	failed  bool
+	sent     time.Time
+	read     bool
+	rejected bool
+	failed   bool
 }
 
 // locks returns a new LockTable that uses p as its client.
@@ -130,11 +130,11 @@ func (p *process) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, 
 	}
 	c := call{sent: time.Now()}
 	out, err := p.Client.UpdateItem(ctx, in, opts...)
-	if refusal, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
-		c.refused = true
-		p.adjustClock(refusal.Item)
+	if rejection, ok := errors.AsType[*types.ConditionalCheckFailedException](err); ok {
+		c.rejected = true
+		p.adjustClock(rejection.Item)
 	}
-	c.failed = err != nil && !c.refused
+	c.failed = err != nil && !c.rejected
 	p.record(c)
 	return out, err
 }
@@ -175,9 +175,9 @@ func (p *process) adjustClock(item attributes) {
 }
 
 // counts are requests by kind.
-type counts struct{ reads, writes, refused, failed int }
+type counts struct{ reads, writes, rejected, failed int }
 
-func (c counts) all() int { return c.reads + c.writes + c.refused + c.failed }
+func (c counts) all() int { return c.reads + c.writes + c.rejected + c.failed }
 
 // since counts the requests sent at or after from.
 func (p *process) since(from time.Time) counts {
@@ -191,8 +191,8 @@ func (p *process) since(from time.Time) counts {
 			n.failed++
 		case c.read:
 			n.reads++
-		case c.refused:
-			n.refused++
+		case c.rejected:
+			n.rejected++
 		default:
 			n.writes++
 		}
@@ -223,7 +223,7 @@ func (p *process) lastWrite() time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, c := range slices.Backward(p.calls) {
-		if !c.read && !c.refused && !c.failed {
+		if !c.read && !c.rejected && !c.failed {
 			return c.sent
 		}
 	}
@@ -233,8 +233,8 @@ func (p *process) lastWrite() time.Time {
 // skew returns a random offset between two well-synchronized clocks.
 func (w *world) skew() time.Duration { return w.between(-15*time.Millisecond, 15*time.Millisecond) }
 
-func (w *world) between(least, most time.Duration) time.Duration {
-	return least + time.Duration(w.rng.Int64N(int64(most-least)+1))
+func (w *world) between(low, high time.Duration) time.Duration {
+	return low + time.Duration(w.rng.Int64N(int64(high-low)+1))
 }
 
 // spread divides d into n equal slots and returns a random offset in slot i.

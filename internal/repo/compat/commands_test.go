@@ -60,7 +60,7 @@ func writeCommands(t *testing.T, program string) map[string]command {
 		for _, flag := range flagOnPage.FindAllStringSubmatch(own, -1) {
 			for _, spelled := range flag[1:] {
 				if spelled != "" {
-					c.Arguments = append(c.Arguments, taken(t, program, name, spelled)...)
+					c.Arguments = append(c.Arguments, acceptedSamples(t, program, name, spelled)...)
 				}
 			}
 		}
@@ -69,12 +69,12 @@ func writeCommands(t *testing.T, program string) map[string]command {
 	return all
 }
 
-// taken returns the sample values that a flag accepts.
-func taken(t *testing.T, program, name, flag string) []string {
+// acceptedSamples returns the sample values that a flag accepts.
+func acceptedSamples(t *testing.T, program, name, flag string) []string {
 	t.Helper()
 	var all []string
 	for i, value := range samples {
-		if takes(t, program, name, flag+value) {
+		if accepts(t, program, name, flag+value) {
 			all = append(all, flag+value)
 			if i < 2 {
 				break
@@ -84,26 +84,26 @@ func taken(t *testing.T, program, name, flag string) []string {
 	return all
 }
 
-// takes reports whether a command accepts args. With --help, the command parses its flags but
+// accepts reports whether a command accepts args. With --help, the command parses its flags but
 // does not run.
-func takes(t *testing.T, program, name string, args ...string) bool {
+func accepts(t *testing.T, program, name string, args ...string) bool {
 	t.Helper()
 	line := slices.Concat(strings.Fields(name), args, []string{"--help"}) // an empty name checks the global flags
 	_, code := solotick(t, program, nil, line...)
 	return code == 0
 }
 
-func readCommands(t *testing.T, program string, was map[string]command) {
+func readCommands(t *testing.T, program string, recorded map[string]command) {
 	t.Helper()
 	text, _ := solotick(t, program, nil, "reference")
-	for name, c := range was {
+	for name, c := range recorded {
 		if _, code := solotick(t, program, nil, append([]string{"help"}, strings.Fields(name)...)...); code != 0 {
 			t.Errorf("solotick %s was removed", name)
 			continue
 		}
-		if !takes(t, program, name, c.Arguments...) { // find the rejected argument
+		if !accepts(t, program, name, c.Arguments...) { // find the rejected argument
 			for _, argument := range c.Arguments {
-				if !takes(t, program, name, argument) {
+				if !accepts(t, program, name, argument) {
 					t.Errorf("solotick %s no longer accepts %s", name, argument)
 				}
 			}

@@ -40,25 +40,25 @@ func writeDocuments(t *testing.T) map[string]document {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all[name] = document{JSON: text, Seen: seen(v)}
+		all[name] = document{JSON: text, Seen: exportedFields(v)}
 	}
 	return all
 }
 
-func readDocuments(t *testing.T, was map[string]document) {
+func readDocuments(t *testing.T, recorded map[string]document) {
 	t.Helper()
 	today := documents()
-	for name, d := range was {
+	for name, d := range recorded {
 		v := today[name]
 		if err := json.Unmarshal(d.JSON, v); err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		for _, fault := range lost("read, "+name, plain(t, d.Seen), plain(t, seen(v))) {
-			t.Error(fault)
+		for _, problem := range regressions("read, "+name, plain(t, d.Seen), plain(t, exportedFields(v))) {
+			t.Error(problem)
 		}
-		for _, fault := range lost("written, "+name, plain(t, d.JSON), plain(t, v)) {
-			t.Error(fault)
+		for _, problem := range regressions("written, "+name, plain(t, d.JSON), plain(t, v)) {
+			t.Error(problem)
 		}
 	}
 }

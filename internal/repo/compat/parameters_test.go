@@ -12,8 +12,8 @@ import (
 
 // parameters holds a stack's Parameter Store entries and the manifest decoded from them.
 type parameters struct {
-	Stored []manifest.Parameter `json:"stored"`
-	Told   any                  `json:"told"`
+	Stored  []manifest.Parameter `json:"stored"`
+	Results any                  `json:"told"`
 }
 
 func writeParameters(t *testing.T) parameters {
@@ -30,7 +30,7 @@ func writeParameters(t *testing.T) parameters {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return parameters{Stored: stored, Told: readManifest(t, stored)}
+	return parameters{Stored: stored, Results: readManifest(t, stored)}
 }
 
 func readManifest(t *testing.T, stored []manifest.Parameter) any {
@@ -39,17 +39,17 @@ func readManifest(t *testing.T, stored []manifest.Parameter) any {
 	if err != nil {
 		t.Error(err)
 	}
-	return plain(t, seen(m))
+	return plain(t, exportedFields(m))
 }
 
-func readParameters(t *testing.T, was parameters) {
+func readParameters(t *testing.T, recorded parameters) {
 	t.Helper()
-	for _, fault := range lost("manifest", plain(t, was.Told), readManifest(t, was.Stored)) {
-		t.Error(fault)
+	for _, problem := range regressions("manifest", plain(t, recorded.Results), readManifest(t, recorded.Stored)) {
+		t.Error(problem)
 	}
 	for i, p := range writeParameters(t).Stored { // released CLIs read these parameter names
-		if i < len(was.Stored) && p.Name != was.Stored[i].Name {
-			t.Errorf("parameter %s is now %s", was.Stored[i].Name, p.Name)
+		if i < len(recorded.Stored) && p.Name != recorded.Stored[i].Name {
+			t.Errorf("parameter %s is now %s", recorded.Stored[i].Name, p.Name)
 		}
 	}
 }

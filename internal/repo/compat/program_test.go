@@ -23,8 +23,8 @@ func programOf(m module, file string) contract {
 		},
 		check: func(t *testing.T, file string) {
 			t.Helper()
-			for _, fault := range compile(t, m, file) {
-				t.Error(fault)
+			for _, problem := range compile(t, m, file) {
+				t.Error(problem)
 			}
 		},
 	}
@@ -48,17 +48,17 @@ func compile(t *testing.T, m module, file string) []string {
 		return nil
 	}
 	lines := strings.Split(string(source), "\n")
-	var faults []string
+	var problems []string
 	for _, at := range regexp.MustCompile(`(?m)^.*`+regexp.QuoteMeta(filepath.Base(file))+`:(\d+):\d+: (.*)$`).FindAllStringSubmatch(string(out), -1) {
 		n, err := strconv.Atoi(at[1])
 		if err != nil || n < 1 || n > len(lines) {
 			t.Fatalf("%s: %v", at[0], err)
 		}
 		what := strings.ReplaceAll(at[2], "duplicate key false in map literal", "the constant's value changed")
-		faults = append(faults, strings.TrimSpace(lines[n-1])+"\n\t"+what)
+		problems = append(problems, strings.TrimSpace(lines[n-1])+"\n\t"+what)
 	}
-	if faults == nil {
+	if problems == nil {
 		t.Fatalf("%s: %v\n%s", file, err, out)
 	}
-	return faults
+	return problems
 }

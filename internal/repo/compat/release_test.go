@@ -24,7 +24,7 @@ type contract struct {
 func contracts() []contract {
 	return []contract{
 		programOf(library, "program.go"),
-		jsonContract("tables.json", leaveTables, readTables),
+		jsonContract("tables.json", writeTables, readTables),
 		jsonContract("documents.json", writeDocuments, readDocuments),
 		jsonContract("parameters.json", writeParameters, readParameters),
 		jsonContract("schemas.json", schemas, readSchemas),
@@ -35,7 +35,7 @@ func contracts() []contract {
 }
 
 // jsonContract returns a contract that is recorded as JSON.
-func jsonContract[V any](file string, write func(t *testing.T) V, check func(t *testing.T, was V)) contract {
+func jsonContract[V any](file string, write func(t *testing.T) V, check func(t *testing.T, recorded V)) contract {
 	return contract{
 		file: file,
 		write: func(t *testing.T) []byte {
@@ -52,11 +52,11 @@ func jsonContract[V any](file string, write func(t *testing.T) V, check func(t *
 			if err != nil {
 				t.Fatal(err)
 			}
-			var was V
-			if err := json.Unmarshal(text, &was); err != nil {
+			var recorded V
+			if err := json.Unmarshal(text, &recorded); err != nil {
 				t.Fatalf("%s: %v", file, err)
 			}
-			check(t, was)
+			check(t, recorded)
 		},
 	}
 }

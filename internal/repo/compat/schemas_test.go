@@ -25,9 +25,9 @@ func schemas(t *testing.T) map[string]json.RawMessage {
 	return all
 }
 
-func readSchemas(t *testing.T, was map[string]json.RawMessage) {
+func readSchemas(t *testing.T, recorded map[string]json.RawMessage) {
 	t.Helper()
-	for _, fault := range lost("schema", plain(t, was), plain(t, schemas(t))) {
-		t.Error(fault)
+	for _, problem := range regressions("schema", plain(t, recorded), plain(t, schemas(t))) {
+		t.Error(problem)
 	}
 }

@@ -27,13 +27,13 @@ type snapshot struct {
 	Items   []json.RawMessage `json:"items"`
 	History []json.RawMessage `json:"history"`
 	Events  []json.RawMessage `json:"events"`
-	Told    map[string]any    `json:"told"`
+	Results map[string]any    `json:"told"`
 }
 
 func completes(context.Context, *singleton.Run) error { return nil }
 
-// scenes are the scenarios that produce snapshots. Their names are keys in the recordings.
-var scenes = map[string]func(w *world){
+// scenarios are the scenarios that produce snapshots. Their names are keys in the recordings.
+var scenarios = map[string]func(w *world){
 	"completed": func(w *world) {
 		w.run(0, "", completes)
 		_, err := w.keeps.WatchedSince(w.Context(), report.Name)
@@ -48,12 +48,12 @@ var scenes = map[string]func(w *world){
 		time.Sleep(10 * time.Hour)
 		w.run(10*time.Hour, "", completes)
 	},
-	"died while a tick waits": func(w *world) { w.dies(job.Queue) },
-	"died when asked to stop": func(w *world) { w.dies(job.Supersede) },
+	"died while a tick waits": func(w *world) { w.crash(job.Queue) },
+	"died when asked to stop": func(w *world) { w.crash(job.Supersede) },
 	"stopped by an operator": func(w *world) {
 		w.run(0, "", func(ctx context.Context, run *singleton.Run) error {
 			w.must(w.ctl.Stop(ctx, report.Name, run.Token(), "jane"))
-			w.leave()
+			w.takeSnapshot()
 			return nil
 		})
 	},
@@ -68,7 +68,7 @@ var scenes = map[string]func(w *world){
 		w.must(err)
 	},
 	"released by an operator": func(w *world) {
-		w.dies(job.Queue)
+		w.crash(job.Queue)
 		died := w.left
 		w.left = nil
 		w.restore(died.Items)
@@ -80,7 +80,7 @@ var scenes = map[string]func(w *world){
 	"held by a client without ticks": func(w *world) {
 		lease, err := w.table.Acquire(w.Context(), report.Name, report.Lease, lockkit.Until(time.Now().Add(time.Hour)))
 		w.must(err)
-		w.leave()
+		w.takeSnapshot()
 		w.must(lease.Release(w.Context()))
 	},
 	"free": func(w *world) {
@@ -90,9 +90,9 @@ var scenes = map[string]func(w *world){
 	},
 }
 
-// dies simulates a crash by taking the snapshot during a long run, after a second tick is
+// crash simulates a crash by taking the snapshot during a long run, after a second tick is
 // delivered.
-func (w *world) dies(policy job.Policy) {
+func (w *world) crash(policy job.Policy) {
 	w.run(0, "", completes)
 	time.Sleep(2 * time.Minute) // both ticks below are due
 	var others sync.WaitGroup
@@ -101,7 +101,7 @@ func (w *world) dies(policy job.Policy) {
 		others.Go(func() { w.run(2*time.Minute, policy, completes) }) //nolint:contextcheck // it is another process
 		time.Sleep(time.Second)
 		synctest.Wait()
-		w.leave() //nolint:contextcheck // the snapshot is independent of the run
+		w.takeSnapshot() //nolint:contextcheck // the snapshot is independent of the run
 		return errors.New("it goes on here, and not in what was left")
 	})
 	others.Wait()
@@ -114,8 +114,8 @@ func (w *world) must(err error) {
 	}
 }
 
-// leave takes a snapshot of the lock table.
-func (w *world) leave() { w.left = &snapshot{At: time.Now().UTC(), Items: w.items(locks)} }
+// takeSnapshot takes a snapshot of the lock table.
+func (w *world) takeSnapshot() { w.left = &snapshot{At: time.Now().UTC(), Items: w.items(locks)} }
 
 // restore writes a snapshot's items to the lock table.
 func (w *world) restore(items []json.RawMessage) {
@@ -124,37 +124,37 @@ func (w *world) restore(items []json.RawMessage) {
 	}
 }
 
-// leaveTables runs every scenario and records the readers' results.
-func leaveTables(t *testing.T) map[string]snapshot {
+// writeTables runs every scenario and records the readers' results.
+func writeTables(t *testing.T) map[string]snapshot {
 	t.Helper()
 	all := map[string]snapshot{}
-	for name, play := range scenes {
+	for name, runScenario := range scenarios {
 		var left snapshot
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
-			play(w)
+			runScenario(w)
 			if w.left == nil {
-				w.leave()
+				w.takeSnapshot()
 			}
 			left = *w.left
-			left.History, left.Events = w.items(past), w.events
+			left.History, left.Events = w.items(historyTable), w.events
 		})
-		left.Told = map[string]any{}
+		left.Results = map[string]any{}
 		for reader := range readers {
-			left.Told[reader] = left.read(t, reader)
+			left.Results[reader] = left.read(t, reader)
 		}
 		all[name] = left
 	}
 	return all
 }
 
-func readTables(t *testing.T, was map[string]snapshot) {
+func readTables(t *testing.T, recorded map[string]snapshot) {
 	t.Helper()
-	for name, left := range was {
-		for reader, told := range left.Told {
+	for name, left := range recorded {
+		for reader, results := range left.Results {
 			t.Run(name+"/"+reader, func(t *testing.T) {
-				for _, fault := range lost(reader, plain(t, told), left.read(t, reader)) {
-					t.Error(fault)
+				for _, problem := range regressions(reader, plain(t, results), left.read(t, reader)) {
+					t.Error(problem)
 				}
 			})
 		}
@@ -162,16 +162,16 @@ func readTables(t *testing.T, was map[string]snapshot) {
 }
 
 // read returns one reader's result an hour after the snapshot.
-func (l snapshot) read(t *testing.T, reader string) (told any) {
+func (l snapshot) read(t *testing.T, reader string) (results any) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(l.At.Add(time.Hour)))
 		w := newWorld(t)
 		w.restore(slices.Concat(l.Items, l.History))
 		w.events = l.Events
-		told = plain(t, readers[reader](w))
+		results = plain(t, readers[reader](w))
 	})
-	return told
+	return results
 }
 
 // readers are the APIs that read stored items and events.
@@ -184,7 +184,7 @@ var readers = map[string]func(w *world) any{
 	"run": func(w *world) any {
 		var runs []any
 		result := w.run(0, job.Queue, func(_ context.Context, run *singleton.Run) error {
-			runs = append(runs, seen(run))
+			runs = append(runs, exportedFields(run))
 			return nil
 		})
 		result.WaitedMS, result.Requests = 0, 0 // these vary between runs
@@ -210,14 +210,14 @@ var readers = map[string]func(w *world) any{
 		w.must(err)
 		since, err := keeps.WatchedSince(w.Context(), report.Name)
 		w.must(err)
-		return map[string]any{"entries": seen(entries), "since": since.UTC()}
+		return map[string]any{"entries": exportedFields(entries), "since": since.UTC()}
 	},
 	"events": func(w *world) any {
 		all := []any{}
 		for _, event := range w.events {
 			e, err := events.DecodeOutbound(event)
 			w.must(err)
-			all = append(all, seen(e))
+			all = append(all, exportedFields(e))
 		}
 		return all
 	},

@@ -19,13 +19,13 @@ import (
 // terminal records the CLI's commands and their output.
 type terminal struct {
 	Commands map[string]command `json:"commands"`
-	Answers  map[string]answers `json:"answers"` // keyed by scenario
+	Outputs  map[string]outputs `json:"answers"` // keyed by scenario
 }
 
-// answers holds the commands' --json output for one table snapshot.
-type answers struct {
-	Items []json.RawMessage `json:"items"`
-	Told  map[string]any    `json:"told"` // per command line: the output's value types, or the variables that it sets
+// outputs holds the commands' --json output for one table snapshot.
+type outputs struct {
+	Items   []json.RawMessage `json:"items"`
+	Results map[string]any    `json:"told"` // per command line: the output's value types, or the variables that it sets
 }
 
 // lines are the command lines to run, in order.
@@ -37,57 +37,57 @@ var lines = []string{
 func writeTerminal(t *testing.T) terminal {
 	t.Helper()
 	program := build(t)
-	all := terminal{Commands: writeCommands(t, program), Answers: map[string]answers{}}
-	for _, scene := range []string{"completed", "died while a tick waits"} {
-		var a answers
+	all := terminal{Commands: writeCommands(t, program), Outputs: map[string]outputs{}}
+	for _, scenario := range []string{"completed", "died while a tick waits"} {
+		var a outputs
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
-			scenes[scene](w)
+			scenarios[scenario](w)
 			if w.left == nil {
-				w.leave()
+				w.takeSnapshot()
 			}
 			a.Items = w.left.Items
 		})
-		a.Told = a.ask(t, program)
-		all.Answers[scene] = a
+		a.Results = a.runCommands(t, program)
+		all.Outputs[scenario] = a
 	}
 	return all
 }
 
-func readTerminal(t *testing.T, was terminal) {
+func readTerminal(t *testing.T, recorded terminal) {
 	t.Helper()
 	program := build(t)
-	readCommands(t, program, was.Commands)
-	for scene, a := range was.Answers {
-		for _, fault := range lost(scene, plain(t, a.Told), plain(t, a.ask(t, program))) {
-			t.Error(fault)
+	readCommands(t, program, recorded.Commands)
+	for scenario, a := range recorded.Outputs {
+		for _, problem := range regressions(scenario, plain(t, a.Results), plain(t, a.runCommands(t, program))) {
+			t.Error(problem)
 		}
 	}
 }
 
 var solotickVariable = regexp.MustCompile(`(?m)^(SOLOTICK_\w+)=`)
 
-// ask runs all command lines against the snapshot.
-func (a answers) ask(t *testing.T, program string) map[string]any {
+// runCommands runs all command lines against the snapshot.
+func (a outputs) runCommands(t *testing.T, program string) map[string]any {
 	t.Helper()
 	w := newWorld(t)
 	w.restore(a.Items)
 	server := httptest.NewServer(w.db)
 	defer server.Close()
-	told := map[string]any{}
+	results := map[string]any{}
 	for _, line := range lines {
 		out, code := solotick(t, program, []string{"DYNAMODB_ENDPOINT=" + server.URL}, append([]string{"--table", locks, "--json"}, strings.Fields(line)...)...)
-		said := map[string]any{"code": code}
+		output := map[string]any{"code": code}
 		var value any
 		if err := json.Unmarshal([]byte(out), &value); err == nil {
-			said["json"] = kinds(value)
+			output["json"] = kinds(value)
 		}
 		for _, variable := range solotickVariable.FindAllStringSubmatch(out, -1) {
-			said[variable[1]] = "set"
+			output[variable[1]] = "set"
 		}
-		told[line] = said
+		results[line] = output
 	}
-	return told
+	return results
 }
 
 // kinds replaces each value with its type. It drops the optional human-readable advice.
@@ -131,9 +131,9 @@ func solotick(t *testing.T, program string, env []string, args ...string) (out s
 		"PATH=" + os.Getenv("PATH"), "USER=jane", "AWS_CONFIG_FILE=/dev/null", "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
 		"AWS_REGION=eu-central-1", "AWS_ACCESS_KEY_ID=local", "AWS_SECRET_ACCESS_KEY=local",
 	}, env...)
-	answer, err := cmd.Output()
+	response, err := cmd.Output()
 	if _, ended := errors.AsType[*exec.ExitError](err); err != nil && !ended {
 		t.Fatal(err)
 	}
-	return string(answer), cmd.ProcessState.ExitCode()
+	return string(response), cmd.ProcessState.ExitCode()
 }

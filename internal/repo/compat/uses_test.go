@@ -95,11 +95,11 @@ func (p *program) useType(name string, t types.Type) {
 		receiver = types.NewPointer(t)
 	case *types.Interface:
 		sealed := slices.ContainsFunc(slices.Collect(under.Methods()), func(m *types.Func) bool { return !m.Exported() })
-		if text, ok := p.spell(under); ok && !sealed { // users may implement this interface
+		if text, ok := p.typeSource(under); ok && !sealed { // users may implement this interface
 			p.line("var _ %s = (%s)(nil)", name, text)
 		}
 	default:
-		if text, ok := p.spell(under); ok {
+		if text, ok := p.typeSource(under); ok {
 			p.line("var _ = (*%s)((*%s)(nil))", text, name)
 		}
 		receiver = types.NewPointer(t)
@@ -133,7 +133,7 @@ func (p *program) useFields(of types.Type, s *types.Struct) {
 
 // typed emits a check that value has type t. It skips unexported types.
 func (p *program) typed(form string, t types.Type, value string) {
-	if text, ok := p.spell(t); ok {
+	if text, ok := p.typeSource(t); ok {
 		p.line("var _ "+form+" = %s", text, value)
 	}
 }
@@ -157,8 +157,8 @@ func signature(f types.Object, receiver types.Type) types.Type {
 
 var hidden = regexp.MustCompile(`\w\.[a-z_]`)
 
-// spell returns the Go source for a type. ok is false if the type uses unexported names.
-func (p *program) spell(t types.Type) (text string, ok bool) {
+// typeSource returns the Go source for a type. ok is false if the type uses unexported names.
+func (p *program) typeSource(t types.Type) (text string, ok bool) {
 	var needs []*types.Package
 	text = types.TypeString(t, func(pkg *types.Package) string {
 		needs = append(needs, pkg)
@@ -172,8 +172,8 @@ func (p *program) spell(t types.Type) (text string, ok bool) {
 
 // name imports a package and returns its name in the program.
 func (p *program) name(pkg *types.Package) string {
-	name, there := p.imports[pkg.Path()]
-	if there {
+	name, exists := p.imports[pkg.Path()]
+	if exists {
 		return name
 	}
 	name = pkg.Name()

@@ -44,10 +44,10 @@ func writeVariables(t *testing.T) variables {
 	return v
 }
 
-func readVariables(t *testing.T, was variables) {
+func readVariables(t *testing.T, recorded variables) {
 	t.Helper()
-	for _, fault := range lost("variables", plain(t, was), plain(t, findVariables(t))) {
-		t.Error(fault)
+	for _, problem := range regressions("variables", plain(t, recorded), plain(t, findVariables(t))) {
+		t.Error(problem)
 	}
 }
 

@@ -24,9 +24,9 @@ import (
 )
 
 const (
-	locks  = "locks"   // lock table
-	past   = "history" // history table; deployments usually share the lock table
-	expiry = "expires"
+	locks        = "locks"   // lock table
+	historyTable = "history" // history table; deployments usually share the lock table
+	expiry       = "expires"
 )
 
 var report = job.Spec{Name: "report", Lease: 30 * time.Second, Timeout: 5 * time.Minute, ExpectedInterval: time.Hour}
@@ -49,7 +49,7 @@ func newWorld(t *testing.T) *world {
 	t.Helper()
 	w := &world{T: t, db: locktest.New(), due: time.Now().UTC().Truncate(time.Second)}
 	client := w.db.Client()
-	for _, name := range []string{locks, past} {
+	for _, name := range []string{locks, historyTable} {
 		if err := locktest.CreateTable(t.Context(), client, name, "pk", "sk"); err != nil {
 			t.Fatal(err)
 		}
@@ -59,7 +59,7 @@ func newWorld(t *testing.T) *world {
 		t.Fatal(err)
 	}
 	w.ctl = control.New(w.table)
-	if w.keeps, err = history.New(client, history.Config{Table: past, PartitionKey: "pk", SortKey: "sk", TTLAttribute: expiry}); err != nil {
+	if w.keeps, err = history.New(client, history.Config{Table: historyTable, PartitionKey: "pk", SortKey: "sk", TTLAttribute: expiry}); err != nil {
 		t.Fatal(err)
 	}
 	return w
@@ -70,12 +70,12 @@ func (w *world) request(operation, body string) []byte {
 	w.Helper()
 	r := httptest.NewRequestWithContext(w.Context(), http.MethodPost, "/", strings.NewReader(body))
 	r.Header.Set("X-Amz-Target", "DynamoDB_20120810."+operation)
-	answer := httptest.NewRecorder()
-	w.db.ServeHTTP(answer, r)
-	if answer.Code != http.StatusOK {
-		w.Fatalf("%s: %s", operation, answer.Body)
+	response := httptest.NewRecorder()
+	w.db.ServeHTTP(response, r)
+	if response.Code != http.StatusOK {
+		w.Fatalf("%s: %s", operation, response.Body)
 	}
-	return answer.Body.Bytes()
+	return response.Body.Bytes()
 }
 
 func (w *world) items(table string) []json.RawMessage {

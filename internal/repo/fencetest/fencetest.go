@@ -24,11 +24,11 @@ const (
 
 // Ledger records the writes to one resource in order and detects fencing violations.
 type Ledger struct {
-	mu      sync.Mutex
-	open    int
-	Landed  []int64
-	refused []int64
-	Faults  []string
+	mu         sync.Mutex
+	open       int
+	Applied    []int64
+	rejected   []int64
+	Violations []string
 }
 
 // Begin records the start of an effect that needs exclusive access to the resource.
@@ -36,40 +36,40 @@ func (l *Ledger) Begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.open++; l.open > 1 {
-		l.Faults = append(l.Faults, fmt.Sprintf("%d concurrent effects", l.open))
+		l.Violations = append(l.Violations, fmt.Sprintf("%d concurrent effects", l.open))
 	}
 }
 
-// Land records the end of an effect.
-func (l *Ledger) Land(token int64) {
+// Apply records the end of an effect.
+func (l *Ledger) Apply(token int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.open--
-	l.Landed = append(l.Landed, token)
+	l.Applied = append(l.Applied, token)
 }
 
-// Refuse records a rejected write.
-func (l *Ledger) Refuse(token int64) {
+// Reject records a rejected write.
+func (l *Ledger) Reject(token int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.refused = append(l.refused, token)
+	l.rejected = append(l.rejected, token)
 }
 
-// Fault records a violation.
-func (l *Ledger) Fault(format string, args ...any) {
+// Errorf records a violation.
+func (l *Ledger) Errorf(format string, args ...any) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.Faults = append(l.Faults, fmt.Sprintf(format, args...))
+	l.Violations = append(l.Violations, fmt.Sprintf(format, args...))
 }
 
 // Check compares the recorded writes with the tokens that were sent. final is the resource's
 // last stored token.
-func (l *Ledger) Check(sent []int64, left int64) []string {
-	faults := l.Faults
+func (l *Ledger) Check(sent []int64, final int64) []string {
+	violations := l.Violations
 	highest := int64(0)
-	for _, token := range l.Landed {
+	for _, token := range l.Applied {
 		if token < highest {
-			faults = append(faults, fmt.Sprintf("a write with token %d was applied after token %d: %v", token, highest, l.Landed))
+			violations = append(violations, fmt.Sprintf("a write with token %d was applied after token %d: %v", token, highest, l.Applied))
 		}
 		highest = max(highest, token)
 	}
@@ -77,18 +77,18 @@ func (l *Ledger) Check(sent []int64, left int64) []string {
 	for _, token := range sent {
 		top = max(top, token)
 	}
-	if left != top {
-		faults = append(faults, fmt.Sprintf("final token is %d, want %d", left, top))
+	if final != top {
+		violations = append(violations, fmt.Sprintf("final token is %d, want %d", final, top))
 	}
-	for _, token := range l.refused {
+	for _, token := range l.rejected {
 		if token == top {
-			faults = append(faults, fmt.Sprintf("a write with the highest token %d was rejected", token))
+			violations = append(violations, fmt.Sprintf("a write with the highest token %d was rejected", token))
 		}
 	}
-	if n := len(l.Landed) + len(l.refused); n != len(sent) {
-		faults = append(faults, fmt.Sprintf("%d of %d writes got a response", n, len(sent)))
+	if n := len(l.Applied) + len(l.rejected); n != len(sent) {
+		violations = append(violations, fmt.Sprintf("%d of %d writes got a response", n, len(sent)))
 	}
-	return faults
+	return violations
 }
 
 // Tokens generates adjacent tokens, which expose a guard that loses numeric precision.

@@ -23,8 +23,8 @@ func (m mutant) apply(root string) (map[string]string, error) {
 	changed := map[string]string{}
 	for _, e := range m.edits {
 		file := "lockkit/" + e.file
-		text, there := changed[file]
-		if !there {
+		text, exists := changed[file]
+		if !exists {
 			b, err := os.ReadFile(filepath.Join(root, filepath.FromSlash(file)))
 			if err != nil {
 				return nil, fmt.Errorf("mutant %q: %w", m.name, err)

@@ -13,8 +13,8 @@ import (
 func TestPackIsReproducible(t *testing.T) {
 	var all [][]byte
 	for _, when := range []time.Time{time.Now(), time.Now().Add(-time.Hour)} {
-		folder := t.TempDir()
-		program, file := filepath.Join(folder, "solotick"), filepath.Join(folder, "layer.zip")
+		dir := t.TempDir()
+		program, file := filepath.Join(dir, "solotick"), filepath.Join(dir, "layer.zip")
 		if err := os.WriteFile(program, []byte("a program"), 0o600); err != nil {
 			t.Fatal(err)
 		}

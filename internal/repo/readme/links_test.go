@@ -62,7 +62,7 @@ func TestLinksResolve(t *testing.T) {
 			if anchor == "" {
 				continue
 			}
-			if there, err := os.ReadFile(target); err != nil || !anchors(string(there))[anchor] {
+			if exists, err := os.ReadFile(target); err != nil || !anchors(string(exists))[anchor] {
 				t.Errorf("%s links to %s, which has no such heading", path, to)
 			}
 		}

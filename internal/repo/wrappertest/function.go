@@ -28,7 +28,7 @@ type Function struct {
 	DB      *dynamotest.DB
 	Service *lambda.Service
 
-	over chan struct{} // closed when the test ends
+	done chan struct{} // closed when the test ends
 
 	mu      sync.Mutex
 	seen    []lambda.Event
@@ -38,24 +38,24 @@ type Function struct {
 
 // New creates a function whose Bootstrap must be the wrapper. It sets the wrapper's
 // environment variables, except for the job's settings.
-func New(tb testing.TB, of lambda.Function) *Function {
+func New(tb testing.TB, config lambda.Function) *Function {
 	tb.Helper()
-	f := &Function{TB: tb, DB: dynamotest.New(), over: make(chan struct{}), cut: map[string]bool{}}
+	f := &Function{TB: tb, DB: dynamotest.New(), done: make(chan struct{}), cut: map[string]bool{}}
 	if err := dynamotest.CreateTable(tb.Context(), f.DB.Client(), Table, "pk", "sk"); err != nil {
 		tb.Fatal(err)
 	}
 	f.Service = lambda.New(lambda.Options{Region: "eu-central-1", Speed: 600, Observer: f.observe})
 	tb.Cleanup(func() {
-		close(f.over)
+		close(f.done)
 		_ = f.Service.Close()
 		for _, s := range f.servers {
 			s.Close()
 		}
 	})
 	env := map[string]string{"SOLOTICK_LOCK_TABLE": Table}
-	maps.Copy(env, of.Env)
-	of.Name, of.Env, of.EnvFor, of.Retries = "function", env, f.endpoint, 2
-	if err := f.Service.Create(of); err != nil {
+	maps.Copy(env, config.Env)
+	config.Name, config.Env, config.EnvFor, config.Retries = "function", env, f.endpoint, 2
+	if err := f.Service.Create(config); err != nil {
 		tb.Fatal(err)
 	}
 	return f
@@ -73,7 +73,7 @@ func (f *Function) endpoint(environment string) map[string]string {
 		}
 		select {
 		case <-r.Context().Done():
-		case <-f.over:
+		case <-f.done:
 		}
 	}))
 	f.mu.Lock()
@@ -103,11 +103,11 @@ func (f *Function) Seen(kind lambda.EventKind) []lambda.Event {
 }
 
 // Await waits for and returns the first matching event.
-func (f *Function) Await(what string, is func(lambda.Event) bool) lambda.Event {
+func (f *Function) Await(what string, match func(lambda.Event) bool) lambda.Event {
 	f.Helper()
 	for begin := time.Now(); time.Since(begin) < time.Minute; time.Sleep(time.Millisecond) {
 		f.mu.Lock()
-		i := slices.IndexFunc(f.seen, is)
+		i := slices.IndexFunc(f.seen, match)
 		if i >= 0 {
 			defer f.mu.Unlock()
 			return f.seen[i]
@@ -127,8 +127,8 @@ func (f *Function) Printed() string {
 	return text.String()
 }
 
-// Answer is the response of a successful invocation.
-type Answer struct {
+// Reply is the response of a successful invocation.
+type Reply struct {
 	singleton.Result
 	Response json.RawMessage `json:"response"`
 }
@@ -143,19 +143,19 @@ func (f *Function) Invoke(event string) lambda.Result {
 	return result
 }
 
-// Answered invokes the function, checks the run's outcome and returns the response.
-func (f *Function) Answered(event string, want singleton.Outcome) Answer {
+// MustSucceed invokes the function, checks the run's outcome and returns the response.
+func (f *Function) MustSucceed(event string, want singleton.Outcome) Reply {
 	f.Helper()
 	result := f.Invoke(event)
-	var a Answer
+	var a Reply
 	if err := json.Unmarshal(result.Payload, &a); err != nil || result.FunctionError != "" || a.Outcome != want {
 		f.Fatalf("%s: got %q, want %q: %s: %s\n%s", event, a.Outcome, want, result.FunctionError, result.Payload, f.Printed())
 	}
 	return a
 }
 
-// Failed invokes the function and checks that the error has type kind and contains message.
-func (f *Function) Failed(event, kind, message string) lambda.Result {
+// MustFail invokes the function and checks that the error has type kind and contains message.
+func (f *Function) MustFail(event, kind, message string) lambda.Result {
 	f.Helper()
 	result := f.Invoke(event)
 	if result.FunctionError != kind || !strings.Contains(result.ErrorMessage, message) {
@@ -166,9 +166,9 @@ func (f *Function) Failed(event, kind, message string) lambda.Result {
 
 // Tick returns a Scheduler event for the given minute. It adds the field "do" and the JSON
 // fields in extra.
-func Tick(minute int, do, own string) string {
-	if own != "" {
-		own = ", " + own
+func Tick(minute int, do, extra string) string {
+	if extra != "" {
+		extra = ", " + extra
 	}
-	return fmt.Sprintf(`{"do": %q, "tick": "2026-12-01T02:%02d:00Z", "execution_id": "e%d", "attempt": "1"%s}`, do, minute, minute, own)
+	return fmt.Sprintf(`{"do": %q, "tick": "2026-12-01T02:%02d:00Z", "execution_id": "e%d", "attempt": "1"%s}`, do, minute, minute, extra)
 }

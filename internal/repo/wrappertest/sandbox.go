@@ -13,14 +13,14 @@ const sandboxArgument = "lambda-sandbox"
 
 // NewSandboxed is like [New], but on Linux the function has Lambda's restrictions: prctl fails
 // with EPERM, and a process can open 1,024 files. TestMain must call [ExecSandboxed].
-func NewSandboxed(tb testing.TB, of lambda.Function) *Function {
+func NewSandboxed(tb testing.TB, config lambda.Function) *Function {
 	tb.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		tb.Fatal(err)
 	}
-	of.Bootstrap, of.Args = self, append([]string{sandboxArgument, of.Bootstrap}, of.Args...)
-	return New(tb, of)
+	config.Bootstrap, config.Args = self, append([]string{sandboxArgument, config.Bootstrap}, config.Args...)
+	return New(tb, config)
 }
 
 // ExecSandboxed replaces the test binary with the function if [NewSandboxed] started it.

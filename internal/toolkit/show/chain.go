@@ -98,8 +98,8 @@ func Failure(s control.State, now time.Time) string {
 	if !outcome.Err() && outcome != Released {
 		return ""
 	}
-	became, _ := In(time.UTC).Outcome(singleton.Result{Outcome: outcome})
-	return strings.TrimSuffix(became+": "+r.Err, ": ")
+	verb, _ := In(time.UTC).Outcome(singleton.Result{Outcome: outcome})
+	return strings.TrimSuffix(verb+": "+r.Err, ": ")
 }
 
 // Partition describes the state of a partition.

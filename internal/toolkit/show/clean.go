@@ -85,9 +85,9 @@ func JSONLine(w io.Writer, v any) error {
 }
 
 // Short truncates text that exceeds the given number of characters.
-func Short(text string, most int) string {
-	if runes := []rune(text); len(runes) > most {
-		return string(runes[:most]) + "…"
+func Short(text string, limit int) string {
+	if runes := []rune(text); len(runes) > limit {
+		return string(runes[:limit]) + "…"
 	}
 	return text
 }

@@ -44,14 +44,14 @@ func TestPrintableTextIsPreserved(t *testing.T) {
 			t.Errorf("got %q, want %q", got, text)
 		}
 		var out strings.Builder
-		show.Screen{To: &out, Width: 60}.Say(text)
+		show.Screen{To: &out, Width: 60}.Println(text)
 		if out.String() != text+"\n" {
 			t.Errorf("got %q, want %q", &out, text)
 		}
 	}
 	// Wrapping breaks lines only between words.
 	var out strings.Builder
-	show.Screen{To: &out, Width: 12}.Say("a  b\u00a0c テ\u3000移 end of it")
+	show.Screen{To: &out, Width: 12}.Println("a  b\u00a0c テ\u3000移 end of it")
 	if want := "a  b\u00a0c\nテ\u3000移 end\nof it\n"; out.String() != want {
 		t.Errorf("got %q, want %q", &out, want)
 	}

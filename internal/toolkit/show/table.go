@@ -25,16 +25,16 @@ type Cell struct {
 }
 
 const (
-	gap        = 2  // cells between columns
-	leastWidth = 24 // minimum width of a wrapped last column
+	gap      = 2  // cells between columns
+	minWidth = 24 // minimum width of a wrapped last column
 )
 
 // Table prints rows under a header and wraps the last column. If the screen is too narrow, it
 // prints each row as a list.
 func (s Screen) Table(head []string, rows [][]Cell) { s.print(head, rows) }
 
-// measured is the number of rows that determine a long table's column widths.
-const measured = 1000
+// measuredRows is the number of rows that determine a long table's column widths.
+const measuredRows = 1000
 
 // LongTable is a streaming [Screen.Table] that returns the row count. The first rows determine
 // the column widths, and a wider cell later shifts the rest of its row. LongTable stops at the
@@ -49,7 +49,7 @@ func LongTable[T any](s Screen, head []string, list iter.Seq2[T, error], row fun
 		n++
 		if t != nil {
 			t.row(row(element))
-		} else if first = append(first, row(element)); len(first) == measured {
+		} else if first = append(first, row(element)); len(first) == measuredRows {
 			t, first = s.print(head, first), nil
 		}
 	}
@@ -88,7 +88,7 @@ func (s Screen) print(head []string, rows [][]Cell) *table {
 	t.before -= last + gap
 	if s.Width > 0 && t.before+last > s.Width {
 		t.last = s.Width - t.before
-		t.lists = t.last < leastWidth
+		t.lists = t.last < minWidth
 	}
 	if t.lists {
 		rows = rows[1:] // Lists repeat the column names, so skip the header.
@@ -105,7 +105,7 @@ func (s Screen) Row(widths []int, row []Cell) {
 	for _, w := range widths {
 		t.before += w + gap
 	}
-	if left := s.Width - t.before; left >= leastWidth {
+	if left := s.Width - t.before; left >= minWidth {
 		t.last = left
 	}
 	t.row(row)
@@ -155,8 +155,8 @@ func (s Screen) List(head []string, row []Cell) {
 	}
 }
 
-// Say prints a sentence, wrapped between words.
-func (s Screen) Say(text string) {
+// Println prints a sentence, wrapped between words.
+func (s Screen) Println(text string) {
 	for _, line := range wrap(Clean(s.Shorten(text)), s.Width) {
 		fmt.Fprintln(s.To, line)
 	}

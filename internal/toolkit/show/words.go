@@ -18,16 +18,16 @@ func Moment(t time.Time, zone *time.Location) string {
 	if t.IsZero() {
 		return "an unknown time"
 	}
-	beside := time.UTC
+	secondZone := time.UTC
 	if here := t.In(zone); here.Location() == time.UTC || here.Format("-07:00 MST") == "+00:00 UTC" {
-		zone, beside = time.UTC, time.Local
+		zone, secondZone = time.UTC, time.Local
 	}
 	clock := "15:04"
 	if t.Truncate(time.Minute) != t.Truncate(time.Second) {
 		clock = "15:04:05"
 	}
 	const day = "2006-01-02 "
-	first, second := t.In(zone), t.In(beside)
+	first, second := t.In(zone), t.In(secondZone)
 	text, other := first.Format(day+clock), second.Format(day+clock)
 	if text == other {
 		return text + " " + zoneName(first)
@@ -180,13 +180,13 @@ const Released singleton.Outcome = "released"
 // Outcome describes a result as a verb phrase, such as "was skipped", and an optional reason,
 // such as "jane@vm had been running since 02:00". The CLI and the playground both use it, so
 // describe new outcomes here.
-func (w Wording) Outcome(r singleton.Result) (became, reason string) {
-	holder := func(did string) string {
-		did = w.Label(r.Holder) + " " + did
+func (w Wording) Outcome(r singleton.Result) (verb, reason string) {
+	holder := func(action string) string {
+		action = w.Label(r.Holder) + " " + action
 		if !r.HeldSince.IsZero() {
-			did += " since " + w.Time(r.HeldSince)
+			action += " since " + w.Time(r.HeldSince)
 		}
-		return did
+		return action
 	}
 	switch r.Outcome {
 	case singleton.Completed:

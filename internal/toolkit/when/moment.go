@@ -64,11 +64,11 @@ func (m *moment) add(word string) error {
 	if lower == "at" || lower == "on" {
 		return nil
 	}
-	if days, is := map[string]int{"yesterday": -1, "today": 0, "tomorrow": 1}[lower]; is {
+	if days, ok := map[string]int{"yesterday": -1, "today": 0, "tomorrow": 1}[lower]; ok {
 		return setOnce(&m.relative, days, "date")
 	}
-	if of, is := map[string]time.Duration{"midnight": 0, "noon": 12 * time.Hour}[lower]; is {
-		return setOnce(&m.clock, of, "time of day")
+	if value, ok := map[string]time.Duration{"midnight": 0, "noon": 12 * time.Hour}[lower]; ok {
+		return setOnce(&m.clock, value, "time of day")
 	}
 	if found := numberForm.FindStringSubmatch(lower); found != nil {
 		n, err := strconv.Atoi(found[1])
@@ -76,14 +76,14 @@ func (m *moment) add(word string) error {
 		return err
 	}
 	if found := clockForm.FindStringSubmatch(lower); found != nil {
-		of, err := clock(found)
+		value, err := clock(found)
 		if err != nil {
 			return err
 		}
 		if found[6] != "" {
 			m.zones = append(m.zones, found[6])
 		}
-		return setOnce(&m.clock, of, "time of day")
+		return setOnce(&m.clock, value, "time of day")
 	}
 	if days, err := dates(lower); days != nil || err != nil {
 		if m.days != nil {
@@ -92,10 +92,10 @@ func (m *moment) add(word string) error {
 		m.days = days
 		return err
 	}
-	if d, is := named(lower, time.Sunday, time.Saturday); is {
+	if d, ok := lookupName(lower, time.Sunday, time.Saturday); ok {
 		return setOnce(&m.weekday, d, "weekday")
 	}
-	if n, is := named(lower, time.January, time.December); is && m.month == 0 {
+	if n, ok := lookupName(lower, time.January, time.December); ok && m.month == 0 {
 		m.month = n
 		return nil
 	}
@@ -103,9 +103,9 @@ func (m *moment) add(word string) error {
 	return nil
 }
 
-func setOnce[T any](to **T, value T, twice string) error {
+func setOnce[T any](to **T, value T, what string) error {
 	if *to != nil {
-		return errors.New("more than one " + twice)
+		return errors.New("more than one " + what)
 	}
 	*to = &value
 	return nil
@@ -113,26 +113,26 @@ func setOnce[T any](to **T, value T, twice string) error {
 
 // clock returns the time of day from a match of clockForm.
 func clock(found []string) (time.Duration, error) {
-	var of [3]int
+	var value [3]int
 	for i, digits := range found[1:4] {
-		of[i], _ = strconv.Atoi(digits) // An empty match gives 0.
+		value[i], _ = strconv.Atoi(digits) // An empty match gives 0.
 	}
 	switch half := found[5]; {
-	case half != "" && (of[0] < 1 || of[0] > 12):
-		return 0, fmt.Errorf("invalid hour %d%s: must be 1 to 12", of[0], half)
+	case half != "" && (value[0] < 1 || value[0] > 12):
+		return 0, fmt.Errorf("invalid hour %d%s: must be 1 to 12", value[0], half)
 	case half == "" && found[2] == "":
-		return 0, fmt.Errorf("missing minutes after hour %d", of[0])
+		return 0, fmt.Errorf("missing minutes after hour %d", value[0])
 	case half != "":
-		of[0] %= 12
+		value[0] %= 12
 		if half == "pm" {
-			of[0] += 12
+			value[0] += 12
 		}
 	}
-	if of[0] > 23 || of[1] > 59 || of[2] > 59 {
+	if value[0] > 23 || value[1] > 59 || value[2] > 59 {
 		return 0, errors.New("time of day must be at most 23:59:59")
 	}
 	fraction, _ := strconv.Atoi((found[4] + "000000000")[:9])
-	return time.Duration(of[0])*time.Hour + time.Duration(of[1])*time.Minute + time.Duration(of[2])*time.Second + time.Duration(fraction), nil
+	return time.Duration(value[0])*time.Hour + time.Duration(value[1])*time.Minute + time.Duration(value[2])*time.Second + time.Duration(fraction), nil
 }
 
 // dates returns the interpretations of a numeric date, or nil if word is not a date.
@@ -165,7 +165,7 @@ func (m *moment) setDate() error {
 		return fmt.Errorf("unknown word %s", show.Quote(m.zones[0]))
 	case m.month == 0 && len(m.numbers) == 1:
 		n := m.numbers[0]
-		return fmt.Errorf("%d is ambiguous: use %s%dh or %dd", n, clockOf(n), n, n)
+		return fmt.Errorf("%d is ambiguous: use %s%dh or %dd", n, suggestClock(n), n, n)
 	case m.month == 0 || len(m.numbers) != 2 || m.days != nil || m.relative != nil:
 		return errors.New("a date needs one day, month and year, such as 17 Dec 2026")
 	}
@@ -178,8 +178,8 @@ func (m *moment) setDate() error {
 	return nil
 }
 
-// clockOf suggests a time of day for a bare number, such as "9:00, " for 900.
-func clockOf(n int) string {
+// suggestClock suggests a time of day for a bare number, such as "9:00, " for 900.
+func suggestClock(n int) string {
 	hour, minute := n, 0
 	if n >= 100 {
 		hour, minute = n/100, n%100
@@ -190,8 +190,8 @@ func clockOf(n int) string {
 	return fmt.Sprintf("%d:%02d, ", hour, minute)
 }
 
-// named finds a weekday or month by a prefix of at least three letters.
-func named[T interface {
+// lookupName finds a weekday or month by a prefix of at least three letters.
+func lookupName[T interface {
 	~int
 	String() string
 }](word string, first, last T) (T, bool) {

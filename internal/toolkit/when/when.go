@@ -91,13 +91,13 @@ func (e *AmbiguousError) Error() string {
 }
 
 var (
-	joined  = regexp.MustCompile(`([0-9]{4}-[0-9]{1,2}-[0-9]{1,2})[Tt]([0-9])`)
-	halfDay = regexp.MustCompile(`(?i)([0-9])\s+([ap])\.?m\b\.?`)
-	inside  = regexp.MustCompile(`^([^()]*)\(([^()]*)\)$`)
+	dateTimeSeparator = regexp.MustCompile(`([0-9]{4}-[0-9]{1,2}-[0-9]{1,2})[Tt]([0-9])`)
+	amPM              = regexp.MustCompile(`(?i)([0-9])\s+([ap])\.?m\b\.?`)
+	parentheses       = regexp.MustCompile(`^([^()]*)\(([^()]*)\)$`)
 )
 
-// plain converts full-width characters and typographic dashes to ASCII.
-func plain(text string) string {
+// toASCII converts full-width characters and typographic dashes to ASCII.
+func toASCII(text string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r >= '！' && r <= '～': // full-width ASCII
@@ -120,7 +120,7 @@ func lower(text string) string { return strings.ToLower(strings.Join(strings.Fie
 
 // Parse parses a time. See the package comment for the syntax.
 func Parse(text string, o Options) (Time, error) {
-	text = plain(text)
+	text = toASCII(text)
 	words := lower(text)
 	if IsNow(text) {
 		return Time{First: o.Now.Truncate(time.Minute), Last: o.Now.Truncate(time.Minute)}, nil
@@ -133,7 +133,7 @@ func Parse(text string, o Options) (Time, error) {
 	case in:
 		return relativeTo(after, o.Now, false)
 	}
-	_, err := Length(text)
+	_, err := ParseDuration(text)
 	if err == nil {
 		return relativeTo(strings.TrimPrefix(words, "-"), o.Now, !o.Ahead || strings.HasPrefix(words, "-"))
 	}
@@ -154,7 +154,7 @@ func Parse(text string, o Options) (Time, error) {
 // of the current minute, so that different machines get the same tick. A future offset counts
 // from the current second, because rounding down to the minute would shorten it.
 func relativeTo(text string, now time.Time, back bool) (Time, error) {
-	length, err := Length(text)
+	length, err := ParseDuration(text)
 	if err != nil {
 		return Time{}, err
 	}
@@ -171,22 +171,22 @@ func relativeTo(text string, now time.Time, back bool) (Time, error) {
 
 // moments returns the interpretations of an absolute time. It fails if there are none.
 func (o Options) moments(text string) ([]Time, error) {
-	first := joined.ReplaceAllString(halfDay.ReplaceAllString(text, "${1}${2}m"), "$1 $2")
-	beside := ""
-	if found := inside.FindStringSubmatch(strings.TrimSpace(first)); found != nil {
-		first, beside = found[1], found[2]
+	first := dateTimeSeparator.ReplaceAllString(amPM.ReplaceAllString(text, "${1}${2}m"), "$1 $2")
+	inParens := ""
+	if found := parentheses.FindStringSubmatch(strings.TrimSpace(first)); found != nil {
+		first, inParens = found[1], found[2]
 	}
 	m, err := parseMoment(first)
-	if err == nil && beside != "" {
+	if err == nil && inParens != "" {
 		var second *moment
-		if second, err = parseMoment(beside); err == nil {
+		if second, err = parseMoment(inParens); err == nil {
 			return o.inBoth(text, m, second)
 		}
 	}
 	if err != nil {
-		return nil, o.notATime(text, err)
+		return nil, o.invalidTime(text, err)
 	}
-	return o.readings(text, m)
+	return o.candidates(text, m)
 }
 
 // inBoth returns the times that two moments have in common.
@@ -197,23 +197,23 @@ func (o Options) inBoth(text string, m, second *moment) ([]Time, error) {
 	if second.clock == nil { // The parentheses contain only a zone.
 		second.clock = m.clock
 	}
-	times, err := o.readings(text, m)
+	times, err := o.candidates(text, m)
 	if err != nil {
 		return nil, err
 	}
-	others, err := o.readings(text, second)
+	others, err := o.candidates(text, second)
 	if err != nil {
 		return nil, err
 	}
 	times = common(times, others)
 	if len(times) == 0 {
-		return nil, o.notATime(text, fmt.Errorf("the part in parentheses is a different time, %s", others[0].First.Format(time.RFC3339)))
+		return nil, o.invalidTime(text, fmt.Errorf("the part in parentheses is a different time, %s", others[0].First.Format(time.RFC3339)))
 	}
 	return times, nil
 }
 
-// notATime returns a parse error with examples of valid times.
-func (o Options) notATime(text string, why error) error {
+// invalidTime returns a parse error with examples of valid times.
+func (o Options) invalidTime(text string, why error) error {
 	zone := o.Zone.String()
 	if o.Zone == time.Local {
 		zone = "the local time zone"
@@ -239,26 +239,26 @@ var (
 	number = regexp.MustCompile(`^[0-9]+(\.[0-9]+)?$`)
 )
 
-// Length parses a duration such as 1d, 2 hours, 1h 30m or 90s. It accepts a superset of the
+// ParseDuration parses a duration such as 1d, 2 hours, 1h 30m or 90s. It accepts a superset of the
 // [time.ParseDuration] syntax.
-func Length(text string) (time.Duration, error) {
-	text = plain(text)
+func ParseDuration(text string) (time.Duration, error) {
+	text = toASCII(text)
 	if d, err := time.ParseDuration(text); err == nil {
 		return d, nil
 	}
 	rest, negative := strings.CutPrefix(strings.TrimSpace(text), "-")
 	if rest = strings.TrimSpace(rest); rest == "" {
-		return 0, notALength(text, rest)
+		return 0, invalidDuration(text, rest)
 	}
 	total := time.Duration(0)
 	for rest != "" {
 		found := part.FindStringSubmatch(rest)
 		if found == nil {
-			return 0, notALength(text, rest)
+			return 0, invalidDuration(text, rest)
 		}
 		unit, known := units[strings.ToLower(found[2])]
 		if !known || found[2] == "M" {
-			return 0, notAUnit(text, found[2])
+			return 0, invalidUnit(text, found[2])
 		}
 		n, err := strconv.ParseFloat(found[1], 64)
 		if err != nil {
@@ -276,14 +276,14 @@ func Length(text string) (time.Duration, error) {
 	return total, nil
 }
 
-func notALength(text, rest string) error {
+func invalidDuration(text, rest string) error {
 	if number.MatchString(rest) {
 		return fmt.Errorf("missing unit in duration %s: use %ss, %sm, %sh or %sd", show.Quote(text), rest, rest, rest, rest)
 	}
 	return fmt.Errorf("invalid duration %s: expected a value such as 90s, 2h, 1h 30m or 1d", show.Quote(text))
 }
 
-func notAUnit(text, unit string) error {
+func invalidUnit(text, unit string) error {
 	switch strings.ToLower(unit) {
 	case "m", "mo", "month", "months", "y", "yr", "yrs", "year", "years":
 		return fmt.Errorf("invalid duration %s: %w", show.Quote(text), errVagueUnit)

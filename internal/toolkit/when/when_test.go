@@ -229,10 +229,10 @@ func TestPrintedTimesRoundTrip(t *testing.T) {
 		}
 		length := time.Duration(rapid.Int64Range(0, 1e7).Draw(r, "length")) * time.Second
 		text := show.Span(length)
-		if got, err := Length(text); err != nil || show.Span(got) != text {
+		if got, err := ParseDuration(text); err != nil || show.Span(got) != text {
 			r.Fatalf("%s: got %s, %v", text, got, err)
 		}
-		if got, err := Length(length.String()); err != nil || got != length {
+		if got, err := ParseDuration(length.String()); err != nil || got != length {
 			r.Fatalf("%s: got %s, %v", length, got, err)
 		}
 	})
@@ -274,8 +274,8 @@ func FuzzParse(f *testing.F) {
 		if err == nil && (got.First.IsZero() || got.Last.Before(got.First)) {
 			t.Errorf("%q: %s to %s", text, got.First, got.Last)
 		}
-		if open, is := err.(*AmbiguousError); is { //nolint:errorlint // it is never wrapped
-			for _, one := range open.Times {
+		if ambiguous, is := err.(*AmbiguousError); is { //nolint:errorlint // it is never wrapped
+			for _, one := range ambiguous.Times {
 				if again, err := Parse(one.String(), how); err != nil || !again.First.Equal(one.First) {
 					t.Errorf("%q: candidate %s parses as %s, %v", text, one, again.First, err)
 				}

@@ -75,7 +75,7 @@ func values(text []byte, read func(json.RawMessage) error, expected string) erro
 		if err := d.Decode(&value); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
-			return fmt.Errorf("%w; %s", textfile.JSONFault(string(text), err), expected)
+			return fmt.Errorf("%w; %s", textfile.ExplainJSONError(string(text), err), expected)
 		}
 		if err := read(value); err != nil {
 			return err

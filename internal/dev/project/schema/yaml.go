@@ -33,7 +33,7 @@ func fromYAML(text []byte) ([]byte, error) {
 		err = document.Decode(&value)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w; %s", textfile.YAMLFault(string(text), err), expected)
+		return nil, fmt.Errorf("%w; %s", textfile.ExplainYAMLError(string(text), err), expected)
 	}
 	converted, err := json.Marshal(value)
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// readings returns the interpretations of a moment, earliest first. It fails if there are
+// candidates returns the interpretations of a moment, earliest first. It fails if there are
 // none.
-func (o Options) readings(text string, m *moment) ([]Time, error) {
+func (o Options) candidates(text string, m *moment) ([]Time, error) {
 	names, about := m.zones, o.Now // An abbreviation's offset depends on the date.
 	if names == nil {
 		names = []string{""}
@@ -28,11 +28,11 @@ func (o Options) readings(text string, m *moment) ([]Time, error) {
 		var here []Time
 		for _, z := range zones {
 			var some []Time
-			some, err = o.readingsIn(z, m)
+			some, err = o.candidatesIn(z, m)
 			here = append(here, some...)
 		}
 		if here == nil {
-			return nil, o.notATime(text, err)
+			return nil, o.invalidTime(text, err)
 		}
 		if i > 0 { // Several zones must agree, as in 01:00:00 +0000 UTC.
 			here = common(all, here)
@@ -40,7 +40,7 @@ func (o Options) readings(text string, m *moment) ([]Time, error) {
 		all = here
 	}
 	if len(all) == 0 {
-		return nil, o.notATime(text, errors.New("conflicting time zones"))
+		return nil, o.invalidTime(text, errors.New("conflicting time zones"))
 	}
 	slices.SortFunc(all, func(a, b Time) int { return a.First.Compare(b.First) })
 	return slices.CompactFunc(all, same), nil
@@ -55,8 +55,8 @@ func common(times, others []Time) []Time {
 	})
 }
 
-// readingsIn is like candidates for a single zone.
-func (o Options) readingsIn(z zone, m *moment) ([]Time, error) {
+// candidatesIn is like candidates for a single zone.
+func (o Options) candidatesIn(z zone, m *moment) ([]Time, error) {
 	days, err := o.days(z, m)
 	if err != nil {
 		return nil, err
@@ -113,11 +113,11 @@ func (o Options) days(z zone, m *moment) ([]time.Time, error) {
 	if m.weekday == nil {
 		return days, nil
 	}
-	right := slices.DeleteFunc(slices.Clone(days), func(d time.Time) bool { return d.Weekday() != *m.weekday })
-	if len(right) == 0 {
+	matching := slices.DeleteFunc(slices.Clone(days), func(d time.Time) bool { return d.Weekday() != *m.weekday })
+	if len(matching) == 0 {
 		return nil, errors.New(days[0].Format("2006-01-02 is a Monday"))
 	}
-	return right, nil
+	return matching, nil
 }
 
 // nearest returns the previous or next occurrence of a time of day.
@@ -234,8 +234,8 @@ func (o Options) zones(name string, about time.Time) ([]zone, error) {
 		return all, nil
 	}
 	titleCase := initials.ReplaceAllStringFunc(strings.ToLower(name), strings.ToUpper) // Europe/Berlin for europe/berlin
-	for _, spelt := range []string{name, titleCase} {
-		if l, err := time.LoadLocation(spelt); err == nil {
+	for _, spelling := range []string{name, titleCase} {
+		if l, err := time.LoadLocation(spelling); err == nil {
 			return []zone{{l, ""}}, nil
 		}
 	}
@@ -262,8 +262,8 @@ func (z zone) instants(d time.Time, clock time.Duration) []time.Time {
 	for _, around := range []time.Duration{-26 * time.Hour, 26 * time.Hour} { // far enough to see the offsets on both sides of a clock change
 		_, east := wall.Add(around).In(z.Location).Zone()
 		t := wall.Add(-time.Duration(east) * time.Second).In(z.Location)
-		name, is := t.Zone()
-		if is == east && (z.name == "" || strings.ToUpper(name) == z.name) && !slices.ContainsFunc(all, t.Equal) {
+		name, actual := t.Zone()
+		if actual == east && (z.name == "" || strings.ToUpper(name) == z.name) && !slices.ContainsFunc(all, t.Equal) {
 			all = append(all, t)
 		}
 	}

@@ -16,47 +16,47 @@ import (
 // messageKeys lists the keys of human-readable messages, whose wording may change.
 var messageKeys = []string{"description", "error", "Error", "Err", "text", "title", "warning", "Warning"}
 
-// lost reports the parts of a recorded value that are now missing or different. New object
+// regressions reports the parts of a recorded value that are now missing or different. New object
 // keys and new list members are allowed.
-func lost(at string, was, is any) []string {
-	switch was := was.(type) {
+func regressions(at string, recorded, current any) []string {
+	switch recorded := recorded.(type) {
 	case map[string]any:
-		is, ok := is.(map[string]any)
+		current, ok := current.(map[string]any)
 		if !ok {
 			break
 		}
-		var faults []string
-		for _, key := range slices.Sorted(maps.Keys(was)) {
-			now, there := is[key]
+		var problems []string
+		for _, key := range slices.Sorted(maps.Keys(recorded)) {
+			now, exists := current[key]
 			switch {
-			case !there:
-				faults = append(faults, fmt.Sprintf("%s.%s is missing, want %s", at, key, show(was[key])))
-			case !slices.Contains(messageKeys, key) || reflect.TypeOf(was[key]) != reflect.TypeOf(now):
-				faults = append(faults, lost(at+"."+key, was[key], now)...)
+			case !exists:
+				problems = append(problems, fmt.Sprintf("%s.%s is missing, want %s", at, key, show(recorded[key])))
+			case !slices.Contains(messageKeys, key) || reflect.TypeOf(recorded[key]) != reflect.TypeOf(now):
+				problems = append(problems, regressions(at+"."+key, recorded[key], now)...)
 			}
 		}
-		return faults
+		return problems
 	case []any:
-		is, ok := is.([]any)
+		current, ok := current.([]any)
 		if !ok {
 			break
 		}
-		var faults []string
-		for i, v := range was {
+		var problems []string
+		for i, v := range recorded {
 			if _, name := v.(string); name {
-				if !slices.Contains(is, v) {
-					faults = append(faults, fmt.Sprintf("%s no longer contains %s", at, show(v)))
+				if !slices.Contains(current, v) {
+					problems = append(problems, fmt.Sprintf("%s no longer contains %s", at, show(v)))
 				}
-			} else if i >= len(is) {
-				faults = append(faults, fmt.Sprintf("%s[%d] is missing, want %s", at, i, show(v)))
+			} else if i >= len(current) {
+				problems = append(problems, fmt.Sprintf("%s[%d] is missing, want %s", at, i, show(v)))
 			} else {
-				faults = append(faults, lost(fmt.Sprintf("%s[%d]", at, i), v, is[i])...)
+				problems = append(problems, regressions(fmt.Sprintf("%s[%d]", at, i), v, current[i])...)
 			}
 		}
-		return faults
+		return problems
 	}
-	if !reflect.DeepEqual(was, is) {
-		return []string{fmt.Sprintf("%s = %s, want %s", at, show(is), show(was))}
+	if !reflect.DeepEqual(recorded, current) {
+		return []string{fmt.Sprintf("%s = %s, want %s", at, show(current), show(recorded))}
 	}
 	return nil
 }
@@ -85,8 +85,8 @@ func plain(t *testing.T, v any) any {
 	return out
 }
 
-// seen returns the nonzero exported fields of v, keyed by their Go names.
-func seen(v any) any { return fields(reflect.ValueOf(v)) }
+// exportedFields returns the nonzero exported fields of v, keyed by their Go names.
+func exportedFields(v any) any { return fields(reflect.ValueOf(v)) }
 
 func fields(v reflect.Value) any {
 	switch v.Kind() {

@@ -12,7 +12,7 @@ import (
 	"github.com/solotick/solotick/internal/repo/golden"
 )
 
-func TestJSONFault(t *testing.T) {
+func TestExplainJSONError(t *testing.T) {
 	for _, text := range []string{
 		"{\n\"a\": 1,\n}",
 		"[1,\n2,]",
@@ -42,7 +42,7 @@ func TestJSONFault(t *testing.T) {
 		"{\"a\": 1, \"b\": \"x\" \"y}",
 	} {
 		err := json.Unmarshal([]byte(text), new(any))
-		want := JSONFault(text, err)
+		want := ExplainJSONError(text, err)
 		golden.Error(t, want, text)
 		if text == "{} {}" {
 			continue // A Decoder accepts consecutive values.
@@ -53,16 +53,16 @@ func TestJSONFault(t *testing.T) {
 			err = d.Decode(&value)
 		}
 		_, reason, _ := strings.Cut(want.Error(), ":")
-		if got := JSONFault("{}\n"+text, err); !strings.Contains(got.Error(), reason) {
+		if got := ExplainJSONError("{}\n"+text, err); !strings.Contains(got.Error(), reason) {
 			t.Errorf("%s\nafter another value got %v\nwant %s", text, got, want)
 		}
 	}
-	if other := errors.New("other"); JSONFault("{}", other) != other { //nolint:errorlint // checks identity
+	if other := errors.New("other"); ExplainJSONError("{}", other) != other { //nolint:errorlint // checks identity
 		t.Error("an unrelated error was modified")
 	}
 }
 
-func TestYAMLFault(t *testing.T) {
+func TestExplainYAMLError(t *testing.T) {
 	for _, text := range []string{
 		"a:\n  b:\n\tc: 1\n",
 		"a:\n\tb: 1\n",
@@ -76,7 +76,7 @@ func TestYAMLFault(t *testing.T) {
 		if err == nil {
 			t.Errorf("%q: got nil, want a syntax error", text)
 		} else {
-			golden.Error(t, YAMLFault(text, err), text)
+			golden.Error(t, ExplainYAMLError(text, err), text)
 		}
 	}
 }

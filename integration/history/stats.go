@@ -7,17 +7,17 @@ import (
 	"time"
 )
 
-// Figures summarizes a history.
-type Figures struct {
+// Stats summarizes a history.
+type Stats struct {
 	Kills, Freezes, Cuts int
-	BadNetworks          int // periods of network faults
+	NetworkFaults        int // periods of network faults
 	Leases               int // leases acquired
 	Takeovers            int // leases acquired without a known release by the previous holder
 	Writes               int // acknowledged writes
 	Stale                int // writes rejected as stale
-	Unanswered           int // writes with an unknown outcome
+	Unknown              int // writes with an unknown outcome
 	Lost                 int // acknowledged writes missing from the table
-	Doubled              int // writes stored more than once
+	Duplicated           int // writes stored more than once
 	// Takeover is the longest time from a dead holder's last acknowledged renewal to the next
 	// acquire. It counts only contenders that were already waiting and had no injected fault.
 	// The value is too high if a later renewal succeeded but its response was lost.
@@ -29,9 +29,9 @@ type Figures struct {
 	Lease   time.Duration
 }
 
-// Figures computes the history's summary.
-func (h History) Figures() Figures {
-	f := Figures{Lease: h.Lease}
+// Stats computes the history's summary.
+func (h History) Stats() Stats {
+	f := Stats{Lease: h.Lease}
 	for _, r := range h.Records {
 		switch r.Kind {
 		case Killed:
@@ -41,14 +41,14 @@ func (h History) Figures() Figures {
 		case CutOff:
 			f.Cuts++
 		case BadNetwork:
-			f.BadNetworks++
+			f.NetworkFaults++
 		default:
 		}
 	}
 	applied := map[string]int{}
 	for _, e := range h.Entries {
 		if applied[e.ID]++; applied[e.ID] == 2 {
-			f.Doubled++
+			f.Duplicated++
 		}
 	}
 	for _, lock := range h.locks() {
@@ -56,7 +56,7 @@ func (h History) Figures() Figures {
 		for _, l := range h.leases(lock) {
 			f.Leases++
 			l.countWrites(&f, applied)
-			if l.lost != 0 && l.hasRenewed() && !h.disturbed(l.process, l.renewed, l.lost, Frozen) {
+			if l.lost != 0 && l.hasRenewed() && !h.hadFault(l.process, l.renewed, l.lost, Frozen) {
 				if left := l.renewed + h.Lease - l.lost; f.Warned == 0 || left < f.Warning {
 					f.Warning = left
 				}
@@ -65,7 +65,7 @@ func (h History) Figures() Figures {
 			if last != nil && (last.released == nil || last.released.Outcome != Done) {
 				f.Takeovers++
 				from := max(last.renewed, l.acquired.From)
-				if l.token == last.token+1 && last.hasRenewed() && !h.disturbed(l.process, from, l.acquired.To, Frozen, CutOff, BadNetwork) {
+				if l.token == last.token+1 && last.hasRenewed() && !h.hadFault(l.process, from, l.acquired.To, Frozen, CutOff, BadNetwork) {
 					f.Takeover = max(f.Takeover, l.acquired.To-from)
 				}
 			}
@@ -76,7 +76,7 @@ func (h History) Figures() Figures {
 }
 
 // countWrites adds the lease's writes to f.
-func (l *heldLease) countWrites(f *Figures, applied map[string]int) {
+func (l *heldLease) countWrites(f *Stats, applied map[string]int) {
 	for _, w := range l.writes {
 		switch w.outcome {
 		case Done:
@@ -87,25 +87,25 @@ func (l *heldLease) countWrites(f *Figures, applied map[string]int) {
 		case Stale:
 			f.Stale++
 		case Unknown:
-			f.Unanswered++
-		case Nothing:
+			f.Unknown++
+		case NotApplied:
 		}
 	}
 }
 
-// disturbed reports whether the process had a fault of one of these kinds during [from, to].
-func (h History) disturbed(process string, from, to time.Duration, kinds ...Kind) bool {
+// hadFault reports whether the process had a fault of one of these kinds during [from, to].
+func (h History) hadFault(process string, from, to time.Duration, kinds ...Kind) bool {
 	return slices.ContainsFunc(h.Records, func(r Record) bool {
 		return r.Process == process && slices.Contains(kinds, r.Kind) && r.From <= to && r.To >= from
 	})
 }
 
 // String formats the summary on several lines.
-func (f Figures) String() string {
+func (f Stats) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "survived: %d kills, %d freezes, %d cuts, %d network faults\n", f.Kills, f.Freezes, f.Cuts, f.BadNetworks)
+	fmt.Fprintf(&b, "survived: %d kills, %d freezes, %d cuts, %d network faults\n", f.Kills, f.Freezes, f.Cuts, f.NetworkFaults)
 	fmt.Fprintf(&b, "leases held: %d, takeovers: %d, at most %.2f leases after the last acknowledged renewal\n", f.Leases, f.Takeovers, float64(f.Takeover)/float64(f.Lease))
-	fmt.Fprintf(&b, "writes: %d acknowledged, %d rejected as stale, %d without a response; lost: %d, duplicated: %d\n", f.Writes, f.Stale, f.Unanswered, f.Lost, f.Doubled)
+	fmt.Fprintf(&b, "writes: %d acknowledged, %d rejected as stale, %d without a response; lost: %d, duplicated: %d\n", f.Writes, f.Stale, f.Unknown, f.Lost, f.Duplicated)
 	if f.Warned > 0 {
 		fmt.Fprintf(&b, "leases lost: %d, signaled at least %.2f leases before expiry\n", f.Warned, float64(f.Warning)/float64(f.Lease))
 	}
