@@ -148,7 +148,7 @@ func TestBadExpressions(t *testing.T) {
 		{"cron(0 2 ? * 0 *)", "", `field day of week: invalid value "0": expected 1 to 7, or SUN to SAT`},
 		{"rate(1 minutess)", "", "rate(1 minutess)"},
 		{"rate(99999999999 days)", "", "too large"},
-		{"at(2026-03-29T02:30:00)", "Europe/Berlin", "skip"},
+		{"at(2026-03-29T02:30:00)", "Europe/Berlin", "clock change"},
 		{"cron(0 2 * * ? *)", "Europe/Atlantis", "Europe/Atlantis"},
 	} {
 		if _, err := Parse(test.expression, test.zone); err == nil || !strings.Contains(err.Error(), test.want) {
