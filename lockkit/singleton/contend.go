@@ -27,6 +27,8 @@ type contender struct {
 	lease   time.Duration           // lease duration of the first observed holder, or 0
 	seen    time.Time               // when the first holder was observed
 	item    lockkit.Item            // as last observed
+
+	listedUntil time.Time // when the run's entry among the waiters expires
 }
 
 // contend acquires the job's lock. On failure it returns the run's outcome, or only an error
@@ -40,7 +42,7 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 	defer inv.contenders.add(inv, stop)()
 	c.stop = stop
 	began := time.Now()
-	lease, err := inv.locks.Acquire(waiting, inv.lockName(), inv.spec.Lease, lockkit.TokenAbove(inv.ext.role.floor),
+	lease, err := c.acquireInOrder(waiting, lockkit.TokenAbove(inv.ext.role.floor),
 		lockkit.OnHeld(c.onHeld), lockkit.LookEarly(c.pollEarly), lockkit.Labelled(inv.label()), lockkit.KeepTrying(), lockkit.WithoutTTL(),
 		lockkit.Extend(inv.ext), lockkit.CountRequests(&inv.requests), lockkit.OnDate(inv.serverTime.setDate))
 	if c.timeout != nil {
@@ -55,6 +57,8 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 		return nil, "", inv.notDue(inv.tick.Time)
 	case ctx.Err() != nil && !errors.Is(context.Cause(bounded), ErrOutOfTime):
 		return nil, OutOfTime, fmt.Errorf("canceled while waiting for the lock: %w", err)
+	case errors.Is(err, errOlderWaits) && bounded.Err() != nil:
+		return nil, Skipped, nil
 	}
 	outOfTime := errors.Is(err, ErrOutOfTime)
 	if errors.Is(err, lockkit.ErrHeld) || outOfTime || errors.Is(err, errTakeoverTimeout) {
@@ -111,6 +115,7 @@ func (c *contender) onHeld(ctx context.Context, s lockkit.Sighting) (giveUp bool
 	run, _ := holderRun(s)
 	c.item = s.Item
 	c.res.setHolder(s.Holder, run.Started)
+	c.joinWaiters(ctx)
 	return !early && c.policy.onHeld(ctx, s) // s is stale after waiting for the tick
 }
 

@@ -1,6 +1,7 @@
 package singleton
 
 import (
+	"cmp"
 	"sync"
 	"time"
 
@@ -24,6 +25,7 @@ type runExtension struct {
 	request    request
 	serverTime *serverTime
 	role       role
+	ordered    bool // see order.go
 
 	mu       sync.Mutex   // guards the fields below
 	tick     events.Tick  // the current tick
@@ -168,6 +170,7 @@ func (e *runExtension) addToAcquire(w lockkit.Write) lockkit.Addition {
 	}
 	e.requireRole(&add)
 	requireNotPaused(&add, w.Sent)
+	e.requireOrder(&add, w)
 	return add
 }
 
@@ -193,7 +196,7 @@ func (e *runExtension) explainRejectedAcquire(item lockkit.Item) error {
 	if err := e.checkRole(item); err != nil {
 		return err
 	}
-	return checkPaused(item, time.Now())
+	return cmp.Or(checkPaused(item, time.Now()), e.checkOrder(item))
 }
 
 // beginRun computes the run's interval from the item that the acquire found.

@@ -97,6 +97,7 @@ type runner struct {
 	clock      clock.Clock
 	publisher  Publisher // nil: no events are published
 	concurrent bool      // the process serves concurrent invocations
+	ordered    bool      // see WithTickOrder
 	contenders contenders
 }
 
@@ -186,6 +187,7 @@ func (r *runner) newInvocation(ctx context.Context, tick events.Tick, began time
 	req := requestFrom(ctx)
 	inv := &invocation{runner: r, tick: tick, serverTime: &serverTime{wall: r.wall}}
 	inv.ext = newRunExtension(r.spec, tick, req, inv.serverTime, began)
+	inv.ext.ordered = r.ordered && inv.ext.once()
 	inv.res = Result{
 		Job: r.spec.Name, Tick: tick.Time, Source: tick.Source, Attempt: tick.Attempt, Forced: tick.Force,
 		RequestID: req.id,

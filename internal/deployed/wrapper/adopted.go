@@ -50,7 +50,7 @@ func (i *invocation) runLocked(ctx context.Context, event trigger.Event) (single
 			slog.String("job", name), slog.String("request_id", i.event.ID), slog.String("error", err.Error()))
 		return singleton.Result{}, err
 	}
-	return singleton.Do(ctx, i.app.Locks, spec, event.Tick, i.work, i.app.Options()...)
+	return singleton.Do(ctx, i.app.Locks, spec, event.Tick, i.work, append(i.app.Options(), singleton.WithTickOrder())...)
 }
 
 // droppedError returns an error if the handler did not run, unless the tick is a duplicate. An

@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
 	"github.com/solotick/solotick/internal/deployed/runapi"
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/dev/lambda"
@@ -236,5 +238,36 @@ func TestSlowInitDoesNotRejectRun(t *testing.T) {
 			}
 			f.MustFail(tick(2, "work"), kind, "timeout")
 		})
+	}
+}
+
+func TestWaitingTicksRunInOrder(t *testing.T) {
+	t.Parallel()
+	f := adopted(t, 5*time.Minute, `SOLOTICK_SPEC={"lease": "3s"}`)
+	locks, err := lockkit.New(f.DB.Client(), wrappertest.Table)
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := echoes(t, f, `{}`).ARN + "#rule/a"
+	lease, err := locks.Acquire(t.Context(), name, 3*time.Second)
+	if err != nil {
+		t.Fatal(err)
+	}
+	results := make(chan lambda.Result, 3)
+	for minute := range cap(results) {
+		go func() { results <- f.Invoke(scheduled("a", minute, "")) }()
+	}
+	key, _ := locks.Key(name)
+	f.Await("three waiting ticks", func(lambda.Event) bool {
+		list, ok := f.DB.Item(wrappertest.Table, key)[lockkit.AttrWaiting].(*types.AttributeValueMemberL)
+		return ok && len(list.Value) >= cap(results)
+	})
+	if err := lease.Release(t.Context()); err != nil {
+		t.Error(err)
+	}
+	for range cap(results) {
+		if res := <-results; res.FunctionError != "" {
+			t.Errorf("%s", res.Payload)
+		}
 	}
 }

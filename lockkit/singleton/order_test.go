@@ -1,0 +1,101 @@
+package singleton_test
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+
+	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
+	"github.com/solotick/solotick/lockkit/singleton/job"
+)
+
+// inOrder runs the tick with the given number.
+func (w *world) inOrder(p *process, tick int, work singleton.Work) (singleton.Result, error) {
+	waits := spec
+	waits.Policy = job.Wait
+	return w.invoke(p, waits, w.scheduled(time.Duration(tick)*time.Second), work, singleton.WithTickOrder())
+}
+
+// Ticks arrive during a long run and while its backlog drains. Some are delivered twice.
+func TestTickOrderRunsEveryTickOnce(t *testing.T) {
+	for seed := range uint64(20) {
+		inWorld(t, func(w *world) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			ran := make(chan int, 20)
+			var runs sync.WaitGroup
+			for tick := range 8 {
+				takes := time.Duration(random.IntN(5000)) * time.Millisecond
+				if tick == 0 {
+					takes = 45 * time.Second
+				}
+				for range 1 + random.IntN(2) {
+					p := w.process("")
+					runs.Go(func() {
+						if _, err := w.inOrder(p, tick, func(ctx context.Context, run *singleton.Run) error { ran <- tick; return does(takes)(ctx, run) }); err != nil {
+							t.Errorf("seed %d: %v", seed, err)
+						}
+					})
+				}
+				time.Sleep(time.Duration(1+random.IntN(20_000)) * time.Millisecond)
+			}
+			runs.Wait()
+			close(ran)
+			var order []int
+			for tick := range ran {
+				order = append(order, tick)
+			}
+			if fmt.Sprint(order) != "[0 1 2 3 4 5 6 7]" {
+				t.Errorf("seed %d: ran %v", seed, order)
+			}
+		})
+	}
+}
+
+func TestTickOrderSurvivesDeadHolderAndWaiter(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.crash("holder", spec, w.scheduled(0))
+		dead := w.process("waiter")
+		var runs sync.WaitGroup
+		defer runs.Wait()
+		runs.Go(func() { _, _ = w.inOrder(dead, 1, mustNotRun(t)) })
+		time.Sleep(time.Second)
+		dead.kill()
+		time.Sleep(time.Minute)
+		res, err := w.inOrder(w.process("a"), 2, does(0))
+		w.want(res, err, singleton.Completed)
+
+		w.db.ResetRequests()
+		res, err = w.inOrder(w.process("a"), 3, does(0))
+		w.want(res, err, singleton.Completed)
+		w.requests("WW")
+	})
+}
+
+func TestTickOrderWaitsOnlyForValidEntries(t *testing.T) {
+	inWorld(t, func(w *world) {
+		list := func(entries ...types.AttributeValue) types.AttributeValue {
+			return &types.AttributeValueMemberL{Value: entries}
+		}
+		older := func(waits time.Duration) types.AttributeValue {
+			return &types.AttributeValueMemberM{Value: lockkit.Item{"tick": n(w.due.UnixMilli()), "until": n(time.Now().Add(waits).UnixMilli())}}
+		}
+		for _, c := range []struct {
+			waiting types.AttributeValue
+			want    singleton.Outcome
+		}{
+			{s("text"), singleton.Completed},
+			{list(n(1), older(-time.Second), older(time.Hour)), singleton.Completed},
+			{list(older(10 * time.Minute)), singleton.Skipped},
+		} {
+			w.put(lockkit.Item{"_type": s("LOCK"), "fence": n(7), "tick": nil, "waiting": c.waiting})
+			res, err := w.inOrder(w.process("a"), 1, does(0))
+			w.want(res, err, c.want)
+		}
+	})
+}
