@@ -59,7 +59,11 @@ func (f field) item(text string) ([]int, error) {
 		}
 	}
 	if stepped {
-		if step, err = number(steps); err != nil || step > f.max {
+		longest := f.max
+		if span != "*" && f.name == minutes.name { // deployed rules use 0/60, but EventBridge rejects */60
+			longest++
+		}
+		if step, err = number(steps); err != nil || step > longest {
 			return nil, f.errorf("invalid step in %.40q: must be a number up to %d", text, f.max)
 		}
 	}

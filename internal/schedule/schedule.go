@@ -89,6 +89,9 @@ func parse(text string, location *time.Location) (expression, error) {
 	if len(text) > maxExpressionLength {
 		return nil, fmt.Errorf("the expression has %d characters: must be at most %d", len(text), maxExpressionLength)
 	}
+	if strings.ContainsRune(text, '\u00a0') {
+		return nil, errors.New("the expression has a non-breaking space (U+00A0): use plain spaces")
+	}
 	kind, rest, opened := strings.Cut(text, "(")
 	inner, closed := strings.CutSuffix(rest, ")")
 	if opened && closed {

@@ -28,6 +28,7 @@ func TestNext(t *testing.T) {
 		"once in autumn":             {"cron(30 2 * * ? *)", "Europe/Berlin", "2026-10-24T12:00:00Z", []string{"2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z"}},
 		"once in autumn, west":       {"cron(30 1 * * ? *)", "America/New_York", "2026-10-31T12:00:00Z", []string{"2026-11-01T05:30:00Z", "2026-11-02T06:30:00Z"}},
 		"half an hour":               {"cron(0/10 2 * * ? *)", "Australia/Lord_Howe", "2026-10-03T15:00:00Z", []string{"2026-10-03T15:30:00Z", "2026-10-03T15:40:00Z", "2026-10-03T15:50:00Z", "2026-10-04T15:00:00Z"}},
+		"step of a whole hour":       {"cron(0/60 * * * ? *)", "", "2026-12-17T00:10:00Z", []string{"2026-12-17T01:00:00Z", "2026-12-17T02:00:00Z"}},
 		"Sunday is 1":                {"cron(0 12 ? * 1 *)", "", "2026-12-17T00:00:00Z", []string{"2026-12-20T12:00:00Z"}},
 		"weekdays by name":           {"cron(0 12 ? * MON-FRI *)", "", "2026-12-18T13:00:00Z", []string{"2026-12-21T12:00:00Z"}},
 		"last day of the month":      {"cron(0 0 L * ? *)", "", "2027-02-01T00:00:00Z", []string{"2027-02-28T00:00:00Z", "2027-03-31T00:00:00Z"}},
