@@ -50,7 +50,7 @@ while the job is paused. The history records your name and the reason.`,
 				return err
 			}
 			if len(jobs) > 1 {
-				return fmt.Errorf("%s has several jobs: name one of %s", args[0], strings.Join(client.Names(), ", "))
+				return fmt.Errorf("%s has several jobs: name one of %s", args[0], strings.Join(client.Names(jobs...), ", "))
 			}
 			return t.change(jobs, func(j manifest.Job) (operator.Changed, error) { return t.editProgress(cmd, client, j, f) })
 		},

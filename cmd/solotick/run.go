@@ -40,7 +40,7 @@ receives that trigger's event, with the current time by default.`,
 			if err != nil {
 				return err
 			}
-			what := fmt.Sprintf("This runs every trigger of %s: %s. Name one to run only that", args[0], strings.Join(client.Names(), ", "))
+			what := fmt.Sprintf("This runs every trigger of %s: %s. Name one to run only that", args[0], strings.Join(client.Names(jobs...), ", "))
 			if err := t.confirm(cmd.Context(), what, yes || len(jobs) == 1); err != nil {
 				return err
 			}

@@ -70,7 +70,7 @@ func TestTemplateEvents(t *testing.T) {
 			stdout:   `"a""b"`,
 		},
 		"input from Sub":       {template: "Parameters: {Shop: {Default: north}}" + shop, stdout: `{"shop":"north"}`},
-		"unresolved input":     {template: "Parameters: {Shop: {}}" + shop, fails: true, stderr: []string{"Job.*--parameter Shop=VALUE"}},
+		"unresolved input":     {template: "Parameters: {Shop: {}}" + shop, fails: true, stderr: []string{"Job.*--parameter Shop=VALUE", "invoke Job --schema .*template.yaml EVENT"}},
 		"input from parameter": {template: "Parameters: {Shop: {}}" + shop, command: "invoke Job --parameter Shop=south", stdout: `{"shop":"south"}`},
 		"list input":           {template: input(`'["north", "south"]'`), stdout: `["north","south"]`, stderr: []string{"SOLOTICK_INPUTS", "completed"}},
 		"reserved field names": {template: input(`'{"since": "7d", "attempt": 3}'`), stdout: `{"since":"7d","attempt":3}`},
@@ -117,6 +117,13 @@ func TestTemplateProperties(t *testing.T) {
 			template: hour + "\nMappings: {Limits: {job: {seconds: 120}}}" + with(`Timeout: !FindInMap [Limits, job, seconds], Environment: {Variables: {HOUR: !Ref Hour, DRY: "True"}}`),
 			returns:  `[context.get_remaining_time_in_millis() // 60000, os.getenv("HOUR"), os.getenv("DRY")]`, stdout: `[1,"2","True"]`,
 		},
+		"logging and typed values": {
+			template: "Parameters: {Stage: {}}" + with(`LoggingConfig: {LogFormat: JSON, ApplicationLogLevel: DEBUG}, Environment: {Variables: {STAGE: !Ref Stage, SHARE: 0.16666666666666666}}`),
+			returns:  `[__import__("logging").root.level, os.getenv("STAGE"), os.getenv("SHARE")]`, command: "invoke Job --parameter Stage=dev", stdout: `[10,"dev","0.16666666666666666"]`,
+		},
+		"text log format":       {template: with("LoggingConfig: {LogFormat: Text}"), returns: `os.getenv("AWS_LAMBDA_LOG_FORMAT")`, stdout: `"Text"`, stderr: []string{"completed"}},
+		"misspelled event type": {template: strings.Replace(samFunction(hourly("")), "Type: Schedule", "Type: schedule", 1), fails: true, stderr: []string{`Hourly.*"schedule"`}},
+		"non-breaking space":    {template: strings.Replace(samFunction(hourly("")), "(0 ", "(0\u00a0", 1), fails: true, stderr: []string{`U\+00A0`}},
 		"deployment conflicts": {
 			template: with("SnapStart: {ApplyOn: PublishedVersions}, Environment: {Variables: {AWS_LAMBDA_EXEC_WRAPPER: /opt/tracer}}"),
 			command:  upOnce, stderr: []string{"note: Job: .*SnapStart", "note: Job: .*/opt/tracer.*SOLOTICK_WRAPPER"},
@@ -246,5 +253,23 @@ solotick pause Job --reason test
 	const run = "aws.events 2025-01-01T02:00:00Z"
 	if got, _ := p.shell("cat runs", true); got != run+"\n"+run {
 		t.Errorf("runs = %q, want the first run and the forced run", got)
+	}
+}
+
+func TestTemplateUpAcceptsFunctionName(t *testing.T) {
+	t.Parallel()
+	p := newSAMProject(t, map[string]string{
+		"template.yaml": samFunction(twoRules), "app.py": pythonReturning(`os.mkdir(event["step"])`),
+		"script": `set -e
+python3 -c 'import boto3, json, os
+client = boto3.client("lambda", "us-east-1", endpoint_url=os.environ["AWS_ENDPOINT_URL"], aws_access_key_id="dummy", aws_secret_access_key="dummy")
+for step in "remind", "direct": client.invoke(FunctionName="Job", Payload=json.dumps({"step": step}))'
+test -d remind -a -d direct
+solotick pause Job --reason test >&2
+solotick status Job --json`,
+	})
+	got, _ := p.shell("solotick up --listen 127.0.0.1:0 --off Job -- sh script", true)
+	if got = strings.Join(strings.Fields(got), ""); strings.Count(got, `"state":"paused"`) != 2 || strings.Count(got, `"done_tick"`) != 1 {
+		t.Errorf("want two paused jobs, of which one has run: %s", got)
 	}
 }

@@ -25,6 +25,9 @@ const (
 	// PrimaryVariable names an [Event.Trigger] whose lock name has no trigger suffix. The local
 	// runner sets it, so that a job and its lock have the same name.
 	PrimaryVariable = "SOLOTICK_LOCK_TRIGGER"
+	// LocalAlias ends the function name of an adopted job in the local stack. `solotick run` sends
+	// a tick and expects a run's result, so this alias translates both.
+	LocalAlias = ":tick"
 	// DefaultResource is the name of the lock table and the event bus if no table is configured.
 	DefaultResource = "solotick"
 	// NotRun starts the cause in the error for a dropped tick.

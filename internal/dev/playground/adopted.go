@@ -1,25 +1,23 @@
 package playground
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strings"
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/dev/lambda"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// tickAlias is the alias through which `solotick run` invokes a function that keeps its own
-// trigger. The command sends a tick and expects a run's result, so the alias translates both.
-const tickAlias = ":tick"
-
 // commandTarget returns the function name that the manifest lists for the job.
 func (j *deployedJob) commandTarget() string {
 	if j.Adopted() != nil {
-		return j.function + tickAlias
+		return j.function + trigger.LocalAlias
 	}
 	return j.function
 }
@@ -28,14 +26,29 @@ func (j *deployedJob) commandTarget() string {
 type functions struct{ *Playground }
 
 func (f functions) DeadLetters(function string) []lambda.DeadLetter {
-	return f.Lambda.DeadLetters(strings.TrimSuffix(function, tickAlias))
+	return f.Lambda.DeadLetters(strings.TrimSuffix(function, trigger.LocalAlias))
+}
+
+// receiver maps the name of a function with several schedules to the local function of the
+// schedule that sends the payload, or else of its first schedule. Other names are unchanged.
+func (f functions) receiver(function string, payload []byte) string {
+	var first string
+	for _, j := range f.jobs().current {
+		if a := j.Adopted(); a != nil && a.Function == function {
+			if a.Config.Classify(payload).Trigger == a.Env[trigger.PrimaryVariable] {
+				return j.function
+			}
+			first = cmp.Or(first, j.function)
+		}
+	}
+	return cmp.Or(first, function)
 }
 
 func (f functions) Invoke(ctx context.Context, function string, payload []byte) (lambda.Result, error) {
-	function, aliased := strings.CutSuffix(function, tickAlias)
+	function, aliased := strings.CutSuffix(function, trigger.LocalAlias)
 	j := f.job(f.jobs().jobOf[function])
 	if !aliased || j == nil {
-		return f.Lambda.Invoke(ctx, function, payload)
+		return f.Lambda.Invoke(ctx, f.receiver(function, payload), payload)
 	}
 	tick, err := events.Decode(payload, time.Now().AddDate(200, 0, 0)) // the wrapper rejects future ticks
 	if err != nil || tick.Source == events.KindRule {

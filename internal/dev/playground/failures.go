@@ -76,6 +76,8 @@ func (p *Playground) observeEnd(run board.Run, failed bool) {
 	case failed && p.failures.add(run.Job, message):
 		m.Event = "failed"
 		m.Text = fmt.Sprintf("failed%s: %.200s (more: %s/#run/%s/%s)", p.atTick(run), show.Clean(strings.TrimSuffix(message, ".")), p.URL, url.PathEscape(run.Job), run.Name)
+	case run.Outcome == board.Returned && p.job(run.Job).Adopted() != nil:
+		return // an unlocked event says nothing about the schedule's runs
 	case run.Done() && p.failures.end(run.Job):
 		m.Event, m.Text = "recovered", "works again"
 	default:

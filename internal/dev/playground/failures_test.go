@@ -80,3 +80,14 @@ func TestFailureIsPrinted(t *testing.T) {
 		t.Errorf("printed: %v, %v", printed, err)
 	}
 }
+
+func TestUnlockedEventIsNotARecovery(t *testing.T) {
+	p := &Playground{messages: make(chan Message, 1)}
+	p.current.Store(newJobs([]project.Function{{Spec: spec, Runtime: &project.Runtime{Adopted: &project.Adopted{}}}}))
+	p.failures.add(spec.Name, "timeout")
+	for messages, outcome := range []string{board.Returned, "completed"} {
+		if p.observeEnd(board.Run{Job: spec.Name, Outcome: outcome}, false); len(p.messages) != messages {
+			t.Errorf("%s: got %d messages", outcome, len(p.messages))
+		}
+	}
+}

@@ -70,7 +70,10 @@ func Run(ctx context.Context, o Options) (err error) {
 		p.printNote(note)
 	}
 	for _, text := range o.Problems {
-		p.printNote("skipped: " + text)
+		if !strings.Contains(text, " is skipped: ") {
+			text = "skipped: " + text
+		}
+		p.printNote(text)
 	}
 	if o.DotEnvNote != "" {
 		p.printNote(o.DotEnvNote)

@@ -50,7 +50,7 @@ func (o Options) unscheduled(f project.Function) string {
 		return "its schedule is off"
 	}
 	if _, _, err := parseSchedule(spec); err != nil {
-		return err.Error()
+		return "invalid " + err.Error()
 	}
 	return ""
 }

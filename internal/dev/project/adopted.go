@@ -14,6 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/dev/project/schema"
+	"github.com/solotick/solotick/internal/shell"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
@@ -25,6 +26,8 @@ type Adopted struct {
 	Trigger  schema.Trigger
 	Env      map[string]string // the wrapper's variables
 	Config   trigger.Config    // parsed from Env
+
+	flags []string // for suggested commands
 }
 
 // Adopted returns the function's own trigger, or nil if it receives solotick's tick events.
@@ -52,7 +55,7 @@ func (a *Adopted) Off() error {
 }
 
 func (a *Adopted) inputError(err error) error {
-	return fmt.Errorf("%w; to pass the event yourself, run: solotick invoke %s EVENT", err, a.Function)
+	return fmt.Errorf("%w; to pass the event yourself, run: %s EVENT", err, shell.Line(append([]string{"solotick", "invoke", a.Function}, a.flags...)...))
 }
 
 // input converts an encoded tick to the trigger's event.
@@ -91,13 +94,20 @@ func (in *input) applyTriggers(c command, o Options) (all []command) {
 			c.err = errors.New("--keep-event cannot be used for a job whose template adds the tick to its input")
 		}
 	}
+	flags := o.templateFlags()
+	if c.typed {
+		flags = append(flags, "--keep-event")
+		for _, text := range o.Commands {
+			flags = append(flags, "--command", text)
+		}
+	}
 	for _, t := range a.Triggers {
 		c := c
 		if len(a.Triggers) > 1 {
 			c.spec.Name += "/" + t.Name
 			in.schema.Jobs[c.spec.Name] = j
 		}
-		c.adopted, c.notes = &Adopted{Function: name, Trigger: t}, slices.Clone(c.notes)
+		c.adopted, c.notes = &Adopted{Function: name, Trigger: t, flags: flags}, slices.Clone(c.notes)
 		c.err = errors.Join(c.err, a.Err, c.adopt(a, cmp.Or(in.env[trigger.InputsVariable], a.Variables[trigger.InputsVariable]), o))
 		all = append(all, c)
 	}

@@ -116,3 +116,16 @@ func TestLoadWarnsAboutSchedulesThatShareALock(t *testing.T) {
 		}
 	}
 }
+
+func TestLoadFindsSoleTemplate(t *testing.T) {
+	scheduledProject(t, "", "")
+	text := readAll("template.yaml")
+	elsewhere(t, map[string]string{"cloudformation/stack.yml": text, "other-project/stack.yml": text, "package.json": "{}"})
+	if p, err := load(t, Options{}); err != nil || p.Functions[0].Name() != "Job" {
+		t.Errorf("one template: got %+v, %v", p, err)
+	}
+	elsewhere(t, map[string]string{"a.yaml": text, "b.template": text})
+	if _, err := load(t, Options{}); err == nil || !strings.Contains(err.Error(), "--schema a.yaml or --schema b.template") {
+		t.Errorf("two templates: got %v", err)
+	}
+}

@@ -25,6 +25,15 @@ func (o Options) commandHint(name string, code schema.Wrapped, keepEvent bool) s
 	if o.Only != "" {
 		words = []string{"solotick", "invoke", name}
 	}
+	words = append(words, o.templateFlags()...)
+	if keepEvent {
+		words = append(words, "--keep-event")
+	}
+	return fmt.Sprintf("in the directory with its code%s, run: %s", requires, shell.Line(append(words, "--command", name+"="+start)...))
+}
+
+// templateFlags returns the flags that select the same templates in any directory.
+func (o Options) templateFlags() (words []string) {
 	for _, file := range o.Schemas {
 		absolute, _ := filepath.Abs(file) // succeeded when the file was read
 		words = append(words, "--schema", absolute)
@@ -32,10 +41,7 @@ func (o Options) commandHint(name string, code schema.Wrapped, keepEvent bool) s
 	for _, pair := range o.Parameters {
 		words = append(words, "--parameter", pair)
 	}
-	if keepEvent {
-		words = append(words, "--keep-event")
-	}
-	return fmt.Sprintf("in the directory with its code%s, run: %s", requires, shell.Line(append(words, "--command", name+"="+start)...))
+	return words
 }
 
 // startCommand returns the command that starts a runtime client, and a clause with its prerequisites.

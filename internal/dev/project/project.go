@@ -148,8 +148,15 @@ type program struct {
 }
 
 func (l *loader) load(ctx context.Context) (_ *Project, err error) {
+	template := l.soleTemplate()
+	if template != "" {
+		l.Schemas = []string{template}
+	}
 	if l.input, err = l.readInput(); err != nil {
 		return nil, err
+	}
+	if template != "" {
+		l.input.notes = append(l.input.notes, "Using the template "+template+".")
 	}
 	defer func() {
 		if err != nil && l.lock != nil {

@@ -171,11 +171,11 @@ func (l *loader) functionNotes() (notes []string) {
 // explain adds the likely causes to an error about missing jobs.
 func (l *loader) explain(err error) error {
 	if errors.Is(err, ErrNoModule) {
-		files, _ := filepath.Glob("*") // the pattern is valid
-		for _, file := range files {
-			if hint := otherToolHint(file); hint != "" {
-				return fmt.Errorf("%s\n%w", hint, err)
-			}
+		if hint := projectHint(); hint != "" {
+			return fmt.Errorf("%s\n%w", hint, err)
+		}
+		if found := findTemplates(); len(found) > 1 {
+			return fmt.Errorf("found several templates: add --schema %s\n%w", strings.Join(found, " or --schema "), err)
 		}
 	}
 	if skipped := l.input.schema.Skipped; errors.Is(err, ErrNoJob) && skipped != nil {

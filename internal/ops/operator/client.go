@@ -24,6 +24,7 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/discovery"
 	"github.com/solotick/solotick/internal/deployed/installation"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -171,13 +172,23 @@ func (c *Client) Jobs(names ...string) ([]manifest.Job, error) {
 	var jobs []manifest.Job
 	for _, name := range names {
 		j, err := c.Job(name)
-		if err != nil {
+		if err == nil {
+			jobs = append(jobs, j)
+			continue
+		}
+		triggers := slices.DeleteFunc(slices.Clone(c.manifest.Jobs), func(j manifest.Job) bool {
+			return !adoptedLocally(j) || !strings.HasPrefix(j.Spec.Name, name+"/")
+		})
+		if len(triggers) == 0 {
 			return nil, err
 		}
-		jobs = append(jobs, j)
+		jobs = append(jobs, triggers...)
 	}
 	return jobs, nil
 }
+
+// adoptedLocally reports whether the job is a trigger of a function that `solotick up` runs.
+func adoptedLocally(j manifest.Job) bool { return strings.HasSuffix(j.Function, trigger.LocalAlias) }
 
 // Job returns the job with this name.
 func (c *Client) Job(name string) (manifest.Job, error) {
@@ -195,10 +206,12 @@ func (c *Client) Job(name string) (manifest.Job, error) {
 	return c.manifest.Jobs[i], nil
 }
 
-// Names returns the names of the stack's jobs.
-func (c *Client) Names() []string {
-	var names []string
-	for _, j := range c.manifest.Jobs {
+// Names returns the names of the jobs, or of all the stack's jobs if none are given.
+func (c *Client) Names(jobs ...manifest.Job) (names []string) {
+	if jobs == nil {
+		jobs = c.manifest.Jobs
+	}
+	for _, j := range jobs {
 		names = append(names, cmp.Or(c.adopted[j.Spec.Name].Name, j.Spec.Name))
 	}
 	return names

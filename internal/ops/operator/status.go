@@ -85,7 +85,8 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 			now := c.Now()
 			all[i] = statusOf(j, state, due, now)
 			adopted := c.adopted[j.Spec.Name]
-			if all[i].Name = adopted.Name; adopted.Tickless() && all[i].Last == string(singleton.Completed) {
+			tickless := adopted.Tickless() || adoptedLocally(j) && all[i].Done.IsZero()
+			if all[i].Name = adopted.Name; tickless && all[i].Last == string(singleton.Completed) {
 				all[i].Done = state.Prev.Started
 			}
 			if all[i].State == "running" && c.hasAnswered(ctx, state) {

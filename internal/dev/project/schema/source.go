@@ -142,7 +142,7 @@ func (t template) wrap(j *Job, id string, f function) {
 		if dir := cmp.Or(localPath(content), asset(layer, content)); dir != "" {
 			w.Layers = append(w.Layers, Layer{Dir: dir, Built: layer.Metadata["BuildMethod"] != nil})
 		} else if name := cmp.Or(resourceID(reference), string(encode(reference))); !strings.Contains(strings.ToLower(name), "solotick") {
-			j.Notes = append(j.Notes, fmt.Sprintf("layer %s is not loaded, because its content is not local: install its packages with pip or npm", name))
+			j.Notes = append(j.Notes, fmt.Sprintf("layer %s is not loaded, because its content is not local: install any packages that the handler imports from it", name))
 		}
 	}
 }

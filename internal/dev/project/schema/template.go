@@ -17,8 +17,9 @@ import (
 
 // Job holds a template's settings for one job. Unspecified fields are zero.
 type Job struct {
-	// Tables maps variables to the template's tables. Settings holds numeric and boolean
-	// variables. No other values are used locally, because they may refer to production.
+	// Tables maps variables to the template's tables. Settings holds numbers, booleans, log
+	// settings and values of --parameter. No other values are used locally, because they may
+	// refer to production.
 	Tables, Settings map[string]string
 	// Others maps each remaining variable to its external source, if any: a parameter, a secret
 	// or another stack.
@@ -59,6 +60,7 @@ func (r *resource) UnmarshalJSON(text []byte) error {
 type function struct {
 	Description, Timeout, MemorySize, Runtime, Handler, Code any
 	FunctionName, PackageType, FunctionURLConfig             any
+	LoggingConfig                                            map[string]any
 	EventInvokeConfig                                        any
 	SnapStart, DurableConfig, CapacityProviderConfig         any
 	Environment                                              environment
@@ -183,16 +185,27 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 
 func (t template) classifyVariables(j *Job, f function, tableName func(any) string) {
 	j.Tables, j.Others = map[string]string{}, map[string]string{}
+	set := func(variable, value string) {
+		if j.Settings == nil {
+			j.Settings = map[string]string{}
+		}
+		j.Settings[variable] = value
+	}
+	for property, variable := range map[string]string{"LogFormat": "AWS_LAMBDA_LOG_FORMAT", "ApplicationLogLevel": "AWS_LAMBDA_LOG_LEVEL"} {
+		if value, err := t.property(property, f.LoggingConfig[property]); j.Adoption != nil && value != "" {
+			set(variable, value)
+		} else if j.Adoption != nil && err != nil {
+			j.Others[variable] = ""
+		}
+	}
+	typed := slices.Collect(maps.Values(t.overrides)) // the user chose these values
 	for variable, value := range f.Environment.Variables {
-		switch table, setting := tableName(value), settings.FindString(fmt.Sprint(value)); {
+		switch table, text := tableName(value), fmt.Sprint(value); {
 		case table != "":
 			j.Tables[variable] = table
 		case strings.HasPrefix(variable, "SOLOTICK_"), strings.HasPrefix(variable, "Fn::"), variable == wrapperVariable:
-		case setting != "":
-			if j.Settings == nil {
-				j.Settings = map[string]string{}
-			}
-			j.Settings[variable] = setting
+		case settings.MatchString(text), slices.Contains(typed, text):
+			set(variable, text)
 		default:
 			j.Others[variable] = t.source(value)
 		}
@@ -230,7 +243,7 @@ func (t template) properties(text json.RawMessage) map[string]any {
 }
 
 // settings matches booleans and numbers. The digit limit excludes account IDs.
-var settings = regexp.MustCompile(`^(-?[0-9]{1,9}(\.[0-9]{1,9})?|(?i:true|false))$`)
+var settings = regexp.MustCompile(`^(-?[0-9]{1,9}(\.[0-9]+)?|(?i:true|false))$`)
 
 // jobName returns the rest of a description that starts with words, or "".
 func jobName(description any, words string) string {

@@ -135,6 +135,10 @@ func (t template) samEvents(id string, f function) *callers {
 			err := fmt.Errorf("event %s: %w", name, &UnresolvedError{Expression: "its Type"})
 			c.add(Trigger{Name: name, InputErr: err})
 		default:
+			if first(p, "Schedule", "ScheduleExpression") != nil {
+				c.add(Trigger{Name: name, InputErr: fmt.Errorf("event %s: invalid Type %q: must be Schedule or ScheduleV2", name, kind)})
+				continue
+			}
 			c.others = append(c.others, name)
 		}
 	}

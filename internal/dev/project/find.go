@@ -1,0 +1,53 @@
+package project
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// templateDirs are the usual places of a template. Other subdirectories may be other projects.
+var templateDirs = []string{".", "cloudformation", "cloudformation/templates", "cfn", "deploy", "infra", "infrastructure", "templates"}
+
+// findTemplates returns the files that look like templates with a scheduled function. It does
+// not parse them, so that the user sees the error in an invalid template.
+func findTemplates() (found []string) {
+	const maxTemplate = 1 << 20 // CloudFormation's limit
+	for _, dir := range templateDirs {
+		for _, file := range filesIn(dir, "") {
+			if !slices.Contains([]string{".yaml", ".yml", ".json", ".template"}, filepath.Ext(file)) {
+				continue
+			}
+			if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > maxTemplate {
+				continue
+			}
+			text := readAll(file)
+			if strings.Contains(text, "Schedule") && (strings.Contains(text, "AWS::Lambda::Function") || strings.Contains(text, "AWS::Serverless::Function")) {
+				found = append(found, file)
+			}
+		}
+	}
+	return found
+}
+
+// soleTemplate returns the project's only template if nothing else defines jobs, or "".
+func (o Options) soleTemplate() string {
+	if o.Folder != "" || len(o.Packages)+len(o.Schemas)+len(o.Commands) > 0 || checkInModule() == nil || projectHint() != "" {
+		return ""
+	}
+	if found := findTemplates(); len(found) == 1 {
+		return found[0]
+	}
+	return ""
+}
+
+// projectHint returns the hint for the deployment tool of the current directory, or "".
+func projectHint() string {
+	for _, file := range filesIn(".", "") {
+		if hint := otherToolHint(file); hint != "" {
+			return hint
+		}
+	}
+	return ""
+}
