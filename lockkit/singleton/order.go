@@ -126,7 +126,7 @@ func (c *contender) joinWaiters(ctx context.Context) {
 		},
 		Timeout: min(c.spec.Lease/3, wire.Timeout), Requests: &c.requests,
 	}.Send(ctx, c.locks)
-	if err == nil && !answer.Refused {
+	if err == nil && !answer.Rejected {
 		c.listedUntil = until
 	}
 }
