@@ -39,7 +39,7 @@ func newAlerts(getenv func(string) string, app *wiring.App, client *dynamodb.Cli
 		return nil
 	}
 	a := &alerts{
-		topic: alert.Topic{Client: sns.NewFromConfig(app.AWS), ARN: topic, Command: cmp.Or(getenv(installation.CommandVariable), "solotick")},
+		topic: alert.Topic{Client: sns.NewFromConfig(app.AWS), ARN: topic, Table: app.Locks.Table(), Command: cmp.Or(getenv(installation.CommandVariable), "solotick")},
 		store: alert.Store{Client: client, Table: app.Locks.Table(), PartitionKey: app.PartitionKey, SortKey: app.SortKey, Scope: getenv("AWS_LAMBDA_FUNCTION_NAME")},
 	}
 	if getenv(installation.LayerVariable) == "" {

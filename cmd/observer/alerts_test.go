@@ -114,6 +114,9 @@ func TestEachChangeSendsOneAlert(t *testing.T) {
 
 		a.Function("report")
 		m.poll(overdue.Every, "report disappeared")
+		if text := a.Messages[0].Text; !strings.Contains(text, "history --table locks -- '"+spec.Name+"'") {
+			w.Error(text)
+		}
 		m.poll(overdue.Every)
 		a.Adopted("report")
 		m.poll(24 * time.Hour) // the ticks in between are not overdue

@@ -127,6 +127,7 @@ func TestAdoptedFunctionByName(t *testing.T) {
 	if strings.Contains(w.out, "arn:") {
 		t.Errorf("the output has a lock name: %s", w.out)
 	}
+	w.want(exitFailed, "run report --tick "+due, "because dropped. --force")
 	w.want(exitOK, "history report", "operator: run", "forced")
 	w.want(exitOK, "check --policy", "lambda:ListFunctions", "LOCK#"+accounttest.FunctionARN+"report#rule/nightly")
 	w.want(exitCannot, "status reprot", `"report"`)
@@ -143,6 +144,8 @@ func TestCommandsCoverEveryTrigger(t *testing.T) {
 	w.want(exitFailed, "run report --yes --json", `"outcome":"paused"`)
 	w.want(exitOK, "resume report", both...)
 	w.want(exitCannot, "run report", append(both, "--yes")...)
+	w.want(exitCannot, "run report --yes --tick 02:00", both[1], "--tick")
+	w.want(exitCannot, "run report#schedule/team/purge --from 2025-03-01", both[1], "--from")
 	w.want(exitCannot, "progress report --skip --reason test", both...)
 	w.wantCalls(0)
 	w.want(exitOK, "run report --yes", both...)
@@ -185,4 +188,44 @@ func TestScan(t *testing.T) {
 	w.want(exitCannot, "scan a/b", `"a/b"`)
 	w.want(exitCannot, "scan --stack shop", "--stack")
 	w.wantCalls(0)
+}
+
+func TestWhyConsidersWhenFunctionWasAdopted(t *testing.T) {
+	w := newAdoptedWorld(t)
+	const warning = "before the function became a job"
+	rule := w.account.Rule("nightly", "cron(* * * * ? *)", "report", "")
+	w.want(exitFailed, "why report --at 2025-03-02T02:00:00Z", warning)
+	adopted := time.Date(2025, 3, 2, 1, 0, 30, 0, time.UTC)
+	if err := w.History.Watch(t.Context(), accounttest.FunctionARN+"report#rule/nightly", history.Watched{Changed: adopted, Since: adopted}); err != nil {
+		t.Fatal(err)
+	}
+	w.want(exitFailed, "why report --at 2025-03-02T01:00:00Z", warning)
+	// The latest tick was just due, but the job is overdue.
+	if w.want(exitFailed, "why report --json", `"tick": "2025-03-02T01:01:00Z"`, `"reason": "no_trace"`); strings.Contains(w.out, warning) {
+		t.Error(w.out)
+	}
+	w.want(exitOK, "run report --tick 2025-03-02T02:00:00Z")
+	rule["State"] = "DISABLED"
+	w.want(exitOK, "why report --at 2025-03-02T02:00:00Z", "disabled")
+}
+
+func TestIncompleteAdoptionIsReported(t *testing.T) {
+	w := newAdoptedWorld(t)
+	for name, wrapper := range map[string]string{"unset": "", "typo": "/opt/solotik"} {
+		w.account.Adopted(name, "AWS_LAMBDA_EXEC_WRAPPER="+wrapper)
+		w.account.Schedule(name, "rate(1 day)", name, "")
+		w.want(exitFailed, "scan --json "+name, `"state": "broken"`, wrapper)
+	}
+	w.want(exitOK, "status", "solotick scan unset", "solotick scan typo")
+	w.account.Rule("nightly", "rate(1 day)", "report", `{"unlisted": true}`)
+	w.want(exitCannot, "pause report --reason test", "solotick scan report")
+}
+
+func TestScanListsOnlyScheduledAlias(t *testing.T) {
+	w := newAdoptedWorld(t)
+	w.account.Adopted("report:live")
+	w.account.Rule("nightly", "rate(1 day)", "report:live", "")
+	if w.want(exitOK, "scan --json", "report:live"); strings.Count(w.out, `"function"`) != 1 {
+		t.Error(w.out)
+	}
 }

@@ -25,7 +25,8 @@ func newPause(t *target) *cobra.Command {
 		Use:   "pause JOB --reason TEXT | --all --reason TEXT",
 		Short: "pause a job without a deployment",
 		Long: `Pauses a job until it is resumed. A run in progress continues. The first tick
-after the pause covers the missed work, up to the job's CatchUp limit.
+after the pause covers the missed work, up to the job's CatchUp limit. A
+function that keeps its own trigger does not catch up.
 
 With --table, you can pause a job before its first run.`,
 		Example: "  solotick pause nightly-report --reason 'moving the table' --for 2h",
@@ -134,7 +135,8 @@ func newStop(t *target) *cobra.Command {
 		Use:   "stop JOB",
 		Short: "stop the run in progress",
 		Long: `Asks the current run to stop at its next heartbeat. The next tick covers any
-unfinished work. To prevent further runs, pause the job first.
+unfinished work, except for a function that keeps its own trigger. To prevent
+further runs, pause the job first.
 
 For a job with FinishWithin, stop also ends the tick's continuations and stops
 all of its partitions, until the next tick or "solotick resume".`,

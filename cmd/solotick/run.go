@@ -12,6 +12,7 @@ import (
 	"github.com/solotick/solotick/internal/ops/operator"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/internal/toolkit/when"
+	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
@@ -46,6 +47,9 @@ receives that trigger's event, with the current time by default.`,
 			}
 			planned := map[string][]time.Time{} // validated for all jobs before any runs
 			for _, j := range jobs {
+				if err := client.CheckTicks(j); err != nil && (tick != "" || from != "" || force) {
+					return err
+				}
 				if planned[j.Spec.Name], err = ticks(cmd, client, j, tick, from, to); err != nil {
 					return err
 				}
@@ -207,6 +211,9 @@ func rerunHint(ran operator.Ran, zone *time.Location) string {
 			text += fmt.Sprintf(" After %s, --tick now runs a new tick.", show.Moment(next, zone))
 		}
 		return text
+	}
+	if ran.Outcome == string(singleton.Superseded) { // an adopted function returns no result
+		return "--force runs it anyway."
 	}
 	return ""
 }

@@ -44,7 +44,8 @@ func TestCommands(t *testing.T) {
 	a.want(0, "scan billing --json", `"state": "job"`)
 	a.want(0, "status", rule, input)
 
-	a.want(0, "run billing --tick 2020-01-01T02:00:00Z --yes", `"aws.events"`, `"purge"`)
+	a.want(0, "run "+rule+" --tick 2020-01-01T02:00:00Z", `"aws.events"`)
+	a.want(0, "run billing#schedule/default/purge", `"purge"`)
 	a.want(1, "run "+rule+" --tick 2020-01-01 --json", `"outcome":"duplicate"`)
 	a.want(0, "run "+rule+" --tick 2020-01-01 --force --yes", `"aws.events"`)
 	a.want(0, "why "+rule+" --at 2020-01-01")

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+	"unicode/utf8"
 
 	"github.com/solotick/solotick/internal/overdue"
 	"github.com/solotick/solotick/lockkit/singleton"
@@ -93,9 +94,18 @@ func failure(s control.State, now time.Time) string {
 	case last.Ended.IsZero():
 		return fmt.Sprintf("the run that started at %s crashed or timed out", moment(last.Started))
 	case singleton.Outcome(last.Outcome).Err():
-		return fmt.Sprintf("the run at %s ended as %s: %s", moment(last.Started), last.Outcome, last.Err)
+		return fmt.Sprintf("the run at %s ended as %s: %s", moment(last.Started), last.Outcome, excerpt(last.Err))
 	}
 	return ""
+}
+
+// excerpt marks an error that the lock item may have truncated.
+func excerpt(text string) string {
+	const storedBytes = 120
+	if len(text) > storedBytes-utf8.UTFMax {
+		return text + "..."
+	}
+	return text
 }
 
 func moment(t time.Time) string { return t.UTC().Format(time.RFC3339) }

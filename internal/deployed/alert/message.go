@@ -23,6 +23,7 @@ type Topic struct {
 	Client  *sns.Client
 	ARN     string
 	Command string // such as "solotick --stack shop"
+	Table   string // has the history of a job that disappeared
 }
 
 // Batches groups the changes of one poll into messages.
@@ -62,7 +63,7 @@ func (t Topic) describe(r Record) (title, body string) {
 	args := []string{"why", r.Name()}
 	switch {
 	case r.State == Disappeared:
-		args = []string{"status"}
+		args = []string{"history", "--table", t.Table, "--", r.Job.Name}
 	case strings.HasPrefix(r.Name(), "-"):
 		args = []string{"why", "--", r.Name()}
 	}

@@ -28,7 +28,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
-// Query selects functions. The zero value selects all adopted functions.
+// Query selects functions. The zero value selects all adopted functions, and the scheduled
+// functions whose adoption is incomplete.
 type Query struct {
 	Names      []string // only these functions; a function that does not exist is omitted
 	Candidates bool     // also functions that are not adopted, if they are scheduled or named
@@ -90,7 +91,7 @@ func Find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 		}
 	}
 	found := slices.DeleteFunc(slices.Collect(maps.Values(f.functions)), func(fn *Function) bool {
-		return fn == nil || !fn.Adopted && (!q.Candidates || fn.Triggers == nil && !fn.encrypted && len(q.Names) == 0)
+		return fn == nil || !fn.Adopted && (!q.Candidates && !fn.Incomplete || fn.Triggers == nil && !fn.encrypted && len(q.Names) == 0)
 	})
 	slices.SortFunc(found, func(a, b *Function) int { return cmp.Compare(a.Target(), b.Target()) })
 	return found, nil
@@ -153,7 +154,7 @@ func (f *finder) resolve(ctx context.Context, target string) (function *Function
 		}
 		function = f.functions[target]
 	}
-	return function, function != nil && (function.Adopted || f.Candidates), err
+	return function, function != nil && (function.Adopted || function.Incomplete || f.Candidates), err
 }
 
 // listRules reads every scheduled rule, because a search by target misses aliases. Only the

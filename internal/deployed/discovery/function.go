@@ -34,8 +34,9 @@ type Function struct {
 	Config    trigger.Config
 	Triggers  []Trigger
 
-	Adopted bool // it is configured to take locks in the installation's table
-	Managed bool // it belongs to a solotick stack, or uses another lock table
+	Adopted    bool // it is configured to take locks in the installation's table
+	Incomplete bool // it has the layer but does not start the wrapper
+	Managed    bool // it belongs to a solotick stack, or uses another lock table
 
 	problems  []Problem
 	encrypted bool // it has a schedule that cannot be read
@@ -111,8 +112,10 @@ func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []type
 	wrapped := wrapper == wrapperPath
 	shared := table == installation.Name || strings.HasSuffix(table, ":table/"+installation.Name)
 	f.Managed = !f.Config.Adopted() || table != "" && (!shared || !wrapped && !hasLayer)
-	f.Adopted = wrapped && !f.Managed
+	f.Adopted, f.Incomplete = wrapped && !f.Managed, hasLayer && !wrapped && !f.Managed
 	switch {
+	case f.Incomplete && wrapper != "":
+		f.reject("wrapper", fmt.Sprintf("%s is %q: set it to %s, and put any other wrapper in SOLOTICK_WRAPPER", wrapperVariable, wrapper, wrapperPath))
 	case wrapper != "" && !wrapped:
 		f.reject("wrapper", "it has another wrapper: move the value of "+wrapperVariable+" to SOLOTICK_WRAPPER")
 	case hasLayer && !wrapped:
@@ -178,7 +181,7 @@ func (f *Function) Problems() []Problem {
 			if stuck {
 				risk = "has a constant time, so it runs only once"
 			}
-			text := fmt.Sprintf(`the input of %s %s: list it in %s, or make the scheduled time its only variable, named "tick"`, t.Name(), risk, trigger.InputsVariable)
+			text := fmt.Sprintf(`the input of %s %s: set %s to a JSON array that contains the input, or add a "tick" field with the scheduled time and keep the other fields constant`, t.Name(), risk, trigger.InputsVariable)
 			all = append(all, Problem{Code: "input", Text: text, Warning: hidden || t.Disabled})
 		}
 		if _, err := schedule.Parse(t.Schedule, t.TimeZone); err != nil {

@@ -81,10 +81,11 @@ func (j Job) fullName() string {
 	return j.Function.Name + cmp.Or(suffix, "#tick")
 }
 
-// Matches reports whether name selects the job, its lock, its alias or its whole function.
+// Matches reports whether name selects the job, its lock, its trigger, its alias or its whole function.
 func (j Job) Matches(name string) bool {
 	f := j.Function
-	return slices.Contains([]string{j.fullName(), j.Spec.Name, f.Name, f.Target(), f.ARN}, name)
+	return slices.Contains([]string{j.fullName(), j.Spec.Name, f.Name, f.Target(), f.ARN}, name) ||
+		j.Trigger.ARN != "" && name == f.Target()+"#"+j.Trigger.Name()
 }
 
 // FunctionName returns the function in a name that [Job.Matches] accepts.

@@ -62,7 +62,7 @@ func verifyAdopted(j *discovery.Job) Finding {
 	}
 	switch {
 	case blocking != nil:
-		return broken("a configuration that the wrapper supports", strings.Join(blocking, "; "))
+		return broken("a configuration that the wrapper supports", "a problem: "+strings.Join(blocking, "; "))
 	case !j.Function.Verified():
 		return notTried("%s", strings.Join(warnings, "; "))
 	case j.Guarantee != trigger.OncePerTick:

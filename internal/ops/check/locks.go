@@ -131,7 +131,7 @@ func checkTwoTables(ctx context.Context, s *Stack) Finding {
 		ConditionExpression: aws.String("attribute_exists(#p) AND attribute_not_exists(#p)"), ExpressionAttributeNames: map[string]string{"#p": s.Manifest.Table.PartitionKey},
 	}})
 	if firstConditionFailed(err) {
-		return notTried("requires credentials that are limited to specific locks: use the role from cdk.NewCheckRole")
+		return notTried("requires credentials that are limited to specific locks: use the policy from `check --policy` or the role from cdk.NewCheckRole")
 	}
 	if !isDenied(err) {
 		return unexpected(err, "access to another lock to be denied")

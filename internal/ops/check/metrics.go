@@ -266,9 +266,9 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 	case len(all) == 0:
 		return notTried("the stack has no alarms: add cdk.NewMonitoring")
 	case len(firing) > 0:
-		return d.or(held("%d alarms have actions; firing: %s", len(all), strings.Join(firing, ", ")))
+		return d.or(held("every alarm on solotick's metrics has an action (%d checked); firing: %s", len(all), strings.Join(firing, ", ")))
 	}
-	return d.or(held("%d alarms have actions, and none is firing", len(all)))
+	return d.or(held("every alarm on solotick's metrics has an action (%d checked), and none is firing", len(all)))
 }
 
 // hasAlarm reports whether an alarm uses a metric in the stack's namespace.

@@ -33,7 +33,11 @@ type ScannedTrigger struct {
 // Scan evaluates functions without changing or invoking them. It simulates the role of each
 // adopted function.
 func Scan(ctx context.Context, services Services, functions []*discovery.Function) []Scanned {
-	return wait.Each(functions, concurrentJobs, func(_ int, f *discovery.Function) Scanned {
+	// Omit a healthy $LATEST if only the function's aliases are scheduled.
+	listed := slices.DeleteFunc(slices.Clone(functions), func(f *discovery.Function) bool {
+		return f.Triggers == nil && len(f.Problems()) == 0 && slices.ContainsFunc(functions, func(alias *discovery.Function) bool { return alias != f && alias.Name == f.Name })
+	})
+	return wait.Each(listed, concurrentJobs, func(_ int, f *discovery.Function) Scanned {
 		s := Scanned{Function: f.Target(), Runtime: f.Runtime, Problems: append(f.Problems(), policyProblems(ctx, services, f)...)}
 		for _, t := range f.Triggers {
 			var event trigger.Event
@@ -45,7 +49,7 @@ func Scan(ctx context.Context, services Services, functions []*discovery.Functio
 		switch blocked := slices.ContainsFunc(s.Problems, func(p discovery.Problem) bool { return !p.Warning }); {
 		case f.Managed:
 			s.State = "managed"
-		case f.Adopted && blocked:
+		case f.Adopted && blocked, f.Incomplete:
 			s.State = Broken
 		case f.Adopted:
 			s.State = "job"

@@ -50,6 +50,22 @@ func (c *Client) invokeAdopted(ctx context.Context, j manifest.Job, a discovery.
 	return ran, err
 }
 
+// CheckTicks returns an error if a manual run of the job cannot select a tick.
+func (c *Client) CheckTicks(j manifest.Job) error {
+	if a := c.adopted[j.Spec.Name]; a.Tickless() {
+		return fmt.Errorf("the trigger of %s sends a constant input with no tick: omit --tick, --from and --force", a.Name)
+	}
+	return nil
+}
+
+// checkPausable returns an error if a pause would not stop any of the job's triggers.
+func (c *Client) checkPausable(j manifest.Job) error {
+	if a, ok := c.adopted[j.Spec.Name]; ok && a.Trigger.ARN == "" && len(a.Function.Triggers) > 0 {
+		return fmt.Errorf("cannot pause %s, because none of its triggers takes a lock: disable them, or see `solotick scan %s`", a.Name, a.Function.Name)
+	}
+	return nil
+}
+
 // adoptedResult interprets a response. The wrapper returns the handler's own value only if the
 // run completed.
 func adoptedResult(lock string, tick time.Time, out Answer, after control.State) Ran {
@@ -94,6 +110,8 @@ func (c *Client) deliveredTick(ctx context.Context, a discovery.Job, s control.S
 
 // adoptedFacts adjusts the facts about a tick to the job's trigger.
 func (c *Client) adoptedFacts(ctx context.Context, a discovery.Job, f *why.Facts, asked time.Time) error {
+	noted, _ := c.history.Watched(ctx, a.Spec.Name) // findRuns reports errors
+	f.Tickless, f.AdoptedBy = a.Tickless(), cmp.Or(noted.Changed, lastStart(f.State))
 	switch name := a.Trigger.Name(); {
 	case a.Trigger.Scheduler():
 		f.Schedule = c.aws.command("scheduler", "get-schedule", "--group-name", path.Base(path.Dir(name)), "--name", path.Base(name))

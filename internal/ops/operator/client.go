@@ -35,14 +35,15 @@ import (
 // Client operates on the jobs of a deployed stack or a lock table. Without a stack it accepts
 // any job name and has no schedules, functions or queues. It is safe for concurrent use.
 type Client struct {
-	stack    string // empty if opened with OpenTable
-	manifest manifest.Manifest
-	locks    *lockkit.LockTable
-	controls *control.Controls
-	history  *history.Store // nil if the table has no sort key
-	bus      *bus.Bus       // nil if there is no event bus
-	aws      connection
-	adopted  map[string]discovery.Job // by lock name; set by Discover
+	stack      string // empty if opened with OpenTable
+	manifest   manifest.Manifest
+	locks      *lockkit.LockTable
+	controls   *control.Controls
+	history    *history.Store // nil if the table has no sort key
+	bus        *bus.Bus       // nil if there is no event bus
+	aws        connection
+	adopted    map[string]discovery.Job // by lock name; set by Discover
+	incomplete []*discovery.Function    // selected functions that have the layer but are not jobs
 }
 
 // OpenStack returns a client for a stack, using the manifest in Parameter Store.
@@ -59,7 +60,7 @@ func OpenStack(ctx context.Context, a Access, name, label string) (*Client, erro
 	if len(found) == 0 {
 		text := fmt.Sprintf("there is no stack %q in Region %s: check --stack and --region", name, conn.Region)
 		if name == installation.Name {
-			text = "there is no installation in Region " + conn.Region
+			text = "there is no installation in Region " + conn.Region + ": check --region, or run `solotick install`"
 		}
 		return nil, &ServiceError{Text: text + otherStacks(ctx, client)}
 	}

@@ -27,6 +27,9 @@ type Changed struct {
 
 // Pause pauses a job. If the job is already paused, Pause fails unless replace is true.
 func (c *Client) Pause(ctx context.Context, j manifest.Job, as control.Pause, replace bool) (Changed, error) {
+	if err := c.checkPausable(j); err != nil {
+		return Changed{}, err
+	}
 	name := j.Spec.Name
 	similar := c.SimilarTo(ctx, name) // Check first, because pausing creates the item.
 	made, err := c.controls.Pause(ctx, name, as)

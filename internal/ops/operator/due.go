@@ -89,6 +89,11 @@ func (c *Client) overdue(ctx context.Context, j manifest.Job, s control.State, d
 		every := j.Spec.ExpectedInterval
 		return every > 0 && !s.Tick.IsZero() && now.Sub(s.Tick) > every
 	}
+	return !c.missedTick(ctx, j, s, d, now).IsZero()
+}
+
+// missedTick returns the scheduled tick that makes a job overdue, or zero.
+func (c *Client) missedTick(ctx context.Context, j manifest.Job, s control.State, d dueTimes, now time.Time) time.Time {
 	w := overdue.Watch{Schedule: d.schedule, Takes: overdue.Takes(j.Spec, j.Window), Done: s.Tick, Delivered: d.delivered}
 	w.FinishWithin, w.Window = j.Spec.FinishWithin, j.Window
 	if c.adopted[j.Spec.Name].Tickless() {
@@ -97,14 +102,17 @@ func (c *Client) overdue(ctx context.Context, j manifest.Job, s control.State, d
 	if c.history != nil {
 		noted, err := c.history.Watched(ctx, j.Spec.Name)
 		if err == nil && (noted.Rests || noted.Rhythm == overdue.Disabled) { // The observer has not run since the job resumed.
-			return false
+			return time.Time{}
 		}
 		w.Since = noted.Since
 	}
 	if p := s.Paused; p != nil && p.Until.After(w.Since) { // The pause expired after the observer last ran.
 		w.Since = p.Until
 	}
-	return w.Overdue(now)
+	if !w.Overdue(now) {
+		return time.Time{}
+	}
+	return w.Awaited()
 }
 
 // MaxTicks is the maximum number of ticks in a range.

@@ -187,7 +187,7 @@ func describeEnd(d events.RunEnded, by string, words show.Wording) string {
 	parts = append(parts, d.Error, because)
 	add(because == "" && d.HeldBy != "" && d.HeldSince.IsZero(), show.Label(d.HeldBy)+" held the lock")
 	add(because == "" && d.HeldBy != "" && !d.HeldSince.IsZero(), show.Label(d.HeldBy)+" held the lock since "+words.Time(d.HeldSince))
-	add(d.StoppedBy != "", "by "+d.StoppedBy)
+	add(d.StoppedBy != "", "stopped by "+d.StoppedBy)
 	add(d.Takeover != nil, "took the lock over")
 	add(d.Forced, "forced")
 	add(d.Attempt > 1, fmt.Sprint("delivery ", d.Attempt))

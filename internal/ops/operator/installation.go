@@ -47,6 +47,9 @@ func (c *Client) Discover(ctx context.Context, names ...string) ([]manifest.Job,
 		switch {
 		case unknown < 0:
 			c.adopt(found, names)
+			c.incomplete = slices.DeleteFunc(functions, func(f *discovery.Function) bool {
+				return !f.Incomplete || len(names) > 0 && !slices.Contains(names, f.Name)
+			})
 			return c.manifest.Jobs, nil
 		case q.Names == nil:
 			return nil, c.unknownJob(names[unknown], found)
@@ -101,6 +104,9 @@ func (c *Client) Adopted() (jobs []discovery.Job) {
 // Warnings lists the configuration problems of the discovered jobs. For example, a pause does not
 // stop a trigger that passes unlocked.
 func (c *Client) Warnings() (all []string) {
+	for _, f := range c.incomplete {
+		all = append(all, fmt.Sprintf("%s has the layer but is not a job: see `solotick scan %s`", f.Target(), f.Name))
+	}
 	for _, j := range c.Adopted() {
 		for _, p := range j.Function.Problems() {
 			if text := j.Function.Target() + ": " + p.Text; (!p.Warning || p.Code == "environment" || p.Code == "schedule") && !slices.Contains(all, text) {

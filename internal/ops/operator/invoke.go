@@ -211,6 +211,9 @@ func (r Ran) Text(zone *time.Location) string {
 		name += " of " + words.Tick(res.Tick)
 	}
 	became, because := words.Outcome(*res)
+	if cause, dropped := strings.CutPrefix(res.Error, trigger.NotRun); dropped {
+		became, because, res = "was not run", cause, &singleton.Result{Outcome: res.Outcome}
+	}
 	text := name + " " + became
 	if because != "" {
 		text += " because " + because

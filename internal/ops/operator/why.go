@@ -61,6 +61,13 @@ func (c *Client) Why(ctx context.Context, name, at string, typed func(args ...st
 		f.Tick = tick
 		answer = c.explainTick(ctx, f, queues)
 	}
+	if f.Latest && answer.Reason == why.JustDue && !state.Held() { // A frequent job always has a tick that was just due.
+		due, _ := c.dueTimes(ctx, j, state, queues...) // findTick has validated the schedule.
+		if f.Tick = c.missedTick(ctx, j, state, due, f.Now); !f.Tick.IsZero() {
+			answer = c.explainTick(ctx, f, queues)
+			answer.Notes = append(answer.Notes, "The job is overdue, and no later tick has completed.")
+		}
+	}
 	if f.Broken == nil {
 		if answer.Near = c.Similar(ctx, state); answer.Near != nil {
 			answer.Notes = append(answer.Notes, c.NoLock(answer.Near))

@@ -30,6 +30,9 @@ func (f *Facts) toRun(flags ...string) Command {
 // rerun builds a command that runs the tick again. With force, it does so even if the tick is
 // done. It omits a tick that would be rejected: a future tick, or a completed tick for exec.
 func (f *Facts) rerun(force bool) Command {
+	if f.Tickless {
+		return f.toRun()
+	}
 	var flags []string
 	if !f.Tick.IsZero() && !f.Tick.After(f.Now) && (f.Deployed || f.State.Tick.Before(f.Tick)) {
 		flags = []string{"--tick", f.Tick.UTC().Format(time.RFC3339Nano)}

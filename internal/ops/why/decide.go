@@ -27,6 +27,7 @@ func Decide(f Facts) Answer {
 		if a := r(&f); a != nil {
 			a.Job, a.Tick = f.Spec.Name, f.Tick
 			f.considerLaterRuns(a)
+			f.considerAdoption(a)
 			f.considerDeadHolder(a)
 			f.leadWithFailure(a)
 			then := f.addPrerequisites(a)
@@ -67,9 +68,18 @@ func (f *Facts) considerLaterRuns(a *Answer) {
 	}
 }
 
+// considerAdoption warns before the operator repeats a tick that may have run without the lock.
+func (f *Facts) considerAdoption(a *Answer) {
+	if !f.Adopted || !f.Due || len(f.Runs) > 0 || !a.Command.runs || !f.AdoptedBy.IsZero() && !f.Tick.Before(f.AdoptedBy) {
+		return
+	}
+	a.Text = f.name() + " has no recorded run, but it may have run before the function became a job."
+	a.Next = "solotick cannot prevent a repeat of such a run. Run the tick only if the log group " + f.Logs + " shows that it did not run:"
+}
+
 // nothingToDo limits the advice to the tick if the job has another problem.
 func (f *Facts) nothingToDo() string {
-	if f.awaitsTakeover() || f.lastFailure(Completed) != "" {
+	if f.Disabled || f.awaitsTakeover() || f.lastFailure(Completed) != "" {
 		return "Nothing to do for that tick"
 	}
 	return "Nothing to do"
@@ -135,6 +145,9 @@ func (f *Facts) notes(reason Reason) []string {
 	}
 	if last := f.lastFailure(reason); last != "" {
 		notes = append(notes, last)
+	}
+	if f.Disabled && (reason != Disabled || f.Adopted) {
+		notes = append(notes, "The schedule is disabled, so no further ticks will run.")
 	}
 	s := f.State
 	if s.Rests && reason != Paused {

@@ -64,6 +64,9 @@ func disabled(f *Facts) *Answer {
 	if !f.Disabled || f.superseded() {
 		return nil
 	}
+	if f.Adopted {
+		return &Answer{Reason: Disabled, Text: f.name() + " has no recorded run.", Next: "Enable its trigger. To run it now:", Command: f.rerun(false)}
+	}
 	return &Answer{
 		Reason: Disabled, Text: fmt.Sprintf("%s was not delivered: the stack disables the schedule of %s.", f.name(), f.Spec.Name),
 		Next: "Enable the schedule and deploy. To run it now:", Command: f.rerun(false),
@@ -127,6 +130,9 @@ func noTrace(f *Facts) *Answer {
 func neverRun(f *Facts) *Answer {
 	a := &Answer{Reason: Unknown, Next: "To run it now:", Command: f.rerun(false)}
 	switch {
+	case !f.State.Exists && f.Adopted:
+		a.Reason, a.Text = NoTrace, f.Spec.Name+" has no recorded run since the function became a job."
+		a.Next, a.Command = "Wait for its next tick.", Command{}
 	case !f.State.Exists:
 		a.Reason, a.Text = NoTrace, fmt.Sprintf("%s has never run: its lock has no item.", f.Spec.Name)
 		a.Next, a.Command = "Check the schedule or program that should start it.", Command{}

@@ -24,10 +24,15 @@ type Facts struct {
 
 	Deployed bool   // the job has a Lambda function
 	Adopted  bool   // the handler ignores intervals, so no run covers an earlier tick
+	Tickless bool   // the trigger sends a constant input, so a run cannot select a tick
 	Disabled bool   // the stack disables the schedule
 	Logs     string // log group, if known
 	Schedule string // command that shows the schedule, if any
 	Start    string // command that removes the function's reserved concurrency
+
+	// AdoptedBy is a time at which an adopted function already used its lock, or zero. Earlier
+	// ticks may have run without a record.
+	AdoptedBy time.Time
 
 	// Tick is the tick to explain, or zero if none is known. Due reports whether the job's
 	// schedule includes it.
