@@ -87,7 +87,7 @@ func TestSpecVariableOverridesSettings(t *testing.T) {
 		t.Errorf("50s lease with a 1m timeout: %+v", res)
 	}
 	for text, want := range map[string]string{
-		`{"lease": "5 s"}`: "expected a duration", `{"lease": "1ns"}`: "Lease is 1ns", `{}x`: "or remove it",
+		`{"lease": "5 s"}`: "must be a duration", `{"lease": "1ns"}`: "Lease is 1ns", `{}x`: "or remove it",
 	} {
 		code, output := runMain(t, "with a table", "SOLOTICK_SPEC="+text)
 		if code != 1 {

@@ -133,7 +133,7 @@ func TestServiceErrorsIdentifyRequest(t *testing.T) {
 		"source 204":     {func(w *world) { w.source = respond(204, "") }, 0, []string{"204", "expected 200"}},
 		"304, unasked":   {func(w *world) { w.source = respond(304, "") }, 0, []string{"304", "expected 200"}},
 		"source hangs":   {func(w *world) { w.source = http.HandlerFunc(hang) }, requestTimeout, []string{"pull http://source.example/document", "deadline"}},
-		"too long":       {func(w *world) { w.source = respond(200, long) }, 0, []string{"more bytes", "1048576"}},
+		"too long":       {func(w *world) { w.source = respond(200, long) }, 0, []string{"at least 1048577 bytes", "1048576"}},
 		"announced long": {func(w *world) { w.source = withContentLength(long) }, 0, []string{"1048577 bytes", "1048576"}},
 		"put 500":        {func(w *world) { w.fakeTarget.status = 500 }, 0, []string{"put http://target.example/document (SOLOTICK_CACHE_TARGET): ", "500", "expected 2xx", "not today"}},
 		"put moved":      {func(w *world) { w.fakeTarget.status = 302 }, 0, []string{"302", "expected 2xx"}},

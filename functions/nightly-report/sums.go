@@ -18,7 +18,7 @@ type sums struct {
 	Total    int64    `json:"total"` // in cents
 }
 
-// position is a position in the sequence of orders, just after the order with the given ID. If ID
+// position is a point in the sequence of orders, just after the order with the given ID. If ID
 // is empty, the position is after all orders placed up to At.
 type position struct {
 	At int64  `json:"at"` // Unix ms

@@ -30,7 +30,7 @@ func TestParseMatchesEventBridge(t *testing.T) {
 			if err != nil {
 				return
 			}
-			// A function must accept every deployable schedule.
+			// Spec.Validate must accept every schedule that EventBridge accepts.
 			if err := (job.Spec{Name: "j", Schedule: strings.ReplaceAll(c[0], `\t`, "\t"), TimeZone: c[1]}).Validate(); err != nil {
 				t.Error(err)
 			}

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// The names of the goals. Resource usage is only reported.
+// The names of the goals. Resource usage is reported but has no goal.
 const (
 	goalRequests   = "requests"
 	goalTakeover   = "takeover"
@@ -133,7 +133,7 @@ func median(x []float64) float64 {
 
 func (f stats) String() string { return fmt.Sprintf("median %.3f, max %.3f", f.median, f.max) }
 
-// within reports whether the figures meet the limit after rounding to the printed precision.
+// within reports whether f meets the limit after rounding to the printed precision.
 func (f stats) within(limit stats) bool {
 	return f.median <= limit.median && f.max <= limit.max
 }
