@@ -1,6 +1,6 @@
 // Package coldstart adapts a job to an invocation whose timeout includes the function's
 // initialization. Lambda initializes inside the invocation after a crash, and whenever
-// initialization takes more than 10 seconds. It does not tell the function that it did so.
+// initialization takes more than 10 seconds. The function cannot detect this.
 package coldstart
 
 import (

@@ -105,16 +105,16 @@ func ExplainYAMLError(text string, err error) error {
 		}
 	}
 	for i, line := range lines { // the parser may fail far from the cause
-		if err := YAMLSpaceFault(i+1, line); err != nil {
+		if err := CheckYAMLSpaces(i+1, line); err != nil {
 			return fmt.Errorf("%s; %w", message, err)
 		}
 	}
 	return errors.New(message)
 }
 
-// YAMLSpaceFault returns an error if a line has an invisible character, such as a non-breaking
+// CheckYAMLSpaces returns an error if a line has an invisible character, such as a non-breaking
 // space, in its indentation or directly after a key's colon.
-func YAMLSpaceFault(number int, line string) error {
+func CheckYAMLSpaces(number int, line string) error {
 	if r, _ := utf8.DecodeRuneInString(line[len(yamlKey.FindString(line)):]); r > unicode.MaxASCII && looksLikeSpace(r) {
 		return fmt.Errorf("line %d: %s", number, describeInvisible(r))
 	}

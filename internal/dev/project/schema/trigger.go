@@ -136,7 +136,9 @@ func (t template) samEvents(id string, f function) *callers {
 			c.add(Trigger{Name: name, InputErr: err})
 		default:
 			if first(p, "Schedule", "ScheduleExpression") != nil {
-				c.add(Trigger{Name: name, InputErr: fmt.Errorf("event %s: invalid Type %q: must be Schedule or ScheduleV2", name, kind)})
+				misspelled := t.trigger(Trigger{Name: name, Resource: id + name}, p, p)
+				misspelled.InputErr = fmt.Errorf("event %s: invalid Type %q: must be Schedule or ScheduleV2", name, kind)
+				c.add(misspelled)
 				continue
 			}
 			c.others = append(c.others, name)

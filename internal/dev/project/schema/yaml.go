@@ -46,7 +46,7 @@ func fromYAML(text []byte) ([]byte, error) {
 // parser reads it as part of a key or a value, which silently changes the structure.
 func checkSpaces(n *yaml.Node, lines []string) error {
 	if n.Kind == yaml.ScalarNode && n.Style == 0 && n.Value != "" && n.Line <= len(lines) {
-		return textfile.YAMLSpaceFault(n.Line, lines[n.Line-1])
+		return textfile.CheckYAMLSpaces(n.Line, lines[n.Line-1])
 	}
 	for _, child := range n.Content {
 		if err := checkSpaces(child, lines); err != nil {
