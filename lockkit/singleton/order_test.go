@@ -37,7 +37,7 @@ func TestTickOrderRunsEveryTickOnce(t *testing.T) {
 				for range 1 + random.IntN(2) {
 					p := w.process("")
 					runs.Go(func() {
-						if _, err := w.inOrder(p, tick, func(ctx context.Context, run *singleton.Run) error { ran <- tick; return does(takes)(ctx, run) }); err != nil {
+						if _, err := w.inOrder(p, tick, func(ctx context.Context, run *singleton.Run) error { ran <- tick; return sleepsFor(takes)(ctx, run) }); err != nil {
 							t.Errorf("seed %d: %v", seed, err)
 						}
 					})
@@ -67,11 +67,11 @@ func TestTickOrderSurvivesDeadHolderAndWaiter(t *testing.T) {
 		time.Sleep(time.Second)
 		dead.kill()
 		time.Sleep(time.Minute)
-		res, err := w.inOrder(w.process("a"), 2, does(0))
+		res, err := w.inOrder(w.process("a"), 2, sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 
 		w.db.ResetRequests()
-		res, err = w.inOrder(w.process("a"), 3, does(0))
+		res, err = w.inOrder(w.process("a"), 3, sleepsFor(0))
 		w.want(res, err, singleton.Completed)
 		w.requests("WW")
 	})
@@ -94,7 +94,7 @@ func TestTickOrderWaitsOnlyForValidEntries(t *testing.T) {
 			{list(older(10 * time.Minute)), singleton.Skipped},
 		} {
 			w.put(lockkit.Item{"_type": s("LOCK"), "fence": n(7), "tick": nil, "waiting": c.waiting})
-			res, err := w.inOrder(w.process("a"), 1, does(0))
+			res, err := w.inOrder(w.process("a"), 1, sleepsFor(0))
 			w.want(res, err, c.want)
 		}
 	})
