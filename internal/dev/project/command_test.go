@@ -282,7 +282,7 @@ func TestRebuildDetectsNonGoChanges(t *testing.T) {
 	}
 	for _, wrong := range [][2]string{ // each rebuild reports only the current error
 		{`"schedule": "hourly"`, `Schedule is "hourly"`},
-		{`"lease": "long"`, "expected a duration"},
+		{`"lease": "long"`, "must be a duration"},
 	} {
 		write(t, root, map[string]string{"digest/job.json": `{"name": "digest", ` + wrong[0] + `}`})
 		if c, jobs = after(t, p); jobs != "digest export" || len(c.Problems) != 1 || !strings.Contains(c.Problems[0], wrong[1]) {
