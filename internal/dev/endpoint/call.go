@@ -11,12 +11,12 @@ import (
 
 // Call records one request to the endpoint.
 type Call struct {
-	Sent      time.Time `json:"sent"`   // when the endpoint received it
-	At        time.Time `json:"at"`     // when it reached the table, after any delay
-	Caller    string    `json:"caller"` // the environment that sent it
+	Sent      time.Time `json:"sent"`   // when the endpoint received the request
+	At        time.Time `json:"at"`     // when the request reached the table, after any delay
+	Caller    string    `json:"caller"` // the sending environment; see CallerOf
 	Operation string    `json:"operation"`
-	OnLock    bool      `json:"on_lock"`           // it targets a lock item or renews a lease in a transaction
-	Lock      string    `json:"lock,omitempty"`    // the name of a lock that it writes
+	OnLock    bool      `json:"on_lock"`           // the request targets a lock item or renews a lease in a transaction
+	Lock      string    `json:"lock,omitempty"`    // the lock that the request writes, if any
 	Writes    []Item    `json:"writes,omitempty"`  // writes to other tables
 	Request   string    `json:"request,omitempty"` // transaction request token, shared by retries
 	ErrorCode string    `json:"refused,omitempty"` // error code in the response
@@ -55,8 +55,8 @@ func (c *Call) WriteSummary() string {
 	}
 }
 
-// CallerOf returns an environment's name in the user agent, which is based on its log stream's
-// random suffix.
+// CallerOf returns the name that identifies an environment in the User-Agent header of its
+// requests. The name contains the random suffix of the environment's log stream.
 func CallerOf(logStream string) string {
 	_, instance, _ := strings.Cut(logStream, "]")
 	return "solotick-" + instance
@@ -120,7 +120,7 @@ func readCall(r *http.Request, body []byte, locks []string) Call {
 	return c
 }
 
-// addWrite records one write.
+// addWrite records the item or lock that a writes. a may be nil.
 func (c *Call) addWrite(a *action, locks []string) {
 	if a == nil {
 		return

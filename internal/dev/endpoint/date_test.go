@@ -20,7 +20,7 @@ func TestResponseUsesCallerDate(t *testing.T) {
 		t.Fatal(err)
 	}
 	date := time.Date(2031, 5, 1, 2, 0, 0, 999, time.UTC)
-	for name, backend := range map[string]*Upstream{"in memory": nil, "another": upstream} {
+	for name, backend := range map[string]*Upstream{"in memory": nil, "external": upstream} {
 		e := New(backend, "locks", func(Call) {})
 		e.Now = func(caller string) time.Time {
 			if caller == "solotick-1" {
@@ -45,7 +45,7 @@ func TestResponseUsesCallerDate(t *testing.T) {
 				_ = resp.Body.Close()
 				got, err := http.ParseTime(resp.Header.Get("Date"))
 				if err != nil || len(resp.Header.Values("Date")) != 1 || want.Sub(got).Abs() > 10*time.Second {
-					t.Errorf("%s, %s of %s: %d with %q, expected %s", name, operation, caller, resp.StatusCode, resp.Header.Values("Date"), want)
+					t.Errorf("%s, %s of %s: %d with %q, want %s", name, operation, caller, resp.StatusCode, resp.Header.Values("Date"), want)
 				}
 			}
 		}

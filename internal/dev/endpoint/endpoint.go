@@ -41,7 +41,7 @@ type Endpoint struct {
 }
 
 // Open returns an endpoint for the DynamoDB at a URL, after checking that it responds. An
-// empty URL selects the emulator. See [New] for observe and [Find] for lost.
+// empty URL selects the emulator. See [New] for observe and [Find] for onLost.
 func Open(ctx context.Context, at, lockTable string, observe func(Call), onLost func(error)) (*Endpoint, error) {
 	if at == "" {
 		return New(nil, lockTable, observe), nil
@@ -53,7 +53,7 @@ func Open(ctx context.Context, at, lockTable string, observe func(Call), onLost 
 	return New(upstream, lockTable, observe), nil
 }
 
-// New returns an endpoint backed by other, or by the emulator if other is nil. It calls
+// New returns an endpoint backed by upstream, or by the emulator if upstream is nil. It calls
 // observe after each request, possibly concurrently.
 func New(upstream *Upstream, lockTable string, observe func(Call)) *Endpoint {
 	e := &Endpoint{Kind: "in memory", Locks: []string{lockTable}, observe: observe}

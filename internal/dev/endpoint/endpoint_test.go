@@ -53,7 +53,7 @@ func serve(t *testing.T, upstream *Upstream) (*Server, *callLog) {
 }
 
 func TestEndpointRecordsCallsBySender(t *testing.T) {
-	for name, external := range map[string]bool{"in memory": false, "another": true} {
+	for name, external := range map[string]bool{"in memory": false, "external": true} {
 		t.Run(name, func(t *testing.T) {
 			var upstream *Upstream
 			if external {
@@ -107,11 +107,11 @@ func TestEndpointRecordsCallsBySender(t *testing.T) {
 				{Operation: "TransactWriteItems", OnLock: true, Lock: "x", Writes: []Item{{Table: "orders"}}, Request: "one"}, // a commit
 			}
 			if len(calls) != len(want) {
-				t.Fatalf("%d calls, expected %d: %+v", len(calls), len(want), calls)
+				t.Fatalf("%d calls, want %d: %+v", len(calls), len(want), calls)
 			}
 			for i, c := range want {
 				if !reflect.DeepEqual(calls[i], c) {
-					t.Errorf("call %d: %+v, expected %+v", i, calls[i], c)
+					t.Errorf("call %d: %+v, want %+v", i, calls[i], c)
 				}
 			}
 		})

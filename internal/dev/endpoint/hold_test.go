@@ -34,7 +34,7 @@ func TestHoldDelaysFirstSender(t *testing.T) {
 		send("other", "a")
 		send("first", "")
 		if n := len(passed); n != 3 {
-			t.Errorf("%d passed, expected 3", n)
+			t.Errorf("%d passed, want 3", n)
 		}
 		<-h.Arrived
 		select {
@@ -48,7 +48,7 @@ func TestHoldDelaysFirstSender(t *testing.T) {
 		synctest.Wait()
 		send("first", "a")
 		if n := len(passed); n != 6 {
-			t.Errorf("%d passed, expected all 6", n)
+			t.Errorf("%d passed, want all 6", n)
 		}
 	})
 }

@@ -46,7 +46,8 @@ func (n Network) page(c Call, body []byte) []byte {
 	return changed
 }
 
-// Hold delays requests from the first sender that matches. Other senders are not affected.
+// Hold delays matching requests until Release is called. It applies only to the first caller
+// that sends a matching request.
 type Hold struct {
 	Arrived   chan struct{} // closed when the first request arrives
 	Responded chan struct{} // closed when the table responds to the first request

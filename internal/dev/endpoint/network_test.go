@@ -17,7 +17,7 @@ func TestSlowNetworkExemptsLocks(t *testing.T) {
 		{Call{Operation: "TransactWriteItems", OnLock: true, Writes: []Item{{Table: "orders"}}}, time.Second},
 	} {
 		if got := n.delay(test.call); got != test.want {
-			t.Errorf("%+v takes %s, expected %s", test.call, got, test.want)
+			t.Errorf("delay(%+v) = %s, want %s", test.call, got, test.want)
 		}
 	}
 }
@@ -34,10 +34,10 @@ func TestPageNeverRaisesLimit(t *testing.T) {
 	for body, want := range map[string]int{`{"TableName":"a"}`: 4, `{"Limit":500}`: 4, `{"Limit":3}`: 3} {
 		var sent struct{ Limit int }
 		if err := json.Unmarshal(Network{Page: 4}.page(Call{Operation: "Query"}, []byte(body)), &sent); err != nil || sent.Limit != want {
-			t.Errorf("%s: %d, %v, expected %d", body, sent.Limit, err, want)
+			t.Errorf("%s: %d, %v, want %d", body, sent.Limit, err, want)
 		}
 	}
 	if got := (Network{Page: 4}).page(Call{Operation: "GetItem"}, []byte("{}")); string(got) != "{}" {
-		t.Errorf("a GetItem became %s", got)
+		t.Errorf("GetItem body = %s, want it unchanged", got)
 	}
 }

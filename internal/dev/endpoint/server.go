@@ -38,10 +38,10 @@ func Serve(ctx context.Context, address string, handler http.Handler) (*Server, 
 func CheckAddress(address string) error {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
-		return fmt.Errorf("--listen is %q: expected a local address and port, such as 127.0.0.1:0", address)
+		return fmt.Errorf("invalid --listen %q: must be a loopback address and port, such as 127.0.0.1:0", address)
 	}
 	if !local.IsLoopback(host) {
-		return fmt.Errorf("--listen is %q: there is no access control, so only loopback is allowed, such as 127.0.0.1:0", address)
+		return fmt.Errorf("invalid --listen %q: must be a loopback address, such as 127.0.0.1:0, because the server has no access control", address)
 	}
 	return nil
 }

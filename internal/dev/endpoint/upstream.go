@@ -25,11 +25,12 @@ import (
 const (
 	// RequestTimeout is the timeout for requests to an external DynamoDB.
 	RequestTimeout = 10 * time.Second
-	// maxFailures is the number of consecutive failures that marks the upstream as lost. It
-	// matches the SDK's attempts per call, so transient errors are tolerated.
+	// maxFailures is the number of consecutive failures after which the upstream counts as
+	// unreachable. It equals the SDK's attempts per call, so an error that the SDK recovers from
+	// is not reported.
 	maxFailures = 3
 	// urlHint is the remedy for an unusable endpoint.
-	urlHint = "expected a DynamoDB URL such as http://127.0.0.1:8000; start DynamoDB Local there, correct the variable, or unset it to use the in-memory emulator"
+	urlHint = "set the variable to a working DynamoDB URL, such as http://127.0.0.1:8000, or unset it to use the in-memory emulator"
 )
 
 // Upstream is the external DynamoDB at DYNAMODB_ENDPOINT.
@@ -40,14 +41,14 @@ type Upstream struct {
 }
 
 // Find checks that the URL serves DynamoDB by describing a table. If the upstream later stops
-// responding, lost is called once.
+// responding, onLost is called once.
 func Find(ctx context.Context, value, table string, onLost func(error)) (*Upstream, error) {
 	if strings.Contains(value, "@") { // omit the value, which may contain a password
-		return nil, errors.New("DYNAMODB_ENDPOINT has an @: credentials in the URL are not supported; " + urlHint)
+		return nil, errors.New("invalid DYNAMODB_ENDPOINT: must not contain credentials or an @; " + urlHint)
 	}
 	target, err := url.Parse(value)
 	if err != nil || target.Host == "" || target.Scheme != "http" && target.Scheme != "https" {
-		return nil, fmt.Errorf("DYNAMODB_ENDPOINT is %q: %s", value, urlHint)
+		return nil, fmt.Errorf("invalid DYNAMODB_ENDPOINT %q: must be an HTTP or HTTPS URL; %s", value, urlHint)
 	}
 	ctx, cancel := context.WithTimeout(ctx, RequestTimeout)
 	defer cancel()
@@ -57,7 +58,7 @@ func Find(ctx context.Context, value, table string, onLost func(error)) (*Upstre
 	if _, absent := errors.AsType[*types.ResourceNotFoundException](err); absent || err == nil && out.Table != nil {
 		return &Upstream{url: target, onLost: onLost}, nil
 	}
-	return nil, fmt.Errorf("DYNAMODB_ENDPOINT is %s, which does not respond like DynamoDB (%s): %s", value, ReasonOf(err), urlHint)
+	return nil, fmt.Errorf("no valid response from DYNAMODB_ENDPOINT %s (%s): %s", value, ReasonOf(err), urlHint)
 }
 
 // NewClient returns the runner's DynamoDB client.
@@ -94,7 +95,7 @@ func (u *Upstream) handler() http.Handler {
 			Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: 16,
 			IdleConnTimeout: RequestTimeout, TLSHandshakeTimeout: RequestTimeout, ResponseHeaderTimeout: RequestTimeout,
 		},
-		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // handleFailure reports it, once
+		ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // handleFailure reports errors instead
 		ModifyResponse: func(r *http.Response) error {
 			body, err := io.ReadAll(r.Body)
 			if err = errors.Join(err, r.Body.Close()); err != nil {
@@ -111,7 +112,7 @@ func (u *Upstream) handler() http.Handler {
 // handleFailure reports an upstream failure to the client as a DynamoDB error.
 func (u *Upstream) handleFailure(w http.ResponseWriter, r *http.Request, err error) {
 	if r.Context().Err() == nil && u.failed.Add(1) == maxFailures { // client disconnects do not count
-		u.onLost(fmt.Errorf("DYNAMODB_ENDPOINT is %s, which has stopped responding (%w): restart it and then solotick, or unset the variable to use the in-memory emulator", u.url, err))
+		u.onLost(fmt.Errorf("DYNAMODB_ENDPOINT %s stopped responding (%w): restart that server and then solotick, or unset the variable to use the in-memory emulator", u.url, err))
 	}
 	w.Header().Set("Content-Type", "application/x-amz-json-1.0")
 	w.WriteHeader(http.StatusBadGateway)

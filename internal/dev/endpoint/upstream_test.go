@@ -33,9 +33,9 @@ func TestFindAcceptsOnlyDynamoDB(t *testing.T) {
 		"other JSON":   {respond(200, `{"ok":true}`), "empty"},
 		"no POST":      {respond(501, "<html>Unsupported method"), "status 501"},
 		"JSON error":   {respond(404, `{"message":"no such page"}`), "status 404"},
-		"another door": {http.RedirectHandler("/login", http.StatusFound), "status 302"},
+		"redirect":     {http.RedirectHandler("/login", http.StatusFound), "status 302"},
 		"unauthorized": {respond(400, `{"__type":"x#UnrecognizedClientException","message":"who are you"}`), "UnrecognizedClientException: who are you"},
-		"breaks off":   {http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }), "EOF"},
+		"aborted":      {http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }), "EOF"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := httptest.NewServer(test.handler)
@@ -50,7 +50,7 @@ func TestFindAcceptsOnlyDynamoDB(t *testing.T) {
 			if err == nil {
 				t.Fatal("Find accepted the server")
 			}
-			for _, want := range []string{"DYNAMODB_ENDPOINT is " + server.URL, test.want, urlHint} {
+			for _, want := range []string{"DYNAMODB_ENDPOINT " + server.URL, test.want, urlHint} {
 				if !strings.Contains(err.Error(), want) {
 					t.Errorf("%q is missing in: %v", want, err)
 				}
@@ -100,18 +100,18 @@ func TestLostUpstreamIsReportedOnce(t *testing.T) {
 				for range step.failures {
 					err := listTables()
 					if api, ok := errors.AsType[smithy.APIError](err); !ok || api.ErrorCode() != "InternalServerError" {
-						t.Errorf("expected DynamoDB's own error, got %v", err)
+						t.Errorf("got %v, want InternalServerError", err)
 					}
 				}
 				if len(reported) != step.reported {
-					t.Errorf("reported %v, expected %d", reported, step.reported)
+					t.Errorf("reported %v, want %d", reported, step.reported)
 				}
 				m.dead.Store(false)
 				if err := listTables(); err != nil {
 					t.Error(err)
 				}
 			}
-			if len(reported) == 1 && !strings.HasPrefix(reported[0].Error(), "DYNAMODB_ENDPOINT is "+backend.URL+", which has stopped") {
+			if len(reported) == 1 && !strings.HasPrefix(reported[0].Error(), "DYNAMODB_ENDPOINT "+backend.URL+" stopped") {
 				t.Errorf("got %v", reported[0])
 			}
 		})

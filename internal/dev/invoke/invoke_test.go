@@ -106,7 +106,7 @@ func TestDatesRunsTicksUntilFailure(t *testing.T) {
 		said      string
 	}{
 		"never":      {3, "3 of 3: 2031-02-01 02:00 UTC"},
-		"2031-01-01": {2, "stopped at the tick of 2031-01-01 02:00 UTC"},
+		"2031-01-01": {2, "stopped at tick 2031-01-01 02:00 UTC"},
 	} {
 		repository.Functions[0].Env["FAILS"] = fails
 		var log, response bytes.Buffer

@@ -45,7 +45,7 @@ type asyncEvent struct {
 // MB. Other errors are ErrUnknownFunction and ErrClosed.
 func (s *Service) InvokeAsync(function string, payload []byte, copies int) ([]string, error) {
 	if copies < 1 {
-		return nil, fmt.Errorf("lambda: invoke %q: %w: copies is %d, expected 1 or more", function, ErrInvalid, copies)
+		return nil, fmt.Errorf("lambda: invoke %q: %w copies %d: must be at least 1", function, ErrInvalid, copies)
 	}
 	payload, err := checkPayload(payload, MaxAsyncPayload)
 	if err != nil {
@@ -93,7 +93,7 @@ func (s *Service) SkipRetryDelay(requestID string) error {
 			}
 		}
 	}
-	return fmt.Errorf("lambda: hurry request %q: %w: the event is not pending", requestID, ErrState)
+	return fmt.Errorf("lambda: skip retry delay of request %q: %w: the event is not pending", requestID, ErrState)
 }
 
 // maxDeadLetters limits the dead letters kept for each function.

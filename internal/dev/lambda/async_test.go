@@ -24,7 +24,7 @@ func TestRetryKeepsRequestID(t *testing.T) {
 	r.idle()
 	started := r.of(lambda.EventInvocation)
 	if len(started) != 3 {
-		t.Fatalf("%d attempts, expected 3", len(started))
+		t.Fatalf("%d attempts, want 3", len(started))
 	}
 	for i, event := range started {
 		if event.RequestID != ids[0] || event.Attempt != i+1 || string(event.Payload) != string(started[0].Payload) {
@@ -34,10 +34,10 @@ func TestRetryKeepsRequestID(t *testing.T) {
 	for i, want := range []time.Duration{60 * time.Millisecond, 120 * time.Millisecond} {
 		scheduled := r.of(lambda.EventRetry)[i]
 		if scheduled.Delay != want || scheduled.Attempt != i+2 || scheduled.RequestID != ids[0] {
-			t.Errorf("retry %+v, expected a delay of %v", scheduled, want)
+			t.Errorf("retry %+v, want a delay of %v", scheduled, want)
 		}
 		if waited := started[i+1].Time.Sub(started[i].Time); waited < want {
-			t.Errorf("attempt %d came after %v, expected %v", i+2, waited, want)
+			t.Errorf("attempt %d came after %v, want %v", i+2, waited, want)
 		}
 	}
 	if letters := r.DeadLetters("f"); len(letters) != 0 {
@@ -63,12 +63,12 @@ func TestSkipRetryDelay(t *testing.T) {
 		}
 	}
 	r.environment(lambda.StateBusy)
-	skipDelay() // before it fails
+	skipDelay() // before the attempt fails
 	kill()
 	eventually(t, "the second attempt", func() bool { return len(r.of(lambda.EventInvocation)) == 2 })
 	kill()
-	eventually(t, "the wait for the third", func() bool { return len(r.of(lambda.EventRetry)) == 2 })
-	skipDelay() // while it waits
+	eventually(t, "the second retry to be scheduled", func() bool { return len(r.of(lambda.EventRetry)) == 2 })
+	skipDelay() // during the retry delay
 	eventually(t, "the third attempt", func() bool { return len(r.of(lambda.EventInvocation)) == 3 })
 	kill()
 	r.idle()
@@ -129,10 +129,10 @@ func TestThrottledEventWaits(t *testing.T) {
 		}
 	}
 	if !slices.Equal(order, ids) {
-		t.Errorf("order %v, expected %v", order, ids)
+		t.Errorf("order %v, want %v", order, ids)
 	}
 	if throttled := r.of(lambda.EventThrottled); len(throttled) != 3 {
-		t.Errorf("%d events were throttled, expected 3: %+v", len(throttled), throttled)
+		t.Errorf("%d events were throttled, want 3: %+v", len(throttled), throttled)
 	}
 }
 
@@ -161,19 +161,19 @@ func TestCopiesAreDeliveredConcurrently(t *testing.T) {
 		requests[event.RequestID] = true
 	}
 	if len(environments) != 3 || len(requests) != 3 || len(ids) != 3 || !requests[ids[2]] {
-		t.Errorf("environments %v, requests %v, expected three of each", environments, requests)
+		t.Errorf("environments %v, requests %v, want three of each", environments, requests)
 	}
 }
 
 func TestIdleReturnsOnCancellation(t *testing.T) {
 	r := newRig(t, lambda.Options{})
-	r.create(retries(1)) // after a minute
+	r.create(retries(1)) // the retry is due after one minute
 	r.send(command{Do: "fail"}, 1)
 	ctx, cancel := context.WithCancelCause(t.Context())
 	eventually(t, "the retry", func() bool { return len(r.of(lambda.EventRetry)) == 1 })
 	reason := errors.New("enough")
 	cancel(reason)
 	if err := r.Idle(ctx); !errors.Is(err, reason) {
-		t.Errorf("Idle: %v, expected the cause", err)
+		t.Errorf("Idle: %v, want the cause", err)
 	}
 }

@@ -18,8 +18,8 @@ func TestChaos(t *testing.T) {
 	chaos(t, 1, 60_000)
 }
 
-// In this mode a handler continues after its timeout, and its late response makes the process
-// exit.
+// With MaxConcurrency above 1, a handler continues after its timeout. Its late response then
+// makes the process exit.
 func TestChaosWithConcurrentInvocations(t *testing.T) {
 	t.Parallel()
 	chaos(t, 3, 200)
@@ -106,7 +106,7 @@ func chaos(t *testing.T, limit, tooLong int) {
 		}
 	}
 	if len(accepted) == 0 {
-		t.Error("nothing happened")
+		t.Error("no events were sent")
 	}
 }
 
@@ -128,6 +128,6 @@ func TestEnvironmentOutlivesCallerThread(t *testing.T) {
 	pid = r.Environments("f")[0].PID
 	time.Sleep(50 * time.Millisecond)
 	if again := r.mustSucceed(command{}).PID; again != pid {
-		t.Errorf("process %d, expected %d to survive", again, pid)
+		t.Errorf("process %d, want %d to survive", again, pid)
 	}
 }

@@ -35,11 +35,11 @@ func TestProcessRunsConcurrentInvocations(t *testing.T) {
 	}
 	r.started(3)
 	if other := r.do(command{}); other.Environment != "f-2" {
-		t.Errorf("the fourth invocation ran in %s, expected a second environment", other.Environment)
+		t.Errorf("the fourth invocation ran in %s, want a second environment", other.Environment)
 	}
 	for _, result := range results {
 		if result := <-result; decode(t, result).PID != r.Environments("f")[0].PID || result.Environment != "f-1" {
-			t.Errorf("%+v, expected the first process", result)
+			t.Errorf("%+v, want the first process", result)
 		}
 	}
 	a := r.mustSucceed(command{Do: "describe"})
@@ -70,7 +70,7 @@ func TestLogLinesAreAttributedByRequestID(t *testing.T) {
 	}
 }
 
-// Lambda does not enforce the timeout on managed instances.
+// On managed instances, Lambda reports a timeout but does not kill the process.
 func TestTimeoutSparesConcurrentInvocations(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, lambda.Options{})
@@ -116,7 +116,7 @@ func TestProcessExitEndsAllInvocations(t *testing.T) {
 		}
 		eventually(t, "the end of the process", func() bool { return len(r.Environments("f")) == 0 })
 		if next := r.do(command{}); next.Environment != "f-2" {
-			t.Errorf("after %s: %+v, expected a new process", c.end.Do, next)
+			t.Errorf("after %s: %+v, want a new process", c.end.Do, next)
 		}
 	}
 }
@@ -152,7 +152,7 @@ func TestRunsInOneProcessAreExclusive(t *testing.T) {
 			}
 			all = append(all, string(run.Outcome))
 			if run.Outcome == singleton.Skipped && !strings.Contains(run.Holder, "#") {
-				t.Errorf("held by %q, expected the name of a run in the process", run.Holder)
+				t.Errorf("held by %q, want the name of a run in the process", run.Holder)
 			}
 		}
 		seen = len(ended)
@@ -160,7 +160,7 @@ func TestRunsInOneProcessAreExclusive(t *testing.T) {
 	}
 	awaitHandlerCalls := func(times int) {
 		t.Helper()
-		eventually(t, "the work", func() bool {
+		eventually(t, "the handler calls", func() bool {
 			return strings.Count(strings.Join(r.lines(), "\n"), "handling") == times
 		})
 	}

@@ -7,8 +7,8 @@ const (
 	pollInterval = 100 * time.Millisecond
 	// attachedPollInterval replaces pollInterval after a debugger attaches.
 	attachedPollInterval = 10 * time.Millisecond
-	// minRun is how long a process must run before its debugger pause ends. Single-stepping
-	// therefore counts as one pause, during which leases need no renewal.
+	// minRun is how long a process must run before its debugger pause counts as ended. This
+	// makes a series of single steps one pause, so that a lease cannot expire between steps.
 	minRun = 100 * time.Millisecond
 )
 
@@ -23,7 +23,7 @@ func (s *Service) checkDebugger(e *environment, process *process) time.Duration 
 	defer s.mu.Unlock()
 	if e.current() == nil || e.killed != "" {
 		s.endPause(e)
-		return time.Hour // the next invocation wakes its supervisor
+		return time.Hour // the next invocation wakes the supervisor
 	}
 	now := time.Now()
 	if attached != e.debugged || stopped {
@@ -32,7 +32,7 @@ func (s *Service) checkDebugger(e *environment, process *process) time.Duration 
 	switch runs := now.Sub(e.runsSince) >= minRun; {
 	case stopped && !e.frozen: // a manually frozen process must still time out
 		s.beginPause(e, now)
-	case runs && e.initialized && e.delivered == 0: // its invocations await a debugger
+	case runs && e.initialized && e.delivered == 0: // the first invocation is waiting for a debugger
 		if attached {
 			s.dispatch(e)
 		}
@@ -74,7 +74,7 @@ func (s *Service) endPause(e *environment) {
 func (s *Service) writePauses(e *environment, kind EventKind) {
 	reason := ""
 	if err := e.fn.pauses.Write(e.fn.PauseFile); err != nil {
-		reason = "its lease can still expire: " + err.Error()
+		reason = "(cannot write the pause file, so the lease can still expire: " + err.Error() + ")"
 	}
 	s.emit(e, nil, Event{Kind: kind, Reason: reason})
 }

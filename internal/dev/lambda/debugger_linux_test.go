@@ -18,7 +18,7 @@ import (
 
 // debugger is a helper process that attaches to a target and pauses it.
 type debugger struct {
-	endPause io.Closer // resumes the target without detaching
+	endPause io.Closer // Close resumes the target without detaching
 }
 
 func attach(t *testing.T, pid int) debugger {
@@ -38,7 +38,7 @@ func attach(t *testing.T, pid int) debugger {
 	}
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill()
-		_ = cmd.Wait() // it was killed
+		_ = cmd.Wait() // returns an error because the helper was killed
 	})
 	return debugger{in}
 }
@@ -80,13 +80,13 @@ func debug() {
 
 func TestDebuggerPausesTimeout(t *testing.T) {
 	const timeout = 5 * time.Second // enough for a debugger to start on a busy machine
-	record := filepath.Join(t.TempDir(), "standstill")
+	record := filepath.Join(t.TempDir(), "pauses")
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Timeout, f.PauseFile = timeout, record })
 	began := time.Now()
 	result := r.background(command{Do: "sleep", Millis: 300})
 	d := attach(t, r.environment(lambda.StateBusy).PID)
-	eventually(t, "the standstill", func() bool { return r.PausedInDebugger("f") })
+	eventually(t, "the debugger pause", func() bool { return r.PausedInDebugger("f") })
 	if text, err := os.ReadFile(record); err != nil || !strings.HasPrefix(string(text), "0 1") {
 		t.Errorf("ongoing pause recorded as %q, %v", text, err)
 	}
@@ -109,7 +109,7 @@ func TestDebuggerPausesTimeout(t *testing.T) {
 func TestFreezeIsNotDebuggerPause(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) {
-		f.Timeout, f.PauseFile = time.Second, filepath.Join(t.TempDir(), "standstill")
+		f.Timeout, f.PauseFile = time.Second, filepath.Join(t.TempDir(), "pauses")
 	})
 	result := r.background(command{Do: "sleep", Millis: 60000})
 	pid := r.environment(lambda.StateBusy).PID
@@ -125,13 +125,13 @@ func TestFreezeIsNotDebuggerPause(t *testing.T) {
 func TestInvocationAwaitsDebugger(t *testing.T) {
 	r := newRig(t, lambda.Options{InitTimeout: 2 * time.Second})
 	r.create(func(f *lambda.Function) {
-		f.AwaitDebugger, f.PauseFile = true, filepath.Join(t.TempDir(), "standstill")
+		f.AwaitDebugger, f.PauseFile = true, filepath.Join(t.TempDir(), "pauses")
 	})
 	result := r.background(command{Do: "sleep"})
 	eventually(t, "a process that awaits a debugger", func() bool { return len(r.of(lambda.EventAwaitingDebugger)) == 1 })
 	time.Sleep(2 * time.Second) // waiting for a debugger must not cause a timeout
 	d := attach(t, r.of(lambda.EventAwaitingDebugger)[0].PID)
-	eventually(t, "the standstill", func() bool { return r.PausedInDebugger("f") })
+	eventually(t, "the debugger pause", func() bool { return r.PausedInDebugger("f") })
 	if len(r.of(lambda.EventInvocation)) != 0 {
 		t.Error("the invocation did not wait until the debugger let the process run")
 	}

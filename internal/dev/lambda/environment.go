@@ -45,8 +45,8 @@ type environment struct {
 	changed    chan struct{} // wakes the supervisor: there is a new deadline
 
 	process     *process // nil until started
-	initialized bool     // it has asked for an invocation
-	initFailed  bool     // it reported an init error
+	initialized bool     // the process has requested its first invocation
+	initFailed  bool     // the process reported an init error
 	initEnds    time.Time
 	invocations []*invocation      // oldest first; up to MaxConcurrency
 	requests    []chan *invocation // pending requests for the next invocation, oldest first
@@ -56,7 +56,7 @@ type environment struct {
 	paused      bool               // paused by the debugger
 	suspended   bool               // SIGSTOP between invocations
 	frozen      bool               // SIGSTOP from Freeze
-	killed      string             // the reason, once it was killed
+	killed      string             // why the process was killed; empty if it was not
 	exited      bool               // the process exited or was killed
 	lastUsed    time.Time
 	lastRequest string // for log lines
@@ -95,9 +95,11 @@ func (e *environment) current() *invocation {
 	return nil
 }
 
-// hasRoom reports whether the environment can accept inv. A concurrent process has room if a
-// handler is waiting or has not started yet. A retry must avoid the process that still runs
-// its timed-out attempt, because the two share a request ID.
+// hasRoom reports whether the environment can accept inv. A process with MaxConcurrency above
+// 1 has room if one of its handlers is idle or has not started yet.
+//
+// A retry has the same request ID as the attempt that timed out, so it cannot go to a process
+// that is still running that attempt.
 func (e *environment) hasRoom(inv *invocation) bool {
 	limit := e.config.MaxConcurrency
 	if state := e.state(); state == StateEnding || state == StateFrozen || limit > 1 && e.handlers == limit && len(e.requests) == 0 {
@@ -181,7 +183,7 @@ func (s *Service) dispatch(e *environment) {
 		case !inv.started.IsZero():
 		case len(e.requests) > 0:
 			s.deliver(e, inv)
-		case e.initialized && inv.ends.IsZero() && !e.config.IgnoreTimeout: // start the timeout in case the process never asks
+		case e.initialized && inv.ends.IsZero() && !e.config.IgnoreTimeout: // time out even if the process never requests the invocation
 			inv.ends = e.fn.now().Add(e.config.Timeout)
 			wake(e.changed)
 		}
@@ -255,8 +257,9 @@ func (s *Service) conclude(inv *invocation) {
 	s.wakeQueue()
 }
 
-// suspend freezes a process between invocations. It skips managed instances, which Lambda
-// never freezes. It also skips debugged processes, which the debugger would leave stopped.
+// suspend freezes a process between invocations. It skips managed instances, because Lambda
+// never freezes them. It also skips a process with a debugger attached, because the debugger
+// would keep the process stopped after the thaw.
 func (s *Service) suspend(e *environment) {
 	if e.config.MaxConcurrency == 1 && e.state() != StateEnding && !e.suspended && !e.debugged && e.process.stop() == nil {
 		e.suspended = true
@@ -264,7 +267,7 @@ func (s *Service) suspend(e *environment) {
 	}
 }
 
-// resume undoes the freeze that was made for reason.
+// resume undoes a manual freeze or a freeze between invocations, as selected by reason.
 func (s *Service) resume(e *environment, reason string) {
 	if reason == ReasonManual {
 		e.frozen = false
@@ -327,10 +330,10 @@ func (s *Service) Kill(id string) error {
 func (s *Service) Freeze(id string) error {
 	return s.injectFault("freeze", id, func(e *environment) error {
 		if state := e.state(); state != StateBusy && state != StateStarting {
-			return fmt.Errorf("%w: it is %s, expected a running invocation", ErrState, state)
+			return fmt.Errorf("%w %s: must be starting or busy", ErrState, state)
 		}
 		if e.process == nil {
-			return fmt.Errorf("%w: its process has not started yet; retry", ErrState)
+			return fmt.Errorf("%w: the process has not started yet; retry shortly", ErrState)
 		}
 		if err := e.process.stop(); err != nil {
 			return err
@@ -345,10 +348,10 @@ func (s *Service) Freeze(id string) error {
 func (s *Service) Thaw(id string) error {
 	return s.injectFault("thaw", id, func(e *environment) error {
 		if !e.frozen {
-			return fmt.Errorf("%w: it is %s, expected frozen", ErrState, e.state())
+			return fmt.Errorf("%w %s: must be frozen", ErrState, e.state())
 		}
 		s.resume(e, ReasonManual)
-		s.wakeQueue() // it may be idle by now
+		s.wakeQueue() // the environment may now be free for a queued event
 		return nil
 	})
 }
@@ -362,7 +365,7 @@ func (s *Service) injectFault(verb, id string, act func(*environment) error) err
 				continue
 			}
 			if e.state() == StateEnding {
-				return fmt.Errorf("lambda: %s environment %q: %w: it is already shutting down", verb, id, ErrState)
+				return fmt.Errorf("lambda: %s environment %q: %w: already shutting down", verb, id, ErrState)
 			}
 			if err := act(e); err != nil {
 				return fmt.Errorf("lambda: %s environment %q: %w", verb, id, err)

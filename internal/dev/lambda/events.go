@@ -43,7 +43,7 @@ const (
 // Event is a notification to the observer. Fields that do not apply to its kind are zero. Do
 // not modify its slices or pointers, which are shared.
 type Event struct {
-	// Seq counts the events of a Service from 1, in the order of delivery.
+	// Seq numbers a Service's events in delivery order, starting at 1.
 	Seq  int64     `json:"seq"`
 	Time time.Time `json:"time"`
 	Kind EventKind `json:"kind"`
@@ -53,8 +53,7 @@ type Event struct {
 	// PID is 0 until the process has started.
 	PID       int    `json:"pid,omitempty"`
 	RequestID string `json:"request_id,omitempty"`
-	// Attempt counts the deliveries of an asynchronous event from 1; it is 1
-	// for a synchronous one.
+	// Attempt is the attempt number, starting at 1. Only asynchronous events are retried.
 	Attempt int `json:"attempt,omitempty"`
 	// Payload is the function's input, for EventInvocation and EventThrottled.
 	Payload []byte  `json:"payload,omitempty"`
@@ -65,7 +64,7 @@ type Event struct {
 	// comes from the line's requestId field, if any.
 	Line      string `json:"line,omitempty"`
 	Truncated bool   `json:"truncated,omitempty"`
-	// Delay is the scaled wait before the next attempt.
+	// Delay is the time until the next attempt, already divided by Options.Speed.
 	Delay      time.Duration `json:"delay,omitempty"`
 	DeadLetter *DeadLetter   `json:"dead_letter,omitempty"`
 }

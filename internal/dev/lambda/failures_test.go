@@ -21,7 +21,7 @@ func TestErrorKeepsEnvironmentWarm(t *testing.T) {
 		t.Errorf("result %+v", failed)
 	}
 	if next := r.do(command{}); next.Environment != failed.Environment {
-		t.Errorf("environment %s, expected %s", next.Environment, failed.Environment)
+		t.Errorf("environment %s, want %s", next.Environment, failed.Environment)
 	}
 }
 
@@ -37,7 +37,7 @@ func TestPanicEndsEnvironment(t *testing.T) {
 		t.Errorf("payload %s without a stack trace (%v)", result.Payload, err)
 	}
 	if next := r.do(command{}); next.Environment != "f-2" {
-		t.Errorf("environment %s, expected a new one", next.Environment)
+		t.Errorf("environment %s, want a new one", next.Environment)
 	}
 	r.idle()
 	if exited := r.of(lambda.EventExited); len(exited) != 1 || exited[0].Reason != "exit status 1" {
@@ -57,7 +57,7 @@ func TestExitFailsInvocation(t *testing.T) {
 			t.Errorf("result %+v", result)
 		}
 		if next := r.do(command{}); next.Environment != "f-2" {
-			t.Errorf("environment %s, expected a new one", next.Environment)
+			t.Errorf("environment %s, want a new one", next.Environment)
 		}
 	}
 }
@@ -81,7 +81,7 @@ func TestTimeoutKillsProcess(t *testing.T) {
 		t.Errorf("lines %q: the process should have been killed while sleeping", lines)
 	}
 	if next := r.do(command{}); next.Environment != "f-2" {
-		t.Errorf("environment %s, expected a new one", next.Environment)
+		t.Errorf("environment %s, want a new one", next.Environment)
 	}
 }
 
@@ -100,7 +100,7 @@ func TestLeaveRunningSurvivesTimeout(t *testing.T) {
 		t.Errorf("concurrent invocation: %+v", next)
 	}
 	// aws-lambda-go exits when its response is rejected.
-	eventually(t, "its end", func() bool { return len(r.of(lambda.EventExited)) > 0 })
+	eventually(t, "the process to exit", func() bool { return len(r.of(lambda.EventExited)) > 0 })
 	left, exited := r.of(lambda.EventLeftRunning), r.of(lambda.EventExited)
 	if len(left) != 1 || left[0].RequestID != result.RequestID || exited[0].Environment != "f-1" || exited[0].Reason != "exit status 1" || len(r.of(lambda.EventKilled)) > 0 {
 		t.Errorf("left %+v, exited %+v, killed %+v", left, exited, r.of(lambda.EventKilled))
@@ -138,7 +138,7 @@ func TestInitFailureFailsInvocation(t *testing.T) {
 			}
 			for _, killed := range r.of(lambda.EventKilled) {
 				if killed.Reason != want.killed {
-					t.Errorf("killed: %s, expected %q", killed.Reason, want.killed)
+					t.Errorf("killed: %s, want %q", killed.Reason, want.killed)
 				}
 			}
 			if len(r.of(lambda.EventInvocation)) != 0 {
@@ -161,7 +161,7 @@ func TestRuntimeAPIRejectsInvalidCalls(t *testing.T) {
 		"response: 202", "second response: 400", "error after the response: 400",
 	}
 	if lines := r.lines(); !slices.Equal(lines, want) {
-		t.Errorf("lines %q,\nexpected %q", lines, want)
+		t.Errorf("lines %q,\nwant %q", lines, want)
 	}
 	if exited := r.of(lambda.EventExited); len(exited) != 1 || exited[0].Reason != "exit status 0" {
 		t.Errorf("exited %+v", exited)
@@ -176,7 +176,7 @@ func TestLateResponseIsRejected(t *testing.T) {
 	_, address, _ := strings.Cut(first.Env[i], "=")
 	late := "invocation/" + first.Request + "/response"
 	if status := post(address, late, `"late"`); status != 400 {
-		t.Errorf("status %d while idle, expected 400", status)
+		t.Errorf("status %d while idle, want 400", status)
 	}
 	running := r.background(command{Do: "sleep", Millis: 300, Text: "own"})
 	busy := r.environment(lambda.StateBusy)
@@ -189,7 +189,7 @@ func TestLateResponseIsRejected(t *testing.T) {
 		"init/error":                             403,
 	} {
 		if status := post(address, path, `"late"`); status != want {
-			t.Errorf("%s: status %d, expected %d", path, status, want)
+			t.Errorf("%s: status %d, want %d", path, status, want)
 		}
 	}
 	if got := decode(t, <-running); got.Text != "own" || got.PID != first.PID {
@@ -248,10 +248,10 @@ func TestServiceErrors(t *testing.T) {
 	}{
 		"unknown function": {second(r.Invoke(t.Context(), "g", nil)), lambda.ErrUnknownFunction, "[f]"},
 		"unknown, async":   {second(r.InvokeAsync("g", nil, 1)), lambda.ErrUnknownFunction, "[f]"},
-		"not JSON":         {second(r.Invoke(t.Context(), "f", []byte("tick"))), lambda.ErrInvalid, `"tick" is not JSON`},
+		"not JSON":         {second(r.Invoke(t.Context(), "f", []byte("tick"))), lambda.ErrInvalid, `payload "tick"`},
 		"too large":        {second(r.Invoke(t.Context(), "f", large)), lambda.ErrInvalid, "at most 6291456"},
 		"too large, async": {second(r.InvokeAsync("f", large, 1)), lambda.ErrInvalid, "at most 1048576"},
-		"no copies":        {second(r.InvokeAsync("f", nil, 0)), lambda.ErrInvalid, "copies is 0"},
+		"no copies":        {second(r.InvokeAsync("f", nil, 0)), lambda.ErrInvalid, "copies 0"},
 		"kill":             {r.Kill("f-9"), lambda.ErrUnknownEnvironment, `"f-9"`},
 		"freeze":           {r.Freeze("f-9"), lambda.ErrUnknownEnvironment, `"f-9"`},
 		"thaw":             {r.Thaw("f-9"), lambda.ErrUnknownEnvironment, `"f-9"`},

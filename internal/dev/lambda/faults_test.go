@@ -32,7 +32,7 @@ func TestKill(t *testing.T) {
 	}
 	eventually(t, "the idle environment to exit", func() bool { return len(r.Environments("f")) == 0 })
 	if next := r.do(command{}).Environment; next != "f-3" {
-		t.Errorf("environment %s, expected f-3", next)
+		t.Errorf("environment %s, want f-3", next)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestFreezeAndThaw(t *testing.T) {
 	case <-time.After(300 * time.Millisecond):
 	}
 	if other := r.do(command{}); other.Environment != "f-2" {
-		t.Errorf("environment %s, expected a different one during the freeze", other.Environment)
+		t.Errorf("environment %s, want a different one during the freeze", other.Environment)
 	}
 	if err := r.Thaw(busy.ID); err != nil {
 		t.Fatal(err)
@@ -95,7 +95,7 @@ func TestFreezeAndThaw(t *testing.T) {
 		}
 	}
 	if want := []string{"frozen by hand", "thawed by hand", "frozen between invocations"}; !slices.Equal(reasons, want) {
-		t.Errorf("events %q, expected %q", reasons, want)
+		t.Errorf("events %q, want %q", reasons, want)
 	}
 }
 
@@ -156,7 +156,7 @@ func TestObserverCanInjectFaults(t *testing.T) {
 		t.Errorf("dead letters %+v", letters)
 	}
 	if left := s.Environments("f"); len(left) != 1 || left[0].ID != "f-2" {
-		t.Errorf("environments %+v, expected the first to be killed", left)
+		t.Errorf("environments %+v, want the first to be killed", left)
 	}
 }
 
@@ -169,6 +169,6 @@ func TestExternalKillIsDetected(t *testing.T) {
 	}
 	eventually(t, "the end of the environment", func() bool { return len(r.Environments("f")) == 0 })
 	if next := r.do(command{}); next.Environment != "f-2" {
-		t.Errorf("environment %s, expected a new one", next.Environment)
+		t.Errorf("environment %s, want a new one", next.Environment)
 	}
 }

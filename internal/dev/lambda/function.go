@@ -125,7 +125,7 @@ func (f Function) prepare() (Function, error) {
 		f.RetryDelays = []time.Duration{time.Minute, 2 * time.Minute}
 	}
 	if err := f.validate(); err != nil {
-		return f, fmt.Errorf("lambda: function %q: %w: %w", f.Name, ErrInvalid, err)
+		return f, fmt.Errorf("lambda: function %q: %w %w", f.Name, ErrInvalid, err)
 	}
 	bootstrap, err := filepath.Abs(f.Bootstrap)
 	root, rootErr := filepath.Abs(cmp.Or(f.Root, filepath.Dir(bootstrap)))
@@ -136,39 +136,40 @@ func (f Function) prepare() (Function, error) {
 	return f, nil
 }
 
-// validate checks a Function with its defaults filled in.
+// validate checks a Function after defaults are applied. The caller prefixes errors with "invalid".
 func (f Function) validate() error {
 	invalid := func(field, format string, args ...any) error { return fmt.Errorf(field+" "+format, args...) }
 	switch {
 	case !namePattern.MatchString(f.Name):
-		return invalid("Name", "must have 1 to 64 letters, digits, hyphens or underscores")
+		return invalid("Name", "%q: must have 1 to 64 letters, digits, hyphens or underscores", f.Name)
 	case f.Timeout < 0 || f.Timeout > maxTimeout:
-		return invalid("Timeout", "is %v, expected more than 0 and at most %v; set IgnoreTimeout to run longer", f.Timeout, maxTimeout)
+		return invalid("Timeout", "%v: must be positive and at most %v; set IgnoreTimeout to run longer", f.Timeout, maxTimeout)
 	case f.MemoryMB < DefaultMemoryMB || f.MemoryMB > maxMemoryMB:
-		return invalid("MemoryMB", "is %d, expected %d to %d; leave it 0 for %d", f.MemoryMB, DefaultMemoryMB, maxMemoryMB, DefaultMemoryMB)
+		return invalid("MemoryMB", "%d: must be between %d and %d (default %d)", f.MemoryMB, DefaultMemoryMB, maxMemoryMB, DefaultMemoryMB)
 	case f.MaxEnvironments < 0 || f.MaxEnvironments > maxEnvironments:
-		return invalid("MaxEnvironments", "is %d, expected 1 to %d; leave it 0 for %d", f.MaxEnvironments, maxEnvironments, DefaultMaxEnvironments)
+		return invalid("MaxEnvironments", "%d: must be between 1 and %d (default %d)", f.MaxEnvironments, maxEnvironments, DefaultMaxEnvironments)
 	case f.MaxConcurrency < 0 || f.MaxConcurrency > maxConcurrency:
-		return invalid("MaxConcurrency", "is %d, expected 1 to %d; leave it 0 for 1", f.MaxConcurrency, maxConcurrency)
+		return invalid("MaxConcurrency", "%d: must be between 1 and %d (default 1)", f.MaxConcurrency, maxConcurrency)
 	case f.Retries < 0 || f.Retries > maxRetries:
-		return invalid("Retries", "is %d, expected 0 to %d", f.Retries, maxRetries)
+		return invalid("Retries", "%d: must be between 0 and %d", f.Retries, maxRetries)
 	case len(f.RetryDelays) == 0 && f.Retries > 0:
-		return invalid("RetryDelays", "is empty while Retries is %d; give a delay or leave it nil for 1 and 2 minutes", f.Retries)
+		return invalid("RetryDelays", "[]: must not be empty if Retries is %d; use nil for the default of 1 and 2 minutes", f.Retries)
 	case f.MaxEventAge < minEventAge || f.MaxEventAge > DefaultMaxEventAge:
-		return invalid("MaxEventAge", "is %v, expected %v to %v; for faster expiry, raise Options.Speed", f.MaxEventAge, minEventAge, DefaultMaxEventAge)
+		return invalid("MaxEventAge", "%v: must be between %v and %v; for faster expiry, raise Options.Speed", f.MaxEventAge, minEventAge, DefaultMaxEventAge)
 	}
 	for _, delay := range f.RetryDelays {
 		if delay < 0 {
-			return invalid("RetryDelays", "has %v, expected 0 or more", delay)
+			return invalid("RetryDelays", "entry %v: must not be negative", delay)
 		}
 	}
 	if info, err := os.Stat(f.Root); f.Root != "" && (err != nil || !info.IsDir()) {
-		return invalid("Root", "%q is not a directory", f.Root)
+		return invalid("Root", "%q: must be a directory", f.Root)
 	}
 	return cmp.Or(validateEnv(f.Env), checkBootstrap(f.Bootstrap))
 }
 
-// retryDelay is the wait after the given number of failed attempts, unscaled.
+// retryDelay returns the delay after the given number of failed attempts, before Options.Speed
+// is applied.
 func (f Function) retryDelay(attempts int) time.Duration {
 	return f.RetryDelays[min(attempts, len(f.RetryDelays))-1]
 }
@@ -192,16 +193,16 @@ func validateEnv(env map[string]string) error {
 	for key, value := range env {
 		switch {
 		case slices.Contains(reserved, key):
-			return fmt.Errorf("environment variable %s is reserved by Lambda: remove it", key)
+			return fmt.Errorf("environment variable %s: the name is reserved by Lambda", key)
 		case !keyPattern.MatchString(key):
-			return fmt.Errorf("environment variable %q: expected a name of two or more letters, digits and underscores that begins with a letter", key)
+			return fmt.Errorf("environment variable %q: the name must start with a letter and have at least two letters, digits or underscores", key)
 		case slices.Contains([]byte(value), 0):
-			return fmt.Errorf("environment variable %s has a NUL byte in its value; remove it", key)
+			return fmt.Errorf("environment variable %s: the value must not contain a NUL byte", key)
 		}
 		size += len(key) + len(value)
 	}
 	if size > maxEnvBytes {
-		return fmt.Errorf("environment variables have %d bytes, expected at most %d; keep large values elsewhere", size, maxEnvBytes)
+		return fmt.Errorf("environment variables: total size of %d bytes exceeds the limit of %d; store large values elsewhere", size, maxEnvBytes)
 	}
 	return nil
 }
@@ -261,29 +262,29 @@ func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, e
 // checkBootstrap checks that the file exists, is executable and was built for this platform.
 func checkBootstrap(path string) error {
 	if path == "" {
-		return errors.New("the path of the bootstrap is empty, expected the function's executable")
+		return errors.New("bootstrap path: must not be empty")
 	}
 	info, err := os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("bootstrap %q does not exist, expected an executable; build it with `go build -o %s`", path, path)
+		return fmt.Errorf("bootstrap %q: file does not exist; build it with `go build -o %s`", path, path)
 	case err != nil:
 		return fmt.Errorf("bootstrap: %w", err)
 	case info.IsDir():
-		return fmt.Errorf("bootstrap %q is a directory, expected the executable in it", path)
+		return fmt.Errorf("bootstrap %q: must be an executable file, not a directory", path)
 	case !info.Mode().IsRegular():
-		return fmt.Errorf("bootstrap %q is not a file (%v), expected an executable", path, info.Mode().Type())
+		return fmt.Errorf("bootstrap %q: must be a regular file, but has mode %v", path, info.Mode().Type())
 	case info.Mode().Perm()&0o111 == 0:
-		return fmt.Errorf("bootstrap %q is not executable (mode %v); run `chmod +x %s`", path, info.Mode().Perm(), path)
+		return fmt.Errorf("bootstrap %q: not executable (mode %v); run `chmod +x %s`", path, info.Mode().Perm(), path)
 	}
 	architecture, err := bootstrap.Architecture(path)
 	switch {
-	case err == nil && architecture == "" || err != nil && runtime.GOOS != "linux": // a failing start reports it
+	case err == nil && architecture == "" || err != nil && runtime.GOOS != "linux": // any problem is reported when the process starts
 		return nil
 	case err != nil:
-		return fmt.Errorf("bootstrap %w; %s", err, buildHint())
+		return fmt.Errorf("bootstrap: %w; %s", err, buildHint())
 	case runtime.GOOS != "linux" || architecture != runtime.GOARCH:
-		return fmt.Errorf("bootstrap %q is built for linux/%s and this machine is %s/%s; %s", path, architecture, runtime.GOOS, runtime.GOARCH, buildHint())
+		return fmt.Errorf("bootstrap %q: built for linux/%s, but the local platform is %s/%s; %s", path, architecture, runtime.GOOS, runtime.GOARCH, buildHint())
 	}
 	return nil
 }

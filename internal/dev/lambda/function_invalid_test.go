@@ -44,26 +44,26 @@ func foreignExecutable() []byte {
 func TestCreateRejectsInvalidFunction(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	cases := map[string]func(*lambda.Function){
-		`function "": invalid: Name`:     func(f *lambda.Function) { f.Name = "" },
-		"1 to 64 letters":                func(f *lambda.Function) { f.Name = "a b" },
-		"Timeout is -1s":                 func(f *lambda.Function) { f.Timeout = -time.Second },
-		"Timeout is 16m0s":               func(f *lambda.Function) { f.Timeout = 16 * time.Minute },
-		"MemoryMB is 64":                 func(f *lambda.Function) { f.MemoryMB = 64 },
-		"MaxEnvironments is -1":          func(f *lambda.Function) { f.MaxEnvironments = -1 },
-		"Retries is 3":                   func(f *lambda.Function) { f.Retries = 3 },
-		"RetryDelays is empty":           func(f *lambda.Function) { f.Retries, f.RetryDelays = 1, []time.Duration{} },
-		"RetryDelays has -1s":            func(f *lambda.Function) { f.RetryDelays = []time.Duration{-time.Second} },
-		"MaxEventAge is 1s":              func(f *lambda.Function) { f.MaxEventAge = time.Second },
-		"AWS_REGION is reserved":         func(f *lambda.Function) { f.Env = map[string]string{"AWS_REGION": "x"} },
-		`environment variable "A=B"`:     func(f *lambda.Function) { f.Env = map[string]string{"A=B": "x"} },
-		`Root "/absent"`:                 func(f *lambda.Function) { f.Root = "/absent" },
-		"NUL byte":                       func(f *lambda.Function) { f.Env = map[string]string{"AB": "\x00"} },
-		"have 5002 bytes":                func(f *lambda.Function) { f.Env = map[string]string{"AB": strings.Repeat("x", 5000)} },
-		"path of the bootstrap is empty": func(f *lambda.Function) { f.Bootstrap = "" },
-		"does not exist":                 func(f *lambda.Function) { f.Bootstrap = filepath.Join(t.TempDir(), "bootstrap") },
-		"is a directory":                 func(f *lambda.Function) { f.Bootstrap = t.TempDir() },
-		"is not a file":                  func(f *lambda.Function) { f.Bootstrap = os.DevNull },
-		"run `chmod +x":                  func(f *lambda.Function) { f.Bootstrap = write(t, []byte("#!/bin/sh\n"), 0o644) },
+		`Name ""`:                    func(f *lambda.Function) { f.Name = "" },
+		`Name "a b"`:                 func(f *lambda.Function) { f.Name = "a b" },
+		"Timeout -1s":                func(f *lambda.Function) { f.Timeout = -time.Second },
+		"Timeout 16m0s":              func(f *lambda.Function) { f.Timeout = 16 * time.Minute },
+		"MemoryMB 64":                func(f *lambda.Function) { f.MemoryMB = 64 },
+		"MaxEnvironments -1":         func(f *lambda.Function) { f.MaxEnvironments = -1 },
+		"Retries 3":                  func(f *lambda.Function) { f.Retries = 3 },
+		"RetryDelays []":             func(f *lambda.Function) { f.Retries, f.RetryDelays = 1, []time.Duration{} },
+		"RetryDelays entry -1s":      func(f *lambda.Function) { f.RetryDelays = []time.Duration{-time.Second} },
+		"MaxEventAge 1s":             func(f *lambda.Function) { f.MaxEventAge = time.Second },
+		"variable AWS_REGION":        func(f *lambda.Function) { f.Env = map[string]string{"AWS_REGION": "x"} },
+		`environment variable "A=B"`: func(f *lambda.Function) { f.Env = map[string]string{"A=B": "x"} },
+		`Root "/absent"`:             func(f *lambda.Function) { f.Root = "/absent" },
+		"NUL byte":                   func(f *lambda.Function) { f.Env = map[string]string{"AB": "\x00"} },
+		"5002 bytes":                 func(f *lambda.Function) { f.Env = map[string]string{"AB": strings.Repeat("x", 5000)} },
+		"bootstrap path":             func(f *lambda.Function) { f.Bootstrap = "" },
+		"does not exist":             func(f *lambda.Function) { f.Bootstrap = filepath.Join(t.TempDir(), "bootstrap") },
+		"not a directory":            func(f *lambda.Function) { f.Bootstrap = t.TempDir() },
+		os.DevNull:                   func(f *lambda.Function) { f.Bootstrap = os.DevNull },
+		"run `chmod +x":              func(f *lambda.Function) { f.Bootstrap = write(t, []byte("#!/bin/sh\n"), 0o644) },
 	}
 	if runtime.GOOS == "linux" { // other systems detect these errors at start
 		cases["is not a Linux executable"] = func(f *lambda.Function) { f.Bootstrap = write(t, []byte("PK\x03\x04"), 0o755) }
@@ -74,11 +74,11 @@ func TestCreateRejectsInvalidFunction(t *testing.T) {
 		f := testFunction(t)
 		change(&f)
 		if err := r.Create(f); !errors.Is(err, lambda.ErrInvalid) || !strings.Contains(err.Error(), mention) {
-			t.Errorf("error %v, expected %q in it", err, mention)
+			t.Errorf("error %v, want %q in it", err, mention)
 		}
 	}
 	r.create()
-	if err := r.Create(testFunction(t)); !errors.Is(err, lambda.ErrInvalid) || !strings.Contains(err.Error(), "choose another Name") {
+	if err := r.Create(testFunction(t)); !errors.Is(err, lambda.ErrInvalid) || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("second create: %v", err)
 	}
 }
@@ -106,7 +106,7 @@ func TestChangedBootstrapFailsInvocation(t *testing.T) {
 		}
 		result := r.do(command{})
 		if result.FunctionError != lambda.ErrorEntrypoint || !strings.Contains(result.ErrorMessage, mention) {
-			t.Errorf("result %+v, expected %q in it", result, mention)
+			t.Errorf("result %+v, want %q in it", result, mention)
 		}
 		if left := r.Environments("f"); len(left) != 0 {
 			t.Errorf("environments %+v are left", left)
@@ -142,7 +142,7 @@ func TestEnvForAddsToOneEnvironment(t *testing.T) {
 		t.Errorf("environment %s", env)
 	}
 	r.do(command{Do: "exit", Number: 1})
-	if result := r.do(command{}); !strings.Contains(result.ErrorMessage, "_HANDLER is reserved") {
+	if result := r.do(command{}); !strings.Contains(result.ErrorMessage, "variable _HANDLER") {
 		t.Errorf("result %+v", result)
 	}
 }

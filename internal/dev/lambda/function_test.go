@@ -99,7 +99,7 @@ func handle(ctx context.Context, c command) (response, error) {
 		fmt.Println("sleeping")
 		time.Sleep(time.Duration(c.Millis) * time.Millisecond)
 		fmt.Println("slept")
-	case "log": // as runtimes do on managed instances
+	case "log": // include the request ID, as runtimes do on managed instances
 		fmt.Printf("{\"message\": %q, \"requestId\": %q}\n", c.Text, request.AwsRequestID)
 		time.Sleep(time.Duration(c.Millis) * time.Millisecond)
 	case "panic":

@@ -83,7 +83,7 @@ func newRig(t *testing.T, options lambda.Options) *rig {
 	return s
 }
 
-// create adds the test function "f", changed by the given functions.
+// create adds the test function "f" after applying changes to its settings.
 func (r *rig) create(changes ...func(*lambda.Function)) {
 	r.t.Helper()
 	f := testFunction(r.t)
@@ -168,7 +168,7 @@ func (r *rig) background(c command) <-chan lambda.Result {
 	return results
 }
 
-// environment waits for an environment of f in that state.
+// environment waits until an environment of the test function is in the given state.
 func (r *rig) environment(state lambda.State) lambda.Environment {
 	r.t.Helper()
 	var found lambda.Environment
@@ -194,7 +194,7 @@ func eventually(t *testing.T, what string, ok func() bool) {
 	}
 }
 
-// procState is the state letter of a process, "" once it is gone or a zombie.
+// procState returns a process's state letter, as shown by ps, or "" if the process has exited.
 func procState(pid int) string {
 	var output []byte
 	var err error

@@ -46,17 +46,17 @@ type invocation struct {
 	traceID string
 	payload []byte
 	attempt int
-	event   *asyncEvent // nil: synchronous
+	event   *asyncEvent // nil for a synchronous invocation
 	done    chan struct{}
 
 	started     time.Time     // zero until the process receives it
 	deadline    time.Time     // deadline reported to the function
 	ends        time.Time     // timeout on the function.now clock; zero for none
 	log         []byte        // tail of the output
-	retriesInit bool          // its first init timed out
+	retriesInit bool          // the first init timed out
 	initTime    time.Duration // duration of the second init, which counts toward the timeout
 	finished    bool
-	leftRunning bool // it has timed out, and its handler still runs
+	leftRunning bool // timed out, but the handler is still running
 	result      Result
 	interrupted bool // interrupted by Close
 }

@@ -13,14 +13,14 @@ import (
 // unreadRequest is the FIONREAD ioctl.
 const unreadRequest = syscall.TIOCINQ
 
-// processAttributes ask the kernel to kill the process when the thread that
-// started it ends, so that it cannot outlive a runner that was killed.
+// processAttributes makes the kernel kill the process when the thread that started it exits. A
+// function therefore cannot outlive a killed runner.
 func processAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }
 
-// wait waits for the process and returns its exit status. It kills the rest of the group
-// before reaping the leader, while the group ID cannot be reused. Call it once.
+// wait waits for the process and returns its exit status. Call it once. It kills the rest of
+// the group before reaping the leader, because the group ID can be reused after that.
 func (p *process) wait() string {
 	awaitZombie(p.pid)
 	p.kill()
@@ -34,7 +34,7 @@ func (p *process) wait() string {
 func (p *process) debugged() (attached, paused bool) {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", p.pid))
 	if err != nil {
-		return false, false // it has ended
+		return false, false // the process has exited
 	}
 	attached = !bytes.Contains(status, []byte("\nTracerPid:\t0\n"))
 	return attached, attached && bytes.Contains(status, []byte("\nState:\tt"))

@@ -47,7 +47,7 @@ func newRuntimeAPI(s *Service, e *environment) *runtimeAPI {
 	return a
 }
 
-// serve returns after close.
+// serve handles requests until close is called.
 func (a *runtimeAPI) serve(listener net.Listener) {
 	if err := a.server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
 		_ = a.server.Close() // the process finds its connections closed and exits
@@ -157,9 +157,11 @@ func readResult(w http.ResponseWriter, r *http.Request) (result Result, size int
 // The methods below perform state transitions under Service.mu. The HTTP handlers do any
 // waiting.
 
-// requestNext registers a request for the next invocation, which ends init or the previous
-// invocation. The channel delivers the invocation. It is closed if newer requests exceed the
-// process's concurrency and replace this one.
+// requestNext registers a request for the next invocation. The request signals that init or
+// the previous invocation has finished.
+//
+// The returned channel delivers the invocation. If a process makes more concurrent requests
+// than MaxConcurrency allows, the channel of the oldest request is closed.
 func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Refusal) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -196,7 +198,8 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Ref
 			inv.initTime = e.initLimit - e.initEnds.Sub(e.fn.now())
 		}
 	}
-	// Each handler asks for the next invocation when it has returned.
+	// A new request means that a handler has returned. Release the finished invocations that no
+	// handler can still be running.
 	for _, inv := range returned[:max(0, len(running)+len(returned)+len(e.requests)-limit)] {
 		s.release(e, inv)
 	}
@@ -231,7 +234,7 @@ func (e *environment) pendingInvocation(id string) (*invocation, *runtimeapi.Ref
 			return inv, nil
 		}
 	}
-	return nil, invalidRequestID("invocation %q is not running here", id)
+	return nil, invalidRequestID("invocation %q is not running in this environment", id)
 }
 
 // acceptResult sets the result of a running invocation.
@@ -254,8 +257,8 @@ func (s *Service) acceptResult(e *environment, id string, result Result, tooLarg
 	return err
 }
 
-// acceptInitError ends the init with the function's own error. The process is
-// expected to exit, and is killed if it does not.
+// acceptInitError fails the init with the error that the function reported. The process is
+// killed if it does not exit within exitTime.
 func (s *Service) acceptInitError(e *environment, result Result) *runtimeapi.Refusal {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// Limits of a payload in bytes.
+// Payload size limits in bytes.
 const (
 	MaxPayload      = 6 << 20 // synchronous
 	MaxAsyncPayload = 1 << 20
@@ -35,7 +35,7 @@ var (
 	// ErrInvalid is returned for a setting or payload that Lambda would reject.
 	ErrInvalid = errors.New("invalid")
 	// ErrState is returned for an operation that is invalid in the current state.
-	ErrState = errors.New("wrong state")
+	ErrState = errors.New("invalid state")
 	// ErrClosed is returned by calls that follow Close or are interrupted by it.
 	ErrClosed = errors.New("service is closed")
 )
@@ -46,8 +46,8 @@ type Options struct {
 	// and events, but must not call Invoke, Idle or Close. A slow observer delays log output and
 	// responses.
 	Observer func(Event)
-	// InitTimeout bounds the time from the start of a process until it asks for
-	// its first invocation; 0 means 10 s.
+	// InitTimeout limits the time between a process's start and its first request for an
+	// invocation. The default is 10 seconds.
 	InitTimeout time.Duration
 	// Region is the functions' Region. The default is us-east-1.
 	Region string
@@ -66,7 +66,7 @@ type Service struct {
 	closeOnce    sync.Once
 	queueWake    chan struct{}
 	environments sync.WaitGroup // supervisors
-	background   sync.WaitGroup // forks, queue
+	background   sync.WaitGroup // the forker and runQueue
 
 	observing sync.WaitGroup
 
@@ -78,8 +78,7 @@ type Service struct {
 	idle      chan struct{} // closed while pending is 0
 }
 
-// New starts a Service without functions. A negative InitTimeout or Speed
-// counts as 0.
+// New starts a Service with no functions. A negative InitTimeout or Speed selects the default.
 func New(options Options) *Service {
 	if options.InitTimeout <= 0 {
 		options.InitTimeout = DefaultInitTimeout
@@ -120,7 +119,7 @@ func (s *Service) Create(f Function) error {
 		fn.replace(f)
 		return nil
 	} else if taken {
-		return fmt.Errorf("lambda: function %q: %w: it already exists; choose another Name", f.Name, ErrInvalid)
+		return fmt.Errorf("lambda: function %q: %w Name: the function already exists", f.Name, ErrInvalid)
 	}
 	s.functions[f.Name] = &function{
 		Function: f,
@@ -219,7 +218,7 @@ func (s *Service) begin(function string, inv *invocation) error {
 	return nil
 }
 
-// lookup finds a function while the service is open; s.mu is held.
+// lookup returns the named function, or an error if the service is closed. s.mu must be held.
 func (s *Service) lookup(name string) (*function, error) {
 	if s.closed {
 		return nil, ErrClosed
@@ -227,7 +226,7 @@ func (s *Service) lookup(name string) (*function, error) {
 	fn, known := s.functions[name]
 	if !known || fn.deleted {
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(s.functions)), func(name string) bool { return s.functions[name].deleted })
-		return nil, fmt.Errorf("%w, expected one of [%s]; Create it first", ErrUnknownFunction, strings.Join(names, ", "))
+		return nil, fmt.Errorf("%w: must be one of [%s]", ErrUnknownFunction, strings.Join(names, ", "))
 	}
 	return fn, nil
 }
@@ -237,9 +236,9 @@ func checkPayload(payload []byte, limit int) ([]byte, error) {
 	case len(payload) == 0:
 		return []byte("{}"), nil
 	case len(payload) > limit:
-		return nil, fmt.Errorf("%w: the payload has %d bytes, expected at most %d", ErrInvalid, len(payload), limit)
+		return nil, fmt.Errorf("%w payload of %d bytes: must be at most %d bytes", ErrInvalid, len(payload), limit)
 	case !json.Valid(payload):
-		return nil, fmt.Errorf("%w: the payload %.60q is not JSON; strings must be quoted", ErrInvalid, payload)
+		return nil, fmt.Errorf("%w payload %.60q: must be JSON (strings need quotes)", ErrInvalid, payload)
 	}
 	return slices.Clone(payload), nil
 }
@@ -256,9 +255,9 @@ func (s *Service) Idle(ctx context.Context) error {
 		s.mu.Lock()
 		pending := s.pending
 		s.mu.Unlock()
-		return fmt.Errorf("lambda: idle, %d invocations or events pending: %w", pending, context.Cause(ctx))
+		return fmt.Errorf("lambda: wait until idle: %d invocations or events pending: %w", pending, context.Cause(ctx))
 	case <-s.closing:
-		return fmt.Errorf("lambda: idle: %w", ErrClosed)
+		return fmt.Errorf("lambda: wait until idle: %w", ErrClosed)
 	}
 	seen := make(chan struct{})
 	s.events.then(func() { close(seen) })
@@ -266,9 +265,9 @@ func (s *Service) Idle(ctx context.Context) error {
 	case <-seen:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("lambda: idle, the observer lags: %w", context.Cause(ctx))
+		return fmt.Errorf("lambda: wait until idle: the observer has unprocessed events: %w", context.Cause(ctx))
 	case <-s.closing:
-		return fmt.Errorf("lambda: idle: %w", ErrClosed)
+		return fmt.Errorf("lambda: wait until idle: %w", ErrClosed)
 	}
 }
 

@@ -21,10 +21,10 @@ func TestInvokeReusesEnvironment(t *testing.T) {
 		t.Errorf("responses %q and %q", first.Text, second.Text)
 	}
 	if first.PID != second.PID || second.Calls != 2 {
-		t.Errorf("processes %d and %d, call %d: expected a warm one", first.PID, second.PID, second.Calls)
+		t.Errorf("processes %d and %d, call %d: want a warm one", first.PID, second.PID, second.Calls)
 	}
 	if first.Request == second.Request {
-		t.Error("two invocations have one request id")
+		t.Error("two invocations have the same request ID")
 	}
 	r.idle()
 	want := []lambda.EventKind{
@@ -33,7 +33,7 @@ func TestInvokeReusesEnvironment(t *testing.T) {
 		lambda.EventThawed, lambda.EventInvocation, lambda.EventEnded, lambda.EventFrozen,
 	}
 	if got := r.kinds(); !slices.Equal(got, want) {
-		t.Errorf("events %v,\nexpected %v", got, want)
+		t.Errorf("events %v,\nwant %v", got, want)
 	}
 	for i, event := range r.all() {
 		if event.Seq != int64(i+1) || event.Time.IsZero() || event.Function != "f" || event.Environment != "f-1" {
@@ -51,7 +51,7 @@ func TestEnvironmentIsFrozenBetweenInvocations(t *testing.T) {
 		t.Errorf("environments %+v", got)
 	}
 	if again := r.mustSucceed(command{}).PID; again != pid {
-		t.Errorf("process %d after the thaw, expected %d", again, pid)
+		t.Errorf("process %d after the thaw, want %d", again, pid)
 	}
 	awaitStopped(t, pid)
 }
@@ -79,13 +79,13 @@ func TestEnvironmentRunsOneInvocationAtATime(t *testing.T) {
 		pids[last.PID] = true
 	}
 	if len(pids) != 3 {
-		t.Errorf("processes %v, expected three", pids)
+		t.Errorf("processes %v, want three", pids)
 	}
 	r.idle()
 	frozen := r.of(lambda.EventFrozen)
 	warm := r.do(command{})
 	if want := frozen[len(frozen)-1].Environment; warm.Environment != want {
-		t.Errorf("environment %s, expected %s, which was used last", warm.Environment, want)
+		t.Errorf("environment %s, want %s, which was used last", warm.Environment, want)
 	}
 }
 
@@ -115,14 +115,14 @@ func TestAbandonedInvocationContinues(t *testing.T) {
 	reason := errors.New("the caller has left")
 	cancel(reason)
 	if err := <-failed; !errors.Is(err, reason) {
-		t.Errorf("error %v, expected the cause", err)
+		t.Errorf("error %v, want the cause", err)
 	}
 	r.idle()
 	if ended := r.of(lambda.EventEnded); len(ended) != 1 || decode(t, *ended[0].Result).Text != "done" {
 		t.Errorf("ended %+v", ended)
 	}
 	if _, err := r.Invoke(ctx, "f", nil); !errors.Is(err, reason) {
-		t.Errorf("error %v with a canceled ctx, expected the cause", err)
+		t.Errorf("error %v with a canceled ctx, want the cause", err)
 	}
 }
 
@@ -149,11 +149,11 @@ func TestRunnerEnvironmentDoesNotLeak(t *testing.T) {
 		"LAMBDA_TASK_ROOT": root, "AWS_ACCESS_KEY_ID": "local", "TABLE": "locks", role: "function",
 	} {
 		if env[key] != want {
-			t.Errorf("%s=%q, expected %q", key, env[key], want)
+			t.Errorf("%s=%q, want %q", key, env[key], want)
 		}
 	}
 	if !strings.HasPrefix(env["AWS_LAMBDA_RUNTIME_API"], "127.0.0.1:") {
-		t.Errorf("AWS_LAMBDA_RUNTIME_API=%q, expected loopback", env["AWS_LAMBDA_RUNTIME_API"])
+		t.Errorf("AWS_LAMBDA_RUNTIME_API=%q, want loopback", env["AWS_LAMBDA_RUNTIME_API"])
 	}
 	for _, key := range []string{"RUNNER_SECRET", "AWS_PROFILE", "HOME", "USER"} {
 		if value, leaked := env[key]; leaked {
@@ -164,7 +164,7 @@ func TestRunnerEnvironmentDoesNotLeak(t *testing.T) {
 		t.Errorf("function %q, arn %q, directory %q", a.Function, a.ARN, a.Text)
 	}
 	if a.Left <= 0 || a.Left > 10*time.Second {
-		t.Errorf("%v left until the deadline, expected up to 10 s", a.Left)
+		t.Errorf("%v left until the deadline, want up to 10 s", a.Left)
 	}
 }
 
@@ -188,7 +188,7 @@ func TestLogLinesPrecedeResult(t *testing.T) {
 		}
 	}
 	if seen != 2*lines {
-		t.Errorf("%d lines, expected %d", seen, 2*lines)
+		t.Errorf("%d lines, want %d", seen, 2*lines)
 	}
 	if first := r.lines()[:2]; !strings.HasPrefix(first[0], "out 0") || first[1] != "err 0" {
 		t.Errorf("lines start with %q", first)
@@ -227,7 +227,7 @@ func TestSlowObserverLosesNoLogs(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	if err := s.Idle(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("Idle: %v, expected a context error", err)
+		t.Errorf("Idle: %v, want a context error", err)
 	}
 	close(hold)
 	if err := s.Idle(t.Context()); err != nil {
@@ -241,7 +241,7 @@ func TestSlowObserverLosesNoLogs(t *testing.T) {
 		}
 	}
 	if lines != 10_000 {
-		t.Errorf("%d lines, expected 10000", lines)
+		t.Errorf("%d lines, want 10000", lines)
 	}
 }
 
@@ -255,7 +255,7 @@ func TestCloseStopsEverythingAndIsIdempotent(t *testing.T) {
 		running <- err
 	}()
 	busy := r.environment(lambda.StateBusy)
-	r.send(command{Do: "sleep", Millis: 60_000}, 5) // the rest is queued
+	r.send(command{Do: "sleep", Millis: 60_000}, 5) // events beyond MaxEnvironments are queued
 	eventually(t, "three environments", func() bool { return len(r.Environments("f")) == 3 })
 
 	start := time.Now()
@@ -272,7 +272,7 @@ func TestCloseStopsEverythingAndIsIdempotent(t *testing.T) {
 		t.Errorf("Close took %v", took)
 	}
 	if err := <-running; !errors.Is(err, lambda.ErrClosed) {
-		t.Errorf("Invoke: %v, expected ErrClosed", err)
+		t.Errorf("Invoke: %v, want ErrClosed", err)
 	}
 	if procState(idle) != "" || procState(busy.PID) != "" {
 		t.Error("processes are left")
@@ -283,7 +283,7 @@ func TestCloseStopsEverythingAndIsIdempotent(t *testing.T) {
 		"Async":  second(r.InvokeAsync("f", nil, 1)),
 	} {
 		if !errors.Is(err, lambda.ErrClosed) {
-			t.Errorf("%s: %v, expected ErrClosed", name, err)
+			t.Errorf("%s: %v, want ErrClosed", name, err)
 		}
 	}
 	if err := r.Idle(t.Context()); err != nil && !errors.Is(err, lambda.ErrClosed) {
@@ -313,6 +313,6 @@ func TestFunctionUsesArgsAndRoot(t *testing.T) {
 		}
 	}
 	if !slices.Equal(a.Args, []string{"a word"}) || a.Text != root {
-		t.Errorf("started with %q in %s, expected one argument, in %s", a.Args, a.Text, root)
+		t.Errorf("started with %q in %s, want one argument, in %s", a.Args, a.Text, root)
 	}
 }

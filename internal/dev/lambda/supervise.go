@@ -23,7 +23,8 @@ const (
 	cleanupTimeout = time.Second
 )
 
-// supervise runs an environment from the start of its process to its end.
+// supervise starts an environment's process, enforces its timeouts and cleans up after it
+// exits.
 func (s *Service) supervise(e *environment) {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
@@ -84,7 +85,7 @@ func (s *Service) setProcess(e *environment, process *process) {
 	}
 }
 
-// watch kills the process at its deadlines and returns how it ended.
+// watch enforces timeouts until the process exits, and returns the exit status.
 func (s *Service) watch(e *environment, process *process, exited <-chan string) string {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -119,7 +120,7 @@ func (s *Service) checkDeadlines(e *environment) time.Duration {
 		}
 	case e.initEnds.After(now):
 		next = e.initEnds.Sub(now)
-	case e.initFailed: // it has reported the error and did not exit
+	case e.initFailed: // the process reported an init error but did not exit
 		s.kill(e, ReasonInitError)
 	case !e.secondInit && e.config.MaxConcurrency == 1:
 		s.kill(e, ReasonInitTimeout) // Service.handleExit retries the init
@@ -139,7 +140,7 @@ func (s *Service) timeOut(e *environment, inv *invocation) {
 	switch concurrent := e.config.MaxConcurrency > 1; {
 	case !concurrent && (!e.config.LeaveRunning || inv.started.IsZero()):
 		s.kill(e, ReasonTimeout)
-	case inv.started.IsZero(): // no handler has asked for it
+	case inv.started.IsZero(): // no handler has received the invocation
 		s.release(e, inv)
 	default:
 		s.emit(e, inv, Event{Kind: EventLeftRunning})
@@ -181,7 +182,7 @@ func (s *Service) handleExit(e *environment, status string) {
 	s.remove(e)
 }
 
-// remove takes the environment out of its function; s.mu is held.
+// remove deletes the environment from its function's list. s.mu must be held.
 func (s *Service) remove(e *environment) {
 	e.fn.environments = slices.DeleteFunc(e.fn.environments, func(other *environment) bool { return other == e })
 	close(e.gone)
@@ -238,8 +239,8 @@ func (s *Service) logLine(e *environment, line []byte, truncated bool) {
 	s.events.putLine(event)
 }
 
-// requestOf returns the request ID for a log line. In a concurrent process the ID must appear
-// in the line; otherwise the result is empty.
+// requestOf returns the request ID for a log line. If the process is running several
+// invocations, the ID must appear in the line; otherwise the result is empty.
 func (e *environment) requestOf(line string) string {
 	if e.config.MaxConcurrency == 1 {
 		return e.lastRequest

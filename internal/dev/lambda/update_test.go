@@ -22,13 +22,13 @@ func TestUpdateStartsNewProcess(t *testing.T) {
 	}
 	next := r.mustSucceed(command{Do: "describe"})
 	if next.PID == former || next.Calls != 1 || !slices.Contains(next.Env, "VERSION=two") {
-		t.Errorf("process %d after %d, call %d, %v: expected a new one", next.PID, former, next.Calls, next.Env)
+		t.Errorf("process %d after %d, call %d, %v: want a new one", next.PID, former, next.Calls, next.Env)
 	}
 	if result := <-working; result.FunctionError != "" {
 		t.Errorf("the running invocation ended with %s", result.ErrorMessage)
 	}
 	if again := r.mustSucceed(command{}); again.PID != next.PID {
-		t.Errorf("process %d, expected %d, which is warm", again.PID, next.PID)
+		t.Errorf("process %d, want %d, which is warm", again.PID, next.PID)
 	}
 	if result := r.do(command{Do: "sleep", Millis: 60_000}); result.FunctionError != lambda.ErrorTimeout {
 		t.Errorf("the new timeout was not applied: %+v", result)

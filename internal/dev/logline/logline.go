@@ -15,7 +15,7 @@ import (
 // Line is a parsed JSON log line.
 type Line struct {
 	Message   string
-	RequestID string // also from "request_id"
+	RequestID string // from the field "requestId" or "request_id"
 	Level     string // uppercase; empty if absent
 	Details   string // other fields, as key=value
 	Blocks    string // multiline fields such as stack traces, each after its key
@@ -53,7 +53,7 @@ func Read(raw string) (Line, bool) {
 	return l, true
 }
 
-// object is a JSON object with its fields in their order.
+// object is a JSON object that preserves the order of its fields.
 type object []field
 
 type field struct {
@@ -66,7 +66,7 @@ func fields(raw string) (all object, is bool) {
 		return nil, false
 	}
 	d := json.NewDecoder(strings.NewReader(raw))
-	_, _ = d.Token() // the brace
+	_, _ = d.Token() // skip the opening brace
 	for d.More() {   // the JSON was already validated
 		name, _ := d.Token()
 		f := field{name: fmt.Sprint(name)}
@@ -122,7 +122,7 @@ func plain(value json.RawMessage) string {
 	return string(value)
 }
 
-// maxSummary is how much of a line is shown, in bytes.
+// maxSummary is the maximum length of a summary in bytes.
 const maxSummary = 500
 
 // Summary shortens a log line. It returns "" if the line only repeats the run's error.
@@ -142,8 +142,8 @@ func Summary(raw string) string {
 	}
 }
 
-// RepeatsError reports whether a line repeats the error that a handler returned, which is in
-// the run's result.
+// RepeatsError reports whether a line is the runtime's report of a handler error. The run's
+// result already contains that error.
 func RepeatsError(raw string) bool {
 	l, _ := Read(raw)
 	return l.Message == "" && strings.Contains(raw, `{"errorMessage":`)
@@ -180,10 +180,10 @@ func (r *Result) text() string {
 	var b strings.Builder
 	b.WriteString(strings.ToUpper(string(r.Outcome)))
 	if r.Takeover != nil {
-		fmt.Fprintf(&b, ", taken over from the run of %s that held token %d", clock(r.Takeover.Tick), r.Takeover.Token)
+		fmt.Fprintf(&b, ", took over from tick %s (token %d)", clock(r.Takeover.Tick), r.Takeover.Token)
 	}
 	if !r.DoneTick.IsZero() {
-		fmt.Fprintf(&b, ", %s is done", r.DoneTick.Format(time.TimeOnly))
+		fmt.Fprintf(&b, ", last completed tick %s", r.DoneTick.Format(time.TimeOnly))
 	}
 	fmt.Fprintf(&b, "; waited %d ms, worked %d ms, lock requests: %d", r.WaitedMS, r.WorkedMS, r.Requests)
 	if r.Error != "" {

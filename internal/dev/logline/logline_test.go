@@ -19,13 +19,13 @@ func TestSummary(t *testing.T) {
 		`{"msg":"run ended","request_id":"r1","outcome":"completed","waited_ms":2,"worked_ms":3,"requests":2}`:                                  "COMPLETED; waited 2 ms, worked 3 ms, lock requests: 2",
 		`{"message":"run ended","requestId":"r1","outcome":"failed","error":"no luck","requests":2}`:                                            "FAILED; waited 0 ms, worked 0 ms, lock requests: 2; no luck",
 		`{"message":"run ended","error":"not a tick"}`:                                                                                          "rejected: not a tick",
-		`{"message":"run ended","outcome":"completed","takeover":{"token":7,"tick":"2026-12-01T02:00:00Z"},"done_tick":"2026-12-01T02:05:00Z"}`: "COMPLETED, taken over from the run of 02:00:00 that held token 7, 02:05:00 is done; waited 0 ms, worked 0 ms, lock requests: 0",
+		`{"message":"run ended","outcome":"completed","takeover":{"token":7,"tick":"2026-12-01T02:00:00Z"},"done_tick":"2026-12-01T02:05:00Z"}`: "COMPLETED, took over from tick 02:00:00 (token 7), last completed tick 02:05:00; waited 0 ms, worked 0 ms, lock requests: 0",
 	} {
 		if got := Summary(raw); got != want {
 			t.Errorf("%s\n got %q\nwant %q", raw, got, want)
 		}
 		if l, structured := Read(raw); structured && strings.Contains(raw, "r1") && l.RequestID != "r1" {
-			t.Errorf("%s: the request is %q", raw, l.RequestID)
+			t.Errorf("%s: RequestID = %q, want r1", raw, l.RequestID)
 		}
 	}
 	if got := Summary(strings.Repeat("ä", maxSummary)); len(got) > maxSummary+len("…") || !strings.HasSuffix(got, "ä…") {

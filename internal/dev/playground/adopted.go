@@ -50,7 +50,7 @@ func (f functions) Invoke(ctx context.Context, function string, payload []byte) 
 	if !aliased || j == nil {
 		return f.Lambda.Invoke(ctx, f.receiver(function, payload), payload)
 	}
-	tick, err := events.Decode(payload, time.Now().AddDate(200, 0, 0)) // the wrapper rejects future ticks
+	tick, err := events.Decode(payload, time.Now().AddDate(200, 0, 0)) // accept future ticks here; the wrapper validates them
 	if err != nil || tick.Source == events.KindRule {
 		return f.Lambda.Invoke(ctx, function, payload)
 	}
@@ -70,7 +70,7 @@ func (f functions) Invoke(ctx context.Context, function string, payload []byte) 
 		singleton.Result
 		Response json.RawMessage `json:"response,omitempty"`
 	}
-	response.Job, response.Outcome = j.Spec.Name, singleton.Completed // an unlocked run logs no result
+	response.Job, response.Outcome = j.Spec.Name, singleton.Completed // a run without the lock logs no result
 	if run.Result != nil {
 		response.Result = run.Result.Result
 	}

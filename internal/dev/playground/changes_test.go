@@ -35,7 +35,7 @@ func TestApplyChange(t *testing.T) {
 	second.Spec.Name, second.Env = "acme-stock", maps.Clone(first.Env) // maps to the same function name as the first job
 	second.Env["SOLOTICK_SPEC"] = `{"Name":"acme-stock"}`
 	if names := follow(project.Change{Functions: []project.Function{first, second}}, "acme-stock is new\nacme-stock runs now, and then at "); !slices.Equal(names, []string{spec.Name, "acme-stock"}) {
-		t.Errorf("the board shows %v", names)
+		t.Errorf("jobs on the board = %v", names)
 	}
 	if _, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Job == "acme-stock" && r.Ended != 0 }); err != nil {
 		t.Fatal(err)
@@ -52,7 +52,7 @@ func TestApplyChange(t *testing.T) {
 		t.Errorf("unexpected output without a change: %s", output.String())
 	}
 	if names := follow(project.Change{Functions: []project.Function{second}}, "acme.stock removed\n"); !slices.Equal(names, []string{"acme-stock"}) {
-		t.Errorf("the board shows %v", names)
+		t.Errorf("jobs on the board = %v", names)
 	}
 	if _, err := p.Deliver(spec.Name, time.Now(), 1); err == nil {
 		t.Error("delivered a tick to a removed job")
@@ -65,7 +65,7 @@ func TestStartupBuildErrorsCanBeCleared(t *testing.T) {
 	o.Problems = []string{"example.com/acme/invoices does not compile"}
 	p, _ := mustOpen(t, o)
 	if v := p.Board.Since(0); v.BuildErrors != o.Problems[0] || v.Notes != nil {
-		t.Errorf("broken is %q, and the notes are %q", v.BuildErrors, v.Notes)
+		t.Errorf("BuildErrors = %q, Notes = %q, want only the build error", v.BuildErrors, v.Notes)
 	}
 	if p.showBuildErrors(nil); p.Board.Since(0).BuildErrors != "" {
 		t.Errorf("build error was not cleared: %q", p.Board.Since(0).BuildErrors)

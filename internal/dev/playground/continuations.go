@@ -21,7 +21,8 @@ func (p *Playground) StartObserver() {
 	p.start(func(ctx context.Context) {
 		for wait.For(ctx, p.options.ObserverPeriod) {
 			for _, j := range p.jobs().current {
-				// A debugger pause looks like a crash, and a tour stages its own takeover.
+				// The observer would mistake a debugger pause for a crash. It would also interfere
+				// with the takeover that the guided tour demonstrates.
 				if name := j.Spec.Name; !p.Lambda.PausedInDebugger(j.function) && !p.Board.IsOnTour(name) {
 					_, err := p.Reconcile(ctx, name)
 					p.reportObserver(ctx, name, err)

@@ -103,7 +103,8 @@ func wantCounts(ctx context.Context, t *testing.T, p *Playground, ticks int) {
 	}
 }
 
-// openWithKills kills the process that writes each of the rows, before it receives the response.
+// openWithKills opens a playground that kills any process that writes one of the given rows.
+// The write succeeds, but the process never receives the response.
 func openWithKills(t *testing.T, o Options, rows ...string) (*Playground, context.Context) {
 	t.Helper()
 	var p *Playground
@@ -173,8 +174,8 @@ func TestObserverRecoversTwoKilledPartitions(t *testing.T) {
 	}
 }
 
-// The bound is one observer period plus one lease, because the first check after the lease must
-// invoke the killed partitions. The benchmark measures the elapsed time.
+// The first observer check after the lease expires must invoke the killed partitions. This
+// limits recovery time to one lease plus one observer period. A benchmark measures that time.
 func TestFirstCheckAfterLeaseInvokesKilledPartitions(t *testing.T) {
 	t.Parallel()
 	o := counter(t, time.Hour, 2)
@@ -206,8 +207,8 @@ func TestFirstCheckAfterLeaseInvokesKilledPartitions(t *testing.T) {
 	}
 }
 
-// The second range repeats the partition locks for earlier dates. The rows verify that tokens
-// keep rising, including for a real tick afterward.
+// The second range reuses the partition locks for earlier dates. Each row's write condition
+// verifies that tokens keep increasing, including for the real tick at the end.
 func TestDatesFollowContinuations(t *testing.T) {
 	t.Parallel()
 	for _, partitions := range []int{0, 3} {

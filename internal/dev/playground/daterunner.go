@@ -155,7 +155,7 @@ func (l *dateLocks) deletePartitions(ctx context.Context, spec job.Spec) error {
 	if spec.Partitions == 0 {
 		return nil
 	}
-	for p := range job.MaxPartitions { // the count may change
+	for p := range job.MaxPartitions { // an earlier simulation may have had more partitions
 		key, err := l.table.Key(job.PartitionLock(spec.Name, p))
 		if err != nil {
 			return err
@@ -167,8 +167,8 @@ func (l *dateLocks) deletePartitions(ctx context.Context, spec job.Spec) error {
 	return nil
 }
 
-// adoptSimulatedToken raises a job's regular token to the highest token of its simulated runs.
-// Continuations use more tokens than the one that simulateOnce reserves.
+// adoptSimulatedToken raises the token of a job's regular lock to the highest token of its
+// simulated runs. simulateOnce reserves only one token, but each continuation uses another.
 func (p *Playground) adoptSimulatedToken(ctx context.Context, name string) error {
 	s, err := p.dates.controls.Look(ctx, name)
 	if err != nil {
@@ -206,11 +206,12 @@ func (p *Playground) dateFunction(own lambda.Function, j *deployedJob) (lambda.F
 	if j.Spec.MaxAge == 0 {
 		return f, nil
 	}
-	// The function's clock is real, so the tick may appear years old.
+	// Disable MaxAge. The function compares the tick with the real clock, so it would treat a
+	// simulated past tick as expired.
 	spec := map[string]any{}
 	if given := f.Env[describe.Spec]; given != "" {
 		if err := json.Unmarshal([]byte(given), &spec); err != nil {
-			return f, fmt.Errorf("%s of job %s: %w", describe.Spec, j.Spec.Name, err)
+			return f, fmt.Errorf("invalid %s for job %s: %w", describe.Spec, j.Spec.Name, err)
 		}
 	}
 	maps.DeleteFunc(spec, func(field string, _ any) bool { return strings.EqualFold(field, "maxAge") })

@@ -42,7 +42,7 @@ func (d Dates) ticks(spec job.Spec) ([]time.Time, error) {
 	case err != nil:
 		return nil, err
 	case first.IsZero() || last.IsZero():
-		return nil, errors.New("incomplete date range: expected --from and --to, such as 2027-01-01 and 2027-12-31")
+		return nil, errors.New("incomplete date range: both --from and --to are required, such as 2027-01-01 and 2027-12-31")
 	case first.Year() < firstYear || last.Year() > lastYear:
 		return nil, fmt.Errorf("invalid date range %s to %s: schedules support the years %d to %d", d.From, d.To, firstYear, lastYear)
 	}
@@ -77,7 +77,7 @@ func (p *Playground) startNext(ctx context.Context, job string) error {
 	}
 	tick := times.Next(after)
 	if tick.IsZero() {
-		return fmt.Errorf("%s with schedule %s is never due again: simulate past dates instead", job, spec.Schedule)
+		return fmt.Errorf("%s with schedule %s has no future ticks: simulate past dates instead", job, spec.Schedule)
 	}
 	return p.startDates(job, []time.Time{tick})
 }
@@ -92,7 +92,7 @@ func (p *Playground) startDates(job string, ticks []time.Time) error {
 	}
 	p.start(func(ctx context.Context) {
 		zone, _ := time.LoadLocation(p.job(job).Spec.TimeZone) // validated with the schedule
-		what := "the tick of " + show.Moment(ticks[0], zone)
+		what := "tick " + show.Moment(ticks[0], zone)
 		if n := len(ticks); n > 1 {
 			what = fmt.Sprintf("%d ticks from %s to %s", n, show.Moment(ticks[0], zone), show.Moment(ticks[n-1], zone))
 		}
@@ -116,7 +116,7 @@ type StoppedError struct {
 }
 
 func (e *StoppedError) Error() string {
-	return fmt.Sprintf("stopped at the tick of %s: %v. To continue, start a new range at that tick", e.At, e.Err)
+	return fmt.Sprintf("stopped at tick %s: %v. To continue, start a new range at that tick", e.At, e.Err)
 }
 
 func (e *StoppedError) Unwrap() error { return e.Err }
@@ -140,8 +140,9 @@ type Progress struct {
 	Ended  func(lambda.Result)             // called after each run
 }
 
-// SimulateDates runs the job for each tick in d while the Options.With command runs. It returns a
-// [StoppedError] at the first tick that does not complete.
+// SimulateDates runs the job for each tick in d. The Options.With command, if any, runs
+// concurrently. SimulateDates returns a [StoppedError] at the first tick that does not
+// complete.
 func (p *Playground) SimulateDates(ctx context.Context, job string, d Dates, progress Progress) error {
 	if p.options.Profile != nil {
 		return ErrDatesWithProfile

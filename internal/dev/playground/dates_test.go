@@ -24,6 +24,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/playground/cloud"
 	"github.com/solotick/solotick/internal/dev/playground/page"
 	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -255,7 +256,7 @@ func TestDatesStopsWhenJobIsRemoved(t *testing.T) {
 		t.Errorf("repeat: %v", err)
 	}
 	for v := p.Board.Since(0); !slices.ContainsFunc(v.Lines, func(l board.Line) bool {
-		return strings.HasPrefix(l.Text, "stopped at the tick of 2025-02-01 02:00 CET (01:00 UTC): "+errRemoved.Error())
+		return strings.HasPrefix(l.Text, "stopped at tick 2025-02-01 02:00 CET (01:00 UTC): "+errRemoved.Error())
 	}); v = p.Board.Since(0) {
 		if err := p.Board.Wait(ctx, v.Revision); err != nil {
 			t.Fatal(err, v.Lines)
@@ -263,7 +264,7 @@ func TestDatesStopsWhenJobIsRemoved(t *testing.T) {
 	}
 }
 
-// A simulation could send a year of real emails within a minute.
+// With a profile, a simulation could send a year of real emails within a minute.
 func TestDatesRejectsProfile(t *testing.T) {
 	o := monthly(t, "never")
 	account := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the account got %s", r.URL) }))
@@ -286,9 +287,7 @@ func TestDatesRejectsPausedJob(t *testing.T) {
 	if err := p.pause(ctx, invoices.Name); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.SimulateDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{}); err == nil || !strings.Contains(err.Error(), "the job is paused: resume it first") {
-		t.Error(err)
-	}
+	golden.Error(t, p.SimulateDates(ctx, invoices.Name, Dates{"2025-01-01", "2025-12-31"}, Progress{}))
 }
 
 func TestDatesUsesJobTimeZone(t *testing.T) {
@@ -303,15 +302,13 @@ func TestDatesUsesJobTimeZone(t *testing.T) {
 		{"rate(1 hour)", "Europe/Berlin", "2026-10-25", "2026-10-25", 25, "2026-10-24T22:00:00Z", ""},
 		{"rate(1 hour)", "America/Havana", "2026-03-08", "2026-03-08", 23, "2026-03-08T05:00:00Z", ""}, // daylight saving time skips midnight
 		{"rate(1 minute)", "", "2026-01-01", "2026-01-07", 7 * 24 * 60, "2026-01-01T00:00:00Z", ""},
-		{"rate(1 minute)", "", "2026-01-01", "2035-12-31", 0, "", "more than 10080 times from 2026-01-01 to 2035-12-31: shorten the range, for example to 2026-01-07 23:59 UTC"},
-		{"cron(0 2 1 * ? *)", "", "2026-01-02", "2026-01-31", 0, "", "is not due from 2026-01-02 to 2026-01-31"},
-		{"", "", "2026-01-02", "2026-01-31", 0, "", "has no schedule"},
+		{"rate(1 minute)", "", "2026-01-01", "2035-12-31", 0, "", "too many ticks"},
+		{"cron(0 2 1 * ? *)", "", "2026-01-02", "2026-01-31", 0, "", "no ticks"},
+		{"", "", "2026-01-02", "2026-01-31", 0, "", "no schedule"},
 	} {
 		ticks, err := Dates{test.from, test.to}.ticks(job.Spec{Name: "job", Schedule: test.schedule, TimeZone: test.zone})
 		if test.err != "" {
-			if err == nil || !strings.Contains(err.Error(), test.err) {
-				t.Errorf("%+v: %v", test, err)
-			}
+			golden.Error(t, err, test.err)
 			continue
 		}
 		if err != nil || len(ticks) != test.n || ticks[0].Format(time.RFC3339) != test.first {
@@ -323,8 +320,8 @@ func TestDatesUsesJobTimeZone(t *testing.T) {
 func TestDatesRejectsInvalidRange(t *testing.T) {
 	for _, test := range []struct{ from, to, err string }{
 		{"2026-01-01 09:00", "2026-02-01 02:00", ""},
-		{"", "2026-01-01", "expected --from and --to"},
-		{"2026-01-01", "", "expected --from and --to"},
+		{"", "2026-01-01", "--from and --to"},
+		{"2026-01-01", "", "--from and --to"},
 		{"2026-01-01", "2026-02-30", `--to: invalid time "2026-02-30"`},
 		{"1969-12-30", "2026-01-01", "1969-12-30 to 2026-01-01: schedules support the years 1970 to 2199"},
 		{"2026-01-02", "2026-01-01", "--to 2026-01-01"},

@@ -269,6 +269,6 @@ func TestDebuggerModeAllowsTakeoverAfterSIGSTOP(t *testing.T) {
 		t.Errorf("the run that was stopped: %+v", run)
 	}
 	if got := p.countedBy(t); got[strconv.FormatInt(next.Token, 10)] != 6 {
-		t.Errorf("the shelves were counted by %v, expected token %d", got, next.Token)
+		t.Errorf("the shelves were counted by %v, want token %d", got, next.Token)
 	}
 }

@@ -79,7 +79,7 @@ func (p *Playground) observeEnd(run board.Run, failed bool) {
 	case run.Outcome == board.Returned && p.job(run.Job).Adopted() != nil:
 		return // an unlocked event says nothing about the schedule's runs
 	case run.Done() && p.failures.end(run.Job):
-		m.Event, m.Text = "recovered", "works again"
+		m.Event, m.Text = "recovered", "is succeeding again"
 	default:
 		return
 	}

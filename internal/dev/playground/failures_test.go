@@ -28,7 +28,7 @@ func TestRepeatedFailureIsReportedOnce(t *testing.T) {
 		{"saved", "", ""},
 		{"failed", "order 17 has no price", "failed at tick 2026-12-01 02:00 UTC: order 17 has no price" + more},
 		{"saved", "", ""},
-		{"completed", "", "works again"},
+		{"completed", "", "is succeeding again"},
 		{"saved", "", ""},
 		{"returned", "", ""},
 		{"failed", "a", "failed at tick 2026-12-01 02:00 UTC: a" + more},

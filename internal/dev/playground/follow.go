@@ -36,9 +36,11 @@ type Invocation struct {
 	Run board.Run
 }
 
-// Finish invokes a job's function while the Options.With command runs. If the job has
-// FinishWithin, Finish also runs the continuations. It returns the first failure, or else the
-// result that completed the tick, or else the last result.
+// Finish invokes a job's function and, if the job has FinishWithin, runs the continuations.
+// The Options.With command, if any, runs concurrently.
+//
+// Finish returns the first failed invocation. If none failed, it returns the invocation that
+// completed the tick. If the tick is unfinished, it returns the last invocation.
 func (p *Playground) Finish(ctx context.Context, job string, input []byte, f Follow) (result Invocation, err error) {
 	j := p.job(job)
 	c := &chain{Follow: f, p: p, job: j, function: j.function, locks: p.lockTable}
@@ -63,7 +65,8 @@ func (p *Playground) lockTableOf(j *deployedJob) (*lockkit.LockTable, error) {
 }
 
 // chain acts as the observer for a single delivery. It invokes the function synchronously and
-// treats each response as a "run ended" event, so it knows when no more work can follow.
+// treats each response as a "run ended" event. Unlike an asynchronous observer, it can
+// therefore detect that the last continuation has finished.
 type chain struct {
 	Follow
 	p        *Playground

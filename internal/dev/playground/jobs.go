@@ -33,8 +33,8 @@ type jobs struct {
 	jobOf  map[string]string
 }
 
-// deployedJob is a job with its regular function and its date simulation function. Their names
-// may differ from the job's, because not every job name is a valid function name.
+// deployedJob is a job with its two functions: one for scheduled ticks and one for simulated
+// dates. Function names can differ from the job name, because Lambda allows fewer characters.
 type deployedJob struct {
 	project.Function
 	function string // the schedule's target
@@ -117,7 +117,7 @@ func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) e
 	if p.debugDir != "" {
 		own.PauseFile, dates.PauseFile = filepath.Join(p.debugDir, own.Name), filepath.Join(p.debugDir, dates.Name)
 	}
-	if err := apply(own); err != nil { // the second function would fail the same way
+	if err := apply(own); err != nil { // return early to avoid reporting the same error twice
 		return err
 	}
 	return apply(dates)
@@ -252,8 +252,8 @@ func (p *Playground) Deliver(job string, due time.Time, copies int) ([]string, e
 	return p.deliver(job, events.Tick{Time: due, Source: events.KindSchedule, ID: fmt.Sprintf("playground-%d", time.Now().UnixMilli()), Attempt: 1}, copies)
 }
 
-// deliverNow sends a manual tick that is due now. A manual tick implies nothing about the
-// schedule's due times.
+// deliverNow sends a tick that is due now. The tick is marked as manual, so that it is not
+// used to infer the schedule's due times.
 func (p *Playground) deliverNow(job string, copies int) error {
 	_, err := p.deliver(job, events.Tick{Time: time.Now(), Source: events.KindManual}, copies)
 	return err

@@ -49,6 +49,6 @@ func TestNonGoFunctionIsWrapped(t *testing.T) {
 	f.Env = own
 	wrap(&f, project.Function{Env: own, Runtime: &project.Runtime{Command: []string{"python3"}}})
 	if level := f.Env[logLevel]; level != "DEBUG" {
-		t.Errorf("the user's level is %s", level)
+		t.Errorf("log level = %s, want the user's DEBUG", level)
 	}
 }

@@ -124,7 +124,7 @@ func (p *Playground) showLock(ctx context.Context, job string) {
 
 // showPartitionLock reads only the partition's item. watchLocks updates the progress of the tick.
 func (p *Playground) showPartitionLock(ctx context.Context, lock string, partition int) {
-	if state, err := p.controls.Look(ctx, lock); err == nil { // the run's log also reports its token
+	if state, err := p.controls.Look(ctx, lock); err == nil { // an error is harmless: the run also logs its token
 		p.Board.SetPartitionLock(partition, state)
 	}
 }
@@ -153,8 +153,8 @@ func (p *Playground) observeEvent(event []byte) {
 	p.Board.CountHistory()
 }
 
-// retention returns the lifetime of history entries. It covers only a week of ticks because
-// the entries are in memory.
+// retention returns the lifetime of history entries: one week, divided by the speed. It is
+// short because the entries are kept in memory.
 func (p *Playground) retention() time.Duration {
 	return time.Duration(7 * 24 * float64(time.Hour) / max(p.options.Speed, 1))
 }

@@ -29,7 +29,7 @@ func TestHistoryExpires(t *testing.T) {
 	}{{p.retention() - time.Minute, 1}, {p.retention() + time.Minute, 0}} {
 		p.Endpoint.Memory().Expire(now.Add(c.after))
 		if entries, err := p.history.List(t.Context(), "job", history.Query{}); err != nil || len(entries) != c.kept {
-			t.Errorf("after %s: %d entries, %v, expected %d", c.after, len(entries), err, c.kept)
+			t.Errorf("after %s: %d entries, %v, want %d", c.after, len(entries), err, c.kept)
 		}
 	}
 	if state, err := p.controls.Look(t.Context(), "job"); err != nil || state.Paused == nil {

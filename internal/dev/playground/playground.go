@@ -104,7 +104,7 @@ type Playground struct {
 	tokens   sync.Map // the last observed token, by job
 	held     heldRequests
 	failures failures
-	yields   failures      // yields of jobs without FinishWithin
+	yields   failures      // deduplicates warnings about yields without FinishWithin
 	messages chan Message  // for printMessages
 	ready    chan struct{} // closed when startup completes
 	fail     context.CancelCauseFunc
@@ -112,8 +112,8 @@ type Playground struct {
 	lockTable *lockkit.LockTable
 	observing atomic.Bool // set by StartObserver
 
-	// start runs a background task until the playground closes. Web UI actions use it to outlive
-	// their requests.
+	// start runs a background task whose context is canceled when the playground closes. Web UI
+	// actions use start for work that continues after the HTTP response.
 	start   func(func(context.Context))
 	started sync.WaitGroup
 	touring sync.Mutex // held during the guided tour
@@ -121,7 +121,7 @@ type Playground struct {
 
 	logs       *runlog.Files // nil if file logging is off
 	logsFailed bool
-	debugDir   string                        // optional temporary directory
+	debugDir   string                        // temporary directory for debugger pause files, if any
 	schedules  map[string]context.CancelFunc // active schedules by job; owned by Run, then by followChanges
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/dev/playground/board"
 	"github.com/solotick/solotick/internal/dev/project"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
@@ -59,7 +60,7 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// stockOptions returns options for a project with the spec job and its table.
+// stockOptions returns options for a project with the acme.stock job and its table.
 func stockOptions(t *testing.T) Options {
 	t.Helper()
 	self, err := os.Executable()
@@ -164,7 +165,5 @@ func TestCommandExitStopsPlayground(t *testing.T) {
 		t.Error(err)
 	}
 	o.Off = []string{"stok"}
-	if err := Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), `--off "stok": expected all, or one of acme.stock`) {
-		t.Error(err)
-	}
+	golden.Error(t, Run(t.Context(), o))
 }

@@ -82,7 +82,7 @@ func TestRepeatUsesOriginalInterval(t *testing.T) {
 	} {
 		again := next(p.do(ctx, page.Action{Do: "again", Run: c.run.ID}))
 		if again.Outcome != "completed" || !again.Result.Since.Equal(c.since) {
-			t.Errorf("%s is repeated from %s, expected from %s", c.run.Outcome, again.Result.Since, c.since)
+			t.Errorf("%s is repeated from %s, want from %s", c.run.Outcome, again.Result.Since, c.since)
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestManualTickIsNotMarkedScheduled(t *testing.T) {
 			t.Fatal(err)
 		}
 		if tick, err := events.Decode(event, time.Now()); err != nil || tick.Source != c.want {
-			t.Errorf("%s: %v, expected a tick of kind %s", event, err, c.want)
+			t.Errorf("%s: %v, want a tick of kind %s", event, err, c.want)
 		}
 		last = run.ID
 	}

@@ -23,12 +23,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// playgroundDirVariable names the variable that makes the test binary run a playground for the test
-// to kill.
-const playgroundDirVariable = "SOLOTICK_TEST_PLAY_IN"
+// playgroundDirVariable names an environment variable. If it is set, the test binary runs a
+// playground that saves its tables in that directory.
+const playgroundDirVariable = "SOLOTICK_TEST_STATE_DIR"
 
-// writer returns a job that writes continuously. Its lease is too long for the test to wait
-// out.
+// writer returns a job that writes continuously. Its lease is too long to expire during the
+// test.
 func writer(n int) job.Spec {
 	return job.Spec{Name: fmt.Sprint("writer-", n), Schedule: "rate(1 hour)", Lease: 10 * time.Minute, Timeout: 15 * time.Minute}
 }
@@ -124,7 +124,7 @@ func TestRestartAfterKill(t *testing.T) {
 	if err := killed.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = killed.Wait() // it was killed
+	_ = killed.Wait() // returns an error because the process was killed
 
 	o, err := writerOptions(dir)
 	if err != nil {

@@ -28,7 +28,7 @@ const maxSpeed = 600
 // CheckSpeed returns an error if [Run] does not support speed.
 func CheckSpeed(speed float64) error {
 	if valid := speed >= 1 && speed <= maxSpeed; !valid { // also rejects NaN
-		return fmt.Errorf("invalid --speed %g: expected 1 to %d", speed, maxSpeed)
+		return fmt.Errorf("invalid --speed %g: must be between 1 and %d", speed, maxSpeed)
 	}
 	return nil
 }
@@ -258,8 +258,8 @@ func (p *Playground) startWith(ctx context.Context, running *sync.WaitGroup) {
 	}
 }
 
-// keepGroup keeps the shell alive after a successful command. Any background processes can
-// then be stopped through the shell's process group.
+// keepGroup is a script that keeps the shell alive after the command succeeds. Background
+// processes that the command started can then be stopped through the shell's process group.
 const keepGroup = `/bin/sh -c "$1" && exec sleep 2147483647`
 
 func (p *Playground) runWith(ctx context.Context) error {

@@ -29,7 +29,7 @@ func (o Options) checkOff() error {
 	}
 	for _, name := range o.Off {
 		if name != "all" && !slices.Contains(names, name) {
-			return fmt.Errorf("invalid --off %q: expected all, or one of %s", name, strings.Join(names, ", "))
+			return fmt.Errorf("invalid --off %q: must be \"all\" or one of %s", name, strings.Join(names, ", "))
 		}
 	}
 	return nil
@@ -41,7 +41,7 @@ func (o Options) unscheduled(f project.Function) string {
 	spec, adopted := f.Spec, f.Adopted()
 	switch {
 	case o.Profile != nil:
-		return "it reaches a real account"
+		return "--profile disables schedules"
 	case adopted != nil && adopted.Off() != nil:
 		return adopted.Off().Error()
 	case spec.Schedule == "":
@@ -94,7 +94,7 @@ func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bo
 				}
 			})
 		if ctx.Err() == nil {
-			p.Board.SetUnscheduled(spec.Name, "it is never due again")
+			p.Board.SetUnscheduled(spec.Name, "its schedule has no future ticks")
 		}
 	})
 }
@@ -106,7 +106,7 @@ func (p *Playground) printSchedule(spec job.Spec, times schedule.Schedule, zone 
 	}
 	switch next := nextTick(times, time.Now()); {
 	case next.IsZero():
-		text += " never again under schedule " + spec.Schedule
+		text += " only on demand: schedule " + spec.Schedule + " has no future ticks"
 	case p.options.Speed > 1:
 		text += fmt.Sprintf(" %g times as often as %s", p.options.Speed, spec.Schedule)
 	default:
@@ -137,8 +137,8 @@ func (p *Playground) isDebugged(job string) bool {
 	return held
 }
 
-// deliverDue delivers a scheduled tick. At speeds above 1 it uses the current time, because
-// the schedule runs ahead of the clock and runs reject future ticks.
+// deliverDue delivers a scheduled tick. At speeds above 1, the due time is in the future and
+// the run would reject it, so the current time is used instead.
 func (p *Playground) deliverDue(job string, due time.Time) {
 	due = due.Truncate(time.Second) // EventBridge uses whole seconds
 	if p.options.Speed > 1 {

@@ -56,7 +56,7 @@ func TestTickerFiresLatestTickAfterSleep(t *testing.T) {
 				}
 			})
 			if !slices.Equal(got, want) {
-				t.Errorf("%s: ticks of %v, expected %v", expression, got, want)
+				t.Errorf("%s: ticks of %v, want %v", expression, got, want)
 			}
 		})
 	}
@@ -77,7 +77,7 @@ func TestAcceleratedTickerHandlesSleep(t *testing.T) {
 		ticker{parsed(t, "rate(5 minutes)"), begin, 30, clock}.run(ctx,
 			func(time.Time) {}, func(time.Time) { got = append(got, time.Since(begin)) })
 		if want := []time.Duration{10 * time.Second, 20 * time.Second, 26 * time.Second, 30 * time.Second}; !slices.Equal(got, want) {
-			t.Errorf("ticks after %v, expected %v", got, want)
+			t.Errorf("ticks after %v, want %v", got, want)
 		}
 	})
 }

@@ -55,9 +55,9 @@ func (p *Playground) serve(ctx context.Context) (err error) {
 
 // handler serves the web UI, DynamoDB and the other services.
 //
-// Any local client may connect, but other websites must not, and browsers let them send
-// requests to loopback. The handler therefore rejects cross-origin requests. It also checks
-// the Host header to prevent DNS rebinding.
+// Any local client may connect. However, browsers also let any website send requests to a
+// loopback address, so the handler rejects cross-origin requests. It also checks the Host
+// header to prevent DNS rebinding.
 func (p *Playground) handler() http.Handler {
 	ui := page.Handler(p.Board, p.do)
 	route := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -136,7 +136,7 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 	}
 	maps.Copy(all, onJob)
 	if all[a.Do] == nil {
-		return fmt.Errorf("unknown action %q: expected one of %s", a.Do, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
+		return fmt.Errorf("unknown action %q: must be one of %s", a.Do, strings.Join(slices.Sorted(maps.Keys(all)), ", "))
 	}
 	if onJob[a.Do] != nil {
 		if j = p.job(a.Job); j == nil || j.removed {
@@ -145,7 +145,7 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 				names = append(names, other.Spec.Name)
 			}
 			slices.Sort(names)
-			return fmt.Errorf("unknown job %q: expected one of %s", a.Job, strings.Join(names, ", "))
+			return fmt.Errorf("unknown job %q: must be one of %s", a.Job, strings.Join(names, ", "))
 		}
 	}
 	return all[a.Do]()

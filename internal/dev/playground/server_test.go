@@ -32,8 +32,8 @@ func TestHandlerRejectsCrossOriginRequests(t *testing.T) {
 		status     int
 		wantBody   string
 	}{
-		"web UI":              {"/do", "", map[string]string{"Content-Type": "application/json", "Origin": server.URL, "Sec-Fetch-Site": "same-origin"}, http.StatusConflict, "expected one of again, cut, "},
-		"non-browser client":  {"/do", "", map[string]string{"Content-Type": "application/json"}, http.StatusConflict, "expected one of"},
+		"web UI":              {"/do", "", map[string]string{"Content-Type": "application/json", "Origin": server.URL, "Sec-Fetch-Site": "same-origin"}, http.StatusConflict, "again, cut, "},
+		"non-browser client":  {"/do", "", map[string]string{"Content-Type": "application/json"}, http.StatusConflict, `"something"`},
 		"another site":        {"/do", "", map[string]string{"Content-Type": "application/json", "Sec-Fetch-Site": "cross-site"}, http.StatusForbidden, "cross-origin"},
 		"another port":        {"/do", "", map[string]string{"Content-Type": "application/json", "Sec-Fetch-Site": "same-site"}, http.StatusForbidden, "cross-origin"},
 		"an old browser":      {"/do", "", map[string]string{"Content-Type": "application/json", "Origin": "http://example.com"}, http.StatusForbidden, "cross-origin"},
@@ -54,7 +54,7 @@ func TestHandlerRejectsCrossOriginRequests(t *testing.T) {
 			}
 			status, body := send(t, r)
 			if status != test.status || !strings.Contains(body, test.wantBody) {
-				t.Errorf("status %d, expected %d with %q: %s", status, test.status, test.wantBody, body)
+				t.Errorf("status %d, want %d with %q: %s", status, test.status, test.wantBody, body)
 			}
 		})
 	}
@@ -96,7 +96,7 @@ func send(t *testing.T, r *http.Request) (status int, body string) {
 	}
 	defer resp.Body.Close()
 	if policy := resp.Header.Get("Content-Security-Policy"); resp.StatusCode == http.StatusOK && !strings.HasPrefix(policy, "default-src 'none'; ") {
-		t.Errorf("the policy is %q", policy)
+		t.Errorf("Content-Security-Policy = %q, want default-src 'none'", policy)
 	}
 	var text strings.Builder
 	if _, err := io.Copy(&text, resp.Body); err != nil {

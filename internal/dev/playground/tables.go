@@ -86,7 +86,7 @@ func (t *tables) create(ctx context.Context, client *dynamodb.Client, tables []d
 			err = wait.Wait(ctx, &dynamodb.DescribeTableInput{TableName: in.TableName}, time.Minute)
 		}
 		if err != nil {
-			return fmt.Errorf("create table %s at %s (DYNAMODB_ENDPOINT): %w; expected an emulator that accepts any credentials, such as DynamoDB Local", *in.TableName, t.endpoint, err)
+			return fmt.Errorf("create table %s at %s (DYNAMODB_ENDPOINT): %w; the endpoint must be an emulator that accepts any credentials, such as DynamoDB Local", *in.TableName, t.endpoint, err)
 		}
 	}
 	return nil
@@ -163,7 +163,7 @@ func (p *Playground) loadTables(db *locktest.DB) (err error) {
 	}
 	if err != nil { // for example, a read-only home directory
 		p.warn("Cannot save the tables: " + err.Error())
-		return nil //nolint:nilerr // the playground works without them
+		return nil //nolint:nilerr // the playground works without saved tables
 	}
 	if p.saved.Loaded {
 		p.warn(fmt.Sprintf("Restored the saved tables, created %s. Run `solotick up --fresh` to reset them.", p.saved.Since.Local().Format("on 2 January 2006 at 15:04")))
@@ -202,7 +202,8 @@ func (p *Playground) releaseDeadLocks(ctx context.Context) error {
 			locks = append(locks, partition.State)
 		}
 		for _, lock := range locks {
-			// datesHolder is always dead, because this playground has locked the state directory.
+			// A lock labeled datesHolder belonged to the previous playground itself. That playground
+			// has exited, because this playground was able to lock the state directory.
 			if !lock.Held() || lock.Holder != datesHolder && !p.saved.IsDead(lock.Holder, until) {
 				continue
 			}
@@ -244,9 +245,9 @@ func (m *memoryTables) define(ctx context.Context, in dynamodb.CreateTableInput)
 	switch {
 	case err != nil && !missing:
 		return err
-	case missing || known && before.Key != now.Key: // as on AWS
+	case missing || known && before.Key != now.Key: // on AWS, a key change also replaces the table
 		if !missing {
-			m.warn(fmt.Sprintf("Table %s was recreated because its key changed to %s from %s.", name, now.Key, before.Key))
+			m.warn(fmt.Sprintf("Table %s was recreated because its key changed from %s to %s.", name, before.Key, now.Key))
 		}
 		now.Items = checksum(m.items[name])
 		err = errors.Join(m.create(ctx, in, !missing), m.items.Put(m.db, name))
@@ -351,7 +352,7 @@ func keyOf(in dynamodb.CreateTableInput) string {
 func checksum(value any) string {
 	text, err := json.Marshal(value)
 	if err != nil {
-		panic(err) // it came from JSON
+		panic(err) // the value was decoded from JSON
 	}
 	return fmt.Sprintf("%.8x", sha256.Sum256(text))
 }

@@ -56,7 +56,7 @@ func TestSavedTablesMigrate(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := skus(t, p, "stock"); got != want {
-			t.Errorf("the stock has %q, expected %q", got, want)
+			t.Errorf("stock items = %q, want %q", got, want)
 		}
 		notes := p.Board.Since(0).Notes
 		if len(notes) != len(wantNotes) {
@@ -107,7 +107,7 @@ func TestSavedTablesMigrate(t *testing.T) {
 	o.Tables[0].KeySchema = append(o.Tables[0].KeySchema, types.KeySchemaElement{AttributeName: aws.String("at"), KeyType: types.KeyTypeRange})
 	o.Tables[0].AttributeDefinitions = append(o.Tables[0].AttributeDefinitions, types.AttributeDefinition{AttributeName: aws.String("at"), AttributeType: "N"})
 	o.Items = schema.Items{"stock": items("d"), "orders": items("o")}
-	restart(o, "d", restored, "stock was recreated because its key changed to sku (S) and at (N) from sku (S).")
+	restart(o, "d", restored, "from sku (S) to sku (S) and at (N).")
 
 	o = savedOptions(snapshot)
 	restart(o, "d written", restored, "No schema defines orders and stock")
@@ -141,7 +141,7 @@ func TestTableAddedAtRuntimeIsSeeded(t *testing.T) {
 		t.Error(err)
 	}
 	if got := skus(t, p, "orders"); got != "A1 B1" {
-		t.Errorf("the new table has %q", got)
+		t.Errorf("items in the new table = %q, want A1 B1", got)
 	}
 	if err := p.Close(t.Context()); err != nil {
 		t.Error(err)
@@ -193,7 +193,7 @@ func TestTwoPlaygroundsInOneProject(t *testing.T) {
 	o.Items = schema.Items{"stock": items("a")}
 	first, _ := mustOpen(t, o)
 	if own := "http://" + defaultAddress(o.Root, 0); first.URL != own || first.Board.Since(0).Name != "acme" {
-		t.Errorf("%s of %q, expected %s", first.URL, first.Board.Since(0).Name, own)
+		t.Errorf("%s of %q, want %s", first.URL, first.Board.Since(0).Name, own)
 	}
 	if _, err := first.Client.DeleteItem(t.Context(), &dynamodb.DeleteItemInput{TableName: aws.String("stock"), Key: map[string]types.AttributeValue{"sku": &types.AttributeValueMemberS{Value: "a"}}}); err != nil {
 		t.Fatal(err)
@@ -211,11 +211,11 @@ func TestDefaultAddress(t *testing.T) {
 	for _, root := range []string{"/src/acme", "/src/acme-fix", "/src/other"} {
 		address := defaultAddress(root, 0)
 		if address != defaultAddress(root, 0) || seen[address] {
-			t.Errorf("%s has %s", root, address)
+			t.Errorf("defaultAddress(%q) = %s", root, address)
 		}
 		seen[address] = true
 		if _, port, err := net.SplitHostPort(address); err != nil || len(port) != 5 || port[0] != '2' {
-			t.Errorf("%s has %s", root, address)
+			t.Errorf("defaultAddress(%q) = %s", root, address)
 		}
 	}
 }

@@ -16,9 +16,10 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// Each local command has a separate lock table, and a new lock takes its first token from the
-// clock. A single invoke would therefore outrank all later runs under up at a fenced resource
-// outside DynamoDB. To prevent this, the commands of a project share their highest tokens.
+// Each local command has a separate lock table, and a new lock derives its first token from
+// the clock. `solotick invoke` would therefore get a higher token than a `solotick up` that
+// started earlier. A fenced resource outside DynamoDB would then reject every write from
+// `solotick up`. To prevent this, the commands of a project share their highest tokens.
 
 // recordToken publishes the current token of a job's lock to the project's other commands.
 func (p *Playground) recordToken(job string, token int64) {
@@ -28,10 +29,11 @@ func (p *Playground) recordToken(job string, token int64) {
 	if previous, _ := p.tokens.Swap(job, token); previous == token {
 		return
 	}
-	_ = state.Tokens(p.options.Tokens).Record(job, token) // jobs also run with a read-only cache
+	_ = state.Tokens(p.options.Tokens).Record(job, token) // best effort: the cache directory may be read-only
 }
 
-// adoptTokens raises the locks to the recorded tokens if r could be an acquire.
+// adoptTokens raises each lock's token to the highest token that any command has recorded. It
+// does nothing unless r could be a request to acquire a lock.
 func (p *Playground) adoptTokens(r *http.Request) {
 	if p.options.Tokens == "" || !strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".UpdateItem") {
 		return
@@ -40,7 +42,8 @@ func (p *Playground) adoptTokens(r *http.Request) {
 		job := j.Spec.Name
 		highest := state.Tokens(p.options.Tokens).Highest(job)
 		stored, _ := p.tokens.Load(job)
-		// Token 0 means that the lock does not exist yet, so it will start from the clock.
+		// Token 0 means that the lock does not exist yet. Its first token will come from the
+		// clock.
 		if own, known := stored.(int64); highest <= own || known && own == 0 {
 			continue
 		}

@@ -96,7 +96,7 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 		return err
 	}
 	if _, err := p.Board.Await(ctx, func(r board.Run) bool { return r.ID == first.ID && r.HasMark("refused") }); err != nil {
-		return fmt.Errorf("the late write was not seen: %w", err)
+		return fmt.Errorf("the stale write was not observed: %w", err)
 	}
 	step(len(tourSteps))
 	return nil
@@ -126,7 +126,7 @@ func (p *Playground) runUntilWrite(ctx context.Context, job string, write *endpo
 	case err == nil:
 		return run, fmt.Errorf("the run ended (%s) without a fenced write", ended.Outcome)
 	case ctx.Err() != nil:
-		return run, fmt.Errorf("the run has written nothing: %w", context.Cause(ctx))
+		return run, fmt.Errorf("the run sent no fenced write: %w", context.Cause(ctx))
 	}
 	return run, nil
 }

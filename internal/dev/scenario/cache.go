@@ -57,13 +57,13 @@ func (r cacheResult) checkPuts(fail failFunc) {
 	seen := map[string]bool{}
 	for _, p := range r.filterPuts(false) {
 		if r.runOf(p.Token) == "" {
-			fail("document %s was put by token %d, which no run had", p.Document, p.Token)
+			fail("document %s was uploaded with unknown token %d", p.Document, p.Token)
 		}
 		if p.Token < before.Token {
-			fail("document %s was put by %s after %s had put %s: a stale document over a newer one", p.Document, r.tokenName(p.Token), r.tokenName(before.Token), before.Document)
+			fail("stale document %s was uploaded by %s after %s had uploaded %s", p.Document, r.tokenName(p.Token), r.tokenName(before.Token), before.Document)
 		}
 		if seen[p.Document] {
-			fail("document %s was put again, although the target already had it", p.Document)
+			fail("document %s was uploaded again, although the target already had it", p.Document)
 		}
 		before, seen[p.Document] = p, true
 	}
@@ -73,11 +73,11 @@ func (r cacheResult) checkPuts(fail failFunc) {
 func (r cacheResult) checkRejection(fail failFunc) {
 	rejected := r.filterPuts(true)
 	if len(rejected) == 0 {
-		fail("no stale put was rejected, although a holder resumed after a takeover")
+		fail("no stale upload was rejected, although a holder resumed after a takeover")
 	}
 	for _, p := range rejected {
 		if !slices.ContainsFunc(r.runs, func(of run) bool { return of.Token == p.Token && of.Outcome == string(singleton.Lost) }) {
-			fail("document %s of %s was rejected, but that run did not lose its lease", p.Document, r.tokenName(p.Token))
+			fail("document %s from %s was rejected, but that run did not lose its lease", p.Document, r.tokenName(p.Token))
 		}
 	}
 }
@@ -89,7 +89,7 @@ func (r cacheResult) checkCurrent(fail failFunc) {
 		last = accepted[len(accepted)-1].Document
 	}
 	if last != r.published {
-		fail("the target has document %s, and the source has %s", last, r.published)
+		fail("the target has document %s, but the source has %s", last, r.published)
 	}
 }
 

@@ -27,7 +27,7 @@ func send(ctx context.Context, t *testing.T, s *documentServer, document string,
 	return resp.StatusCode
 }
 
-// The token of a document that is held back is checked when it arrives.
+// The target checks a delayed upload's token when the upload arrives, not when it is sent.
 func TestTargetChecksTokenOnArrival(t *testing.T) {
 	for name, ignoreTokens := range map[string]bool{"with tokens": false, "without tokens": true} {
 		t.Run(name, func(t *testing.T) {
@@ -44,17 +44,17 @@ func TestTargetChecksTokenOnArrival(t *testing.T) {
 				t.Errorf("status %d", status)
 			}
 			if b := <-puts; b.Document != document(2) || b.Token != 8 || b.Rejected || len(puts) > 0 {
-				t.Errorf("%+v came in first", b)
+				t.Errorf("first upload = %+v, want v2 accepted with token 8", b)
 			}
 			held.Release()
 			held.Release()
 			<-held.Responded
 			if b := <-puts; b.Document != document(1) || b.Token != 7 || b.Rejected == ignoreTokens {
-				t.Errorf("the late one is %+v", b)
+				t.Errorf("delayed upload = %+v", b)
 			}
 			want := map[bool]int{false: http.StatusPreconditionFailed, true: http.StatusNoContent}[ignoreTokens]
 			if status := <-late; status != want {
-				t.Errorf("the late one has status %d, expected %d", status, want)
+				t.Errorf("status of the delayed upload = %d, want %d", status, want)
 			}
 			if err := s.Close(t.Context()); err != nil {
 				t.Error(err)

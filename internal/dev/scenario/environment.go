@@ -28,7 +28,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// These settings override the jobs' own.
+// The demo overrides the jobs' settings with these values.
 const (
 	// lease determines the demo's duration, because each takeover waits for one lease.
 	lease = 4 * time.Second
@@ -102,7 +102,7 @@ func (e *environment) observePut(p put) {
 	if p.Rejected {
 		verb = "REJECTED (412)"
 	}
-	e.Board.AddLine(functions.CacheRefresh.Name, "", fmt.Sprintf("the target %s document %s of token %d", verb, p.Document, p.Token))
+	e.Board.AddLine(functions.CacheRefresh.Name, "", fmt.Sprintf("the target %s document %s with token %d", verb, p.Document, p.Token))
 }
 
 // addScenarios creates a scenario for each job. It uses the most recent ticks, so that none is

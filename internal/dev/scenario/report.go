@@ -23,8 +23,8 @@ type reportScenario struct {
 	sales []sale
 }
 
-// sale is an order for the reports. No two sets of sales have the same sum, so a report's
-// total shows which orders are in it.
+// sale is an order that the reports count. Each total is a different power of two, so a
+// report's sum identifies the orders that it includes.
 type sale struct {
 	id    string
 	at    time.Time
@@ -132,13 +132,13 @@ func (r reportResult) checkReports(fail failFunc) {
 			}
 		}
 		if report.Orders != n || report.Total != total {
-			fail("the report of %s says %d orders of %d cents, and there are %d of %d", clock(report.Tick), report.Orders, report.Total, n, total)
+			fail("the report for %s has %d orders totaling %d cents, expected %d totaling %d", clock(report.Tick), report.Orders, report.Total, n, total)
 		}
 		if r.runOf(report.Token) == "" {
-			fail("the report of %s was written by token %d, which no run had", clock(report.Tick), report.Token)
+			fail("the report for %s was written with unknown token %d", clock(report.Tick), report.Token)
 		}
 		if i > 0 && !report.After.Equal(r.reports[i-1].UpTo) {
-			fail("the report of %s begins after %s, and the one before ends at %s", clock(report.Tick), clock(report.After), clock(r.reports[i-1].UpTo))
+			fail("the report for %s starts at %s, but the previous report ends at %s", clock(report.Tick), clock(report.After), clock(r.reports[i-1].UpTo))
 		}
 	}
 }
@@ -150,12 +150,12 @@ func (s sale) belongsTo(r orders.Report) bool { return s.at.After(r.After) && !s
 func (r reportResult) checkAllReported(fail failFunc) {
 	for _, of := range r.runs {
 		if of.Outcome == string(singleton.Completed) && !slices.ContainsFunc(r.reports, func(report orders.Report) bool { return report.Tick.UnixMilli() == of.Tick }) {
-			fail("%s was completed and has no report", of.name)
+			fail("%s completed but has no report", of.name)
 		}
 	}
 	for _, s := range r.sales {
 		if n := r.reportsOf(s); n != 1 {
-			fail("%s is in %d reports", s.id, n)
+			fail("%s is in %d reports, expected 1", s.id, n)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// goodReports is a small result of nightly-report: T1 is killed with two orders
-// counted, and T2 continues from there.
+// goodReports returns a correct result for nightly-report. T1 is killed after counting two
+// orders, and T2 resumes from its checkpoint.
 func goodReports() reportResult {
 	victim := ran(1, board.Killed)
 	victim.Result = nil

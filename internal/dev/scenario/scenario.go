@@ -5,8 +5,8 @@
 //   - nightly-report: a crash between pages, after which the observer or the next tick resumes.
 //   - cache-refresh: a stale write to an HTTP service.
 //
-// The three jobs run concurrently. Steps hold requests and wait for events instead of sleeping,
-// so the verdict does not depend on timing unless a process gets no CPU for a whole lease.
+// The three jobs run concurrently. Steps delay requests and wait for events instead of
+// sleeping. Timing affects the verdict only if a process gets no CPU time for a whole lease.
 package scenario
 
 import (
@@ -43,7 +43,7 @@ type Options struct {
 func Run(ctx context.Context, o Options) (ok bool, err error) {
 	if o.KeepLogs != "" { // fail early
 		if err := os.MkdirAll(o.KeepLogs, 0o755); err != nil {
-			return false, fmt.Errorf("--keep-logs: %w; expected a writable directory", err)
+			return false, fmt.Errorf("invalid --keep-logs: %w; must be a writable directory", err)
 		}
 	}
 	e := &environment{tables: nameTables(o.Endpoint)}
@@ -109,7 +109,7 @@ func (e *environment) runSteps(ctx context.Context) error {
 	for _, s := range e.scenarios {
 		all.Go(func() {
 			if s.failed = s.runSteps(running); errors.Is(s.failed, errNotStarted) {
-				stop(fmt.Errorf("function %s, %s: %w; %s", s.spec.Name, s.bootstrap, s.failed, buildHint))
+				stop(fmt.Errorf("job %s (%s): %w; %s", s.spec.Name, s.bootstrap, s.failed, buildHint))
 			}
 		})
 	}

@@ -13,10 +13,11 @@ import (
 	"github.com/solotick/solotick/functions"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/playground/board"
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// The endpoint dies as soon as the tables are made.
+// The endpoint stops responding after the tables are created.
 func TestRunHasNoVerdictIfEndpointFails(t *testing.T) {
 	var dead atomic.Bool
 	memory := locktest.New()
@@ -45,9 +46,9 @@ func TestRunReportsFunctionThatCannotStart(t *testing.T) {
 	})
 	var out strings.Builder
 	_, err := Run(t.Context(), Options{Functions: dir, Listen: "127.0.0.1:0", KeepLogs: t.TempDir(), Out: &out})
-	want := "function order-sweeper, " + dir + "/order-sweeper/bootstrap: step \"two normal ticks\": it does not start: Runtime exited with error: exit status 3; no output; build it with"
-	if err == nil || !strings.HasPrefix(err.Error(), want) || strings.Contains(out.String(), "verdict") {
-		t.Errorf("got %v\nwant %s", err, want)
+	golden.Error(t, err)
+	if !errors.Is(err, errNotStarted) || strings.Contains(out.String(), "verdict") {
+		t.Errorf("got %v, want errNotStarted and no verdict:\n%s", err, &out)
 	}
 }
 
@@ -119,7 +120,7 @@ func TestTimelineNamesRunsAndEscapesText(t *testing.T) {
 		},
 	}
 	line.print(view)
-	line.print(view) // nothing is new
+	line.print(view) // the second call must print nothing
 	want := `  0.05s  job             T1   process 3  held by \x1b[2J\n  0.00s  verdict: ok
   0.15s  job             T2'  process 3  ` + strings.Repeat("x", maxText) + `…
   0.20s  job                             of no process

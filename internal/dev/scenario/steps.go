@@ -32,7 +32,7 @@ type scenario struct {
 	failed      error // the error of the step that ended the scenario
 }
 
-// step is a part of a scenario. Ticks are counted from 1.
+// step is a named sequence of actions. Actions refer to ticks by number, starting at 1.
 type step struct {
 	title   string
 	actions []action
@@ -84,7 +84,7 @@ func (s *scenario) tracef(format string, args ...any) {
 // delivery identifies one attempt at a tick. A retry keeps the request ID.
 type delivery struct {
 	request string
-	attempt int // from 1
+	attempt int // starts at 1
 }
 
 // expectation lists the required outcomes of some deliveries. Order is ignored, because either
@@ -153,7 +153,7 @@ func (s *scenario) holdRequest(matches func(endpoint.Call) bool) holdFunc {
 	return func() *endpoint.Hold { return s.Endpoint.Hold(matches) }
 }
 
-// interrupt delivers a tick and holds one of the run's requests until finish.
+// interrupt delivers a tick and delays one of the run's requests until [scenario.finish].
 func (s *scenario) interrupt(tick int, e expectation, request string, hold holdFunc) action {
 	return func(ctx context.Context) error {
 		run := &interruptedRun{request: request, held: hold()}
@@ -190,7 +190,7 @@ func (s *scenario) kill(tick int, request string, hold holdFunc) action {
 	}
 }
 
-// freeze suspends a run while a request is in flight, until finish.
+// freeze suspends a run while a request is in flight. [scenario.finish] resumes the run.
 func (s *scenario) freeze(tick int, request string, hold holdFunc) action {
 	interrupt := s.interrupt(tick, expect("the run that is frozen", singleton.Lost), request, hold)
 	return func(ctx context.Context) error {
@@ -266,7 +266,7 @@ func (s *scenario) continuation(takeover bool) action {
 const waitTimeout = time.Minute
 
 func withTimeout(ctx context.Context, what string) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, waitTimeout, fmt.Errorf("waited %s for %s", waitTimeout, what))
+	return context.WithTimeoutCause(ctx, waitTimeout, fmt.Errorf("timed out after %s waiting for %s", waitTimeout, what))
 }
 
 func waitFor(ctx context.Context, event <-chan struct{}, what string) error {
@@ -286,7 +286,7 @@ func (s *scenario) awaitEnd(ctx context.Context, of delivery) error {
 }
 
 // errNotStarted means that a function exited before its first invocation.
-var errNotStarted = errors.New("it does not start")
+var errNotStarted = errors.New("the function failed to start")
 
 // awaitRun waits until the run of a delivery matches, and returns it.
 func (s *scenario) awaitRun(ctx context.Context, of delivery, what string, matches func(board.Run) bool) (board.Run, error) {
@@ -306,7 +306,8 @@ func (s *scenario) awaitRun(ctx context.Context, of delivery, what string, match
 	return run, nil
 }
 
-// queryAfter matches a Query from the process that sent a request matching earlier.
+// queryAfter returns a matcher for a Query request. The Query matches only if the same process
+// has already sent a request for which earlier returned true.
 func queryAfter(earlier func(endpoint.Call) bool) func(endpoint.Call) bool {
 	sender := ""
 	return func(c endpoint.Call) bool {

@@ -35,19 +35,19 @@ func setUpSweeper(of *scenario, now time.Time) {
 	again.requests = 1
 	s.steps = []step{
 		{"two normal ticks", []action{
-			s.place("young-", 1, false), // must be left alone
+			s.place("young-", 1, false), // too recent to be closed
 			s.place("order-1", 2, true), s.runNormally(1),
 			s.place("order-2", 2, true), s.runNormally(2),
 		}},
 		{"one tick delivered three times", []action{
 			s.place("order-3", 2, true),
-			s.run(3, expectation{what: "a tick delivered twice at one instant", outcomes: []string{string(singleton.Completed), string(singleton.Duplicate)}}),
+			s.run(3, expectation{what: "two concurrent deliveries of a tick", outcomes: []string{string(singleton.Completed), string(singleton.Duplicate)}}),
 			s.run(3, again),
 		}},
 		{"a tick arrives while a run is in progress", []action{
 			s.place("order-4", pageSize+2, true), // the second page is held back
 			s.interrupt(4, expect("the run in progress", singleton.Completed), "the request for more orders", s.holdRequest(queryAfter(writesOrder("order-4a")))),
-			s.run(5, expect("the tick that is due meanwhile", singleton.Skipped)),
+			s.run(5, expect("the overlapping tick", singleton.Skipped)),
 			s.finish(4),
 		}},
 		{"kill -9, takeover, Lambda retry", []action{
@@ -67,8 +67,8 @@ func setUpSweeper(of *scenario, now time.Time) {
 	s.collect = s.collectOrders
 }
 
-// place inserts orders that are due at every tick or at none. They are one second apart, which
-// fixes the sweep order.
+// place inserts n orders. If due is set, they are old enough for any tick to close; otherwise
+// no tick may close them. Their timestamps differ, so the sweep order is deterministic.
 func (s *sweeperScenario) place(prefix string, n int, due bool) action {
 	return func(ctx context.Context) error {
 		age, kind := 2*time.Hour, "due"
@@ -121,19 +121,19 @@ func (r sweeperResult) checkOrders(fail failFunc) {
 		state, found := r.orders[p.id]
 		switch {
 		case !found:
-			fail("%s is not in the table any more", p.id)
+			fail("%s is missing from the table", p.id)
 		case !p.due && (len(state.History) > 0 || state.Status != orders.Placed):
-			fail("%s was not due and is %s%s", p.id, state.Status, r.closers(state))
+			fail("%s was not due but was %s%s", p.id, state.Status, r.closers(state))
 		case p.due && len(state.History) == 0:
-			fail("%s was due and was never closed; it is %s", p.id, state.Status)
+			fail("%s was due but was never closed: its status is %s", p.id, state.Status)
 		case len(state.History) > 1:
-			fail("%s was closed %d times%s", p.id, len(state.History), r.closers(state))
+			fail("%s was closed %d times:%s", p.id, len(state.History), r.closers(state))
 		case p.due && state.Status != orders.Closed:
-			fail("%s was closed and is %s again", p.id, state.Status)
+			fail("%s was closed, but its status reverted to %s", p.id, state.Status)
 		}
 		for _, c := range state.History {
 			if r.runOf(c.Token) == "" {
-				fail("%s was closed by token %d, which no run had", p.id, c.Token)
+				fail("%s was closed with unknown token %d", p.id, c.Token)
 			}
 		}
 	}
@@ -144,7 +144,7 @@ func (r sweeperResult) closers(state orders.Order) string {
 	var b strings.Builder
 	highest := int64(0)
 	for i, c := range state.History {
-		b.WriteString(map[bool]string{true: ": by ", false: ", then by "}[i == 0])
+		b.WriteString(map[bool]string{true: " by ", false: ", then by "}[i == 0])
 		b.WriteString(r.tokenName(c.Token))
 		if c.Token < highest {
 			b.WriteString(", a stale holder")
@@ -172,7 +172,7 @@ func (r sweeperResult) checkTokens(fail failFunc) {
 	var highest write
 	for _, w := range writes {
 		if w.Token < highest.Token {
-			fail("%s was written by %s after %s had closed %s: a write of a stale holder", w.order, r.tokenName(w.Token), r.tokenName(highest.Token), highest.order)
+			fail("stale write: %s was written by %s after %s had closed %s", w.order, r.tokenName(w.Token), r.tokenName(highest.Token), highest.order)
 			continue
 		}
 		highest = w

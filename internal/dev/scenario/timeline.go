@@ -81,7 +81,8 @@ func (t *timeline) print(v board.View) {
 	}
 }
 
-// runName is T1 for the run of the job's first tick, and T1' for its retry.
+// runName returns a short label, such as T1 for the run of the first tick and T1' for its
+// retry.
 func runName(r board.Run, ticks []time.Time) string {
 	name := clock(time.UnixMilli(r.Tick))
 	if i := slices.IndexFunc(ticks, func(t time.Time) bool { return t.UnixMilli() == r.Tick }); i >= 0 {

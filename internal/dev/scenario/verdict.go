@@ -35,10 +35,10 @@ type jobResult struct {
 	job      string
 	lock     control.State
 	runs     []run           // in start order
-	calls    []endpoint.Call // of all functions
+	calls    []endpoint.Call // DynamoDB requests from all jobs
 	expected []expectation
 	steps    []stepResult
-	failed   error // of the step that failed
+	failed   error // the failed step's error, if any
 }
 
 func (r jobResult) common() jobResult { return r }
@@ -96,7 +96,7 @@ func (r jobResult) runFor(d delivery) run {
 	if i := slices.IndexFunc(r.runs, func(of run) bool { return of.delivery() == d }); i >= 0 {
 		return r.runs[i]
 	}
-	return run{name: "not delivered", Run: board.Run{Outcome: "without a delivery"}}
+	return run{name: "not delivered", Run: board.Run{Outcome: "missing"}}
 }
 
 func runChecks(r result, fail failFunc) {
@@ -143,7 +143,7 @@ func (r jobResult) checkOutcomes(fail failFunc) {
 		}
 		slices.Sort(outcomes)
 		if !slices.Equal(outcomes, e.outcomes) {
-			fail("%s (%s): ended %s, expected %s", e.what, strings.Join(slices.Compact(names), ", "), strings.Join(outcomes, " and "), strings.Join(e.outcomes, " and "))
+			fail("%s (%s): outcome is %s, expected %s", e.what, strings.Join(slices.Compact(names), ", "), strings.Join(outcomes, " and "), strings.Join(e.outcomes, " and "))
 		}
 	}
 }
@@ -154,7 +154,7 @@ func (r run) delivery() delivery { return delivery{r.Request, r.Attempt} }
 func (r jobResult) checkUnexpected(fail failFunc) {
 	for _, of := range r.runs {
 		if !slices.ContainsFunc(r.expected, func(e expectation) bool { return slices.Contains(e.deliveries, of.delivery()) }) {
-			fail("%s was delivered once more than expected (attempt %d) and ended %s", of.name, of.Attempt, of.Outcome)
+			fail("unexpected delivery %s (attempt %d) with outcome %s", of.name, of.Attempt, of.Outcome)
 		}
 	}
 }
@@ -224,6 +224,6 @@ func (t *timeline) printCosts(results []result) {
 		all.add(sum)
 	}
 	if rest := calls - all.lock - all.other; rest > 0 {
-		t.printf("  %d more that belong to no run\n", rest)
+		t.printf("  requests outside any run: %d\n", rest)
 	}
 }

@@ -47,8 +47,8 @@ func change(token int64, at time.Time) orders.Change {
 	return orders.Change{Status: orders.Closed, Token: token, At: at}
 }
 
-// goodOrders is a small result of order-sweeper: T1 is frozen at order b and lost, T2 takes over
-// and closes b and c, T1's retry is superseded.
+// goodOrders returns a correct result for order-sweeper. T1 freezes at order b and loses its
+// lease. T2 takes over and closes b and c. The retry of T1 is superseded.
 func goodOrders() sweeperResult {
 	lost := ran(1, singleton.Lost)
 	lost.Marks = []board.Mark{{Kind: "refused", At: at(10).UnixMilli(), Text: "b"}}
@@ -131,10 +131,10 @@ func TestVerdictRejectsWrongOrders(t *testing.T) {
 		"wrong tick": func(e *sweeperResult) {
 			e.lock.Tick = tick(1)
 		},
-		"no tick":         func(e *sweeperResult) { e.lock.Tick = time.Time{} },
-		"still held":      func(e *sweeperResult) { e.lock.Exists, e.lock.Owner = true, "x" },
-		"nothing refused": func(e *sweeperResult) { e.runs[0].Marks = nil },
-		"other outcome":   func(e *sweeperResult) { e.runs[0].Outcome = "failed" },
+		"no tick":          func(e *sweeperResult) { e.lock.Tick = time.Time{} },
+		"still held":       func(e *sweeperResult) { e.lock.Exists, e.lock.Owner = true, "x" },
+		"nothing rejected": func(e *sweeperResult) { e.runs[0].Marks = nil },
+		"other outcome":    func(e *sweeperResult) { e.runs[0].Outcome = "failed" },
 		"killed": func(e *sweeperResult) {
 			e.runs[1].Result, e.runs[1].Outcome = nil, board.Killed
 		},
@@ -177,7 +177,7 @@ func TestCostOfSeparatesRunsOfOneProcess(t *testing.T) {
 	e := goodOrders()
 	for i, want := range []cost{{lock: 1, other: 1}, {}, {lock: 1}} {
 		if got := e.costOf(e.runs[i]); got != want {
-			t.Errorf("%s: %+v, expected %+v", e.runs[i].name, got, want)
+			t.Errorf("%s: %+v, want %+v", e.runs[i].name, got, want)
 		}
 	}
 }

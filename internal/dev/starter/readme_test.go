@@ -119,12 +119,12 @@ func (u *user) checkStatus() {
 		if out := output(u.T, u.dir, u.env, "bash", "-c", "solotick history letters"); strings.Contains(out, "completed") {
 			break
 		} else if time.Now().After(deadline) {
-			u.Fatalf("the history says after a minute:\n%s", out)
+			u.Fatalf("no completed run in the history after a minute:\n%s", out)
 		}
 	}
 	for command, want := range map[string]string{"status": "previous run  completed", "why letters": "It did run"} {
 		if out := u.sh("solotick " + command); !strings.Contains(out, want) {
-			u.Errorf("solotick %s does not say %q", command, want)
+			u.Errorf("output of solotick %s does not contain %q", command, want)
 		}
 	}
 }
@@ -201,7 +201,7 @@ func TestPublishedRelease(t *testing.T) {
 			u.sh("go install github.com/solotick/solotick/cmd/solotick@latest")
 			u.runReadme("new project")
 			if got := u.sh("solotick version"); !strings.Contains(got, release) {
-				t.Errorf("expected %s", release)
+				t.Errorf("want %s", release)
 			}
 			if from.name == "from the repository" {
 				return // deployment is the same in both cases
@@ -250,7 +250,7 @@ func (u *user) checkTemplate() {
 		"AWS::Lambda::Function": 2, "AWS::Scheduler::Schedule": 2, "AWS::CloudWatch::Alarm": 2, "AWS::SQS::Queue": 3, "AWS::DynamoDB::GlobalTable": 1, "AWS::SSM::Parameter": 1,
 	} {
 		if count[kind] != want {
-			u.Errorf("the template has %d of %s, expected %d", count[kind], kind, want)
+			u.Errorf("the template has %d of %s, want %d", count[kind], kind, want)
 		}
 	}
 }

@@ -37,7 +37,7 @@ type Result struct {
 	Dir      string   // the new project's directory; empty if the job was added to a module
 	Files    []string // relative to the project
 	Requires bool     // go.mod already specifies where to get solotick
-	Deploy   bool     // the CDK app is new
+	Deploy   bool     // a CDK app was generated
 	Edits    []Edit   // changes that the user must make
 }
 
@@ -267,7 +267,8 @@ func checkName(name string) error {
 	return nil
 }
 
-// variableOf is the Go name of a job: InvoiceReminder for invoice-reminder.
+// variableOf converts a job name to a Go identifier, such as invoice-reminder to
+// InvoiceReminder.
 func variableOf(name string) string {
 	var b strings.Builder
 	for part := range strings.SplitSeq(name, "-") {

@@ -57,7 +57,7 @@ func read(t *testing.T, root string) map[string]string {
 	return files
 }
 
-// TestQuickStart builds and runs the generated files.
+// This test only inspects the generated files. TestQuickStart builds and runs them.
 func TestNewCreatesProject(t *testing.T) {
 	root := t.TempDir()
 	result, err := New(root, "invoice-reminder", Source{Release: "v0.9.0"})
@@ -65,11 +65,11 @@ func TestNewCreatesProject(t *testing.T) {
 		t.Fatal(err)
 	}
 	if result.Dir != "invoice-reminder" || !result.Requires || !result.Deploy || result.Edits != nil {
-		t.Errorf("made %+v", result)
+		t.Errorf("got %+v", result)
 	}
 	files := read(t, filepath.Join(root, result.Dir))
 	if got := slices.Sorted(maps.Keys(files)); !slices.Equal(got, result.Files) || len(got) != 9 {
-		t.Errorf("there is %q, and it says %q", got, result.Files)
+		t.Errorf("files on disk = %q, want the 9 reported files %q", got, result.Files)
 	}
 	for name, text := range files {
 		switch {
@@ -87,7 +87,7 @@ func TestNewCreatesProject(t *testing.T) {
 		t.Errorf("the function is\n%s", files["functions/invoice-reminder/main.go"])
 	}
 	if _, err := New(root, "invoice-reminder", Source{Release: "v0.9.0"}); err == nil || !strings.Contains(err.Error(), "invoice-reminder is not empty") {
-		t.Errorf("the second time it says %v", err)
+		t.Errorf("second New = %v, want an error for the existing directory", err)
 	}
 }
 
@@ -144,12 +144,12 @@ func TestNewAddsJobToModule(t *testing.T) {
 		files    []string
 		edits    map[string]string
 	}{
-		"one that new has made": {
+		"generated project": {
 			existing: map[string]string{"go.mod": mod, "jobs/invoices.go": "package jobs\n", "infra/main.go": "package main\n", "Makefile": own["Makefile"], ".gitignore": own[".gitignore"]},
 			files:    job, edits: map[string]string{"infra/main.go": "jobs.Letters"},
 		},
 		"existing CDK app": {existing: map[string]string{"go.mod": mod, "cdk.json": "{}"}, files: job, edits: map[string]string{"your CDK app": "jobs.Letters"}},
-		"one that nothing deploys": {
+		"module without a CDK app": {
 			existing: map[string]string{"go.mod": "module example.com/shop\n", "Makefile": "test:\n\tgo test ./...\n", ".gitignore": "/dist/\n"},
 			files:    slices.Concat(job, app), edits: map[string]string{"go.mod": "require solotick", "Makefile": "functions:\n", ".gitignore": ":\n/infra/cdk.out/"},
 		},
@@ -162,15 +162,15 @@ func TestNewAddsJobToModule(t *testing.T) {
 		}
 		slices.Sort(c.files)
 		if result.Dir != "" || !slices.Equal(result.Files, c.files) {
-			t.Errorf("%s: made %+v, expected %q", name, result, c.files)
+			t.Errorf("%s: got %+v, want %q", name, result, c.files)
 		}
 		for _, l := range result.Edits {
 			if want, is := c.edits[l.Path]; !is || !strings.Contains(l.Add, want) {
-				t.Errorf("%s: %s was left with %q", name, l.Path, l.Add)
+				t.Errorf("%s: unexpected edit for %s: %q", name, l.Path, l.Add)
 			}
 		}
 		if len(result.Edits) != len(c.edits) {
-			t.Errorf("%s: left %+v", name, result.Edits)
+			t.Errorf("%s: Edits = %+v", name, result.Edits)
 		}
 		files := read(t, root)
 		for path, text := range c.existing {

@@ -22,7 +22,7 @@ const (
 	maxRuns         = 300
 	minRunsPerJob   = 20 // kept even if other jobs fill the board
 	maxLines        = 200
-	maxMarks        = 100 // per run
+	maxMarks        = 100 // marks per run
 	exitedRetention = 2 * time.Minute
 )
 
@@ -49,7 +49,7 @@ type process struct {
 	logStream string
 	caller    string // identifies the process to the DynamoDB endpoint
 	run       *Run   // nil while idle
-	written   string // the last committed transaction
+	written   string // request token of the last committed transaction
 }
 
 // New returns a board for jobs. speed is the schedule speed multiplier.
@@ -70,7 +70,7 @@ func (b *Board) Wait(ctx context.Context, revision int64) error {
 	return b.await(ctx, func() bool { return b.view.Revision > revision })
 }
 
-// await blocks until holds returns true. It calls holds with the mutex held.
+// await blocks until the condition is true. It evaluates the condition with the mutex held.
 func (b *Board) await(ctx context.Context, holds func() bool) error {
 	for {
 		b.mu.Lock()
@@ -98,7 +98,7 @@ func (b *Board) Since(revision int64) View {
 	most := 0
 	for _, j := range b.jobs {
 		v.Jobs = append(v.Jobs, *j)
-		if j.commits > most && !j.partitioned { // the tour follows a single lock
+		if j.commits > most && !j.partitioned { // the tour needs a job with a single lock
 			most, v.TourJob = j.commits, j.Name
 		}
 	}

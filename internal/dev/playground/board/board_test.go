@@ -159,7 +159,7 @@ func TestInitFailureIsReportedAsNotStarted(t *testing.T) {
 	}
 	s := newFixture()
 	s.emit(1, lambda.EventStarting, nil)
-	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { // as Python's runtime does
+	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { // Python's runtime reports init errors this way
 		e.Result = &lambda.Result{FunctionError: "KeyError", ErrorMessage: "KeyError: 'ORDERS'", Log: []byte(`{"errorMessage": "'ORDERS'"}`)}
 	})
 	if r := s.run(t, 1); r.Outcome != NotStarted || r.Why != "KeyError: 'ORDERS'" {
@@ -205,7 +205,7 @@ func TestHolderFollowsLockItem(t *testing.T) {
 	s.begin(2)
 	s.SetLock(control.State{Job: "job", Exists: true, Owner: "y", Holder: "2026/12/01/[$LATEST]2", Token: 102, Lease: 5 * time.Second, Renewed: s.at, Prev: &control.Record{}})
 	if s.run(t, 2).TookOver != 101 {
-		t.Errorf("a takeover from token %d", s.run(t, 2).TookOver)
+		t.Errorf("TookOver = %d, want 101", s.run(t, 2).TookOver)
 	}
 	state.Token, state.Holder = 102, "2026/12/01/[$LATEST]2"
 	older := state
@@ -243,7 +243,7 @@ func TestBoardSizeIsBounded(t *testing.T) {
 	}
 	all := s.Since(0)
 	if n := len(all.Runs[len(all.Runs)-1].Marks); n != maxMarks {
-		t.Errorf("%d marks of a run", n)
+		t.Errorf("got %d marks, want %d", n, maxMarks)
 	}
 	if len(all.Runs) != maxRuns || len(all.Lines) != maxLines || len(all.Environments) > 60 {
 		t.Errorf("%d runs, %d lines, %d environments", len(all.Runs), len(all.Lines), len(all.Environments))
@@ -337,7 +337,7 @@ func TestSimulatedRunIsLabeled(t *testing.T) {
 	if why := view.Jobs[0].Last.Why; !strings.HasPrefix(why, "Simulated tick: 2031-05-01 02:00 UTC") {
 		t.Errorf("Last.Why = %s", why)
 	}
-	if text := view.Lines[0].Text; !strings.HasPrefix(text, "simulating: the tick of 2031-05-01 02:00 UTC") {
+	if text := view.Lines[0].Text; !strings.HasPrefix(text, "simulating: tick 2031-05-01 02:00 UTC") {
 		t.Errorf("feed line = %s", text)
 	}
 }

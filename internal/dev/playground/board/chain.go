@@ -70,8 +70,8 @@ func (b *Board) hasNewerToken(r *Run, j *Job) bool {
 	}) != nil
 }
 
-// markYield explains a run that stored a cursor but has no observer to continue it. The mutex
-// must be held.
+// markYield labels a run that yielded although its job has no FinishWithin, and suggests that
+// setting. The mutex must be held.
 func (b *Board) markYield(r *Run) {
 	j, result := b.job(r.Job), r.Result
 	if j == nil || j.continues || j.Cursor == "" || result.Outcome != singleton.OutOfTime || result.Forced || result.Tick.IsZero() {

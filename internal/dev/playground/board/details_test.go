@@ -159,7 +159,7 @@ func TestBadgeOf(t *testing.T) {
 	} {
 		for _, outcome := range outcomes {
 			if badge := badgeOf(outcome); badge.Kind != kind || badge.Symbol == "" || badge.Text == "" || strings.Contains(badge.Text, "_") {
-				t.Errorf("%s: %+v, expected the kind %s", outcome, badge, kind)
+				t.Errorf("%s: %+v, want the kind %s", outcome, badge, kind)
 			}
 		}
 	}

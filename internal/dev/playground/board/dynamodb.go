@@ -85,8 +85,8 @@ func (b *Board) ObserveRequest(c endpoint.Call) {
 		case run == nil || len(c.Writes) == 0 && !c.Stale:
 		case c.ErrorCode == "":
 			b.addWrite(p, run, c)
-		// The holder's own renewal can also race with a transaction, so count the write as stale
-		// only if a newer token exists.
+		// A transaction can also fail by racing with its own holder's renewal. Count the write as
+		// stale only if a newer token exists.
 		case c.Stale && j != nil && b.hasNewerToken(run, j):
 			what := cmp.Or(c.WriteSummary(), "a checkpoint")
 			b.view.Counts.Rejected++

@@ -13,8 +13,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// ObserveLambda records a Lambda emulator event. e.Function must be the job name. For a new
-// environment, logStream is its log stream and dates reports whether it runs simulated dates.
+// ObserveLambda records a Lambda emulator event. e.Function must be the job name. The other
+// arguments apply to EventStarting: logStream is the new environment's log stream, and dates
+// is true if the environment runs simulated dates.
 //
 // ObserveLambda returns the event's run without spans and marks, or the zero Run.
 func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of Run) {
@@ -140,10 +141,10 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 		verb = "Lambda retried"
 	}
 	if !tick.Time.IsZero() {
-		what = "the tick of " + clock(p.run.Tick)
+		what = "tick " + clock(p.run.Tick)
 	}
 	if p.Simulated {
-		verb, what = "simulating", "the tick of "+b.dueTime(p.run)
+		verb, what = "simulating", "tick "+b.dueTime(p.run)
 	}
 	if tick.Source == events.KindContinuation {
 		verb = "continuing"
@@ -178,7 +179,7 @@ func (b *Board) observeLog(p *process, e lambda.Event) {
 func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
 	b.touch(r)
 	r.Result, r.Since = result, ms(result.Since)
-	if r.Tick == 0 { // only the wrapper can read the tick from a function's own event
+	if r.Tick == 0 { // for an adopted function, only the wrapper can derive the tick from the event
 		r.Tick = ms(result.Tick)
 	}
 	setOutcome(r, string(result.Outcome), b.explain(result))

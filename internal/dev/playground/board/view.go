@@ -121,7 +121,7 @@ type Run struct {
 	Request   string          `json:"-"` // Lambda request ID, shared by all attempts
 	Caller    string          `json:"-"` // identifies the process to the DynamoDB endpoint
 	Delivered time.Time       `json:"-"` // when the process received the tick
-	Yielded   bool            `json:"-"` // it stored a cursor and ran out of time, and its job has no FinishWithin
+	Yielded   bool            `json:"-"` // the run checkpointed and ran out of time, and the job has no FinishWithin
 	Result    *logline.Result `json:"-"` // the logged result, or nil
 
 	revision int64
@@ -175,7 +175,7 @@ type Tour struct {
 	Job   string   `json:"job"`
 	Steps []string `json:"steps"`
 	Step  int      `json:"step"`              // 0-based; len(Steps) when finished
-	Error string   `json:"trouble,omitempty"` // why it did not finish
+	Error string   `json:"trouble,omitempty"` // why the tour failed
 }
 
 // Ended reports whether the tour has finished or failed.

@@ -197,7 +197,7 @@ func (a *Account) invoke(w http.ResponseWriter, r *http.Request, payload []byte)
 	var result lambda.Result
 	var err error
 	if kind := r.Header.Get("X-Amz-Invocation-Type"); kind != "" && kind != "RequestResponse" {
-		err = fmt.Errorf("%w: unsupported invocation type %s: the playground supports only RequestResponse", lambda.ErrInvalid, kind)
+		err = fmt.Errorf("%w invocation type %s: the playground supports only RequestResponse", lambda.ErrInvalid, kind)
 	} else {
 		result, err = a.Lambda.Invoke(r.Context(), function, payload)
 	}

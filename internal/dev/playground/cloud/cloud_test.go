@@ -172,7 +172,7 @@ func TestPurgeDeadLetters(t *testing.T) {
 		for _, want := range []string{"1", "0"} {
 			out, err := client.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{QueueUrl: queue})
 			if err != nil || out.Attributes["ApproximateNumberOfMessages"] != want {
-				t.Errorf("%+v, %v, expected %s", out, err, want)
+				t.Errorf("%+v, %v, want %s", out, err, want)
 			}
 			if _, err := client.PurgeQueue(t.Context(), &sqs.PurgeQueueInput{QueueUrl: queue}); err != nil {
 				t.Fatal(err)
@@ -184,8 +184,8 @@ func TestPurgeDeadLetters(t *testing.T) {
 	}
 }
 
-// GetSchedule is called by `solotick check` and, unsigned, by a command that `solotick why`
-// suggests.
+// Both signed and unsigned requests must work. `solotick check` signs its request, but
+// `solotick why` suggests a command that does not.
 func TestGetSchedule(t *testing.T) {
 	a, config := newAccount(t, nil)
 	is := a.Manifest()

@@ -28,8 +28,8 @@ import (
 )
 
 // Profile is a real AWS account chosen by the user. Requests for services that are not
-// emulated are re-signed and forwarded to it. Functions never receive its credentials, so they
-// cannot reach its tables or event buses.
+// emulated are re-signed and forwarded to that account. Functions never receive the account's
+// credentials, so they cannot reach real tables or event buses.
 type Profile struct {
 	Name   string     // AWS profile name
 	Config aws.Config // credentials, Region and optional endpoint

@@ -33,8 +33,8 @@ type Action struct {
 	To          string `json:"to"`   // last day to simulate
 }
 
-// policy restricts the UI to its own origin. Displayed text cannot run as a script, even if it
-// is inserted as HTML.
+// policy is the Content Security Policy. It restricts the UI to its own origin and prevents
+// displayed text from running as a script.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
 // Handler serves the web UI and calls do for each action. Streams close when the board ends.

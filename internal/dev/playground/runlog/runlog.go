@@ -33,7 +33,7 @@ type Log struct {
 	count                 int
 }
 
-// Add appends a line. cut reports whether the line is already truncated.
+// Add appends a line. Set truncated if the caller has already shortened the line.
 func (l *Log) Add(at time.Time, text string, truncated bool) {
 	if len(text) > maxLine {
 		text, truncated = text[:maxLine], true
@@ -55,8 +55,8 @@ func (l *Log) Add(at time.Time, text string, truncated bool) {
 // Size returns the size of the stored text in bytes.
 func (l *Log) Size() int { return l.firstBytes + l.lastBytes }
 
-// After returns the stored lines numbered above number. Lines in the range [from, to) were
-// dropped.
+// After returns the stored lines that follow the given line number. Lines in the range [from,
+// to) were dropped.
 func (l *Log) After(number int) (lines []Line, from, to int) {
 	for _, part := range [][]Line{l.first, l.last} {
 		for _, line := range part {
@@ -106,7 +106,8 @@ func (f *Files) Write(function, run string, at time.Time, text string) error {
 	return err
 }
 
-// file returns a function's log file, rotating it first if room more bytes would not fit.
+// file returns a function's log file. It rotates the file first if appending the given number
+// of bytes would exceed the size limit.
 func (f *Files) file(function string, room int64) (file *os.File, err error) {
 	path := f.Path(function)
 	if file = f.open[function]; file == nil {

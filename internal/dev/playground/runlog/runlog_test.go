@@ -30,7 +30,7 @@ func TestLinesAreKeptOrCounted(t *testing.T) {
 				want = to
 			}
 			if line.Number != want || !strings.HasPrefix(line.Text, strconv.Itoa(want)) || line.Truncated != (size >= maxLine) {
-				t.Fatalf("line %d, expected %d, cut: %v", line.Number, want, line.Truncated)
+				t.Fatalf("line %d, want %d, cut: %v", line.Number, want, line.Truncated)
 			}
 			want++
 		}

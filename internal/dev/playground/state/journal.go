@@ -15,7 +15,7 @@ type journal struct {
 	mu      sync.Mutex
 	pending []byte // lines that are not in the file yet
 
-	writing   sync.Mutex  // held during a write, which also flushes the waiters' lines
+	writing   sync.Mutex  // serializes writes to the file
 	onError   func(error) // nil until begin finishes, and after close
 	size      int64
 	firstSize int64
@@ -79,7 +79,7 @@ func (j *journal) begin(header []byte, entries iter.Seq[[]byte], onError func(er
 		return err
 	}
 	j.writing.Lock()
-	j.size, j.firstSize, j.onError = info.Size(), info.Size(), func(error) {} // the error is returned
+	j.size, j.firstSize, j.onError = info.Size(), info.Size(), func(error) {} // begin returns this flush's error instead
 	j.flush()
 	err = j.err
 	j.onError = onError

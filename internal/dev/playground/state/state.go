@@ -185,8 +185,8 @@ func (s *Store) readHeader(line []byte) error {
 	return nil
 }
 
-// Save writes the tables and starts journaling changes. It calls lost if a later write fails,
-// for example on a full disk. [Store.Compact] recovers from such a failure.
+// Save writes the tables and starts journaling changes. It calls onError if a later write
+// fails, for example on a full disk. [Store.Compact] recovers from such a failure.
 func (s *Store) Save(onError func(error)) error {
 	s.onError = onError
 	return s.rewrite()
@@ -236,7 +236,7 @@ func (s *Store) rewrite() (err error) {
 	}
 	s.current = journals{next}
 	s.db.Keep(s.current)
-	_ = before.close() // it was replaced
+	_ = before.close() // the old file is no longer needed
 	return nil
 }
 

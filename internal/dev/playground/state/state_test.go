@@ -150,9 +150,9 @@ func TestLoadTruncatedFile(t *testing.T) {
 	for cut := range len(file) + 1 {
 		rest := mustLoad(t, file[:cut])
 		lines := bytes.Count(file[:cut], []byte("\n"))
-		want := max(0, lines-2) // after the header and the table
+		want := max(0, lines-2) // the first two lines are the header and the table definition
 		if a, b := countOf(rest.db, "a"), countOf(rest.db, "b\n"); a != want || b != want || rest.Loaded != (lines > 0) {
-			t.Fatalf("cut after %d of %d bytes: %d and %d, expected %d", cut, len(file), a, b, want)
+			t.Fatalf("cut after %d of %d bytes: %d and %d, want %d", cut, len(file), a, b, want)
 		}
 	}
 	if last := countOf(mustLoad(t, file).db, "a"); last != transactions {
@@ -249,7 +249,7 @@ func TestCompactRecoversFromWriteError(t *testing.T) {
 		}
 	}
 	if reports != 1 {
-		t.Errorf("lost was called %d times", reports)
+		t.Errorf("onError was called %d times, want 1", reports)
 	}
 	if err := s.Compact(); err != nil {
 		t.Error(err)
@@ -308,7 +308,7 @@ func FuzzLoad(f *testing.F) {
 			}
 		}
 		if got, want := content(again), content(s.db); !reflect.DeepEqual(got, want) {
-			t.Errorf("got %s, expected %s", got, want)
+			t.Errorf("got %s, want %s", got, want)
 		}
 	})
 }

@@ -1,4 +1,4 @@
-// Command stocktaker is a job that tests interrupt. It counts six shelves in order and records
+// Command stocktaker is the debugger tests' job. It counts six shelves in order and records
 // which run counted each shelf.
 package main
 
