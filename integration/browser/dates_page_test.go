@@ -56,6 +56,6 @@ func TestSimulateYearFromUI(t *testing.T) {
 	p.until(fmt.Sprintf(`document.querySelector(".job").textContent.includes("Simulated tick: %d-12-01 02:00 CET")`, year))
 	p.until(`document.querySelector(".job .lanes").textContent.includes("1 (dates)")`)
 	p.until(`document.getElementById("lines").textContent.includes("12 ticks from")`)
-	p.screenshot("played.png")
+	p.screenshot("simulated.png")
 	p.checkNoErrors()
 }

@@ -143,7 +143,7 @@ func TestUIFollowsEditsAndRestart(t *testing.T) {
 	p.do(chromedp.Navigate(url))
 	p.click("#reminder .last")
 	logged := func(text string) string {
-		return fmt.Sprintf(`[...document.querySelectorAll("#run .said li")].some((line) => line.textContent.includes(%q))`, text)
+		return fmt.Sprintf(`[...document.querySelectorAll("#run .output li")].some((line) => line.textContent.includes(%q))`, text)
 	}
 	p.until(logged("the first text"))
 

@@ -34,7 +34,7 @@ func TestUIActions(t *testing.T) {
 	p.until(`document.querySelectorAll(".job").length === 3`)
 	p.until(`document.querySelectorAll("[data-outcome=completed].outcome").length >= 3`) // the first ticks
 	p.screenshot("quiet.png")
-	if hidden := evaluate[bool](p, `[...document.querySelectorAll("[data-do=twice], [data-do=freeze], [data-do='cut off'], #tour")].every((button) => !button.checkVisibility())`); !hidden {
+	if hidden := evaluate[bool](p, `[...document.querySelectorAll("[data-do=twice], [data-do=freeze], [data-do='disconnect'], #tour")].every((button) => !button.checkVisibility())`); !hidden {
 		t.Error("fault injection buttons are visible by default")
 	}
 	p.click("#prove")
@@ -86,10 +86,10 @@ func TestUIActions(t *testing.T) {
 	step("a disconnected process loses its lease and reconnects", func(p *tab) {
 		p.click("#order-sweeper [data-do=deliver]")
 		p.until(`document.querySelector("#order-sweeper.held")`)
-		p.click(busy + `[data-do="cut off"]`)
+		p.click(busy + `[data-do="disconnect"]`)
 		p.until(`document.querySelector("#order-sweeper .bar.cut")`)
-		p.until(`document.querySelector("#order-sweeper.silent")`)
-		p.click(`#order-sweeper [data-do="cut off"].on`) // reconnect
+		p.until(`document.querySelector("#order-sweeper.expired")`)
+		p.click(`#order-sweeper [data-do="disconnect"].on`) // reconnect
 	})
 	step("a paused job skips ticks and shows the reason", func(p *tab) {
 		p.click("#cache-refresh [data-do=pause]")

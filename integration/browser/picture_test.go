@@ -9,18 +9,31 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
+// stopBeforeTick is a script that stops the animation just before the next tick, when no label is
+// scrolling into view. Both screenshots then show the same frame.
+const stopBeforeTick = `(request => {
+	window.requestAnimationFrame = (frame) => {
+		window.stopped = document.querySelector("#cache-refresh .next").textContent.startsWith("next in 0.");
+		if (!window.stopped) request(frame);
+	};
+})(requestAnimationFrame), ""`
+
 // TestPicture takes the README's screenshots. `make picture` copies them to docs.
 func TestPicture(t *testing.T) {
 	p := open(t)
+	setScheme := func(scheme string) { p.setViewport(1180, 590, scheme, chromedp.EmulateScale(1.5)) }
 	p.do(chromedp.Navigate(startSamples(t, 30)))
 	p.until(`document.querySelectorAll("#order-sweeper .outcome[data-outcome=completed]").length >= 2`) // fill the timeline
 	p.click("#prove")
 	p.click("#tour")
 	p.until(`document.querySelector("#steps .end")`)
-	time.Sleep(14 * time.Second) // let the rejected write scroll away from the edge
+	setScheme("light")
+	time.Sleep(12 * time.Second) // let the rejected write scroll away from the edge
+	evaluate[string](p, stopBeforeTick)
+	p.until("window.stopped")
 	for _, scheme := range []string{"light", "dark"} {
-		p.setViewport(1180, 590, scheme, chromedp.EmulateScale(1.5))
-		time.Sleep(200 * time.Millisecond) // wait for the redraw after resizing
+		setScheme(scheme)
+		time.Sleep(200 * time.Millisecond) // wait for the repaint
 		p.screenshot("playground-" + scheme + ".webp")
 	}
 	p.checkNoErrors()

@@ -190,7 +190,7 @@ func TestUIRendersServerState(t *testing.T) {
 	}
 	jobs := idleJobs(3)
 	// An older server omits newer fields.
-	sendAndExpect(message{"jobs": jobs}, map[string]string{"#notes": "", "#broken": "", "#tour": "", "#writes": "0", "#job-1 .unplayed": "", "#job-1 .headline": "The lock is free", "#job-1 .last": "No run has ended yet"})
+	sendAndExpect(message{"jobs": jobs}, map[string]string{"#notes": "", "#broken": "", "#tour": "", "#writes": "0", "#job-1 .inactive": "", "#job-1 .headline": "The lock is free", "#job-1 .last": "No run has ended yet"})
 	const trouble = "its schedule is off"
 	jobs[0]["next"], jobs[0]["timeZone"] = time.Date(2027, 1, 1, 1, 0, 7, 0, time.UTC).UnixMilli(), "Europe/Berlin"
 	jobs[2]["next"] = 0
@@ -210,7 +210,30 @@ func TestUIRendersServerState(t *testing.T) {
 	p.screenshot("trouble.png")
 	jobs[1]["trouble"] = ""
 	sendAndExpect(message{"jobs": jobs, "broken": "sync.go:7: undefined: x"}, map[string]string{
-		"#notes": "", "#broken pre": "sync.go:7: undefined: x", "#job-1 .unplayed": "", "#job-2 .when": "rate(1 hour)",
+		"#notes": "", "#broken pre": "sync.go:7: undefined: x", "#job-1 .inactive": "", "#job-2 .when": "rate(1 hour)",
 	})
+	p.checkNoErrors()
+}
+
+// If the next run leaves too little room, an outcome label drops its text and then its symbol.
+func TestOutcomeLabelsAreNotClipped(t *testing.T) {
+	s, p := newScript(t), open(t)
+	p.do(chromedp.Navigate(s.URL))
+	var runs []part
+	start := time.Now().Add(-30 * time.Second).UnixMilli()
+	for i, gap := range []int64{15_000, 3000, 100, 0} {
+		runs = append(runs, part{
+			"id": i + 1, "job": "job-0", "environment": "job-0-1", "began": start, "invoked": start, "ended": start + 500,
+			"outcome": "superseded", "look": board.Badge{Kind: "other", Symbol: "=", Text: "superseded"}, "spans": []part{}, "marks": []part{},
+		})
+		start += 500 + gap
+	}
+	s.messages <- message{"jobs": idleJobs(1), "environments": []part{{"id": "job-0-1", "job": "job-0"}}, "runs": runs}
+	p.until(`document.querySelectorAll(".seen .outcome").length === 4`)
+	got := evaluate[string](p, `[...document.querySelectorAll(".outcome")].map((label) => [...label.children]
+		.filter((part) => part.offsetTop < label.offsetHeight).map((part) => part.textContent).join(" ")).join("|")`)
+	if want := "= superseded|=||= superseded"; got != want {
+		t.Errorf("visible labels = %q, want %q", got, want)
+	}
 	p.checkNoErrors()
 }

@@ -38,7 +38,7 @@ func newScriptedUI(t *testing.T, jobs ...string) scriptedUI {
 	server, err := endpoint.Serve(t.Context(), "127.0.0.1:0", page.Handler(b.Board, func(_ context.Context, a page.Action) error {
 		b.actions <- a
 		if a.Do == "next" {
-			return errors.New("next is not known here")
+			return errors.New("unsupported action")
 		}
 		return nil
 	}))
@@ -75,18 +75,18 @@ func TestRunPanel(t *testing.T) {
 	emit(lambda.EventLog, lambda.Event{Line: `{"msg":"<img src=x onerror=alert(1)>","level":"WARN","shop":"north"}`})
 
 	p.do(chromedp.Focus("#daily .last", chromedp.ByQuery), chromedp.KeyEvent(kb.Enter))
-	p.until(`document.querySelector("#run .said")?.textContent.includes("WARN <img src=x onerror=alert(1)> shop=north")`)
+	p.until(`document.querySelector("#run .output")?.textContent.includes("WARN <img src=x onerror=alert(1)> shop=north")`)
 	p.until(`document.activeElement.id === "run-title"`)
 	emit(lambda.EventLog, lambda.Event{Line: "second line"}) // logged while the panel is open
-	p.until(`document.querySelector("#run .said li:nth-child(2)")?.textContent.includes("second line")`)
+	p.until(`document.querySelector("#run .output li:nth-child(2)")?.textContent.includes("second line")`)
 
 	emit(lambda.EventEnded, lambda.Event{Result: &lambda.Result{
 		FunctionError: "KeyError", ErrorMessage: "no shop is called north", Payload: []byte(`{"stackTrace":["  File \"main.py\", line 7, in handler\n    return shops[name]\n"]}`),
 	}})
 	p.until(`document.querySelector("#run .end").textContent.startsWith("✕ failed after")`)
 	for selector, want := range map[string]string{
-		"#run .message": "KeyError: no shop is called north", "#run .fault pre": "line 7, in handler\n    return shops[name]",
-		"#run .facts": "tick of 2026-12-01 02:00 UTC (03:00 CET) · run 00000001", "#run details pre": `"tick": "2026-12-01T02:00:00Z"`,
+		"#run .message": "KeyError: no shop is called north", "#run .error pre": "line 7, in handler\n    return shops[name]",
+		"#run .facts": "tick 2026-12-01 02:00 UTC (03:00 CET) · run 00000001", "#run details pre": `"tick": "2026-12-01T02:00:00Z"`,
 		"#run .where": `grep 00000001 '/cache/it'\''s here/daily.log'`, "#failed": "✕ daily", "#daily .why": "no shop is called north",
 	} {
 		p.until(fmt.Sprintf(`document.querySelector(%q).textContent.includes(%q)`, selector, want))
@@ -102,12 +102,12 @@ func TestRunPanel(t *testing.T) {
 	p.until(`document.querySelector("#run .facts").textContent.includes("run 00000002")`) // the panel follows the newest run
 	next(lambda.EventEnded, lambda.Event{Result: &lambda.Result{FunctionError: lambda.ErrorExit, ErrorMessage: "RequestId: x Error: Runtime exited with error: exit status 3"}})
 	p.until(`document.querySelector("#run .end").textContent.startsWith("✕ not started")`)
-	p.until(`document.querySelector("#run .nothing").textContent === "It logged nothing."`)
+	p.until(`document.querySelector("#run .nothing").textContent === "No log output."`)
 	p.click("#run .others li:nth-child(3) a")
 	p.until(`document.querySelector("#run .message").textContent.startsWith("KeyError")`)
 	p.do(chromedp.Reload()) // the URL preserves the selection
 	p.until(`document.querySelector("#run .message")?.textContent.startsWith("KeyError")`)
-	p.do(chromedp.Focus("#run .said", chromedp.ByQuery), chromedp.KeyEvent(kb.Escape))
+	p.do(chromedp.Focus("#run .output", chromedp.ByQuery), chromedp.KeyEvent(kb.Escape))
 	p.until(`document.getElementById("run").hidden`)
 	p.checkNoErrors()
 }
@@ -121,14 +121,14 @@ func TestRunPanelOmitsMiddleOfLongLog(t *testing.T) {
 	const lines = 5000
 	for n := 1; n <= lines; n++ {
 		if n == lines/2 {
-			p.until(`document.querySelector("#run .said li")`) // display some lines before the rest arrive
+			p.until(`document.querySelector("#run .output li")`) // display some lines before the rest arrive
 		}
 		emit(lambda.EventLog, lambda.Event{Line: fmt.Sprint("line ", n)})
 	}
-	p.until(fmt.Sprintf(`document.querySelector("#run .said li:last-child")?.textContent.endsWith("line %d")`, lines))
+	p.until(fmt.Sprintf(`document.querySelector("#run .output li:last-child")?.textContent.endsWith("line %d")`, lines))
 	p.until(`document.querySelector("#run .gap")?.textContent === "4000 lines omitted"`)
 	order := evaluate[string](p, `(() => {
-		const all = [...document.querySelectorAll("#run .said li")], gap = all.findIndex(({ className }) => className === "gap");
+		const all = [...document.querySelectorAll("#run .output li")], gap = all.findIndex(({ className }) => className === "gap");
 		return [all.length, gap, all[gap - 1].dataset.number, all[gap + 1].dataset.number].join(" ");
 	})()`)
 	if order != "1001 100 100 4101" {
@@ -144,7 +144,7 @@ func TestDatesFormSendsRange(t *testing.T) {
 	if a := <-b.actions; a != (page.Action{Do: "next", Job: "monthly"}) {
 		t.Errorf("action = %+v", a)
 	}
-	p.until(`document.getElementById("trouble").textContent.includes("next is not known here")`)
+	p.until(`document.getElementById("trouble").textContent.includes("unsupported action")`)
 	p.click("#monthly .dates summary")
 	evaluate[string](p, `document.querySelectorAll("#monthly input").forEach((field, i) => { field.value = ["2026-01-01", "2026-12-31"][i]; }), ""`)
 	p.click("#monthly [data-do=dates]")

@@ -9,8 +9,8 @@ let timer;
 export async function act(action) {
   let trouble = "";
   try {
-    const answer = await fetch("do", { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(action) });
-    if (!answer.ok) trouble = await answer.text();
+    const response = await fetch("do", { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(action) });
+    if (!response.ok) trouble = await response.text();
   } catch {
     trouble = "The playground is not responding.";
   }
@@ -24,14 +24,14 @@ export async function act(action) {
 
 /** button attaches a click handler and ignores clicks while it is pending. Disable the
  * button with aria-disabled, which preserves keyboard focus.
- * @param {HTMLElement} made
+ * @param {HTMLElement} node
  * @param {() => Promise<unknown>} click */
-export function button(made, click) {
-  made.addEventListener("click", async () => {
-    if (made.ariaBusy === "true" || made.ariaDisabled === "true") return;
-    made.ariaBusy = "true";
+export function button(node, click) {
+  node.addEventListener("click", async () => {
+    if (node.ariaBusy === "true" || node.ariaDisabled === "true") return;
+    node.ariaBusy = "true";
     await click();
-    made.ariaBusy = "false";
+    node.ariaBusy = "false";
   });
-  return made;
+  return node;
 }

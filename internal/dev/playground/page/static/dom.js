@@ -6,11 +6,11 @@
  * @param {...(Node | string)} children
  * @returns {HTMLElement} */
 export function element(tag, { data = {}, vars = {}, ...properties } = {}, ...children) {
-  const made = Object.assign(document.createElement(tag), properties);
-  Object.assign(made.dataset, data);
-  for (const [name, value] of Object.entries(vars)) made.style.setProperty(`--${name}`, String(value));
-  made.append(...children);
-  return made;
+  const node = Object.assign(document.createElement(tag), properties);
+  Object.assign(node.dataset, data);
+  for (const [name, value] of Object.entries(vars)) node.style.setProperty(`--${name}`, String(value));
+  node.append(...children);
+  return node;
 }
 
 /** write sets an element's text if it has changed.

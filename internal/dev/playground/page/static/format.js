@@ -1,6 +1,6 @@
 // Formats times, tokens and outcomes for display.
 
-/** @import { Look } from "./view.js" */
+/** @import { Badge } from "./view.js" */
 
 const day = new Intl.DateTimeFormat("sv-SE"); // 2026-12-31, in the reader's zone
 
@@ -78,5 +78,5 @@ export const duration = (ms) => (ms < 1000 ? `${Math.max(ms, 0)} ms` : span(ms))
 export const shortToken = (token) => `…${String(token).slice(-3)}`;
 
 /** endText formats an outcome with a symbol, so that color is not the only cue.
- * @param {Look} look */
+ * @param {Badge} look */
 export const endText = ({ sign, text }) => `${sign} ${text}`;

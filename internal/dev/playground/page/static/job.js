@@ -22,7 +22,7 @@ export class Job {
     /** @type {Environment[]} */
     this.environments = [];
     /** @type {Map<number, Run>} */
-    this.runs = new Map(); // the newest, by id
+    this.runs = new Map(); // recent runs, by ID
     this.seen = false; // in the viewport
     this.changed = false; // updated since the last draw
     this.next = part("next", "span");
@@ -41,7 +41,7 @@ export class Job {
     this.ends = part("", "dd");
     this.done = part("", "dd");
     /** @type {(text: string, what: string, title: string) => HTMLElement} */
-    const ask = (text, what, title) => button(element("button", { title, data: { do: what } }, text), () => act({ do: what, job: name }));
+    const actionButton = (text, what, title) => button(element("button", { title, data: { do: what } }, text), () => act({ do: what, job: name }));
     this.pause = button(element("button", { data: { do: "pause" } }, "Pause"), () => act({ do: this.state?.paused ? "resume" : "pause", job: name }));
     this.timeline = new Timeline(name);
     this.lock = element("div", { className: "lock" },
@@ -50,15 +50,15 @@ export class Job {
       element("dl", {}, ...[
         ["token", this.token, "The fencing token. It increases with each holder, and fenced writes carry it."],
         ["held for", this.since, "How long this holder has had the lock."],
-        ["ends in", this.ends, "Time left on the lease. If the holder does not renew it, another run can take over."],
+        ["expires in", this.ends, "Time left on the lease. If the holder does not renew it, another run can take over."],
         ["last done", this.done, "The latest completed tick. Runs skip this tick and older ticks."],
       ].map(([term, value, title]) => element("div", { title }, element("dt", {}, term), value))),
-      element("div", { className: "buttons" }, ask("Deliver a tick twice", "twice", "Simulates a duplicate EventBridge delivery. Only one of the two runs calls the handler.")));
+      element("div", { className: "buttons" }, actionButton("Deliver a tick twice", "twice", "Simulates a duplicate EventBridge delivery. Only one of the two runs calls the handler.")));
     this.root = element("section", { className: "job", id: name, ariaLabel: name },
       element("div", { className: "panel" }, this.title, this.about, this.last, this.why, this.progress.root, this.cursor, this.due,
         element("div", { className: "buttons" },
-          ask("Run now", "deliver", "Delivers a tick that is due now."), this.pause,
-          ask("Next tick", "next", "Simulates the next scheduled tick as if it were due now."), dates(name)),
+          actionButton("Run now", "deliver", "Delivers a tick that is due now."), this.pause,
+          actionButton("Next tick", "next", "Simulates the next scheduled tick as if it were due now."), dates(name)),
         this.lock),
       this.timeline.root);
   }
@@ -104,11 +104,11 @@ export class Job {
       write(this.last, `${endText(last.look)} ${ago(now - last.at)}${was?.invoked ? `, took ${duration(was.ended - was.invoked)}` : ""}`);
     }
     write(this.since, holder ? span(now - holder.since) : "–");
-    const still = this.environments.some(({ held }) => held);
-    const left = holder ? (still ? state.lease : holder.until - now) : 0;
-    write(this.ends, !holder ? "–" : still ? "paused" : left > 0 ? span(left) : "expired");
+    const debugged = this.environments.some(({ held }) => held);
+    const left = holder ? (debugged ? state.lease : holder.until - now) : 0;
+    write(this.ends, !holder ? "–" : debugged ? "paused" : left > 0 ? span(left) : "expired");
     this.left.style.transform = `scaleX(${Math.min(Math.max(left / state.lease, 0), 1)})`;
-    this.root.classList.toggle("silent", Boolean(holder) && left <= 0);
+    this.root.classList.toggle("expired", Boolean(holder) && left <= 0);
   }
 
   /** @param {JobState} state */
@@ -129,7 +129,7 @@ export class Job {
     if (!state.last) write(this.last, "No run has ended yet");
     write(this.why, state.last?.why ?? "");
     write(this.cursor, state.cursor ? `The next run resumes from ${state.cursor}` : "");
-    this.due.classList.toggle("unplayed", Boolean(state.trouble));
+    this.due.classList.toggle("inactive", Boolean(state.trouble));
     write(this.due, whenDue(state));
   }
 
@@ -144,7 +144,7 @@ export class Job {
   }
 }
 
-/** whenDue says when the job is due next, as `solotick up` does.
+/** whenDue describes the job's next tick in the same format as `solotick up`.
  * @param {JobState} state */
 function whenDue({ next, trouble, schedule, timeZone }) {
   if (trouble) return `Runs when you deliver a tick: ${trouble}`;

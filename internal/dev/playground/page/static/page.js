@@ -64,8 +64,8 @@ function update(view) {
   showNotes(view.notes ?? []);
   byId("broken").hidden = !view.broken;
   write(/** @type {HTMLElement} */ (byId("broken").lastElementChild), view.broken ?? "");
-  const wrong = showFailures() || view.broken; // flagged in the tab title
-  document.title = (wrong ? "✕ " : "") + (view.name ? `${view.name} · solotick` : "solotick playground");
+  const failing = showFailures() || view.broken; // flagged in the tab title
+  document.title = (failing ? "✕ " : "") + (view.name ? `${view.name} · solotick` : "solotick playground");
   opened.update();
   tourJob = view.tourJob ?? "";
   byId("tour").hidden = !tourJob && !view.tour;
@@ -128,7 +128,7 @@ function addLine(line) {
   list.prepend(element("li", { data: { kind: line.kind } },
     element("time", {}, clock(line.at)), element("p", {}, element("b", {}, who), element("span", {}, line.text))));
   while (list.childElementCount > maxLines) list.lastElementChild?.remove();
-  if (line.kind === "refused") write(byId("spoken"), line.text);
+  if (line.kind === "refused") write(byId("announcement"), line.text);
 }
 
 /** @param {Tour} [tour] */
@@ -136,7 +136,7 @@ function showTour(tour) {
   const steps = byId("steps");
   const over = tour && (tour.trouble || tour.step >= tour.steps.length);
   byId("tour").ariaDisabled = String(Boolean(tour && !over));
-  write(byId("tour"), tour && over ? "Again" : "Show me");
+  write(byId("tour"), tour && over ? "Replay" : "Show me");
   steps.hidden = !tour;
   byId("pitch").hidden = Boolean(tour);
   if (!tour) return;
@@ -165,9 +165,9 @@ function showGuide(yes) {
   document.body.classList.toggle("proving", yes);
 }
 
-// Visible jobs are drawn every frame. Offscreen jobs take turns, ten per second, to stay
-// current for in-page search and screen readers. This bounds the cost of a frame. With reduced
-// motion, all jobs are drawn once per second.
+// To limit the cost of a frame, only visible jobs are drawn every frame. Offscreen jobs are
+// drawn in rotation, ten per second, which keeps their text current for in-page search and
+// screen readers. If the user prefers reduced motion, all jobs are drawn once per second.
 const visibility = new IntersectionObserver((entries) => {
   for (const { target, isIntersecting } of entries) {
     const job = jobs.get(target.id);

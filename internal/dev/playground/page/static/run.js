@@ -26,7 +26,7 @@ export class RunPanel {
     /** @type {Run | undefined} */
     this.run = undefined; // the selected run
     this.shown = 0; // ID of the displayed run
-    this.asking = false;
+    this.loading = false;
     this.read = 0; // number of the last line that is shown
     this.left = pollsAfterEnd;
     /** @type {ReturnType<typeof setTimeout> | undefined} */
@@ -37,7 +37,7 @@ export class RunPanel {
     this.title = element("h2", { id: "run-title", tabIndex: -1 });
     const close = element("button", { className: "close", ariaLabel: "Close the run", title: "Close (Esc)" }, "×");
     close.addEventListener("click", () => this.close());
-    this.others = element("ol", { className: "others", ariaLabel: "Runs of this job, the newest first" });
+    this.others = element("ol", { className: "others", ariaLabel: "Runs of this job, newest first" });
     this.end = element("p", { className: "end", role: "status" });
     this.facts = element("p", { className: "facts" });
     this.again = button(element("button", { data: { do: "again" } }, "Run again"), () => this.repeat());
@@ -45,15 +45,15 @@ export class RunPanel {
     this.again.setAttribute("aria-describedby", this.meaning.id);
     this.message = element("p", { className: "message" });
     this.stack = element("pre", { tabIndex: 0, ariaLabel: "Stack" });
-    this.fault = element("section", { className: "fault", ariaLabel: "Error" }, this.message, this.stack);
-    this.lines = element("ol", { className: "said", tabIndex: 0, ariaLabel: "Log lines" });
+    this.error = element("section", { className: "error", ariaLabel: "Error" }, this.message, this.stack);
+    this.lines = element("ol", { className: "output", tabIndex: 0, ariaLabel: "Log lines" });
     this.gap = element("li", { className: "gap" });
     this.nothing = element("p", { className: "nothing" });
     this.event = element("pre", { tabIndex: 0, ariaLabel: "Event" });
     this.file = element("code");
     this.where = element("p", { className: "where" }, "Full log: ", this.file);
     root.append(element("header", {}, this.title, close), this.others, this.end, this.facts,
-      element("p", { className: "buttons" }, this.again, this.meaning), this.fault, this.lines, this.nothing,
+      element("p", { className: "buttons" }, this.again, this.meaning), this.error, this.lines, this.nothing,
       element("details", {}, element("summary", {}, "Event"), this.event), this.where);
     root.addEventListener("keydown", ({ key }) => { if (key === "Escape") this.close(); });
     addEventListener("hashchange", () => this.route());
@@ -98,7 +98,7 @@ export class RunPanel {
     write(this.title, job.name);
     this.list(runs, this.run);
     if (!this.run) this.empty("No runs yet.");
-    else if (this.run.id !== this.shown && !this.asking) this.load(this.run.id);
+    else if (this.run.id !== this.shown && !this.loading) this.load(this.run.id);
   }
 
   /** empty resets the panel.
@@ -107,7 +107,7 @@ export class RunPanel {
     this.shown = this.read = 0;
     this.left = pollsAfterEnd;
     this.lines.replaceChildren();
-    for (const part of [this.fault, this.where]) part.hidden = true;
+    for (const part of [this.error, this.where]) part.hidden = true;
     for (const part of [this.end, this.facts, this.meaning, this.event]) write(part, "");
     write(this.nothing, why);
     this.again.ariaDisabled = "true";
@@ -138,19 +138,19 @@ export class RunPanel {
    * @param {number} id */
   async load(id) {
     clearTimeout(this.timer);
-    this.asking = true;
+    this.loading = true;
     /** @type {RunDetails | undefined} */
     let details;
     let gone = false;
     let lost = false; // stop polling until the stream reconnects
     try {
-      const answer = await fetch(`run?id=${id}&after=${id === this.shown ? this.read : 0}`);
-      gone = answer.status === 404;
-      if (answer.ok) details = await answer.json();
+      const response = await fetch(`run?id=${id}&after=${id === this.shown ? this.read : 0}`);
+      gone = response.status === 404;
+      if (response.ok) details = await response.json();
     } catch {
       lost = true;
     }
-    this.asking = false;
+    this.loading = false;
     if (!this.run) return; // the panel was closed during the request
     if (details?.run.job === this.name) {
       if (id !== this.shown) this.empty();
@@ -176,20 +176,20 @@ export class RunPanel {
     write(this.end, run.ended ? `${endText(run.look)} after ${duration(run.ended - begin)}` : run.acquired ? "● running" : "● starting");
     const process = job?.environments.find(({ id }) => id === run.environment);
     write(this.facts, [
-      run.tick && `tick of ${moment(run.tick, state?.timeZone)}`, run.since && `since ${moment(run.since, state?.timeZone)}`, `run ${run.name}`,
+      run.tick && `tick ${moment(run.tick, state?.timeZone)}`, run.since && `since ${moment(run.since, state?.timeZone)}`, `run ${run.name}`,
       run.partition !== undefined && `partition ${run.partition}`,
       (run.attempt ?? 1) > 1 && `attempt ${run.attempt}`, process && `process ${process.number}`, run.why && run.why !== fault?.message && run.why,
     ].filter(Boolean).join(" · "));
     this.again.ariaDisabled = String(!run.invoked || forgot);
     write(this.meaning, !run.invoked ? "" : run.played ? "Simulates this date again." : run.tick && (state?.done ?? 0) >= run.tick
       ? "This tick is completed. The run is forced and repeats the work." : "Redelivers the same event.");
-    this.fault.hidden = !fault;
+    this.error.hidden = !fault;
     write(this.message, fault ? [fault.type, fault.message].filter(Boolean).join(": ") : "");
     write(this.stack, fault?.stack ?? "");
     this.stack.hidden = !fault?.stack;
     write(this.event, pretty(event) + (cut ? "\n… (truncated)" : ""));
     this.add(lines, from, to, begin);
-    write(this.nothing, forgot ? "The event and log are no longer in memory." : !this.read && run.ended ? "It logged nothing." : "");
+    write(this.nothing, forgot ? "The event and log are no longer in memory." : !this.read && run.ended ? "No log output." : "");
     this.where.hidden = !state?.log;
     write(this.file, `grep ${run.name} ${quoted(state?.log ?? "")}`);
   }

@@ -2,7 +2,7 @@
 // track that scrolls. Old elements are removed.
 import { element, write } from "./dom.js";
 import { act, button } from "./actions.js";
-import { clock, endText, shortToken } from "./format.js";
+import { clock, shortToken } from "./format.js";
 import { link } from "./run.js";
 
 /** @import { Environment, JobState, Run } from "./view.js" */
@@ -90,6 +90,20 @@ export class Timeline {
       entry.parts = this.parts(entry.run);
       this.track.append(...entry.parts);
     }
+    this.fitLabels();
+  }
+
+  /** fitLabels limits each outcome label to the gap before the next run in its lane. */
+  fitLabels() {
+    /** @type {Map<number | undefined, number>} */
+    const nextStart = new Map(); // by lane
+    for (const { run, parts } of [...this.runs.values()].reverse()) {
+      const lane = this.laneOf.get(run.environment);
+      const next = nextStart.get(lane);
+      const label = parts.find(({ className }) => className === "outcome");
+      if (next) label?.style.setProperty("--room", String(seconds(next - run.ended)));
+      nextStart.set(lane, run.began);
+    }
   }
 
   /** assign gives each visible process a stable lane. An exited process's lane is reused
@@ -97,10 +111,10 @@ export class Timeline {
    * @param {Environment[]} environments */
   assign(environments) {
     const busy = new Set([...this.runs.values()].map(({ run }) => run.environment));
-    const there = new Map(environments.filter(({ id, gone }) => !gone || busy.has(id)).map((e) => [e.id, e]));
-    for (const id of this.laneOf.keys()) if (!there.has(id)) this.laneOf.delete(id);
-    const free = this.lanes.map((id) => !id || !there.has(id) || (Boolean(there.get(id)?.gone) && id !== this.state?.holder?.environment));
-    for (const id of there.keys()) {
+    const visible = new Map(environments.filter(({ id, gone }) => !gone || busy.has(id)).map((e) => [e.id, e]));
+    for (const id of this.laneOf.keys()) if (!visible.has(id)) this.laneOf.delete(id);
+    const free = this.lanes.map((id) => !id || !visible.has(id) || (Boolean(visible.get(id)?.gone) && id !== this.state?.holder?.environment));
+    for (const id of visible.keys()) {
       if (this.laneOf.has(id)) continue;
       const lane = free.includes(true) ? free.indexOf(true) : this.lanes.length;
       free[lane] = false;
@@ -110,11 +124,11 @@ export class Timeline {
     this.lanes.length = Math.max(0, ...[...this.laneOf.values()].map((lane) => lane + 1));
     this.root.style.setProperty("--lanes", String(Math.max(this.lanes.length, 2)));
     for (const [id, head] of this.processes) {
-      if (this.lanes.includes(id) && there.has(id)) continue;
+      if (this.lanes.includes(id) && visible.has(id)) continue;
       head.root.remove();
       this.processes.delete(id);
     }
-    for (const environment of there.values()) if (this.lanes.includes(environment.id)) this.head(environment);
+    for (const environment of visible.values()) if (this.lanes.includes(environment.id)) this.head(environment);
   }
 
   /** @param {Environment} environment */
@@ -152,19 +166,18 @@ export class Timeline {
     } else if (run.invoked && !(run.acquired - run.invoked < 200 && run.acquired)) parts.push(this.piece("bar waiting", run, run.invoked, run.acquired || end));
     if (run.acquired) {
       const bar = this.piece("bar working", run, run.acquired, end, element("span", {}, run.partition === undefined ? shortToken(run.token) : `p${run.partition}`));
-      bar.title = `Tick of ${clock(run.tick)}, token ${run.token}: open the run`;
+      bar.title = `Tick ${clock(run.tick)}, token ${run.token}: open the run`;
       parts.push(bar);
     }
     for (const { kind, from, to } of run.spans) parts.push(this.piece(`bar ${kind}`, run, from, to || end, element("span", {}, spanText[kind] ?? kind)));
     for (const { kind, at, text } of run.marks) parts.push(this.mark(run, kind, at, text));
     if (run.tookOver) parts.push(this.handover(run));
-    const refused = run.marks.some(({ kind }) => kind === "refused"); // more specific than "lost"
+    const refused = run.marks.some(({ kind }) => kind === "refused"); // the rejection mark replaces the "lost" label
     if (end && !(refused && run.outcome === "lost")) {
-      const text = run.outcome === "continued" ? run.look.sign : endText(run.look); // the next run leaves no room
-      const label = this.piece("outcome", run, end, end, text);
+      const label = this.piece("outcome", run, end, end, element("span", {}, run.look.sign), element("span", {}, run.look.text));
       label.dataset.outcome = run.outcome;
       label.dataset.end = run.look.kind;
-      label.title = run.why;
+      label.title = run.why || run.look.text;
       parts.push(label);
     }
     return parts;
@@ -218,11 +231,11 @@ class ProcessHeader {
     /** @type {Environment | undefined} */
     this.state = undefined; // until the first update
     /** @type {(text: string, what: () => string) => HTMLElement} */
-    const ask = (text, what) => button(element("button", { data: { do: text.toLowerCase() } }, text), () => act({ do: what(), environment: id }));
+    const actionButton = (text, what) => button(element("button", { data: { do: text.toLowerCase() } }, text), () => act({ do: what(), environment: id }));
     this.name = element("span", { className: "name" });
-    this.freeze = ask("Freeze", () => (this.state?.frozen ? "thaw" : "freeze"));
-    this.cut = ask("Cut off", () => (this.state?.cut ? "reconnect" : "cut"));
-    this.kill = ask("Kill", () => "kill");
+    this.freeze = actionButton("Freeze", () => (this.state?.frozen ? "thaw" : "freeze"));
+    this.cut = actionButton("Disconnect", () => (this.state?.cut ? "reconnect" : "cut"));
+    this.kill = actionButton("Kill", () => "kill");
     this.root = element("div", { className: "head", role: "group" }, this.name, this.freeze, this.kill, this.cut);
   }
 
@@ -234,8 +247,8 @@ class ProcessHeader {
     this.name.title = gone ? "" : `dlv attach ${pid}`;
     this.root.ariaLabel = `process ${number}, pid ${pid}`;
     write(this.freeze, frozen ? "Thaw" : "Freeze");
-    write(this.cut, cut ? "Connect" : "Cut off");
-    for (const made of [this.freeze, this.kill, this.cut]) made.ariaDisabled = String(!busy && !(made === this.cut && cut));
+    write(this.cut, cut ? "Reconnect" : "Disconnect");
+    for (const node of [this.freeze, this.kill, this.cut]) node.ariaDisabled = String(!busy && !(node === this.cut && cut));
     this.freeze.className = frozen ? "primary" : "";
     this.cut.className = cut ? "on" : "";
     this.root.classList.toggle("gone", Boolean(gone));

@@ -26,7 +26,7 @@
  * @property {string} [timeZone] of the schedule
  * @property {string} [trouble] why its schedule is inactive
  * @property {string} [log] log file path
- * @property {number} next when its schedule fires next; 0: it has none
+ * @property {number} next time of the next tick, or 0
  * @property {number} lease
  * @property {number} token
  * @property {number} done
@@ -39,7 +39,7 @@
  */
 
 /**
- * @typedef {object} Chain the unfinished tick of a job with FinishWithin
+ * @typedef {object} Chain the unfinished tick a job with FinishWithin
  * @property {number} tick
  * @property {number} invocations
  * @property {number} checkpointed
@@ -50,9 +50,9 @@
  * @property {{status: string, text: string}[]} [partitions]
  */
 
-/** @typedef {{run: number, tick: number, at: number, outcome: string, look: Look, why: string}} Ended */
+/** @typedef {{run: number, tick: number, at: number, outcome: string, look: Badge, why: string}} Ended */
 
-/** @typedef {{kind: "" | "done" | "failed" | "other", sign: string, text: string}} Look how a run ended */
+/** @typedef {{kind: "" | "done" | "failed" | "other", sign: string, text: string}} Badge how to display an outcome */
 
 /**
  * @typedef {object} Environment a process of a function
@@ -64,13 +64,13 @@
  * @property {boolean} frozen
  * @property {boolean} [held] paused in a debugger
  * @property {boolean} cut
- * @property {number} gone when it ended
+ * @property {number} gone exit time
  */
 
 /**
  * @typedef {object} Run one delivery of a tick.
  * @property {number} id
- * @property {string} [name] in the log file
+ * @property {string} [name] identifies the run in the log file
  * @property {string} job
  * @property {string} environment
  * @property {number} [attempt] greater than 1 for a Lambda retry
@@ -85,7 +85,7 @@
  * @property {number} token
  * @property {number} tookOver the previous holder's token, after a takeover
  * @property {string} outcome
- * @property {Look} look
+ * @property {Badge} look
  * @property {string} why
  * @property {{kind: string, from: number, to: number}[]} spans
  * @property {{kind: string, at: number, text: string}[]} marks
