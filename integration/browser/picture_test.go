@@ -28,7 +28,7 @@ func TestPicture(t *testing.T) {
 	p.click("#tour")
 	p.until(`document.querySelector("#steps .end")`)
 	setScheme("light")
-	time.Sleep(12 * time.Second) // let the rejected write scroll away from the edge
+	time.Sleep(14 * time.Second) // let the rejected write scroll away from the edge
 	evaluate[string](p, stopBeforeTick)
 	p.until("window.stopped")
 	for _, scheme := range []string{"light", "dark"} {
