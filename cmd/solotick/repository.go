@@ -56,7 +56,7 @@ func (r *repository) bind(cmd *cobra.Command) {
 	flags.StringArrayVar(&r.project.Commands, "command", nil, "`JOB=COMMAND` that starts a non-Go runtime client; JOB is a name or settings file; repeatable")
 	flags.BoolVar(&r.project.KeepEvent, "keep-event", false, "give a --command function its schedule's original event, and return its own response")
 	flags.StringArrayVar(&r.project.Parameters, "parameter", nil, "`NAME=VALUE` for a template's parameter, resource or attribute, such as Stage=dev; repeatable")
-	flags.StringVar(&r.project.Folder, "functions", "", "`directory` of prebuilt <job>/bootstrap executables")
+	flags.StringVar(&r.project.PrebuiltDir, "functions", "", "`directory` of prebuilt <job>/bootstrap executables")
 }
 
 // check validates the flags before anything is built.
@@ -100,11 +100,11 @@ var templates = []string{"template.yaml", "template.yml", "template.json"}
 // module, and only if the user has not specified any jobs.
 func (r *repository) detectJobs() {
 	p := &r.project
-	if p.Folder != "" || len(p.Packages) > 0 || exists("go.mod") {
+	if p.PrebuiltDir != "" || len(p.Packages) > 0 || exists("go.mod") {
 		return
 	}
 	if exists(built) {
-		p.Folder = built
+		p.PrebuiltDir = built
 	} else if i := slices.IndexFunc(templates, exists); i >= 0 && len(p.Schemas) == 0 && len(p.Commands) == 0 {
 		p.Schemas = templates[i : i+1]
 	}
@@ -129,7 +129,7 @@ func (r *repository) load(ctx context.Context) (playground.Options, error) {
 	if only := r.project.Only; errors.Is(err, project.ErrNoJob) && only != "" {
 		switch folder := asPackage(only); {
 		case exists(path.Join(built, only, "bootstrap")): // The executable creates its own handler.
-			r.project.Folder = built
+			r.project.PrebuiltDir = built
 			p, err = project.Load(ctx, r.project)
 		case strings.Contains(only, "/") && folder != only:
 			r.project.Only, r.project.Packages = "", []string{folder}

@@ -68,7 +68,7 @@ func newUp(c console) *cobra.Command {
 				if err := onlyForScenario(cmd); err != nil {
 					return err
 				}
-				demo.Functions, demo.Listen = cmp.Or(r.project.Folder, built), cmp.Or(listen, "127.0.0.1:0")
+				demo.Functions, demo.Listen = cmp.Or(r.project.PrebuiltDir, built), cmp.Or(listen, "127.0.0.1:0")
 				ok, err := scenario.Run(cmd.Context(), demo)
 				return verdict(cmd.Context(), ok, err)
 			}

@@ -123,8 +123,8 @@ func (c *Client) Next(ctx context.Context) (*Invocation, error) {
 	}, nil
 }
 
-// Answer ends an invocation with a response. The default content type is JSON.
-func (c *Client) Answer(ctx context.Context, inv *Invocation, a Answer) error {
+// Respond ends an invocation with a response. The default content type is JSON.
+func (c *Client) Respond(ctx context.Context, inv *Invocation, a Result) error {
 	header := inv.replyHeader()
 	header.Set(contentType, a.contentType)
 	_, _, err := c.send(ctx, http.MethodPost, "invocation/"+inv.ID+"/response", a.Response, header)

@@ -181,7 +181,7 @@ func TestClientRequests(t *testing.T) {
 	}
 	failure := runtimeapi.Failure{Type: "E", Report: []byte(`{"errorMessage":"m","stackTrace":["s"]}`)}
 	for want, tell := range map[string]func() error{
-		`POST /2018-06-01/runtime/invocation/r1/response i7  {}`: func() error { return client.Answer(ctx, inv, runtimeapi.Answer{Response: []byte("{}")}) },
+		`POST /2018-06-01/runtime/invocation/r1/response i7  {}`: func() error { return client.Respond(ctx, inv, runtimeapi.Result{Response: []byte("{}")}) },
 		`POST /2018-06-01/runtime/invocation/r1/error i7 E {"errorMessage":"other","stackTrace":["s"]}`: func() error {
 			return client.Fail(ctx, inv, failure.WithMessage("other"))
 		},
@@ -200,7 +200,7 @@ func TestClientRequests(t *testing.T) {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
-	if err := client.Answer(ctx, inv, runtimeapi.Answer{Response: []byte(`"too much"`)}); err == nil || !strings.Contains(err.Error(), "413 Request Entity Too Large: no room") {
+	if err := client.Respond(ctx, inv, runtimeapi.Result{Response: []byte(`"too much"`)}); err == nil || !strings.Contains(err.Error(), "413 Request Entity Too Large: no room") {
 		t.Errorf("%v", err)
 	}
 }

@@ -21,8 +21,8 @@ const (
 	MaxPayload = 6<<20 + 100
 )
 
-// Answer is the runtime's response or error for an event.
-type Answer struct {
+// Result is the runtime's response or error for an event.
+type Result struct {
 	Response []byte // nil after a failure, or if Size exceeds the limit
 	Size     int64  // full response size in bytes
 	Failure  *Failure
@@ -46,7 +46,7 @@ type Server struct {
 type task struct {
 	*Invocation
 	until  time.Time
-	answer chan Answer
+	result chan Result
 	direct bool // the response goes straight to Lambda
 }
 
@@ -72,8 +72,8 @@ func (s *Server) hand(ctx context.Context, t *task) error {
 
 // Invoke passes an event to the runtime and returns the response. The runtime receives the
 // deadline of ctx. If ctx is canceled first, Invoke returns its cause.
-func (s *Server) Invoke(ctx context.Context, inv *Invocation) (Answer, error) {
-	t := &task{Invocation: inv, until: inv.Deadline, answer: make(chan Answer, 1)}
+func (s *Server) Invoke(ctx context.Context, inv *Invocation) (Result, error) {
+	t := &task{Invocation: inv, until: inv.Deadline, result: make(chan Result, 1)}
 	if end, limited := ctx.Deadline(); limited {
 		t.until = end
 	}
@@ -83,21 +83,21 @@ func (s *Server) Invoke(ctx context.Context, inv *Invocation) (Answer, error) {
 // Forward passes an event to the runtime and streams the response or error to Lambda unchanged.
 // It returns the cause of ctx if ctx is canceled first.
 func (s *Server) Forward(ctx context.Context, inv *Invocation) error {
-	_, err := s.run(ctx, &task{Invocation: inv, until: inv.Deadline, answer: make(chan Answer, 1), direct: true})
+	_, err := s.run(ctx, &task{Invocation: inv, until: inv.Deadline, result: make(chan Result, 1), direct: true})
 	return err
 }
 
-func (s *Server) run(ctx context.Context, t *task) (Answer, error) {
+func (s *Server) run(ctx context.Context, t *task) (Result, error) {
 	s.setCurrent(t)
 	defer s.setCurrent(nil)
 	if err := s.hand(ctx, t); err != nil {
-		return Answer{}, err
+		return Result{}, err
 	}
 	select {
-	case a := <-t.answer:
+	case a := <-t.result:
 		return a, nil
 	case <-ctx.Done():
-		return Answer{}, context.Cause(ctx)
+		return Result{}, context.Cause(ctx)
 	}
 }
 
@@ -127,7 +127,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case ours && call == "next" && r.Method == http.MethodGet:
 		s.next(w, r)
 	case ours && (verb == "response" || verb == "error") && r.Method == http.MethodPost:
-		s.takeAnswer(w, r, id)
+		s.acceptResult(w, r, id)
 	case r.URL.Path == Prefix+"init/error" && r.Method == http.MethodPost:
 		s.failInit(w, r)
 	default:
@@ -155,39 +155,39 @@ func (s *Server) next(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(t.Event) // a runtime exit is detected separately
 }
 
-func (s *Server) takeAnswer(w http.ResponseWriter, r *http.Request, id string) {
+func (s *Server) acceptResult(w http.ResponseWriter, r *http.Request, id string) {
 	if t := s.finish(id, true); t != nil {
-		defer close(t.answer)
+		defer close(t.result)
 		s.passthrough.ServeHTTP(w, r)
 		return
 	}
-	a, wrong := ReadAnswer(r, s.limit)
-	if wrong != nil {
-		Reply(w, wrong)
+	a, rejection := ReadResult(r, s.limit)
+	if rejection != nil {
+		Reply(w, rejection)
 		return
 	}
 	t := s.finish(id, false)
 	if t == nil {
-		Reply(w, NewRefusal(http.StatusBadRequest, "InvalidRequestID", "this invocation is not running here"))
+		Reply(w, NewRejection(http.StatusBadRequest, "InvalidRequestID", "this invocation is not running here"))
 		return
 	}
-	t.answer <- a
+	t.result <- a
 	Reply(w, nil)
 }
 
 func (s *Server) failInit(w http.ResponseWriter, r *http.Request) {
-	a, wrong := ReadAnswer(r, 0)
-	if wrong == nil {
+	a, rejection := ReadResult(r, 0)
+	if rejection == nil {
 		if err := s.lambda.FailInit(r.Context(), a.Failure.WithMessage(a.Failure.Text())); err != nil {
-			wrong = NewRefusal(http.StatusBadGateway, "InvalidRequest", err.Error())
+			rejection = NewRejection(http.StatusBadGateway, "InvalidRequest", err.Error())
 		}
 	}
-	Reply(w, wrong)
+	Reply(w, rejection)
 }
 
-// ReadAnswer reads a runtime's response or error. It discards the body of a response that
+// ReadResult reads a runtime's response or error. It discards the body of a response that
 // exceeds the size limit.
-func ReadAnswer(r *http.Request, most int64) (a Answer, wrong *Refusal) {
+func ReadResult(r *http.Request, most int64) (a Result, rejection *Rejection) {
 	var err error
 	if strings.HasSuffix(r.URL.Path, "/error") {
 		a.Failure = &Failure{Type: r.Header.Get(errorType), cause: r.Header.Get(errorCause)}
@@ -201,34 +201,34 @@ func ReadAnswer(r *http.Request, most int64) (a Answer, wrong *Refusal) {
 		}
 	}
 	if err != nil {
-		return a, NewRefusal(http.StatusBadRequest, "InvalidRequest", "read request body: "+err.Error())
+		return a, NewRejection(http.StatusBadRequest, "InvalidRequest", "read request body: "+err.Error())
 	}
 	if kind := r.Trailer.Get(errorType); kind != "" { // a streamed response ended with an error
 		report, err := base64.StdEncoding.DecodeString(r.Trailer.Get(errorBody))
 		if err != nil || len(report) == 0 {
 			report = NewFailure(kind, cmp.Or(r.Trailer.Get(errorBody), "the response stream was interrupted")).Report
 		}
-		a = Answer{Failure: &Failure{Type: kind, Report: report}}
+		a = Result{Failure: &Failure{Type: kind, Report: report}}
 	}
 	return a, nil
 }
 
-// Refusal is an error response from the Runtime API.
-type Refusal struct {
+// Rejection is an error response from the Runtime API.
+type Rejection struct {
 	Status int `json:"-"`
 	Report
 }
 
-// NewRefusal returns a Refusal with the given HTTP status.
-func NewRefusal(status int, kind, message string) *Refusal {
-	return &Refusal{status, Report{message, kind}}
+// NewRejection returns a Rejection with the given HTTP status.
+func NewRejection(status int, kind, message string) *Rejection {
+	return &Rejection{status, Report{message, kind}}
 }
 
 // Reply sends refusal, or a success response if refusal is nil. It ignores write errors.
-func Reply(w http.ResponseWriter, refusal *Refusal) {
+func Reply(w http.ResponseWriter, rejection *Rejection) {
 	status, body := http.StatusAccepted, any(map[string]string{"status": "OK"})
-	if refusal != nil {
-		status, body = refusal.Status, refusal
+	if rejection != nil {
+		status, body = rejection.Status, rejection
 	}
 	w.Header().Set(contentType, asJSON)
 	w.WriteHeader(status)

@@ -22,7 +22,7 @@ import (
 type invocation struct {
 	*wrapper
 	event     *runtimeapi.Invocation
-	answer    runtimeapi.Answer
+	answer    runtimeapi.Result
 	exited    bool // the runtime exited without being killed
 	succeeded bool // Lambda received a response, not an error
 }
@@ -164,12 +164,12 @@ func (i *invocation) respond(res singleton.Result, err error) error {
 	if err != nil {
 		return fmt.Errorf("encode run result: %w", err)
 	}
-	return i.succeed(runtimeapi.Answer{Response: body})
+	return i.succeed(runtimeapi.Result{Response: body})
 }
 
-func (i *invocation) succeed(a runtimeapi.Answer) error {
+func (i *invocation) succeed(a runtimeapi.Result) error {
 	i.succeeded = true
-	return i.lambda.Answer(context.Background(), i.event, a)
+	return i.lambda.Respond(context.Background(), i.event, a)
 }
 
 func (i *invocation) fail(f runtimeapi.Failure) error {

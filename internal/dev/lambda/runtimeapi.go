@@ -80,12 +80,12 @@ func (a *runtimeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.routes.ServeHTTP(w, r)
 }
 
-func invalidState(message string) *runtimeapi.Refusal {
-	return runtimeapi.NewRefusal(http.StatusForbidden, "InvalidStateTransition", message)
+func invalidState(message string) *runtimeapi.Rejection {
+	return runtimeapi.NewRejection(http.StatusForbidden, "InvalidStateTransition", message)
 }
 
-func invalidRequestID(format, id string) *runtimeapi.Refusal {
-	return runtimeapi.NewRefusal(http.StatusBadRequest, "InvalidRequestID", fmt.Sprintf(format, id))
+func invalidRequestID(format, id string) *runtimeapi.Rejection {
+	return runtimeapi.NewRejection(http.StatusBadRequest, "InvalidRequestID", fmt.Sprintf(format, id))
 }
 
 // next blocks until an invocation is available and sends it.
@@ -143,7 +143,7 @@ func (a *runtimeAPI) initError(w http.ResponseWriter, r *http.Request) {
 func readResult(w http.ResponseWriter, r *http.Request) (result Result, size int64, ok bool) {
 	// Read at most one byte past the limit, because the body could be endless.
 	r.Body, r.ContentLength = io.NopCloser(io.LimitReader(r.Body, maxResponse+1)), min(r.ContentLength, maxResponse+1)
-	response, rejection := runtimeapi.ReadAnswer(r, maxResponse)
+	response, rejection := runtimeapi.ReadResult(r, maxResponse)
 	if rejection != nil {
 		runtimeapi.Reply(w, rejection)
 		return Result{}, 0, false
@@ -162,7 +162,7 @@ func readResult(w http.ResponseWriter, r *http.Request) (result Result, size int
 //
 // The returned channel delivers the invocation. If a process makes more concurrent requests
 // than MaxConcurrency allows, the channel of the oldest request is closed.
-func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Refusal) {
+func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rejection) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var running, returned []*invocation
@@ -222,12 +222,12 @@ func (s *Service) withdraw(e *environment, request chan *invocation) {
 }
 
 // pendingInvocation returns the invocation with this ID if it can still accept a response.
-func (e *environment) pendingInvocation(id string) (*invocation, *runtimeapi.Refusal) {
+func (e *environment) pendingInvocation(id string) (*invocation, *runtimeapi.Rejection) {
 	for _, inv := range e.invocations {
 		switch {
 		case inv.id != id || inv.started.IsZero():
 		case inv.leftRunning:
-			return nil, runtimeapi.NewRefusal(http.StatusGone, "InvokeTimeout", fmt.Sprintf("invocation %q has timed out", id))
+			return nil, runtimeapi.NewRejection(http.StatusGone, "InvokeTimeout", fmt.Sprintf("invocation %q has timed out", id))
 		case inv.finished:
 			return nil, invalidRequestID("invocation %q has finished", id)
 		default:
@@ -238,7 +238,7 @@ func (e *environment) pendingInvocation(id string) (*invocation, *runtimeapi.Ref
 }
 
 // acceptResult sets the result of a running invocation.
-func (s *Service) acceptResult(e *environment, id string, result Result, tooLarge bool) *runtimeapi.Refusal {
+func (s *Service) acceptResult(e *environment, id string, result Result, tooLarge bool) *runtimeapi.Rejection {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	inv, err := e.pendingInvocation(id)
@@ -248,7 +248,7 @@ func (s *Service) acceptResult(e *environment, id string, result Result, tooLarg
 	if tooLarge {
 		message := fmt.Sprintf("Exceeded maximum allowed payload size (%d bytes).", maxResponse)
 		result = failure(inv, ErrorResponseSize, message)
-		err = runtimeapi.NewRefusal(http.StatusRequestEntityTooLarge, "RequestEntityTooLarge", message)
+		err = runtimeapi.NewRejection(http.StatusRequestEntityTooLarge, "RequestEntityTooLarge", message)
 	}
 	s.finish(e, inv, result)
 	if e.config.MaxConcurrency > 1 { // otherwise the caller waits until the environment is idle
@@ -259,7 +259,7 @@ func (s *Service) acceptResult(e *environment, id string, result Result, tooLarg
 
 // acceptInitError fails the init with the error that the function reported. The process is
 // killed if it does not exit within exitTime.
-func (s *Service) acceptInitError(e *environment, result Result) *runtimeapi.Refusal {
+func (s *Service) acceptInitError(e *environment, result Result) *runtimeapi.Rejection {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e.initialized || e.initFailed {

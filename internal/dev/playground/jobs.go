@@ -148,7 +148,7 @@ const logLevel = "AWS_LAMBDA_LOG_LEVEL"
 // wrap configures a non-Go function to start through the wrapper, as it does when deployed.
 func wrap(f *lambda.Function, own project.Function) {
 	r := own.Runtime
-	f.Args, f.Root, f.Handler = append([]string{project.WrapperCommand}, r.Command...), r.Folder, r.Handler
+	f.Args, f.Root, f.Handler = append([]string{project.WrapperCommand}, r.Command...), r.Dir, r.Handler
 	f.Env[describe.Spec] = describe.WriteSpec(schedule.WithInterval(own.Spec))
 	if own.Spec.FinishWithin > 0 {
 		f.Env[describe.Continuations] = "true"

@@ -30,7 +30,7 @@ func TestNonGoFunctionIsWrapped(t *testing.T) {
 	f := lambda.Function{Env: map[string]string{"TABLE": "orders", logLevel: "DEBUG"}}
 	wrap(&f, project.Function{
 		Spec:    job.Spec{Name: "digest", Schedule: "rate(1 hour)", Lease: 5 * time.Second},
-		Runtime: &project.Runtime{Command: []string{"/venv/bin/python3", "-m", "awslambdaric", "app.handler"}, Handler: "app.handler", Folder: "/src", Fence: "dynamodb"},
+		Runtime: &project.Runtime{Command: []string{"/venv/bin/python3", "-m", "awslambdaric", "app.handler"}, Handler: "app.handler", Dir: "/src", Fence: "dynamodb"},
 	})
 	if want := []string{project.WrapperCommand, "/venv/bin/python3", "-m", "awslambdaric", "app.handler"}; !slices.Equal(f.Args, want) || f.Root != "/src" || f.Handler != "app.handler" {
 		t.Errorf("started with %q in %q for %q", f.Args, f.Root, f.Handler)

@@ -101,7 +101,7 @@ func TestLoadRunsCDKAsset(t *testing.T) {
 		t.Errorf("without --schema: got %v", err)
 	}
 	p, err := load(t, Options{Schemas: []string{"cdk.out/a.template.json"}})
-	if err != nil || p.Functions[0].Runtime.Folder != root+"/cdk.out/asset.0ab1" {
+	if err != nil || p.Functions[0].Runtime.Dir != root+"/cdk.out/asset.0ab1" {
 		t.Errorf("got %+v, %v", p, err)
 	}
 }

@@ -30,7 +30,7 @@ type Runtime struct {
 	Language string   // display name, such as Python
 	Command  []string // runtime client path and arguments
 	Handler  string
-	Folder   string // code directory
+	Dir      string // code directory
 	Fence    string // value of SOLOTICK_FENCE; empty if writes are not fenced
 	// Event holds optional fields to add to each tick event.
 	Event map[string]any
@@ -163,7 +163,7 @@ func (in *input) readCommands(o Options) error {
 		errs = append(errs, err)
 		all[c.spec.Name] = c
 	}
-	inGo := o.Folder != "" || checkInModule() == nil
+	inGo := o.PrebuiltDir != "" || checkInModule() == nil
 	for _, name := range slices.Sorted(maps.Keys(in.schema.Jobs)) {
 		j := in.schema.Jobs[name]
 		c, typed := all[name]
@@ -292,7 +292,7 @@ func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 	language, _ := languageOf(filepath.Base(name))
 	paths, notes := c.layerPaths()
 	return &Runtime{
-		Language: language, Command: append(words, c.words[1:]...), Handler: handler, Folder: c.folder, Fence: c.code.Fence,
+		Language: language, Command: append(words, c.words[1:]...), Handler: handler, Dir: c.folder, Fence: c.code.Fence,
 		Event: c.event, Adopted: c.adopted, Paths: paths, Notes: slices.Concat(c.notes, notes),
 	}, nil
 }

@@ -48,11 +48,11 @@ func TestCommandLoadsWithoutGo(t *testing.T) {
 	for typed, want := range map[string]Function{
 		"digest/job.json=python3 -m awslambdaric app.handler": {
 			Spec:    job.Spec{Name: "digest", Schedule: "rate(1 hour)", Lease: 10 * time.Second},
-			Runtime: &Runtime{Language: "Python", Command: []string{programs + "/python3", "-m", "awslambdaric", "app.handler"}, Folder: root + "/digest"},
+			Runtime: &Runtime{Language: "Python", Command: []string{programs + "/python3", "-m", "awslambdaric", "app.handler"}, Dir: root + "/digest"},
 		},
 		`news=snake "a word" news.run`: {
 			Spec:    job.Spec{Name: "news", Lease: job.DefaultLease},
-			Runtime: &Runtime{Language: "snake", Command: []string{programs + "/python3", programs + "/snake", "a word", "news.run"}, Folder: root},
+			Runtime: &Runtime{Language: "snake", Command: []string{programs + "/python3", programs + "/snake", "a word", "news.run"}, Dir: root},
 		},
 	} {
 		p, err := load(t, Options{Commands: []string{typed}, Wrapper: "/solotick"})
@@ -64,7 +64,7 @@ func TestCommandLoadsWithoutGo(t *testing.T) {
 		if len(p.Functions) != 1 || f.Spec.Name != want.Spec.Name || f.Spec.Schedule != want.Spec.Schedule || f.Spec.Lease != want.Spec.Lease || f.Bootstrap != "/solotick" {
 			t.Errorf("%s: got %+v", typed, p.Functions)
 		}
-		if r := f.Runtime; r.Language != want.Runtime.Language || !slices.Equal(r.Command, want.Runtime.Command) || r.Folder != want.Runtime.Folder {
+		if r := f.Runtime; r.Language != want.Runtime.Language || !slices.Equal(r.Command, want.Runtime.Command) || r.Dir != want.Runtime.Dir {
 			t.Errorf("%s: got %+v, expected %+v", typed, r, want.Runtime)
 		}
 		if len(p.Notes) > 0 || len(p.Problems) > 0 || p.Logs == "" {
@@ -158,8 +158,8 @@ func TestTemplateSelectsRuntime(t *testing.T) {
 		t.Fatal(err)
 	}
 	for typed, want := range map[string]Runtime{
-		"":                   {Language: "Python", Command: []string{programs + "/python3", "-m", "awslambdaric", "app.handler"}, Folder: root + "/cdk.out/asset.0ab1", Fence: "dynamodb"},
-		"digest=own src.app": {Language: "own", Command: []string{root + "/.venv/bin/own", "src.app"}, Folder: root, Fence: "dynamodb"},
+		"":                   {Language: "Python", Command: []string{programs + "/python3", "-m", "awslambdaric", "app.handler"}, Dir: root + "/cdk.out/asset.0ab1", Fence: "dynamodb"},
+		"digest=own src.app": {Language: "own", Command: []string{root + "/.venv/bin/own", "src.app"}, Dir: root, Fence: "dynamodb"},
 	} {
 		o := Options{Schemas: []string{"cdk.out/acme.template.json"}, Lease: 5 * time.Second}
 		if typed != "" {
@@ -170,7 +170,7 @@ func TestTemplateSelectsRuntime(t *testing.T) {
 			t.Fatal(err)
 		}
 		f := p.Functions[0]
-		if r := f.Runtime; r.Language != want.Language || !slices.Equal(r.Command, want.Command) || r.Folder != want.Folder || r.Fence != want.Fence {
+		if r := f.Runtime; r.Language != want.Language || !slices.Equal(r.Command, want.Command) || r.Dir != want.Dir || r.Fence != want.Fence {
 			t.Errorf("%q: got %+v\nexpected %+v", typed, r, want)
 		}
 		if s := f.Spec; s.Schedule != "rate(2 hours)" || s.Lease != 5*time.Second || s.Timeout != 2*time.Minute || f.Env["STOCK"] != "stock" || len(f.Env) != 1 {
@@ -204,7 +204,7 @@ Resources:
 		t.Fatal(err)
 	}
 	f := p.Functions[0]
-	if len(p.Functions) != 3 || p.Functions[1].Spec.Name != "Twice/A" || p.Functions[2].Spec.Schedule != "rate(1 day)" || f.Spec.Name != "Report" || f.Spec.Schedule != "rate(1 hour)" || f.Spec.Timeout != time.Minute || f.Runtime.Folder != root+"/reports" {
+	if len(p.Functions) != 3 || p.Functions[1].Spec.Name != "Twice/A" || p.Functions[2].Spec.Schedule != "rate(1 day)" || f.Spec.Name != "Report" || f.Spec.Schedule != "rate(1 hour)" || f.Spec.Timeout != time.Minute || f.Runtime.Dir != root+"/reports" {
 		t.Errorf("got %+v", p.Functions)
 	}
 	if input, err := f.Input([]byte(sampleEvent)); err != nil || string(input) != `{"of": "orders"}` {

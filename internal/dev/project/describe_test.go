@@ -37,7 +37,7 @@ func TestDescribeIsolatesEnvironment(t *testing.T) {
 	}
 	saw := filepath.Join(t.TempDir(), "env")
 	folder := scripts(t, map[string]string{"report": "env >" + saw + "\n" + answer(named("report"))})
-	p, err := load(t, Options{Folder: folder, Env: []string{
+	p, err := load(t, Options{PrebuiltDir: folder, Env: []string{
 		"GIVEN=a,b = 'c'\nd", "AWS_PROFILE=production", "AWS_ENDPOINT_URL_SQS=http://127.0.0.1:4566", "SOLOTICK_LOCK_TABLE=locks", "GIVEN_TWICE=1", "GIVEN_TWICE=2",
 	}})
 	if err != nil {
@@ -164,7 +164,7 @@ func TestLoadPrebuiltFunctions(t *testing.T) {
 	write(t, folder, map[string]string{"README": "no function", "template.json": `{"Resources":{
 		"F":{"Type":"AWS::Lambda::Function","Properties":{"Description":"singleton job report","Timeout":60,"MemorySize":256}},
 		"S":{"Type":"AWS::Scheduler::Schedule","Properties":{"ScheduleExpression":"cron(0 2 * * ? *)","ScheduleExpressionTimezone":"Europe/Berlin","Target":{"Arn":{"Fn::GetAtt":["F","Arn"]}}}}}}`})
-	p, err := load(t, Options{Folder: folder, Schemas: []string{filepath.Join(folder, "template.json")}})
+	p, err := load(t, Options{PrebuiltDir: folder, Schemas: []string{filepath.Join(folder, "template.json")}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -186,11 +186,11 @@ func TestLoadPrebuiltFunctions(t *testing.T) {
 	}
 
 	broken := scripts(t, nil)
-	if _, err := load(t, Options{Folder: broken}); err == nil || !strings.Contains(err.Error(), "expected NAME/bootstrap for each") {
+	if _, err := load(t, Options{PrebuiltDir: broken}); err == nil || !strings.Contains(err.Error(), "expected NAME/bootstrap for each") {
 		t.Errorf("empty directory: got %v", err)
 	}
 	write(t, broken, map[string]string{"report/bootstrap": "\x7fELF of another machine"})
-	if _, err := load(t, Options{Folder: broken}); err == nil || !strings.Contains(err.Error(), "report/bootstrap is skipped: cannot start the binary: ") {
+	if _, err := load(t, Options{PrebuiltDir: broken}); err == nil || !strings.Contains(err.Error(), "report/bootstrap is skipped: cannot start the binary: ") {
 		t.Errorf("invalid binary: got %v", err)
 	}
 }

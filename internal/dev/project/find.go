@@ -33,7 +33,7 @@ func findTemplates() (found []string) {
 
 // soleTemplate returns the project's only template if nothing else defines jobs, or "".
 func (o Options) soleTemplate() string {
-	if o.Folder != "" || len(o.Packages)+len(o.Schemas)+len(o.Commands) > 0 || checkInModule() == nil || projectHint() != "" {
+	if o.PrebuiltDir != "" || len(o.Packages)+len(o.Schemas)+len(o.Commands) > 0 || checkInModule() == nil || projectHint() != "" {
 		return ""
 	}
 	if found := findTemplates(); len(found) == 1 {

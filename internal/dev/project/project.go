@@ -74,9 +74,9 @@ func (p *Project) Close() error {
 // Options configures [Load]. The zero value loads the Go jobs under the current directory.
 type Options struct {
 	Packages []string // `go list` patterns; the default is ./...
-	// Folder replaces Packages with prebuilt binaries at <name>/bootstrap. A binary that gives
+	// PrebuiltDir replaces Packages with prebuilt binaries at <name>/bootstrap. A binary that gives
 	// no job description is named after its directory.
-	Folder string
+	PrebuiltDir string
 	// Commands lists non-Go jobs as NAME=COMMAND. They are loaded in addition to Go jobs. If
 	// Packages is set, only commands in matching directories are loaded.
 	Commands []string
@@ -169,7 +169,7 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 		return nil, l.explain(err)
 	}
 	programs = append(programs, commands...)
-	if l.Folder != "" {
+	if l.PrebuiltDir != "" {
 		for i := range programs {
 			programs[i].assumeJob(l.input.schema.Jobs)
 		}
@@ -195,7 +195,7 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	if l.dir != "" {
 		p.Logs = filepath.Join(l.dir, "logs")
 	}
-	if l.Folder == "" || l.hasCommands {
+	if l.PrebuiltDir == "" || l.hasCommands {
 		p.loader, p.Problems = l, problems
 	} else { // prebuilt binaries are never rebuilt
 		p.Notes = append(p.Notes, problems...)
@@ -220,8 +220,8 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 func (l *loader) programs(ctx context.Context, commands []program) (programs []program, problems []string, err error) {
 	l.hasCommands, l.goPackages = len(commands) > 0, l.Packages
 	switch {
-	case l.Folder != "":
-		if programs, err = prebuilt(l.Folder); err == nil {
+	case l.PrebuiltDir != "":
+		if programs, err = prebuilt(l.PrebuiltDir); err == nil {
 			err = l.describeAll(ctx, programs)
 		}
 	case !l.hasCommands || l.wantsPackages(commands):
@@ -233,7 +233,7 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 	case errors.Is(err, ErrNoModule) && len(l.Schemas) > 0 && !l.hasCommands && len(l.Packages) == 0:
 		return nil, nil, noJobError(fmt.Sprintf("no job found in %s: found no scheduled function; to run another function, add --keep-event --command 'JOB=python3 -m awslambdaric app.handler'",
 			strings.Join(l.Schemas, " and ")))
-	case err != nil && (!l.hasCommands || len(l.goPackages) > 0 || l.Folder != ""):
+	case err != nil && (!l.hasCommands || len(l.goPackages) > 0 || l.PrebuiltDir != ""):
 		return nil, nil, err
 	case err != nil && !errors.Is(err, ErrNoJob) && !errors.Is(err, ErrNoModule):
 		problems = append(problems, err.Error())
@@ -242,7 +242,7 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 		l.seen = l.snapshot()
 	}
 	if l.lock == nil { // nothing was built, but logs still need a directory
-		root, err := filepath.Abs(l.Folder)
+		root, err := filepath.Abs(l.PrebuiltDir)
 		if err == nil {
 			err = l.lockDir(filepath.Base(root), root)
 		}
