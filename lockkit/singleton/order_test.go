@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
 
 	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/dynamotest"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
@@ -22,11 +23,16 @@ func (w *world) inOrder(p *process, tick int, work singleton.Work) (singleton.Re
 	return w.invoke(p, waits, w.scheduled(time.Duration(tick)*time.Second), work, singleton.WithTickOrder())
 }
 
-// Ticks arrive during a long run and while its backlog drains. Some are delivered twice.
+// Ticks arrive during a long run and while its backlog drains. Some are delivered twice. With an
+// odd seed, one in ten responses is lost.
 func TestTickOrderRunsEveryTickOnce(t *testing.T) {
 	for seed := range uint64(20) {
 		inWorld(t, func(w *world) {
 			random := rand.New(rand.NewPCG(seed, 0))
+			losses := rand.New(rand.NewPCG(seed, 1))
+			w.db.Inject(dynamotest.Fault{Kind: dynamotest.FaultDropAnswer, Count: -1, Match: func(dynamotest.FaultRequest) bool {
+				return seed%2 == 1 && losses.IntN(10) == 0
+			}})
 			ran := make(chan int, 20)
 			var runs sync.WaitGroup
 			for tick := range 8 {
