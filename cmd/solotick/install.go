@@ -38,13 +38,16 @@ flags keep their installed values.`,
   solotick install --output deploy`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cmd.Flag("output").Changed {
-				return t.writeInstallation(cmd.Context(), output, o.Version)
-			}
 			for _, s := range installSettings {
 				if f := cmd.Flag(s.flag); f.Changed {
 					o.Settings[s.parameter] = f.Value.String()
 				}
+			}
+			if err := o.Validate(); err != nil {
+				return err
+			}
+			if cmd.Flag("output").Changed {
+				return t.writeInstallation(cmd.Context(), output, o)
 			}
 			return t.install(cmd, o, yes)
 		},
@@ -56,7 +59,6 @@ flags keep their installed values.`,
 	flags.BoolVar(&yes, "yes", false, "skip confirmation")
 	for _, s := range installSettings {
 		flags.String(s.flag, "", s.usage)
-		cmd.MarkFlagsMutuallyExclusive("output", s.flag)
 	}
 	cmd.MarkFlagsMutuallyExclusive("output", "verify-only", "downgrade")
 	cmd.MarkFlagsMutuallyExclusive("verify-only", "email")
@@ -66,9 +68,6 @@ flags keep their installed values.`,
 
 func (t *target) install(cmd *cobra.Command, o install.Options, yes bool) error {
 	ctx := cmd.Context()
-	if err := o.Validate(); err != nil {
-		return err
-	}
 	account, err := t.openAccount(cmd)
 	if err != nil {
 		return err
@@ -101,27 +100,30 @@ func (t *target) install(cmd *cobra.Command, o install.Options, yes bool) error 
 	return nil
 }
 
-func (t *target) writeInstallation(ctx context.Context, dir, release string) error {
+func (t *target) writeInstallation(ctx context.Context, dir string, o install.Options) error {
 	if dir == "" {
 		return errors.New("--output is empty: name a directory")
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil { // fail before the slow build
 		return fmt.Errorf("invalid --output: %w", err)
 	}
-	code, err := install.LoadCode(ctx, checkout(), release, t.Err)
+	code, err := install.LoadCode(ctx, checkout(), o.Version, t.Err)
 	if err != nil {
 		return err
 	}
-	commands, err := code.Write(dir)
+	commands, err := code.Write(dir, o.Settings)
 	if err != nil {
 		return err
 	}
 	if t.json {
 		return show.JSON(t.Out, map[string]any{"commands": commands})
 	}
-	fmt.Fprintln(t.Out, "To deploy these files, replace BUCKET with a bucket in the same Region and run:")
+	fmt.Fprintln(t.Out, "To deploy these files, run these commands in the target account and Region:")
 	for _, line := range commands {
 		fmt.Fprintln(t.Out, "  "+line)
+	}
+	if o.Settings[installation.CodeBucket] == "" {
+		fmt.Fprintln(t.Out, "Replace BUCKET with a bucket in that Region.")
 	}
 	return nil
 }
@@ -142,7 +144,11 @@ kept, and a later installation reuses it.`,
 			if err != nil {
 				return err
 			}
-			if err := account.Uninstall(ctx, func(what string) error { return t.confirm(ctx, what, yes) }); err != nil {
+			err = account.Uninstall(ctx, func(what string) error { return t.confirm(ctx, what, yes) })
+			if errors.Is(err, install.ErrNotInstalled) {
+				return &exitError{exitFailed, fmt.Errorf("%w: check --region and --profile", err)}
+			}
+			if err != nil {
 				return err
 			}
 			if t.json {

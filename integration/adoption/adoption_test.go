@@ -66,7 +66,7 @@ func TestAdoption(t *testing.T) {
 	deployAll("removed", false, 2)
 
 	a.solotick(0, "uninstall", "--yes")
-	a.solotick(0, "uninstall", "--yes")
+	a.solotick(1, "uninstall", "--yes") // not installed
 	a.install()
 	lock := a.arn("lambda", "function:"+function) + "#" + a.rule(function)
 	if !strings.Contains(a.solotick(0, "--table", "solotick", "history", lock), "completed") {

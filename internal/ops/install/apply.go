@@ -24,11 +24,17 @@ type Result struct {
 	Topic  string `json:"topic,omitempty"`
 	// Verified reports whether the per-function lock policy was tested.
 	Verified bool `json:"verified"`
+
+	email string
 }
 
 // String lists the ARNs and the lines to add to a function.
 func (r Result) String() string {
-	return fmt.Sprintf("Layer   %s\nPolicy  %s\nAlerts  %s\n\n%s", r.Layer, r.Policy, r.Topic, snippets)
+	alerts := "To receive alerts, subscribe to the topic."
+	if r.email != "" {
+		alerts = "Alerts go to " + r.email + " after you confirm the subscription email."
+	}
+	return fmt.Sprintf("Layer   %s\nPolicy  %s\nAlerts  %s\n\n%s\n%s", r.Layer, r.Policy, r.Topic, alerts, snippets)
 }
 
 // Apply executes a plan. If the policy test fails, it returns [ErrPolicy] and does not create
@@ -66,6 +72,6 @@ func (a *Account) Apply(ctx context.Context, p *Plan, code Code) (Result, error)
 	}
 	return Result{
 		Layer: s.outputs[installation.LayerOutput], Policy: s.outputs[installation.PolicyOutput], Topic: s.outputs[installation.TopicOutput],
-		Verified: p.verifies(),
+		Verified: p.verifies(), email: p.settings[installation.AlertEmail],
 	}, nil
 }

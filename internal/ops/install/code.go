@@ -10,9 +10,11 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/solotick/solotick/internal/deployed/installation"
@@ -143,8 +145,9 @@ func (c *Code) render(template string) string {
 	).Replace(template)
 }
 
-// Write saves the template and the zip files in dir. It returns the commands that deploy them.
-func (c *Code) Write(dir string) (commands []string, err error) {
+// Write saves the template and the zip files in dir. It returns the commands that deploy them
+// with the settings.
+func (c *Code) Write(dir string, settings map[string]string) (commands []string, err error) {
 	const template = "solotick.template.json"
 	if err := os.MkdirAll(filepath.Join(dir, keyPrefix), 0o755); err != nil {
 		return nil, err
@@ -156,10 +159,22 @@ func (c *Code) Write(dir string) (commands []string, err error) {
 			return nil, err
 		}
 	}
-	return []string{
-		"solotick install --verify-only --yes --bucket BUCKET",
-		shell.Line("aws", "s3", "sync", filepath.Join(dir, keyPrefix), "s3://BUCKET/"+keyPrefix),
-		shell.Line("aws", "cloudformation", "deploy", "--stack-name", installation.Name, "--template-file", filepath.Join(dir, template),
-			"--capabilities", "CAPABILITY_NAMED_IAM", "--parameter-overrides", installation.CodeBucket+"=BUCKET"),
-	}, nil
+	bucket := cmp.Or(settings[installation.CodeBucket], "BUCKET")
+	if settings[installation.LockAccess] != installation.TableAccess {
+		verify := []string{"solotick", "install", "--verify-only", "--yes", "--bucket", bucket}
+		if boundary := settings[installation.PermissionsBoundary]; boundary != "" {
+			verify = append(verify, "--permissions-boundary", boundary)
+		}
+		commands = append(commands, shell.Line(verify...))
+	}
+	deploy := []string{
+		"aws", "cloudformation", "deploy", "--stack-name", installation.Name, "--template-file", filepath.Join(dir, template),
+		"--capabilities", "CAPABILITY_NAMED_IAM", "--parameter-overrides", installation.CodeBucket + "=" + bucket,
+	}
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		if name != installation.CodeBucket {
+			deploy = append(deploy, name+"="+settings[name])
+		}
+	}
+	return append(commands, shell.Line("aws", "s3", "sync", filepath.Join(dir, keyPrefix), "s3://"+bucket+"/"+keyPrefix), shell.Line(deploy...)), nil
 }

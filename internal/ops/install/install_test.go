@@ -273,6 +273,35 @@ func TestUninstallIsRejectedWhileInUse(t *testing.T) {
 	})
 }
 
+func TestUninstallWithoutStackDeletesLeftovers(t *testing.T) {
+	withFake(t, func(f *fake) {
+		f.check(f.install(f.Context(), Options{VerifyOnly: true}))
+		if err := f.uninstall(); !errors.Is(err, ErrNotInstalled) || f.bucket {
+			f.Errorf("got %v and bucket %t, want ErrNotInstalled and no bucket", err, f.bucket)
+		}
+	})
+}
+
+func TestUpgradeAcceptsStackWithoutDescription(t *testing.T) {
+	withFake(t, func(f *fake) {
+		f.check(f.install(f.Context(), Options{}))
+		f.stacks[installation.Name].Description = nil
+		f.check(f.install(f.Context(), setting(installation.LockAccess, "table")))
+		f.wantInstalled(installation.LockAccess, "table")
+	})
+}
+
+func TestWrittenCommandsIncludeSettings(t *testing.T) {
+	for access, verifies := range map[string]bool{"function": true, "table": false} {
+		commands, err := new(Code).Write(t.TempDir(), map[string]string{"CodeBucket": "code", "LockAccess": access, "PermissionsBoundary": "limits"})
+		all := strings.Join(commands, "\n")
+		if err != nil || strings.Contains(all, "BUCKET") || strings.Contains(all, "--bucket code --permissions-boundary limits") != verifies ||
+			!strings.HasSuffix(all, "CodeBucket=code LockAccess="+access+" PermissionsBoundary=limits") {
+			t.Errorf("%s access: got %v and commands:\n%s", access, err, all)
+		}
+	}
+}
+
 func TestValidateRejectsInvalidSettings(t *testing.T) {
 	for name, value := range map[string]string{
 		installation.LockAccess: "all", installation.CodeBucket: "s3://code", installation.AlertEmail: "Ops <ops@example.com>", installation.PermissionsBoundary: "arn:aws:iam::111122223333:role/limits",
@@ -287,7 +316,7 @@ func TestWrittenTemplateRefersToWrittenCode(t *testing.T) {
 	dir, keys := t.TempDir(), map[string]bool{}
 	for _, layer := range []string{"old", "new"} {
 		code := Code{layer: []byte(layer), observer: []byte("observer"), version: "v1.0.0"}
-		if _, err := code.Write(dir); err != nil {
+		if _, err := code.Write(dir, nil); err != nil {
 			t.Fatal(err)
 		}
 		template, err := os.ReadFile(filepath.Join(dir, "solotick.template.json"))

@@ -181,6 +181,6 @@ func (p *Plan) String() string {
 	row("  Policy", installation.Policy(a.region)+": a function can use "+access)
 	row("  Function", installation.Observer+": reads the settings of all functions and schedules")
 	row("  Alerts", "SNS topic, two alarms and a dashboard; email: "+cmp.Or(p.settings[installation.AlertEmail], "none"))
-	row("Cost", "about $1 a month, plus $3 if you already have three dashboards")
+	row("Cost", "$0.50 a month, plus the observer's run time and up to $3 for the dashboard")
 	return b.String()
 }

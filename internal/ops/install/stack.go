@@ -70,8 +70,12 @@ func (a *Account) describe(ctx context.Context, name string) (stack, error) {
 	if s.status == types.StackStatusReviewInProgress {
 		return s, fmt.Errorf("stack %s: %w", name, errInReview)
 	}
-	// The per-function template has a similar description, but not this parameter.
-	if _, ok := s.parameters[installation.PermissionsBoundary]; !ok || !strings.HasPrefix(aws.ToString(found.Description), "solotick:") {
+	// A pipeline may replace the shared stack's description, but not its parameters.
+	ours := s.parameters[installation.LockAccess] != "" && s.parameters[installation.ExistingTable] != ""
+	if name == probeStack {
+		ours = strings.HasPrefix(aws.ToString(found.Description), "solotick: temporary")
+	}
+	if !ours {
 		return s, fmt.Errorf("stack %s (%s): %w", name, s.status, errForeignStack)
 	}
 	return s, nil

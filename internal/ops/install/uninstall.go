@@ -2,6 +2,7 @@ package install
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +14,9 @@ import (
 
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
+
+// ErrNotInstalled reports that the shared stack does not exist.
+var ErrNotInstalled = errors.New("solotick is not installed")
 
 // inUseError lists the functions, aliases and IAM identities that need the installation.
 type inUseError struct{ users []string }
@@ -30,7 +34,8 @@ func abbreviate(names []string) string {
 }
 
 // Uninstall deletes everything except the lock table, after confirm approves a description.
-// It fails if the installation is in use.
+// It fails if the installation is in use. If there is no stack, it deletes what an interrupted
+// command left and returns [ErrNotInstalled].
 func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error) error {
 	s, err := a.settled(ctx, installation.Name)
 	if err != nil {
@@ -69,6 +74,9 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 		a.logf("Bucket %s was not deleted: %v", a.defaultBucket(), err)
 	case err != nil && !hasCode(err, "NoSuchBucket"):
 		return fmt.Errorf("delete bucket %s: %w", a.defaultBucket(), err)
+	}
+	if s.id == "" {
+		return fmt.Errorf("%w in %s", ErrNotInstalled, a)
 	}
 	return nil
 }
