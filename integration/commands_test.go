@@ -26,7 +26,7 @@ func TestCommandsWithoutStack(t *testing.T) {
 		{"resume backup", "is resumed"},
 		{"exec backup --tick 2026-12-01T02:00:00Z -- echo once", "once"},
 		{"exec backup --tick 2026-12-01T02:00:00Z -- echo twice", "already completed"},
-		{"why backup --at 2026-12-01T02:00:00Z", "It did run"},
+		{"why backup --at 2026-12-01T02:00:00Z", "was completed"},
 		{"status backup", "idle"},
 	} {
 		cmd := exec.CommandContext(t.Context(), program, append([]string{"--table", table}, strings.Fields(c.args)...)...)

@@ -59,8 +59,9 @@ func newAlerts(getenv func(string) string, app *wiring.App, client *dynamodb.Cli
 	return a
 }
 
-// list returns the jobs to check and their last reported states, even if it also returns an
-// error. known is nil if a is nil or the states cannot be read.
+// list returns the jobs to check and their last reported states. If discovery fails, list
+// returns the previously known jobs along with the error. known is nil if a is nil or the
+// states cannot be read.
 func (a *alerts) list(ctx context.Context, jobs []overdue.Job) (_ []overdue.Job, known map[string]alert.Record, listErr error) {
 	if a == nil {
 		return jobs, nil, nil
@@ -82,7 +83,7 @@ func (a *alerts) list(ctx context.Context, jobs []overdue.Job) (_ []overdue.Job,
 // report publishes each change in the jobs' health, and counts the jobs by state.
 func (o *observer) report(ctx context.Context, known map[string]alert.Record, polled []polledJob) (map[alert.State]int, error) {
 	count, missing, functions := map[alert.State]int{}, maps.Clone(known), map[string]bool{}
-	var changed, silent []alert.Record
+	var changed, storeOnly []alert.Record
 	for _, p := range polled {
 		before := known[p.job.Name]
 		r := before
@@ -94,7 +95,7 @@ func (o *observer) report(ctx context.Context, known map[string]alert.Record, po
 		if r.State != before.State {
 			changed = append(changed, r)
 		} else if r.Job != before.Job { // a new or reconfigured job
-			silent = append(silent, r)
+			storeOnly = append(storeOnly, r)
 		}
 		count[r.State]++
 		delete(missing, p.job.Name)
@@ -104,7 +105,7 @@ func (o *observer) report(ctx context.Context, known map[string]alert.Record, po
 		reason := "its function, wrapper or trigger was removed or replaced, so the lock " + name + " is no longer monitored"
 		r := alert.Record{Job: missing[name].Job, State: alert.Disappeared, Reason: reason}
 		if r.Job.Schedule == "" && functions[r.Name()] { // the function got its first trigger
-			silent = append(silent, r)
+			storeOnly = append(storeOnly, r)
 		} else {
 			changed = append(changed, r)
 		}
@@ -113,7 +114,7 @@ func (o *observer) report(ctx context.Context, known map[string]alert.Record, po
 	for _, batch := range alert.Batches(changed) {
 		failures = append(failures, o.publish(ctx, batch))
 	}
-	saved := wait.Each(silent, concurrentChecks, func(_ int, r alert.Record) error { return o.alerts.store.Save(ctx, r) })
+	saved := wait.Each(storeOnly, concurrentChecks, func(_ int, r alert.Record) error { return o.alerts.store.Save(ctx, r) })
 	return count, errors.Join(append(failures, saved...)...)
 }
 
@@ -124,7 +125,7 @@ func (o *observer) publish(ctx context.Context, batch []alert.Record) error {
 	}
 	return errors.Join(wait.Each(batch, concurrentChecks, func(_ int, r alert.Record) error {
 		o.logger.LogAttrs(ctx, slog.LevelWarn, "job alert", slog.String("job", r.Name()), slog.String("state", r.State.String()), slog.String("reason", r.Reason))
-		if r.State == alert.Disappeared { // if the job returns, the ticks in between are not overdue
+		if r.State == alert.Disappeared { // Stop monitoring, so that a job that reappears is not overdue.
 			if err := o.history.Watch(ctx, r.Job.Name, history.Watched{Rhythm: overdue.Disabled}); err != nil {
 				return err
 			}

@@ -46,8 +46,8 @@ func (w *world) monitor(a *accounttest.Account, jobs ...overdue.Job) *monitored 
 	return &monitored{w, a, string(input)}
 }
 
-// poll waits, runs one poll and checks the subjects of its messages. The poll must fail without a
-// heartbeat if the account denies an operation.
+// poll waits, runs one poll and checks the subjects of its messages. If the account denies an
+// operation, the poll must fail and must not log its summary.
 func (m *monitored) poll(after time.Duration, want ...string) {
 	m.Helper()
 	time.Sleep(after)

@@ -183,7 +183,7 @@ func TestHistoryRecordsOutcomesInAnyOrder(t *testing.T) {
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for range 10 {
-		w := fresh(t)
+		w := newWorld(t)
 		twice := slices.Concat(bridge.sent, bridge.sent)
 		random.Shuffle(len(twice), func(i, j int) { twice[i], twice[j] = twice[j], twice[i] })
 		for _, event := range twice {
@@ -193,7 +193,7 @@ func TestHistoryRecordsOutcomesInAnyOrder(t *testing.T) {
 		}
 		entries, err := w.o.history.List(t.Context(), "report", history.Query{})
 		if err != nil || !reflect.DeepEqual(entries, want) {
-			t.Fatalf("%v: got %v, expected %v", err, outcomes(entries), got)
+			t.Fatalf("%v: got %v, want %v", err, outcomes(entries), got)
 		}
 	}
 }

@@ -29,15 +29,15 @@ type functionInvoker interface {
 	Invoke(context.Context, *lambda.InvokeInput, ...func(*lambda.Options)) (*lambda.InvokeOutput, error)
 }
 
-// continuations invokes the jobs with FinishWithin again until their ticks are completed. It
-// takes functions and inputs only from the stack's manifest, because events can be forged. A
-// nil value does nothing.
+// continuations invokes each job that has FinishWithin until its tick is completed. Function
+// names and inputs come only from the stack's manifest, because events can be forged. A nil
+// value does nothing.
 type continuations struct {
 	locks      *lockkit.LockTable
 	functions  functionInvoker
 	parameters ssm.GetParametersByPathAPIClient
 	logger     *slog.Logger
-	path       string // of the manifest
+	path       string // Parameter Store path of the manifest
 	observer   string // this function's name
 
 	cached atomic.Pointer[continuedJobs]

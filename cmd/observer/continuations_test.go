@@ -116,11 +116,11 @@ func TestHistoryAndContinuationsFailSeparately(t *testing.T) {
 	})
 }
 
-// A function that crashes during init leaves no trace on the lock.
+// A function that crashes during init never updates the lock item.
 func TestPollRetriesMissedTickUntilOverdue(t *testing.T) {
 	inLongStack(t, func(s *longStack) {
 		due := time.Now().Add(2 * time.Hour)
-		_, reported := s.until(due.Add(48*time.Hour), longJob)
+		_, reported := s.pollUntil(due.Add(48*time.Hour), longJob)
 		if late := reported.Sub(due) - longJob.FinishWithin; late < 0 || late > 3*overdue.Every || len(s.invoked) < 5 || len(s.invoked) > 14 {
 			t.Errorf("overdue %s after FinishWithin, with %d invocations", late, len(s.invoked))
 		}
@@ -131,7 +131,7 @@ func TestPollContinuesJobWithDisabledSchedule(t *testing.T) {
 	inLongStack(t, func(s *longStack) {
 		s.yield(time.Now())
 		time.Sleep(overdue.Every)
-		if s.look(longJob, true); len(s.invoked) != 1 {
+		if s.pollJob(longJob, true); len(s.invoked) != 1 {
 			t.Errorf("%d invocations, want 1", len(s.invoked))
 		}
 	})

@@ -90,7 +90,7 @@ func (o *observer) handle(ctx context.Context, input json.RawMessage) error {
 
 // onEvent continues the event's job and records the event, even if one part fails.
 func (o *observer) onEvent(ctx context.Context, e events.Envelope) error {
-	return errors.Join(o.continuations.onEvent(ctx, e.Detail), o.record(ctx, e), o.noteResume(ctx, e.Detail))
+	return errors.Join(o.continuations.onEvent(ctx, e.Detail), o.record(ctx, e), o.recordResume(ctx, e.Detail))
 }
 
 // record stores an event from the bus.
@@ -108,17 +108,17 @@ func (o *observer) record(ctx context.Context, e events.Envelope) error {
 	return nil
 }
 
-// noteResume records when a job was resumed. A pause can start and end between two polls, and
+// recordResume records when a job was resumed. A pause can start and end between two polls, and
 // a tick skipped during the pause is not overdue.
-func (o *observer) noteResume(ctx context.Context, detail events.Detail) error {
+func (o *observer) recordResume(ctx context.Context, detail events.Detail) error {
 	d, ok := detail.(events.ControlChanged)
 	if !ok || d.Control != events.ControlResume {
 		return nil
 	}
-	noted, err := o.history.Watched(ctx, d.Job)
-	if err != nil || noted.Since.IsZero() || !d.At.After(noted.Since) { // if zero, the first poll records it
+	stored, err := o.history.Watched(ctx, d.Job)
+	if err != nil || stored.Since.IsZero() || !d.At.After(stored.Since) { // If Since is zero, the first poll sets it.
 		return err
 	}
-	noted.Since, noted.Rests = d.At, false
-	return o.history.Watch(ctx, d.Job, noted)
+	stored.Since, stored.Rests = d.At, false
+	return o.history.Watch(ctx, d.Job, stored)
 }

@@ -40,10 +40,10 @@ type world struct {
 
 func inWorld(t *testing.T, test func(w *world)) {
 	t.Helper()
-	synctest.Test(t, func(t *testing.T) { test(fresh(t)) })
+	synctest.Test(t, func(t *testing.T) { test(newWorld(t)) })
 }
 
-func fresh(t *testing.T) *world {
+func newWorld(t *testing.T) *world {
 	t.Helper()
 	client := locktest.New().Client()
 	if err := locktest.CreateTable(t.Context(), client, "locks", "pk", "sk"); err != nil {
@@ -80,8 +80,8 @@ func (w *world) complete(spec job.Spec) {
 	}
 }
 
-// look runs one observer poll and returns the message logged for the job.
-func (w *world) look(spec job.Spec, disabled bool) string {
+// pollJob runs one observer poll and returns the message logged for the job.
+func (w *world) pollJob(spec job.Spec, disabled bool) string {
 	w.Helper()
 	input, err := json.Marshal(map[string]any{"overdue": []overdue.Job{overdue.NewJob(spec, 0, disabled)}})
 	if err != nil {
@@ -98,12 +98,12 @@ func (w *world) look(spec job.Spec, disabled bool) string {
 	return strings.Join(lines[:last], "\n")
 }
 
-// until polls every ten minutes and returns the first message about the job and its time.
-func (w *world) until(end time.Time, spec job.Spec) (string, time.Time) {
+// pollUntil polls every ten minutes and returns the first message about the job and its time.
+func (w *world) pollUntil(end time.Time, spec job.Spec) (string, time.Time) {
 	w.Helper()
 	for ; time.Now().Before(end); time.Sleep(overdue.Every) {
-		if said := w.look(spec, false); said != "" {
-			return said, time.Now()
+		if logged := w.pollJob(spec, false); logged != "" {
+			return logged, time.Now()
 		}
 	}
 	return "", time.Time{}
@@ -147,7 +147,7 @@ func TestObserverRejectsInvalidInput(t *testing.T) {
 			`7`: "invalid EventBridge envelope",
 		} {
 			if err := w.send(input); err == nil || !strings.Contains(err.Error(), want) {
-				w.Errorf("%s: got %v, expected %s", input, err, want)
+				w.Errorf("%s: got %v, want %s", input, err, want)
 			}
 		}
 		if err := w.send(`{"source":"solotick","id":"1","detail-type":"of tomorrow","detail":{}}`); err != nil || !strings.Contains(w.log.String(), "event skipped") {
@@ -163,19 +163,19 @@ func TestObserverRejectsInvalidInput(t *testing.T) {
 
 func TestObserverReportsMissedTick(t *testing.T) {
 	inWorld(t, func(w *world) { // starts at midnight on Saturday, 2000-01-01
-		if said, at := w.until(time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC), weekly); !strings.Contains(said, `level=ERROR msg="job overdue" job=weekly due=2000-01-01T02:00:00.000Z`) || !at.Equal(time.Date(2000, 1, 1, 2, 10, 0, 0, time.UTC)) {
-			w.Errorf("it never ran: %q at %s", said, at)
+		if logged, at := w.pollUntil(time.Date(2000, 1, 3, 2, 0, 0, 0, time.UTC), weekly); !strings.Contains(logged, `level=ERROR msg="job overdue" job=weekly due=2000-01-01T02:00:00.000Z`) || !at.Equal(time.Date(2000, 1, 1, 2, 10, 0, 0, time.UTC)) {
+			w.Errorf("before the first run: got %q at %s", logged, at)
 		}
 		w.complete(weekly) // manual run
-		if said, at := w.until(time.Date(2000, 1, 8, 2, 6, 0, 0, time.UTC), weekly); said != "" {
-			w.Errorf("after the manual run: %q at %s", said, at)
+		if logged, at := w.pollUntil(time.Date(2000, 1, 8, 2, 6, 0, 0, time.UTC), weekly); logged != "" {
+			w.Errorf("after the manual run: %q at %s", logged, at)
 		}
-		if said, _ := w.until(time.Date(2000, 1, 9, 0, 0, 0, 0, time.UTC), weekly); !strings.Contains(said, "due=2000-01-08T02:00:00.000Z last_completed=2000-01-01T02:10:00.000Z") {
-			w.Errorf("a week later: %q", said)
+		if logged, _ := w.pollUntil(time.Date(2000, 1, 9, 0, 0, 0, 0, time.UTC), weekly); !strings.Contains(logged, "due=2000-01-08T02:00:00.000Z last_completed=2000-01-01T02:10:00.000Z") {
+			w.Errorf("a week later: %q", logged)
 		}
 		w.complete(weekly)
-		if said := w.look(weekly, false); said != "" {
-			w.Errorf("after a completed tick: %q", said)
+		if logged := w.pollJob(weekly, false); logged != "" {
+			w.Errorf("after a completed tick: %q", logged)
 		}
 	})
 }
@@ -183,21 +183,21 @@ func TestObserverReportsMissedTick(t *testing.T) {
 func TestScheduleChangeRestartsMonitoring(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.complete(weekly)
-		w.look(weekly, false)
+		w.pollJob(weekly, false)
 		time.Sleep(2*24*time.Hour + 12*time.Hour)
 		daily := weekly
 		daily.Schedule = "cron(0 2 * * ? *)"
-		if said, at := w.until(time.Date(2000, 1, 6, 0, 0, 0, 0, time.UTC), daily); !at.Equal(time.Date(2000, 1, 4, 2, 10, 0, 0, time.UTC)) {
-			w.Errorf("made daily on Monday: %q at %s", said, at)
+		if logged, at := w.pollUntil(time.Date(2000, 1, 6, 0, 0, 0, 0, time.UTC), daily); !at.Equal(time.Date(2000, 1, 4, 2, 10, 0, 0, time.UTC)) {
+			w.Errorf("after changing to a daily schedule: got %q at %s", logged, at)
 		}
 		for range 3 * 24 * 6 {
-			if said := w.look(daily, true); said != "" {
-				w.Fatalf("while its schedule does not fire: %q", said)
+			if logged := w.pollJob(daily, true); logged != "" {
+				w.Fatalf("while the schedule is disabled: got %q", logged)
 			}
 			time.Sleep(overdue.Every)
 		}
-		if said := w.look(daily, false); said != "" {
-			w.Errorf("when it fires again: %q", said)
+		if logged := w.pollJob(daily, false); logged != "" {
+			w.Errorf("after enabling the schedule: got %q", logged)
 		}
 	})
 }
@@ -206,19 +206,19 @@ func TestPausedJobIsNotOverdue(t *testing.T) {
 	inWorld(t, func(w *world) {
 		daily := weekly
 		daily.Schedule = "cron(0 2 * * ? *)"
-		w.look(daily, false)
+		w.pollJob(daily, false)
 		end := time.Date(2000, 1, 5, 12, 5, 0, 0, time.UTC)
 		if _, err := w.o.controls.Pause(w.Context(), daily.Name, control.Pause{By: "ana", Why: "moving", Until: end}); err != nil {
 			w.Fatal(err)
 		}
 		for ; time.Now().Before(end); time.Sleep(overdue.Every) {
-			if got := w.look(daily, false); !strings.Contains(got, `level=INFO msg="job paused" job=weekly`) || !strings.Contains(got, "by=ana") || strings.Contains(got, "overdue") {
+			if got := w.pollJob(daily, false); !strings.Contains(got, `level=INFO msg="job paused" job=weekly`) || !strings.Contains(got, "by=ana") || strings.Contains(got, "overdue") {
 				w.Fatalf("while it is paused: %s", got)
 			}
 		}
 		// The next tick is expected after the pause expires.
-		if said, at := w.until(end.AddDate(0, 0, 3), daily); !strings.Contains(said, "job overdue") || !at.Equal(time.Date(2000, 1, 6, 2, 10, 0, 0, time.UTC)) {
-			w.Errorf("after the pause: %q at %s", said, at)
+		if logged, at := w.pollUntil(end.AddDate(0, 0, 3), daily); !strings.Contains(logged, "job overdue") || !at.Equal(time.Date(2000, 1, 6, 2, 10, 0, 0, time.UTC)) {
+			w.Errorf("after the pause: %q at %s", logged, at)
 		}
 	})
 }
@@ -234,31 +234,31 @@ func TestTickSkippedByPauseIsNotOverdue(t *testing.T) {
 		{-time.Hour, time.Hour, due.AddDate(0, 0, 1)},
 		{-time.Hour, -2 * time.Minute, due},
 	} {
-		for _, byItself := range []bool{true, false} {
+		for _, expires := range []bool{true, false} {
 			inWorld(t, func(w *world) {
 				daily := weekly
 				daily.Schedule = "cron(0 2 * * ? *)"
 				time.Sleep(time.Until(due.AddDate(0, 0, -1)))
 				w.complete(daily) // the job's last run
-				p, said := control.Pause{By: "ana", Why: "moving"}, ""
-				if byItself {
+				p, logged := control.Pause{By: "ana", Why: "moving"}, ""
+				if expires {
 					p.Until = due.Add(c.end)
 				}
-				for ; !strings.Contains(said, "job overdue") && time.Now().Before(due.AddDate(0, 0, 2)); time.Sleep(time.Minute) {
+				for ; !strings.Contains(logged, "job overdue") && time.Now().Before(due.AddDate(0, 0, 2)); time.Sleep(time.Minute) {
 					switch now := time.Now(); {
 					case now.Equal(due.Add(c.begin)):
 						var err error
 						if p, err = w.o.controls.Pause(w.Context(), daily.Name, p); err != nil {
 							w.Fatal(err)
 						}
-					case now.Equal(due.Add(c.end)) && !byItself:
+					case now.Equal(due.Add(c.end)) && !expires:
 						w.resume(daily.Name, p)
 					case now.Minute()%10 == 5:
-						said = w.look(daily, false)
+						logged = w.pollJob(daily, false)
 					}
 				}
-				if want := "due=" + c.missed.Format("2006-01-02T15:04:05"); !strings.Contains(said, want) {
-					w.Errorf("paused from %s to %s, expires %t: %q, expected %s", c.begin, c.end, byItself, said, want)
+				if want := "due=" + c.missed.Format("2006-01-02T15:04:05"); !strings.Contains(logged, want) {
+					w.Errorf("paused from %s to %s, expires %t: %q, want %s", c.begin, c.end, expires, logged, want)
 				}
 			})
 		}
@@ -286,7 +286,7 @@ func TestManualRunDoesNotShiftRate(t *testing.T) {
 	inWorld(t, func(w *world) {
 		rate := weekly
 		rate.Schedule = "rate(1 day)"
-		w.look(rate, false)
+		w.pollJob(rate, false)
 		time.Sleep(3 * time.Hour)
 		delivered := time.Now()
 		for _, source := range []events.Kind{events.KindSchedule, events.KindManual} {
@@ -297,8 +297,8 @@ func TestManualRunDoesNotShiftRate(t *testing.T) {
 			}
 			time.Sleep(5 * time.Hour)
 		}
-		if said, at := w.until(delivered.AddDate(0, 0, 5), rate); !at.Equal(delivered.Add(24*time.Hour+10*time.Minute)) || !strings.Contains(said, "job overdue") {
-			w.Errorf("%q at %s, expected it ten minutes after the tick of %s", said, at, delivered.AddDate(0, 0, 1))
+		if logged, at := w.pollUntil(delivered.AddDate(0, 0, 5), rate); !at.Equal(delivered.Add(24*time.Hour+10*time.Minute)) || !strings.Contains(logged, "job overdue") {
+			w.Errorf("got %q at %s, want overdue ten minutes after tick %s", logged, at, delivered.AddDate(0, 0, 1))
 		}
 	})
 }
@@ -306,14 +306,14 @@ func TestManualRunDoesNotShiftRate(t *testing.T) {
 // A corrupt lock blocks every run, so the job misses its ticks.
 func TestJobWithCorruptLockIsOverdue(t *testing.T) {
 	inWorld(t, func(w *world) {
-		w.look(weekly, false)
+		w.pollJob(weekly, false)
 		item := map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "LOCK#weekly"}, "sk": &types.AttributeValueMemberS{Value: "LOCK"}, "owner": &types.AttributeValueMemberN{Value: "7"}}
 		if _, err := w.client.PutItem(w.Context(), &dynamodb.PutItemInput{TableName: aws.String("locks"), Item: item}); err != nil {
 			w.Fatal(err)
 		}
 		time.Sleep(3 * time.Hour)
-		if said := w.look(weekly, false); !strings.Contains(said, "job overdue") {
-			w.Errorf("%q", said)
+		if logged := w.pollJob(weekly, false); !strings.Contains(logged, "job overdue") {
+			w.Errorf("%q", logged)
 		}
 	})
 }

@@ -24,8 +24,8 @@ const (
 	requestTimeout = 20 * time.Second
 )
 
-// checkJobs logs each overdue job and then a summary. Alarms fire on an overdue line and on a
-// missing summary.
+// checkJobs logs each overdue job and then a summary. One alarm fires on a "job overdue" line,
+// and another fires if the summary is missing.
 func (o *observer) checkJobs(ctx context.Context, input json.RawMessage) error {
 	var jobs []overdue.Job
 	var names []string
@@ -99,15 +99,15 @@ func (o *observer) checkJob(ctx context.Context, p *polledJob) error {
 	if err != nil {
 		return err
 	}
-	noted, err := o.history.Watched(ctx, j.Name)
+	stored, err := o.history.Watched(ctx, j.Name)
 	if err != nil {
 		return err
 	}
-	if current := watched(noted, j.Fingerprint(), state, now); current != noted {
+	if current := nextWatched(stored, j.Fingerprint(), state, now); current != stored {
 		if err := o.history.Watch(ctx, j.Name, current); err != nil {
 			return err
 		}
-		noted = current
+		stored = current
 	}
 	if j.Disabled {
 		return nil
@@ -116,13 +116,14 @@ func (o *observer) checkJob(ctx context.Context, p *polledJob) error {
 		o.logger.LogAttrs(ctx, slog.LevelInfo, "job paused", slog.String("job", j.Name), slog.String("by", pause.By), slog.Time("paused_at", pause.At))
 		return nil
 	}
-	w.Since, w.Done, w.Deadline = noted.Since, state.Tick, state.OverdueAt()
+	w.Since, w.Done, w.Deadline = stored.Since, state.Tick, state.OverdueAt()
 	if j.Tickless && state.Prev != nil {
 		w.Done = state.Prev.Started
 	}
 	if _, rate := w.Schedule.Every(); rate && !j.Tickless {
-		// After an error the phase is unknown, which can only make the job overdue later.
-		w.Delivered, err = o.history.Delivered(ctx, j.Name, noted.Changed)
+		// If this read fails, the exact tick times are unknown. That can delay an overdue alert
+		// but cannot cause a false alert.
+		w.Delivered, err = o.history.Delivered(ctx, j.Name, stored.Changed)
 	}
 	if w.Overdue(now) {
 		if p.Missed = w.Awaited(); state.Chain != nil {
@@ -136,12 +137,12 @@ func (o *observer) checkJob(ctx context.Context, p *polledJob) error {
 	return err
 }
 
-// watched updates a job's monitoring state after a poll. Monitoring restarts when the schedule
-// changes or a pause ends.
-func watched(w history.Watched, rhythm string, s control.State, now time.Time) history.Watched {
+// nextWatched updates a job's monitoring state after a poll. Monitoring restarts when the
+// schedule changes or a pause ends.
+func nextWatched(w history.Watched, fingerprint string, s control.State, now time.Time) history.Watched {
 	now = now.UTC().Truncate(time.Millisecond) // the stored precision
-	if w.Rhythm != rhythm {
-		return history.Watched{Rhythm: rhythm, Changed: now, Since: now, Rests: s.Rests}
+	if w.Rhythm != fingerprint {
+		return history.Watched{Rhythm: fingerprint, Changed: now, Since: now, Rests: s.Rests}
 	}
 	if p := s.Paused; p != nil && !s.Rests && p.Until.After(w.Since) { // the pause expired
 		w.Rests, w.Since = false, p.Until

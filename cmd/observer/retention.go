@@ -40,11 +40,11 @@ func (f *frequentJobs) selects(ctx context.Context, d events.Detail) bool {
 	return high
 }
 
-// isFrequent reports whether a schedule, followed by its time zone, averages more than one tick
-// in ten minutes during the next week.
-func isFrequent(rhythm string, now time.Time) bool {
+// isFrequent reports whether a schedule averages more than one tick in ten minutes during the
+// next week. fingerprint is the schedule expression followed by its time zone.
+func isFrequent(fingerprint string, now time.Time) bool {
 	const week = 7 * 24 * time.Hour
-	expression, zone, _ := strings.Cut(rhythm, ") ")
+	expression, zone, _ := strings.Cut(fingerprint, ") ")
 	s, err := schedule.Parse(expression+")", zone)
 	if err != nil {
 		return false

@@ -31,7 +31,7 @@ func TestOnlyFrequentRunsExpireEarly(t *testing.T) {
 		{"cron(* 0 1 * ? *)", true, run, history.Retention},
 	} {
 		inWorld(t, func(w *world) {
-			w.look(job.Spec{Name: h.Job, Schedule: test.schedule, TimeZone: "Europe/Berlin"}, false)
+			w.pollJob(job.Spec{Name: h.Job, Schedule: test.schedule, TimeZone: "Europe/Berlin"}, false)
 			if test.shared {
 				w.monitor(accounttest.New())
 			}

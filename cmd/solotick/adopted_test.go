@@ -122,7 +122,7 @@ func TestAdoptedFunctionByName(t *testing.T) {
 	w.want(exitOK, "check report", "held       lock-role   report", "held       least-role  report", "held       function    report")
 	w.wantCalls(1)
 	w.want(exitOK, "run report --force --yes --json --tick "+due, `"outcome":"completed"`, `"response":{"outcome":"mine"}`, `"token":`)
-	w.want(exitOK, "run report", "report of ")
+	w.want(exitOK, "run report", "report tick ")
 	w.wantCalls(2)
 	if strings.Contains(w.out, "arn:") {
 		t.Errorf("the output has a lock name: %s", w.out)
@@ -153,7 +153,7 @@ func TestCommandsCoverEveryTrigger(t *testing.T) {
 	w.wantCalls(2)
 	w.want(exitOK, "status", both...)
 	w.want(exitOK, "history report", both...)
-	w.want(exitFailed, "why report", "It did run: report#input/", "report#rule/nightly of ")
+	w.want(exitFailed, "why report", "report#input/", " was completed at", "report#rule/nightly tick ")
 
 	w.want(exitFailed, "stop report --yes")
 	spec, err := w.config.Spec(accounttest.FunctionARN+"report#rule/nightly", 6*time.Second)

@@ -48,7 +48,7 @@ func TestCheck(t *testing.T) {
 	for i := range w.Manifest.Jobs {
 		w.Manifest.Jobs[i].Schedule = ""
 	}
-	w.want(exitCannot, "check", "not allowed: dynamodb:DescribeTable", "nothing could be tried")
+	w.want(exitCannot, "check", "access denied: dynamodb:DescribeTable", "nothing could be tried")
 }
 
 func TestCheckFailsAfterTransientError(t *testing.T) {

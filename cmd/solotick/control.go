@@ -187,7 +187,7 @@ resources that check the fencing token reject its writes.`,
 			}
 			return t.changeHolder(cmd, args, releasable, func(client *operator.Client, j manifest.Job, seen control.State, holder string) (none operator.Changed, err error) {
 				if !force {
-					sign, err := client.Lives(cmd.Context(), seen)
+					sign, err := client.LivenessReason(cmd.Context(), seen)
 					if err != nil {
 						return none, err
 					}

@@ -19,7 +19,7 @@ func newExec(t *target) *cobra.Command {
 	var tick, fence string
 	var skipped int
 	spec := job.Spec{Policy: job.SkipAtOnce}
-	c := operator.Command{In: t.In, Out: t.Child, Err: t.Err, Alone: !t.Foreground}
+	c := operator.Command{In: t.In, Out: t.Child, Err: t.Err, NewProcessGroup: !t.Foreground}
 	cmd := &cobra.Command{
 		Use:   "exec JOB -- COMMAND [ARGUMENT...]",
 		Short: "run a command under a job's lock",
@@ -75,7 +75,7 @@ tick, the next run waits one lease and takes over.`,
 			if err != nil {
 				return err
 			}
-			c.Waits = func() {
+			c.OnWait = func() {
 				fmt.Fprintf(t.Err, "solotick exec: waiting for the lock; `%s` shows who holds it\n", t.typed("status", spec.Name))
 			}
 			at, err := tickOf(cmd.Context(), client, j, tick)

@@ -36,7 +36,7 @@ func TestExecRunsCommandUnderLock(t *testing.T) {
 	runs(7, "", "exit 7")
 	runs(128+9, "", "kill -9 $$")
 	runs(0, "--tick 2026-12-01T02:00:00Z", `echo "$SOLOTICK_TICK"`, "2026-12-01T02:00:00Z")
-	runs(0, "--tick 2026-12-01T02:00:00Z", "echo again", "exec: backup of 2026-12-01 02:00 UTC was not run again because it was already completed")
+	runs(0, "--tick 2026-12-01T02:00:00Z", "echo again", "exec: backup tick 2026-12-01 02:00 UTC was not run again because it was already completed")
 	runs(75, "--tick 2026-12-01T02:00:00Z --skipped 75", "echo again", "was not run again")
 	w.want(exitCannot, "--table locks exec backup -- /nowhere/backup.sh", "/nowhere/backup.sh")
 	w.want(exitCannot, "--table locks exec backup true", "two dashes")

@@ -27,7 +27,7 @@ func TestHistoryShowsWhoReranOldTick(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "It did run")
+	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), " was completed")
 	if strings.Contains(w.out, "manually") {
 		t.Errorf("a scheduled run is reported as manual: %s", w.out)
 	}
@@ -35,7 +35,7 @@ func TestHistoryShowsWhoReranOldTick(t *testing.T) {
 	if code := w.solotick("run", "report", "--yes", "--force", "--tick", old.Format(time.RFC3339), "--by", "ana", "--reason", "the refunds were missing"); code != exitFailed {
 		t.Errorf("%d: %s%s", code, w.out, w.err)
 	}
-	w.want(exitOK, "history report --limit 1", "operator: run", "by ana: the refunds were missing, the tick of "+show.Moment(old, operator.Zone(manifest.Job{Spec: report}))+", forced; failed: disk full\n")
+	w.want(exitOK, "history report --limit 1", "operator: run", "by ana: the refunds were missing, tick "+show.Moment(old, operator.Zone(manifest.Job{Spec: report}))+", forced; failed: disk full\n")
 	for _, from := range []string{"--limit 0", "--from " + old.Format(time.RFC3339) + " --to " + old.Format(time.RFC3339)} {
 		w.want(exitOK, "history report "+from, "run by ana, ")
 		w.want(exitOK, "history report --json "+from, `"by": "ana"`)
@@ -128,7 +128,7 @@ func TestManualRunIsRecordedAtStart(t *testing.T) {
 	if code != exitInterrupt {
 		t.Errorf("exit code %d", code)
 	}
-	w.want(exitOK, "history report", "operator: run", "by ana, the tick of ", "; no end recorded", "started", " by ana, token ")
+	w.want(exitOK, "history report", "operator: run", "by ana, tick ", "; no end recorded", "started", " by ana, token ")
 	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "is still running", "Note: ana ran it manually at ")
 	close(seen)
 	<-ended
@@ -160,7 +160,7 @@ func TestHistoryFindsOutcomeOfDetachedRun(t *testing.T) {
 func TestRunWarnsOnceIfPublishIsDenied(t *testing.T) {
 	w := newWorld(t)
 	w.Deny("PutEvents", "AccessDeniedException")
-	w.want(exitOK, "run report --from "+minute().Add(-3*time.Minute).Format(time.RFC3339), "was completed after", "warning: the request for this run is missing from the history: not allowed: events:PutEvents")
+	w.want(exitOK, "run report --from "+minute().Add(-3*time.Minute).Format(time.RFC3339), "was completed after", "warning: the request for this run is missing from the history: access denied: events:PutEvents")
 	if strings.Count(w.err, "warning") != 1 {
 		t.Errorf("repeated warning: %s", w.err)
 	}

@@ -51,7 +51,7 @@ func TestOperatorWorkflow(t *testing.T) {
 	w.want(exitCannot, "run report --force --tick "+tick, "repeats", "--yes")
 	w.want(exitOK, "run report --force --yes --tick "+tick, "was completed")
 	w.want(exitCannot, "run report --force --yes", "add --tick TIME")
-	w.want(exitOK, "why report --at "+tick, "It did run")
+	w.want(exitOK, "why report --at "+tick, " was completed")
 	w.want(exitOK, "history report", "completed", "paused", "operator: pause", "operator: resume", "forced")
 	w.want(exitFailed, "stop report", "nothing to stop")
 	w.want(exitFailed, "release report --reason x", "nothing to release")
@@ -162,9 +162,9 @@ func TestDestructiveCommandsRequireConfirmation(t *testing.T) {
 	w := newWorld(t)
 	w.dead("report", "evil\x1b[2J\nlabel\u009b", time.Hour, 0)
 	w.want(exitFailed, "release report --reason gone", "still sending heartbeats", "solotick stop report", "--force")
-	w.want(exitOK, "release report --reason gone --force --yes", "is free", "`run` with --tick now")
+	w.want(exitOK, "release report --reason gone --force --yes", "is free", "run --tick now")
 	w.dead("report", "pod", time.Hour, 0)
-	w.want(exitOK, "--table locks release report --reason gone --force --yes", "covers what was due.\n") // With --table, run is not suggested.
+	w.want(exitOK, "--table locks release report --reason gone --force --yes", "unfinished interval.\n") // With --table, run is not suggested.
 	w.dead("report", "evil\x1b[2J\nlabel\u009b", time.Hour, 40*time.Minute)
 	w.want(exitCannot, "release report --reason gone", "which must be dead", "--yes")
 	w.types = "n\n"
@@ -271,7 +271,7 @@ func TestMissingOptionalPermissionsOnlyWarn(t *testing.T) {
 	w.Deny("PutEvents", "AccessDeniedException")
 	w.want(exitOK, "status", "warning: cannot count dead letters", "sqs:GetQueueAttributes")
 	w.wantGolden("pause without PutEvents", exitOK, "pause report --reason x")
-	w.want(exitFailed, "why report", "jane@", "paused", "Could not read: not allowed: sqs:ReceiveMessage")
+	w.want(exitFailed, "why report", "jane@", "paused", "access denied: sqs:ReceiveMessage")
 	w.Deny("Query", "AccessDeniedException")
 	w.want(exitOK, "resume report")
 	w.want(exitFailed, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "could not be read", "dynamodb:Query")
@@ -283,8 +283,8 @@ func TestErrorsIncludeRemedy(t *testing.T) {
 	w.want(exitCannot, "why sweepr", `no job "sweepr" (did you mean "sweeper"?)`)
 	w.want(exitCannot, "why", "missing job")
 	w.want(exitCannot, "why report extra", `"extra"`)
-	w.want(exitCannot, "status --stack none", `no stack "none"`, "us-east-1", "stacks: "+testStack)
-	w.want(exitCannot, "status --table none x", `no table "none"`, "us-east-1")
+	w.want(exitCannot, "status --stack none", `stack "none"`, "us-east-1", "stacks: "+testStack)
+	w.want(exitCannot, "status --table none x", `table "none"`, "us-east-1")
 	w.want(exitCannot, "status --table locks", "job names")
 	w.want(exitCannot, "status --table locks --stack x", "table")
 	w.want(exitCannot, "status --profile missing", `profile "missing" not found`)
@@ -319,13 +319,13 @@ func TestWhySuggestsManualRepairs(t *testing.T) {
 	queue := w.Manifest.Jobs[0].Failed
 	w.GiveUp("report", minute().Add(-time.Hour), "x")
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
-	w.want(exitOK, "why report --at "+minute().Format(time.RFC3339), "It did run", "Dead letters: 1, the newest for tick", "\n  aws sqs purge-queue --queue-url "+queue+" --region us-east-1 --endpoint-url "+w.URL+" --no-sign-request\n")
+	w.want(exitOK, "why report --at "+minute().Format(time.RFC3339), " was completed", "Dead letters: 1, the newest for tick", "\n  aws sqs purge-queue --queue-url "+queue+" --region us-east-1 --endpoint-url "+w.URL+" --no-sign-request\n")
 
 	key := map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "LOCK#report"}, "sk": &types.AttributeValueMemberS{Value: "LOCK"}}
 	if err := w.DB.Put(testTable, key); err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitFailed, "why report", "is not a lock", "docs/operations.md", `aws dynamodb get-item --table-name locks --key '{"pk":{"S":"LOCK#report"},"sk":{"S":"LOCK"}}' --region us-east-1 --endpoint-url `+w.URL+" --no-sign-request\n")
+	w.want(exitFailed, "why report", "lock item is invalid", "docs/operations.md", `aws dynamodb get-item --table-name locks --key '{"pk":{"S":"LOCK#report"},"sk":{"S":"LOCK"}}' --region us-east-1 --endpoint-url `+w.URL+" --no-sign-request\n")
 	page, err := os.ReadFile("../../docs/operations.md")
 	if err != nil || !strings.Contains(string(page), "\n## Repair a lock\n") {
 		t.Errorf("the section is missing from the operations guide: %v", err)
@@ -347,7 +347,7 @@ func TestResumeSaysWhatTheNextTickCovers(t *testing.T) {
 	w.Manifest.Jobs[0].Spec.CatchUp = 3 * time.Hour
 	w.want(exitOK, "run report --tick "+minute().Add(-4*time.Hour).Format(time.RFC3339))
 	w.want(exitOK, "pause report --reason x")
-	w.want(exitOK, "resume report", "the next tick covers only what was due since")
+	w.want(exitOK, "resume report", "only the time since")
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.want(exitOK, "pause report --reason x")
 	w.wantGolden("resume within CatchUp", exitOK, "resume report")

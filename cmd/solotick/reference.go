@@ -53,7 +53,7 @@ func jsonReference() string {
 		of    string
 		value any
 	}{
-		{"`why`", why.Answer{}},
+		{"`why`", why.Diagnosis{}},
 		{"`status`: `{\"jobs\": [...]}`, with elements", operator.Status{}},
 		{"`history`: `{\"job\": ..., \"entries\": [...]}`, with elements", operator.Entry{}},
 		{"`pause`, `resume`, `stop`, `release`, `progress`: `{\"jobs\": [...]}`, with elements", operator.Changed{}},

@@ -138,11 +138,11 @@ func TestWhyInSixSituations(t *testing.T) {
 	s.Silence("archive", 40*time.Second)
 	s.types(1, "solotick why archive", "seems to have died", "last heartbeat 40s ago", " after waiting for one lease (1m)", "solotick run archive --tick")
 
-	s.types(1, "solotick why newsletter", "left no trace", "never delivered", "aws scheduler get-schedule --name s-newsletter")
+	s.types(1, "solotick why newsletter", "no recorded run", "not delivered", "aws scheduler get-schedule --name s-newsletter")
 
 	s.deliver("thumbnails", s.tick, singleton.Completed)
 	before := s.tick.AddDate(0, 0, -1)
 	s.deliver("thumbnails", before, singleton.Superseded)
-	s.types(0, "solotick why thumbnails --at "+before.Format(time.RFC3339), "the newer tick of", "Nothing to do: the run of")
+	s.types(0, "solotick why thumbnails --at "+before.Format(time.RFC3339), "the newer tick of", "Nothing to do: the run for tick")
 	t.Log("\n" + s.log.String())
 }

@@ -165,7 +165,7 @@ func (t *target) who() string {
 	if err != nil {
 		host = "unknown"
 	}
-	name := cmp.Or(t.Getenv("USER"), t.Getenv("LOGNAME"), "somebody") + "@" + host
+	name := cmp.Or(t.Getenv("USER"), t.Getenv("LOGNAME"), "unknown") + "@" + host
 	return strings.ToValidUTF8(name[:min(len(name), control.MaxBy)], "")
 }
 

@@ -63,10 +63,10 @@ func TestTimeInputResolvesToTick(t *testing.T) {
 		t.Fatal(err)
 	}
 	yesterday := time.Now().In(zone).AddDate(0, 0, -1).Format(time.DateOnly)
-	w.want(exitFailed, "why nightly --at yesterday", "nightly of "+yesterday+" 04:00")
-	w.want(exitFailed, "why nightly --at "+yesterday, "nightly of "+yesterday+" 04:00")
-	w.want(exitFailed, "why nightly --at 2026-01-10", "nightly of 2026-01-10 04:00 CET (03:00 UTC)")
-	w.want(exitFailed, "why nightly --at now", "nightly of 20")
+	w.want(exitFailed, "why nightly --at yesterday", "nightly tick "+yesterday+" 04:00")
+	w.want(exitFailed, "why nightly --at "+yesterday, "nightly tick "+yesterday+" 04:00")
+	w.want(exitFailed, "why nightly --at 2026-01-10", "nightly tick 2026-01-10 04:00 CET (03:00 UTC)")
+	w.want(exitFailed, "why nightly --at now", "nightly tick 20")
 	w.want(exitCannot, "why report --at yesterday", "report was due several times on "+yesterday, "select one")
 	w.want(exitOK, "run nightly --tick 2026-01-10", "was completed", "2026-01-10 04:00 CET (03:00 UTC)")
 	w.want(exitOK, "run nightly --from 2026-01-11 --to 2026-01-12", "2 of 2: 2026-01-12 04:00 CET")
@@ -109,7 +109,7 @@ func TestPrintedTimesAreValidInput(t *testing.T) {
 		if found == nil {
 			t.Fatalf("%s has no time:\n%s", command, w.out)
 		}
-		if code := w.solotick("why", "report", "--at", found[1]); code != exitOK || !strings.Contains(w.out, "It did run") {
+		if code := w.solotick("why", "report", "--at", found[1]); code != exitOK || !strings.Contains(w.out, " was completed") {
 			t.Errorf("%s: %q is not understood: %s%s", command, found[1], w.out, w.err)
 		}
 	}

@@ -16,7 +16,7 @@ func TestWhyReportsTickBeforeFirstRunAsUncovered(t *testing.T) {
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.wantGolden("stack", exitFailed, "why report --at 2020-01-01T02:00:00Z", "--tick 2020-01-01T02:00:00Z --force")
 	w.wantGolden("table", exitFailed, "--table locks why report --at 2020-01-01T02:00:00Z")
-	w.want(exitOK, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "Nothing to do: the run of")
+	w.want(exitOK, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "Nothing to do: the run for tick")
 }
 
 // With --table, exec writes no history, but the lock item records the last outcome.
@@ -26,7 +26,7 @@ func TestWhyReportsLastRunWithoutTick(t *testing.T) {
 	w.want(exitFailed, "--table locks exec backup -- false")
 	w.want(exitFailed, "--table locks why backup", "backup failed at", "exit status 1", "\n  solotick --table locks exec backup -- COMMAND\n")
 	w.want(exitOK, "--table locks exec backup -- true")
-	w.want(exitOK, "--table locks why backup", "It did run: backup was completed at", "Nothing to do.")
+	w.want(exitOK, "--table locks why backup", "backup was completed at", "Nothing to do.")
 }
 
 func TestRateScheduleIgnoresManualTicks(t *testing.T) {
@@ -50,9 +50,9 @@ func TestWhyFindsManualRunsBeforeFirstDelivery(t *testing.T) {
 	w.want(exitFailed, "why sweeper", "has never run")
 	tick := minute().Add(-time.Hour)
 	w.want(exitOK, "run sweeper --by ana --tick "+tick.Format(time.RFC3339))
-	w.want(exitOK, "why sweeper", "It did run: sweeper of "+tick.Format("2006-01-02 15:04")+" UTC", "Note: ana ran it manually")
+	w.want(exitOK, "why sweeper", "sweeper tick "+tick.Format("2006-01-02 15:04")+" UTC was completed", "Note: ana ran it manually")
 	w.want(exitOK, "run sweeper --by bob")
-	w.want(exitOK, "why sweeper", "It did run: sweeper was completed at", "Note: bob ran it manually")
+	w.want(exitOK, "why sweeper", "sweeper was completed at", "Note: bob ran it manually")
 }
 
 func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
@@ -65,7 +65,7 @@ func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
 	w.want(exitOK, "run sweeper --tick "+manual.Format(time.RFC3339))
 	for _, tick := range []time.Time{due, manual} {
 		for _, text := range []string{tick.Format("2006-01-02T15:04:05Z"), tick.Format("2006-01-02T15:04Z")} {
-			w.want(exitOK, "why sweeper --at "+text, "It did run: sweeper of "+tick.Format("2006-01-02 15:04:05")+" UTC")
+			w.want(exitOK, "why sweeper --at "+text, "sweeper tick "+tick.Format("2006-01-02 15:04:05")+" UTC was completed")
 		}
 	}
 }
@@ -88,8 +88,8 @@ func TestTickNowSelectsRateTickInCurrentMinute(t *testing.T) {
 		}
 	}
 	for i, want := range []string{
-		"sweeper of " + show.Moment(due, time.UTC) + " was completed", "sweeper of " + show.Moment(due, time.UTC) + " was not run again because it was already completed",
-		"report of " + show.Moment(began, operator.Zone(w.Manifest.Jobs[0])) + " was completed",
+		"sweeper tick " + show.Moment(due, time.UTC) + " was completed", "sweeper tick " + show.Moment(due, time.UTC) + " was not run again because it was already completed",
+		"report tick " + show.Moment(began, operator.Zone(w.Manifest.Jobs[0])) + " was completed",
 	} {
 		if !strings.HasPrefix(said[i], want) {
 			t.Errorf("%s, expected %s", said[i], want)
@@ -147,7 +147,7 @@ func TestWhyReportsDeadHolderOfAnotherTick(t *testing.T) {
 	tick := minute().Format(time.RFC3339)
 	w.want(exitOK, "run report --tick "+tick)
 	w.dead("report", "pod", 2*time.Second, 2*time.Second)
-	w.want(exitOK, "why report --at "+tick, "Nothing to do for that tick. But the run of report seems to have died", "the next tick is due at", "\n  solotick run report\n")
+	w.want(exitOK, "why report --at "+tick, "for that tick", "the run of report seems to have died", "the next tick is due at", "\n  solotick run report\n")
 	w.want(exitOK, "run report", "was completed after")
 }
 

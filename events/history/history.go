@@ -67,10 +67,10 @@ type Config struct {
 // New returns a Store for a table. It sends no request.
 func New(client *dynamodb.Client, c Config) (*Store, error) {
 	if client == nil || c.Table == "" || c.PartitionKey == "" {
-		return nil, errors.New("history: a client, table name and partition key are required")
+		return nil, errors.New("history: invalid configuration: client, Table and PartitionKey are required")
 	}
 	if c.SortKey == "" {
-		return nil, fmt.Errorf("history: table %q has no sort key: history requires a table with a sort key", c.Table)
+		return nil, fmt.Errorf("history: invalid configuration for table %q: SortKey is required, so the table must have a sort key", c.Table)
 	}
 	return &Store{client: client, table: c.Table, partition: c.PartitionKey, sort: c.SortKey, expiry: c.TTLAttribute, retention: cmp.Or(c.Retention, Retention)}, nil
 }
@@ -86,7 +86,7 @@ func sortable(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.0
 // later event of the same run has replaced it.
 func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err error) {
 	if e.ID == "" || e.Detail == nil {
-		return false, errors.New("history: event ID and Detail are required: pass an envelope from events.DecodeOutbound")
+		return false, errors.New("history: invalid event: ID and Detail are required; use an envelope from events.DecodeOutbound")
 	}
 	detail, err := events.EncodeDetail(e.Detail)
 	if err != nil {
@@ -108,7 +108,7 @@ func (s *Store) Put(ctx context.Context, e events.Envelope) (kept bool, err erro
 	_, err = s.client.PutItem(ctx, &dynamodb.PutItemInput{
 		TableName: aws.String(s.table), Item: item, ConditionExpression: aws.String(condition), ExpressionAttributeNames: names,
 	})
-	if _, there := errors.AsType[*types.ConditionalCheckFailedException](err); there {
+	if _, exists := errors.AsType[*types.ConditionalCheckFailedException](err); exists {
 		return false, nil
 	}
 	if err != nil {
@@ -161,7 +161,7 @@ func (s *Store) decode(item map[string]types.AttributeValue) (Entry, error) {
 	}
 	d, err := events.DecodeDetail(get(attrKind), json.RawMessage(get(attrDetail)))
 	if err != nil {
-		return Entry{}, fmt.Errorf("history: item %s %s of table %q: %w", get(s.partition), get(s.sort), s.table, err)
+		return Entry{}, fmt.Errorf("history: decode item (%s, %s) in table %q: %w", get(s.partition), get(s.sort), s.table, err)
 	}
 	return Entry{EventID: get(attrID), Detail: d}, nil
 }

@@ -19,10 +19,10 @@ const watchedSort = "watched" // sorts after every timestamp
 
 // Attributes of a job's monitoring item.
 const (
-	attrSince   = "since"   // N, Unix ms
-	attrRhythm  = "rhythm"  // S
-	attrChanged = "changed" // N, Unix ms
-	attrRests   = "rests"   // BOOL
+	attrSince    = "since"   // N, Unix ms
+	attrSchedule = "rhythm"  // S
+	attrChanged  = "changed" // N, Unix ms
+	attrPaused   = "rests"   // BOOL
 )
 
 // Watched is the observer's monitoring state for a job. It determines which ticks to expect
@@ -38,11 +38,11 @@ type Watched struct {
 func (s *Store) Watched(ctx context.Context, job string) (Watched, error) {
 	out, err := s.client.GetItem(ctx, &dynamodb.GetItemInput{TableName: aws.String(s.table), Key: s.key(job, watchedSort)})
 	if err != nil {
-		return Watched{}, fmt.Errorf("history: table %q: read monitoring state of job %q: %w", s.table, job, err)
+		return Watched{}, fmt.Errorf("history: read monitoring state of job %q in table %q: %w", job, s.table, err)
 	}
 	w := Watched{Since: timeOf(out.Item[attrSince]), Changed: timeOf(out.Item[attrChanged])}
-	w.Rhythm, _ = attribute.Text(out.Item[attrRhythm])
-	if v, is := out.Item[attrRests].(*types.AttributeValueMemberBOOL); is {
+	w.Rhythm, _ = attribute.Text(out.Item[attrSchedule])
+	if v, is := out.Item[attrPaused].(*types.AttributeValueMemberBOOL); is {
 		w.Rests = v.Value
 	}
 	return w, nil
@@ -61,8 +61,8 @@ func timeOf(v types.AttributeValue) time.Time {
 func (s *Store) Watch(ctx context.Context, job string, w Watched) error {
 	item := s.watched(job, w.Since)
 	item[attrChanged] = attribute.Number(w.Changed.UnixMilli())
-	item[attrRhythm] = attribute.String(w.Rhythm)
-	item[attrRests] = &types.AttributeValueMemberBOOL{Value: w.Rests}
+	item[attrSchedule] = attribute.String(w.Rhythm)
+	item[attrPaused] = &types.AttributeValueMemberBOOL{Value: w.Rests}
 	return s.putWatched(ctx, job, item)
 }
 
@@ -75,7 +75,7 @@ func (s *Store) watched(job string, since time.Time) map[string]types.AttributeV
 
 func (s *Store) putWatched(ctx context.Context, job string, item map[string]types.AttributeValue) error {
 	if _, err := s.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: aws.String(s.table), Item: item}); err != nil {
-		return fmt.Errorf("history: table %q: write monitoring state of job %q: %w", s.table, job, err)
+		return fmt.Errorf("history: write monitoring state of job %q in table %q: %w", job, s.table, err)
 	}
 	return nil
 }
@@ -100,14 +100,14 @@ func (s *Store) WatchedSince(ctx context.Context, job string) (time.Time, error)
 	if err == nil {
 		return now, nil
 	}
-	refused, there := errors.AsType[*types.ConditionalCheckFailedException](err)
-	if !there {
-		return time.Time{}, fmt.Errorf("history: table %q: start monitoring job %q: %w", s.table, job, err)
+	conflict, exists := errors.AsType[*types.ConditionalCheckFailedException](err)
+	if !exists {
+		return time.Time{}, fmt.Errorf("history: start monitoring job %q in table %q: %w", job, s.table, err)
 	}
-	since := refused.Item[attrSince]
+	since := conflict.Item[attrSince]
 	ms, err := attribute.Integer(since)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("history: invalid attribute %s in item RUN#%s %s of table %q: must be Unix milliseconds, but is %s; delete the item", attrSince, job, watchedSort, s.table, attribute.Describe(since))
+		return time.Time{}, fmt.Errorf("history: invalid attribute %q of item (RUN#%s, %s) in table %q: must be Unix milliseconds, but is %s; delete the item", attrSince, job, watchedSort, s.table, attribute.Describe(since))
 	}
 	return time.UnixMilli(ms), nil
 }
@@ -127,7 +127,8 @@ func (s *Store) Delivered(ctx context.Context, job string, after time.Time) (new
 		if newest = newestTick(entries, source); !newest.IsZero() || len(entries) < limit {
 			break
 		}
-		// A tick can have thousands of continuations. Its scheduled delivery precedes them.
+		// A tick can have thousands of continuations. The scheduled delivery comes before them, so
+		// read that tick's oldest entries.
 		if tick := newestTick(entries, events.KindContinuation); !tick.IsZero() {
 			first, err := s.List(ctx, job, Query{From: tick, Limit: 10, OldestFirst: true})
 			if newest = newestTick(first, source); err != nil || !newest.IsZero() {

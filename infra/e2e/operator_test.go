@@ -23,7 +23,7 @@ func TestOperatorCommands(t *testing.T) {
 	}{
 		{"status", 0, functions.NightlyReport.Name},
 		{"pause " + job + " --reason moving --yes", 0, job + " is paused"},
-		{"run " + job + " --tick " + tick + " --yes", 1, "(moving). Resume it first."},
+		{"run " + job + " --tick " + tick + " --yes", 1, "(moving). Resume"},
 		{"status " + job, 0, "moving"},
 		{"resume " + job + " --yes", 0, job + " is resumed"},
 		{"run " + job + " --tick " + tick + " --yes", 0, "was completed"},

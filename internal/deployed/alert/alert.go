@@ -66,9 +66,9 @@ func (r Record) Next(o Observation, now time.Time) Record {
 	case reason != "":
 		next.State, next.Reason = Failing, reason
 	case !o.Missed.IsZero() && (r.State != Failing || completed):
-		next.State, next.Reason = Overdue, fmt.Sprintf("the tick of %s did not complete in time", moment(o.Missed))
+		next.State, next.Reason = Overdue, fmt.Sprintf("tick %s did not complete in time", formatTime(o.Missed))
 	case completed:
-		next.Reason = "a run succeeded at " + moment(last.Ended)
+		next.Reason = "a run succeeded at " + formatTime(last.Ended)
 	default:
 		return r
 	}
@@ -89,17 +89,17 @@ func failure(s control.State, now time.Time) string {
 	case s.Rests && s.Paused == nil:
 		return "its pause record is invalid"
 	case s.Held() && !s.Renewed.IsZero() && now.Sub(s.Renewed) > s.Lease+heartbeatGrace:
-		return "a run crashed or timed out; its last heartbeat was at " + moment(s.Renewed)
+		return "a run crashed or timed out; its last heartbeat was at " + formatTime(s.Renewed)
 	case last == nil:
 	case last.Ended.IsZero():
-		return fmt.Sprintf("the run that started at %s crashed or timed out", moment(last.Started))
+		return fmt.Sprintf("the run that started at %s crashed or timed out", formatTime(last.Started))
 	case singleton.Outcome(last.Outcome).Err():
-		return fmt.Sprintf("the run at %s ended as %s: %s", moment(last.Started), last.Outcome, excerpt(last.Err))
+		return fmt.Sprintf("the run that started at %s ended with outcome %s: %s", formatTime(last.Started), last.Outcome, excerpt(last.Err))
 	}
 	return ""
 }
 
-// excerpt marks an error that the lock item may have truncated.
+// excerpt appends "..." to an error that the lock item may have truncated.
 func excerpt(text string) string {
 	const storedBytes = 120
 	if len(text) > storedBytes-utf8.UTFMax {
@@ -108,4 +108,4 @@ func excerpt(text string) string {
 	return text
 }
 
-func moment(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+func formatTime(t time.Time) string { return t.UTC().Format(time.RFC3339) }

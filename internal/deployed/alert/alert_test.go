@@ -13,8 +13,8 @@ func TestNext(t *testing.T) {
 	ended := func(outcome string) control.State {
 		return control.State{Prev: &control.Record{Ended: now, Outcome: outcome}}
 	}
-	held := func(silent time.Duration) control.State {
-		return control.State{Owner: "x", Lease: time.Minute, Renewed: now.Add(-silent)}
+	held := func(age time.Duration) control.State {
+		return control.State{Owner: "x", Lease: time.Minute, Renewed: now.Add(-age)}
 	}
 	for name, c := range map[string]struct {
 		before State

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	maxSeparate = 5    // more changes in one poll become a summary
+	maxSeparate = 5    // if one poll has more changes, they are sent as one summary
 	maxListed   = 6000 // bytes of job lines in a summary; chat clients show 8,000 characters
 	maxSubject  = 99   // SNS's limit
 )
@@ -23,7 +23,7 @@ type Topic struct {
 	Client  *sns.Client
 	ARN     string
 	Command string // such as "solotick --stack shop"
-	Table   string // has the history of a job that disappeared
+	Table   string // lock table, for the command that shows a removed job's history
 }
 
 // Batches groups the changes of one poll into messages.

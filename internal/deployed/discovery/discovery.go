@@ -55,8 +55,9 @@ type finder struct {
 	functions map[string]*Function // by ARN and any qualifier; nil if the alias does not exist
 }
 
-// Find returns the selected functions with their triggers, sorted by name. It never returns a
-// partial list after a failed request, but a schedule that it may not decrypt is only a [Problem].
+// Find returns the selected functions with their triggers, sorted by name. If a request fails,
+// Find returns an error instead of a partial list. The exception is a schedule that the caller
+// cannot decrypt, which becomes a [Problem] of its function.
 func Find(ctx context.Context, cfg aws.Config, q Query) ([]*Function, error) {
 	f := &finder{
 		Query: q, functions: map[string]*Function{}, lambda: lambda.NewFromConfig(paced(cfg, lambdaRate)),

@@ -119,12 +119,12 @@ func (f *Function) readEnvironment(env *types.EnvironmentResponse, layers []type
 	case wrapper != "" && !wrapped:
 		f.reject("wrapper", "it has another wrapper: move the value of "+wrapperVariable+" to SOLOTICK_WRAPPER")
 	case hasLayer && !wrapped:
-		f.reject("wrapper", "it has the layer but runs unlocked: set "+wrapperVariable+" to "+wrapperPath)
+		f.reject("wrapper", "it has the layer but runs without the lock: set "+wrapperVariable+" to "+wrapperPath)
 	}
 	switch {
 	case hasLayer || f.Runtime == "":
 	case wrapped:
-		f.reject("layer", "the solotick layer is missing: add the layer in the parameter "+installation.LayerParameter)
+		f.reject("layer", "the solotick layer is missing: add the layer whose ARN is in the SSM parameter "+installation.LayerParameter)
 	case len(layers) >= maxLayers:
 		f.reject("layer", fmt.Sprintf("it already has Lambda's maximum of %d layers: remove one", maxLayers))
 	}
@@ -177,7 +177,7 @@ func (f *Function) Problems() []Problem {
 	hidden := slices.ContainsFunc(all, func(p Problem) bool { return p.Code == "environment" })
 	for _, t := range f.Triggers {
 		if event, stuck := f.Config.Predict(t.Source); event.Guarantee == trigger.Unlocked {
-			risk := "passes unlocked, even during a pause"
+			risk := "bypasses the lock, even during a pause"
 			if stuck {
 				risk = "has a constant time, so it runs only once"
 			}

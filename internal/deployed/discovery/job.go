@@ -12,7 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// lambdaRetries is Lambda's default and maximum. Assuming it can only delay an overdue alert.
+// lambdaRetries is Lambda's default and maximum number of retries. If a function has fewer,
+// its overdue alert is only delayed.
 const lambdaRetries = 2
 
 // Job is one lock of an adopted function.

@@ -16,8 +16,8 @@ import (
 
 // Discovery uses at most half of each default quota, because deployments share the quotas.
 const (
-	lambdaRate = 7  // requests per second, of 15
-	eventsRate = 25 // of 50
+	lambdaRate = 7  // requests per second; the quota is 15
+	eventsRate = 25 // requests per second; the quota is 50
 
 	pageSize    = 100
 	readers     = 4

@@ -122,7 +122,7 @@ func (u *user) checkStatus() {
 			u.Fatalf("no completed run in the history after a minute:\n%s", out)
 		}
 	}
-	for command, want := range map[string]string{"status": "previous run  completed", "why letters": "It did run"} {
+	for command, want := range map[string]string{"status": "previous run  completed", "why letters": "was completed"} {
 		if out := u.sh("solotick " + command); !strings.Contains(out, want) {
 			u.Errorf("output of solotick %s does not contain %q", command, want)
 		}

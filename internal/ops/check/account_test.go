@@ -33,12 +33,12 @@ import (
 )
 
 const (
-	region  = "us-east-1"
-	number  = "000000000000" // the account ID in locktest
-	prefix  = "arn:aws:%s:" + region + ":" + number + ":%s"
-	queues  = "https://sqs." + region + ".amazonaws.com/" + number + "/"
-	stack   = "shop"
-	lockers = "locks"
+	region    = "us-east-1"
+	accountID = "000000000000" // the account ID in locktest
+	prefix    = "arn:aws:%s:" + region + ":" + accountID + ":%s"
+	queues    = "https://sqs." + region + ".amazonaws.com/" + accountID + "/"
+	stack     = "shop"
+	lockTable = "locks"
 )
 
 func arnOf(service, resource string) string { return fmt.Sprintf(prefix, service, resource) }
@@ -59,14 +59,14 @@ type account struct {
 	scp       func(keys map[string][]string) bool // service control policy; nil allows everything
 	publisher singleton.Publisher
 
-	works     map[string]singleton.Work // by function; the default returns immediately
+	handlers  map[string]singleton.Work // by function; the default returns immediately
 	filters   []logtypes.MetricFilter   // of each log group
 	evaluates bool                      // whether TestMetricFilter is supported
 	alarms    []metrictypes.MetricAlarm
 
 	crash        string // name of a function that fails during init
 	detectsLoops string // name of a function with RecursiveLoop set to Terminate
-	rule         rule   // the observer's
+	rule         rule   // the observer's EventBridge rule
 
 	mu        sync.Mutex
 	logs      map[string][]logtypes.FilteredLogEvent // by group
@@ -78,14 +78,14 @@ func newAccount(t *testing.T) *account {
 	t.Helper()
 	a := &account{
 		T: t, db: locktest.New(), roles: map[string]iamPolicy{}, statements: map[string]string{}, functions: map[string]*lambda.GetFunctionConfigurationOutput{},
-		onFailure: map[string]*lambda.GetFunctionEventInvokeConfigOutput{}, works: map[string]singleton.Work{}, queues: map[string]bool{}, deny: map[string]bool{},
+		onFailure: map[string]*lambda.GetFunctionEventInvokeConfigOutput{}, handlers: map[string]singleton.Work{}, queues: map[string]bool{}, deny: map[string]bool{},
 		schedules: map[string]*scheduler.GetScheduleOutput{}, logs: map[string][]logtypes.FilteredLogEvent{}, evaluates: true,
-		manifest: manifest.Manifest{Table: manifest.Table{Name: lockers, PartitionKey: "pk", SortKey: "sk", TTLAttribute: "expires"}, Bus: "bus"},
+		manifest: manifest.Manifest{Table: manifest.Table{Name: lockTable, PartitionKey: "pk", SortKey: "sk", TTLAttribute: "expires"}, Bus: "bus"},
 	}
-	if err := locktest.CreateTable(t.Context(), a.db.Client(), lockers, "pk", "sk"); err != nil {
+	if err := locktest.CreateTable(t.Context(), a.db.Client(), lockTable, "pk", "sk"); err != nil {
 		t.Fatal(err)
 	}
-	a.expires(true)
+	a.setTTL(true)
 	for metric, pattern := range patterns {
 		a.filters = append(a.filters, logtypes.MetricFilter{FilterPattern: &pattern, MetricTransformations: []logtypes.MetricTransformation{{
 			MetricName: &metric, MetricNamespace: aws.String("Solotick/" + stack), MetricValue: aws.String("1"),
@@ -100,11 +100,11 @@ func newAccount(t *testing.T) *account {
 	return a
 }
 
-// expires turns the time to live of the lock table on or off.
-func (a *account) expires(on bool) {
+// setTTL enables or disables TTL on the lock table.
+func (a *account) setTTL(on bool) {
 	a.Helper()
 	_, err := a.db.Client().UpdateTimeToLive(a.Context(), &dynamodb.UpdateTimeToLiveInput{
-		TableName: aws.String(lockers), TimeToLiveSpecification: &types.TimeToLiveSpecification{AttributeName: aws.String("expires"), Enabled: &on},
+		TableName: aws.String(lockTable), TimeToLiveSpecification: &types.TimeToLiveSpecification{AttributeName: aws.String("expires"), Enabled: &on},
 	})
 	if err != nil {
 		a.Fatal(err)
@@ -117,7 +117,7 @@ func (a *account) add(s job.Spec) {
 	j := manifest.Job{Spec: s, Language: map[string]string{"report": "Python"}[n], Function: "f-" + n, Schedule: "s-" + n, Logs: "/logs/" + n, Failed: queues + "failed-" + n, Undelivered: queues + "undelivered-" + n}
 	a.manifest.Jobs = append(a.manifest.Jobs, j)
 	a.queues[j.Failed], a.queues[j.Undelivered] = true, true
-	env := map[string]string{"SOLOTICK_LOCK_TABLE": lockers, "SOLOTICK_EVENT_BUS": "bus"}
+	env := map[string]string{"SOLOTICK_LOCK_TABLE": lockTable, "SOLOTICK_EVENT_BUS": "bus"}
 	if j.Language != "" {
 		env["AWS_LAMBDA_EXEC_WRAPPER"], env[describe.Spec] = "/opt/solotick", describe.WriteSpec(s)
 	}
@@ -140,7 +140,7 @@ func (a *account) add(s job.Spec) {
 		},
 	}
 	a.statements[n] = `[
-		{"Effect": "Allow", "Action": ["dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem"], "Resource": "` + arnOf("dynamodb", "table/"+lockers) + `",
+		{"Effect": "Allow", "Action": ["dynamodb:UpdateItem", "dynamodb:GetItem", "dynamodb:ConditionCheckItem"], "Resource": "` + arnOf("dynamodb", "table/"+lockTable) + `",
 			"Condition": {"ForAllValues:StringEquals": {"dynamodb:LeadingKeys": ["LOCK#` + n + `"]}, "Null": {"dynamodb:LeadingKeys": "false"}}},
 		{"Effect": "Allow", "Action": "events:PutEvents", "Resource": "` + arnOf("events", "event-bus/bus") + `",
 			"Condition": {"ForAllValues:StringEquals": {"events:source": ["solotick"]}, "Null": {"events:source": "false"}}},
@@ -200,11 +200,11 @@ func (a *account) want(check, job string, words ...string) {
 	found := 0
 	for _, f := range a.check() {
 		switch {
-		case f.Check == check && (f.Job == job || a.everywhere(check)):
+		case f.Check == check && (f.Job == job || a.affectsAllJobs(check)):
 			found++
 			for _, word := range words {
 				if f.Result != Broken || !strings.Contains(f.Text(), word) {
-					a.Errorf("%s of %q is %s: %q is missing in %s", check, f.Job, f.Result, word, f.Text())
+					a.Errorf("%s of %q: got %s (%s), want broken with %q", check, f.Job, f.Result, f.Text(), word)
 				}
 			}
 		case f.Result == Broken || f.Result == NotTried && !untestable[f.Check] && f.Job == "" && check != "filters":
@@ -212,19 +212,19 @@ func (a *account) want(check, job string, words ...string) {
 		}
 	}
 	if found == 0 {
-		a.Errorf("there is no %s of %q", check, job)
+		a.Errorf("got no %s finding for %q", check, job)
 	}
 }
 
-// everywhere reports whether the injected fault for a check affects all jobs.
-func (a *account) everywhere(check string) bool {
+// affectsAllJobs reports whether the injected fault for a check affects all jobs.
+func (a *account) affectsAllJobs(check string) bool {
 	return check == "filters" || check == "fires" || check == "metric"
 }
 
 // items returns the lock table's items, sorted by key.
 func (a *account) items() []map[string]types.AttributeValue {
 	a.Helper()
-	out, err := a.db.Client().Scan(a.Context(), &dynamodb.ScanInput{TableName: aws.String(lockers)})
+	out, err := a.db.Client().Scan(a.Context(), &dynamodb.ScanInput{TableName: aws.String(lockTable)})
 	if err != nil {
 		a.Fatal(err)
 	}

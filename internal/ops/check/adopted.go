@@ -14,8 +14,8 @@ import (
 // concurrentJobs limits the requests for an installation, which can have hundreds of jobs.
 const concurrentJobs = 4
 
-// Adopt adds the installation's jobs, and returns the checks that apply to them. Their schedules,
-// queues and logs belong to their owners, so those are not checked.
+// Adopt adds the installation's jobs, and returns the checks that apply to them. solotick does
+// not manage an adopted function's schedules, queues or logs, so it does not check them.
 func (s *Stack) Adopt(jobs []discovery.Job) (checks []Check) {
 	s.installation = true
 	for _, j := range jobs {
@@ -50,7 +50,8 @@ func (j *Job) Name() string {
 	return j.Spec.Name
 }
 
-// verifyAdopted holds if redelivering a completed tick cannot reach the handler.
+// verifyAdopted returns a [Held] finding if redelivering a completed tick cannot reach the
+// handler.
 func verifyAdopted(j *discovery.Job) Finding {
 	var blocking, warnings []string
 	for _, p := range j.Function.Problems() {

@@ -40,7 +40,7 @@ func All() []Check {
 		{Name: "versions", Promise: "the CLI and stack versions are compatible", Stack: checkVersions},
 		{Name: "table", Promise: "the lock table has the expected keys and TTL, and no replicas", Stack: checkTable},
 		{Name: "acquire", Promise: "one write acquires an exclusive lock and issues a fencing token", Stack: withScratchItems(checkAcquire)},
-		{Name: "held-check", Promise: "a transaction commits only while its lock is held", Stack: withScratchItems(checkHeldCheck)},
+		{Name: "held-check", Promise: "a transaction commits only while its lock is held", Stack: withScratchItems(checkLeaseCondition)},
 		{Name: "replay", Promise: "a retried transaction is applied once", Stack: withScratchItems(checkReplay)},
 		{Name: "two-tables", Promise: "a role limited to its own lock can run a transaction across two tables", Stack: withScratchItems(checkTwoTables)},
 		{Name: "lock-role", Promise: "the job's role has the required permissions", Job: checkLockRole},
@@ -106,7 +106,7 @@ func notTried(format string, args ...any) Finding {
 func requestFailed(err error, action string) Finding {
 	switch {
 	case isDenied(err):
-		return notTried("not allowed: %s: %s", action, causeOf(err)) // only the message reveals a KMS denial
+		return notTried("access denied: %s: %s", action, causeOf(err)) // only the message reveals a KMS denial
 	case errors.Is(err, errNoSchedule):
 		return notTried("the job has no schedule")
 	case isPlayground(err):

@@ -38,7 +38,7 @@ func TestRunLeavesStateUnchanged(t *testing.T) {
 			t.Errorf("the table went from %v to %v", before, after)
 		}
 		if len(a.schedules) != 2 {
-			t.Errorf("there are the schedules %v", a.schedules)
+			t.Errorf("got schedules %v, want only the jobs' two schedules", a.schedules)
 		}
 	})
 }
@@ -50,7 +50,7 @@ func TestRunDoesNotDisturbRunningJob(t *testing.T) {
 			a := newAccount(t)
 			a.manifest.Jobs[0].Spec.Policy = policy
 			a.functions["f-report"].Environment.Variables[describe.Spec] = describe.WriteSpec(a.manifest.Jobs[0].Spec)
-			if _, err := locktest.SimulateHolder(t.Context(), a.db.Client(), lockers, "report", time.Hour, "at work"); err != nil {
+			if _, err := locktest.SimulateHolder(t.Context(), a.db.Client(), lockTable, "report", time.Hour, "running"); err != nil {
 				t.Fatal(err)
 			}
 			before := a.items()
@@ -77,7 +77,7 @@ func TestRunCleansUpAfterKilledCheck(t *testing.T) {
 		if killed.locks, err = killed.openTable(a.db.Client()); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := locktest.SimulateHolder(t.Context(), a.db.Client(), lockers, permission.Lock, scratchLease, "killed"); err != nil {
+		if _, err := locktest.SimulateHolder(t.Context(), a.db.Client(), lockTable, permission.Lock, scratchLease, "killed"); err != nil {
 			t.Fatal(err)
 		}
 		if err := killed.transact(t.Context(), "", killed.addToItem(1)); err != nil {
@@ -89,14 +89,14 @@ func TestRunCleansUpAfterKilledCheck(t *testing.T) {
 		began := time.Now()
 		a.check("table")
 		if took := time.Since(began); took > 2*scratchLease {
-			t.Errorf("the next one took %s", took)
+			t.Errorf("the next check took %s, want at most two leases", took)
 		}
 		if after := a.items(); !reflect.DeepEqual(before, after) {
 			t.Errorf("the table went from %v to %v", before, after)
 		}
 		_, err = a.db.Client().DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: aws.String(permission.Scratch(stack))})
 		if !isMissing(err) {
-			t.Errorf("the table for two tables is left: %v", err)
+			t.Errorf("describe the scratch table: got %v, want not found", err)
 		}
 	})
 }
@@ -122,27 +122,27 @@ func TestRunExcludesConcurrentCheck(t *testing.T) {
 }
 
 func TestCompareVersions(t *testing.T) {
-	for _, v := range []struct{ program, stack, result, word string }{
+	for _, v := range []struct{ cli, stack, result, word string }{
 		{"v1.2.0", "v1.2.3", Held, "v1.2.3"},
 		{"v1.2.0", "v1.3.0", Broken, "go install github.com/solotick/solotick/cmd/solotick@v1.3.0"},
 		{"v1.3.0", "v1.2.0", Broken, "go get github.com/solotick/solotick@v1.3.0 github.com/solotick/solotick/infra@v1.3.0, and deploy"},
 		{"", "v1.2.0", NotTried, "CLI"},
 		{"v1.2.0", "", NotTried, "stack"},
 	} {
-		if f := compareVersions(v.program, v.stack); f.Result != v.result || !strings.Contains(f.Text(), v.word) {
+		if f := compareVersions(v.cli, v.stack); f.Result != v.result || !strings.Contains(f.Text(), v.word) {
 			t.Errorf("%+v: %+v", v, f)
 		}
 	}
 }
 
 func TestChecksDetectInjectedFaults(t *testing.T) {
-	for name, plant := range map[string]struct {
-		fault      func(*account)
+	for name, test := range map[string]struct {
+		inject     func(*account)
 		check, job string
 		words      []string
 	}{
 		"a table without time to live": {
-			func(a *account) { a.expires(false) }, "table", "", []string{"expected the time-to-live attribute expires; got none"},
+			func(a *account) { a.setTTL(false) }, "table", "", []string{"expires; got none"},
 		},
 		"a role without ConditionCheckItem": {
 			func(a *account) {
@@ -177,16 +177,16 @@ func TestChecksDetectInjectedFaults(t *testing.T) {
 				for _, f := range a.filters {
 					*f.FilterPattern = `{ $.message = "job done" }`
 				}
-			}, "filters", "report", []string{"Runs to count a run that was"},
+			}, "filters", "report", []string{"Runs filter to count"},
 		},
 		"a function that does not start": {
-			func(a *account) { delete(a.works, "f-report"); a.crash = "f-report" }, "function", "report", []string{"SOLOTICK_LOCK_TABLE is not set"},
+			func(a *account) { delete(a.handlers, "f-report"); a.crash = "f-report" }, "function", "report", []string{"SOLOTICK_LOCK_TABLE is not set"},
 		},
 		"a schedule that does not fire": {
-			func(a *account) { a.deny["Deliver"] = true }, "fires", "report", []string{"a run in its log within 4m0s after a schedule was due; got none"},
+			func(a *account) { a.deny["Deliver"] = true }, "fires", "report", []string{"4m0s; got none"},
 		},
 		"a line that is not counted": {
-			func(a *account) { a.deny["Count"] = true }, "metric", "report", []string{"in the metric Runs, as duplicate, within 5m0s; got nothing"},
+			func(a *account) { a.deny["Count"] = true }, "metric", "report", []string{"Runs", "duplicate", "5m0s", "got no data"},
 		},
 		"an alarm without data": {
 			func(a *account) { a.alarms[0].StateValue = "INSUFFICIENT_DATA" }, "alarms", "", []string{"no data for failed"},
@@ -195,8 +195,8 @@ func TestChecksDetectInjectedFaults(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				a := newAccount(t)
-				plant.fault(a)
-				a.want(plant.check, plant.job, plant.words...)
+				test.inject(a)
+				a.want(test.check, test.job, test.words...)
 			})
 		})
 	}
@@ -210,7 +210,7 @@ func TestFindingsRedactAccountID(t *testing.T) {
 	stack := Stack{} // without a table, and so without a lock
 	if _, err := stack.Run(t.Context(), []Check{check}, func(f Finding) {
 		if want := "not allowed: User: arn:aws:iam::ACCOUNT:user/jane, token 1797780781884"; f.Reason != want {
-			t.Errorf("%s, expected %s", f.Reason, want)
+			t.Errorf("%s, want %s", f.Reason, want)
 		}
 	}); err != nil {
 		t.Error(err)
@@ -231,7 +231,7 @@ func TestMissingPermissionSkipsOnlyAffectedChecks(t *testing.T) {
 				want = NotTried
 			}
 			if f.Result != want || want == NotTried && !strings.HasSuffix(f.Reason, "iam:SimulatePrincipalPolicy: AccessDeniedException: injected error") {
-				t.Errorf("%+v, expected %s", f, want)
+				t.Errorf("%+v, want %s", f, want)
 			}
 		}
 	})

@@ -24,8 +24,9 @@ func (j *Job) qualifiers() []string {
 	return []string{"$LATEST"}
 }
 
-// verifyConfiguration holds if the function is safe to invoke with a completed tick. A function
-// that lost its wrapper, or that uses another lock, would run its real handler.
+// verifyConfiguration returns a [Held] finding if the function is safe to invoke with a
+// completed tick. A function that lost its wrapper, or that uses another lock, would run its
+// real handler.
 func (s *Stack) verifyConfiguration(ctx context.Context, j *Job) Finding {
 	if j.adopted != nil {
 		return verifyAdopted(j.adopted)
@@ -74,13 +75,13 @@ func (j *Job) compareSpec(d *differences, text string) {
 		d.add("a valid "+describe.Spec, err.Error())
 		return
 	}
-	if j.Language == "" { // overrides are deliberate, and safe if they keep the lock and the permissions
+	if j.Language == "" { // A Go job may override settings that affect neither its lock nor its permissions.
 		d.compare("the job name", j.Spec.Name, got.Name)
 		d.compare("FinishWithin", j.Spec.FinishWithin.String(), got.FinishWithin.String())
 		d.compare("Partitions", strconv.Itoa(j.Spec.Partitions), strconv.Itoa(got.Partitions))
 		return
 	}
-	got.ExpectedInterval = j.Spec.ExpectedInterval // derived, so it is not always in both
+	got.ExpectedInterval = j.Spec.ExpectedInterval // This field is derived, so either spec may omit it.
 	if got.WithDefaults() != j.Spec.WithDefaults() {
 		d.add(describe.Spec+" "+describe.WriteSpec(j.Spec), orNone(text))
 	}

@@ -66,7 +66,9 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 	}
 	allowed := s.simulate(ctx, o, append(s.lockAccess(j, "dynamodb:UpdateItem", "dynamodb:GetItem"), invoke(j),
 		access{[]string{"ssm:GetParametersByPath"}, s.arn("ssm", "parameter"+manifest.Path(s.Name)), nil, "the manifest"}), true)
-	forbidden := o // if all jobs have FinishWithin, a wildcard would still match the observer
+	// To detect a wildcard permission, test a function that the observer must not invoke: a job
+	// without FinishWithin, or else the observer itself.
+	forbidden := o
 	for _, other := range s.Jobs {
 		if !hasFinishWithin(other) {
 			forbidden = other

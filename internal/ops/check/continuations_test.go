@@ -51,7 +51,7 @@ func (a *account) addPartitioned() {
 	a.functions["f-observer"] = &lambda.GetFunctionConfigurationOutput{
 		FunctionArn: &observer,
 		Role:        new(arnOf("iam", "role/observer")),
-		Environment: &types.EnvironmentResponse{Variables: map[string]string{"SOLOTICK_LOCK_TABLE": lockers, describe.Manifest: manifest.Path(stack)}},
+		Environment: &types.EnvironmentResponse{Variables: map[string]string{"SOLOTICK_LOCK_TABLE": lockTable, describe.Manifest: manifest.Path(stack)}},
 	}
 	a.statements["split"] = strings.NewReplacer("StringEquals", "StringLike", `"LOCK#split"`, `"LOCK#split", "LOCK#split#p??"`).Replace(a.statements["split"])
 	a.statements["observer"] = strings.Replace(a.statements["split"], "[", fmt.Sprintf(`[

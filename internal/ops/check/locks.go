@@ -49,8 +49,8 @@ func checkAcquire(ctx context.Context, s *Stack) Finding {
 	return held("two acquires returned tokens %d and %d, and a second holder was rejected", tokens[0], tokens[1])
 }
 
-// checkHeldCheck writes with a lease condition check before and after the release.
-func checkHeldCheck(ctx context.Context, s *Stack) Finding {
+// checkLeaseCondition writes with a lease condition check before and after the release.
+func checkLeaseCondition(ctx context.Context, s *Stack) Finding {
 	lease, err := s.locks.TryAcquire(ctx, permission.TestLock, testLease)
 	if err != nil {
 		return unexpected(err, "to acquire a free lock")
@@ -160,7 +160,7 @@ func unexpected(err error, expected string) Finding {
 		return broken(expected, "success")
 	}
 	if isDenied(err) {
-		return notTried("not allowed: %s", causeOf(err))
+		return notTried("access denied: %s", causeOf(err))
 	}
 	return broken(expected, causeOf(err))
 }

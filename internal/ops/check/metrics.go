@@ -85,16 +85,20 @@ func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
 			return filterResult{Finding: d.or(requestFailed(err, "logs:TestMetricFilter"))}
 		}
 		if !byService {
-			by, evaluated = "solotick, because this endpoint does not support it", false
+			by, evaluated = "solotick, because this endpoint does not support TestMetricFilter", false
 		}
 		for i, l := range lines {
 			if want := counts[name](l.Result); want != matched[i] {
-				d.add(fmt.Sprintf("%s to count a run that was %s: %v", name, l.Outcome, want), fmt.Sprint(matched[i]))
+				verb, got := "count", "no match"
+				if !want {
+					verb, got = "ignore", "a match"
+				}
+				d.add(fmt.Sprintf("the %s filter to %s a run with outcome %s", name, verb, l.Outcome), got)
 				break
 			}
 		}
 	}
-	return filterResult{d.or(held("%d filters matched correctly on %d lines, evaluated by %s", len(counts), len(lines), by)), evaluated}
+	return filterResult{d.or(held("all %d filters are correct (log lines tested: %d), as evaluated by %s", len(counts), len(lines), by)), evaluated}
 }
 
 // recentLines returns the job's latest "run ended" lines. It waits for the test run's line.
@@ -209,14 +213,14 @@ func checkMetric(ctx context.Context, s *Stack, j *Job) Finding {
 		}
 		for _, d := range out.MetricDataResults {
 			if slices.ContainsFunc(d.Values, func(v float64) bool { return v > 0 }) {
-				return held("the run is in the metric Runs, as %s", r.line.Outcome)
+				return held("the Runs metric counted the run with outcome %s", r.line.Outcome)
 			}
 		}
 		if !wait.For(ctx, 2*pollInterval) {
 			return notTried("interrupted")
 		}
 	}
-	return broken(fmt.Sprintf("the run in the metric Runs, as %s, within %s", r.line.Outcome, metricTimeout), "nothing")
+	return broken(fmt.Sprintf("the Runs metric to count the run with outcome %s within %s", r.line.Outcome, metricTimeout), "no data")
 }
 
 // checkAlarms verifies the alarms on the stack's metrics. A firing alarm passes the check.

@@ -40,11 +40,11 @@ func (a *account) run(ctx context.Context, function string, input []byte) (singl
 		if j.Function != function {
 			continue
 		}
-		locks, err := lockkit.New(a.db.Client(), lockers, lockkit.WithTTL("expires", 0))
+		locks, err := lockkit.New(a.db.Client(), lockTable, lockkit.WithTTL("expires", 0))
 		if err != nil {
 			return singleton.Result{}, err
 		}
-		work := a.works[function]
+		work := a.handlers[function]
 		if work == nil {
 			work = func(context.Context, *singleton.Run) error { return nil }
 		}
@@ -90,11 +90,11 @@ func (a *account) Invoke(ctx context.Context, in *lambda.InvokeInput, _ ...func(
 	if a.crash == *in.FunctionName {
 		err = errors.New("SOLOTICK_LOCK_TABLE is not set")
 	}
-	out, answer := &lambda.InvokeOutput{}, any(r)
+	out, response := &lambda.InvokeOutput{}, any(r)
 	if err != nil {
-		out.FunctionError, answer = aws.String("Unhandled"), map[string]string{"errorMessage": err.Error()}
+		out.FunctionError, response = aws.String("Unhandled"), map[string]string{"errorMessage": err.Error()}
 	}
-	out.Payload, err = json.Marshal(answer)
+	out.Payload, err = json.Marshal(response)
 	return out, err
 }
 
@@ -112,10 +112,10 @@ func (a *account) CreateSchedule(ctx context.Context, in *scheduler.CreateSchedu
 	function := (*in.Target.Arn)[strings.LastIndex(*in.Target.Arn, ":")+1:]
 	time.AfterFunc(time.Minute, func() {
 		a.mu.Lock()
-		_, there := a.schedules[*in.Name]
+		_, exists := a.schedules[*in.Name]
 		delete(a.schedules, *in.Name)
 		a.mu.Unlock()
-		if there && !a.deny["Deliver"] {
+		if exists && !a.deny["Deliver"] {
 			_, _ = a.run(context.WithoutCancel(ctx), function, []byte(*in.Target.Input))
 		}
 	})
@@ -165,7 +165,8 @@ func (a *account) TestMetricFilter(_ context.Context, in *cloudwatchlogs.TestMet
 	return out, a.allowed("TestMetricFilter")
 }
 
-// GetMetricData counts the runs of a job with an outcome, from a minute after they ended.
+// GetMetricData counts a job's runs with the requested outcome. A run appears after one
+// minute.
 func (a *account) GetMetricData(_ context.Context, in *cloudwatch.GetMetricDataInput, _ ...func(*cloudwatch.Options)) (*cloudwatch.GetMetricDataOutput, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -84,9 +84,9 @@ func (s *Stack) invoke(ctx context.Context, j *Job) testRun {
 		return noRun(requestFailed(err, "lambda:InvokeFunction"))
 	}
 	if out.FunctionError != nil {
-		var answer struct{ ErrorMessage string }
-		_ = json.Unmarshal(out.Payload, &answer) // the message is optional
-		return noRun(broken(expected, fmt.Sprintf("%s: %.300s", *out.FunctionError, answer.ErrorMessage)))
+		var response struct{ ErrorMessage string }
+		_ = json.Unmarshal(out.Payload, &response) // the message is optional
+		return noRun(broken(expected, fmt.Sprintf("%s: %.300s", *out.FunctionError, response.ErrorMessage)))
 	}
 	var r testRun
 	if err := json.Unmarshal(out.Payload, &r.result); err != nil || r.result.Outcome == "" {
@@ -168,7 +168,7 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 			return noRun(notTried("interrupted"))
 		}
 	}
-	return noRun(broken("a run in its log within "+logTimeout.String()+" after a schedule was due", "none"))
+	return noRun(broken("the test schedule to produce a logged run within "+logTimeout.String(), "none"))
 }
 
 // logLine is a parsed "run ended" line.

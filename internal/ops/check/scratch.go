@@ -30,8 +30,8 @@ type scratch struct {
 const (
 	// scratchLease is how long the next run waits after a crash.
 	scratchLease = 15 * time.Second
-	// itemsKept is the TTL of scratch items.
-	itemsKept = 24 * time.Hour
+	// scratchTTL is the TTL of scratch items.
+	scratchTTL = 24 * time.Hour
 	// removalTimeout limits cleanup, which continues after Ctrl-C.
 	removalTimeout = time.Minute
 )
@@ -42,7 +42,7 @@ func (s *Stack) lockScratch(ctx context.Context) {
 		return
 	}
 	s.items = make(chan struct{}, 1)
-	s.expires = time.Now().Add(itemsKept).Unix()
+	s.expires = time.Now().Add(scratchTTL).Unix()
 	if s.lease, s.err = s.locks.Acquire(ctx, permission.Lock, scratchLease, lockkit.GiveUpWhenAlive()); s.err == nil {
 		s.remove(ctx, func(string) bool { return true })
 	}
@@ -53,7 +53,7 @@ func (s *Stack) openTable(client lockkit.Client) (*lockkit.LockTable, error) {
 	m := s.Manifest.Table
 	options := []lockkit.Option{lockkit.WithKeys(m.PartitionKey, m.SortKey), lockkit.WithHolderLabel("solotick check")}
 	if m.TTLAttribute != "" {
-		options = append(options, lockkit.WithTTL(m.TTLAttribute, itemsKept))
+		options = append(options, lockkit.WithTTL(m.TTLAttribute, scratchTTL))
 	}
 	return lockkit.New(client, m.Name, options...)
 }

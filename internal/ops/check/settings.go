@@ -32,19 +32,19 @@ func checkVersions(_ context.Context, s *Stack) Finding {
 	return compareVersions(version.Own(version.Module), s.Manifest.Version)
 }
 
-func compareVersions(program, stack string) Finding {
+func compareVersions(cli, stack string) Finding {
 	const expected = "matching CLI and stack versions"
 	install := fmt.Sprintf("go install %s/cmd/solotick@%s", version.Module, stack)
 	switch {
-	case program == "" || stack == "":
-		return notTried("the %s has no release version", map[bool]string{true: "CLI", false: "stack"}[program == ""])
-	case version.Older(program, stack):
-		return broken(expected, fmt.Sprintf("CLI %s and stack %s; run: %s", program, stack, install))
-	case version.Older(stack, program):
+	case cli == "" || stack == "":
+		return notTried("the %s has no release version", map[bool]string{true: "CLI", false: "stack"}[cli == ""])
+	case version.Older(cli, stack):
+		return broken(expected, fmt.Sprintf("CLI %s and stack %s; run: %s", cli, stack, install))
+	case version.Older(stack, cli):
 		return broken(expected, fmt.Sprintf("CLI %s and stack %s; in the stack's repository, run go get %s@%s %s@%s, and deploy; or downgrade the CLI: %s",
-			program, stack, version.Module, program, version.Constructs, program, install))
+			cli, stack, version.Module, cli, version.Constructs, cli, install))
 	}
-	return held("CLI %s, stack %s", program, stack)
+	return held("CLI %s, stack %s", cli, stack)
 }
 
 // checkTable compares the lock table with the manifest. It rejects replicas, because another
@@ -130,7 +130,7 @@ func checkLeastRole(ctx context.Context, s *Stack, j *Job) Finding {
 			other = o.Spec.Name
 		}
 	}
-	if j.adopted != nil { // the jobs of one function share its access
+	if j.adopted != nil { // All jobs of a function share its role, so use another function's lock.
 		other = j.adopted.Function.ARN + "-2"
 	}
 	return s.simulate(ctx, j, []access{
@@ -191,7 +191,7 @@ func (s *Stack) simulate(ctx context.Context, j *Job, all []access, allowed bool
 	if results == 0 {
 		return notTried("iam:SimulatePrincipalPolicy returned no results")
 	}
-	return d.or(held("%s: %d actions are %s in the IAM policy simulator", lastPart(j.role), results, word[allowed]))
+	return d.or(held("%s: the IAM policy simulator %s every action (%d tested)", lastPart(j.role), word[allowed], results))
 }
 
 // checkSchedule compares the schedule with the job's settings.
@@ -260,5 +260,5 @@ func checkDeadLetters(ctx context.Context, s *Stack, j *Job) Finding {
 		s.compareARN(&d, "the "+qualifier+" failure destination", s.queueARN(j.Failed), to)
 		d.compare("retries", fmt.Sprint(j.Spec.Retries), fmt.Sprint(aws.ToInt32(out.MaximumRetryAttempts)))
 	}
-	return d.or(held("both dead-letter queues are configured, with %d function retries", j.Spec.Retries))
+	return d.or(held("both dead-letter queues are configured, and MaximumRetryAttempts is %d", j.Spec.Retries))
 }

@@ -183,13 +183,14 @@ func (s *Stack) arn(service, resource string) string {
 	return a.String()
 }
 
-// anyAccount replaces the account ID if the lock table, which provides it, could not be read.
+// anyAccount is the placeholder for an unknown account ID. The ID comes from the lock table's
+// ARN, so it is unknown if the table cannot be read.
 const anyAccount = "*"
 
 // compareARN records a mismatch. It ignores the account ID if that is unknown.
 func (s *Stack) compareARN(d *differences, what, expected, got string) {
-	if there, err := arn.Parse(got); err == nil && s.account.AccountID == anyAccount {
-		expected = strings.Replace(expected, anyAccount, there.AccountID, 1)
+	if parsed, err := arn.Parse(got); err == nil && s.account.AccountID == anyAccount {
+		expected = strings.Replace(expected, anyAccount, parsed.AccountID, 1)
 	}
 	d.compare(what, expected, got)
 }

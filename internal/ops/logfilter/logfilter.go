@@ -10,6 +10,7 @@ package logfilter
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"go/ast"
 	"go/parser"
@@ -29,7 +30,7 @@ type Line map[string]any
 func Read(raw []byte) (Line, error) {
 	var l Line
 	if err := json.Unmarshal(raw, &l); err != nil {
-		return nil, fmt.Errorf("logfilter: line %q: %w", raw, err)
+		return nil, fmt.Errorf("logfilter: invalid JSON line %q: %w", raw, err)
 	}
 	return l, nil
 }
@@ -60,7 +61,7 @@ func Parse(pattern string) (Filter, error) {
 	inner, opened := strings.CutPrefix(text, "{")
 	inner, closed := strings.CutSuffix(inner, "}")
 	if !opened || !closed {
-		return nil, fmt.Errorf("logfilter: pattern %s: expected it in braces", pattern)
+		return nil, fmt.Errorf("logfilter: invalid pattern %#q: must be enclosed in braces", pattern)
 	}
 	expression, err := parser.ParseExpr(symbols.ReplaceAllStringFunc(inner, func(s string) string {
 		switch {
@@ -77,9 +78,9 @@ func Parse(pattern string) (Filter, error) {
 		_, err = match(expression, nil)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("logfilter: pattern %s: %w", pattern, err)
+		return nil, fmt.Errorf("logfilter: invalid pattern %#q: %w", pattern, err)
 	}
-	return func(l Line) bool { is, _ := match(expression, l); return is }, nil // the error was nil above
+	return func(l Line) bool { is, _ := match(expression, l); return is }, nil // The expression was validated above.
 }
 
 // match evaluates an expression for a line. Errors depend only on the expression.
@@ -89,35 +90,35 @@ func match(e ast.Expr, l Line) (bool, error) {
 	}
 	b, is := e.(*ast.BinaryExpr)
 	if !is {
-		return false, fmt.Errorf("expected a comparison, not %T", e)
+		return false, errors.New(`each term must be a comparison, such as $.outcome = "failed"`)
 	}
 	if b.Op != token.LAND && b.Op != token.LOR {
 		return compare(b, l)
 	}
 	left, err := match(b.X, l)
-	right, alsoErr := match(b.Y, l)
+	right, rightErr := match(b.Y, l)
 	if b.Op == token.LAND {
-		return left && right, cmp.Or(err, alsoErr)
+		return left && right, cmp.Or(err, rightErr)
 	}
-	return left || right, cmp.Or(err, alsoErr)
+	return left || right, cmp.Or(err, rightErr)
 }
 
 func compare(b *ast.BinaryExpr, l Line) (bool, error) {
 	field, _ := b.X.(*ast.BasicLit)
 	want, _ := b.Y.(*ast.BasicLit)
 	if field == nil || want == nil || field.Value[0] != '`' || want.Value[0] == '`' {
-		return false, fmt.Errorf("expected a field such as $.outcome, followed by %s and a string or number", b.Op)
+		return false, fmt.Errorf("operator %s must be between a selector, such as $.outcome, and a string or number", b.Op)
 	}
 	value := l.Field(strings.Trim(field.Value, "`"))
 	if want.Kind == token.STRING && b.Op == token.EQL {
 		like := strings.ReplaceAll(regexp.QuoteMeta(strings.Trim(want.Value, `"`)), `\*`, `.*`)
 		return value != "" && regexp.MustCompile(`(?s)^`+like+`$`).MatchString(value), nil
 	}
-	number, wrong := strconv.ParseFloat(want.Value, 64)
-	got, missing := strconv.ParseFloat(value, 64)
+	number, wantErr := strconv.ParseFloat(want.Value, 64)
+	got, gotErr := strconv.ParseFloat(value, 64)
 	is, known := map[token.Token]bool{token.EQL: got == number, token.GTR: got > number, token.GEQ: got >= number}[b.Op]
-	if wrong != nil || !known {
-		return false, fmt.Errorf("%s %s is no comparison", b.Op, want.Value)
+	if wantErr != nil || !known {
+		return false, fmt.Errorf("unsupported comparison %s %s: strings support only =, and numbers support =, > and >=", b.Op, want.Value)
 	}
-	return is && missing == nil, nil
+	return is && gotErr == nil, nil
 }

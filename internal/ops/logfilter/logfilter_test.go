@@ -18,7 +18,7 @@ func TestPatterns(t *testing.T) {
 		`{ $.waited >= 0 }`:           false,
 		`{ $.takeover.token = 7 }`:    true,
 		`{ $.takeover.token.x = 7 }`:  false,
-		`{ $.message = "no" && $.outcome = "no" || $.waited_ms = 0 }`:                      true, // && binds more closely
+		`{ $.message = "no" && $.outcome = "no" || $.waited_ms = 0 }`:                      true, // && has higher precedence
 		`{ $.message = "no" && ($.outcome = "no" || $.waited_ms = 0) }`:                    false,
 		`{ ($.outcome = "paused" || $.outcome = "completed") && $.message = "run ended" }`: true,
 	} {
@@ -28,7 +28,7 @@ func TestPatterns(t *testing.T) {
 			continue
 		}
 		if f(line) != want {
-			t.Errorf("%s: expected %v", pattern, want)
+			t.Errorf("%s: got %t, want %t", pattern, !want, want)
 		}
 	}
 }
@@ -39,10 +39,10 @@ func TestParseRejectsInvalidPatterns(t *testing.T) {
 		`{ ($.a = 1 }`, `{ $.a && 1 }`, `{ $.a = $.b }`, `{ $.a = 1 && }`, `[a, b]`,
 	} {
 		if _, err := Parse(pattern); err == nil {
-			t.Errorf("%s is read", pattern)
+			t.Errorf("Parse(%s): got nil, want an error", pattern)
 		}
 	}
 	if _, err := Read([]byte("START RequestId")); err == nil {
-		t.Error("a line that is no JSON is read")
+		t.Error("Read of plain text: got nil, want an error")
 	}
 }

@@ -19,8 +19,9 @@ import (
 
 // An adopted function keeps its own events and responses. This file adapts run and why to them.
 
-// invokeAdopted sends the event of the job's trigger, because any other event would take a
-// different lock. That event always has a time, which defaults to now.
+// invokeAdopted sends the same event as the job's trigger, because any other event would
+// acquire a different lock. A trigger's event always has a time, so a zero tick defaults to
+// now.
 func (c *Client) invokeAdopted(ctx context.Context, j manifest.Job, a discovery.Job, tick events.Tick, by, reason string) (Ran, error) {
 	before, err := c.Look(ctx, j.Spec.Name)
 	if err != nil {
@@ -34,10 +35,10 @@ func (c *Client) invokeAdopted(ctx context.Context, j manifest.Job, a discovery.
 	if a.Tickless() {
 		tick = events.Tick{Source: events.KindManual}
 	}
-	out, err := c.runManually(ctx, j, tick, by, reason, func() (Answer, error) {
+	out, err := c.runManually(ctx, j, tick, by, reason, func() (Invocation, error) {
 		out, err := c.send(ctx, j, input)
 		if err == nil {
-			after, _ := c.Look(ctx, j.Spec.Name) // the lock only adds detail
+			after, _ := c.Look(ctx, j.Spec.Name) // After a read error, the result only has less detail.
 			out.ran = new(adoptedResult(j.Spec.Name, tick.Time, out, after))
 			if after.Job != "" && after.Token == before.Token && out.ran.Done() {
 				out.ran = &Ran{Outcome: noOutcome, Error: "the handler ran without taking the lock: see `solotick scan " + a.Function.Name + "`"}
@@ -68,7 +69,7 @@ func (c *Client) checkPausable(j manifest.Job) error {
 
 // adoptedResult interprets a response. The wrapper returns the handler's own value only if the
 // run completed.
-func adoptedResult(lock string, tick time.Time, out Answer, after control.State) Ran {
+func adoptedResult(lock string, tick time.Time, out Invocation, after control.State) Ran {
 	ran := out.result()
 	last := cmp.Or(after.Prev, &control.Record{})
 	recorded := out.RequestID != "" && last.RequestID == out.RequestID && !last.Ended.IsZero() && !after.Held()
@@ -92,14 +93,15 @@ func adoptedResult(lock string, tick time.Time, out Answer, after control.State)
 	return ran
 }
 
-// deliveredTick returns the first recorded tick in the minute of a rule's due time, or due itself.
-// A rule fires at an arbitrary second, and another second would be another tick.
+// deliveredTick returns the first recorded tick in the same minute as due, or due if there is
+// none. An EventBridge rule fires at an arbitrary second of the minute, and that second is
+// part of the tick.
 func (c *Client) deliveredTick(ctx context.Context, a discovery.Job, s control.State, due time.Time) time.Time {
 	if due.IsZero() || a.Trigger.Scheduler() {
 		return due
 	}
 	var first time.Time
-	end := endOfTyped(due)
+	end := endOfPrecision(due)
 	for _, t := range append(c.recordedTicks(ctx, s, history.Query{From: due, To: end}), s.Tick) {
 		if !t.Before(due) && !t.After(end) && (first.IsZero() || t.Before(first)) {
 			first = t
@@ -109,9 +111,9 @@ func (c *Client) deliveredTick(ctx context.Context, a discovery.Job, s control.S
 }
 
 // adoptedFacts adjusts the facts about a tick to the job's trigger.
-func (c *Client) adoptedFacts(ctx context.Context, a discovery.Job, f *why.Facts, asked time.Time) error {
-	noted, _ := c.history.Watched(ctx, a.Spec.Name) // findRuns reports errors
-	f.Tickless, f.AdoptedBy = a.Tickless(), cmp.Or(noted.Changed, lastStart(f.State))
+func (c *Client) adoptedFacts(ctx context.Context, a discovery.Job, f *why.Facts, requested time.Time) error {
+	watched, _ := c.history.Watched(ctx, a.Spec.Name) // findRuns reports errors
+	f.Tickless, f.AdoptedBy = a.Tickless(), cmp.Or(watched.Changed, lastStart(f.State))
 	switch name := a.Trigger.Name(); {
 	case a.Trigger.Scheduler():
 		f.Schedule = c.aws.command("scheduler", "get-schedule", "--group-name", path.Base(path.Dir(name)), "--name", path.Base(name))
@@ -121,15 +123,15 @@ func (c *Client) adoptedFacts(ctx context.Context, a discovery.Job, f *why.Facts
 	switch {
 	case !a.Tickless():
 		f.Tick = c.deliveredTick(ctx, a, f.State, f.Tick)
-	case !asked.IsZero():
-		return fmt.Errorf("--at cannot be used, because the trigger of %s sends a constant input with no tick: see `%s`", a.Name, f.Typed("history", a.Name))
+	case !requested.IsZero():
+		return fmt.Errorf("--at cannot be used, because the trigger of %s sends a constant input with no tick: see `%s`", a.Name, f.FormatCommand("history", a.Name))
 	case !lastStart(f.State).Before(f.Tick): // explain the last run, unless a due time has passed since
 		f.Tick, f.Due = time.Time{}, false
 	}
 	return nil
 }
 
-// lastStart returns when the latest run started. It replaces the tick of a job that has none.
+// lastStart returns when the latest run started. Jobs without ticks use this time instead.
 func lastStart(s control.State) time.Time {
 	return cmp.Or(s.Run, s.Prev, &control.Record{}).Started
 }

@@ -61,7 +61,7 @@ func (a Access) Config(ctx context.Context) (aws.Config, error) {
 func (a Access) connect(ctx context.Context) (connection, error) {
 	for _, given := range []string{a.Endpoint, a.DynamoDB} {
 		if address, err := url.Parse(given); given != "" && (err != nil || address.Host == "") {
-			return connection{}, fmt.Errorf("invalid endpoint %q: expected a URL such as http://127.0.0.1:8000", given)
+			return connection{}, fmt.Errorf("invalid endpoint %q: must be a URL such as http://127.0.0.1:8000", given)
 		}
 	}
 	address, err := url.Parse(a.Endpoint)
@@ -242,7 +242,7 @@ func (c connection) explainAPIError(api smithy.APIError, action, resource string
 		code == "InvalidSignatureException", code == "SignatureDoesNotMatch":
 		return fmt.Sprintf("AWS rejected the credentials (%s): log in again, or select another --profile", code)
 	case code == "ResourceNotFoundException", code == "ParameterNotFound", strings.HasSuffix(code, "NonExistentQueue"), code == "QueueDoesNotExist":
-		return fmt.Sprintf("there is no %s in Region %s: check the name and --region", strings.TrimPrefix(resource, "the "), c.Region)
+		return fmt.Sprintf("%s not found in Region %s: check the name and --region", strings.TrimPrefix(resource, "the "), c.Region)
 	default:
 		return fmt.Sprintf("%s on %s: %s: %s", action, resource, code, api.ErrorMessage())
 	}
@@ -255,7 +255,7 @@ func explainDenial(message, action, resource string) string {
 	if strings.Contains(message, "kms:") || strings.Contains(message, "KMS key") || strings.Contains(message, "AWSKMS") {
 		missing = "kms:Decrypt on the key of " + resource
 	}
-	text := "not allowed: " + missing + ": request this permission, or select another --profile"
+	text := "access denied: " + missing + ": request this permission, or select another --profile"
 	if message != "" {
 		text += " (AWS: " + message + ")"
 	}

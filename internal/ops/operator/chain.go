@@ -35,7 +35,7 @@ func (c *Client) renew(ctx context.Context, j manifest.Job, seen control.State, 
 	if err != nil {
 		return Changed{}, c.explainUpdate(err)
 	}
-	text := fmt.Sprintf("%s continues tick %s, and FinishWithin starts again.", seen.Job, show.Moment(seen.Chain.Tick, Zone(j)))
+	text := fmt.Sprintf("%s will continue tick %s with a new FinishWithin deadline.", seen.Job, show.Moment(seen.Chain.Tick, Zone(j)))
 	if c.bus == nil {
 		text += " The observer will invoke it at its next periodic check."
 	}
@@ -64,7 +64,7 @@ func (r Ran) continues() bool {
 // Follow waits for the continuations of a manual run and returns the tick's outcome. It returns
 // early if a run fails, or if the tick is paused, stopped or overdue. before is the job's state
 // before the manual run. Follow calls report whenever the tick makes progress.
-func (c *Client) Follow(ctx context.Context, j manifest.Job, before control.State, ran Ran, typed func(args ...string) string, report func(string)) (Ran, error) {
+func (c *Client) Follow(ctx context.Context, j manifest.Job, before control.State, ran Ran, formatCommand func(args ...string) string, report func(string)) (Ran, error) {
 	if !ran.Tick.After(before.Tick) || !ran.continues() {
 		return ran, nil
 	}
@@ -77,14 +77,14 @@ func (c *Client) Follow(ctx context.Context, j manifest.Job, before control.Stat
 			return ran, err
 		}
 		if !s.Tick.Before(ran.Tick) || !show.Continues(s, c.Now()) && !isRunning(s, c.Now()) || slices.ContainsFunc(failedRuns(s), isNew) {
-			f := c.facts(j, typed)
+			f := c.facts(j, formatCommand)
 			f.State, f.Now, f.Tick = s, c.Now(), ran.Tick
 			if s.Tick.Before(ran.Tick) && s.Chain != nil {
 				f.Tick = s.Chain.Tick // an earlier tick may be the obstacle
 			}
-			answer := c.explainTick(ctx, f, nil)
-			ran.Outcome, ran.Why, ran.followed = string(answer.Reason), &answer, true
-			if answer.Reason.Ran() && !s.Tick.Before(ran.Tick) {
+			diagnosis := c.explainTick(ctx, f, nil)
+			ran.Outcome, ran.Why, ran.followed = string(diagnosis.Reason), &diagnosis, true
+			if diagnosis.Reason.Ran() && !s.Tick.Before(ran.Tick) {
 				ran.Outcome, ran.Why = string(singleton.Completed), nil
 			}
 			return ran, nil
@@ -162,7 +162,7 @@ func (j Status) addChain(add func(name string, c show.Cell)) {
 	}
 	switch {
 	case c.Expired(j.now):
-		add("time left", show.Cell{Text: "none: FinishWithin ended " + show.Ago(j.now, c.Deadline), Highlight: true})
+		add("time left", show.Cell{Text: "none: the FinishWithin deadline passed " + show.Ago(j.now, c.Deadline), Highlight: true})
 	case !c.Deadline.IsZero():
 		add("time left", show.Cell{Text: show.Between(j.now, c.Deadline, time.Second)})
 	}
@@ -183,7 +183,7 @@ func chainChanges(before, now snapshot, words show.Wording) (texts []string) {
 	if c == nil {
 		return nil
 	}
-	tick := "the tick of " + words.Tick(c.Tick)
+	tick := "tick " + words.Tick(c.Tick)
 	for i, p := range now.Partitions {
 		known := i < len(before.Partitions) && before.Partitions[i].Status == p.Status && before.Partitions[i].State.Token == p.State.Token
 		if p.Status == control.PartitionFailed && !known {

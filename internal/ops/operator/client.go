@@ -58,7 +58,7 @@ func OpenStack(ctx context.Context, a Access, name, label string) (*Client, erro
 		return nil, conn.explain(err, "ssm:GetParametersByPath", "the parameters under "+path)
 	}
 	if len(found) == 0 {
-		text := fmt.Sprintf("there is no stack %q in Region %s: check --stack and --region", name, conn.Region)
+		text := fmt.Sprintf("stack %q not found in Region %s: check --stack and --region", name, conn.Region)
 		if name == installation.Name {
 			text = "there is no installation in Region " + conn.Region + ": check --region, or run `solotick install`"
 		}
@@ -198,11 +198,11 @@ func (c *Client) Job(name string) (manifest.Job, error) {
 	}
 	i := slices.IndexFunc(c.manifest.Jobs, func(j manifest.Job) bool { return j.Spec.Name == name })
 	if i < 0 {
-		meant := ""
+		suggestion := ""
 		if similar := similarTo(name, c.Names()); len(similar) > 0 { // Names can differ invisibly, as in the kind of space.
-			meant = fmt.Sprintf(" (did you mean %s?)", show.Quote(similar[0]))
+			suggestion = fmt.Sprintf(" (did you mean %s?)", show.Quote(similar[0]))
 		}
-		return manifest.Job{}, fmt.Errorf("stack %s has no job %s%s: it has %s", c.stack, show.Quote(name), meant, strings.Join(c.Names(), ", "))
+		return manifest.Job{}, fmt.Errorf("stack %s has no job %s%s; available jobs: %s", c.stack, show.Quote(name), suggestion, strings.Join(c.Names(), ", "))
 	}
 	return c.manifest.Jobs[i], nil
 }

@@ -22,12 +22,12 @@ func isolateConfig(t *testing.T, endpoint string) {
 }
 
 func TestOpenTimesOutOnUnresponsiveEndpoint(t *testing.T) {
-	silent, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0") // The kernel accepts connections, but nothing responds.
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0") // The kernel accepts connections, but nothing responds.
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer silent.Close()
-	endpoint := "http://" + silent.Addr().String()
+	defer listener.Close()
+	endpoint := "http://" + listener.Addr().String()
 	isolateConfig(t, endpoint)
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)

@@ -26,25 +26,25 @@ type Changed struct {
 }
 
 // Pause pauses a job. If the job is already paused, Pause fails unless replace is true.
-func (c *Client) Pause(ctx context.Context, j manifest.Job, as control.Pause, replace bool) (Changed, error) {
+func (c *Client) Pause(ctx context.Context, j manifest.Job, pause control.Pause, replace bool) (Changed, error) {
 	if err := c.checkPausable(j); err != nil {
 		return Changed{}, err
 	}
 	name := j.Spec.Name
 	similar := c.SimilarTo(ctx, name) // Check first, because pausing creates the item.
-	made, err := c.controls.Pause(ctx, name, as)
-	if there, paused := errors.AsType[*control.PausedError](err); paused {
+	stored, err := c.controls.Pause(ctx, name, pause)
+	if existing, paused := errors.AsType[*control.PausedError](err); paused {
 		if !replace {
-			return Changed{}, fmt.Errorf("%s is already paused %s: use --replace to replace the pause", name, show.In(Zone(j)).Pause(there.Pause))
+			return Changed{}, fmt.Errorf("%s is already paused %s: use --replace to replace the pause", name, show.In(Zone(j)).Pause(existing.Pause))
 		}
-		made, err = c.controls.Replace(ctx, name, there.Pause.ID, as)
+		stored, err = c.controls.Replace(ctx, name, existing.Pause.ID, pause)
 	}
 	if err != nil {
 		return Changed{}, c.explainUpdate(err)
 	}
 	until := ""
-	if !made.Until.IsZero() {
-		until = " until " + show.Moment(made.Until, Zone(j))
+	if !stored.Until.IsZero() {
+		until = " until " + show.Moment(stored.Until, Zone(j))
 	}
 	text := fmt.Sprintf("%s is paused%s. A run in progress continues; use `stop` to cancel it.", name, until)
 	if j.Spec.FinishWithin > 0 {
@@ -54,7 +54,7 @@ func (c *Client) Pause(ctx context.Context, j manifest.Job, as control.Pause, re
 		text = fmt.Sprintf("%s is paused%s, before its first run. %s", name, until, c.NoLock(similar))
 	}
 	return c.publish(ctx, Changed{Text: text, Near: similar}, events.ControlChanged{
-		Header: events.Header{Job: name}, Control: events.ControlPause, ControlID: made.ID, By: made.By, Why: made.Why, Until: made.Until,
+		Header: events.Header{Job: name}, Control: events.ControlPause, ControlID: stored.ID, By: stored.By, Why: stored.Why, Until: stored.Until,
 	}), nil
 }
 
@@ -72,8 +72,8 @@ func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) 
 	case s.Paused != nil && !s.Rests:
 		text := fmt.Sprintf("%s is no longer paused: its pause ended at %s.", name, show.Moment(s.Paused.Until, Zone(j)))
 		return Changed{Job: name, Control: events.ControlResume, Text: text}, nil
-	case s.Paused != nil && reason != "" && !copied(reason, s.Paused.Why):
-		text := fmt.Sprintf("%s stays paused, for another reason: %s.", name, show.In(Zone(j)).Pause(*s.Paused))
+	case s.Paused != nil && reason != "" && !matchesDisplayed(reason, s.Paused.Why):
+		text := fmt.Sprintf("%s was not resumed because --reason does not match. It is paused %s.", name, show.In(Zone(j)).Pause(*s.Paused))
 		return Changed{Job: name, Control: events.ControlResume, Text: text}, nil
 	case s.Paused != nil:
 	case s.Rests:
@@ -89,18 +89,18 @@ func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) 
 	due, _ := c.dueTimes(ctx, j, s) // The schedule only adds detail to the message.
 	text := fmt.Sprintf("%s is resumed; %s. It was paused %s.", name, why.NextCovers(s, due.nextSince(j, s, c.Now()), Zone(j)), show.In(Zone(j)).Pause(*s.Paused))
 	if c.adopted != nil {
-		text = fmt.Sprintf("%s is resumed; `run` with --from runs any missed ticks. It was paused %s.", name, show.In(Zone(j)).Pause(*s.Paused))
+		text = fmt.Sprintf("%s is resumed. To run missed ticks, use `run --from`. The job was paused %s.", name, show.In(Zone(j)).Pause(*s.Paused))
 	}
 	return c.publish(ctx, Changed{Text: text}, events.ControlChanged{
 		Header: events.Header{Job: name}, Control: events.ControlResume, ControlID: s.Paused.ID, By: by, Why: s.Paused.Why,
 	}), nil
 }
 
-// copied reports whether text could have been copied from a terminal that displayed from. It
-// ignores differences in whitespace and escaping.
-func copied(text, from string) bool {
+// matchesDisplayed reports whether text matches original as a terminal displays it. It ignores
+// differences in whitespace and escaping, so that an operator can paste the text.
+func matchesDisplayed(text, original string) bool {
 	words := func(s string) string { return strings.Join(strings.Fields(s), " ") }
-	return words(text) == words(from) || words(text) == words(show.Clean(from))
+	return words(text) == words(original) || words(text) == words(show.Clean(original))
 }
 
 // Stop asks the observed run to stop.
@@ -110,7 +110,7 @@ func (c *Client) Stop(ctx context.Context, seen control.State, by string) (Chang
 	}
 	text := fmt.Sprintf("The run of %s with token %d was asked to stop and will notice within %s. An unfinished tick stays incomplete.", seen.Job, seen.Token, (seen.Lease / 3).Round(time.Second))
 	if show.HealthOf(seen, c.Now()).SeemsDead() {
-		text = fmt.Sprintf("The run of %s with token %d was asked to stop, but seems dead: its last heartbeat was %s. `release` frees its lock.", seen.Job, seen.Token, show.Ago(c.Now(), seen.Renewed))
+		text = fmt.Sprintf("The run of %s with token %d was asked to stop, but seems dead: its last heartbeat was %s. Use `release` to free the lock.", seen.Job, seen.Token, show.Ago(c.Now(), seen.Renewed))
 	}
 	return c.publish(ctx, Changed{Text: text}, events.ControlChanged{
 		Header: events.Header{Job: seen.Job, Token: seen.Token, Holder: seen.Holder}, Control: events.ControlStop, By: by,
@@ -127,49 +127,49 @@ func (c *Client) Release(ctx context.Context, j manifest.Job, seen control.State
 	if err != nil {
 		return Changed{}, c.explainUpdate(err)
 	}
-	text := fmt.Sprintf("The lock of %s is free. The next run covers what was due", seen.Job)
+	text := fmt.Sprintf("The lock of %s is free. The next run will cover the unfinished interval", seen.Job)
 	if j.Spec.FinishWithin > 0 {
 		text = fmt.Sprintf("The lock of %s is free. The observer continues any unfinished tick", seen.Job)
 	} else if c.stack != "" { // The run command requires a stack.
-		text += "; `run` with --tick now starts it immediately"
+		text += ". To start it immediately, use `run --tick now`"
 	}
 	return c.publish(ctx, Changed{Text: text + "."}, events.ControlChanged{
 		Header: events.Header{Job: j.Spec.Name, Token: seen.Token, Holder: seen.Holder}, Control: events.ControlRelease, By: by, Why: reason,
 	}), nil
 }
 
-// longestWatch limits how long Lives waits for a heartbeat.
-const longestWatch = 30 * time.Second
+// maxHeartbeatWait limits how long LivenessReason waits for a heartbeat.
+const maxHeartbeatWait = 30 * time.Second
 
-// Lives returns a short reason why the holder may be alive, or "" if it has missed a
-// heartbeat. If the lock has no timestamp, Lives waits half a lease for a renewal, unless that
-// would exceed longestWatch.
-func (c *Client) Lives(ctx context.Context, seen control.State) (string, error) {
-	const lives = "is still sending heartbeats"
+// LivenessReason returns a short reason why the holder may be alive, or "" if it has missed a
+// heartbeat. If the lock has no timestamp, LivenessReason waits half a lease for a renewal, unless that
+// would exceed maxHeartbeatWait.
+func (c *Client) LivenessReason(ctx context.Context, seen control.State) (string, error) {
+	const alive = "is still sending heartbeats"
 	switch health := show.HealthOf(seen, c.Now()); {
 	case health == show.Live:
-		return lives, nil
+		return alive, nil
 	case health.SeemsDead():
 		return "", nil
-	case seen.Lease/2 > longestWatch:
+	case seen.Lease/2 > maxHeartbeatWait:
 		return "may be alive: it records no heartbeat time and has a lease of " + show.Span(seen.Lease), nil
 	case !wait.For(ctx, seen.Lease/2):
 		return "", ctx.Err()
 	}
 	now, err := c.Look(ctx, seen.Job)
 	if err == nil && now.Version != seen.Version {
-		return lives, nil
+		return alive, nil
 	}
 	return "", err
 }
 
 // explainUpdate wraps the error of a lock update. It preserves [control.ErrNoAnswer].
 func (c *Client) explainUpdate(err error) error {
-	said := c.aws.explain(err, "dynamodb:UpdateItem", c.table())
-	if _, reworded := errors.AsType[*ServiceError](said); reworded && errors.Is(err, control.ErrNoAnswer) {
-		return fmt.Errorf("%w: %w", control.ErrNoAnswer, said)
+	explained := c.aws.explain(err, "dynamodb:UpdateItem", c.table())
+	if _, reworded := errors.AsType[*ServiceError](explained); reworded && errors.Is(err, control.ErrNoAnswer) {
+		return fmt.Errorf("%w: %w", control.ErrNoAnswer, explained)
 	}
-	return said
+	return explained
 }
 
 // publish records a change that has already been applied to the lock item.

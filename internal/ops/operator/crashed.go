@@ -16,30 +16,30 @@ import (
 
 // WhyHeld diagnoses an invocation that ended without releasing its lock, for example after a
 // crash. It returns nil if the invocation does not hold the lock or the lock cannot be read.
-func (c *Client) WhyHeld(ctx context.Context, j manifest.Job, requestID string, typed func(args ...string) string) *why.Answer {
+func (c *Client) WhyHeld(ctx context.Context, j manifest.Job, requestID string, formatCommand func(args ...string) string) *why.Diagnosis {
 	state, err := c.Look(ctx, j.Spec.Name)
 	if err != nil || requestID == "" || state.Run == nil || state.Run.RequestID != requestID {
 		return nil
 	}
-	f := c.facts(j, typed)
+	f := c.facts(j, formatCommand)
 	f.State, f.Now, f.Tick, f.Dead = state, c.Now(), state.Run.Tick, true
 	if due, err := c.dueTimes(ctx, j, state); err == nil { // The schedule only adds detail.
 		f.NextTick, f.NextSince = due.next(f.Now), due.nextSince(j, state, f.Now)
 	}
-	answer := why.Decide(f)
-	return &answer
+	diagnosis := why.Decide(f)
+	return &diagnosis
 }
 
-// hasAnswered reports whether the history records a response from the holder's invocation. A
+// holderResponded reports whether the history records a response from the holder's invocation. A
 // response proves that the invocation has ended.
-func (c *Client) hasAnswered(ctx context.Context, s control.State) bool {
+func (c *Client) holderResponded(ctx context.Context, s control.State) bool {
 	if c.history == nil || s.Run == nil || s.Run.RequestID == "" {
 		return false
 	}
 	// The run may have waited for the lock long after the request.
-	near, _ := c.history.List(ctx, s.Job, history.Query{From: s.Run.Started.Add(-job.MaxTimeout), To: s.Run.Started.Add(slowStart)})
+	near, _ := c.history.List(ctx, s.Job, history.Query{From: s.Run.Started.Add(-job.MaxTimeout), To: s.Run.Started.Add(maxStartDelay)})
 	for _, e := range near {
-		if asked, is := e.Detail.(events.ControlChanged); is && asked.RequestID == s.Run.RequestID && asked.Outcome != "" {
+		if request, is := e.Detail.(events.ControlChanged); is && request.RequestID == s.Run.RequestID && request.Outcome != "" {
 			return true
 		}
 	}

@@ -23,19 +23,19 @@ import (
 
 const (
 	// A queue retains messages for 14 days, which is 20,160 ticks at one per minute.
-	maxLetters = 25_000
-	maxReading = 30 * time.Second
-	hidden     = 45 * time.Second // visibility timeout, in case putBack fails
-	batch      = 10               // maximum SQS batch size
-	readers    = 10               // concurrent requests per queue
+	maxLetters        = 25_000
+	readTimeout       = 30 * time.Second
+	visibilityTimeout = 45 * time.Second // applies if restoreVisibility fails
+	batchSize         = 10               // maximum SQS batch size
+	readers           = 10               // concurrent requests per queue
 )
 
 // deadLetters holds the messages read from one dead-letter queue.
 type deadLetters struct {
-	letters []why.Letter
-	more    bool // the queue may have unread messages
-	fault   error
-	empty   string // the command that purges the queue
+	letters      []why.Letter
+	more         bool // the queue may have unread messages
+	err          error
+	purgeCommand string // the command that purges the queue
 }
 
 // deadLetters reads a job's dead-letter queues without deleting messages. SQS hides received
@@ -43,17 +43,17 @@ type deadLetters struct {
 func (c *Client) deadLetters(ctx context.Context, j manifest.Job) []deadLetters {
 	queues := make([]deadLetters, 2)
 	var wait sync.WaitGroup
-	for i, of := range []struct {
+	for i, queue := range []struct {
 		url    string
 		decode func(types.Message) why.Letter
 	}{{j.Failed, failedLetter}, {j.Undelivered, undeliveredLetter}} {
-		if of.url == "" {
+		if queue.url == "" {
 			continue
 		}
 		wait.Go(func() {
-			q := deadLetters{empty: c.aws.command("sqs", "purge-queue", "--queue-url", of.url)}
-			more, err := c.readQueue(ctx, of.url, func(m types.Message) { q.letters = append(q.letters, of.decode(m)) })
-			q.more, q.fault = more, c.aws.explain(err, "sqs:ReceiveMessage", "the dead-letter queue "+of.url)
+			q := deadLetters{purgeCommand: c.aws.command("sqs", "purge-queue", "--queue-url", queue.url)}
+			more, err := c.readQueue(ctx, queue.url, func(m types.Message) { q.letters = append(q.letters, queue.decode(m)) })
+			q.more, q.err = more, c.aws.explain(err, "sqs:ReceiveMessage", "the dead-letter queue "+queue.url)
 			queues[i] = q
 		})
 	}
@@ -63,33 +63,33 @@ func (c *Client) deadLetters(ctx context.Context, j manifest.Job) []deadLetters 
 
 // addTo adds the queue's messages to the facts about a tick.
 func (q deadLetters) addTo(f *why.Facts) {
-	if q.fault != nil {
-		f.Unread = append(f.Unread, q.fault.Error())
+	if q.err != nil {
+		f.ReadErrors = append(f.ReadErrors, q.err.Error())
 	}
 	if len(q.letters) == 0 {
 		return
 	}
 	if q.more {
-		f.Unread = append(f.Unread, fmt.Sprintf("all but %d of the messages in a dead-letter queue", len(q.letters)))
+		f.ReadErrors = append(f.ReadErrors, fmt.Sprintf("only the first %d messages of a dead-letter queue were read", len(q.letters)))
 	}
 	if i := slices.IndexFunc(q.letters, func(l why.Letter) bool { return l.Tick.Equal(f.Tick) }); i >= 0 && !f.Tick.IsZero() {
 		f.Letter = &q.letters[i]
 	}
 	newest := slices.MaxFunc(q.letters, func(a, b why.Letter) int { return a.Tick.Compare(b.Tick) })
-	f.Queues = append(f.Queues, why.Queue{Ticks: len(q.letters), More: q.more, Newest: newest.Tick, Error: newest.Error, Empty: q.empty})
+	f.Queues = append(f.Queues, why.Queue{Ticks: len(q.letters), More: q.more, Newest: newest.Tick, Error: newest.Error, PurgeCommand: q.purgeCommand})
 }
 
-// readQueue calls each serially for every message, then makes the messages visible again. It
+// readQueue calls visit for one message at a time, then makes the messages visible again. It
 // reports whether unread messages may remain.
-func (c *Client) readQueue(ctx context.Context, url string, each func(types.Message)) (more bool, err error) {
+func (c *Client) readQueue(ctx context.Context, url string, visit func(types.Message)) (more bool, err error) {
 	client := sqs.NewFromConfig(c.aws.Config)
-	reading, cancel := context.WithTimeout(ctx, maxReading)
+	reading, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	receipts := map[string]*string{} // keyed by message ID, because SQS can deliver duplicates
 	receive := func() (found bool, err error) {
 		out, err := client.ReceiveMessage(reading, &sqs.ReceiveMessageInput{
-			QueueUrl: &url, MaxNumberOfMessages: batch, VisibilityTimeout: int32(hidden / time.Second),
+			QueueUrl: &url, MaxNumberOfMessages: batchSize, VisibilityTimeout: int32(visibilityTimeout / time.Second),
 			WaitTimeSeconds:       1, // Long polling queries all SQS servers.
 			MessageAttributeNames: []string{"All"},
 		})
@@ -101,7 +101,7 @@ func (c *Client) readQueue(ctx context.Context, url string, each func(types.Mess
 		for _, m := range out.Messages {
 			if _, known := receipts[aws.ToString(m.MessageId)]; !known {
 				found = true
-				each(m)
+				visit(m)
 			}
 			receipts[aws.ToString(m.MessageId)] = m.ReceiptHandle
 		}
@@ -118,7 +118,7 @@ func (c *Client) readQueue(ctx context.Context, url string, each func(types.Mess
 			}
 		})
 	}
-	putBack(context.WithoutCancel(ctx), client, url, slices.Collect(maps.Values(receipts)))
+	restoreVisibility(context.WithoutCancel(ctx), client, url, slices.Collect(maps.Values(receipts)))
 	if err != nil && reading.Err() != nil && ctx.Err() == nil && len(receipts) > 0 {
 		return true, nil // Return a partial result after a timeout.
 	}
@@ -127,31 +127,31 @@ func (c *Client) readQueue(ctx context.Context, url string, each func(types.Mess
 
 // parallel runs do in n goroutines and returns one of the errors, if any.
 func parallel(n int, do func() error) error {
-	faults := make(chan error, n)
+	errs := make(chan error, n)
 	for range n {
-		go func() { faults <- do() }()
+		go func() { errs <- do() }()
 	}
 	var err error
 	for range n {
-		err = cmp.Or(<-faults, err)
+		err = cmp.Or(<-errs, err)
 	}
 	return err
 }
 
-// putBack makes messages visible again. If it fails, they reappear after the visibility
+// restoreVisibility makes messages visible again. If it fails, they reappear after the visibility
 // timeout.
-func putBack(ctx context.Context, client *sqs.Client, url string, receipts []*string) {
+func restoreVisibility(ctx context.Context, client *sqs.Client, url string, receipts []*string) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
-	batches := make(chan []*string, len(receipts)/batch+1)
-	for some := range slices.Chunk(receipts, batch) {
-		batches <- some
+	batches := make(chan []*string, len(receipts)/batchSize+1)
+	for batch := range slices.Chunk(receipts, batchSize) {
+		batches <- batch
 	}
 	close(batches)
 	_ = parallel(min(readers, len(batches)), func() error {
-		for some := range batches {
+		for batch := range batches {
 			in := &sqs.ChangeMessageVisibilityBatchInput{QueueUrl: &url}
-			for i, receipt := range some {
+			for i, receipt := range batch {
 				in.Entries = append(in.Entries, types.ChangeMessageVisibilityBatchRequestEntry{Id: aws.String(strconv.Itoa(i)), ReceiptHandle: receipt})
 			}
 			if _, err := client.ChangeMessageVisibilityBatch(ctx, in); err != nil {
@@ -178,11 +178,11 @@ func failedLetter(m types.Message) why.Letter {
 		return why.Letter{Error: fmt.Sprintf("invalid message: %v", err)}
 	}
 	request := record.RequestContext
-	_, fault := outcomeOf(record.ResponsePayload.ErrorMessage)
+	_, message := outcomeOf(record.ResponsePayload.ErrorMessage)
 	tick := tickOf(record.RequestPayload)
 	return why.Letter{
-		Tick: tick.Time, Scheduled: !tick.Manual(), Condition: request.Condition, Tries: request.ApproximateInvokeCount,
-		Error: fault, RequestID: request.RequestID, At: record.Timestamp,
+		Tick: tick.Time, Scheduled: !tick.Manual(), Condition: request.Condition, Attempts: request.ApproximateInvokeCount,
+		Error: message, RequestID: request.RequestID, At: record.Timestamp,
 	}
 }
 
@@ -196,13 +196,13 @@ func undeliveredLetter(m types.Message) why.Letter {
 		tick = tickOf([]byte(aws.ToString(m.Body))).Time
 	}
 	return why.Letter{
-		Tick: tick, Undelivered: true, Scheduled: true, Condition: attribute("EXHAUSTED_RETRY_CONDITION"), Tries: retries + 1,
+		Tick: tick, Undelivered: true, Scheduled: true, Condition: attribute("EXHAUSTED_RETRY_CONDITION"), Attempts: retries + 1,
 		Error: cmp.Or(attribute("ERROR_MESSAGE"), attribute("ERROR_CODE")),
 	}
 }
 
-// tickOf returns the tick in a function's input, or the zero value. Unlike events.Decode, the
-// wrapper's classifier accepts the job's own fields.
+// tickOf returns the tick in a function's input, or the zero value. events.Decode rejects an
+// input with custom fields, so tickOf falls back to the wrapper's classifier.
 func tickOf(input []byte) events.Tick {
 	if tick, err := events.Decode(input, time.Now()); err == nil {
 		return tick

@@ -22,23 +22,23 @@ func TestParseDeadLetters(t *testing.T) {
 		"failed": {
 			failedLetter,
 			types.Message{Body: aws.String(`{"version":"1.0","timestamp":"2026-12-17T01:04:00Z","requestContext":{"requestId":"r","functionArn":"a","condition":"RetriesExhausted","approximateInvokeCount":3},"requestPayload":{"tick":"2026-12-17T01:00:00Z","execution_id":"x","attempt":"1"},"responseContext":{"statusCode":200,"functionError":"Unhandled"},"responsePayload":{"errorMessage":"singleton: job \"report\" tick 2026-12-17T01:00:00Z: failed: disk full","errorType":"OutcomeError"}}`)},
-			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Condition: "RetriesExhausted", Tries: 3, Error: "disk full", RequestID: "r", At: at(t, "2026-12-17T01:04:00Z")},
+			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Condition: "RetriesExhausted", Attempts: 3, Error: "disk full", RequestID: "r", At: at(t, "2026-12-17T01:04:00Z")},
 		},
 		"undelivered": {
 			undeliveredLetter,
 			types.Message{Body: aws.String(`{}`), MessageAttributes: map[string]types.MessageAttributeValue{
 				"ERROR_CODE": text("AccessDenied"), "ERROR_MESSAGE": text("not authorized"), "RETRY_ATTEMPTS": text("2"), "SCHEDULED_TIME": text("2026-12-17T01:00:00Z"),
 			}},
-			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Undelivered: true, Tries: 3, Error: "not authorized"},
+			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Undelivered: true, Attempts: 3, Error: "not authorized"},
 		},
 		"undelivered, tick in the body": {
 			undeliveredLetter,
 			types.Message{Body: aws.String(`{"tick":"2026-12-17T01:00:00Z","execution_id":"x","attempt":"1"}`), MessageAttributes: map[string]types.MessageAttributeValue{"ERROR_CODE": text("Throttled")}},
-			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Undelivered: true, Tries: 1, Error: "Throttled"},
+			why.Letter{Tick: at(t, "2026-12-17T01:00:00Z"), Scheduled: true, Undelivered: true, Attempts: 1, Error: "Throttled"},
 		},
 	} {
 		if got := c.decode(c.of); got != c.want {
-			t.Errorf("%s: got %+v, expected %+v", name, got, c.want)
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
 	if got := failedLetter(types.Message{Body: aws.String("no JSON")}); !got.Tick.IsZero() || got.Error == "" {

@@ -32,7 +32,7 @@ func (c *Client) dueTimes(ctx context.Context, j manifest.Job, s control.State, 
 	}
 	parsed, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)
 	if err != nil {
-		return dueTimes{}, fmt.Errorf("the schedule of %s: %w", j.Spec.Name, err)
+		return dueTimes{}, fmt.Errorf("parse the schedule of %s: %w", j.Spec.Name, err)
 	}
 	due := dueTimes{schedule: parsed, disabled: j.Disabled}
 	if _, rate := parsed.Every(); !rate {
@@ -100,11 +100,11 @@ func (c *Client) missedTick(ctx context.Context, j manifest.Job, s control.State
 		w.Done = lastStart(s)
 	}
 	if c.history != nil {
-		noted, err := c.history.Watched(ctx, j.Spec.Name)
-		if err == nil && (noted.Rests || noted.Rhythm == overdue.Disabled) { // The observer has not run since the job resumed.
+		watched, err := c.history.Watched(ctx, j.Spec.Name)
+		if err == nil && (watched.Rests || watched.Rhythm == overdue.Disabled) { // The observer has not run since the job resumed.
 			return time.Time{}
 		}
-		w.Since = noted.Since
+		w.Since = watched.Since
 	}
 	if p := s.Paused; p != nil && p.Until.After(w.Since) { // The pause expired after the observer last ran.
 		w.Since = p.Until
@@ -131,7 +131,7 @@ func ticksBetween(due schedule.Schedule, from, to time.Time) ([]time.Time, error
 	var ticks []time.Time
 	for t := due.Next(from.Add(-time.Millisecond)); !t.IsZero() && !t.After(to); t = due.Next(t) {
 		if len(ticks) == MaxTicks {
-			return nil, fmt.Errorf("from %s to %s there are more than %d ticks: use a shorter range", from.Format(time.RFC3339), to.Format(time.RFC3339), MaxTicks)
+			return nil, fmt.Errorf("the range from %s to %s has more than %d ticks: use a shorter range", from.Format(time.RFC3339), to.Format(time.RFC3339), MaxTicks)
 		}
 		ticks = append(ticks, t)
 	}
@@ -150,7 +150,7 @@ func (c *Client) scheduleOf(ctx context.Context, j manifest.Job) (schedule.Sched
 	d, err := c.dueTimes(ctx, j, state)
 	if _, rate := d.schedule.Every(); err == nil && rate && d.delivered.IsZero() {
 		if err = d.unknown; err == nil {
-			err = fmt.Errorf("%s has a rate schedule with no recorded tick to count from: select individual ticks with --tick", j.Spec.Name)
+			err = fmt.Errorf("the tick times of %s are unknown because its rate schedule has no recorded tick yet: select individual ticks with --tick", j.Spec.Name)
 		}
 	}
 	return d.schedule.From(d.delivered), err
@@ -163,16 +163,16 @@ type dueTime struct {
 	before, next time.Time // the due times around a tick that is not due
 }
 
-// at returns the due time that matches asked, or the latest due time if asked is zero.
-func (d dueTimes) at(asked, now time.Time) dueTime {
-	if asked.After(now) {
-		return dueTime{tick: asked} // Future times are not checked against the schedule.
+// at returns the due time that matches requested, or the latest due time if requested is zero.
+func (d dueTimes) at(requested, now time.Time) dueTime {
+	if requested.After(now) {
+		return dueTime{tick: requested} // Future times are not checked against the schedule.
 	}
 	if every, rate := d.schedule.Every(); rate {
-		return d.atRate(every, asked, now)
+		return d.atRate(every, requested, now)
 	}
 	s := d.schedule
-	if asked.IsZero() {
+	if requested.IsZero() {
 		last := s.Last(now)
 		if last.IsZero() {
 			last = s.Next(now) // The first tick is in the future.
@@ -180,8 +180,8 @@ func (d dueTimes) at(asked, now time.Time) dueTime {
 		return dueTime{tick: last, due: !last.IsZero()}
 	}
 	// Match the wall-clock minute, which can occur twice when daylight saving time ends.
-	wall := asked.Format(time.DateTime)
-	for _, t := range []time.Time{asked, asked.Add(-time.Hour), asked.Add(time.Hour)} {
+	wall := requested.Format(time.DateTime)
+	for _, t := range []time.Time{requested, requested.Add(-time.Hour), requested.Add(time.Hour)} {
 		if t.Format(time.DateTime) != wall {
 			continue
 		}
@@ -189,26 +189,27 @@ func (d dueTimes) at(asked, now time.Time) dueTime {
 			return dueTime{tick: last, due: true}
 		}
 	}
-	return dueTime{tick: asked, before: s.Last(asked), next: s.Next(asked)}
+	return dueTime{tick: requested, before: s.Last(requested), next: s.Next(requested)}
 }
 
-func (d dueTimes) atRate(every time.Duration, asked, now time.Time) dueTime {
+func (d dueTimes) atRate(every time.Duration, requested, now time.Time) dueTime {
 	if d.delivered.IsZero() {
-		return dueTime{tick: asked}
+		return dueTime{tick: requested}
 	}
 	s, end := d.schedule.From(d.delivered), now
-	if !asked.IsZero() && endOfTyped(asked).Before(now) {
-		end = endOfTyped(asked)
+	if !requested.IsZero() && endOfPrecision(requested).Before(now) {
+		end = endOfPrecision(requested)
 	}
 	tick := s.Last(end)
-	if tick.Before(asked) {
-		tick = s.Last(asked.Add(every / 2)) // the nearest tick
+	if tick.Before(requested) {
+		tick = s.Last(requested.Add(every / 2)) // the nearest tick
 	}
 	return dueTime{tick: tick, due: true}
 }
 
-// endOfTyped returns the end of at's minute, or the end of its second if at has seconds.
-func endOfTyped(at time.Time) time.Time {
+// endOfPrecision returns the end of the period that a user means by at: the whole minute if
+// the seconds are zero, and otherwise the second.
+func endOfPrecision(at time.Time) time.Time {
 	if at.Truncate(time.Minute).Equal(at) {
 		return at.Add(time.Minute - time.Millisecond)
 	}
@@ -220,8 +221,8 @@ func endOfTyped(at time.Time) time.Time {
 //   - A date selects that day's tick, or the start of the day if the job has no schedule.
 //   - A duration such as "2h ago" selects the last tick before that time.
 //   - An ambiguous time selects the interpretation that is on the schedule.
-//   - "now" selects the current minute, or a rate's tick within that minute. The start of the
-//     minute would be stale if that tick has completed.
+//   - "now" selects the start of the current minute. If a rate schedule has fired since then,
+//     it selects that tick, which would supersede any earlier time.
 //
 // Tick fails if several ticks match.
 func (c *Client) Tick(ctx context.Context, j manifest.Job, text string) (time.Time, error) {
@@ -263,11 +264,11 @@ func (c *Client) Tick(ctx context.Context, j manifest.Job, text string) (time.Ti
 	case len(ticks) > 1:
 		return time.Time{}, fmt.Errorf("%s was due several times on %s, first at %s and then at %s: select one of them", j.Spec.Name, t, show.Moment(ticks[0], zone), show.Moment(ticks[1], zone))
 	}
-	before := "never"
+	before := "it has no earlier tick"
 	if last := due.Last(t.First); !last.IsZero() {
-		before = "at " + show.Moment(last, zone)
+		before = "the previous tick was " + show.Moment(last, zone)
 	}
-	return time.Time{}, fmt.Errorf("%s was not due on %s: its schedule is %s, and before that day it was due %s", j.Spec.Name, t, j.Spec.Schedule, before)
+	return time.Time{}, fmt.Errorf("%s was not due on %s: its schedule is %s, and %s", j.Spec.Name, t, j.Spec.Schedule, before)
 }
 
 // dueSince returns the latest tick of a rate schedule if it is after minute. Otherwise it
@@ -288,7 +289,7 @@ func (c *Client) dueSince(ctx context.Context, j manifest.Job, minute, now time.
 func Until(text string, zone *time.Location, now time.Time) (time.Time, error) {
 	t, err := when.Parse(text, when.Options{Now: now, Zone: zone, Ahead: true})
 	if err == nil && !t.First.After(now) {
-		err = fmt.Errorf("%s is in the past: expected a future time", show.Moment(t.First, zone))
+		err = fmt.Errorf("%s is in the past: must be a future time", show.Moment(t.First, zone))
 	}
 	return t.First, err
 }

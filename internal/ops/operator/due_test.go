@@ -53,11 +53,11 @@ func TestDueTimesAt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		asked := at(t, c.at)
-		if !asked.IsZero() {
-			asked = asked.In(berlin(t))
+		requested := at(t, c.at)
+		if !requested.IsZero() {
+			requested = requested.In(berlin(t))
 		}
-		q := dueTimes{schedule: s, delivered: at(t, c.seen)}.at(asked, at(t, now))
+		q := dueTimes{schedule: s, delivered: at(t, c.seen)}.at(requested, at(t, now))
 		if !q.tick.Equal(at(t, c.tick)) || q.due != c.due || !q.before.Equal(at(t, c.before)) || !q.next.Equal(at(t, c.next)) {
 			t.Errorf("%s: %+v", name, q)
 		}

@@ -36,11 +36,11 @@ type Command struct {
 	// Grace is the time between SIGTERM and SIGKILL. If the lease is lost, the command is killed
 	// immediately, because another run may start.
 	Grace time.Duration
-	// Waits is called if the lock has not been acquired after one second.
-	Waits func()
-	// Alone runs the command in a separate process group, so signals also reach its children.
+	// OnWait is called if the lock has not been acquired after one second.
+	OnWait func()
+	// NewProcessGroup runs the command in a separate process group, so signals also reach its children.
 	// See InForeground.
-	Alone bool
+	NewProcessGroup bool
 	// RunAPI configures how the command's writes to DynamoDB are fenced. Exec adds the client.
 	RunAPI runapi.Config
 
@@ -59,32 +59,33 @@ func (c *Client) Exec(ctx context.Context, spec job.Spec, tick time.Time, cmd Co
 	if c.bus != nil {
 		options = append(options, singleton.WithPublisher(c.bus))
 	}
-	stopWaiting := callAfter(time.Second, cmd.Waits)
+	stopWaiting := callAfter(time.Second, cmd.OnWait)
 	defer stopWaiting()
 	running, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
 	defer context.AfterFunc(ctx, func() { stop(fmt.Errorf("%w: %w", singleton.ErrStopped, ctx.Err())) })()
 	began := time.Now()
-	result, err := singleton.Do(running, c.locks, spec, events.Tick{Time: tick, Source: events.KindManual}, func(working context.Context, run *singleton.Run) error {
+	result, err := singleton.Do(running, c.locks, spec, events.Tick{Time: tick, Source: events.KindManual}, func(runCtx context.Context, run *singleton.Run) error {
 		stopWaiting()
 		status = -1 // The command may already have run for an earlier interval.
-		// A lock's first token is its creation time, so such a token means a new lock.
+		// A lock's first token is its creation time in milliseconds. A token later than the start
+		// of this call therefore means that the lock is new.
 		if run.Token() > began.UnixMilli() {
-			c.warnOfSimilar(working, spec.Name, cmd.Err)
+			c.warnOfSimilar(runCtx, spec.Name, cmd.Err)
 		}
 		cmd.RunAPI.Client = c.aws.dynamoDB()
-		server, err := runapi.Listen(working, cmd.RunAPI)
+		server, err := runapi.Listen(runCtx, cmd.RunAPI)
 		if err != nil {
 			return err
 		}
 		defer func() { _ = server.Close() }() // the command has ended
 		defer server.Serve(run)()
 		cmd.environ = server.Environ()
-		status, err = cmd.run(working, run, spec.Name)
+		status, err = cmd.run(runCtx, run, spec.Name)
 		if err == nil && server.FenceUnused() {
 			fmt.Fprintln(cmd.Err, "solotick exec:", runapi.UnusedFenceWarning)
 		}
-		if working.Err() != nil && ctx.Err() != nil {
+		if runCtx.Err() != nil && ctx.Err() != nil {
 			return errors.New("interrupted: " + context.Cause(ctx).Error())
 		}
 		return err
@@ -140,15 +141,15 @@ func (c Command) run(ctx context.Context, run *singleton.Run, name string) (stat
 	if err != nil {
 		return -1, fmt.Errorf("the command did not start: %w", explainStart(program, err))
 	}
-	if c.Alone {
+	if c.NewProcessGroup {
 		defer group.Guard(cmd.Process.Pid)() // Children must not continue without the lock.
 	}
 	err = c.wait(cmd, lease)
-	if c.Alone {
+	if c.NewProcessGroup {
 		_ = endCommand(cmd, true, true) // Background processes must not outlive the lock.
 	}
-	if status = exitStatus(cmd.ProcessState); status != 0 && windowsLines(program) {
-		fmt.Fprintln(c.Err, "solotick exec:", unixLines(program))
+	if status = exitStatus(cmd.ProcessState); status != 0 && hasCRLF(program) {
+		fmt.Fprintln(c.Err, "solotick exec:", crlfHint(program))
 	}
 	return status, err
 }
@@ -162,7 +163,7 @@ func (c Command) wait(cmd *exec.Cmd, lease *lockkit.Lease) error {
 	case err := <-exited:
 		return err
 	case <-lease.Done():
-		_ = endCommand(cmd, c.Alone, true) // The command may have just exited.
+		_ = endCommand(cmd, c.NewProcessGroup, true) // The command may have just exited.
 		return <-exited
 	}
 }
@@ -178,11 +179,11 @@ func (c Command) command(ctx context.Context, run *singleton.Run, name string, a
 		}
 	}
 	cmd.Env = append(cmd.Env, c.environ...)
-	configure(cmd, c.Alone)
+	configure(cmd, c.NewProcessGroup)
 	cmd.WaitDelay = c.Grace
 	cmd.Cancel = func() error {
 		_, lost := errors.AsType[*lockkit.EndedError](context.Cause(ctx))
-		return endCommand(cmd, c.Alone, lost)
+		return endCommand(cmd, c.NewProcessGroup, lost)
 	}
 	return cmd
 }
@@ -210,11 +211,11 @@ func runsInShell(path string) bool {
 	return isText(path) && !bytes.HasPrefix(firstLine(path), []byte(byteOrderMark+"#!"))
 }
 
-func windowsLines(path string) bool {
+func hasCRLF(path string) bool {
 	return bytes.HasSuffix(firstLine(path), []byte("\r\n")) && isText(path)
 }
 
-func unixLines(path string) string {
+func crlfHint(path string) string {
 	return fmt.Sprintf("%s has Windows line endings; convert them with: %s", show.Quote(path), shell.Line("sed", "-i.bak", `s/\r$//`, path))
 }
 
@@ -233,8 +234,8 @@ func explainStart(path string, err error) error {
 		return fmt.Errorf("%s is not executable; fix it with: %s", show.Quote(path), shell.Line("chmod", "+x", path))
 	case !script || !errors.Is(err, fs.ErrNotExist):
 		return err
-	case windowsLines(path):
-		return errors.New(unixLines(path))
+	case hasCRLF(path):
+		return errors.New(crlfHint(path))
 	default:
 		return fmt.Errorf("%s needs the missing interpreter %s: install it or correct the #! line", show.Quote(path), show.Quote(strings.TrimSpace(interpreter)))
 	}

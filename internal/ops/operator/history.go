@@ -33,11 +33,11 @@ func (c *Client) History(ctx context.Context, name string, q history.Query) iter
 			yield(Entry{}, errors.New("history is unavailable: the table has no sort key"))
 			return
 		}
-		operators := operators{c, map[string]events.ControlChanged{}}
+		requests := requestCache{c, map[string]events.ControlChanged{}}
 		for e, err := range c.history.All(ctx, name, q) {
 			var entry Entry
 			if err == nil {
-				entry, err = operators.entry(ctx, e)
+				entry, err = requests.entry(ctx, e)
 			}
 			if err != nil {
 				yield(Entry{}, c.explainHistory(err))
@@ -156,7 +156,7 @@ func describeControl(d events.ControlChanged, words show.Wording) string {
 	if d.Tick.IsZero() {
 		text += ", without a tick"
 	} else {
-		text += ", the tick of " + words.Tick(d.Tick)
+		text += ", tick " + words.Tick(d.Tick)
 	}
 	if d.Forced {
 		text += ", forced"
@@ -181,14 +181,14 @@ func describeEnd(d events.RunEnded, by string, words show.Wording) string {
 		}
 	}
 	add(d.PartitionDone, "done")
-	add(late(d), "began at "+words.Tick(d.Began))
+	add(late(d), "started at "+words.Tick(d.Began))
 	add(by != "", "run by "+by)
 	add(d.TickSource == events.KindManual && d.RequestID == "" && d.Holder != "", "run by "+d.Holder) // started by solotick exec
 	parts = append(parts, d.Error, because)
 	add(because == "" && d.HeldBy != "" && d.HeldSince.IsZero(), show.Label(d.HeldBy)+" held the lock")
 	add(because == "" && d.HeldBy != "" && !d.HeldSince.IsZero(), show.Label(d.HeldBy)+" held the lock since "+words.Time(d.HeldSince))
 	add(d.StoppedBy != "", "stopped by "+d.StoppedBy)
-	add(d.Takeover != nil, "took the lock over")
+	add(d.Takeover != nil, "took over the lock")
 	add(d.Forced, "forced")
 	add(d.Attempt > 1, fmt.Sprint("delivery ", d.Attempt))
 	for _, name := range slices.Sorted(maps.Keys(d.Counts)) {

@@ -23,11 +23,11 @@ func TestHistoryShowsWhenBlockingHolderStarted(t *testing.T) {
 func TestHistoryShowsStartOfLateRun(t *testing.T) {
 	tick := time.Date(2026, 12, 20, 3, 0, 15, 0, time.UTC)
 	run := events.RunEnded{Header: events.Header{Tick: tick}, Began: tick.Add(19 * time.Hour), Outcome: "failed", Error: "disk full"}
-	if got := describeEnd(run, "", show.In(time.UTC)); !strings.HasPrefix(got, "began at 2026-12-20 22:00:15 UTC, disk full") {
+	if got := describeEnd(run, "", show.In(time.UTC)); !strings.HasPrefix(got, "started at 2026-12-20 22:00:15 UTC, disk full") {
 		t.Errorf("19 hours later: %s", got)
 	}
 	run.Began = tick.Add(time.Second)
-	if got := describeEnd(run, "", show.In(time.UTC)); strings.Contains(got, "began") {
+	if got := describeEnd(run, "", show.In(time.UTC)); strings.Contains(got, "2026-12-20") {
 		t.Errorf("at its due time: %s", got)
 	}
 }

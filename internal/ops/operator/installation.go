@@ -75,11 +75,11 @@ func (c *Client) unknownJob(name string, found []discovery.Job) error {
 	for _, j := range found {
 		names = append(names, j.Name, j.Function.Name)
 	}
-	meant := ""
+	suggestion := ""
 	if similar := similarTo(name, names); len(similar) > 0 {
-		meant = fmt.Sprintf(" (did you mean %s?)", show.Quote(similar[0]))
+		suggestion = fmt.Sprintf(" (did you mean %s?)", show.Quote(similar[0]))
 	}
-	return fmt.Errorf("the installation in Region %s has no job %s%s: `solotick scan` shows what each function needs; for a job of a stack, pass --stack", c.aws.Region, show.Quote(name), meant)
+	return fmt.Errorf("the installation in Region %s has no job %s%s: `solotick scan` shows what each function needs; for a job of a stack, pass --stack", c.aws.Region, show.Quote(name), suggestion)
 }
 
 // find runs discovery and explains its errors.
@@ -101,8 +101,8 @@ func (c *Client) Adopted() (jobs []discovery.Job) {
 	return jobs
 }
 
-// Warnings lists the configuration problems of the discovered jobs. For example, a pause does not
-// stop a trigger that passes unlocked.
+// Warnings lists the configuration problems of the discovered jobs, such as a trigger that
+// bypasses the lock and therefore ignores a pause.
 func (c *Client) Warnings() (all []string) {
 	for _, f := range c.incomplete {
 		all = append(all, fmt.Sprintf("%s has the layer but is not a job: see `solotick scan %s`", f.Target(), f.Name))
@@ -123,7 +123,7 @@ func (c *Client) ShortNames() *strings.Replacer {
 	slices.SortFunc(jobs, func(a, b discovery.Job) int { return cmp.Compare(len(b.Spec.Name), len(a.Spec.Name)) })
 	var pairs []string
 	for _, j := range jobs {
-		if j.Function.Config.Name == "" { // a custom name could be any word
+		if j.Function.Config.Name == "" { // A custom lock name could match unrelated text.
 			pairs = append(pairs, j.Spec.Name, j.Name)
 		}
 	}
@@ -135,7 +135,7 @@ func (c *Client) ShortNames() *strings.Replacer {
 func (a Access) Functions(ctx context.Context, names ...string) ([]*discovery.Function, aws.Config, error) {
 	for _, name := range names {
 		if !functionName.MatchString(name) {
-			return nil, aws.Config{}, fmt.Errorf("invalid function name %s: expected up to 64 letters, digits, hyphens and underscores", show.Quote(name))
+			return nil, aws.Config{}, fmt.Errorf("invalid function name %s: must be 1 to 64 letters, digits, hyphens and underscores", show.Quote(name))
 		}
 	}
 	conn, err := a.connect(ctx)
@@ -145,7 +145,7 @@ func (a Access) Functions(ctx context.Context, names ...string) ([]*discovery.Fu
 	functions, err := conn.find(ctx, discovery.Query{Names: names, Candidates: true})
 	for _, name := range names {
 		if err == nil && !slices.ContainsFunc(functions, func(f *discovery.Function) bool { return f.Name == name }) {
-			err = fmt.Errorf("there is no function %s in Region %s: check the name and --region", show.Quote(name), conn.Region)
+			err = fmt.Errorf("function %s not found in Region %s: check the name and --region", show.Quote(name), conn.Region)
 		}
 	}
 	return functions, conn.Config, err

@@ -36,7 +36,7 @@ type Ran struct {
 	RequestID string            `json:"request_id,omitempty" doc:"Lambda request ID"`
 	Result    *singleton.Result `json:"result,omitempty" doc:"the first invocation's singleton.Result; absent if the run failed"`
 	Response  json.RawMessage   `json:"response,omitempty" doc:"return value of a non-Go handler"`
-	Why       *why.Answer       `json:"why,omitempty" doc:"diagnosis, if the run crashed holding the lock or its continuations did not finish"`
+	Why       *why.Diagnosis    `json:"why,omitempty" doc:"diagnosis, if the run crashed holding the lock or its continuations did not finish"`
 	Warning   string            `json:"warning,omitempty" doc:"nonfatal error"`
 
 	followed bool
@@ -48,8 +48,8 @@ const noOutcome = "error"
 // Done reports whether the run completed.
 func (r Ran) Done() bool { return r.Outcome == string(singleton.Completed) }
 
-// Answer is the response to a function invocation.
-type Answer struct {
+// Invocation is the response to a function invocation.
+type Invocation struct {
 	Payload   []byte // the return value, or Lambda's error document
 	Failed    string // Lambda's FunctionError; empty on success
 	Log       []byte // the last 4 KB of the log
@@ -60,17 +60,17 @@ type Answer struct {
 }
 
 // Send is like [Client.Invoke] but takes an arbitrary payload.
-func (c *Client) Send(ctx context.Context, j manifest.Job, input []byte, by string) (Answer, error) {
+func (c *Client) Send(ctx context.Context, j manifest.Job, input []byte, by string) (Invocation, error) {
 	if a, ok := c.adopted[j.Spec.Name]; ok {
-		return Answer{}, fmt.Errorf("%s locks only the events of its own triggers: use `solotick run`", a.Name)
+		return Invocation{}, fmt.Errorf("cannot send a custom event to %s, because only its triggers' events take the lock: use `solotick run`", a.Name)
 	}
-	return c.runManually(ctx, j, tickOf(input), by, "", func() (Answer, error) { return c.send(ctx, j, input) })
+	return c.runManually(ctx, j, tickOf(input), by, "", func() (Invocation, error) { return c.send(ctx, j, input) })
 }
 
 // send invokes a function synchronously. After an error, the outcome is unknown.
-func (c *Client) send(ctx context.Context, j manifest.Job, input []byte) (Answer, error) {
+func (c *Client) send(ctx context.Context, j manifest.Job, input []byte) (Invocation, error) {
 	if j.Function == "" {
-		return Answer{}, errors.New("cannot invoke a function with --table: use --stack, or run a command with exec")
+		return Invocation{}, errors.New("cannot invoke a function with --table: use --stack, or run a command with exec")
 	}
 	client := lambda.NewFromConfig(c.aws.Config, func(o *lambda.Options) {
 		o.RetryMaxAttempts = 1 // A retry would only find the first run holding the lock.
@@ -84,39 +84,39 @@ func (c *Client) send(ctx context.Context, j manifest.Job, input []byte) (Answer
 		out, err = client.Invoke(ctx, &lambda.InvokeInput{FunctionName: &j.Function, Payload: input})
 	}
 	if full, is := errors.AsType[*types.TooManyRequestsException](err); is && full.Reason == types.ThrottleReasonReservedFunctionConcurrentInvocationLimitExceeded {
-		return Answer{}, &ServiceError{Err: err, Text: fmt.Sprintf("function %s is throttled: its reserved concurrency is exhausted or set to 0, as during a table restore. Remove the limit with `%s`",
+		return Invocation{}, &ServiceError{Err: err, Text: fmt.Sprintf("function %s is throttled: its reserved concurrency is exhausted or set to 0, as during a table restore. Remove the limit with `%s`",
 			j.Function, c.aws.command("lambda", "delete-function-concurrency", "--function-name", j.Function))}
 	}
 	if err != nil {
-		return Answer{}, c.aws.explain(err, "lambda:InvokeFunction", "the function "+j.Function)
+		return Invocation{}, c.aws.explain(err, "lambda:InvokeFunction", "the function "+j.Function)
 	}
 	log, err := base64.StdEncoding.DecodeString(aws.ToString(out.LogResult))
 	if err != nil {
-		return Answer{}, fmt.Errorf("decode the log of function %s: %w", j.Function, err)
+		return Invocation{}, fmt.Errorf("decode the log of function %s: %w", j.Function, err)
 	}
 	id, _ := awsmiddleware.GetRequestIDMetadata(out.ResultMetadata)
-	return Answer{Payload: out.Payload, Failed: aws.ToString(out.FunctionError), Log: log, RequestID: id}, nil
+	return Invocation{Payload: out.Payload, Failed: aws.ToString(out.FunctionError), Log: log, RequestID: id}, nil
 }
 
 // Invoke runs a job's deployed function synchronously and records who requested the run. The
 // tick may be zero. A failed run is reported in Ran. After an error, the outcome is unknown.
 func (c *Client) Invoke(ctx context.Context, j manifest.Job, tick time.Time, force bool, by, reason string) (Ran, error) {
-	asked := events.Tick{Time: tick, Source: events.KindManual, Force: force}
+	requested := events.Tick{Time: tick, Source: events.KindManual, Force: force}
 	if a, ok := c.adopted[j.Spec.Name]; ok {
-		return c.invokeAdopted(ctx, j, a, asked, by, reason)
+		return c.invokeAdopted(ctx, j, a, requested, by, reason)
 	}
 	if force && !tick.IsZero() {
 		since, err := c.forcedSince(ctx, j, tick)
 		if err != nil {
 			return Ran{}, err
 		}
-		asked.Since = since
+		requested.Since = since
 	}
-	input, err := tickInput(j, asked)
+	input, err := tickInput(j, requested)
 	if err != nil {
 		return Ran{}, err
 	}
-	out, err := c.runManually(ctx, j, asked, by, reason, func() (Answer, error) { return c.sendTick(ctx, j, asked, input) })
+	out, err := c.runManually(ctx, j, requested, by, reason, func() (Invocation, error) { return c.sendTick(ctx, j, requested, input) })
 	ran := out.result()
 	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick, out.Warning, out.RequestID
 	if err == nil && ran.Outcome == "" {
@@ -126,28 +126,28 @@ func (c *Client) Invoke(ctx context.Context, j manifest.Job, tick time.Time, for
 }
 
 // result parses the response. Outcome is empty if the response is not a run result.
-func (a Answer) result() Ran {
+func (a Invocation) result() Ran {
 	if a.ran != nil {
 		return *a.ran
 	}
 	if a.Failed != "" {
-		var said struct{ ErrorMessage string }
-		if json.Unmarshal(a.Payload, &said) != nil || said.ErrorMessage == "" {
-			said.ErrorMessage = a.Failed
+		var body struct{ ErrorMessage string }
+		if json.Unmarshal(a.Payload, &body) != nil || body.ErrorMessage == "" {
+			body.ErrorMessage = a.Failed
 		}
-		outcome, cause := outcomeOf(said.ErrorMessage)
+		outcome, cause := outcomeOf(body.ErrorMessage)
 		return Ran{Outcome: outcome, Error: cause}
 	}
-	var said struct {
+	var body struct {
 		singleton.Result
 		Response *json.RawMessage // added by the wrapper if the handler returned a value
 	}
-	if json.Unmarshal(a.Payload, &said) != nil {
+	if json.Unmarshal(a.Payload, &body) != nil {
 		return Ran{}
 	}
-	ran := Ran{Outcome: string(said.Outcome), Result: &said.Result}
-	if said.Response != nil {
-		ran.Response = *said.Response
+	ran := Ran{Outcome: string(body.Outcome), Result: &body.Result}
+	if body.Response != nil {
+		ran.Response = *body.Response
 	}
 	return ran
 }
@@ -163,14 +163,14 @@ func tickInput(j manifest.Job, tick events.Tick) ([]byte, error) {
 
 // sendTick invokes the function for a tick. Older deployments reject the "since" field, so
 // sendTick retries without it.
-func (c *Client) sendTick(ctx context.Context, j manifest.Job, tick events.Tick, input []byte) (Answer, error) {
+func (c *Client) sendTick(ctx context.Context, j manifest.Job, tick events.Tick, input []byte) (Invocation, error) {
 	out, err := c.send(ctx, j, input)
 	if err != nil || out.Failed == "" || tick.Since.IsZero() || !strings.Contains(string(out.Payload), `unknown fields \"since\"`) {
 		return out, err
 	}
 	tick.Since = time.Time{}
 	if input, err = tickInput(j, tick); err != nil {
-		return Answer{}, err
+		return Invocation{}, err
 	}
 	return c.send(ctx, j, input)
 }
@@ -208,18 +208,18 @@ func (r Ran) Text(zone *time.Location) string {
 	}
 	name := cmp.Or(r.Job, res.Job)
 	if !res.Tick.IsZero() {
-		name += " of " + words.Tick(res.Tick)
+		name += " tick " + words.Tick(res.Tick)
 	}
-	became, because := words.Outcome(*res)
+	verb, because := words.Outcome(*res)
 	if cause, dropped := strings.CutPrefix(res.Error, trigger.NotRun); dropped {
-		became, because, res = "was not run", cause, &singleton.Result{Outcome: res.Outcome}
+		verb, because, res = "was not run", cause, &singleton.Result{Outcome: res.Outcome}
 	}
-	text := name + " " + became
+	text := name + " " + verb
 	if because != "" {
 		text += " because " + because
 	}
 	if res.Outcome == singleton.Completed && res == r.Result {
-		text += fmt.Sprintf(" after %s of work, token %d", show.Span(time.Duration(res.WorkedMS)*time.Millisecond), res.Token)
+		text += fmt.Sprintf(" after %s (token %d)", show.Span(time.Duration(res.WorkedMS)*time.Millisecond), res.Token)
 	}
 	if res.Error != "" {
 		text += ": " + res.Error
@@ -229,7 +229,7 @@ func (r Ran) Text(zone *time.Location) string {
 		text += " It returned " + show.Short(show.CleanJSON(r.Response), 300) + "." // --json prints the full value.
 	}
 	if res.Outcome == singleton.Paused {
-		text += " Resume it first."
+		text += " Resume the job first."
 	}
 	return text
 }

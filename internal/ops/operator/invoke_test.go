@@ -14,9 +14,9 @@ func TestOutcomeOfSplitsErrorMessage(t *testing.T) {
 	for _, outcome := range []singleton.Outcome{singleton.Failed, singleton.Lost, singleton.OutOfTime, singleton.Blocked} {
 		for _, name := range []string{"report", `a "b": failed: c`} {
 			for _, tick := range []time.Time{{}, time.Unix(1_796_090_400, 5)} {
-				said := &singleton.OutcomeError{Job: name, Tick: tick, Outcome: outcome, Err: errors.New(cause)}
-				if got, why := outcomeOf(said.Error()); got != string(outcome) || why != cause {
-					t.Errorf("%s\nis %s, %s", said, got, why)
+				err := &singleton.OutcomeError{Job: name, Tick: tick, Outcome: outcome, Err: errors.New(cause)}
+				if got, why := outcomeOf(err.Error()); got != string(outcome) || why != cause {
+					t.Errorf("%s\nis %s, %s", err, got, why)
 				}
 			}
 		}

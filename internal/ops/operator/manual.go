@@ -18,118 +18,118 @@ import (
 // runManually calls run and records who requested it, why, and the outcome. It publishes one
 // event at the start, so a record exists even if the CLI is killed, and one at the end. A
 // failure to publish does not prevent the run.
-func (c *Client) runManually(ctx context.Context, j manifest.Job, tick events.Tick, by, reason string, run func() (Answer, error)) (Answer, error) {
-	asked := events.ControlChanged{
+func (c *Client) runManually(ctx context.Context, j manifest.Job, tick events.Tick, by, reason string, run func() (Invocation, error)) (Invocation, error) {
+	request := events.ControlChanged{
 		Header: events.Header{Job: j.Spec.Name, Tick: tick.Time, At: c.Now()}, Control: events.ControlRun, ControlID: rand.Text(), By: by, Why: reason, Forced: tick.Force,
 	}
-	var missing error
+	var recordErr error
 	var first sync.WaitGroup
-	first.Go(func() { missing = c.record(ctx, asked) })
+	first.Go(func() { recordErr = c.record(ctx, request) })
 	out, err := run()
 	first.Wait()
-	if _, refused := errors.AsType[smithy.APIError](err); err == nil || refused { // After any other error, the function may still be running.
-		missing = c.record(ctx, ended(asked, out, err))
+	if _, rejected := errors.AsType[smithy.APIError](err); err == nil || rejected { // After any other error, the function may still be running.
+		recordErr = c.record(ctx, withResponse(request, out, err))
 	}
-	if missing != nil {
-		out.Warning = "the request for this run is missing from the history: " + missing.Error()
+	if recordErr != nil {
+		out.Warning = "the request for this run is missing from the history: " + recordErr.Error()
 	}
 	return out, err
 }
 
-// ended adds the function's outcome or error to the run request.
-func ended(asked events.ControlChanged, out Answer, err error) events.ControlChanged {
-	asked.RequestID = out.RequestID
+// withResponse adds the function's outcome or error to the run request.
+func withResponse(request events.ControlChanged, out Invocation, err error) events.ControlChanged {
+	request.RequestID = out.RequestID
 	ran := out.result()
 	switch {
 	case err != nil:
-		asked.Outcome, asked.Error = noOutcome, err.Error()
+		request.Outcome, request.Error = noOutcome, err.Error()
 	case ran.Outcome == "":
-		asked.Outcome, asked.Error = noOutcome, "the function did not return a run result"
+		request.Outcome, request.Error = noOutcome, "the function did not return a run result"
 	default:
-		asked.Outcome, asked.Error = ran.Outcome, ran.Error
+		request.Outcome, request.Error = ran.Outcome, ran.Error
 	}
 	if ran.Result != nil {
-		asked.Token, asked.RequestID = ran.Result.Token, cmp.Or(ran.Result.RequestID, out.RequestID)
+		request.Token, request.RequestID = ran.Result.Token, cmp.Or(ran.Result.RequestID, out.RequestID)
 	}
-	return asked
+	return request
 }
 
-// operators caches manual run requests to look up who started a run.
-type operators struct {
+// requestCache caches manual run requests to look up who started a run.
+type requestCache struct {
 	*Client
-	asked map[string]events.ControlChanged // keyed by Lambda request ID
+	requests map[string]events.ControlChanged // keyed by Lambda request ID
 }
 
-// see caches d if it is a manual run request.
-func (o operators) see(d events.Detail) {
-	if asked, is := d.(events.ControlChanged); is && asked.Control == events.ControlRun && asked.RequestID != "" {
-		o.asked[asked.RequestID] = asked
+// remember caches d if it is a manual run request.
+func (o requestCache) remember(d events.Detail) {
+	if request, is := d.(events.ControlChanged); is && request.Control == events.ControlRun && request.RequestID != "" {
+		o.requests[request.RequestID] = request
 	}
 }
 
 // entry converts a stored event for output. A manual run and its request can be far apart in
 // the history, so entry adds the operator to the run and the outcome to the request.
-func (o operators) entry(ctx context.Context, e history.Entry) (Entry, error) {
+func (o requestCache) entry(ctx context.Context, e history.Entry) (Entry, error) {
 	entry := Entry{Type: e.Detail.DetailType(), ID: e.EventID, Detail: e.Detail}
-	o.see(e.Detail)
-	if asked, is := e.Detail.(events.ControlChanged); is && asked.Control == events.ControlRun && asked.Outcome == "" {
-		whole, err := o.withOutcome(ctx, asked)
-		entry.Detail = whole
+	o.remember(e.Detail)
+	if request, is := e.Detail.(events.ControlChanged); is && request.Control == events.ControlRun && request.Outcome == "" {
+		completed, err := o.withOutcome(ctx, request)
+		entry.Detail = completed
 		return entry, err
 	}
 	if !late(e.Detail) { // The run is listed next to its request.
 		return entry, nil
 	}
-	asked, err := o.of(ctx, e.Detail)
-	entry.By = asked.By
+	request, err := o.requestFor(ctx, e.Detail)
+	entry.By = request.By
 	return entry, err
 }
 
-// slowStart is the longest expected delay between a request and the start of its run.
-const slowStart = time.Minute
+// maxStartDelay is the longest expected delay between a request and the start of its run.
+const maxStartDelay = time.Minute
 
 // withOutcome looks up the outcome of a request whose caller did not wait for the response.
-func (o operators) withOutcome(ctx context.Context, asked events.ControlChanged) (events.ControlChanged, error) {
-	at := history.Query{From: asked.Tick, To: asked.Tick}
-	if asked.Tick.IsZero() { // A run without a tick is stored under its start time.
-		at = history.Query{From: asked.At.Add(-slowStart), To: asked.At.Add(slowStart)}
+func (o requestCache) withOutcome(ctx context.Context, request events.ControlChanged) (events.ControlChanged, error) {
+	at := history.Query{From: request.Tick, To: request.Tick}
+	if request.Tick.IsZero() { // A run without a tick is stored under its start time.
+		at = history.Query{From: request.At.Add(-maxStartDelay), To: request.At.Add(maxStartDelay)}
 	}
-	runs, err := o.history.List(ctx, asked.Job, at)
-	nearest := slowStart
+	runs, err := o.history.List(ctx, request.Job, at)
+	nearest := maxStartDelay
 	for _, e := range runs {
 		run, is := e.Detail.(events.RunEnded)
-		if !is || run.TickSource != events.KindManual || !run.Tick.Equal(asked.Tick) {
+		if !is || run.TickSource != events.KindManual || !run.Tick.Equal(request.Tick) {
 			continue
 		}
-		if apart := run.Began.Sub(asked.At).Abs(); apart < nearest {
+		if apart := run.Began.Sub(request.At).Abs(); apart < nearest {
 			nearest = apart
-			asked.RequestID, asked.Token, asked.Outcome, asked.Error = run.RequestID, run.Token, run.Outcome, run.Error
+			request.RequestID, request.Token, request.Outcome, request.Error = run.RequestID, run.Token, run.Outcome, run.Error
 		}
 	}
-	return asked, err
+	return request, err
 }
 
-// of returns the request that started a manual run. Requests are stored under their own time,
+// requestFor returns the request that started a manual run. Requests are stored under their own time,
 // not under the tick. The result is zero unless the solotick CLI requested the run.
-func (o operators) of(ctx context.Context, run events.Detail) (found events.ControlChanged, err error) {
+func (o requestCache) requestFor(ctx context.Context, run events.Detail) (found events.ControlChanged, err error) {
 	began, source := beginOf(run)
 	h := run.About()
 	if source != events.KindManual || h.RequestID == "" { // For exec, the holder label names the operator.
 		return found, nil
 	}
-	if asked, is := o.asked[h.RequestID]; is {
-		return asked, nil
+	if request, is := o.requests[h.RequestID]; is {
+		return request, nil
 	}
-	near, err := o.history.List(ctx, h.Job, history.Query{From: began.Add(-slowStart), To: began.Add(slowStart)})
+	near, err := o.history.List(ctx, h.Job, history.Query{From: began.Add(-maxStartDelay), To: began.Add(maxStartDelay)})
 	for _, e := range near {
-		o.see(e.Detail)
+		o.remember(e.Detail)
 		// The record has no request ID if the caller did not wait for the response.
-		if asked, is := e.Detail.(events.ControlChanged); is && asked.Control == events.ControlRun && asked.RequestID == "" && asked.Tick.Equal(h.Tick) {
-			found = asked
+		if request, is := e.Detail.(events.ControlChanged); is && request.Control == events.ControlRun && request.RequestID == "" && request.Tick.Equal(h.Tick) {
+			found = request
 		}
 	}
-	if asked, is := o.asked[h.RequestID]; is {
-		found = asked
+	if request, is := o.requests[h.RequestID]; is {
+		found = request
 	}
 	return found, err
 }
@@ -140,12 +140,12 @@ func (c *Client) manualRequest(ctx context.Context, runs ...events.Detail) (*eve
 		if run.About().Token == 0 {
 			continue
 		}
-		asked, err := operators{c, map[string]events.ControlChanged{}}.of(ctx, run)
+		request, err := requestCache{c, map[string]events.ControlChanged{}}.requestFor(ctx, run)
 		if err != nil {
 			return nil, err
 		}
-		if asked.By != "" {
-			return &asked, nil
+		if request.By != "" {
+			return &request, nil
 		}
 	}
 	return nil, nil //nolint:nilnil // nil means no manual run

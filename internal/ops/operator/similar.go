@@ -44,7 +44,7 @@ func (c *Client) NoLock(similar []string) string {
 	if similar == nil {
 		return ""
 	}
-	text := fmt.Sprintf("The table %q had no lock of that name", c.manifest.Table.Name)
+	text := fmt.Sprintf("No lock with this name was found in table %q", c.manifest.Table.Name)
 	if len(similar) > 0 {
 		text += "; similar names: " + strings.Join(similar, ", ")
 	}
@@ -60,14 +60,14 @@ const (
 // lockNames returns the lock names in the first scan page. It ignores errors, such as a
 // missing permission, because suggestions are optional.
 func (c *Client) lockNames(ctx context.Context) []string {
-	const some = "x"
-	key, err := c.locks.Key(some)
+	const placeholder = "x"
+	key, err := c.locks.Key(placeholder)
 	if err != nil {
 		return nil
 	}
 	t := c.manifest.Table
-	of, _ := attribute.Text(key[t.PartitionKey])
-	prefix := strings.TrimSuffix(of, some)
+	partitionKey, _ := attribute.Text(key[t.PartitionKey])
+	prefix := strings.TrimSuffix(partitionKey, placeholder)
 	ctx, cancel := context.WithTimeout(ctx, namesTimeout)
 	defer cancel()
 	out, err := c.aws.dynamoDB().Scan(ctx, &dynamodb.ScanInput{
@@ -96,11 +96,11 @@ const (
 // per four letters.
 func similarTo(name string, names []string) []string {
 	var found [maxTypos + 1][]string // indexed by edit distance
-	wrote := []rune(strings.ToLower(name))
+	input := []rune(strings.ToLower(name))
 	for _, other := range slices.Sorted(slices.Values(names)) {
-		meant := []rune(strings.ToLower(other))
-		most := min((max(len(wrote), len(meant))+1)/4, maxTypos)
-		if n := distance(wrote, meant, most); n <= most && other != name {
+		candidate := []rune(strings.ToLower(other))
+		limit := min((max(len(input), len(candidate))+1)/4, maxTypos)
+		if n := distance(input, candidate, limit); n <= limit && other != name {
 			found[n] = append(found[n], other)
 		}
 	}
@@ -109,8 +109,8 @@ func similarTo(name string, names []string) []string {
 }
 
 // distance returns the optimal string alignment distance: the number of substitutions,
-// insertions, deletions and adjacent swaps. Results above most are not exact.
-func distance(a, b []rune, most int) int {
+// insertions, deletions and adjacent swaps. Results above limit are not exact.
+func distance(a, b []rune, limit int) int {
 	d := make([][]int, len(a)+1) // d[i][j] is the distance between a[:i] and b[:j].
 	for i := range d {
 		d[i] = make([]int, len(b)+1)
@@ -127,8 +127,8 @@ func distance(a, b []rune, most int) int {
 				}
 			}
 		}
-		if i > 0 && min(slices.Min(d[i-1]), slices.Min(d[i])) > most {
-			return most + 1
+		if i > 0 && min(slices.Min(d[i-1]), slices.Min(d[i])) > limit {
+			return limit + 1
 		}
 	}
 	return d[len(a)][len(b)]

@@ -21,7 +21,7 @@ func TestSimilarNames(t *testing.T) {
 		"":              {},
 	} {
 		if got := similarTo(name, names); !slices.Equal(got, want) || got == nil {
-			t.Errorf("%q: got %#v, expected %q", name, got, want)
+			t.Errorf("%q: got %#v, want %q", name, got, want)
 		}
 	}
 	if long := strings.Repeat("x", 2000); len(similarTo(long, []string{long[:1990]})) > 0 {
@@ -33,25 +33,25 @@ func TestSimilarToFindsSingleTypo(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		name := []rune(rapid.StringOfN(rapid.RuneFrom([]rune("abcdé-7")), 4, 20, -1).Draw(r, "name"))
 		at := rapid.IntRange(0, len(name)-2).Draw(r, "at")
-		wrote := slices.Clone(name)
+		input := slices.Clone(name)
 		switch rapid.IntRange(0, 3).Draw(r, "error") {
 		case 0:
-			wrote[at] = 'x'
+			input[at] = 'x'
 		case 1:
-			wrote = slices.Delete(wrote, at, at+1)
+			input = slices.Delete(input, at, at+1)
 		case 2:
-			wrote = slices.Insert(wrote, at, 'x')
+			input = slices.Insert(input, at, 'x')
 		default:
-			wrote[at], wrote[at+1] = wrote[at+1], wrote[at]
+			input[at], input[at+1] = input[at+1], input[at]
 		}
-		if string(wrote) == string(name) {
+		if string(input) == string(name) {
 			return
 		}
-		if got := similarTo(string(wrote), []string{"else", string(name)}); !slices.Contains(got, string(name)) {
-			r.Fatalf("%q for %q: got %q", string(wrote), string(name), got)
+		if got := similarTo(string(input), []string{"else", string(name)}); !slices.Contains(got, string(name)) {
+			r.Fatalf("%q for %q: got %q", string(input), string(name), got)
 		}
-		if there, back := distance(name, wrote, 3), distance(wrote, name, 3); there != 1 || back != 1 {
-			r.Fatalf("%q and %q: distances %d and %d", string(wrote), string(name), there, back)
+		if forward, back := distance(name, input, 3), distance(input, name, 3); forward != 1 || back != 1 {
+			r.Fatalf("%q and %q: distances %d and %d", string(input), string(name), forward, back)
 		}
 	})
 }

@@ -24,25 +24,25 @@ import (
 
 // Status is the current state of a job. Its JSON field names are stable.
 type Status struct {
-	Job     string         `json:"job" doc:"job name"`
-	State   string         `json:"state" doc:"idle, running, silent, dead, held (heartbeat time unknown), paused, new or broken; with an unfinished tick also continuing, stopped or overdue"`
-	Holder  string         `json:"holder,omitempty" doc:"the holder's label"`
-	Token   int64          `json:"token,omitempty" doc:"the newest fencing token"`
-	Since   time.Time      `json:"since,omitzero" doc:"when the holder's run began"`
-	Renewed time.Time      `json:"renewed,omitzero" doc:"last heartbeat"`
-	LeaseMS int64          `json:"lease_ms,omitempty" doc:"lease duration"`
-	Runs    time.Time      `json:"runs_tick,omitzero" doc:"the running tick"`
-	Done    time.Time      `json:"done_tick,omitzero" doc:"the last completed tick"`
-	Gap     *control.Gap   `json:"gap,omitempty" doc:"latest uncovered interval (from, to); a first run has no from"`
-	Waits   time.Time      `json:"queued_tick,omitzero" doc:"the tick waiting for the lock"`
-	Last    string         `json:"last_outcome,omitempty" doc:"previous run's outcome"`
-	Error   string         `json:"last_error,omitempty" doc:"previous run's error"`
-	Next    time.Time      `json:"next,omitzero" doc:"the next due time"`
-	Overdue bool           `json:"overdue" doc:"a tick was not completed in time"`
-	Letters *int           `json:"dead_letters,omitempty" doc:"number of dead letters; absent if unknown"`
-	Paused  *control.Pause `json:"paused,omitempty" doc:"id, by, why, at and until of the pause"`
-	Faults  []string       `json:"faults,omitempty" doc:"invalid attributes of the lock item"`
-	Near    []string       `json:"near,omitzero" doc:"similar names, if --table has no such lock"`
+	Job         string         `json:"job" doc:"job name"`
+	State       string         `json:"state" doc:"idle, running, silent, dead, held (heartbeat time unknown), paused, new or broken; with an unfinished tick also continuing, stopped or overdue"`
+	Holder      string         `json:"holder,omitempty" doc:"the holder's label"`
+	Token       int64          `json:"token,omitempty" doc:"the newest fencing token"`
+	Since       time.Time      `json:"since,omitzero" doc:"when the holder's run began"`
+	Renewed     time.Time      `json:"renewed,omitzero" doc:"last heartbeat"`
+	LeaseMS     int64          `json:"lease_ms,omitempty" doc:"lease duration"`
+	RunningTick time.Time      `json:"runs_tick,omitzero" doc:"the running tick"`
+	Done        time.Time      `json:"done_tick,omitzero" doc:"the last completed tick"`
+	Gap         *control.Gap   `json:"gap,omitempty" doc:"latest uncovered interval (from, to); a first run has no from"`
+	QueuedTick  time.Time      `json:"queued_tick,omitzero" doc:"the tick waiting for the lock"`
+	Last        string         `json:"last_outcome,omitempty" doc:"previous run's outcome"`
+	Error       string         `json:"last_error,omitempty" doc:"previous run's error"`
+	Next        time.Time      `json:"next,omitzero" doc:"the next due time"`
+	Overdue     bool           `json:"overdue" doc:"a tick was not completed in time"`
+	Letters     *int           `json:"dead_letters,omitempty" doc:"number of dead letters; absent if unknown"`
+	Paused      *control.Pause `json:"paused,omitempty" doc:"id, by, why, at and until of the pause"`
+	Faults      []string       `json:"faults,omitempty" doc:"invalid attributes of the lock item"`
+	Near        []string       `json:"near,omitzero" doc:"similar names, if --table has no such lock"`
 
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
 	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
@@ -69,7 +69,7 @@ const died = "died"
 // read. It fails if a lock cannot be read.
 func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []string, error) {
 	all := make([]Status, len(jobs))
-	failed, uncounted, notDue := make([]error, len(jobs)), make([]error, len(jobs)), make([]error, len(jobs))
+	failed, countErrs, dueErrs := make([]error, len(jobs)), make([]error, len(jobs)), make([]error, len(jobs))
 	var wait sync.WaitGroup
 	slots := make(chan struct{}, concurrentReads)
 	for i, j := range jobs {
@@ -79,8 +79,8 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 			state, err := c.Look(ctx, j.Spec.Name)
 			var due dueTimes
 			if err == nil {
-				due, notDue[i] = c.dueTimes(ctx, j, state)
-				notDue[i] = errors.Join(notDue[i], due.unknown)
+				due, dueErrs[i] = c.dueTimes(ctx, j, state)
+				dueErrs[i] = errors.Join(dueErrs[i], due.unknown)
 			}
 			now := c.Now()
 			all[i] = statusOf(j, state, due, now)
@@ -89,7 +89,7 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 			if all[i].Name = adopted.Name; tickless && all[i].Last == string(singleton.Completed) {
 				all[i].Done = state.Prev.Started
 			}
-			if all[i].State == "running" && c.hasAnswered(ctx, state) {
+			if all[i].State == "running" && c.holderResponded(ctx, state) {
 				all[i].State = "dead"
 			}
 			if broken, is := errors.AsType[*lockkit.NotALockError](err); is {
@@ -98,7 +98,7 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 				all[i].Overdue = c.overdue(ctx, j, state, due, now)
 			}
 			if c.stack != "" && c.adopted == nil {
-				all[i].Letters, uncounted[i] = c.countDeadLetters(ctx, j)
+				all[i].Letters, countErrs[i] = c.countDeadLetters(ctx, j)
 			}
 		})
 	}
@@ -114,14 +114,14 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 			}
 		}
 	}
-	var missing []string // One warning of each kind is enough, because jobs share the cause.
-	if err := firstError(uncounted); err != nil {
-		missing = append(missing, "cannot count dead letters: "+err.Error())
+	var warnings []string // One warning of each kind is enough, because jobs share the cause.
+	if err := firstError(countErrs); err != nil {
+		warnings = append(warnings, "cannot count dead letters: "+err.Error())
 	}
-	if err := firstError(notDue); err != nil {
-		missing = append(missing, "some next due times are unknown: "+err.Error())
+	if err := firstError(dueErrs); err != nil {
+		warnings = append(warnings, "some next due times are unknown: "+err.Error())
 	}
-	return all, missing, nil
+	return all, warnings, nil
 }
 
 func firstError(all []error) error { return cmp.Or(all...) }
@@ -133,7 +133,7 @@ func statusOf(j manifest.Job, s control.State, due dueTimes, now time.Time) Stat
 		Cursor: s.Cursor, CursorTick: s.CursorTick, Chain: s.Chain, Partitions: s.Partitions, lock: s, zone: Zone(j), now: now,
 	}
 	if s.Pending.After(s.Tick) && (s.Chain == nil || s.Pending.After(s.Chain.Tick)) {
-		st.Waits = s.Pending
+		st.QueuedTick = s.Pending
 	}
 	if s.Prev != nil {
 		st.Last, st.Error = cmp.Or(s.Prev.Outcome, died), s.Prev.Err
@@ -143,7 +143,7 @@ func statusOf(j manifest.Job, s control.State, due dueTimes, now time.Time) Stat
 		st.State = map[show.Health]string{show.Live: "running", show.Late: "silent", show.Expired: "dead", show.Unknown: "held"}[show.HealthOf(s, now)]
 		st.Holder, st.Renewed, st.LeaseMS = s.Holder, s.Renewed, s.Lease.Milliseconds()
 		if s.Run != nil {
-			st.Since, st.Runs = s.Run.Started, s.Run.Tick
+			st.Since, st.RunningTick = s.Run.Started, s.Run.Tick
 		}
 	case s.Rests:
 		st.State = "paused"
@@ -171,11 +171,11 @@ func (c *Client) countDeadLetters(ctx context.Context, j manifest.Job) (*int, er
 		if err != nil {
 			return nil, c.aws.explain(err, "sqs:GetQueueAttributes", "the dead-letter queue "+url)
 		}
-		some, err := strconv.Atoi(out.Attributes[string(name)])
+		count, err := strconv.Atoi(out.Attributes[string(name)])
 		if err != nil {
 			return nil, fmt.Errorf("queue %s did not report its message count", url)
 		}
-		n += some
+		n += count
 	}
 	return &n, nil
 }
@@ -235,7 +235,7 @@ func (j Status) print(s show.Screen) {
 	}
 	add("language", show.Cell{Text: j.Language})
 	add("now", j.activity())
-	add("running tick", at(j.Runs))
+	add("running tick", at(j.RunningTick))
 	add("held since", at(j.Since))
 	add("renewed", at(j.Renewed))
 	add("lease", positive(j.LeaseMS, show.Span(time.Duration(j.LeaseMS)*time.Millisecond)))
@@ -248,7 +248,7 @@ func (j Status) print(s show.Screen) {
 		add("cursor tick", at(j.CursorTick))
 	}
 	add("not covered", show.Cell{Text: j.uncovered(), Highlight: true})
-	add("queued tick", at(j.Waits))
+	add("queued tick", at(j.QueuedTick))
 	next := at(j.Next)
 	if j.Disabled {
 		next = show.Cell{Text: "schedule is disabled"}
@@ -280,7 +280,7 @@ func (j Status) uncovered() string {
 		return "" // The time before a job's first run is not a gap.
 	}
 	in := func(t time.Time) string { return t.In(j.zone).Format(time.RFC3339) }
-	return fmt.Sprintf("%s to %s; `%s` covers it, including any pages already written", in(j.Gap.From), in(j.Gap.To), shell.Line("run", j.Job, "--force", "--tick", in(j.Gap.To)))
+	return fmt.Sprintf("%s to %s; to cover this gap, use `%s`, which repeats any pages already written", in(j.Gap.From), in(j.Gap.To), shell.Line("run", j.Job, "--force", "--tick", in(j.Gap.To)))
 }
 
 // summary returns the current state, plus the last outcome if that run did not complete.
@@ -294,17 +294,17 @@ func (j Status) summary() show.Cell {
 	if j.Last == "" || j.Last == string(singleton.Completed) || j.Last == string(singleton.Continued) {
 		return c
 	}
-	run, became := "last run", died
+	run, verb := "last run", died
 	if j.held() {
 		run = "previous run"
 	}
 	if j.Last != died {
-		became, _ = show.In(j.zone).Outcome(singleton.Result{Outcome: singleton.Outcome(j.Last)})
+		verb, _ = show.In(j.zone).Outcome(singleton.Result{Outcome: singleton.Outcome(j.Last)})
 	}
 	if j.Cursor != "" {
-		became += "; cursor " + show.Quote(show.Short(j.Cursor, 40))
+		verb += "; cursor " + show.Quote(show.Short(j.Cursor, 40))
 	}
-	return show.Cell{Text: c.Text + "; " + run + " " + became, Highlight: true}
+	return show.Cell{Text: c.Text + "; " + run + " " + verb, Highlight: true}
 }
 
 // held reports whether the lock is held, even by a client with no label or heartbeat time.

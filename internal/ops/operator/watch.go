@@ -65,47 +65,47 @@ func (c *Client) Watch(ctx context.Context, jobs []manifest.Job, every time.Dura
 // changes describes the differences between two snapshots in causal order.
 func changes(before, now snapshot, zone *time.Location) []string {
 	var texts []string
-	say := func(format string, args ...any) { texts = append(texts, fmt.Sprintf(format, args...)) }
+	add := func(format string, args ...any) { texts = append(texts, fmt.Sprintf(format, args...)) }
 	words := show.In(zone)
 	newHolder := now.Owner != before.Owner
 	if r := now.Prev; r != nil && before.Held() && r.Owner == before.Owner && newHolder {
 		switch {
 		case r.Ended.IsZero():
-			say("the run with token %d died", before.Token)
+			add("the run with token %d died", before.Token)
 		case r.Err != "":
-			say("the run with token %d ended: %s: %s", before.Token, r.Outcome, r.Err)
+			add("the run with token %d ended: %s: %s", before.Token, r.Outcome, r.Err)
 		default:
-			say("the run with token %d ended: %s", before.Token, r.Outcome)
+			add("the run with token %d ended: %s", before.Token, r.Outcome)
 		}
 	} else if before.Held() && newHolder {
-		say("the holder with token %d is gone", before.Token)
+		add("the holder with token %d no longer holds the lock", before.Token)
 	}
 	if now.Tick.After(before.Tick) {
-		say("the tick of %s is completed", words.Tick(now.Tick))
+		add("tick %s is completed", words.Tick(now.Tick))
 	}
 	switch {
 	case now.Held() && newHolder:
 		tick := ""
 		if now.Run != nil && !now.Run.Tick.IsZero() {
-			tick = "the tick of " + words.Tick(now.Run.Tick) + ": "
+			tick = "tick " + words.Tick(now.Run.Tick) + ": "
 		}
-		say("%s%s holds the lock", tick, words.Holder(now.State))
+		add("%sthe lock is held by %s", tick, words.Holder(now.State))
 	case now.Held() && now.health != before.health && now.health == show.Late:
-		say("the holder has sent no heartbeat since %s", words.Tick(now.Renewed))
+		add("the holder has sent no heartbeat since %s", words.Tick(now.Renewed))
 	case now.Held() && now.health != before.health && now.health == show.Expired:
-		say("the holder seems dead: its lease has expired")
+		add("the holder seems dead: its lease has expired")
 	}
 	if now.Pending.After(before.Pending) && (now.Chain == nil || now.Pending.After(now.Chain.Tick)) {
-		say("the tick of %s waits for the holder", words.Tick(now.Pending))
+		add("tick %s is queued", words.Tick(now.Pending))
 	}
 	switch {
 	case now.Rests && !before.Rests && now.Paused != nil:
-		say("paused %s", words.Pause(*now.Paused))
+		add("paused %s", words.Pause(*now.Paused))
 	case !now.Rests && before.Rests:
-		say("no longer paused")
+		add("no longer paused")
 	}
 	if now.Stop != nil && now.Stop.Token == now.Token && (before.Stop == nil || before.Stop.Token != now.Token) {
-		say("the run was asked to stop")
+		add("the run was asked to stop")
 	}
 	return append(texts, chainChanges(before, now, words)...)
 }

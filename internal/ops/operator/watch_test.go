@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/solotick/solotick/internal/repo/golden"
 	"github.com/solotick/solotick/internal/toolkit/show"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
@@ -24,25 +25,21 @@ func TestChangesAreInCausalOrder(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, now control.State
 		was, is     show.Health
-		want        []string
 	}{
 		"nothing":   {before: held, now: held, was: show.Live, is: show.Live},
-		"begins":    {before: free, now: held, want: []string{`the tick of 2026-12-17 02:00 UTC: "s" (token 2) since 2026-12-17 02:00 UTC holds the lock`}},
-		"completed": {before: held, now: control.State{Token: 2, Tick: two, Prev: run("a", two, "completed")}, want: []string{"the run with token 2 ended: completed", "the tick of 2026-12-17 02:00 UTC is completed"}},
-		"is late":   {before: held, now: held, was: show.Live, is: show.Late, want: []string{"the holder has sent no heartbeat since an unknown time"}},
-		"is dead":   {before: held, now: held, was: show.Late, is: show.Expired, want: []string{"the holder seems dead: its lease has expired"}},
+		"begins":    {before: free, now: held},
+		"completed": {before: held, now: control.State{Token: 2, Tick: two, Prev: run("a", two, "completed")}},
+		"is late":   {before: held, now: held, was: show.Live, is: show.Late},
+		"is dead":   {before: held, now: held, was: show.Late, is: show.Expired},
 		"taken over": {
 			before: held, now: control.State{Token: 3, Tick: one, Owner: "b", Run: run("b", two, ""), Prev: run("a", two, "")},
-			want: []string{"the run with token 2 died", `the tick of 2026-12-17 02:00 UTC: a client without a label (token 3) since 2026-12-17 02:00 UTC holds the lock`},
 		},
-		"another client releases": {before: control.State{Owner: "x", Token: 2}, now: control.State{Token: 2}, want: []string{"the holder with token 2 is gone"}},
-		"paused":                  {before: free, now: control.State{Token: 1, Tick: one, Rests: true, Paused: &control.Pause{By: "jane", Why: "x", At: one}}, want: []string{"paused by jane since 2026-12-17 01:00 UTC (x)"}},
-		"resumed":                 {before: control.State{Rests: true}, now: control.State{}, want: []string{"no longer paused"}},
-		"queued, stopped":         {before: held, now: func() control.State { s := held; s.Pending, s.Stop = two, &control.Stop{Token: 2}; return s }(), want: []string{"the tick of 2026-12-17 02:00 UTC waits for the holder", "the run was asked to stop"}},
+		"another client releases": {before: control.State{Owner: "x", Token: 2}, now: control.State{Token: 2}},
+		"paused":                  {before: free, now: control.State{Token: 1, Tick: one, Rests: true, Paused: &control.Pause{By: "jane", Why: "x", At: one}}},
+		"resumed":                 {before: control.State{Rests: true}, now: control.State{}},
+		"queued, stopped":         {before: held, now: func() control.State { s := held; s.Pending, s.Stop = two, &control.Stop{Token: 2}; return s }()},
 	} {
-		if got := changes(snapshot{c.before, c.was, two}, snapshot{c.now, c.is, two}, time.UTC); !slices.Equal(got, c.want) {
-			t.Errorf("%s: got %q, expected %q", name, got, c.want)
-		}
+		golden.Text(t, strings.Join(changes(snapshot{c.before, c.was, two}, snapshot{c.now, c.is, two}, time.UTC), "\n"), name)
 	}
 }
 

@@ -20,19 +20,19 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Why explains what happened to a job's tick. An empty at selects the latest due time. The
-// typed function formats suggested commands. Failures to read optional data become notes in
+// Why explains what happened to a job's tick. An empty at selects the latest due time.
+// formatCommand formats the suggested commands. Failures to read optional data become notes in
 // the result.
-func (c *Client) Why(ctx context.Context, name, at string, typed func(args ...string) string) (why.Answer, error) {
+func (c *Client) Why(ctx context.Context, name, at string, formatCommand func(args ...string) string) (why.Diagnosis, error) {
 	j, err := c.Job(name)
 	if err != nil {
-		return why.Answer{}, err
+		return why.Diagnosis{}, err
 	}
-	f := c.facts(j, typed)
-	var asked time.Time
+	f := c.facts(j, formatCommand)
+	var requested time.Time
 	if at != "" && !when.IsNow(at) { // "now" also selects the latest due time.
-		if asked, err = c.Tick(ctx, j, at); err != nil {
-			return why.Answer{}, fmt.Errorf("--at: %w", err)
+		if requested, err = c.Tick(ctx, j, at); err != nil {
+			return why.Diagnosis{}, fmt.Errorf("--at: %w", err)
 		}
 	}
 	var queues []deadLetters
@@ -41,61 +41,61 @@ func (c *Client) Why(ctx context.Context, name, at string, typed func(args ...st
 	state, err := c.Look(ctx, name)
 	f.State, f.Now = state, c.Now() // Evaluate the item as of the time it was read.
 	wait.Wait()
-	if no, is := errors.AsType[*lockkit.NotALockError](err); is {
-		f.Broken = &why.Broken{Why: no.Why, Show: c.showItem(name)}
+	if invalid, is := errors.AsType[*lockkit.NotALockError](err); is {
+		f.Broken = &why.Broken{Why: invalid.Why, ShowCommand: c.showItem(name)}
 	} else if err != nil {
-		return why.Answer{}, err
+		return why.Diagnosis{}, err
 	}
-	if err := c.findTick(ctx, &f, j, asked, queues); err != nil {
-		return why.Answer{}, err
+	if err := c.findTick(ctx, &f, j, requested, queues); err != nil {
+		return why.Diagnosis{}, err
 	}
 	if a, ok := c.adopted[name]; ok {
-		if err := c.adoptedFacts(ctx, a, &f, asked); err != nil {
-			return why.Answer{}, err
+		if err := c.adoptedFacts(ctx, a, &f, requested); err != nil {
+			return why.Diagnosis{}, err
 		}
 	}
-	f.Latest = asked.IsZero()
-	f.Dead = slices.ContainsFunc(queues, func(q deadLetters) bool { return q.has(state.Run) }) || c.hasAnswered(ctx, state)
-	answer := c.explainTick(ctx, f, queues)
-	if tick := f.BetterTick(answer); !tick.IsZero() {
+	f.Latest = requested.IsZero()
+	f.Dead = slices.ContainsFunc(queues, func(q deadLetters) bool { return q.has(state.Run) }) || c.holderResponded(ctx, state)
+	diagnosis := c.explainTick(ctx, f, queues)
+	if tick := f.BetterTick(diagnosis); !tick.IsZero() {
 		f.Tick = tick
-		answer = c.explainTick(ctx, f, queues)
+		diagnosis = c.explainTick(ctx, f, queues)
 	}
-	if f.Latest && answer.Reason == why.JustDue && !state.Held() { // A frequent job always has a tick that was just due.
+	if f.Latest && diagnosis.Reason == why.JustDue && !state.Held() { // A frequent job always has a tick that was just due.
 		due, _ := c.dueTimes(ctx, j, state, queues...) // findTick has validated the schedule.
 		if f.Tick = c.missedTick(ctx, j, state, due, f.Now); !f.Tick.IsZero() {
-			answer = c.explainTick(ctx, f, queues)
-			answer.Notes = append(answer.Notes, "The job is overdue, and no later tick has completed.")
+			diagnosis = c.explainTick(ctx, f, queues)
+			diagnosis.Notes = append(diagnosis.Notes, "The job is overdue, and no later tick has completed.")
 		}
 	}
 	if f.Broken == nil {
-		if answer.Near = c.Similar(ctx, state); answer.Near != nil {
-			answer.Notes = append(answer.Notes, c.NoLock(answer.Near))
+		if diagnosis.Near = c.Similar(ctx, state); diagnosis.Near != nil {
+			diagnosis.Notes = append(diagnosis.Notes, c.NoLock(diagnosis.Near))
 		}
 	}
-	return answer, nil
+	return diagnosis, nil
 }
 
 // explainTick adds the dead letters and runs of f.Tick to the facts and evaluates them.
-func (c *Client) explainTick(ctx context.Context, f why.Facts, queues []deadLetters) why.Answer {
+func (c *Client) explainTick(ctx context.Context, f why.Facts, queues []deadLetters) why.Diagnosis {
 	for _, q := range queues {
 		q.addTo(&f)
 	}
 	if err := c.findRuns(ctx, &f); err != nil {
-		f.Unread = append(f.Unread, c.explainHistory(err).Error())
+		f.ReadErrors = append(f.ReadErrors, c.explainHistory(err).Error())
 	}
 	return why.Decide(f)
 }
 
 // facts returns the facts that come from the stack's manifest.
-func (c *Client) facts(j manifest.Job, typed func(args ...string) string) why.Facts {
-	f := why.Facts{Zone: Zone(j), Spec: j.Spec, Deployed: j.Function != "", Disabled: j.Disabled, Logs: j.Logs, Typed: typed}
+func (c *Client) facts(j manifest.Job, formatCommand func(args ...string) string) why.Facts {
+	f := why.Facts{Zone: Zone(j), Spec: j.Spec, Deployed: j.Function != "", Disabled: j.Disabled, Logs: j.Logs, FormatCommand: formatCommand}
 	f.Adopted = c.adopted != nil
 	if j.Schedule != "" {
 		f.Schedule = c.aws.command("scheduler", "get-schedule", "--name", j.Schedule)
 	}
 	if j.Function != "" {
-		f.Start = c.aws.command("lambda", "delete-function-concurrency", "--function-name", j.Function)
+		f.UnthrottleCommand = c.aws.command("lambda", "delete-function-concurrency", "--function-name", j.Function)
 	}
 	return f
 }
@@ -122,10 +122,10 @@ func (c *Client) showItem(name string) string {
 }
 
 // findTick selects the tick to explain and stores it in f.
-func (c *Client) findTick(ctx context.Context, f *why.Facts, j manifest.Job, asked time.Time, queues []deadLetters) error {
+func (c *Client) findTick(ctx context.Context, f *why.Facts, j manifest.Job, requested time.Time, queues []deadLetters) error {
 	if j.Spec.Schedule == "" {
-		f.Tick = asked
-		if asked.IsZero() {
+		f.Tick = requested
+		if requested.IsZero() {
 			f.Tick = c.lastTick(ctx, f.State, queues...)
 		}
 		return nil
@@ -135,17 +135,17 @@ func (c *Client) findTick(ctx context.Context, f *why.Facts, j manifest.Job, ask
 		return err
 	}
 	f.NextTick, f.NextSince = due.next(f.Now), due.nextSince(j, f.State, f.Now)
-	found := due.at(asked.In(f.Zone), f.Now)
-	if asked.IsZero() && found.tick.IsZero() { // The schedule has not delivered a tick yet.
+	found := due.at(requested.In(f.Zone), f.Now)
+	if requested.IsZero() && found.tick.IsZero() { // The schedule has not delivered a tick yet.
 		found.tick = c.lastTick(ctx, f.State, queues...)
 	}
-	if !asked.IsZero() && !found.tick.Equal(asked) {
+	if !requested.IsZero() && !found.tick.Equal(requested) {
 		// Prefer a recorded manual tick to the nearest scheduled tick.
-		tick := c.recordedTick(ctx, f.State, asked)
-		if tick.IsZero() && asked.Second() != 0 {
-			tick = c.tickOfEvent(ctx, f.Spec.Name, asked)
+		tick := c.recordedTick(ctx, f.State, requested)
+		if tick.IsZero() && requested.Second() != 0 {
+			tick = c.tickOfEvent(ctx, f.Spec.Name, requested)
 		}
-		if tick.Equal(asked) || !tick.IsZero() && (found.tick.Before(asked) || found.tick.After(endOfTyped(asked))) {
+		if tick.Equal(requested) || !tick.IsZero() && (found.tick.Before(requested) || found.tick.After(endOfPrecision(requested))) {
 			found = dueTime{tick: tick}
 		}
 	}
@@ -162,15 +162,15 @@ func (c *Client) lastTick(ctx context.Context, s control.State, queues ...deadLe
 	return tick
 }
 
-// recordedTick returns the recorded tick equal to asked, or else the newest tick in the same
+// recordedTick returns the recorded tick equal to requested, or else the newest tick in the same
 // minute or second.
-func (c *Client) recordedTick(ctx context.Context, s control.State, asked time.Time) (tick time.Time) {
-	end := endOfTyped(asked)
-	for _, t := range c.recordedTicks(ctx, s, history.Query{From: asked, To: end}) {
-		if t.Equal(asked) {
+func (c *Client) recordedTick(ctx context.Context, s control.State, requested time.Time) (tick time.Time) {
+	end := endOfPrecision(requested)
+	for _, t := range c.recordedTicks(ctx, s, history.Query{From: requested, To: end}) {
+		if t.Equal(requested) {
 			return t
 		}
-		if t.After(tick) && t.After(asked) && !t.After(end) {
+		if t.After(tick) && t.After(requested) && !t.After(end) {
 			tick = t
 		}
 	}
@@ -183,7 +183,7 @@ func (c *Client) tickOfEvent(ctx context.Context, name string, at time.Time) tim
 	if c.history == nil {
 		return time.Time{}
 	}
-	entries, _ := c.history.List(ctx, name, history.Query{To: endOfTyped(at), Limit: 100}) // findRuns reports errors.
+	entries, _ := c.history.List(ctx, name, history.Query{To: endOfPrecision(at), Limit: 100}) // findRuns reports errors.
 	for _, e := range entries {
 		if h := e.Detail.About(); !h.Tick.IsZero() && h.At.Unix() == at.Unix() {
 			return h.Tick
@@ -229,7 +229,7 @@ func (c *Client) findRuns(ctx context.Context, f *why.Facts) (err error) {
 	if f.Tick.IsZero() {
 		if last := cmp.Or(f.State.Run, f.State.Prev); c.history != nil && last != nil && last.Tick.IsZero() { // A run without a tick is manual.
 			h := events.Header{Job: f.Spec.Name, Token: f.State.Token, RequestID: last.RequestID}
-			f.ByHand, err = c.manualRequest(ctx, events.RunStarted{Header: h, Began: last.Started, TickSource: events.KindManual})
+			f.ManualRun, err = c.manualRequest(ctx, events.RunStarted{Header: h, Began: last.Started, TickSource: events.KindManual})
 		}
 		return err
 	}
@@ -251,7 +251,7 @@ func (c *Client) findRuns(ctx context.Context, f *why.Facts) (err error) {
 		}
 	}
 	f.SortRuns()
-	if f.ByHand, err = c.manualRequest(ctx, f.Runs...); err != nil || !f.State.Tick.After(f.Tick) && !f.InStoredGap() {
+	if f.ManualRun, err = c.manualRequest(ctx, f.Runs...); err != nil || !f.State.Tick.After(f.Tick) && !f.InStoredGap() {
 		return err
 	}
 	since, err := c.history.List(ctx, f.Spec.Name, history.Query{From: f.Tick, Limit: maxSince, OldestFirst: true})

@@ -12,12 +12,12 @@ import (
 
 // unfinished applies if a job with FinishWithin has started the tick, or an earlier tick that
 // delays it.
-func unfinished(f *Facts) *Answer {
+func unfinished(f *Facts) *Diagnosis {
 	c := f.State.Chain
 	if c == nil || !f.Tick.After(f.State.Tick) {
 		return nil
 	}
-	started := f.about(&control.Record{Tick: c.Tick})
+	started := f.forRun(&control.Record{Tick: c.Tick})
 	a := started.explainChain()
 	if f.Tick.After(c.Tick) {
 		a.Reason, a.Text = Queued, f.name()+" is waiting for an earlier tick. "+a.Text
@@ -25,9 +25,9 @@ func unfinished(f *Facts) *Answer {
 	return a
 }
 
-func (f *Facts) explainChain() *Answer {
+func (f *Facts) explainChain() *Diagnosis {
 	s := f.State
-	a := &Answer{Reason: Continued, Text: f.name() + " is in progress.", Next: "Wait for it, or watch it:", Command: f.typed("watch")}
+	a := &Diagnosis{Reason: Continued, Text: f.name() + " is in progress.", Next: "Wait for it, or watch it:", Command: f.command("watch")}
 	if s.Held() {
 		a.Reason = Running
 	}
@@ -36,15 +36,15 @@ func (f *Facts) explainChain() *Answer {
 		if failing {
 			a.Notes = append([]string{a.Text}, a.Notes...)
 		}
-		a.Reason, a.Text, a.Command = reason, f.name()+" "+text+".", f.typed("resume")
+		a.Reason, a.Text, a.Command = reason, f.name()+" "+text+".", f.command("resume")
 	}
 	switch c := s.Chain; {
 	case c.Skipping:
 		halted(Stopped, "is being skipped")
-		a.Next, a.Command = "If the skip was interrupted, repeat it:", f.typed("progress", "--skip", "--reason", "...")
+		a.Next, a.Command = "If the skip was interrupted, repeat it:", f.command("progress", "--skip", "--reason", "...")
 	case f.Deployed && f.Spec.Partitions == 0 && len(s.Partitions) > 0:
 		halted(Blocked, "has unfinished partitions, but the job no longer sets Partitions")
-		a.Next, a.Command = "Deploy the job with Partitions until the tick is completed, or skip the tick:", f.typed("progress", "--skip", "--reason", "...")
+		a.Next, a.Command = "Deploy the job with Partitions until the tick is completed, or skip the tick:", f.command("progress", "--skip", "--reason", "...")
 	case s.Rests:
 		text := "is suspended because the job is paused"
 		if s.Paused != nil {
@@ -56,14 +56,14 @@ func (f *Facts) explainChain() *Answer {
 		halted(Stopped, "was stopped by "+c.StoppedBy)
 		a.Next = "The next tick continues it. To continue now:"
 	case c.Expired(f.Now):
-		halted(Overdue, "is overdue: FinishWithin ended at "+f.words.Time(c.Deadline))
-		a.Next = "The observer no longer continues it. To allow another FinishWithin:"
+		halted(Overdue, "is overdue: its FinishWithin deadline passed at "+f.words.Time(c.Deadline))
+		a.Next = "The observer has stopped invoking the job. To continue with a new deadline:"
 	}
 	return a
 }
 
 // explainFailure updates a if the job or a partition is failing, and reports whether it did.
-func (f *Facts) explainFailure(a *Answer) bool {
+func (f *Facts) explainFailure(a *Diagnosis) bool {
 	lock, subject, attempts := f.State, f.name(), f.State.Chain.Attempts
 	if len(lock.Partitions) > 0 {
 		subject += ": the final step"
@@ -73,7 +73,7 @@ func (f *Facts) explainFailure(a *Answer) bool {
 		if p.Status == control.PartitionFailed && p.State.Cursor != "" {
 			a.Also = append(a.Also, Step{
 				"If every run fails at cursor " + show.Quote(p.State.Cursor) + ", move the cursor:",
-				f.typed("progress", "--partition", strconv.Itoa(p.Index), "--set-cursor", "CURSOR", "--reason", "..."),
+				f.command("progress", "--partition", strconv.Itoa(p.Index), "--set-cursor", "CURSOR", "--reason", "..."),
 			})
 		}
 	}
@@ -84,14 +84,14 @@ func (f *Facts) explainFailure(a *Answer) bool {
 	case failure != "" && lock.Held():
 		a.Reason = DeadHolder
 	case failure != "":
-		a.Reason, log = Reason(lock.Prev.Outcome), f.logOf(lock.Prev.LogStream)
+		a.Reason, log = Reason(lock.Prev.Outcome), f.logHint(lock.Prev.LogStream)
 	case attempts > 1 && !lock.Held():
 		a.Reason, failure = NoTrace, fmt.Sprintf("was invoked %d times without progress: the function may be throttled or fail during init", attempts)
 	default:
 		return false
 	}
 	a.Text = subject + " " + failure + "."
-	a.Next, a.Command = log+"The observer will retry it. To retry without a delay:", f.typed("resume")
+	a.Next, a.Command = log+"The observer will retry it. To retry without a delay:", f.command("resume")
 	return true
 }
 
@@ -110,7 +110,7 @@ func (f *Facts) worstPartition() (worst *control.Partition) {
 }
 
 // addProgress reports the job's unfinished tick.
-func (f *Facts) addProgress(a *Answer) {
+func (f *Facts) addProgress(a *Diagnosis) {
 	if s := f.State; s.Chain != nil {
 		a.Chain, a.Partitions = s.Chain, s.Partitions
 		a.Notes = append([]string{fmt.Sprintf("Progress of tick %s: %s.", f.words.Tick(s.Chain.Tick), show.Chain(s, f.Now))}, a.Notes...)

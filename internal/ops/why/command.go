@@ -14,24 +14,25 @@ func (c Command) String() string { return c.line }
 // MarshalText returns the line.
 func (c Command) MarshalText() ([]byte, error) { return []byte(c.line), nil }
 
-// typed builds a solotick command for this job.
-func (f *Facts) typed(command string, flags ...string) Command {
-	return Command{line: f.Typed(append([]string{command, f.Spec.Name}, flags...)...)}
+// command builds a solotick command for this job.
+func (f *Facts) command(command string, flags ...string) Command {
+	return Command{line: f.FormatCommand(append([]string{command, f.Spec.Name}, flags...)...)}
 }
 
-// toRun builds a command that runs the job. It uses exec if the job has no known function.
-func (f *Facts) toRun(flags ...string) Command {
+// runCommand builds a command that runs the job. It uses exec if the job has no known function.
+func (f *Facts) runCommand(flags ...string) Command {
 	if !f.Deployed {
-		return Command{line: f.typed("exec", flags...).line + " -- COMMAND", runs: true}
+		return Command{line: f.command("exec", flags...).line + " -- COMMAND", runs: true}
 	}
-	return Command{line: f.typed("run", flags...).line, runs: true}
+	return Command{line: f.command("run", flags...).line, runs: true}
 }
 
-// rerun builds a command that runs the tick again. With force, it does so even if the tick is
-// done. It omits a tick that would be rejected: a future tick, or a completed tick for exec.
+// rerun builds a command that runs the tick again. With force, the command runs even a
+// completed tick. rerun omits --tick if the command would reject it: no command accepts a
+// future tick, and exec does not accept a completed tick.
 func (f *Facts) rerun(force bool) Command {
 	if f.Tickless {
-		return f.toRun()
+		return f.runCommand()
 	}
 	var flags []string
 	if !f.Tick.IsZero() && !f.Tick.After(f.Now) && (f.Deployed || f.State.Tick.Before(f.Tick)) {
@@ -40,5 +41,5 @@ func (f *Facts) rerun(force bool) Command {
 	if force && f.Deployed { // exec has no such flag
 		flags = append(flags, "--force")
 	}
-	return f.toRun(flags...)
+	return f.runCommand(flags...)
 }

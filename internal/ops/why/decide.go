@@ -13,17 +13,17 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// A rule returns an answer, or nil if it does not apply.
-type rule func(f *Facts) *Answer
+// A rule returns a diagnosis, or nil if the rule does not apply.
+type rule func(f *Facts) *Diagnosis
 
 // Decide explains the tick that the facts describe.
-func Decide(f Facts) Answer {
+func Decide(f Facts) Diagnosis {
 	if f.Zone == nil {
 		f.Zone = time.UTC
 	}
 	f.words = show.In(f.Zone)
-	// The first matching rule wins. Certain causes come before likely ones.
-	for _, r := range []rule{broken, ahead, beforeAnyTick, skippedByOperator, completed, unfinished, holding, queued, deadLetter, ended, paused, lastRun, notDue, disabled, justDue, unread, covered, noTrace, neverRun} {
+	// The first matching rule wins. Proven causes come before likely causes.
+	for _, r := range []rule{broken, inFuture, beforeEpoch, skippedByOperator, completed, unfinished, holding, queued, deadLetter, ended, paused, lastRun, notDue, disabled, justDue, unreadable, covered, noTrace, neverRun} {
 		if a := r(&f); a != nil {
 			a.Job, a.Tick = f.Spec.Name, f.Tick
 			f.considerLaterRuns(a)
@@ -44,23 +44,23 @@ func Decide(f Facts) Answer {
 
 // considerLaterRuns replaces the next step if a later run covered the tick or left it in a
 // gap.
-func (f *Facts) considerLaterRuns(a *Answer) {
+func (f *Facts) considerLaterRuns(a *Diagnosis) {
 	if !f.superseded() || a.Reason.Ran() && a.Reason != Covered || a.Reason == NotDue {
 		return
 	}
 	by, gap, first := f.coverage()
 	if by != "" && !f.Adopted {
-		a.Next, a.Command = fmt.Sprintf("%s: %s covered it.", f.nothingToDo(), by), Command{}
+		a.Next, a.Command = fmt.Sprintf("%s: %s covered this tick.", f.nothingToDo(), by), Command{}
 		return
 	}
-	reason, next := Unknown, "No known run covered it. If it is still needed, run it:"
+	reason, next := Unknown, "No recorded run covered this tick. If it is still needed, run it:"
 	switch {
 	case f.Adopted:
 		next = "A later tick has completed. If this tick is still needed, run it:"
 	case gap != nil:
 		reason, next = Gap, f.uncovered(gap)
 	case !first.IsZero():
-		next = fmt.Sprintf("No known run covered it: the next recorded interval starts at %s. If it is still needed, run it:", f.words.Tick(first))
+		next = fmt.Sprintf("No recorded run covered this tick: the next recorded interval starts at %s. If the tick is still needed, run it:", f.words.Tick(first))
 	}
 	a.Next, a.Command = next, f.rerun(true)
 	if a.Reason == Covered {
@@ -69,15 +69,16 @@ func (f *Facts) considerLaterRuns(a *Answer) {
 }
 
 // considerAdoption warns before the operator repeats a tick that may have run without the lock.
-func (f *Facts) considerAdoption(a *Answer) {
+func (f *Facts) considerAdoption(a *Diagnosis) {
 	if !f.Adopted || !f.Due || len(f.Runs) > 0 || !a.Command.runs || !f.AdoptedBy.IsZero() && !f.Tick.Before(f.AdoptedBy) {
 		return
 	}
 	a.Text = f.name() + " has no recorded run, but it may have run before the function became a job."
-	a.Next = "solotick cannot prevent a repeat of such a run. Run the tick only if the log group " + f.Logs + " shows that it did not run:"
+	a.Next = "solotick cannot detect runs from before adoption. Run the tick only if the log group " + f.Logs + " shows that it did not run:"
 }
 
-// nothingToDo limits the advice to the tick if the job has another problem.
+// nothingToDo returns the advice for a tick that needs no action. If the job has another
+// problem, the advice mentions only the tick.
 func (f *Facts) nothingToDo() string {
 	if f.Disabled || f.awaitsTakeover() || f.lastFailure(Completed) != "" {
 		return "Nothing to do for that tick"
@@ -88,14 +89,14 @@ func (f *Facts) nothingToDo() string {
 // awaitsTakeover reports whether a dead holder blocks a job that is not paused.
 func (f *Facts) awaitsTakeover() bool { return !f.State.Rests && f.holderDied() }
 
-// considerDeadHolder reports a dead holder of another tick if the answer has no next step.
-func (f *Facts) considerDeadHolder(a *Answer) {
+// considerDeadHolder reports a dead holder of another tick if the diagnosis has no next step.
+func (f *Facts) considerDeadHolder(a *Diagnosis) {
 	if a.Command != (Command{}) || !f.awaitsTakeover() {
 		return
 	}
-	dead := f.about(f.State.Run)
+	dead := f.forRun(f.State.Run)
 	takeover := dead.awaitTakeover(DeadHolder, "")
-	a.Next = fmt.Sprintf("%s But the run of %s %s and still holds the lock. %s", a.Next, dead.name(), f.hasDied(), takeover.Next)
+	a.Next = fmt.Sprintf("%s However, the run of %s %s and still holds the lock. %s", a.Next, dead.name(), f.hasDied(), takeover.Next)
 	a.Command = takeover.Command
 }
 
@@ -113,7 +114,7 @@ func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 				continue
 			}
 			if d.Since.Before(f.Tick) {
-				return "the run of " + f.words.Tick(tick), nil, first
+				return "the run for tick " + f.words.Tick(tick), nil, first
 			}
 			first = cmp.Or(first, d.Since)
 		case events.Gap:
@@ -125,7 +126,8 @@ func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 	if gap == nil && f.InStoredGap() {
 		gap = &events.Gap{From: f.State.Gap.From, To: f.State.Gap.To}
 	}
-	// The history may be incomplete, but a run covers at least the last CatchUp.
+	// The history may be incomplete, but every completed run covers the CatchUp period before
+	// its tick.
 	limit := f.Spec.WithDefaults().CatchUp
 	if gap == nil && (limit == 0 && first.IsZero() || f.Tick.After(f.State.Tick.Add(-limit))) {
 		by = "a later run"
@@ -136,7 +138,7 @@ func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 // notes lists manual runs, other obstacles and read errors.
 func (f *Facts) notes(reason Reason) []string {
 	var notes []string
-	if by := f.ByHand; by != nil && reason != Paused { // a paused tick had no run
+	if by := f.ManualRun; by != nil && reason != Paused { // a paused tick had no run
 		note := fmt.Sprintf("%s ran it manually at %s", by.By, f.words.Time(by.At))
 		if by.Why != "" {
 			note += ": " + by.Why
@@ -152,28 +154,28 @@ func (f *Facts) notes(reason Reason) []string {
 	s := f.State
 	if s.Rests && reason != Paused {
 		if s.Paused != nil {
-			notes = append(notes, "The job is paused now "+f.words.Pause(*s.Paused)+".")
+			notes = append(notes, "The job is currently paused "+f.words.Pause(*s.Paused)+".")
 		} else {
 			notes = append(notes, "The job cannot run because its pause record is invalid.")
 		}
 	}
 	if s.Held() && reason != Running && reason != DeadHolder && reason != Queued {
-		note := "The lock is held now by " + f.words.Holder(s)
+		note := "The lock is currently held by " + f.words.Holder(s)
 		switch health := show.HealthOf(s, f.Now); {
 		case f.Dead:
-			note += "; it has died, last heartbeat " + show.Ago(f.Now, s.Renewed)
+			note += "; the holder has died, last heartbeat " + show.Ago(f.Now, s.Renewed)
 		case f.holderDied():
-			note += "; it seems dead, last heartbeat " + show.Ago(f.Now, s.Renewed)
+			note += "; the holder seems dead, last heartbeat " + show.Ago(f.Now, s.Renewed)
 		case health == show.Live:
-			note += "; it is alive, renewed " + show.Ago(f.Now, s.Renewed)
+			note += "; the holder is alive, last heartbeat " + show.Ago(f.Now, s.Renewed)
 		}
 		notes = append(notes, note+".")
 	}
-	for _, fault := range s.Faults {
-		notes = append(notes, "The lock item is damaged: "+fault+".")
+	for _, problem := range s.Faults {
+		notes = append(notes, "The lock item is invalid: "+problem+".")
 	}
-	for _, part := range f.Unread {
-		notes = append(notes, "Could not read: "+part)
+	for _, message := range f.ReadErrors {
+		notes = append(notes, "Some records could not be read: "+message)
 	}
 	return notes
 }
@@ -194,8 +196,8 @@ func (f *Facts) lastFailure(reason Reason) string {
 	if r.Ended.IsZero() {
 		return fmt.Sprintf("%s started at %s and recorded no result.", run, f.words.Time(r.Started))
 	}
-	became, _ := f.words.Outcome(singleton.Result{Outcome: singleton.Outcome(r.Outcome)})
-	text := fmt.Sprintf("%s %s at %s", run, became, f.words.Time(r.Ended))
+	verb, _ := f.words.Outcome(singleton.Result{Outcome: singleton.Outcome(r.Outcome)})
+	text := fmt.Sprintf("%s %s at %s", run, verb, f.words.Time(r.Ended))
 	if r.Err != "" {
 		text += ": " + r.Err
 	}
@@ -209,7 +211,7 @@ func (f *Facts) furtherSteps(reason Reason) []Step {
 		steps = append(steps, Step{"Check that the schedule is enabled:", Command{line: f.Schedule}})
 	}
 	if reason == NoTrace && f.Adopted {
-		steps = append(steps, Step{"A missing policy or layer also leaves no trace. Check the function:", f.typed("check")})
+		steps = append(steps, Step{"A function without the solotick policy or layer cannot record its runs. Check the function:", f.command("check")})
 	}
 	for _, q := range f.Queues {
 		count := strconv.Itoa(q.Ticks)
@@ -220,7 +222,7 @@ func (f *Facts) furtherSteps(reason Reason) []Step {
 		if q.Error != "" && f.Letter == nil {
 			text += ": " + q.Error
 		}
-		steps = append(steps, Step{text + ". After you find the cause, purge the queue to clear its alarm:", Command{line: q.Empty}})
+		steps = append(steps, Step{text + ". After you find the cause, purge the queue to clear its alarm:", Command{line: q.PurgeCommand}})
 	}
 	return steps
 }
@@ -231,13 +233,13 @@ func (f *Facts) nextCovers() string {
 	case f.Tick.IsZero():
 		return "To run it again:"
 	case f.Tick.After(f.NextSince) && !f.Adopted:
-		return "The next tick covers it. To run it now:"
+		return "The next tick will cover this interval. To run it now:"
 	}
-	return "The next tick does not cover it. Run it:"
+	return "The next tick will not cover this interval. To run it now:"
 }
 
-// about returns a copy of the facts for the tick of another run, which may be nil.
-func (f *Facts) about(r *control.Record) *Facts {
+// forRun returns a copy of the facts for the tick of another run, which may be nil.
+func (f *Facts) forRun(r *control.Record) *Facts {
 	other := *f
 	other.Tick = time.Time{}
 	if r != nil {
@@ -251,5 +253,5 @@ func (f *Facts) name() string {
 	if f.Tick.IsZero() {
 		return f.Spec.Name
 	}
-	return f.Spec.Name + " of " + f.words.Tick(f.Tick)
+	return f.Spec.Name + " tick " + f.words.Tick(f.Tick)
 }

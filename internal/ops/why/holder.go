@@ -12,7 +12,7 @@ import (
 const maxWait = 2 * time.Minute
 
 // holding applies if the lock is held for this tick, or if it is held and no tick is known.
-func holding(f *Facts) *Answer {
+func holding(f *Facts) *Diagnosis {
 	s := f.State
 	if !s.Held() || !f.Tick.IsZero() && (s.Run == nil || !s.Run.Tick.Equal(f.Tick)) {
 		return nil
@@ -23,19 +23,19 @@ func holding(f *Facts) *Answer {
 		text := fmt.Sprintf("The run of %s %s: the lock is held by %s, last heartbeat %s.", f.name(), f.hasDied(), holder, heartbeat)
 		return f.awaitTakeover(DeadHolder, text)
 	case health == show.Unknown:
-		return &Answer{
+		return &Diagnosis{
 			Reason: Running, Text: fmt.Sprintf("%s may be running: the lock is held by %s, which records no heartbeat time.", f.name(), holder),
-			Next: "Check whether it renews the lease:", Command: f.typed("watch"),
+			Next: "Check whether the holder renews the lease:", Command: f.command("watch"),
 		}
 	case f.Now.Sub(s.Renewed) > maxWait: // with a long lease, a crash is not visible yet
-		return &Answer{
+		return &Diagnosis{
 			Reason: Running, Text: fmt.Sprintf("%s may be running: the lock is held by %s with a lease of %s, last heartbeat %s.", f.name(), holder, show.Span(s.Lease), heartbeat),
-			Next: "If you know that it has died, release the lock:", Command: f.typed("release", "--force", "--reason", "..."),
+			Next: "If you know that the holder is dead, release the lock:", Command: f.command("release", "--force", "--reason", "..."),
 		}
 	default:
-		return &Answer{
-			Reason: Running, Text: fmt.Sprintf("%s is still running: the lock is held by %s, renewed %s.", f.name(), holder, heartbeat),
-			Next: "Wait for it, or watch it:", Command: f.typed("watch"),
+		return &Diagnosis{
+			Reason: Running, Text: fmt.Sprintf("%s is still running: the lock is held by %s, last heartbeat %s.", f.name(), holder, heartbeat),
+			Next: "Wait for it, or watch it:", Command: f.command("watch"),
 		}
 	}
 }
@@ -61,7 +61,7 @@ func (f *Facts) canTakeOver() bool {
 }
 
 // awaitTakeover explains how to recover a dead holder's lock.
-func (f *Facts) awaitTakeover(reason Reason, text string) *Answer {
+func (f *Facts) awaitTakeover(reason Reason, text string) *Diagnosis {
 	lease := f.State.Lease
 	if !f.canTakeOver() {
 		next := fmt.Sprintf("A takeover must wait for a full lease (%s). If you are sure that the holder is dead, release the lock:", show.Span(lease))
@@ -69,48 +69,48 @@ func (f *Facts) awaitTakeover(reason Reason, text string) *Answer {
 		if !show.HealthOf(f.State, f.Now).SeemsDead() { // release rejects a holder with a recent heartbeat
 			flags = append(flags, "--force")
 		}
-		return &Answer{Reason: reason, Text: text, Next: next, Command: f.typed("release", flags...)}
+		return &Diagnosis{Reason: reason, Text: text, Next: next, Command: f.command("release", flags...)}
 	}
 	next := fmt.Sprintf("The next run takes over after waiting for one lease (%s)", show.Span(lease))
 	if !f.NextTick.IsZero() {
 		next += "; the next tick is due at " + f.words.Tick(f.NextTick)
 	}
 	again := !f.Tick.IsZero() && !f.State.Tick.Before(f.Tick) // the dead run was a forced rerun
-	return &Answer{Reason: reason, Text: text, Next: next + ". To run it now:", Command: f.rerun(again)}
+	return &Diagnosis{Reason: reason, Text: text, Next: next + ". To run it now:", Command: f.rerun(again)}
 }
 
 // queued applies if the tick is pending on the lock item.
-func queued(f *Facts) *Answer {
+func queued(f *Facts) *Diagnosis {
 	s := f.State
 	if s.Pending.IsZero() || !s.Pending.After(s.Tick) || !s.Pending.Equal(f.Tick) || !s.Held() && s.CursorTick.Equal(f.Tick) {
 		return nil
 	}
 	if !s.Held() {
-		return &Answer{
+		return &Diagnosis{
 			Reason: Queued, Text: fmt.Sprintf("%s is still queued, but the run that it waited for has ended.", f.name()),
-			Next: "The next run covers it. To run it now:", Command: f.rerun(false),
+			Next: "The next run will cover this interval. To run it now:", Command: f.rerun(false),
 		}
 	}
 	text := fmt.Sprintf("%s is queued until the current run ends: the lock is held by %s", f.name(), f.words.Holder(s))
 	if f.holderDied() {
 		return f.awaitTakeover(Queued, text+", last heartbeat "+show.Ago(f.Now, s.Renewed)+".")
 	}
-	return &Answer{Reason: Queued, Text: text + ".", Next: "Wait for it, or watch it:", Command: f.typed("watch")}
+	return &Diagnosis{Reason: Queued, Text: text + ".", Next: "Wait for it, or watch it:", Command: f.command("watch")}
 }
 
 // broken applies if the item at the lock's key is not a lock.
-func broken(f *Facts) *Answer {
+func broken(f *Facts) *Diagnosis {
 	if f.Broken == nil {
 		return nil
 	}
-	return &Answer{
-		Reason: Blocked, Text: fmt.Sprintf("%s cannot run: the item at its lock's key is not a lock: %s.", f.name(), f.Broken.Why),
-		Next: "The repair steps are at https://github.com/solotick/solotick/blob/main/docs/operations.md#repair-a-lock. First inspect the item:", Command: Command{line: f.Broken.Show},
+	return &Diagnosis{
+		Reason: Blocked, Text: fmt.Sprintf("%s cannot run because its lock item is invalid: %s.", f.name(), f.Broken.Why),
+		Next: "The repair steps are at https://github.com/solotick/solotick/blob/main/docs/operations.md#repair-a-lock. First inspect the item:", Command: Command{line: f.Broken.ShowCommand},
 	}
 }
 
 // paused applies if the job was paused at the tick, even if no run recorded that.
-func paused(f *Facts) *Answer {
+func paused(f *Facts) *Diagnosis {
 	s := f.State
 	if !s.Rests || s.Paused != nil && !f.Tick.IsZero() && s.Paused.At.After(f.Tick) {
 		return nil
@@ -119,7 +119,7 @@ func paused(f *Facts) *Answer {
 	if s.Paused != nil {
 		because = "the job is paused " + f.words.Pause(*s.Paused)
 	}
-	a := &Answer{Reason: Paused, Text: fmt.Sprintf("%s does not run because %s.", f.name(), because)}
+	a := &Diagnosis{Reason: Paused, Text: fmt.Sprintf("%s cannot run because %s.", f.name(), because)}
 	a.Next, a.Command = f.endOfPause()
 	return a
 }
@@ -127,27 +127,27 @@ func paused(f *Facts) *Answer {
 // endOfPause explains how to end the current pause.
 func (f *Facts) endOfPause() (next string, command Command) {
 	if f.State.Paused == nil {
-		return "Pause the job again to replace the record, then resume it:", f.typed("pause", "--reason", "...")
+		return "Pause the job again to replace the record, then resume it:", f.command("pause", "--reason", "...")
 	}
 	covers := NextCovers(f.State, f.NextSince, f.Zone)
 	if f.Adopted {
-		covers = "missed ticks are not caught up"
+		covers = "missed ticks will not run automatically"
 	}
 	next = fmt.Sprintf("Resume the job when you are ready; %s:", covers)
 	if p := f.State.Paused; !p.Until.IsZero() {
 		left := show.Between(f.Now, p.Until.Add(time.Minute/2), time.Minute) // to the nearest minute
 		next = fmt.Sprintf("The pause expires in %s, and %s. To resume now:", left, covers)
 	}
-	return next, f.typed("resume")
+	return next, f.command("resume")
 }
 
 // NextCovers describes the first interval after a pause. For since, see [Facts.NextSince].
 func NextCovers(s control.State, since time.Time, zone *time.Location) string {
 	if s.Chain != nil {
-		return "its unfinished tick continues"
+		return "its unfinished tick will continue"
 	}
 	if since.IsZero() || s.Tick.IsZero() {
-		return "the next tick covers what was due"
+		return "the next tick will cover the missed intervals"
 	}
-	return "the next tick covers only what was due since " + show.In(zone).Time(since)
+	return "the next tick will cover only the time since " + show.In(zone).Time(since)
 }

@@ -6,15 +6,15 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// addPrerequisites inserts the steps that must precede a command that runs the job, such as
-// ending a pause. The first step goes into the answer, and the others are returned.
-func (f *Facts) addPrerequisites(a *Answer) (then []Step) {
+// addPrerequisites handles obstacles, such as a pause, that would block a suggested run. It
+// makes the first prerequisite the next step in a, and returns the remaining steps.
+func (f *Facts) addPrerequisites(a *Diagnosis) (then []Step) {
 	if !a.Command.runs {
 		return nil
 	}
 	if f.holderCovers() {
-		a.Next = fmt.Sprintf("The run in progress, for tick %s, covers it. Wait for that run, or watch it:", f.words.Tick(f.State.Run.Tick))
-		a.Command = f.typed("watch")
+		a.Next = fmt.Sprintf("The run in progress, for tick %s, covers this interval. Wait for that run, or watch it:", f.words.Tick(f.State.Run.Tick))
+		a.Command = f.command("watch")
 		return nil
 	}
 	var steps []Step
@@ -22,7 +22,7 @@ func (f *Facts) addPrerequisites(a *Answer) (then []Step) {
 		next, command := f.endOfPause()
 		steps = append(steps, Step{"No run starts while the job is paused. " + next, command})
 	}
-	steps = append(steps, f.freeTheLock()...)
+	steps = append(steps, f.stepsToFreeLock()...)
 	if len(steps) == 0 {
 		return nil
 	}
@@ -38,8 +38,8 @@ func (f *Facts) holderCovers() bool {
 		!f.Tick.IsZero() && s.Run.Tick.After(f.Tick) && f.Tick.After(f.NextSince)
 }
 
-// freeTheLock returns the steps to free a lock that a new run would not wait for.
-func (f *Facts) freeTheLock() []Step {
+// stepsToFreeLock returns the steps to free a lock that a new run would not wait for.
+func (f *Facts) stepsToFreeLock() []Step {
 	if !f.State.Held() {
 		return nil
 	}
@@ -55,8 +55,8 @@ func (f *Facts) freeTheLock() []Step {
 		return nil
 	default:
 		return []Step{
-			{"Another run holds the lock. Wait for it, or watch it:", f.typed("watch")},
-			{"To stop it:", f.typed("stop")},
+			{"Another run holds the lock. Wait for it, or watch it:", f.command("watch")},
+			{"To stop that run:", f.command("stop")},
 		}
 	}
 }

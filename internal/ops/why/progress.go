@@ -10,9 +10,9 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// BetterTick returns the tick to explain instead, if the answer would hide that the job's last
-// run left another tick unfinished. Otherwise it returns the zero time.
-func (f *Facts) BetterTick(a Answer) time.Time {
+// BetterTick returns a more relevant tick to explain, or the zero time. A tick is more
+// relevant if the job's last run left it unfinished and the diagnosis does not mention that.
+func (f *Facts) BetterTick(a Diagnosis) time.Time {
 	s := f.State
 	if f.Latest && s.Chain != nil && !s.Chain.Tick.Equal(f.Tick) {
 		return s.Chain.Tick
@@ -31,18 +31,18 @@ func (f *Facts) BetterTick(a Answer) time.Time {
 
 // leadWithFailure puts a failed rerun, or a failed run without a tick, before the statement
 // that the tick is done. The reason code still describes the tick.
-func (f *Facts) leadWithFailure(a *Answer) {
+func (f *Facts) leadWithFailure(a *Diagnosis) {
 	if !f.Latest || f.Tick.IsZero() || f.State.Tick.Before(f.Tick) || a.Reason == Gap {
 		return
 	}
 	failure := f.lastFailure(a.Reason)
-	var lead *Answer
+	var lead *Diagnosis
 	switch {
 	case f.holderDied():
-		lead = holding(f.about(f.State.Run))
+		lead = holding(f.forRun(f.State.Run))
 	case failure != "" && !f.State.Held():
 		r := f.State.Prev
-		lead = &Answer{Text: failure, Next: f.logOf(r.LogStream) + fixAndRerun, Command: f.about(r).rerun(!r.Tick.IsZero() && !r.Tick.After(f.State.Tick))}
+		lead = &Diagnosis{Text: failure, Next: f.logHint(r.LogStream) + fixAndRerun, Command: f.forRun(r).rerun(!r.Tick.IsZero() && !r.Tick.After(f.State.Tick))}
 	default:
 		return
 	}
@@ -58,9 +58,9 @@ func (f *Facts) InStoredGap() bool {
 }
 
 // skippedByOperator applies if an operator marked the tick as done and no run has covered it since.
-func skippedByOperator(f *Facts) *Answer {
+func skippedByOperator(f *Facts) *Diagnosis {
 	_, gap, _ := f.coverage()
-	if gap == nil || !gap.Tick.Equal(gap.To) && f.superseded() { // A gap from CatchUp ends before its tick.
+	if gap == nil || !gap.Tick.Equal(gap.To) && f.superseded() { // A gap caused by CatchUp ends before the tick that recorded it.
 		return nil
 	}
 	by := "an operator"
@@ -69,7 +69,7 @@ func skippedByOperator(f *Facts) *Answer {
 			by = fmt.Sprintf("%s at %s: %s", skip.By, f.words.Time(skip.At), skip.Why)
 		}
 	}
-	return &Answer{Reason: Gap, Text: fmt.Sprintf("%s was skipped by %s.", f.name(), by), Next: f.uncovered(gap), Command: f.rerun(true)}
+	return &Diagnosis{Reason: Gap, Text: fmt.Sprintf("%s was skipped by %s.", f.name(), by), Next: f.uncovered(gap), Command: f.rerun(true)}
 }
 
 func (f *Facts) uncovered(gap *events.Gap) string {
@@ -77,7 +77,7 @@ func (f *Facts) uncovered(gap *events.Gap) string {
 }
 
 // addCursor reports the stored cursor. If the run failed, it adds the ways to get past the cursor.
-func (f *Facts) addCursor(a *Answer) {
+func (f *Facts) addCursor(a *Diagnosis) {
 	s := f.State
 	if s.Cursor == "" {
 		return
@@ -91,7 +91,7 @@ func (f *Facts) addCursor(a *Answer) {
 	if f.holderDied() || !s.Held() && s.Prev != nil && slices.Contains([]Reason{Failed, Released}, Reason(s.Prev.Outcome)) {
 		a.Also = append(a.Also, Step{
 			"If every run fails at this cursor, move it, or use --clear-cursor or --skip:",
-			f.typed("progress", "--set-cursor", "CURSOR", "--reason", "..."),
+			f.command("progress", "--set-cursor", "CURSOR", "--reason", "..."),
 		})
 	}
 }

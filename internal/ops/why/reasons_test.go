@@ -22,7 +22,7 @@ func TestReferenceListsEveryReason(t *testing.T) {
 	var reasons []string
 	ast.Inspect(file, func(n ast.Node) bool {
 		if c, is := n.(*ast.ValueSpec); is && len(c.Values) == 1 {
-			if of, is := c.Type.(*ast.Ident); is && of.Name == "Reason" {
+			if typ, is := c.Type.(*ast.Ident); is && typ.Name == "Reason" {
 				code, err := strconv.Unquote(c.Values[0].(*ast.BasicLit).Value)
 				if err != nil {
 					t.Fatal(err)
@@ -32,7 +32,7 @@ func TestReferenceListsEveryReason(t *testing.T) {
 		}
 		return true
 	})
-	field, _ := reflect.TypeFor[why.Answer]().FieldByName("Reason")
+	field, _ := reflect.TypeFor[why.Diagnosis]().FieldByName("Reason")
 	listed := strings.Split(strings.TrimPrefix(field.Tag.Get("doc"), "a code: "), ", ")
 	slices.Sort(reasons)
 	slices.Sort(listed)

@@ -21,11 +21,11 @@ func (f *Facts) Remember(r *control.Record) {
 	h := events.Header{Job: f.Spec.Name, Tick: r.Tick, RequestID: r.RequestID, At: cmp.Or(r.Ended, r.Started)}
 	var source events.Kind
 	for i, d := range f.Runs {
-		of := d.About()
-		if of.RequestID != r.RequestID || of.At.Before(r.Started) { // another run
+		header := d.About()
+		if header.RequestID != r.RequestID || header.At.Before(r.Started) { // another run
 			continue
 		}
-		if !of.At.Before(h.At) {
+		if !header.At.Before(h.At) {
 			return
 		}
 		if began, is := d.(events.RunStarted); is { // the record replaces the run's start event
@@ -50,26 +50,26 @@ func (f *Facts) SortRuns() {
 }
 
 // completed applies if the lock item or a run reports the tick as completed.
-func completed(f *Facts) *Answer {
+func completed(f *Facts) *Diagnosis {
 	done := f.State.Tick.Equal(f.Tick)
 	for _, d := range f.Runs {
 		r, is := d.(events.RunEnded)
 		done = done || is && r.DoneTick.Equal(f.Tick) // completed by a run that is missing from the history
 		if is && r.Outcome == "completed" {
-			text := fmt.Sprintf("It did run: %s was completed at %s, after running for %s.", f.name(), f.words.Time(r.At), f.totalWork(r))
-			return &Answer{Reason: Completed, Text: text, Next: f.nothingToDo() + "."}
+			text := fmt.Sprintf("%s was completed at %s, after running for %s.", f.name(), f.words.Time(r.At), f.totalWork(r))
+			return &Diagnosis{Reason: Completed, Text: text, Next: f.nothingToDo() + "."}
 		}
 	}
 	if !done || f.Tick.IsZero() {
 		return nil
 	}
-	return &Answer{Reason: Completed, Text: fmt.Sprintf("It did run: %s was completed.", f.name()), Next: f.nothingToDo() + "."}
+	return &Diagnosis{Reason: Completed, Text: fmt.Sprintf("%s was completed.", f.name()), Next: f.nothingToDo() + "."}
 }
 
 func worked(r events.RunEnded) string { return show.Span(time.Duration(r.WorkedMS) * time.Millisecond) }
 
 // lastRun explains the last run if it had no tick.
-func lastRun(f *Facts) *Answer {
+func lastRun(f *Facts) *Diagnosis {
 	if !f.Tick.IsZero() {
 		return nil
 	}
@@ -78,7 +78,7 @@ func lastRun(f *Facts) *Answer {
 }
 
 // ended applies if a run of the tick is recorded.
-func ended(f *Facts) *Answer {
+func ended(f *Facts) *Diagnosis {
 	var r events.RunEnded
 	switch d := f.mostRelevantRun().(type) {
 	case nil:
@@ -89,12 +89,12 @@ func ended(f *Facts) *Answer {
 		r = d
 	}
 	outcome := singleton.Outcome(r.Outcome)
-	became, because := f.words.Outcome(show.Result(r))
-	a := &Answer{Reason: Reason(r.Outcome), Next: f.nextCovers(), Command: f.rerun(false)}
+	verb, because := f.words.Outcome(show.Result(r))
+	a := &Diagnosis{Reason: Reason(r.Outcome), Next: f.nextCovers(), Command: f.rerun(false)}
 	switch outcome {
 	case singleton.Queued: // no longer queued
 		a.Reason = Skipped
-	case singleton.Continued: // nothing continues it any longer
+	case singleton.Continued: // the observer no longer continues the tick
 		a.Reason = OutOfTime
 	case singleton.Superseded:
 		a.Reason = Covered
@@ -106,7 +106,7 @@ func ended(f *Facts) *Answer {
 		because = fmt.Sprintf("it arrived %s late, and the job's MaxAge is %s", show.Between(f.Tick, r.At, 0), show.Span(f.Spec.MaxAge))
 	default:
 	}
-	a.Text = f.name() + " " + became
+	a.Text = f.name() + " " + verb
 	if because != "" {
 		a.Text += " because " + because + "."
 		return a
@@ -148,7 +148,7 @@ const retryWindow = 4 * time.Minute
 
 const (
 	fixAndRerun = "Fix the cause, then run it again:"
-	resumeNow   = "The next run resumes from the cursor; FinishWithin would start it immediately. To continue now:"
+	resumeNow   = "The next run resumes from the cursor. Set FinishWithin to resume automatically. To resume now:"
 )
 
 // afterFailure returns the next step after a run that failed or whose lock was released.
@@ -162,42 +162,42 @@ func (f *Facts) afterFailure(r events.RunEnded) (next string, command Command) {
 		}
 	}
 	if scheduled && Reason(r.Outcome) != Released && attempts <= f.Spec.Retries && f.Now.Sub(r.At) < retryWindow {
-		return fmt.Sprintf("Lambda will retry within minutes (%d of %d attempts so far). To watch:", attempts, f.Spec.Retries+1), f.typed("watch")
+		return fmt.Sprintf("Lambda will retry within minutes (%d of %d attempts so far). To watch:", attempts, f.Spec.Retries+1), f.command("watch")
 	}
 	if f.yielded(r.Outcome) {
 		return resumeNow, f.rerun(false)
 	}
-	return f.logOf(r.LogStream) + fixAndRerun, f.rerun(false)
+	return f.logHint(r.LogStream) + fixAndRerun, f.rerun(false)
 }
 
-// logOf names a run's log stream, if known.
-func (f *Facts) logOf(stream string) string {
+// logHint names a run's log stream, if known.
+func (f *Facts) logHint(stream string) string {
 	if f.Logs == "" || stream == "" {
 		return ""
 	}
-	return fmt.Sprintf("Its log is in %s, stream %s. ", f.Logs, stream)
+	return fmt.Sprintf("The run's log is in group %s, stream %s. ", f.Logs, stream)
 }
 
 // died explains a run that has a start but no end.
-func (f *Facts) died(r events.RunStarted) *Answer {
-	a := &Answer{
+func (f *Facts) died(r events.RunStarted) *Diagnosis {
+	a := &Diagnosis{
 		Reason: Died, Text: fmt.Sprintf("%s started at %s and recorded no result: it was killed, ran out of memory or timed out.", f.name(), f.words.Time(r.Began)),
 		Next: f.nextCovers(), Command: f.rerun(false),
 	}
-	if log := f.logOf(r.LogStream); log != "" {
+	if log := f.logHint(r.LogStream); log != "" {
 		a.Next = log + "To run it again:"
 	}
 	return a
 }
 
 // deadLetter applies if the tick is in a dead-letter queue.
-func deadLetter(f *Facts) *Answer {
+func deadLetter(f *Facts) *Diagnosis {
 	l := f.Letter
 	if l == nil {
 		return nil
 	}
-	a := &Answer{Reason: DeadLetter, Next: fixAndRerun, Command: f.rerun(false)}
-	how := fmt.Sprintf("failed all %d attempts", l.Tries)
+	a := &Diagnosis{Reason: DeadLetter, Next: fixAndRerun, Command: f.rerun(false)}
+	how := fmt.Sprintf("failed all %d attempts", l.Attempts)
 	switch {
 	case l.Undelivered:
 		a.Reason, how = Undelivered, "could not be delivered to Lambda"
@@ -205,12 +205,12 @@ func deadLetter(f *Facts) *Answer {
 		how = "exceeded its maximum event age"
 	case l.Condition == "ZeroReservedConcurrency": // set during a table restore
 		how = "did not start, because its function has a reserved concurrency of 0,"
-		if f.Start != "" {
-			a.Next, a.Command = "The next tick covers what was due. Unless the lock table is being restored, remove the limit:", Command{line: f.Start}
+		if f.UnthrottleCommand != "" {
+			a.Next, a.Command = "The next tick will cover this interval. Unless the lock table is being restored, remove the concurrency limit:", Command{line: f.UnthrottleCommand}
 		}
 	case f.State.Prev != nil && f.State.Prev.RequestID == l.RequestID && f.yielded(f.State.Prev.Outcome):
 		how, a.Next = "ran out of time", resumeNow
-	case l.Tries == 1:
+	case l.Attempts == 1:
 		how = "failed its only attempt"
 	}
 	a.Text = f.name() + " " + how + " and is in the dead-letter queue"

@@ -7,18 +7,18 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// delivery is the longest expected delay from a tick to its first event. It allows for
+// maxDeliveryDelay is the longest expected delay from a tick to its first event. It allows for
 // Scheduler's one-minute precision and a cold start.
-const delivery = 90 * time.Second
+const maxDeliveryDelay = 90 * time.Second
 
-// ahead applies if the tick is in the future.
-func ahead(f *Facts) *Answer {
+// inFuture applies if the tick is in the future.
+func inFuture(f *Facts) *Diagnosis {
 	if !f.Tick.After(f.Now) {
 		return nil
 	}
-	a := &Answer{
+	a := &Diagnosis{
 		Reason: NotDue, Text: fmt.Sprintf("%s is not due yet: %s is in the future.", f.Spec.Name, f.words.Tick(f.Tick)),
-		Next: "To process what is due now:", Command: f.toRun("--tick", "now"),
+		Next: "To process what is due now:", Command: f.runCommand("--tick", "now"),
 	}
 	if !f.Deployed {
 		a.Next, a.Command = "To run it now, without a tick:", f.rerun(false)
@@ -29,19 +29,19 @@ func ahead(f *Facts) *Answer {
 	return a
 }
 
-// beforeAnyTick applies to times before 1970, which are usually typos.
-func beforeAnyTick(f *Facts) *Answer {
+// beforeEpoch applies to times before 1970, which are usually typos.
+func beforeEpoch(f *Facts) *Diagnosis {
 	if f.Tick.IsZero() || f.Tick.UnixMilli() > 0 {
 		return nil
 	}
-	return &Answer{
+	return &Diagnosis{
 		Reason: NotDue, Text: fmt.Sprintf("%s was not due at %s: there are no ticks before 1970.", f.Spec.Name, f.words.Tick(f.Tick)),
-		Next: "Check the year, or ask about the latest tick:", Command: f.typed("why"),
+		Next: "Check the year, or diagnose the latest tick:", Command: f.command("why"),
 	}
 }
 
 // notDue applies if the schedule does not include the time.
-func notDue(f *Facts) *Answer {
+func notDue(f *Facts) *Diagnosis {
 	if f.Tick.IsZero() || f.Due || f.Before.IsZero() && f.Next.IsZero() {
 		return nil
 	}
@@ -49,97 +49,97 @@ func notDue(f *Facts) *Answer {
 	if f.Spec.TimeZone != "" {
 		schedule += " in " + f.Spec.TimeZone
 	}
-	a := &Answer{Reason: NotDue, Text: fmt.Sprintf("%s is not due at %s: its schedule is %s.", f.Spec.Name, f.words.Tick(f.Tick), schedule)}
+	a := &Diagnosis{Reason: NotDue, Text: fmt.Sprintf("%s is not due at %s: its schedule is %s.", f.Spec.Name, f.words.Tick(f.Tick), schedule)}
 	if f.Before.IsZero() {
 		a.Next = fmt.Sprintf("The first tick is at %s.", f.words.Tick(f.Next))
 		return a
 	}
-	a.Next = fmt.Sprintf("Ask about the previous tick, %s:", f.words.Tick(f.Before))
-	a.Command = f.typed("why", "--at", f.Before.UTC().Format(time.RFC3339))
+	a.Next = fmt.Sprintf("To diagnose the previous tick, %s:", f.words.Tick(f.Before))
+	a.Command = f.command("why", "--at", f.Before.UTC().Format(time.RFC3339))
 	return a
 }
 
 // disabled applies if the stack disables the schedule.
-func disabled(f *Facts) *Answer {
+func disabled(f *Facts) *Diagnosis {
 	if !f.Disabled || f.superseded() {
 		return nil
 	}
 	if f.Adopted {
-		return &Answer{Reason: Disabled, Text: f.name() + " has no recorded run.", Next: "Enable its trigger. To run it now:", Command: f.rerun(false)}
+		return &Diagnosis{Reason: Disabled, Text: f.name() + " has no recorded run.", Next: "Enable its trigger. To run it now:", Command: f.rerun(false)}
 	}
-	return &Answer{
-		Reason: Disabled, Text: fmt.Sprintf("%s was not delivered: the stack disables the schedule of %s.", f.name(), f.Spec.Name),
+	return &Diagnosis{
+		Reason: Disabled, Text: f.name() + " was not delivered because the schedule is disabled in the stack.",
 		Next: "Enable the schedule and deploy. To run it now:", Command: f.rerun(false),
 	}
 }
 
 // justDue applies if it is too early to expect an event.
-func justDue(f *Facts) *Answer {
+func justDue(f *Facts) *Diagnosis {
 	contends := f.Spec.Contend()
 	if f.State.Held() { // the holder may have a longer lease, or the policy may be Wait
 		contends = max(contends, f.Spec.Timeout)
 	}
-	if !f.Due || f.superseded() || f.Now.Sub(f.Tick) > delivery+contends {
+	if !f.Due || f.superseded() || f.Now.Sub(f.Tick) > maxDeliveryDelay+contends {
 		return nil
 	}
-	so := "no run is recorded yet"
+	status := "no run is recorded yet"
 	if f.State.Held() {
-		so = "may be waiting for the lock, which is held by " + f.words.Holder(f.State)
+		status = "may be waiting for the lock, which is held by " + f.words.Holder(f.State)
 	}
-	return &Answer{
-		Reason: JustDue, Text: fmt.Sprintf("%s was due %s, and %s.", f.name(), show.Ago(f.Now, f.Tick), so),
-		Next: "Wait a minute, and watch:", Command: f.typed("watch"),
+	return &Diagnosis{
+		Reason: JustDue, Text: fmt.Sprintf("%s was due %s, and %s.", f.name(), show.Ago(f.Now, f.Tick), status),
+		Next: "Wait a minute, or watch the job:", Command: f.command("watch"),
 	}
 }
 
-// unread applies if the records could not be read.
-func unread(f *Facts) *Answer {
-	if len(f.Unread) == 0 || f.superseded() {
+// unreadable applies if the records could not be read.
+func unreadable(f *Facts) *Diagnosis {
+	if len(f.ReadErrors) == 0 || f.superseded() {
 		return nil
 	}
-	return &Answer{
+	return &Diagnosis{
 		Reason: Unknown, Text: fmt.Sprintf("%s is not completed, and its records could not be read.", f.name()),
 		Next: "Fix the read errors below and retry, or run the tick:", Command: f.rerun(false),
 	}
 }
 
 // covered applies if a later tick is completed.
-func covered(f *Facts) *Answer {
+func covered(f *Facts) *Diagnosis {
 	if !f.superseded() {
 		return nil
 	}
-	return &Answer{Reason: Covered, Text: fmt.Sprintf("%s has no recorded run.", f.name())}
+	return &Diagnosis{Reason: Covered, Text: fmt.Sprintf("%s has no recorded run.", f.name())}
 }
 
 // noTrace applies if a scheduled tick has no record at all.
-func noTrace(f *Facts) *Answer {
+func noTrace(f *Facts) *Diagnosis {
 	if !f.Due {
 		return nil
 	}
-	a := &Answer{
-		Reason: NoTrace, Text: fmt.Sprintf("%s left no trace: it was never delivered, its function did not start, or its event was lost.", f.name()),
-		Next: "Run it:", Command: f.rerun(false),
+	a := &Diagnosis{
+		Reason: NoTrace, Text: fmt.Sprintf("%s has no recorded run: the tick was not delivered, the function did not start, or the run's events were lost.", f.name()),
+		Next: "To run it now:", Command: f.rerun(false),
 	}
 	if f.Logs != "" {
-		a.Next = fmt.Sprintf("Check the log group %s, then run it:", f.Logs)
+		a.Next = fmt.Sprintf("Check the log group %s, then run the tick:", f.Logs)
 	}
 	return a
 }
 
 // neverRun is the fallback for a job with no known schedule and no relevant run.
-func neverRun(f *Facts) *Answer {
-	a := &Answer{Reason: Unknown, Next: "To run it now:", Command: f.rerun(false)}
+func neverRun(f *Facts) *Diagnosis {
+	a := &Diagnosis{Reason: Unknown, Next: "To run it now:", Command: f.rerun(false)}
 	switch {
 	case !f.State.Exists && f.Adopted:
 		a.Reason, a.Text = NoTrace, f.Spec.Name+" has no recorded run since the function became a job."
 		a.Next, a.Command = "Wait for its next tick.", Command{}
 	case !f.State.Exists:
-		a.Reason, a.Text = NoTrace, fmt.Sprintf("%s has never run: its lock has no item.", f.Spec.Name)
+		a.Reason, a.Text = NoTrace, fmt.Sprintf("%s has never run: the lock table has no item for it.", f.Spec.Name)
 		a.Next, a.Command = "Check the schedule or program that should start it.", Command{}
 	case !f.Tick.IsZero():
 		a.Text = fmt.Sprintf("%s has no recorded run.", f.name())
 	default:
-		a.Text = fmt.Sprintf("Nothing keeps %s from running: its lock is free and the job is not paused.", f.Spec.Name)
+		a.Text = fmt.Sprintf("Nothing prevents %s from running: its lock is free and the job is not paused.", f.Spec.Name)
 	}
 	return a
 }

@@ -2,7 +2,7 @@
 // facts into a reason code, a sentence and the next step. Package operator collects the facts.
 //
 // The lock item is authoritative. The history and the dead letters add detail, but may be
-// incomplete. An answer describes the tick's own runs first, and then whether a later run
+// incomplete. A diagnosis describes the tick's own runs first, and then whether a later run
 // covered the tick.
 package why
 
@@ -17,21 +17,21 @@ import (
 
 // Facts holds everything that is recorded about one tick of a job.
 type Facts struct {
-	Now   time.Time
-	Zone  *time.Location              // for display, in addition to UTC
-	Spec  job.Spec                    // has only a name if the job is not in a stack
-	Typed func(args ...string) string // builds a solotick command line
+	Now           time.Time
+	Zone          *time.Location              // for display, in addition to UTC
+	Spec          job.Spec                    // has only a name if the job is not in a stack
+	FormatCommand func(args ...string) string // builds a solotick command line
 
-	Deployed bool   // the job has a Lambda function
-	Adopted  bool   // the handler ignores intervals, so no run covers an earlier tick
-	Tickless bool   // the trigger sends a constant input, so a run cannot select a tick
-	Disabled bool   // the stack disables the schedule
-	Logs     string // log group, if known
-	Schedule string // command that shows the schedule, if any
-	Start    string // command that removes the function's reserved concurrency
+	Deployed          bool   // the job has a Lambda function
+	Adopted           bool   // the handler ignores intervals, so no run covers an earlier tick
+	Tickless          bool   // the trigger sends a constant input, so a run cannot select a tick
+	Disabled          bool   // the stack disables the schedule
+	Logs              string // log group, if known
+	Schedule          string // command that shows the schedule, if any
+	UnthrottleCommand string // command that removes the function's reserved concurrency
 
-	// AdoptedBy is a time at which an adopted function already used its lock, or zero. Earlier
-	// ticks may have run without a record.
+	// AdoptedBy is an upper bound on the time of the function's adoption, or zero if unknown.
+	// Earlier ticks may have run without a record.
 	AdoptedBy time.Time
 
 	// Tick is the tick to explain, or zero if none is known. Due reports whether the job's
@@ -47,15 +47,15 @@ type Facts struct {
 	// zero.
 	NextSince time.Time
 
-	State  control.State
-	Runs   []events.Detail        // RunStarted and RunEnded of the tick, newest first
-	ByHand *events.ControlChanged // the request for the newest manual run that acquired the lock, if recorded
-	Since  []events.Detail        // events since the tick, oldest first; set if it is in a gap or a later tick is completed
-	Letter *Letter                // the tick's dead letter, if any
-	Dead   bool                   // a response or dead letter proves that the holder's invocation has ended
-	Queues []Queue                // the job's dead-letter queues that are not empty
-	Broken *Broken                // set if the item is not a valid lock
-	Unread []string               // errors from sources that could not be read
+	State      control.State
+	Runs       []events.Detail        // RunStarted and RunEnded of the tick, newest first
+	ManualRun  *events.ControlChanged // the request for the newest manual run that acquired the lock, if recorded
+	Since      []events.Detail        // events since the tick, oldest first; set if it is in a gap or a later tick is completed
+	Letter     *Letter                // the tick's dead letter, if any
+	Dead       bool                   // a response or dead letter proves that the holder's invocation has ended
+	Queues     []Queue                // the job's dead-letter queues that are not empty
+	Broken     *Broken                // set if the item is not a valid lock
+	ReadErrors []string               // errors from sources that could not be read
 
 	words show.Wording // set by Decide
 }
@@ -66,7 +66,7 @@ type Letter struct {
 	Scheduled   bool      `json:"-"`                   // sent by the schedule, not by an operator
 	Undelivered bool      `json:"undelivered"`         // it never reached the function
 	Condition   string    `json:"condition,omitempty"` // such as RetriesExhausted
-	Tries       int       `json:"tries,omitempty"`
+	Attempts    int       `json:"tries,omitempty"`
 	Error       string    `json:"error,omitempty"` // from the last attempt
 	RequestID   string    `json:"request_id,omitempty"`
 	At          time.Time `json:"at,omitzero"` // when Lambda gave up
@@ -74,21 +74,21 @@ type Letter struct {
 
 // Queue summarizes a dead-letter queue that is not empty.
 type Queue struct {
-	Ticks  int
-	More   bool      // the queue has more messages than were read
-	Newest time.Time // zero if no message has a valid tick
-	Error  string    // from the newest message
-	Empty  string    // command that purges the queue
+	Ticks        int
+	More         bool      // the queue has more messages than were read
+	Newest       time.Time // zero if no message has a valid tick
+	Error        string    // from the newest message
+	PurgeCommand string    // command that purges the queue
 }
 
 // Broken describes an item that has the lock's key but is not a lock.
 type Broken struct {
-	Why  string // what was found and what was expected
-	Show string // command that shows the item
+	Why         string // what was found and what was expected
+	ShowCommand string // command that shows the item
 }
 
-// Answer explains what happened to a tick.
-type Answer struct {
+// Diagnosis explains what happened to a tick.
+type Diagnosis struct {
 	Job     string    `json:"job" doc:"name"`
 	Tick    time.Time `json:"tick,omitzero" doc:"the tick that is explained"`
 	Reason  Reason    `json:"reason" doc:"a code: completed, running, continued, overdue, dead_holder, died, queued, paused, skipped, duplicate, covered, expired, stopped, failed, lost, out_of_time, blocked, released, dead_letter, undelivered, just_due, not_due, disabled, no_trace, gap, unknown"`
@@ -149,7 +149,7 @@ const (
 func (r Reason) Ran() bool { return r == Completed || r == Running || r == Continued || r == Covered }
 
 // Print writes the explanation, the next step, the notes and any further steps.
-func (a Answer) Print(s show.Screen) {
+func (a Diagnosis) Print(s show.Screen) {
 	step := func(text string, command Command) {
 		s.Println(text)
 		if command != (Command{}) {

@@ -62,7 +62,7 @@ func New() *Account {
 }
 
 // Large returns an account with 2,000 functions, 400 of them scheduled and 200 of those adopted.
-// Other clients use most of its quotas. It is slow, so it needs virtual time.
+// Other clients use most of its quotas. Requests have latency, so use virtual time.
 func Large() *Account {
 	a := New()
 	a.Latency, a.Quota = 100*time.Millisecond, map[string]int{"lambda": 3, "events": 10, "scheduler": 10}

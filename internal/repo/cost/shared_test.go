@@ -41,7 +41,7 @@ func TestSharedMonitoringTable(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t)
-			if w.spec.Name = c.name; c.name != report.Name { // it logs to Lambda's default log group
+			if w.spec.Name = c.name; c.name != report.Name { // An adopted function has a shorter log stream name.
 				w.source = events.KindRule
 				var err error
 				if w.locks, err = lockkit.New(w.db.Client(w.lock.watch), "locks", lockkit.WithHolderLabel("2026/12/01/[$LATEST]58419525dade4d17a495dceeeed44708")); err != nil {
