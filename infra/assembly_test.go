@@ -17,12 +17,12 @@ import (
 	"time"
 )
 
-// checkout copies the working tree to a temporary directory, without build output. The CDK CLI
-// is shared.
+// checkout copies the working tree to a temporary directory, without build output. It links to
+// node_modules instead of copying the CDK CLI.
 func checkout(t *testing.T) string {
 	t.Helper()
 	const root = ".."
-	folder := t.TempDir()
+	dir := t.TempDir()
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
@@ -38,20 +38,20 @@ func checkout(t *testing.T) string {
 			return nil
 		}
 		if d.IsDir() {
-			return os.MkdirAll(filepath.Join(folder, name), 0o755)
+			return os.MkdirAll(filepath.Join(dir, name), 0o755)
 		}
 		content, err := os.ReadFile(path)
 		if err != nil {
 			return err
 		}
-		if err := os.WriteFile(filepath.Join(folder, name), content, 0o755); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), content, 0o755); err != nil {
 			return err
 		}
 		info, err := d.Info()
 		if err != nil {
 			return err
 		}
-		return os.Chtimes(filepath.Join(folder, name), time.Time{}, info.ModTime()) // make compares modification times
+		return os.Chtimes(filepath.Join(dir, name), time.Time{}, info.ModTime()) // make compares modification times
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -60,17 +60,17 @@ func checkout(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(modules, filepath.Join(folder, "node_modules")); err != nil {
+	if err := os.Symlink(modules, filepath.Join(dir, "node_modules")); err != nil {
 		t.Fatal(err)
 	}
-	return folder
+	return dir
 }
 
 // build runs a make target without credentials.
-func build(t *testing.T, folder, target string) {
+func build(t *testing.T, dir, target string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "make", target)
-	cmd.Dir = folder
+	cmd.Dir = dir
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "AWS_") || strings.HasPrefix(v, "MAKE") })
 	cmd.Env = append(cmd.Env, "AWS_CONFIG_FILE=/dev/null", "AWS_SHARED_CREDENTIALS_FILE=/dev/null", "AWS_EC2_METADATA_DISABLED=true")
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -79,14 +79,14 @@ func build(t *testing.T, folder, target string) {
 }
 
 // digest returns a checksum for each file in a directory, ignoring CDK timestamps.
-func digest(t *testing.T, folder string) map[string]string {
+func digest(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	sums := map[string]string{}
-	err := fs.WalkDir(os.DirFS(folder), ".", func(path string, d fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS(dir), ".", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() || path == "performance-counters.json" {
 			return err
 		}
-		raw, err := os.ReadFile(filepath.Join(folder, path))
+		raw, err := os.ReadFile(filepath.Join(dir, path))
 		sums[path] = fmt.Sprintf("%x", sha256.Sum256(raw))
 		return err
 	})
@@ -115,16 +115,16 @@ func differences(a, b map[string]string) (names []string) {
 // function.
 func TestAssemblyDependsOnlyOnSource(t *testing.T) {
 	here, there := checkout(t), checkout(t)
-	for _, folder := range []string{here, there} {
-		build(t, folder, "synth")
+	for _, dir := range []string{here, there} {
+		build(t, dir, "synth")
 	}
 	assembly, functions := filepath.Join(here, "cdk.out"), filepath.Join(there, "dist", "lambda")
 	if d := differences(digest(t, assembly), digest(t, filepath.Join(there, "cdk.out"))); len(d) > 0 {
-		t.Errorf("the synthesis in another folder differs in %v", d)
+		t.Errorf("assemblies from two directories differ in %v", d)
 	}
 	t.Run("functions", func(t *testing.T) { checkAssets(t, assembly) })
 
-	// One byte of a message of lockkit.
+	// Change one byte of an error message in lockkit.
 	before, changed := digest(t, functions), filepath.Join(there, "lockkit", "table.go")
 	raw, err := os.ReadFile(changed)
 	if err != nil {
@@ -132,14 +132,14 @@ func TestAssemblyDependsOnlyOnSource(t *testing.T) {
 	}
 	other := bytes.Replace(raw, []byte("lockkit: new lock table"), []byte("lockkit: New lock table"), 1)
 	if bytes.Equal(raw, other) {
-		t.Fatalf("%s has lost the message to change", changed)
+		t.Fatalf("%s no longer contains the message that this test edits", changed)
 	}
 	if err := os.WriteFile(changed, other, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	build(t, there, "functions")
 	if d := differences(before, digest(t, functions)); len(d) != len(before) {
-		t.Errorf("of %d functions only %v have changed with lockkit", len(before), d)
+		t.Errorf("want all %d functions to change with lockkit, got %v", len(before), d)
 	}
 }
 
@@ -180,18 +180,18 @@ func functionsOf(t *testing.T, assembly string) map[string]function {
 func checkAssets(t *testing.T, assembly string) {
 	t.Helper()
 	for id, f := range functionsOf(t, assembly) {
-		folder := filepath.Join(assembly, f.asset)
-		files, err := os.ReadDir(folder)
+		dir := filepath.Join(assembly, f.asset)
+		files, err := os.ReadDir(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(files) != 1 || files[0].Name() != "bootstrap" {
-			t.Errorf("%s has the files %v, expected one named bootstrap", id, files)
+			t.Errorf("%s has the files %v, want one named bootstrap", id, files)
 			continue
 		}
-		file := filepath.Join(folder, "bootstrap")
+		file := filepath.Join(dir, "bootstrap")
 		if info, err := os.Stat(file); err != nil || info.Mode() != 0o755 {
-			t.Errorf("%s: mode %v (%v), expected 0755", id, info.Mode(), err)
+			t.Errorf("%s: mode %v (%v), want 0755", id, info.Mode(), err)
 		}
 		program, err := elf.Open(file)
 		if err != nil {

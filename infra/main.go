@@ -21,24 +21,24 @@ func main() {
 		fmt.Fprintln(os.Stderr, "infra:", err)
 		code = 1
 	}
-	jsii.Close() // os.Exit would leave the Node.js process running
+	jsii.Close() // stops the Node.js process; a deferred call would not run before os.Exit
 	os.Exit(code)
 }
 
 func synth() (err error) {
 	defer func() { // the CDK reports validation errors by panicking
-		switch fault := recover().(type) {
+		switch recovered := recover().(type) {
 		case nil:
-		case runtime.Error: // a bug
-			err = fmt.Errorf("%w\n%s", fault, debug.Stack())
+		case runtime.Error: // a bug, so include the stack trace
+			err = fmt.Errorf("%w\n%s", recovered, debug.Stack())
 		case error:
-			err = fault
+			err = recovered
 		default:
-			panic(fault)
+			panic(recovered)
 		}
 	}()
 	props := &awscdk.AppProps{}
-	if os.Getenv("CDK_OUTDIR") == "" { // run directly, so the CDK CLI has not passed the context
+	if os.Getenv("CDK_OUTDIR") == "" { // the app was run without the CDK CLI, which normally passes the context
 		context, err := context("cdk.json")
 		if err != nil {
 			return err

@@ -16,26 +16,26 @@ func TestFailedSynthReportsErrorAndStopsNode(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-o", program, ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	folder := t.TempDir() // without functions
+	dir := t.TempDir() // contains no built functions, so synthesis fails
 	settings, err := os.ReadFile("../cdk.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(filepath.Join(folder, "cdk.json"), settings, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "cdk.json"), settings, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), program)
-	cmd.Dir = folder
+	cmd.Dir = dir
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, err := cmd.CombinedOutput()
 	if cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), "has no file bootstrap") || strings.Contains(string(out), "goroutine") {
 		t.Errorf("%v\n%s", err, out)
 	}
-	for range 50 { // the kernel may still have the node process in its table
+	for range 50 { // the Node.js process may not have been reaped yet
 		if errors.Is(syscall.Kill(-cmd.Process.Pid, 0), syscall.ESRCH) {
 			return
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
-	t.Error("a process is left over")
+	t.Error("a child process is still running")
 }

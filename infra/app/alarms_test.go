@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-var described = regexp.MustCompile(`^[A-Z].*\. Run: solotick --stack solotick-test (why [a-z-]+|status)\. Runbook: https://github\.com/solotick/solotick/blob/main/docs/operations\.md#alarm-([a-z-]+)$`)
+var alarmDescription = regexp.MustCompile(`^[A-Z].*\. Run: solotick --stack solotick-test (why [a-z-]+|status)\. Runbook: https://github\.com/solotick/solotick/blob/main/docs/operations\.md#alarm-([a-z-]+)$`)
 
 func TestAlarmsLinkToRunbook(t *testing.T) {
 	runbook, err := os.ReadFile("../../docs/operations.md")
@@ -21,9 +21,9 @@ func TestAlarmsLinkToRunbook(t *testing.T) {
 			continue
 		}
 		description, _ := r.Properties["AlarmDescription"].(string)
-		found := described.FindStringSubmatch(description)
+		found := alarmDescription.FindStringSubmatch(description)
 		if found == nil {
-			t.Errorf("%s says %q", id, description)
+			t.Errorf("%s: description %q does not match the pattern", id, description)
 			continue
 		}
 		found[2] = "Alarm: " + strings.ReplaceAll(found[2], "-", " ")
@@ -39,27 +39,27 @@ func TestAlarmsLinkToRunbook(t *testing.T) {
 	headings = slices.Compact(headings)
 	want := []string{"Alarm: blocked", "Alarm: dead letters", "Alarm: failed", "Alarm: history", "Alarm: lost", "Alarm: observer", "Alarm: overdue", "Alarm: undelivered"}
 	if !slices.Equal(headings, want) {
-		t.Errorf("alarms lead to %v, expected %v", headings, want)
+		t.Errorf("runbook headings = %v, want %v", headings, want)
 	}
 	if n := strings.Count(string(runbook), "\n### Alarm: "); n != len(want) {
-		t.Errorf("the runbook has %d headings of alarms, and the stack %d", n, len(want))
+		t.Errorf("the runbook has %d alarm headings, want %d", n, len(want))
 	}
 }
 
 func TestObserverMonitorsEveryJob(t *testing.T) {
-	told := ""
+	input := ""
 	for id, r := range resources(t, devTemplate(t)) {
 		if strings.HasPrefix(id, "ObserverLook") && r.Type == "AWS::Scheduler::Schedule" {
 			if r.Properties["ScheduleExpression"] != "rate(10 minutes)" || r.Properties["State"] != "ENABLED" {
-				t.Errorf("it looks at %v, %v", r.Properties["ScheduleExpression"], r.Properties["State"])
+				t.Errorf("observer schedule = %v, %v; want rate(10 minutes), ENABLED", r.Properties["ScheduleExpression"], r.Properties["State"])
 			}
-			told, _ = r.Properties["Target"].(map[string]any)["Input"].(string)
+			input, _ = r.Properties["Target"].(map[string]any)["Input"].(string)
 		}
 	}
 	if want := `{"overdue":[` +
 		`{"job":"order-sweeper","schedule":"rate(5 minutes)","takes_s":1140},` +
 		`{"job":"nightly-report","schedule":"cron(0 2 * * ? *)","time_zone":"Europe/Berlin","takes_s":360,"max_age_s":21600,"finish_within_s":21600,"lease_s":30},` +
-		`{"job":"cache-refresh","schedule":"rate(5 minutes)","takes_s":240,"disabled":true}]}`; told != want {
-		t.Errorf("observer input:\n%s, expected\n%s", told, want)
+		`{"job":"cache-refresh","schedule":"rate(5 minutes)","takes_s":240,"disabled":true}]}`; input != want {
+		t.Errorf("observer input:\n%s, want\n%s", input, want)
 	}
 }

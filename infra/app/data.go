@@ -9,8 +9,8 @@ import (
 	"github.com/solotick/solotick/functions/orders"
 )
 
-// needs holds a job's additional variables and permissions.
-type needs struct {
+// jobConfig holds a job's additional variables and permissions.
+type jobConfig struct {
 	environment map[string]string
 	statements  []awsiam.PolicyStatement
 	disabled    bool
@@ -25,7 +25,7 @@ type needs struct {
 //			environment: map[string]string{"OUTBOX_TABLE": *outbox.TableName()},
 //			statements:  []awsiam.PolicyStatement{allow(*outbox.TableArn(), "dynamodb:PutItem")},
 //		},
-func (s *stack) addTables() map[string]needs {
+func (s *stack) addTables() map[string]jobConfig {
 	s.orders = s.ordersTable()
 	reports := s.table("Reports", orders.AttrReport)
 	cache := map[string]string{"SOLOTICK_CACHE_SOURCE": s.props.CacheSource, "SOLOTICK_CACHE_TARGET": s.props.CacheTarget}
@@ -33,7 +33,7 @@ func (s *stack) addTables() map[string]needs {
 		cache = nil
 	}
 	index := func(name string) string { return *s.orders.TableArn() + "/index/" + name }
-	return map[string]needs{
+	return map[string]jobConfig{
 		functions.OrderSweeper.Name: {
 			environment: map[string]string{"SOLOTICK_ORDERS_TABLE": *s.orders.TableName()},
 			statements:  []awsiam.PolicyStatement{allow(index(orders.IndexByStatus), "dynamodb:Query"), allow(*s.orders.TableArn(), "dynamodb:UpdateItem")},

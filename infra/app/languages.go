@@ -16,7 +16,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Languages are the samples that are not written in Go.
+// Languages configures the Python and Node.js samples.
 type Languages struct {
 	Wrapper string // directory with the wrapper executable; built by the construct if empty
 	Sources string // directory with <name>/ for every job

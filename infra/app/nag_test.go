@@ -20,18 +20,18 @@ var accepted = []struct{ rule, on, reason string }{
 	{"AwsSolutions-SQS3", "/Failed/Resource", deadLetters},
 	{"Serverless-SQSRedrivePolicy", "/Undelivered/Resource", deadLetters},
 	{"Serverless-SQSRedrivePolicy", "/Failed/Resource", deadLetters},
-	{"Serverless-LambdaDLQ", "/Function/Resource", "failed events go to a destination instead, whose messages say with which error"},
-	{"Serverless-LambdaTracing", "/Function/Resource", "every trace costs money, and the log line of a run says more: -c tracing=true turns it on"},
+	{"Serverless-LambdaDLQ", "/Function/Resource", "failed events go to an on-failure destination, which also records the error"},
+	{"Serverless-LambdaTracing", "/Function/Resource", "tracing costs extra and is optional: enable it with -c tracing=true"},
 }
 
-const deadLetters = "it is a dead-letter queue itself, of a schedule or of a function's asynchronous events, which the rule does not look at"
+const deadLetters = "the queue is itself a dead-letter queue; the rule does not recognize queues of schedules or Lambda destinations"
 
 // Every finding needs a suppression, and every suppression needs a finding.
 func TestCdkNagFindsNothingUnexplained(t *testing.T) {
 	context := *context(t)
 	context["@aws-cdk/core:annotationsInValidationReport"] = false // keeps annotations visible to assertions
 	a := awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), Context: &context, BuiltinCloudFormationValidation: jsii.Bool(false)})
-	s, err := app.NewStack(a, "solotick-test", app.Props{Stage: app.Prod, Functions: built(t, functions.Jobs())})
+	s, err := app.NewStack(a, "solotick-test", app.Props{Stage: app.Prod, Functions: stubFunctions(t, functions.Jobs())})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestCdkNagFindsNothingUnexplained(t *testing.T) {
 	used := map[int]bool{}
 	found := slices.Concat(*annotations.FindError(jsii.String("*"), assertions.Match_AnyValue()), *annotations.FindWarning(jsii.String("*"), assertions.Match_AnyValue()))
 	for _, f := range found {
-		place, data := *f.Id, f.Entry.Data //nolint:staticcheck // deprecated, and what the assertions return
+		place, data := *f.Id, f.Entry.Data //nolint:staticcheck // the assertions package returns this deprecated type
 		text, _ := data.(string)
 		rule, _, _ := strings.Cut(text, ":")
 		i := slices.IndexFunc(accepted, func(a struct{ rule, on, reason string }) bool {
@@ -54,7 +54,7 @@ func TestCdkNagFindsNothingUnexplained(t *testing.T) {
 	}
 	for i, a := range accepted {
 		if !used[i] {
-			t.Errorf("%s on %s is accepted and not found any more: take it out", a.rule, a.on)
+			t.Errorf("the suppression of %s on %s is unused: remove it", a.rule, a.on)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func TestRolePermissions(t *testing.T) {
 		switch r.Type {
 		case "AWS::IAM::Role":
 			if r.Properties["ManagedPolicyArns"] != nil || r.Properties["Policies"] != nil {
-				t.Errorf("a role has managed or inline policies, which the table lacks: %v", r.Properties)
+				t.Errorf("a role has managed or inline policies, which the golden file does not cover: %v", r.Properties)
 			}
 		case "AWS::IAM::Policy":
 			statements, _ := r.Properties["PolicyDocument"].(map[string]any)["Statement"].([]any)
@@ -49,7 +49,7 @@ func checkLockStatement(t *testing.T, statement string) {
 	t.Helper()
 	if strings.Contains(statement, `["LocksTable`) && (!strings.Contains(statement, `"dynamodb:LeadingKeys":["`) && !strings.Contains(statement, `"dynamodb:LeadingKeys":"`) ||
 		!strings.Contains(statement, `"Null":{"dynamodb:LeadingKeys":"false"}`)) {
-		t.Errorf("a role may touch any lock: %s", statement)
+		t.Errorf("a role can access every lock: %s", statement)
 	}
 }
 

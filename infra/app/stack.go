@@ -36,7 +36,7 @@ type Props struct {
 	Functions string
 	// Architecture is "arm64" (default) or "x86_64".
 	Architecture string
-	Tracing      bool // X-Ray
+	Tracing      bool // enables AWS X-Ray
 	// CacheSource and CacheTarget are the URLs for cache-refresh. If they are empty, its
 	// schedule is disabled.
 	CacheSource, CacheTarget string
@@ -55,7 +55,7 @@ type stack struct {
 	locks      *cdk.LockTable
 	bus        awsevents.EventBus
 	orders     awsdynamodb.TableV2
-	needs      map[string]needs // by job name
+	configs    map[string]jobConfig // by job name
 	jobs       []*cdk.SingletonJob
 }
 
@@ -96,7 +96,7 @@ func NewStack(scope constructs.Construct, id string, props Props) (awscdk.Stack,
 		return nil, err
 	}
 	s.bus = awsevents.NewEventBus(s.scope, jsii.String("Bus"), &awsevents.EventBusProps{Description: jsii.String("solotick job events")})
-	s.needs = s.addTables()
+	s.configs = s.addTables()
 	for _, spec := range specs {
 		if err := s.deploy(spec); err != nil {
 			return nil, err
@@ -113,18 +113,18 @@ func NewStack(scope constructs.Construct, id string, props Props) (awscdk.Stack,
 
 // deploy adds one job.
 func (s *stack) deploy(spec job.Spec) error {
-	needs := s.needs[spec.Name]
+	config := s.configs[spec.Name]
 	j, err := cdk.NewSingletonJob(s.scope, spec.Name, &cdk.SingletonJobProps{
 		Spec: spec, Locks: s.locks, Bus: s.bus,
 		Code:        filepath.Join(s.props.Functions, spec.Name),
-		Environment: needs.environment,
-		Disabled:    needs.disabled,
+		Environment: config.environment,
+		Disabled:    config.disabled,
 		Hosting:     s.hosting,
 	})
 	if err != nil {
 		return err
 	}
-	for _, statement := range needs.statements {
+	for _, statement := range config.statements {
 		j.Function.AddToRolePolicy(statement)
 	}
 	s.jobs = append(s.jobs, j)

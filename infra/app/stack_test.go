@@ -20,7 +20,7 @@ import (
 
 func TestTemplatePassesCDKValidation(t *testing.T) {
 	a := newApp(t, true)
-	if _, err := app.NewStack(a, "solotick-test", app.Props{Functions: built(t, functions.Jobs())}); err != nil {
+	if _, err := app.NewStack(a, "solotick-test", app.Props{Functions: stubFunctions(t, functions.Jobs())}); err != nil {
 		t.Fatal(err)
 	}
 	a.Synth(nil)
@@ -37,7 +37,7 @@ func TestStackDeploysEveryJob(t *testing.T) {
 			functionCount++
 		}
 	}
-	want := map[string]string{"looks for jobs that have missed a tick": "rate(10 minutes) ENABLED"}
+	want := map[string]string{"checks solotick jobs for missed ticks": "rate(10 minutes) ENABLED"}
 	for _, j := range functions.Jobs() {
 		want["ticks of the singleton job "+j.Name] = j.Schedule + " ENABLED"
 	}
@@ -73,7 +73,7 @@ func TestTablesKeepLogicalIDsAndRetention(t *testing.T) {
 		slices.Sort(ids)
 		// A table whose logical id changes is replaced by an empty one.
 		if want := []string{"LocksTable84FB9352", "OrdersA9B65338", "Reports65402A0A"}; !slices.Equal(ids, want) {
-			t.Errorf("%s: tables %v, expected %v", stage, ids, want)
+			t.Errorf("%s: tables %v, want %v", stage, ids, want)
 		}
 		if got := *s.TerminationProtection(); got != (stage == app.Prod) {
 			t.Errorf("%s: termination protection %v", stage, got)
@@ -105,18 +105,18 @@ func TestJobEventsDoNotTriggerJobs(t *testing.T) {
 			}
 			pattern, _ := r.Properties["EventPattern"].(map[string]any)
 			if pattern != nil && !mayMatch(pattern, event) {
-				t.Errorf("rule %s does not bring %s to the observer", id, sample)
+				t.Errorf("rule %s does not match event %s", id, sample)
 			}
 			for _, target := range r.Properties["Targets"].([]any) {
 				function := target.(map[string]any)["Arn"].(map[string]any)["Fn::GetAtt"].([]any)[0].(string)
 				if about, _ := all[function].Properties["Description"].(string); strings.HasPrefix(about, "singleton job") || about == "" {
-					t.Errorf("rule %s starts %s (%s) by our own event %s", id, function, about, sample)
+					t.Errorf("rule %s invokes %s (%s) for job event %s", id, function, about, sample)
 				}
 			}
 		}
 	}
 	if rules != 1 {
-		t.Errorf("%d rules: this test knows one, to the observer", rules)
+		t.Errorf("got %d rules, want only the observer's rule", rules)
 	}
 }
 
@@ -139,7 +139,7 @@ func mayMatch(pattern, event map[string]any) bool {
 }
 
 func TestManifestListsJobs(t *testing.T) {
-	var said strings.Builder
+	var output strings.Builder
 	for id, r := range resources(t, devTemplate(t)) {
 		if r.Type != "AWS::SSM::Parameter" {
 			continue
@@ -151,11 +151,11 @@ func TestManifestListsJobs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		said.Write(raw)
+		output.Write(raw)
 	}
 	for _, j := range functions.Jobs() {
-		if !strings.Contains(said.String(), `\"Name\":\"`+j.Name+`\"`) {
-			t.Errorf("job %s is not in %s", j.Name, said.String())
+		if !strings.Contains(output.String(), `\"Name\":\"`+j.Name+`\"`) {
+			t.Errorf("job %s is not in %s", j.Name, output.String())
 		}
 	}
 }
@@ -169,17 +169,17 @@ func TestNothingReservesConcurrencyOrHasAFixedName(t *testing.T) {
 		if r.Properties["ReservedConcurrentExecutions"] != nil {
 			t.Errorf("%s reserves concurrency", id)
 		}
-		if name, there := fixed[r.Type]; there && r.Properties[name] != nil {
+		if name, ok := fixed[r.Type]; ok && r.Properties[name] != nil {
 			t.Errorf("%s has the fixed name %v", id, r.Properties[name])
 		}
 		if r.Type == "AWS::Logs::LogGroup" && r.Properties["RetentionInDays"] == nil {
-			t.Errorf("log group %s keeps everything for ever", id)
+			t.Errorf("log group %s has no retention period", id)
 		}
 	}
 }
 
-// many returns n jobs of maximum size.
-func many(n int) []job.Spec {
+// manyJobs returns n jobs, each with the maximum number of resources.
+func manyJobs(n int) []job.Spec {
 	all := make([]job.Spec, n)
 	for i := range all {
 		all[i] = functions.OrderSweeper
@@ -189,18 +189,18 @@ func many(n int) []job.Spec {
 }
 
 func TestStackFitsTwentyJobs(t *testing.T) {
-	all := resources(t, template(t, stack(t, app.Props{Jobs: many(20)})))
+	all := resources(t, template(t, stack(t, app.Props{Jobs: manyJobs(20)})))
 	if len(all) > 500 {
-		t.Errorf("it has %d resources", len(all))
+		t.Errorf("the stack has %d resources, want at most 500", len(all))
 	}
 	t.Logf("%d resources", len(all))
 }
 
-// Two stages live in one account, and their jobs have the same names.
+// Two stages can be deployed to one account with the same job names.
 func TestStagesShareNoMetric(t *testing.T) {
-	jobs := append(functions.Jobs(), many(1)...)
+	jobs := append(functions.Jobs(), manyJobs(1)...)
 	for _, id := range []string{"solotick-dev", "solotick-prod"} {
-		s, err := app.NewStack(newApp(t, false), id, app.Props{Functions: built(t, jobs), Jobs: jobs})
+		s, err := app.NewStack(newApp(t, false), id, app.Props{Functions: stubFunctions(t, jobs), Jobs: jobs})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -211,7 +211,7 @@ func TestStagesShareNoMetric(t *testing.T) {
 			}
 		}
 		if len(names) < 20*len(jobs) {
-			t.Errorf("%s names its metrics %d times", id, len(names))
+			t.Errorf("%s has only %d references to its metric namespace", id, len(names))
 		}
 	}
 }
@@ -223,13 +223,13 @@ func TestNewStackRejectsInvalidProps(t *testing.T) {
 		`stage "test"`:       {Stage: "test"},
 		`architecture "arm"`: {Architecture: "arm"},
 		`cacheSource is "https://a.example" and cacheTarget is ""`: {CacheSource: "https://a.example"},
-		"raise Timeout to 43s or more":                             {Jobs: []job.Spec{slow}},
-		"duplicate job name":                                       {Jobs: []job.Spec{functions.OrderSweeper, functions.OrderSweeper}},
-		"21 jobs: must be at most 20":                              {Jobs: many(21)},
+		"43s":                {Jobs: []job.Spec{slow}},
+		"duplicate job name": {Jobs: []job.Spec{functions.OrderSweeper, functions.OrderSweeper}},
+		"21 jobs":            {Jobs: manyJobs(21)},
 	} {
-		props.Functions = built(t, []job.Spec{slow, functions.OrderSweeper})
-		if _, err := app.NewStack(newApp(t, false), "refused", props); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, expected %s", err, want)
+		props.Functions = stubFunctions(t, []job.Spec{slow, functions.OrderSweeper})
+		if _, err := app.NewStack(newApp(t, false), "invalid", props); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 }
@@ -261,6 +261,6 @@ func TestLanguageSamplesDeployAndLoadLocally(t *testing.T) {
 		}
 	}
 	if buckets != 1 {
-		t.Errorf("%d buckets, expected 1", buckets)
+		t.Errorf("%d buckets, want 1", buckets)
 	}
 }

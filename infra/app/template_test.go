@@ -16,30 +16,30 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// TestMain ends the node process of jsii, which would outlive the tests.
+// TestMain stops jsii's Node.js process, which would otherwise outlive the tests.
 func TestMain(m *testing.M) {
 	code := m.Run()
 	jsii.Close()
 	os.Exit(code)
 }
 
-// built returns a directory with a stub executable for every function.
-func built(t *testing.T, jobs []job.Spec) string {
+// stubFunctions returns a directory with a stub executable for every function.
+func stubFunctions(t *testing.T, jobs []job.Spec) string {
 	t.Helper()
-	folder := t.TempDir()
+	dir := t.TempDir()
 	names := []string{"observer"}
 	for _, j := range jobs {
 		names = append(names, j.Name)
 	}
 	for _, name := range names {
-		if err := os.MkdirAll(filepath.Join(folder, name), 0o755); err != nil {
+		if err := os.MkdirAll(filepath.Join(dir, name), 0o755); err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(filepath.Join(folder, name, "bootstrap"), []byte("#!/bin/sh\necho "+name), 0o755); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name, "bootstrap"), []byte("#!/bin/sh\necho "+name), 0o755); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return folder
+	return dir
 }
 
 // context returns the context from cdk.json.
@@ -63,7 +63,7 @@ func newApp(t *testing.T, validate bool) awscdk.App {
 
 func stack(t *testing.T, props app.Props) awscdk.Stack {
 	t.Helper()
-	props.Functions = built(t, append(props.Jobs, functions.Jobs()...))
+	props.Functions = stubFunctions(t, append(props.Jobs, functions.Jobs()...))
 	s, err := app.NewStack(newApp(t, false), "solotick-test", props)
 	if err != nil {
 		t.Fatal(err)

@@ -26,22 +26,22 @@ func TestObserverBuildsForJobArchitecture(t *testing.T) {
 	functions := w.resources("AWS::Lambda::Function")
 	for id, f := range functions {
 		if got := f["Properties"].(map[string]any)["Architectures"]; !reflect.DeepEqual(got, []any{"x86_64"}) {
-			t.Errorf("%s is for %v", id, got)
+			t.Errorf("%s: architectures = %v, want x86_64", id, got)
 		}
 	}
 	if len(functions) != 2 {
-		t.Errorf("%d functions, expected the job's and the observer's", len(functions))
+		t.Errorf("%d functions, want the job's and the observer's", len(functions))
 	}
 }
 
 func TestBuildIsReproducible(t *testing.T) {
 	var programs []string
 	for range 2 {
-		folder, err := cdk.BuildProgram(cdk.ObserverProgram, awslambda.Architecture_ARM_64())
+		dir, err := cdk.BuildProgram(cdk.ObserverProgram, awslambda.Architecture_ARM_64())
 		if err != nil {
 			t.Fatal(err)
 		}
-		built, err := os.ReadFile(filepath.Join(folder, "bootstrap"))
+		built, err := os.ReadFile(filepath.Join(dir, "bootstrap"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -55,9 +55,9 @@ func TestBuildIsReproducible(t *testing.T) {
 func TestBuildErrorIncludesDirectoryAndRemedy(t *testing.T) {
 	_, err := cdk.BuildProgram("github.com/solotick/solotick/cmd/nobody", awslambda.Architecture_ARM_64())
 	here, _ := filepath.Abs("..")
-	for _, want := range []string{"cmd/nobody", "does not build in " + here, "go mod tidy", "GOARCH=arm64", "as Code"} {
+	for _, want := range []string{"cmd/nobody", here + ":", "go mod tidy", "GOARCH=arm64", "as Code"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, expected %q in it", err, want)
+			t.Errorf("got %v, want %q in it", err, want)
 		}
 	}
 }

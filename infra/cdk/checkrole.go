@@ -45,37 +45,37 @@ func NewCheckRole(scope constructs.Construct, id string, props *CheckRoleProps) 
 	}
 	for i, j := range props.Jobs {
 		if j == nil {
-			return nil, fmt.Errorf("cdk: NewCheckRole: job %d is nil: check the error of NewSingletonJob first", i)
+			return nil, fmt.Errorf("cdk: NewCheckRole: job %d is nil: check the error returned by NewSingletonJob", i)
 		}
-		of := permission.Job{
+		resources := permission.Job{
 			Name: j.Spec.Name, Function: arn("lambda", "function:"+*j.Function.FunctionName()), Schedule: arn("scheduler", "schedule/default/"+*j.Schedule.Ref()),
 			Failed: *j.Failed.QueueArn(), Undelivered: *j.Undelivered.QueueArn(),
 		}
 		if j.Function.Role() != nil {
-			of.Role = *j.Function.Role().RoleArn()
+			resources.Role = *j.Function.Role().RoleArn()
 		}
-		if r, is := j.Construct.Node().FindChild(jsii.String("ScheduleRole")).(awsiam.Role); is {
-			of.Deliverer = *r.RoleArn()
+		if r, ok := j.Construct.Node().FindChild(jsii.String("ScheduleRole")).(awsiam.Role); ok {
+			resources.Deliverer = *r.RoleArn()
 		}
 		if j.Logs != nil {
-			of.Logs = arn("logs", "log-group:"+*j.Logs.LogGroupName())
+			resources.Logs = arn("logs", "log-group:"+*j.Logs.LogGroupName())
 		}
 		if c := j.continuations; c != nil {
 			if c.observer == nil {
-				return nil, fmt.Errorf("cdk: NewCheckRole: job %q has FinishWithin: call NewObserver first", j.Spec.Name)
+				return nil, fmt.Errorf("cdk: NewCheckRole: job %q sets FinishWithin and requires an observer: call NewObserver first", j.Spec.Name)
 			}
-			of.Observer, of.ObserverRole = arn("lambda", "function:"+*c.observer.Lambda.FunctionName()), *c.observer.Lambda.Role().RoleArn()
-			of.ObserverRule, of.ObserverSchedule = *c.observer.rule.AttrArn(), arn("scheduler", "schedule/default/"+*c.observer.schedule)
-			of.Partitioned = j.Spec.Partitions > 0
+			resources.Observer, resources.ObserverRole = arn("lambda", "function:"+*c.observer.Lambda.FunctionName()), *c.observer.Lambda.Role().RoleArn()
+			resources.ObserverRule, resources.ObserverSchedule = *c.observer.rule.AttrArn(), arn("scheduler", "schedule/default/"+*c.observer.schedule)
+			resources.Partitioned = j.Spec.Partitions > 0
 		}
-		parts.Jobs = append(parts.Jobs, of)
+		parts.Jobs = append(parts.Jobs, resources)
 	}
-	by := props.AssumedBy
-	if by == nil {
-		by = awsiam.NewAccountRootPrincipal()
+	principal := props.AssumedBy
+	if principal == nil {
+		principal = awsiam.NewAccountRootPrincipal()
 	}
 	role = awsiam.NewRole(scope, jsii.String(id), &awsiam.RoleProps{
-		AssumedBy: by, Description: jsii.String("for `solotick check` on " + name), PermissionsBoundary: props.PermissionsBoundary,
+		AssumedBy: principal, Description: jsii.String("for `solotick check` on " + name), PermissionsBoundary: props.PermissionsBoundary,
 	})
 	for _, s := range permission.For(parts).Statement {
 		conditions := map[string]any{}
@@ -90,7 +90,7 @@ func NewCheckRole(scope constructs.Construct, id string, props *CheckRoleProps) 
 		key.GrantEncryptDecrypt(role)
 	}
 	for _, j := range props.Jobs {
-		if key := j.Failed.EncryptionMasterKey(); key != nil { // Hosting's key also encrypts the environment
+		if key := j.Failed.EncryptionMasterKey(); key != nil { // the queue's key also encrypts the function's environment variables
 			key.GrantDecrypt(role)
 		}
 	}

@@ -50,6 +50,6 @@ func TestCheckRoleMatchesCommandPolicy(t *testing.T) {
 	slices.Sort(got)
 	slices.Sort(want)
 	if got, want := slices.Compact(got), slices.Compact(want); !reflect.DeepEqual(got, want) {
-		t.Errorf("the role has\n%s\nexpected\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+		t.Errorf("the role has\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }

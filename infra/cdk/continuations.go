@@ -22,18 +22,18 @@ import (
 // continuations tracks the constructs that a job with FinishWithin depends on. The job
 // publishes to the bus, and the observer looks the job up in the manifest and invokes it.
 type continuations struct {
-	table, bus string // see identity
+	table, bus string // names, as returned by comparableName
 	observer   *Observer
 	inManifest bool
 }
 
-// identity returns a comparable form of a name that may be a token.
-func identity(scope constructs.Construct, name *string) string {
+// comparableName resolves a name that may be a CDK token, so that it can be compared.
+func comparableName(scope constructs.Construct, name *string) string {
 	return fmt.Sprint(awscdk.Stack_Of(scope).Resolve(name))
 }
 
-// checkContinuations returns the problems with FinishWithin and Partitions that
-// [job.Spec.Validate] cannot see.
+// checkContinuations validates FinishWithin and Partitions against the schedule and the other
+// props. [job.Spec.Validate] does not make these checks.
 func (p *SingletonJobProps) checkContinuations() error {
 	var problems []error
 	reject := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
@@ -47,10 +47,10 @@ func (p *SingletonJobProps) checkContinuations() error {
 		}
 	}
 	if w := p.Wrapper; w != nil && s.Partitions > 0 && !w.Partitioned {
-		reject("Partitions is %d, but an unchanged handler would do all the work in every partition: read the partition from SOLOTICK_RUN, and set Wrapper.Partitioned to true", s.Partitions)
+		reject("Partitions is %d, but Wrapper.Partitioned is not set: set it after you change the handler to process only the partition that the run API (SOLOTICK_RUN) reports; otherwise every partition would do all the work", s.Partitions)
 	}
 	if w := p.Wrapper; w != nil && s.Partitions == 0 && w.Final {
-		reject("Wrapper.Final requires Partitions: set it to between 1 and %d", job.MaxPartitions)
+		reject("Wrapper.Final requires Partitions: set Spec.Partitions to a value between 1 and %d", job.MaxPartitions)
 	}
 	return errors.Join(problems...)
 }
@@ -58,8 +58,8 @@ func (p *SingletonJobProps) checkContinuations() error {
 // partitionedMetadata prefixes the metadata key that reserves a job's partition locks.
 const partitionedMetadata = "solotick:partitions:"
 
-// checkPartitionNames rejects a job whose lock is among the partition locks of the job that
-// the metadata key reserves, and the reverse.
+// checkPartitionNames compares this job with the job that a metadata key names. It returns an
+// error if either job's name could be the name of a partition lock of the other job.
 func (p *SingletonJobProps) checkPartitionNames(key string) error {
 	collision := func(name, partitioned string) error {
 		if suffix, ok := strings.CutPrefix(name, partitioned+"#p"); ok && len(suffix) == len("??") {
@@ -78,7 +78,7 @@ func (p *SingletonJobProps) checkPartitionNames(key string) error {
 
 // addContinuations prepares a job with FinishWithin for its observer.
 func (j *SingletonJob) addContinuations(p *SingletonJobProps) {
-	c := &continuations{table: identity(j.Construct, p.Locks.Table.TableName()), bus: identity(j.Construct, p.Bus.EventBusName())}
+	c := &continuations{table: comparableName(j.Construct, p.Locks.Table.TableName()), bus: comparableName(j.Construct, p.Bus.EventBusName())}
 	j.continuations = c
 	allowRecursion(j.Function)
 	if j.Spec.Partitions > 0 {
@@ -93,7 +93,7 @@ func (j *SingletonJob) addContinuations(p *SingletonJobProps) {
 }
 
 func (j *SingletonJob) needsObserver() error {
-	return fmt.Errorf("job %q has FinishWithin: pass it to NewObserver and then to NewManifest, both in the same stack", j.Spec.Name)
+	return fmt.Errorf("job %q sets FinishWithin and requires an observer: pass the job to NewObserver and then to NewManifest, both in the same stack", j.Spec.Name)
 }
 
 // allowRecursion turns off Lambda's loop detection, which could end a chain of continuations
@@ -110,12 +110,12 @@ func (p *ObserverProps) continuedJobs() ([]*SingletonJob, error) {
 	jobs := slices.DeleteFunc(slices.Clone(p.Jobs), func(j *SingletonJob) bool { return j.continuations == nil })
 	for _, j := range jobs {
 		switch c := j.continuations; {
-		case p.Bus == nil || identity(j.Construct, p.Bus.EventBusName()) != c.bus:
-			return nil, fmt.Errorf("job %q has FinishWithin: set Bus to the job's event bus", j.Spec.Name)
-		case identity(j.Construct, p.Locks.Table.TableName()) != c.table:
-			return nil, fmt.Errorf("job %q has FinishWithin: set Locks to the job's lock table", j.Spec.Name)
+		case p.Bus == nil || comparableName(j.Construct, p.Bus.EventBusName()) != c.bus:
+			return nil, fmt.Errorf("job %q sets FinishWithin, so Bus must be the job's event bus", j.Spec.Name)
+		case comparableName(j.Construct, p.Locks.Table.TableName()) != c.table:
+			return nil, fmt.Errorf("job %q sets FinishWithin, so Locks must be the job's lock table", j.Spec.Name)
 		case c.observer != nil:
-			return nil, fmt.Errorf("job %q has FinishWithin and already has an observer: remove it from Jobs", j.Spec.Name)
+			return nil, fmt.Errorf("job %q sets FinishWithin and already has an observer: remove the job from Jobs", j.Spec.Name)
 		}
 	}
 	return jobs, nil
@@ -143,7 +143,8 @@ func continueJobs(observer *Observer, locks *LockTable, jobs []*SingletonJob) {
 	}
 	f.AddToRolePolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{Actions: jsii.Strings("lambda:InvokeFunction"), Resources: &functions}))
 
-	// The jobs and their inputs would not fit in the 4 KB of environment variables.
+	// The observer reads the jobs from the manifest, because they would not fit in Lambda's 4 KB
+	// of environment variables.
 	path := manifest.Path(*stack.StackName())
 	f.AddEnvironment(jsii.String(describe.Manifest), &path, nil)
 	f.AddToRolePolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
@@ -152,7 +153,8 @@ func continueJobs(observer *Observer, locks *LockTable, jobs []*SingletonJob) {
 	}))
 }
 
-// listInManifest records that the manifest of scope's stack has the job.
+// listInManifest records that the job is listed in a manifest in scope. The observer reads
+// only the manifest in its own stack, so other manifests do not count.
 func (j *SingletonJob) listInManifest(scope constructs.Construct) error {
 	c := j.continuations
 	if c == nil {

@@ -14,7 +14,8 @@
 // [Hosting] holds shared settings: encryption key, VPC, permissions boundary and tags.
 //
 // Constructors return errors instead of panicking. Check each error before synthesis. A stack
-// holds about 20 jobs. `solotick new` generates a complete CDK app.
+// holds about 20 jobs, or 38 with [MonitoringProps.Shared]. `solotick new` generates a
+// complete CDK app.
 //
 // # Permissions
 //
@@ -24,8 +25,8 @@
 //
 // # Omitted features
 //
-// The constructs do not reserve concurrency. Ticks would queue for hours behind a slow run,
-// and deployments would fail in accounts with little unreserved concurrency.
+// The constructs do not reserve concurrency. With reserved concurrency, ticks would queue for
+// hours behind a slow run, and deployments would fail in accounts with a low quota.
 //
 // The lock table cannot have replicas. Replication is asynchronous, so two Regions could grant
 // the same lock.

@@ -13,19 +13,19 @@ import (
 
 // recoverError converts a CDK panic, such as for a duplicate ID, into an error. Each
 // constructor defers it. discard resets the constructor's other result.
-func recoverError(what, id string, err *error, discard func()) {
+func recoverError(constructor, id string, err *error, discard func()) {
 	recovered := recover()
 	if recovered == nil {
 		return
 	}
 	discard()
-	if bug, is := recovered.(runtime.Error); is {
-		*err = fmt.Errorf("cdk: %s %q: %w: a bug in the construct or a nil argument caused this panic:\n%s", what, id, bug, debug.Stack())
+	if bug, ok := recovered.(runtime.Error); ok {
+		*err = fmt.Errorf("cdk: %s %q: %w: a bug in the construct or a nil argument caused this panic:\n%s", constructor, id, bug, debug.Stack())
 		return
 	}
 	// Drop the JavaScript stack trace that follows the message.
 	message, _, _ := strings.Cut(fmt.Sprint(recovered), "\n")
-	*err = fmt.Errorf("cdk: %s %q: %s", what, id, message)
+	*err = fmt.Errorf("cdk: %s %q: %s", constructor, id, message)
 }
 
 // validation runs at synthesis, to catch changes made after a construct was created.
@@ -34,12 +34,12 @@ type validation struct{ problems func() []string }
 // Validate is called by the CDK.
 func (v *validation) Validate() *[]*string { return jsii.Strings(v.problems()...) }
 
-func checkScope(what string, scope constructs.Construct, id string) error {
+func checkScope(constructor string, scope constructs.Construct, id string) error {
 	switch {
 	case scope == nil:
-		return fmt.Errorf("cdk: %s: the scope is nil: pass the stack", what)
+		return fmt.Errorf("cdk: %s: scope must not be nil: pass the stack", constructor)
 	case id == "":
-		return fmt.Errorf("cdk: %s: the id is empty: use a name that is unique in the scope", what)
+		return fmt.Errorf("cdk: %s: id must not be empty: use a name that is unique in the scope", constructor)
 	}
 	return nil
 }

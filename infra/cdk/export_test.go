@@ -13,19 +13,19 @@ func Outcomes() []string {
 	return all
 }
 
-// RecoverError runs inside with a constructor's panic handling.
-func RecoverError(inside func()) (err error) {
+// RecoverError calls f with a constructor's panic handling.
+func RecoverError(f func()) (err error) {
 	defer recoverError("New", "it", &err, func() {})
-	inside()
+	f()
 	return nil
 }
 
 // BuildProgram exposes buildProgram.
-func BuildProgram(pkg string, architecture awslambda.Architecture) (folder string, err error) {
+func BuildProgram(pkg string, architecture awslambda.Architecture) (dir string, err error) {
 	return buildProgram(program{pkg, "bootstrap"}, architecture)
 }
 
 var ObserverProgram = observerProgram.pkg
 
-// ReleaseMismatches are the warnings for releases that differ.
+// ReleaseMismatches exposes releaseMismatches.
 var ReleaseMismatches = releaseMismatches

@@ -51,7 +51,7 @@ func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f
 		return nil, err
 	}
 	if props == nil {
-		return nil, errors.New("cdk: NewFunction: props are nil: pass at least Code and Timeout")
+		return nil, errors.New("cdk: NewFunction: props must not be nil: set at least Code and Timeout")
 	}
 	p := *props
 	p.Hosting = p.withDefaults(p.Code)
@@ -61,7 +61,7 @@ func NewFunction(scope constructs.Construct, id string, props *FunctionProps) (f
 	if p.MemoryMB != 0 && (p.MemoryMB < job.MinMemoryMB || p.MemoryMB > job.MaxMemoryMB) {
 		return nil, fmt.Errorf("cdk: NewFunction %q: invalid MemoryMB %d: must be between %d and %d", id, p.MemoryMB, job.MinMemoryMB, job.MaxMemoryMB)
 	}
-	if err := checkProgram(p.Code, "bootstrap", p.Architecture); err != nil {
+	if err := checkExecutable(p.Code, "bootstrap", p.Architecture); err != nil {
 		return nil, fmt.Errorf("cdk: NewFunction %q: %w", id, err)
 	}
 	parts := constructs.NewConstruct(scope, jsii.String(id))
@@ -149,11 +149,11 @@ func seconds(d time.Duration) awscdk.Duration {
 }
 
 // eventAge returns the maximum event age, which defaults to Lambda's limit.
-func eventAge(most time.Duration) awscdk.Duration {
-	if most == 0 {
-		most = job.MaxAge
+func eventAge(age time.Duration) awscdk.Duration {
+	if age == 0 {
+		age = job.MaxAge
 	}
-	return seconds(most)
+	return seconds(age)
 }
 
 // Consume subscribes the function to the job events on bus. Delivery is at least once and
@@ -162,7 +162,7 @@ func eventAge(most time.Duration) awscdk.Duration {
 func (f *Function) Consume(id string, bus awsevents.IEventBus) (rule awsevents.CfnRule, err error) {
 	defer recoverError("Consume", id, &err, func() { rule = nil })
 	if bus == nil {
-		return nil, fmt.Errorf("cdk: Consume %q: the bus is nil: pass the bus that the jobs publish to", id)
+		return nil, fmt.Errorf("cdk: Consume %q: bus must not be nil: pass the bus that the jobs publish to", id)
 	}
 	// The L1 construct avoids the CDK's targets package, which imports dozens of services.
 	rule = awsevents.NewCfnRule(f.Construct, jsii.String(id), &awsevents.CfnRuleProps{

@@ -19,7 +19,7 @@ import (
 // value. The zero value is suitable for production.
 type Hosting struct {
 	Architecture awslambda.Architecture // defaults to the executable's architecture, or arm64 for a script
-	Tracing      bool                   // X-Ray
+	Tracing      bool                   // enables AWS X-Ray
 	LogRetention awslogs.RetentionDays  // defaults to three months
 	// EncryptionKey encrypts queues, log groups and environment variables. The default is AWS
 	// owned keys. The constructs grant CloudWatch Logs and EventBridge access to a key defined
@@ -53,7 +53,8 @@ func tag(parts constructs.Construct, tags map[string]string) {
 	}
 }
 
-// removal retains queues and log groups unless the deployment that creates them rolls back.
+// removal returns the removal policy for queues and log groups. By default they are retained,
+// unless the deployment that creates them rolls back.
 func (h Hosting) removal() awscdk.RemovalPolicy {
 	if h.Removable {
 		return awscdk.RemovalPolicy_DESTROY

@@ -20,8 +20,8 @@ import (
 	"github.com/solotick/solotick/internal/repo/golden"
 )
 
-// company returns a stack and a Hosting with every option set.
-func company(t *testing.T) (*world, cdk.Hosting) {
+// newHostedWorld returns a stack and a Hosting with every option set.
+func newHostedWorld(t *testing.T) (*world, cdk.Hosting) {
 	t.Helper()
 	w := newWorld(t)
 	vpc := awsec2.NewVpc(w.stack, jsii.String("Vpc"), &awsec2.VpcProps{MaxAzs: jsii.Number(2), NatGateways: jsii.Number(0)})
@@ -40,7 +40,7 @@ func (w *world) properties(kind string) map[string]map[string]any {
 	w.Helper()
 	all := map[string]map[string]any{}
 	for id, r := range w.resources(kind) {
-		if p, there := r["Properties"].(map[string]any); there && !strings.HasPrefix(id, "Vpc") && !strings.HasPrefix(id, "Custom") {
+		if p, ok := r["Properties"].(map[string]any); ok && !strings.HasPrefix(id, "Vpc") && !strings.HasPrefix(id, "Custom") {
 			all[id] = p
 		}
 	}
@@ -51,7 +51,7 @@ func (w *world) properties(kind string) map[string]map[string]any {
 }
 
 func TestHostingAppliesToAllResources(t *testing.T) {
-	w, hosting := company(t)
+	w, hosting := newHostedWorld(t)
 	w.job(cdk.SingletonJobProps{Hosting: hosting})
 	if _, err := cdk.NewFunction(w.stack, "Observer", &cdk.FunctionProps{Code: w.code, Timeout: spec.Timeout, Hosting: hosting}); err != nil {
 		t.Fatal(err)
@@ -88,7 +88,7 @@ func TestHostingAppliesToAllResources(t *testing.T) {
 
 // A missing key grant fails the deployment or loses dead letters.
 func TestEncryptionKeyGrants(t *testing.T) {
-	w, hosting := company(t)
+	w, hosting := newHostedWorld(t)
 	w.job(cdk.SingletonJobProps{Hosting: hosting})
 	f, err := cdk.NewFunction(w.stack, "Observer", &cdk.FunctionProps{Code: w.code, Timeout: spec.Timeout, Hosting: hosting})
 	if err != nil {
@@ -100,7 +100,7 @@ func TestEncryptionKeyGrants(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.has("AWS::KMS::Key", map[string]any{"KeyPolicy": assertions.Match_ObjectLike(&map[string]any{"Statement": assertions.Match_ArrayWith(&[]any{
-		assertions.Match_ObjectLike(&map[string]any{"Principal": map[string]any{"Service": "events.amazonaws.com"}}), // of dead letters
+		assertions.Match_ObjectLike(&map[string]any{"Principal": map[string]any{"Service": "events.amazonaws.com"}}), // EventBridge encrypts dead letters
 	})})})
 	w.has("AWS::KMS::Key", map[string]any{"KeyPolicy": assertions.Match_ObjectLike(&map[string]any{"Statement": assertions.Match_ArrayWith(&[]any{
 		assertions.Match_ObjectLike(&map[string]any{
@@ -114,8 +114,8 @@ func TestEncryptionKeyGrants(t *testing.T) {
 	}
 	for id := range w.properties("AWS::IAM::Role") {
 		for _, want := range []string{"kms:Decrypt " + key, "kms:GenerateDataKey* " + key} {
-			if may := w.permissions(id); !slices.Contains(may, want) {
-				t.Errorf("role %s lacks %s: it has %v", id, want, may)
+			if granted := w.permissions(id); !slices.Contains(granted, want) {
+				t.Errorf("role %s lacks %s: it has %v", id, want, granted)
 			}
 		}
 	}
@@ -124,15 +124,15 @@ func TestEncryptionKeyGrants(t *testing.T) {
 func TestNewFunctionRejectsInvalidProps(t *testing.T) {
 	w := newWorld(t)
 	for want, p := range map[string]*cdk.FunctionProps{
-		"props are nil: pass at least Code and Timeout": nil,
+		"props":                 nil,
 		"Timeout 0s":            {Code: w.code},
 		"has no file bootstrap": {Code: t.TempDir(), Timeout: spec.Timeout},
 		`Code ""`:               {Timeout: spec.Timeout},
 		"MemoryMB 1: must be between 128 and 10240": {Code: w.code, Timeout: spec.Timeout, MemoryMB: 1},
 		"etryAttempts": {Code: w.code, Timeout: spec.Timeout, Retries: 3},
 	} {
-		if f, err := cdk.NewFunction(w.stack, "refused"+want[:3], p); err == nil || f != nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, expected %s", err, want)
+		if f, err := cdk.NewFunction(w.stack, "invalid"+want[:3], p); err == nil || f != nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 }

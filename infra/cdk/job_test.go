@@ -32,7 +32,7 @@ func TestScheduleDeliversTicks(t *testing.T) {
 			"DeadLetterConfig": assertions.Match_AnyValue(),
 		}),
 	})
-	// Only a schedule of this account may use the role, and for this function only.
+	// Only schedules in this account can assume the role.
 	w.has("AWS::IAM::Role", map[string]any{"AssumeRolePolicyDocument": assertions.Match_ObjectLike(&map[string]any{"Statement": []any{map[string]any{
 		"Action": "sts:AssumeRole", "Effect": "Allow", "Principal": map[string]any{"Service": "scheduler.amazonaws.com"},
 		"Condition": map[string]any{"StringEquals": map[string]any{"aws:SourceAccount": map[string]any{"Ref": "AWS::AccountId"}, "aws:SourceArn": assertions.Match_AnyValue()}},
@@ -47,7 +47,7 @@ func TestScheduleDeliversTicks(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !reflect.DeepEqual(input, want) || strings.Contains(target["Input"].(string), `\u003c`) {
-			t.Errorf("the schedule's input is %s, expected %s", target["Input"], events.ScheduleInput)
+			t.Errorf("the schedule's input is %s, want %s", target["Input"], events.ScheduleInput)
 		}
 	}
 }
@@ -89,7 +89,7 @@ func TestJobNeedsOnlyNameAndSchedule(t *testing.T) {
 	}
 }
 
-// statements returns the function role's statements, except for logging.
+// statements returns the policy statements of the function's role.
 func statements(w *world) []map[string]any {
 	w.Helper()
 	var all []map[string]any
@@ -136,7 +136,7 @@ func TestJobRoleHasLeastPrivilege(t *testing.T) {
 		},
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("the role may %+v\nexpected %+v", got, want)
+		t.Errorf("role permissions = %+v\nwant %+v", got, want)
 	}
 }
 
@@ -157,7 +157,7 @@ func TestDocumentedPolicyMatchesConstruct(t *testing.T) {
 	w.job(cdk.SingletonJobProps{Spec: s, Bus: awsevents.NewEventBus(w.stack, jsii.String("Bus"), nil)})
 	var made []map[string]any
 	for _, s := range statements(w) {
-		if s["Condition"] != nil { // the others are of the log group and the queue
+		if s["Condition"] != nil { // skip the statements for the log group and the queue
 			made = append(made, s)
 		}
 	}
@@ -167,7 +167,7 @@ func TestDocumentedPolicyMatchesConstruct(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(document.Statement, made) {
-		t.Errorf("docs/deploy.md says %v\nthe construct makes %v", document.Statement, made)
+		t.Errorf("policy in docs/deploy.md = %v\nwant the construct's policy %v", document.Statement, made)
 	}
 }
 
@@ -213,15 +213,15 @@ func TestSuspiciousSettingsWarn(t *testing.T) {
 	} {
 		test.spec.Name = name
 		j := w.job(cdk.SingletonJobProps{Spec: test.spec})
-		told := assertions.Annotations_FromStack(w.stack).FindWarning(jsii.String("/stack/"+name), assertions.Match_StringLikeRegexp(jsii.String(test.want)))
+		warnings := assertions.Annotations_FromStack(w.stack).FindWarning(jsii.String("/stack/"+name), assertions.Match_StringLikeRegexp(jsii.String(test.want)))
 		if test.want == "" { // an empty pattern matches every warning
-			if len(*told) > 0 || j.Spec.ExpectedInterval != 274*24*time.Hour {
-				t.Errorf("%s: %d warnings, expected interval %s", name, len(*told), j.Spec.ExpectedInterval)
+			if len(*warnings) > 0 || j.Spec.ExpectedInterval != 274*24*time.Hour {
+				t.Errorf("%s: %d warnings, expected interval %s", name, len(*warnings), j.Spec.ExpectedInterval)
 			}
 			continue
 		}
-		if len(*told) != 1 {
-			t.Errorf("%s: %d warnings that say %q, expected one", name, len(*told), test.want)
+		if len(*warnings) != 1 {
+			t.Errorf("%s: got %d warnings that match %q, want 1", name, len(*warnings), test.want)
 		}
 	}
 }
@@ -241,22 +241,22 @@ func TestNewSingletonJobRejectsInvalidProps(t *testing.T) {
 		{"nil props", nil},
 		{"nothing set", &cdk.SingletonJobProps{}},
 		{"no schedule", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Schedule = "" }), Locks: w.locks, Code: w.code}},
-		{"a function without time to work", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 0 }), Locks: w.locks, Function: short}},
-		{"contending eats the time", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 40 * time.Second }), Locks: w.locks, Code: w.code}},
-		{"an unknown zone", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.TimeZone = "Europe/Atlantis" }), Locks: w.locks, Code: w.code}},
+		{"function timeout too short", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 0 }), Locks: w.locks, Function: short}},
+		{"timeout too short for a takeover", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Timeout = 40 * time.Second }), Locks: w.locks, Code: w.code}},
+		{"unknown time zone", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.TimeZone = "Europe/Atlantis" }), Locks: w.locks, Code: w.code}},
 		{"never due", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.Schedule = "cron(0 2 31 2 ? *)" }), Locks: w.locks, Code: w.code}},
-		{"runs that only stop each other", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) {
+		{"schedule too frequent for supersede", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) {
 			s.Schedule, s.Policy, s.Lease, s.Timeout = "cron(* * * * ? *)", job.Supersede, 4*time.Minute, 10*time.Minute
 		}), Locks: w.locks, Code: w.code}},
-		{"too old", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.MaxAge = 30 * time.Second }), Locks: w.locks, Code: w.code}},
+		{"MaxAge too short", &cdk.SingletonJobProps{Spec: with(func(s *job.Spec) { s.MaxAge = 30 * time.Second }), Locks: w.locks, Code: w.code}},
 		{"neither code nor function", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks}},
-		{"both", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, Function: short}},
-		{"another timeout", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Function: short}},
-		{"a window", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: time.Second}},
-		{"a window for ticks that are too old", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: 2 * time.Hour}},
-		{"a second schedule", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Code: w.code}},
+		{"both code and function", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, Function: short}},
+		{"timeout mismatch", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Function: short}},
+		{"window not in whole minutes", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: time.Second}},
+		{"window as long as MaxAge", &cdk.SingletonJobProps{Spec: ok, Locks: w.locks, Code: w.code, FlexibleWindow: 2 * time.Hour}},
+		{"duplicate name", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Code: w.code}},
 	} {
-		j, err := cdk.NewSingletonJob(w.stack, "refused", test.props)
+		j, err := cdk.NewSingletonJob(w.stack, "invalid", test.props)
 		golden.Error(t, err, test.name)
 		if j != nil {
 			t.Errorf("%s: got a job, want nil", test.name)

@@ -62,7 +62,8 @@ func NewLockTable(scope constructs.Construct, id string, props *LockTableProps) 
 		}
 		encryption = awsdynamodb.TableEncryptionV2_CustomerManagedKey(p.EncryptionKey, nil)
 	}
-	// Retain the table even after a failed create: deletion protection would fail the rollback.
+	// Retain the table even if stack creation fails. The rollback could not delete the table,
+	// because it has deletion protection.
 	removal := awscdk.RemovalPolicy_RETAIN
 	if p.Removable {
 		removal = awscdk.RemovalPolicy_DESTROY
@@ -88,8 +89,8 @@ func NewLockTable(scope constructs.Construct, id string, props *LockTableProps) 
 
 // validateReplicas rejects replicas. It runs at synthesis because they can be added later.
 func validateReplicas(table awsdynamodb.TableV2) []string {
-	raw, is := table.Node().DefaultChild().(awsdynamodb.CfnGlobalTable)
-	if !is {
+	raw, ok := table.Node().DefaultChild().(awsdynamodb.CfnGlobalTable)
+	if !ok {
 		return nil
 	}
 	if replicas, _ := table.Stack().Resolve(raw.Replicas()).([]any); len(replicas) > 1 {
@@ -116,7 +117,7 @@ func LockTableFromName(scope constructs.Construct, id string, existing *Existing
 		return nil, err
 	}
 	if existing == nil || existing.Name == "" {
-		return nil, errors.New("cdk: LockTableFromName: the table has no name: pass an ExistingTable with its Name and its key attributes")
+		return nil, errors.New("cdk: LockTableFromName: table name must not be empty: pass an ExistingTable with Name and the key attributes")
 	}
 	e := *existing
 	if e.PartitionKey == "" {
@@ -170,7 +171,8 @@ func (t *LockTable) grant(to awsiam.IGrantable, operator string, keys []string, 
 	}
 }
 
-// grantPublish allows solotick events on one bus. PutEvents passes the source as a list.
+// grantPublish allows publishing solotick events to one bus. The condition uses a set operator
+// because events:source is a multivalued key.
 func grantPublish(to awsiam.IGrantable, bus awsevents.IEventBus) {
 	grantListed(to, bus.EventBusArn(), "ForAllValues:StringEquals", "events:source", []string{events.Source}, "events:PutEvents")
 }

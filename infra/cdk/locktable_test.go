@@ -73,7 +73,7 @@ func TestLockTableWithCustomerManagedKey(t *testing.T) {
 		found = found || ok && len(actions) > 0 && strings.HasPrefix(actions[0].(string), "kms:")
 	}
 	if !found {
-		t.Error("the function may not use the table's key")
+		t.Error("the function has no access to the table's key")
 	}
 	w.template().HasResource(jsii.String("AWS::DynamoDB::GlobalTable"), map[string]any{"DeletionPolicy": "Delete", "UpdateReplacePolicy": "Delete"})
 }
@@ -87,8 +87,8 @@ func TestLockTableRejectsReplicas(t *testing.T) {
 	}
 	locks.Table.(awsdynamodb.TableV2).AddReplica(&awsdynamodb.ReplicaTableProps{Region: jsii.String("eu-west-1")})
 	defer func() {
-		if fault := fmt.Sprint(recover()); !strings.Contains(fault, "the lock table has 2 Regions") {
-			t.Errorf("the synthesis said: %s", fault)
+		if recovered := fmt.Sprint(recover()); !strings.Contains(recovered, "2 Regions") {
+			t.Errorf("synthesis error = %s, want an error about 2 Regions", recovered)
 		}
 	}()
 	app.Synth(nil)

@@ -42,7 +42,7 @@ func NewManifest(scope constructs.Construct, id string, props *ManifestProps) (e
 	}
 	for i, j := range props.Jobs {
 		if j == nil {
-			return fmt.Errorf("cdk: NewManifest: job %d is nil: check the error of NewSingletonJob first", i)
+			return fmt.Errorf("cdk: NewManifest: job %d is nil: check the error returned by NewSingletonJob", i)
 		}
 		if err := j.listInManifest(scope); err != nil {
 			return fmt.Errorf("cdk: NewManifest: %w", err)

@@ -40,7 +40,7 @@ func TestNewManifestRejectsInvalidProps(t *testing.T) {
 	w := newWorld(t)
 	for want, p := range map[string]*cdk.ManifestProps{"Locks is nil": nil, "job 0 is nil": {Locks: w.locks, Jobs: []*cdk.SingletonJob{nil}}} {
 		if err := cdk.NewManifest(w.stack, "Manifest", p); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, expected %s", err, want)
+			t.Errorf("got %v, want %s", err, want)
 		}
 	}
 	mine := awslambda.NewFunction(w.stack, jsii.String("Mine"), &awslambda.FunctionProps{

@@ -28,8 +28,8 @@ const (
 	MetricLooks       = "Looks"       // observer polls; no dimensions
 )
 
-// metricFilter derives a metric from matching log lines. The tests of package singleton pin
-// the fields of these lines.
+// metricFilter derives a metric from matching log lines. Tests in package singleton ensure
+// that the fields of these lines do not change.
 type metricFilter struct {
 	name, pattern, value string
 	unit                 awscloudwatch.Unit
@@ -39,14 +39,14 @@ type metricFilter struct {
 // matchMessage matches a log message in either "message" (Lambda libraries) or "msg" (slog).
 func matchMessage(text string) string { return fmt.Sprintf(`$.message = %q || $.msg = %[1]q`, text) }
 
-var ended = `{ (` + matchMessage("run ended") + `) && `
+var runEndedPrefix = `{ (` + matchMessage("run ended") + `) && `
 
 // jobFilters apply to a job's log group.
 var jobFilters = []metricFilter{
-	{MetricRuns, ended + `$.outcome = "*" }`, "1", awscloudwatch.Unit_COUNT, []string{"Job", "Outcome"}},
-	{MetricAlive, ended + `($.outcome = "completed" || $.outcome = "paused") }`, "1", awscloudwatch.Unit_COUNT, []string{"Job"}},
-	{MetricTakenOver, ended + `$.takeover.token > 0 }`, "1", awscloudwatch.Unit_COUNT, []string{"Job"}},
-	{MetricWaited, ended + `$.waited_ms >= 0 }`, "$.waited_ms", awscloudwatch.Unit_MILLISECONDS, []string{"Job"}},
+	{MetricRuns, runEndedPrefix + `$.outcome = "*" }`, "1", awscloudwatch.Unit_COUNT, []string{"Job", "Outcome"}},
+	{MetricAlive, runEndedPrefix + `($.outcome = "completed" || $.outcome = "paused") }`, "1", awscloudwatch.Unit_COUNT, []string{"Job"}},
+	{MetricTakenOver, runEndedPrefix + `$.takeover.token > 0 }`, "1", awscloudwatch.Unit_COUNT, []string{"Job"}},
+	{MetricWaited, runEndedPrefix + `$.waited_ms >= 0 }`, "$.waited_ms", awscloudwatch.Unit_MILLISECONDS, []string{"Job"}},
 	{MetricUnpublished, `{ ` + matchMessage("events not published") + ` }`, "$.events", awscloudwatch.Unit_COUNT, []string{"Job"}},
 }
 

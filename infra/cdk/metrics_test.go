@@ -9,7 +9,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// filter is a metric filter of the synthesised template.
+// filter is a metric filter in the synthesized template.
 type filter struct {
 	matches    logfilter.Filter
 	name       string
@@ -46,7 +46,7 @@ func metrics(filters []filter, line logfilter.Line) map[string]string {
 		}
 		name := f.name
 		for _, key := range []string{"Job", "Outcome"} {
-			if selector, there := f.dimensions[key]; there {
+			if selector, ok := f.dimensions[key]; ok {
 				name += " " + line.Field(selector)
 			}
 		}
@@ -66,27 +66,27 @@ func TestMetricsCountRuns(t *testing.T) {
 	for handler, keys := range handlers {
 		t.Run(handler, func(t *testing.T) {
 			var ended []string
-			for name, story := range stories {
-				countsStory(t, filters, name, logged(t, keys, func(r *runs) { story(r, spec) }))
+			for name, scenario := range scenarios {
+				checkScenarioMetrics(t, filters, name, captureLogs(t, keys, func(r *runs) { scenario(r, spec) }))
 				if name != "taken over" {
 					ended = append(ended, name)
 				}
 			}
 			slices.Sort(ended)
 			if want := cdk.Outcomes(); !slices.Equal(ended, want) {
-				t.Errorf("stories for %v, and the outcomes are %v", ended, want)
+				t.Errorf("scenarios cover the outcomes %v, want %v", ended, want)
 			}
 		})
 	}
 }
 
-func countsStory(t *testing.T, filters []filter, name string, lines []logfilter.Line) {
+func checkScenarioMetrics(t *testing.T, filters []filter, name string, lines []logfilter.Line) {
 	t.Helper()
 	found := false
 	for _, line := range lines {
 		outcome, got := line.Field("$.outcome"), metrics(filters, line)
 		if got["Runs report "+outcome] != "1" || got["WaitedMs report"] != line.Field("$.waited_ms") || got["WaitedMs report"] == "" {
-			t.Errorf("%s: %v of %v", name, got, line)
+			t.Errorf("%s: got metrics %v for line %v", name, got, line)
 		}
 		_, alive := got["Alive report"]
 		if want := outcome == "completed" || outcome == "paused"; alive != want {
@@ -99,7 +99,7 @@ func countsStory(t *testing.T, filters []filter, name string, lines []logfilter.
 		found = found || outcome == name || name == "taken over" && got["WaitedMs report"] >= "30000"
 	}
 	if !found {
-		t.Errorf("%s: no run ended so: %v", name, lines)
+		t.Errorf("%s: no run has this outcome: %v", name, lines)
 	}
 }
 
@@ -107,9 +107,9 @@ func TestMetricsCountUnpublishedEvents(t *testing.T) {
 	w := newWorld(t)
 	w.job(cdk.SingletonJobProps{})
 	for handler, keys := range handlers {
-		lines := logged(t, keys, func(r *runs) { r.run(spec, 0, done, singleton.WithPublisher(deaf{})) })
+		lines := captureLogs(t, keys, func(r *runs) { r.run(spec, 0, done, singleton.WithPublisher(failingBus{})) })
 		if got := metrics(w.filters(), lines[len(lines)-1]); len(got) != 1 || got["Unpublished report"] != "2" {
-			t.Errorf("%s: %v of %v", handler, got, lines)
+			t.Errorf("%s: got metrics %v for lines %v", handler, got, lines)
 		}
 	}
 }

@@ -40,9 +40,11 @@ type MonitoringProps struct {
 	// Shared makes the observer publish to Topic when a job starts failing, becomes overdue or
 	// recovers. It requires Topic and an Observer with a Bus.
 	//
-	// The jobs then have no alarms or metrics, so [SingletonJob.Outcome] has no data. This
-	// saves about $1.50 per job and month, and a stack holds 38 jobs instead of 20. A job that
-	// averages more than one tick in ten minutes keeps 14 days of runs in the history, not 90.
+	// The jobs then have no alarms or metrics, so [SingletonJob.Outcome] has no data. This saves
+	// about $1.50 per job per month, and a stack holds 38 jobs instead of 20.
+	//
+	// If a job runs more often than every ten minutes on average, its runs stay in the history
+	// for 14 days instead of 90.
 	Shared bool
 }
 
@@ -65,11 +67,11 @@ func NewMonitoring(scope constructs.Construct, id string, props *MonitoringProps
 		return nil, err
 	}
 	if props == nil || len(props.Jobs) == 0 && !props.Shared {
-		return nil, errors.New("cdk: NewMonitoring: there are no jobs: pass the results of NewSingletonJob")
+		return nil, errors.New("cdk: NewMonitoring: Jobs must not be empty: pass the results of NewSingletonJob")
 	}
 	for i, j := range props.Jobs {
 		if j == nil {
-			return nil, fmt.Errorf("cdk: NewMonitoring: job %d is nil: check the error of NewSingletonJob first", i)
+			return nil, fmt.Errorf("cdk: NewMonitoring: job %d is nil: check the error returned by NewSingletonJob", i)
 		}
 	}
 	p := *props
@@ -150,8 +152,8 @@ type Alarm struct {
 	Metric  awscloudwatch.IMetric
 	Periods int // number of periods to evaluate; defaults to 1
 
-	whenSilent bool          // fire if the metric is below 1 in all periods
-	warmUp     time.Duration // delay between creation and the first evaluation
+	onMissing bool          // fire if the metric is below 1 in all periods
+	warmUp    time.Duration // delay between creation and the first evaluation
 }
 
 // runbookURL links to a section of the operations guide.
@@ -164,37 +166,37 @@ func runbookURL(heading string) string {
 func (m *Monitoring) Add(id string, a Alarm) awscloudwatch.Alarm {
 	missing, comparison := awscloudwatch.TreatMissingData_NOT_BREACHING, awscloudwatch.ComparisonOperator_GREATER_THAN_OR_EQUAL_TO_THRESHOLD
 	periods := max(a.Periods, 1)
-	enough := 1
-	if a.whenSilent {
+	datapoints := 1
+	if a.onMissing {
 		missing, comparison = awscloudwatch.TreatMissingData_BREACHING, awscloudwatch.ComparisonOperator_LESS_THAN_THRESHOLD
-		enough = periods
+		datapoints = periods
 	}
-	made := awscloudwatch.NewAlarm(m.Construct, jsii.String(id), &awscloudwatch.AlarmProps{
+	alarm := awscloudwatch.NewAlarm(m.Construct, jsii.String(id), &awscloudwatch.AlarmProps{
 		AlarmDescription:   jsii.String(fmt.Sprintf("%s Run: %s %s. Runbook: %s", a.What, m.command, a.Type, runbookURL(a.Heading))),
 		Metric:             a.Metric,
 		Threshold:          jsii.Number(1),
 		ComparisonOperator: comparison,
 		EvaluationPeriods:  jsii.Number(periods),
-		DatapointsToAlarm:  jsii.Number(enough),
+		DatapointsToAlarm:  jsii.Number(datapoints),
 		TreatMissingData:   missing,
 	})
-	raw, is := made.Node().DefaultChild().(awscloudwatch.CfnAlarm)
-	if is && a.warmUp > 0 {
+	raw, ok := alarm.Node().DefaultChild().(awscloudwatch.CfnAlarm)
+	if ok && a.warmUp > 0 {
 		raw.SetWarmUpConfiguration(&awscloudwatch.CfnAlarm_WarmUpConfigurationProperty{
 			OnlyStartEvaluatingAfterWarmUpPeriodEnds: jsii.Bool(true),
 			WarmUpPeriodDurationInMinutes:            jsii.Number(a.warmUp.Minutes()),
 		})
 	}
-	if is && m.topic != nil {
+	if ok && m.topic != nil {
 		raw.SetAlarmActions(&[]*string{m.topic.TopicArn()})
 		raw.SetOkActions(&[]*string{m.topic.TopicArn()})
 	}
-	m.Alarms = append(m.Alarms, made)
-	return made
+	m.Alarms = append(m.Alarms, alarm)
+	return alarm
 }
 
-// longestWarmUp is the longest warm-up period that CloudWatch allows for an alarm.
-const longestWarmUp = 48 * time.Hour
+// maxWarmUp is the longest warm-up period that CloudWatch allows for an alarm.
+const maxWarmUp = 48 * time.Hour
 
 func (m *Monitoring) addJobAlarms(j *SingletonJob, o *Observer) {
 	add := func(name string, a Alarm) {
@@ -208,7 +210,7 @@ func (m *Monitoring) addJobAlarms(j *SingletonJob, o *Observer) {
 		add("blocked", Alarm{What: "A run could not acquire the lock and saw no live holder.", Heading: "Alarm: blocked", Metric: j.Outcome("blocked", five)})
 	}
 	if !j.overdue.Disabled { // a disabled schedule cannot miss a tick
-		if a, can := j.overdueAlarm(o); can {
+		if a, ok := j.overdueAlarm(o); ok {
 			add("overdue", a)
 		}
 	}
@@ -230,10 +232,10 @@ func (j *SingletonJob) overdueAlarm(o *Observer) (Alarm, bool) {
 	if err != nil || j.Logs == nil || every == 0 || every > job.LongestAlarm {
 		return a, false
 	}
-	silent := every + time.Duration(j.overdue.Takes)*time.Second
-	period, n := evaluationPeriods(silent)
+	maxGap := every + time.Duration(j.overdue.Takes)*time.Second
+	period, n := evaluationPeriods(maxGap)
 	a.Metric, a.Periods = fillZeros(j.metric(MetricAlive, "Sum", seconds(period), nil), period), n
-	a.whenSilent, a.warmUp = true, min(roundUp(silent, time.Minute), longestWarmUp)
+	a.onMissing, a.warmUp = true, min(roundUp(maxGap, time.Minute), maxWarmUp)
 	return a, true
 }
 

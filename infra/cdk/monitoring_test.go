@@ -27,7 +27,7 @@ func TestAlarmsIncludeCommandAndRunbook(t *testing.T) {
 		p := r["Properties"].(map[string]any)
 		description, _ := p["AlarmDescription"].(string)
 		if !strings.Contains(description, "solotick --stack stack why report.") || !strings.Contains(description, "Runbook: https://") {
-			t.Errorf("%s says %q", id, description)
+			t.Errorf("%s: description = %q, want a command and a runbook link", id, description)
 		}
 		if p["AlarmActions"] == nil {
 			t.Errorf("%s has no actions", id)
@@ -36,7 +36,7 @@ func TestAlarmsIncludeCommandAndRunbook(t *testing.T) {
 	}
 	slices.Sort(names)
 	if want := []string{"blocked", "deadletters", "failed", "lost", "overdue", "undelivered"}; !slices.Equal(names, want) {
-		t.Errorf("alarms %v, expected %v", names, want)
+		t.Errorf("alarms %v, want %v", names, want)
 	}
 	w.has("AWS::CloudWatch::Alarm", map[string]any{
 		"EvaluationPeriods": 48, "DatapointsToAlarm": 48, "TreatMissingData": "breaching", "ComparisonOperator": "LessThanThreshold",
@@ -60,7 +60,7 @@ func TestAlarmCommandQuotesJobName(t *testing.T) {
 	for id, r := range w.resources("AWS::CloudWatch::Alarm") {
 		description, _ := r["Properties"].(map[string]any)["AlarmDescription"].(string)
 		if !strings.Contains(description, "Run: solotick --stack stack why 'Lohn & Gehalt'.") {
-			t.Errorf("%s says %q", id, description)
+			t.Errorf("%s: description = %q, want a quoted job name", id, description)
 		}
 	}
 }
@@ -103,7 +103,7 @@ func TestOverdueAlarmWithoutObserverCoversLongestInterval(t *testing.T) {
 	}
 	want := map[string]alarm{"minutes": {17 * 60, 1}, "daily": {3600, 26}, "weekdays": {3600, 74}}
 	if got := w.overdueAlarms(); !maps.Equal(got, want) {
-		t.Errorf("alarms %v, expected %v", got, want)
+		t.Errorf("alarms %v, want %v", got, want)
 	}
 }
 
@@ -144,7 +144,7 @@ func TestMetricsCountObserverLines(t *testing.T) {
 		for _, key := range []string{"message", "msg"} {
 			got := metrics(filters, logfilter.Line{key: line, "job": "report"})
 			if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || got[want] != "1") {
-				t.Errorf("%q in %s counts as %v, expected %q", line, key, got, want)
+				t.Errorf("%q in %s counts as %v, want %q", line, key, got, want)
 			}
 		}
 	}

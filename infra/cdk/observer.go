@@ -38,13 +38,14 @@ type ObserverProps struct {
 }
 
 // Observer is the function that records job history and checks for missed ticks every ten
-// minutes. It also invokes jobs with FinishWithin again. Pass it to [NewMonitoring].
+// minutes. If a job sets FinishWithin, the observer also invokes it to continue unfinished
+// ticks. Pass the observer to [NewMonitoring].
 type Observer struct {
 	*Function
 	jobs     []*SingletonJob
 	locks    *LockTable
 	rule     awsevents.CfnRule // nil without a bus
-	schedule *string           // name
+	schedule *string           // name of the schedule that triggers the checks
 }
 
 // NewObserver creates an observer. A stack needs only one.
@@ -69,7 +70,7 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 		timeout = 5 * time.Minute // one check may restart every partition of every job
 	}
 	if p.Code == "" {
-		if p.Architecture == nil && len(p.Jobs) > 0 { // the jobs' architecture was chosen deliberately
+		if p.Architecture == nil && len(p.Jobs) > 0 { // default to the first job's architecture
 			p.Architecture = p.Jobs[0].Function.Architecture()
 		}
 		if p.Code, err = buildProgram(observerProgram, cmp.Or(p.Architecture, awslambda.Architecture_ARM_64())); err != nil {
@@ -77,7 +78,7 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 		}
 	}
 	function := FunctionProps{
-		Description: "keeps the history of solotick's jobs, and looks for missed ticks",
+		Description: "records the history of solotick jobs and detects missed ticks",
 		Code:        p.Code, Timeout: timeout, Retries: 2, Environment: p.Locks.Environment(), Hosting: p.Hosting,
 	}
 	if p.DiscoverLayer != "" {
@@ -105,7 +106,7 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 		return nil, err
 	}
 	o.schedule = f.Every("Look", Schedule{
-		Description: "looks for jobs that have missed a tick",
+		Description: "checks solotick jobs for missed ticks",
 		Expression:  fmt.Sprintf("rate(%d minutes)", int(overdue.Every.Minutes())), Input: string(input),
 	}).Ref()
 	addMetricFilters(f.Construct, f.Logs, observerFilters)
@@ -120,16 +121,16 @@ func (o *Observer) watches(j *SingletonJob) bool { return o != nil && slices.Con
 
 // addObserverAlarms monitors the observer itself, since its failure would hide missed ticks.
 func (m *Monitoring) addObserverAlarms(o *Observer) {
-	const most = 3 * overdue.Every
+	const period = 3 * overdue.Every
 	m.Add("observer", Alarm{
 		What: "The observer has not checked the jobs for 30 minutes, so missed ticks are not detected.", Type: "status", Heading: "Alarm: observer",
 		Metric: fillZeros(awscloudwatch.NewMetric(&awscloudwatch.MetricProps{
-			Namespace: jsii.String(Namespace(o.Construct)), MetricName: jsii.String(MetricLooks), Statistic: jsii.String("Sum"), Period: seconds(most),
-		}), most),
-		whenSilent: true, warmUp: most,
+			Namespace: jsii.String(Namespace(o.Construct)), MetricName: jsii.String(MetricLooks), Statistic: jsii.String("Sum"), Period: seconds(period),
+		}), period),
+		onMissing: true, warmUp: period,
 	})
 	m.Add("history", Alarm{
-		What: "An observer invocation failed on every attempt. History records or an overdue check are missing.", Type: "status", Heading: "Alarm: history",
+		What: "An observer invocation failed on every attempt. A history record was lost, or a check for missed ticks did not run.", Type: "status", Heading: "Alarm: history",
 		Metric: o.Failed.MetricApproximateNumberOfMessagesVisible(&awscloudwatch.MetricOptions{Period: awscdk.Duration_Minutes(jsii.Number(5)), Statistic: jsii.String("Maximum")}),
 	})
 }

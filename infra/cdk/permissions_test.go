@@ -44,7 +44,7 @@ func (w *world) permission(action, resource string, condition any) string {
 
 // list converts a string or a list of strings to a slice.
 func list(value any) (texts []string) {
-	if all, is := value.([]any); is {
+	if all, ok := value.([]any); ok {
 		for _, v := range all {
 			texts = append(texts, fmt.Sprint(v))
 		}
@@ -63,13 +63,13 @@ func resolve(value any) any {
 		}
 		return all
 	case map[string]any:
-		if id, is := v["Ref"].(string); is {
+		if id, ok := v["Ref"].(string); ok {
 			return "${" + id + "}"
 		}
-		if at, is := v["Fn::GetAtt"].([]any); is {
+		if at, ok := v["Fn::GetAtt"].([]any); ok {
 			return fmt.Sprintf("${%v.%v}", at...)
 		}
-		if join, is := v["Fn::Join"].([]any); is {
+		if join, ok := v["Fn::Join"].([]any); ok {
 			return strings.Join(list(resolve(join[1])), fmt.Sprint(join[0]))
 		}
 		all := make(map[string]any, len(v))

@@ -20,8 +20,8 @@ import (
 	"github.com/solotick/solotick/internal/version"
 )
 
-// checkProgram rejects an executable that would deploy but fail to start.
-func checkProgram(dir, name string, architecture awslambda.Architecture) error {
+// checkExecutable rejects an executable that would deploy but fail to start.
+func checkExecutable(dir, name string, architecture awslambda.Architecture) error {
 	file := filepath.Join(dir, name)
 	info, err := os.Stat(file)
 	if err != nil {
@@ -89,7 +89,7 @@ func buildProgram(p program, architecture awslambda.Architecture) (dir string, e
 	build.Dir = module
 	build.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOARCH="+arch)
 	if output, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%s does not build in %s: %w\n%s\nRun `go mod tidy` in that directory. Alternatively, build with GOOS=linux GOARCH=%s, name the executable %s and pass its directory as Code", p.pkg, module, err, output, arch, p.file)
+		return "", fmt.Errorf("cannot build %s in %s: %w\n%s\nRun `go mod tidy` in that directory. Alternatively, build with GOOS=linux GOARCH=%s, name the executable %s and pass its directory as Code", p.pkg, module, err, output, arch, p.file)
 	}
 	dir = filepath.Join(cache, fmt.Sprintf("%s-%s-%.4x", path.Base(p.pkg), arch, sha256.Sum256([]byte(module))))
 	err = errors.Join(os.MkdirAll(dir, 0o755), os.Chmod(built, 0o755)) //nolint:gosec // Lambda runs it as another user

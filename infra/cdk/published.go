@@ -13,9 +13,10 @@ import (
 
 const latestPublished = "$LATEST.PUBLISHED"
 
-// publishedVersion is an aspect that sets a job's retries and failure destination on the version
-// that Lambda Managed Instances run, which may not inherit them from $LATEST. It runs at
-// synthesis, because a capacity provider can be attached at any time.
+// publishedVersion is an aspect that sets a job's retries and failure destination on
+// $LATEST.PUBLISHED. Lambda Managed Instances run that version, and it might not inherit the
+// settings from $LATEST. An aspect is needed because the app can attach a capacity provider at
+// any time before synthesis.
 type publishedVersion struct{ job *SingletonJob }
 
 func (j *SingletonJob) configurePublishedVersion() {

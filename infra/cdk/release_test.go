@@ -18,7 +18,7 @@ func TestReleaseMismatches(t *testing.T) {
 		{"v0.9.0", "", "", false},
 		{"v0.8.0", "v0.9.0", "v0.9.0", true},
 		{"v0.9.0", "v0.8.0", "v0.8.0", true},
-		{"v0.9.0", "v0.9.0", "v0.8.0", true}, // one go.mod
+		{"v0.9.0", "v0.9.0", "v0.8.0", true}, // the function and the CDK app are in the same module
 	} {
 		got := strings.Join(cdk.ReleaseMismatches(c.function, c.module, c.constructs), "\n")
 		if c.mismatch {

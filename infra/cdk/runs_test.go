@@ -37,8 +37,8 @@ var handlers = map[string]*slog.HandlerOptions{
 	"plain slog":    nil,
 }
 
-// logged runs a story and returns its lines, oldest first.
-func logged(t *testing.T, keys *slog.HandlerOptions, story func(r *runs)) (lines []logfilter.Line) {
+// captureLogs runs a scenario and returns its log lines, oldest first.
+func captureLogs(t *testing.T, keys *slog.HandlerOptions, scenario func(r *runs)) (lines []logfilter.Line) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		r := &runs{T: t, client: locktest.New().Client(), now: time.Now(), keys: keys}
@@ -49,7 +49,7 @@ func logged(t *testing.T, keys *slog.HandlerOptions, story func(r *runs)) (lines
 		if r.locks, err = lockkit.New(r.client, "locks"); err != nil {
 			t.Fatal(err)
 		}
-		story(r)
+		scenario(r)
 		for raw := range bytes.Lines(r.log.Bytes()) {
 			line, err := logfilter.Read(raw)
 			if err != nil {
@@ -68,19 +68,19 @@ func (r *runs) run(s job.Spec, due time.Duration, work singleton.Work, opts ...s
 	ctx, cancel := context.WithTimeout(r.Context(), s.Timeout)
 	defer cancel()
 	tick := events.Tick{Time: r.now.Add(due), Source: events.KindSchedule}
-	// Its error is in the line as well.
+	// The tests check the log line, which includes the error.
 	_, _ = singleton.Do(ctx, r.locks, s, tick, work, append(opts, singleton.WithLogger(logger))...)
 }
 
-// deaf is an event bus that rejects every event.
-type deaf struct{}
+// failingBus is an event bus that rejects every event.
+type failingBus struct{}
 
-func (deaf) Publish(context.Context, ...events.Detail) error { return errors.New("no such bus") }
+func (failingBus) Publish(context.Context, ...events.Detail) error { return errors.New("no such bus") }
 
 func done(context.Context, *singleton.Run) error { return nil }
 
-// until blocks until ctx is canceled or a minute passes.
-func until(ctx context.Context, _ *singleton.Run) error {
+// waitForCancel blocks until ctx is canceled or a minute passes.
+func waitForCancel(ctx context.Context, _ *singleton.Run) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
@@ -89,18 +89,18 @@ func until(ctx context.Context, _ *singleton.Run) error {
 	}
 }
 
-// beside delivers a second tick while the first is running.
-func (r *runs) beside(s job.Spec, meanwhile func()) {
+// duringRun starts a run and calls meanwhile while the run holds the lock.
+func (r *runs) duringRun(s job.Spec, meanwhile func()) {
 	r.Helper()
 	first := make(chan struct{})
-	go func() { defer close(first); r.run(s, 0, until) }()
+	go func() { defer close(first); r.run(s, 0, waitForCancel) }()
 	time.Sleep(time.Second)
 	meanwhile()
 	<-first
 }
 
-// stories maps each outcome to a scenario whose last run has that outcome.
-var stories = map[string]func(r *runs, s job.Spec){
+// scenarios maps each outcome to a scenario that produces it.
+var scenarios = map[string]func(r *runs, s job.Spec){
 	"completed": func(r *runs, s job.Spec) { r.run(s, 0, done) },
 	"continued": func(r *runs, s job.Spec) {
 		s.FinishWithin, s.Retries = time.Hour, 0
@@ -124,7 +124,7 @@ var stories = map[string]func(r *runs, s job.Spec){
 		r.run(s, 0, done)
 	},
 	"stopped": func(r *runs, s job.Spec) {
-		r.beside(s, func() {
+		r.duringRun(s, func() {
 			c := control.New(r.locks)
 			state, err := c.Look(r.Context(), s.Name)
 			if err == nil {
@@ -136,18 +136,18 @@ var stories = map[string]func(r *runs, s job.Spec){
 		})
 	},
 	"lost": func(r *runs, s job.Spec) {
-		r.beside(s, func() {
+		r.duringRun(s, func() {
 			if err := locktest.SimulateDelete(r.Context(), r.client, "locks", s.Name); err != nil {
 				r.Error(err)
 			}
 		})
 	},
 	"skipped": func(r *runs, s job.Spec) {
-		r.beside(s, func() { r.run(s, time.Second, done) })
+		r.duringRun(s, func() { r.run(s, time.Second, done) })
 	},
 	"queued": func(r *runs, s job.Spec) {
 		s.Policy = job.Queue
-		r.beside(s, func() { r.run(s, time.Second, done) })
+		r.duringRun(s, func() { r.run(s, time.Second, done) })
 	},
 	"blocked": func(r *runs, s job.Spec) {
 		if _, err := locktest.SimulateHolder(r.Context(), r.client, "locks", s.Name, time.Hour, "dotnet"); err != nil {

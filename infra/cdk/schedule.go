@@ -73,7 +73,7 @@ func (s Schedule) create(scope constructs.Construct, id string, function awslamb
 			},
 		},
 	})
-	schedule.Node().AddDependency(role) // includes the policy, which the first tick needs
+	schedule.Node().AddDependency(role) // also waits for the role's policy, which the first tick needs
 	return schedule
 }
 
@@ -114,7 +114,7 @@ func checkSchedule(s job.Spec) error {
 
 // shortestInterval returns the shortest interval among the first 1,000 ticks.
 func shortestInterval(s schedule.Schedule) time.Duration {
-	if every, is := s.Every(); is {
+	if every, ok := s.Every(); ok {
 		return every
 	}
 	least := time.Duration(1<<63 - 1)

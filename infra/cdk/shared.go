@@ -13,7 +13,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
-// Discovery lists every function and schedule in the Region, within the API rate limits.
+// Discovery needs more time and memory than the default. It lists every function and schedule
+// in the Region, and those APIs are rate limited.
 const (
 	discoveryTimeout  = 5 * time.Minute
 	discoveryMemoryMB = 256

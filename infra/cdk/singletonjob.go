@@ -79,16 +79,17 @@ type SingletonJob struct {
 	inManifest          bool              // set by NewManifest
 }
 
-// NewSingletonJob deploys a job. If props are invalid, the error lists every problem. The job
-// name must be unique within the stack and the lock table, because two schedules would mark
-// each other's ticks as completed.
+// NewSingletonJob deploys a job. If props are invalid, the error lists every problem.
+//
+// The job name must be unique within the stack and the lock table. Two jobs with the same name
+// would share a lock and mark each other's ticks as completed.
 func NewSingletonJob(scope constructs.Construct, id string, props *SingletonJobProps) (j *SingletonJob, err error) {
 	defer recoverError("NewSingletonJob", id, &err, func() { j = nil })
 	if err := checkScope("NewSingletonJob", scope, id); err != nil {
 		return nil, err
 	}
 	if props == nil {
-		return nil, errors.New("cdk: NewSingletonJob: props are nil: pass at least Spec, Locks and Code or Function")
+		return nil, errors.New("cdk: NewSingletonJob: props must not be nil: set at least Spec, Locks, and either Code or Function")
 	}
 	p := *props
 	p.Hosting = p.withDefaults(p.Code)
@@ -181,8 +182,8 @@ func (p *SingletonJobProps) environment(scope constructs.Construct) map[string]s
 	return env
 }
 
-// longestName keeps the function description within Lambda's limit.
-const longestName = 200
+// maxNameLength keeps the function description within Lambda's limit.
+const maxNameLength = 200
 
 // check returns every problem that prevents deployment.
 func (p *SingletonJobProps) check(scope constructs.Construct) error {
@@ -194,8 +195,8 @@ func (p *SingletonJobProps) check(scope constructs.Construct) error {
 		problems = append(problems, p.checkDeployedSpec())
 	}
 	reject := func(format string, args ...any) { problems = append(problems, fmt.Errorf(format, args...)) }
-	if n := p.Spec.Name; len(n) > longestName || strings.ContainsFunc(n, func(r rune) bool { return r > '~' }) || strings.Contains(n, "${") {
-		reject("invalid Name %q: must be at most %d ASCII characters and must not contain \"${\"", n, longestName)
+	if n := p.Spec.Name; len(n) > maxNameLength || strings.ContainsFunc(n, func(r rune) bool { return r > '~' }) || strings.Contains(n, "${") {
+		reject("invalid Name %q: must be at most %d ASCII characters and must not contain \"${\"", n, maxNameLength)
 	}
 	if w := p.FlexibleWindow; w < 0 || w > 24*time.Hour || w%time.Minute != 0 {
 		reject("invalid FlexibleWindow %s: must be whole minutes between 0 and 24h", w)
@@ -206,7 +207,7 @@ func (p *SingletonJobProps) check(scope constructs.Construct) error {
 	case (p.Code == "") == (p.Function == nil):
 		reject("exactly one of Code and Function must be set")
 	case p.Function == nil:
-		problems = append(problems, checkProgram(p.Code, "bootstrap", p.Architecture))
+		problems = append(problems, checkExecutable(p.Code, "bootstrap", p.Architecture))
 	case timeout(p.Function) != p.Spec.Timeout:
 		reject("function timeout %s must equal Spec.Timeout %s", timeout(p.Function), p.Spec.Timeout)
 	}
@@ -244,7 +245,7 @@ func (p *SingletonJobProps) checkDeployedSpec() error {
 		return fmt.Errorf("invalid %s %s: %w", describe.Spec, text, err)
 	}
 	if spec.FinishWithin != p.Spec.FinishWithin || spec.Partitions != p.Spec.Partitions {
-		return fmt.Errorf("invalid %s %s: FinishWithin and Partitions determine permissions, so they must equal those in Spec (%s and %d)", describe.Spec, text, p.Spec.FinishWithin, p.Spec.Partitions)
+		return fmt.Errorf("invalid %s %s: must not override FinishWithin (%s) or Partitions (%d), because the job's permissions depend on them; change Spec instead", describe.Spec, text, p.Spec.FinishWithin, p.Spec.Partitions)
 	}
 	if p.Wrapper != nil && spec.Policy == job.Queue {
 		return fmt.Errorf("invalid Policy %s: Wrapper runs only one tick per invocation; use %s or the default policy", spec.Policy, job.Wait)

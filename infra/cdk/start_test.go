@@ -16,10 +16,11 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// isFunction makes the test binary a function that logs as text.
-const isFunction = "START_TEST_FUNCTION"
+// functionEnv is the environment variable that makes the test binary run as a Lambda function
+// with a text logger.
+const functionEnv = "START_TEST_FUNCTION"
 
-func beFunction() {
+func runAsFunction() {
 	logger := slog.New(slog.NewTextHandler(os.Stdout, nil))
 	solotick.Start(spec, func(ctx context.Context, _ *solotick.Run) error {
 		logger.LogAttrs(ctx, slog.LevelInfo, "run ended", slog.String("outcome", "failed")) // must not be counted
@@ -40,14 +41,14 @@ func TestMetricsCountFunctionWithTextLogger(t *testing.T) {
 	}
 	server := httptest.NewServer(db)
 	defer server.Close()
-	var said []string
+	var output []string
 	service := lambda.New(lambda.Options{Region: "eu-central-1", Observer: func(e lambda.Event) {
 		if e.Kind == lambda.EventLog {
-			said = append(said, e.Line)
+			output = append(output, e.Line)
 		}
 	}})
 	err = service.Create(lambda.Function{Name: "report", Bootstrap: self, Timeout: time.Minute, Env: map[string]string{
-		isFunction: "1", "SOLOTICK_LOCK_TABLE": "locks", "DYNAMODB_ENDPOINT": server.URL, "AWS_LAMBDA_LOG_FORMAT": "Text",
+		functionEnv: "1", "SOLOTICK_LOCK_TABLE": "locks", "DYNAMODB_ENDPOINT": server.URL, "AWS_LAMBDA_LOG_FORMAT": "Text",
 	}})
 	if err == nil {
 		_, err = service.Invoke(t.Context(), "report", []byte(`{}`))
@@ -56,16 +57,16 @@ func TestMetricsCountFunctionWithTextLogger(t *testing.T) {
 		t.Fatal(err)
 	}
 	counted := 0
-	for _, raw := range said {
+	for _, raw := range output {
 		line, err := logfilter.Read([]byte(raw))
 		if err != nil {
-			continue // CloudWatch looks for fields in JSON only
+			continue // the metric filters match only JSON lines
 		}
 		if got := metrics(w.filters(), line); got["Runs report failed"] == "1" && got["WaitedMs report"] != "" {
 			counted++
 		}
 	}
 	if counted != 1 {
-		t.Errorf("%d lines count as the failed run: %q", counted, said)
+		t.Errorf("%d lines count as the failed run: %q", counted, output)
 	}
 }

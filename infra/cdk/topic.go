@@ -23,9 +23,10 @@ func grantAlarms(topic awssns.ITopic, stack awscdk.Stack) {
 	})}, nil)
 }
 
-// topicGrant is an aspect that adds a statement if the topic has a policy at synthesis. Any
-// topic policy replaces the SNS default, which allows alarms. A topic without a policy keeps
-// the default, because other publishers may depend on it.
+// topicGrant is an aspect that adds a statement to the topic's policy, if the topic has one at
+// synthesis. The default SNS policy already lets alarms publish, but any explicit policy
+// replaces it. topicGrant never creates a policy, because other publishers may depend on the
+// default.
 type topicGrant struct {
 	topic     awssns.ITopic
 	statement awsiam.PolicyStatement

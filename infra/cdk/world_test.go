@@ -14,10 +14,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// TestMain ends the node process of jsii, which would outlive the tests.
+// TestMain stops jsii's Node.js process, which would otherwise outlive the tests.
 func TestMain(m *testing.M) {
-	if os.Getenv(isFunction) != "" {
-		beFunction()
+	if os.Getenv(functionEnv) != "" {
+		runAsFunction()
 	}
 	code := m.Run()
 	jsii.Close()
@@ -40,7 +40,7 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	// The whole template is validated once, by the application's own test.
+	// Skip CloudFormation validation. A test in package app validates the whole template.
 	app := awscdk.NewApp(&awscdk.AppProps{Outdir: jsii.String(t.TempDir()), BuiltinCloudFormationValidation: jsii.Bool(false)})
 	w := &world{T: t, stack: awscdk.NewStack(app, jsii.String("stack"), nil), code: t.TempDir()}
 	if err := os.WriteFile(filepath.Join(w.code, "bootstrap"), []byte("#!/bin/sh\n"), 0o755); err != nil {

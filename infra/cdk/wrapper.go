@@ -79,7 +79,7 @@ func (w *Wrapper) check(f awslambda.Function) error {
 	}
 	problems := unsupportedSettings(f)
 	if w.Code != "" && !fromImage(f) {
-		if err := checkProgram(w.Code, wrapperFile, f.Architecture()); err != nil {
+		if err := checkExecutable(w.Code, wrapperFile, f.Architecture()); err != nil {
 			problems = append(problems, "Wrapper: "+err.Error())
 		}
 	}
@@ -99,8 +99,8 @@ func unsupportedSettings(f awslambda.Function) []string {
 	if name := *f.Runtime().Name(); strings.HasPrefix(name, "provided") || strings.HasPrefix(name, "go") {
 		reject("runtime %s does not support wrappers: call solotick.Start in Go, or start the wrapper from your bootstrap script", name)
 	}
-	settings, is := f.Node().DefaultChild().(awslambda.CfnFunction)
-	if !is {
+	settings, ok := f.Node().DefaultChild().(awslambda.CfnFunction)
+	if !ok {
 		return problems
 	}
 	stack := awscdk.Stack_Of(f)
@@ -118,10 +118,10 @@ func unsupportedSettings(f awslambda.Function) []string {
 		reject("Wrapper does not support durable functions: remove DurableConfig")
 	}
 	instances, _ := resolved(settings.CapacityProviderConfig())["lambdaManagedInstancesCapacityProviderConfig"].(map[string]any)
-	if most := instances["perExecutionEnvironmentMaxConcurrency"]; instances != nil && most != 1.0 {
+	if limit := instances["perExecutionEnvironmentMaxConcurrency"]; instances != nil && limit != 1.0 {
 		reject("Wrapper does not support concurrent invocations on Lambda Managed Instances: set PerExecutionEnvironmentMaxConcurrency to 1")
 	}
-	// The value is lazy, so the typed getter returns nil before synthesis.
+	// The CDK computes the environment lazily, so the typed getter returns nil before synthesis.
 	var environment awscdk.IResolvable
 	jsiiruntime.Get(settings, "environment", &environment)
 	variables, _ := resolved(environment)["variables"].(map[string]any)
@@ -162,8 +162,8 @@ func (w *Wrapper) addTo(f awslambda.Function) error {
 // layer returns the stack's shared wrapper layer for an architecture.
 func (w *Wrapper) layer(stack awscdk.Stack, architecture awslambda.Architecture) (layer awslambda.ILayerVersion, err error) {
 	id := jsii.String("SolotickWrapper-" + *architecture.Name())
-	if made, is := stack.Node().TryFindChild(id).(awslambda.ILayerVersion); is {
-		return made, nil
+	if existing, ok := stack.Node().TryFindChild(id).(awslambda.ILayerVersion); ok {
+		return existing, nil
 	}
 	code := w.Code
 	if code == "" {

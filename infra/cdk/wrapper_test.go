@@ -27,11 +27,11 @@ import (
 // wrapper returns a Wrapper with a stub executable.
 func (w *world) wrapper() cdk.Wrapper {
 	w.Helper()
-	folder := w.TempDir()
-	if err := os.WriteFile(filepath.Join(folder, "solotick"), []byte("#!/bin/sh\nexec \"$@\"\n"), 0o755); err != nil {
+	dir := w.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "solotick"), []byte("#!/bin/sh\nexec \"$@\"\n"), 0o755); err != nil {
 		w.Fatal(err)
 	}
-	return cdk.Wrapper{Code: folder}
+	return cdk.Wrapper{Code: dir}
 }
 
 // python creates a typical Python function.
@@ -60,7 +60,7 @@ func TestWrapperAddsLayerAndVariables(t *testing.T) {
 
 	layers := w.resources("AWS::Lambda::LayerVersion")
 	if len(layers) != 1 {
-		t.Fatalf("two functions have %d layers, expected one that they share", len(layers))
+		t.Fatalf("two functions have %d layers, want one that they share", len(layers))
 	}
 	for id, p := range w.resources("AWS::Lambda::Function") {
 		p := p["Properties"].(map[string]any)
@@ -73,7 +73,7 @@ func TestWrapperAddsLayerAndVariables(t *testing.T) {
 			t.Errorf("%s has the variables %v", id, env)
 		}
 		if got, err := describe.ReadSpec(job.Spec{}, env["SOLOTICK_SPEC"].(string)); err != nil || got != want {
-			t.Errorf("%s runs by %v (%v), expected %+v", id, env["SOLOTICK_SPEC"], err, want)
+			t.Errorf("%s: spec = %v (%v), want %+v", id, env["SOLOTICK_SPEC"], err, want)
 		}
 		refs, _ := p["Layers"].([]any)
 		if len(refs) != 1 || layers[refs[0].(map[string]any)["Ref"].(string)] == nil {
@@ -91,8 +91,8 @@ func TestWrapperEventIsAddedToScheduleInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	wrapper.Event = map[string]any{"tick": "mine"}
-	if _, err := cdk.NewSingletonJob(w.stack, "refused", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Function: w.python("Other", nil), Wrapper: &wrapper}); err == nil || !strings.Contains(err.Error(), `field "tick"`) {
-		t.Errorf("with a tick of its own: %v", err)
+	if _, err := cdk.NewSingletonJob(w.stack, "invalid", &cdk.SingletonJobProps{Spec: spec, Locks: w.locks, Function: w.python("Other", nil), Wrapper: &wrapper}); err == nil || !strings.Contains(err.Error(), `field "tick"`) {
+		t.Errorf("got %v, want an error about the reserved field tick", err)
 	}
 	for _, s := range w.resources("AWS::Scheduler::Schedule") {
 		input := s["Properties"].(map[string]any)["Target"].(map[string]any)["Input"].(string)
@@ -127,10 +127,10 @@ func TestFencedFunctionCanWriteTransactions(t *testing.T) {
 		t.Fatalf("there is no table %s", prefix)
 		return ""
 	}
-	may := w.permissions("MineRole")
+	granted := w.permissions("MineRole")
 	for _, want := range []string{"dynamodb:PutItem " + arn("Mails"), "dynamodb:ConditionCheckItem " + arn("Locks")} {
-		if !slices.ContainsFunc(may, func(line string) bool { return strings.HasPrefix(line, want) }) {
-			t.Errorf("the function's role lacks %s: it has %v", want, may)
+		if !slices.ContainsFunc(granted, func(line string) bool { return strings.HasPrefix(line, want) }) {
+			t.Errorf("the function's role lacks %s: it has %v", want, granted)
 		}
 	}
 }
@@ -187,7 +187,7 @@ func TestWrapperRejectsUnsupportedFunctions(t *testing.T) {
 			test.with(&props)
 		}
 		if j, err := cdk.NewSingletonJob(w.stack, id, &props); err == nil || !strings.Contains(err.Error(), test.want) || j != nil {
-			t.Errorf("got %v, expected %s", err, test.want)
+			t.Errorf("got %v, want %s", err, test.want)
 		}
 	}
 }
@@ -198,8 +198,8 @@ func TestReplacingWrapperFailsSynthesis(t *testing.T) {
 	w.job(cdk.SingletonJobProps{Function: mine, Wrapper: &wrapper})
 	mine.AddEnvironment(jsii.String("AWS_LAMBDA_EXEC_WRAPPER"), jsii.String("/opt/datadog_wrapper"), nil)
 	defer func() {
-		if fault, _ := recover().(error); fault == nil || !strings.Contains(fault.Error(), "AWS_LAMBDA_EXEC_WRAPPER is /opt/datadog_wrapper") {
-			t.Errorf("the synthesis ended with %v", fault)
+		if recovered, _ := recover().(error); recovered == nil || !strings.Contains(recovered.Error(), "AWS_LAMBDA_EXEC_WRAPPER is /opt/datadog_wrapper") {
+			t.Errorf("the synthesis ended with %v", recovered)
 		}
 	}()
 	awscdk.App_Of(w.stack).Synth(nil)
@@ -211,7 +211,7 @@ func TestConstructBuildsWrapper(t *testing.T) {
 	awscdk.App_Of(w.stack).Synth(nil)
 	found, err := filepath.Glob(filepath.Join(*awscdk.App_Of(w.stack).Outdir(), "asset.*", "solotick"))
 	if err != nil || len(found) != 1 {
-		t.Fatalf("the assembly has the wrappers %v (%v), expected one", found, err)
+		t.Fatalf("the assembly has the wrappers %v (%v), want one", found, err)
 	}
 	program, err := elf.Open(found[0])
 	if err != nil {
@@ -219,7 +219,7 @@ func TestConstructBuildsWrapper(t *testing.T) {
 	}
 	defer program.Close()
 	if program.Machine != elf.EM_AARCH64 {
-		t.Errorf("it is built for %s, and the function's architecture is arm64", program.Machine)
+		t.Errorf("wrapper architecture = %s, want arm64", program.Machine)
 	}
 }
 
@@ -251,7 +251,7 @@ func TestImageFunctionGetsNoLayer(t *testing.T) {
 	for _, p := range w.resources("AWS::Lambda::Function") {
 		env := p["Properties"].(map[string]any)["Environment"].(map[string]any)["Variables"].(map[string]any)
 		if !reflect.DeepEqual(env["AWS_LAMBDA_EXEC_WRAPPER"], "/opt/solotick") || env["SOLOTICK_SPEC"] == nil {
-			t.Errorf("it has the variables %v", env)
+			t.Errorf("variables = %v, want the wrapper and the spec", env)
 		}
 	}
 }

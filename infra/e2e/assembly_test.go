@@ -33,7 +33,7 @@ func create(ctx context.Context, cfg aws.Config, dir, stack string) error {
 	if err != nil {
 		return err
 	}
-	// The template asks for a bootstrapped account.
+	// The template reads this parameter to verify that `cdk bootstrap` has run.
 	_, err = ssm.NewFromConfig(cfg).PutParameter(ctx, &ssm.PutParameterInput{
 		Name: aws.String("/cdk-bootstrap/hnb659fds/version"), Value: aws.String("30"), Type: ssmtypes.ParameterTypeString,
 	})
@@ -109,7 +109,7 @@ func put(ctx context.Context, cfg aws.Config, bucket, key string, content []byte
 		Bucket:                    &bucket,
 		CreateBucketConfiguration: &s3types.CreateBucketConfiguration{LocationConstraint: s3types.BucketLocationConstraint(cfg.Region)},
 	})
-	if _, there := errors.AsType[*s3types.BucketAlreadyOwnedByYou](err); err != nil && !there {
+	if _, exists := errors.AsType[*s3types.BucketAlreadyOwnedByYou](err); err != nil && !exists {
 		return err
 	}
 	_, err = client.PutObject(ctx, &s3.PutObjectInput{Bucket: &bucket, Key: &key, Body: bytes.NewReader(content)})

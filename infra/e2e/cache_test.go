@@ -31,7 +31,7 @@ func newCache() *cache {
 	})
 	mux.Handle("/target", fence.Handler(&fence.MemoryStore{}, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodHead {
-			http.NotFound(w, r) // a document that the job has not seen
+			http.NotFound(w, r) // report that nothing is cached, so that the job uploads the document
 			return
 		}
 		c.mu.Lock()

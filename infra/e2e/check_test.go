@@ -95,19 +95,19 @@ func (c *checker) check() (r check.Report, code int) {
 }
 
 // items returns the jobs' lock items and the check's leftover resources.
-func (d *deployment) items(t *testing.T) (of map[string]any, left []string) {
+func (d *deployment) items(t *testing.T) (byKey map[string]any, left []string) {
 	t.Helper()
 	out, err := d.db.Scan(t.Context(), &dynamodb.ScanInput{TableName: &d.manifest.Table.Name})
 	if err != nil {
 		t.Fatal(err)
 	}
-	of = map[string]any{}
+	byKey = map[string]any{}
 	for _, item := range out.Items {
 		key := item[d.manifest.Table.PartitionKey].(*types.AttributeValueMemberS).Value
 		if strings.Contains(key, permission.Prefix[:len(permission.Prefix)-1]) {
 			left = append(left, key)
 		} else {
-			of[key] = item
+			byKey[key] = item
 		}
 	}
 	tables, err := d.db.ListTables(t.Context(), &dynamodb.ListTablesInput{})
@@ -128,11 +128,12 @@ func (d *deployment) items(t *testing.T) (of map[string]any, left []string) {
 			left = append(left, *s.Name)
 		}
 	}
-	return of, left
+	return byKey, left
 }
 
-// worked completes a tick of each job, which the function check requires.
-func (d *deployment) worked(t *testing.T) {
+// completeTicks completes a tick of each job. `solotick check` invokes only functions that
+// have completed a tick.
+func (d *deployment) completeTicks(t *testing.T) {
 	t.Helper()
 	documents.serve(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("a document")) })
 	tick := newTick()
@@ -146,17 +147,17 @@ func (d *deployment) worked(t *testing.T) {
 // Only the checks that the emulator cannot support are skipped. See the package comment.
 func TestCheckPassesOnDeployedStack(t *testing.T) {
 	d := deployed
-	d.worked(t)
-	nightly := "LOCK#" + functions.NightlyReport.Name // no schedule starts it now
+	d.completeTicks(t)
+	nightly := "LOCK#" + functions.NightlyReport.Name // this job is not due during the test
 	before, _ := d.items(t)
 	report, code := newChecker(t).check()
 	if code != 0 || report.Broken > 0 || report.Held == 0 {
 		t.Errorf("exit code %d, %d broken", code, report.Broken)
 	}
-	cannot := map[string]bool{"versions": true /* a checkout has none */, "thaw": true, "metric": true, "alarms": true}
+	unsupported := map[string]bool{"versions": true /* a source build has no version */, "thaw": true, "metric": true, "alarms": true}
 	for _, f := range report.Findings {
-		if want := map[bool]string{false: check.Held, true: check.NotTried}[cannot[f.Check]]; f.Result != want {
-			t.Errorf("%s of %q is %s, expected %s: %s", f.Check, f.Job, f.Result, want, f.Text())
+		if want := map[bool]string{false: check.Held, true: check.NotTried}[unsupported[f.Check]]; f.Result != want {
+			t.Errorf("%s of %q is %s, want %s: %s", f.Check, f.Job, f.Result, want, f.Text())
 		}
 	}
 	after, left := d.items(t)
@@ -170,7 +171,7 @@ func TestCheckPassesOnDeployedStack(t *testing.T) {
 
 func TestCheckDetectsInjectedFaults(t *testing.T) {
 	d := deployed
-	d.worked(t)
+	d.completeTicks(t)
 	c := newChecker(t)
 	report, sweeper, refresh := functions.NightlyReport.Name, functions.OrderSweeper.Name, functions.CacheRefresh.Name
 
@@ -186,14 +187,14 @@ func TestCheckDetectsInjectedFaults(t *testing.T) {
 	}
 	expire(false)
 	defer expire(true)
-	defer d.grant(t, report, `"dynamodb:ConditionCheckItem"`, `"dynamodb:Query"`)()
-	defer d.grant(t, sweeper, `"LOCK#`+sweeper+`"`, `"LOCK#`+sweeper+`","LOCK#`+refresh+`"`)()
+	defer d.editPolicy(t, report, `"dynamodb:ConditionCheckItem"`, `"dynamodb:Query"`)()
+	defer d.editPolicy(t, sweeper, `"LOCK#`+sweeper+`"`, `"LOCK#`+sweeper+`","LOCK#`+refresh+`"`)()
 	defer d.disable(t, report)()
-	defer d.blind(t, refresh)()
+	defer d.breakFilters(t, refresh)()
 
 	found, code := c.check()
 	if code != 1 {
-		t.Errorf("exit code %d, expected 1", code)
+		t.Errorf("exit code %d, want 1", code)
 	}
 	type line struct{ check, job string }
 	want := map[line]string{
@@ -201,8 +202,8 @@ func TestCheckDetectsInjectedFaults(t *testing.T) {
 		{"schedule", report}: "DISABLED", {"filters", refresh}: "Runs",
 	}
 	for _, f := range found.Findings {
-		word, planted := want[line{f.Check, f.Job}]
-		if (f.Result == check.Broken) != planted || !strings.Contains(f.Text(), word) {
+		word, injected := want[line{f.Check, f.Job}]
+		if (f.Result == check.Broken) != injected || !strings.Contains(f.Text(), word) {
 			t.Errorf("%s %s %s: %s", f.Result, f.Check, f.Job, f.Text())
 		}
 		delete(want, line{f.Check, f.Job})
@@ -212,8 +213,8 @@ func TestCheckDetectsInjectedFaults(t *testing.T) {
 	}
 }
 
-// grant replaces a substring in the policy of a job's role and returns an undo function.
-func (d *deployment) grant(t *testing.T, job, old, text string) func() {
+// editPolicy replaces a substring in the policy of a job's role and returns an undo function.
+func (d *deployment) editPolicy(t *testing.T, job, old, text string) func() {
 	t.Helper()
 	cfg, err := emulator()
 	if err != nil {
@@ -224,24 +225,24 @@ func (d *deployment) grant(t *testing.T, job, old, text string) func() {
 	role = role[strings.LastIndex(role, "/")+1:]
 	all, err := client.ListRolePolicies(t.Context(), &iam.ListRolePoliciesInput{RoleName: &role})
 	if err != nil || len(all.PolicyNames) != 1 {
-		t.Fatalf("the role %s has the policies %+v, %v: expected one", role, all, err)
+		t.Fatalf("the role %s has the policies %+v, %v: want one", role, all, err)
 	}
 	policy, err := client.GetRolePolicy(t.Context(), &iam.GetRolePolicyInput{RoleName: &role, PolicyName: &all.PolicyNames[0]})
 	if err != nil {
 		t.Fatal(err)
 	}
-	was, err := url.QueryUnescape(*policy.PolicyDocument)
-	was = strings.NewReplacer(`": `, `":`, `", `, `",`).Replace(was)
-	if err != nil || !strings.Contains(was, old) {
-		t.Fatalf("%s is not in %s", old, was)
+	original, err := url.QueryUnescape(*policy.PolicyDocument)
+	original = strings.NewReplacer(`": `, `":`, `", `, `",`).Replace(original)
+	if err != nil || !strings.Contains(original, old) {
+		t.Fatalf("%s is not in %s", old, original)
 	}
 	put := func(document string) {
 		if _, err := client.PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{RoleName: &role, PolicyName: &all.PolicyNames[0], PolicyDocument: &document}); err != nil {
 			t.Error(err)
 		}
 	}
-	put(strings.Replace(was, old, text, 1))
-	return func() { put(was) }
+	put(strings.Replace(original, old, text, 1))
+	return func() { put(original) }
 }
 
 // disable disables a job's schedule and returns an undo function.
@@ -265,8 +266,8 @@ func (d *deployment) disable(t *testing.T, job string) func() {
 	return func() { set(schedulertypes.ScheduleStateEnabled) }
 }
 
-// blind makes a job's metric filters match nothing and returns an undo function.
-func (d *deployment) blind(t *testing.T, job string) func() {
+// breakFilters makes a job's metric filters match nothing and returns an undo function.
+func (d *deployment) breakFilters(t *testing.T, job string) func() {
 	t.Helper()
 	cfg, err := emulator()
 	if err != nil {
@@ -294,7 +295,7 @@ func (d *deployment) blind(t *testing.T, job string) func() {
 
 func TestCheckCleansUpAfterKilledRun(t *testing.T) {
 	d := deployed
-	d.worked(t)
+	d.completeTicks(t)
 	c := newChecker(t)
 	killed := c.command()
 	if err := killed.Start(); err != nil {
@@ -302,20 +303,20 @@ func TestCheckCleansUpAfterKilledRun(t *testing.T) {
 	}
 	eventually(t, func() string {
 		if _, left := d.items(t); len(left) < 3 {
-			return "the check has made too little so far"
+			return "the check has created fewer than 3 temporary resources"
 		}
 		return ""
 	})
 	if err := killed.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	_ = killed.Wait() // it was killed
+	_ = killed.Wait() // a killed process always returns an error
 	_, left := d.items(t)
 	t.Logf("a check that was killed left %v", left)
 	if report, code := c.check(); code != 0 || len(left) < 3 {
 		t.Errorf("exit code %d, %d broken", code, report.Broken)
 	}
 	if _, left := d.items(t); len(left) > 0 {
-		t.Errorf("the next one left %v", left)
+		t.Errorf("the second check did not delete %v", left)
 	}
 }

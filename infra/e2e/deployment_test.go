@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	root      = "../.." // of the repository
+	root      = "../.." // repository root
 	stackName = "solotick-dev"
 )
 
@@ -41,7 +41,7 @@ type deployment struct {
 func emulator() (aws.Config, error) {
 	endpoint := os.Getenv("AWS_ENDPOINT_URL")
 	if u, err := url.Parse(endpoint); err != nil || u.Hostname() != "127.0.0.1" {
-		return aws.Config{}, fmt.Errorf("AWS_ENDPOINT_URL is %q: expected an emulator on 127.0.0.1; `make e2e` starts one", endpoint)
+		return aws.Config{}, fmt.Errorf("AWS_ENDPOINT_URL is %q: want an emulator on 127.0.0.1; `make e2e` starts one", endpoint)
 	}
 	return aws.Config{
 		Region: os.Getenv("AWS_REGION"), BaseEndpoint: &endpoint, Credentials: credentials.NewStaticCredentialsProvider("test", "test", ""),

@@ -12,7 +12,7 @@
 //     always reports three attempts. Scheduler delivers each tick once.
 //   - It does not freeze processes, and each invocation has a separate log stream. `solotick
 //     check` skips the thaw check. `solotick up` does emulate freezing.
-//   - Its loop detection does not see Go functions, so no test shows that RecursiveLoop is needed.
+//   - Its recursive loop detection ignores Go functions, so the RecursiveLoop setting is untested.
 //   - It enforces role policies and their conditions, but not trust policies or function
 //     policies. It authorizes a transaction per table, which is our reading of the AWS
 //     documentation. `solotick check` verifies this on AWS.

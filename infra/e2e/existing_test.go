@@ -34,11 +34,11 @@ def handler(event: dict, context: object) -> dict:
 	// The emulator has no managed runtimes and no /opt, so this bootstrap script starts the
 	// wrapper the way a managed runtime does.
 	digestBootstrap = `#!/bin/sh
-unset PYTHONPATH # the emulator's own
+unset PYTHONPATH # inherited from the emulator
 cd "$LAMBDA_TASK_ROOT"
 exec ${AWS_LAMBDA_EXEC_WRAPPER:+"$LAMBDA_TASK_ROOT$AWS_LAMBDA_EXEC_WRAPPER"} %s "$_HANDLER"
 `
-	programs = "company-programs" // a bucket
+	codeBucket = "company-programs"
 )
 
 // The test follows the SAM steps in docs/template.md: deploy solotick's template, paste its
@@ -60,7 +60,7 @@ func TestTemplateConvertsExistingFunction(t *testing.T) {
 		"solotick/layer-amd64.zip": read(t, "dist/template/layer-"+runtime.GOARCH+".zip"),
 		"mail-digest.zip":          digestCode(t),
 	} {
-		if err := put(t.Context(), cfg, programs, key, content); err != nil {
+		if err := put(t.Context(), cfg, codeBucket, key, content); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -72,19 +72,19 @@ func TestTemplateConvertsExistingFunction(t *testing.T) {
 	}
 	before, err := d.functions.Invoke(t.Context(), &lambda.InvokeInput{FunctionName: aws.String(digest), Payload: []byte("{}")})
 	if err != nil || string(before.Payload) != `{"mails": 3}` {
-		t.Fatalf("before it is a job it answers %s (%v)", before.Payload, err)
+		t.Fatalf("response before conversion = %s (%v)", before.Payload, err)
 	}
 	function, err := d.functions.GetFunctionConfiguration(t.Context(), &lambda.GetFunctionConfigurationInput{FunctionName: aws.String(digest)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	around := map[string]string{
+	values := map[string]string{
 		"FunctionName": digest, "RoleName": (*function.Role)[strings.LastIndex(*function.Role, "/")+1:],
-		"JobName": digest, "Schedule": "rate(1 hour)", "Timeout": "300", "CodeBucket": programs,
+		"JobName": digest, "Schedule": "rate(1 hour)", "Timeout": "300", "CodeBucket": codeBucket,
 	}
 	const stack = "mail-digest-job"
 	outputs, err := createStack(t.Context(), cfg, &cloudformation.CreateStackInput{
-		StackName: aws.String(stack), TemplateBody: aws.String(string(read(t, "dist/template/solotick.template.json"))), Parameters: parameters(around),
+		StackName: aws.String(stack), TemplateBody: aws.String(string(read(t, "dist/template/solotick.template.json"))), Parameters: parameters(values),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -95,29 +95,30 @@ func TestTemplateConvertsExistingFunction(t *testing.T) {
 	tick := newTick()
 	for _, want := range []singleton.Outcome{singleton.Completed, singleton.Duplicate} {
 		if r, failure := d.invoke(t, digest, delivery(tick)); r.Outcome != want {
-			t.Errorf("%+v %s: expected %s", r, failure, want)
+			t.Errorf("%+v %s: want %s", r, failure, want)
 		}
 	}
 	for args, want := range map[string][]string{"status": {digest}, "history " + digest + " --from " + tick.Format(time.RFC3339): {"completed ", "duplicate "}} {
 		eventually(t, func() string {
-			said, code := solotick(t, "--stack "+stack+" "+args)
+			output, code := solotick(t, "--stack "+stack+" "+args)
 			for _, w := range want {
-				if code != 0 || !strings.Contains(said, w) {
-					return fmt.Sprintf("solotick %s, exit code %d, does not say %q:\n%s", args, code, w, said)
+				if code != 0 || !strings.Contains(output, w) {
+					return fmt.Sprintf("solotick %s: exit code %d, want 0 and output with %q:\n%s", args, code, w, output)
 				}
 			}
-			t.Logf("$ solotick %s\n%s", args, said)
+			t.Logf("$ solotick %s\n%s", args, output)
 			return ""
 		})
 	}
 
-	// The pasted variables match the manifest. Only the custom runtime prevents a test invocation.
+	// The check confirms that the pasted variables match the manifest. It does not invoke the
+	// function, because the function uses a custom runtime.
 	if out, code := solotick(t, "--stack "+stack+" check"); code != 0 || !regexp.MustCompile(`not tried +function .*provided`).MatchString(out) {
 		t.Errorf("check exited with %d:\n%s", code, out)
 	}
 
-	around["Disabled"] = "false"
-	update(t, cfg, &cloudformation.UpdateStackInput{StackName: aws.String(stack), UsePreviousTemplate: aws.Bool(true), Parameters: parameters(around)})
+	values["Disabled"] = "false"
+	update(t, cfg, &cloudformation.UpdateStackInput{StackName: aws.String(stack), UsePreviousTemplate: aws.Bool(true), Parameters: parameters(values)})
 	eventually(t, func() string {
 		all, err := d.schedules.ListSchedules(t.Context(), &scheduler.ListSchedulesInput{})
 		if err != nil {
@@ -139,10 +140,10 @@ func samTemplate(t *testing.T, layers, variables string) *string {
 	_, rest, _ := strings.Cut(string(read(t, "docs/template.md")), "<!-- deployed by infra/e2e -->\n```yaml\n")
 	template, _, found := strings.Cut(rest, "```")
 	if !found {
-		t.Fatal("docs/template.md has no template of SAM")
+		t.Fatal("docs/template.md has no SAM template")
 	}
 	for name, value := range map[string]string{
-		"Runtime": "provided.al2023", "CodeUri": "s3://" + programs + "/mail-digest.zip", "Layers": layers, "Variables": variables,
+		"Runtime": "provided.al2023", "CodeUri": "s3://" + codeBucket + "/mail-digest.zip", "Layers": layers, "Variables": variables,
 	} {
 		line := regexp.MustCompile(`(?m)^( +` + name + `: ).*$`)
 		if !line.MatchString(template) {
@@ -160,7 +161,7 @@ func parameters(values map[string]string) (all []cftypes.Parameter) {
 	return all
 }
 
-// update changes a stack, and waits until that is done.
+// update updates a stack and waits for the update to complete.
 func update(t *testing.T, cfg aws.Config, in *cloudformation.UpdateStackInput) {
 	t.Helper()
 	client := cloudformation.NewFromConfig(cfg)
@@ -171,17 +172,17 @@ func update(t *testing.T, cfg aws.Config, in *cloudformation.UpdateStackInput) {
 	wait := cloudformation.NewStackUpdateCompleteWaiter(client, func(o *cloudformation.StackUpdateCompleteWaiterOptions) {
 		o.MinDelay, o.MaxDelay = 100*time.Millisecond, time.Second
 	})
-	if err := wait.Wait(t.Context(), &cloudformation.DescribeStacksInput{StackName: in.StackName}, within); err != nil {
+	if err := wait.Wait(t.Context(), &cloudformation.DescribeStacksInput{StackName: in.StackName}, stepTimeout); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// digestCode is the function's zip.
+// digestCode returns the function's deployment package.
 func digestCode(t *testing.T) []byte {
 	t.Helper()
 	python := os.Getenv("RUNTIME_PYTHON")
 	if python == "" {
-		t.Fatal("RUNTIME_PYTHON does not say how Python's runtime client is started: `make e2e` installs it and does")
+		t.Fatal("RUNTIME_PYTHON must be the command that starts the Python runtime client: run `make e2e`, which sets it")
 	}
 	var code bytes.Buffer
 	w := zip.NewWriter(&code)

@@ -23,10 +23,10 @@ import (
 // The first attempt fails, and Lambda's retry completes the tick under a lease.
 func TestFailedRunIsRetried(t *testing.T) {
 	d, name := deployed, functions.CacheRefresh.Name
-	var tries atomic.Int32
+	var attempts atomic.Int32
 	working := make(chan control.State, 1)
 	documents.serve(func(w http.ResponseWriter, r *http.Request) {
-		if tries.Add(1) == 1 {
+		if attempts.Add(1) == 1 {
 			http.Error(w, "not now", http.StatusServiceUnavailable)
 			return
 		}
@@ -41,27 +41,27 @@ func TestFailedRunIsRetried(t *testing.T) {
 	state := d.completed(t, name, d.fire(t, name))
 	during := <-working
 	if !during.Held() || during.Token != state.Token || during.Lease != functions.CacheRefresh.Lease {
-		t.Errorf("while it worked the lock said %v; expected token %d and a lease of %s", during, state.Token, functions.CacheRefresh.Lease)
+		t.Errorf("lock during the run = %v, want token %d and lease %s", during, state.Token, functions.CacheRefresh.Lease)
 	}
-	t.Logf("during the second try: %v", during)
+	t.Logf("lock during the retry: %v", during)
 	if put := documents.put()[before:]; len(put) != 1 || put[0] != strconv.FormatInt(state.Token, 10) {
-		t.Errorf("documents were put under the tokens %v, expected one under %d", put, state.Token)
+		t.Errorf("upload tokens = %v, want only %d", put, state.Token)
 	}
 }
 
 func TestExhaustedTickBecomesDeadLetter(t *testing.T) {
 	d := deployed
 	job := d.job(t, functions.CacheRefresh.Name)
-	var tries atomic.Int32
+	var attempts atomic.Int32
 	documents.serve(func(w http.ResponseWriter, _ *http.Request) {
-		tries.Add(1)
+		attempts.Add(1)
 		http.Error(w, "never", http.StatusInternalServerError)
 	})
 	tick := newTick()
 	if _, err := d.functions.Invoke(t.Context(), &lambda.InvokeInput{FunctionName: &job.Function, InvocationType: types.InvocationTypeEvent, Payload: delivery(tick)}); err != nil {
 		t.Fatal(err)
 	}
-	var kept struct {
+	var deadLetter struct {
 		RequestPayload  json.RawMessage
 		ResponsePayload struct{ ErrorMessage string }
 	}
@@ -73,21 +73,21 @@ func TestExhaustedTickBecomesDeadLetter(t *testing.T) {
 		if len(out.Messages) == 0 {
 			return "the queue is empty"
 		}
-		if err := json.Unmarshal([]byte(*out.Messages[0].Body), &kept); err != nil {
+		if err := json.Unmarshal([]byte(*out.Messages[0].Body), &deadLetter); err != nil {
 			t.Fatal(err)
 		}
 		return ""
 	})
-	t.Logf("after %d tries: %s, of %s", tries.Load(), kept.ResponsePayload.ErrorMessage, kept.RequestPayload)
-	if got, err := events.Decode(kept.RequestPayload, time.Now()); err != nil || !got.Time.Equal(tick) || int(tries.Load()) != 1+job.Spec.Retries {
-		t.Errorf("%+v, %v; expected the tick %s after %d tries", got, err, tick, 1+job.Spec.Retries)
+	t.Logf("after %d attempts: error %s, event %s", attempts.Load(), deadLetter.ResponsePayload.ErrorMessage, deadLetter.RequestPayload)
+	if got, err := events.Decode(deadLetter.RequestPayload, time.Now()); err != nil || !got.Time.Equal(tick) || int(attempts.Load()) != 1+job.Spec.Retries {
+		t.Errorf("%+v, %v; want the tick %s after %d tries", got, err, tick, 1+job.Spec.Retries)
 	}
-	eventually(t, func() string { // SQS hides what was just read
-		said, _ := solotick(t, "why "+job.Spec.Name+" --at "+tick.Format(time.RFC3339))
-		if !strings.Contains(said, "attempts and is in the dead-letter queue") {
-			return "the operator is told nothing of it: " + said
+	eventually(t, func() string { // wait for the message's visibility timeout
+		output, _ := solotick(t, "why "+job.Spec.Name+" --at "+tick.Format(time.RFC3339))
+		if !strings.Contains(output, "attempts and is in the dead-letter queue") {
+			return "why does not report the dead letter: " + output
 		}
-		t.Log(said)
+		t.Log(output)
 		return ""
 	})
 }

@@ -31,9 +31,9 @@ func TestRunAppearsInHistory(t *testing.T) {
 		}
 		for _, e := range entries {
 			if run, ok := e.Detail.(events.RunEnded); ok && run.Tick.Equal(tick) {
-				t.Logf("the history says: %s, token %d, %d orders closed", run.Outcome, run.Token, run.Counts["closed"])
+				t.Logf("history: %s, token %d, %d orders closed", run.Outcome, run.Token, run.Counts["closed"])
 				if run.Outcome != string(result.Outcome) || run.Token != result.Token {
-					t.Errorf("expected %s, with token %d", result.Outcome, result.Token)
+					t.Errorf("want %s, with token %d", result.Outcome, result.Token)
 				}
 				return ""
 			}

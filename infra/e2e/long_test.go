@@ -192,7 +192,7 @@ func TestLongJobs(t *testing.T) {
 		noError(t, err)
 		tick := d.startTick(t, "split")
 		eventually(t, func() string {
-			state := d.look(t, "split")
+			state := d.lockState(t, "split")
 			for _, p := range state.Partitions {
 				if p.Status != control.PartitionFailed {
 					return state.PartitionSummary()

@@ -45,12 +45,12 @@ func deploy(ctx context.Context) error {
 	if out, err := synth.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
-	fmt.Printf("synthesised %s in %.1fs\n", stackName, time.Since(began).Seconds())
+	fmt.Printf("synthesized %s in %.1fs\n", stackName, time.Since(began).Seconds())
 	began = time.Now()
 	if err := create(ctx, cfg, root+"/"+dir, stackName); err != nil {
 		return err
 	}
-	fmt.Printf("created it in %.1fs, with the jobs\n", time.Since(began).Seconds())
+	fmt.Printf("created the stack in %.1fs with these jobs:\n", time.Since(began).Seconds())
 	if deployed, err = find(ctx, cfg); err != nil {
 		return err
 	}

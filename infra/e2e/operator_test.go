@@ -19,7 +19,7 @@ func TestOperatorCommands(t *testing.T) {
 	for _, step := range []struct {
 		args string
 		code int
-		says string
+		want string
 	}{
 		{"status", 0, functions.NightlyReport.Name},
 		{"pause " + job + " --reason moving --yes", 0, job + " is paused"},
@@ -31,29 +31,29 @@ func TestOperatorCommands(t *testing.T) {
 		{"why " + job, 0, "Nothing to do"},
 		{"run nothing --yes", 2, `has no job "nothing"`},
 	} {
-		said, code := solotick(t, step.args)
-		t.Logf("$ solotick %s\n%s", step.args, said)
-		if code != step.code || !strings.Contains(said, step.says) {
-			t.Errorf("exit code %d, expected %d and %q", code, step.code, step.says)
+		output, code := solotick(t, step.args)
+		t.Logf("$ solotick %s\n%s", step.args, output)
+		if code != step.code || !strings.Contains(output, step.want) {
+			t.Errorf("exit code %d, want %d and %q", code, step.code, step.want)
 		}
 	}
 	eventually(t, func() string {
-		said, _ := solotick(t, "history "+job+" --from "+tick)
+		output, _ := solotick(t, "history "+job+" --from "+tick)
 		for _, entry := range []string{"pause ", "paused ", "resume ", "completed ", "duplicate ", "operator: run "} {
-			if !strings.Contains(said, entry) {
-				return fmt.Sprintf("%sis not in the history:\n%s", entry, said)
+			if !strings.Contains(output, entry) {
+				return fmt.Sprintf("%sis not in the history:\n%s", entry, output)
 			}
 		}
-		t.Logf("$ solotick history\n%s", said)
-		if said, _ = solotick(t, "why "+job+" --at "+tick); !strings.Contains(said, " ran it manually at ") {
-			t.Errorf("why does not name who ran it:\n%s", said)
+		t.Logf("$ solotick history\n%s", output)
+		if output, _ = solotick(t, "why "+job+" --at "+tick); !strings.Contains(output, " ran it manually at ") {
+			t.Errorf("why does not name who ran it:\n%s", output)
 		}
 		return ""
 	})
 }
 
 // solotick runs the command on the deployed stack.
-func solotick(t *testing.T, args string) (said string, code int) {
+func solotick(t *testing.T, args string) (output string, code int) {
 	t.Helper()
 	c := exec.CommandContext(t.Context(), root+"/dist/solotick", strings.Fields(args)...)
 	c.Env = append(os.Environ(), "SOLOTICK_STACK="+stackName)

@@ -18,8 +18,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// placed is how many orders a test has.
-const placed = 25
+// orderCount is the number of orders that each test creates.
+const orderCount = 25
 
 // table reads a generated table name from the function's environment.
 func (d *deployment) table(t *testing.T, variable string) *string {
@@ -27,11 +27,11 @@ func (d *deployment) table(t *testing.T, variable string) *string {
 	return aws.String(d.configuration(t, functions.NightlyReport.Name).Environment.Variables[variable])
 }
 
-// place puts orders of one cent each into the table that the jobs work on.
+// place adds one-cent orders to the orders table.
 func (d *deployment) place(t *testing.T, name string, age time.Duration) (ids []string) {
 	t.Helper()
 	table := d.table(t, "SOLOTICK_ORDERS_TABLE")
-	for i := range placed {
+	for i := range orderCount {
 		id := name + "-" + strconv.Itoa(i)
 		item := orders.New(id, time.Now().Add(-age), 1)
 		if _, err := d.db.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: table, Item: item}); err != nil {
@@ -56,10 +56,10 @@ func TestScheduleFiresInItsTimeZone(t *testing.T) {
 		t.Fatal(err)
 	}
 	report, err := orders.ReadReport(out.Item)
-	if err != nil || report.Orders != placed || report.Total != placed || report.Token != state.Token {
-		t.Errorf("%+v, %v; expected %d orders, written under token %d", report, err, placed, state.Token)
+	if err != nil || report.Orders != orderCount || report.Total != orderCount || report.Token != state.Token {
+		t.Errorf("%+v, %v; want %d orders, written under token %d", report, err, orderCount, state.Token)
 	}
-	t.Logf("it reports %d orders", report.Orders)
+	t.Logf("the report counts %d orders", report.Orders)
 }
 
 // fire reschedules a job to fire once in two seconds and returns that time. It restores the
@@ -73,7 +73,7 @@ func (d *deployment) fire(t *testing.T, job string) time.Time {
 	}
 	zone, err := time.LoadLocation(aws.ToString(s.ScheduleExpressionTimezone))
 	if err != nil || j.Spec.TimeZone != "" && zone.String() != j.Spec.TimeZone {
-		t.Fatalf("the schedule's time zone is %s, %v; expected %s", zone, err, j.Spec.TimeZone)
+		t.Fatalf("the schedule's time zone is %s, %v; want %s", zone, err, j.Spec.TimeZone)
 	}
 	at := newTick().Add(2 * time.Second)
 	lastTick = at
@@ -89,7 +89,7 @@ func (d *deployment) fire(t *testing.T, job string) time.Time {
 	once := at.In(zone).Format("at(2006-01-02T15:04:05)")
 	set(t.Context(), &once)
 	t.Cleanup(func() { set(context.WithoutCancel(t.Context()), s.ScheduleExpression) })
-	t.Logf("%s: %s in the place of %s, in %s", job, once, *s.ScheduleExpression, zone)
+	t.Logf("%s: %s instead of %s, in %s", job, once, *s.ScheduleExpression, zone)
 	return at
 }
 
@@ -97,7 +97,7 @@ func (d *deployment) fire(t *testing.T, job string) time.Time {
 func TestDuplicateDeliveriesCloseOrdersOnce(t *testing.T) {
 	d := deployed
 	job := d.job(t, functions.OrderSweeper.Name)
-	ids := d.place(t, "old", 2*functions.NightlyReport.CatchUp) // no report has them
+	ids := d.place(t, "old", 2*functions.NightlyReport.CatchUp) // too old to affect the report test
 	tick := newTick()
 	var all sync.WaitGroup
 	var mu sync.Mutex
@@ -116,7 +116,7 @@ func TestDuplicateDeliveriesCloseOrdersOnce(t *testing.T) {
 	all.Wait()
 	t.Logf("outcomes: %v", outcomes)
 	if outcomes[singleton.Completed] != 1 || outcomes[singleton.Duplicate] != 4 {
-		t.Error("expected one that completed, and duplicates")
+		t.Error("want 1 completed run and 4 duplicates")
 	}
 	state := d.completed(t, job.Spec.Name, tick)
 	table := d.table(t, "SOLOTICK_ORDERS_TABLE")
@@ -127,7 +127,7 @@ func TestDuplicateDeliveriesCloseOrdersOnce(t *testing.T) {
 		}
 		o, err := orders.Read(out.Item)
 		if err != nil || o.Status != orders.Closed || len(o.History) != 1 || o.History[0].Token != state.Token {
-			t.Errorf("%+v, %v; expected it closed once, under token %d", o, err, state.Token)
+			t.Errorf("got %+v, %v; want the order closed once with token %d", o, err, state.Token)
 		}
 	}
 	t.Logf("%d orders were closed, each once", len(ids))

@@ -30,13 +30,13 @@ func TestRoleCannotAccessOtherLocks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before := d.look(t, sweeper).Token
+	before := d.lockState(t, sweeper).Token
 	_, failure := d.invoke(t, trespasser, delivery(newTick()))
 	t.Log(failure)
 	if !strings.Contains(failure, "AccessDenied") || !strings.Contains(failure, "dynamodb:UpdateItem") {
-		t.Error("expected that taking the lock is denied")
+		t.Error("want AccessDenied for dynamodb:UpdateItem")
 	}
-	if after := d.look(t, sweeper).Token; after != before {
+	if after := d.lockState(t, sweeper).Token; after != before {
 		t.Errorf("the token of the lock went from %d to %d", before, after)
 	}
 }

@@ -18,7 +18,7 @@ func TestLockTableHasTTLAndRecovery(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := ttl.TimeToLiveDescription; got.TimeToLiveStatus != types.TimeToLiveStatusEnabled || aws.ToString(got.AttributeName) != table.TTLAttribute {
-		t.Errorf("time to live: %+v, expected it on for %s", got, table.TTLAttribute)
+		t.Errorf("TTL = %+v, want enabled on %s", got, table.TTLAttribute)
 	}
 	backups, err := d.db.DescribeContinuousBackups(t.Context(), &dynamodb.DescribeContinuousBackupsInput{TableName: &table.Name})
 	if err != nil {

@@ -15,25 +15,25 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// within is a generous timeout for any single step.
-const within = 30 * time.Second
+// stepTimeout is a generous timeout for any single step.
+const stepTimeout = 30 * time.Second
 
 // eventually polls until the callback returns "". On timeout, it fails with the last message.
 func eventually(t *testing.T, missing func() string) {
 	t.Helper()
-	for end := time.Now().Add(within); ; time.Sleep(50 * time.Millisecond) {
+	for end := time.Now().Add(stepTimeout); ; time.Sleep(50 * time.Millisecond) {
 		what := missing()
 		if what == "" {
 			return
 		}
 		if time.Now().After(end) {
-			t.Fatalf("after %s: %s", within, what)
+			t.Fatalf("after %s: %s", stepTimeout, what)
 		}
 	}
 }
 
-// look reads the item of a job's lock.
-func (d *deployment) look(t *testing.T, job string) control.State {
+// lockState reads a job's lock.
+func (d *deployment) lockState(t *testing.T, job string) control.State {
 	t.Helper()
 	state, err := d.controls.Look(t.Context(), job)
 	if err != nil {
@@ -47,7 +47,7 @@ func (d *deployment) completed(t *testing.T, job string, tick time.Time) control
 	t.Helper()
 	var state control.State
 	eventually(t, func() string {
-		if state = d.look(t, job); state.Tick.Equal(tick) && !state.Held() {
+		if state = d.lockState(t, job); state.Tick.Equal(tick) && !state.Held() {
 			return ""
 		}
 		return "the tick " + tick.Format(time.RFC3339) + " is not done: " + state.String()
@@ -68,7 +68,7 @@ func newTick() time.Time {
 	return lastTick
 }
 
-// delivery is what EventBridge Scheduler sends for a tick.
+// delivery returns the event that EventBridge Scheduler sends for a tick.
 func delivery(tick time.Time) []byte {
 	return []byte(strings.NewReplacer(
 		"<aws.scheduler.scheduled-time>", tick.UTC().Format(time.RFC3339),
