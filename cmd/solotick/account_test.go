@@ -44,14 +44,14 @@ type testAccount struct {
 
 	OnEvent func(events.Detail) // optional; called after an event is stored
 
-	tb      testing.TB
-	cloud   *cloud.Account // services other than DynamoDB
-	mu      sync.Mutex
-	works   map[string]singleton.Work      // by function
-	returns map[string]json.RawMessage     // return values of non-Go functions
-	killed  map[string]bool                // functions that crash during their next run
-	letters map[string][]lambda.DeadLetter // by function
-	deny    map[string]string              // error codes by operation
+	tb       testing.TB
+	cloud    *cloud.Account // services other than DynamoDB
+	mu       sync.Mutex
+	handlers map[string]singleton.Work      // by function
+	returns  map[string]json.RawMessage     // return values of non-Go functions
+	killed   map[string]bool                // functions that crash during their next run
+	letters  map[string][]lambda.DeadLetter // by function
+	deny     map[string]string              // error codes by operation
 }
 
 // newAccount starts a fake account for the duration of the test. Its jobs complete immediately
@@ -59,7 +59,7 @@ type testAccount struct {
 func newAccount(tb testing.TB, specs ...job.Spec) *testAccount {
 	tb.Helper()
 	a := &testAccount{
-		tb: tb, DB: dynamotest.New(), works: map[string]singleton.Work{}, returns: map[string]json.RawMessage{}, killed: map[string]bool{}, letters: map[string][]lambda.DeadLetter{}, deny: map[string]string{},
+		tb: tb, DB: dynamotest.New(), handlers: map[string]singleton.Work{}, returns: map[string]json.RawMessage{}, killed: map[string]bool{}, letters: map[string][]lambda.DeadLetter{}, deny: map[string]string{},
 		Manifest: manifest.Manifest{Table: manifest.Table{Name: testTable, PartitionKey: "pk", SortKey: "sk"}, Bus: "events"},
 	}
 	for _, s := range specs {
@@ -86,15 +86,15 @@ func newAccount(tb testing.TB, specs ...job.Spec) *testAccount {
 	return a
 }
 
-// Works sets a job's handler.
-func (a *testAccount) Works(name string, work singleton.Work) {
+// SetHandler sets a job's handler.
+func (a *testAccount) SetHandler(name string, work singleton.Work) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.works["f-"+name] = work
+	a.handlers["f-"+name] = work
 }
 
-// Returns makes a job respond like a non-Go function that returned response.
-func (a *testAccount) Returns(name, response string) {
+// SetResponse makes a job respond like a non-Go function that returned response.
+func (a *testAccount) SetResponse(name, response string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.returns["f-"+name] = json.RawMessage(response)
@@ -114,13 +114,13 @@ func (a *testAccount) Deny(operation, code string) {
 	a.deny[operation] = code
 }
 
-// GiveUp adds a dead letter, as Lambda does after the last attempt.
-func (a *testAccount) GiveUp(name string, tick time.Time, fault string) {
-	a.addDeadLetter(name, tick, lambda.DeadLetter{Reason: lambda.RetriesExhausted, Attempts: 3, ErrorMessage: fault})
+// ExhaustRetries adds a dead letter, as Lambda does after the last attempt.
+func (a *testAccount) ExhaustRetries(name string, tick time.Time, message string) {
+	a.addDeadLetter(name, tick, lambda.DeadLetter{Reason: lambda.RetriesExhausted, Attempts: 3, ErrorMessage: message})
 }
 
-// Forbid adds the dead letter that Lambda creates if reserved concurrency is 0.
-func (a *testAccount) Forbid(name string, tick time.Time) {
+// Throttle adds the dead letter that Lambda creates if reserved concurrency is 0.
+func (a *testAccount) Throttle(name string, tick time.Time) {
 	a.addDeadLetter(name, tick, lambda.DeadLetter{Reason: "ZeroReservedConcurrency"})
 }
 
@@ -154,15 +154,15 @@ func (a *testAccount) Invoke(ctx context.Context, function string, input []byte)
 		return out, nil
 	}
 	res, err := a.run(ctx, function, input)
-	var answer any = struct {
+	var response any = struct {
 		singleton.Result
 		Response json.RawMessage `json:"response,omitempty"`
 	}{res, returned}
 	if err != nil {
 		out.FunctionError = "OutcomeError"
-		answer = map[string]string{"errorMessage": err.Error(), "errorType": out.FunctionError}
+		response = map[string]string{"errorMessage": err.Error(), "errorType": out.FunctionError}
 	}
-	out.Payload, err = json.Marshal(answer)
+	out.Payload, err = json.Marshal(response)
 	return out, err
 }
 
@@ -180,7 +180,7 @@ func (a *testAccount) Begin(ctx context.Context, name string, tick time.Time) (e
 func (a *testAccount) begin(ctx context.Context, function string, input []byte) (end func()) {
 	a.tb.Helper()
 	working, done, ended := make(chan struct{}), make(chan struct{}), make(chan error, 1)
-	a.Works(strings.TrimPrefix(function, "f-"), func(ctx context.Context, _ *singleton.Run) error {
+	a.SetHandler(strings.TrimPrefix(function, "f-"), func(ctx context.Context, _ *singleton.Run) error {
 		close(working)
 		select {
 		case <-done:
@@ -214,7 +214,7 @@ func scheduled(tb testing.TB, tick time.Time) []byte {
 
 func (a *testAccount) run(ctx context.Context, function string, input []byte) (singleton.Result, error) {
 	a.mu.Lock()
-	work := a.works[function]
+	work := a.handlers[function]
 	a.mu.Unlock()
 	if work == nil {
 		work = func(context.Context, *singleton.Run) error { return nil }
@@ -276,18 +276,18 @@ func (a *testAccount) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func reject(w http.ResponseWriter, code, secret string) {
-	said := "injected error"
+	message := "injected error"
 	if strings.Contains(code, "Signature") { // Some services echo the canonical request, including the session token.
-		said += "\n\nThe Canonical String for this request should have been\n'x-amz-security-token:" + secret + "'"
+		message += "\n\nThe Canonical String for this request should have been\n'x-amz-security-token:" + secret + "'"
 	}
 	w.Header().Set("Content-Type", "application/x-amz-json-1.0")
 	w.Header().Set("X-Amzn-Errortype", code)
 	w.WriteHeader(http.StatusBadRequest)
-	_ = json.NewEncoder(w).Encode(map[string]string{"__type": code, "message": said}) // The client may have disconnected.
+	_ = json.NewEncoder(w).Encode(map[string]string{"__type": code, "message": message}) // The client may have disconnected.
 }
 
-// Silence backdates a holder's last heartbeat.
-func (a *testAccount) Silence(name string, ago time.Duration) {
+// BackdateHeartbeat backdates a holder's last heartbeat.
+func (a *testAccount) BackdateHeartbeat(name string, ago time.Duration) {
 	a.tb.Helper()
 	key, err := a.Locks.Key(name)
 	if err != nil {

@@ -28,12 +28,12 @@ import (
 
 const constantInputs = `[{"task":"purge"}]`
 
-// adoptedWorld is an installation whose functions follow the wrapper's rules.
+// adoptedWorld is a fake installation. Its functions lock and skip events as the wrapper does.
 type adoptedWorld struct {
 	*world
 	account *accounttest.Account
 	config  trigger.Config
-	calls   atomic.Int32 // of the handler
+	calls   atomic.Int32 // number of handler calls
 }
 
 func newAdoptedWorld(t *testing.T) *adoptedWorld {
@@ -127,13 +127,13 @@ func TestAdoptedFunctionByName(t *testing.T) {
 	if strings.Contains(w.out, "arn:") {
 		t.Errorf("the output has a lock name: %s", w.out)
 	}
-	w.want(exitFailed, "run report --tick "+due, "because dropped. --force")
+	w.want(exitFailed, "run report --tick "+due, "dropped.", "--force")
 	w.want(exitOK, "history report", "operator: run", "forced")
 	w.want(exitOK, "check --policy", "lambda:ListFunctions", "LOCK#"+accounttest.FunctionARN+"report#rule/nightly")
-	w.want(exitCannot, "status reprot", `"report"`)
-	w.want(exitCannot, "invoke report --stack solotick", "solotick run")
+	w.want(exitCannotRun, "status reprot", `"report"`)
+	w.want(exitCannotRun, "invoke report --stack solotick", "solotick run")
 	w.account.Deny = "ListSchedules"
-	w.want(exitCannot, "status", "scheduler:ListSchedules")
+	w.want(exitCannotRun, "status", "scheduler:ListSchedules")
 }
 
 func TestCommandsCoverEveryTrigger(t *testing.T) {
@@ -143,10 +143,10 @@ func TestCommandsCoverEveryTrigger(t *testing.T) {
 	w.want(exitOK, "pause report --reason test", both...)
 	w.want(exitFailed, "run report --yes --json", `"outcome":"paused"`)
 	w.want(exitOK, "resume report", both...)
-	w.want(exitCannot, "run report", append(both, "--yes")...)
-	w.want(exitCannot, "run report --yes --tick 02:00", both[1], "--tick")
-	w.want(exitCannot, "run report#schedule/team/purge --from 2025-03-01", both[1], "--from")
-	w.want(exitCannot, "progress report --skip --reason test", both...)
+	w.want(exitCannotRun, "run report", append(both, "--yes")...)
+	w.want(exitCannotRun, "run report --yes --tick 02:00", both[1], "--tick")
+	w.want(exitCannotRun, "run report#schedule/team/purge --from 2025-03-01", both[1], "--from")
+	w.want(exitCannotRun, "progress report --skip --reason test", both...)
 	w.wantCalls(0)
 	w.want(exitOK, "run report --yes", both...)
 	w.want(exitOK, "check report", "not tried  function    report#input/")
@@ -184,9 +184,9 @@ func TestScan(t *testing.T) {
 	}
 	w.want(exitFailed, "scan", "denied    broken", "plain     ready    once per tick", "report    job", "short     blocked", "solotick-us-east-1", "6 seconds")
 	w.want(exitOK, "scan short --json", `"code": "timeout"`)
-	w.want(exitCannot, "scan nothing", `"nothing"`)
-	w.want(exitCannot, "scan a/b", `"a/b"`)
-	w.want(exitCannot, "scan --stack shop", "--stack")
+	w.want(exitCannotRun, "scan nothing", `"nothing"`)
+	w.want(exitCannotRun, "scan a/b", `"a/b"`)
+	w.want(exitCannotRun, "scan --stack shop", "--stack")
 	w.wantCalls(0)
 }
 
@@ -218,7 +218,7 @@ func TestIncompleteAdoptionIsReported(t *testing.T) {
 	}
 	w.want(exitOK, "status", "solotick scan unset", "solotick scan typo")
 	w.account.Rule("nightly", "rate(1 day)", "report", `{"unlisted": true}`)
-	w.want(exitCannot, "pause report --reason test", "solotick scan report")
+	w.want(exitCannotRun, "pause report --reason test", "solotick scan report")
 }
 
 func TestScanListsOnlyScheduledAlias(t *testing.T) {

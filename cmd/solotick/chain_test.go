@@ -39,7 +39,7 @@ func newExport(t *testing.T, within time.Duration, partitions int) *export {
 	spec := job.Spec{Name: "export", Schedule: "cron(0 4 1 1 ? *)", Lease: 5 * time.Second, Timeout: time.Minute, FinishWithin: within, Partitions: partitions}
 	e := &export{world: newWorld(t, spec), tick: minute().Add(-5 * time.Minute)}
 	e.badPage.Store(-1)
-	e.Works("export", e.work)
+	e.SetHandler("export", e.work)
 	ctx := context.WithoutCancel(t.Context())
 	observer := reconcile.New(e.Locks, reconcile.InvokerFunc(func(_ context.Context, _ string, tick events.Tick) error {
 		input, err := events.Encode(tick, tick.Time)
@@ -183,7 +183,7 @@ func TestTickIsOverdueAfterFinishWithin(t *testing.T) {
 	}
 }
 
-// failedPartition returns a job whose partition 1 has written page 1 and fails at page 3.
+// failedPartition returns a job in which partition 1 has written page 1 and failed at page 3.
 func failedPartition(t *testing.T) *export {
 	t.Helper()
 	e := newExport(t, time.Hour, 2)
@@ -200,15 +200,15 @@ func TestCommandsReportFailedPartition(t *testing.T) {
 	e.want(exitOK, "history export", "partition 1", "invalid row", "1 of 2 partitions done")
 	e.want(exitFailed, "why export", "partition 1", "--partition 1 --set-cursor")
 	e.wantReason(exitFailed, "failed")
-	e.want(exitCannot, "exec export -- true", "partitions")
+	e.want(exitCannotRun, "exec export -- true", "partitions")
 	e.want(exitFailed, "run export", "partitions")
 	for args, value := range map[string]string{
 		"--clear-cursor": "--partition", "--clear-cursor --partition 2": "between 0 and 1", "--clear-cursor --partition 0": "done", "--skip --partition 1": "--skip",
 	} {
-		e.want(exitCannot, "progress export --reason x --yes "+args, value)
+		e.want(exitCannotRun, "progress export --reason x --yes "+args, value)
 	}
 	e.badPage.Store(-1)
-	e.want(exitOK, "run export --tick "+e.at(0)) // ignores the earlier failure
+	e.want(exitOK, "run export --tick "+e.at(0)) // the earlier failure must not make this command fail
 	e.wantCompleted(0, 1, 2, 3, 4, 5)
 	e.want(exitOK, "exec export -- true")
 }
@@ -238,10 +238,10 @@ func TestWhyAfterSettingsAreRemoved(t *testing.T) {
 func TestReleaseFreesDeadPartition(t *testing.T) {
 	e := newExport(t, time.Hour, 2)
 	e.start()
-	e.dead(job.PartitionLock("export", 1), "host", time.Hour, 2*time.Hour)
+	e.simulateHolder(job.PartitionLock("export", 1), "host", time.Hour, 2*time.Hour)
 	e.wantReason(exitFailed, "dead_holder")
-	e.want(exitCannot, "release export --reason x --yes", "--partition")
-	e.want(exitCannot, "progress export --skip --reason x --yes", "solotick release export", "--partition 1")
+	e.want(exitCannotRun, "release export --reason x --yes", "--partition")
+	e.want(exitCannotRun, "progress export --skip --reason x --yes", "solotick release export", "--partition 1")
 	e.want(exitOK, "release export --partition 1 --reason x --yes")
 	e.wantCompleted(0, 1, 2, 3, 4, 5)
 }

@@ -21,14 +21,14 @@ func newCheck(t *target) *cobra.Command {
 	var policy, split bool
 	cmd := &cobra.Command{
 		Use:   "check [JOB...]",
-		Short: "verify a stack or the installation in your AWS account",
+		Short: "verify a deployment in your AWS account",
 		Long: `Verifies a deployed stack with real AWS requests. It takes a few minutes, costs
 less than a cent and does not change job state. It deletes its temporary
 resources when it finishes, or on the next run after a crash.
 
-Each check is reported as held, broken or not tried. The exit code is 1 if a
-check is broken. It is 2 if no check could run, or if throttling or another
-transient error prevented a check.
+Each result is "held" (passed), "broken" (failed) or "not tried" (skipped). The
+exit code is 1 if a check fails. It is 2 if no check could run, or if throttling
+or another transient error prevented a check.
 
 The command first lists the permissions that it uses. If a permission is
 missing, only the checks that need it are skipped.`,
@@ -41,7 +41,7 @@ missing, only the checks that need it are skipped.`,
 				return errors.New("--split requires --policy")
 			}
 			if t.table != "" {
-				return errors.New("check needs a deployed stack: use --stack instead of --table")
+				return errors.New("check requires a deployed stack: use --stack instead of --table")
 			}
 			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
@@ -49,7 +49,7 @@ missing, only the checks that need it are skipped.`,
 			}
 			m, cfg, db := client.Deployed()
 			if m.Jobs = jobs; client.IsInstallation() {
-				m.Jobs = nil // discovery has already read them
+				m.Jobs = nil // stack.Adopt adds the installation's jobs below
 			}
 			stack, err := check.ReadStack(cmd.Context(), cmp.Or(t.stack, installation.Name), m, cfg.Region, check.Clients(cfg, db))
 			if err != nil {
@@ -59,17 +59,17 @@ missing, only the checks that need it are skipped.`,
 			if client.IsInstallation() {
 				all = stack.Adopt(client.Adopted())
 			}
-			needs := stack.Needs()
+			required := stack.Needs()
 			if split {
-				return show.JSON(t.Out, needs.Split())
+				return show.JSON(t.Out, required.Split())
 			}
 			if policy {
-				if n := needs.Size(); n > permission.MaxSize {
+				if n := required.Size(); n > permission.MaxSize {
 					t.warn(fmt.Sprintf("the policy has %d characters, but IAM allows %d in a managed policy: add --split", n, permission.MaxSize))
 				}
-				return show.JSON(t.Out, needs)
+				return show.JSON(t.Out, required)
 			}
-			t.printPermissions(needs)
+			t.printPermissions(required)
 			return t.check(cmd, stack, all)
 		},
 	}
@@ -79,9 +79,9 @@ missing, only the checks that need it are skipped.`,
 }
 
 // printPermissions prints the permissions that the checks use.
-func (t *target) printPermissions(needs permission.Policy) {
+func (t *target) printPermissions(required permission.Policy) {
 	fmt.Fprintln(t.Err, "The check uses these permissions (--policy prints them as an IAM policy):")
-	for _, s := range needs.Statement {
+	for _, s := range required.Statement {
 		fmt.Fprintf(t.Err, "  %s (%s)\n", strings.Join(s.Action, ", "), s.Why)
 	}
 	fmt.Fprintln(t.Err)
@@ -97,14 +97,14 @@ func (t *target) check(cmd *cobra.Command, stack *check.Stack, all []check.Check
 		widths[2] = max(widths[2], len(j.Name()))
 	}
 	report := check.Report{Stack: stack.Name, Region: stack.Region(), Version: versionOf(debug.ReadBuildInfo()), Began: time.Now().UTC().Truncate(time.Second)}
-	left, err := stack.Run(cmd.Context(), all, func(f check.Finding) {
+	warnings, err := stack.Run(cmd.Context(), all, func(f check.Finding) {
 		report.Add(f)
 		if !t.json {
 			highlight := f.Result == check.Broken
 			t.screen().Row(widths, []show.Cell{{Text: strings.ReplaceAll(f.Result, "_", " "), Highlight: highlight}, {Text: f.Check}, {Text: cmp.Or(f.Job, "-")}, {Text: f.Text()}})
 		}
 	})
-	for _, l := range left {
+	for _, l := range warnings {
 		t.warn(l)
 	}
 	if err != nil {
@@ -128,7 +128,7 @@ func checkError(report check.Report) error {
 	case report.Broken > 0:
 		return &exitError{code: exitFailed}
 	case report.Held == 0:
-		return errors.New("nothing could be tried: see the reasons above")
+		return errors.New("no checks could be run: see the reasons above")
 	case slices.ContainsFunc(report.Findings, func(f check.Finding) bool { return f.Transient }):
 		return errors.New("throttling or another transient error prevented some checks: run the command again")
 	}

@@ -37,9 +37,9 @@ func TestCheck(t *testing.T) {
 		t.Errorf("%v, %s", err, w.out)
 	}
 
-	w.want(exitCannot, "check --split", "--policy")
-	w.want(exitCannot, "--table locks check", "--stack")
-	w.want(exitCannot, "check nothing", `"nothing"`)
+	w.want(exitCannotRun, "check --split", "--policy")
+	w.want(exitCannotRun, "--table locks check", "--stack")
+	w.want(exitCannotRun, "check nothing", `"nothing"`)
 	w.Manifest.Table.SortKey = "other"
 	w.want(exitFailed, "check", "broken     table", "expected the sort key other; got sk")
 	w.Deny("DescribeTable", "AccessDeniedException")
@@ -48,7 +48,7 @@ func TestCheck(t *testing.T) {
 	for i := range w.Manifest.Jobs {
 		w.Manifest.Jobs[i].Schedule = ""
 	}
-	w.want(exitCannot, "check", "access denied: dynamodb:DescribeTable", "nothing could be tried")
+	w.want(exitCannotRun, "check", "access denied: dynamodb:DescribeTable", checkError(check.Report{}).Error())
 }
 
 func TestCheckFailsAfterTransientError(t *testing.T) {

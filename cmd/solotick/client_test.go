@@ -15,7 +15,7 @@ import (
 func TestInvokeOutlastsRequestTimeout(t *testing.T) {
 	w := newWorld(t)
 	const timeout = time.Second
-	w.Works("report", func(context.Context, *singleton.Run) error {
+	w.SetHandler("report", func(context.Context, *singleton.Run) error {
 		time.Sleep(timeout + 200*time.Millisecond)
 		return nil
 	})

@@ -19,14 +19,14 @@ import (
 func newPause(t *target) *cobra.Command {
 	var all, yes, replace bool
 	var until string
-	var length time.Duration
+	var duration time.Duration
 	var p control.Pause
 	cmd := &cobra.Command{
 		Use:   "pause JOB --reason TEXT | --all --reason TEXT",
 		Short: "pause a job without a deployment",
-		Long: `Pauses a job until it is resumed. A run in progress continues. The first tick
-after the pause covers the missed work, up to the job's CatchUp limit. A
-function that keeps its own trigger does not catch up.
+		Long: `Pauses a job until it is resumed. A run in progress continues. The first run
+after the pause catches up on the missed work, up to the job's CatchUp limit.
+Adopted functions do not catch up.
 
 With --table, you can pause a job before its first run.`,
 		Example: "  solotick pause nightly-report --reason 'moving the table' --for 2h",
@@ -35,8 +35,8 @@ With --table, you can pause a job before its first run.`,
 			if p.Why == "" {
 				return errors.New("missing --reason: explain why the job is paused")
 			}
-			if cmd.Flags().Changed("for") && length <= 0 {
-				return fmt.Errorf("invalid --for %s: must be positive, such as 2h", length)
+			if cmd.Flags().Changed("for") && duration <= 0 {
+				return fmt.Errorf("invalid --for %s: must be positive, such as 2h", duration)
 			}
 			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
@@ -47,14 +47,14 @@ With --table, you can pause a job before its first run.`,
 				zone = operator.Zone(jobs[0])
 			}
 			switch {
-			case length > 0:
-				p.Until = client.Now().Add(length)
+			case duration > 0:
+				p.Until = client.Now().Add(duration)
 			case until != "":
 				if p.Until, err = operator.Until(until, zone, time.Now()); err != nil {
 					return fmt.Errorf("--until: %w", err)
 				}
 			}
-			p.By = t.who()
+			p.By = t.operatorName()
 			if err := t.confirm(cmd.Context(), "This pauses "+strings.Join(client.Names(), ", "), yes || !all); err != nil {
 				return err
 			}
@@ -62,9 +62,9 @@ With --table, you can pause a job before its first run.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&p.Why, "reason", "", fmt.Sprintf("`text` shown to other operators, up to %d bytes; required", control.MaxNote))
-	durationFlag(flags, &length, "for", 0, "resume after this `duration`")
-	timeFlag(flags, &until, "until", "resume at this `time`")
+	flags.StringVar(&p.Why, "reason", "", fmt.Sprintf("`text` that explains the pause to other operators, up to %d bytes; required", control.MaxNote))
+	durationFlag(flags, &duration, "for", 0, "resume automatically after this `duration`")
+	timeFlag(flags, &until, "until", "resume automatically at this `time`")
 	flags.BoolVar(&replace, "replace", false, "replace an existing pause")
 	flags.BoolVar(&all, "all", false, "pause all jobs")
 	flags.BoolVar(&yes, "yes", false, "skip confirmation")
@@ -78,39 +78,40 @@ func newResume(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "resume JOB | --all",
 		Short: "resume a paused job",
-		Long: `Resumes a job, regardless of who paused it, and shows what its next tick covers.
-To undo "pause --all" but keep earlier pauses, pass the same --reason.
+		Long: `Resumes a job, regardless of who paused it, and shows the interval that its next
+run will process. To undo "pause --all" without resuming jobs that were paused
+earlier, pass the same --reason.
 
-For a job with FinishWithin, resume also continues an unfinished tick from its
-cursor. The job does not have to be paused.`,
+If the job sets FinishWithin, this command also continues an unfinished tick
+from its last checkpoint, even if the job is not paused.`,
 		Args: jobOrAll(&all), ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
 				return err
 			}
-			ends := "This resumes " + strings.Join(client.Names(), ", ") + ", regardless of who paused them"
+			prompt := "This resumes " + strings.Join(client.Names(), ", ") + ", regardless of who paused them"
 			if reason != "" {
-				ends += ", if the reason was " + show.Quote(reason)
+				prompt += ", but only jobs whose pause reason is " + show.Quote(reason)
 			}
-			if err := t.confirm(cmd.Context(), ends, yes || !all); err != nil {
+			if err := t.confirm(cmd.Context(), prompt, yes || !all); err != nil {
 				return err
 			}
 			resumed := 0
 			err = t.change(jobs, func(j manifest.Job) (operator.Changed, error) {
-				done, err := client.Resume(cmd.Context(), j, t.who(), reason)
+				done, err := client.Resume(cmd.Context(), j, t.operatorName(), reason)
 				if done.Changed {
 					resumed++
 				}
 				return done, err
 			})
 			if err == nil && reason != "" && resumed == 0 {
-				return &exitError{exitFailed, errors.New("no job was paused for that reason, so none was resumed")}
+				return &exitError{exitFailed, errors.New("no job was resumed: no pause matches --reason")}
 			}
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "resume only jobs paused with this `text`")
+	cmd.Flags().StringVar(&reason, "reason", "", "resume a job only if its pause reason is this `text`")
 	cmd.Flags().BoolVar(&all, "all", false, "resume all jobs")
 	cmd.Flags().BoolVar(&yes, "yes", false, "skip confirmation")
 	return cmd
@@ -134,27 +135,27 @@ func newStop(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "stop JOB",
 		Short: "stop the run in progress",
-		Long: `Asks the current run to stop at its next heartbeat. The next tick covers any
-unfinished work, except for a function that keeps its own trigger. To prevent
+		Long: `Signals the current run to stop at its next heartbeat. The next run catches up
+on the unfinished work, unless the job is an adopted function. To prevent
 further runs, pause the job first.
 
-For a job with FinishWithin, stop also ends the tick's continuations and stops
-all of its partitions, until the next tick or "solotick resume".`,
+If the job sets FinishWithin, all of its partitions stop too. The job is not
+invoked again until the next tick or until you run "solotick resume".`,
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			stoppable := func(s control.State) (control.State, bool, error) { return s, s.Held() || s.Chain != nil, nil }
-			return t.changeHolder(cmd, args, stoppable, func(client *operator.Client, j manifest.Job, seen control.State, holder string) (operator.Changed, error) {
-				if c := seen.Chain; c != nil {
-					what := fmt.Sprintf("This stops tick %s of %s after %s", show.Moment(c.Tick, operator.Zone(j)), seen.Job, show.Progress(seen))
-					if err := t.confirm(cmd.Context(), what, yes); err != nil {
+			return t.changeHolder(cmd, args, stoppable, func(client *operator.Client, j manifest.Job, state control.State, holder string) (operator.Changed, error) {
+				if c := state.Chain; c != nil {
+					prompt := fmt.Sprintf("This stops tick %s of %s after %s", show.Moment(c.Tick, operator.Zone(j)), state.Job, show.Progress(state))
+					if err := t.confirm(cmd.Context(), prompt, yes); err != nil {
 						return operator.Changed{}, err
 					}
-					return client.StopTick(cmd.Context(), j, seen, t.who())
+					return client.StopTick(cmd.Context(), j, state, t.operatorName())
 				}
-				if err := t.confirm(cmd.Context(), "This stops the run of "+seen.Job+": "+holder, yes); err != nil {
+				if err := t.confirm(cmd.Context(), "This stops the run of "+state.Job+": "+holder, yes); err != nil {
 					return operator.Changed{}, err
 				}
-				return client.Stop(cmd.Context(), seen, t.who())
+				return client.Stop(cmd.Context(), state, t.operatorName())
 			})
 		},
 	}
@@ -167,65 +168,68 @@ func newRelease(t *target) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use:   "release JOB --reason TEXT",
-		Short: "free a dead holder's lock",
-		Long: `Frees a dead holder's lock, so the next run does not wait for a long lease.
+		Short: "release the lock of a crashed run",
+		Long: `Releases the lock of a crashed run, so that the next run does not have to wait
+for the lease to expire.
 
-If the last heartbeat is less than half a lease old, --force is required. A
-holder that is still alive keeps running until its next heartbeat. Only
-resources that check the fencing token reject its writes.`,
+If the last heartbeat is more recent than half the lease duration, the run may
+still be alive, and --force is required. A live run continues until its next
+heartbeat. Its writes are rejected only by resources that check the fencing
+token.`,
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if reason == "" {
-				return errors.New("missing --reason: the history records it")
+				return errors.New("missing --reason: explain why you are releasing the lock")
 			}
 			releasable := func(s control.State) (control.State, bool, error) {
 				lock, err := selectLock(cmd, s)
 				if held, _ := heldLock(cmd, lock); held.Job != lock.Job {
-					err = fmt.Errorf("missing --partition: the partitions of %s have separate locks (%s); see `%s`", s.Job, s.PartitionSummary(), t.typed("status", s.Job))
+					err = fmt.Errorf("missing --partition: the partitions of %s have separate locks (%s); see `%s`", s.Job, s.PartitionSummary(), t.commandLine("status", s.Job))
 				}
 				return lock, lock.Held(), err
 			}
-			return t.changeHolder(cmd, args, releasable, func(client *operator.Client, j manifest.Job, seen control.State, holder string) (none operator.Changed, err error) {
+			return t.changeHolder(cmd, args, releasable, func(client *operator.Client, j manifest.Job, state control.State, holder string) (none operator.Changed, err error) {
 				if !force {
-					sign, err := client.LivenessReason(cmd.Context(), seen)
+					evidence, err := client.LivenessReason(cmd.Context(), state)
 					if err != nil {
 						return none, err
 					}
-					if sign != "" {
-						text := fmt.Sprintf("%s %s: stop it with `%s`, or add --force if you know that it is dead", holder, sign, t.typed("stop", args[0]))
+					if evidence != "" {
+						text := fmt.Sprintf("%s %s: stop it with `%s`, or add --force if you know that it is dead", holder, evidence, t.commandLine("stop", args[0]))
 						return none, t.unchanged(cmd, operator.Changed{Job: args[0], Text: text})
 					}
 				}
-				if err := t.confirm(cmd.Context(), fmt.Sprintf("This takes the lock of %s from %s, which must be dead", seen.Job, holder), yes); err != nil {
+				if err := t.confirm(cmd.Context(), fmt.Sprintf("This releases the lock of %s, held by %s. Make sure that the holder is no longer running", state.Job, holder), yes); err != nil {
 					return none, err
 				}
-				return client.Release(cmd.Context(), j, seen, t.who(), reason)
+				return client.Release(cmd.Context(), j, state, t.operatorName(), reason)
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", fmt.Sprintf("`text` for the history, up to %d bytes; required", control.MaxReason))
+	cmd.Flags().StringVar(&reason, "reason", "", fmt.Sprintf("`text` to record in the history, up to %d bytes; required", control.MaxReason))
 	partitionFlag(cmd)
-	cmd.Flags().BoolVar(&force, "force", false, "release despite a recent heartbeat")
+	cmd.Flags().BoolVar(&force, "force", false, "release the lock even if the holder may still be running")
 	cmd.Flags().BoolVar(&yes, "yes", false, "skip confirmation")
 	return cmd
 }
 
-// changeHolder calls apply with each lock that pick selects and a description of its holder. It
-// fails if pick selects none.
+// changeHolder passes each job's state to pick, which selects the lock to change, if any. It
+// then calls apply with each selected lock and a description of the lock's holder. It fails if
+// no lock is selected.
 func (t *target) changeHolder(cmd *cobra.Command, args []string, pick func(control.State) (control.State, bool, error),
-	apply func(client *operator.Client, j manifest.Job, seen control.State, holder string) (operator.Changed, error),
+	apply func(client *operator.Client, j manifest.Job, state control.State, holder string) (operator.Changed, error),
 ) error {
 	client, jobs, err := t.jobs(cmd, args)
 	if err != nil {
 		return err
 	}
-	var seen control.State
+	var state control.State
 	states := map[string]control.State{}
 	for _, j := range jobs {
-		if seen, err = client.Look(cmd.Context(), j.Spec.Name); err != nil {
+		if state, err = client.Look(cmd.Context(), j.Spec.Name); err != nil {
 			return err
 		}
-		lock, picked, err := pick(seen)
+		lock, picked, err := pick(state)
 		if err != nil {
 			return err
 		}
@@ -235,16 +239,16 @@ func (t *target) changeHolder(cmd *cobra.Command, args []string, pick func(contr
 	}
 	jobs = slices.DeleteFunc(slices.Clone(jobs), func(j manifest.Job) bool { return !states[j.Spec.Name].Exists })
 	if len(jobs) == 0 {
-		similar := client.Similar(cmd.Context(), seen)
+		similar := client.Similar(cmd.Context(), state)
 		text := fmt.Sprintf("the lock of %s is not held: there is nothing to %s", args[0], cmd.Name())
-		if no := client.NoLock(similar); no != "" {
-			text += ". " + no
+		if hint := client.NoLock(similar); hint != "" {
+			text += ". " + hint
 		}
 		return t.unchanged(cmd, operator.Changed{Job: args[0], Text: text, Near: similar})
 	}
 	return t.change(jobs, func(j manifest.Job) (operator.Changed, error) {
-		seen := states[j.Spec.Name]
-		return apply(client, j, seen, show.In(operator.Zone(j)).Holder(seen))
+		state := states[j.Spec.Name]
+		return apply(client, j, state, show.In(operator.Zone(j)).Holder(state))
 	})
 }
 

@@ -23,27 +23,31 @@ func newExec(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "exec JOB -- COMMAND [ARGUMENT...]",
 		Short: "run a command under a job's lock",
-		Long: `Runs a command on one machine at a time. The command receives SOLOTICK_JOB and
-SOLOTICK_TOKEN, the fencing token. With --tick, it also receives SOLOTICK_TICK
-and SOLOTICK_SINCE, the last completed tick (if any). "--tick now" is the
-current minute. With --table, no history is recorded. A script without #! runs
-in sh.
+		Long: `Runs a command on one machine at a time and returns its exit code. The command
+is skipped if the job is already running or is paused. "--tick now" selects the
+current minute. With --table, no history is recorded. A script without a #! line
+runs in sh.
 
-$SOLOTICK_RUN is a DynamoDB endpoint that writes only while the run holds the
-lock. A transaction sent to $SOLOTICK_RUN/commit also completes the tick, so it
-applies exactly once. "--fence dynamodb" points all DynamoDB clients at
-$SOLOTICK_RUN. Writes that cannot be fenced fail unless you allow them, as in
-"--fence dynamodb,ReturnValues".
+The command receives these environment variables:
 
-Child processes are killed when the command exits or solotick is killed, unless
-you run it in a terminal or they call setsid.
+    SOLOTICK_JOB    the job name
+    SOLOTICK_TOKEN  the fencing token, a number that increases with each run
+    SOLOTICK_TICK   the tick, if you pass --tick
+    SOLOTICK_SINCE  the last completed tick (if any), if you pass --tick
+    SOLOTICK_RUN    the URL of a fenced DynamoDB endpoint
 
-If the job is running or paused, the command is skipped. Otherwise, solotick
-returns the command's exit code. A lost lease kills the command immediately
-(exit code 137). Ctrl-C and SIGTERM stop the run.
+The fenced endpoint accepts writes only while the run holds the lock. A
+transaction sent to $SOLOTICK_RUN/commit also completes the tick, so the
+transaction is applied exactly once. "--fence dynamodb" points all of the
+command's DynamoDB clients at this endpoint. Writes that cannot be fenced fail
+unless you allow them, as in "--fence dynamodb,ReturnValues".
 
-A crashed run counts as running for half its lease. After that, or for the same
-tick, the next run waits one lease and takes over.`,
+Ctrl-C and SIGTERM stop the run. If the run loses its lease, the command is
+killed immediately (exit code 137). Outside a terminal, its child processes are
+killed when the command exits or solotick is killed, unless they call setsid.
+
+After a crash, the next run waits for one lease duration and takes over. Runs
+for other ticks are skipped until half the lease has passed without a heartbeat.`,
 		Example: `  solotick --table locks exec backup -- ./backup.sh /srv
   # In a crontab shared by several machines:
   */30 * * * * solotick --table locks exec backup --tick now -- /srv/backup.sh
@@ -76,25 +80,25 @@ tick, the next run waits one lease and takes over.`,
 				return err
 			}
 			c.OnWait = func() {
-				fmt.Fprintf(t.Err, "solotick exec: waiting for the lock; `%s` shows who holds it\n", t.typed("status", spec.Name))
+				fmt.Fprintf(t.Err, "solotick exec: waiting for the lock; `%s` shows who holds it\n", t.commandLine("status", spec.Name))
 			}
 			at, err := tickOf(cmd.Context(), client, j, tick)
 			if err != nil {
 				return err
 			}
-			if when.IsNow(tick) { // Ignore a rate's offset within the minute, so all machines get the same tick.
+			if when.IsNow(tick) { // A rate schedule's tick can fall mid-minute. Truncate it, so that all machines get the same tick.
 				at = at.Truncate(time.Minute)
 			}
 			result, status, err := client.Exec(cmd.Context(), spec, at, c)
-			return t.executed(result, status, skipped, err)
+			return t.execError(result, status, skipped, err)
 		},
 	}
 	flags := cmd.Flags()
 	durationFlag(flags, &spec.Lease, "lease", 30*time.Second, "`duration` without a heartbeat before another run can take the lock")
-	durationFlag(flags, &c.Grace, "grace", 10*time.Second, "`duration` between SIGTERM and SIGKILL")
-	timeFlag(flags, &tick, "tick", "due `time`; a completed tick is skipped")
-	flags.StringVar(&fence, "fence", t.Getenv(runapi.FenceVariable), "`service` whose writes are fenced: dynamodb (default: SOLOTICK_FENCE)")
-	flags.IntVar(&skipped, "skipped", exitOK, "exit `code` if the command is skipped")
+	durationFlag(flags, &c.Grace, "grace", 10*time.Second, "`duration` to wait between SIGTERM and SIGKILL when stopping the command")
+	timeFlag(flags, &tick, "tick", "run for the tick at this `time`, unless it is already completed")
+	flags.StringVar(&fence, "fence", t.Getenv(runapi.FenceVariable), "fence all writes to this `service`; only dynamodb is supported (default: $SOLOTICK_FENCE)")
+	flags.IntVar(&skipped, "skipped", exitOK, "exit `code` to return if the command is skipped (default 0)")
 	return cmd
 }
 
@@ -110,8 +114,9 @@ func splitExecArgs(cmd *cobra.Command, args []string) (name string, command []st
 	return "", nil
 }
 
-// executed returns the exit code for a command's result.
-func (t *target) executed(result singleton.Result, status, skipped int, err error) error {
+// execError converts the result of exec to an error that carries the exit code. A negative
+// status means that the command was skipped.
+func (t *target) execError(result singleton.Result, status, skipped int, err error) error {
 	switch {
 	case err != nil:
 		return err

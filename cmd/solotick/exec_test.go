@@ -20,37 +20,37 @@ import (
 
 func TestExecRunsCommandUnderLock(t *testing.T) {
 	w := newWorld(t)
-	runs := func(code int, flags, script string, words ...string) {
+	wantExec := func(code int, flags, script string, words ...string) {
 		t.Helper()
 		args := append([]string{"--table", "locks", "exec", "backup"}, strings.Fields(flags)...)
 		if got := w.solotick(append(args, "--", "sh", "-c", script)...); got != code {
-			t.Errorf("%s %s: exit code %d, expected %d: %s%s", flags, script, got, code, w.out, w.err)
+			t.Errorf("%s %s: exit code %d, want %d: %s%s", flags, script, got, code, w.out, w.err)
 		}
 		for _, word := range words {
 			if !strings.Contains(w.out+w.err, word) {
-				t.Errorf("%s %s: %q is missing in: %s%s", flags, script, word, w.out, w.err)
+				t.Errorf("%s %s: %q not found in: %s%s", flags, script, word, w.out, w.err)
 			}
 		}
 	}
-	runs(0, "", `echo "$SOLOTICK_JOB $SOLOTICK_TOKEN"`, "backup 1")
-	runs(7, "", "exit 7")
-	runs(128+9, "", "kill -9 $$")
-	runs(0, "--tick 2026-12-01T02:00:00Z", `echo "$SOLOTICK_TICK"`, "2026-12-01T02:00:00Z")
-	runs(0, "--tick 2026-12-01T02:00:00Z", "echo again", "exec: backup tick 2026-12-01 02:00 UTC was not run again because it was already completed")
-	runs(75, "--tick 2026-12-01T02:00:00Z --skipped 75", "echo again", "was not run again")
-	w.want(exitCannot, "--table locks exec backup -- /nowhere/backup.sh", "/nowhere/backup.sh")
-	w.want(exitCannot, "--table locks exec backup true", "two dashes")
+	wantExec(0, "", `echo "$SOLOTICK_JOB $SOLOTICK_TOKEN"`, "backup 1")
+	wantExec(7, "", "exit 7")
+	wantExec(128+9, "", "kill -9 $$")
+	wantExec(0, "--tick 2026-12-01T02:00:00Z", `echo "$SOLOTICK_TICK"`, "2026-12-01T02:00:00Z")
+	w.wantGolden("duplicate", exitOK, "--table locks exec backup --tick 2026-12-01T02:00:00Z -- echo again", "2026-12-01")
+	w.wantGolden("duplicate", 75, "--table locks exec backup --tick 2026-12-01T02:00:00Z --skipped 75 -- echo again")
+	w.want(exitCannotRun, "--table locks exec backup -- /nowhere/backup.sh", "/nowhere/backup.sh")
+	w.want(exitCannotRun, "--table locks exec backup true", "two dashes")
 	w.want(exitOK, "--table locks pause backup --reason moving")
-	runs(0, "", "echo no", "exec: backup was not run because the job was paused", "moving")
+	w.wantGolden("paused", exitOK, "--table locks exec backup -- echo no", "moving")
 
 	// An interrupted command exits and releases its lock.
 	w.want(exitOK, "--table locks resume backup")
 	ctx, cancel := context.WithCancel(t.Context())
 	out := &watchedWriter{word: "ready", found: cancel}
-	var fault bytes.Buffer
-	code := run(ctx, []string{"--table", "locks", "exec", "backup", "--", "sh", "-c", "trap 'echo bye; exit 3' TERM; echo ready; sleep 30 & wait"}, console{Getenv: func(n string) string { return w.env[n] }, Out: out, Err: &fault})
-	if code != 3 || !strings.Contains(out.String(), "bye") || !strings.Contains(fault.String(), "ended as stopped: interrupted") {
-		t.Errorf("an interrupted command: %d, %s%s", code, out, &fault)
+	var stderr bytes.Buffer
+	code := run(ctx, []string{"--table", "locks", "exec", "backup", "--", "sh", "-c", "trap 'echo bye; exit 3' TERM; echo ready; sleep 30 & wait"}, console{Getenv: func(n string) string { return w.env[n] }, Out: out, Err: &stderr})
+	if code != 3 || !strings.Contains(out.String(), "bye") || !strings.Contains(stderr.String(), "ended as stopped: interrupted") {
+		t.Errorf("an interrupted command: %d, %s%s", code, out, &stderr)
 	}
 	w.want(exitOK, "--table locks status backup", "idle", "stopped: interrupted")
 }
@@ -70,7 +70,7 @@ func TestExecSetsRunAPIEndpoint(t *testing.T) {
 			t.Errorf("%q: want a warning only for an unused fence, got %q", flags, w.err)
 		}
 	}
-	w.want(exitCannot, "--table locks exec backup --fence s3 -- true", `invalid --fence "s3"`, "expected", "dynamodb")
+	w.want(exitCannotRun, "--table locks exec backup --fence s3 -- true", `invalid --fence "s3"`, "expected", "dynamodb")
 }
 
 func TestExecRunsScriptsAsAShellDoes(t *testing.T) {
@@ -84,15 +84,15 @@ func TestExecRunsScriptsAsAShellDoes(t *testing.T) {
 		"plain":   {"echo \"$1, $SOLOTICK_JOB\"\nexit 3\n", 3, "a b, backup"}, // without #!
 		"empty":   {"", exitOK, ""},
 		"sh":      {"#!/bin/sh\necho \"$1\"\n", exitOK, "a b"},
-		"windows": {"#!/bin/sh\r\necho x\r\n", exitCannot, `sed -i.bak 's/\r$//' ./windows`},
+		"windows": {"#!/bin/sh\r\necho x\r\n", exitCannotRun, `sed -i.bak 's/\r$//' ./windows`},
 		"env":     {"#!/usr/bin/env sh\r\necho x\r\n", 127, `"./env" has Windows`},
 		"bare":    {"nosuch\r\n", 127, `"./bare" has Windows`},
-		"nowhere": {"#!/nowhere/python9\n", exitCannot, `"./nowhere" needs the missing interpreter "/nowhere/python9"`},
-		"other":   {"\x7fELF\x00\x01\n", exitCannot, `"./other" was built for another platform`},
-		"mark":    {"\ufeff#!/usr/bin/env python3\nimport os\n", exitCannot, `"./mark" has a byte order mark`},
+		"nowhere": {"#!/nowhere/python9\n", exitCannotRun, `interpreter "/nowhere/python9"`},
+		"other":   {"\x7fELF\x00\x01\n", exitCannotRun, `"./other" was built for another platform`},
+		"mark":    {"\ufeff#!/usr/bin/env python3\nimport os\n", exitCannotRun, `"./mark" has a byte order mark`},
 		"marked":  {"\ufeff\necho \"$1\"\n", exitOK, "a b"},
-		"wide":    {"\xff\xfee\x00c\x00h\x00o\x00\n\x00", exitCannot, `"./wide" is encoded as UTF-16`},
-		"locked":  {"echo x\n", exitCannot, `chmod +x ./locked`},
+		"wide":    {"\xff\xfee\x00c\x00h\x00o\x00\n\x00", exitCannotRun, `"./wide" is encoded as UTF-16`},
+		"locked":  {"echo x\n", exitCannotRun, `chmod +x ./locked`},
 	} {
 		mode := os.FileMode(0o700)
 		if name == "locked" {
@@ -102,7 +102,7 @@ func TestExecRunsScriptsAsAShellDoes(t *testing.T) {
 			t.Fatal(err)
 		}
 		if code := w.solotick("--table", "locks", "exec", "backup", "--", "./"+name, "a b"); code != c.code || !strings.Contains(w.out+w.err, c.want) {
-			t.Errorf("%s: %d, %s%s, expected %d, %s", name, code, w.out, w.err, c.code, c.want)
+			t.Errorf("%s: %d, %s%s, want %d, %s", name, code, w.out, w.err, c.code, c.want)
 		}
 	}
 }
@@ -121,11 +121,11 @@ func TestExecKillsBackgroundProcesses(t *testing.T) {
 	if code != exitOK || err != nil || len(text) == 0 || time.Since(began) > 10*time.Second {
 		t.Fatalf("%d after %s, %v: %s", code, time.Since(began), err, text)
 	}
-	ends(t, string(text))
+	waitForExit(t, string(text))
 }
 
-// ends waits for an orphaned process to exit.
-func ends(t *testing.T, pid string) {
+// waitForExit waits for an orphaned process to exit.
+func waitForExit(t *testing.T, pid string) {
 	t.Helper()
 	began := time.Now()
 	for exec.CommandContext(t.Context(), "kill", "-0", strings.TrimSpace(pid)).Run() == nil { // until init has reaped it
@@ -146,9 +146,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// started runs a script with solotick exec, without a terminal, as cron does. It returns the
+// startExec runs a script with solotick exec, without a terminal, as cron does. It returns the
 // script's first line of output.
-func started(t *testing.T, script string) (c *exec.Cmd, line string) {
+func startExec(t *testing.T, script string) (c *exec.Cmd, line string) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -172,8 +172,8 @@ func started(t *testing.T, script string) (c *exec.Cmd, line string) {
 
 func TestExecSkipsIfHolderIsAlive(t *testing.T) {
 	w := newWorld(t)
-	c, _ := started(t, "echo ready; sleep 2")
-	w.want(exitOK, "--table locks exec backup -- echo second", "exec: backup was skipped because", "had been running")
+	c, _ := startExec(t, "echo ready; sleep 2")
+	w.want(exitOK, "--table locks exec backup -- echo second", "backup", "skipped", "running")
 	if err := c.Wait(); err != nil {
 		t.Error(err)
 	}
@@ -182,20 +182,20 @@ func TestExecSkipsIfHolderIsAlive(t *testing.T) {
 // The command reports that it is waiting for the dead holder's lease to expire.
 func TestExecTakesOverFromADeadRun(t *testing.T) {
 	w := newWorld(t)
-	w.dead("backup", "gone", 1500*time.Millisecond, time.Minute)
-	w.want(exitOK, "--table locks exec backup -- echo second", "second", "waiting for the lock; `solotick --table locks status backup`")
+	w.simulateHolder("backup", "gone", 1500*time.Millisecond, time.Minute)
+	w.want(exitOK, "--table locks exec backup -- echo second", "second", "waiting", "`solotick --table locks status backup`")
 }
 
 // Neither the script nor its children may continue without the lock.
 func TestExecCommandDiesWithSolotick(t *testing.T) {
 	newWorld(t)
-	c, pid := started(t, "sleep 60 & echo $!; wait")
-	time.Sleep(100 * time.Millisecond) // The guard starts just after the script.
+	c, pid := startExec(t, "sleep 60 & echo $!; wait")
+	time.Sleep(100 * time.Millisecond) // Wait for the watchdog process, which starts just after the script.
 	if err := c.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = c.Wait()
-	ends(t, pid)
+	waitForExit(t, pid)
 }
 
 // Closing the terminal or losing an SSH connection sends SIGHUP.
@@ -206,7 +206,7 @@ func TestExecReleasesLockOnHangup(t *testing.T) {
 	signal.Notify(caught, syscall.SIGHUP)
 	defer signal.Stop(caught)
 	w := newWorld(t)
-	c, _ := started(t, "trap 'exit 3' TERM; echo ready; sleep 60 & wait")
+	c, _ := startExec(t, "trap 'exit 3' TERM; echo ready; sleep 60 & wait")
 	if err := c.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}

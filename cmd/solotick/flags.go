@@ -30,28 +30,28 @@ func timeFlag(flags *pflag.FlagSet, to *string, name, usage string) {
 // durationFlag defines a duration flag. Unlike pflag's, it also accepts 1d and '2 hours'.
 func durationFlag(flags *pflag.FlagSet, to *time.Duration, name string, value time.Duration, usage string) {
 	*to = value
-	flags.Var((*length)(to), name, usage)
+	flags.Var((*durationValue)(to), name, usage)
 }
 
-type length time.Duration
+type durationValue time.Duration
 
-func (l *length) Set(text string) error {
+func (l *durationValue) Set(text string) error {
 	d, err := when.ParseDuration(text)
-	*l = length(d)
+	*l = durationValue(d)
 	return err
 }
 
-func (l *length) String() string {
+func (l *durationValue) String() string {
 	if *l == 0 {
 		return "0" // pflag omits this default from the help.
 	}
 	return time.Duration(*l).String()
 }
 
-func (l *length) Type() string { return "duration" }
+func (l *durationValue) Type() string { return "duration" }
 
-// exclusive enforces MarkFlagsMutuallyExclusive with a clearer message than cobra's.
-func exclusive(cmd *cobra.Command, _ []string) (err error) {
+// checkExclusiveFlags enforces MarkFlagsMutuallyExclusive with a clearer message than cobra's.
+func checkExclusiveFlags(cmd *cobra.Command, _ []string) (err error) {
 	flags := cmd.Flags()
 	flags.Visit(func(f *pflag.Flag) {
 		for _, group := range f.Annotations["cobra_annotation_mutually_exclusive"] {
@@ -101,24 +101,24 @@ func readFlags(cmd *cobra.Command, path string) error {
 // setBefore inserts values before the command-line values. A value can be a list, as in --off
 // a,b.
 func setBefore(flag *pflag.Flag, values []string) error {
-	list, is := flag.Value.(pflag.SliceValue)
-	if !is {
+	list, ok := flag.Value.(pflag.SliceValue)
+	if !ok {
 		return nil
 	}
-	typed := list.GetSlice()
+	explicit := list.GetSlice()
 	err := list.Replace(nil)
 	for _, value := range values {
 		err = errors.Join(err, flag.Value.Set(value))
 	}
-	return errors.Join(err, list.Replace(append(list.GetSlice(), typed...)))
+	return errors.Join(err, list.Replace(append(list.GetSlice(), explicit...)))
 }
 
 // quoted matches a fully quoted value, optionally after NAME=. Inner quotes are part of the
 // value.
 var quoted = regexp.MustCompile(`^([A-Za-z_][A-Za-z0-9_]*=)?(?:'([^']*)'|"([^"]*)")$`)
 
-// trailingComment matches a comment after a value. A # followed by a quote may be inside a
-// string, so it does not match.
+// trailingComment matches a comment after a value. If the rest of the line contains a quote,
+// the # may be inside a string and is not treated as a comment.
 var trailingComment = regexp.MustCompile(`[ \t]+#[^'"]*$`)
 
 // unquote strips quotes and a trailing comment, because users copy lines from a shell. It does
@@ -128,17 +128,17 @@ func unquote(value string) string {
 }
 
 func readFlag(cmd *cobra.Command, line string, lists map[*pflag.Flag][]string) error {
-	text, is := strings.CutPrefix(line, "--")
+	text, ok := strings.CutPrefix(line, "--")
 	name, value := text, ""
 	end := strings.IndexAny(text, " \t=")
 	if end >= 0 {
 		name, value = text[:end], unquote(strings.TrimSpace(text[end+1:]))
 	}
-	if !is || name == "" {
+	if !ok || name == "" {
 		return fmt.Errorf("%q is not a flag: expected a line such as --schema tables.json", line)
 	}
 	if name == "profile" {
-		return errors.New("--profile gives functions access to a real account, so it must be on the command line")
+		return errors.New("--profile is allowed only on the command line, because it gives functions access to a real account")
 	}
 	flag := cmd.Flags().Lookup(name)
 	if flag == nil {

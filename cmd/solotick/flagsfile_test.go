@@ -20,7 +20,7 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	root := newRoot(console{Getenv: empty, Out: io.Discard, Err: io.Discard})
+	root := newRoot(console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard})
 	cmd, _, err := root.Find([]string{"invoke"}) // invoke has no --speed flag.
 	if err != nil {
 		t.Fatal(err)
@@ -33,14 +33,14 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 	}
 	env, err := cmd.Flags().GetStringArray("env")
 	if want := []string{"DSN=host=db, port=5432", "A=1"}; err != nil || !reflect.DeepEqual(env, want) {
-		t.Errorf("%q, %v, expected %q", env, err, want)
+		t.Errorf("%q, %v, want %q", env, err, want)
 	}
 	lease, err := cmd.Flags().GetDuration("lease")
 	if err != nil || lease != 7*time.Second {
 		t.Errorf("the lease is %s, %v", lease, err)
 	}
 	if with := cmd.Flag("with").Value.String(); with != "go run ./mock" {
-		t.Errorf("%q", with)
+		t.Errorf("--with = %q, want go run ./mock", with)
 	}
 	var windows []byte // as PowerShell writes it
 	for _, unit := range utf16.Encode([]rune("\ufeff--with go run ./mock\r\n")) {
@@ -49,14 +49,14 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 	if err := os.WriteFile(file, windows, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	fresh, _, _ := newRoot(console{Getenv: empty, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
+	fresh, _, _ := newRoot(console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
 	if err := readFlags(fresh, file); err != nil || fresh.Flag("with").Value.String() != "go run ./mock" {
 		t.Errorf("%v, %q", err, fresh.Flag("with").Value)
 	}
 	if err := os.WriteFile(file, []byte("--fresh\n--json\n--off invoices,backup\n--off report"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	fresh, _, _ = newRoot(console{Getenv: empty, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
+	fresh, _, _ = newRoot(console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
 	if err := fresh.ParseFlags([]string{"--off", "typed", "--json=false"}); err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 	}
 	for name, want := range map[string]string{"fresh": "true", "json": "false", "off": "[invoices,backup,report,typed]"} {
 		if got := fresh.Flag(name).Value.String(); got != want {
-			t.Errorf("--%s is %s, expected %s", name, got, want)
+			t.Errorf("--%s is %s, want %s", name, got, want)
 		}
 	}
 	for _, line := range []string{
@@ -79,7 +79,7 @@ func TestCommandLineOverridesFlagsFile(t *testing.T) {
 		if err := os.WriteFile(file, []byte(line), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		fresh, _, _ := newRoot(console{Getenv: empty, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
+		fresh, _, _ := newRoot(console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
 		golden.Error(t, readFlags(fresh, file), line)
 	}
 }
@@ -96,7 +96,7 @@ func TestFlagsFileStripsQuotesAndComments(t *testing.T) {
 		`--env RUN=sh -c 'echo # "a"'`:        `RUN=sh -c 'echo # "a"'`,
 	} {
 		if got := inFlagsFile(t, line, "env"); !slices.Equal(got, []string{want}) {
-			t.Errorf("%s: got %q, expected %s", line, got, want)
+			t.Errorf("%s: got %q, want %s", line, got, want)
 		}
 	}
 	if got := inFlagsFile(t, `--schema "my tables.json" # of the shop`, "schema"); !slices.Equal(got, []string{"my tables.json"}) {
@@ -111,7 +111,7 @@ func inFlagsFile(t *testing.T, line, flag string) []string {
 	if err := os.WriteFile(file, []byte(line), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd, _, err := newRoot(console{Getenv: empty, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
+	cmd, _, err := newRoot(console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard}).Find([]string{"up"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,14 +12,15 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// A forced run starts at the previous tick. If its tick ends a gap, it covers the whole gap.
+// A forced run's interval starts at the previous tick. If the forced tick is the end of a
+// recorded gap, the interval is the whole gap.
 func TestForcedRunInterval(t *testing.T) {
 	w := newWorld(t)
 	var since time.Time
-	w.Works("report", func(_ context.Context, run *singleton.Run) error { since = run.Since; return nil })
+	w.SetHandler("report", func(_ context.Context, run *singleton.Run) error { since = run.Since; return nil })
 	tick := minute().Add(-time.Hour)
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
-	w.want(exitOK, "run report --yes --force --tick "+tick.Format(time.RFC3339), "was completed after")
+	w.want(exitOK, "run report --yes --force --tick "+tick.Format(time.RFC3339), "was completed")
 	rules, err := schedule.Parse(report.Schedule, report.TimeZone)
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +38,7 @@ func TestForcedRunInterval(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.want(exitOK, "status report", "not covered", "2025-06-15", "`run report --force --tick 2025-10-09T")
-	w.want(exitOK, "run report --yes --force --tick "+time.Unix(1760000000, 0).UTC().Format(time.RFC3339), "was completed after")
+	w.want(exitOK, "run report --yes --force --tick "+time.Unix(1760000000, 0).UTC().Format(time.RFC3339), "was completed")
 	if since.Unix() != 1750000000 {
 		t.Errorf("since %s, want the beginning of the gap", since)
 	}

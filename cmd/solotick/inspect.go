@@ -19,9 +19,9 @@ func newWhy(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "why JOB",
 		Short: "explain why a job did not run",
-		Long: `Explains why a job did not run when it was due, and suggests a command. Without
-a known schedule, it explains the last run. It reads the lock, history and
-dead-letter queues without changing them.
+		Long: `Explains why a job did not run when it was due, and suggests what to do next. If
+the job's schedule is unknown, it explains the last run instead. It reads the
+lock, history and dead-letter queues without changing them.
 
 Exit code 1 means that the tick is neither completed nor running.`,
 		Example: "  solotick --stack solotick-prod why nightly-report --at 02:00",
@@ -32,25 +32,25 @@ Exit code 1 means that the tick is neither completed nor running.`,
 				return err
 			}
 			return t.each(jobs, func(j manifest.Job) error {
-				answer, err := client.Why(cmd.Context(), j.Spec.Name, at, t.typed)
+				result, err := client.Why(cmd.Context(), j.Spec.Name, at, t.commandLine)
 				if err != nil {
 					return err
 				}
 				if t.json {
-					if err := show.JSON(t.Out, answer); err != nil {
+					if err := show.JSON(t.Out, result); err != nil {
 						return err
 					}
 				} else {
-					answer.Print(t.screen())
+					result.Print(t.screen())
 				}
-				if !answer.Reason.Ran() {
+				if !result.Reason.Ran() {
 					return &exitError{code: exitFailed}
 				}
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&at, "at", "", "due `time` (default: the latest)")
+	cmd.Flags().StringVar(&at, "at", "", "explain the tick at this `time` (default: the most recent tick)")
 	return cmd
 }
 
@@ -58,14 +58,15 @@ func newStatus(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status [JOB...]",
 		Short: "show job states and lock holders",
-		Long: `Shows each job's holder, last completed tick, next tick, pause and dead letters.
-Name one job for full details.
+		Long: `Shows each job's lock holder, last completed tick, next tick, pause state and
+number of dead letters. Specify a single job to see full details.
 
-A "silent" holder has missed a heartbeat. A "dead" holder has an expired lease
-or is known to have crashed. The next run waits one lease and takes over.
+The state "silent" means that the holder has missed a heartbeat. The state
+"dead" means that its lease has expired or it is known to have crashed. The next
+run then waits for one lease duration and takes over.
 
-With --table, an unknown name causes a scan for similar names (at most 128 read
-units).`,
+With --table, solotick scans the table for similar names if a job is not found.
+The scan costs at most 128 read units.`,
 		ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			client, jobs, err := t.jobs(cmd, args)
@@ -93,8 +94,9 @@ func newWatch(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "watch [JOB...]",
 		Short: "print job changes as they happen",
-		Long: `Shows the status, then prints a line for each change until Ctrl-C. Each poll
-costs one read unit per job and open partition.`,
+		Long: `Shows the status, then prints a line for each change until you press Ctrl-C.
+Each poll costs one read unit per job, plus one per partition of an unfinished
+tick.`,
 		ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if every < 100*time.Millisecond {
@@ -133,18 +135,19 @@ func newHistory(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "history JOB",
 		Short: "list a job's runs and operator actions",
-		Long: fmt.Sprintf(`Lists a job's runs and operator actions, newest first. TIME is when the event
-happened: for a finished run, when it ended.
+		Long: fmt.Sprintf(`Lists a job's runs and operator actions, newest first. For a finished run, the
+TIME column shows when the run ended.
 
---from, --to and --limit select runs by their tick, and --json keeps that order.
-A rerun of a tick that is more than %d entries old is listed below its time.
+--from, --to and --limit select runs by tick rather than by end time, and --json
+sorts by tick. A rerun may appear out of order if its tick is more than %d
+entries back.
 
-The stack's observer writes the history from the runs' events. A run whose event
-was lost is missing here. "solotick status" always shows the last run.`, operator.SortWindow),
+The history is built from the events that runs publish. If an event is lost, its
+run is not listed. "solotick status" always shows the last run.`, operator.SortWindow),
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if limit < 0 {
-				return fmt.Errorf("invalid --limit %d: expected a positive number, or 0 for all", limit)
+				return fmt.Errorf("invalid --limit %d: must be a positive number, or 0 for all", limit)
 			}
 			client, jobs, err := t.jobs(cmd, args)
 			if err != nil {
@@ -163,9 +166,9 @@ was lost is missing here. "solotick status" always shows the last run.`, operato
 		},
 	}
 	cmd.Flags().IntVar(&limit, "limit", 20, "maximum `number` of entries; 0 lists all")
-	cmd.Flags().BoolVar(&invocations, "invocations", false, "list each continuation separately, as --json does")
-	timeFlag(cmd.Flags(), &from, "from", "start `time`")
-	timeFlag(cmd.Flags(), &to, "to", "end `time`; a date includes the whole day")
+	cmd.Flags().BoolVar(&invocations, "invocations", false, "list each invocation of a FinishWithin job instead of grouping them by tick; implied by --json")
+	timeFlag(cmd.Flags(), &from, "from", "list entries from this `time`")
+	timeFlag(cmd.Flags(), &to, "to", "list entries up to this `time`; a date includes the whole day")
 	return cmd
 }
 
@@ -173,18 +176,18 @@ func (t *target) printHistory(cmd *cobra.Command, client *operator.Client, name 
 	entries := client.History(cmd.Context(), name, q)
 	if t.json {
 		return show.JSONList(t.Out, "entries", entries, func(n int) map[string]any {
-			answer := map[string]any{"job": name}
+			result := map[string]any{"job": name}
 			if n == 0 {
 				if similar := client.SimilarTo(cmd.Context(), name); similar != nil {
-					answer["near"] = similar
+					result["near"] = similar
 				}
 			}
-			return answer
+			return result
 		})
 	}
 	if merge {
 		entries = operator.MergeContinuations(client.History(cmd.Context(), name, history.Query{From: q.From, To: q.To}), q.Limit)
-		if s, err := client.Look(cmd.Context(), name); err == nil && s.Chain != nil { // The lock only adds detail.
+		if s, err := client.Look(cmd.Context(), name); err == nil && s.Chain != nil { // The summary is optional, so ignore a failed read.
 			t.screen().Println(fmt.Sprintf("Tick %s is unfinished: %s.", show.Moment(s.Chain.Tick, zone), show.Chain(s, client.Now())))
 		}
 	}

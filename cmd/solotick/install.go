@@ -17,10 +17,10 @@ import (
 
 // installSettings maps flags to template parameters.
 var installSettings = []struct{ flag, parameter, usage string }{
-	{"email", installation.AlertEmail, "`address` to subscribe to the alerts"},
-	{"lock-access", installation.LockAccess, "`scope` of the policy: function (the default) or table, which lets every job use every lock"},
-	{"bucket", installation.CodeBucket, "existing `bucket` for the code (default: create solotick-ACCOUNT-REGION)"},
-	{"permissions-boundary", installation.PermissionsBoundary, "policy `ARN` that limits the stack's roles"},
+	{"email", installation.AlertEmail, "email `address` that receives alerts"},
+	{"lock-access", installation.LockAccess, "`scope` of the lock policy: 'function' (default) limits each function to its own locks; 'table' allows all locks"},
+	{"bucket", installation.CodeBucket, "existing S3 `bucket` for solotick's code (default: create solotick-ACCOUNT-REGION)"},
+	{"permissions-boundary", installation.PermissionsBoundary, "`ARN` of the permissions boundary for the stack's roles"},
 }
 
 func newInstall(t *target) *cobra.Command {
@@ -30,10 +30,12 @@ func newInstall(t *target) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "install",
 		Short: "deploy or upgrade the shared stack in an account and Region",
-		Long: `Deploys the stack that existing scheduled functions share, and prints the lines
-to add to each function. It first tests the lock policy from a temporary
-function. Run it again to upgrade or to resume after an interruption. Omitted
-flags keep their installed values.`,
+		Long: `Deploys a shared stack that turns existing scheduled functions into jobs, and
+prints the settings to add to each function. It first uses a temporary function
+to test the lock policy, the IAM policy that grants access to the lock table.
+
+Run the command again to upgrade, or to resume after an interruption. If you
+omit a flag, the installed setting is kept.`,
 		Example: `  solotick install --email oncall@example.com
   solotick install --output deploy`,
 		Args: noArgs,
@@ -134,8 +136,8 @@ func newUninstall(t *target) *cobra.Command {
 		Use:   "uninstall",
 		Short: "delete the shared stack, but keep the lock table",
 		Long: `Deletes the shared stack, its layer versions and its code bucket. It fails if a
-function or alias uses the layer, or a role has the policy. The lock table is
-kept, and a later installation reuses it.`,
+function or alias still uses the solotick layer, or if the lock policy is still
+attached to a role. The lock table is kept, and a later installation reuses it.`,
 		Example: "  solotick uninstall --region eu-west-1",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

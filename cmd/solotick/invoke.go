@@ -22,9 +22,10 @@ import (
 )
 
 const aboutInvoke = `solotick invoke runs a job's function once in a local Lambda emulator. It uses
-an in-memory DynamoDB, or the one at DYNAMODB_ENDPOINT. The function's log goes
-to standard error, and its response goes to standard output. For a job with
-FinishWithin, it also runs the continuations and prints each response.
+an in-memory DynamoDB unless DYNAMODB_ENDPOINT is set. The function's log goes
+to standard error, and its response goes to standard output. If the job sets
+FinishWithin, solotick keeps invoking it to finish the tick and prints each
+response.
 
 Specify the job by name, or by package, such as ./x or example.com/x.
 ` + aboutRepository + `
@@ -36,17 +37,17 @@ with that tick.
 --from and --to run every tick in a past or future date range, in order, and
 stop at the first tick that does not complete.
 
---crash repeats the tick once for each table write and kills the process after
-that write. The exit code is 1 if the tables after recovery differ from the
-tables after a run without a crash.
+--crash runs the tick repeatedly and kills the process after a different table
+write each time. It then lets the job recover. The exit code is 1 if the
+resulting data differs from a run without a crash.
 
 --debug delays the handler until a debugger attaches to the process.
 
 To use your own lock table or event bus, set SOLOTICK_LOCK_* or
 SOLOTICK_EVENT_BUS with --env. --from and --crash ignore these variables.
 
---stack on the command line invokes the deployed function instead and prints
-the last 4 KB of its log.`
+--stack invokes the deployed function instead and prints the last 4 KB of its
+log. This command ignores SOLOTICK_STACK.`
 
 func newInvoke(t *target) *cobra.Command {
 	var timeout time.Duration
@@ -76,12 +77,12 @@ func newInvoke(t *target) *cobra.Command {
 				return err
 			}
 			if cmd.Flags().Changed("stack") {
-				return t.send(cmd, args[0], event)
+				return t.invokeDeployed(cmd, args[0], event)
 			}
 			if !crash && dates.From == "" {
-				r.project.Overrides = slices.Clone(r.project.Env) // before check adds the flags file
+				r.project.Overrides = slices.Clone(r.project.Env) // Copy the command-line values before r.check adds values from the flags file.
 			}
-			if err := errors.Join(supported(runtime.GOOS, os.Args), r.check(cmd)); err != nil {
+			if err := errors.Join(checkPlatform(runtime.GOOS, os.Args), r.check(cmd)); err != nil {
 				return err
 			}
 			if (timeout != 0 || cmd.Flags().Changed("timeout")) && (timeout < job.MinTimeout || timeout > job.MaxTimeout) {
@@ -118,19 +119,19 @@ func newInvoke(t *target) *cobra.Command {
 				}
 				return invoke.Local(cmd.Context(), options)
 			})
-			return verdict(cmd.Context(), ok, errors.Join(err, o.Close()))
+			return localRunError(cmd.Context(), ok, errors.Join(err, o.Close()))
 		},
 	}
 	r.bind(cmd)
-	durationFlag(cmd.Flags(), &timeout, "timeout", 0, "`duration` that overrides the job's timeout")
-	timeFlag(cmd.Flags(), &dates.From, "from", "start `time` of a range")
-	timeFlag(cmd.Flags(), &dates.To, "to", "inclusive end `time` (default: today)")
+	durationFlag(cmd.Flags(), &timeout, "timeout", 0, "override the job's timeout with this `duration`")
+	timeFlag(cmd.Flags(), &dates.From, "from", "run every tick from this `time`")
+	timeFlag(cmd.Flags(), &dates.To, "to", "with --from, run ticks up to and including this `time` (default: today)")
 	cmd.Flags().BoolVar(&crash, "crash", false, "test crash recovery")
 	return cmd
 }
 
-// checkCrash rejects options that conflict with --crash. It also defaults to a short lease,
-// because every recovery waits for one.
+// checkCrash rejects options that conflict with --crash. It also shortens the default lease,
+// because each recovery waits for the crashed run's lease to expire.
 func (r *repository) checkCrash(cmd *cobra.Command, crash bool) error {
 	if !crash {
 		return nil
@@ -153,7 +154,7 @@ func checkDates(cmd *cobra.Command, dates *playground.Dates, args []string) erro
 	case dates.From == "" && dates.To == "":
 		return nil
 	case dates.From == "":
-		return errors.New("--to needs --from")
+		return errors.New("--to requires --from")
 	case len(args) > 1:
 		return fmt.Errorf("--from cannot be used with an event (%s)", args[1])
 	case cmd.Flags().Changed("stack"):
@@ -171,8 +172,8 @@ func checkDates(cmd *cobra.Command, dates *playground.Dates, args []string) erro
 	return err
 }
 
-// send invokes a deployed function.
-func (t *target) send(cmd *cobra.Command, job, event string) error {
+// invokeDeployed invokes a deployed function.
+func (t *target) invokeDeployed(cmd *cobra.Command, job, event string) error {
 	client, jobs, err := t.jobs(cmd, []string{job})
 	if err != nil {
 		return err
@@ -185,18 +186,18 @@ func (t *target) send(cmd *cobra.Command, job, event string) error {
 	if err != nil {
 		return err
 	}
-	answer, err := client.Send(cmd.Context(), jobs[0], input, t.who())
-	t.warn(answer.Warning)
+	response, err := client.Send(cmd.Context(), jobs[0], input, t.operatorName())
+	t.warn(response.Warning)
 	if err != nil {
 		return err
 	}
-	for line := range strings.Lines(string(answer.Log)) {
+	for line := range strings.Lines(string(response.Log)) {
 		fmt.Fprintln(t.Err, show.Clean(strings.TrimRight(line, "\r\n")))
 	}
-	fmt.Fprintln(t.Out, show.CleanJSON(bytes.TrimSpace(answer.Payload)))
-	if answer.Failed != "" {
-		if left := client.WhyHeld(cmd.Context(), jobs[0], answer.RequestID, t.typed); left != nil {
-			left.Print(show.Screen{To: t.Err, Width: t.Width, Color: t.Color})
+	fmt.Fprintln(t.Out, show.CleanJSON(bytes.TrimSpace(response.Payload)))
+	if response.Failed != "" {
+		if diagnosis := client.WhyHeld(cmd.Context(), jobs[0], response.RequestID, t.commandLine); diagnosis != nil {
+			diagnosis.Print(show.Screen{To: t.Err, Width: t.Width, Color: t.Color})
 		}
 		return &exitError{code: exitFailed}
 	}

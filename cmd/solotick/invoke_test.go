@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/solotick/solotick/internal/dev/playground"
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
@@ -18,29 +17,29 @@ func TestInvokeGivesADeployedFunctionItsEvent(t *testing.T) {
 		t.Errorf("want only the response on standard output: %s", w.out)
 	}
 	w.want(exitOK, deployed+" {}", `"tick_source":"manual"`, "input {}")
-	w.want(exitCannot, deployed+" {", "not valid JSON")
-	w.want(exitCannot, "--stack "+testStack+" invoke missing", `no job "missing"`)
-	w.Works("report", func(context.Context, *singleton.Run) error { return errors.New("disk full\u009b") })
+	w.want(exitCannotRun, deployed+" {", "not valid JSON")
+	w.want(exitCannotRun, "--stack "+testStack+" invoke missing", `no job "missing"`)
+	w.SetHandler("report", func(context.Context, *singleton.Run) error { return errors.New("disk full\u009b") })
 	w.want(exitFailed, deployed+" {}", `"errorMessage":`, `disk full\u009b`)
 	t.Chdir(t.TempDir())
-	w.wantGolden("outside a module", exitCannot, "invoke report") // invoke ignores SOLOTICK_STACK.
+	w.wantGolden("outside a module", exitCannotRun, "invoke report") // invoke ignores SOLOTICK_STACK.
 }
 
 func TestInvokeValidatesFlagsBeforeBuilding(t *testing.T) {
 	w := newWorld(t)
 	t.Chdir(t.TempDir())
-	for command, want := range map[string]string{
-		"--to 2026-01-01":                   "--to needs --from",
-		"--from 2026-02-30":                 `invalid time "2026-02-30"`,
-		"--from 2026-01-01 --to x":          `invalid time "x"`,
-		"--from 2199-01-01":                 "--from 2199-01-01",
-		"{} --from 2026-01-01":              "event ({})",
-		"--from 2026-01-01 --profile dev":   playground.ErrDatesWithProfile.Error(),
-		"--stack x --from 2026-01-01":       "`solotick run report --from`",
-		"--crash --from 2026-01-01":         "--crash and --from",
-		"--crash --stack x":                 "--crash and --stack",
-		"--from 2026-01-01 --to 2199-01-01": "not in a Go module", // These flags are valid.
+	for _, args := range []string{
+		"--to 2026-01-01",
+		"--from 2026-02-30",
+		"--from 2026-01-01 --to x",
+		"--from 2199-01-01",
+		"{} --from 2026-01-01",
+		"--from 2026-01-01 --profile dev",
+		"--stack x --from 2026-01-01",
+		"--crash --from 2026-01-01",
+		"--crash --stack x",
+		"--from 2026-01-01 --to 2199-01-01", // valid flags, so the error is about the missing module
 	} {
-		w.want(exitCannot, "invoke report "+command, want)
+		w.wantGolden(args, exitCannotRun, "invoke report "+args)
 	}
 }

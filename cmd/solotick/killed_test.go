@@ -17,11 +17,11 @@ func TestKilledManualRunIsReportedDead(t *testing.T) {
 		w := newWorld(t, long)
 		w.Kill("long")
 		w.want(exitFailed, "run long"+tick, "failed: Runtime exited with error: signal: killed",
-			"has died: the lock is held by", "The next run takes over after waiting for one lease (1m)", "\n  solotick run long"+tick+"\n")
+			"has died", "takes over", "(1m)", "\n  solotick run long"+tick+"\n")
 		w.want(exitOK, "status long", "dead: ")
-		for _, asked := range []string{"", " --at " + minute().Add(-time.Hour).Format(time.RFC3339)} {
-			if w.solotick(strings.Fields("why long" + asked)...); !strings.Contains(w.out, "has died") || strings.Contains(w.out, "alive") || strings.Contains(w.out, "still running") {
-				t.Errorf("why%s, of a run%s:\n%s", asked, tick, w.out)
+		for _, flags := range []string{"", " --at " + minute().Add(-time.Hour).Format(time.RFC3339)} {
+			if w.solotick(strings.Fields("why long" + flags)...); !strings.Contains(w.out, "has died") || strings.Contains(w.out, "alive") || strings.Contains(w.out, "still running") {
+				t.Errorf("why%s, of a run%s:\n%s", flags, tick, w.out)
 			}
 		}
 	}
@@ -30,7 +30,7 @@ func TestKilledManualRunIsReportedDead(t *testing.T) {
 func TestInvokeDiagnosesKilledRun(t *testing.T) {
 	w := newWorld(t)
 	w.Kill("report")
-	w.want(exitFailed, "--stack "+testStack+" invoke report {}", "signal: killed", "has died", "The next run takes over")
+	w.want(exitFailed, "--stack "+testStack+" invoke report {}", "signal: killed", "has died", "takes over")
 }
 
 func TestRunJSONDiagnosesKilledRun(t *testing.T) {

@@ -36,9 +36,9 @@ type console struct {
 	Getenv      func(string) string
 	In          io.Reader
 	Out, Err    io.Writer
-	Child       io.Writer // Out without wrapping, for child processes to inherit
+	Child       io.Writer // the unwrapped standard output, which child processes inherit
 	Interactive bool      // a user can respond to prompts
-	Foreground  bool      // in a terminal's foreground, even if streams are redirected
+	Foreground  bool      // the process is in a terminal's foreground, even if its streams are redirected
 	Width       int       // 0 if Out is not a terminal
 	Color       bool
 }
@@ -79,10 +79,10 @@ func run(ctx context.Context, args []string, c console) int {
 		err = &exitError{exitInterrupt, errors.New("interrupted")}
 	}
 	code := exitOK
-	if ended, is := errors.AsType[*exitError](err); is {
-		code = ended.code
+	if exit, ok := errors.AsType[*exitError](err); ok {
+		code = exit.code
 	} else if err != nil {
-		code = exitCannot
+		code = exitCannotRun
 	}
 	if err != nil && err.Error() != "" {
 		fmt.Fprintf(c.Err, "%s: %s\n", cmd.CommandPath(), errorLines(err.Error()))
@@ -90,7 +90,7 @@ func run(ctx context.Context, args []string, c console) int {
 	if err := out.failure(); err != nil {
 		fmt.Fprintf(c.Err, "solotick: cannot write to standard output: %v\n", err)
 		if code != exitInterrupt {
-			return exitCannot
+			return exitCannotRun
 		}
 	}
 	return code
@@ -106,12 +106,12 @@ func errorLines(text string) string {
 	return strings.Join(all, "\n\t")
 }
 
-// expandAliases accepts -help and --version as well.
+// expandAliases rewrites -help, -version and --version to the forms that cobra accepts.
 func expandAliases(args []string) []string {
 	if len(args) == 0 {
 		return []string{} // With nil, cobra would read os.Args.
 	}
-	if full, is := map[string]string{"-help": "--help", "-version": "version", "--version": "version"}[args[0]]; is {
+	if full, ok := map[string]string{"-help": "--help", "-version": "version", "--version": "version"}[args[0]]; ok {
 		return append([]string{full}, args[1:]...)
 	}
 	return args
@@ -121,7 +121,7 @@ func expandAliases(args []string) []string {
 const (
 	exitOK        = 0
 	exitFailed    = 1   // a check failed or a run did not complete
-	exitCannot    = 2   // invalid usage or another error
+	exitCannotRun = 2   // invalid usage or another error
 	exitInterrupt = 130 // Ctrl-C or SIGTERM
 )
 
@@ -140,8 +140,8 @@ func (e *exitError) Error() string {
 
 func (e *exitError) Unwrap() error { return e.err }
 
-// verdict converts the result of a local run to the command's error.
-func verdict(ctx context.Context, ok bool, err error) error {
+// localRunError converts the result of a local run to the command's error.
+func localRunError(ctx context.Context, ok bool, err error) error {
 	switch {
 	case ctx.Err() != nil:
 		return &exitError{exitInterrupt, errors.New("interrupted; all child processes were stopped")}

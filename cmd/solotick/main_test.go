@@ -26,13 +26,13 @@ func TestBadInput(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	built := functionsFolder(t, "#!/bin/sh\necho 'order-sweeper: no table' >&2\nexit 1\n", 0o755)
-	noExec := functionsFolder(t, "hello", 0o644)
-	silent := functionsFolder(t, "#!/bin/sh\nexit 3\n", 0o755)
+	built := functionsDir(t, "#!/bin/sh\necho 'order-sweeper: no table' >&2\nexit 1\n", 0o755)
+	noExec := functionsDir(t, "hello", 0o644)
+	silent := functionsDir(t, "#!/bin/sh\nexit 3\n", 0o755)
 	web := httptest.NewServer(http.NotFoundHandler())
 	defer web.Close()
 	secure := strings.Replace(web.URL, "http:", "https:", 1)
-	play := []string{"up", "--scenario", "--functions", built}
+	scenario := []string{"up", "--scenario", "--functions", built}
 	tests := map[string]struct {
 		args     []string
 		endpoint string
@@ -48,16 +48,16 @@ func TestBadInput(t *testing.T) {
 		"negative limit":    {[]string{"history", "x", "--limit", "-3"}, "", []string{"invalid --limit -3", "0 for all"}},
 		"pause, no time":    {[]string{"pause", "x", "--reason", "y", "--for", "0s"}, "", []string{"invalid --for 0s", "2h"}},
 		"pause, no end":     {[]string{"pause", "x", "--reason", "y", "--until", ""}, "", []string{"--until", "02:00"}},
-		"pause, two ends":   {[]string{"pause", "x", "--reason", "y", "--for", "20m", "--until", "11:00"}, "", []string{"--for and --until cannot be used together"}},
-		"table and stack":   {[]string{"status", "--table", "x", "--stack", "y"}, "", []string{"cannot be used together"}},
+		"pause, two ends":   {[]string{"pause", "x", "--reason", "y", "--for", "20m", "--until", "11:00"}, "", []string{"--for and --until"}},
+		"table and stack":   {[]string{"status", "--table", "x", "--stack", "y"}, "", []string{"--stack and --table"}},
 		"exec, no tick":     {[]string{"exec", "x", "--tick", "", "--", "true"}, "", []string{"--tick", "02:00"}},
 		"exec, no grace":    {[]string{"exec", "x", "--grace", "0s", "--", "true"}, "", []string{"invalid --grace 0s", "10s"}},
 		"exec, no code":     {[]string{"exec", "x", "--skipped", "300", "--", "true"}, "", []string{"invalid --skipped 300", "255"}},
 		"no scenario":       {[]string{"up", "--without-fencing"}, "", []string{"--without-fencing", "requires --scenario"}},
 		"unknown flag":      {[]string{"up", "--fast"}, "", []string{"--fast", "solotick up --help"}},
 		"one dash":          {[]string{"up", "-scenario"}, "", []string{"-scenario", "two dashes"}},
-		"exec, no dashes":   {[]string{"exec", "x", "--tick", "now", "sh", "-c", "exit 3"}, "", []string{"'c' in -c", "put -- before the command: solotick exec JOB -- COMMAND"}},
-		"up, no dashes":     {[]string{"up", "go", "test", "-v"}, "", []string{"'v' in -v", "put -- before the command: solotick up"}},
+		"exec, no dashes":   {[]string{"exec", "x", "--tick", "now", "sh", "-c", "exit 3"}, "", []string{"'c' in -c", "solotick exec JOB -- COMMAND"}},
+		"up, no dashes":     {[]string{"up", "go", "test", "-v"}, "", []string{"'v' in -v", "solotick up [PACKAGE...] [-- COMMAND"}},
 		"argument":          {[]string{"up", "--scenario", "now"}, "", []string{`"now"`, "flags only"}},
 		"missing bootstrap": {[]string{"up", "--scenario", "--functions", "nowhere"}, "", []string{"nowhere/order-sweeper/bootstrap", "make functions-local", "--functions"}},
 		"not executable":    {[]string{"up", "--scenario", "--functions", noExec}, "", []string{noExec, "chmod"}},
@@ -70,7 +70,7 @@ func TestBadInput(t *testing.T) {
 		"invoke, no job":    {[]string{"invoke"}, "", []string{"expected a job", "got 0 arguments"}},
 		"invoke, no quotes": {[]string{"invoke", "order-sweeper", "{tick:", "now}"}, "", []string{"got 3 arguments", "single quotes"}},
 		"invoke, no module": {[]string{"invoke", "sweeper"}, "", []string{"not in a Go module", "solotick new letters"}},
-		"new, no argument":  {[]string{"new"}, "", []string{"the name of a job, such as invoice-reminder"}},
+		"new, no argument":  {[]string{"new"}, "", []string{"invoice-reminder", "0 arguments"}},
 		"new, bad name":     {[]string{"new", "a job"}, "", []string{`"a job"`, "letters, digits and hyphens"}},
 		"invoke, no time":   {[]string{"invoke", "x", "--timeout", "0s"}, "", []string{"invalid --timeout 0s", "1s to 15m"}},
 		"no profile":        {[]string{"up", "--profile", ""}, "", []string{"--profile is empty", "omit"}},
@@ -86,10 +86,10 @@ func TestBadInput(t *testing.T) {
 		"public address":    {[]string{"up", "--listen", "0.0.0.0:0"}, "", []string{`"0.0.0.0:0"`, "127.0.0.1:0"}},
 		"help, extra":       {[]string{"help", "extra"}, "", []string{`"extra"`, "solotick help"}},
 		"version, extra":    {[]string{"--version", "extra"}, "", []string{`"extra"`, "solotick version --help"}},
-		"no DynamoDB":       {play, web.URL, []string{"DYNAMODB_ENDPOINT " + web.URL, "status 404", "DynamoDB URL", "unset"}},
-		"no TLS":            {play, secure, []string{"DYNAMODB_ENDPOINT " + secure, "HTTP response to HTTPS client", "DynamoDB URL", "unset"}},
-		"password":          {play, "http://user:secret@127.0.0.1:8000", []string{"DYNAMODB_ENDPOINT", "credentials", "unset"}},
-		"password, no URL":  {play, "user:secret@127.0.0.1:8000", []string{"DYNAMODB_ENDPOINT", "credentials", "unset"}},
+		"no DynamoDB":       {scenario, web.URL, []string{"DYNAMODB_ENDPOINT " + web.URL, "status 404", "DynamoDB URL", "unset"}},
+		"no TLS":            {scenario, secure, []string{"DYNAMODB_ENDPOINT " + secure, "HTTP response to HTTPS client", "DynamoDB URL", "unset"}},
+		"password":          {scenario, "http://user:secret@127.0.0.1:8000", []string{"DYNAMODB_ENDPOINT", "credentials", "unset"}},
+		"password, no URL":  {scenario, "user:secret@127.0.0.1:8000", []string{"DYNAMODB_ENDPOINT", "credentials", "unset"}},
 		"no URL":            {[]string{"up", "--scenario", "--functions", built}, "localhost:8000", []string{`DYNAMODB_ENDPOINT "localhost:8000"`, "http://127.0.0.1:8000"}},
 		"unreachable":       {[]string{"up", "--scenario", "--functions", built}, "http://127.0.0.1:1", []string{"DYNAMODB_ENDPOINT http://127.0.0.1:1", "unset"}},
 	}
@@ -97,51 +97,51 @@ func TestBadInput(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var stdout, stderr bytes.Buffer
 			getenv := func(string) string { return test.endpoint }
-			if code := run(t.Context(), test.args, console{Getenv: getenv, Out: &stdout, Err: &stderr}); code != exitCannot {
-				t.Errorf("exit code %d, expected %d", code, exitCannot)
+			if code := run(t.Context(), test.args, console{Getenv: getenv, Out: &stdout, Err: &stderr}); code != exitCannotRun {
+				t.Errorf("exit code %d, want %d", code, exitCannotRun)
 			}
 			for _, want := range test.want {
 				if !strings.Contains(stderr.String(), want) {
-					t.Errorf("%q is missing in: %s", want, &stderr)
+					t.Errorf("%q not found in: %s", want, &stderr)
 				}
 			}
 			if lines := strings.Count(stderr.String(), "\n"); name != "nothing" && lines != 1 || strings.Contains(stderr.String(), "secret") || strings.Contains(stderr.String(), "left at") {
 				t.Errorf("want one line with no password and no cleanup errors: %s", &stderr)
 			}
 			if name == "does not start" && !strings.Contains(stdout.String(), "order-sweeper: no table") {
-				t.Errorf("the function's output is missing in:\n%s", &stdout)
+				t.Errorf("the function's output not found in:\n%s", &stdout)
 			}
 		})
 	}
 }
 
-// functionsFolder creates a --functions directory with the given bootstrap for order-sweeper.
+// functionsDir creates a --functions directory with the given bootstrap for order-sweeper.
 // The other jobs hang during initialization.
-func functionsFolder(t *testing.T, bootstrap string, mode os.FileMode) string {
+func functionsDir(t *testing.T, bootstrap string, mode os.FileMode) string {
 	t.Helper()
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for _, spec := range functions.Jobs() {
 		content, mode := bootstrap, mode
 		if spec.Name != functions.OrderSweeper.Name {
 			content, mode = "#!/bin/sh\nexec sleep 60\n", 0o755
 		}
-		path := filepath.Join(folder, spec.Name)
+		path := filepath.Join(dir, spec.Name)
 		if err := errors.Join(os.MkdirAll(path, 0o755), os.WriteFile(filepath.Join(path, "bootstrap"), []byte(content), mode)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return folder
+	return dir
 }
 
-// empty is an environment without variables.
-func empty(string) string { return "" }
+// emptyEnv is an environment without variables.
+func emptyEnv(string) string { return "" }
 
 func TestHelp(t *testing.T) {
 	for begin, args := range map[string][]string{
 		"solotick runs scheduled jobs": {"help"}, "solotick runs": {"--help"}, "solotick": {"-help"}, "solotick up runs": {"up", "--help"}, "solotick up": {"help", "up"},
 	} {
 		var stdout, stderr bytes.Buffer
-		code := run(t.Context(), args, console{Getenv: empty, Out: &stdout, Err: &stderr})
+		code := run(t.Context(), args, console{Getenv: emptyEnv, Out: &stdout, Err: &stderr})
 		if code != exitOK || !strings.HasPrefix(stdout.String(), begin) || stderr.Len() > 0 {
 			t.Errorf("%v: %d, %q", args, code, &stderr)
 		}
@@ -149,10 +149,10 @@ func TestHelp(t *testing.T) {
 }
 
 func TestHelpFitsATerminal(t *testing.T) {
-	commands := newRoot(console{Getenv: empty, Out: io.Discard, Err: io.Discard}).Commands()
+	commands := newRoot(console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard}).Commands()
 	for _, cmd := range commands {
 		var stdout bytes.Buffer
-		run(t.Context(), []string{"help", cmd.Name()}, console{Getenv: empty, Out: &stdout, Err: io.Discard})
+		run(t.Context(), []string{"help", cmd.Name()}, console{Getenv: emptyEnv, Out: &stdout, Err: io.Discard})
 		for line := range strings.Lines(strings.Replace(stdout.String(), cmd.Example, "", 1)) { // Examples are not wrapped, so they can be pasted.
 			if utf8.RuneCountInString(strings.TrimRight(line, "\n")) > 80 {
 				t.Errorf("%s: more than 80 columns: %s", cmd.Name(), line)
@@ -191,7 +191,7 @@ func TestCrontabExamplesEscapePercent(t *testing.T) {
 func TestCompletionOfEachShell(t *testing.T) {
 	for _, shell := range []string{"bash", "zsh", "fish", "powershell", "bash --no-descriptions", "tcsh", ""} {
 		var stdout, stderr bytes.Buffer
-		code := run(t.Context(), append([]string{"completion"}, strings.Fields(shell)...), console{Getenv: empty, Out: &stdout, Err: &stderr})
+		code := run(t.Context(), append([]string{"completion"}, strings.Fields(shell)...), console{Getenv: emptyEnv, Out: &stdout, Err: &stderr})
 		if known := shell != "tcsh" && shell != ""; known != (code == exitOK) || known != strings.Contains(stdout.String(), "__complete") || known == strings.Contains(stderr.String(), "powershell") {
 			t.Errorf("%s: %d, %.200s%s", shell, code, &stdout, &stderr)
 		}
@@ -201,14 +201,14 @@ func TestCompletionOfEachShell(t *testing.T) {
 func TestVersion(t *testing.T) {
 	for _, flag := range []string{"version", "-version", "--version"} {
 		var stdout, stderr bytes.Buffer
-		code := run(t.Context(), []string{flag}, console{Getenv: empty, Out: &stdout, Err: &stderr})
+		code := run(t.Context(), []string{flag}, console{Getenv: emptyEnv, Out: &stdout, Err: &stderr})
 		if code != exitOK || stdout.String() != "solotick "+versionOf(debug.ReadBuildInfo())+"\n" || stderr.Len() > 0 {
 			t.Errorf("%s: %d, %q, %q", flag, code, &stdout, &stderr)
 		}
 	}
 	for module, want := range map[string]string{"": "devel", "(devel)": "devel", "v1.2.3": "v1.2.3"} {
 		if got := versionOf(&debug.BuildInfo{Main: debug.Module{Version: module}}, true); got != want {
-			t.Errorf("%q: got %q, expected %q", module, got, want)
+			t.Errorf("%q: got %q, want %q", module, got, want)
 		}
 	}
 	if got := versionOf(nil, false); got != "devel" {
@@ -231,8 +231,8 @@ func (f *fullAfter) Write(p []byte) (int, error) {
 func TestWriteErrorFailsCommand(t *testing.T) {
 	for _, args := range [][]string{{"help"}, {"--version"}, {"up", "--help"}} {
 		var stderr bytes.Buffer
-		code := run(t.Context(), args, console{Getenv: empty, Out: new(fullAfter), Err: &stderr})
-		if code != exitCannot || strings.Count(stderr.String(), "\n") != 1 || !strings.Contains(stderr.String(), errFull.Error()) {
+		code := run(t.Context(), args, console{Getenv: emptyEnv, Out: new(fullAfter), Err: &stderr})
+		if code != exitCannotRun || strings.Count(stderr.String(), "\n") != 1 || !strings.Contains(stderr.String(), errFull.Error()) {
 			t.Errorf("%v: %d, %q", args, code, &stderr)
 		}
 	}
@@ -240,7 +240,7 @@ func TestWriteErrorFailsCommand(t *testing.T) {
 	out := &output{to: &full}
 	for i, want := range []error{nil, errFull, errFull} {
 		if _, err := out.Write([]byte("x")); !errors.Is(err, want) {
-			t.Errorf("write %d: %v, expected %v", i, err, want)
+			t.Errorf("write %d: %v, want %v", i, err, want)
 		}
 	}
 	if !errors.Is(out.failure(), errFull) {
@@ -252,13 +252,13 @@ func TestInterruptExitCode(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var stdout, stderr bytes.Buffer
-	code := run(ctx, []string{"up", "--scenario", "--functions", functionsFolder(t, "#!/bin/sh\n", 0o755)}, console{Getenv: empty, Out: &stdout, Err: &stderr})
+	code := run(ctx, []string{"up", "--scenario", "--functions", functionsDir(t, "#!/bin/sh\n", 0o755)}, console{Getenv: emptyEnv, Out: &stdout, Err: &stderr})
 	if code != exitInterrupt || !strings.Contains(stderr.String(), "interrupted") {
 		t.Errorf("%d, %q", code, &stderr)
 	}
 }
 
-func TestTheReferenceIsCurrent(t *testing.T) {
+func TestReferenceIsCurrent(t *testing.T) {
 	t.Setenv("SOLOTICK_STACK", "not in the document")
 	page, err := os.ReadFile("../../docs/commands.md")
 	if err != nil {

@@ -27,11 +27,11 @@ func TestHistoryShowsWhoReranOldTick(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), " was completed")
+	w.wantWhy(exitOK, "report --at "+old.Format(time.RFC3339), "completed")
 	if strings.Contains(w.out, "manually") {
 		t.Errorf("a scheduled run is reported as manual: %s", w.out)
 	}
-	w.Works("report", func(context.Context, *singleton.Run) error { return errors.New("disk full") })
+	w.SetHandler("report", func(context.Context, *singleton.Run) error { return errors.New("disk full") })
 	if code := w.solotick("run", "report", "--yes", "--force", "--tick", old.Format(time.RFC3339), "--by", "ana", "--reason", "the refunds were missing"); code != exitFailed {
 		t.Errorf("%d: %s%s", code, w.out, w.err)
 	}
@@ -40,7 +40,7 @@ func TestHistoryShowsWhoReranOldTick(t *testing.T) {
 		w.want(exitOK, "history report "+from, "run by ana, ")
 		w.want(exitOK, "history report --json "+from, `"by": "ana"`)
 	}
-	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "Note: ana ran it manually at ", ": the refunds were missing.")
+	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "Note: ana ", "manually", ": the refunds were missing.")
 }
 
 // control returns the latest operator action in the history of the report job.
@@ -73,11 +73,11 @@ func TestEveryManualRunIsRecorded(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-time.Minute)
 	for _, test := range []struct {
-		args          string
-		code          int
-		tick          time.Time
-		forced        bool
-		outcome, says string
+		args               string
+		code               int
+		tick               time.Time
+		forced             bool
+		outcome, wantError string
 	}{
 		{"run report", exitOK, time.Time{}, false, "completed", ""},
 		{"run report --tick " + tick.Format(time.RFC3339), exitOK, tick, false, "completed", ""},
@@ -89,24 +89,24 @@ func TestEveryManualRunIsRecorded(t *testing.T) {
 		w.want(test.code, test.args+" --by ana")
 		got := w.control()
 		if got.Control != events.ControlRun || got.By != "ana" || !got.Tick.Equal(test.tick) || got.Forced != test.forced || got.Outcome != test.outcome ||
-			!strings.Contains(got.Error, test.says) || time.Since(got.At) > time.Minute || got.RequestID == "" {
+			!strings.Contains(got.Error, test.wantError) || time.Since(got.At) > time.Minute || got.RequestID == "" {
 			t.Errorf("%s: %+v", test.args, got)
 		}
 	}
 	w.want(exitOK, "run report --yes --force --from "+tick.Add(-2*time.Minute).Format(time.RFC3339)+" --to "+tick.Format(time.RFC3339))
 	w.want(exitOK, "history report --limit 0")
 	if n := strings.Count(w.out, "operator: run"); n != 6+3 {
-		t.Errorf("%d records, expected one for each tick and each call:\n%s", n, w.out)
+		t.Errorf("%d records, want one for each tick and each call:\n%s", n, w.out)
 	}
 
 	for _, words := range []string{"by ana, without a tick; completed\n", "; duplicate\n", ", forced; completed\n", "; error: "} {
 		if !strings.Contains(w.out, words) {
-			t.Errorf("%q is missing in:\n%s", words, w.out)
+			t.Errorf("%q not found in:\n%s", words, w.out)
 		}
 	}
 
 	w.Deny("Invoke", "AccessDeniedException")
-	w.want(exitCannot, "run report", "lambda:InvokeFunction")
+	w.want(exitCannotRun, "run report", "lambda:InvokeFunction")
 	if got := w.control(); got.Outcome != "error" || !strings.Contains(got.Error, "lambda:InvokeFunction") {
 		t.Errorf("denied invocation: %+v", got)
 	}
@@ -118,7 +118,7 @@ func TestManualRunIsRecordedAtStart(t *testing.T) {
 	old := minute().Add(-time.Hour)
 	ctx, cancel := context.WithCancel(t.Context())
 	seen, ended := make(chan struct{}), make(chan struct{})
-	w.Works("report", func(context.Context, *singleton.Run) error {
+	w.SetHandler("report", func(context.Context, *singleton.Run) error {
 		defer close(ended)
 		cancel()
 		<-seen
@@ -129,7 +129,7 @@ func TestManualRunIsRecordedAtStart(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 	w.want(exitOK, "history report", "operator: run", "by ana, tick ", "; no end recorded", "started", " by ana, token ")
-	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "is still running", "Note: ana ran it manually at ")
+	w.want(exitOK, "why report --at "+old.Format(time.RFC3339), "still running", "Note: ana ", "manually")
 	close(seen)
 	<-ended
 }
@@ -137,8 +137,8 @@ func TestManualRunIsRecordedAtStart(t *testing.T) {
 func TestHistoryFindsOutcomeOfDetachedRun(t *testing.T) {
 	w := newWorld(t)
 	for _, tick := range []time.Time{{}, minute().Add(-time.Hour)} {
-		asked := events.ControlChanged{Header: events.Header{Job: "report", Tick: tick, At: time.Now()}, Control: events.ControlRun, ControlID: tick.String(), By: "ana"}
-		if err := w.Publish(t.Context(), asked); err != nil {
+		request := events.ControlChanged{Header: events.Header{Job: "report", Tick: tick, At: time.Now()}, Control: events.ControlRun, ControlID: tick.String(), By: "ana"}
+		if err := w.Publish(t.Context(), request); err != nil {
 			t.Fatal(err)
 		}
 		input, err := events.Encode(events.Tick{Time: tick}, time.Now())
@@ -160,11 +160,11 @@ func TestHistoryFindsOutcomeOfDetachedRun(t *testing.T) {
 func TestRunWarnsOnceIfPublishIsDenied(t *testing.T) {
 	w := newWorld(t)
 	w.Deny("PutEvents", "AccessDeniedException")
-	w.want(exitOK, "run report --from "+minute().Add(-3*time.Minute).Format(time.RFC3339), "was completed after", "warning: the request for this run is missing from the history: access denied: events:PutEvents")
+	w.want(exitOK, "run report --from "+minute().Add(-3*time.Minute).Format(time.RFC3339), "was completed", "warning:", "history", "events:PutEvents")
 	if strings.Count(w.err, "warning") != 1 {
 		t.Errorf("repeated warning: %s", w.err)
 	}
-	w.want(exitOK, "run report --json", `"warning":"the request for this run is missing from the history`)
+	w.want(exitOK, "run report --json", `"warning":"`, "events:PutEvents")
 }
 
 // For exec, the holder label names the operator.

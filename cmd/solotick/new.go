@@ -23,8 +23,9 @@ const aboutNew = `solotick new creates a project in the directory NAME. The proj
 job, a crash test, a CDK app that deploys the job with alarms, and a Makefile.
 If solotick was built from a clone, the project's go.mod files use that clone.
 
-In the root of a Go module, it adds the job to that module. It never modifies
-existing files; it prints the edits that they need.`
+If you run the command in the root of a Go module, it adds the job to that
+module instead. It never modifies existing files, but prints the edits that you
+need to make.`
 
 func newNew(c console) *cobra.Command {
 	return &cobra.Command{
@@ -51,46 +52,46 @@ func newNew(c console) *cobra.Command {
 				return fmt.Errorf("%s is in solotick's own source tree: create the project elsewhere, for example with cd ~ && %s", here, shell.Line("solotick", "new", args[0]))
 			}
 			if jobs := project.JobsOf(root); jobs != "" {
-				return fmt.Errorf("this directory belongs to the CDK app for the jobs in %s: type %s first to add a job there", jobs, shell.Line("cd", jobs))
+				return fmt.Errorf("this directory belongs to the CDK app for the jobs in %s: run %s first to add a job there", jobs, shell.Line("cd", jobs))
 			}
 			if root != here {
-				return fmt.Errorf("this directory is inside the module in %s: type %s first to add a job to it, or leave the module to create a project", root, shell.Line("cd", root))
+				return fmt.Errorf("this directory is inside the module in %s: run %s first to add a job to it, or leave the module to create a project", root, shell.Line("cd", root))
 			}
 			source := starter.Source{Release: version.Own(version.Module)}
 			if source.Release == "" {
 				source.Checkout = checkout()
 			}
-			made, err := starter.New(here, args[0], source)
+			created, err := starter.New(here, args[0], source)
 			if err != nil {
 				return err
 			}
-			if made.Dir != "" && made.Requires {
+			if created.Dir != "" && created.Requires {
 				tidy := exec.CommandContext(cmd.Context(), "go", "mod", "tidy")
-				tidy.Dir, tidy.Stderr = made.Dir, c.Err // shows download progress
+				tidy.Dir, tidy.Stderr = created.Dir, c.Err // shows download progress
 				if err := tidy.Run(); err != nil {
-					return fmt.Errorf("created %s, but could not download its dependencies (%w): to retry, run cd %s && go mod tidy", made.Dir, err, made.Dir)
+					return fmt.Errorf("created %s, but could not download its dependencies (%w): to retry, run cd %s && go mod tidy", created.Dir, err, created.Dir)
 				}
 			}
-			c.printCreated(made, source)
+			c.printCreated(created, source)
 			return nil
 		},
 	}
 }
 
 // printCreated lists the new files and the next steps.
-func (c console) printCreated(made *starter.Result, source starter.Source) {
+func (c console) printCreated(created *starter.Result, source starter.Source) {
 	fmt.Fprintln(c.Out, "Created:")
-	for _, name := range made.Files {
-		fmt.Fprintln(c.Out, "  "+path.Join(made.Dir, name))
+	for _, name := range created.Files {
+		fmt.Fprintln(c.Out, "  "+path.Join(created.Dir, name))
 	}
-	if len(made.Edits) > 0 {
+	if len(created.Edits) > 0 {
 		fmt.Fprintln(c.Out, "Edit these files:")
 	}
-	for _, l := range made.Edits {
+	for _, l := range created.Edits {
 		fmt.Fprintf(c.Out, "  %s: %s\n", l.Path, strings.ReplaceAll(l.Add, "\n", "\n    "))
 	}
 	fmt.Fprintln(c.Out, "Next steps:")
-	lines := nextSteps(made, source)
+	lines := nextSteps(created, source)
 	for _, line := range lines {
 		fmt.Fprintln(c.Out, "  "+line)
 	}
@@ -100,22 +101,22 @@ func (c console) printCreated(made *starter.Result, source starter.Source) {
 }
 
 // nextSteps returns the commands that get the new job running.
-func nextSteps(made *starter.Result, source starter.Source) (lines []string) {
-	if made.Dir != "" {
-		lines = append(lines, "cd "+made.Dir)
+func nextSteps(created *starter.Result, source starter.Source) (lines []string) {
+	if created.Dir != "" {
+		lines = append(lines, "cd "+created.Dir)
 	}
 	release, from := source.Release, cmp.Or(source.Checkout, unknownCheckout)
 	switch {
-	case made.Requires:
+	case created.Requires:
 	case release == "":
 		lines = append(lines, shell.Line("go", "mod", "edit", "-replace="+version.Module+"="+from))
 	default:
 		lines = append(lines, "go get "+version.Module+"@"+release)
 	}
-	if source == (starter.Source{}) && made.Deploy {
+	if source == (starter.Source{}) && created.Deploy {
 		lines = append(lines, shell.Line("go", "-C", "infra", "mod", "edit", "-replace="+version.Module+"="+from, "-replace="+version.Constructs+"="+path.Join(from, "infra")))
 	}
-	if made.Dir == "" || !made.Requires { // otherwise new has already run it
+	if created.Dir == "" || !created.Requires { // solotick new has already tidied a project that it created with dependencies
 		lines = append(lines, "go mod tidy")
 	}
 	return append(lines, "solotick up")

@@ -38,7 +38,7 @@ func TestNewRejectsOwnSourceTree(t *testing.T) {
 		}
 		var out bytes.Buffer
 		code := run(t.Context(), []string{"new", "letters"}, console{Getenv: os.Getenv, Out: &out, Err: &out})
-		if files, err := os.ReadDir("."); code != exitCannot || err != nil || len(files) != 1 {
+		if files, err := os.ReadDir("."); code != exitCannotRun || err != nil || len(files) != 1 {
 			t.Errorf("%s: exit code %d, files %v, %v\n%s", module, code, files, err, &out)
 		}
 	}
@@ -65,12 +65,12 @@ func TestNewUsesCloneThatBuiltIt(t *testing.T) {
 	}
 	for _, want := range []string{"  letters/functions/letters/main.go\n", "  cd letters\n  solotick up\n"} {
 		if !strings.Contains(stdout.String(), want) {
-			t.Errorf("%q is missing in:\n%s", want, &stdout)
+			t.Errorf("%q not found in:\n%s", want, &stdout)
 		}
 	}
 	t.Chdir(filepath.Join("letters", "functions"))
 	stderr.Reset()
-	if code := run(t.Context(), []string{"new", "invoices"}, console{Getenv: os.Getenv, Out: &stdout, Err: &stderr}); code != exitCannot || !strings.Contains(stderr.String(), "my jobs/letters' first to add a job to it") {
+	if code := run(t.Context(), []string{"new", "invoices"}, console{Getenv: os.Getenv, Out: &stdout, Err: &stderr}); code != exitCannotRun || !strings.Contains(stderr.String(), "my jobs/letters'") {
 		t.Errorf("in a subdirectory of the module: exit code %d: %s", code, &stderr)
 	}
 }
@@ -79,31 +79,31 @@ func TestNewRejectsCDKModule(t *testing.T) {
 	fakeTidy(t)
 	parent := t.TempDir()
 	t.Chdir(parent)
-	typed := func(folder string, args ...string) (code int, said string) {
-		t.Chdir(filepath.Join(parent, folder))
+	runIn := func(dir string, args ...string) (code int, message string) {
+		t.Chdir(filepath.Join(parent, dir))
 		var stdout, stderr bytes.Buffer
 		code = run(t.Context(), args, console{Getenv: os.Getenv, Out: &stdout, Err: &stderr})
 		return code, stderr.String()
 	}
-	if code, said := typed("", "new", "letters"); code != exitOK {
-		t.Fatalf("%d: %s", code, said)
+	if code, message := runIn("", "new", "letters"); code != exitOK {
+		t.Fatalf("%d: %s", code, message)
 	}
 	if err := os.Mkdir(filepath.Join("letters", "infra", "lib"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	root := filepath.Join(parent, "letters")
-	for _, folder := range []string{"letters/infra", "letters/infra/lib"} {
+	for _, dir := range []string{"letters/infra", "letters/infra/lib"} {
 		for _, args := range [][]string{{"new", "invoices"}, {"up"}} {
-			if code, said := typed(folder, args...); code != exitCannot || !strings.Contains(said, "cd "+root+" first") {
-				t.Errorf("%v in %s: %d, %s", args, folder, code, said)
+			if code, message := runIn(dir, args...); code != exitCannotRun || !strings.Contains(message, "cd "+root+" first") {
+				t.Errorf("%v in %s: %d, %s", args, dir, code, message)
 			}
 		}
 		if _, err := os.Stat("functions"); err == nil {
-			t.Errorf("a job is in %s", folder)
+			t.Errorf("a job is in %s", dir)
 		}
 	}
-	if code, said := typed("letters", "new", "invoices"); code != exitOK {
-		t.Errorf("in the module root: %d, %s", code, said)
+	if code, message := runIn("letters", "new", "invoices"); code != exitOK {
+		t.Errorf("in the module root: %d, %s", code, message)
 	}
 }
 
@@ -120,7 +120,7 @@ func TestNextSteps(t *testing.T) {
 		{starter.Result{Dir: "letters"}, "", []string{"cd letters", "go mod edit -replace=github.com/solotick/solotick=CHECKOUT", "go mod tidy", "solotick up"}},
 	} {
 		if got := nextSteps(&c.made, starter.Source{Release: c.release}); !slices.Equal(got, c.want) {
-			t.Errorf("%+v, %q: %q, expected %q", c.made, c.release, got, c.want)
+			t.Errorf("%+v, %q: %q, want %q", c.made, c.release, got, c.want)
 		}
 	}
 }

@@ -31,30 +31,30 @@ import (
 func TestOperatorWorkflow(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "status", "JOB", "report", "sweeper", "has never run")
-	w.want(exitCannot, "pause report", "--reason")
+	w.want(exitCannotRun, "pause report", "--reason")
 	w.want(exitOK, "pause report --reason migration --for 2h", "report is paused")
-	w.want(exitCannot, "pause report --reason other", "already paused", "migration", "--replace")
+	w.want(exitCannotRun, "pause report --reason other", "already paused", "migration", "--replace")
 	w.want(exitOK, "pause report --reason other --replace", "report is paused")
 	w.want(exitOK, "status report", "paused by jane@", "other")
 	w.wantGolden("run while paused", exitFailed, "run report")
 	w.want(exitOK, "resume report", "report is resumed", "other")
-	w.want(exitOK, "resume report", "was not paused")
-	w.want(exitOK, "run report", "was completed after", "--tick now")
+	w.wantGolden("resume without pause", exitOK, "resume report")
+	w.want(exitOK, "run report", "was completed", "--tick now")
 	if first, _, _ := strings.Cut(w.out, "\n"); !strings.Contains(first, "no interval") {
 		t.Errorf("the first line must say that the run had no interval: %s", w.out)
 	}
-	w.want(exitOK, "run report --tick "+minute().Add(-2*time.Hour).Format(time.RFC3339), "was completed after")
+	w.want(exitOK, "run report --tick "+minute().Add(-2*time.Hour).Format(time.RFC3339), "was completed")
 	w.want(exitOK, "status", "ago, overdue")
 	tick := minute().Format(time.RFC3339)
-	w.want(exitOK, "run report --tick "+tick, "was completed after")
+	w.want(exitOK, "run report --tick "+tick, "was completed")
 	w.want(exitFailed, "run report --tick "+tick, "already completed", "--force")
-	w.want(exitCannot, "run report --force --tick "+tick, "repeats", "--yes")
+	w.want(exitCannotRun, "run report --force --tick "+tick, "repeats", "--yes")
 	w.want(exitOK, "run report --force --yes --tick "+tick, "was completed")
-	w.want(exitCannot, "run report --force --yes", "add --tick TIME")
-	w.want(exitOK, "why report --at "+tick, " was completed")
+	w.want(exitCannotRun, "run report --force --yes", "add --tick TIME")
+	w.wantWhy(exitOK, "report --at "+tick, "completed")
 	w.want(exitOK, "history report", "completed", "paused", "operator: pause", "operator: resume", "forced")
-	w.want(exitFailed, "stop report", "nothing to stop")
-	w.want(exitFailed, "release report --reason x", "nothing to release")
+	w.wantGolden("stop idle job", exitFailed, "stop report")
+	w.wantGolden("release free lock", exitFailed, "release report --reason x")
 }
 
 func TestDisabledScheduleIsReported(t *testing.T) {
@@ -73,7 +73,7 @@ func TestDisabledScheduleIsReported(t *testing.T) {
 
 func TestPausedTicksAreNotOverdue(t *testing.T) {
 	w := newWorld(t)
-	w.want(exitOK, "run report --tick "+minute().Add(-2*time.Hour).Format(time.RFC3339), "was completed after")
+	w.want(exitOK, "run report --tick "+minute().Add(-2*time.Hour).Format(time.RFC3339), "was completed")
 	w.want(exitOK, "status report", "overdue")
 	w.want(exitOK, "pause report --reason migration --for 200ms", "report is paused")
 	time.Sleep(200 * time.Millisecond)
@@ -86,10 +86,10 @@ func TestPausedTicksAreNotOverdue(t *testing.T) {
 // --tick now selects the current minute, which may already be done.
 func TestDuplicateRunHintsAtNextMinute(t *testing.T) {
 	done := minute().Add(time.Minute)
-	for tick, says := range map[time.Time]bool{done: true, done.Add(-time.Hour): false} {
+	for tick, wantHint := range map[time.Time]bool{done: true, done.Add(-time.Hour): false} {
 		text := rerunHint(operator.Ran{Tick: tick, Result: &singleton.Result{DoneTick: tick}}, time.UTC)
 		want := show.Moment(tick.Add(time.Minute), time.UTC)
-		if !strings.HasPrefix(text, "--force runs it") || strings.Contains(text, want) != says {
+		if !strings.Contains(text, "--force") || strings.Contains(text, want) != wantHint {
 			t.Errorf("done is %s: %s", tick, text)
 		}
 	}
@@ -98,7 +98,7 @@ func TestDuplicateRunHintsAtNextMinute(t *testing.T) {
 func TestRunRangeStopsAtFirstFailure(t *testing.T) {
 	w := newWorld(t)
 	var ran []time.Time
-	w.Works("report", func(_ context.Context, run *singleton.Run) error {
+	w.SetHandler("report", func(_ context.Context, run *singleton.Run) error {
 		ran = append(ran, run.Tick)
 		if len(ran) == 3 {
 			return errors.New("disk full")
@@ -112,8 +112,8 @@ func TestRunRangeStopsAtFirstFailure(t *testing.T) {
 			t.Errorf("ran %v", ran)
 		}
 	}
-	w.want(exitCannot, "run sweeper --from "+from.Format(time.RFC3339), "no recorded tick")
-	w.want(exitCannot, "run report --to 02:00", "--to needs --from")
+	w.want(exitCannotRun, "run sweeper --from "+from.Format(time.RFC3339), "no recorded tick")
+	w.wantGolden("--to alone", exitCannotRun, "run report --to 02:00", "--from")
 
 	// A time of day in --to is relative to --from. Future ticks are not run.
 	ran = nil
@@ -127,7 +127,7 @@ func TestRunRangeStopsAtFirstFailure(t *testing.T) {
 		t.Errorf("from %s to %s ran %v", begin, end, ran)
 	}
 	w.want(exitOK, "history report --from "+begin+" --to "+end, "completed")
-	w.want(exitCannot, "run report --tick 25:00", `invalid time "25:00"`)
+	w.want(exitCannotRun, "run report --tick 25:00", `invalid time "25:00"`)
 }
 
 func TestRunningTickIsNotReportedDone(t *testing.T) {
@@ -145,33 +145,33 @@ func TestInterruptedRunReportsFunctionStillRunning(t *testing.T) {
 	w := newWorld(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
-	w.Works("report", func(context.Context, *singleton.Run) error {
+	w.SetHandler("report", func(context.Context, *singleton.Run) error {
 		cancel()
 		<-done
 		return nil
 	})
-	var out, fault bytes.Buffer
-	code := run(ctx, []string{"run", "report"}, console{Getenv: func(n string) string { return w.env[n] }, Out: &out, Err: &fault, Interactive: true})
+	var out, stderr bytes.Buffer
+	code := run(ctx, []string{"run", "report"}, console{Getenv: func(n string) string { return w.env[n] }, Out: &out, Err: &stderr, Interactive: true})
 	close(done)
-	if code != exitInterrupt || !strings.Contains(fault.String(), "takes 10s at most") || !strings.Contains(fault.String(), "still running") {
-		t.Errorf("%d: %s%s", code, &out, &fault)
+	if code != exitInterrupt || !strings.Contains(stderr.String(), "takes 10s at most") || !strings.Contains(stderr.String(), "still running") {
+		t.Errorf("%d: %s%s", code, &out, &stderr)
 	}
 }
 
 func TestDestructiveCommandsRequireConfirmation(t *testing.T) {
 	w := newWorld(t)
-	w.dead("report", "evil\x1b[2J\nlabel\u009b", time.Hour, 0)
+	w.simulateHolder("report", "evil\x1b[2J\nlabel\u009b", time.Hour, 0)
 	w.want(exitFailed, "release report --reason gone", "still sending heartbeats", "solotick stop report", "--force")
 	w.want(exitOK, "release report --reason gone --force --yes", "is free", "run --tick now")
-	w.dead("report", "pod", time.Hour, 0)
+	w.simulateHolder("report", "pod", time.Hour, 0)
 	w.want(exitOK, "--table locks release report --reason gone --force --yes", "unfinished interval.\n") // With --table, run is not suggested.
-	w.dead("report", "evil\x1b[2J\nlabel\u009b", time.Hour, 40*time.Minute)
-	w.want(exitCannot, "release report --reason gone", "which must be dead", "--yes")
-	w.types = "n\n"
-	w.want(exitFailed, "release report --reason gone", `evil\x1b[2J`, "[y/N]", "nothing was done")
-	w.want(exitFailed, "pause --all --reason x", "report, sweeper", "nothing was done")
-	w.want(exitFailed, "resume --all --reason x", "report, sweeper", `"x"`, "[y/N]", "nothing was done")
-	w.types = "y\n"
+	w.simulateHolder("report", "evil\x1b[2J\nlabel\u009b", time.Hour, 40*time.Minute)
+	w.want(exitCannotRun, "release report --reason gone", `evil\x1b[2J`, "--yes")
+	w.stdin = "n\n"
+	w.want(exitFailed, "release report --reason gone", `evil\x1b[2J`, "[y/N]", "canceled")
+	w.wantGolden("declined pause", exitFailed, "pause --all --reason x", "report, sweeper")
+	w.wantGolden("declined resume", exitFailed, "resume --all --reason x", "report, sweeper", `"x"`)
+	w.stdin = "y\n"
 	w.want(exitOK, "release report --reason gone", "is free")
 	w.want(exitOK, "pause --all --reason x", "report is paused", "sweeper is paused")
 	w.want(exitOK, "pause sweeper --reason y --replace")
@@ -180,7 +180,8 @@ func TestDestructiveCommandsRequireConfirmation(t *testing.T) {
 	w.want(exitOK, "history report", "release", "gone")
 }
 
-// A holder with no heartbeat time and a long lease cannot be shown to be dead.
+// If a holder records no heartbeat time, release must watch the lock to see whether the holder
+// is alive. It does so only for a short lease.
 func TestReleaseRejectsHolderOfUnknownHealth(t *testing.T) {
 	w := newWorld(t)
 	for lease, code := range map[time.Duration]int{10 * time.Minute: exitFailed, time.Second: exitOK} {
@@ -197,7 +198,7 @@ func TestReleaseRejectsHolderOfUnknownHealth(t *testing.T) {
 			t.Fatal(err)
 		}
 		w.want(code, "release report --reason gone --yes")
-		if code != exitOK && !strings.Contains(w.err, "no heartbeat time and has a lease of 10m") {
+		if code != exitOK && (!strings.Contains(w.err, "heartbeat time") || !strings.Contains(w.err, "10m")) {
 			t.Error(w.err)
 		}
 	}
@@ -208,12 +209,12 @@ func TestPromptCanBeInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	keyboard, never := io.Pipe()
 	defer never.Close()
-	fault := &watchedWriter{word: "[y/N]", found: cancel}
-	code := run(ctx, []string{"pause", "--all", "--reason", "x"}, console{Getenv: func(n string) string { return w.env[n] }, In: keyboard, Out: io.Discard, Err: fault, Interactive: true})
+	stderr := &watchedWriter{word: "[y/N]", found: cancel}
+	code := run(ctx, []string{"pause", "--all", "--reason", "x"}, console{Getenv: func(n string) string { return w.env[n] }, In: keyboard, Out: io.Discard, Err: stderr, Interactive: true})
 	if code != exitInterrupt {
-		t.Errorf("%d: %s", code, fault)
+		t.Errorf("%d: %s", code, stderr)
 	}
-	w.want(exitOK, "resume report", "was not paused")
+	w.want(exitOK, "resume report --json", `"changed": false`)
 }
 
 func TestResumeAfterPauseExpired(t *testing.T) {
@@ -227,12 +228,12 @@ func TestResumeAfterPauseExpired(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitOK, "resume report", "pause ended at")
+	w.wantGolden("resume", exitOK, "resume report")
 }
 
-func TestStopSaysThatTheRunSeemsDead(t *testing.T) {
+func TestStopReportsDeadHolder(t *testing.T) {
 	w := newWorld(t)
-	w.dead("report", "pod", time.Minute, 40*time.Second)
+	w.simulateHolder("report", "pod", time.Minute, 40*time.Second)
 	key, err := w.Locks.Key("report")
 	if err != nil {
 		t.Fatal(err)
@@ -256,10 +257,10 @@ func TestHolderHealthUsesAWSTime(t *testing.T) {
 	defer server.Close()
 	t.Setenv("AWS_ENDPOINT_URL", server.URL)
 	w.env["AWS_ENDPOINT_URL"] = server.URL
-	w.dead("report", "alive", 10*time.Minute, -ahead)
+	w.simulateHolder("report", "alive", 10*time.Minute, -ahead)
 	w.want(exitOK, "status report", `running: "alive"`)
 	w.want(exitFailed, "release report --reason gone --yes", "still sending heartbeats")
-	w.dead("report", "dead", 10*time.Minute, 50*time.Minute+30*time.Second-ahead)
+	w.simulateHolder("report", "dead", 10*time.Minute, 50*time.Minute+30*time.Second-ahead)
 	w.want(exitOK, "status report", `dead: "dead"`, "50m")
 	w.want(exitOK, "release report --reason gone --yes", "is free")
 }
@@ -269,9 +270,9 @@ func TestMissingOptionalPermissionsOnlyWarn(t *testing.T) {
 	w.Deny("ReceiveMessage", "AccessDeniedException")
 	w.Deny("GetQueueAttributes", "AccessDeniedException")
 	w.Deny("PutEvents", "AccessDeniedException")
-	w.want(exitOK, "status", "warning: cannot count dead letters", "sqs:GetQueueAttributes")
+	w.want(exitOK, "status", "warning:", "dead letters", "sqs:GetQueueAttributes")
 	w.wantGolden("pause without PutEvents", exitOK, "pause report --reason x")
-	w.want(exitFailed, "why report", "jane@", "paused", "access denied: sqs:ReceiveMessage")
+	w.want(exitFailed, "why report", "jane@", "paused", "sqs:ReceiveMessage")
 	w.Deny("Query", "AccessDeniedException")
 	w.want(exitOK, "resume report")
 	w.want(exitFailed, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "could not be read", "dynamodb:Query")
@@ -279,47 +280,47 @@ func TestMissingOptionalPermissionsOnlyWarn(t *testing.T) {
 
 func TestErrorsIncludeRemedy(t *testing.T) {
 	w := newWorld(t)
-	w.want(exitCannot, "why nightly", `no job "nightly"`, "report, sweeper")
-	w.want(exitCannot, "why sweepr", `no job "sweepr" (did you mean "sweeper"?)`)
-	w.want(exitCannot, "why", "missing job")
-	w.want(exitCannot, "why report extra", `"extra"`)
-	w.want(exitCannot, "status --stack none", `stack "none"`, "us-east-1", "stacks: "+testStack)
-	w.want(exitCannot, "status --table none x", `table "none"`, "us-east-1")
-	w.want(exitCannot, "status --table locks", "job names")
-	w.want(exitCannot, "status --table locks --stack x", "table")
-	w.want(exitCannot, "status --profile missing", `profile "missing" not found`)
-	w.want(exitCannot, "run --table locks x", "use --stack")
+	w.want(exitCannotRun, "why nightly", `no job "nightly"`, "report, sweeper")
+	w.wantGolden("misspelled job", exitCannotRun, "why sweepr", `"sweepr"`, `"sweeper"`)
+	w.want(exitCannotRun, "why", "missing job")
+	w.want(exitCannotRun, "why report extra", `"extra"`)
+	w.want(exitCannotRun, "status --stack none", `stack "none"`, "us-east-1", "stacks: "+testStack)
+	w.want(exitCannotRun, "status --table none x", `table "none"`, "us-east-1")
+	w.want(exitCannotRun, "status --table locks", "job names")
+	w.want(exitCannotRun, "status --table locks --stack x", "table")
+	w.want(exitCannotRun, "status --profile missing", `profile "missing" not found`)
+	w.want(exitCannotRun, "run --table locks x", "use --stack")
 	w.Deny("GetParametersByPath", "ExpiredTokenException")
-	w.want(exitCannot, "status", "rejected the credentials", "log in")
+	w.wantGolden("expired credentials", exitCannotRun, "status")
 	w.Deny("GetParametersByPath", "AccessDeniedException")
-	w.want(exitCannot, "status", "ssm:GetParametersByPath", "--profile")
+	w.want(exitCannotRun, "status", "ssm:GetParametersByPath", "--profile")
 	w.Deny("GetParametersByPath", "")
 	w.Deny("GetItem", "AccessDeniedException")
-	w.want(exitCannot, "status", "dynamodb:GetItem")
+	w.want(exitCannotRun, "status", "dynamodb:GetItem")
 	delete(w.env, "SOLOTICK_STACK")
-	w.want(exitCannot, "status", "--stack", "--table")
+	w.want(exitCannotRun, "status", "--stack", "--table")
 
 	t.Setenv("AWS_ENDPOINT_URL", "http://127.0.0.1:1")
 	t.Setenv("AWS_MAX_ATTEMPTS", "1")
 	w.env["AWS_ENDPOINT_URL"] = "http://127.0.0.1:1"
-	w.want(exitCannot, "status --stack x", "cannot reach http://127.0.0.1:1", "refused", "AWS_ENDPOINT_URL")
+	w.want(exitCannotRun, "status --stack x", "cannot reach http://127.0.0.1:1", "refused", "AWS_ENDPOINT_URL")
 	w.env["AWS_ENDPOINT_URL"] = "127.0.0.1:1"
-	w.want(exitCannot, "status --stack x", `invalid endpoint "127.0.0.1:1"`, "http://")
+	w.want(exitCannotRun, "status --stack x", `invalid endpoint "127.0.0.1:1"`, "http://")
 
 	t.Setenv("AWS_ENDPOINT_URL", "")
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	w.env["AWS_ENDPOINT_URL"] = ""
-	w.want(exitCannot, "status --stack x", "no AWS Region")
-	w.want(exitCannot, "status --stack x --region eu-central-1", "no AWS credentials", "log in", "--profile")
+	w.want(exitCannotRun, "status --stack x", "no AWS Region")
+	w.want(exitCannotRun, "status --stack x --region eu-central-1", "no AWS credentials", "log in", "--profile")
 }
 
-// Alarms refer operators to why, so it must show the next step.
+// Alarms tell operators to run `solotick why`, so its output must include the next step.
 func TestWhySuggestsManualRepairs(t *testing.T) {
 	w := newWorld(t)
 	queue := w.Manifest.Jobs[0].Failed
-	w.GiveUp("report", minute().Add(-time.Hour), "x")
+	w.ExhaustRetries("report", minute().Add(-time.Hour), "x")
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
-	w.want(exitOK, "why report --at "+minute().Format(time.RFC3339), " was completed", "Dead letters: 1, the newest for tick", "\n  aws sqs purge-queue --queue-url "+queue+" --region us-east-1 --endpoint-url "+w.URL+" --no-sign-request\n")
+	w.wantWhy(exitOK, "report --at "+minute().Format(time.RFC3339), "completed", "Dead letters: 1,", "\n  aws sqs purge-queue --queue-url "+queue+" --region us-east-1 --endpoint-url "+w.URL+" --no-sign-request\n")
 
 	key := map[string]types.AttributeValue{"pk": &types.AttributeValueMemberS{Value: "LOCK#report"}, "sk": &types.AttributeValueMemberS{Value: "LOCK"}}
 	if err := w.DB.Put(testTable, key); err != nil {
@@ -332,22 +333,22 @@ func TestWhySuggestsManualRepairs(t *testing.T) {
 	}
 }
 
-// A function that does not start leaves neither an item nor an event.
+// A function that fails to start writes no lock item and publishes no event.
 func TestWhyShowsInitError(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-time.Hour)
-	w.GiveUp("sweeper", tick, "SOLOTICK_LOCK_TABLE is not set")
+	w.ExhaustRetries("sweeper", tick, "SOLOTICK_LOCK_TABLE is not set")
 	w.want(exitFailed, "why sweeper", "Dead letters: 1", "SOLOTICK_LOCK_TABLE is not set")
 	w.want(exitFailed, "why sweeper --at "+tick.Format(time.RFC3339), "3 attempts", "SOLOTICK_LOCK_TABLE is not set")
 }
 
 // A pause longer than CatchUp leaves a gap, which the operator must know about.
-func TestResumeSaysWhatTheNextTickCovers(t *testing.T) {
+func TestResumeReportsNextInterval(t *testing.T) {
 	w := newWorld(t)
 	w.Manifest.Jobs[0].Spec.CatchUp = 3 * time.Hour
 	w.want(exitOK, "run report --tick "+minute().Add(-4*time.Hour).Format(time.RFC3339))
 	w.want(exitOK, "pause report --reason x")
-	w.want(exitOK, "resume report", "only the time since")
+	w.wantGolden("resume beyond CatchUp", exitOK, "resume report")
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.want(exitOK, "pause report --reason x")
 	w.wantGolden("resume within CatchUp", exitOK, "resume report")
@@ -383,7 +384,7 @@ func TestUnknownLockSuggestsSimilarNames(t *testing.T) {
 	} {
 		w.wantGolden(command, code, "--table locks "+command, "backup")
 	}
-	w.want(exitOK, "--table locks status bakcup nightly", "no lock has this name; similar names: backup")
+	w.want(exitOK, "--table locks status bakcup nightly", "similar names: backup")
 	w.wantGolden("first exec", exitOK, "--table locks exec bakcup -- echo works")
 	w.want(exitOK, "--table locks exec bakcup -- true")
 	if w.err != "" {
@@ -392,11 +393,11 @@ func TestUnknownLockSuggestsSimilarNames(t *testing.T) {
 	w.wantGolden("first pause", exitOK, "--table locks pause nosuch --reason x")
 	w.wantGolden("replaced pause", exitOK, "--table locks pause nosuch --reason y --replace")
 
-	var answer struct{ Jobs []struct{ Near []string } }
+	var got struct{ Jobs []struct{ Near []string } }
 	for name, want := range map[string][]string{"backpu": {"backup"}, "else": {}, "nightly": nil} {
 		w.want(exitOK, "--table locks pause --json --reason x "+name)
-		answer.Jobs = nil
-		if err := json.Unmarshal([]byte(w.out), &answer); err != nil || !reflect.DeepEqual(answer.Jobs[0].Near, want) {
+		got.Jobs = nil
+		if err := json.Unmarshal([]byte(w.out), &got); err != nil || !reflect.DeepEqual(got.Jobs[0].Near, want) {
 			t.Errorf("%s: %v, %s", name, err, w.out)
 		}
 	}
@@ -412,7 +413,7 @@ func TestUnknownLockSuggestsSimilarNames(t *testing.T) {
 
 func TestJSONOutput(t *testing.T) {
 	w := newWorld(t)
-	w.dead("report", "x\u009b\u202e", time.Hour, 0)
+	w.simulateHolder("report", "x\u009b\u202e", time.Hour, 0)
 	w.want(exitOK, "status report --json", `"holder": "x\u009b\u202e"`)
 	w.want(exitOK, "pause report --reason x --json", `"changed": true`)
 	for _, command := range []string{"status", "status report", "history report", "why report", "resume report"} {

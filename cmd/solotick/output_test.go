@@ -65,15 +65,15 @@ func TestJSONReportsUnchangedJob(t *testing.T) {
 	for _, command := range []string{"stop report", "release report --reason x", "--table locks stop missing", "--table locks release missing --reason x"} {
 		wantUnchanged(t, w, command, "is not held")
 	}
-	w.dead("report", "pod", time.Hour, 0)
+	w.simulateHolder("report", "pod", time.Hour, 0)
 	wantUnchanged(t, w, "release report --reason x", "still sending heartbeats")
 }
 
 func wantUnchanged(t *testing.T, w *world, command, text string) {
 	t.Helper()
 	w.want(exitFailed, command+" --json")
-	var said struct{ Jobs []operator.Changed }
-	if err := json.Unmarshal([]byte(w.out), &said); err != nil || len(said.Jobs) != 1 || said.Jobs[0].Changed || !strings.Contains(command, string(said.Jobs[0].Control)+" "+said.Jobs[0].Job) || !strings.Contains(said.Jobs[0].Text, text) || w.err != "" {
+	var got struct{ Jobs []operator.Changed }
+	if err := json.Unmarshal([]byte(w.out), &got); err != nil || len(got.Jobs) != 1 || got.Jobs[0].Changed || !strings.Contains(command, string(got.Jobs[0].Control)+" "+got.Jobs[0].Job) || !strings.Contains(got.Jobs[0].Text, text) || w.err != "" {
 		t.Errorf("%s: %v, %s%s", command, err, w.out, w.err)
 	}
 }
@@ -83,19 +83,19 @@ func TestWhyReadsAllDeadLetters(t *testing.T) {
 	w := newWorld(t)
 	last := minute().Add(-10 * time.Minute)
 	for i := range 288 {
-		w.GiveUp("sweeper", last.Add(-time.Duration(287-i)*5*time.Minute), "no space left on device")
+		w.ExhaustRetries("sweeper", last.Add(-time.Duration(287-i)*5*time.Minute), "no space left on device")
 	}
 	for range 2 { // Reading must not consume the messages.
-		w.want(exitFailed, "why sweeper --at "+last.Format(time.RFC3339), "failed all 3 attempts and is in the dead-letter queue", "Dead letters: 288, the newest for tick "+last.Format("2006-01-02 15:04"))
+		w.wantWhy(exitFailed, "sweeper --at "+last.Format(time.RFC3339), "dead_letter", "3 attempts", "Dead letters: 288", "tick "+last.Format("2006-01-02 15:04"))
 	}
 	w.want(exitOK, "status sweeper", "dead letters", "288")
 }
 
-// Reserved concurrency is 0 while the lock table is being restored.
+// Operators set reserved concurrency to 0, for example while they restore the lock table.
 func TestWhyReportsZeroConcurrency(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Add(-10 * time.Minute)
-	w.Forbid("report", tick)
+	w.Throttle("report", tick)
 	w.want(exitFailed, "why report --at "+tick.Format(time.RFC3339), "reserved concurrency of 0", "\n  aws lambda delete-function-concurrency --function-name f-report --region us-east-1 --endpoint-url "+w.URL+" --no-sign-request\n")
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.want(exitFailed, "why report --at "+tick.Format(time.RFC3339), "reserved concurrency of 0", "Nothing to do")

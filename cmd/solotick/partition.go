@@ -12,7 +12,7 @@ import (
 )
 
 func partitionFlag(cmd *cobra.Command) {
-	cmd.Flags().Int("partition", 0, "apply to the partition with this `number`, counted from 0")
+	cmd.Flags().Int("partition", 0, "select the partition with this `number`, starting at 0")
 }
 
 // selectLock returns the partition lock that --partition selects, or else the job's lock.
@@ -38,9 +38,9 @@ func (t *target) lockToEdit(cmd *cobra.Command, job control.State, f progressFla
 	switch {
 	case err != nil:
 	case f.clearCursor && len(job.Partitions) == 1 && job.Partitions[0].State.Cursor == "" && !lock.Held():
-		return job, nil // A cursor from before the job had partitions is stored on the job's lock.
+		return job, nil // A cursor saved before the job was partitioned is stored on the job's own lock.
 	case unfinished && (f.clearCursor || f.cursor != ""):
-		err = fmt.Errorf("missing --partition: the partitions of %s have separate cursors; see `%s`", job.Job, t.typed("status", job.Job))
+		err = fmt.Errorf("missing --partition: the partitions of %s have separate cursors; see `%s`", job.Job, t.commandLine("status", job.Job))
 	}
 	return lock, err
 }

@@ -23,13 +23,14 @@ func newProgress(t *target) *cobra.Command {
 	var f progressFlags
 	cmd := &cobra.Command{
 		Use:   "progress JOB --reason TEXT",
-		Short: "edit a job's cursor, skip a tick, or continue a renamed job",
-		Long: `Changes where a job continues. Use it if a bad item or an outdated cursor makes
-every run fail, or if you rename a job. "solotick status JOB" shows the cursor
-and the last completed tick.
+		Short: "edit a job's cursor, skip a tick, or copy another job's progress",
+		Long: `Edits a job's saved progress: its last completed tick and its cursor, the
+position from which an unfinished tick resumes. Use it if a bad item or an
+outdated cursor makes every run fail, or if you rename a job.
+"solotick status JOB" shows the current values.
 
-The edit takes the job's lock, so it fails while a run holds the lock. It works
-while the job is paused. The history records your name and the reason.`,
+The command fails if a run holds the job's lock. It works even if the job is
+paused. The history records your name and the reason.`,
 		Example: `  solotick progress billing --set-cursor order-1043 --reason 'bad order'
   solotick progress billing --skip --reason 'source data is lost'
   solotick --table locks progress invoices --start-from billing --reason rename`,
@@ -37,11 +38,11 @@ while the job is paused. The history records your name and the reason.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case f.cursor == "" && f.oldJob == "" && !f.clearCursor && !f.skip:
-				return errors.New("missing edit: add --set-cursor CURSOR, --clear-cursor, --skip or --start-from JOB")
+				return errors.New("missing action: add --set-cursor CURSOR, --clear-cursor, --skip or --start-from JOB")
 			case f.oldStack != "" && f.oldJob == "":
 				return errors.New("--from-stack requires --start-from JOB")
 			case strings.TrimSpace(f.reason) == "":
-				return errors.New("missing --reason: the history records it")
+				return errors.New("missing --reason: explain why you are changing the job's progress")
 			case len(f.reason) > events.MaxText:
 				return fmt.Errorf("invalid --reason of %d bytes: must be at most %d", len(f.reason), events.MaxText)
 			}
@@ -58,12 +59,12 @@ while the job is paused. The history records your name and the reason.`,
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.StringVar(&f.cursor, "set-cursor", "", "resume the unfinished tick from this `cursor`")
-	flags.BoolVar(&f.clearCursor, "clear-cursor", false, "restart the unfinished tick; pages that were already written will repeat")
-	flags.BoolVar(&f.skip, "skip", false, "mark the unfinished tick as done and record a gap")
+	flags.BoolVar(&f.clearCursor, "clear-cursor", false, "restart the unfinished tick from the beginning, which repeats finished work")
+	flags.BoolVar(&f.skip, "skip", false, "mark the unfinished tick as completed, and record its interval as unprocessed")
 	flags.StringVar(&f.oldJob, "start-from", "", "copy the last completed tick and the cursor from this `job`")
-	flags.StringVar(&f.oldStack, "from-stack", "", "`stack` of the --start-from job, if it has another lock table")
-	timeFlag(flags, &f.tick, "tick", "due `time` for --skip or --set-cursor (default: the unfinished tick)")
-	flags.StringVar(&f.reason, "reason", "", fmt.Sprintf("`text` for the history, up to %d bytes; required", events.MaxText))
+	flags.StringVar(&f.oldStack, "from-stack", "", "`stack` that contains the --start-from job, if it uses a different lock table")
+	timeFlag(flags, &f.tick, "tick", "apply --skip or --set-cursor to the tick at this `time` (default: the unfinished tick)")
+	flags.StringVar(&f.reason, "reason", "", fmt.Sprintf("`text` to record in the history, up to %d bytes; required", events.MaxText))
 	flags.BoolVar(&f.yes, "yes", false, "skip confirmation")
 	cmd.MarkFlagsMutuallyExclusive("set-cursor", "clear-cursor", "skip", "start-from")
 	cmd.MarkFlagsMutuallyExclusive("tick", "clear-cursor", "start-from")
@@ -79,27 +80,27 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j man
 	if err != nil {
 		return operator.Changed{}, err
 	}
-	seen, err := client.Look(ctx, name)
+	state, err := client.Look(ctx, name)
 	if err != nil {
 		return operator.Changed{}, err
 	}
 	if cmd.Flags().Changed("partition") {
-		tick = seen.CursorTick // the open tick
+		tick = state.CursorTick // the job's unfinished tick
 	}
-	if seen, err = t.lockToEdit(cmd, seen, f); err != nil {
+	if state, err = t.lockToEdit(cmd, state, f); err != nil {
 		return operator.Changed{}, err
 	}
-	if held, flags := heldLock(cmd, seen); held.Held() {
-		remedy := fmt.Sprintf("wait for the run to end, or stop it with `%s`", t.typed("stop", name))
+	if held, flags := heldLock(cmd, state); held.Held() {
+		remedy := fmt.Sprintf("wait for the run to end, or stop it with `%s`", t.commandLine("stop", name))
 		if show.HealthOf(held, client.Now()).SeemsDead() {
-			remedy = fmt.Sprintf("the holder appears to have crashed, so first run `%s`", t.typed(append([]string{"release", name, "--reason", "crashed"}, flags...)...))
+			remedy = fmt.Sprintf("the holder appears to have crashed, so first run `%s`", t.commandLine(append([]string{"release", name, "--reason", "crashed"}, flags...)...))
 		}
 		return operator.Changed{}, fmt.Errorf("the lock of %s is held by %s: %s", held.Job, show.In(operator.Zone(j)).Holder(held), remedy)
 	}
 	if f.oldJob == "" { // A renamed job is expected to have no lock yet.
-		t.warn(client.NoLock(client.Similar(ctx, seen)))
+		t.warn(client.NoLock(client.Similar(ctx, state)))
 	}
-	edit := operator.Edit{Job: j, Seen: seen, By: t.who(), Reason: f.reason, Confirm: func(text string) error { return t.confirm(ctx, text, f.yes) }}
+	edit := operator.Edit{Job: j, Seen: state, By: t.operatorName(), Reason: f.reason, Confirm: func(text string) error { return t.confirm(ctx, text, f.yes) }}
 	switch {
 	case f.clearCursor:
 		return client.ClearCursor(ctx, edit)
@@ -108,7 +109,7 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j man
 	case f.oldJob != "":
 		source := client
 		if f.oldStack != "" {
-			if source, err = operator.OpenStack(ctx, t.access(ctx), f.oldStack, t.who()); err != nil {
+			if source, err = operator.OpenStack(ctx, t.access(ctx), f.oldStack, t.operatorName()); err != nil {
 				return operator.Changed{}, err
 			}
 		}

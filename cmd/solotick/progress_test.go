@@ -23,7 +23,7 @@ func stuckBilling(t *testing.T) *billing {
 	t.Helper()
 	b := &billing{world: newWorld(t), tick: minute().Add(-5 * time.Minute)}
 	b.want(exitOK, "run report --tick "+b.at(-1))
-	b.Works("report", func(ctx context.Context, run *singleton.Run) error {
+	b.SetHandler("report", func(ctx context.Context, run *singleton.Run) error {
 		for _, row := range []string{"row-a", "row-b", "row-c"} {
 			if row <= run.Cursor || !run.Since.Before(b.tick) {
 				continue
@@ -73,7 +73,7 @@ func TestProgressSetCursorPassesBadRow(t *testing.T) {
 
 func TestProgressClearCursorWarnsAndRepeatsPages(t *testing.T) {
 	b := stuckBilling(t)
-	b.want(exitCannot, "progress report --clear-cursor --reason x", "repeat", "--yes")
+	b.want(exitCannotRun, "progress report --clear-cursor --reason x", "repeat", "--yes")
 	b.want(exitOK, "progress report --clear-cursor --reason x --yes", "repeat", "row-a")
 	b.want(exitOK, "progress report --clear-cursor --reason x --json", `"changed": false`)
 	b.fixed = true
@@ -104,11 +104,11 @@ func TestProgressSkipRecordsGapUntilRerun(t *testing.T) {
 func TestProgressStartFromContinuesRenamedJob(t *testing.T) {
 	b := stuckBilling(t)
 	b.fixed = true
-	b.Works("sweeper", b.works["f-report"])
+	b.SetHandler("sweeper", b.handlers["f-report"])
 	b.want(exitOK, "progress sweeper --start-from report --reason rename --yes")
 	b.want(exitOK, "run sweeper --json --tick "+b.at(0), `"since":"`+b.at(-1))
 	b.wantCharged("row-a", "row-b", "row-c")
-	b.want(exitCannot, "progress sweeper --start-from report --reason rename --yes", b.at(0))
+	b.want(exitCannotRun, "progress sweeper --start-from report --reason rename --yes", b.at(0))
 }
 
 func TestProgressRejectsInvalidEdits(t *testing.T) {
@@ -125,12 +125,12 @@ func TestProgressRejectsInvalidEdits(t *testing.T) {
 		"sweeper --skip":                                  "--tick",
 		"sweeper --start-from missing":                    `"missing"`,
 	} {
-		b.want(exitCannot, progress+args, value)
+		b.want(exitCannotRun, progress+args, value)
 	}
-	b.dead("report", "host", time.Hour, 0)
-	b.want(exitCannot, progress+"report --skip", "solotick stop report")
-	b.Silence("report", 2*time.Hour)
-	b.want(exitCannot, progress+"report --skip", "solotick release report")
+	b.simulateHolder("report", "host", time.Hour, 0)
+	b.want(exitCannotRun, progress+"report --skip", "solotick stop report")
+	b.BackdateHeartbeat("report", 2*time.Hour)
+	b.want(exitCannotRun, progress+"report --skip", "solotick release report")
 	b.want(exitOK, "status report --json", `"cursor": "row-a"`, `"done_tick": "`+b.at(-1))
 }
 
@@ -143,7 +143,7 @@ func TestWhyLeadsWithLastFailure(t *testing.T) {
 			if before > 0 {
 				w.want(exitOK, "run nightly --tick "+minute().Add(-before).Format(time.RFC3339))
 			}
-			w.Works("nightly", func(context.Context, *singleton.Run) error { return errors.New("disk full") })
+			w.SetHandler("nightly", func(context.Context, *singleton.Run) error { return errors.New("disk full") })
 			w.want(exitFailed, "run nightly --tick now")
 			w.want(exitFailed, "why nightly")
 			if first, _, _ := strings.Cut(w.out, "\n"); !strings.Contains(first, "disk full") {

@@ -50,21 +50,21 @@ func jsonReference() string {
 	var b strings.Builder
 	b.WriteString("## JSON\n\n`--json` prints these objects. Times are RFC 3339. Empty fields are omitted, and later releases may add fields.\n")
 	for _, a := range []struct {
-		of    string
-		value any
+		heading string
+		value   any
 	}{
-		{"`why`", why.Diagnosis{}},
-		{"`status`: `{\"jobs\": [...]}`, with elements", operator.Status{}},
-		{"`history`: `{\"job\": ..., \"entries\": [...]}`, with elements", operator.Entry{}},
-		{"`pause`, `resume`, `stop`, `release`, `progress`: `{\"jobs\": [...]}`, with elements", operator.Changed{}},
-		{"`run`, a line for each tick", operator.Ran{}},
-		{"`watch`, a line for each change", operator.Change{}},
-		{"`scan`: `{\"functions\": [...]}`, with elements", check.Scanned{}},
-		{"`check`", check.Report{}},
-		{"Each of the `findings` of `check`", check.Finding{}},
-		{"`up`, a line for each event", playground.Message{}},
+		{"`why` prints", why.Diagnosis{}},
+		{"`status` prints `{\"jobs\": [...]}`. Each job has", operator.Status{}},
+		{"`history` prints `{\"job\": ..., \"entries\": [...]}`. Each entry has", operator.Entry{}},
+		{"`pause`, `resume`, `stop`, `release` and `progress` print `{\"jobs\": [...]}`. Each job has", operator.Changed{}},
+		{"`run` prints one line per tick", operator.Ran{}},
+		{"`watch` prints one line per change", operator.Change{}},
+		{"`scan` prints `{\"functions\": [...]}`. Each function has", check.Scanned{}},
+		{"`check` prints", check.Report{}},
+		{"Each entry in `findings` has", check.Finding{}},
+		{"`up` prints one line per event", playground.Message{}},
 	} {
-		fmt.Fprintf(&b, "\n%s:\n\n", a.of)
+		fmt.Fprintf(&b, "\n%s:\n\n", a.heading)
 		for field := range reflect.TypeOf(a.value).Fields() {
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			if name != "" {
@@ -155,6 +155,6 @@ bash-completion package.`,
 			}
 		},
 	}
-	cmd.Flags().BoolVar(&bare, "no-descriptions", false, "omit descriptions")
+	cmd.Flags().BoolVar(&bare, "no-descriptions", false, "omit descriptions from the completions")
 	return cmd
 }

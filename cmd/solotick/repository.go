@@ -34,28 +34,28 @@ type repository struct {
 }
 
 const aboutRepository = `A job is a Go program that calls solotick.Start, or a scheduled non-Go function
-in a template. Outside a Go module, --schema defaults to template.yaml.
-Variables are also read from .env, and default flags from solotick.flags (one
-per line).
+in the --schema template. Outside a Go module, --schema defaults to
+template.yaml. solotick reads environment variables from .env and default flags
+from solotick.flags (one per line).
 
-Functions reach AWS only with --profile. That flag also disables the schedules.
-DynamoDB, EventBridge and Lambda are always emulated.`
+Functions can access AWS only if you pass --profile, which also disables the
+local schedules. DynamoDB, EventBridge and Lambda are always emulated.`
 
 func (r *repository) bind(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringArrayVar(&r.project.Schemas, "schema", nil, "`file` with create-table JSON, or a template with tables and non-Go jobs; repeatable")
+	flags.StringArrayVar(&r.project.Schemas, "schema", nil, "`file` that defines tables: create-table JSON, or a SAM or CloudFormation template; repeatable")
 	flags.StringArrayVar(&r.project.Items, "items", nil, "seed data `file`: batch-write-item input, scan output or plain JSON; repeatable")
 	flags.StringArrayVar(&r.project.Env, "env", nil, "environment variable, as `NAME=VALUE`; repeatable")
 	flags.StringArrayVar(&r.project.EnvFiles, "env-file", nil, "`file` of environment variables; repeatable")
-	flags.StringVar(&r.with, "with", "", "background `command`, such as a mock service")
-	durationFlag(flags, &r.project.Lease, "lease", 0, "`duration` that overrides the jobs' leases")
+	flags.StringVar(&r.with, "with", "", "run this `command` in the background, such as a mock service")
+	durationFlag(flags, &r.project.Lease, "lease", 0, "override each job's lease with this `duration`")
 	durationFlag(flags, &r.network.Slow, "slow", 0, "delay each table request by this `duration`")
 	flags.IntVar(&r.network.Page, "page", 0, "maximum `items` per Query or Scan page")
-	flags.BoolVar(&r.project.Debug, "debug", false, "build for debugging; breakpoints suspend the lease and timeout")
-	flags.StringArrayVar(&r.project.Commands, "command", nil, "`JOB=COMMAND` that starts a non-Go runtime client; JOB is a name or settings file; repeatable")
-	flags.BoolVar(&r.project.KeepEvent, "keep-event", false, "give a --command function its schedule's original event, and return its own response")
-	flags.StringArrayVar(&r.project.Parameters, "parameter", nil, "`NAME=VALUE` for a template's parameter, resource or attribute, such as Stage=dev; repeatable")
+	flags.BoolVar(&r.project.Debug, "debug", false, "build for debugging; the lease and timeout do not expire at a breakpoint")
+	flags.StringArrayVar(&r.project.Commands, "command", nil, "start a non-Go job's Lambda runtime client, as `JOB=COMMAND`; JOB is a job name or a settings file; repeatable")
+	flags.BoolVar(&r.project.KeepEvent, "keep-event", false, "with --command, pass the schedule's event and the handler's response through unchanged")
+	flags.StringArrayVar(&r.project.Parameters, "parameter", nil, "set a template parameter, resource reference or attribute, as `NAME=VALUE`; repeatable")
 	flags.StringVar(&r.project.PrebuiltDir, "functions", "", "`directory` of prebuilt <job>/bootstrap executables")
 }
 
@@ -71,7 +71,7 @@ func (r *repository) check(cmd *cobra.Command) error {
 	case r.network.Slow < 0 || r.network.Slow > time.Minute:
 		return fmt.Errorf("invalid --slow %s: must be between 0 and 1m, such as 400ms", r.network.Slow)
 	case r.network.Page < 0:
-		return fmt.Errorf("invalid --page %d: expected a number of items, or 0 for no limit", r.network.Page)
+		return fmt.Errorf("invalid --page %d: must be a positive number, or 0 for no limit", r.network.Page)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (r *repository) check(cmd *cobra.Command) error {
 // AWS_PROFILE, which may have been set for another tool.
 func (r *repository) account(ctx context.Context) (*cloud.Profile, error) {
 	t := target{console: r.console}
-	config, err := operator.Access{Profile: r.profile, Region: r.region, Code: func() (string, error) { return t.code(ctx) }}.Config(ctx)
+	config, err := operator.Access{Profile: r.profile, Region: r.region, Code: func() (string, error) { return t.promptMFA(ctx) }}.Config(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -90,8 +90,8 @@ func (r *repository) account(ctx context.Context) (*cloud.Profile, error) {
 // dotEnv holds the user's private variables. It is always read and usually not committed.
 const dotEnv = ".env"
 
-// built is the default directory of prebuilt functions, stored as <job>/bootstrap.
-const built = "dist/local"
+// prebuiltDir is the default directory of prebuilt functions, stored as <job>/bootstrap.
+const prebuiltDir = "dist/local"
 
 // templates are SAM's default template file names.
 var templates = []string{"template.yaml", "template.yml", "template.json"}
@@ -103,8 +103,8 @@ func (r *repository) detectJobs() {
 	if p.PrebuiltDir != "" || len(p.Packages) > 0 || exists("go.mod") {
 		return
 	}
-	if exists(built) {
-		p.PrebuiltDir = built
+	if exists(prebuiltDir) {
+		p.PrebuiltDir = prebuiltDir
 	} else if i := slices.IndexFunc(templates, exists); i >= 0 && len(p.Schemas) == 0 && len(p.Commands) == 0 {
 		p.Schemas = templates[i : i+1]
 	}
@@ -127,12 +127,12 @@ func (r *repository) load(ctx context.Context) (playground.Options, error) {
 	r.detectJobs()
 	p, err := project.Load(ctx, r.project)
 	if only := r.project.Only; errors.Is(err, project.ErrNoJob) && only != "" {
-		switch folder := asPackage(only); {
-		case exists(path.Join(built, only, "bootstrap")): // The executable creates its own handler.
-			r.project.PrebuiltDir = built
+		switch dir := asPackage(only); {
+		case exists(path.Join(prebuiltDir, only, "bootstrap")): // Jobs that do not call solotick.Start are not detected, but may be prebuilt.
+			r.project.PrebuiltDir = prebuiltDir
 			p, err = project.Load(ctx, r.project)
-		case strings.Contains(only, "/") && folder != only:
-			r.project.Only, r.project.Packages = "", []string{folder}
+		case strings.Contains(only, "/") && dir != only:
+			r.project.Only, r.project.Packages = "", []string{dir}
 			p, err = project.Load(ctx, r.project)
 		}
 	}
@@ -171,16 +171,16 @@ func asPackage(arg string) string {
 	return "./" + arg
 }
 
-// supported rejects systems that lack the signals the Lambda emulator needs. On Windows it
+// checkPlatform rejects systems that lack the signals the Lambda emulator needs. On Windows it
 // suggests WSL.
-func supported(system string, line []string) error {
+func checkPlatform(system string, line []string) error {
 	switch system {
 	case "linux", "darwin":
 		return nil
 	case "windows":
 		words := append([]string{"solotick"}, line[min(1, len(line)):]...)
 		line := strings.ReplaceAll(shell.Line(words...), `"`, `\"`) // for cmd and PowerShell
-		return fmt.Errorf(`running functions on Windows requires WSL: type wsl bash -lc "%s"`, line)
+		return fmt.Errorf(`running functions on Windows requires WSL: run wsl bash -lc "%s"`, line)
 	}
 	return fmt.Errorf("cannot run functions on %s: the Lambda emulator requires Linux or macOS", system)
 }

@@ -16,22 +16,22 @@ func TestRelativePathWithoutDotSlash(t *testing.T) {
 	if err := errors.Join(os.MkdirAll("jobs/digest", 0o755), os.WriteFile("jobs/digest/job.json", []byte(`{"Name": "mail"}`), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	for typed, want := range map[string]string{
+	for arg, want := range map[string]string{
 		"jobs/digest/": "./jobs/digest/", "jobs/...": "./jobs/...", "jobs": "./jobs", "./jobs": "./jobs", "jobs/absent": "jobs/absent", "example.com/x": "example.com/x",
 	} {
-		if got := asPackage(typed); got != want {
-			t.Errorf("%s resolved to %s, want %s", typed, got, want)
+		if got := asPackage(arg); got != want {
+			t.Errorf("%s resolved to %s, want %s", arg, got, want)
 		}
 	}
 	commands := []string{"jobs/digest/job.json=sh app.sh"}
 	for _, want := range []string{"mail", "jobs/digest"} {
-		r := repository{console: console{Getenv: empty, Out: io.Discard, Err: io.Discard}, project: project.Options{Only: "jobs/digest", Commands: commands, Cache: t.TempDir()}}
+		r := repository{console: console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard}, project: project.Options{Only: "jobs/digest", Commands: commands, Cache: t.TempDir()}}
 		o, err := r.load(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
 		if len(o.Functions) != 1 || o.Functions[0].Spec.Name != want {
-			t.Errorf("got %+v, expected %s", o.Functions, want)
+			t.Errorf("got %+v, want %s", o.Functions, want)
 		}
 		if err := o.Close(); err != nil {
 			t.Error(err)
@@ -57,7 +57,7 @@ func TestSAMTemplateIsDetected(t *testing.T) {
 		{project.Options{Commands: []string{"mail=sh app.sh"}}, "mail"},
 	} {
 		c.options.Cache = t.TempDir()
-		r := repository{console: console{Getenv: empty, Out: io.Discard, Err: io.Discard}, project: c.options}
+		r := repository{console: console{Getenv: emptyEnv, Out: io.Discard, Err: io.Discard}, project: c.options}
 		o, err := r.load(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -82,11 +82,11 @@ func TestSupportedPlatforms(t *testing.T) {
 	line := []string{`C:\go\bin\solotick.exe`, "up", "--env", `NOTE=a "b"`, "./jobs/..."}
 	for system, want := range map[string]string{
 		"linux": "", "darwin": "",
-		"windows": `type wsl bash -lc "solotick up --env 'NOTE=a \"b\"' ./jobs/..."`,
+		"windows": `wsl bash -lc "solotick up --env 'NOTE=a \"b\"' ./jobs/..."`,
 		"freebsd": "on freebsd",
 	} {
-		if err := supported(system, line); want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
-			t.Errorf("%s: %v, expected %s", system, err, want)
+		if err := checkPlatform(system, line); want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+			t.Errorf("%s: %v, want %s", system, err, want)
 		}
 	}
 }

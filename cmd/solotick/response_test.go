@@ -8,7 +8,7 @@ import (
 
 func TestRunShowsHandlerReturnValue(t *testing.T) {
 	w := newWorld(t)
-	w.Returns("report", `{"orders": 3, "customer": "Zoë"}`)
+	w.SetResponse("report", `{"orders": 3, "customer": "Zoë"}`)
 	w.want(exitOK, "run report", "completed after ", `It returned {"orders":3,"customer":"Zoë"}.`)
 	w.want(exitOK, "run report --json")
 	var ran struct {
@@ -19,12 +19,12 @@ func TestRunShowsHandlerReturnValue(t *testing.T) {
 		t.Errorf("%+v, %v in %s", ran, err, w.out)
 	}
 
-	w.Returns("report", `"`+strings.Repeat("x", 5000)+`"`)
+	w.SetResponse("report", `"`+strings.Repeat("x", 5000)+`"`)
 	if w.want(exitOK, "run report", "xxx….\n"); len(w.out) > 500 {
 		t.Errorf("output of %d bytes was not truncated: %s", len(w.out), w.out)
 	}
 
-	w.Returns("report", "null") // a handler without a return value
+	w.SetResponse("report", "null") // a handler without a return value
 	w.want(exitOK, "run report --json", "completed")
 	if strings.Contains(w.out, "response") {
 		t.Errorf("a function that returned nothing: %s", w.out)

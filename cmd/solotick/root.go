@@ -10,19 +10,27 @@ import (
 )
 
 const about = `solotick runs scheduled jobs one at a time, once per tick. A tick is a time at
-which a job is due.
+which a job is due. Each run holds the job's lock and renews it with heartbeats.
+If there is no heartbeat for the lease duration, another run can take over.
 
-Select jobs with --stack or --table. Otherwise commands use the installation,
-and JOB is a function name. Credentials and Region are resolved as in the AWS
-CLI. AWS_ENDPOINT_URL and DYNAMODB_ENDPOINT override the endpoints.
+Use --stack to select a deployed stack, or --table to select a lock table. With
+neither flag, commands apply to adopted functions, and JOB is a function name.
+An adopted function is an existing scheduled function that uses the shared stack
+from "solotick install".
+
+Credentials and Region are resolved as in the AWS CLI. AWS_ENDPOINT_URL and
+DYNAMODB_ENDPOINT override the endpoints.
 
 Time flags accept 02:00, 'yesterday 02:00', '2h ago', 2026-12-17, RFC 3339, and
 any time that solotick prints. Times are in the job's time zone unless you
 append one, such as UTC. Durations look like 90s, '1h 30m' or 1d.
 
-Exit codes: 0 success; 1 failed check, incomplete run or declined prompt; 2
-invalid usage or another error; 130 interrupted. After Ctrl-C, watch and up exit
-with 0.`
+Exit codes:
+
+    0    success, or Ctrl-C in the watch and up commands
+    1    a check failed, a run did not complete, or you declined a prompt
+    2    invalid usage or another error
+    130  interrupted`
 
 // newRoot returns the tree of commands.
 func newRoot(c console) *cobra.Command {
@@ -30,19 +38,19 @@ func newRoot(c console) *cobra.Command {
 		Use:           "solotick",
 		Short:         "scheduled jobs that run one at a time, once per tick",
 		Long:          about,
-		SilenceErrors: true, // run prints them
+		SilenceErrors: true, // the run function prints errors
 		SilenceUsage:  true,
 		// Subcommands inherit this hook.
-		PersistentPreRunE: exclusive,
+		PersistentPreRunE: checkExclusiveFlags,
 		// Suggest commands within two typos.
 		SuggestionsMinimumDistance: 2,
 		Args:                       cobra.ArbitraryArgs, // RunE reports unknown commands.
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				fmt.Fprint(c.Err, cmd.UsageString())
-				return &exitError{code: exitCannot}
+				return &exitError{code: exitCannotRun}
 			}
-			return unknown(cmd, args[0])
+			return unknownCommand(cmd, args[0])
 		},
 	}
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", ".FlagUsagesWrapped 80"))
@@ -57,17 +65,17 @@ func newRoot(c console) *cobra.Command {
 	t := &target{console: c}
 	t.bind(root.PersistentFlags())
 	root.MarkFlagsMutuallyExclusive("stack", "table")
-	const asks, changes, here = "ask", "change", "here"
-	root.AddGroup(&cobra.Group{ID: asks, Title: "Inspect jobs:"}, &cobra.Group{ID: changes, Title: "Control jobs:"}, &cobra.Group{ID: here, Title: "Develop locally:"})
+	const inspect, control, local = "inspect", "control", "local"
+	root.AddGroup(&cobra.Group{ID: inspect, Title: "Inspect jobs:"}, &cobra.Group{ID: control, Title: "Control jobs:"}, &cobra.Group{ID: local, Title: "Develop locally:"})
 	grouped := func(group string, commands ...*cobra.Command) {
 		for _, cmd := range commands {
 			cmd.GroupID = group
 		}
 		root.AddCommand(commands...)
 	}
-	grouped(asks, newWhy(t), newStatus(t), newHistory(t), newWatch(t), newCheck(t), newScan(t))
-	grouped(changes, newPause(t), newResume(t), newStop(t), newRelease(t), newRun(t), newProgress(t))
-	grouped(here, newNew(c), newExec(t), newUp(c), newInvoke(t))
+	grouped(inspect, newWhy(t), newStatus(t), newHistory(t), newWatch(t), newCheck(t), newScan(t))
+	grouped(control, newPause(t), newResume(t), newStop(t), newRelease(t), newRun(t), newProgress(t))
+	grouped(local, newNew(c), newExec(t), newUp(c), newInvoke(t))
 	root.AddGroup(&cobra.Group{ID: "setup", Title: "Set up an account:"})
 	grouped("setup", newInstall(t), newUninstall(t))
 	root.AddCommand(newCompletion(c), newVersion(c), newReference(c))
@@ -83,7 +91,7 @@ func newHelp() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			about, rest, err := cmd.Root().Find(args)
 			if err != nil || len(rest) > 0 {
-				return unknown(cmd.Root(), strings.Join(args, " "))
+				return unknownCommand(cmd.Root(), strings.Join(args, " "))
 			}
 			about.InitDefaultHelpFlag()
 			return about.Help()
@@ -91,7 +99,7 @@ func newHelp() *cobra.Command {
 	}
 }
 
-func unknown(root *cobra.Command, name string) error {
+func unknownCommand(root *cobra.Command, name string) error {
 	if near := root.SuggestionsFor(name); len(near) > 0 {
 		return fmt.Errorf("unknown command %s: did you mean %s? `solotick help` lists all commands", show.Quote(name), strings.Join(near, " or "))
 	}

@@ -23,17 +23,20 @@ func newRun(t *target) *cobra.Command {
 		Use:   "run JOB",
 		Short: "run a deployed job now, or backfill a range of ticks",
 		Long: `Invokes a deployed job, waits for the result and records your name in the
-history. Like a scheduled run, it takes the lock, honors a pause and skips
-completed ticks. For a job with FinishWithin, it shows progress until the tick
-is completed, a run fails, or continuations end.
+history. Like a scheduled run, the run acquires the lock, and is skipped if the
+job is paused or the tick is already completed. If the job sets FinishWithin,
+the command shows progress until the tick is completed, a run fails, or solotick
+stops invoking the job.
 
-"--tick now" processes everything due since the last completed tick. Its tick is
-the current minute, or a rate schedule's tick in that minute. --from and --to
-run a range of ticks in order and stop at the first that does not complete.
+"--tick now" processes all work since the last completed tick. It uses the
+current minute as the tick, or the exact due time if a rate schedule is due in
+that minute. --from and --to run a range of ticks in order and stop at the first
+tick that does not complete.
 
-Without these flags, the run has no interval and completes no tick. The handler
-receives a zero tick (null outside Go). A function that keeps its own trigger
-receives that trigger's event, with the current time by default.`,
+Without --tick or --from, the run has no interval to process and completes no
+tick. The handler's tick is then the zero time in Go and null in other
+languages. An adopted function instead receives its usual schedule event, with
+the current time unless you select a tick.`,
 		Example: "  solotick run nightly-report --tick 02:00\n  solotick run nightly-report --from '2026-12-01 02:00' --to '2026-12-07 02:00' --force",
 		Args:    oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -41,11 +44,11 @@ receives that trigger's event, with the current time by default.`,
 			if err != nil {
 				return err
 			}
-			what := fmt.Sprintf("This runs every trigger of %s: %s. Name one to run only that", args[0], strings.Join(client.Names(jobs...), ", "))
+			what := fmt.Sprintf("This runs all jobs of %s: %s. To run only one, specify its name", args[0], strings.Join(client.Names(jobs...), ", "))
 			if err := t.confirm(cmd.Context(), what, yes || len(jobs) == 1); err != nil {
 				return err
 			}
-			planned := map[string][]time.Time{} // validated for all jobs before any runs
+			planned := map[string][]time.Time{} // validate every job's ticks before running any job
 			for _, j := range jobs {
 				if err := client.CheckTicks(j); err != nil && (tick != "" || from != "" || force) {
 					return err
@@ -77,11 +80,11 @@ receives that trigger's event, with the current time by default.`,
 		},
 	}
 	flags := cmd.Flags()
-	timeFlag(flags, &tick, "tick", "due `time`")
-	timeFlag(flags, &from, "from", "start `time` of a range")
-	timeFlag(flags, &to, "to", "inclusive end `time` (default: now)")
+	timeFlag(flags, &tick, "tick", "run the tick at this `time`")
+	timeFlag(flags, &from, "from", "run every tick from this `time`")
+	timeFlag(flags, &to, "to", "with --from, run ticks up to and including this `time` (default: now)")
 	flags.BoolVar(&force, "force", false, "rerun completed ticks")
-	flags.StringVar(&reason, "reason", "", "`text` for the history")
+	flags.StringVar(&reason, "reason", "", "`text` to record in the history")
 	flags.BoolVar(&yes, "yes", false, "skip confirmation")
 	cmd.MarkFlagsMutuallyExclusive("tick", "from")
 	cmd.MarkFlagsMutuallyExclusive("tick", "to")
@@ -102,7 +105,7 @@ func describeTicks(ticks []time.Time, zone *time.Location) string {
 func ticks(cmd *cobra.Command, client *operator.Client, j manifest.Job, tick, from, to string) ([]time.Time, error) {
 	if from == "" {
 		if to != "" {
-			return nil, errors.New("--to needs --from")
+			return nil, errors.New("--to requires --from")
 		}
 		at, err := tickOf(cmd.Context(), client, j, tick)
 		return []time.Time{at}, err
@@ -153,13 +156,13 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 	ran, err := t.runTick(cmd.Context(), client, j, tick, force, reason)
 	t.warn(ran.Warning)
 	if errors.Is(err, context.Canceled) && cmd.Context().Err() != nil {
-		return &exitError{exitInterrupt, fmt.Errorf("interrupted; the function is still running: see `%s`", t.typed("status", j.Spec.Name))}
+		return &exitError{exitInterrupt, fmt.Errorf("interrupted; the function is still running: see `%s`", t.commandLine("status", j.Spec.Name))}
 	}
 	if err != nil {
 		return err
 	}
 	if !ran.Done() && !ran.Followed() {
-		ran.Why = client.WhyHeld(cmd.Context(), j, ran.RequestID, t.typed)
+		ran.Why = client.WhyHeld(cmd.Context(), j, ran.RequestID, t.commandLine)
 	}
 	if t.json {
 		if err := show.JSONLine(t.Out, ran); err != nil {
@@ -167,7 +170,7 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 		}
 	} else {
 		if tick.IsZero() && !client.IsInstallation() && (ran.Done() || ran.Error != "") {
-			t.screen().Println("This run had no interval, so it completed no tick. To process what is due, add --tick now.")
+			t.screen().Println("This run had no interval, so it completed no tick. To process the work that is due, add --tick now.")
 		}
 		zone := operator.Zone(j)
 		if !ran.Followed() || ran.Done() {
@@ -186,17 +189,17 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 // runTick invokes a job and follows any continuations.
 func (t *target) runTick(ctx context.Context, client *operator.Client, j manifest.Job, tick time.Time, force bool, reason string) (operator.Ran, error) {
 	if j.Spec.FinishWithin == 0 {
-		return client.Invoke(ctx, j, tick, force, t.who(), reason)
+		return client.Invoke(ctx, j, tick, force, t.operatorName(), reason)
 	}
 	before, err := client.Look(ctx, j.Spec.Name)
 	if err != nil {
 		return operator.Ran{}, err
 	}
-	ran, err := client.Invoke(ctx, j, tick, force, t.who(), reason)
+	ran, err := client.Invoke(ctx, j, tick, force, t.operatorName(), reason)
 	if err != nil {
 		return ran, err
 	}
-	return client.Follow(ctx, j, before, ran, t.typed, func(progress string) {
+	return client.Follow(ctx, j, before, ran, t.commandLine, func(progress string) {
 		if !t.json {
 			t.screen().Println(progress)
 		}
@@ -206,14 +209,14 @@ func (t *target) runTick(ctx context.Context, client *operator.Client, j manifes
 // rerunHint returns a hint for a run that was skipped because its tick is done.
 func rerunHint(ran operator.Ran, zone *time.Location) string {
 	if ran.Result != nil && !ran.Result.DoneTick.IsZero() {
-		text := "--force runs it anyway."
-		if next := ran.Result.DoneTick.Truncate(time.Minute).Add(time.Minute); next.After(time.Now()) { // Until the next minute, "now" is also a completed tick.
+		text := "Use --force to run it anyway."
+		if next := ran.Result.DoneTick.Truncate(time.Minute).Add(time.Minute); next.After(time.Now()) { // Until the next minute, --tick now would also select a completed tick.
 			text += fmt.Sprintf(" After %s, --tick now runs a new tick.", show.Moment(next, zone))
 		}
 		return text
 	}
 	if ran.Outcome == string(singleton.Superseded) { // an adopted function returns no result
-		return "--force runs it anyway."
+		return "Use --force to run it anyway."
 	}
 	return ""
 }

@@ -15,12 +15,17 @@ func newScan(t *target) *cobra.Command {
 	return &cobra.Command{
 		Use:   "scan [FUNCTION...]",
 		Short: "list scheduled functions and what they need to become jobs",
-		Long: `Lists the Region's scheduled Lambda functions, the guarantee that each trigger
-would get, and any obstacles. It only reads, and needs no installation.
+		Long: `Lists the scheduled Lambda functions in the Region. It shows what solotick can
+guarantee for each schedule, and any problems that you need to fix. The command
+is read-only and works before "solotick install".
 
-A function is "ready" or "blocked" before adoption, and "job" or "broken" after
-it. A "managed" function belongs to a solotick stack. The exit code is 1 if a
-function is broken.`,
+Each function has one of these states:
+
+    ready    can become a job
+    blocked  cannot become a job until you fix the listed problems
+    job      is already a job
+    broken   uses solotick but is misconfigured; the exit code is 1
+    managed  belongs to a solotick stack`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, flag := range []string{"stack", "table"} {
 				if cmd.Flags().Changed(flag) {
@@ -74,7 +79,7 @@ func printScan(s show.Screen, all []check.Scanned) {
 	}
 	s.Table([]string{"FUNCTION", "STATE", "GUARANTEE", "SCHEDULE", "TRIGGER"}, rows)
 	if slices.ContainsFunc(all, func(f check.Scanned) bool { return f.State == "ready" }) {
-		notes = append(notes, "To make a ready function a job, add the lines that `solotick install` prints.")
+		notes = append(notes, "To turn a ready function into a job, add the settings that `solotick install` prints.")
 	}
 	if notes != nil {
 		fmt.Fprintln(s.To)

@@ -16,17 +16,17 @@ func TestNoSecretReachesTheTerminal(t *testing.T) {
 		"run report", "--table locks status report --json", "--table locks exec report -- true",
 	}
 	failed := 0
-	for _, refused := range []string{"GetParametersByPath", "GetItem", "UpdateItem", "Query", "PutEvents", "Invoke", "ReceiveMessage", "DescribeTable"} {
-		w.Deny(refused, "InvalidSignatureException")
+	for _, operation := range []string{"GetParametersByPath", "GetItem", "UpdateItem", "Query", "PutEvents", "Invoke", "ReceiveMessage", "DescribeTable"} {
+		w.Deny(operation, "InvalidSignatureException")
 		for _, command := range commands {
 			if w.solotick(strings.Fields(command)...) != exitOK {
 				failed++
 			}
 			if strings.Contains(w.out+w.err, "hunter2") {
-				t.Errorf("%s with %s denied: %s%s", command, refused, w.out, w.err)
+				t.Errorf("%s with %s denied: %s%s", command, operation, w.out, w.err)
 			}
 		}
-		w.Deny(refused, "")
+		w.Deny(operation, "")
 	}
 	if failed < 20 {
 		t.Errorf("only %d commands failed: the denied operations are not being called", failed)

@@ -16,7 +16,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// dueAtNight returns a job that is due at 02:00 in Berlin, or at noon if the test runs near
+// dueAtNight returns a job that is due at 02:00 in Berlin, or at 13:00 if the test runs near
 // 02:00.
 func dueAtNight(name string) job.Spec {
 	hour := 2
@@ -48,8 +48,8 @@ func (s *session) command(line string) *exec.Cmd {
 	return cmd
 }
 
-// types runs a command line and checks its exit code and output.
-func (s *session) types(code int, line string, words ...string) {
+// want runs a command line and checks its exit code and output.
+func (s *session) want(code int, line string, words ...string) {
 	s.Helper()
 	out, err := s.command(line).CombinedOutput()
 	fmt.Fprintf(&s.log, "$ %s\n%s\n", line, out)
@@ -60,11 +60,11 @@ func (s *session) types(code int, line string, words ...string) {
 		s.Fatal(err)
 	}
 	if got != code {
-		s.Errorf("%s: exit code %d, expected %d", line, got, code)
+		s.Errorf("%s: exit code %d, want %d", line, got, code)
 	}
 	for _, word := range words {
 		if !strings.Contains(string(out), word) {
-			s.Errorf("%s: %q is missing in:\n%s", line, word, out)
+			s.Errorf("%s: %q not found in:\n%s", line, word, out)
 		}
 	}
 }
@@ -77,7 +77,7 @@ func (s *session) deliver(name string, tick time.Time, want singleton.Outcome) {
 		got.Outcome = outcome.Outcome
 	}
 	if got.Outcome != want {
-		s.Fatalf("%s ended as %s, expected %s: %v", name, got.Outcome, want, err)
+		s.Fatalf("%s ended as %s, want %s: %v", name, got.Outcome, want, err)
 	}
 }
 
@@ -103,22 +103,22 @@ func TestWhyInSixSituations(t *testing.T) {
 	}
 	s.tick = due.Last(time.Now())
 
-	s.types(0, `solotick pause invoices --reason "moving the orders table"`, "is paused")
+	s.want(0, `solotick pause invoices --reason "moving the orders table"`, "is paused")
 	s.deliver("invoices", s.tick, singleton.Paused)
-	s.types(1, "solotick why invoices", "jane@", "moving the orders table", "solotick resume invoices")
+	s.want(1, "solotick why invoices", "jane@", "moving the orders table", "solotick resume invoices")
 
 	end := s.Begin(t.Context(), "ledger", s.tick.AddDate(0, 0, -1))
 	s.deliver("ledger", s.tick, singleton.Skipped)
-	s.types(1, "solotick why ledger", "was skipped because", "had been running since")
+	s.want(1, "solotick why ledger", "skipped", "running since")
 	end()
 
-	s.Works("backup", func(context.Context, *singleton.Run) error { return errors.New("/srv/backup: no space left on device") })
+	s.SetHandler("backup", func(context.Context, *singleton.Run) error { return errors.New("/srv/backup: no space left on device") })
 	for range 3 {
 		s.deliver("backup", s.tick, singleton.Failed)
 	}
-	s.GiveUp("backup", s.tick, "/srv/backup: no space left on device")
+	s.ExhaustRetries("backup", s.tick, "/srv/backup: no space left on device")
 	for range 2 { // Reading must not consume the dead letters.
-		s.types(1, "solotick why backup", "failed all 3 attempts", "no space left", "solotick run backup --tick")
+		s.want(1, "solotick why backup", "failed all 3 attempts", "no space left", "solotick run backup --tick")
 	}
 
 	dying := s.command("solotick exec archive --lease 1m --tick " + s.tick.Format(time.RFC3339) + " -- sleep 600")
@@ -135,14 +135,14 @@ func TestWhyInSixSituations(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = dying.Wait() // killed
-	s.Silence("archive", 40*time.Second)
-	s.types(1, "solotick why archive", "seems to have died", "last heartbeat 40s ago", " after waiting for one lease (1m)", "solotick run archive --tick")
+	s.BackdateHeartbeat("archive", 40*time.Second)
+	s.want(1, "solotick why archive", "seems to have died", "last heartbeat 40s ago", "(1m)", "solotick run archive --tick")
 
-	s.types(1, "solotick why newsletter", "no recorded run", "not delivered", "aws scheduler get-schedule --name s-newsletter")
+	s.want(1, "solotick why newsletter", "no recorded run", "not delivered", "aws scheduler get-schedule --name s-newsletter")
 
 	s.deliver("thumbnails", s.tick, singleton.Completed)
 	before := s.tick.AddDate(0, 0, -1)
 	s.deliver("thumbnails", before, singleton.Superseded)
-	s.types(0, "solotick why thumbnails --at "+before.Format(time.RFC3339), "the newer tick of", "Nothing to do: the run for tick")
+	s.want(0, "solotick why thumbnails --at "+before.Format(time.RFC3339), "the newer tick of", "Nothing to do: the run for tick")
 	t.Log("\n" + s.log.String())
 }

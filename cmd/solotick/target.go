@@ -36,12 +36,12 @@ type target struct {
 
 func (t *target) bind(flags *pflag.FlagSet) {
 	flags.SortFlags = false
-	flags.StringVar(&t.stack, "stack", t.Getenv("SOLOTICK_STACK"), "deployed stack `name` (default: SOLOTICK_STACK)")
+	flags.StringVar(&t.stack, "stack", t.Getenv("SOLOTICK_STACK"), "`name` of the deployed stack (default: $SOLOTICK_STACK)")
 	flags.Lookup("stack").DefValue = "" // the reference must not depend on the environment
-	flags.StringVar(&t.table, "table", "", "lock table `name`, instead of a stack")
+	flags.StringVar(&t.table, "table", "", "`name` of a lock table to use instead of a stack")
 	flags.StringVar(&t.profile, "profile", "", "AWS `profile`")
 	flags.StringVar(&t.region, "region", "", "AWS `Region`")
-	flags.StringVar(&t.by, "by", "", "your `name` in the history (default: user@host)")
+	flags.StringVar(&t.by, "by", "", "operator `name` to record in the history (default: user@host)")
 	flags.BoolVar(&t.json, "json", false, "print JSON")
 }
 
@@ -49,7 +49,7 @@ func (t *target) bind(flags *pflag.FlagSet) {
 func (t *target) access(ctx context.Context) operator.Access {
 	return operator.Access{
 		Profile: t.profile, Region: t.region, Endpoint: t.Getenv("AWS_ENDPOINT_URL"), DynamoDB: cmp.Or(t.Getenv("DYNAMODB_ENDPOINT"), t.Getenv("AWS_ENDPOINT_URL_DYNAMODB")),
-		Code: func() (string, error) { return t.code(ctx) },
+		Code: func() (string, error) { return t.promptMFA(ctx) },
 	}
 }
 
@@ -58,9 +58,9 @@ func (t *target) connect(ctx context.Context) (*operator.Client, error) {
 	access := t.access(ctx)
 	switch {
 	case t.table != "":
-		return operator.OpenTable(ctx, access, t.table, t.who())
+		return operator.OpenTable(ctx, access, t.table, t.operatorName())
 	case t.stack != "":
-		return operator.OpenStack(ctx, access, t.stack, t.who())
+		return operator.OpenStack(ctx, access, t.stack, t.operatorName())
 	default:
 		return nil, errNoTarget
 	}
@@ -87,13 +87,13 @@ func suggestLocalStack(err error, args []string) error {
 	return fmt.Errorf("no jobs selected. To use the running solotick up: AWS_ENDPOINT_URL=%s %s", shell.Line(address), line)
 }
 
-// jobs connects and returns the named jobs, or all. Without --stack or --table it uses the
-// installation, where a function name selects one job for each trigger.
+// jobs connects and returns the named jobs, or all jobs if args is empty. Without --stack or
+// --table, it uses the installation. A function name then selects one job per trigger.
 func (t *target) jobs(cmd *cobra.Command, args []string) (*operator.Client, []manifest.Job, error) {
 	ctx := cmd.Context()
 	c, err := t.connect(ctx)
 	if errors.Is(err, errNoTarget) {
-		if c, err = operator.OpenStack(ctx, t.access(ctx), installation.Name, t.who()); err != nil {
+		if c, err = operator.OpenStack(ctx, t.access(ctx), installation.Name, t.operatorName()); err != nil {
 			err = fmt.Errorf("%w; %w", err, errNoTarget)
 		} else if !c.IsInstallation() {
 			err = errNoTarget
@@ -120,8 +120,8 @@ func (t *target) jobs(cmd *cobra.Command, args []string) (*operator.Client, []ma
 	return c, jobs, nil
 }
 
-// each runs a command for every job. It continues after a result with exit code 1, and returns
-// that result last.
+// each calls run for every job. An error with exit code 1 is returned after all jobs have been
+// handled. Any other error is returned immediately.
 func (t *target) each(jobs []manifest.Job, run func(manifest.Job) error) (failed error) {
 	for i, j := range jobs {
 		if i > 0 && !t.json {
@@ -137,8 +137,8 @@ func (t *target) each(jobs []manifest.Job, run func(manifest.Job) error) (failed
 	return failed
 }
 
-// typed returns a solotick command line for the same stack or table.
-func (t *target) typed(args ...string) string {
+// commandLine returns a solotick command line for the same stack or table.
+func (t *target) commandLine(args ...string) string {
 	line := []string{"solotick"}
 	for _, f := range [][2]string{{"--table", t.table}, {"--stack", t.stack}, {"--profile", t.profile}, {"--region", t.region}} {
 		// Omit a stack that the environment already selects.
@@ -156,8 +156,8 @@ func (t *target) typed(args ...string) string {
 	return shell.Line(append(line, args...)...)
 }
 
-// who returns the operator's name for pauses, the history and holder labels.
-func (t *target) who() string {
+// operatorName returns the operator's name for pauses, the history and holder labels.
+func (t *target) operatorName() string {
 	if t.by != "" {
 		return t.by
 	}
@@ -190,19 +190,19 @@ func (t *target) confirm(ctx context.Context, what string, yes bool) error {
 	if !t.Interactive {
 		return fmt.Errorf("%s. Cannot prompt without a terminal: add --yes", what)
 	}
-	answer, err := t.ask(ctx, what+". Continue? [y/N] ")
+	answer, err := t.prompt(ctx, what+". Continue? [y/N] ")
 	if err != nil {
 		return err
 	}
 	if answer = strings.ToLower(answer); answer != "y" && answer != "yes" {
-		return &exitError{exitFailed, errors.New("nothing was done")}
+		return &exitError{exitFailed, errors.New("canceled: no changes were made")}
 	}
 	return nil
 }
 
-// ask prompts for a line of input. If ctx is canceled, the reading goroutine remains until the
+// prompt prompts for a line of input. If ctx is canceled, the reading goroutine remains until the
 // process exits.
-func (t *target) ask(ctx context.Context, question string) (string, error) {
+func (t *target) prompt(ctx context.Context, question string) (string, error) {
 	fmt.Fprint(t.Err, show.Clean(question))
 	lines := make(chan string, 1)
 	go func() {
@@ -213,24 +213,24 @@ func (t *target) ask(ctx context.Context, question string) (string, error) {
 		close(lines)
 	}()
 	select {
-	case line, came := <-lines:
-		if came {
+	case line, ok := <-lines:
+		if ok {
 			return strings.TrimSpace(line), nil
 		}
 		fmt.Fprintln(t.Err)
-		return "", errors.New("no input, so nothing was done")
+		return "", errors.New("no input received: no changes were made")
 	case <-ctx.Done():
 		fmt.Fprintln(t.Err)
 		return "", ctx.Err()
 	}
 }
 
-// code prompts for an MFA code.
-func (t *target) code(ctx context.Context) (string, error) {
+// promptMFA prompts for an MFA code.
+func (t *target) promptMFA(ctx context.Context) (string, error) {
 	if !t.Interactive {
 		return "", errors.New("the profile requires an MFA code: run the command in a terminal")
 	}
-	return t.ask(ctx, "MFA code: ")
+	return t.prompt(ctx, "MFA code: ")
 }
 
 // change applies a change to each job and prints the results. It continues after a failure.

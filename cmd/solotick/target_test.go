@@ -26,11 +26,11 @@ func TestMissingStackSuggestsRunningUp(t *testing.T) {
 	if err := up.SetAddress(w.URL); err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitCannot, "status report", "AWS_ENDPOINT_URL="+w.URL+" solotick --stack local status report\n")
+	w.want(exitCannotRun, "status report", "AWS_ENDPOINT_URL="+w.URL+" solotick --stack local status report\n")
 	if err := up.Close(); err != nil {
 		t.Fatal(err)
 	}
-	w.want(exitCannot, "status report", "SOLOTICK_STACK")
+	w.want(exitCannotRun, "status report", "SOLOTICK_STACK")
 	if strings.Contains(w.err, w.URL) {
 		t.Errorf("up has exited, but its address is suggested: %s", w.err)
 	}

@@ -34,7 +34,7 @@ func TestTimeFlagsAcceptAllFormats(t *testing.T) {
 			if c[0] == "--table" {
 				args = append(args, "--", "true")
 			}
-			if code := w.solotick(args...); code == exitCannot && !strings.Contains(w.err, "was not due from") {
+			if code := w.solotick(args...); code == exitCannotRun && !strings.Contains(w.err, "was not due from") {
 				t.Errorf("%q: %s", args, w.err)
 			}
 		}
@@ -49,10 +49,10 @@ func TestTimeFlagsAcceptAllFormats(t *testing.T) {
 			t.Errorf("--for %s: %s", text, w.err)
 		}
 	}
-	w.want(exitCannot, "pause nightly --reason x --replace --until yesterday", "--until", "in the past")
-	w.want(exitCannot, "pause nightly --reason x --replace --for 2", "2m")
-	w.want(exitCannot, "history nightly --from 01/02/2026", "2026-01-02 or 2026-02-01")
-	w.want(exitCannot, "history nightly --from 2026-12-02 --to 2026-12-01", "before --from")
+	w.want(exitCannotRun, "pause nightly --reason x --replace --until yesterday", "--until", "in the past")
+	w.want(exitCannotRun, "pause nightly --reason x --replace --for 2", "2m")
+	w.want(exitCannotRun, "history nightly --from 01/02/2026", "2026-01-02 or 2026-02-01")
+	w.want(exitCannotRun, "history nightly --from 2026-12-02 --to 2026-12-01", "before --from")
 }
 
 // A date selects that day's tick. A duration selects the last tick before that time.
@@ -67,7 +67,7 @@ func TestTimeInputResolvesToTick(t *testing.T) {
 	w.want(exitFailed, "why nightly --at "+yesterday, "nightly tick "+yesterday+" 04:00")
 	w.want(exitFailed, "why nightly --at 2026-01-10", "nightly tick 2026-01-10 04:00 CET (03:00 UTC)")
 	w.want(exitFailed, "why nightly --at now", "nightly tick 20")
-	w.want(exitCannot, "why report --at yesterday", "report was due several times on "+yesterday, "select one")
+	w.want(exitCannotRun, "why report --at yesterday", "several times", yesterday)
 	w.want(exitOK, "run nightly --tick 2026-01-10", "was completed", "2026-01-10 04:00 CET (03:00 UTC)")
 	w.want(exitOK, "run nightly --from 2026-01-11 --to 2026-01-12", "2 of 2: 2026-01-12 04:00 CET")
 	if w.solotick("history", "nightly", "--from", "2026-10-25 02:30"); !strings.Contains(w.err, "2026-10-25T02:30+02:00 or 2026-10-25T02:30+01:00") {
@@ -87,11 +87,11 @@ func TestMistypedYear(t *testing.T) {
 		for _, year := range []string{"1926", "1026"} {
 			w.want(exitFailed, "why "+job+" --at "+year+"-12-17T12:00Z", job+" was not due at "+year+"-12-17", "Check the year")
 		}
-		w.want(exitCannot, "run "+job+" --tick 2926-12-17T02:00Z", " years ahead")
+		w.want(exitCannotRun, "run "+job+" --tick 2926-12-17T02:00Z", " years ahead")
 	}
-	w.want(exitFailed, "why report --at 2926-12-17", "not due yet")
-	w.want(exitCannot, "run report --from 2926-12-17", "future")
-	if code := w.solotick("run", "sweeper", "--from", "1026-12-17"); code != exitCannot || !strings.Contains(w.err, "more than 1000 ticks") {
+	w.wantWhy(exitFailed, "report --at 2926-12-17", "not_due", "2926-12-17")
+	w.want(exitCannotRun, "run report --from 2926-12-17", "future")
+	if code := w.solotick("run", "sweeper", "--from", "1026-12-17"); code != exitCannotRun || !strings.Contains(w.err, "more than 1000 ticks") {
 		t.Errorf("%d, %s%s", code, w.out, w.err)
 	}
 }
@@ -109,7 +109,7 @@ func TestPrintedTimesAreValidInput(t *testing.T) {
 		if found == nil {
 			t.Fatalf("%s has no time:\n%s", command, w.out)
 		}
-		if code := w.solotick("why", "report", "--at", found[1]); code != exitOK || !strings.Contains(w.out, " was completed") {
+		if code := w.solotick("why", "report", "--json", "--at", found[1]); code != exitOK || !strings.Contains(w.out, `"reason": "completed"`) {
 			t.Errorf("%s: %q is not understood: %s%s", command, found[1], w.out, w.err)
 		}
 	}

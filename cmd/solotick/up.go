@@ -24,9 +24,11 @@ DynamoDB, and serves a web UI for watching runs and injecting faults. To use
 other commands with it, set AWS_ENDPOINT_URL to its URL and pass --stack local.
 
 PACKAGE defaults to ./... in the current directory. Saved code changes apply to
-the next run, and tables persist between sessions. A COMMAND runs against fresh
-tables once all jobs are ready, and up returns its exit code. Without a
-terminal, up prints one line per event, starting with "ready: URL".
+the next run, and tables persist between sessions. If the output is not a
+terminal, solotick prints one line per event, starting with "ready: URL".
+
+If you specify a COMMAND, solotick starts with fresh tables, runs the command
+when all jobs are ready, and exits with the command's exit code.
 
 ` + aboutRepository + `
 
@@ -38,7 +40,7 @@ there and deleted on exit.`
 
 // newUp returns the command that runs the playground or the demo scenario.
 func newUp(c console) *cobra.Command {
-	var play bool
+	var runScenario bool
 	var speed float64
 	var listen string
 	var off []string
@@ -58,19 +60,19 @@ func newUp(c console) *cobra.Command {
 					return err
 				}
 			}
-			if err := supported(runtime.GOOS, os.Args); err != nil {
+			if err := checkPlatform(runtime.GOOS, os.Args); err != nil {
 				return err
 			}
-			if play {
+			if runScenario {
 				if err := noArgs(cmd, append(packages, command...)); err != nil {
 					return err
 				}
-				if err := onlyForScenario(cmd); err != nil {
+				if err := checkScenarioFlags(cmd); err != nil {
 					return err
 				}
-				demo.Functions, demo.Listen = cmp.Or(r.project.PrebuiltDir, built), cmp.Or(listen, "127.0.0.1:0")
+				demo.Functions, demo.Listen = cmp.Or(r.project.PrebuiltDir, prebuiltDir), cmp.Or(listen, "127.0.0.1:0")
 				ok, err := scenario.Run(cmd.Context(), demo)
-				return verdict(cmd.Context(), ok, err)
+				return localRunError(cmd.Context(), ok, err)
 			}
 			for _, name := range []string{"without-fencing", "keep-logs", "trace"} {
 				if cmd.Flags().Changed(name) {
@@ -103,15 +105,15 @@ func newUp(c console) *cobra.Command {
 			case c.Width == 0: // Without a terminal, use machine-readable output.
 				o.Format, o.WithOut = playground.Lines, c.Err
 			}
-			keep(&o, fresh)
+			persistTables(&o, fresh)
 			if len(command) > 0 {
 				o.State = "" // The command always starts with fresh tables.
 				o.Command = playground.Command{Args: command, In: c.In, Out: c.Child, Err: c.Err}
 				o.Out = c.Err // Reserve standard output for the command.
 			}
 			err = playground.Run(cmd.Context(), o)
-			if ended, is := errors.AsType[*playground.ExitError](err); is {
-				err = &exitError{code: ended.Code}
+			if exit, ok := errors.AsType[*playground.ExitError](err); ok {
+				err = &exitError{code: exit.Code}
 			}
 			return errors.Join(err, o.Close())
 		},
@@ -119,24 +121,24 @@ func newUp(c console) *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.Float64Var(&speed, "speed", 1, "run schedules faster by this `factor`, up to 600")
-	flags.StringVar(&listen, "listen", "", "loopback `address`; port 0 picks a free port (default: fixed per project)")
-	flags.StringSliceVar(&off, "off", nil, "disable the schedules of these `jobs`, or all")
+	flags.StringVar(&listen, "listen", "", "loopback `address` to listen on; port 0 picks a free port (default: a fixed port for each project)")
+	flags.StringSliceVar(&off, "off", nil, "disable the schedules of these `jobs`: comma-separated names, or 'all'")
 	r.bind(cmd)
 	flags.BoolVar(&fresh, "fresh", false, "discard the saved tables")
-	flags.BoolVar(&play, "scenario", false, "run the demo and exit")
-	flags.BoolVar(&demo.WithoutFencing, "without-fencing", false, "disable fencing in the scenario, which must then fail")
-	flags.BoolVar(&demo.Trace, "trace", false, "print the scenario's events and request counts")
-	flags.StringVar(&demo.KeepLogs, "keep-logs", "", "`directory` for the scenario's events and requests, as JSON lines")
+	flags.BoolVar(&runScenario, "scenario", false, "run the demo and exit")
+	flags.BoolVar(&demo.WithoutFencing, "without-fencing", false, "with --scenario, disable fencing to show that verification then fails")
+	flags.BoolVar(&demo.Trace, "trace", false, "with --scenario, print events and request counts")
+	flags.StringVar(&demo.KeepLogs, "keep-logs", "", "with --scenario, save events and requests to this `directory` as JSON Lines")
 	cmd.MarkFlagsMutuallyExclusive("scenario", "speed")
 	return cmd
 }
 
-// onlyForScenario rejects flags that do not apply to --scenario.
-func onlyForScenario(cmd *cobra.Command) (err error) {
+// checkScenarioFlags rejects flags that do not apply to --scenario.
+func checkScenarioFlags(cmd *cobra.Command) (err error) {
 	own := []string{"scenario", "without-fencing", "keep-logs", "trace", "functions", "listen"}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		ofAll := cmd.InheritedFlags().Lookup(f.Name) != nil && f.Name != "profile" // such as --json
-		if err == nil && !ofAll && !slices.Contains(own, f.Name) {
+		global := cmd.InheritedFlags().Lookup(f.Name) != nil && f.Name != "profile" // such as --json
+		if err == nil && !global && !slices.Contains(own, f.Name) {
 			err = fmt.Errorf("--%s and --scenario cannot be used together", f.Name)
 		}
 	})
@@ -154,18 +156,18 @@ func checkCommand(command []string) error {
 	return nil
 }
 
-// keep configures where the in-memory tables are saved between sessions.
-func keep(o *playground.Options, fresh bool) {
+// persistTables configures where the in-memory tables are saved between sessions.
+func persistTables(o *playground.Options, fresh bool) {
 	if o.Endpoint != "" {
 		if fresh {
 			o.Notes = append(o.Notes, "--fresh is ignored: the existing tables at DYNAMODB_ENDPOINT are used.")
 		}
 		return
 	}
-	folder, err := state.DirOf(o.Root)
+	dir, err := state.DirOf(o.Root)
 	if err != nil {
 		o.Notes = append(o.Notes, "The tables will not be saved: "+err.Error())
 		return
 	}
-	o.State, o.Fresh = folder, fresh
+	o.State, o.Fresh = dir, fresh
 }

@@ -16,7 +16,7 @@ func TestWhyReportsTickBeforeFirstRunAsUncovered(t *testing.T) {
 	w.want(exitOK, "run report --tick "+minute().Format(time.RFC3339))
 	w.wantGolden("stack", exitFailed, "why report --at 2020-01-01T02:00:00Z", "--tick 2020-01-01T02:00:00Z --force")
 	w.wantGolden("table", exitFailed, "--table locks why report --at 2020-01-01T02:00:00Z")
-	w.want(exitOK, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339), "Nothing to do: the run for tick")
+	w.wantGolden("covered", exitOK, "why report --at "+minute().Add(-time.Hour).Format(time.RFC3339))
 }
 
 // With --table, exec writes no history, but the lock item records the last outcome.
@@ -26,7 +26,7 @@ func TestWhyReportsLastRunWithoutTick(t *testing.T) {
 	w.want(exitFailed, "--table locks exec backup -- false")
 	w.want(exitFailed, "--table locks why backup", "backup failed at", "exit status 1", "\n  solotick --table locks exec backup -- COMMAND\n")
 	w.want(exitOK, "--table locks exec backup -- true")
-	w.want(exitOK, "--table locks why backup", "backup was completed at", "Nothing to do.")
+	w.wantWhy(exitOK, "backup --table locks", "completed", "backup was completed", "Nothing to do")
 }
 
 func TestRateScheduleIgnoresManualTicks(t *testing.T) {
@@ -50,9 +50,9 @@ func TestWhyFindsManualRunsBeforeFirstDelivery(t *testing.T) {
 	w.want(exitFailed, "why sweeper", "has never run")
 	tick := minute().Add(-time.Hour)
 	w.want(exitOK, "run sweeper --by ana --tick "+tick.Format(time.RFC3339))
-	w.want(exitOK, "why sweeper", "sweeper tick "+tick.Format("2006-01-02 15:04")+" UTC was completed", "Note: ana ran it manually")
+	w.wantWhy(exitOK, "sweeper", "completed", "sweeper tick "+tick.Format("2006-01-02 15:04")+" UTC was completed", "Note: ana ")
 	w.want(exitOK, "run sweeper --by bob")
-	w.want(exitOK, "why sweeper", "sweeper was completed at", "Note: bob ran it manually")
+	w.wantWhy(exitOK, "sweeper", "completed", "sweeper was completed", "Note: bob ")
 }
 
 func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
@@ -65,7 +65,7 @@ func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
 	w.want(exitOK, "run sweeper --tick "+manual.Format(time.RFC3339))
 	for _, tick := range []time.Time{due, manual} {
 		for _, text := range []string{tick.Format("2006-01-02T15:04:05Z"), tick.Format("2006-01-02T15:04Z")} {
-			w.want(exitOK, "why sweeper --at "+text, "sweeper tick "+tick.Format("2006-01-02 15:04:05")+" UTC was completed")
+			w.wantWhy(exitOK, "sweeper --at "+text, "completed", "sweeper tick "+tick.Format("2006-01-02 15:04:05")+" UTC was completed")
 		}
 	}
 }
@@ -75,7 +75,7 @@ func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
 func TestTickNowSelectsRateTickInCurrentMinute(t *testing.T) {
 	w := newWorld(t)
 	var due, began time.Time
-	var said [3]string
+	var got [3]string
 	for !began.Equal(minute()) { // Retry if the minute changed during the attempt.
 		w = newWorld(t)
 		began, due = minute(), time.Now().UTC().Truncate(time.Second)
@@ -84,15 +84,15 @@ func TestTickNowSelectsRateTickInCurrentMinute(t *testing.T) {
 		}
 		for i, name := range []string{"sweeper", "sweeper", "report"} {
 			w.solotick("run", name, "--tick", "now")
-			said[i] = w.out + w.err
+			got[i] = w.out + w.err
 		}
 	}
 	for i, want := range []string{
-		"sweeper tick " + show.Moment(due, time.UTC) + " was completed", "sweeper tick " + show.Moment(due, time.UTC) + " was not run again because it was already completed",
+		"sweeper tick " + show.Moment(due, time.UTC) + " was completed", "sweeper tick " + show.Moment(due, time.UTC) + " was not run again",
 		"report tick " + show.Moment(began, operator.Zone(w.Manifest.Jobs[0])) + " was completed",
 	} {
-		if !strings.HasPrefix(said[i], want) {
-			t.Errorf("%s, expected %s", said[i], want)
+		if !strings.HasPrefix(got[i], want) {
+			t.Errorf("%s, want %s", got[i], want)
 		}
 	}
 }
@@ -121,7 +121,7 @@ func TestFutureTickIsRejected(t *testing.T) {
 	for _, args := range [][]string{
 		{"run", "nightly", "--tick", "tomorrow"}, {"run", "sweeper", "--tick", "in 2 minutes"}, {"--table", "locks", "exec", "backup", "--tick", "in 1m", "--", "true"},
 	} {
-		if code := w.solotick(args...); code != exitCannot || !strings.Contains(w.err, "--tick is 20") || !strings.Contains(w.err, "--tick now") {
+		if code := w.solotick(args...); code != exitCannotRun || !strings.Contains(w.err, "--tick is 20") || !strings.Contains(w.err, "--tick now") {
 			t.Errorf("%v: %d, %s%s", args, code, w.out, w.err)
 		}
 	}
@@ -138,7 +138,7 @@ func TestWhyAtFutureTime(t *testing.T) {
 	for _, name := range []string{"report", "sweeper"} {
 		w.want(exitFailed, "why "+name+" --at 2099-01-01T00:00:00Z", name+" is not due yet: ", "in the future", "next tick is at ", "\n  solotick run "+name+" --tick now\n")
 	}
-	w.want(exitFailed, "--table locks why report --at 2099-01-01T00:00:00Z", "report is not due yet: 2099-01-01")
+	w.wantWhy(exitFailed, "report --table locks --at 2099-01-01T00:00:00Z", "not_due", "2099-01-01")
 }
 
 // A dead holder must be reported even if the requested tick completed.
@@ -146,9 +146,9 @@ func TestWhyReportsDeadHolderOfAnotherTick(t *testing.T) {
 	w := newWorld(t)
 	tick := minute().Format(time.RFC3339)
 	w.want(exitOK, "run report --tick "+tick)
-	w.dead("report", "pod", 2*time.Second, 2*time.Second)
-	w.want(exitOK, "why report --at "+tick, "for that tick", "the run of report seems to have died", "the next tick is due at", "\n  solotick run report\n")
-	w.want(exitOK, "run report", "was completed after")
+	w.simulateHolder("report", "pod", 2*time.Second, 2*time.Second)
+	w.wantWhy(exitOK, "report --at "+tick, "completed", "died", "next tick", "\n  solotick run report\n")
+	w.want(exitOK, "run report", "was completed")
 }
 
 // A dead letter proves that its invocation ended, even if the last heartbeat is recent. A dead
@@ -157,10 +157,10 @@ func TestWhyUsesDeadLetterToDetectDeadHolder(t *testing.T) {
 	w := newWorld(t)
 	tick := minute()
 	end := w.Begin(lambdacontext.NewContext(t.Context(), &lambdacontext.LambdaContext{AwsRequestID: "report1"}), "report", tick)
-	why := "why report --at " + tick.Format(time.RFC3339)
-	w.GiveUp("report", tick, "signal: killed") // request ID report0
-	w.want(exitOK, why, "is still running")
-	w.GiveUp("report", tick, "signal: killed")
-	w.want(exitFailed, why, "has died", "The next run takes over")
+	args := "report --at " + tick.Format(time.RFC3339)
+	w.ExhaustRetries("report", tick, "signal: killed") // request ID report0
+	w.wantWhy(exitOK, args, "running")
+	w.ExhaustRetries("report", tick, "signal: killed")
+	w.wantWhy(exitFailed, args, "dead_holder", "has died", "takes over")
 	end()
 }

@@ -22,7 +22,7 @@ type world struct {
 	*testing.T
 	*testAccount
 	env      map[string]string
-	types    string // standard input; empty means noninteractive
+	stdin    string // standard input; empty means noninteractive
 	out, err string // output of the last command
 }
 
@@ -45,7 +45,7 @@ func (w *world) solotick(args ...string) int {
 	w.Helper()
 	var stdout, stderr bytes.Buffer
 	code := run(w.Context(), args, console{
-		Getenv: func(name string) string { return w.env[name] }, In: strings.NewReader(w.types), Out: &stdout, Err: &stderr, Interactive: w.types != "",
+		Getenv: func(name string) string { return w.env[name] }, In: strings.NewReader(w.stdin), Out: &stdout, Err: &stderr, Interactive: w.stdin != "",
 	})
 	w.out, w.err = stdout.String(), stderr.String()
 	if strings.ContainsAny(w.out+w.err, "\x1b\x07\u009b") {
@@ -59,23 +59,31 @@ func (w *world) want(code int, args string, words ...string) {
 	w.Helper()
 	got := w.solotick(strings.Fields(args)...)
 	if got != code {
-		w.Errorf("%s: exit code %d, expected %d: %s%s", args, got, code, w.out, w.err)
+		w.Errorf("%s: exit code %d, want %d: %s%s", args, got, code, w.out, w.err)
 	}
 	for _, word := range words {
 		if !strings.Contains(w.out+w.err, word) {
-			w.Errorf("%s: %q is missing in:\n%s%s", args, word, w.out, w.err)
+			w.Errorf("%s: %q not found in:\n%s%s", args, word, w.out, w.err)
 		}
 	}
+}
+
+// wantWhy runs `solotick why` twice. It checks the reason code in the JSON output, and the values
+// in the text output.
+func (w *world) wantWhy(code int, args, reason string, values ...string) {
+	w.Helper()
+	w.want(code, "why --json "+args, `"reason": "`+reason+`"`)
+	w.want(code, "why "+args, values...)
 }
 
 // minute returns the latest due time of the report job.
 func minute() time.Time { return time.Now().UTC().Truncate(time.Minute) }
 
-// dead creates a held lock whose last heartbeat was the given time ago.
-func (w *world) dead(name, label string, lease, silent time.Duration) {
+// simulateHolder creates a held lock whose last heartbeat has the given age.
+func (w *world) simulateHolder(name, label string, lease, age time.Duration) {
 	w.Helper()
 	if _, err := locktest.SimulateHolder(w.Context(), w.DB.Client(), testTable, name, lease, label); err != nil {
 		w.Fatal(err)
 	}
-	w.Silence(name, silent)
+	w.BackdateHeartbeat(name, age)
 }
