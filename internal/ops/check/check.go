@@ -69,13 +69,13 @@ type Finding struct {
 	Check    string `json:"check" doc:"name of the check"`
 	Promise  string `json:"promise" doc:"property that the check verifies"`
 	Job      string `json:"job,omitempty" doc:"job name; absent for stack checks"`
-	Result   string `json:"result" doc:"held, broken or not_tried"`
-	Seen     string `json:"seen,omitempty" doc:"evidence, if the check held"`
-	Expected string `json:"expected,omitempty" doc:"expected state, if broken"`
-	Got      string `json:"got,omitempty" doc:"actual state, if broken"`
-	Reason   string `json:"reason,omitempty" doc:"why the check was not tried"`
+	Result   string `json:"result" doc:"held (passed), broken (failed) or not_tried (skipped)"`
+	Seen     string `json:"seen,omitempty" doc:"observed state, if the check passed"`
+	Expected string `json:"expected,omitempty" doc:"expected state, if the check failed"`
+	Got      string `json:"got,omitempty" doc:"actual state, if the check failed"`
+	Reason   string `json:"reason,omitempty" doc:"why the check was skipped"`
 
-	Transient bool `json:"transient,omitempty" doc:"throttling or another transient error prevented the check"`
+	Transient bool `json:"transient,omitempty" doc:"true if throttling or another transient error prevented the check"`
 }
 
 // Text summarizes the finding in one sentence.
@@ -196,9 +196,9 @@ type Report struct {
 	Region   string    `json:"region" doc:"Region of the stack"`
 	Version  string    `json:"version" doc:"CLI version"`
 	Began    time.Time `json:"began" doc:"start time"`
-	Held     int       `json:"held" doc:"number of checks that held"`
-	Broken   int       `json:"broken" doc:"number of broken checks"`
-	NotTried int       `json:"not_tried" doc:"number of checks not tried"`
+	Held     int       `json:"held" doc:"number of checks that passed"`
+	Broken   int       `json:"broken" doc:"number of checks that failed"`
+	NotTried int       `json:"not_tried" doc:"number of checks that were skipped"`
 	Findings []Finding `json:"findings" doc:"one entry per check and job, see below"`
 }
 

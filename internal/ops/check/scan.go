@@ -15,11 +15,11 @@ import (
 
 // Scanned is the preflight result for a function. Its JSON field names are stable.
 type Scanned struct {
-	Function string              `json:"function" doc:"name, with any alias or version"`
-	Runtime  string              `json:"runtime,omitempty" doc:"absent for a container image"`
+	Function string              `json:"function" doc:"function name, including any alias or version"`
+	Runtime  string              `json:"runtime,omitempty" doc:"Lambda runtime; absent for a container image"`
 	State    string              `json:"state" doc:"job, broken, ready, blocked or managed"`
-	Triggers []ScannedTrigger    `json:"triggers,omitempty" doc:"each with name, schedule, guarantee and disabled"`
-	Problems []discovery.Problem `json:"problems,omitempty" doc:"each with code, text and warning"`
+	Triggers []ScannedTrigger    `json:"triggers,omitempty" doc:"the function's schedules, each with the fields name, schedule, guarantee and disabled"`
+	Problems []discovery.Problem `json:"problems,omitempty" doc:"problems found, each with the fields code, text and warning"`
 }
 
 // ScannedTrigger is a trigger and the guarantee that the wrapper gives its events.

@@ -20,9 +20,9 @@ type Changed struct {
 	Job     string         `json:"job" doc:"job name"`
 	Control events.Control `json:"control" doc:"pause, resume, stop, release, set_cursor, clear_cursor, skip or start_from"`
 	Changed bool           `json:"changed" doc:"false if nothing needed to change"`
-	Text    string         `json:"text" doc:"summary"`
+	Text    string         `json:"text" doc:"description of the result"`
 	Warning string         `json:"warning,omitempty" doc:"nonfatal error"`
-	Near    []string       `json:"near,omitzero" doc:"similar names, if --table has no such lock"`
+	Near    []string       `json:"near,omitzero" doc:"similar job names, if the job was not found with --table"`
 }
 
 // Pause pauses a job. If the job is already paused, Pause fails unless replace is true.

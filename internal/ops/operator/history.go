@@ -18,10 +18,10 @@ import (
 
 // Entry is a history event in JSON output. See events/schema for the format of Detail.
 type Entry struct {
-	Type   string        `json:"type" doc:"the detail-type of the event"`
+	Type   string        `json:"type" doc:"EventBridge detail-type of the event"`
 	ID     string        `json:"id" doc:"event ID"`
-	Detail events.Detail `json:"detail" doc:"see events/schema"`
-	By     string        `json:"by,omitempty" doc:"who requested a late manual run, if recorded"`
+	Detail events.Detail `json:"detail" doc:"event payload, as defined in events/schema"`
+	By     string        `json:"by,omitempty" doc:"operator who requested the run; set only if a manual run started over a minute after its tick"`
 
 	merged
 }

@@ -31,12 +31,12 @@ import (
 type Ran struct {
 	Job       string            `json:"job" doc:"job name"`
 	Tick      time.Time         `json:"tick,omitzero" doc:"the due time"`
-	Outcome   string            `json:"outcome" doc:"a singleton.Outcome, or error; after continuations, a reason code of why"`
+	Outcome   string            `json:"outcome" doc:"the run's outcome, such as completed, duplicate or error; if the tick took several invocations, a reason code from solotick why"`
 	Error     string            `json:"error,omitempty" doc:"why the run failed"`
 	RequestID string            `json:"request_id,omitempty" doc:"Lambda request ID"`
-	Result    *singleton.Result `json:"result,omitempty" doc:"the first invocation's singleton.Result; absent if the run failed"`
+	Result    *singleton.Result `json:"result,omitempty" doc:"result of the first invocation (Go type singleton.Result); absent if the run failed"`
 	Response  json.RawMessage   `json:"response,omitempty" doc:"return value of a non-Go handler"`
-	Why       *why.Diagnosis    `json:"why,omitempty" doc:"diagnosis, if the run crashed holding the lock or its continuations did not finish"`
+	Why       *why.Diagnosis    `json:"why,omitempty" doc:"output of solotick why, if the run crashed while holding the lock or later invocations did not finish the tick"`
 	Warning   string            `json:"warning,omitempty" doc:"nonfatal error"`
 
 	followed bool

@@ -25,34 +25,34 @@ import (
 // Status is the current state of a job. Its JSON field names are stable.
 type Status struct {
 	Job         string         `json:"job" doc:"job name"`
-	State       string         `json:"state" doc:"idle, running, silent, dead, held (heartbeat time unknown), paused, new or broken; with an unfinished tick also continuing, stopped or overdue"`
-	Holder      string         `json:"holder,omitempty" doc:"the holder's label"`
+	State       string         `json:"state" doc:"idle, running, silent (missed a heartbeat), dead, held (heartbeat time unknown), paused, new (never run) or broken (invalid lock item); a job with FinishWithin can also be continuing, stopped or overdue"`
+	Holder      string         `json:"holder,omitempty" doc:"label of the lock holder"`
 	Token       int64          `json:"token,omitempty" doc:"the newest fencing token"`
 	Since       time.Time      `json:"since,omitzero" doc:"when the holder's run began"`
-	Renewed     time.Time      `json:"renewed,omitzero" doc:"last heartbeat"`
-	LeaseMS     int64          `json:"lease_ms,omitempty" doc:"lease duration"`
-	RunningTick time.Time      `json:"runs_tick,omitzero" doc:"the running tick"`
+	Renewed     time.Time      `json:"renewed,omitzero" doc:"time of the last heartbeat"`
+	LeaseMS     int64          `json:"lease_ms,omitempty" doc:"lease duration in milliseconds"`
+	RunningTick time.Time      `json:"runs_tick,omitzero" doc:"the tick that the holder is running"`
 	Done        time.Time      `json:"done_tick,omitzero" doc:"the last completed tick"`
-	Gap         *control.Gap   `json:"gap,omitempty" doc:"latest uncovered interval (from, to); a first run has no from"`
+	Gap         *control.Gap   `json:"gap,omitempty" doc:"most recent interval that no run processed; its from field is omitted if the gap precedes the first run"`
 	QueuedTick  time.Time      `json:"queued_tick,omitzero" doc:"the tick waiting for the lock"`
 	Last        string         `json:"last_outcome,omitempty" doc:"previous run's outcome"`
 	Error       string         `json:"last_error,omitempty" doc:"previous run's error"`
 	Next        time.Time      `json:"next,omitzero" doc:"the next due time"`
-	Overdue     bool           `json:"overdue" doc:"a tick was not completed in time"`
+	Overdue     bool           `json:"overdue" doc:"true if a tick was not completed in time"`
 	Letters     *int           `json:"dead_letters,omitempty" doc:"number of dead letters; absent if unknown"`
-	Paused      *control.Pause `json:"paused,omitempty" doc:"id, by, why, at and until of the pause"`
+	Paused      *control.Pause `json:"paused,omitempty" doc:"the current pause, with the fields id, by, why, at and until"`
 	Faults      []string       `json:"faults,omitempty" doc:"invalid attributes of the lock item"`
-	Near        []string       `json:"near,omitzero" doc:"similar names, if --table has no such lock"`
+	Near        []string       `json:"near,omitzero" doc:"similar job names, if the job was not found with --table"`
 
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
 	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
 
-	Chain      *control.Chain      `json:"chain,omitempty" doc:"the unfinished tick of a job with FinishWithin, as a control.Chain"`
-	Partitions []control.Partition `json:"partitions,omitempty" doc:"the partitions of that tick, as control.Partition values"`
+	Chain      *control.Chain      `json:"chain,omitempty" doc:"progress of the unfinished tick, if the job sets FinishWithin (Go type control.Chain)"`
+	Partitions []control.Partition `json:"partitions,omitempty" doc:"state of each partition of the unfinished tick (Go type control.Partition)"`
 
-	Name     string `json:"name,omitempty" doc:"short name of an adopted function's job"`
-	Language string `json:"language,omitempty" doc:"such as Python; absent for Go"`
-	Disabled bool   `json:"schedule_disabled,omitempty" doc:"the schedule was deployed disabled"`
+	Name     string `json:"name,omitempty" doc:"short job name, for an adopted function"`
+	Language string `json:"language,omitempty" doc:"language of the function, such as Python; absent for Go"`
+	Disabled bool   `json:"schedule_disabled,omitempty" doc:"true if the schedule is disabled"`
 
 	lock control.State
 	zone *time.Location

@@ -12,7 +12,7 @@ import (
 
 // Change is an event that Watch observed. Its JSON field names are stable.
 type Change struct {
-	At   time.Time `json:"at" doc:"when it was seen"`
+	At   time.Time `json:"at" doc:"time the change was detected"`
 	Job  string    `json:"job" doc:"job name"`
 	Text string    `json:"text" doc:"what happened"`
 }

@@ -89,21 +89,21 @@ type Broken struct {
 
 // Diagnosis explains what happened to a tick.
 type Diagnosis struct {
-	Job     string    `json:"job" doc:"name"`
-	Tick    time.Time `json:"tick,omitzero" doc:"the tick that is explained"`
-	Reason  Reason    `json:"reason" doc:"a code: completed, running, continued, overdue, dead_holder, died, queued, paused, skipped, duplicate, covered, expired, stopped, failed, lost, out_of_time, blocked, released, dead_letter, undelivered, just_due, not_due, disabled, no_trace, gap, unknown"`
+	Job     string    `json:"job" doc:"job name"`
+	Tick    time.Time `json:"tick,omitzero" doc:"due time of the tick being explained"`
+	Reason  Reason    `json:"reason" doc:"reason code: completed, running, continued, overdue, dead_holder, died, queued, paused, skipped, duplicate, covered, expired, stopped, failed, lost, out_of_time, blocked, released, dead_letter, undelivered, just_due, not_due, disabled, no_trace, gap, unknown"`
 	Text    string    `json:"text" doc:"the reason in one sentence"`
-	Next    string    `json:"next" doc:"the next step"`
+	Next    string    `json:"next" doc:"suggested next step"`
 	Command Command   `json:"command,omitzero" doc:"the command for the next step"`
-	Notes   []string  `json:"notes,omitempty" doc:"manual runs, other obstacles and read errors"`
-	Also    []Step    `json:"also,omitempty" doc:"further steps, each with text and command"`
-	Near    []string  `json:"near,omitzero" doc:"similar lock names, if --table has no lock with this name"`
+	Notes   []string  `json:"notes,omitempty" doc:"additional information, such as manual runs or data that could not be read"`
+	Also    []Step    `json:"also,omitempty" doc:"additional steps, each with the fields text and command"`
+	Near    []string  `json:"near,omitzero" doc:"similar job names, if the job was not found with --table"`
 
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
 	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
 
-	Chain      *control.Chain      `json:"chain,omitempty" doc:"as in status"`
-	Partitions []control.Partition `json:"partitions,omitempty" doc:"as in status"`
+	Chain      *control.Chain      `json:"chain,omitempty" doc:"same as in the status output"`
+	Partitions []control.Partition `json:"partitions,omitempty" doc:"same as in the status output"`
 }
 
 // Step is a follow-up action.
