@@ -26,14 +26,14 @@ func TestDocumentedClientsCommit(t *testing.T) {
 	}
 	tick := time.Date(2026, 12, 1, 2, 0, 0, 0, time.UTC)
 	for _, l := range sdks(t) {
-		of := map[string]struct{ fence, call string }{".py": {"python", "handler({}, None)\n"}, ".mjs": {"js", "await handler({});\n"}}[l.suffix]
+		syntax := map[string]struct{ fence, call string }{".py": {"python", "handler({}, None)\n"}, ".mjs": {"js", "await handler({});\n"}}[l.suffix]
 		tried := 0
-		for _, block := range regexp.MustCompile("(?ms)^```"+of.fence+"\n(.*?)^```").FindAllStringSubmatch(string(page), -1) {
+		for _, block := range regexp.MustCompile("(?ms)^```"+syntax.fence+"\n(.*?)^```").FindAllStringSubmatch(string(page), -1) {
 			if !strings.Contains(block[1], "/commit") {
 				continue
 			}
 			tried++
-			s := newShelf(t, nil)
+			s := newDatabase(t, nil)
 			if err := locktest.CreateTable(t.Context(), s.Client(), "reports", "id", ""); err != nil {
 				t.Fatal(err)
 			}
@@ -50,7 +50,7 @@ func TestDocumentedClientsCommit(t *testing.T) {
 				defer server.Serve(run)()
 				cmd := l.command(ctx, t, "documented")
 				cmd.Env = append(s.environ(), server.Environ()...)
-				if err := os.WriteFile(cmd.Args[1], []byte(block[1]+"\n"+of.call), 0o600); err != nil {
+				if err := os.WriteFile(cmd.Args[1], []byte(block[1]+"\n"+syntax.call), 0o600); err != nil {
 					return err
 				}
 				return cmd.Run()

@@ -26,22 +26,22 @@ type crash struct {
 func (c crash) String() string {
 	switch {
 	case c.call > 0:
-		return fmt.Sprintf("the program dies after call %d", c.call)
+		return fmt.Sprintf("the script exits after call %d", c.call)
 	case c.write > 0:
 		return fmt.Sprintf("killed after write %d", c.write)
 	default:
-		return "undisturbed"
+		return "no crash"
 	}
 }
 
-// One acquire, three checkpoints, one commit and one release.
-const writesOfPages = 6
+// writesPerRun counts one acquire, three checkpoints, one commit and one release.
+const writesPerRun = 6
 
 // Writes sent with a checkpoint or commit are applied exactly once, wherever the run crashes.
 // Each script sends them with its language's AWS SDK.
 func TestPagesAreWrittenOnceFromAnyLanguage(t *testing.T) {
 	crashes := []crash{{}}
-	for n := 1; n <= writesOfPages; n++ {
+	for n := 1; n <= writesPerRun; n++ {
 		crashes = append(crashes, crash{write: n})
 	}
 	for n := 1; n <= 4; n++ {
@@ -51,7 +51,7 @@ func TestPagesAreWrittenOnceFromAnyLanguage(t *testing.T) {
 		for _, c := range crashes {
 			t.Run(l.name+" "+c.String(), func(t *testing.T) {
 				t.Parallel()
-				c.story(t, l)
+				c.run(t, l)
 			})
 		}
 	}
@@ -68,14 +68,14 @@ type killer struct {
 	transactions int
 }
 
-// counts reports whether a request is one of [writesOfPages].
+// counts reports whether a request is one of [writesPerRun].
 func (k *killer) counts(operation string) bool {
 	switch operation {
 	case "TransactWriteItems":
 		k.transactions++
 		return true
 	case "UpdateItem":
-		return k.writes == 0 || k.transactions == writesOfPages-2
+		return k.writes == 0 || k.transactions == writesPerRun-2
 	default:
 		return false
 	}
@@ -96,14 +96,14 @@ func (k *killer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	k.next.ServeHTTP(w, r)
 }
 
-func (c crash) story(t *testing.T, l sdk) {
+func (c crash) run(t *testing.T, l sdk) {
 	t.Helper()
 	k := &killer{at: c}
-	s := newShelf(t, func(next http.Handler) http.Handler {
+	s := newDatabase(t, func(next http.Handler) http.Handler {
 		k.next = next
 		return k
 	})
-	deliver := func(more ...string) (says string, err error) {
+	deliver := func(more ...string) (output string, err error) {
 		cmd := exec.CommandContext(t.Context(), built.command, "--table", "locks", "exec", "pages", "--lease", "3s", "--tick", "2026-12-01T02:00:00Z", "--", l.interpreter, l.script(t, "pages"))
 		cmd.Env = s.environ(more...)
 		var out strings.Builder
@@ -117,22 +117,22 @@ func (c crash) story(t *testing.T, l sdk) {
 		}
 		return out.String(), err
 	}
-	says, err := deliver(fmt.Sprintf("DIE_AFTER=%d", c.call))
+	output, err := deliver(fmt.Sprintf("DIE_AFTER=%d", c.call))
 	if (err == nil) != (c == crash{}) {
-		t.Errorf("the first delivery: %v, %s", err, says)
+		t.Errorf("the first delivery: %v, %s", err, output)
 	}
-	if says, err := deliver(); err != nil {
-		t.Errorf("second delivery: %v, %s", err, says)
+	if output, err := deliver(); err != nil {
+		t.Errorf("second delivery: %v, %s", err, output)
 	}
-	if says, err := deliver(); err != nil || !strings.Contains(says, "already completed") {
-		t.Errorf("third delivery, a duplicate: %v, %s", err, says)
+	if output, err := deliver(); err != nil || !strings.Contains(output, "already completed") {
+		t.Errorf("third delivery, a duplicate: %v, %s", err, output)
 	}
 	for _, name := range []string{"page 0", "page 1", "page 2", "summary"} {
 		if n, _ := s.bill(name)["written"].(*types.AttributeValueMemberN); n == nil || n.Value != "1" {
-			t.Errorf("%s was written %v times", name, n)
+			t.Errorf("%s was written %v times, want 1", name, n)
 		}
 	}
-	if k.writes < writesOfPages {
-		t.Errorf("saw %d writes: update writesOfPages so that every write has a crash case", k.writes)
+	if k.writes < writesPerRun {
+		t.Errorf("saw %d writes: update writesPerRun so that every write has a crash case", k.writes)
 	}
 }

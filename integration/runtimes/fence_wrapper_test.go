@@ -30,7 +30,7 @@ func TestFenceVariableFencesWrites(t *testing.T) {
 					t.Fatal(err)
 				}
 				f.MustSucceed(wrappertest.Tick(1, "", `"customer": "anna"`), singleton.Completed)
-				if (shelf{DB: f.DB}).bill("anna") == nil {
+				if (database{DB: f.DB}).bill("anna") == nil {
 					t.Error("nothing was written")
 				}
 				if sent := f.DB.Requests(); !slices.ContainsFunc(sent, func(r locktest.Request) bool { return r.Operation == want }) {

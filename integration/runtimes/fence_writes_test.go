@@ -27,7 +27,7 @@ func TestThawedHandlerCannotWrite(t *testing.T) {
 		for _, c := range []struct {
 			name          string
 			fence, frozen bool
-			says          string
+			output        string
 			written       bool
 		}{
 			{"fenced", true, false, "billed anna", true},
@@ -36,10 +36,10 @@ func TestThawedHandlerCannotWrite(t *testing.T) {
 		} {
 			t.Run(l.name+" "+c.name, func(t *testing.T) {
 				t.Parallel()
-				s := newShelf(t, nil)
-				says := s.bills(t, l, c.fence, c.frozen)
-				if !strings.Contains(says, c.says) || !c.written && !strings.Contains(says, "Exception") && !strings.Contains(says, "ClientError") {
-					t.Errorf("handler output: %s", says)
+				s := newDatabase(t, nil)
+				output := s.runBillingHandler(t, l, c.fence, c.frozen)
+				if !strings.Contains(output, c.output) || !c.written && !strings.Contains(output, "Exception") && !strings.Contains(output, "ClientError") {
+					t.Errorf("handler output: %s", output)
 				}
 				if it := s.bill("anna"); (it != nil) != c.written {
 					t.Errorf("the item is %v", it)
@@ -49,9 +49,9 @@ func TestThawedHandlerCannotWrite(t *testing.T) {
 	}
 }
 
-// bills runs the handler and returns its output. If frozen is true, another run takes over
+// runBillingHandler runs the handler and returns its output. If frozen is true, another run takes over
 // before the handler writes.
-func (s shelf) bills(t *testing.T, l sdk, fence, frozen bool) (says string) {
+func (s database) runBillingHandler(t *testing.T, l sdk, fence, frozen bool) (output string) {
 	t.Helper()
 	locks, err := lockkit.New(s.Client(), "locks")
 	if err != nil {
@@ -98,7 +98,7 @@ func (s shelf) bills(t *testing.T, l sdk, fence, frozen bool) (says string) {
 			return err
 		}
 		text, err := io.ReadAll(lines)
-		says = string(text)
+		output = string(text)
 		if err != nil {
 			return err
 		}
@@ -107,5 +107,5 @@ func (s shelf) bills(t *testing.T, l sdk, fence, frozen bool) (says string) {
 	if (err != nil) != frozen {
 		t.Errorf("the run: %v", err)
 	}
-	return says
+	return output
 }

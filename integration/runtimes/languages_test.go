@@ -21,13 +21,13 @@ import (
 
 // language describes how a managed runtime starts a handler and reports errors.
 type language struct {
-	command   []string // starts the runtime client
-	folder    string   // directory with the handler's code
-	handler   string
-	missing   string // name of a nonexistent handler
-	raises    string // the type of the handler's error
-	stack     string // expected part of the stack trace
-	notLoaded string // error type for a missing module
+	command     []string // starts the runtime client
+	dir         string   // directory with the handler's code
+	handler     string
+	missing     string // name of a nonexistent handler
+	errorType   string // the type of the handler's error
+	stack       string // expected part of the stack trace
+	importError string // error type for a missing module
 }
 
 // built holds the binaries and languages shared by all tests.
@@ -49,10 +49,10 @@ func TestMain(m *testing.M) {
 }
 
 func run(m *testing.M) int {
-	folder, err := os.MkdirTemp("", "runtimes")
+	dir, err := os.MkdirTemp("", "runtimes")
 	if err == nil {
-		defer os.RemoveAll(folder)
-		err = build(folder)
+		defer os.RemoveAll(dir)
+		err = build(dir)
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -62,29 +62,29 @@ func run(m *testing.M) int {
 }
 
 // build compiles the binaries and reads the runtime commands set by .ci/with-runtimes.
-func build(folder string) error {
-	built.command, built.wrapper = filepath.Join(folder, "solotick"), filepath.Join(folder, "solotick-wrapper")
-	if err := succeed(exec.CommandContext(context.Background(), "go", "-C", "../..", "build", "-o", folder, "./cmd/solotick", "./cmd/solotick-wrapper")); err != nil {
+func build(dir string) error {
+	built.command, built.wrapper = filepath.Join(dir, "solotick"), filepath.Join(dir, "solotick-wrapper")
+	if err := runCommand(exec.CommandContext(context.Background(), "go", "-C", "../..", "build", "-o", dir, "./cmd/solotick", "./cmd/solotick-wrapper")); err != nil {
 		return err
 	}
 	built.languages = map[string]language{
 		"Python": {
-			folder: "functions", handler: "app.handler", missing: "nowhere.handler",
-			command: append(strings.Fields(os.Getenv("RUNTIME_PYTHON")), "app.handler"),
-			raises:  "ValueError", stack: `app.py\", line `, notLoaded: "Runtime.ImportModuleError",
+			dir: "functions", handler: "app.handler", missing: "nowhere.handler",
+			command:   append(strings.Fields(os.Getenv("RUNTIME_PYTHON")), "app.handler"),
+			errorType: "ValueError", stack: `app.py\", line `, importError: "Runtime.ImportModuleError",
 		},
 		"Node.js": {
-			folder: "functions", handler: "app.handler", missing: "nowhere.handler",
-			command: append(strings.Fields(os.Getenv("RUNTIME_NODEJS")), "app.handler"),
-			raises:  "TypeError", stack: "app.mjs:", notLoaded: "Runtime.ImportModuleError",
+			dir: "functions", handler: "app.handler", missing: "nowhere.handler",
+			command:   append(strings.Fields(os.Getenv("RUNTIME_NODEJS")), "app.handler"),
+			errorType: "TypeError", stack: "app.mjs:", importError: "Runtime.ImportModuleError",
 		},
 	}
-	standIn, err := filepath.Abs("../../internal/dev/project/node/client.mjs")
+	builtInClient, err := filepath.Abs("../../internal/dev/project/node/client.mjs")
 	if err != nil {
 		return err
 	}
 	own := built.languages["Node.js"]
-	own.command = []string{os.Getenv("NODE"), standIn, "app.handler"}
+	own.command = []string{os.Getenv("NODE"), builtInClient, "app.handler"}
 	built.languages["Node.js without AWS's client"] = own
 	for name, l := range built.languages {
 		if len(l.command) == 1 {
@@ -96,21 +96,21 @@ func build(folder string) error {
 		fmt.Println("Java: not tested, because its runtime client is not installed")
 		return nil
 	}
-	classes := filepath.Join(folder, "java")
+	classes := filepath.Join(dir, "java")
 	jars := command[slices.Index(command, "-cp")+1]
-	if err := succeed(exec.CommandContext(context.Background(), "javac", "-cp", jars, "-d", classes, "functions/java/Handler.java")); err != nil {
+	if err := runCommand(exec.CommandContext(context.Background(), "javac", "-cp", jars, "-d", classes, "functions/java/Handler.java")); err != nil {
 		return err
 	}
 	built.languages["Java"] = language{
-		folder: classes, handler: "app.Handler", missing: "app.Nowhere", command: append(command, "app.Handler"),
-		raises: "java.lang.IllegalStateException", stack: "app.Handler.handleRequest", notLoaded: "java.lang.ClassNotFoundException",
+		dir: classes, handler: "app.Handler", missing: "app.Nowhere", command: append(command, "app.Handler"),
+		errorType: "java.lang.IllegalStateException", stack: "app.Handler.handleRequest", importError: "java.lang.ClassNotFoundException",
 	}
 	return nil
 }
 
-func succeed(cmd *exec.Cmd) error {
-	if said, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s: %w\n%s", cmd, err, said)
+func runCommand(cmd *exec.Cmd) error {
+	if output, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s: %w\n%s", cmd, err, output)
 	}
 	return nil
 }
@@ -119,14 +119,14 @@ func succeed(cmd *exec.Cmd) error {
 // these tests share.
 var jvmMu sync.Mutex
 
-// scene is a test with one language.
-type scene struct {
+// languageTest is a test with one language.
+type languageTest struct {
 	*testing.T
 	language
 }
 
-// each runs a test for each language.
-func each(t *testing.T, test func(scene)) {
+// forEachLanguage runs a test for each language.
+func forEachLanguage(t *testing.T, test func(languageTest)) {
 	t.Helper()
 	t.Parallel()
 	for _, name := range slices.Sorted(maps.Keys(built.languages)) {
@@ -136,7 +136,7 @@ func each(t *testing.T, test func(scene)) {
 				jvmMu.Lock()
 				defer jvmMu.Unlock()
 			}
-			test(scene{t, built.languages[name]})
+			test(languageTest{t, built.languages[name]})
 		})
 	}
 }
@@ -150,6 +150,6 @@ func function(t *testing.T, l language, timeout time.Duration, env ...string) *w
 		all[name] = value
 	}
 	return wrappertest.NewSandboxed(t, lambda.Function{
-		Bootstrap: built.wrapper, Args: l.command, Root: l.folder, Handler: l.handler, Env: all, Timeout: timeout,
+		Bootstrap: built.wrapper, Args: l.command, Root: l.dir, Handler: l.handler, Env: all, Timeout: timeout,
 	})
 }

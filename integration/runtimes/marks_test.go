@@ -17,7 +17,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// mark starts a new session and writes a timestamp every 2 ms until the process is killed.
+// mark writes a timestamp to the named file every 2 ms until the process is killed.
 func mark(name string) {
 	marks, err := os.Create(filepath.Join(os.Getenv("MARKS"), name))
 	for ; err == nil; time.Sleep(2 * time.Millisecond) {
@@ -27,29 +27,29 @@ func mark(name string) {
 	os.Exit(1)
 }
 
-// marking is a function whose first run writes timestamps from both the handler and a child
+// timestampWriter is a function whose first run writes timestamps from both the handler and a child
 // process.
-type marking struct {
+type timestampWriter struct {
 	*wrappertest.Function
-	folder string
-	first  lambda.Event       // start of the first run
-	ended  chan lambda.Result // result of the first run
+	dir   string
+	first lambda.Event       // start of the first run
+	ended chan lambda.Result // result of the first run
 }
 
-func newMarking(t *testing.T, l language) *marking {
+func newTimestampWriter(t *testing.T, l language) *timestampWriter {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &marking{folder: t.TempDir(), ended: make(chan lambda.Result, 1)}
-	m.Function = function(t, l, time.Minute, "MARKS="+m.folder, "MARKER="+self)
+	m := &timestampWriter{dir: t.TempDir(), ended: make(chan lambda.Result, 1)}
+	m.Function = function(t, l, time.Minute, "MARKS="+m.dir, "MARKER="+self)
 	go func() { m.ended <- m.Invoke(tick(1, "mark")) }()
 	m.first = m.Await("the first run", func(e lambda.Event) bool { return strings.Contains(e.Line, "handler started") })
 	for _, name := range []string{"child", "grandchild"} {
 		for begin := time.Now(); m.last(name) == 0; time.Sleep(time.Millisecond) {
 			if time.Since(begin) > time.Minute {
-				t.Fatalf("the %s writes no marks:\n%s", name, m.Printed())
+				t.Fatalf("the %s wrote no timestamps:\n%s", name, m.Printed())
 			}
 		}
 	}
@@ -57,8 +57,8 @@ func newMarking(t *testing.T, l language) *marking {
 }
 
 // last returns the last complete timestamp in the named file.
-func (m *marking) last(name string) int64 {
-	text, _ := os.ReadFile(filepath.Join(m.folder, name)) // the file may not exist yet
+func (m *timestampWriter) last(name string) int64 {
+	text, _ := os.ReadFile(filepath.Join(m.dir, name)) // the file may not exist yet
 	lines := strings.Split(string(text), "\n")
 	if len(lines) < 2 {
 		return 0
@@ -70,8 +70,8 @@ func (m *marking) last(name string) int64 {
 	return at
 }
 
-// stopped checks that no process is still writing timestamps.
-func (m *marking) stopped() {
+// checkStopped checks that no process is still writing timestamps.
+func (m *timestampWriter) checkStopped() {
 	m.Helper()
 	for _, name := range []string{"child", "grandchild"} {
 		before := m.last(name)
@@ -82,9 +82,9 @@ func (m *marking) stopped() {
 	}
 }
 
-// cutOff disconnects the first run from DynamoDB. It returns the time from that run's last
+// disconnect disconnects the first run from DynamoDB. It returns the time from that run's last
 // timestamp to the start of the next run's handler.
-func (m *marking) cutOff() time.Duration {
+func (m *timestampWriter) disconnect() time.Duration {
 	m.Helper()
 	m.MustSucceed(tick(1, "work"), singleton.Duplicate) // warm up a process for the next run
 	m.Cut(m.first.Environment)
@@ -92,7 +92,7 @@ func (m *marking) cutOff() time.Duration {
 	if next.Takeover == nil || next.Takeover.RequestID != m.first.RequestID {
 		m.Errorf("no takeover from the first run: %+v", next.Result)
 	}
-	m.stopped()
+	m.checkStopped()
 	if failure := <-m.ended; failure.FunctionError != "OutcomeError" || !strings.Contains(failure.ErrorMessage, ": lost: ") {
 		m.Errorf("%s", failure.Payload)
 	}
@@ -100,42 +100,42 @@ func (m *marking) cutOff() time.Duration {
 }
 
 func TestDisconnectedRunStopsBeforeTakeover(t *testing.T) {
-	each(t, func(s scene) {
+	forEachLanguage(t, func(s languageTest) {
 		t, l := s.T, s.language
-		if ahead := newMarking(t, l).cutOff(); ahead <= 0 {
-			t.Errorf("the runs overlapped by %s", -ahead)
+		if gap := newTimestampWriter(t, l).disconnect(); gap <= 0 {
+			t.Errorf("the runs overlapped by %s", -gap)
 		}
 	})
 }
 
 // Several functions run concurrently to create CPU contention.
 func TestDisconnectedRunStopsBeforeTakeoverUnderLoad(t *testing.T) {
-	const times, beside = 50, 6
-	begin := make(chan struct{}, beside)
+	const times, concurrency = 50, 6
+	begin := make(chan struct{}, concurrency)
 	for i := range times {
 		t.Run(strconv.Itoa(i+1), func(t *testing.T) {
 			t.Parallel()
 			begin <- struct{}{}
 			defer func() { <-begin }()
-			ahead := newMarking(t, built.languages["Python"]).cutOff()
-			if ahead <= 0 {
-				t.Errorf("the runs overlapped by %s", -ahead)
+			gap := newTimestampWriter(t, built.languages["Python"]).disconnect()
+			if gap <= 0 {
+				t.Errorf("the runs overlapped by %s", -gap)
 			}
-			t.Logf("%s ahead", ahead)
+			t.Logf("the first run stopped %s before the takeover", gap)
 		})
 	}
 }
 
 func TestKillingWrapperStopsFunction(t *testing.T) {
-	each(t, func(s scene) {
+	forEachLanguage(t, func(s languageTest) {
 		t, l := s.T, s.language
-		m := newMarking(t, l)
+		m := newTimestampWriter(t, l)
 		if err := syscall.Kill(m.first.PID, syscall.SIGKILL); err != nil {
 			t.Fatal(err)
 		}
 		if failure := <-m.ended; failure.FunctionError != lambda.ErrorExit {
 			t.Errorf("%s", failure.Payload)
 		}
-		m.stopped()
+		m.checkStopped()
 	})
 }

@@ -17,8 +17,8 @@ func TestBuiltInNodeClientMatchesAWS(t *testing.T) {
 		want map[string]string // response or error type of each handler
 	}{
 		"nodejs22.x": {"RUNTIME_NODEJS22", map[string]string{
-			"later": "null worked", "silent": "null worked", "waits": result + " worked", "value": "null", "pending": "null",
-			"returned": result, "impatient": result, "twice": result, "mixed": result, "succeed": result, "done": result, "thenable": result,
+			"later": "null worked", "noCallback": "null worked", "waits": result + " worked", "value": "null", "pending": "null",
+			"returned": result, "noWait": result, "twice": result, "mixed": result, "succeed": result, "done": result, "thenable": result,
 			"error": "TypeError", "throws": "TypeError", "uncaught": "TypeError", "fail": "string", "unhandled": "Runtime.UnhandledPromiseRejection",
 		}},
 		"nodejs24.x": {"RUNTIME_NODEJS", map[string]string{
@@ -35,7 +35,7 @@ func TestBuiltInNodeClientMatchesAWS(t *testing.T) {
 				t.Run(runtime+"/"+name+"/"+client, func(t *testing.T) {
 					t.Parallel()
 					command := append([]string{"env", "AWS_EXECUTION_ENV=AWS_Lambda_" + runtime}, command...)
-					f := function(t, language{command: command, folder: "testdata", handler: handler}, time.Minute, "SOLOTICK_SPEC=")
+					f := function(t, language{command: command, dir: "testdata", handler: handler}, time.Minute, "SOLOTICK_SPEC=")
 					for minute := range 2 { // cold and warm
 						res := f.Invoke(tick(minute, ""))
 						got := cmp.Or(res.FunctionError, string(res.Payload))

@@ -19,17 +19,17 @@ import (
 
 // sample copies a sample into a temporary parent directory, where Node.js can resolve its
 // imports. It returns the parent.
-func sample(t *testing.T, name string) (above string) {
+func sample(t *testing.T, name string) (parent string) {
 	t.Helper()
-	above = t.TempDir()
+	parent = t.TempDir()
 	client := strings.Fields(os.Getenv("RUNTIME_NODEJS"))[1]
-	if err := os.Symlink(filepath.Dir(filepath.Dir(client)), filepath.Join(above, "node_modules")); err != nil {
+	if err := os.Symlink(filepath.Dir(filepath.Dir(client)), filepath.Join(parent, "node_modules")); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.CopyFS(filepath.Join(above, name), os.DirFS("../../functions/"+name)); err != nil {
+	if err := os.CopyFS(filepath.Join(parent, name), os.DirFS("../../functions/"+name)); err != nil {
 		t.Fatal(err)
 	}
-	return above
+	return parent
 }
 
 func TestSampleUnitTests(t *testing.T) {
@@ -41,20 +41,20 @@ func TestSampleUnitTests(t *testing.T) {
 			t.Parallel()
 			cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 			cmd.Dir = filepath.Join(sample(t, name), name)
-			if said, err := cmd.CombinedOutput(); err != nil {
-				t.Errorf("%v: %s", err, said)
+			if output, err := cmd.CombinedOutput(); err != nil {
+				t.Errorf("%v: %s", err, output)
 			}
 		})
 	}
 }
 
-// outside fakes SES and S3 and records their requests.
-type outside struct {
+// fakeServices fakes SES and S3 and records their requests.
+type fakeServices struct {
 	mu  sync.Mutex
 	got map[string]string
 }
 
-func (o *outside) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (o *fakeServices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -88,27 +88,27 @@ func TestSamplesRunLocally(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			o := &outside{got: map[string]string{}}
+			o := &fakeServices{got: map[string]string{}}
 			server := httptest.NewServer(o)
 			defer server.Close()
-			above := sample(t, name)
-			if err := os.WriteFile(filepath.Join(above, "items.json"), items, 0o600); err != nil {
+			parent := sample(t, name)
+			if err := os.WriteFile(filepath.Join(parent, "items.json"), items, 0o600); err != nil {
 				t.Fatal(err)
 			}
 			cmd := exec.CommandContext(t.Context(), built.command, "invoke", name, "--command", name+"/job.json="+c.client, "--schema", schema, "--items", "items.json", "--page", "5",
 				"--env", "AWS_ENDPOINT_URL_S3="+server.URL, "--env", "AWS_ENDPOINT_URL_SESV2="+server.URL, "--env", "SOLOTICK_ORDERS_TABLE=orders",
 				"--env", "SOLOTICK_EXPORT_BUCKET=exports", "--env", "SOLOTICK_DIGEST_FROM=shop@example.com", "--env", "SOLOTICK_DIGEST_TO=team@example.com")
-			cmd.Dir, cmd.Env = above, append(os.Environ(), "XDG_CACHE_HOME="+t.TempDir())
-			var said strings.Builder
-			cmd.Stderr = &said
-			answer, err := cmd.Output()
-			if err != nil || !strings.Contains(string(answer), `"outcome":"completed"`) {
-				t.Fatalf("%v: %s%s", err, answer, &said)
+			cmd.Dir, cmd.Env = parent, append(os.Environ(), "XDG_CACHE_HOME="+t.TempDir())
+			var output strings.Builder
+			cmd.Stderr = &output
+			stdout, err := cmd.Output()
+			if err != nil || !strings.Contains(string(stdout), `"outcome":"completed"`) {
+				t.Fatalf("%v: %s%s", err, stdout, &output)
 			}
 			o.mu.Lock()
 			defer o.mu.Unlock()
 			if got := fmt.Sprint(o.got); !containsAll(got, c.want) {
-				t.Errorf("got %s\nexpected %q", got, c.want)
+				t.Errorf("got %s\nwant it to contain %q", got, c.want)
 			}
 		})
 	}

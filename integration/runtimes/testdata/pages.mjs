@@ -6,12 +6,12 @@ let calls = 0;
 
 /**
  * Increments the named item through the AWS SDK.
- * @param {string} place
+ * @param {string} path
  * @param {string} name
  */
-async function write(place, name) {
+async function write(path, name) {
   const add = { TableName: "bills", Key: { id: { S: name } }, UpdateExpression: "ADD written :one", ExpressionAttributeValues: { ":one": { N: "1" } } };
-  await new DynamoDBClient({ endpoint: run + place }).send(new TransactWriteItemsCommand({ TransactItems: [{ Update: add }] }));
+  await new DynamoDBClient({ endpoint: run + path }).send(new TransactWriteItemsCommand({ TransactItems: [{ Update: add }] }));
   if (++calls === Number(process.env.DIE_AFTER)) process.exit(9);
 }
 

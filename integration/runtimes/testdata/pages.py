@@ -10,10 +10,10 @@ run = os.environ["SOLOTICK_RUN"]
 calls = 0
 
 
-def write(place: str, name: str) -> None:
+def write(path: str, name: str) -> None:
     """Increments the named item through the AWS SDK."""
     add = {"TableName": "bills", "Key": {"id": name}, "UpdateExpression": "ADD written :one", "ExpressionAttributeValues": {":one": 1}}
-    client = boto3.resource("dynamodb", endpoint_url=run + place).meta.client
+    client = boto3.resource("dynamodb", endpoint_url=run + path).meta.client
     client.transact_write_items(TransactItems=[{"Update": add}])
     global calls
     calls += 1
@@ -21,8 +21,8 @@ def write(place: str, name: str) -> None:
         os._exit(9)
 
 
-with urllib.request.urlopen(run + "/run") as answer:
-    begin = int(json.load(answer)["cursor"] or 0)
+with urllib.request.urlopen(run + "/run") as response:
+    begin = int(json.load(response)["cursor"] or 0)
 for page in range(begin, 3):
     write(f"/checkpoint/{page + 1}", f"page {page}")
 write("/commit", "summary")

@@ -14,13 +14,13 @@ module.exports = {
   later: () => work(200),
   busy: () => work(never),
   value: () => "result",
-  silent: (_event, _context, _callback) => work(200),
+  noCallback: (_event, _context, _callback) => work(200),
   returned: (_event, _context, callback) => callback(null, "result"),
   waits: (_event, _context, callback) => {
     callback(null, "result");
     work(200);
   },
-  impatient: (_event, context, callback) => {
+  noWait: (_event, context, callback) => {
     context.callbackWaitsForEmptyEventLoop = false;
     work(never);
     callback(null, "result");

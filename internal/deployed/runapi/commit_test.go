@@ -17,10 +17,10 @@ func TestCommitThroughSDK(t *testing.T) {
 			return err
 		})
 		if err != nil || res.Outcome != want {
-			t.Errorf("%s, %v", res.Outcome, err)
+			t.Errorf("got %s, %v, want %s", res.Outcome, err, want)
 		}
 		if n := w.n("a"); n != "1" {
-			t.Errorf("item written %q times", n)
+			t.Errorf("item written %q times, want 1", n)
 		}
 	}
 }

@@ -6,8 +6,9 @@ import (
 	"sync"
 )
 
-// connectionLimit is a listener with a limited number of open connections. Unlike
-// netutil.LimitListener, it lets the server keep idle connections from using up the limit.
+// connectionLimit is a listener that limits the number of open connections. Unlike
+// netutil.LimitListener, it reports how full it is. The server uses that to close connections
+// that would otherwise stay idle and block new clients.
 type connectionLimit struct {
 	net.Listener
 	open   chan struct{} // one element for each connection

@@ -9,11 +9,11 @@ import (
 func TestEnviron(t *testing.T) {
 	w := newFixture(t)
 	if got := w.server.Environ(); len(got) != 1 || !strings.HasPrefix(got[0], "SOLOTICK_RUN=http://127.0.0.1:") {
-		t.Error(got)
+		t.Errorf("got %q, want only SOLOTICK_RUN", got)
 	}
 	fenced := newFixture(t, func(c *Config) { c.Fence = true })
 	if got, want := fenced.server.Environ(), "AWS_ENDPOINT_URL_DYNAMODB="+fenced.server.url; !slices.Contains(got, want) {
-		t.Errorf("%v, expected %s", got, want)
+		t.Errorf("got %v, want it to contain %s", got, want)
 	}
 }
 
@@ -28,7 +28,7 @@ func TestNoProxyIncludesLoopback(t *testing.T) {
 		"exceptions": {map[string]string{"http_proxy": "http://proxy:1", "no_proxy": "a", "NO_PROXY": "b"}, []string{"no_proxy=a,127.0.0.1", "NO_PROXY=b,127.0.0.1"}},
 	} {
 		if got := noProxy(func(name string) string { return c.env[name] }); !slices.Equal(got, c.want) {
-			t.Errorf("%s: %v", name, got)
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }
@@ -41,7 +41,7 @@ func TestSetFence(t *testing.T) {
 	} {
 		var got Config
 		if err := got.SetFence(value); err != nil || got.Fence != want.Fence || !slices.Equal(got.Unfenced, want.Unfenced) {
-			t.Errorf("%q is %+v, %v", value, got, err)
+			t.Errorf("%q: got %+v, %v, want %+v", value, got, err, want)
 		}
 	}
 	for value, want := range map[string]string{"yes": `begin with "dynamodb"`, "dynamodb,returnvalues": `"returnvalues"`, "dynamodb,PutItem": `"PutItem"`} {

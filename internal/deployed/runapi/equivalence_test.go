@@ -25,7 +25,7 @@ func TestFencedWritesMatchDirectWrites(t *testing.T) {
 	}
 	once := func(o *dynamodb.Options) { o.Retryer = aws.NopRetryer{} }
 	fenced, direct := w.sdk("", once), plain.Client(once)
-	w.completes(func(*singleton.Run) {
+	w.mustComplete(func(*singleton.Run) {
 		rapid.Check(t, func(rt *rapid.T) {
 			for _, id := range ids {
 				if err := errors.Join(w.db.Delete(data, key(id)), plain.Delete(data, key(id))); err != nil {
@@ -36,11 +36,11 @@ func TestFencedWritesMatchDirectWrites(t *testing.T) {
 				send := request(rt)
 				got, want := summarize(send(t, fenced)), summarize(send(t, direct))
 				if got != want {
-					rt.Fatalf("the response is\n%s, without the fence\n%s", got, want)
+					rt.Fatalf("fenced response:\n%s\nwant the direct response:\n%s", got, want)
 				}
 				for _, id := range ids {
 					if got, want := w.db.Item(data, key(id)), plain.Item(data, key(id)); !reflect.DeepEqual(got, want) {
-						rt.Fatalf("item %s is %v, without the fence %v", id, got, want)
+						rt.Fatalf("item %s = %v, want %v", id, got, want)
 					}
 				}
 			}
@@ -113,26 +113,26 @@ func item(rt *rapid.T, id string) map[string]types.AttributeValue {
 	case 0:
 		it["n"] = &types.AttributeValueMemberN{Value: "1"}
 	case 1:
-		it["n"] = &types.AttributeValueMemberS{Value: "no number"}
+		it["n"] = &types.AttributeValueMemberS{Value: "text"}
 	case 2:
-		it["n"] = &types.AttributeValueMemberN{Value: "nor this"}
+		it["n"] = &types.AttributeValueMemberN{Value: "not a number"}
 	default:
 	}
 	return it
 }
 
 func put(rt *rapid.T) *types.Put {
-	return &types.Put{TableName: table(rt), Item: item(rt, id(rt)), ConditionExpression: condition(rt), ReturnValuesOnConditionCheckFailure: refused(rt)}
+	return &types.Put{TableName: table(rt), Item: item(rt, id(rt)), ConditionExpression: condition(rt), ReturnValuesOnConditionCheckFailure: returnValues(rt)}
 }
 
 func update(rt *rapid.T) *types.Update {
 	u := add(id(rt)).Update
-	u.TableName, u.ConditionExpression, u.ReturnValuesOnConditionCheckFailure = table(rt), condition(rt), refused(rt)
+	u.TableName, u.ConditionExpression, u.ReturnValuesOnConditionCheckFailure = table(rt), condition(rt), returnValues(rt)
 	return u
 }
 
 func remove(rt *rapid.T) *types.Delete {
-	return &types.Delete{TableName: table(rt), Key: key(id(rt)), ConditionExpression: condition(rt), ReturnValuesOnConditionCheckFailure: refused(rt)}
+	return &types.Delete{TableName: table(rt), Key: key(id(rt)), ConditionExpression: condition(rt), ReturnValuesOnConditionCheckFailure: returnValues(rt)}
 }
 
 func id(rt *rapid.T) string { return rapid.SampledFrom(ids).Draw(rt, "id") }
@@ -142,15 +142,15 @@ func table(rt *rapid.T) *string {
 }
 
 func condition(rt *rapid.T) *string {
-	c := rapid.SampledFrom([]string{"", "", "attribute_not_exists(pk)", "attribute_exists(n)", "no condition"}).Draw(rt, "condition")
+	c := rapid.SampledFrom([]string{"", "", "attribute_not_exists(pk)", "attribute_exists(n)", "invalid condition"}).Draw(rt, "condition")
 	if c == "" {
 		return nil
 	}
 	return &c
 }
 
-func refused(rt *rapid.T) types.ReturnValuesOnConditionCheckFailure {
-	return rapid.SampledFrom([]types.ReturnValuesOnConditionCheckFailure{"", types.ReturnValuesOnConditionCheckFailureAllOld, types.ReturnValuesOnConditionCheckFailureNone}).Draw(rt, "refused")
+func returnValues(rt *rapid.T) types.ReturnValuesOnConditionCheckFailure {
+	return rapid.SampledFrom([]types.ReturnValuesOnConditionCheckFailure{"", types.ReturnValuesOnConditionCheckFailureAllOld, types.ReturnValuesOnConditionCheckFailureNone}).Draw(rt, "return values")
 }
 
 // summarize formats the parts of a response that a client can observe.

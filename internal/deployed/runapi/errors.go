@@ -69,7 +69,7 @@ func toAPIError(err error) apiError {
 		return *f
 	}
 	code := "RunRefused"
-	api, answered := errors.AsType[smithy.APIError](err)
+	api, isAPIError := errors.AsType[smithy.APIError](err)
 	switch {
 	case errors.Is(err, errLost):
 		code = "LeaseLost"
@@ -79,7 +79,7 @@ func toAPIError(err error) apiError {
 		code = "RunStopped"
 	case errors.Is(err, lockkit.ErrUnknownOutcome):
 		code = "OutcomeUnknown"
-	case answered:
+	case isAPIError:
 		return apiError{Type: api.ErrorCode(), Text: api.ErrorMessage()}
 	}
 	return *reject(code, err.Error())
@@ -103,8 +103,8 @@ func (s *Server) writeError(w http.ResponseWriter, r *http.Request, err error) {
 }
 
 // write sends a response with DynamoDB's checksum header.
-func write(w http.ResponseWriter, status int, answer any) {
-	body, err := json.Marshal(answer)
+func write(w http.ResponseWriter, status int, response any) {
+	body, err := json.Marshal(response)
 	if err != nil { // unreachable: all response types can be encoded
 		status, body = http.StatusInternalServerError, []byte(`{"__type":"InternalServerError"}`)
 	}

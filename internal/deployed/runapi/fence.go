@@ -37,8 +37,8 @@ func notFenced(name, why string) *apiError {
 // UnusedFenceWarning is logged after each run while [Server.FenceUnused] is true.
 const UnusedFenceWarning = "the fence has seen no DynamoDB request: writes are not fenced if the client sets an endpoint or its SDK ignores AWS_ENDPOINT_URL_DYNAMODB"
 
-// Bypass turns the fence off or back on, for code that runs without the lock by design. Commits
-// and checkpoints still require a run.
+// Bypass disables the fence while on is true. Use it for code that intentionally runs without
+// the lock. Commits and checkpoints still require a run.
 func (s *Server) Bypass(on bool) { s.bypass.Store(on && s.cfg.Fence) }
 
 // FenceUnused reports whether the fence is on but has never received a request.
@@ -74,7 +74,7 @@ func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation stri
 		return reject("UnknownOperationException", "endpoint discovery is disabled because it would bypass the fence")
 	}
 	s.countRequest()
-	if s.bypass.Load() || reads(operation, body) {
+	if s.bypass.Load() || isReadOnly(operation, body) {
 		return s.upstream.forward(w, r, body)
 	}
 	run, leave := s.acquireRun()
@@ -82,15 +82,16 @@ func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation stri
 	if run == nil {
 		return errNoRun
 	}
-	answer, err := s.write(r, run, operation, body)
+	response, err := s.write(r, run, operation, body)
 	if err == nil {
-		write(w, http.StatusOK, answer)
+		write(w, http.StatusOK, response)
 		return nil
 	}
 	if f, is := errors.AsType[*apiError](err); !is || !slices.Contains(s.cfg.Unfenced, f.unfenced) {
 		return err
 	}
-	// Check the lease first, to detect a process that stalled and lost the lock.
+	// The write is exempt from fencing. Check the lease anyway, to detect a process that stalled
+	// and lost the lock.
 	if err := run.run.Write(run.ctx); err != nil {
 		return err
 	}
@@ -100,10 +101,10 @@ func (s *Server) dynamoDB(w http.ResponseWriter, r *http.Request, operation stri
 	return s.upstream.forward(w, r.WithContext(ctx), body)
 }
 
-// reads reports whether a request is read-only.
-func reads(operation string, body []byte) bool {
-	for _, begin := range []string{"Get", "BatchGet", "TransactGet", "Query", "Scan", "Search", "Describe", "List"} {
-		if strings.HasPrefix(operation, begin) {
+// isReadOnly reports whether a request is read-only.
+func isReadOnly(operation string, body []byte) bool {
+	for _, prefix := range []string{"Get", "BatchGet", "TransactGet", "Query", "Scan", "Search", "Describe", "List"} {
+		if strings.HasPrefix(operation, prefix) {
 			return true
 		}
 	}
@@ -128,7 +129,7 @@ func reads(operation string, body []byte) bool {
 // write applies a write in a transaction with the lease condition check.
 //
 //nolint:contextcheck // as in dynamoDB
-func (s *Server) write(r *http.Request, run *activeRun, operation string, body []byte) (answer any, err error) {
+func (s *Server) write(r *http.Request, run *activeRun, operation string, body []byte) (response any, err error) {
 	if region := s.otherRegion(r); region != "" {
 		return nil, notFenced("Region", fmt.Sprintf("%s in Region %s cannot be fenced by a lock in %s: use a condition on the fencing token", operation, region, s.upstream.Region))
 	}

@@ -42,8 +42,8 @@ func (w *fixture) takeOver() {
 	}
 }
 
-// writesOf returns an SDK call for each kind of write.
-func writesOf(t *testing.T, client *dynamodb.Client, id string) map[string]func() error {
+// writeCalls returns an SDK call for each kind of write.
+func writeCalls(t *testing.T, client *dynamodb.Client, id string) map[string]func() error {
 	t.Helper()
 	u := add(id).Update
 	return map[string]func() error{
@@ -75,16 +75,16 @@ func writesOf(t *testing.T, client *dynamodb.Client, id string) map[string]func(
 }
 
 func TestFenceRejectsWriteAfterTakeover(t *testing.T) {
-	for name := range writesOf(t, nil, "a") {
+	for name := range writeCalls(t, nil, "a") {
 		t.Run(name, func(t *testing.T) {
 			w := newFixture(t, func(c *Config) { c.Unfenced = []string{"ReturnValues"} })
 			w.put("old")
 			res, err := w.run(noon, func(*singleton.Run) error {
 				w.takeOver()
 				before := w.db.Item(data, key("old"))
-				err := writesOf(t, w.sdk(""), "old")[name]()
+				err := writeCalls(t, w.sdk(""), "old")[name]()
 				if code(err) != "LeaseLost" || !strings.Contains(err.Error(), "taken_over") {
-					t.Errorf("got error %v", err)
+					t.Errorf("got error %v, want LeaseLost after a takeover", err)
 				}
 				if after := w.db.Item(data, key("old")); !reflect.DeepEqual(after, before) {
 					t.Errorf("the write was applied: %v", after)
@@ -92,7 +92,7 @@ func TestFenceRejectsWriteAfterTakeover(t *testing.T) {
 				return err
 			})
 			if res.Outcome != singleton.Lost {
-				t.Errorf("%s, %v", res.Outcome, err)
+				t.Errorf("got %s, %v, want a lost run", res.Outcome, err)
 			}
 		})
 	}
@@ -102,7 +102,7 @@ func TestFenceRejectsWriteAfterTakeover(t *testing.T) {
 func TestFenceRejectsWriteOutsideRun(t *testing.T) {
 	w := newFixture(t)
 	outside := func() {
-		for name, write := range writesOf(t, w.sdk(""), "a") {
+		for name, write := range writeCalls(t, w.sdk(""), "a") {
 			if err := write(); code(err) != "NoRun" {
 				t.Errorf("%s: %v", name, err)
 			}
@@ -113,7 +113,7 @@ func TestFenceRejectsWriteOutsideRun(t *testing.T) {
 		}
 	}
 	outside()
-	w.completes(func(*singleton.Run) {})
+	w.mustComplete(func(*singleton.Run) {})
 	outside()
 }
 
@@ -128,7 +128,7 @@ func TestBatchUsesOneTransaction(t *testing.T) {
 		}
 		return out
 	}
-	w.completes(func(*singleton.Run) {
+	w.mustComplete(func(*singleton.Run) {
 		for _, c := range []struct{ items, size, transactions int }{{25, 10, 1}, {12, 390_000, 2}} {
 			w.db.ResetRequests()
 			out, err := w.sdk("").BatchWriteItem(t.Context(), &dynamodb.BatchWriteItemInput{RequestItems: map[string][]types.WriteRequest{data: batch(c.items, c.size)}})
@@ -158,7 +158,7 @@ func TestUnfenceableWriteRequiresOptIn(t *testing.T) {
 		"ReturnValues": func(ctx context.Context, c *dynamodb.Client) error {
 			out, err := c.UpdateItem(ctx, &dynamodb.UpdateItemInput{TableName: u.TableName, Key: u.Key, UpdateExpression: u.UpdateExpression, ExpressionAttributeValues: u.ExpressionAttributeValues, ReturnValues: types.ReturnValueUpdatedNew})
 			if err == nil && len(out.Attributes) != 1 {
-				return fmt.Errorf("it returned %v", out.Attributes)
+				return fmt.Errorf("got attributes %v, want exactly one", out.Attributes)
 			}
 			return err
 		},
@@ -188,22 +188,22 @@ func TestUnfenceableWriteRequiresOptIn(t *testing.T) {
 		},
 	}
 	for name, send := range cases {
-		for _, named := range []bool{false, true} {
+		for _, exempt := range []bool{false, true} {
 			w := newFixture(t, func(c *Config) {
-				if !named {
+				if !exempt {
 					return
 				}
 				if err := c.SetFence("dynamodb, " + name); err != nil {
 					t.Error(err)
 				}
 			})
-			w.completes(func(*singleton.Run) {
+			w.mustComplete(func(*singleton.Run) {
 				err := send(t.Context(), w.sdk(""))
 				switch {
-				case !named && (code(err) != "NotFenced" || !strings.Contains(err.Error(), "SOLOTICK_FENCE=dynamodb,"+name)):
+				case !exempt && (code(err) != "NotFenced" || !strings.Contains(err.Error(), "SOLOTICK_FENCE=dynamodb,"+name)):
 					t.Errorf("%s: %v", name, err)
 				// The emulator itself rejects legacy parameters.
-				case named && code(err) != "" && (code(err) == "NotFenced" || !strings.Contains(err.Error(), "legacy") && code(err) != "UnknownOperationException"):
+				case exempt && code(err) != "" && (code(err) == "NotFenced" || !strings.Contains(err.Error(), "legacy") && code(err) != "UnknownOperationException"):
 					t.Errorf("%s listed in Unfenced: %v", name, err)
 				}
 			})
@@ -221,7 +221,7 @@ func TestEveryOperationIsClassified(t *testing.T) {
 			continue
 		}
 		n := 0
-		for _, is := range []bool{reads(m.Name, []byte(`{"Statement":"INSERT INTO"}`)), slices.Contains(fenced, m.Name), slices.Contains(strings.Fields(unfenceable), m.Name)} {
+		for _, is := range []bool{isReadOnly(m.Name, []byte(`{"Statement":"INSERT INTO"}`)), slices.Contains(fenced, m.Name), slices.Contains(strings.Fields(unfenceable), m.Name)} {
 			if is {
 				n++
 			}
@@ -232,11 +232,11 @@ func TestEveryOperationIsClassified(t *testing.T) {
 		known++
 	}
 	if known < 50 {
-		t.Errorf("%d operations were found", known)
+		t.Errorf("found %d operations, want at least 50", known)
 	}
 }
 
-func TestReadsClassifiesPartiQL(t *testing.T) {
+func TestIsReadOnlyClassifiesPartiQL(t *testing.T) {
 	for body, want := range map[string]bool{
 		`{"Statement":"SELECT * FROM t"}`:                                          true,
 		`{"Statement":"  select\n* FROM t"}`:                                       true,
@@ -248,8 +248,8 @@ func TestReadsClassifiesPartiQL(t *testing.T) {
 		`{}`:                 false,
 		`[]`:                 false,
 	} {
-		if got := reads("ExecuteStatement", []byte(body)); got != want {
-			t.Errorf("%s reads: %t", body, got)
+		if got := isReadOnly("ExecuteStatement", []byte(body)); got != want {
+			t.Errorf("isReadOnly(%s) = %t, want %t", body, got, want)
 		}
 	}
 }
@@ -266,7 +266,7 @@ func TestConcurrentWrites(t *testing.T) {
 		for i := range 30 {
 			threads.Go(func() { //nolint:contextcheck // a client has no access to the run's context
 				for time.Now().Before(end) {
-					if err := writesOf(t, client, fmt.Sprint(i%7))["UpdateItem"](); err != nil {
+					if err := writeCalls(t, client, fmt.Sprint(i%7))["UpdateItem"](); err != nil {
 						fail <- err
 						return
 					}
@@ -278,7 +278,7 @@ func TestConcurrentWrites(t *testing.T) {
 		return errors.Join(<-fail, ctx.Err())
 	})
 	if err != nil || res.Outcome != singleton.Completed {
-		t.Errorf("%s, %v", res.Outcome, err)
+		t.Errorf("got %s, %v, want a completed run", res.Outcome, err)
 	}
 }
 
@@ -295,7 +295,7 @@ func TestRejectsForeignRequest(t *testing.T) {
 	})
 	check := func(*singleton.Run) {
 		for key, want := range map[string]string{own: "", "ASIAY34FZKBOKMUTVV7A": "UnrecognizedClientException"} {
-			err := writesOf(t, w.sdk("", func(o *dynamodb.Options) {
+			err := writeCalls(t, w.sdk("", func(o *dynamodb.Options) {
 				o.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
 					return aws.Credentials{AccessKeyID: key, SecretAccessKey: "x"}, nil
 				})
@@ -305,29 +305,29 @@ func TestRejectsForeignRequest(t *testing.T) {
 			}
 		}
 	}
-	w.completes(check)
+	w.mustComplete(check)
 	w.server.Bypass(true)
 	check(nil)
 }
 
 func TestSameCredentials(t *testing.T) {
-	const own, sibling, stranger = "ASIAQNZGKIQY56JQ7WML", "ASIAQNZGKIQYXXXXXXXX", "ASIAY34FZKBOKMUTVV7A"
+	const own, sameAccount, otherAccount = "ASIAQNZGKIQY56JQ7WML", "ASIAQNZGKIQYXXXXXXXX", "ASIAY34FZKBOKMUTVV7A"
 	if got := account(own); got != 29608264753 {
 		t.Errorf("got account %d", got)
 	}
 	for _, c := range []struct {
-		own     string
-		renewed bool
-		key     string
-		want    bool
+		own       string
+		temporary bool
+		key       string
+		want      bool
 	}{
 		{own, false, own, true},
-		{own, false, sibling, false}, // an assumed role with different permissions
-		{own, true, sibling, true},   // the child fetched its own credentials
-		{own, true, stranger, false},
+		{own, false, sameAccount, false}, // an assumed role with different permissions
+		{own, true, sameAccount, true},   // the child fetched its own credentials
+		{own, true, otherAccount, false},
 		{"local", false, "test", true},
 	} {
-		if got := same(c.key, aws.Credentials{AccessKeyID: c.own, CanExpire: c.renewed}); got != c.want {
+		if got := sameIdentity(c.key, aws.Credentials{AccessKeyID: c.own, CanExpire: c.temporary}); got != c.want {
 			t.Errorf("%+v: %t", c, got)
 		}
 	}
@@ -347,7 +347,7 @@ func TestRecognizesClientLeaseCheck(t *testing.T) {
 		}
 		cancelled, _ := errors.AsType[*types.TransactionCanceledException](send(add("a"), run.ConditionCheck(), fresh))
 		if cancelled == nil || len(cancelled.CancellationReasons) != 3 || lockkit.WhyCancelled(cancelled, 1) != lockkit.CancelledByCondition {
-			t.Errorf("%+v", cancelled)
+			t.Errorf("got %+v, want three reasons, with a failed condition last", cancelled)
 		}
 		return nil
 	})

@@ -59,26 +59,26 @@ func newFixture(t *testing.T, change ...func(*Config)) *fixture {
 }
 
 // sdk returns a DynamoDB client for a path of the run API.
-func (w *fixture) sdk(at string, change ...func(*dynamodb.Options)) *dynamodb.Client {
+func (w *fixture) sdk(path string, change ...func(*dynamodb.Options)) *dynamodb.Client {
 	return w.db.Client(append([]func(*dynamodb.Options){func(o *dynamodb.Options) {
-		o.HTTPClient, o.BaseEndpoint = awshttp.NewBuildableClient(), aws.String(w.server.url+at)
+		o.HTTPClient, o.BaseEndpoint = awshttp.NewBuildableClient(), aws.String(w.server.url+path)
 	}}, change...)...)
 }
 
 // run calls program during a run for tick.
-func (w *fixture) run(tick time.Time, program func(run *singleton.Run) error) (singleton.Result, error) {
+func (w *fixture) run(tick time.Time, handler func(run *singleton.Run) error) (singleton.Result, error) {
 	w.Helper()
 	return singleton.Do(w.Context(), w.locks, spec, events.Tick{Time: tick}, func(_ context.Context, run *singleton.Run) error {
 		defer w.server.Serve(run)()
-		return program(run)
+		return handler(run)
 	})
 }
 
-// completes is like run, but fails the test unless the tick completes.
-func (w *fixture) completes(program func(run *singleton.Run)) singleton.Result {
+// mustComplete is like run, but fails the test unless the tick completes.
+func (w *fixture) mustComplete(handler func(run *singleton.Run)) singleton.Result {
 	w.Helper()
 	res, err := w.run(time.Time{}, func(run *singleton.Run) error {
-		program(run)
+		handler(run)
 		return nil
 	})
 	if err != nil || res.Outcome != singleton.Completed {

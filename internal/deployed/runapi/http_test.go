@@ -18,10 +18,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// ask sends a plain HTTP request, without an SDK.
-func (w *fixture) ask(method, at, body string) (status int, answer string) {
+// send sends a plain HTTP request, without an SDK.
+func (w *fixture) send(method, path, body string) (status int, response string) {
 	w.Helper()
-	r, err := http.NewRequestWithContext(w.Context(), method, w.server.url+at, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(w.Context(), method, w.server.url+path, strings.NewReader(body))
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestGetRun(t *testing.T) {
 	w := newFixture(t)
 	for _, first := range []bool{true, false} {
 		_, err := w.run(noon, func(run *singleton.Run) error {
-			_, text := w.ask(http.MethodGet, "/run", "")
+			_, text := w.send(http.MethodGet, "/run", "")
 			var got map[string]any
 			if err := json.Unmarshal([]byte(text), &got); err != nil {
 				t.Fatalf("%v: %s", err, text)
@@ -53,11 +53,11 @@ func TestGetRun(t *testing.T) {
 				t.Error(text)
 			}
 			for name, later := range map[string]any{"cursor": "page 2", "cursor_tick": "2026-12-01T12:00:00Z"} {
-				if value, there := got[name]; !there || first && value != nil || !first && value != later {
+				if value, ok := got[name]; !ok || first && value != nil || !first && value != later {
 					t.Errorf("%s: %s", name, text)
 				}
 			}
-			if since, there := got["since"]; !there || since != nil {
+			if since, ok := got["since"]; !ok || since != nil {
 				t.Error(text)
 			}
 			// The returned check must work in a transaction sent directly to DynamoDB.
@@ -79,7 +79,7 @@ func TestGetRun(t *testing.T) {
 		}
 	}
 	if n := w.n("a"); n != "3" {
-		t.Errorf("written %s times", n)
+		t.Errorf("item written %s times, want 3", n)
 	}
 }
 
@@ -99,10 +99,10 @@ func (w *fixture) direct(operation, body string) (status int) {
 	return res.StatusCode
 }
 
-func (w *fixture) want(status int, method, at, body, part string) {
+func (w *fixture) want(status int, method, path, body, part string) {
 	w.Helper()
-	if got, answer := w.ask(method, at, body); got != status || !strings.Contains(answer, part) {
-		w.Errorf("%s %s %.80s: %d %s, expected %d and %q", method, at, body, got, answer, status, part)
+	if got, response := w.send(method, path, body); got != status || !strings.Contains(response, part) {
+		w.Errorf("%s %s %.80s: got %d %s, want %d and %q", method, path, body, got, response, status, part)
 	}
 }
 
@@ -112,7 +112,7 @@ func TestPlainHTTPCommitsAndCounts(t *testing.T) {
 		w.want(http.StatusOK, http.MethodPost, "/count", `{"orders":7}`, "{}")
 		w.want(http.StatusOK, http.MethodPost, "/count/", `{"orders":1,"mails":2}`, "{}")
 		w.want(http.StatusOK, http.MethodPost, "/commit", `{"TransactItems":[`+addA+`]}`, "{}")
-		w.want(http.StatusBadRequest, http.MethodPost, "/commit", `{"TransactItems":[`+addA+`]}`, "Commit only once")
+		w.want(http.StatusBadRequest, http.MethodPost, "/commit", `{"TransactItems":[`+addA+`]}`, "RunRefused")
 		return nil
 	})
 	if err != nil || res.Outcome != singleton.Completed || res.Counts["orders"] != 8 || res.Counts["mails"] != 2 || w.n("a") != "1" {
@@ -127,11 +127,11 @@ func TestRejectsInvalidRequests(t *testing.T) {
 	w.want(http.StatusBadRequest, http.MethodGet, "/run", "", "NoRun")
 	res, err := w.run(noon, func(*singleton.Run) error {
 		const bad = http.StatusBadRequest
-		for _, c := range []struct{ method, at, body, part string }{
+		for _, c := range []struct{ method, path, body, part string }{
 			{http.MethodPost, "/commit", `{"TransactItem":[` + addA + `]}`, `unknown field \"TransactItem\"`},
 			{http.MethodPost, "/commit", `{"TransactItems":[{"Update":{"ConditionExpresion":"x"}}]}`, "ConditionExpresion"},
-			{http.MethodPost, "/commit", "", "the body is empty"},
-			{http.MethodPost, "/commit", "{} {}", "unexpected data"},
+			{http.MethodPost, "/commit", "", "SerializationException"},
+			{http.MethodPost, "/commit", "{} {}", "SerializationException"},
 			{http.MethodPost, "/commit", `{"Cursor":"1"}`, "/checkpoint"},
 			{http.MethodPost, "/commit", `{"TransactItems":[{}]}`, "can only contain one of"},
 			{http.MethodPost, "/commit", `{"TransactItems":[{"Put":{"Key":{"a":{"S":"x"}}}}]}`, "the parameter Key"},
@@ -140,13 +140,13 @@ func TestRejectsInvalidRequests(t *testing.T) {
 			{http.MethodPost, "/checkpoint", `{}`, "cursor must not be empty"},
 			{http.MethodPost, "/checkpoint/" + strings.Repeat("x", 2000), `{}`, "2000 bytes"},
 			{http.MethodPost, "/count", `{"orders":"7"}`, "string"},
-			{http.MethodPost, "/count", `null`, "expected a JSON object"},
-			{http.MethodPost, "/run", "", "expected GET"},
-			{http.MethodGet, "/commit", "", "expected POST"},
-			{http.MethodGet, "/nowhere", "", "expected run, commit"},
+			{http.MethodPost, "/count", `null`, "ValidationException"},
+			{http.MethodPost, "/run", "", http.MethodGet},
+			{http.MethodGet, "/commit", "", http.MethodPost},
+			{http.MethodGet, "/nowhere", "", "nowhere"},
 			{http.MethodGet, "", "", "/run"},
 		} {
-			w.want(bad, c.method, c.at, c.body, c.part)
+			w.want(bad, c.method, c.path, c.body, c.part)
 		}
 		w.want(http.StatusNotFound, http.MethodGet, "x/run", "", "SOLOTICK_RUN")
 		w.want(bad, http.MethodPost, "/commit", strings.Repeat(" ", maxBody+1), "16 MB")
@@ -161,7 +161,7 @@ func TestRejectsInvalidRequests(t *testing.T) {
 func TestRetriedRequestIsAppliedOnce(t *testing.T) {
 	w := newFixture(t)
 	w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultDelay, Wait: 100 * time.Millisecond, Count: -1})
-	w.completes(func(*singleton.Run) {
+	w.mustComplete(func(*singleton.Run) {
 		send := func(token, items string) (int, string) {
 			r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, w.server.url, strings.NewReader(`{"ClientRequestToken":"`+token+`","TransactItems":[`+items+`]}`))
 			if err != nil {
@@ -203,7 +203,7 @@ func TestRetriedRequestIsAppliedOnce(t *testing.T) {
 		}
 	})
 	if n := w.n("a"); n != "1" {
-		t.Errorf("written %s times", n)
+		t.Errorf("item written %s times, want 1", n)
 	}
 }
 
@@ -214,8 +214,8 @@ func TestOldTokensAreEvicted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if len(kept.of) != maxTokens || len(kept.order) != maxTokens {
-		t.Errorf("%d and %d are kept", len(kept.of), len(kept.order))
+	if len(kept.byToken) != maxTokens || len(kept.order) != maxTokens {
+		t.Errorf("got %d calls and %d tokens, want %d of each", len(kept.byToken), len(kept.order), maxTokens)
 	}
 }
 
@@ -226,7 +226,7 @@ func TestEndDrainsRequests(t *testing.T) {
 		wait    time.Duration
 		outcome singleton.Outcome
 		written string
-	}{"a moment": {50 * time.Millisecond, singleton.Completed, "1"}, "for long": {time.Minute, singleton.Failed, ""}} {
+	}{"short request": {50 * time.Millisecond, singleton.Completed, "1"}, "stalled request": {time.Minute, singleton.Failed, ""}} {
 		t.Run(name, func(t *testing.T) {
 			w := newFixture(t)
 			began, arrived := time.Now(), make(chan struct{})
@@ -234,13 +234,13 @@ func TestEndDrainsRequests(t *testing.T) {
 				close(arrived)
 				return true
 			}})
-			var left sync.WaitGroup
+			var inFlight sync.WaitGroup
 			res, err := w.run(noon, func(*singleton.Run) error {
-				left.Go(func() { w.ask(http.MethodPost, "/commit", `{"TransactItems":[`+addA+`]}`) })
+				inFlight.Go(func() { w.send(http.MethodPost, "/commit", `{"TransactItems":[`+addA+`]}`) })
 				<-arrived
 				return nil
 			})
-			left.Wait()
+			inFlight.Wait()
 			if res.Outcome != c.outcome {
 				t.Errorf("%s, %v", res.Outcome, err)
 			}
@@ -254,10 +254,10 @@ func TestEndDrainsRequests(t *testing.T) {
 func TestLogsRejectedWrite(t *testing.T) {
 	var log bytes.Buffer
 	w := newFixture(t, func(c *Config) { c.Logger = slog.New(slog.NewJSONHandler(&log, nil)) })
-	if err := writesOf(t, w.sdk(""), "a")["PutItem"](); err == nil {
+	if err := writeCalls(t, w.sdk(""), "a")["PutItem"](); err == nil {
 		t.Error("the write succeeded")
 	}
-	if text := log.String(); !strings.Contains(text, `"operation":"PutItem"`) || !strings.Contains(text, "no run is in progress") {
+	if text := log.String(); !strings.Contains(text, `"operation":"PutItem"`) || !strings.Contains(text, `"code":"NoRun"`) {
 		t.Error(text)
 	}
 }
@@ -279,7 +279,7 @@ func TestYieldRejectsCursor(t *testing.T) {
 	w := newFixture(t)
 	res, err := w.run(noon, func(*singleton.Run) error {
 		for path, body := range map[string]string{"/yield": `{"Cursor": "7"}`, "/yield/7": ""} {
-			if status, text := w.ask(http.MethodPost, path, body); status != http.StatusBadRequest {
+			if status, text := w.send(http.MethodPost, path, body); status != http.StatusBadRequest {
 				t.Errorf("%s: %d %s", path, status, text)
 			}
 		}

@@ -56,15 +56,16 @@ type writes struct {
 	ignored
 }
 
-// ignored holds parameters that request metrics which the server cannot provide.
+// ignored holds the parameters that request consumed capacity and item collection metrics. The
+// server accepts them but does not return those metrics.
 type ignored struct {
 	ReturnConsumedCapacity      string `json:",omitempty"`
 	ReturnItemCollectionMetrics string `json:",omitempty"`
 }
 
 // serve handles a run API request and returns the response.
-func (s *activeRun) serve(what, cursor string, body []byte) (any, error) {
-	switch what {
+func (s *activeRun) serve(operation, cursor string, body []byte) (any, error) {
+	switch operation {
 	case "run":
 		return newRunInfo(s.run), nil
 	case "yield":
@@ -72,18 +73,18 @@ func (s *activeRun) serve(what, cursor string, body []byte) (any, error) {
 	case "count":
 		return struct{}{}, s.count(body)
 	default:
-		return struct{}{}, s.transact(what, cursor, body)
+		return struct{}{}, s.transact(operation, cursor, body)
 	}
 }
 
 // transact performs a fenced commit, checkpoint or TransactWriteItems call. It continues if
 // the client disconnects, because an SDK will retry with the same token.
-func (s *activeRun) transact(what, cursor string, body []byte) error {
+func (s *activeRun) transact(operation, cursor string, body []byte) error {
 	var in writes
 	if err := decode(body, &in); err != nil {
 		return err
 	}
-	if what != "checkpoint" && in.Cursor != "" {
+	if operation != "checkpoint" && in.Cursor != "" {
 		return errCursor
 	}
 	in.Cursor = cmp.Or(in.Cursor, cursor) // SDK clients pass the cursor in the path
@@ -92,7 +93,7 @@ func (s *activeRun) transact(what, cursor string, body []byte) error {
 		return err
 	}
 	return s.tokens.once(in.ClientRequestToken, &in, func() error {
-		switch what {
+		switch operation {
 		case "commit":
 			return t.error(s.run.Commit(s.ctx, t.items...))
 		case "checkpoint":
@@ -164,43 +165,43 @@ const (
 // tokens deduplicates a run's transactions by request token. A retry receives the result of
 // the original request.
 type tokens struct {
-	mu    sync.Mutex
-	of    map[string]*call
-	order []string // tokens of successful calls, oldest first
+	mu      sync.Mutex
+	byToken map[string]*call
+	order   []string // tokens of successful calls, oldest first
 }
 
 // call is one transaction.
 type call struct {
 	sum    [sha256.Size]byte // hash of the request
-	answer func() error      // runs the transaction once; concurrent callers wait
+	result func() error      // runs the transaction once; concurrent callers wait
 	at     time.Time         // when it succeeded
 }
 
 // once calls do, unless a call with the same token is in flight or has succeeded.
-func (t *tokens) once(token string, asked any, do func() error) error {
+func (t *tokens) once(token string, request any, do func() error) error {
 	if token == "" {
 		return do()
 	}
-	text, err := json.Marshal(asked) // sorts the maps, whose order may differ
+	text, err := json.Marshal(request) // sorts map keys, which a retry may send in a different order
 	if err != nil {
 		return err
 	}
 	sum := sha256.Sum256(text)
 	t.mu.Lock()
-	c := t.of[token]
+	c := t.byToken[token]
 	if c == nil {
 		c = &call{sum: sum}
-		c.answer = sync.OnceValue(func() error { return t.finish(token, c, do()) })
-		if t.of == nil {
-			t.of = map[string]*call{}
+		c.result = sync.OnceValue(func() error { return t.finish(token, c, do()) })
+		if t.byToken == nil {
+			t.byToken = map[string]*call{}
 		}
-		t.of[token] = c
+		t.byToken[token] = c
 	}
 	t.mu.Unlock()
 	if c.sum != sum {
 		return reject("IdempotentParameterMismatchException", "The provided client token was already used with a different request")
 	}
-	return c.answer()
+	return c.result()
 }
 
 // finish records a call's result and returns err. Like DynamoDB, it remembers only
@@ -209,13 +210,13 @@ func (t *tokens) finish(token string, c *call, err error) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err != nil {
-		delete(t.of, token)
+		delete(t.byToken, token)
 		return err
 	}
 	c.at = time.Now()
 	t.order = append(t.order, token)
-	for len(t.order) > maxTokens || c.at.Sub(t.of[t.order[0]].at) > tokenLife {
-		delete(t.of, t.order[0])
+	for len(t.order) > maxTokens || c.at.Sub(t.byToken[t.order[0]].at) > tokenLife {
+		delete(t.byToken, t.order[0])
 		t.order = t.order[1:]
 	}
 	return nil

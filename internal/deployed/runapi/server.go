@@ -175,29 +175,29 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// route routes a request by its path. The caller sends any error to the client.
-func (s *Server) route(w http.ResponseWriter, r *http.Request, at string, body []byte) error {
+// route dispatches a request by its path. The caller sends any error to the client.
+func (s *Server) route(w http.ResponseWriter, r *http.Request, path string, body []byte) error {
 	operation, err := s.operation(r)
 	if err != nil {
 		return err
 	}
-	at, cursor, _ := strings.Cut(at, "/")
-	switch at {
+	path, cursor, _ := strings.Cut(path, "/")
+	switch path {
 	case "":
 		return s.dynamoDB(w, r, operation, body)
 	case "run", "commit", "checkpoint", "yield", "count":
 	default:
-		return reject("UnknownOperationException", fmt.Sprintf("unknown path %q: expected run, commit, checkpoint, yield, count, or the base URL for DynamoDB", at))
+		return reject("UnknownOperationException", fmt.Sprintf("unknown path %q: expected run, commit, checkpoint, yield, count, or the base URL for DynamoDB", path))
 	}
 	want := http.MethodPost
-	if at == "run" {
+	if path == "run" {
 		want = http.MethodGet
 	}
 	if r.Method != want {
-		return reject("UnknownOperationException", fmt.Sprintf("%s %s: expected %s", r.Method, at, want))
+		return reject("UnknownOperationException", fmt.Sprintf("invalid method %s for /%s: must be %s", r.Method, path, want))
 	}
 	if operation != "" && operation != "TransactWriteItems" {
-		return reject("UnknownOperationException", fmt.Sprintf("%s was sent to %s, which accepts only TransactWriteItems: use a separate client for other operations", operation, at))
+		return reject("UnknownOperationException", fmt.Sprintf("%s was sent to %s, which accepts only TransactWriteItems: use a separate client for other operations", operation, path))
 	}
 	if region := s.otherRegion(r); region != "" {
 		return invalid(fmt.Sprintf("the request is for Region %s but the lock is in %s: a transaction cannot span Regions", region, s.upstream.Region))
@@ -207,7 +207,7 @@ func (s *Server) route(w http.ResponseWriter, r *http.Request, at string, body [
 	if run == nil {
 		return errNoRun
 	}
-	out, err := run.serve(at, cursor, body)
+	out, err := run.serve(path, cursor, body)
 	if err != nil {
 		return err
 	}

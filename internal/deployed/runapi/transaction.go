@@ -145,14 +145,14 @@ type batchAction struct {
 	DeleteRequest *struct{ Key dynamojson.Item }  `json:",omitempty"`
 }
 
-// batchAnswer is a BatchWriteItem response with no unprocessed items.
-type batchAnswer struct {
+// batchResponse is a BatchWriteItem response with no unprocessed items.
+type batchResponse struct {
 	UnprocessedItems struct{}
 }
 
 // batch performs a fenced BatchWriteItem. It splits a large batch into several transactions,
 // because a batch need not be atomic.
-func (s *activeRun) batch(ctx context.Context, body []byte) (*batchAnswer, error) {
+func (s *activeRun) batch(ctx context.Context, body []byte) (*batchResponse, error) {
 	var in batchWrite
 	if err := decode(body, &in); err != nil {
 		return nil, err
@@ -182,7 +182,7 @@ func (s *activeRun) batch(ctx context.Context, body []byte) (*batchAnswer, error
 		}
 		items, sizes = items[n:], sizes[n:]
 	}
-	return &batchAnswer{}, nil
+	return &batchResponse{}, nil
 }
 
 func (a batchAction) transactItem(table string) (t transactItem) {

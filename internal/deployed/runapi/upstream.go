@@ -51,18 +51,18 @@ func (u *upstream) forward(w http.ResponseWriter, r *http.Request, body []byte) 
 	if err := v4.NewSigner().SignHTTP(r.Context(), credentials, out, hex.EncodeToString(sum[:]), "dynamodb", signature.region, signature.time); err != nil {
 		return err
 	}
-	answer, err := u.HTTPClient.Do(out)
+	response, err := u.HTTPClient.Do(out)
 	if err != nil {
 		return networkError(err)
 	}
-	defer func() { _ = answer.Body.Close() }()
-	for name, values := range answer.Header {
+	defer func() { _ = response.Body.Close() }()
+	for name, values := range response.Header {
 		if name != "Connection" && name != "Keep-Alive" && name != "Transfer-Encoding" {
 			w.Header()[name] = values
 		}
 	}
-	w.WriteHeader(answer.StatusCode)
-	if _, err := io.Copy(w, answer.Body); err != nil {
+	w.WriteHeader(response.StatusCode)
+	if _, err := io.Copy(w, response.Body); err != nil {
 		panic(http.ErrAbortHandler) // pass the truncation on to the client
 	}
 	return nil
@@ -141,7 +141,7 @@ func (s *Server) operation(r *http.Request) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("no credentials for DynamoDB: %w", err)
 	}
-	if !same(signed.key, own) {
+	if !sameIdentity(signed.key, own) {
 		return "", reject("UnrecognizedClientException", fmt.Sprintf("access key %s belongs to a different role or account than the run's key %s: give that client a Regional endpoint, such as https://dynamodb.%s.amazonaws.com",
 			signed.key, own.AccessKeyID, s.upstream.Region))
 	}
@@ -158,9 +158,10 @@ func (s *Server) otherRegion(r *http.Request) string {
 	return region
 }
 
-// same reports whether key is equivalent to the run's credentials. If those credentials
-// expire, any key in the same account matches, because the child fetches its own.
-func same(key string, own aws.Credentials) bool {
+// sameIdentity reports whether an access key ID is equivalent to the run's credentials. If the
+// run has temporary credentials, any key in the same account matches, because the child
+// process fetches separate temporary credentials.
+func sameIdentity(key string, own aws.Credentials) bool {
 	if key == own.AccessKeyID || account(own.AccessKeyID) == 0 { // emulator keys have no account
 		return true
 	}

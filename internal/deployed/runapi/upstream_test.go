@@ -13,20 +13,20 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// watched records the last request.
-type watched struct {
+// recordingDB records the last request.
+type recordingDB struct {
 	*locktest.DB
 	last *http.Request
 }
 
-func (w *watched) Do(r *http.Request) (*http.Response, error) {
+func (w *recordingDB) Do(r *http.Request) (*http.Response, error) {
 	w.last = r
 	return w.DB.Do(r)
 }
 
 // A read keeps its destination but is signed with the run's credentials.
 func TestForwardSignsRequestAgain(t *testing.T) {
-	db := &watched{}
+	db := &recordingDB{}
 	w := newFixture(t, func(c *Config) {
 		o := c.Client.Options()
 		db.DB, _ = o.HTTPClient.(*locktest.DB)

@@ -62,14 +62,14 @@ type Report struct {
 // Text returns the error's type and message. The message alone can be unclear: for a Python
 // KeyError, it is only the key.
 func (f Failure) Text() string {
-	var said Report
+	var report Report
 	switch {
-	case json.Unmarshal(f.Report, &said) != nil || said == (Report{}):
+	case json.Unmarshal(f.Report, &report) != nil || report == (Report{}):
 		return "the function failed: " + string(f.Report)
-	case said.Type == "" || said.Message == "":
-		return said.Type + said.Message
+	case report.Type == "" || report.Message == "":
+		return report.Type + report.Message
 	}
-	return said.Type + ": " + said.Message
+	return report.Type + ": " + report.Message
 }
 
 // NewFailure returns a Failure with the given type and message.
@@ -87,8 +87,8 @@ func (f Failure) WithMessage(message string) Failure {
 		return other
 	}
 	report["errorMessage"], _ = json.Marshal(message) //nolint:errchkjson // strings always encode
-	if said, err := json.Marshal(report); err == nil {
-		f.Report = said
+	if encoded, err := json.Marshal(report); err == nil {
+		f.Report = encoded
 	}
 	return f
 }
@@ -116,7 +116,7 @@ func (c *Client) Next(ctx context.Context) (*Invocation, error) {
 	}
 	ms, err := strconv.ParseInt(res.Header.Get(deadline), 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("runtime API: invalid event deadline %q, expected milliseconds", res.Header.Get(deadline))
+		return nil, fmt.Errorf("runtime API: invalid event deadline %q: must be a Unix time in milliseconds", res.Header.Get(deadline))
 	}
 	return &Invocation{
 		ID: res.Header.Get(requestID), Function: res.Header.Get(functionARN), Deadline: time.UnixMilli(ms), Event: body, header: res.Header,
@@ -174,14 +174,14 @@ func (c *Client) send(ctx context.Context, method, path string, body []byte, hea
 		return nil, nil, fmt.Errorf("runtime API: %s: %w", path, err)
 	}
 	defer res.Body.Close()
-	said, err := read(res.Body, res.ContentLength)
+	content, err := read(res.Body, res.ContentLength)
 	if err != nil {
 		return nil, nil, fmt.Errorf("runtime API: %s: %w", path, err)
 	}
 	if res.StatusCode != http.StatusOK && res.StatusCode != http.StatusAccepted {
-		return nil, nil, fmt.Errorf("runtime API: %s: Lambda returned %s: %s", path, res.Status, strings.TrimSpace(string(said)))
+		return nil, nil, fmt.Errorf("runtime API: %s: Lambda returned %s: %s", path, res.Status, strings.TrimSpace(string(content)))
 	}
-	return res, said, nil
+	return res, content, nil
 }
 
 // read reads a body. A length of -1 means unknown.

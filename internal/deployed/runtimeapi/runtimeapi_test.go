@@ -19,7 +19,7 @@ import (
 // service is a fake Lambda with one event.
 type service struct {
 	*testing.T
-	said chan string // received requests, with the relevant headers
+	requests chan string // received requests, with the relevant headers
 }
 
 const event = `{"a":  "<b>"}`
@@ -42,14 +42,14 @@ func (s *service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "no room", http.StatusRequestEntityTooLarge)
 		return
 	}
-	s.said <- fmt.Sprintf("%s %s %s %s %s", r.Method, r.URL.Path, r.Header.Get("Lambda-Runtime-Invocation-Id"), r.Header.Get("Lambda-Runtime-Function-Error-Type"), body)
+	s.requests <- fmt.Sprintf("%s %s %s %s %s", r.Method, r.URL.Path, r.Header.Get("Lambda-Runtime-Invocation-Id"), r.Header.Get("Lambda-Runtime-Function-Error-Type"), body)
 	w.WriteHeader(http.StatusAccepted)
 }
 
 // open starts a fake Lambda and a proxy in front of it.
 func open(t *testing.T) (s *service, client *runtimeapi.Client, server *runtimeapi.Server, address string) {
 	t.Helper()
-	s = &service{T: t, said: make(chan string, 1)}
+	s = &service{T: t, requests: make(chan string, 1)}
 	lambda := httptest.NewServer(s)
 	t.Cleanup(lambda.Close)
 	client = runtimeapi.NewClient(lambda.Listener.Addr().String())
@@ -74,8 +74,8 @@ func send(ctx context.Context, t *testing.T, method, url, body string, change fu
 		return nil, "", err
 	}
 	defer res.Body.Close()
-	said, err := io.ReadAll(res.Body)
-	return res, string(said), err
+	content, err := io.ReadAll(res.Body)
+	return res, string(content), err
 }
 
 func TestInvokeReturnsRuntimeResponse(t *testing.T) {
@@ -134,14 +134,13 @@ func TestInvokeReturnsRuntimeResponse(t *testing.T) {
 	}
 }
 
-// A canceled request for an event must not consume the event.
 func TestCanceledNextDoesNotConsumeEvent(t *testing.T) {
 	_, client, server, api := open(t)
 	inv, err := client.Next(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, hangUp := context.WithCancel(t.Context())
+	ctx, disconnect := context.WithCancel(t.Context())
 	first := httptest.NewServer(server)
 	gone := make(chan struct{})
 	go func() {
@@ -153,7 +152,7 @@ func TestCanceledNextDoesNotConsumeEvent(t *testing.T) {
 	if err := server.Await(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	hangUp()
+	disconnect()
 	<-gone
 	first.Close() // waits until the handler has noticed the cancellation
 	ended := errors.New("the lease is lost")
@@ -165,7 +164,7 @@ func TestCanceledNextDoesNotConsumeEvent(t *testing.T) {
 		end(ended)
 	}()
 	if _, err := server.Invoke(ctx, inv); !errors.Is(err, ended) {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want %v", err, ended)
 	}
 	if res, _, err := send(t.Context(), t, http.MethodPost, api+"invocation/r1/response", "{}", nil); err != nil || res.StatusCode != http.StatusBadRequest {
 		t.Errorf("late response: %v, %v", res, err)
@@ -180,7 +179,7 @@ func TestClientRequests(t *testing.T) {
 		t.Fatal(err)
 	}
 	failure := runtimeapi.Failure{Type: "E", Report: []byte(`{"errorMessage":"m","stackTrace":["s"]}`)}
-	for want, tell := range map[string]func() error{
+	for want, call := range map[string]func() error{
 		`POST /2018-06-01/runtime/invocation/r1/response i7  {}`: func() error { return client.Respond(ctx, inv, runtimeapi.Result{Response: []byte("{}")}) },
 		`POST /2018-06-01/runtime/invocation/r1/error i7 E {"errorMessage":"other","stackTrace":["s"]}`: func() error {
 			return client.Fail(ctx, inv, failure.WithMessage("other"))
@@ -194,14 +193,14 @@ func TestClientRequests(t *testing.T) {
 			return err
 		},
 	} {
-		if err := tell(); err != nil {
+		if err := call(); err != nil {
 			t.Error(err)
-		} else if got := <-s.said; got != want {
+		} else if got := <-s.requests; got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}
 	if err := client.Respond(ctx, inv, runtimeapi.Result{Response: []byte(`"too much"`)}); err == nil || !strings.Contains(err.Error(), "413 Request Entity Too Large: no room") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want Lambda's status and message", err)
 	}
 }
 

@@ -58,10 +58,10 @@ func NewServer(lambda *Client, limit int64) *Server {
 
 // Await blocks until the runtime asks for an event. It returns the cause of ctx if ctx is
 // canceled first.
-func (s *Server) Await(ctx context.Context) error { return s.hand(ctx, nil) }
+func (s *Server) Await(ctx context.Context) error { return s.dispatch(ctx, nil) }
 
-// hand gives a task to the runtime once it asks for one.
-func (s *Server) hand(ctx context.Context, t *task) error {
+// dispatch passes a task to the runtime when the runtime requests its next event.
+func (s *Server) dispatch(ctx context.Context, t *task) error {
 	select {
 	case s.tasks <- t:
 		return nil
@@ -90,21 +90,21 @@ func (s *Server) Forward(ctx context.Context, inv *Invocation) error {
 func (s *Server) run(ctx context.Context, t *task) (Result, error) {
 	s.setCurrent(t)
 	defer s.setCurrent(nil)
-	if err := s.hand(ctx, t); err != nil {
+	if err := s.dispatch(ctx, t); err != nil {
 		return Result{}, err
 	}
 	select {
-	case a := <-t.result:
-		return a, nil
+	case res := <-t.result:
+		return res, nil
 	case <-ctx.Done():
 		return Result{}, context.Cause(ctx)
 	}
 }
 
-func (s *Server) setCurrent(on *task) {
+func (s *Server) setCurrent(t *task) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.current = on
+	s.current = t
 }
 
 // finish removes the task with this ID, so that it accepts only one response.
@@ -127,7 +127,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case ours && call == "next" && r.Method == http.MethodGet:
 		s.next(w, r)
 	case ours && (verb == "response" || verb == "error") && r.Method == http.MethodPost:
-		s.acceptResult(w, r, id)
+		s.handleResult(w, r, id)
 	case r.URL.Path == Prefix+"init/error" && r.Method == http.MethodPost:
 		s.failInit(w, r)
 	default:
@@ -155,30 +155,30 @@ func (s *Server) next(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(t.Event) // a runtime exit is detected separately
 }
 
-func (s *Server) acceptResult(w http.ResponseWriter, r *http.Request, id string) {
+func (s *Server) handleResult(w http.ResponseWriter, r *http.Request, id string) {
 	if t := s.finish(id, true); t != nil {
 		defer close(t.result)
 		s.passthrough.ServeHTTP(w, r)
 		return
 	}
-	a, rejection := ReadResult(r, s.limit)
+	res, rejection := ReadResult(r, s.limit)
 	if rejection != nil {
 		Reply(w, rejection)
 		return
 	}
 	t := s.finish(id, false)
 	if t == nil {
-		Reply(w, NewRejection(http.StatusBadRequest, "InvalidRequestID", "this invocation is not running here"))
+		Reply(w, NewRejection(http.StatusBadRequest, "InvalidRequestID", "no invocation with this request ID is in progress"))
 		return
 	}
-	t.result <- a
+	t.result <- res
 	Reply(w, nil)
 }
 
 func (s *Server) failInit(w http.ResponseWriter, r *http.Request) {
-	a, rejection := ReadResult(r, 0)
+	res, rejection := ReadResult(r, 0)
 	if rejection == nil {
-		if err := s.lambda.FailInit(r.Context(), a.Failure.WithMessage(a.Failure.Text())); err != nil {
+		if err := s.lambda.FailInit(r.Context(), res.Failure.WithMessage(res.Failure.Text())); err != nil {
 			rejection = NewRejection(http.StatusBadGateway, "InvalidRequest", err.Error())
 		}
 	}
@@ -187,30 +187,30 @@ func (s *Server) failInit(w http.ResponseWriter, r *http.Request) {
 
 // ReadResult reads a runtime's response or error. It discards the body of a response that
 // exceeds the size limit.
-func ReadResult(r *http.Request, most int64) (a Result, rejection *Rejection) {
+func ReadResult(r *http.Request, limit int64) (res Result, rejection *Rejection) {
 	var err error
 	if strings.HasSuffix(r.URL.Path, "/error") {
-		a.Failure = &Failure{Type: r.Header.Get(errorType), cause: r.Header.Get(errorCause)}
-		a.Failure.Report, err = read(r.Body, r.ContentLength)
-	} else if a.Response, err = read(io.LimitReader(r.Body, most), min(r.ContentLength, most)); err == nil {
-		a.contentType = r.Header.Get(contentType)
+		res.Failure = &Failure{Type: r.Header.Get(errorType), cause: r.Header.Get(errorCause)}
+		res.Failure.Report, err = read(r.Body, r.ContentLength)
+	} else if res.Response, err = read(io.LimitReader(r.Body, limit), min(r.ContentLength, limit)); err == nil {
+		res.contentType = r.Header.Get(contentType)
 		var more int64
 		more, err = io.Copy(io.Discard, r.Body)
-		if a.Size = int64(len(a.Response)) + more; more > 0 {
-			a.Response = nil
+		if res.Size = int64(len(res.Response)) + more; more > 0 {
+			res.Response = nil
 		}
 	}
 	if err != nil {
-		return a, NewRejection(http.StatusBadRequest, "InvalidRequest", "read request body: "+err.Error())
+		return res, NewRejection(http.StatusBadRequest, "InvalidRequest", "read request body: "+err.Error())
 	}
 	if kind := r.Trailer.Get(errorType); kind != "" { // a streamed response ended with an error
 		report, err := base64.StdEncoding.DecodeString(r.Trailer.Get(errorBody))
 		if err != nil || len(report) == 0 {
 			report = NewFailure(kind, cmp.Or(r.Trailer.Get(errorBody), "the response stream was interrupted")).Report
 		}
-		a = Result{Failure: &Failure{Type: kind, Report: report}}
+		res = Result{Failure: &Failure{Type: kind, Report: report}}
 	}
-	return a, nil
+	return res, nil
 }
 
 // Rejection is an error response from the Runtime API.

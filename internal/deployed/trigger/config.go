@@ -1,8 +1,10 @@
-// Package trigger has the rules for an adopted function: one that runs behind the wrapper and
-// keeps its own triggers, events and responses. The rules decide which events take which lock,
-// and with which lease. They do no I/O, so tools can predict what a deployed wrapper will do.
+// Package trigger classifies the events of an adopted function. An adopted function runs
+// behind the wrapper but keeps its own triggers, events and responses. This package decides
+// whether an event needs a lock, and derives the lock's name and lease. It does no I/O, so
+// tools can use it to predict what a deployed wrapper will do.
 //
-// A function is adopted unless SOLOTICK_SPEC names a job, as the template and the construct do.
+// A function is adopted unless SOLOTICK_SPEC contains a job name. solotick's job template and
+// CDK construct set that name.
 package trigger
 
 import (
@@ -25,20 +27,23 @@ const (
 	// PrimaryVariable names an [Event.Trigger] whose lock name has no trigger suffix. The local
 	// runner sets it, so that a job and its lock have the same name.
 	PrimaryVariable = "SOLOTICK_LOCK_TRIGGER"
-	// LocalAlias ends the function name of an adopted job in the local stack. `solotick run` sends
-	// a tick and expects a run's result, so this alias translates both.
+	// LocalAlias is appended to the function name of an adopted job in the local stack.
+	// `solotick run` sends a tick and expects a run result. The alias converts the tick to the
+	// function's own event, and the function's response to a run result.
 	LocalAlias = ":tick"
 	// DefaultResource is the name of the lock table and the event bus if no table is configured.
 	DefaultResource = "solotick"
-	// NotRun starts the cause in the error for a dropped tick.
+	// NotRun is the prefix of the cause in the error that reports a dropped tick.
 	NotRun = "the handler did not run: "
 
-	// initAllowance is the part of the smallest timeout that is left for initialization, which
-	// Lambda repeats inside the invocation that follows a crash.
+	// initAllowance is the time that [Config.MinTimeout] allows for initialization. After a
+	// crash, Lambda initializes the function again and counts that time against the next
+	// invocation.
 	initAllowance = 2 * time.Second
 )
 
-// ErrNoContinuations rejects settings that need an observer that can invoke the function.
+// ErrNoContinuations reports settings that require continuations, when no observer is set up
+// to invoke the function again.
 var ErrNoContinuations = errors.New("finishWithin and partitions require the CDK construct, whose observer invokes the function again: remove them, or deploy the function with cdk.NewSingletonJob")
 
 // Config is the wrapper's configuration. The zero value is an adopted function with no variables.
@@ -124,7 +129,7 @@ func (c Config) LockName(invokedARN, trigger string) string {
 // TimeoutError reports a function timeout that is too short for the lock.
 type TimeoutError struct{ Timeout, Min time.Duration }
 
-// Error names the smallest timeout that works.
+// Error returns a message that includes the minimum timeout.
 func (e *TimeoutError) Error() string {
 	if e.Min > job.MaxTimeout {
 		return fmt.Sprintf("the settings in %s need a timeout of %s, but Lambda allows %s: shorten the lease or the work time", describe.Spec, e.Min, job.MaxTimeout)
@@ -150,8 +155,9 @@ func (c Config) Spec(lock string, timeout time.Duration) (job.Spec, error) {
 	return c.SpecWithin(lock, timeout, 0)
 }
 
-// SpecWithin is like [Config.Spec], but takes the time that an invocation has left. Lambda does
-// not tell a function its timeout, which may be longer by initTime; see package coldstart.
+// SpecWithin is like [Config.Spec], but takes the invocation's remaining time, because Lambda
+// does not give a function its configured timeout. That timeout may exceed the remaining time
+// by up to initTime; see package coldstart.
 func (c Config) SpecWithin(lock string, left, initTime time.Duration) (job.Spec, error) {
 	s := c.derive(min(left.Round(time.Second), job.MaxTimeout))
 	if c.Settings.WorkTime == 0 { // wait long enough for a holder that had the whole timeout

@@ -42,7 +42,8 @@ const keyword = "<aws.scheduler."
 // Classify decides how the wrapper handles a payload, as delivered to the function. Key order
 // and white space do not matter. A payload that it does not recognize is [Unlocked].
 func (c Config) Classify(payload []byte) Event {
-	// EventBridge cannot send more, and decoding a large batch would cost the function memory.
+	// Scheduled events cannot exceed this size. Skip larger payloads, such as queue batches,
+	// because decoding them would use the function's memory.
 	const maxScheduled = 1 << 20
 	if len(payload) > maxScheduled {
 		return Event{Guarantee: Unlocked}
@@ -53,7 +54,8 @@ func (c Config) Classify(payload []byte) Event {
 	}
 	event := classifyFields(value)
 	for _, input := range c.inputs {
-		// A time in a constant input is not a tick: every later delivery would be a duplicate.
+		// A time in a constant input never changes. If it counted as a tick, every delivery after
+		// the first would be a duplicate.
 		if matches(input, value) && (event.Guarantee == Unlocked || classifyFields(input).Guarantee != Unlocked) {
 			return Event{Guarantee: OneAtATime, Trigger: inputName(encode(input))}
 		}
@@ -61,8 +63,9 @@ func (c Config) Classify(payload []byte) Event {
 	return event
 }
 
-// classifyFields ignores the fields that describe the delivery. The remaining fields describe
-// the work, so events that differ in them are not duplicates and get different locks.
+// classifyFields classifies a decoded event. It removes the fields that describe the delivery,
+// such as the ID and time, and hashes the remaining fields into the trigger name. Events that
+// differ in those fields request different work, so they get different locks.
 func classifyFields(value any) Event {
 	fields, _ := value.(map[string]any)
 	fields = maps.Clone(fields)

@@ -81,8 +81,9 @@ func (c Config) Payload(s Source, tick events.Tick) ([]byte, error) {
 	return event, err
 }
 
-// Predict returns the guarantee and the trigger name that all deliveries of a source share. If
-// they have the same tick, the wrapper would drop every run after the first, and stuck is true.
+// Predict returns the guarantee and the trigger name that all deliveries of a source share.
+// stuck is true if every delivery contains the same tick. In that case, the wrapper would drop
+// all deliveries after the first as duplicates.
 func (c Config) Predict(s Source) (e Event, stuck bool) {
 	var deliveries [2]Event
 	for i := range deliveries {
@@ -102,7 +103,7 @@ func (c Config) Predict(s Source) (e Event, stuck bool) {
 
 // transform applies an input transformer. A variable inside a JSON string loses its quotes.
 func (s Source) transform(event map[string]any) (string, error) {
-	// The wrapper imports this package, so the patterns are not compiled during initialization.
+	// Compile the patterns here, because package variables would slow the wrapper's cold start.
 	inputVariable := regexp.MustCompile(`<[\w.-]+>`)
 	inputToken := regexp.MustCompile(`"(?:[^"\\]|\\.)*"|` + inputVariable.String())
 	values := map[string]any{

@@ -35,8 +35,9 @@ func client(lookup func(string) (string, bool)) *dynamodb.Client {
 		return dynamodb.New(dynamodb.Options{APIOptions: []func(*middleware.Stack) error{failRequests(err)}})
 	}
 	if !strings.HasPrefix(s.dynamoDB, "http://") {
-		// Load the root certificates during init. In a small function this can take longer
-		// than a run waits for its events. Go caches the pool; a handshake reports any error.
+		// Load the root certificates during init. With little memory, loading them on first use
+		// can exceed the timeout for publishing a run's events. Go caches the pool, and the TLS
+		// handshake reports any error.
 		_, _ = x509.SystemCertPool()
 	}
 	return dynamodb.NewFromConfig(forEndpoint(cfg, s.dynamoDB), func(o *dynamodb.Options) {
@@ -86,7 +87,7 @@ func forEndpoint(cfg aws.Config, endpoint string) aws.Config {
 // failRequests returns middleware that fails every request with err, without retries.
 func failRequests(err error) func(*middleware.Stack) error {
 	return func(stack *middleware.Stack) error {
-		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Refusing", func(context.Context, middleware.InitializeInput, middleware.InitializeHandler) (out middleware.InitializeOutput, _ middleware.Metadata, _ error) {
+		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("FailRequests", func(context.Context, middleware.InitializeInput, middleware.InitializeHandler) (out middleware.InitializeOutput, _ middleware.Metadata, _ error) {
 			return out, middleware.Metadata{}, err
 		}), middleware.Before)
 	}
@@ -97,8 +98,8 @@ func failRequests(err error) func(*middleware.Stack) error {
 func withoutHeaders(stack *middleware.Stack) error {
 	return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("WithoutHeaders", func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
 		out, metadata, err := next.HandleInitialize(ctx, in)
-		if refused, ok := errors.AsType[*smithy.GenericAPIError](err); ok {
-			refused.Message, _, _ = strings.Cut(refused.Message, "\n\nThe Canonical String")
+		if apiErr, ok := errors.AsType[*smithy.GenericAPIError](err); ok {
+			apiErr.Message, _, _ = strings.Cut(apiErr.Message, "\n\nThe Canonical String")
 		}
 		return out, metadata, err
 	}), middleware.Before)

@@ -34,7 +34,7 @@ func TestErrorOmitsSessionToken(t *testing.T) {
 		})
 	}))
 	defer server.Close()
-	app, err := wired(map[string]string{"SOLOTICK_EVENT_BUS": "jobs", "AWS_ENDPOINT_URL": server.URL, "AWS_SESSION_TOKEN": "hunter2"})
+	app, err := loadApp(map[string]string{"SOLOTICK_EVENT_BUS": "jobs", "AWS_ENDPOINT_URL": server.URL, "AWS_SESSION_TOKEN": "hunter2"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -113,7 +113,7 @@ func TestClientsUseSDKSettings(t *testing.T) {
 
 func TestLoadRejectsInvalidSDKSetting(t *testing.T) {
 	t.Setenv("AWS_USE_FIPS_ENDPOINT", "maybe")
-	if _, err := wired(nil); err == nil || !strings.Contains(err.Error(), "AWS_USE_FIPS_ENDPOINT=maybe") {
+	if _, err := loadApp(nil); err == nil || !strings.Contains(err.Error(), "AWS_USE_FIPS_ENDPOINT=maybe") {
 		t.Errorf("got %v, want an error with the variable and its value", err)
 	}
 }

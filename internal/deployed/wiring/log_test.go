@@ -17,8 +17,8 @@ import (
 func TestRunLoggerRaisesInfoLevel(t *testing.T) {
 	ctx := lambdacontext.NewContext(t.Context(), &lambdacontext.LambdaContext{AwsRequestID: "request-1"})
 	for level, want := range map[string]struct {
-		information, fault string
-		details            bool
+		infoLevel, errorLevel string
+		debug                 bool
 	}{
 		"":      {"INFO", "ERROR", false},
 		"TRACE": {"INFO", "ERROR", true},
@@ -28,16 +28,16 @@ func TestRunLoggerRaisesInfoLevel(t *testing.T) {
 		"ERROR": {"ERROR", "ERROR", false},
 		"FATAL": {"FATAL", "FATAL", false},
 	} {
-		for said, want := range map[slog.Level]string{slog.LevelInfo: want.information, slog.LevelError: want.fault} {
-			line := logged(ctx, t, level, said)
+		for recordLevel, want := range map[slog.Level]string{slog.LevelInfo: want.infoLevel, slog.LevelError: want.errorLevel} {
+			line := logged(ctx, t, level, recordLevel)
 			if line["level"] != want || line["message"] != "run ended" || line["requestId"] != "request-1" || line["job"] != "report" {
-				t.Errorf("%q: a line of level %s is %v, expected level %s", level, said, line, want)
+				t.Errorf("log level %q: %s record = %v, want level %s", level, recordLevel, line, want)
 			}
 			if _, err := time.Parse(time.RFC3339Nano, line["timestamp"].(string)); err != nil {
 				t.Errorf("%q: %v: Lambda treats a line with an invalid timestamp as INFO", level, err)
 			}
 		}
-		if got := logged(ctx, t, level, slog.LevelDebug); (got != nil) != want.details {
+		if got := logged(ctx, t, level, slog.LevelDebug); (got != nil) != want.debug {
 			t.Errorf("%q: debug record written as %v", level, got)
 		}
 	}
@@ -53,20 +53,20 @@ func TestLogOmitsIDOutsideRequest(t *testing.T) {
 func TestLoggerFollowsConfiguration(t *testing.T) {
 	ctx := lambdacontext.NewContext(t.Context(), &lambdacontext.LambdaContext{AwsRequestID: "request-1"})
 	for _, c := range []struct{ format, level, want string }{
-		{"", "", "level=INFO message=information requestId=request-1\nlevel=ERROR message=fault requestId=request-1\n"},
-		{"Text", "ERROR", "level=ERROR message=fault requestId=request-1\n"},
-		{"JSON", "WARN", `{"level":"ERROR","message":"fault","requestId":"request-1"}` + "\n"},
+		{"", "", "level=INFO message=information requestId=request-1\nlevel=ERROR message=failure requestId=request-1\n"},
+		{"Text", "ERROR", "level=ERROR message=failure requestId=request-1\n"},
+		{"JSON", "WARN", `{"level":"ERROR","message":"failure","requestId":"request-1"}` + "\n"},
 		{"JSON", "FATAL", ""},
-		{"Text", "DEBUG", "level=DEBUG message=detail requestId=request-1\nlevel=INFO message=information requestId=request-1\nlevel=ERROR message=fault requestId=request-1\n"},
+		{"Text", "DEBUG", "level=DEBUG message=detail requestId=request-1\nlevel=INFO message=information requestId=request-1\nlevel=ERROR message=failure requestId=request-1\n"},
 	} {
 		var out bytes.Buffer
 		logger := newLoggerFor(&out, c.format, c.level)
 		logger.DebugContext(ctx, "detail")
 		logger.InfoContext(ctx, "information")
-		logger.ErrorContext(ctx, "fault")
+		logger.ErrorContext(ctx, "failure")
 		got := regexp.MustCompile(`timestamp=\S+ |"timestamp":"[^"]+",`).ReplaceAllString(out.String(), "")
 		if got != c.want || strings.Count(out.String(), "timestamp") != strings.Count(c.want, "\n") {
-			t.Errorf("format %q, level %q:\n%sexpected, with times:\n%s", c.format, c.level, out.String(), c.want)
+			t.Errorf("format %q, level %q: got\n%swant, apart from timestamps:\n%s", c.format, c.level, out.String(), c.want)
 		}
 	}
 }

@@ -28,7 +28,7 @@ func TestClientLoadsRootCertificatesDuringInit(t *testing.T) {
 	if err := os.WriteFile(file, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := wired(map[string]string{"AWS_ENDPOINT_URL": server.URL, "AWS_ENDPOINT_URL_DYNAMODB": server.URL}); err != nil {
+	if _, err := loadApp(map[string]string{"AWS_ENDPOINT_URL": server.URL, "AWS_ENDPOINT_URL_DYNAMODB": server.URL}); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Remove(file); err != nil {

@@ -6,9 +6,9 @@ import (
 )
 
 func TestVariableFormats(t *testing.T) {
-	for name, form := range map[string]struct {
-		is        func(string) bool
-		yes, noes []string
+	for name, format := range map[string]struct {
+		matches        func(string) bool
+		valid, invalid []string
 	}{
 		"table": {
 			isTable,
@@ -29,13 +29,13 @@ func TestVariableFormats(t *testing.T) {
 		"log format": {isLogFormat, []string{"JSON", "Text", "TEXT"}, []string{"", "json", "JSON "}},
 		"log level":  {isLogLevel, []string{"TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"}, []string{"", "debug", "LOUD"}},
 	} {
-		for _, value := range form.yes {
-			if !form.is(value) {
+		for _, value := range format.valid {
+			if !format.matches(value) {
 				t.Errorf("%q was rejected as a %s", value, name)
 			}
 		}
-		for _, value := range form.noes {
-			if form.is(value) {
+		for _, value := range format.invalid {
+			if format.matches(value) {
 				t.Errorf("%q was accepted as a %s", value, name)
 			}
 		}

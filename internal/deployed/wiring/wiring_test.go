@@ -30,19 +30,19 @@ func environment(changes map[string]string) func(string) (string, bool) {
 	}
 }
 
-// wired loads an App from the test environment with the given changes.
-func wired(changes map[string]string, own ...Variable) (*App, error) {
+// loadApp loads an App from the test environment with the given changes.
+func loadApp(changes map[string]string, own ...Variable) (*App, error) {
 	lookup := environment(changes)
 	return load(lookup, client(lookup), own)
 }
 
 func TestLoadBuildsApp(t *testing.T) {
 	var orders string
-	_, err := wired(nil, Table("ORDERS", "with the orders", &orders))
+	_, err := loadApp(nil, Table("ORDERS", "with the orders", &orders))
 	if err == nil || !strings.Contains(err.Error(), "ORDERS is not set") {
-		t.Errorf("a function's own variable is missing: got %v", err)
+		t.Errorf("got %v, want an error about the missing variable ORDERS", err)
 	}
-	app, err := wired(map[string]string{"ORDERS": "orders"}, Table("ORDERS", "with the orders", &orders))
+	app, err := loadApp(map[string]string{"ORDERS": "orders"}, Table("ORDERS", "with the orders", &orders))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestLoadBuildsApp(t *testing.T) {
 		t.Errorf("orders %q, app %+v", orders, app)
 	}
 	if got := app.Locks.HolderLabel(); got != "2026/12/01/solotick-prod-nightlyreportFunction9B57F97F-A1B2C3D4E5F6[$LATEST]58419525dade4d17a495dceeeed44708" {
-		t.Errorf("holder label %q, expected the log stream", got)
+		t.Errorf("holder label = %q, want the log stream name", got)
 	}
 }
 
@@ -62,7 +62,7 @@ func TestEventsGoToTheBus(t *testing.T) {
 		io.WriteString(w, `{"FailedEntryCount":0,"Entries":[{"EventId":"1"}]}`)
 	}))
 	defer server.Close()
-	app, err := wired(map[string]string{"SOLOTICK_EVENT_BUS": "jobs", "AWS_ENDPOINT_URL_EVENTBRIDGE": server.URL})
+	app, err := loadApp(map[string]string{"SOLOTICK_EVENT_BUS": "jobs", "AWS_ENDPOINT_URL_EVENTBRIDGE": server.URL})
 	if err != nil || len(app.Options()) != 2 {
 		t.Fatalf("%d options, %v", len(app.Options()), err)
 	}
@@ -72,13 +72,13 @@ func TestEventsGoToTheBus(t *testing.T) {
 	if len(requests) != 1 || !strings.HasPrefix(requests[0], "AWSEvents.PutEvents ") || !strings.Contains(requests[0], `"EventBusName":"jobs"`) || !strings.Contains(requests[0], "app/solotick-58419525dade4d17a495dceeeed44708") {
 		t.Errorf("requests: %q", requests)
 	}
-	if app, err = wired(nil); err != nil || app.Bus != nil || len(app.Options()) != 1 {
+	if app, err = loadApp(nil); err != nil || app.Bus != nil || len(app.Options()) != 1 {
 		t.Errorf("without a bus: %+v, %v", app, err)
 	}
 }
 
 func TestLoadReportsAllInvalidVariables(t *testing.T) {
-	_, err := wired(map[string]string{
+	_, err := loadApp(map[string]string{
 		"SOLOTICK_LOCK_TABLE":         "",
 		"SOLOTICK_LOCK_PARTITION_KEY": "with space",
 		"AWS_REGION":                  "Frankfurt",
@@ -104,7 +104,7 @@ func TestLoadRejectsInvalidValue(t *testing.T) {
 		{"DYNAMODB_ENDPOINT", "http://user:hunter2%@a:1"},
 		{"DYNAMODB_ENDPOINT", "http://:8000"},
 	} {
-		_, err := wired(map[string]string{test.name: test.value})
+		_, err := loadApp(map[string]string{test.name: test.value})
 		golden.Error(t, err, test.name, test.value)
 		if err != nil && strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: the error exposes the password: %v", test.name, err)
@@ -118,7 +118,7 @@ func TestLoadAcceptsLambdaLogSettings(t *testing.T) {
 		"AWS_LAMBDA_LOG_FORMAT": {"", "JSON", "Text", "TEXT"},
 	} {
 		for _, value := range values {
-			if _, err := wired(map[string]string{name: value}); err != nil {
+			if _, err := loadApp(map[string]string{name: value}); err != nil {
 				t.Errorf("%s=%s: %v", name, value, err)
 			}
 		}
@@ -126,8 +126,8 @@ func TestLoadAcceptsLambdaLogSettings(t *testing.T) {
 }
 
 func TestErrorOmitsSecret(t *testing.T) {
-	refuse := Variable{Name: "SECRET", Want: "another", Fix: "change it", Secret: true, Set: func(string) error { return io.EOF }}
-	_, err := wired(map[string]string{"SECRET": "hunter2"}, refuse)
+	invalid := Variable{Name: "SECRET", Want: "another", Fix: "change it", Secret: true, Set: func(string) error { return io.EOF }}
+	_, err := loadApp(map[string]string{"SECRET": "hunter2"}, invalid)
 	if err == nil || strings.Contains(err.Error(), "hunter2") || !strings.Contains(err.Error(), "SECRET is a value of 7 bytes") {
 		t.Errorf("got %v", err)
 	}
@@ -177,7 +177,7 @@ func TestURLVariable(t *testing.T) {
 		"https://example.com/#part":          "contains a fragment",
 	} {
 		var got string
-		_, err := wired(map[string]string{"SOURCE": value}, URL("SOURCE", "to read from", &got))
+		_, err := loadApp(map[string]string{"SOURCE": value}, URL("SOURCE", "to read from", &got))
 		if want == "" {
 			if err != nil || got != value {
 				t.Errorf("%s: %q, %v", value, got, err)
@@ -185,7 +185,7 @@ func TestURLVariable(t *testing.T) {
 			continue
 		}
 		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "expected the URL to read from") || strings.Contains(err.Error(), "hunter2") {
-			t.Errorf("%s: %v, expected %s", value, err, want)
+			t.Errorf("%s: got %v, want %s", value, err, want)
 		}
 	}
 }
@@ -195,13 +195,13 @@ func TestUserAgentIdentifiesEnvironment(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { agent = r.UserAgent() }))
 	defer server.Close()
 
-	app, err := wired(map[string]string{"DYNAMODB_ENDPOINT": server.URL})
+	app, err := loadApp(map[string]string{"DYNAMODB_ENDPOINT": server.URL})
 	if err != nil {
 		t.Fatal(err)
 	}
 	app.Locks.State(t.Context(), "any")
 	if want := "app/solotick-58419525dade4d17a495dceeeed44708"; !strings.Contains(agent, want) {
-		t.Errorf("user agent %q, expected it to have %q", agent, want)
+		t.Errorf("user agent = %q, want it to contain %q", agent, want)
 	}
 }
 

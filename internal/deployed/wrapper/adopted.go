@@ -15,7 +15,7 @@ import (
 // serveAdopted handles an event of a function that keeps its own triggers and responses.
 func (i *invocation) serveAdopted() error {
 	event := i.config.Classify(i.event.Event)
-	i.address.Bypass(event.Guarantee == trigger.Unlocked)
+	i.runAPI.Bypass(event.Guarantee == trigger.Unlocked)
 	if event.Guarantee == trigger.Unlocked {
 		return i.api.Forward(i.runtime.ended, i.event)
 	}
@@ -23,16 +23,16 @@ func (i *invocation) serveAdopted() error {
 	if err == nil && !i.config.Skips() {
 		err = droppedError(res)
 	}
-	switch a := i.answer; {
-	case a.Failure != nil && res.Outcome != singleton.Stopped:
-		return i.fail(*a.Failure)
+	switch reply := i.reply; {
+	case reply.Failure != nil && res.Outcome != singleton.Stopped:
+		return i.fail(*reply.Failure)
 	case err != nil || res.Outcome != singleton.Completed:
 		return i.respond(res, err)
-	case a.Response != nil:
-		return i.succeed(a)
-	case a.Size > 0:
+	case reply.Response != nil:
+		return i.succeed(reply)
+	case reply.Size > 0:
 		return i.fail(runtimeapi.NewFailure("Function.ResponseSizeTooLarge",
-			fmt.Sprintf("the run completed, but its response has %d bytes: the limit is %d", a.Size, runtimeapi.MaxPayload)))
+			fmt.Sprintf("the run completed, but its response has %d bytes: the limit is %d", reply.Size, runtimeapi.MaxPayload)))
 	default: // the runtime exited after a commit
 		return i.respond(res, nil)
 	}
@@ -54,7 +54,8 @@ func (i *invocation) runLocked(ctx context.Context, event trigger.Event) (single
 }
 
 // droppedError returns an error if the handler did not run, unless the tick is a duplicate. An
-// unchanged handler does not know Since, so the next run does not cover a dropped tick.
+// adopted handler does not read Run.Since, so its next run will not process the interval of a
+// dropped tick.
 func droppedError(res singleton.Result) error {
 	var reason string
 	switch res.Outcome {

@@ -43,8 +43,8 @@ func scheduled(rule string, minute int, do string) string {
 		"resources": ["arn:aws:events:eu-central-1:123456789012:rule/%s"], "detail": {}}`, do, minute, rule)
 }
 
-// echoes checks that the handler receives the event unchanged and that its response is not wrapped.
-func echoes(t *testing.T, f *wrappertest.Function, event string) (got returned) {
+// mustEcho checks that the handler receives the event unchanged and that its response is not wrapped.
+func mustEcho(t *testing.T, f *wrappertest.Function, event string) (got handlerResponse) {
 	t.Helper()
 	if res := f.Invoke(event); json.Unmarshal(res.Payload, &got) != nil || got.Event != event {
 		t.Fatalf("event %s: response %s\n%s", event, res.Payload, f.Printed())
@@ -61,8 +61,8 @@ func loggedRun(f *wrappertest.Function, requestID string) (res singleton.Result)
 	return res
 }
 
-// inBackground returns once the handler has started the action.
-func inBackground(f *wrappertest.Function, event, do string) <-chan lambda.Result {
+// invokeAsync invokes the function and returns when the handler has started the action do.
+func invokeAsync(f *wrappertest.Function, event, do string) <-chan lambda.Result {
 	f.Helper()
 	done := make(chan lambda.Result, 1)
 	go func() { done <- f.Invoke(event) }()
@@ -85,13 +85,13 @@ func TestAdoptedFunctionNeedsNoVariables(t *testing.T) {
 	if err := dynamotest.CreateTable(t.Context(), f.DB.Client(), trigger.DefaultResource, "pk", "sk"); err != nil {
 		t.Fatal(err)
 	}
-	first := echoes(t, f, scheduled("remind", 1, ""))
+	first := mustEcho(t, f, scheduled("remind", 1, ""))
 	if run := loggedRun(f, first.ID); run.Job != first.ARN+"#rule/remind" || !run.Marked {
 		t.Errorf("run %+v", run)
 	}
 	f.MustSucceed(scheduled("remind", 1, "repeat"), singleton.Duplicate)
 	f.MustFail(scheduled("remind", 0, ""), "OutcomeError", ": superseded: ")
-	if other := echoes(t, f, scheduled("purge", 1, "")); other.Seen != 2 {
+	if other := mustEcho(t, f, scheduled("purge", 1, "")); other.Seen != 2 {
 		t.Errorf("the handler ran %d times, want once for each rule", other.Seen)
 	}
 	if res := f.Invoke(scheduled("purge", 2, "read run")); !strings.Contains(string(res.Payload), `"tick":"2025-12-01T02:02:00Z"`) {
@@ -121,7 +121,7 @@ func TestOtherEventsBypassTheLock(t *testing.T) {
 	f := adopted(t, 3*time.Second, `SOLOTICK_INPUTS=[{"shelf": 1}]`)
 	before := len(f.DB.Requests())
 	for _, event := range []string{`{"requestContext": {}}`, `{"Records": []}`, `{"RequestType": "Create"}`, `{"shelf":  2}`, `{}`, `[1]`, `null`} {
-		echoes(t, f, event)
+		mustEcho(t, f, event)
 	}
 	f.MustFail(`{"shelf": 1}`, "Solotick.Configuration", " 6 seconds")
 	if sent := f.DB.Requests()[before:]; len(sent) > 0 {
@@ -138,8 +138,8 @@ func TestOverlappingEventWaits(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := adopted(t, time.Minute, `SOLOTICK_SPEC={"lease": "2s"}`, `SOLOTICK_INPUTS=[{"do": "nap"}]`)
-			first := inBackground(f, events[0], "nap")
-			second := echoes(t, f, events[1])
+			first := invokeAsync(f, events[0], "nap")
+			second := mustEcho(t, f, events[1])
 			if res := <-first; res.FunctionError != "" {
 				t.Errorf("first run: %s", res.Payload)
 			}
@@ -164,10 +164,10 @@ func TestDroppedTickFailsUnlessSkippingIsChosen(t *testing.T) {
 					f.MustSucceed(event, outcome)
 				}
 			}
-			name := echoes(t, f, `{}`).ARN + "#rule/a"
-			first := inBackground(f, scheduled("a", 1, "sleep"), "sleep")
+			name := mustEcho(t, f, `{}`).ARN + "#rule/a"
+			first := invokeAsync(f, scheduled("a", 1, "sleep"), "sleep")
 			dropped(scheduled("a", 2, ""), singleton.Skipped)
-			echoes(t, f, scheduled("b", 2, ""))
+			mustEcho(t, f, scheduled("b", 2, ""))
 
 			locks, err := lockkit.New(f.DB.Client(), wrappertest.Table)
 			if err != nil {
@@ -188,7 +188,7 @@ func TestDroppedTickFailsUnlessSkippingIsChosen(t *testing.T) {
 				t.Fatal(err)
 			}
 			dropped(scheduled("a", 3, ""), singleton.Paused)
-			echoes(t, f, `{"Records": []}`)
+			mustEcho(t, f, `{"Records": []}`)
 		})
 	}
 }
@@ -196,12 +196,12 @@ func TestDroppedTickFailsUnlessSkippingIsChosen(t *testing.T) {
 func TestFenceCoversOnlyLockedEvents(t *testing.T) {
 	t.Parallel()
 	f := adopted(t, time.Minute, "SOLOTICK_FENCE=dynamodb")
-	loggedRun(f, echoes(t, f, scheduled("a", 1, "")).ID)
-	echoes(t, f, `{"do": "put"}`)
-	if run := loggedRun(f, echoes(t, f, scheduled("a", 2, "put")).ID); run.Counts["fenced_requests"] != 1 {
+	loggedRun(f, mustEcho(t, f, scheduled("a", 1, "")).ID)
+	mustEcho(t, f, `{"do": "put"}`)
+	if run := loggedRun(f, mustEcho(t, f, scheduled("a", 2, "put")).ID); run.Counts["fenced_requests"] != 1 {
 		t.Errorf("counts %v", run.Counts)
 	}
-	echoes(t, f, `{"do": "put"}`)
+	mustEcho(t, f, `{"do": "put"}`)
 	var writes []string
 	for _, r := range f.DB.Requests() {
 		if r.Operation == "PutItem" || r.Operation == "TransactWriteItems" {
@@ -219,14 +219,16 @@ func TestFenceCoversOnlyLockedEvents(t *testing.T) {
 func TestRunLineFollowsUnfinishedOutput(t *testing.T) {
 	t.Parallel()
 	f := adopted(t, time.Minute)
-	loggedRun(f, echoes(t, f, scheduled("a", 1, "print")).ID)
-	loggedRun(f, echoes(t, f, scheduled("a", 2, "")).ID)
+	loggedRun(f, mustEcho(t, f, scheduled("a", 1, "print")).ID)
+	loggedRun(f, mustEcho(t, f, scheduled("a", 2, "")).ID)
 	if log := f.Printed(); !strings.Contains(log, "\nworking...\n") || strings.Contains(log, "\n\n") {
 		t.Errorf("log:\n%s", log)
 	}
 }
 
-// The lease needs a timeout of 43 seconds. Only the first invocation can have lost time to the init.
+// A 30-second lease needs a 43-second timeout, but the function has 42 seconds. The first
+// invocation is accepted, because initialization may have used the missing time. The second
+// invocation had no initialization, so it is rejected.
 func TestSlowInitDoesNotRejectRun(t *testing.T) {
 	t.Parallel()
 	for spec, kind := range map[string]string{`{"name": "a"}`: "errorString", `{"lease": "30s"}`: "Solotick.Configuration"} {
@@ -248,7 +250,7 @@ func TestWaitingTicksRunInOrder(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	name := echoes(t, f, `{}`).ARN + "#rule/a"
+	name := mustEcho(t, f, `{}`).ARN + "#rule/a"
 	lease, err := locks.Acquire(t.Context(), name, 3*time.Second)
 	if err != nil {
 		t.Fatal(err)

@@ -71,7 +71,7 @@ func tickFields(event []byte) []byte {
 	fields, ok := splitObject(event)
 	names := []string{"tick", "execution_id", "attempt", events.ContinuationField}
 	if !slices.ContainsFunc(fields, func(f field) bool { return f.name == "execution_id" }) {
-		names = append(names, "force", "since") // in a scheduled event, these are the function's
+		names = append(names, "force", "since") // in a scheduled event, these fields belong to the function
 	}
 	var kept []string
 	for _, f := range fields {

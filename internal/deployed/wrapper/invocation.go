@@ -22,7 +22,7 @@ import (
 type invocation struct {
 	*wrapper
 	event     *runtimeapi.Invocation
-	answer    runtimeapi.Result
+	reply     runtimeapi.Result
 	exited    bool // the runtime exited without being killed
 	succeeded bool // Lambda received a response, not an error
 }
@@ -57,7 +57,8 @@ func (w *wrapper) serveNext() error {
 // next returns Lambda's next event when the runtime is ready for it.
 func (w *wrapper) next() (*runtimeapi.Invocation, error) {
 	if w.restart {
-		// The previous invocation lasts until this request, and may have no time for an init.
+		// Request the event before restarting the runtime. Lambda counts the time until this
+		// request against the previous invocation, which may be about to time out.
 		event, err := w.lambda.Next(context.Background())
 		if err != nil {
 			return nil, err
@@ -89,8 +90,9 @@ func (w *wrapper) awaitRuntime() error {
 	return err
 }
 
-// run calls do with the invocation's context. Package singleton panics if a handler does not
-// return, which here means that the kernel cannot kill the runtime.
+// run calls do with the invocation's context and converts a panic to an error. Package
+// singleton panics if a canceled handler does not return. In the wrapper, that happens only if
+// the kernel cannot kill the runtime.
 func (i *invocation) run(do func(context.Context) (singleton.Result, error)) (res singleton.Result, err error) {
 	defer func() {
 		if v := recover(); v != nil {
@@ -121,7 +123,7 @@ func (i *invocation) runNamed(ctx context.Context) (singleton.Result, error) {
 //
 //nolint:contextcheck // the runtime's lifetime is independent of the run's context
 func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
-	defer i.address.Serve(run)()
+	defer i.runAPI.Serve(run)()
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	ended := i.runtime.ended
@@ -130,7 +132,7 @@ func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
 	if !i.config.Adopted() {
 		event.Event = withTick(event.Event, run.Tick)
 	}
-	i.answer, err = i.api.Invoke(ctx, &event)
+	i.reply, err = i.api.Invoke(ctx, &event)
 	i.exited = i.runtime.exited()
 	if ctx.Err() != nil {
 		i.runtime.kill() // even an exited runtime may have left processes
@@ -140,16 +142,16 @@ func (i *invocation) work(ctx context.Context, run *singleton.Run) (err error) {
 		return context.Cause(ended)
 	case err != nil:
 		return killedError(time.Since(began), err)
-	case i.answer.Failure != nil:
-		return errors.New(i.answer.Failure.Text())
+	case i.reply.Failure != nil:
+		return errors.New(i.reply.Failure.Text())
 	}
 	return nil
 }
 
 // killedError reports why the wrapper killed a running handler.
-func killedError(after time.Duration, why error) error {
-	err := fmt.Errorf("the function's process was killed after %s: %w", after.Round(100*time.Millisecond), why)
-	if errors.Is(why, singleton.ErrOutOfTime) {
+func killedError(after time.Duration, cause error) error {
+	err := fmt.Errorf("the function's process was killed after %s: %w", after.Round(100*time.Millisecond), cause)
+	if errors.Is(cause, singleton.ErrOutOfTime) {
 		err = fmt.Errorf("%w; raise its timeout or reduce the work per run", err)
 	}
 	return err
@@ -167,9 +169,9 @@ func (i *invocation) respond(res singleton.Result, err error) error {
 	return i.succeed(runtimeapi.Result{Response: body})
 }
 
-func (i *invocation) succeed(a runtimeapi.Result) error {
+func (i *invocation) succeed(reply runtimeapi.Result) error {
 	i.succeeded = true
-	return i.lambda.Respond(context.Background(), i.event, a)
+	return i.lambda.Respond(context.Background(), i.event, reply)
 }
 
 func (i *invocation) fail(f runtimeapi.Failure) error {
@@ -184,18 +186,18 @@ type result struct {
 
 func (i *invocation) result(res singleton.Result) result {
 	r := result{Result: res}
-	left := ""
-	switch a := i.answer; {
-	case a.Size == 0:
-	case a.Response == nil:
-		left = fmt.Sprintf("response omitted: the function returned %d bytes, and the limit is %d", a.Size, runtimeapi.MaxResponse)
-	case !json.Valid(a.Response):
-		left = "response omitted: the function did not return valid JSON"
+	omitted := ""
+	switch reply := i.reply; {
+	case reply.Size == 0:
+	case reply.Response == nil:
+		omitted = fmt.Sprintf("response omitted: the function returned %d bytes, and the limit is %d", reply.Size, runtimeapi.MaxResponse)
+	case !json.Valid(reply.Response):
+		omitted = "response omitted: the function did not return valid JSON"
 	default:
-		r.Response = a.Response
+		r.Response = reply.Response
 	}
-	r.warn(left)
-	if res.Outcome == singleton.Completed && i.address.FenceUnused() {
+	r.warn(omitted)
+	if res.Outcome == singleton.Completed && i.runAPI.FenceUnused() {
 		r.warn(runapi.UnusedFenceWarning)
 	}
 	return r
@@ -211,7 +213,7 @@ func (r *result) warn(text string) {
 // failure converts a run's error for Lambda. A handler's error keeps its type and stack, but
 // gets the run's message, which the CLI parses.
 func (i *invocation) failure(err error) runtimeapi.Failure {
-	if own := i.answer.Failure; own != nil {
+	if own := i.reply.Failure; own != nil {
 		return own.WithMessage(err.Error())
 	}
 	if _, is := errors.AsType[*events.InputError](err); is && !i.config.Adopted() {

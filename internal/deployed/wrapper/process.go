@@ -32,10 +32,11 @@ func start(command, environ []string, marker string) (*process, error) {
 	}
 	started := make(chan error)
 	go func() {
-		runtime.LockOSThread() // the runtime may die with this thread
+		runtime.LockOSThread() // Pdeathsig kills the child if this thread exits
 		err := spawn(diesWithThread())
 		if err != nil {
-			// Lambda rejects prctl. It kills the whole environment if the wrapper dies.
+			// Lambda rejects prctl, so retry without Pdeathsig. That is safe because Lambda kills
+			// the whole environment if the wrapper dies.
 			err = spawn(nil)
 		}
 		if err != nil {

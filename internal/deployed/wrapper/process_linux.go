@@ -48,7 +48,7 @@ func (t tree) kill() {
 				delete(stopped, pid)
 			}
 		}
-		time.Sleep(time.Millisecond) // they need CPU time to exit
+		time.Sleep(time.Millisecond) // give the killed processes CPU time to exit
 	}
 }
 
@@ -72,8 +72,8 @@ func (t tree) stopMore(stopped map[int]processInfo) (found bool) {
 }
 
 func (t tree) ownsOrphan(p processInfo) bool {
-	// Older members of the group, such as another wrapper's agent, are not the runtime's.
-	// Start times are in clock ticks, so the process ID breaks a tie.
+	// The runtime cannot have started a process that is older than itself, such as another
+	// wrapper's agent. Start times have a low resolution, so the process ID breaks a tie.
 	if p.group == os.Getpid() && p.pid != p.group && (p.started > t.root.started || p.pid > t.root.pid) {
 		return true
 	}
@@ -89,7 +89,8 @@ func (p processInfo) alive() bool {
 	return running && now.started == p.started
 }
 
-// readProcess does not count a zombie as running: an orphan may never be reaped.
+// readProcess parses /proc/PID/stat. A zombie does not count as running, because an orphan may
+// never be reaped.
 func readProcess(pid int) (p processInfo, running bool) {
 	const state, parent, group, threads, started = 0, 1, 2, 17, 19 // fields after the name
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))

@@ -52,7 +52,7 @@ func TestUnchangedHandlerRunsOncePerTick(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	event := wrappertest.Tick(1, "", `"report":   "<daily>", "source": "crm"`)
 	first := f.MustSucceed(event, singleton.Completed)
-	var got returned
+	var got handlerResponse
 	if err := json.Unmarshal(first.Response, &got); err != nil {
 		t.Fatal(err)
 	}
@@ -65,8 +65,8 @@ func TestUnchangedHandlerRunsOncePerTick(t *testing.T) {
 	f.MustSucceed(event, singleton.Duplicate)
 	f.MustSucceed(tick(0, ""), singleton.Superseded)
 	second := f.MustSucceed(tick(2, ""), singleton.Completed)
-	was := got
-	if err := json.Unmarshal(second.Response, &got); err != nil || got.Seen != 2 || got.PID != was.PID {
+	previous := got
+	if err := json.Unmarshal(second.Response, &got); err != nil || got.Seen != 2 || got.PID != previous.PID {
 		t.Errorf("a skipped tick reached the handler: %+v, %v", got, err)
 	}
 	if f.MustSucceed(tick(3, "nothing"), singleton.Completed); strings.Count(f.Printed(), `"message":"run ended"`) != 5 {
@@ -82,34 +82,34 @@ func TestFailureKeepsTypeAndStack(t *testing.T) {
 	}
 	f.MustSucceed(tick(1, ""), singleton.Completed)
 	if started := len(f.Seen(lambda.EventStarting)); started != 1 {
-		t.Errorf("%d environments", started)
+		t.Errorf("started %d environments, want 1", started)
 	}
 }
 
 func TestRuntimeExitFailsRun(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
 	f.MustFail(tick(1, "exit"), "Runtime.ExitError", `: failed: the runtime exited: exit status 9`)
-	if exited := f.Await("its end", ofKind(lambda.EventExited)); exited.Reason != "exit status 9" {
+	if exited := f.Await("the process to exit", ofKind(lambda.EventExited)); exited.Reason != "exit status 9" {
 		t.Errorf("%+v", exited)
 	}
 	if a := f.MustSucceed(tick(1, ""), singleton.Completed); a.Takeover != nil {
-		t.Errorf("its lock was not released: %+v", a)
+		t.Errorf("the failed run did not release the lock: %+v", a)
 	}
 }
 
 func TestTimeoutKillsRuntime(t *testing.T) {
 	f := function(t, "runtime", nil, 6*time.Second)
 	f.MustFail(tick(1, "start others and sleep"), "OutcomeError", "s: singleton: the run is out of time; raise its timeout")
-	noneLeft(t, f)
+	checkChildrenExited(t, f)
 	if a := f.MustSucceed(tick(1, ""), singleton.Completed); a.Takeover != nil {
-		t.Errorf("its lock was not released: %+v", a)
+		t.Errorf("the killed run did not release the lock: %+v", a)
 	}
 }
 
 var started = regexp.MustCompile(`started (\d+)`)
 
-// noneLeft checks that all of the function's child processes have exited.
-func noneLeft(t *testing.T, f *wrappertest.Function) {
+// checkChildrenExited checks that all of the function's child processes have exited.
+func checkChildrenExited(t *testing.T, f *wrappertest.Function) {
 	t.Helper()
 	found := started.FindAllStringSubmatch(f.Printed(), -1)
 	if len(found) == 0 {
@@ -135,11 +135,11 @@ func TestLostLeaseKillsRuntimeBeforeNextRun(t *testing.T) {
 	first := f.Await("the first run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "started") })
 	f.Cut(first.Environment)
 	if a := f.MustSucceed(tick(1, ""), singleton.Completed); a.Takeover == nil || a.Takeover.RequestID != first.RequestID {
-		t.Errorf("%+v", a)
+		t.Errorf("got %+v, want a takeover from the first run", a)
 	}
-	noneLeft(t, f)
+	checkChildrenExited(t, f)
 	if res := <-lost; res.FunctionError != "OutcomeError" || !strings.Contains(res.ErrorMessage, ": lost: ") {
-		t.Errorf("%s", res.Payload)
+		t.Errorf("got %s, want a lost run", res.Payload)
 	}
 }
 
@@ -210,7 +210,7 @@ func TestStoppedRun(t *testing.T) {
 	}
 	f.MustSucceed(tick(2, ""), singleton.Completed)
 	if started := len(f.Seen(lambda.EventStarting)); started != 1 {
-		t.Errorf("%d environments", started)
+		t.Errorf("started %d environments, want 1", started)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestSupersededRun(t *testing.T) {
 	go func() { done <- f.Invoke(tick(1, "start others and sleep")) }()
 	f.Await("the run", func(e lambda.Event) bool { return strings.HasPrefix(e.Line, "started") })
 	f.MustSucceed(tick(2, ""), singleton.Completed)
-	noneLeft(t, f)
+	checkChildrenExited(t, f)
 	if res := <-done; res.FunctionError != "" || !strings.Contains(string(res.Payload), `"outcome":"stopped"`) {
 		t.Errorf("%s: %s", res.FunctionError, res.Payload)
 	}
@@ -229,7 +229,7 @@ func TestSupersededRun(t *testing.T) {
 
 func TestLargeResponseIsOmitted(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
-	if a := f.MustSucceed(tick(1, "long"), singleton.Completed); a.Response != nil || !strings.Contains(a.Warning, "the function returned 200002 bytes") {
+	if a := f.MustSucceed(tick(1, "long"), singleton.Completed); a.Response != nil || !strings.Contains(a.Warning, "200002 bytes") {
 		t.Errorf("%+v, response %.10s", a.Result, a.Response)
 	}
 }
@@ -237,7 +237,7 @@ func TestLargeResponseIsOmitted(t *testing.T) {
 func TestForwardsRuntimeInitError(t *testing.T) {
 	f := function(t, "broken runtime", nil, time.Minute)
 	f.MustFail(tick(1, ""), "KeyError", "KeyError: 'ORDERS'")
-	if exited := f.Await("its end", ofKind(lambda.EventExited)); exited.Reason != "exit status 3" {
+	if exited := f.Await("the process to exit", ofKind(lambda.EventExited)); exited.Reason != "exit status 3" {
 		t.Errorf("%+v", exited)
 	}
 }
@@ -261,17 +261,17 @@ func TestRejectsEventWithoutTick(t *testing.T) {
 // The tick field is always present, so a handler can read it unconditionally.
 func TestEventAlwaysHasTickField(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute)
-	const ofRule = `"source": "aws.events", "detail-type": "Scheduled Event", "time": "2026-12-01T03:00:00Z", "id": "x"}`
+	const ruleFields = `"source": "aws.events", "detail-type": "Scheduled Event", "time": "2026-12-01T03:00:00Z", "id": "x"}`
 	// The cases are sorted by tick, because a later tick supersedes an earlier one.
 	for _, c := range []struct{ event, want string }{
 		{`{}`, `{"tick":null}`},
 		{` { "report": "daily", "force": false}`, `{"tick":null, "report": "daily", "force": false}`},
 		{`{"tick": "2026-12-01T02:00:00Z"}`, `{"tick": "2026-12-01T02:00:00Z"}`},
-		{`{` + ofRule, `{"tick":"2026-12-01T03:00:00Z",` + ofRule},
+		{`{` + ruleFields, `{"tick":"2026-12-01T03:00:00Z",` + ruleFields},
 	} {
-		var got returned
+		var got handlerResponse
 		if a := f.MustSucceed(c.event, singleton.Completed); json.Unmarshal(a.Response, &got) != nil || got.Event != c.want {
-			t.Errorf("%s: the function got %s\nexpected %s", c.event, got.Event, c.want)
+			t.Errorf("%s: the handler got %s, want %s", c.event, got.Event, c.want)
 		}
 	}
 }
@@ -290,7 +290,7 @@ func TestInvalidConfigurationFailsInit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := function(t, "runtime", c.env, time.Minute)
-			f.MustFail(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
+			f.MustFail(tick(1, ""), "Solotick.Configuration", c.want[0])
 			for _, want := range c.want {
 				if !strings.Contains(f.Printed(), want) {
 					t.Errorf("output lacks %s:\n%s", want, f.Printed())
@@ -302,8 +302,8 @@ func TestInvalidConfigurationFailsInit(t *testing.T) {
 
 func TestRejectsConcurrentEnvironment(t *testing.T) {
 	f := function(t, "runtime", nil, time.Minute, func(f *lambda.Function) { f.MaxConcurrency = 10 })
-	f.MustFail(tick(1, ""), "Solotick.Configuration", "the function cannot start as a job")
-	if want := `AWS_LAMBDA_MAX_CONCURRENCY is "10": expected 1`; !strings.Contains(f.Printed(), want) {
+	f.MustFail(tick(1, ""), "Solotick.Configuration", "AWS_LAMBDA_MAX_CONCURRENCY")
+	if want := `AWS_LAMBDA_MAX_CONCURRENCY is "10"`; !strings.Contains(f.Printed(), want) {
 		t.Errorf("output lacks %s:\n%s", want, f.Printed())
 	}
 }

@@ -83,7 +83,7 @@ type wrapper struct {
 	app     *wiring.App
 	lambda  *runtimeapi.Client
 	api     *runtimeapi.Server // Runtime API proxy
-	address *runapi.Server     // run API for the handler
+	runAPI  *runapi.Server     // run API for the handler
 	runtime *process
 	restart bool  // the next event needs a new runtime
 	stuck   error // set if the runtime could not be killed
@@ -117,7 +117,7 @@ func serve(command []string, lambda *runtimeapi.Client) (code int, err error) {
 
 // open reads the environment and starts the run API, which lasts as long as the process.
 func (w *wrapper) open() error {
-	config, address, err := configure(os.Getenv)
+	config, apiConfig, err := configure(os.Getenv)
 	if err == nil && config.Adopted() {
 		err = useDefaultResources()
 	}
@@ -126,8 +126,8 @@ func (w *wrapper) open() error {
 	if err := errors.Join(err, w.useLease(config.Settings.WithDefaults().Lease)); err != nil {
 		return err
 	}
-	address.Client, address.Logger, address.MaxConnections = w.client, w.app.Logger, maxConnections
-	w.address, err = runapi.Listen(context.Background(), address)
+	apiConfig.Client, apiConfig.Logger, apiConfig.MaxConnections = w.client, w.app.Logger, maxConnections
+	w.runAPI, err = runapi.Listen(context.Background(), apiConfig)
 	return err
 }
 
@@ -164,9 +164,9 @@ func (w *wrapper) startRuntime() error {
 	if err != nil {
 		return err
 	}
-	w.address.Bypass(w.config.Adopted()) // initialization also serves unlocked events
-	environ := slices.Concat(w.environ, w.address.Environ(), []string{runtimeAPI + "=" + listener.Addr().String()})
-	runtime, err := start(w.command, environ, w.address.Variable())
+	w.runAPI.Bypass(w.config.Adopted()) // an adopted function may write during initialization
+	environ := slices.Concat(w.environ, w.runAPI.Environ(), []string{runtimeAPI + "=" + listener.Addr().String()})
+	runtime, err := start(w.command, environ, w.runAPI.Variable())
 	if err != nil {
 		return errors.Join(fmt.Errorf("the function's runtime cannot be started: %w", err), listener.Close())
 	}
@@ -181,46 +181,47 @@ func (w *wrapper) startRuntime() error {
 	return nil
 }
 
-// margin returns the fraction of a lease that is reserved for killing the runtime: one second,
-// within bounds that leave a short lease time to renew.
+// margin returns the fraction of a lease that is reserved for killing the runtime. The target
+// is one second. The result stays between 10% and 30%, so that a short lease can still be
+// renewed.
 func margin(lease time.Duration) float64 {
 	return min(max(float64(time.Second)/float64(lease), 0.1), 0.3)
 }
 
 // failInit reports an init error to Lambda and returns it.
-func (w *wrapper) failInit(kind string, why error) error {
-	return errors.Join(why, w.lambda.FailInit(context.Background(), runtimeapi.NewFailure(kind, why.Error())))
+func (w *wrapper) failInit(kind string, cause error) error {
+	return errors.Join(cause, w.lambda.FailInit(context.Background(), runtimeapi.NewFailure(kind, cause.Error())))
 }
 
 // These variables identify unsupported Lambda features.
 const (
-	initialised = "AWS_LAMBDA_INITIALIZATION_TYPE"
-	concurrency = "AWS_LAMBDA_MAX_CONCURRENCY"
+	initializationType = "AWS_LAMBDA_INITIALIZATION_TYPE"
+	concurrency        = "AWS_LAMBDA_MAX_CONCURRENCY"
 )
 
 // configure reads the wrapper's own variables and reports all invalid values.
 func configure(getenv func(string) string) (config trigger.Config, run runapi.Config, err error) {
-	var faults []error
-	fault := func(format string, args ...any) { faults = append(faults, fmt.Errorf(format, args...)) }
+	var errs []error
+	addError := func(format string, args ...any) { errs = append(errs, fmt.Errorf(format, args...)) }
 	if config, err = trigger.Load(getenv); err != nil {
-		faults = append(faults, err)
+		errs = append(errs, err)
 	}
 	if err == nil && config.Settings.FinishWithin > 0 && getenv(describe.Continuations) != "true" {
-		fault("invalid %s: %w", describe.Spec, trigger.ErrNoContinuations)
+		addError("invalid %s: %w", describe.Spec, trigger.ErrNoContinuations)
 	}
 	if final := getenv(describe.Final); final != "" && final != "true" && final != "false" {
-		fault("invalid %s %q: must be true or false", describe.Final, final)
+		addError("invalid %s %q: must be true or false", describe.Final, final)
 	}
 	if fence := getenv(runapi.FenceVariable); run.SetFence(fence) != nil {
-		fault("%s is %q (%w): expected %s", runapi.FenceVariable, fence, run.SetFence(fence), runapi.FenceWant)
+		addError("%s is %q (%w): expected %s", runapi.FenceVariable, fence, run.SetFence(fence), runapi.FenceWant)
 	}
-	if i := getenv(initialised); i == "snap-start" {
-		fault("%s is %q: SnapStart is not supported, because restored environments would share the lock client's state; turn SnapStart off", initialised, i)
+	if i := getenv(initializationType); i == "snap-start" {
+		addError("%s is %q: SnapStart is not supported, because restored environments would share the lock client's state; turn SnapStart off", initializationType, i)
 	}
 	if n := getenv(concurrency); n != "" {
-		if most, err := strconv.Atoi(n); err != nil || most > 1 {
-			fault("%s is %q: expected 1; the wrapper supports only one invocation at a time in each environment", concurrency, n)
+		if limit, err := strconv.Atoi(n); err != nil || limit > 1 {
+			addError("%s is %q: must be 1, because the wrapper supports only one invocation at a time in each environment", concurrency, n)
 		}
 	}
-	return config, run, errors.Join(faults...)
+	return config, run, errors.Join(errs...)
 }

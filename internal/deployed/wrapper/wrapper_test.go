@@ -56,9 +56,9 @@ func TestMain(m *testing.M) {
 
 // cleanUp simulates a function that handles SIGTERM.
 func cleanUp() {
-	told := make(chan os.Signal, 1)
-	signal.Notify(told, syscall.SIGTERM)
-	<-told
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGTERM)
+	<-signals
 	fmt.Println("cleaned up")
 	os.Exit(4)
 }
@@ -76,8 +76,8 @@ func reportInit() int {
 	return 3
 }
 
-// returned is the test handler's response, which echoes its input.
-type returned struct {
+// handlerResponse is the test handler's response, which echoes its input.
+type handlerResponse struct {
 	Event string
 	ID    string
 	ARN   string
@@ -93,11 +93,11 @@ func handle(ctx context.Context, event json.RawMessage) (any, error) {
 	seen++
 	lc, _ := lambdacontext.FromContext(ctx)
 	end, _ := ctx.Deadline()
-	var asked struct{ Do, ID string }
-	_ = json.Unmarshal(event, &asked) // an event need not be an object
-	asked.Do = cmp.Or(asked.Do, strings.TrimPrefix(asked.ID, "do "))
-	fmt.Println("handling:", asked.Do)
-	switch asked.Do {
+	var input struct{ Do, ID string }
+	_ = json.Unmarshal(event, &input) // an event need not be an object
+	input.Do = cmp.Or(input.Do, strings.TrimPrefix(input.ID, "do "))
+	fmt.Println("handling:", input.Do)
+	switch input.Do {
 	case "fail":
 		return nil, messages.InvokeResponse_Error{
 			Message: "no such customer", Type: "CustomerError",
@@ -133,7 +133,7 @@ func handle(ctx context.Context, event json.RawMessage) (any, error) {
 	case "nothing":
 		return nil, nil
 	}
-	return returned{string(event), lc.AwsRequestID, lc.InvokedFunctionArn, time.Until(end), seen, os.Getpid()}, nil
+	return handlerResponse{string(event), lc.AwsRequestID, lc.InvokedFunctionArn, time.Until(end), seen, os.Getpid()}, nil
 }
 
 func callAPI(ctx context.Context, method, url, target, body string) (json.RawMessage, error) {

@@ -34,15 +34,15 @@ func sdks(t *testing.T) []sdk {
 	return all
 }
 
-// shelf is a local DynamoDB server with a lock table and a bills table.
-type shelf struct {
+// database is a local DynamoDB server with a lock table and a bills table.
+type database struct {
 	*locktest.DB
 	url string
 }
 
-func newShelf(t *testing.T, before func(http.Handler) http.Handler) shelf {
+func newDatabase(t *testing.T, before func(http.Handler) http.Handler) database {
 	t.Helper()
-	s := shelf{DB: locktest.New()}
+	s := database{DB: locktest.New()}
 	for table, sortKey := range map[string]string{"locks": "sk", "bills": ""} {
 		key := "pk"
 		if sortKey == "" {
@@ -63,12 +63,12 @@ func newShelf(t *testing.T, before func(http.Handler) http.Handler) shelf {
 }
 
 // bill returns the item with the given ID, or nil.
-func (s shelf) bill(id string) map[string]types.AttributeValue {
+func (s database) bill(id string) map[string]types.AttributeValue {
 	return s.Item("bills", map[string]types.AttributeValue{"id": &types.AttributeValueMemberS{Value: id}})
 }
 
 // environ returns the environment for a function that uses this server.
-func (s shelf) environ(more ...string) []string {
+func (s database) environ(more ...string) []string {
 	return append([]string{
 		"PATH=" + os.Getenv("PATH"), "HOME=/nonexistent", "AWS_REGION=us-east-1", "AWS_DEFAULT_REGION=us-east-1",
 		"AWS_ACCESS_KEY_ID=local", "AWS_SECRET_ACCESS_KEY=local", "AWS_EC2_METADATA_DISABLED=true", "AWS_ENDPOINT_URL_DYNAMODB=" + s.url,
