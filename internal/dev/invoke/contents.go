@@ -35,11 +35,11 @@ func contentsOf(ctx context.Context, client *dynamodb.Client, tables []dynamodb.
 // attribute identifies an attribute across all items of a table.
 type attribute struct{ table, name string }
 
-func (a attribute) String() string { return a.name + " of " + a.table }
+func (a attribute) String() string { return a.name + " of table " + a.table }
 
-// changing returns the attributes whose values differ between a and b. After two identical
+// varyingAttributes returns the attributes whose values differ between a and b. After two identical
 // runs, these are timestamps and random values.
-func changing(a, b contents) (all []attribute) {
+func varyingAttributes(a, b contents) (all []attribute) {
 	known := map[attribute]bool{}
 	for _, tables := range []contents{a, b} {
 		for table, items := range tables {
@@ -50,9 +50,9 @@ func changing(a, b contents) (all []attribute) {
 			}
 		}
 	}
-	for of := range known {
-		if !slices.Equal(a.values(of), b.values(of)) {
-			all = append(all, of)
+	for attr := range known {
+		if !slices.Equal(a.values(attr), b.values(attr)) {
+			all = append(all, attr)
 		}
 	}
 	slices.SortFunc(all, func(x, y attribute) int { return strings.Compare(x.String(), y.String()) })
@@ -60,9 +60,9 @@ func changing(a, b contents) (all []attribute) {
 }
 
 // values returns the attribute's value in every item, sorted.
-func (c contents) values(of attribute) (all []string) {
-	for _, item := range c[of.table] {
-		all = append(all, text(item[of.name]))
+func (c contents) values(attr attribute) (all []string) {
+	for _, item := range c[attr.table] {
+		all = append(all, text(item[attr.name]))
 	}
 	slices.Sort(all)
 	return all
@@ -77,15 +77,15 @@ func text(value any) string {
 func difference(want, got contents, ignored []attribute) string {
 	var found []string
 	for _, table := range slices.Sorted(maps.Keys(merged(want, got))) {
-		more, less := got.items(table, ignored), want.items(table, ignored)
-		for item, n := range less {
-			both := min(n, more[item])
-			less[item], more[item] = n-both, more[item]-both
+		extra, missing := got.items(table, ignored), want.items(table, ignored)
+		for item, n := range missing {
+			both := min(n, extra[item])
+			missing[item], extra[item] = n-both, extra[item]-both
 		}
 		for _, side := range []struct {
 			has   string
 			items map[string]int
-		}{{"has", more}, {"lacks", less}} {
+		}{{"has", extra}, {"lacks", missing}} {
 			for _, item := range slices.Sorted(maps.Keys(side.items)) {
 				if side.items[item] > 0 {
 					found = append(found, fmt.Sprintf("%s %s %.300s", table, side.has, item))
@@ -93,9 +93,9 @@ func difference(want, got contents, ignored []attribute) string {
 			}
 		}
 	}
-	const most = 4
-	if more := len(found) - most; more > 0 {
-		found = append(found[:most], fmt.Sprintf("%d more", more))
+	const maxListed = 4
+	if extra := len(found) - maxListed; extra > 0 {
+		found = append(found[:maxListed], fmt.Sprintf("%d more", extra))
 	}
 	return strings.Join(found, ", ")
 }

@@ -31,23 +31,23 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	var undisturbed [2]trial
-	for i := range undisturbed {
-		if undisturbed[i], err = o.crashAfter(ctx, 0, input); err != nil {
+	var baseline [2]trial
+	for i := range baseline {
+		if baseline[i], err = o.crashAfter(ctx, 0, input); err != nil {
 			return false, err
 		}
-		if last := undisturbed[i].last; !o.completed(last) {
+		if last := baseline[i].last; !o.completed(last) {
 			spec := o.Functions[0].Spec
 			return false, errors.Join(fmt.Errorf("%w (Retries is %d, FinishWithin is %s)", errBaselineFailed, spec.Retries, spec.FinishWithin), o.printResponse(last))
 		}
 	}
-	writes := undisturbed[0].writes
+	writes := baseline[0].writes
 	if len(writes) == 0 {
 		return false, errNoWrites
 	}
-	want, differing := undisturbed[0].tables, changing(undisturbed[0].tables, undisturbed[1].tables)
-	for _, of := range differing {
-		fmt.Fprintf(o.Response, "%s is not compared: its value changes with every run\n", of)
+	want, differing := baseline[0].tables, varyingAttributes(baseline[0].tables, baseline[1].tables)
+	for _, attr := range differing {
+		fmt.Fprintf(o.Response, "attribute %s is not compared, because its value differs between identical runs\n", attr)
 	}
 	ok = true
 	for n := 1; n <= len(writes); n++ {
@@ -58,8 +58,8 @@ func Crashes(ctx context.Context, o Options) (ok bool, err error) {
 		verdict := "recovered"
 		if !o.completed(got.last) {
 			ok, verdict = false, "the next run did not complete: "+show.CleanJSON(bytes.TrimSpace(got.last.Payload))
-		} else if wrong := difference(want, got.tables, differing); wrong != "" {
-			ok, verdict = false, "wrong data after recovery: "+show.Clean(wrong)
+		} else if diff := difference(want, got.tables, differing); diff != "" {
+			ok, verdict = false, "wrong data after recovery: "+show.Clean(diff)
 		}
 		fmt.Fprintf(o.Response, "killed after write %d of %d, %s: %s\n", n, len(writes), writes[n-1], verdict)
 	}

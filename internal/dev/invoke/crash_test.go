@@ -39,10 +39,10 @@ func write(ctx context.Context, client *dynamodb.Client, table, kind string) err
 
 func TestCrashesDetectsNonIdempotentWrite(t *testing.T) {
 	for _, kind := range []string{"set", "add"} {
-		repository := acme(t)
-		repository.Functions[0].Env["WRITES"] = kind
+		proj := newProject(t)
+		proj.Functions[0].Env["WRITES"] = kind
 		var log, response bytes.Buffer
-		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Response: &response})
+		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: proj}, Log: &log, Response: &response})
 		golden.Text(t, response.String(), kind)
 		if err != nil || ok != (kind == "set") {
 			t.Errorf("%s: got %v, %v", kind, ok, err)
@@ -53,7 +53,7 @@ func TestCrashesDetectsNonIdempotentWrite(t *testing.T) {
 func TestCrashesRejectsUntestableJob(t *testing.T) {
 	for event, want := range map[string]error{`{}`: errNoWrites, `{"fail":true}`: errBaselineFailed} {
 		var log, response bytes.Buffer
-		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: acme(t)}, Event: event, Log: &log, Response: &response})
+		ok, err := Crashes(t.Context(), Options{Options: playground.Options{Project: newProject(t)}, Event: event, Log: &log, Response: &response})
 		if ok || !errors.Is(err, want) {
 			t.Errorf("%s: %v, %v", event, ok, err)
 		}
@@ -67,9 +67,9 @@ func TestDifference(t *testing.T) {
 	}
 	two := contents{"stock": {item("a", "1"), item("b", "2")}}
 	for _, c := range []struct {
-		got  contents
-		but  []attribute
-		want string
+		got     contents
+		ignored []attribute
+		want    string
 	}{
 		{contents{"stock": {item("b", "2"), item("a", "1")}}, nil, ""},
 		{contents{"stock": {item("a", "3"), item("b", "2")}}, []attribute{{"stock", "at"}}, ""},
@@ -77,8 +77,8 @@ func TestDifference(t *testing.T) {
 		{contents{"orders": {item("a", "1")}}, []attribute{{"stock", "at"}}, `orders has {"at":{"S":"1"},"id":{"S":"a"}}, stock lacks {"id":{"S":"a"}}, stock lacks {"id":{"S":"b"}}`},
 		{contents{"orders": {item("a", "1"), item("b", "1"), item("c", "1"), item("d", "1")}}, nil, "2 more"},
 	} {
-		if got := difference(two, c.got, c.but); got != c.want && (c.want != "2 more" || !strings.HasSuffix(got, ", 2 more")) {
-			t.Errorf("%v: got %s\nexpected %s", c.got, got, c.want)
+		if got := difference(two, c.got, c.ignored); got != c.want && (c.want != "2 more" || !strings.HasSuffix(got, ", 2 more")) {
+			t.Errorf("%v: got %s\nwant %s", c.got, got, c.want)
 		}
 	}
 }

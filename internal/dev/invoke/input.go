@@ -52,20 +52,20 @@ func read(event string, due time.Time, maxAge time.Duration) ([]byte, error) {
 		return nil, fmt.Errorf("event %q not found: expected JSON such as {}, a file path, or a sample%s", event, sampleNames())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("the event: %w", err)
+		return nil, fmt.Errorf("read event: %w", err)
 	}
 	return fromText("the event file "+event, file)
 }
 
 // fromText validates and trims JSON.
-func fromText(of, text string) ([]byte, error) {
+func fromText(source, text string) ([]byte, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
-		return nil, fmt.Errorf("%s is empty: write {} for a run without a tick", of)
+		return nil, fmt.Errorf("%s is empty: use {} for a run without a tick", source)
 	}
 	var value any
 	if err := json.Unmarshal([]byte(text), &value); err != nil {
-		return nil, fmt.Errorf("%s is not valid JSON, %w", of, textfile.ExplainJSONError(text, err))
+		return nil, fmt.Errorf("%s is not valid JSON: %w", source, textfile.ExplainJSONError(text, err))
 	}
 	return []byte(text), nil
 }
@@ -101,7 +101,8 @@ func sampleNames() string {
 }
 
 // LastDue returns the job's most recent tick. It returns now, in whole seconds, if the job has
-// no schedule, has never been due, or uses a rate, whose phase only EventBridge knows.
+// no schedule or has never been due. It also returns now for a rate schedule, because only
+// EventBridge knows when such a schedule started.
 func LastDue(spec job.Spec, now time.Time) (time.Time, error) {
 	now = now.UTC().Truncate(time.Second)
 	if spec.Schedule == "" {

@@ -62,27 +62,27 @@ func function(ctx context.Context, input json.RawMessage) (map[string]any, error
 	return map[string]any{"input": input, "key": out.Table.KeySchema[0].AttributeName, "extra": os.Getenv("EXTRA"), "minutes": int(time.Until(deadline).Minutes())}, nil
 }
 
-// acme returns a project with the test function and its table.
-func acme(t *testing.T) (repository project.Project) {
+// newProject returns a project with the test function and its table.
+func newProject(t *testing.T) (proj project.Project) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	repository.Functions = []project.Function{{
+	proj.Functions = []project.Function{{
 		Spec: job.Spec{Name: "acme.stock-count", Timeout: 5*time.Minute + time.Second}, Bootstrap: self,
 		Env: map[string]string{"STOCK_TABLE": "stock", "EXTRA": "more\u009b"},
 	}}
-	repository.Tables = []dynamodb.CreateTableInput{{
+	proj.Tables = []dynamodb.CreateTableInput{{
 		TableName: aws.String("stock"), BillingMode: types.BillingModePayPerRequest,
 		AttributeDefinitions: []types.AttributeDefinition{{AttributeName: aws.String("sku"), AttributeType: types.ScalarAttributeTypeS}},
 		KeySchema:            []types.KeySchemaElement{{AttributeName: aws.String("sku"), KeyType: types.KeyTypeHash}},
 	}}
-	return repository
+	return proj
 }
 
 func TestLocalInvokesFunctionWithTables(t *testing.T) {
-	repository := acme(t)
+	proj := newProject(t)
 	for event, want := range map[string]struct {
 		ok       bool
 		response string
@@ -91,7 +91,7 @@ func TestLocalInvokesFunctionWithTables(t *testing.T) {
 		`{"fail":true}`:                   {false, `{"errorMessage":"out of luck","errorType":"errorString"}` + "\n"},
 	} {
 		var log, response bytes.Buffer
-		ok, err := Local(t.Context(), Options{Options: playground.Options{Project: repository}, Event: event, Log: &log, Response: &response})
+		ok, err := Local(t.Context(), Options{Options: playground.Options{Project: proj}, Event: event, Log: &log, Response: &response})
 		if err != nil || ok != want.ok || response.String() != want.response || !strings.HasPrefix(log.String(), `the function says hello\x1b[2J`+"\n") {
 			t.Errorf("%s: %v, %v, response %s, log %s", event, ok, err, &response, &log)
 		}
@@ -99,19 +99,19 @@ func TestLocalInvokesFunctionWithTables(t *testing.T) {
 }
 
 func TestDatesRunsTicksUntilFailure(t *testing.T) {
-	repository := acme(t)
-	repository.Functions[0].Spec.Schedule, repository.Functions[0].Spec.Lease = "cron(0 2 1 * ? *)", time.Second
+	proj := newProject(t)
+	proj.Functions[0].Spec.Schedule, proj.Functions[0].Spec.Lease = "cron(0 2 1 * ? *)", time.Second
 	for fails, want := range map[string]struct {
 		responses int
-		said      string
+		log       string
 	}{
 		"never":      {3, "3 of 3: 2031-02-01 02:00 UTC"},
 		"2031-01-01": {2, "stopped at tick 2031-01-01 02:00 UTC"},
 	} {
-		repository.Functions[0].Env["FAILS"] = fails
+		proj.Functions[0].Env["FAILS"] = fails
 		var log, response bytes.Buffer
-		ok, err := Dates(t.Context(), Options{Options: playground.Options{Project: repository}, Log: &log, Response: &response}, playground.Dates{From: "2030-12-01", To: "2031-02-28"})
-		if err != nil || ok != (fails == "never") || strings.Count(response.String(), "\n") != want.responses || !strings.Contains(log.String(), want.said) {
+		ok, err := Dates(t.Context(), Options{Options: playground.Options{Project: proj}, Log: &log, Response: &response}, playground.Dates{From: "2030-12-01", To: "2031-02-28"})
+		if err != nil || ok != (fails == "never") || strings.Count(response.String(), "\n") != want.responses || !strings.Contains(log.String(), want.log) {
 			t.Errorf("fails %s: %v, %v, responses %s, log %s", fails, ok, err, &response, &log)
 		}
 	}

@@ -49,7 +49,7 @@ func startJob(mode string) {
 func jobOptions(t *testing.T, mode string) (o Options, log, response *bytes.Buffer) {
 	t.Helper()
 	log, response = new(bytes.Buffer), new(bytes.Buffer)
-	o = Options{Options: playground.Options{Project: acme(t)}, Log: log, Response: response}
+	o = Options{Options: playground.Options{Project: newProject(t)}, Log: log, Response: response}
 	o.Functions[0].Spec, o.Functions[0].Env["JOB_MODE"] = reportSpec, mode
 	return o, log, response
 }

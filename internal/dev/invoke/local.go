@@ -48,7 +48,7 @@ func Local(ctx context.Context, o Options) (ok bool, err error) {
 		case run.Yielded:
 			fmt.Fprintln(o.Log, "The run yielded.", run.Why)
 		case run.Outcome == string(singleton.Continued):
-			fmt.Fprintf(o.Log, "The tick was not completed before FinishWithin ended (%s).\n", spec.FinishWithin)
+			fmt.Fprintf(o.Log, "The tick did not complete within the FinishWithin limit of %s.\n", spec.FinishWithin)
 			return false, printErr
 		}
 		return result.FunctionError == "", printErr
@@ -78,9 +78,9 @@ func Dates(ctx context.Context, o Options, d playground.Dates) (ok bool, err err
 		var current, total, invocations int
 		var failed bool
 		err := p.SimulateDates(ctx, o.Functions[0].Spec.Name, d, playground.Progress{
-			Begins: func(n, of int, tick string) {
-				current, total = n, of
-				fmt.Fprintf(o.Log, "%d of %d: %s\n", n, of, tick)
+			Begins: func(n, count int, tick string) {
+				current, total = n, count
+				fmt.Fprintf(o.Log, "%d of %d: %s\n", n, count, tick)
 			},
 			Ended: func(result lambda.Result) {
 				invocations++
@@ -118,16 +118,16 @@ func (o Options) withPlayground(ctx context.Context, do func(context.Context, *p
 	}
 	o.OnLambdaEvent = (&logPrinter{out: o.Log, pending: map[string][]string{}}).observe
 	o.Listen = "127.0.0.1:0"
-	p, over, err := playground.Open(ctx, o.Options)
+	p, runCtx, err := playground.Open(ctx, o.Options)
 	if err != nil {
 		return false, err
 	}
-	ok, err = do(over, p)
-	if closing := p.Close(context.WithoutCancel(ctx)); err == nil {
-		err = closing
+	ok, err = do(runCtx, p)
+	if closeErr := p.Close(context.WithoutCancel(ctx)); err == nil {
+		err = closeErr
 	}
-	if over.Err() != nil && !errors.Is(context.Cause(over), context.Canceled) {
-		return false, context.Cause(over)
+	if runCtx.Err() != nil && !errors.Is(context.Cause(runCtx), context.Canceled) {
+		return false, context.Cause(runCtx)
 	}
 	return ok && err == nil, err
 }

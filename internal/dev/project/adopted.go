@@ -79,7 +79,7 @@ func (in *input) applyTriggers(c command, o Options) (all []command) {
 	name := c.spec.Name
 	j := in.schema.Jobs[name]
 	a := j.Adoption
-	if keeps := c.typed && o.KeepEvent || !c.typed && a != nil; !keeps {
+	if keeps := c.fromFlag && o.KeepEvent || !c.fromFlag && a != nil; !keeps {
 		if c.spec.Timeout != 0 { // a shorter timeout applies after validation
 			c.spec.Timeout = max(c.spec.Timeout, o.Timeout)
 		}
@@ -91,11 +91,11 @@ func (in *input) applyTriggers(c command, o Options) (all []command) {
 	if a == nil {
 		a = &schema.Adoption{Triggers: []schema.Trigger{{Name: name, Resource: name}}}
 		if c.event != nil {
-			c.err = errors.New("--keep-event cannot be used for a job whose template adds the tick to its input")
+			c.err = errors.New("--keep-event cannot be used for a job whose template already sends solotick's tick event")
 		}
 	}
 	flags := o.templateFlags()
-	if c.typed {
+	if c.fromFlag {
 		flags = append(flags, "--keep-event")
 		for _, text := range o.Commands {
 			flags = append(flags, "--command", text)
@@ -132,11 +132,11 @@ func (c *command) adopt(function *schema.Adoption, inputs string, o Options) (er
 		return err
 	}
 	preview := !function.Installed && inputs == ""
-	if note := guaranteeNote(a, function.Triggers, preview); note != "" {
+	for _, note := range guaranteeNotes(a, function.Triggers, preview) {
 		c.notes = append(c.notes, c.spec.Name+": "+note)
 	}
 	if other := sharesLock(a, function.Triggers); other != "" {
-		c.notes = append(c.notes, fmt.Sprintf("%s: warning: on AWS it shares a lock with %s, so only one of them runs if both have the same tick. To run both, add a field that distinguishes their inputs.", c.spec.Name, other))
+		c.notes = append(c.notes, fmt.Sprintf("%s: warning: on AWS, this schedule shares a lock with %s. If both are due at the same time, only one runs. To run both, add a field that distinguishes their inputs.", c.spec.Name, other))
 	}
 	if preview {
 		a.Env[trigger.InputsVariable] = declaration(a.Trigger)
@@ -149,7 +149,8 @@ func (c *command) adopt(function *schema.Adoption, inputs string, o Options) (er
 	}
 	spec, err := a.Config.Spec(c.spec.Name, cmp.Or(o.Timeout, c.spec.Timeout, job.DefaultTimeout))
 	if short, ok := errors.AsType[*trigger.TimeoutError](err); ok && !function.Installed && o.Timeout == 0 && o.Lease == 0 {
-		// Lambda's default timeout is too short, so many functions could not be tried at all.
+		// Lambda's default timeout is too short for the lock. Raise it locally, so that users can
+		// try a function before they change its template.
 		c.notes = append(c.notes, fmt.Sprintf("%s: warning: %v before you deploy the wrapper. Local runs use %s.", a.Function, err, short.Min))
 		spec, err = a.Config.Spec(c.spec.Name, short.Min)
 	}
@@ -207,38 +208,41 @@ func declaration(triggers ...schema.Trigger) string {
 	return "[" + strings.Join(inputs, ",") + "]"
 }
 
-// guaranteeNote explains a guarantee that is weaker than once per tick, and how to improve it.
-// In a preview, the local run declares the input although the template does not.
-func guaranteeNote(a *Adopted, all []schema.Trigger, preview bool) string {
+// guaranteeNotes explains a guarantee that is weaker than once per tick, and how to improve it.
+// preview means that the local run adds the input to SOLOTICK_INPUTS although the template
+// does not.
+func guaranteeNotes(a *Adopted, all []schema.Trigger, preview bool) []string {
 	g, stuck := guarantee(a.Config, a.Trigger)
 	if g == trigger.OncePerTick || a.Trigger.InputErr != nil {
-		return ""
+		return nil
 	}
-	const weak = "runs one at a time, but a repeated delivery runs again, because its input has no tick."
-	risk := "passes through without the lock"
+	const weak = "runs do not overlap, but a duplicate delivery runs again, because the input has no tick."
+	risk := "this schedule runs without the lock"
 	if stuck {
-		risk = "has a constant time and runs only once"
+		risk = "this schedule runs only once, because its input has a constant time,"
 	}
-	declare := fmt.Sprintf("its scheduled input %s unless you set %s: %s (use the deployed values of any references)", risk, trigger.InputsVariable, yamlString(declaration(all...)))
-	note := "warning: " + declare
+	declare := fmt.Sprintf("%s unless you set %s: %s (use the deployed values of any references)", risk, trigger.InputsVariable, yamlString(declaration(all...)))
+	lines := []string{"warning: " + declare}
 	switch {
 	case g == trigger.OneAtATime:
-		note = weak
+		lines = []string{weak}
 	case declaration(a.Trigger) == "":
-		note = "warning: its input changes with each delivery, so its runs can overlap on AWS. Only the time may vary."
+		lines = []string{"warning: runs can overlap on AWS, because the input changes with each delivery. Only the scheduled time may vary."}
 	case preview:
-		note = weak + "\n\tWarning: on AWS, " + declare
+		lines = []string{weak, "warning: on AWS, " + declare}
 	}
-	return note + "\n\tFor once per tick, " + tickChange(a.Trigger)
+	return append(lines, tickChange(a.Trigger)...)
 }
 
-// tickChange returns the template change that adds the scheduled time to an input.
-func tickChange(t schema.Trigger) string {
+// tickChange describes the template change that adds the scheduled time to an input.
+func tickChange(t schema.Trigger) []string {
 	if t.Scheduler {
-		return `add "tick": "<aws.scheduler.scheduled-time>" to the input, which must be an object.`
+		return []string{`to run once per tick, make the input a JSON object with "tick": "<aws.scheduler.scheduled-time>".`}
 	}
-	return `add a tick to the input, which must be an object. In an AWS::Events::Rule target, use InputTransformer: {InputPathsMap: {time: $.time}, InputTemplate: '{"tick": <time>, ...}'}. ` +
-		`In a SAM event, use Type: ScheduleV2 and "tick": "<aws.scheduler.scheduled-time>".`
+	return []string{
+		`to run a SAM event once per tick, use Type: ScheduleV2 and an input object with "tick": "<aws.scheduler.scheduled-time>".`,
+		`to run an AWS::Events::Rule target once per tick, use InputTransformer: {InputPathsMap: {time: $.time}, InputTemplate: '{"tick": <time>, ...}'}.`,
+	}
 }
 
 func yamlString(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
@@ -254,7 +258,7 @@ func (c *command) mergeTrigger(triggers []schema.Trigger) {
 	t := triggers[0]
 	fields, isObject := t.Fields()
 	_, reserved := manifest.Job{Event: fields}.Input([]byte("{}"))
-	effect := "sends a tick event that overwrites the fields tick, attempt and execution_id, and wraps the response"
+	effect := "overwrites the input fields tick, attempt and execution_id, and wraps the response in a run result"
 	if len(triggers) > 1 || !isObject || reserved != nil {
 		effect = "cannot use the template's schedules and inputs, and sends only a tick"
 	} else {
@@ -262,6 +266,6 @@ func (c *command) mergeTrigger(triggers []schema.Trigger) {
 	}
 	c.notes = append(c.notes, fmt.Sprintf("%s: --command %s: add --keep-event to run the function unchanged", c.spec.Name, effect))
 	if t.Off != nil {
-		c.notes = append(c.notes, fmt.Sprintf("%s: --command ignores this: %v", c.spec.Name, t.Off))
+		c.notes = append(c.notes, fmt.Sprintf("%s: without --keep-event, --command ignores that the schedule is off: %v", c.spec.Name, t.Off))
 	}
 }

@@ -14,8 +14,8 @@ const sampleEvent = `{"tick":"2025-01-01T02:00:00Z"}`
 // scheduledProject creates a project whose function Job has one schedule.
 func scheduledProject(t *testing.T, input, variables string) Options {
 	t.Helper()
-	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
-	elsewhere(t, map[string]string{"template.yaml": `
+	installExecutables(t, map[string]string{"python3": "#!/bin/sh\n"})
+	nonGoProject(t, map[string]string{"template.yaml": `
 Resources:
   Job:
     Type: AWS::Serverless::Function
@@ -93,8 +93,8 @@ func TestLoadRejectsInvalidParameter(t *testing.T) {
 }
 
 func TestLoadRunsCDKAsset(t *testing.T) {
-	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
-	root := elsewhere(t, map[string]string{"cdk.json": "{}", "cdk.out/asset.0ab1/app.py": "", "cdk.out/a.template.json": `{"Resources": {
+	installExecutables(t, map[string]string{"python3": "#!/bin/sh\n"})
+	root := nonGoProject(t, map[string]string{"cdk.json": "{}", "cdk.out/asset.0ab1/app.py": "", "cdk.out/a.template.json": `{"Resources": {
 		"F": {"Type": "AWS::Lambda::Function", "Properties": {"Runtime": "python3.13", "Handler": "app.handler", "Timeout": 30, "Code": {"S3Key": "0ab1.zip"}}},
 		"R": {"Type": "AWS::Events::Rule", "Properties": {"ScheduleExpression": "rate(1 hour)", "Targets": [{"Arn": {"Fn::GetAtt": ["F", "Arn"]}}]}}}}`})
 	if _, err := load(t, Options{}); err == nil || !strings.Contains(err.Error(), "--schema cdk.out/") {
@@ -120,11 +120,11 @@ func TestLoadWarnsAboutSchedulesThatShareALock(t *testing.T) {
 func TestLoadFindsSoleTemplate(t *testing.T) {
 	scheduledProject(t, "", "")
 	text := readAll("template.yaml")
-	elsewhere(t, map[string]string{"cloudformation/stack.yml": text, "other-project/stack.yml": text, "package.json": "{}"})
+	nonGoProject(t, map[string]string{"cloudformation/stack.yml": text, "other-project/stack.yml": text, "package.json": "{}"})
 	if p, err := load(t, Options{}); err != nil || p.Functions[0].Name() != "Job" {
 		t.Errorf("one template: got %+v, %v", p, err)
 	}
-	elsewhere(t, map[string]string{"a.yaml": text, "b.template": text})
+	nonGoProject(t, map[string]string{"a.yaml": text, "b.template": text})
 	if _, err := load(t, Options{}); err == nil || !strings.Contains(err.Error(), "--schema a.yaml or --schema b.template") {
 		t.Errorf("two templates: got %v", err)
 	}

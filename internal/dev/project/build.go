@@ -23,9 +23,11 @@ import (
 	"github.com/solotick/solotick/internal/version"
 )
 
-// moduleJobs builds the module's programs and describes any that changed. A program that does
-// not compile gets a note instead of a description. Jobs with unchanged names come first, so
-// that a copy of a job's directory cannot take the original's name.
+// moduleJobs builds the module's programs and reads the job description of each changed
+// program. A program that does not compile gets a note instead of a description.
+//
+// Jobs that kept their names are listed first. If the user copies a job's directory, the copy
+// is then rejected as the duplicate, not the original.
 func (l *loader) moduleJobs(ctx context.Context) (jobs []program, err error) {
 	found, jobs, err := l.findPackages(ctx)
 	if err != nil {
@@ -102,9 +104,9 @@ func (l *loader) cache() (string, error) {
 	return filepath.Join(user, "solotick", "programs"), nil
 }
 
-// keep writes a file to the shared cache and returns its path. Each version has a separate
+// cacheFile writes a file to the shared cache and returns its path. Each version has a separate
 // path, because another solotick process may be using an older version.
-func (l *loader) keep(name string, content []byte) (string, error) {
+func (l *loader) cacheFile(name string, content []byte) (string, error) {
 	cache, err := l.cache()
 	if err != nil {
 		return "", err
@@ -172,11 +174,11 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 	}
 	var errs []error
 	for i, round := range rounds {
-		folder := filepath.Join(l.dir, strconv.Itoa(i+1))
-		together := l.compile(ctx, folder, round...)
+		dir := filepath.Join(l.dir, strconv.Itoa(i+1))
+		roundErr := l.compile(ctx, dir, round...)
 		for _, p := range round {
-			if together != nil { // another package may have caused the failure
-				if err := l.compile(ctx, folder, p); err != nil {
+			if roundErr != nil { // another package may have caused the failure
+				if err := l.compile(ctx, dir, p); err != nil {
 					broken, errs = append(broken, brokenProgram(p.ImportPath, err)), append(errs, err)
 					continue
 				}
@@ -185,7 +187,7 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 			own, name := fmt.Sprintf("%.4x", sha256.Sum256([]byte(p.ImportPath))), executable(p.ImportPath)
 			built = append(built, program{
 				name: p.ImportPath, named: p.named(), dir: p.Dir, about: packagePreamble.ReplaceAllString(p.Doc, ""),
-				built: filepath.Join(folder, name), installed: filepath.Join(l.dir, "play", own, name),
+				built: filepath.Join(dir, name), installed: filepath.Join(l.dir, "play", own, name),
 			})
 		}
 	}
@@ -201,13 +203,13 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 // packagePreamble matches the conventional opening of a package comment.
 var packagePreamble = regexp.MustCompile(`^(Command \S+|Package main) `)
 
-func (l *loader) compile(ctx context.Context, folder string, packages ...goPackage) error {
+func (l *loader) compile(ctx context.Context, dir string, packages ...goPackage) error {
 	// Omit VCS stamping so that a commit does not change the binaries.
 	args := []string{"build", "-buildvcs=false", "-ldflags=-s -w"}
 	if l.Debug { // dependencies stay optimized, which reuses the build cache
 		args[2] = "-gcflags=" + l.module.Path + "/...=-N -l"
 	}
-	args = append(args, "-o", folder+string(filepath.Separator), "--")
+	args = append(args, "-o", dir+string(filepath.Separator), "--")
 	for _, p := range packages {
 		args = append(args, p.ImportPath)
 	}
@@ -270,8 +272,8 @@ func newerRelease(functions []Function, own string) string {
 		if err != nil {
 			continue // not a Go binary
 		}
-		if of := version.Of(info, version.Module); version.Older(own, of) {
-			return fmt.Sprintf("This solotick is %s, but %s is built with %s. To upgrade, run: go install %s/cmd/solotick@%s", own, f.Spec.Name, of, version.Module, of)
+		if builtWith := version.Of(info, version.Module); version.Older(own, builtWith) {
+			return fmt.Sprintf("This solotick is %s, but %s is built with %s. To upgrade, run: go install %s/cmd/solotick@%s", own, f.Spec.Name, builtWith, version.Module, builtWith)
 		}
 	}
 	return ""

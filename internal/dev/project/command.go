@@ -61,7 +61,7 @@ const (
 	nodeClient   = "aws-lambda-ric"
 )
 
-var installs = map[string]string{
+var installHints = map[string]string{
 	pythonClient: "pip install " + pythonClient,
 	"node":       "install Node.js 20 or newer",
 }
@@ -98,15 +98,15 @@ func languageOf(name string) (language string, client []string) {
 
 // command is a non-Go job. Its command line starts a runtime client and ends with the handler.
 type command struct {
-	spec    job.Spec
-	words   []string       // nil if the runtime client is unknown
-	typed   bool           // from --command
-	folder  string         // code directory
-	code    schema.Wrapped // from the template, if any
-	event   map[string]any
-	adopted *Adopted
-	notes   []string
-	err     error // why the function cannot run
+	spec     job.Spec
+	words    []string       // nil if the runtime client is unknown
+	fromFlag bool           // from --command
+	dir      string         // code directory
+	code     schema.Wrapped // from the template, if any
+	event    map[string]any
+	adopted  *Adopted
+	notes    []string
+	err      error // why the function cannot run
 }
 
 // named reports whether a name selects the job. A function's name selects all its schedules.
@@ -119,23 +119,23 @@ const wantCommand = "expected NAME=COMMAND or FILE=COMMAND, such as functions/di
 // parseCommand parses a --command value. The part before "=" is either a job name or a
 // settings file. A settings file also selects the code directory.
 func parseCommand(text string) (c command, err error) {
-	of, line, _ := strings.Cut(text, "=")
-	if of = strings.TrimSpace(of); of == "" || strings.TrimSpace(line) == "" {
+	target, line, _ := strings.Cut(text, "=")
+	if target = strings.TrimSpace(target); target == "" || strings.TrimSpace(line) == "" {
 		return c, fmt.Errorf("invalid --command %q: %s", text, wantCommand)
 	}
 	if c.words, err = shellwords.Parse(line); err != nil || len(c.words) == 0 {
 		return c, fmt.Errorf("invalid --command %q: unclosed quote or multiple commands; %s", line, wantCommand)
 	}
-	c.spec.Name, c.typed = of, true
-	if filepath.Ext(of) == ".json" {
-		if c.spec, err = readSpec(of); err != nil {
+	c.spec.Name, c.fromFlag = target, true
+	if filepath.Ext(target) == ".json" {
+		if c.spec, err = readSpec(target); err != nil {
 			return c, fmt.Errorf("--command: %w", err)
 		}
 		if c.spec.Name == "" {
-			return c, fmt.Errorf("%s has no name: add one, such as %q", of, filepath.Base(filepath.Dir(of)))
+			return c, fmt.Errorf("%s has no job name: add a field such as \"name\": %q", target, filepath.Base(filepath.Dir(target)))
 		}
 	}
-	c.folder, err = filepath.Abs(filepath.Dir(of))
+	c.dir, err = filepath.Abs(filepath.Dir(target))
 	return c, err
 }
 
@@ -151,7 +151,8 @@ func readSpec(path string) (spec job.Spec, err error) {
 	return spec, err
 }
 
-// readCommands combines --command with the templates' functions. A command's own settings win.
+// readCommands combines --command with the templates' functions. A command's settings override
+// the template's settings.
 func (in *input) readCommands(o Options) error {
 	var errs []error
 	all := map[string]command{}
@@ -166,9 +167,9 @@ func (in *input) readCommands(o Options) error {
 	inGo := o.PrebuiltDir != "" || checkInModule() == nil
 	for _, name := range slices.Sorted(maps.Keys(in.schema.Jobs)) {
 		j := in.schema.Jobs[name]
-		c, typed := all[name]
+		c, fromFlag := all[name]
 		switch a := j.Adoption; {
-		case typed:
+		case fromFlag:
 		case j.Wrapped == nil:
 			continue
 		case inGo && a != nil && !a.Source && !a.Installed: // may be one of the Go programs
@@ -198,7 +199,7 @@ func (in *input) readCommands(o Options) error {
 
 // deployedCommand returns the command that Lambda would run for a template's function.
 func deployedCommand(name string, j schema.Job) command {
-	c := command{spec: j.Spec, folder: j.Wrapped.Code, err: j.Wrapped.Err}
+	c := command{spec: j.Spec, dir: j.Wrapped.Code, err: j.Wrapped.Err}
 	c.spec.Name = name
 	if _, client := languageOf(j.Wrapped.Runtime); client != nil && j.Wrapped.Handler != "" {
 		c.words = append(slices.Clone(client), j.Wrapped.Handler)
@@ -210,10 +211,10 @@ func deployedCommand(name string, j schema.Job) command {
 // that cannot run gets a note with the reason.
 func (l *loader) commands(ctx context.Context) (all []program) {
 	for _, c := range l.input.commands {
-		if len(l.Packages) > 0 && !slices.ContainsFunc(l.Packages, func(pattern string) bool { return matchesFolder(pattern, c.folder) }) {
+		if len(l.Packages) > 0 && !slices.ContainsFunc(l.Packages, func(pattern string) bool { return matchesDir(pattern, c.dir) }) {
 			continue
 		}
-		p := program{name: c.spec.Name, dir: c.folder, built: l.Wrapper, files: snapshot{}}
+		p := program{name: c.spec.Name, dir: c.dir, built: l.Wrapper, files: snapshot{}}
 		p.files.addFunction(c)
 		p.selected = c.named(l.Only)
 		if l.Only == "" || p.selected { // check only the runtimes that will be used
@@ -230,11 +231,11 @@ func (l *loader) commands(ctx context.Context) (all []program) {
 	return all
 }
 
-// matchesFolder reports whether a package pattern matches a directory.
-func matchesFolder(pattern, folder string) bool {
+// matchesDir reports whether a package pattern matches a directory.
+func matchesDir(pattern, dir string) bool {
 	root, below := strings.CutSuffix(pattern, "...")
 	root, err := filepath.Abs(root)
-	return err == nil && (root == folder || below && strings.HasPrefix(folder, strings.TrimSuffix(root, "/")+"/"))
+	return err == nil && (root == dir || below && strings.HasPrefix(dir, strings.TrimSuffix(root, "/")+"/"))
 }
 
 // wantsPackages reports whether Go packages must also be searched. It removes directories that
@@ -250,7 +251,7 @@ func (l *loader) wantsPackages(commands []program) bool {
 	l.goPackages = slices.DeleteFunc(slices.Clone(l.Packages), func(pattern string) bool {
 		return slices.ContainsFunc(commands, func(p program) bool {
 			programs, _ := filepath.Glob(filepath.Join(p.dir, "*.go")) // a directory name that is an invalid pattern matches nothing
-			return !strings.HasSuffix(pattern, "...") && matchesFolder(pattern, p.dir) && programs == nil
+			return !strings.HasSuffix(pattern, "...") && matchesDir(pattern, p.dir) && programs == nil
 		})
 	})
 	return len(l.goPackages) > 0
@@ -264,15 +265,15 @@ func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 		}
 		return nil, err
 	}
-	name, handler, search := c.words[0], c.words[len(c.words)-1], c.folder
-	if c.code.Inline != "" && !c.typed { // the code is in the cache, far from the project's .venv
+	name, handler, search := c.words[0], c.words[len(c.words)-1], c.dir
+	if c.code.Inline != "" && !c.fromFlag { // inline code is stored in the cache, but .venv is in the project
 		search, _ = os.Getwd()
 	}
 	program, err := findProgram(name, search)
 	if err != nil && name == nodeClient {
 		name = "node"
 		if program, err = findProgram(name, search); err == nil {
-			client, err := l.keep("client.mjs", builtinNodeClient)
+			client, err := l.cacheFile("client.mjs", builtinNodeClient)
 			if err != nil {
 				return nil, err
 			}
@@ -283,16 +284,16 @@ func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot find executable %s: %s", name, cmp.Or(installs[name], "install it, or choose another with --command"))
+		return nil, fmt.Errorf("cannot find executable %s: %s", name, cmp.Or(installHints[name], "install it, or choose another with --command"))
 	}
 	words := withInterpreter(program, search)
 	if slices.Contains(c.words, pythonClient) && !l.hasPythonClient(ctx, words) {
-		return nil, fmt.Errorf("%s has no module %s: %s", name, pythonClient, installs[pythonClient])
+		return nil, fmt.Errorf("%s has no module %s: %s", name, pythonClient, installHints[pythonClient])
 	}
 	language, _ := languageOf(filepath.Base(name))
 	paths, notes := c.layerPaths()
 	return &Runtime{
-		Language: language, Command: append(words, c.words[1:]...), Handler: handler, Dir: c.folder, Fence: c.code.Fence,
+		Language: language, Command: append(words, c.words[1:]...), Handler: handler, Dir: c.dir, Fence: c.code.Fence,
 		Event: c.event, Adopted: c.adopted, Paths: paths, Notes: slices.Concat(c.notes, notes),
 	}, nil
 }
@@ -316,16 +317,16 @@ func (l *loader) hasPythonClient(ctx context.Context, python []string) bool {
 	return true
 }
 
-// findProgram resolves an executable as a path relative to folder, in the project's installed
+// findProgram resolves an executable as a path relative to dir, in the project's installed
 // tools, or on the PATH.
-func findProgram(name, folder string) (string, error) {
+func findProgram(name, dir string) (string, error) {
 	if strings.Contains(name, "/") {
 		if !filepath.IsAbs(name) {
-			name = filepath.Join(folder, name)
+			name = filepath.Join(dir, name)
 		}
 		return exec.LookPath(name)
 	}
-	for at, before := folder, ""; at != before; at, before = filepath.Dir(at), at {
+	for at, before := dir, ""; at != before; at, before = filepath.Dir(at), at {
 		for _, installed := range []string{"node_modules/.bin", ".venv/bin"} {
 			if path, err := exec.LookPath(filepath.Join(at, installed, name)); err == nil {
 				return path, nil
@@ -341,7 +342,7 @@ func findProgram(name, folder string) (string, error) {
 
 // withInterpreter prepends a script's interpreter if the shebang would search the PATH. The
 // function's PATH contains only system directories.
-func withInterpreter(program, folder string) []string {
+func withInterpreter(program, dir string) []string {
 	file, err := os.Open(program)
 	if err != nil {
 		return []string{program}
@@ -351,7 +352,7 @@ func withInterpreter(program, folder string) []string {
 	n, _ := file.Read(begin) // an empty file fails later, at startup
 	first, _, _ := bytes.Cut(begin[:n], []byte("\n"))
 	if name, is := bytes.CutPrefix(first, []byte("#!/usr/bin/env ")); is {
-		if interpreter, err := findProgram(string(bytes.TrimSpace(name)), folder); err == nil {
+		if interpreter, err := findProgram(string(bytes.TrimSpace(name)), dir); err == nil {
 			return []string{interpreter, program}
 		}
 	}

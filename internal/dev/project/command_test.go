@@ -14,22 +14,22 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// installed creates executables and limits the PATH to them and the system directories.
-func installed(t *testing.T, programs map[string]string) (folder string) {
+// installExecutables creates executables in a new directory and prepends it to the PATH.
+func installExecutables(t *testing.T, programs map[string]string) (dir string) {
 	t.Helper()
-	folder = t.TempDir()
-	write(t, folder, programs)
+	dir = t.TempDir()
+	write(t, dir, programs)
 	for name := range programs {
-		if err := os.Chmod(filepath.Join(folder, name), 0o755); err != nil { //nolint:gosec // must be executable
+		if err := os.Chmod(filepath.Join(dir, name), 0o755); err != nil { //nolint:gosec // must be executable
 			t.Fatal(err)
 		}
 	}
-	t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
-	return folder
+	t.Setenv("PATH", dir+":"+os.Getenv("PATH"))
+	return dir
 }
 
-// elsewhere creates a project without a Go module.
-func elsewhere(t *testing.T, files map[string]string) (root string) {
+// nonGoProject creates a project without a Go module.
+func nonGoProject(t *testing.T, files map[string]string) (root string) {
 	t.Helper()
 	root, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {
@@ -43,9 +43,9 @@ func elsewhere(t *testing.T, files map[string]string) (root string) {
 const digest = `{"name": "digest", "schedule": "rate(1 hour)", "lease": "10s"}`
 
 func TestCommandLoadsWithoutGo(t *testing.T) {
-	programs := installed(t, map[string]string{"python3": "#!/bin/sh\n", "snake": "#!/usr/bin/env python3\n"})
-	root := elsewhere(t, map[string]string{"digest/job.json": digest})
-	for typed, want := range map[string]Function{
+	programs := installExecutables(t, map[string]string{"python3": "#!/bin/sh\n", "snake": "#!/usr/bin/env python3\n"})
+	root := nonGoProject(t, map[string]string{"digest/job.json": digest})
+	for flag, want := range map[string]Function{
 		"digest/job.json=python3 -m awslambdaric app.handler": {
 			Spec:    job.Spec{Name: "digest", Schedule: "rate(1 hour)", Lease: 10 * time.Second},
 			Runtime: &Runtime{Language: "Python", Command: []string{programs + "/python3", "-m", "awslambdaric", "app.handler"}, Dir: root + "/digest"},
@@ -55,27 +55,27 @@ func TestCommandLoadsWithoutGo(t *testing.T) {
 			Runtime: &Runtime{Language: "snake", Command: []string{programs + "/python3", programs + "/snake", "a word", "news.run"}, Dir: root},
 		},
 	} {
-		p, err := load(t, Options{Commands: []string{typed}, Wrapper: "/solotick"})
+		p, err := load(t, Options{Commands: []string{flag}, Wrapper: "/solotick"})
 		if err != nil {
-			t.Errorf("%s: %v", typed, err)
+			t.Errorf("%s: %v", flag, err)
 			continue
 		}
 		f := p.Functions[0]
 		if len(p.Functions) != 1 || f.Spec.Name != want.Spec.Name || f.Spec.Schedule != want.Spec.Schedule || f.Spec.Lease != want.Spec.Lease || f.Bootstrap != "/solotick" {
-			t.Errorf("%s: got %+v", typed, p.Functions)
+			t.Errorf("%s: got %+v", flag, p.Functions)
 		}
 		if r := f.Runtime; r.Language != want.Runtime.Language || !slices.Equal(r.Command, want.Runtime.Command) || r.Dir != want.Runtime.Dir {
-			t.Errorf("%s: got %+v, expected %+v", typed, r, want.Runtime)
+			t.Errorf("%s: got %+v, want %+v", flag, r, want.Runtime)
 		}
 		if len(p.Notes) > 0 || len(p.Problems) > 0 || p.Logs == "" {
-			t.Errorf("%s: notes %q, problems %q, logs in %q", typed, p.Notes, p.Problems, p.Logs)
+			t.Errorf("%s: notes %q, problems %q, logs in %q", flag, p.Notes, p.Problems, p.Logs)
 		}
 	}
 }
 
 func TestCommandReportsMissingRuntime(t *testing.T) {
-	t.Setenv("PATH", installed(t, map[string]string{"python3": "#!/bin/sh\nexit 1\n", "sound": "#!/bin/sh\n"}))
-	elsewhere(t, map[string]string{"cdk.out/acme.template.json": `{"Resources":{
+	t.Setenv("PATH", installExecutables(t, map[string]string{"python3": "#!/bin/sh\nexit 1\n", "sound": "#!/bin/sh\n"}))
+	nonGoProject(t, map[string]string{"cdk.out/acme.template.json": `{"Resources":{
 		"J":{"Type":"AWS::Lambda::Function","Properties":{"Runtime":"java21","Handler":"a.B","Code":{"S3Key":"ab.zip"},"Environment":{"Variables":{"AWS_LAMBDA_EXEC_WRAPPER":"/opt/solotick","SOLOTICK_SPEC":"{\"name\": \"invoices\"}"}}}},
 		"I":{"Type":"AWS::Lambda::Function","Properties":{"Runtime":"python3.12","Handler":"a.b","Code":{"S3Key":"job.zip"},"Environment":{"Variables":{"AWS_LAMBDA_EXEC_WRAPPER":"/opt/solotick","SOLOTICK_SPEC":"{\"name\": \"in-bucket\"}"}}}}}}`})
 	p, err := load(t, Options{Schemas: []string{"cdk.out/acme.template.json"}, Commands: []string{
@@ -84,25 +84,19 @@ func TestCommandReportsMissingRuntime(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []string{
-		"digest is skipped: python3 has no module awslambdaric: pip install awslambdaric",
-		"export is skipped: cannot find executable node: install Node.js 20 or newer",
-		"--command 'in-bucket=python3 -m awslambdaric a.b'",
-		"runtime.api.client.AWSLambda a.B'",
-		"other is skipped: cannot find executable bin/other: install it, or choose another with --command",
+	golden.Text(t, strings.Join(p.Problems, "\n"))
+	if len(p.Functions) != 1 || len(p.Problems) != 5 {
+		t.Fatalf("got %d functions and %d problems, want 1 and 5", len(p.Functions), len(p.Problems))
 	}
-	if !slices.EqualFunc(p.Problems, want, strings.HasSuffix) || len(p.Functions) != 1 {
-		t.Errorf("got %q\nexpected %q, and one job of %d", p.Problems, want, len(p.Functions))
-	}
-	if _, err := load(t, Options{Only: "digest", Commands: []string{"digest=python3 -m awslambdaric app.handler"}}); !errors.Is(err, ErrNoJob) || err.Error() != want[0] {
+	if _, err := load(t, Options{Only: "digest", Commands: []string{"digest=python3 -m awslambdaric app.handler"}}); !errors.Is(err, ErrNoJob) || err.Error() != p.Problems[0] {
 		t.Errorf("with Only: %v", err)
 	}
 }
 
 // The built-in Node.js client is used only if AWS's client is not installed.
 func TestNodeFallsBackToBuiltinClient(t *testing.T) {
-	programs := installed(t, map[string]string{"node": "#!/bin/sh\n"})
-	elsewhere(t, nil)
+	programs := installExecutables(t, map[string]string{"node": "#!/bin/sh\n"})
+	nonGoProject(t, nil)
 	o, cache := Options{Commands: []string{"export=aws-lambda-ric src/app.handler"}}, t.TempDir()
 	o.Cache = cache
 	for range 2 { // the second load uses the cached file
@@ -118,14 +112,14 @@ func TestNodeFallsBackToBuiltinClient(t *testing.T) {
 			t.Errorf("client = %s, %v", client, err)
 		}
 	}
-	client := installed(t, map[string]string{"aws-lambda-ric": "#!/bin/sh\n"}) + "/aws-lambda-ric"
+	client := installExecutables(t, map[string]string{"aws-lambda-ric": "#!/bin/sh\n"}) + "/aws-lambda-ric"
 	if p, err := load(t, o); err != nil || p.Functions[0].Runtime.Command[0] != client {
 		t.Errorf("with AWS's client installed: %+v, %v", p, err)
 	}
 }
 
 func TestLoadRejectsInvalidCommand(t *testing.T) {
-	elsewhere(t, map[string]string{"a.json": `{"lease": "long"}`, "b.json": `{}`, "c.json": digest, "d.json": "{\n\"name\": \"d\",\n}"})
+	nonGoProject(t, map[string]string{"a.json": `{"lease": "long"}`, "b.json": `{}`, "c.json": digest, "d.json": "{\n\"name\": \"d\",\n}"})
 	for _, commands := range [][]string{
 		{"python3 app.py"},
 		{"=python3"},
@@ -145,8 +139,8 @@ func TestLoadRejectsInvalidCommand(t *testing.T) {
 // The template supplies the runtime client, handler and code directory. --command overrides
 // those but keeps the template's settings.
 func TestTemplateSelectsRuntime(t *testing.T) {
-	programs := installed(t, map[string]string{"python3": "#!/bin/sh\n"})
-	root := elsewhere(t, map[string]string{
+	programs := installExecutables(t, map[string]string{"python3": "#!/bin/sh\n"})
+	root := nonGoProject(t, map[string]string{
 		"cdk.out/asset.0ab1/app.py": "", ".venv/bin/own": "",
 		"cdk.out/acme.template.json": `{"Resources":{
 			"Stock":{"Type":"AWS::DynamoDB::Table","Properties":{"TableName":"stock","KeySchema":[{"AttributeName":"id","KeyType":"HASH"}],"AttributeDefinitions":[{"AttributeName":"id","AttributeType":"S"}]}},
@@ -157,13 +151,13 @@ func TestTemplateSelectsRuntime(t *testing.T) {
 	if err := os.Chmod(".venv/bin/own", 0o755); err != nil { //nolint:gosec // must be executable
 		t.Fatal(err)
 	}
-	for typed, want := range map[string]Runtime{
+	for flag, want := range map[string]Runtime{
 		"":                   {Language: "Python", Command: []string{programs + "/python3", "-m", "awslambdaric", "app.handler"}, Dir: root + "/cdk.out/asset.0ab1", Fence: "dynamodb"},
 		"digest=own src.app": {Language: "own", Command: []string{root + "/.venv/bin/own", "src.app"}, Dir: root, Fence: "dynamodb"},
 	} {
 		o := Options{Schemas: []string{"cdk.out/acme.template.json"}, Lease: 5 * time.Second}
-		if typed != "" {
-			o.Commands = []string{typed}
+		if flag != "" {
+			o.Commands = []string{flag}
 		}
 		p, err := load(t, o)
 		if err != nil {
@@ -171,13 +165,13 @@ func TestTemplateSelectsRuntime(t *testing.T) {
 		}
 		f := p.Functions[0]
 		if r := f.Runtime; r.Language != want.Language || !slices.Equal(r.Command, want.Command) || r.Dir != want.Dir || r.Fence != want.Fence {
-			t.Errorf("%q: got %+v\nexpected %+v", typed, r, want)
+			t.Errorf("%q: got %+v\nwant %+v", flag, r, want)
 		}
 		if s := f.Spec; s.Schedule != "rate(2 hours)" || s.Lease != 5*time.Second || s.Timeout != 2*time.Minute || f.Env["STOCK"] != "stock" || len(f.Env) != 1 {
-			t.Errorf("%q: got %+v with %v", typed, s, f.Env)
+			t.Errorf("%q: got %+v with %v", flag, s, f.Env)
 		}
-		if len(p.Notes) != 1 || !strings.HasPrefix(p.Notes[0], "digest has no SENDER locally") {
-			t.Errorf("%q: got the notes %q", typed, p.Notes)
+		if len(p.Notes) != 1 || !strings.HasPrefix(p.Notes[0], "digest:") || !strings.Contains(p.Notes[0], "SENDER") {
+			t.Errorf("%q: got the notes %q", flag, p.Notes)
 		}
 	}
 }
@@ -185,8 +179,8 @@ func TestTemplateSelectsRuntime(t *testing.T) {
 // A scheduled function runs locally with its schedule's input. A function that cannot run is
 // reported with the reason.
 func TestScheduledFunctionLoadsAsJob(t *testing.T) {
-	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
-	root := elsewhere(t, map[string]string{"reports/app.py": "", "template.yaml": `
+	installExecutables(t, map[string]string{"python3": "#!/bin/sh\n"})
+	root := nonGoProject(t, map[string]string{"reports/app.py": "", "template.yaml": `
 Globals: {Function: {Runtime: python3.13, Handler: app.handler, CodeUri: reports/}}
 Resources:
   Report:
@@ -217,9 +211,9 @@ Resources:
 
 // A broken Go job does not block other jobs. Naming a directory loads only its job.
 func TestLoadCombinesCommandsAndGoJobs(t *testing.T) {
-	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
+	installExecutables(t, map[string]string{"python3": "#!/bin/sh\n"})
 	root := module(t, map[string]string{
-		"report/main.go":  mainSource("", named("report")),
+		"report/main.go":  mainSource("", jobJSON("report")),
 		"digest/job.json": digest, "digest/app.py": "",
 	})
 	commands := []string{"digest/job.json=python3 app.handler"}
@@ -251,21 +245,21 @@ func TestLoadCombinesCommandsAndGoJobs(t *testing.T) {
 	if err != nil || names(p) != "digest" || len(p.Problems) != 1 || !strings.Contains(p.Problems[0], "report does not compile") {
 		t.Fatalf("got %+v, %v", p, err)
 	}
-	write(t, root, map[string]string{"report/main.go": mainSource("", named("report"))})
-	if c, jobs := after(t, p); jobs != "digest report" || c.Renewed != nil || c.Problems != nil {
+	write(t, root, map[string]string{"report/main.go": mainSource("", jobJSON("report"))})
+	if c, jobs := awaitRebuild(t, p); jobs != "digest report" || c.Renewed != nil || c.Problems != nil {
 		t.Errorf("after the fix: got %s and %+v", jobs, c)
 	}
 }
 
 func TestRebuildDetectsNonGoChanges(t *testing.T) {
-	installed(t, map[string]string{"python3": "#!/bin/sh\n"})
-	root := elsewhere(t, map[string]string{"digest/job.json": digest, "digest/app.py": "one", "export/app.py": "one"})
+	installExecutables(t, map[string]string{"python3": "#!/bin/sh\n"})
+	root := nonGoProject(t, map[string]string{"digest/job.json": digest, "digest/app.py": "one", "export/app.py": "one"})
 	p, err := load(t, Options{Commands: []string{"digest/job.json=python3 app.handler", "export=python3 export/app.handler"}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	write(t, root, map[string]string{"digest/run.log": "ignored", "digest/__pycache__/app.py": "ignored", "digest/app.py": "second"})
-	c, jobs := after(t, p)
+	c, jobs := awaitRebuild(t, p)
 	if jobs != "digest export" || !slices.Contains(c.Renewed, "digest") || c.Problems != nil {
 		t.Errorf("got %s and %+v", jobs, c)
 	}
@@ -274,29 +268,29 @@ func TestRebuildDetectsNonGoChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	write(t, root, map[string]string{"digest/app.py": "the third"})
-	if _, jobs := after(t, alone); jobs != "digest" {
-		t.Errorf("with Only: got %s", jobs)
+	if _, jobs := awaitRebuild(t, alone); jobs != "digest" {
+		t.Errorf("with Packages: got %s, want digest", jobs)
 	}
-	if _, jobs := after(t, p); jobs != "digest export" {
+	if _, jobs := awaitRebuild(t, p); jobs != "digest export" {
 		t.Errorf("got %s", jobs)
 	}
-	for _, wrong := range [][2]string{ // each rebuild reports only the current error
+	for _, invalid := range [][2]string{ // each rebuild reports only the current error
 		{`"schedule": "hourly"`, `Schedule is "hourly"`},
 		{`"lease": "long"`, "must be a duration"},
 	} {
-		write(t, root, map[string]string{"digest/job.json": `{"name": "digest", ` + wrong[0] + `}`})
-		if c, jobs = after(t, p); jobs != "digest export" || len(c.Problems) != 1 || !strings.Contains(c.Problems[0], wrong[1]) {
-			t.Errorf("%s: got %s and %+v", wrong[0], jobs, c)
+		write(t, root, map[string]string{"digest/job.json": `{"name": "digest", ` + invalid[0] + `}`})
+		if c, jobs = awaitRebuild(t, p); jobs != "digest export" || len(c.Problems) != 1 || !strings.Contains(c.Problems[0], invalid[1]) {
+			t.Errorf("%s: got %s and %+v", invalid[0], jobs, c)
 		}
 	}
 	if err := os.Rename("digest", "moved"); err != nil {
 		t.Fatal(err)
 	}
-	if c, jobs = after(t, p); jobs != "digest export" || len(c.Problems) != 1 || !strings.Contains(c.Problems[0], "open digest/job.json") || slices.Contains(c.Renewed, "digest") {
+	if c, jobs = awaitRebuild(t, p); jobs != "digest export" || len(c.Problems) != 1 || !strings.Contains(c.Problems[0], "open digest/job.json") || slices.Contains(c.Renewed, "digest") {
 		t.Errorf("after deleting the directory: got %s and %+v", jobs, c)
 	}
 	write(t, root, map[string]string{"digest/job.json": `{"name": "digest", "schedule": "rate(3 hours)"}`})
-	if c, jobs = after(t, p); jobs != "digest export" || c.Problems != nil || c.Functions[0].Spec.Schedule != "rate(3 hours)" {
+	if c, jobs = awaitRebuild(t, p); jobs != "digest export" || c.Problems != nil || c.Functions[0].Spec.Schedule != "rate(3 hours)" {
 		t.Errorf("after the fix: got %s and %+v", jobs, c)
 	}
 }

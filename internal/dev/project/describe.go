@@ -103,7 +103,7 @@ func (l *loader) specVariable() map[string]string {
 // describe runs a program and then kills its process group. It returns the job description, or
 // a note that explains the failure. scratch is the path prefix for two temporary files.
 func (l *loader) describe(ctx context.Context, p *program, scratch string, env map[string]string) (description *describe.Program, note string) {
-	answer := scratch + ".json"
+	descriptionFile := scratch + ".json"
 	output, err := os.Create(scratch + ".log") // a child process could keep a pipe open
 	if err != nil {
 		return nil, fmt.Sprintf("%s is skipped: %v", p.name, err)
@@ -116,7 +116,7 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	for name, value := range env {
 		cmd.Env = append(cmd.Env, name+"="+value)
 	}
-	cmd.Env = append(cmd.Env, describe.File+"="+answer)
+	cmd.Env = append(cmd.Env, describe.File+"="+descriptionFile)
 	killAll := group.Own(cmd)
 	began := time.Now()
 	if err := cmd.Start(); err != nil {
@@ -126,17 +126,17 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 	err = cmd.Wait()
 	timedOut := ctx.Err() != nil
 	killAll()
-	if text, err := os.ReadFile(answer); err == nil {
+	if text, err := os.ReadFile(descriptionFile); err == nil {
 		if json.Unmarshal(text, &description) != nil || description == nil || description.Version < 1 {
 			return nil, fmt.Sprintf("%s is skipped: unsupported job description format; build the job and the CLI from the same solotick version", p.name)
 		}
 		return description, ""
 	}
-	end := "ended"
+	end := "exited"
 	if exit, is := errors.AsType[*exec.ExitError](err); timedOut {
 		end = "was still running"
 	} else if is {
-		end = "ended with " + exit.Error()
+		end = "failed with " + exit.Error()
 	}
 	return nil, fmt.Sprintf(`%s is skipped: it %s after %s without calling solotick.Start. %s
 	Open connections in the handler, not before solotick.Start. Set required variables with --env NAME=VALUE.`,
@@ -145,11 +145,11 @@ func (l *loader) describe(ctx context.Context, p *program, scratch string, env m
 
 // lastLines formats the end of a program's output for an error message.
 func lastLines(path string) string {
-	const most = 5
+	const maxLines = 5
 	text, err := os.ReadFile(path)
 	if err != nil || len(text) == 0 {
 		return "It printed nothing."
 	}
 	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
-	return "It printed:\n\t\t" + strings.Join(lines[max(0, len(lines)-most):], "\n\t\t")
+	return "It printed:\n\t\t" + strings.Join(lines[max(0, len(lines)-maxLines):], "\n\t\t")
 }

@@ -14,36 +14,36 @@ import (
 	"github.com/solotick/solotick/internal/repo/golden"
 )
 
-// scripts creates a directory of prebuilt functions from shell scripts.
-func scripts(t *testing.T, texts map[string]string) (folder string) {
+// prebuiltScripts creates a directory of prebuilt functions from shell scripts.
+func prebuiltScripts(t *testing.T, texts map[string]string) (dir string) {
 	t.Helper()
-	folder = t.TempDir()
+	dir = t.TempDir()
 	for name, text := range texts {
-		path := filepath.Join(folder, name, "bootstrap")
-		write(t, folder, map[string]string{name + "/bootstrap": "#!/bin/sh\n" + text + "\n"})
+		path := filepath.Join(dir, name, "bootstrap")
+		write(t, dir, map[string]string{name + "/bootstrap": "#!/bin/sh\n" + text + "\n"})
 		if err := os.Chmod(path, 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
-	return folder
+	return dir
 }
 
-func answer(text string) string { return "cat >$SOLOTICK_DESCRIBE <<'END'\n" + text + "\nEND" }
+func describeScript(text string) string { return "cat >$SOLOTICK_DESCRIBE <<'END'\n" + text + "\nEND" }
 
 // Discovery must not reach a real account, regardless of the user's variables.
 func TestDescribeIsolatesEnvironment(t *testing.T) {
 	for _, name := range []string{"AWS_PROFILE", "AWS_SESSION_TOKEN", "AWS_ENDPOINT_URL_DYNAMODB", "TOKEN_OF_THE_SHELL"} {
 		t.Setenv(name, "of the shell")
 	}
-	saw := filepath.Join(t.TempDir(), "env")
-	folder := scripts(t, map[string]string{"report": "env >" + saw + "\n" + answer(named("report"))})
-	p, err := load(t, Options{PrebuiltDir: folder, Env: []string{
+	envFile := filepath.Join(t.TempDir(), "env")
+	dir := prebuiltScripts(t, map[string]string{"report": "env >" + envFile + "\n" + describeScript(jobJSON("report"))})
+	p, err := load(t, Options{PrebuiltDir: dir, Env: []string{
 		"GIVEN=a,b = 'c'\nd", "AWS_PROFILE=production", "AWS_ENDPOINT_URL_SQS=http://127.0.0.1:4566", "SOLOTICK_LOCK_TABLE=locks", "GIVEN_TWICE=1", "GIVEN_TWICE=2",
 	}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(saw)
+	text, err := os.ReadFile(envFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,8 +89,8 @@ func TestDeadEndpointFailsRequests(t *testing.T) {
 			t.Fatal(err)
 		}
 		client := http.Client{Timeout: 10 * time.Second}
-		if answer, err := client.Do(request); err == nil || os.IsTimeout(err) {
-			t.Errorf("got %v, %v", answer, err)
+		if res, err := client.Do(request); err == nil || os.IsTimeout(err) {
+			t.Errorf("got %v, %v", res, err)
 		}
 	}
 }
@@ -101,8 +101,8 @@ func TestDescribeKillsProcessGroup(t *testing.T) {
 		script, want string
 		timeout      time.Duration
 	}{
-		{"sleep 60 >$PIPE & wait", "hangs/bootstrap is skipped: it was still running after ", 200 * time.Millisecond},
-		{"sleep 60 >$PIPE & echo 'no such secret' >&2; exit 3", "hangs/bootstrap is skipped: it ended with exit status 3 after ", time.Minute},
+		{"sleep 60 >$PIPE & wait", "still running", 200 * time.Millisecond},
+		{"sleep 60 >$PIPE & echo 'no such secret' >&2; exit 3", "exit status 3", time.Minute},
 	} {
 		pipe := filepath.Join(t.TempDir(), "pipe")
 		if err := syscall.Mkfifo(pipe, 0o600); err != nil {
@@ -113,7 +113,7 @@ func TestDescribeKillsProcessGroup(t *testing.T) {
 			_, err := os.ReadFile(pipe) // blocks until all writers close the pipe
 			ended <- err
 		}()
-		programs, err := prebuilt(scripts(t, map[string]string{"hangs": c.script}))
+		programs, err := prebuilt(prebuiltScripts(t, map[string]string{"hangs": c.script}))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -121,8 +121,8 @@ func TestDescribeKillsProcessGroup(t *testing.T) {
 		if err := l.describeAll(t.Context(), programs); err != nil {
 			t.Fatal(err)
 		}
-		if p := programs[0]; p.description != nil || !strings.Contains(p.note, c.want) || !strings.Contains(p.note, "in the handler") {
-			t.Errorf("got %+v\nexpected %q", p, c.want)
+		if p := programs[0]; p.description != nil || !strings.HasPrefix(p.note, p.name) || !strings.Contains(p.note, c.want) || !strings.Contains(p.note, "in the handler") {
+			t.Errorf("got %+v\nwant %q", p, c.want)
 		}
 		// Unblock the reader if the child was killed before it opened the pipe.
 		if own, err := os.OpenFile(pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0); err == nil {
@@ -140,7 +140,7 @@ func TestDescribeKillsProcessGroup(t *testing.T) {
 }
 
 func TestChooseSkipsUndescribedPrograms(t *testing.T) {
-	good, bad := program{name: "good", description: parseDescription(t, named("good"))}, program{name: "bad", note: "bad is skipped"}
+	good, bad := program{name: "good", description: parseDescription(t, jobJSON("good"))}, program{name: "bad", note: "bad is skipped"}
 	l := loader{}
 	if chosen, notes, err := l.choose([]program{bad, good}, nil); err != nil || len(chosen) != 1 || chosen[0].name != "good" || len(notes) != 1 {
 		t.Errorf("got %+v, %q, %v", chosen, notes, err)
@@ -160,11 +160,11 @@ func TestChooseSkipsUndescribedPrograms(t *testing.T) {
 // A binary that does not use solotick.Start is named after its directory and gets its settings
 // from the template, if any.
 func TestLoadPrebuiltFunctions(t *testing.T) {
-	folder := scripts(t, map[string]string{"report": "exit 1", "old": "exit 1", "new": answer(named("acme.daily"))})
-	write(t, folder, map[string]string{"README": "no function", "template.json": `{"Resources":{
+	dir := prebuiltScripts(t, map[string]string{"report": "exit 1", "old": "exit 1", "new": describeScript(jobJSON("acme.daily"))})
+	write(t, dir, map[string]string{"README": "no function", "template.json": `{"Resources":{
 		"F":{"Type":"AWS::Lambda::Function","Properties":{"Description":"singleton job report","Timeout":60,"MemorySize":256}},
 		"S":{"Type":"AWS::Scheduler::Schedule","Properties":{"ScheduleExpression":"cron(0 2 * * ? *)","ScheduleExpressionTimezone":"Europe/Berlin","Target":{"Arn":{"Fn::GetAtt":["F","Arn"]}}}}}}`})
-	p, err := load(t, Options{PrebuiltDir: folder, Schemas: []string{filepath.Join(folder, "template.json")}})
+	p, err := load(t, Options{PrebuiltDir: dir, Schemas: []string{filepath.Join(dir, "template.json")}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -181,14 +181,11 @@ func TestLoadPrebuiltFunctions(t *testing.T) {
 	if report.Name != "report" || report.Schedule != "cron(0 2 * * ? *)" || report.TimeZone != "Europe/Berlin" || report.Timeout != time.Minute || report.MemoryMB != 256 {
 		t.Errorf("got %+v", report)
 	}
-	if len(p.Notes) != 1 || !strings.HasSuffix(p.Notes[0], "old/bootstrap does not call solotick.Start: running it as job old without a schedule") {
-		t.Errorf("got the notes %q", p.Notes)
-	}
+	golden.Text(t, strings.Join(p.Notes, "\n"), "notes")
 
-	broken := scripts(t, nil)
-	if _, err := load(t, Options{PrebuiltDir: broken}); err == nil || !strings.Contains(err.Error(), "expected NAME/bootstrap for each") {
-		t.Errorf("empty directory: got %v", err)
-	}
+	broken := prebuiltScripts(t, nil)
+	_, err = load(t, Options{PrebuiltDir: broken})
+	golden.Error(t, err, "empty directory")
 	write(t, broken, map[string]string{"report/bootstrap": "\x7fELF of another machine"})
 	if _, err := load(t, Options{PrebuiltDir: broken}); err == nil || !strings.Contains(err.Error(), "report/bootstrap is skipped: cannot start the binary: ") {
 		t.Errorf("invalid binary: got %v", err)

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// templateDirs are the usual places of a template. Other subdirectories may be other projects.
+// templateDirs are the directories that usually contain a template. Other subdirectories are
+// not searched, because they may belong to other projects.
 var templateDirs = []string{".", "cloudformation", "cloudformation/templates", "cfn", "deploy", "infra", "infrastructure", "templates"}
 
 // findTemplates returns the files that look like templates with a scheduled function. It does

@@ -16,9 +16,9 @@ const start = `package start
 
 import "os"
 
-func Start(answer string) {
+func Start(description string) {
 	if file := os.Getenv("SOLOTICK_DESCRIBE"); file != "" {
-		if os.WriteFile(file, []byte(answer), 0o600) == nil {
+		if os.WriteFile(file, []byte(description), 0o600) == nil {
 			os.Exit(0)
 		}
 	}
@@ -29,11 +29,11 @@ func Table() string { return os.Getenv("TABLE") }
 `
 
 // mainSource returns a main package that calls Start immediately.
-func mainSource(about, answer string) string {
-	return "// " + about + "\npackage main\n\nimport \"example.com/shop/start\"\n\nfunc main() { start.Start(`" + answer + "`) }\n"
+func mainSource(about, description string) string {
+	return "// " + about + "\npackage main\n\nimport \"example.com/shop/start\"\n\nfunc main() { start.Start(`" + description + "`) }\n"
 }
 
-func named(job string, variables ...string) string {
+func jobJSON(job string, variables ...string) string {
 	return `{"version":1,"job":{"Name":"` + job + `","Schedule":"rate(5 minutes)"},"variables":[` + strings.Join(variables, ",") + `]}`
 }
 
@@ -87,9 +87,9 @@ func load(t *testing.T, o Options) (*Project, error) {
 
 func parseDescription(t *testing.T, text string) *describe.Program {
 	t.Helper()
-	var said describe.Program
-	if err := json.Unmarshal([]byte(text), &said); err != nil {
+	var description describe.Program
+	if err := json.Unmarshal([]byte(text), &description); err != nil {
 		t.Fatal(err)
 	}
-	return &said
+	return &description
 }

@@ -134,7 +134,7 @@ func cdkHint(file string) string {
 	if lines == nil {
 		return cause + "Run `cdk synth`, then repeat this command to list the scheduled functions, or add --schema " + settings.Output + "/STACK.template.json"
 	}
-	return cause + "Run a function as of the last `cdk synth`, or pass the same --schema to `solotick up`:\n\t" + strings.Join(lines, "\n\t")
+	return cause + "These commands use the output of the last `cdk synth`. `solotick up` accepts the same --schema flag.\n\t" + strings.Join(lines, "\n\t")
 }
 
 // filesIn returns the paths in dir that end with suffix.

@@ -31,11 +31,11 @@ func (o Options) readInput() (*input, error) {
 	in := &input{env: map[string]string{}, fromDotEnv: map[string]bool{}, items: schema.Items{}}
 	var errs []error
 	if l := o.Lease; l != 0 && (l < job.MinLease || l > job.MaxLease || l%time.Millisecond != 0) {
-		errs = append(errs, fmt.Errorf("invalid lease %s: expected %s to %s, in whole milliseconds", l, job.MinLease, job.MaxLease))
+		errs = append(errs, fmt.Errorf("invalid lease %s: must be between %s and %s, in whole milliseconds", l, job.MinLease, job.MaxLease))
 	}
 	if info, err := os.Stat(o.DotEnv); err == nil && info.Mode().IsRegular() { // a .env directory is a Python virtual environment
 		if in.env, err = in.readVariables(o.DotEnv); err != nil { // the file may belong to another tool
-			in.notes = append(in.notes, "Ignoring "+o.DotEnv+": "+err.Error())
+			in.notes = append(in.notes, "Ignoring the environment file: "+err.Error())
 			in.env = map[string]string{}
 		}
 	}
@@ -95,13 +95,13 @@ func parseVariable(pair string) (name, value string, err error) {
 	name, value, is := strings.Cut(pair, "=")
 	switch {
 	case !is:
-		err = fmt.Errorf("invalid --env %q: expected NAME=VALUE", name)
+		err = fmt.Errorf("invalid --env %q: must be NAME=VALUE", name)
 	case len(name) == 1 && variableName.MatchString(name+name):
 		err = fmt.Errorf("invalid --env name %q: Lambda requires names of two characters or more", name)
 	case !variableName.MatchString(name):
 		err = fmt.Errorf("invalid --env name %q: Lambda requires names of %s", name, wantName)
 	case strings.ContainsRune(value, 0):
-		err = fmt.Errorf("--env %s has a NUL byte, which is not allowed in a variable", name)
+		err = fmt.Errorf("invalid --env %s: the value must not contain a NUL byte", name)
 	}
 	return name, value, err
 }

@@ -3,6 +3,7 @@ package project
 import (
 	"errors"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -55,12 +56,12 @@ func TestDefaultDotEnv(t *testing.T) {
 	if in, err = o.readInput(); err != nil {
 		t.Fatal(err)
 	}
-	env, _ := in.variables(parseDescription(t, named("job", variable("TOKEN", "text", "the token"))), new(missingVariables))
+	env, _ := in.variables(parseDescription(t, jobJSON("job", variable("TOKEN", "text", "the token"))), new(missingVariables))
 	if len(env) != 3 || env["TOKEN"] != "a" {
 		t.Errorf("environment with an oversized .env = %v", env)
 	}
 	write(t, root, map[string]string{".env": "nonsense"})
-	if in, err := o.readInput(); err != nil || in.dotEnvNote(".env") != "" || len(in.notes) != 1 || in.notes[0] != "Ignoring .env: .env: line 1: expected NAME=VALUE" {
+	if in, err := o.readInput(); err != nil || in.dotEnvNote(".env") != "" || len(in.notes) != 1 || !strings.Contains(in.notes[0], ".env: line 1:") {
 		t.Errorf("%+v, %v", in, err)
 	}
 	if err := errors.Join(os.Remove(".env"), os.Mkdir(".env", 0o700)); err != nil {
@@ -110,22 +111,22 @@ func TestLoadOutsideModule(t *testing.T) {
 		t.Errorf("got %v without Go and a module", err)
 	}
 	write(t, root, map[string]string{"go.mod": "module shop\n"})
-	if _, err = load(t, Options{}); err == nil || !strings.HasPrefix(err.Error(), "building jobs requires Go (") || strings.Contains(err.Error(), "\n") {
+	if _, err = load(t, Options{}); !errors.Is(err, exec.ErrNotFound) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("got %v without Go", err)
 	}
 }
 
 func TestLoadReportsCompileErrors(t *testing.T) {
 	module(t, map[string]string{
-		"report/main.go": strings.Replace(mainSource("", named("report")), "start.Start", "start.Begin", 1),
+		"report/main.go": strings.Replace(mainSource("", jobJSON("report")), "start.Start", "start.Begin", 1),
 		"import/main.go": "package main\n\nimport (\n\t\"example.com/shop/start\n)\n",
 	})
 	_, err := load(t, Options{Packages: []string{"./report"}})
 	if err == nil || !strings.HasPrefix(err.Error(), "# example.com/shop/report\nreport/main.go:") || !strings.HasSuffix(err.Error(), "undefined: start.Begin") {
-		t.Errorf("got %v, expected the compiler's lines", err)
+		t.Errorf("got %v, want the compiler's lines", err)
 	}
 	_, err = load(t, Options{Packages: []string{"./import/..."}})
-	if err == nil || !strings.HasPrefix(err.Error(), "no job found in ./import/...") || !strings.HasSuffix(err.Error(), "import/main.go:4:2: string literal not terminated") {
+	if !errors.Is(err, ErrNoJob) || !strings.Contains(err.Error(), "./import/...") || !strings.HasSuffix(err.Error(), "import/main.go:4:2: string literal not terminated") {
 		t.Errorf("got %v, want the syntax error", err)
 	}
 }

@@ -17,8 +17,8 @@ func TestLoadRunsOnlyJobs(t *testing.T) {
 	marker := filepath.Join(t.TempDir(), "migrated")
 	migrate := "func main() { os.WriteFile(`" + marker + "`, nil, 0o600) }\n"
 	module(t, map[string]string{
-		"functions/report/main.go": mainSource("Command report counts what was sold.", named("report")),
-		"data/data.go":             "package data\n\nimport \"example.com/shop/start\"\n\nfunc Check() {}\n\nfunc Run() { start.Start(`" + named("data") + "`) }\n",
+		"functions/report/main.go": mainSource("Command report counts what was sold.", jobJSON("report")),
+		"data/data.go":             "package data\n\nimport \"example.com/shop/start\"\n\nfunc Check() {}\n\nfunc Run() { start.Start(`" + jobJSON("data") + "`) }\n",
 		"cmd/shares/main.go":       "package main\n\nimport (\n\t\"os\"\n\n\t\"example.com/shop/data\"\n)\n\nfunc init() { data.Check() }\n\n" + migrate,
 		"cmd/imports/main.go":      "package main\n\nimport (\n\t\"os\"\n\n\t\"example.com/shop/start\"\n)\n\nvar table = start.Table()\n\n" + migrate,
 		"cmd/plain/main.go":        "package main\n\nimport \"os\"\n\n" + migrate,
@@ -30,7 +30,7 @@ func TestLoadRunsOnlyJobs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(p.Functions) != 1 || p.Notes != nil {
-		t.Fatalf("got %+v, expected the report alone", p)
+		t.Fatalf("got %+v, want only the job report", p)
 	}
 	f := p.Functions[0]
 	if f.Spec.Name != "report" || f.Spec.Schedule != "rate(5 minutes)" || f.Spec.Lease != 30*time.Second || f.Spec.Timeout != 5*time.Minute ||
@@ -57,7 +57,7 @@ func TestLoadRunsOnlyJobs(t *testing.T) {
 
 func TestLoadFindsJobWithFinalHandler(t *testing.T) {
 	module(t, map[string]string{
-		"report/main.go": strings.Replace(mainSource("", named("report")), "start.Start(", "start.StartWithFinal(", 1),
+		"report/main.go": strings.Replace(mainSource("", jobJSON("report")), "start.Start(", "start.StartWithFinal(", 1),
 	})
 	// Rename the function, so that the binary contains no Start symbol.
 	source, err := os.ReadFile("start/start.go")
@@ -77,10 +77,10 @@ func TestLoadFindsJobWithFinalHandler(t *testing.T) {
 // may call Start indirectly.
 func TestEveryProgramIsBuiltOnce(t *testing.T) {
 	module(t, map[string]string{
-		"a/daily/main.go":    mainSource("", named("a")),
-		"b/daily/main.go":    mainSource("", named("b")),
-		"b/daily/v2/main.go": mainSource("", named("b2")),
-		"own/own.go":         "package own\n\nimport \"example.com/shop/start\"\n\nfunc Main() { start.Start(`" + named("own") + "`) }\n",
+		"a/daily/main.go":    mainSource("", jobJSON("a")),
+		"b/daily/main.go":    mainSource("", jobJSON("b")),
+		"b/daily/v2/main.go": mainSource("", jobJSON("b2")),
+		"own/own.go":         "package own\n\nimport \"example.com/shop/start\"\n\nfunc Main() { start.Start(`" + jobJSON("own") + "`) }\n",
 		"through/main.go":    "package main\n\nimport \"example.com/shop/own\"\n\nfunc main() { own.Main() }\n",
 	})
 	cache := t.TempDir()
@@ -115,10 +115,10 @@ func TestEveryProgramIsBuiltOnce(t *testing.T) {
 
 func TestLoadSkipsAndReportsBrokenJobs(t *testing.T) {
 	module(t, map[string]string{
-		"good/main.go":     mainSource("", named("good")),
+		"good/main.go":     mainSource("", jobJSON("good")),
 		"broken/main.go":   "package main\n\nimport \"example.com/shop/start\"\n\nfunc main() { start.Start(1) }\n",
-		"lacks/main.go":    mainSource("", named("lacks", variable("STOCK_TABLE", "table", "the table with the stock"))),
-		"my job/main.go":   mainSource("", named("spaced")),
+		"lacks/main.go":    mainSource("", jobJSON("lacks", variable("STOCK_TABLE", "table", "the table with the stock"))),
+		"my job/main.go":   mainSource("", jobJSON("spaced")),
 		"schedule/main.go": mainSource("", `{"version":1,"job":{"Name":"odd","Schedule":"daily"}}`),
 		// This migration imports the start package but does not call Start.
 		"migrate/main.go": "package main\n\nimport (\n\t\"os\"\n\n\t\"example.com/shop/start\"\n)\n\nvar keep = start.Table\n\nfunc main() { _ = keep; os.WriteFile(\"migrated\", nil, 0o600) }\n",

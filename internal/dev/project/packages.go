@@ -29,7 +29,7 @@ import (
 var ErrNoModule = errors.New("not in a Go module")
 
 // ErrNoJob reports that no job was found, or that the requested job does not exist.
-var ErrNoJob = errors.New("there is no such job")
+var ErrNoJob = errors.New("job not found")
 
 // noJobError matches ErrNoJob and describes where the loader searched.
 type noJobError string
@@ -143,8 +143,8 @@ func (l *loader) callsStart(p goPackage) bool {
 		}
 		importName := ""
 		for _, i := range file.Imports {
-			if of, _ := strconv.Unquote(i.Path.Value); of == l.startPackage {
-				importName = path.Base(of)
+			if imported, _ := strconv.Unquote(i.Path.Value); imported == l.startPackage {
+				importName = path.Base(imported)
 				if i.Name != nil {
 					importName = i.Name.Name
 				}
@@ -153,8 +153,8 @@ func (l *loader) callsStart(p goPackage) bool {
 		found := false
 		ast.Inspect(file, func(n ast.Node) bool {
 			if call, is := n.(*ast.SelectorExpr); is && slices.Contains(startFunctions, call.Sel.Name) {
-				of, plain := call.X.(*ast.Ident)
-				found = found || plain && of.Name == importName
+				imported, plain := call.X.(*ast.Ident)
+				found = found || plain && imported.Name == importName
 			}
 			return !found
 		})
@@ -208,24 +208,24 @@ func (l *loader) noJob() error {
 			return noJobError(fmt.Sprintf("no job found in %s, which is a CDK app module: its jobs are in %s; run %s first", root, jobs, shell.Line("cd", jobs)))
 		}
 		if root != here {
-			where += " of " + here + " (module root: " + root + ")"
+			where += " under " + here + " (module root: " + root + ")"
 		}
 	}
-	return noJobError(fmt.Sprintf("no job found in %s: a job is a program whose main calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, work), and imports %s",
+	return noJobError(fmt.Sprintf("no job found in %s: a job is a main package that imports %s and calls solotick.Start(job.Spec{Name: \"report\", Schedule: \"rate(5 minutes)\"}, handler)",
 		where, l.startPackage))
 }
 
-// moduleRoot returns the nearest directory at or above folder that has a go.mod, or "".
-func moduleRoot(folder string) string {
+// moduleRoot returns the nearest directory at or above dir that has a go.mod, or "".
+func moduleRoot(dir string) string {
 	for {
-		if exists(filepath.Join(folder, "go.mod")) {
-			return folder
+		if exists(filepath.Join(dir, "go.mod")) {
+			return dir
 		}
-		above := filepath.Dir(folder)
-		if above == folder {
+		parent := filepath.Dir(dir)
+		if parent == dir {
 			return ""
 		}
-		folder = above
+		dir = parent
 	}
 }
 
@@ -236,28 +236,28 @@ func exists(path string) bool {
 
 // Root returns the current module's root, or the current directory outside a module.
 func Root() (string, error) {
-	folder, err := os.Getwd()
-	return cmp.Or(moduleRoot(folder), folder), err
+	dir, err := os.Getwd()
+	return cmp.Or(moduleRoot(dir), dir), err
 }
 
 // checkInModule returns an error with a remedy if the current directory is outside a module.
 func checkInModule() error {
-	folder, err := os.Getwd()
-	if err != nil || moduleRoot(folder) != "" {
+	dir, err := os.Getwd()
+	if err != nil || moduleRoot(dir) != "" {
 		return err
 	}
-	below := modulesBelow(folder)
+	below := modulesBelow(dir)
 	if below == nil {
-		return fmt.Errorf("%w: neither %s nor any parent directory has a go.mod; cd to your project, or create one with: solotick new letters; for other languages, run: solotick up --schema FILE", ErrNoModule, folder)
+		return fmt.Errorf("%w: no go.mod in %s or its parent directories\nFor Go jobs, cd to your project, or create a project with: solotick new letters\nFor a SAM or CloudFormation template, run: solotick up --schema FILE", ErrNoModule, dir)
 	}
 	return fmt.Errorf("%w: there is a go.mod in %s; run cd %s first", ErrNoModule, strings.Join(below, ", "), below[0])
 }
 
-// modulesBelow returns the first few module directories near the top of folder.
-func modulesBelow(folder string) (found []string) {
+// modulesBelow returns up to five module directories, searching three levels below dir.
+func modulesBelow(dir string) (found []string) {
 	const maxDepth, maxFound = 3, 5
-	_ = filepath.WalkDir(folder, func(path string, d fs.DirEntry, err error) error {
-		relative, _ := filepath.Rel(folder, path)
+	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
+		relative, _ := filepath.Rel(dir, path)
 		switch {
 		case err != nil:
 			return fs.SkipDir // not readable
@@ -265,7 +265,7 @@ func modulesBelow(folder string) (found []string) {
 			if found = append(found, filepath.Dir(relative)); len(found) == maxFound {
 				return fs.SkipAll
 			}
-		case !d.IsDir() || path == folder:
+		case !d.IsDir() || path == dir:
 		case strings.HasPrefix(d.Name(), "."), slices.Contains([]string{"node_modules", "vendor", "testdata"}, d.Name()),
 			strings.Count(relative, string(filepath.Separator)) >= maxDepth:
 			return fs.SkipDir

@@ -231,7 +231,7 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 	case ctx.Err() != nil:
 		return nil, nil, context.Cause(ctx)
 	case errors.Is(err, ErrNoModule) && len(l.Schemas) > 0 && !l.hasCommands && len(l.Packages) == 0:
-		return nil, nil, noJobError(fmt.Sprintf("no job found in %s: found no scheduled function; to run another function, add --keep-event --command 'JOB=python3 -m awslambdaric app.handler'",
+		return nil, nil, noJobError(fmt.Sprintf("no scheduled function found in %s: to run an unscheduled function, add --keep-event --command 'JOB=python3 -m awslambdaric app.handler'",
 			strings.Join(l.Schemas, " and ")))
 	case err != nil && (!l.hasCommands || len(l.goPackages) > 0 || l.PrebuiltDir != ""):
 		return nil, nil, err
@@ -254,12 +254,12 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 }
 
 // prebuilt lists the <name>/bootstrap binaries in a directory.
-func prebuilt(folder string) ([]program, error) {
-	entries, err := os.ReadDir(folder)
+func prebuilt(parent string) ([]program, error) {
+	entries, err := os.ReadDir(parent)
 	if err != nil {
-		return nil, fmt.Errorf("invalid --functions %q: %w; expected a directory with NAME/bootstrap for each function, built for the local platform", folder, errors.Unwrap(err))
+		return nil, fmt.Errorf("invalid --functions %q: %w; expected a directory with NAME/bootstrap for each function, built for the local platform", parent, errors.Unwrap(err))
 	}
-	root, err := filepath.Abs(folder) // each program runs in its own directory
+	root, err := filepath.Abs(parent) // each program runs in its own directory
 	if err != nil {
 		return nil, err
 	}
@@ -272,7 +272,7 @@ func prebuilt(folder string) ([]program, error) {
 		}
 	}
 	if all == nil {
-		return nil, fmt.Errorf("invalid --functions %q: no functions found; expected NAME/bootstrap for each, built for the local platform", root)
+		return nil, fmt.Errorf("invalid --functions %q: no functions found; the directory must contain NAME/bootstrap for each function, built for the local platform", root)
 	}
 	return all, nil
 }

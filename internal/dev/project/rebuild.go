@@ -45,8 +45,8 @@ func (p *Project) Rebuild(ctx context.Context) (Change, error) {
 		c.Notes = append(c.Notes, l.Flags+" changed: restart to apply the new flags")
 	}
 	known := l.functionNotes()
-	isRead := l.rereadInput(&c)
-	l.rebuild(ctx, &c, isRead)
+	inputValid := l.rereadInput(&c)
+	l.rebuild(ctx, &c, inputValid)
 	if ctx.Err() != nil {
 		return Change{}, context.Cause(ctx)
 	}
@@ -87,9 +87,10 @@ func (l *loader) rereadInput(c *Change) bool {
 	return true
 }
 
-// rebuild rebuilds all programs and installs the valid ones. If isRead is false, the input is
-// stale, so rebuild does not report errors in it.
-func (l *loader) rebuild(ctx context.Context, c *Change, isRead bool) {
+// rebuild rebuilds all programs and installs the valid ones. inputValid is false if the input
+// files could not be reloaded. In that case, rebuild omits errors that the stale input may
+// cause.
+func (l *loader) rebuild(ctx context.Context, c *Change, inputValid bool) {
 	next := map[string]program{}
 	var programs []program
 	keep := l.module.Path == ""
@@ -113,7 +114,7 @@ func (l *loader) rebuild(ctx context.Context, c *Change, isRead bool) {
 		now, changed, err := l.replace(p, next)
 		if err != nil {
 			_, lacksInput := errors.AsType[missingError](err)
-			if isRead || i < len(programs) && !lacksInput {
+			if inputValid || i < len(programs) && !lacksInput {
 				c.Problems = append(c.Problems, err.Error())
 			}
 			if known && programOf(next, before.function.Spec.Name) == "" {

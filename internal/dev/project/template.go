@@ -72,9 +72,9 @@ func (in *input) addSchema(text []byte, file string, parameters map[string]strin
 func (l *loader) findCode(c *command) error {
 	var cause string
 	switch {
-	case c.typed && !exists(c.folder):
-		return fmt.Errorf("directory %s does not exist", c.folder)
-	case c.typed, c.code.Err != nil:
+	case c.fromFlag && !exists(c.dir):
+		return fmt.Errorf("directory %s does not exist", c.dir)
+	case c.fromFlag, c.code.Err != nil:
 		return nil //nolint:nilerr // findRuntime reports the error from c.err
 	case c.words == nil:
 		cause = "solotick has no runtime client for " + cmp.Or(c.code.Runtime, "a container image")
@@ -83,13 +83,13 @@ func (l *loader) findCode(c *command) error {
 		if slices.Contains(c.words, pythonClient) {
 			name = "index.py"
 		}
-		path, err := l.keep(name, []byte(c.code.Inline))
-		c.folder = filepath.Dir(path)
+		path, err := l.cacheFile(name, []byte(c.code.Inline))
+		c.dir = filepath.Dir(path)
 		return err
-	case c.folder == "":
+	case c.dir == "":
 		cause = "its code is not in a local directory"
-	case !exists(c.folder):
-		cause = "directory " + c.folder + " does not exist"
+	case !exists(c.dir):
+		cause = "directory " + c.dir + " does not exist"
 	case c.needsBuild():
 		return errors.New("its handler is not built: run `sam build`, then add --schema .aws-sam/build/template.yaml")
 	default:
@@ -104,7 +104,7 @@ func (l *loader) findCode(c *command) error {
 
 // needsBuild reports whether the handler's module is missing and SAM would generate it.
 func (c *command) needsBuild() bool {
-	return (c.code.Build == "esbuild" || c.code.Build == "makefile") && !hasModule(c.folder, c.code.Runtime, c.code.Handler)
+	return (c.code.Build == "esbuild" || c.code.Build == "makefile") && !hasModule(c.dir, c.code.Runtime, c.code.Handler)
 }
 
 // hasModule reports whether dir contains the module of a Python or Node.js handler.
@@ -117,7 +117,8 @@ func hasModule(dir, runtime, handler string) bool {
 	return slices.ContainsFunc(suffixes, func(suffix string) bool { return exists(filepath.Join(dir, module+suffix)) })
 }
 
-// layerPaths returns the directories that Lambda would search under /opt. A later layer wins.
+// layerPaths returns the directories that Lambda would search under /opt. Later layers take
+// precedence.
 func (c *command) layerPaths() (paths map[string][]string, notes []string) {
 	paths = map[string][]string{}
 	language, _ := languageOf(c.code.Runtime)
@@ -155,7 +156,7 @@ func (l *loader) functionNotes() (notes []string) {
 		if f.Runtime == nil {
 			continue
 		}
-		all := slices.Concat(f.Runtime.Notes, l.input.notTaken([]Function{f}))
+		all := slices.Concat(f.Runtime.Notes, l.input.unsetVariableNotes([]Function{f}))
 		if f.Adopted() != nil && l.Only == "" {
 			all = append(all, l.input.schema.Skipped...)
 		}

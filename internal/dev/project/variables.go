@@ -79,9 +79,9 @@ func sizeOf(env map[string]string) (size int) {
 	return size
 }
 
-// notTaken warns about template variables that a non-Go function does not get locally. Such a
+// unsetVariableNotes warns about template variables that a non-Go function does not get locally. Such a
 // function does not declare which variables it requires.
-func (in *input) notTaken(functions []Function) (notes []string) {
+func (in *input) unsetVariableNotes(functions []Function) (notes []string) {
 	for _, f := range functions {
 		var names []string
 		for _, name := range slices.Sorted(maps.Keys(in.schema.Jobs[f.Spec.Name].Others)) {
@@ -90,15 +90,16 @@ func (in *input) notTaken(functions []Function) (notes []string) {
 			}
 		}
 		if names != nil {
-			notes = append(notes, fmt.Sprintf("%s has no %s locally, because template values may refer to production: set them with --env NAME=VALUE", f.Name(), strings.Join(names, ", ")))
+			notes = append(notes, fmt.Sprintf("%s: variables not set locally, because their template values may refer to production: %s; set them with --env NAME=VALUE", f.Name(), strings.Join(names, ", ")))
 		}
 	}
 	return notes
 }
 
-// tableFor infers the table for a variable. A sole table variable gets the sole table.
-// Otherwise the names must match, ignoring leading words: STOCK_TABLE and ACME_STOCK_TABLE
-// both match stock. It returns "" unless exactly one table matches.
+// tableFor infers the table for a variable. If the job has one table variable and the schema
+// has one table, they match. Otherwise the names must match, ignoring leading words:
+// STOCK_TABLE and ACME_STOCK_TABLE both match stock. It returns "" unless exactly one table
+// matches.
 func tableFor(variable string, only bool, tables []string) string {
 	if only && len(tables) == 1 {
 		return tables[0]
@@ -179,7 +180,7 @@ func (all *missingVariables) err(file string, tables []string) error {
 		}
 		switch {
 		case v.Kind == describe.Table && len(tables) == 0:
-			about += "; --schema FILE creates a table"
+			about += "; define the table with --schema FILE"
 		case v.Kind == describe.Table:
 			about += "; available: " + strings.Join(tables, ", ")
 		}

@@ -49,7 +49,7 @@ func TestTableVariableInference(t *testing.T) {
 		{"empty value", []string{"URL="}, nil, []string{variable("URL", "url", "the URL")}, nil},
 	} {
 		var missing missingVariables
-		got, _ := inputOf(t, c.env, c.schemas...).variables(parseDescription(t, named("job", c.variables...)), &missing)
+		got, _ := inputOf(t, c.env, c.schemas...).variables(parseDescription(t, jobJSON("job", c.variables...)), &missing)
 		if c.want == nil != (missing != nil) || c.want != nil && !maps.Equal(got, c.want) {
 			t.Errorf("%s: got %v, missing %v", c.why, got, missing)
 		}
@@ -59,8 +59,8 @@ func TestTableVariableInference(t *testing.T) {
 func TestMissingVariablesAreReportedTogether(t *testing.T) {
 	stockTable := variable("STOCK_TABLE", "table", "the table with the stock")
 	programs := []program{
-		{description: parseDescription(t, named("count", stockTable))},
-		{description: parseDescription(t, named("sync", stockTable, variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))},
+		{description: parseDescription(t, jobJSON("count", stockTable))},
+		{description: parseDescription(t, jobJSON("sync", stockTable, variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))},
 	}
 	for name, schemas := range map[string]string{
 		"no tables":  "",
@@ -80,7 +80,7 @@ func TestMissingVariablesAreReportedTogether(t *testing.T) {
 func TestMissingVariablesNameTemplateSource(t *testing.T) {
 	template := `{"Resources":{"F":{"Type":"AWS::Lambda::Function","Properties":{"Description":"singleton job sync","Environment":{"Variables":{
 		"DB_PASSWORD":"{{resolve:secretsmanager:acme/db}}","SHOP_URL":"https://shop.example.com","SENDER":{"Fn::ImportValue":"Mail:Sender"},"LEVEL":"info"}}}}}}`
-	programs := []program{{description: parseDescription(t, named("sync", variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))}}
+	programs := []program{{description: parseDescription(t, jobJSON("sync", variable("SHOP_URL", "url", "the URL of the shop"), variable("SENDER", "text", "who sends")))}}
 	l := loader{input: inputOf(t, nil, template)}
 	_, err := l.assignVariables(programs)
 	golden.Error(t, err)
@@ -94,12 +94,12 @@ func TestMissingVariablesNameTemplateSource(t *testing.T) {
 
 func TestValidateRejectsDuplicateAndInvalidJobs(t *testing.T) {
 	l := loader{}
-	_, _, err := l.validate([]program{{name: "shop/a", description: parseDescription(t, named("daily"))}, {name: "shop/b", description: parseDescription(t, named("daily"))}})
+	_, _, err := l.validate([]program{{name: "shop/a", description: parseDescription(t, jobJSON("daily"))}, {name: "shop/b", description: parseDescription(t, jobJSON("daily"))}})
 	if err == nil || !strings.HasPrefix(err.Error(), `shop/a and shop/b both define job "daily"`) {
 		t.Errorf("got %v", err)
 	}
 	valid, invalid, err := l.validate([]program{
-		{name: "shop/a", description: parseDescription(t, `{"version":1,"job":{"Name":"x","Schedule":"daily"}}`)}, {name: "shop/b", description: parseDescription(t, named("daily"))},
+		{name: "shop/a", description: parseDescription(t, `{"version":1,"job":{"Name":"x","Schedule":"daily"}}`)}, {name: "shop/b", description: parseDescription(t, jobJSON("daily"))},
 	})
 	if err != nil || len(valid) != 1 || len(invalid) != 1 || !strings.HasPrefix(invalid[0].Error(), `shop/a: job "x": Schedule is "daily"`) {
 		t.Errorf("got %v, %v, %v", valid, invalid, err)

@@ -82,7 +82,7 @@ var functionFiles = regexp.MustCompile(`\.(py|[cm]?[jt]s|json|ya?ml|toml|html|j2
 
 // addFunction adds the source files of a non-Go function.
 func (s snapshot) addFunction(c command) {
-	dirs := []string{c.folder}
+	dirs := []string{c.dir}
 	for _, layer := range c.code.Layers {
 		dirs = append(dirs, layer.Dir)
 	}

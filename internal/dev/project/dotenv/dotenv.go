@@ -84,10 +84,10 @@ func (p *parser) quoted(text string) (value, rest string, err error) {
 		end++
 	}
 	if end >= len(text) {
-		return "", "", fmt.Errorf("the quote %c is not closed", quote)
+		return "", "", fmt.Errorf("missing closing quote %c", quote)
 	}
-	behind, rest, _ := strings.Cut(text[end+1:], "\n")
-	if behind = strings.TrimSpace(behind); behind != "" && behind[0] != '#' {
+	trailing, rest, _ := strings.Cut(text[end+1:], "\n")
+	if trailing = strings.TrimSpace(trailing); trailing != "" && trailing[0] != '#' {
 		return "", "", fmt.Errorf("unexpected text after the closing quote; escape a literal quote as \\%c", quote)
 	}
 	value = text[1:end]
@@ -141,7 +141,7 @@ var braced = regexp.MustCompile(`^\$\{([A-Za-z_][A-Za-z0-9_]*)(?:(:?-)([^$]*))?\
 func (p *parser) reference(text string) (string, error) {
 	parts := braced.FindStringSubmatch(text)
 	if parts == nil {
-		return "", fmt.Errorf("expected ${NAME} or ${NAME:-DEFAULT}; write the value itself, or %s", quoteHint)
+		return "", fmt.Errorf("expected ${NAME} or ${NAME:-DEFAULT}; use a literal value, or %s", quoteHint)
 	}
 	name, operator, fallback := parts[1], parts[2], parts[3]
 	value, is := p.set[name]
@@ -154,5 +154,5 @@ func (p *parser) reference(text string) (string, error) {
 	case operator != "":
 		return fallback, nil
 	}
-	return "", fmt.Errorf("${%s} is not set earlier in the file or in the environment; write the value itself, or %s", name, quoteHint)
+	return "", fmt.Errorf("${%s} is not set earlier in the file or in the environment; use a literal value, or %s", name, quoteHint)
 }

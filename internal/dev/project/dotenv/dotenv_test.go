@@ -46,7 +46,7 @@ func TestParse(t *testing.T) {
 	} {
 		got, err := Parse(text, environment)
 		if err != nil || got["A"] != want {
-			t.Errorf("%q: got %q, %v, expected %q", text, got["A"], err, want)
+			t.Errorf("%q: got %q, %v, want %q", text, got["A"], err, want)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func TestParseRoundTrip(t *testing.T) {
 		}
 		got, err := Parse(file.String(), environment)
 		if err != nil || !maps.Equal(got, want) {
-			t.Fatalf("%q: got %q, %v\nexpected %q", file.String(), got, err, want)
+			t.Fatalf("%q: got %q, %v\nwant %q", file.String(), got, err, want)
 		}
 	})
 }

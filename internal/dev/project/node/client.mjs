@@ -21,9 +21,9 @@ const supportsCallbacks = version < 24;
 
 /** An error with one of Lambda's Runtime.* types. */
 class RuntimeError extends Error {
-  /** @param {string} type @param {unknown} why */
-  constructor(type, why) {
-    super(String(why), { cause: why });
+  /** @param {string} type @param {unknown} cause */
+  constructor(type, cause) {
+    super(String(cause), { cause });
     this.name = `Runtime.${type}`;
   }
 }
@@ -37,14 +37,14 @@ async function call(path, body) {
   const url = `http://${process.env.AWS_LAMBDA_RUNTIME_API}/2018-06-01/runtime/${path}`;
   // Use a new connection, because pooled connections may have closed while the process was
   // frozen.
-  const asked = request(url, { agent: false, method: body === undefined ? "GET" : "POST", headers: { "Content-Type": "application/json" } });
-  asked.end(body);
+  const req = request(url, { agent: false, method: body === undefined ? "GET" : "POST", headers: { "Content-Type": "application/json" } });
+  req.end(body);
   /** @type {import("node:http").IncomingMessage[]} */
-  const [answer] = await once(asked, "response");
-  if (!answer) throw new Error(`no Runtime API response for ${path}`);
+  const [res] = await once(req, "response");
+  if (!res) throw new Error(`no Runtime API response for ${path}`);
   let text = "";
-  for await (const part of answer.setEncoding("utf8")) text += part;
-  return { headers: answer.headers, text };
+  for await (const part of res.setEncoding("utf8")) text += part;
+  return { headers: res.headers, text };
 }
 
 /**
@@ -78,14 +78,14 @@ async function load(name) {
 }
 
 /**
- * @param {string} folder
+ * @param {string} dir
  * @param {string} name
  */
-async function open(folder, name) {
+async function open(dir, name) {
   try {
-    const file = ["", ".js", ".mjs", ".cjs"].map((end) => join(folder, name + end)).find((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
+    const file = ["", ".js", ".mjs", ".cjs"].map((end) => join(dir, name + end)).find((path) => statSync(path, { throwIfNoEntry: false })?.isFile());
     if (file) return await import(pathToFileURL(file).href);
-    const require = createRequire(join(folder, "index.js"));
+    const require = createRequire(join(dir, "index.js"));
     return require(name); // an installed package
   } catch (error) {
     if (error instanceof SyntaxError) throw new RuntimeError("UserCodeSyntaxError", error);

@@ -24,7 +24,7 @@ const expectedItems = "expected `aws dynamodb batch-write-item --request-items` 
 // file name, or to the only table.
 func (s *Schema) Items(text []byte, file string) (Items, error) {
 	r := itemReader{schema: s, items: Items{}, keys: map[string]int{}}
-	r.table, r.why = s.tableOf(file)
+	r.table, r.tableErr = s.tableOf(file)
 	if err := values(text, r.read, expectedItems); err != nil {
 		return nil, err
 	}
@@ -35,7 +35,7 @@ func (s *Schema) Items(text []byte, file string) (Items, error) {
 }
 
 // tableOf returns the default table for a file's items.
-func (s *Schema) tableOf(file string) (table string, why error) {
+func (s *Schema) tableOf(file string) (table string, tableErr error) {
 	names := s.Names()
 	if len(names) == 0 {
 		return "", errors.New("no tables are defined: add --schema FILE")
@@ -52,12 +52,12 @@ func (s *Schema) tableOf(file string) (table string, why error) {
 }
 
 type itemReader struct {
-	schema *Schema
-	table  string // default table; if empty, why has the reason
-	why    error
-	items  Items
-	keys   map[string]int // item numbers by key
-	found  bool           // a supported format was recognized
+	schema   *Schema
+	table    string // default table; if empty, tableErr has the reason
+	tableErr error
+	items    Items
+	keys     map[string]int // item numbers by key
+	found    bool           // a supported format was recognized
 }
 
 type object = map[string]json.RawMessage
@@ -87,10 +87,10 @@ func (r *itemReader) read(value json.RawMessage) error {
 	}
 	for name, v := range o {
 		if len(r.schema.Tables) == 0 {
-			return fmt.Errorf("there is no table %q: define it with --schema", name)
+			return fmt.Errorf("unknown table %q: define it with --schema", name)
 		}
 		if !slices.Contains(r.schema.Names(), name) {
-			return fmt.Errorf("there is no table %q: expected one of %s", name, strings.Join(r.schema.Names(), ", "))
+			return fmt.Errorf("unknown table %q: must be one of %s", name, strings.Join(r.schema.Names(), ", "))
 		}
 		if err := r.list(name, v); err != nil {
 			return err
@@ -116,13 +116,13 @@ func (r *itemReader) list(table string, value json.RawMessage) error {
 // add adds an item, unwrapping a PutRequest or an export record.
 func (r *itemReader) add(table string, o object) error {
 	if table == "" {
-		return r.why
+		return r.tableErr
 	}
 	if o["DeleteRequest"] != nil {
 		return fmt.Errorf("table %s: DeleteRequest is not supported in seed data", table)
 	}
-	for _, around := range []string{"PutRequest", "Item"} {
-		if inner := o[around]; len(o) == 1 && isObject(inner) {
+	for _, wrapperKey := range []string{"PutRequest", "Item"} {
+		if inner := o[wrapperKey]; len(o) == 1 && isObject(inner) {
 			o = fields(inner)
 		}
 	}
@@ -132,16 +132,16 @@ func (r *itemReader) add(table string, o object) error {
 	for _, k := range r.schema.Tables[i].KeySchema {
 		name := *k.AttributeName
 		if o[name] == nil {
-			return fmt.Errorf("item %d of table %s has no %s, which is a key attribute; %s", number, table, name, expectedItems)
+			return fmt.Errorf("item %d of table %s is missing the key attribute %s; %s", number, table, name, expectedItems)
 		}
 		// Keys are scalars, so an object here means that the item is in DynamoDB JSON.
 		if !isObject(o[name]) {
-			o = typed(o)
+			o = toDynamoJSON(o)
 		}
 		key = append(key, string(encode(o[name])))
 	}
-	if fault := untyped(o); fault != "" {
-		return fmt.Errorf("item %d of table %s: %s", number, table, fault)
+	if problem := invalidAttribute(o); problem != "" {
+		return fmt.Errorf("item %d of table %s: %s", number, table, problem)
 	}
 	id := strings.Join(key, "\n") // compact JSON contains no newline
 	if other := r.keys[id]; other != 0 {
@@ -163,8 +163,8 @@ func fields(value json.RawMessage) (o object) {
 	return o
 }
 
-// untyped describes the first attribute that is not valid DynamoDB JSON, or returns "".
-func untyped(item object) string {
+// invalidAttribute describes the first attribute that is not valid DynamoDB JSON, or returns "".
+func invalidAttribute(item object) string {
 	for _, name := range slices.Sorted(maps.Keys(item)) {
 		if json.Unmarshal(item[name], new(dynamojson.Value)) != nil {
 			return fmt.Sprintf(`%s is %.80s: expected DynamoDB JSON such as {"N": "3"}, because the item's key uses that format`, name, string(item[name]))
@@ -173,8 +173,8 @@ func untyped(item object) string {
 	return ""
 }
 
-// typed converts an item from plain JSON to DynamoDB JSON.
-func typed(o object) object {
+// toDynamoJSON converts an item from plain JSON to DynamoDB JSON.
+func toDynamoJSON(o object) object {
 	item := make(object, len(o))
 	for name, v := range o {
 		item[name] = withType(v)
@@ -186,7 +186,7 @@ func withType(v json.RawMessage) json.RawMessage {
 	kind, value := "N", any(string(v))
 	switch v[0] {
 	case '{':
-		kind, value = "M", typed(fields(v))
+		kind, value = "M", toDynamoJSON(fields(v))
 	case '[':
 		var list []json.RawMessage
 		_ = json.Unmarshal(v, &list) // v is a valid array

@@ -132,8 +132,8 @@ func FuzzItems(f *testing.F) {
 		if err := items.Put(db, "stock"); err != nil {
 			t.Fatal(err)
 		}
-		if there := len(slices.Collect(db.Keep(nil))) - 1; there > len(items["stock"]) {
-			t.Errorf("%s has %d items, and the table %d", text, len(items["stock"]), there)
+		if stored := len(slices.Collect(db.Keep(nil))) - 1; stored > len(items["stock"]) {
+			t.Errorf("%s has %d items, and the table %d", text, len(items["stock"]), stored)
 		}
 	})
 }

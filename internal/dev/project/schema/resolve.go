@@ -139,7 +139,8 @@ func (e *evaluation) err() error {
 	return &e.unresolved
 }
 
-// reject records an expression, unless an earlier failure may have made it invalid.
+// reject records an expression that cannot be resolved. It does nothing after an earlier
+// failure, which may be the real cause.
 func (e *evaluation) reject(expression string) {
 	if e.err() == nil {
 		e.unresolved.Expression = expression
@@ -296,7 +297,7 @@ func (t template) deployed(id string) error {
 	}
 	holds, err := t.condition(name)
 	if err == nil && !holds {
-		err = errors.New("false with these parameters: change them with --parameter NAME=VALUE")
+		err = errors.New("evaluates to false: to change its parameters, add --parameter NAME=VALUE")
 	}
 	if err != nil {
 		return fmt.Errorf("condition %s: %w", name, err)

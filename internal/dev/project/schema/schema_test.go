@@ -45,10 +45,10 @@ func want(name string) dynamodb.CreateTableInput {
 
 func TestReadTableFormats(t *testing.T) {
 	input := `{"TableName":"orders",` + properties + `}`
-	answer := `{"Table":{"TableName":"orders","TableStatus":"ACTIVE","CreationDateTime":"2026-01-02T03:04:05+01:00","ItemCount":3,` + properties + `}}`
+	described := `{"Table":{"TableName":"orders","TableStatus":"ACTIVE","CreationDateTime":"2026-01-02T03:04:05+01:00","ItemCount":3,` + properties + `}}`
 	second := `{"TableName":"stock",` + properties + `}`
 	for name, text := range map[string]string{
-		"create-table": input, "describe-table": answer, "an array": "[" + answer + "," + second + "]", "concatenated": input + "\n" + second + "\n",
+		"create-table": input, "describe-table": described, "an array": "[" + described + "," + second + "]", "concatenated": input + "\n" + second + "\n",
 		"a template": `{"Resources":{"Orders":{"Type":"AWS::DynamoDB::GlobalTable","Properties":{"TableName":"orders",` + properties + `}}}}`,
 	} {
 		s, err := Read([]byte(text))
@@ -99,7 +99,7 @@ func TestReadJobFromTemplate(t *testing.T) {
 		"news":        {Tables: map[string]string{}, Others: map[string]string{}, Schedule: "rate(1 hour)"},
 	}
 	if !reflect.DeepEqual(s.Jobs, jobs) {
-		t.Errorf("got %+v\nexpected %+v", s.Jobs, jobs)
+		t.Errorf("got %+v\nwant %+v", s.Jobs, jobs)
 	}
 }
 
@@ -124,7 +124,7 @@ func TestReadWrappedFunction(t *testing.T) {
 		"export": {Tables: map[string]string{}, Others: others, Timeout: time.Minute, Spec: job.Spec{Name: "export"}, Wrapped: &Wrapped{Runtime: "python3.12", Handler: "app.handler", Code: "/src/export"}},
 	}
 	if !reflect.DeepEqual(s.Jobs, want) {
-		t.Errorf("got %+v\nexpected %+v", s.Jobs, want)
+		t.Errorf("got %+v\nwant %+v", s.Jobs, want)
 	}
 	if _, err := Read([]byte(`{"Resources":{"Digest":` + function("", `,"SOLOTICK_SPEC":"{\"leas\": 1}"`) + `}}`)); err == nil || !strings.Contains(err.Error(), `function Digest: SOLOTICK_SPEC is`) {
 		t.Errorf("invalid SOLOTICK_SPEC: %v", err)
@@ -153,7 +153,7 @@ func TestReadReportsVariableSources(t *testing.T) {
 			"Resources":{"Queue":{"Type":"AWS::SQS::Queue"},"ExportsReader8B249524":{"Type":"Custom::CrossRegionExportReader"},
 			"F":{"Type":"AWS::Lambda::Function","Properties":{"Description":"singleton job report","Environment":{"Variables":{"X":` + value + `}}}}}}`))
 		if got := s.Jobs["report"].Others["X"]; err != nil || got != want {
-			t.Errorf("%s comes from %q, %v, expected %q", value, got, err, want)
+			t.Errorf("%s comes from %q, %v, want %q", value, got, err, want)
 		}
 	}
 }

@@ -44,7 +44,7 @@ type Adoption struct {
 	Installed bool // the template already adds the wrapper
 	// Source reports whether the template names a source directory for a managed runtime.
 	Source    bool
-	Retries   int               // of a failed asynchronous invocation
+	Retries   int               // retry limit for a failed asynchronous invocation
 	Variables map[string]string // the wrapper's settings
 	Err       error             // settings that cannot be resolved
 }
@@ -230,7 +230,7 @@ func (t template) number(property string, value any) (int, error) {
 	}
 	n, err := strconv.Atoi(strings.TrimSuffix(strings.TrimSpace(text), ".0"))
 	if err != nil {
-		return 0, fmt.Errorf("%s is %q: expected a whole number", property, text)
+		return 0, fmt.Errorf("invalid %s %q: must be an integer", property, text)
 	}
 	return n, nil
 }

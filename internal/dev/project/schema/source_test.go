@@ -188,7 +188,7 @@ func TestYAMLAsJSON(t *testing.T) {
 		"a: &x !Ref Stock\nb: *x\nc: [true, ~]": `{"a":{"Ref":"Stock"},"b":{"Ref":"Stock"},"c":[true,null]}`,
 	} {
 		if got, err := fromYAML([]byte(text)); err != nil || string(got) != want {
-			t.Errorf("%s\ngot %s, %v\nexpected %s", text, got, err, want)
+			t.Errorf("%s\ngot %s, %v\nwant %s", text, got, err, want)
 		}
 	}
 	for text, want := range map[string]string{
@@ -198,7 +198,7 @@ func TestYAMLAsJSON(t *testing.T) {
 		"{a: 1}: text": "invalid map key",
 	} {
 		if got, err := fromYAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s\ngot %s, %v\nexpected %s", text, got, err, want)
+			t.Errorf("%s\ngot %s, %v\nwant %s", text, got, err, want)
 		}
 	}
 }

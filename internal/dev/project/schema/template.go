@@ -80,8 +80,8 @@ type schedule struct {
 
 // The CDK constructs put these prefixes before the job name in resource descriptions.
 const (
-	ofFunction = "singleton job "
-	ofSchedule = "ticks of the singleton job "
+	functionPrefix = "singleton job "
+	schedulePrefix = "ticks of the singleton job "
 )
 
 // template is a synthesized or handwritten CloudFormation template.
@@ -114,7 +114,7 @@ func (t template) schema() (Schema, error) {
 		delete(tables, resourceID(f.Environment.Variables["SOLOTICK_LOCK_TABLE"]))
 	}
 	names := tableNames(tables)
-	for id, table := range tables { // after naming, so that saved data does not depend on parameters
+	for id, table := range tables { // resolve last: local names identify saved data, so they must not depend on parameters
 		table.TableName = t.simplify(table.TableName)
 		tables[id] = table
 	}
@@ -145,13 +145,13 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 		if err != nil {
 			return nil, nil, fmt.Errorf("function %s: %w", id, err)
 		}
-		byID[id], names[id] = j, cmp.Or(j.Spec.Name, jobName(f.Description, ofFunction))
+		byID[id], names[id] = j, cmp.Or(j.Spec.Name, jobName(f.Description, functionPrefix))
 	}
 	for _, scheduleID := range slices.Sorted(maps.Keys(schedules)) {
 		x := schedules[scheduleID]
 		id := cmp.Or(t.target(x.Target.Arn, functions), scheduleID) // the function may be in another stack
 		j := byID[id]
-		if name := cmp.Or(j.Spec.Name, jobName(x.Description, ofSchedule), names[id]); name != "" {
+		if name := cmp.Or(j.Spec.Name, jobName(x.Description, schedulePrefix), names[id]); name != "" {
 			j.Schedule, j.TimeZone = literal[string](x.ScheduleExpression), literal[string](x.ScheduleExpressionTimezone)
 			j.Event = ownFields(x.Target.Input)
 			if _, err := t.property("input", x.Target.Input); err != nil {
@@ -198,13 +198,13 @@ func (t template) classifyVariables(j *Job, f function, tableName func(any) stri
 			j.Others[variable] = ""
 		}
 	}
-	typed := slices.Collect(maps.Values(t.overrides)) // the user chose these values
+	explicit := slices.Collect(maps.Values(t.overrides)) // the user chose these values
 	for variable, value := range f.Environment.Variables {
 		switch table, text := tableName(value), fmt.Sprint(value); {
 		case table != "":
 			j.Tables[variable] = table
 		case strings.HasPrefix(variable, "SOLOTICK_"), strings.HasPrefix(variable, "Fn::"), variable == wrapperVariable:
-		case settings.MatchString(text), slices.Contains(typed, text):
+		case settings.MatchString(text), slices.Contains(explicit, text):
 			set(variable, text)
 		default:
 			j.Others[variable] = t.source(value)
@@ -220,7 +220,7 @@ func (t template) unexpanded() (messages []string) {
 			messages = append(messages, id+" is not expanded: pass the output of `aws cloudformation get-template --stack-name STACK --template-stage Processed --query TemplateBody` to --schema")
 		case r.Type == "AWS::CloudFormation::Stack", r.Type == serverless+"Application":
 			file := localPath(first(t.properties(r.Properties), "TemplateURL", "Location"))
-			messages = append(messages, fmt.Sprintf("nested stack %s is read only with --schema %s", id, cmp.Or(file, "FILE")))
+			messages = append(messages, fmt.Sprintf("nested stack %s is not loaded: add --schema %s", id, cmp.Or(file, "FILE")))
 		}
 	}
 	return messages
@@ -245,9 +245,9 @@ func (t template) properties(text json.RawMessage) map[string]any {
 // settings matches booleans and numbers. The digit limit excludes account IDs.
 var settings = regexp.MustCompile(`^(-?[0-9]{1,9}(\.[0-9]+)?|(?i:true|false))$`)
 
-// jobName returns the rest of a description that starts with words, or "".
-func jobName(description any, words string) string {
-	if name, is := strings.CutPrefix(literal[string](description), words); is {
+// jobName returns the rest of a description that starts with prefix, or "".
+func jobName(description any, prefix string) string {
+	if name, is := strings.CutPrefix(literal[string](description), prefix); is {
 		return name
 	}
 	return ""
@@ -300,19 +300,19 @@ func propertiesOf[T any](t template, kinds ...string) (map[string]T, error) {
 
 // describeTypeError names the field that has the wrong JSON type.
 func describeTypeError(err error) string {
-	wrong, is := errors.AsType[*json.UnmarshalTypeError](err)
+	typeErr, is := errors.AsType[*json.UnmarshalTypeError](err)
 	if !is {
 		return err.Error()
 	}
 	wants := "a plain value"
-	switch wrong.Type.Kind() {
+	switch typeErr.Type.Kind() {
 	case reflect.Map, reflect.Struct:
 		wants = "an object"
 	case reflect.Slice:
 		wants = "a list"
 	default:
 	}
-	return fmt.Sprintf("%s has type %s: expected %s", cmp.Or(wrong.Field, "the value"), wrong.Value, wants)
+	return fmt.Sprintf("%s has type %s: expected %s", cmp.Or(typeErr.Field, "the value"), typeErr.Value, wants)
 }
 
 // hash matches the suffix that the CDK adds to a logical ID.

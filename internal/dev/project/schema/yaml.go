@@ -29,7 +29,7 @@ func fromYAML(text []byte) ([]byte, error) {
 		if err := checkSpaces(&document, strings.Split(string(text), "\n")); err != nil {
 			return nil, err
 		}
-		plain(&document)
+		normalize(&document)
 		err = document.Decode(&value)
 	}
 	if err != nil {
@@ -59,11 +59,11 @@ func checkSpaces(n *yaml.Node, lines []string) error {
 // lossyNumber matches numbers that decoding would change, such as 010 and 3.10.
 var lossyNumber = regexp.MustCompile(`^-?(0\d+|\d+\.\d*0|[\d.]{17,})$`)
 
-// plain normalizes a node for conversion to JSON. It expands short-form functions, so !Ref
+// normalize normalizes a node for conversion to JSON. It expands short-form functions, so !Ref
 // Stock becomes {"Ref": "Stock"}. Keys and dates become strings.
-func plain(n *yaml.Node) {
+func normalize(n *yaml.Node) {
 	for i, child := range n.Content {
-		plain(child)
+		normalize(child)
 		if isName := n.Kind == yaml.MappingNode && i%2 == 0; isName && child.Kind == yaml.ScalarNode && child.Tag != "!!merge" {
 			child.Tag = "!!str"
 		}
@@ -72,12 +72,12 @@ func plain(n *yaml.Node) {
 		n.Tag = "!!str"
 	}
 	if strings.HasPrefix(n.Tag, "!") && !strings.HasPrefix(n.Tag, "!!") {
-		lengthen(n)
+		expandShortForm(n)
 	}
 }
 
-// lengthen converts a short-form intrinsic function to its long form.
-func lengthen(n *yaml.Node) {
+// expandShortForm converts a short-form intrinsic function to its long form.
+func expandShortForm(n *yaml.Node) {
 	name := strings.TrimPrefix(n.Tag, "!")
 	if name != "Ref" && name != "Condition" {
 		name = "Fn::" + name
