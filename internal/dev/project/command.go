@@ -132,7 +132,7 @@ func parseCommand(text string) (c command, err error) {
 			return c, fmt.Errorf("--command: %w", err)
 		}
 		if c.spec.Name == "" {
-			return c, fmt.Errorf("%s has no job name: add a field such as \"name\": %q", target, filepath.Base(filepath.Dir(target)))
+			return c, fmt.Errorf(`%s has no job name: add a field such as "name": "report"`, target)
 		}
 	}
 	c.dir, err = filepath.Abs(filepath.Dir(target))
