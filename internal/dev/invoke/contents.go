@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 
 	"github.com/solotick/solotick/internal/deployed/dynamojson"
+	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
 // contents holds all items, by table name.
@@ -88,7 +89,7 @@ func difference(want, got contents, ignored []attribute) string {
 		}{{"has", extra}, {"lacks", missing}} {
 			for _, item := range slices.Sorted(maps.Keys(side.items)) {
 				if side.items[item] > 0 {
-					found = append(found, fmt.Sprintf("%s %s %.300s", table, side.has, item))
+					found = append(found, fmt.Sprintf("%s %s %s", table, side.has, show.Short(item, 300)))
 				}
 			}
 		}

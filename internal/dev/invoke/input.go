@@ -52,7 +52,7 @@ func read(event string, due time.Time, maxAge time.Duration) ([]byte, error) {
 		return nil, fmt.Errorf("event %q not found: expected JSON such as {}, a file path, or a sample%s", event, sampleNames())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read event: %w", err)
+		return nil, fmt.Errorf("invalid event file: %w", err)
 	}
 	return fromText("the event file "+event, file)
 }

@@ -62,6 +62,20 @@ func (f *failures) forget(job string) {
 	}
 }
 
+// summarizeFailure shortens an error for a line that already names the job. It removes the
+// library's prefixes and truncates a long message after a whole word.
+func summarizeFailure(job, message string) string {
+	const limit = 200
+	prefixes := strings.NewReplacer(fmt.Sprintf("singleton: job %q: ", job), "", ": singleton: ", ": ")
+	message = strings.TrimPrefix(prefixes.Replace(message), "singleton: ")
+	message = show.Clean(strings.TrimSuffix(message, "."))
+	short := show.Short(message, limit)
+	if i := strings.LastIndexByte(short, ' '); short != message && i > len(short)/2 {
+		return short[:i] + " …"
+	}
+	return short
+}
+
 // observeEnd queues a failure or recovery message for a finished run. It does not print,
 // because a blocked terminal would then block the functions.
 func (p *Playground) observeEnd(run board.Run, failed bool) {
@@ -75,7 +89,7 @@ func (p *Playground) observeEnd(run board.Run, failed bool) {
 		m.Event, m.Text = "yielded", fmt.Sprintf("yielded%s. %s", p.atTick(run), run.Why)
 	case failed && p.failures.add(run.Job, message):
 		m.Event = "failed"
-		m.Text = fmt.Sprintf("failed%s: %.200s (more: %s/#run/%s/%s)", p.atTick(run), show.Clean(strings.TrimSuffix(message, ".")), p.URL, url.PathEscape(run.Job), run.Name)
+		m.Text = fmt.Sprintf("failed%s: %s (more: %s/#run/%s/%s)", p.atTick(run), summarizeFailure(run.Job, message), p.URL, url.PathEscape(run.Job), run.Name)
 	case run.Outcome == board.Returned && p.job(run.Job).Adopted() != nil:
 		return // an unlocked event says nothing about the schedule's runs
 	case run.Done() && p.failures.end(run.Job):

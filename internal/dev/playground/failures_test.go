@@ -54,6 +54,20 @@ func TestRepeatedFailureIsReportedOnce(t *testing.T) {
 	}
 }
 
+func TestSummarizeFailure(t *testing.T) {
+	for _, c := range []struct{ message, want string }{
+		{`singleton: job "a": disk full`, "disk full"},
+		{`singleton: job "b": disk full`, `job "b": disk full`},
+		{"killed: singleton: out of time", "killed: out of time"},
+		{strings.Repeat("größer ", 40), strings.Repeat("größer ", 28) + "…"},
+		{"id " + strings.Repeat("é", 300), "id " + strings.Repeat("é", 197) + "…"},
+	} {
+		if got := summarizeFailure("a", c.message); got != c.want {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}
+
 func TestFailureIsPrinted(t *testing.T) {
 	o := stockOptions(t)
 	o.Functions[0].Bootstrap = filepath.Join(t.TempDir(), "bootstrap")

@@ -157,7 +157,7 @@ func TestCommandExitStopsPlayground(t *testing.T) {
 	if ended, is := errors.AsType[*ExitError](err); !is || ended.Code != 7 || !strings.HasPrefix(printed.String(), "stock local us-east-1 us-east-1 http://127.0.0.1:") {
 		t.Errorf("Run = %v, command output: %s", err, &printed)
 	}
-	if !strings.Contains(output.String(), "acme.stock runs when you deliver a tick: its schedule is off") {
+	if !strings.Contains(output.String(), "acme.stock will not run automatically: its schedule is off") {
 		t.Errorf("output: %s", &output)
 	}
 	o.Command.Args = []string{"true"}

@@ -75,7 +75,7 @@ func (p *Playground) startSchedule(ctx context.Context, spec job.Spec, runNow bo
 	why := p.options.unscheduled(p.job(spec.Name).Function)
 	p.Board.SetUnscheduled(spec.Name, why)
 	if why != "" {
-		p.print(Message{Event: "schedule", Job: spec.Name, Text: "runs when you deliver a tick: " + why})
+		p.print(Message{Event: "schedule", Job: spec.Name, Text: "will not run automatically: " + why})
 		return
 	}
 	times, zone, _ := parseSchedule(spec) // checked above

@@ -84,11 +84,11 @@ type Options struct {
 	KeepEvent bool
 	// Parameters are NAME=VALUE pairs for the references in templates.
 	Parameters []string
-	// Timeout overrides the timeout of a function with a [Runtime] if it is not zero.
+	// Timeout, if not zero, overrides the timeout of non-Go functions.
 	Timeout time.Duration
 	// Wrapper is the path of the binary that wraps non-Go jobs.
 	Wrapper string
-	// Only selects a single job by name. Other jobs may then lack variables.
+	// Only selects a single job by name. The variables of other jobs are not checked.
 	Only     string
 	Schemas  []string // table definitions or templates; see package schema
 	Items    []string // seed data files; later files take precedence

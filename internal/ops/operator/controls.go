@@ -87,9 +87,9 @@ func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) 
 		return Changed{}, c.explainUpdate(err)
 	}
 	due, _ := c.dueTimes(ctx, j, s) // The schedule only adds detail to the message.
-	text := fmt.Sprintf("%s is resumed; %s. It was paused %s.", name, why.NextCovers(s, due.nextSince(j, s, c.Now()), Zone(j)), show.In(Zone(j)).Pause(*s.Paused))
+	text := fmt.Sprintf("%s is resumed; %s. It had been paused %s.", name, why.NextCovers(s, due.nextSince(j, s, c.Now()), Zone(j)), show.In(Zone(j)).Pause(*s.Paused))
 	if c.adopted != nil {
-		text = fmt.Sprintf("%s is resumed. To run missed ticks, use `run --from`. The job was paused %s.", name, show.In(Zone(j)).Pause(*s.Paused))
+		text = fmt.Sprintf("%s is resumed. To run missed ticks, use `run --from`. The job had been paused %s.", name, show.In(Zone(j)).Pause(*s.Paused))
 	}
 	return c.publish(ctx, Changed{Text: text}, events.ControlChanged{
 		Header: events.Header{Job: name}, Control: events.ControlResume, ControlID: s.Paused.ID, By: by, Why: s.Paused.Why,

@@ -214,7 +214,7 @@ func (w Wording) Outcome(r singleton.Result) (verb, reason string) {
 		if r.Paused == nil {
 			return "was not run", "the job was paused"
 		}
-		return "was not run", "the job was paused " + w.Pause(control.Pause(*r.Paused))
+		return "was not run", "the job had been paused " + w.Pause(control.Pause(*r.Paused))
 	case singleton.Expired:
 		return "was not run", "it was older than the job's MaxAge"
 	case singleton.Stopped:
