@@ -52,7 +52,7 @@ func newNew(c console) *cobra.Command {
 				return fmt.Errorf("%s is in solotick's own source tree: create the project elsewhere, for example with cd ~ && %s", here, shell.Line("solotick", "new", args[0]))
 			}
 			if jobs := project.JobsOf(root); jobs != "" {
-				return fmt.Errorf("this directory belongs to the CDK app for the jobs in %s: run %s first to add a job there", jobs, shell.Line("cd", jobs))
+				return fmt.Errorf("cannot add a job to a CDK app's module: the jobs are in %s, so run %s first", jobs, shell.Line("cd", jobs))
 			}
 			if root != here {
 				return fmt.Errorf("this directory is inside the module in %s: run %s first to add a job to it, or leave the module to create a project", root, shell.Line("cd", root))

@@ -85,7 +85,7 @@ func TestMistypedYear(t *testing.T) {
 			t.Errorf("%d, %s%s", code, w.out, w.err)
 		}
 		for _, year := range []string{"1926", "1026"} {
-			w.want(exitFailed, "why "+job+" --at "+year+"-12-17T12:00Z", job+" was not due at "+year+"-12-17", "Check the year")
+			w.wantWhy(exitFailed, job+" --at "+year+"-12-17T12:00Z", "not_due", year+"-12-17", "year")
 		}
 		w.want(exitCannotRun, "run "+job+" --tick 2926-12-17T02:00Z", " years ahead")
 	}

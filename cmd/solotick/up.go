@@ -89,7 +89,7 @@ func newUp(c console) *cobra.Command {
 				return err
 			}
 			if r.profile != "" && speed != 1 {
-				return errors.New("--speed and --profile cannot be used together: that would multiply requests to a real account")
+				return errors.New("--speed and --profile cannot be used together: faster schedules would send more requests to a real account")
 			}
 			o, err := r.load(cmd.Context())
 			if err != nil {

@@ -50,7 +50,7 @@ func TestWhyFindsManualRunsBeforeFirstDelivery(t *testing.T) {
 	w.want(exitFailed, "why sweeper", "has never run")
 	tick := minute().Add(-time.Hour)
 	w.want(exitOK, "run sweeper --by ana --tick "+tick.Format(time.RFC3339))
-	w.wantWhy(exitOK, "sweeper", "completed", "sweeper tick "+tick.Format("2006-01-02 15:04")+" UTC was completed", "Note: ana ")
+	w.wantWhy(exitOK, "sweeper", "completed", "sweeper tick "+tick.Format("2006-01-02 15:04")+" UTC", "Note: ana ")
 	w.want(exitOK, "run sweeper --by bob")
 	w.wantWhy(exitOK, "sweeper", "completed", "sweeper was completed", "Note: bob ")
 }
@@ -65,7 +65,7 @@ func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
 	w.want(exitOK, "run sweeper --tick "+manual.Format(time.RFC3339))
 	for _, tick := range []time.Time{due, manual} {
 		for _, text := range []string{tick.Format("2006-01-02T15:04:05Z"), tick.Format("2006-01-02T15:04Z")} {
-			w.wantWhy(exitOK, "sweeper --at "+text, "completed", "sweeper tick "+tick.Format("2006-01-02 15:04:05")+" UTC was completed")
+			w.wantWhy(exitOK, "sweeper --at "+text, "completed", "sweeper tick "+tick.Format("2006-01-02 15:04:05")+" UTC")
 		}
 	}
 }
@@ -110,7 +110,7 @@ func TestExecTickNowIsStartOfMinute(t *testing.T) {
 func TestWhyAtNow(t *testing.T) {
 	w := newWorld(t, nightly)
 	for _, now := range []string{"now", "Now", "just now"} {
-		if w.solotick("why", "nightly", "--at", now); strings.Contains(w.out, "is not due at") || !strings.Contains(w.out, " 04:00 ") {
+		if w.solotick("why", "nightly", "--json", "--at", now); strings.Contains(w.out, `"not_due"`) || !strings.Contains(w.out, " 04:00 ") {
 			t.Errorf("%s: %s%s", now, w.out, w.err)
 		}
 	}
@@ -136,7 +136,7 @@ func TestWhyAtFutureTime(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"report", "sweeper"} {
-		w.want(exitFailed, "why "+name+" --at 2099-01-01T00:00:00Z", name+" is not due yet: ", "in the future", "next tick is at ", "\n  solotick run "+name+" --tick now\n")
+		w.wantWhy(exitFailed, name+" --at 2099-01-01T00:00:00Z", "not_due", "future", "next tick", "\n  solotick run "+name+" --tick now\n")
 	}
 	w.wantWhy(exitFailed, "report --table locks --at 2099-01-01T00:00:00Z", "not_due", "2099-01-01")
 }
