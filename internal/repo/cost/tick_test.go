@@ -82,7 +82,7 @@ func (w *world) tick(due time.Time, want singleton.Outcome, work singleton.Work)
 	w.observer.reset()
 	w.count.Store(0)
 	ctx := lambdacontext.NewContext(w.Context(), &lambdacontext.LambdaContext{AwsRequestID: "8f5b9d2c-3a52-4c49-9a1e-6b8f3f3f7d10"})
-	res, err := singleton.Do(ctx, w.locks, w.spec, events.Tick{Time: due, Source: w.source, ID: "e", Attempt: 1}, work, singleton.WithPublisher(w), singleton.WithLogger(slog.New(slog.NewJSONHandler(&w.log, nil))))
+	res, err := singleton.Do(ctx, w.locks, w.spec, events.Tick{Time: due, Source: w.source, ID: "e", Attempt: 1}, work, singleton.WithPublisher(w), singleton.WithLogger(slog.New(slog.NewJSONHandler(&w.log, &slog.HandlerOptions{ReplaceAttr: inUTC}))))
 	if res.Outcome != want {
 		w.Fatalf("%+v, %v, want %s", res, err, want)
 	}
@@ -127,4 +127,12 @@ func TestTickCostTable(t *testing.T) {
 		row("expired", w.tick(due.Add(-2*time.Hour), singleton.Expired, nothing))
 		checkTable(t, "tick", "| Outcome | Lock requests | Write units | Events | Lock cost per million | Event cost per million |", rows...)
 	})
+}
+
+// inUTC logs times in UTC, as Lambda does, so that the log size does not depend on the time zone.
+func inUTC(_ []string, a slog.Attr) slog.Attr {
+	if a.Value.Kind() == slog.KindTime {
+		return slog.Time(a.Key, a.Value.Time().UTC())
+	}
+	return a
 }
