@@ -16,6 +16,7 @@ import (
 	"github.com/solotick/solotick/internal/ops/why"
 	"github.com/solotick/solotick/internal/toolkit/when"
 	"github.com/solotick/solotick/lockkit"
+	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
@@ -84,7 +85,34 @@ func (c *Client) explainTick(ctx context.Context, f why.Facts, queues []deadLett
 	if err := c.findRuns(ctx, &f); err != nil {
 		f.ReadErrors = append(f.ReadErrors, c.explainHistory(err).Error())
 	}
+	f.FailedRequest = c.failedRequest(ctx, f)
 	return why.Decide(f)
+}
+
+// failedRequest returns the newest relevant request for a manual run, if the run failed and the
+// function recorded nothing. It searches only the newest 100 history entries.
+func (c *Client) failedRequest(ctx context.Context, f why.Facts) *events.ControlChanged {
+	if c.history == nil {
+		return nil
+	}
+	entries, _ := c.history.List(ctx, f.Spec.Name, history.Query{Limit: 100}) // findRuns reports errors.
+	last := cmp.Or(f.State.Run, f.State.Prev, &control.Record{})
+	for _, e := range entries {
+		r, ok := e.Detail.(events.ControlChanged)
+		if !ok || r.Control != events.ControlRun || !f.Latest && !r.Tick.Equal(f.Tick) {
+			continue
+		}
+		failed := r.Outcome == noOutcome || singleton.Outcome(r.Outcome).Err()
+		recorded := r.RequestID != "" && (r.RequestID == last.RequestID ||
+			slices.ContainsFunc(f.Runs, func(run events.Detail) bool { return run.About().RequestID == r.RequestID }))
+		// A later run makes the failure obsolete, unless the tick has no other record.
+		onlyRecord := !f.Tick.IsZero() && r.Tick.Equal(f.Tick) && len(f.Runs) == 0
+		if failed && !recorded && (onlyRecord || r.At.After(last.Started)) {
+			return &r
+		}
+		break
+	}
+	return nil
 }
 
 // facts returns the facts that come from the stack's manifest.

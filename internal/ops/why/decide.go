@@ -23,7 +23,7 @@ func Decide(f Facts) Diagnosis {
 	}
 	f.words = show.In(f.Zone)
 	// The first matching rule wins. Proven causes come before likely causes.
-	for _, r := range []rule{broken, inFuture, beforeEpoch, skippedByOperator, completed, unfinished, holding, queued, deadLetter, ended, paused, lastRun, notDue, disabled, justDue, unreadable, covered, noTrace, neverRun} {
+	for _, r := range []rule{broken, inFuture, beforeEpoch, skippedByOperator, completed, unfinished, holding, queued, deadLetter, ended, paused, lastRun, requestFailed, notDue, disabled, justDue, unreadable, covered, noTrace, neverRun} {
 		if a := r(&f); a != nil {
 			a.Job, a.Tick = f.Spec.Name, f.Tick
 			f.considerLaterRuns(a)
@@ -73,14 +73,16 @@ func (f *Facts) considerAdoption(a *Diagnosis) {
 	if !f.Adopted || !f.Due || len(f.Runs) > 0 || !a.Command.runs || !f.AdoptedBy.IsZero() && !f.Tick.Before(f.AdoptedBy) {
 		return
 	}
-	a.Text = f.name() + " has no recorded run, but it may have run before the function became a job."
+	if a.Text != f.requestFailure() {
+		a.Text = f.name() + " has no recorded run, but it may have run before the function became a job."
+	}
 	a.Next = "solotick cannot detect runs from before adoption. Run the tick only if the log group " + f.Logs + " shows that it did not run:"
 }
 
 // nothingToDo returns the advice for a tick that needs no action. If the job has another
 // problem, the advice mentions only the tick.
 func (f *Facts) nothingToDo() string {
-	if f.Disabled || f.awaitsTakeover() || f.lastFailure(Completed) != "" {
+	if f.Disabled || f.FailedRequest != nil || f.awaitsTakeover() || f.lastFailure(Completed) != "" {
 		return "Nothing to do for that tick"
 	}
 	return "Nothing to do"
@@ -144,6 +146,9 @@ func (f *Facts) notes(reason Reason) []string {
 			note += ": " + by.Why
 		}
 		notes = append(notes, note+".")
+	}
+	if f.FailedRequest != nil {
+		notes = append(notes, f.requestFailure())
 	}
 	if last := f.lastFailure(reason); last != "" {
 		notes = append(notes, last)

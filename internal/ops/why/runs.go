@@ -128,6 +128,29 @@ func ended(f *Facts) *Diagnosis {
 	return a
 }
 
+// requestFailed applies if the tick's only record is a failed request for a manual run.
+func requestFailed(f *Facts) *Diagnosis {
+	r := f.FailedRequest
+	if r == nil || !r.Tick.Equal(f.Tick) {
+		return nil
+	}
+	a := &Diagnosis{Reason: Failed, Text: f.requestFailure(), Next: fixAndRerun, Command: f.rerun(false)}
+	if singleton.Outcome(r.Outcome).Err() {
+		a.Reason = Reason(r.Outcome)
+	}
+	return a
+}
+
+// requestFailure describes f.FailedRequest, or returns "" if there is none.
+func (f *Facts) requestFailure() string {
+	r := f.FailedRequest
+	if r == nil {
+		return ""
+	}
+	name := f.forRun(&control.Record{Tick: r.Tick}).name()
+	return fmt.Sprintf("%s failed when %s ran it manually at %s: %s.", name, r.By, f.words.Time(r.At), cmp.Or(r.Error, r.Outcome))
+}
+
 // mostRelevantRun returns the tick's newest run, or nil. It returns a duplicate or superseded
 // delivery only if there is no other run.
 func (f *Facts) mostRelevantRun() (found events.Detail) {

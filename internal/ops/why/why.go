@@ -57,6 +57,10 @@ type Facts struct {
 	Broken     *Broken                // set if the item is not a valid lock
 	ReadErrors []string               // errors from sources that could not be read
 
+	// FailedRequest is a failed manual run that only the CLI recorded, for example because the
+	// function has no access to its lock. If Latest is set, it may be for another tick.
+	FailedRequest *events.ControlChanged
+
 	words show.Wording // set by Decide
 }
 
