@@ -87,4 +87,10 @@ func printScan(s show.Screen, all []check.Scanned) {
 	for _, note := range notes {
 		s.Println(note)
 	}
+	for _, f := range all {
+		if f.Inputs != "" {
+			s.Println("To lock the constant inputs of " + f.Function + ", set SOLOTICK_INPUTS to:")
+			fmt.Fprintln(s.To, "  "+show.CleanJSON([]byte(f.Inputs))) // not wrapped, so that it can be copied
+		}
+	}
 }

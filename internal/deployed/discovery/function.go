@@ -181,7 +181,7 @@ func (f *Function) Problems() []Problem {
 			if stuck {
 				risk = "has a constant time, so it runs only once"
 			}
-			text := fmt.Sprintf(`the input of %s %s: set %s to a JSON array that contains the input, or add a "tick" field with the scheduled time and keep the other fields constant`, t.Name(), risk, trigger.InputsVariable)
+			text := fmt.Sprintf(`the input of %s %s: add the input to %s (solotick scan prints the value), or add a "tick" field with the scheduled time and keep the other fields constant`, t.Name(), risk, trigger.InputsVariable)
 			all = append(all, Problem{Code: "input", Text: text, Warning: hidden || t.Disabled})
 		}
 		if _, err := schedule.Parse(t.Schedule, t.TimeZone); err != nil {

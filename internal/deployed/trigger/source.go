@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -99,6 +100,31 @@ func (c Config) Predict(s Source) (e Event, stuck bool) {
 		first.Guarantee = OneAtATime
 	}
 	return Event{Guarantee: first.Guarantee, Trigger: first.Trigger}, false
+}
+
+// SuggestInputs returns a value for [InputsVariable] that keeps the declared inputs and adds the
+// constant inputs of the unlocked sources. It returns "" if declaring them would lock no source.
+func (c Config) SuggestInputs(sources ...Source) string {
+	declared := len(c.inputs)
+	for _, s := range sources {
+		input, ok := decode([]byte(s.Input))
+		if before, _ := c.Predict(s); !ok || before.Guarantee != Unlocked {
+			continue
+		}
+		extended := c
+		extended.inputs = append(slices.Clip(c.inputs), input)
+		if after, _ := extended.Predict(s); after.Guarantee != Unlocked {
+			c = extended
+		}
+	}
+	if len(c.inputs) == declared {
+		return ""
+	}
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false) // Keep <aws.scheduler.*> readable.
+	_ = encoder.Encode(c.inputs) //nolint:errchkjson // the inputs were decoded from JSON
+	return strings.TrimSpace(text.String())
 }
 
 // transform applies an input transformer. A variable inside a JSON string loses its quotes.

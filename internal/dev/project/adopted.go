@@ -1,9 +1,7 @@
 package project
 
 import (
-	"bytes"
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -189,23 +187,13 @@ func sharesLock(a *Adopted, all []schema.Trigger) string {
 
 // declaration returns the SOLOTICK_INPUTS value that locks the triggers' constant inputs, or "".
 func declaration(triggers ...schema.Trigger) string {
-	var inputs []string
+	var sources []trigger.Source
 	for _, t := range triggers {
-		var input bytes.Buffer
-		if g, _ := guarantee(trigger.Config{}, t); g != trigger.Unlocked || json.Compact(&input, []byte(t.Input)) != nil {
-			continue
-		}
-		config, err := trigger.Load(func(name string) string {
-			return map[string]string{trigger.InputsVariable: "[" + input.String() + "]"}[name]
-		})
-		if g, _ := guarantee(config, t); err == nil && g != trigger.Unlocked && !slices.Contains(inputs, input.String()) {
-			inputs = append(inputs, input.String())
+		if t.InputErr == nil {
+			sources = append(sources, t.Source())
 		}
 	}
-	if inputs == nil {
-		return ""
-	}
-	return "[" + strings.Join(inputs, ",") + "]"
+	return trigger.Config{}.SuggestInputs(sources...)
 }
 
 // guaranteeNotes explains a guarantee that is weaker than once per tick, and how to improve it.

@@ -20,6 +20,9 @@ type Scanned struct {
 	State    string              `json:"state" doc:"job, broken, ready, blocked or managed"`
 	Triggers []ScannedTrigger    `json:"triggers,omitempty" doc:"the function's schedules, each with the fields name, schedule, guarantee and disabled"`
 	Problems []discovery.Problem `json:"problems,omitempty" doc:"problems found, each with the fields code, text and warning"`
+	// Inputs is separate from Problems because inputs may be sensitive, and problems also appear
+	// in the check reports that users share.
+	Inputs string `json:"suggested_inputs,omitempty" doc:"SOLOTICK_INPUTS value that also locks the undeclared constant inputs"`
 }
 
 // ScannedTrigger is a trigger and the guarantee that the wrapper gives its events.
@@ -39,13 +42,16 @@ func Scan(ctx context.Context, services Services, functions []*discovery.Functio
 	})
 	return wait.Each(listed, concurrentJobs, func(_ int, f *discovery.Function) Scanned {
 		s := Scanned{Function: f.Target(), Runtime: f.Runtime, Problems: append(f.Problems(), policyProblems(ctx, services, f)...)}
+		var sources []trigger.Source
 		for _, t := range f.Triggers {
 			var event trigger.Event
 			if !f.Managed {
 				event, _ = f.Config.Predict(t.Source)
+				sources = append(sources, t.Source)
 			}
 			s.Triggers = append(s.Triggers, ScannedTrigger{Name: t.Name(), Schedule: t.Schedule, Guarantee: event.Guarantee, Disabled: t.Disabled})
 		}
+		s.Inputs = f.Config.SuggestInputs(sources...)
 		switch blocked := slices.ContainsFunc(s.Problems, func(p discovery.Problem) bool { return !p.Warning }); {
 		case f.Managed:
 			s.State = "managed"
