@@ -99,7 +99,7 @@ func FunctionName(name string) string {
 	return name
 }
 
-// Tickless reports whether the job's runs complete no tick.
+// Tickless reports whether the job's trigger sends a constant input, which has no tick.
 func (j Job) Tickless() bool { return j.Guarantee == trigger.OneAtATime }
 
 // Payload returns the event that the job's trigger would send for a tick.

@@ -125,7 +125,7 @@ func (c *Client) readQueue(ctx context.Context, url string, visit func(types.Mes
 	return more, err
 }
 
-// parallel runs do in n goroutines and returns one of the errors, if any.
+// parallel runs a function in n goroutines and returns one of the errors, if any.
 func parallel(n int, do func() error) error {
 	errs := make(chan error, n)
 	for range n {

@@ -79,7 +79,7 @@ func (c *Client) unknownJob(name string, found []discovery.Job) error {
 	if similar := similarTo(name, names); len(similar) > 0 {
 		suggestion = fmt.Sprintf(" (did you mean %s?)", show.Quote(similar[0]))
 	}
-	return fmt.Errorf("the installation in Region %s has no job %s%s: `solotick scan` shows what each function needs; for a job of a stack, pass --stack", c.aws.Region, show.Quote(name), suggestion)
+	return fmt.Errorf("the installation in Region %s has no job %s%s: `solotick scan` shows what each function needs; if the job is in a stack, pass --stack", c.aws.Region, show.Quote(name), suggestion)
 }
 
 // find runs discovery and explains its errors.
