@@ -33,7 +33,7 @@ func TestReferenceListsEveryReason(t *testing.T) {
 		return true
 	})
 	field, _ := reflect.TypeFor[why.Diagnosis]().FieldByName("Reason")
-	listed := strings.Split(strings.TrimPrefix(field.Tag.Get("doc"), "a code: "), ", ")
+	listed := strings.Split(strings.TrimPrefix(field.Tag.Get("doc"), "reason code: "), ", ")
 	slices.Sort(reasons)
 	slices.Sort(listed)
 	if len(reasons) == 0 || !slices.Equal(reasons, listed) {
