@@ -110,7 +110,7 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j man
 		source := client
 		if f.oldStack != "" {
 			if source, err = operator.OpenStack(ctx, t.access(ctx), f.oldStack, t.operatorName()); err != nil {
-				return operator.Changed{}, err
+				return operator.Changed{}, fmt.Errorf("--from-stack: %w", err)
 			}
 		}
 		return client.StartFrom(ctx, edit, source, f.oldJob)
