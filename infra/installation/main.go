@@ -24,7 +24,7 @@ func main() {
 
 func run(args []string) error {
 	if len(args) != 1 {
-		return fmt.Errorf("got %d arguments: expected the directory to write to", len(args))
+		return fmt.Errorf("got %d arguments, want 1\nusage: installation DIR", len(args))
 	}
 	dir, err := os.MkdirTemp("", "solotick-installation-")
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// ownLocks matches a function's locks. A plain ARN* would let report use the locks of report-2.
+// ownLocks matches the keys of a function's locks. The simpler pattern ARN* would let a
+// function named report use the locks of report-2.
 var ownLocks = []string{"LOCK#${lambda:SourceFunctionArn}", "LOCK#${lambda:SourceFunctionArn}#*"}
 
 // stack is a template that takes its code from a bucket and needs no CDK bootstrap.
@@ -43,7 +44,7 @@ func newStack(app awscdk.App, name, description string) stack {
 // addShared adds the installation's resources. stub is a directory with a bootstrap file.
 func (s stack) addShared(stub string) error {
 	bus := awsevents.NewEventBus(s.scope, jsii.String("Bus"), &awsevents.EventBusProps{EventBusName: jsii.String(installation.Name)})
-	// CompatibleArchitectures is optional, and Regions without arm64 reject it.
+	// Omit CompatibleArchitectures, because Regions without arm64 reject it.
 	layer := awslambda.NewCfnLayerVersion(s.scope, jsii.String("Layer"), &awslambda.CfnLayerVersionProps{
 		LayerName: jsii.String(installation.Name), Description: jsii.String("solotick " + installation.Version),
 		Content: &awslambda.CfnLayerVersion_ContentProperty{S3Bucket: s.bucket, S3Key: jsii.String(installation.LayerKey)},
@@ -83,8 +84,10 @@ func (s stack) addShared(stub string) error {
 	return nil
 }
 
-// addTable creates the lock table, unless an earlier installation left it behind. A rollback
-// can retain a half-configured table, so the table waits for resources that could fail early.
+// addTable creates the lock table, unless an earlier installation left it behind.
+//
+// The table is created after the given resources. If one of them failed during the table's
+// creation, the rollback could leave a partly configured table.
 func (s stack) addTable(after ...constructs.IDependable) (*cdk.LockTable, error) {
 	created, err := cdk.NewLockTable(s.scope, "Locks", nil)
 	if err != nil {
@@ -95,7 +98,7 @@ func (s stack) addTable(after ...constructs.IDependable) (*cdk.LockTable, error)
 	table.AddPropertyOverride(jsii.String("TableName"), installation.Name)
 	table.Node().AddDependency(after...)
 	table.CfnOptions().SetCondition(create)
-	// The reference makes the table's users wait for its creation.
+	// The Ref makes CloudFormation create the table before the resources that use it.
 	name := awscdk.Fn_ConditionIf(create.LogicalId(), table.Ref(), installation.Name).ToString()
 	return cdk.LockTableFromName(s.scope, "Table", &cdk.ExistingTable{Name: *name, SortKey: cdk.SortKey, TTLAttribute: cdk.TTLAttribute})
 }
@@ -124,7 +127,8 @@ func (s stack) addMonitoring(stub string, locks *cdk.LockTable, bus awsevents.IE
 	return topic, err
 }
 
-// addProbe adds a function that has only the candidate policy, on a temporary table.
+// addProbe adds a temporary table and a function whose role has only the lock policy under
+// test.
 func (s stack) addProbe() {
 	table := awsdynamodb.NewTable(s.scope, jsii.String("Table"), &awsdynamodb.TableProps{
 		PartitionKey: &awsdynamodb.Attribute{Name: jsii.String(cdk.PartitionKey), Type: awsdynamodb.AttributeType_STRING},
@@ -146,7 +150,8 @@ func allowLocks(table *string, keys any) awsiam.PolicyStatement {
 	return allow(table, "dynamodb:LeadingKeys", keys, "dynamodb:GetItem", "dynamodb:UpdateItem", "dynamodb:ConditionCheckItem")
 }
 
-// allow permits requests that have the condition key, if all of its values match patterns.
+// allow returns a statement that permits the actions on arn. The request must have the
+// condition key, and all of the key's values must match patterns.
 func allow(arn *string, key string, patterns any, actions ...string) awsiam.PolicyStatement {
 	return awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
 		Actions: jsii.Strings(actions...), Resources: &[]*string{arn},
@@ -168,7 +173,8 @@ func (s stack) choice(name, description string, values ...string) awscdk.CfnCond
 	return awscdk.NewCfnCondition(s.scope, jsii.String(name+"IsDefault"), &awscdk.CfnConditionProps{Expression: awscdk.Fn_ConditionEquals(p.ValueAsString(), values[0])})
 }
 
-// publish exposes a value as an output and in Parameter Store. An export would block upgrades.
+// publish exposes a value as an output and in Parameter Store. It avoids a stack export,
+// because CloudFormation cannot change an export that another stack imports.
 func (s stack) publish(output, parameter string, value *string) {
 	s.output(output, value)
 	awsssm.NewStringParameter(s.scope, jsii.String(output+"Parameter"), &awsssm.StringParameterProps{ParameterName: &parameter, StringValue: value})

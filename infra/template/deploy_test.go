@@ -35,7 +35,8 @@ func TestTemplateMeetsDeploymentRules(t *testing.T) {
 	}
 	rolePolicy, invokeConfig := id("FunctionRoleDefaultPolicy"), id("FunctionEventInvokeConfig")
 
-	// Lambda checks the role when the destination is set, and a schedule can fire immediately.
+	// Creation order matters. Lambda checks the role when the failure destination is set, a
+	// schedule can fire immediately, and a rollback does not delete the table.
 	for resource, dependency := range map[string]string{invokeConfig: rolePolicy, id("JobSchedule"): invokeConfig, id("LocksTable"): id("JobRuns")} {
 		if !slices.Contains(template.Resources[resource].DependsOn, dependency) {
 			t.Errorf("%s does not depend on %s", resource, dependency)
@@ -48,10 +49,11 @@ func TestTemplateMeetsDeploymentRules(t *testing.T) {
 		t.Errorf("policy name %s is not unique per stack and Region", name)
 	}
 
-	// Parameter Store rejects double braces. The pattern needs lookahead, which Go lacks.
+	// The Event pattern must exclude double braces, which Parameter Store rejects. Node.js
+	// evaluates the pattern because Go's regexp has no lookahead.
 	const script = `process.argv.slice(2).map(s => RegExp("^" + process.argv[1] + "$").test(s)).join()`
 	out, err := exec.CommandContext(t.Context(), "node", "-p", script, template.Parameters[event].AllowedPattern, "", `"a": {"b": {"c": 1}}`, `"a": "{{date}}"`).Output()
 	if err != nil || string(out) != "true,true,false\n" {
-		t.Errorf("Event pattern matches: %s, %v", out, err)
+		t.Errorf("Event pattern: got matches %q, %v; want true,true,false", out, err)
 	}
 }

@@ -24,11 +24,11 @@ func main() {
 
 func run(args []string) error {
 	if len(args) != 1 {
-		return fmt.Errorf("got %d arguments: expected the file to write", len(args))
+		return fmt.Errorf("got %d arguments, want 1\nusage: template FILE", len(args))
 	}
 	template, err := render(placeholder)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(args[0], template, 0o644) //nolint:gosec // there is nothing secret in it
+	return os.WriteFile(args[0], template, 0o644) //nolint:gosec // the template holds no secrets
 }

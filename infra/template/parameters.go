@@ -7,7 +7,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// The parameters.
+// Template parameter names.
 const (
 	functionName       = "FunctionName"
 	roleName           = "RoleName"
@@ -28,7 +28,7 @@ const (
 	layerKey           = "LayerKey"
 )
 
-// The conditions.
+// Template condition names.
 const (
 	withLogGroup = "WithLogGroup"
 	withTopic    = "WithTopic"
@@ -40,14 +40,14 @@ const (
 // declareParameters adds the parameters and conditions. Parameters that are inserted into JSON
 // strings allow only characters that need no escaping.
 func declareParameters(stack awscdk.Stack) {
-	text := func(name, description, pattern string, otherwise *string) {
+	text := func(name, description, pattern string, defaultValue *string) {
 		awscdk.NewCfnParameter(stack, jsii.String(name), &awscdk.CfnParameterProps{
-			Description: jsii.String(description), AllowedPattern: jsii.String(pattern), Default: otherwise,
+			Description: jsii.String(description), AllowedPattern: jsii.String(pattern), Default: defaultValue,
 		})
 	}
-	number := func(name, description string, least, most float64, otherwise any) {
+	number := func(name, description string, minValue, maxValue float64, defaultValue any) {
 		awscdk.NewCfnParameter(stack, jsii.String(name), &awscdk.CfnParameterProps{
-			Type: jsii.String("Number"), Description: jsii.String(description), MinValue: &least, MaxValue: &most, Default: otherwise,
+			Type: jsii.String("Number"), Description: jsii.String(description), MinValue: &minValue, MaxValue: &maxValue, Default: defaultValue,
 		})
 	}
 	choice := func(name, description string, values ...string) {
@@ -68,7 +68,8 @@ func declareParameters(stack awscdk.Stack) {
 	number(retries, "Number of times Lambda retries a failed run", 0, job.MaxRetries, 0.0)
 	number(maxAge, "Seconds after which a tick expires", job.MinAge.Seconds(), job.MaxAge.Seconds(), job.MaxAge.Seconds())
 	choice(disabled, "Disables the schedule. Keep it true until the function has its layer and variables", "true", "false")
-	// Parameter Store rejects double braces, and the manifest contains the event.
+	// The event is stored in Parameter Store as part of the manifest, and Parameter Store
+	// rejects double braces.
 	text(event, `Constant event fields, as JSON without the outer braces: "report": "daily". Write an opening double brace as {\u007b`, `(?!.*\{\{.*\}\})("[^"]+" *:.+)?`, none)
 	text(alarmTopic, "ARN of the SNS topic for alarms. If empty, alarms notify no one", `(arn:.+)?`, none)
 	text(codeBucket, "Bucket in this Region with the layer and observer. If empty, the stack has no layer, history or overdue alarm", `[a-z0-9.-]*`, none)

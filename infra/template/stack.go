@@ -45,10 +45,10 @@ func synth(spec job.Spec) ([]byte, error) {
 	}
 	defer os.RemoveAll(dir)
 	// Stub executables. The real code comes from the user's bucket.
-	programs, out := filepath.Join(dir, "programs"), filepath.Join(dir, "out")
-	err = os.Mkdir(programs, 0o755) //nolint:gosec // Lambda would run them as another user
+	stubs, out := filepath.Join(dir, "stubs"), filepath.Join(dir, "out")
+	err = os.Mkdir(stubs, 0o755) //nolint:gosec // the constructs require this mode
 	for _, name := range []string{"bootstrap", "solotick"} {
-		err = errors.Join(err, os.WriteFile(filepath.Join(programs, name), []byte("#!/bin/sh\n"), 0o755)) //nolint:gosec // likewise
+		err = errors.Join(err, os.WriteFile(filepath.Join(stubs, name), []byte("#!/bin/sh\n"), 0o755)) //nolint:gosec // the constructs require this mode
 	}
 	if err != nil {
 		return nil, err
@@ -59,15 +59,15 @@ func synth(spec job.Spec) ([]byte, error) {
 		Synthesizer: awscdk.NewDefaultStackSynthesizer(&awscdk.DefaultStackSynthesizerProps{GenerateBootstrapVersionRule: jsii.Bool(false)}),
 	})
 	declareParameters(stack)
-	if err := addConstructs(stack, spec, programs); err != nil {
+	if err := addConstructs(stack, spec, stubs); err != nil {
 		return nil, err
 	}
 	app.Synth(nil)
 	return os.ReadFile(filepath.Join(out, stackName+".template.json"))
 }
 
-// addConstructs adds the job's resources. programs is the directory with the stub executables.
-func addConstructs(stack awscdk.Stack, spec job.Spec, programs string) error {
+// addConstructs adds the job's resources. stubs is the directory with the stub executables.
+func addConstructs(stack awscdk.Stack, spec job.Spec, stubs string) error {
 	locks, err := cdk.NewLockTable(stack, "Locks", nil)
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func addConstructs(stack awscdk.Stack, spec job.Spec, programs string) error {
 	f, logs := placeholderFunction(stack, spec)
 	j, err := cdk.NewSingletonJob(stack, "Job", &cdk.SingletonJobProps{
 		Spec: spec, Locks: locks, Bus: bus, Function: f, FunctionLogs: logs,
-		Wrapper:     &cdk.Wrapper{Code: programs, Event: map[string]any{event: ""}},
+		Wrapper:     &cdk.Wrapper{Code: stubs, Event: map[string]any{event: ""}},
 		Environment: map[string]string{describe.Spec: describe.WriteSpec(spec)}, // omit derived values
 	})
 	if err != nil {
@@ -85,22 +85,23 @@ func addConstructs(stack awscdk.Stack, spec job.Spec, programs string) error {
 	j.Spec = spec // omit derived values from the manifest too
 	j.Schedule.AddPropertyOverride(jsii.String("State"), choose(isDisabled, "DISABLED", "ENABLED"))
 	j.Schedule.AddPropertyOverride(jsii.String("Target.RetryPolicy.MaximumEventAgeInSeconds"), ref(maxAge))
-	own := map[string]any{"Fn::Sub": strings.TrimSuffix(events.ScheduleInput, "}") + ",${" + event + "}}"}
-	j.Schedule.AddPropertyOverride(jsii.String("Target.Input"), choose(withEvent, own, events.ScheduleInput))
-	invokes := cfnResource(f.Node().FindChild(jsii.String("EventInvokeConfig")))
+	customInput := map[string]any{"Fn::Sub": strings.TrimSuffix(events.ScheduleInput, "}") + ",${" + event + "}}"}
+	j.Schedule.AddPropertyOverride(jsii.String("Target.Input"), choose(withEvent, customInput, events.ScheduleInput))
+	invokeConfig := cfnResource(f.Node().FindChild(jsii.String("EventInvokeConfig")))
 	permissions := cfnResource(f.Role().Node().FindChild(jsii.String("DefaultPolicy")))
 	// Stacks in any Region can share the role, and its inline policies need distinct names.
 	permissions.AddPropertyOverride(jsii.String("PolicyName"), map[string]any{"Fn::Sub": "${AWS::StackName}-${AWS::Region}"})
-	// Lambda rejects a destination that the role cannot write to yet. The placeholder function
-	// normally carries this dependency, but render removes it.
-	invokes.Node().AddDependency(permissions)
-	j.Schedule.Node().AddDependency(permissions, invokes)
-	// If the log group is missing, fail before creating the table, which a rollback retains.
+	// Lambda rejects a failure destination that the role cannot write to yet. The CDK normally
+	// orders these resources through the function, but render removes the function.
+	invokeConfig.Node().AddDependency(permissions)
+	j.Schedule.Node().AddDependency(permissions, invokeConfig)
+	// Create the table after a metric filter, which fails if the log group is missing. Otherwise
+	// the rollback of that failure would leave the table behind.
 	locks.Table.Node().AddDependency(j.Construct.Node().FindChild(jsii.String(cdk.MetricRuns)))
-	invokes.AddPropertyOverride(jsii.String("MaximumEventAgeInSeconds"), ref(maxAge))
-	invokes.AddPropertyOverride(jsii.String("MaximumRetryAttempts"), ref(retries))
+	invokeConfig.AddPropertyOverride(jsii.String("MaximumEventAgeInSeconds"), ref(maxAge))
+	invokeConfig.AddPropertyOverride(jsii.String("MaximumRetryAttempts"), ref(retries))
 	jobs := []*cdk.SingletonJob{j}
-	observer, err := cdk.NewObserver(stack, "Observer", &cdk.ObserverProps{Code: programs, Locks: locks, Jobs: jobs, Bus: bus})
+	observer, err := cdk.NewObserver(stack, "Observer", &cdk.ObserverProps{Code: stubs, Locks: locks, Jobs: jobs, Bus: bus})
 	if err != nil {
 		return err
 	}
@@ -119,11 +120,11 @@ func addConstructs(stack awscdk.Stack, spec job.Spec, programs string) error {
 		}
 	}
 	for _, child := range *stack.Node().Children() {
-		if layer, is := child.(awslambda.LayerVersion); is {
+		if layer, ok := child.(awslambda.LayerVersion); ok {
 			fromBucket(layer, "Content", layerKey)
 			cfnResource(layer).AddPropertyDeletionOverride(jsii.String("CompatibleArchitectures")) // LayerKey selects the architecture
 			requireBucket(stack, layer)
-			output(stack, "Layer", "ARN of the layer to add to the function", layer.LayerVersionArn()).SetCondition(condition(stack))
+			output(stack, "Layer", "ARN of the layer to add to the function", layer.LayerVersionArn()).SetCondition(bucketCondition(stack))
 		}
 	}
 	output(stack, "Table", "the lock table", locks.Table.TableName())
@@ -133,14 +134,14 @@ func addConstructs(stack awscdk.Stack, spec job.Spec, programs string) error {
 // requireBucket makes a construct's resources conditional on CodeBucket.
 func requireBucket(stack awscdk.Stack, c constructs.IConstruct) {
 	for _, part := range *c.Node().FindAll(constructs.ConstructOrder_PREORDER) {
-		if resource, is := part.(awscdk.CfnResource); is {
-			resource.CfnOptions().SetCondition(condition(stack))
+		if resource, ok := part.(awscdk.CfnResource); ok {
+			resource.CfnOptions().SetCondition(bucketCondition(stack))
 		}
 	}
 }
 
-func condition(stack awscdk.Stack) awscdk.CfnCondition {
-	return stack.Node().FindChild(jsii.String(withCode)).(awscdk.CfnCondition) //nolint:errcheck // declareParameters has made it
+func bucketCondition(stack awscdk.Stack) awscdk.CfnCondition {
+	return stack.Node().FindChild(jsii.String(withCode)).(awscdk.CfnCondition) //nolint:errcheck // declareParameters creates the condition
 }
 
 func output(stack awscdk.Stack, name, description string, value *string) awscdk.CfnOutput {
@@ -162,7 +163,7 @@ func placeholderFunction(stack awscdk.Stack, spec job.Spec) (awslambda.Function,
 }
 
 func cfnResource(c constructs.IConstruct) awscdk.CfnResource {
-	return c.Node().DefaultChild().(awscdk.CfnResource) //nolint:errcheck // every construct of one resource has it
+	return c.Node().DefaultChild().(awscdk.CfnResource) //nolint:errcheck // true for every single-resource construct
 }
 
 // fromBucket points a code property to the user's bucket.

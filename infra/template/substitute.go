@@ -16,7 +16,7 @@ import (
 
 // render returns the template with its placeholders replaced by parameters.
 func render(spec job.Spec) ([]byte, error) {
-	made, err := synth(spec)
+	synthesized, err := synth(spec)
 	if err != nil {
 		return nil, err
 	}
@@ -28,7 +28,7 @@ func render(spec job.Spec) ([]byte, error) {
 			}
 		}
 	}
-	if err := errors.Join(json.Unmarshal(made, &template), json.Unmarshal(made, &typed)); err != nil {
+	if err := errors.Join(json.Unmarshal(synthesized, &template), json.Unmarshal(synthesized, &typed)); err != nil {
 		return nil, err
 	}
 	resources, _ := template["Resources"].(map[string]any)
@@ -69,7 +69,7 @@ func object(values map[string]any) map[string]any {
 }
 
 func quoted(text string) string {
-	q, _ := json.Marshal(text) //nolint:errchkjson // a text has a JSON form
+	q, _ := json.Marshal(text) //nolint:errchkjson // encoding a string cannot fail
 	return string(q)
 }
 
@@ -114,7 +114,7 @@ func newSubstitution(spec job.Spec) *substitution {
 	return s
 }
 
-// value returns a part of the template without placeholders.
+// value replaces the placeholders in a part of the template, recursively.
 func (s *substitution) value(part any) any {
 	switch part := part.(type) {
 	case string:
@@ -133,14 +133,14 @@ func (s *substitution) value(part any) any {
 }
 
 func (s *substitution) object(part map[string]any) any {
-	if id, is := part["Ref"].(string); is {
+	if id, ok := part["Ref"].(string); ok {
 		if parameter := s.ids[id]; parameter != nil {
 			return parameter
 		}
 		return part
 	}
-	if of, is := part["Fn::GetAtt"].([]any); is {
-		if id, _ := of[0].(string); s.arns[id] != nil {
+	if args, ok := part["Fn::GetAtt"].([]any); ok {
+		if id, _ := args[0].(string); s.arns[id] != nil {
 			return s.arns[id]
 		}
 		return part

@@ -14,15 +14,15 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// TestMain ends the node process of jsii, which would outlive the tests.
+// TestMain stops jsii's Node.js process, which would otherwise outlive the tests.
 func TestMain(m *testing.M) {
 	code := m.Run()
 	jsii.Close()
 	os.Exit(code)
 }
 
-// A value derived from a placeholder would be wrong for every user. Rendering with two
-// different specs exposes such values.
+// render replaces placeholders, but not values that the constructs compute from them. Such a
+// value would be wrong for every user. It shows up as a difference between the two templates.
 func TestTemplateIsIndependentOfPlaceholders(t *testing.T) {
 	template, err := render(placeholder)
 	if err != nil {
@@ -42,7 +42,7 @@ func TestTemplateIsIndependentOfPlaceholders(t *testing.T) {
 		}
 	}
 	if len(a) != len(b) {
-		t.Errorf("one template has %d lines, the other one %d", len(a), len(b))
+		t.Errorf("got templates of %d and %d lines, want equal lengths", len(a), len(b))
 	}
 }
 
@@ -72,12 +72,12 @@ func TestTemplateDeploysFromFile(t *testing.T) {
 		wantsCode := strings.HasPrefix(id, "Observer") || r.Type == "AWS::Lambda::LayerVersion" ||
 			r.Type == "AWS::CloudWatch::Alarm" && (strings.Contains(id, "observer") || strings.Contains(id, "history") || strings.Contains(id, "overdue"))
 		if (r.Condition == withCode) != wantsCode {
-			t.Errorf("%s has the condition %q", id, r.Condition)
+			t.Errorf("%s: got condition %q, want %s: %t", id, r.Condition, withCode, wantsCode)
 		}
 	}
 	compareWithDocs(t, parts.Parameters)
-	if err := run(nil); err == nil || !strings.Contains(err.Error(), "expected the file to write") {
-		t.Errorf("without a file: %v", err)
+	if err := run(nil); err == nil || !strings.Contains(err.Error(), "FILE") {
+		t.Errorf("run(nil) = %v, want a usage error", err)
 	}
 }
 
@@ -100,8 +100,8 @@ func compareWithDocs(t *testing.T, parameters map[string]parameter) {
 	for line := range strings.Lines(example) {
 		name, _, _ := strings.Cut(strings.TrimSpace(line), " ")
 		given[name] = true
-		if _, there := parameters[name]; !there {
-			t.Errorf("the example for Terraform gives %s, which the template does not have", name)
+		if _, ok := parameters[name]; !ok {
+			t.Errorf("the Terraform example sets unknown parameter %s", name)
 		}
 	}
 	for name, p := range parameters {
@@ -112,7 +112,7 @@ func compareWithDocs(t *testing.T, parameters map[string]parameter) {
 		case p.Default != nil:
 			row = fmt.Sprintf("| `%s` | `%v` |", name, p.Default)
 		case !given[name]:
-			t.Errorf("the example for Terraform lacks %s", name)
+			t.Errorf("the Terraform example omits required parameter %s", name)
 		}
 		if !strings.Contains(string(manual), row) {
 			t.Errorf("docs/template.md has no row that begins with %s", row)

@@ -19,7 +19,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 )
 
-// account is the emulator, as seen by a user with the CLI.
+// account is an emulated AWS account that tests operate through the CLI.
 type account struct {
 	*testing.T
 	cfg aws.Config
@@ -46,7 +46,7 @@ func TestAdoption(t *testing.T) {
 		})
 	}
 
-	a.solotick(2, "install") // cannot ask for confirmation
+	a.solotick(2, "install") // fails without --yes, because there is no terminal
 	first := a.install()
 	deployAll("before", false, 2)
 	deployAll("adopted", true, 1)
@@ -179,8 +179,8 @@ func (a account) tick(function, id string) map[string]any {
 	}
 }
 
-// wantRuns sends one tick twice and counts how often the handler runs. It returns the
-// handler's record.
+// wantRuns sends one tick twice and checks how often the handler runs. It returns the
+// handler's log, which has one line per run.
 func (a account) wantRuns(function string, want int) string {
 	a.Helper()
 	file := filepath.Join(a.TempDir(), "runs")

@@ -21,7 +21,8 @@ import (
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 )
 
-// billing reads its triggers' own events. Its rule fails for the year 2021.
+// billing is a handler that depends on the original event of each trigger. It fails if the
+// rule's event has a time in 2021.
 const billing = `
 def handler(event: dict[str, str], context: object) -> str:
     if "task" in event:

@@ -16,7 +16,7 @@ import (
 
 const bucket = "company-code"
 
-// artifacts writes the template and code to the account's directory, and returns the S3 keys.
+// artifacts writes the template and code to a.dir, and returns the S3 keys of the code.
 func (a account) artifacts() (layer, observer string) {
 	a.Helper()
 	a.solotick(0, "install", "--output", ".")
@@ -27,7 +27,7 @@ func (a account) artifacts() (layer, observer string) {
 	return "solotick/" + filepath.Base(files[0]), "solotick/" + filepath.Base(files[1])
 }
 
-// upload creates the bucket with files from the account's directory.
+// upload creates the bucket and uploads files from a.dir.
 func (a account) upload(keys ...string) {
 	a.Helper()
 	client := s3.NewFromConfig(a.cfg, func(o *s3.Options) { o.UsePathStyle = true })

@@ -1,6 +1,8 @@
-// Package coldstart adapts a job to an invocation whose timeout includes the function's
-// initialization. Lambda initializes inside the invocation after a crash, and whenever
-// initialization takes more than 10 seconds. The function cannot detect this.
+// Package coldstart adjusts a job's settings if initialization has used part of the timeout.
+//
+// Lambda normally initializes a function before the timeout starts. After a crash, or if
+// initialization takes more than 10 seconds, Lambda counts it against the timeout instead.
+// Lambda does not report which case applies.
 package coldstart
 
 import (
@@ -9,12 +11,15 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Fit returns the settings for the first invocation of a process, given the time that is left
-// and the duration of the initialization.
+// Fit returns the settings for the first invocation of a process. left is the time until the
+// deadline, and initTime is the duration of the initialization.
 //
-// If the initialization explains why a takeover no longer fits, Fit shortens ContendMargin and
-// then Lease. An equally late invocation can therefore take over from this one, even if no
-// invocation is ever warm. Otherwise Fit returns spec and false.
+// An invocation needs time to wait for a crashed holder's lease and then run the handler. If
+// left is too short only because of initTime, Fit shortens ContendMargin and then Lease. The
+// shorter lease lets a retry take over even if it initializes just as slowly.
+//
+// In all other cases, or if the lease would fall below [job.MinLease], Fit returns spec and
+// false.
 func Fit(spec job.Spec, left, initTime time.Duration) (_ job.Spec, shortened bool) {
 	s := spec.WithDefaults()
 	need := s.Overhead() + s.WorkTime

@@ -35,7 +35,7 @@ func TestFit(t *testing.T) {
 		want := spec
 		want.Lease, want.ContendMargin = c.lease, c.margin
 		if got, shortened := coldstart.Fit(spec, c.left, c.initTime); got != want || shortened != (want != spec) {
-			t.Errorf("%s: got %+v, %t", name, got, shortened)
+			t.Errorf("%s: got %+v, %t; want %+v, %t", name, got, shortened, want, want != spec)
 		}
 	}
 }
@@ -55,7 +55,7 @@ func (c *connection) Do(r *http.Request) (*http.Response, error) {
 
 func TestRetryWithSlowInitTakesOver(t *testing.T) {
 	for _, c := range []struct {
-		settings                      job.Spec // without a name: an adopted function
+		settings                      job.Spec // an empty Name selects an adopted function
 		timeout, firstInit, retryInit time.Duration
 	}{
 		{job.Spec{Name: "a"}, 43 * s, 0, 9 * s},
@@ -93,10 +93,10 @@ func TestRetryWithSlowInitTakesOver(t *testing.T) {
 					})
 				}
 				if res, err := invoke(c.firstInit, true); res.Token == 0 {
-					t.Fatalf("first attempt: %+v, %v", res, err)
+					t.Fatalf("first attempt: got %+v, %v; want a fencing token", res, err)
 				}
 				if res, err := invoke(c.retryInit, false); err != nil || !res.Marked || res.Takeover == nil {
-					t.Errorf("retry: %+v, %v", res, err)
+					t.Errorf("retry: got %+v, %v; want a takeover that completes the tick", res, err)
 				}
 			})
 		})

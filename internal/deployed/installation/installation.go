@@ -32,7 +32,8 @@ func Policy(region string) string { return Name + "-" + region }
 // jobs. Its value is the name of a temporary table.
 const ProbeVariable = "SOLOTICK_PROBE_TABLE"
 
-// Probe is the probe function's result for one partition key. Its input is a JSON array of keys.
+// Probe is the probe function's result for one partition key. The function takes a JSON array
+// of keys and returns one Probe for each.
 type Probe struct {
 	Allowed []string `json:"allowed"` // IAM actions
 	Denied  []string `json:"denied"`

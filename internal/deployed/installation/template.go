@@ -21,7 +21,7 @@ const (
 	PolicyOutput   = "PolicyArn"
 	TopicOutput    = "TopicArn"
 	VersionOutput  = "Version"
-	FunctionOutput = "FunctionArn" // of the probe stack
+	FunctionOutput = "FunctionArn" // only the probe stack has this output
 )
 
 // Placeholders that the CLI replaces in the templates. They are not parameters, because a

@@ -1,7 +1,9 @@
-// Package install deploys and removes the stack that adopted functions share.
+// Package install deploys and removes the shared stack, which serves the existing functions
+// that use the solotick layer.
 //
-// It keeps no local state, so every operation can be repeated after an interruption. It never
-// deletes the lock table, and it widens the lock policy only on request.
+// The package keeps no local state, so every operation can be repeated after an interruption.
+// It never deletes the lock table. It gives functions access to each other's locks only on
+// request.
 package install
 
 import (
@@ -68,8 +70,8 @@ func (a *Account) arn(service, region, resource string) string {
 	return arn.ARN{Partition: a.caller.Partition, Service: service, Region: region, AccountID: a.caller.AccountID, Resource: resource}.String()
 }
 
-// remedy adds the command that resolves err.
-func (a *Account) remedy(err error, command string) error {
+// withRemedy appends to err the command that fixes the problem.
+func (a *Account) withRemedy(err error, command string) error {
 	return fmt.Errorf("%w\nFirst run this in account %s: %s --region %s", err, a.caller.AccountID, command, a.region)
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
-// snippets has the lines that integration/adoption deploys.
+// snippets holds the lines that users add to a function. integration/adoption tests them.
 //
 //go:embed snippets.txt
 var snippets string

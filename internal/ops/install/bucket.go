@@ -16,11 +16,12 @@ import (
 // bucketTimeout limits the wait for a recent creation or deletion of the bucket to take effect.
 const bucketTimeout = 2 * time.Minute
 
-// defaultBucket has a predictable name that another account could take. Every request
-// therefore names the expected owner.
+// defaultBucket returns the name of the code bucket. The name is predictable, so another
+// account could create the bucket first. Requests guard against this with ExpectedBucketOwner.
 func (a *Account) defaultBucket() string { return "solotick-" + a.caller.AccountID + "-" + a.region }
 
-// upload stores the code in a bucket. It creates only the default bucket.
+// upload stores the code in a bucket. It creates the default bucket if necessary. Any other
+// bucket must already exist.
 func (a *Account) upload(ctx context.Context, bucket string, code Code) error {
 	a.logf("Uploading the code to s3://%s", bucket)
 	for deadline := time.Now().Add(bucketTimeout); ; {

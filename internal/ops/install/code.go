@@ -32,7 +32,8 @@ var (
 )
 
 const (
-	// launcher is /opt/solotick. It lets one layer serve both architectures.
+	// launcher is the script at /opt/solotick. It starts the wrapper for the function's
+	// architecture, so one layer supports both x86_64 and arm64.
 	launcher = "#!/bin/bash\nexec \"$0-$HOSTTYPE\" \"$@\"\n"
 
 	templateSource = "internal/ops/install/templates/solotick.template.json"
@@ -127,7 +128,8 @@ func (c *Code) build(ctx context.Context, source string) error {
 	return err
 }
 
-// objectKey includes a digest, because CloudFormation deploys code only if its key changes.
+// objectKey returns the S3 key of a zip file. The key includes a digest, because
+// CloudFormation deploys code only if its key changes.
 func objectKey(name string, content []byte) string {
 	return fmt.Sprintf("%s%s-%.8x.zip", keyPrefix, name, sha256.Sum256(content))
 }

@@ -42,7 +42,7 @@ type fake struct {
 
 	allows     func(key string) bool // IAM's decision for the probe function
 	onCall     func()
-	fail       func(input any) error // replaces the response of a call that took effect
+	fail       func(input any) error // injects an error after a call has taken effect
 	failDeploy bool                  // the shared stack rolls back
 	functions  lambda.ListFunctionsOutput
 	aliases    lambda.ListAliasesOutput
@@ -66,7 +66,7 @@ func withFake(t *testing.T, test func(*fake)) {
 			if f.onCall(); ctx.Err() != nil {
 				return out, middleware.Metadata{}, ctx.Err()
 			}
-			out.Result, err = f.respond(in.Parameters) //nolint:contextcheck // a separate actor, which uses the test's context
+			out.Result, err = f.respond(in.Parameters) //nolint:contextcheck // the fake service uses the test's context
 			if err == nil && f.fail != nil {
 				err = f.fail(in.Parameters)
 			}
@@ -197,7 +197,7 @@ func (f *fake) create(name, template string, parameters []types.Parameter) {
 	if name != installation.Name {
 		return
 	}
-	if values(parameters)[installation.ExistingTable] == "false" { // retained after a rollback
+	if values(parameters)[installation.ExistingTable] == "false" { // the table survives a rollback
 		f.check(dynamotest.CreateTable(f.Context(), f.account.tables, name, "pk", "sk"))
 		_, err := f.account.tables.UpdateTimeToLive(f.Context(), &dynamodb.UpdateTimeToLiveInput{
 			TableName: &name, TimeToLiveSpecification: &tabletypes.TimeToLiveSpecification{AttributeName: aws.String("expires"), Enabled: aws.Bool(true)},

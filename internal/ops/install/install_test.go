@@ -92,7 +92,7 @@ func TestInstallPublishesOnlyAVerifiedPolicy(t *testing.T) {
 				return
 			}
 			if len(f.stacks) > 0 || !strings.Contains(err.Error(), "--lock-access table") {
-				f.Errorf("%s: got stacks %v and %q, want no stacks and the explicit option", name, f.stacks, err)
+				f.Errorf("%s: got stacks %v and %q, want no stacks and a hint to use --lock-access table", name, f.stacks, err)
 			}
 			f.check(f.install(f.Context(), setting(installation.LockAccess, "table")))
 			if err := f.install(f.Context(), setting(installation.LockAccess, "function")); !errors.Is(err, ErrPolicy) {
@@ -106,7 +106,7 @@ func TestInstallPublishesOnlyAVerifiedPolicy(t *testing.T) {
 func TestVerifyOnlyLeavesNoStack(t *testing.T) {
 	withFake(t, func(f *fake) {
 		if err := f.install(f.Context(), Options{VerifyOnly: true}); err != nil || len(f.stacks) > 0 {
-			f.Errorf("got %v and stacks %v", err, f.stacks)
+			f.Errorf("got %v and stacks %v, want no error and no stacks", err, f.stacks)
 		}
 	})
 }
@@ -220,7 +220,7 @@ func TestLoadCodeRejectsChangedClone(t *testing.T) {
 }
 
 func TestUnrelatedResourcesAreNotChanged(t *testing.T) {
-	for _, key := range []string{"id", "pk"} { // wrong keys, no TTL
+	for _, key := range []string{"id", "pk"} { // the first table has the wrong key; the second has no TTL
 		withFake(t, func(f *fake) {
 			f.check(dynamotest.CreateTable(f.Context(), f.account.tables, installation.Name, key, "sk"))
 			if err := f.install(f.Context(), Options{}); !errors.Is(err, errTable) || f.bucket {
@@ -257,7 +257,7 @@ func TestUninstallIsRejectedWhileInUse(t *testing.T) {
 		f.roles.PolicyGroups = []iamtypes.PolicyGroup{{GroupName: aws.String("ops")}}
 		err := f.uninstall()
 		if used, ok := errors.AsType[*inUseError](err); !ok || !slices.Equal(used.users, []string{"a", "b:canary", "b:live", "role image", "user ci", "group ops"}) {
-			f.Fatalf("got %v", err)
+			f.Fatalf("got %v, want an inUseError that lists every user of the layer and policy", err)
 		}
 		f.functions.Functions, f.aliases.Aliases, f.roles = f.functions.Functions[1:], f.aliases.Aliases[:1], iam.ListEntitiesForPolicyOutput{}
 		declined := errors.New("declined")
@@ -266,7 +266,7 @@ func TestUninstallIsRejectedWhileInUse(t *testing.T) {
 		}
 		f.wantInstalled(installation.ExistingTable, "false")
 		if err := f.uninstall(); err != nil || len(f.stacks) > 0 || f.bucket {
-			f.Fatalf("got %v, stacks %v, bucket %t", err, f.stacks, f.bucket)
+			f.Fatalf("got %v, stacks %v, bucket %t; want everything deleted", err, f.stacks, f.bucket)
 		}
 		f.check(f.install(f.Context(), Options{}))
 		f.wantInstalled(installation.ExistingTable, "true")

@@ -33,7 +33,7 @@ var (
 type Options struct {
 	// Settings holds template parameters. An omitted parameter keeps its installed value.
 	Settings   map[string]string
-	Version    string // of the CLI; empty for a build from a clone
+	Version    string // the CLI's version; empty for a build from a clone
 	Downgrade  bool   // allow replacing a newer version
 	VerifyOnly bool   // only test the lock policy
 }
@@ -67,7 +67,7 @@ type Plan struct {
 
 // Plan reads the account's state and changes nothing. It waits for a deployment in progress.
 func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
-	s, err := a.settled(ctx, installation.Name)
+	s, err := a.awaitIdle(ctx, installation.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -90,12 +90,12 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 		}
 		p.settings[installation.ExistingTable] = strconv.FormatBool(exists)
 	case s.status == stacktypes.StackStatusUpdateRollbackFailed:
-		return nil, a.remedy(s.failure(), "aws cloudformation continue-update-rollback --stack-name "+s.name)
+		return nil, a.withRemedy(s.failure(), "aws cloudformation continue-update-rollback --stack-name "+s.name)
 	case s.status == stacktypes.StackStatusUpdateFailed: // a pipeline disabled the rollback
-		return nil, a.remedy(s.failure(), "aws cloudformation rollback-stack --stack-name "+s.name)
+		return nil, a.withRemedy(s.failure(), "aws cloudformation rollback-stack --stack-name "+s.name)
 	case s.status == stacktypes.StackStatusCreateFailed, s.status == stacktypes.StackStatusDeleteFailed:
-		return nil, a.remedy(s.failure(), "solotick uninstall")
-	case semver.Compare(o.Version, installed) < 0 && !o.Downgrade: // a clone may be older than any release
+		return nil, a.withRemedy(s.failure(), "solotick uninstall")
+	case semver.Compare(o.Version, installed) < 0 && !o.Downgrade: // a build from a clone counts as older than every release
 		return nil, fmt.Errorf("%s is installed, but this CLI is %s: %w", installed, cmp.Or(o.Version, devel), errDowngrade)
 	}
 	return p, nil
@@ -107,8 +107,8 @@ func (p *Plan) verifies() bool {
 	return p.options.VerifyOnly || p.settings[installation.LockAccess] == installation.FunctionAccess
 }
 
-// hasTable reports whether an earlier installation left its table. It rejects a different
-// table with the same name.
+// hasTable reports whether the lock table of an earlier installation exists. It returns an
+// error if a table has that name but cannot serve as the lock table.
 func (a *Account) hasTable(ctx context.Context) (bool, error) {
 	name := aws.String(installation.Name)
 	out, err := a.tables.DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: name})
@@ -116,7 +116,7 @@ func (a *Account) hasTable(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("look for an existing lock table: %w", err)
+		return false, fmt.Errorf("check for an existing lock table: %w", err)
 	}
 	var keys []string
 	for _, k := range out.Table.KeySchema {
@@ -139,7 +139,7 @@ func (a *Account) hasTable(ctx context.Context) (bool, error) {
 		return false, fmt.Errorf("read the lock table's TTL setting: %w", err)
 	}
 	if d := ttl.TimeToLiveDescription; d == nil || aws.ToString(d.AttributeName) != "expires" {
-		return false, a.remedy(fmt.Errorf("%w: the history needs TTL", errTable),
+		return false, a.withRemedy(fmt.Errorf("%w: TTL must be enabled on the expires attribute", errTable),
 			"aws dynamodb update-time-to-live --table-name solotick --time-to-live-specification Enabled=true,AttributeName=expires")
 	}
 	return true, nil

@@ -16,8 +16,8 @@ import (
 
 const (
 	probeStack = "solotick-probe"
-	// propagationTimeout is how long IAM may take to apply a new policy. It is generous,
-	// because a false failure suggests a wider policy.
+	// propagationTimeout limits the wait for IAM to apply a new policy. It is long because
+	// giving up too early would lead the user to choose a less restrictive policy.
 	propagationTimeout = 6 * time.Minute
 )
 
@@ -25,7 +25,7 @@ const (
 var ErrPolicy = errors.New("the per-function lock policy failed its test and was not published")
 
 // verifyPolicy tests the lock policy in a temporary stack. If ctx is canceled, the stack
-// remains until the next installation or removal. It costs nothing.
+// remains until the next install or uninstall. The idle stack costs nothing.
 func (a *Account) verifyPolicy(ctx context.Context, settings map[string]string, code Code) error {
 	s, err := a.deploy(ctx, stack{name: probeStack}, code.render(probeTemplate), map[string]string{
 		installation.CodeBucket:          settings[installation.CodeBucket],
@@ -40,8 +40,8 @@ func (a *Account) verifyPolicy(ctx context.Context, settings map[string]string, 
 	return errors.Join(err, a.deleteStack(ctx, probeStack))
 }
 
-// probe waits until a function can use its own locks, and then checks that it cannot use
-// others. A denial proves nothing before the policy has propagated.
+// probe waits until a function can use its own locks, and then checks that it cannot use other
+// locks. The order matters, because IAM denies every request until the policy has propagated.
 func (a *Account) probe(ctx context.Context, function string) error {
 	a.logf("Testing the lock policy. IAM can take a few minutes to apply it.")
 	own := "LOCK#" + function
@@ -51,7 +51,7 @@ func (a *Account) probe(ctx context.Context, function string) error {
 		if err == nil {
 			break
 		}
-		if time.Now().After(deadline) || hasCode(err, "AccessDeniedException") { // the caller cannot invoke
+		if time.Now().After(deadline) || hasCode(err, "AccessDeniedException") { // the user lacks lambda:InvokeFunction
 			return err
 		}
 		if !wait.For(ctx, maxPollInterval) {
@@ -65,7 +65,8 @@ func (a *Account) probe(ctx context.Context, function string) error {
 	return nil
 }
 
-// expect returns [ErrPolicy] unless every action on the keys has the expected decision.
+// expect invokes the probe function and returns [ErrPolicy] if IAM's decision for any action
+// on the keys differs from allowed.
 func (a *Account) expect(ctx context.Context, function string, allowed bool, keys ...string) error {
 	payload, err := json.Marshal(keys)
 	if err != nil {

@@ -44,15 +44,16 @@ func (s stack) failure() error {
 	return fmt.Errorf("stack %s is in state %s: %s", s.name, s.status, cmp.Or(s.reason, "see its events in the CloudFormation console"))
 }
 
-// rejected matches a CloudFormation error by its text, since they share one code.
-func rejected(err error, text string) bool {
+// isValidationError reports whether err is a ValidationError that contains text.
+// CloudFormation uses this code for many unrelated errors.
+func isValidationError(err error, text string) bool {
 	return hasCode(err, "ValidationError") && strings.Contains(err.Error(), text)
 }
 
 func (a *Account) describe(ctx context.Context, name string) (stack, error) {
 	s := stack{name: name}
 	out, err := a.stacks.DescribeStacks(ctx, &cloudformation.DescribeStacksInput{StackName: &name})
-	if rejected(err, "does not exist") || err == nil && (len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete) {
+	if isValidationError(err, "does not exist") || err == nil && (len(out.Stacks) == 0 || out.Stacks[0].StackStatus == types.StackStatusDeleteComplete) {
 		return s, nil
 	}
 	if err != nil {
@@ -70,7 +71,8 @@ func (a *Account) describe(ctx context.Context, name string) (stack, error) {
 	if s.status == types.StackStatusReviewInProgress {
 		return s, fmt.Errorf("stack %s: %w", name, errInReview)
 	}
-	// A pipeline may replace the shared stack's description, but not its parameters.
+	// Recognize the shared stack by its parameters, because a pipeline may replace its
+	// description.
 	ours := s.parameters[installation.LockAccess] != "" && s.parameters[installation.ExistingTable] != ""
 	if name == probeStack {
 		ours = strings.HasPrefix(aws.ToString(found.Description), "solotick: temporary")
@@ -81,8 +83,8 @@ func (a *Account) describe(ctx context.Context, name string) (stack, error) {
 	return s, nil
 }
 
-// settled returns a stack's state after any operation in progress has ended.
-func (a *Account) settled(ctx context.Context, name string) (stack, error) {
+// awaitIdle waits for any operation in progress and returns the stack's state.
+func (a *Account) awaitIdle(ctx context.Context, name string) (stack, error) {
 	s, err := a.describe(ctx, name)
 	if err != nil || !s.busy() {
 		return s, err
@@ -95,7 +97,7 @@ func (a *Account) settled(ctx context.Context, name string) (stack, error) {
 func (a *Account) follow(ctx context.Context, before stack, start func() error) (stack, error) {
 	seen := map[string]bool{}
 	a.newEvents(ctx, before, seen)
-	if err := start(); err != nil && !hasCode(err, "TokenAlreadyExistsException") { // an earlier attempt arrived
+	if err := start(); err != nil && !hasCode(err, "TokenAlreadyExistsException") { // the SDK retried a request that had succeeded
 		return before, err
 	}
 	cause := "" // the first failure; later ones are usually cancellations
@@ -146,7 +148,7 @@ func (a *Account) deploy(ctx context.Context, s stack, template string, values m
 		parameters = append(parameters, types.Parameter{ParameterKey: &name, ParameterValue: &value})
 	}
 	capabilities := []types.Capability{types.CapabilityCapabilityNamedIam}
-	token := aws.String("solotick-" + rand.Text()) // identifies the SDK's retries
+	token := aws.String("solotick-" + rand.Text()) // lets CloudFormation recognize the SDK's retries
 	a.logf("Deploying stack %s", s.name)
 	after, err := a.follow(ctx, s, func() (err error) {
 		if s.id == "" {
@@ -161,7 +163,7 @@ func (a *Account) deploy(ctx context.Context, s stack, template string, values m
 		return err
 	})
 	switch {
-	case rejected(err, "No updates"):
+	case isValidationError(err, "No updates"):
 		a.logf("  already up to date")
 	case err != nil:
 		return after, fmt.Errorf("deploy stack %s: %w", s.name, err)
@@ -173,7 +175,7 @@ func (a *Account) deploy(ctx context.Context, s stack, template string, values m
 
 // deleteStack deletes a stack, if it exists, and waits for the result.
 func (a *Account) deleteStack(ctx context.Context, name string) error {
-	s, err := a.settled(ctx, name)
+	s, err := a.awaitIdle(ctx, name)
 	if err != nil || s.id == "" {
 		return err
 	}

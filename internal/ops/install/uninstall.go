@@ -22,7 +22,7 @@ var ErrNotInstalled = errors.New("solotick is not installed")
 type inUseError struct{ users []string }
 
 func (e *inUseError) Error() string {
-	return "the layer or policy is still used by " + abbreviate(e.users) + ": remove the solotick lines and deploy first"
+	return "the layer or policy is still used by " + abbreviate(e.users) + ": remove the layer, the policy and AWS_LAMBDA_EXEC_WRAPPER from each function, deploy, and retry"
 }
 
 func abbreviate(names []string) string {
@@ -33,11 +33,13 @@ func abbreviate(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// Uninstall deletes everything except the lock table, after confirm approves a description.
-// It fails if the installation is in use. If there is no stack, it deletes what an interrupted
-// command left and returns [ErrNotInstalled].
+// Uninstall deletes everything except the lock table. It first passes a summary to confirm,
+// and stops if confirm returns an error. It fails if the installation is in use.
+//
+// If the stack does not exist, Uninstall deletes any leftover resources and returns
+// [ErrNotInstalled].
 func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error) error {
-	s, err := a.settled(ctx, installation.Name)
+	s, err := a.awaitIdle(ctx, installation.Name)
 	if err != nil {
 		return err
 	}
@@ -81,8 +83,9 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 	return nil
 }
 
-// layerUsers returns the functions and aliases that use the layer. Published versions are
-// returned separately: they are immutable, and some tools never delete them.
+// layerUsers returns the functions and aliases that use the layer. It returns published
+// versions separately, because they must not block an uninstall: users cannot edit them, and
+// some tools never delete them.
 func (a *Account) layerUsers(ctx context.Context) (users, versions []string, err error) {
 	prefix := a.arn("lambda", a.region, "layer:"+installation.Name+":")
 	published := map[string][]string{}
@@ -161,7 +164,7 @@ func (a *Account) deleteLayers(ctx context.Context) error {
 	}
 	for _, v := range all {
 		if !strings.HasPrefix(aws.ToString(v.Description), "solotick ") {
-			continue // a user published it under the same name
+			continue // the user's own layer with the same name
 		}
 		if _, err := a.functions.DeleteLayerVersion(ctx, &lambda.DeleteLayerVersionInput{LayerName: name, VersionNumber: &v.Version}); err != nil {
 			return err
