@@ -33,7 +33,8 @@ jobs:
   full:
     runs-on: ubuntu-latest
     timeout-minutes: 120
-    # .ci/run needs Rust and root on Debian. It creates a network namespace and attaches a debugger.
+    # .ci/run needs Debian, Rust and root. SYS_ADMIN lets it create a network namespace,
+    # and SYS_PTRACE lets it attach a debugger.
     container:
       image: rust:1-bookworm
       options: --init --cap-add SYS_ADMIN --cap-add SYS_PTRACE
