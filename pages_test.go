@@ -87,7 +87,8 @@ func TestPagesAcceptsCursorWithEquivalentEncoding(t *testing.T) {
 	}
 }
 
-// resumes checks that the second run gets the cursor of the first, and that last ends the tick.
+// resumes checks that the second run gets the cursor of the first, and that the last cursor ends
+// the tick.
 func resumes[C any](t *testing.T, want, last C) {
 	t.Helper()
 	singletontest.Test(t, func(w *singletontest.World) {

@@ -35,8 +35,8 @@ type program struct {
 	started   time.Time      // when the process began to initialize
 }
 
-// read returns a variable's value and records the variable for start to validate. If the value
-// is missing or invalid, read returns placeholder.
+// read returns a variable's value and records the variable, so that program.start can validate
+// it. If the value is missing or invalid, read returns the placeholder.
 func (p *program) read(kind describe.Kind, variable func(name, what string, into *string) wiring.Variable, name, what, placeholder string) string {
 	value := placeholder
 	v := variable(name, what, &value)

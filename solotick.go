@@ -20,18 +20,19 @@ type Run = singleton.Run
 
 // Start serves a job's Lambda invocations and never returns. Call it last in main.
 //
-// The handler, work, processes the interval (run.Since, run.Tick]. Returning nil completes the
-// tick. The context is canceled if the run loses its lease, is stopped or runs out of time.
-// The handler must then return promptly, and the tick stays incomplete. See [singleton.Work].
+// The work argument is the job's handler, which processes the interval (run.Since, run.Tick].
+// Returning nil completes the tick. The context is canceled if the run loses its lease, is
+// stopped or runs out of time. The handler must then return promptly, and the tick stays
+// incomplete. See [singleton.Work].
 //
 // If the settings or environment variables are invalid, Start prints all the errors and exits.
 func Start(spec job.Spec, work func(ctx context.Context, run *Run) error) {
 	os.Exit(current.start(spec, work, os.Stderr))
 }
 
-// StartWithFinal is like [Start] for a job with Partitions. It calls work for each partition.
-// After all partitions of a tick are done, it calls final, which can combine their results.
-// See [singleton.WithFinal].
+// StartWithFinal is like [Start] for a job with Partitions. It calls the work handler for each
+// partition. After all partitions of a tick are done, it calls the final handler, which can
+// combine their results. See [singleton.WithFinal].
 func StartWithFinal(spec job.Spec, work, final func(ctx context.Context, run *Run) error) {
 	p := current
 	p.final = final

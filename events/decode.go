@@ -23,8 +23,8 @@ const (
 type fields = map[string]json.RawMessage
 
 // Decode parses a tick from an invocation's input. It rejects a tick more than [MaxAhead]
-// after now, the caller's current time. Every error is an [InputError]. Decode does not retain
-// input.
+// ahead of the now argument, which is the caller's current time. Every error is an [InputError].
+// Decode does not retain input.
 func Decode(input []byte, now time.Time) (Tick, error) {
 	f, err := object(input)
 	if err != nil {

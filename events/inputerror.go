@@ -58,8 +58,8 @@ func truncateError(err error) string {
 	return text
 }
 
-// describeValue describes a JSON value by its type and truncated contents. raw must have no surrounding
-// whitespace.
+// describeValue describes a JSON value by its type and truncated contents. The value must have
+// no surrounding whitespace.
 func describeValue(raw json.RawMessage) string {
 	text := string(raw)
 	if text == "" {

@@ -121,9 +121,9 @@ func checkTime(what string, at, now time.Time) error {
 	return bad
 }
 
-// Encode returns the input that the tick's source would send. [Decode] accepts the result for
-// the same now. Encode omits fields that Decode ignores or that the source does not send, such
-// as a manual tick's ID. It returns an error if the tick fails [Tick.Check].
+// Encode returns the input that the tick's source would send. [Decode] accepts the result if it
+// gets the same now argument. Encode omits fields that Decode ignores or that the source does
+// not send, such as a manual tick's ID. It returns an error if the tick fails [Tick.Check].
 func Encode(t Tick, now time.Time) ([]byte, error) {
 	if err := t.Check(now); err != nil {
 		return nil, err

@@ -219,7 +219,7 @@ func (c *group) fault(m *member, h fault, d time.Duration) {
 	c.disturb(history.BadNetwork, m, func() { m.proxy.faultMost(h) }, d, func() { m.proxy.setFault(nil) })
 }
 
-// each calls do concurrently for all live processes.
+// each calls the given function concurrently for all live processes.
 func (c *group) each(do func(*member)) {
 	c.mu.Lock()
 	members := slices.Clone(c.members)

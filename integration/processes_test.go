@@ -213,7 +213,8 @@ func TestSoak(t *testing.T) {
 	t.Logf("verdict: %s; seed %d, %s of faults", verdict, seed, *soakFor)
 }
 
-// pause sleeps for a random time up to most and reports whether the soak test should continue.
+// pause sleeps for a random time up to the given maximum and reports whether the soak test
+// should continue.
 func (s *soak) pause(draw *rand.Rand, most time.Duration) bool {
 	time.Sleep(time.Duration(draw.Int64N(int64(most))))
 	return time.Now().Before(s.until)

@@ -61,7 +61,7 @@ type acquisition struct {
 	acquired *Lease      // set on success
 	item     Item        // latest item from DynamoDB
 	seen     observation // decoded item; zero before the first observation
-	former   *Former     // the holder that the latest write tried to replace, or nil
+	former   *Former     // the holder that the latest write tried to replace, if any
 
 	versions   versions // all record versions sent
 	unresolved bool     // a write's outcome is still unknown
@@ -241,7 +241,8 @@ func (a *acquisition) read(ctx context.Context) error {
 const maxRejections = 5
 
 // write sends the conditional write that acquires the lock. The write succeeds if the lock is
-// free. If takeover is true, it also succeeds if the observed holder has not renewed.
+// free. If the takeover argument is true, it also succeeds if the observed holder has not
+// renewed.
 func (a *acquisition) write(ctx context.Context, takeover bool) error {
 	if a.rejections > maxRejections {
 		return errors.New("the lock is available, but DynamoDB rejects every acquire: the Extension's Refuse method must return an error when its condition fails")
@@ -361,9 +362,9 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	return nil
 }
 
-// handleSuccess starts the lease after a successful write; old is the item before the write. Only
-// the token in old is validated, because some emulators return a key-only item if the lock is
-// new.
+// handleSuccess starts the lease after a successful write. The old argument is the item before
+// the write. Only its token is validated, because some emulators return a key-only item if the
+// lock is new.
 func (a *acquisition) handleSuccess(ctx context.Context, old Item, version string, sent clock.Instant) error {
 	if a.onResponse != nil {
 		a.onResponse()

@@ -22,7 +22,7 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 		err = own.err
 	} else if ctx.Err() != nil {
 		err = ctxError(ctx)
-		if a.item != nil && a.seen.held() { // without an item, seen comes from the cache
+		if a.item != nil && a.seen.held() { // without an item, a.seen comes from the cache
 			err = a.describeHolder(err)
 		} else if a.unresolved && a.failure == nil {
 			err = fmt.Errorf("%w before DynamoDB responded", err)

@@ -53,10 +53,10 @@ func AcquireWith(opts ...AcquireOption) LeaderOption {
 	return func(e *election) { e.acquire = append(e.acquire, opts...) }
 }
 
-// RunAsLeader contends for the lock and calls work, the handler, each time this process
-// acquires the lock. The handler's context is canceled if ctx is canceled or the lease is
-// lost, and [context.Cause] returns the reason. [LeaseFromContext] gives the handler its lease
-// and fencing token.
+// RunAsLeader contends for the lock and calls the handler (the work argument) each time this
+// process acquires the lock. The handler's context is canceled if ctx is canceled or the lease
+// is lost, and [context.Cause] returns the reason. [LeaseFromContext] gives the handler its
+// lease and fencing token.
 //
 // A term is one call of the handler. It ends in one of three ways:
 //

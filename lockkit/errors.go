@@ -274,9 +274,9 @@ func (c Cancellation) String() string {
 
 // WhyCancelled classifies an error from TransactWriteItems. The error may be wrapped or nil.
 //
-// check is the index of [Lease.ConditionCheck] in the transaction. Use 0 for errors from
-// [Lease.Write] and [Lease.Transact]. If there is no lease check, use an index that is out of
-// range, such as -1.
+// The check argument is the index of [Lease.ConditionCheck] in the transaction. Use 0 for errors
+// from [Lease.Write] and [Lease.Transact]. If there is no lease check, use an index that is out
+// of range, such as -1.
 //
 // Write and Transact can detect a lost lease without sending a request, so also test their
 // errors for [ErrLeaseLost].

@@ -48,7 +48,8 @@ type Write struct {
 	Owner string    // owner id of this acquire, the same for all writes of its lease
 	Token int64     // fencing token; 0 while acquiring
 	Sent  time.Time // local time just before the write was first sent
-	// Seen is the latest item returned to this acquire or lease, or nil. It may be stale.
+	// Seen is the latest item returned to this acquire or lease, or nil if none has been
+	// returned. It may be stale.
 	Seen Item
 }
 
@@ -79,23 +80,23 @@ type Extension interface {
 	// Add returns the expressions to add to a write. It is not called again when the same write
 	// is resent.
 	Add(w Write) Addition
-	// Refuse returns an error if item fails the extension's condition. The item comes from a
+	// Refuse returns an error if the item fails the extension's condition. The item comes from a
 	// poll or a rejected write. It is a valid lock, or nil if no item exists.
 	//
 	// An acquire returns this error even if the lock is also held. A renewal or release returns
 	// it only if the lease still holds the lock. The error does not end the lease.
 	Refuse(w Write, item Item) error
-	// Wrote is called after a successful write. For an acquire or release, item is the previous
-	// item, or nil if none existed. For a renewal, it is the updated item. For a transaction, it
-	// is nil.
+	// Wrote is called after a successful write. For an acquire or release, the item argument is
+	// the previous item, or nil if none existed. For a renewal, it is the updated item. For a
+	// transaction, it is nil.
 	//
-	// If a response was lost, item is instead the current item, which showed that the write had
-	// succeeded. To detect this case after an acquire, check whether the item's owner is
-	// w.Owner.
+	// If a response was lost, the argument is instead the current item, which showed that the
+	// write had succeeded. To detect this case after an acquire, check whether the item's owner
+	// is w.Owner.
 	Wrote(w Write, item Item)
-	// Landed reports whether item proves that a release or transaction succeeded although its
-	// response was lost. The item comes from a rejected retry. After a release, the lock may be
-	// free or have a new holder.
+	// Landed reports whether the item proves that a release or transaction succeeded although
+	// its response was lost. The item comes from a rejected retry. After a release, the lock may
+	// be free or have a new holder.
 	Landed(w Write, item Item) bool
 }
 

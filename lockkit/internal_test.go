@@ -9,8 +9,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// pollModel models a contender that polls one holder. latency returns the round-trip time of a
-// request.
+// pollModel models a contender that polls one holder. Its latency function returns the
+// round-trip time of a request.
 type pollModel struct {
 	rng        *rand.Rand
 	lease      time.Duration

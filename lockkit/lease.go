@@ -45,7 +45,7 @@ type Lease struct {
 	duration    time.Duration
 	former      *Former         // nil unless acquired by takeover
 	ext         Extension       // may be nil
-	until       time.Duration   // Until time since the Unix epoch, or 0
+	until       time.Duration   // Until time since the Unix epoch; 0 if not set
 	noTTL       bool            // the item must not expire
 	acquired    context.Context // the acquire's context without cancellation, for logs and trace links
 	requests    *atomic.Int64   // from CountRequests; may be nil
@@ -182,9 +182,9 @@ func (l *Lease) remainingLocked(now clock.Instant) time.Duration {
 	return left
 }
 
-// timeLeft returns the remainder of a period that began at sent. It uses the clock that has
-// advanced more, because the monotonic clock stops during suspension and the wall clock can be
-// set back.
+// timeLeft returns the remainder of a period that began when a write was sent. It uses the clock
+// that has advanced more, because the monotonic clock stops during suspension and the wall clock
+// can be set back.
 func timeLeft(period time.Duration, now, sent clock.Instant) time.Duration {
 	monotonic, wall := now.Since(sent)
 	return period - max(monotonic, wall)

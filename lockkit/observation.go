@@ -26,7 +26,7 @@ func (o *observation) expires(c *config) time.Duration {
 }
 
 // due returns the earliest time for a takeover. With WithMaxClockSkew, the holder's Until time
-// can make it earlier than expires.
+// can allow a takeover before the lease expires.
 func (o *observation) due(c *config, now clock.Instant) time.Duration {
 	due := o.expires(c)
 	if c.hasMaxSkew && o.until != 0 {

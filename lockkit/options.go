@@ -53,9 +53,9 @@ func GiveUpOnSchedule() AcquireOption {
 // Extend applies ext to every write of the lease.
 func Extend(ext Extension) AcquireOption { return func(o *acquireOptions) { o.ext = ext } }
 
-// TokenAbove makes the lease's fencing token greater than floor. Use it when a resource moves from
-// one lock to another, and pass the last token of the old lock. floor must be between 0 and
-// math.MaxInt64-1. Raising an existing lock's token costs one extra write.
+// TokenAbove makes the lease's fencing token greater than the given floor. Use it when a
+// resource moves from one lock to another, and pass the last token of the old lock. The floor
+// must be between 0 and math.MaxInt64-1. Raising an existing lock's token costs one extra write.
 func TokenAbove(floor int64) AcquireOption { return func(o *acquireOptions) { o.floor = floor } }
 
 // WithoutTTL keeps the lock item from expiring. The lease's writes remove the [WithTTL]
@@ -110,9 +110,9 @@ func OnHeld(giveUp func(ctx context.Context, s Sighting) bool) AcquireOption {
 }
 
 // LookEarly adds one early poll. Use it if the item can show that the holder is about to
-// finish. Acquire calls delay the first time it finds the lock held, and polls again after the
-// returned duration. Zero keeps the normal schedule. The poll costs one read and never makes a
-// takeover earlier.
+// finish. Acquire calls the delay function the first time it finds the lock held, and polls
+// again after the returned duration. Zero keeps the normal schedule. The poll costs one read and
+// never makes a takeover earlier.
 func LookEarly(delay func(s Sighting) time.Duration) AcquireOption {
 	return func(o *acquireOptions) { o.lookEarly = delay }
 }

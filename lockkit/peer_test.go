@@ -128,7 +128,7 @@ func TestInteroperatesWithOtherClients(t *testing.T) {
 	})
 }
 
-// startHeartbeat renews the lock until stop is called.
+// startHeartbeat renews the lock until the returned function is called.
 func (p *peer) startHeartbeat() (stop func()) {
 	done := make(chan struct{})
 	wait := background(func() {

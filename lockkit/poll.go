@@ -20,7 +20,7 @@ const maxPollInterval = 10 * time.Second
 //
 // All times except stamp are monotonic.
 type polling struct {
-	interval time.Duration // fixed interval, or 0
+	interval time.Duration // set by WithPollInterval; 0 by default
 	random   func() float64
 	jitter   float64 // this waiter's fixed jitter, in [0, 1)
 
@@ -61,8 +61,8 @@ func (p *polling) offset() time.Duration {
 	return least + time.Duration(p.jitter*float64(most-least))
 }
 
-// observe records a poll result received at now. It reports whether the record version changed
-// since the previous poll.
+// observe records a poll result that was received at the given time. It reports whether the
+// record version changed since the previous poll.
 func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	first, age := p.version == "", now.Wall-r.sent
 	changed = !first && r.version != p.version

@@ -84,7 +84,8 @@ func (l *Lease) isReleasing() bool {
 	return l.releasing
 }
 
-// endedError returns why the lease ended, or nil. Unlike Err, it never expires the lease.
+// endedError returns why the lease ended, or nil if it has not ended. Unlike Err, it never
+// expires the lease.
 func (l *Lease) endedError() *EndedError {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -151,8 +152,8 @@ func (l *Lease) resolveRelease(w *Write, item Item) (releaseResult, error) {
 	return releaseUnknown, errStillHeld
 }
 
-// alreadyReleased reports whether item proves that an earlier attempt released the lock. Without
-// an extension, there are two such cases:
+// alreadyReleased reports whether the item proves that an earlier attempt released the lock.
+// Without an extension, there are two such cases:
 //
 //   - The lock is free and still has this lease's token.
 //   - A response was lost, and the token has increased although the lease has not expired. No

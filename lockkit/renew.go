@@ -100,8 +100,8 @@ func (l *Lease) scheduleExpiry(now clock.Instant) {
 	l.schedule(now, l.duration)
 }
 
-// beginHeartbeat reports whether to send a renewal. It saves cancel so that the renewal can be
-// interrupted if the lease is released or ends.
+// beginHeartbeat reports whether to send a renewal. It saves the cancel function so that the
+// renewal can be interrupted if the lease is released or ends.
 func (l *Lease) beginHeartbeat(now clock.Instant, cancel func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -230,8 +230,9 @@ func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 	return r.version, nil
 }
 
-// confirm records that DynamoDB has stored version. The lease is then measured from the time
-// that version was first sent. confirm never shortens a lease or revives one that has ended.
+// confirm records that DynamoDB has stored a record version. The lease is then measured from the
+// time that version was first sent. confirm never shortens a lease or revives one that has
+// ended.
 func (l *Lease) confirm(version string) *EndedError {
 	now := l.t.clock.Now()
 	if ended := l.check(now); ended != nil {

@@ -89,7 +89,8 @@ func (r *retrier) retry(ctx context.Context, c clock.Clock, err error) bool {
 // backoff is the delay between attempts. It starts at 50 ms and doubles.
 type backoff time.Duration
 
-// wait sleeps for the next delay, up to limit. It reports false if ctx is canceled first.
+// wait sleeps for the next delay, up to the given limit. It reports false if ctx is canceled
+// first.
 func (b *backoff) wait(ctx context.Context, c clock.Clock, limit time.Duration) bool {
 	*b = min(max(*b*2, backoff(50*time.Millisecond)), backoff(limit))
 	return c.Sleep(ctx, time.Duration(*b))

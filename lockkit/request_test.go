@@ -43,8 +43,8 @@ func (p *pipeNetwork) Accept() (net.Conn, error) {
 func (p *pipeNetwork) Close() error   { close(p.accepted); return nil }
 func (p *pipeNetwork) Addr() net.Addr { return &net.TCPAddr{} }
 
-// withConnectionLimit runs f with a client that is limited to the given number of connections. f can call
-// occupy to block one connection with a slow application request.
+// withConnectionLimit runs f with a client that is limited to the given number of connections.
+// The occupy function that f receives blocks one connection with a slow application request.
 func (w *world) withConnectionLimit(connections int, f func(net *pipeNetwork, client *dynamodb.Client, occupy func() (end func()))) {
 	w.t.Helper()
 	network := &pipeNetwork{accepted: make(chan net.Conn)}

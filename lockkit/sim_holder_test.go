@@ -122,7 +122,7 @@ func (h *simHold) checkEnd(w *simWorld, confirmed reading) {
 	w.ledger.checkEndIsFinal(h.p.id, h.err, err, cause)
 }
 
-// disturbedSince reports whether a fault has affected the process since at.
+// disturbedSince reports whether a fault has affected the process since the given time.
 func (p *simProcess) disturbedSince(at time.Duration) bool {
 	_, since := p.status()
 	return p.disturbedAt >= at || since.Sub(p.w.began) >= at

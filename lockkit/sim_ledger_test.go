@@ -371,8 +371,8 @@ func (l *ledger) checkRelease(owner string) {
 	}
 }
 
-// checkLoss checks the reason that a lease ended. disturbed means that a fault occurred after the
-// last confirmed renewal.
+// checkLoss checks the reason that a lease ended. The disturbed argument is true if a fault
+// occurred after the last confirmed renewal.
 func (l *ledger) checkLoss(owner string, reason lockkit.Reason, disturbed bool) {
 	t := l.ownerships[owner]
 	switch {

@@ -328,7 +328,7 @@ func (p *simPeer) renew() bool {
 	return true
 }
 
-// leave releases the lock. If dies is true, it only stops renewing.
+// leave releases the lock. If the dies argument is true, it only stops renewing.
 func (p *simPeer) leave(dies bool) {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()

@@ -130,7 +130,7 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 	return a.response(req), nil
 }
 
-// writing counts a lease's request as in flight until done is called.
+// writing counts a lease's request as in flight until the returned function is called.
 func (p *simProcess) writing(ctx context.Context, r *simRequest) (done func()) {
 	owner := r.holder()
 	if owner == "" || ctx.Value(rawWrite{}) != nil {

@@ -315,7 +315,7 @@ func (r *simRequest) overlaps(other *simRequest) bool {
 	return slices.ContainsFunc(r.keys(), func(k string) bool { return k != "" && slices.Contains(other.keys(), k) })
 }
 
-// conflict returns the response to r when it overlaps other.
+// conflict returns the response to r when it overlaps another request.
 func (r *simRequest) conflict(other *simRequest) simResponse {
 	if len(r.TransactItems) == 0 {
 		return failure(http.StatusBadRequest, "TransactionConflictException")

@@ -87,9 +87,9 @@ func WithHolderLabel(label string) Option {
 	return func(c *config) { c.label = label }
 }
 
-// WithTTL lets DynamoDB delete unused locks. Every acquire, renewal and release sets attribute
-// to the current time plus retention, in Unix seconds. You must enable time to live for that
-// attribute on the table.
+// WithTTL lets DynamoDB delete unused locks. Every acquire, renewal and release sets the named
+// attribute to the current time plus the retention period, in Unix seconds. You must enable time
+// to live for that attribute on the table.
 //
 // A retention of 0 means 30 days, and the minimum is [MaxLease]. An empty attribute disables
 // the option.

@@ -75,7 +75,7 @@ type transaction struct {
 	operation string
 	items     []types.TransactWriteItem // the caller's actions
 	renews    bool                      // the first action is a renewal instead of a condition check
-	pending   *pending                  // request to resend, or nil
+	pending   *pending                  // request to resend; nil if the next attempt builds a new request
 }
 
 // pending is a transaction request. It is resent unchanged until it has a definite result.

@@ -60,8 +60,8 @@ func newAlerts(getenv func(string) string, app *wiring.App, client *dynamodb.Cli
 }
 
 // list returns the jobs to check and their last reported states. If discovery fails, list
-// returns the previously known jobs along with the error. known is nil if a is nil or the
-// states cannot be read.
+// returns the previously known jobs along with the error. The map of states is nil if alerts are
+// disabled or the states cannot be read.
 func (a *alerts) list(ctx context.Context, jobs []overdue.Job) (_ []overdue.Job, known map[string]alert.Record, listErr error) {
 	if a == nil {
 		return jobs, nil, nil

@@ -75,8 +75,8 @@ func (c *continuations) onEvent(ctx context.Context, d events.Detail) error {
 	return c.reconciler(j).OnEvent(ctx, reconcile.JobOf(j.Spec), d)
 }
 
-// check resumes a job after a failure or a lost event. missed is the newest tick that should
-// have arrived, or zero.
+// check resumes a job after a failure or a lost event. The missed argument is the newest
+// uncompleted tick that should have arrived. It is zero if there is no such tick.
 func (c *continuations) check(ctx context.Context, watched overdue.Job, missed time.Time) error {
 	if c == nil || watched.FinishWithin == 0 {
 		return nil

@@ -41,7 +41,7 @@ func (f *frequentJobs) selects(ctx context.Context, d events.Detail) bool {
 }
 
 // isFrequent reports whether a schedule averages more than one tick in ten minutes during the
-// next week. fingerprint is the schedule expression followed by its time zone.
+// next week. The fingerprint is the schedule expression followed by its time zone.
 func isFrequent(fingerprint string, now time.Time) bool {
 	const week = 7 * 24 * time.Hour
 	expression, zone, _ := strings.Cut(fingerprint, ") ")

@@ -171,7 +171,8 @@ func (a *testAccount) Deliver(ctx context.Context, name string, tick time.Time) 
 	return a.run(ctx, "f-"+name, scheduled(a.tb, tick))
 }
 
-// Begin starts a run that blocks. Calling end unblocks the run and waits for it.
+// Begin starts a run that blocks. Calling the returned function unblocks the run and waits for
+// it.
 func (a *testAccount) Begin(ctx context.Context, name string, tick time.Time) (end func()) {
 	a.tb.Helper()
 	return a.begin(ctx, "f-"+name, scheduled(a.tb, tick))

@@ -445,7 +445,7 @@ func TestWatchReportsChanges(t *testing.T) {
 	}
 }
 
-// watchedWriter records its input and calls found when a given word appears.
+// watchedWriter records its input and calls a function when a given word appears.
 type watchedWriter struct {
 	mu    sync.Mutex
 	text  strings.Builder

@@ -36,7 +36,7 @@ func newReference(c console) *cobra.Command {
 			if err := os.MkdirAll(man, 0o755); err != nil {
 				return fmt.Errorf("--man: %w", err)
 			}
-			cmd.Root().DisableAutoGenTag = true // The tag's date would make builds unreproducible.
+			cmd.Root().DisableAutoGenTag = true // Cobra's "Auto generated" footer has a date, which would make builds unreproducible.
 			return doc.GenManTree(cmd.Root(), &doc.GenManHeader{Section: "1", Source: "solotick"}, man)
 		},
 	}

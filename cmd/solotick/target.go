@@ -120,8 +120,8 @@ func (t *target) jobs(cmd *cobra.Command, args []string) (*operator.Client, []ma
 	return c, jobs, nil
 }
 
-// each calls run for every job. An error with exit code 1 is returned after all jobs have been
-// handled. Any other error is returned immediately.
+// each calls the run function for every job. An error with exit code 1 is returned after all
+// jobs have been handled. Any other error is returned immediately.
 func (t *target) each(jobs []manifest.Job, run func(manifest.Job) error) (failed error) {
 	for i, j := range jobs {
 		if i > 0 && !t.json {
@@ -181,7 +181,7 @@ func (t *target) warn(text string) {
 	}
 }
 
-// confirm describes an action and asks for confirmation, unless yes is true.
+// confirm describes an action and asks for confirmation, unless the yes argument is true.
 func (t *target) confirm(ctx context.Context, what string, yes bool) error {
 	if yes {
 		return nil

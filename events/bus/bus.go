@@ -51,10 +51,11 @@ type Bus struct {
 	client func() Client
 }
 
-// New returns a Bus for an event bus name or ARN. It rejects an empty name and a nil connect.
+// New returns a Bus for an event bus name or ARN. It rejects an empty name and a nil connect
+// function.
 //
-// connect must not return nil. It is called once, on first use, to keep client creation out of
-// the cold start.
+// The connect function must not return nil. It is called once, on first use, to keep client
+// creation out of the cold start.
 func New(name string, connect func() Client) (*Bus, error) {
 	if name == "" {
 		return nil, errors.New("bus: event bus name must not be empty: pass a name or ARN")

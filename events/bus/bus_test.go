@@ -25,7 +25,8 @@ import (
 	"github.com/solotick/solotick/internal/repo/golden"
 )
 
-// service is a fake EventBridge that records accepted entries. fails, if set, injects errors.
+// service is a fake EventBridge that records accepted entries. The fails field, if set, injects
+// errors.
 type service struct {
 	mu       sync.Mutex
 	calls    [][]types.PutEventsRequestEntry

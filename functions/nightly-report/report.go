@@ -26,7 +26,7 @@ type reporter struct {
 
 // pages reads orders, oldest first.
 type pages interface {
-	// after reads the page that follows p. It omits orders placed after until.
+	// after reads the page that follows p. It omits orders placed later than the until argument.
 	after(ctx context.Context, p position, until time.Time) (page, error)
 }
 

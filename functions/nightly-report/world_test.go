@@ -33,7 +33,7 @@ func reporterOf(p *singletontest.Process) *reporter {
 	}
 }
 
-// before returns a program that calls do before a run reads its nth page.
+// before returns a program that calls the given function before a run reads its nth page.
 func before(n int, do func(p *singletontest.Process)) singletontest.Program {
 	return func(p *singletontest.Process) singleton.Work {
 		r := reporterOf(p)

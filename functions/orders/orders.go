@@ -136,8 +136,8 @@ func number(v types.AttributeValue) (int64, error) {
 	return strconv.ParseInt(n.Value, 10, 64)
 }
 
-// Advised adds a remedy to a missing-table or missing-index error. variable is the environment
-// variable that holds the table name.
+// Advised adds a remedy to a missing-table or missing-index error. The variable argument names
+// the environment variable that holds the table name.
 func Advised(err error, variable string) error {
 	if _, ok := errors.AsType[*types.ResourceNotFoundException](err); ok {
 		return fmt.Errorf("set %s to a table in this Region, or create the table: %w", variable, err)

@@ -153,8 +153,8 @@ func continueJobs(observer *Observer, locks *LockTable, jobs []*SingletonJob) {
 	}))
 }
 
-// listInManifest records that the job is listed in a manifest in scope. The observer reads
-// only the manifest in its own stack, so other manifests do not count.
+// listInManifest records that the job is listed in a manifest in the given scope. The observer
+// reads only the manifest in its own stack, so other manifests do not count.
 func (j *SingletonJob) listInManifest(scope constructs.Construct) error {
 	c := j.continuations
 	if c == nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // recoverError converts a CDK panic, such as for a duplicate ID, into an error. Each
-// constructor defers it. discard resets the constructor's other result.
+// constructor defers it. The discard function resets the constructor's other result.
 func recoverError(constructor, id string, err *error, discard func()) {
 	recovered := recover()
 	if recovered == nil {

@@ -78,7 +78,7 @@ func (h Hosting) withDefaults(code string) Hosting {
 	return h
 }
 
-// create adds the function, its role and its log group to scope.
+// create adds the function, its role and its log group to the given scope.
 func (p *FunctionProps) create(scope constructs.Construct, failed awssqs.Queue) *Function {
 	logs := p.logs(scope, "Logs")
 	tracing := awslambda.Tracing_DISABLED
@@ -156,8 +156,8 @@ func eventAge(age time.Duration) awscdk.Duration {
 	return seconds(age)
 }
 
-// Consume subscribes the function to the job events on bus. Delivery is at least once and
-// unordered. Undeliverable events go to the Failed queue. Do not trigger a job this way: its
+// Consume subscribes the function to the job events on the given bus. Delivery is at least once
+// and unordered. Undeliverable events go to the Failed queue. Do not trigger a job this way: its
 // own events would trigger it again.
 func (f *Function) Consume(id string, bus awsevents.IEventBus) (rule awsevents.CfnRule, err error) {
 	defer recoverError("Consume", id, &err, func() { rule = nil })

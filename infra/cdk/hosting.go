@@ -91,8 +91,8 @@ func (h Hosting) logs(scope constructs.Construct, id string) awslogs.LogGroup {
 	})
 }
 
-// allowLogs grants CloudWatch Logs access to key. The condition uses a wildcard because naming
-// the log group would create a circular reference.
+// allowLogs grants CloudWatch Logs access to the encryption key. The condition uses a wildcard
+// because naming the log group would create a circular reference.
 func allowLogs(key awskms.IKey, stack awscdk.Stack) {
 	groups := stack.FormatArn(&awscdk.ArnComponents{
 		Service: jsii.String("logs"), Resource: jsii.String("log-group"), ResourceName: jsii.String("*"), ArnFormat: awscdk.ArnFormat_COLON_RESOURCE_NAME,

@@ -43,7 +43,7 @@ type LockTable struct {
 }
 
 // NewLockTable creates an on-demand table with string keys, TTL and point-in-time recovery.
-// The name is generated, so CloudFormation can replace the table. props may be nil.
+// The name is generated, so CloudFormation can replace the table. The props argument may be nil.
 //
 // Synthesis fails if you add a replica, because two Regions could grant the same lock.
 func NewLockTable(scope constructs.Construct, id string, props *LockTableProps) (this *LockTable, err error) {
@@ -177,8 +177,8 @@ func grantPublish(to awsiam.IGrantable, bus awsevents.IEventBus) {
 	grantListed(to, bus.EventBusArn(), "ForAllValues:StringEquals", "events:source", []string{events.Source}, "events:PutEvents")
 }
 
-// grantListed allows a request if every value of the condition key is in values. ForAllValues
-// also matches requests without the key, so a Null condition excludes them.
+// grantListed allows a request if every value of the condition key is one of the given values.
+// ForAllValues also matches requests without the key, so a Null condition excludes them.
 func grantListed(to awsiam.IGrantable, resource *string, operator, key string, values []string, actions ...string) {
 	to.GrantPrincipal().AddToPrincipalPolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
 		Actions: jsii.Strings(actions...), Resources: &[]*string{resource},

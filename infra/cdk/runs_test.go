@@ -89,7 +89,7 @@ func waitForCancel(ctx context.Context, _ *singleton.Run) error {
 	}
 }
 
-// duringRun starts a run and calls meanwhile while the run holds the lock.
+// duringRun starts a run and calls the given function while the run holds the lock.
 func (r *runs) duringRun(s job.Spec, meanwhile func()) {
 	r.Helper()
 	first := make(chan struct{})

@@ -8,7 +8,8 @@ import (
 	"github.com/aws/jsii-runtime-go"
 )
 
-// grantAlarms lets the stack's alarms publish to topic. It cannot change an imported topic or key.
+// grantAlarms lets the stack's alarms publish to the topic. It cannot change an imported topic
+// or key.
 func grantAlarms(topic awssns.ITopic, stack awscdk.Stack) {
 	cloudWatch := &[]awsiam.IPrincipal{awsiam.NewServicePrincipal(jsii.String("cloudwatch.amazonaws.com"), nil)}
 	if key := topic.MasterKey(); key != nil {

@@ -41,7 +41,8 @@ func newStack(app awscdk.App, name, description string) stack {
 	return s
 }
 
-// addShared adds the installation's resources. stub is a directory with a bootstrap file.
+// addShared adds the installation's resources. The stub argument is a directory with a bootstrap
+// file.
 func (s stack) addShared(stub string) error {
 	bus := awsevents.NewEventBus(s.scope, jsii.String("Bus"), &awsevents.EventBusProps{EventBusName: jsii.String(installation.Name)})
 	// Omit CompatibleArchitectures, because Regions without arm64 reject it.
@@ -151,7 +152,7 @@ func allowLocks(table *string, keys any) awsiam.PolicyStatement {
 }
 
 // allow returns a statement that permits the actions on arn. The request must have the
-// condition key, and all of the key's values must match patterns.
+// condition key, and all of the key's values must match the given patterns.
 func allow(arn *string, key string, patterns any, actions ...string) awsiam.PolicyStatement {
 	return awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
 		Actions: jsii.Strings(actions...), Resources: &[]*string{arn},

@@ -66,7 +66,8 @@ func synth(spec job.Spec) ([]byte, error) {
 	return os.ReadFile(filepath.Join(out, stackName+".template.json"))
 }
 
-// addConstructs adds the job's resources. stubs is the directory with the stub executables.
+// addConstructs adds the job's resources. The stubs argument is the directory with the stub
+// executables.
 func addConstructs(stack awscdk.Stack, spec job.Spec, stubs string) error {
 	locks, err := cdk.NewLockTable(stack, "Locks", nil)
 	if err != nil {

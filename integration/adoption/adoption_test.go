@@ -138,7 +138,7 @@ func (a account) install(flags ...string) (i installed) {
 	return i
 }
 
-// deploy deploys a tool's project once, with or without the solotick lines. edits holds pairs
+// deploy deploys a tool's project once, with or without the solotick lines. The edits are pairs
 // of old and new text.
 func (a account) deploy(tool string, adopt bool, edits ...string) {
 	a.Helper()

@@ -26,7 +26,8 @@ func (h History) Violations() []string {
 	return violations
 }
 
-// tokensIncrease checks that every acquire increased the token. leases must be sorted by token.
+// tokensIncrease checks that every acquire increased the token. The leases must be sorted by
+// token.
 func tokensIncrease(leases []*heldLease) (violations []string) {
 	for i, next := range leases {
 		if i == 0 {

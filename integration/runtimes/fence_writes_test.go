@@ -49,8 +49,8 @@ func TestThawedHandlerCannotWrite(t *testing.T) {
 	}
 }
 
-// runBillingHandler runs the handler and returns its output. If frozen is true, another run takes over
-// before the handler writes.
+// runBillingHandler runs the handler and returns its output. If the frozen argument is true,
+// another run takes over before the handler writes.
 func (s database) runBillingHandler(t *testing.T, l sdk, fence, frozen bool) (output string) {
 	t.Helper()
 	locks, err := lockkit.New(s.Client(), "locks")

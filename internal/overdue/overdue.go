@@ -43,7 +43,8 @@ type Watch struct {
 	// longer Takes would also select a later tick as the awaited tick.
 	FinishWithin time.Duration
 	Window       time.Duration // the schedule's flexible window
-	// Deadline is when the unfinished tick of a job with FinishWithin becomes overdue, or zero.
+	// Deadline is when the unfinished tick of a job with FinishWithin becomes overdue. It is
+	// zero if there is no such tick.
 	Deadline time.Time
 }
 
@@ -72,8 +73,9 @@ func (w Watch) Overdue(now time.Time) bool {
 	return !due.IsZero() && now.After(due.Add(w.Takes+w.FinishWithin))
 }
 
-// Missed returns the newest uncompleted tick that should have been delivered by now, or zero. For
-// a rate with an unknown phase, it counts from the last completed tick or from Since.
+// Missed returns the newest uncompleted tick that should have been delivered by now, or zero if
+// there is none. For a rate with an unknown phase, it counts from the last completed tick or
+// from Since.
 func (w Watch) Missed(now time.Time) time.Time {
 	phase := cmp.Or(w.Delivered, w.Done, w.Since)
 	due := w.Schedule.From(phase).Last(now.Add(-w.Window - time.Minute))

@@ -192,8 +192,8 @@ func dayOfMonth(item string) (dayRule, error) {
 	}, err
 }
 
-// nearestWeekday returns the day from Monday to Friday that is closest to day in the same
-// month. It returns 0 if day is outside the month.
+// nearestWeekday returns the day from Monday to Friday that is closest to the given day in the
+// same month. It returns 0 if the given day is outside the month.
 func (m month) nearestWeekday(day int) int {
 	if day < 1 || day > m.last {
 		return 0

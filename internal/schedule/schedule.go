@@ -135,7 +135,7 @@ func (s Schedule) Last(t time.Time) time.Time {
 		}
 		early = t.Add(-back)
 	}
-	// Binary search: a tick is due after early, and none after late.
+	// Binary search: the wanted tick is always in (early, late].
 	for late := t; late.Sub(early) > time.Second; {
 		middle := early.Add(late.Sub(early) / 2)
 		if due(middle) {
@@ -162,7 +162,7 @@ func (s Schedule) From(tick time.Time) Schedule {
 	return s
 }
 
-// Before returns the due time that precedes tick, or the zero time if there is none.
+// Before returns the due time that precedes a tick, or the zero time if there is none.
 func (s Schedule) Before(tick time.Time) time.Time {
 	return s.From(tick).Last(tick.Add(-time.Millisecond))
 }

@@ -167,7 +167,7 @@ func kindOf(e expr) (kind, bool) {
 	}
 }
 
-// checkKinds rejects an operand whose type is known and is not in wanted.
+// checkKinds rejects an operand whose type is known and is not one of the wanted types.
 func checkKinds(operator string, operands []expr, wanted ...kind) error {
 	for _, e := range operands {
 		if k, known := kindOf(e); known && !slices.Contains(wanted, k) {

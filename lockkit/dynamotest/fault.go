@@ -96,10 +96,10 @@ type faultList struct {
 
 type activeFault struct {
 	Fault
-	skip, left int // a negative left means unlimited
+	skip, left int // the left field is negative if there is no limit
 }
 
-// Inject adds a fault and returns a function that removes it. Calling remove again has no
+// Inject adds a fault and returns a function that removes it. Calling that function again has no
 // effect.
 //
 // If several faults match a request, only the fault that was injected first applies, and only
@@ -160,7 +160,7 @@ func (f Fault) matches(r FaultRequest) bool {
 }
 
 // response returns the fault's error response, or nil if this kind of fault does not return an
-// error. c is nil if the request could not be decoded.
+// error. The call is nil if the request could not be decoded.
 func (f Fault) response(c call) *serviceError {
 	var e *serviceError
 	switch f.Kind {

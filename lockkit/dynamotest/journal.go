@@ -140,7 +140,8 @@ func (t *table) schemaEntry() journalEntry {
 	return e
 }
 
-// asWrite returns an action that puts the item. If the item is nil, the action deletes key.
+// asWrite returns an action that puts the item. If the item is nil, the action deletes the item
+// with the given key.
 func asWrite(key, it item) batchAction {
 	if it == nil {
 		return batchAction{DeleteRequest: &deleteAction{Key: wireFromSDK(toSDK(key))}}
@@ -148,7 +149,7 @@ func asWrite(key, it item) batchAction {
 	return batchAction{PutRequest: &putAction{Item: wireFromSDK(toSDK(it))}}
 }
 
-// mutate runs step and flushes its changes to the journal before returning.
+// mutate calls the step function and flushes its changes to the journal before returning.
 func (db *DB) mutate(step func() error) error {
 	flush, err := db.mutateLocked(step)
 	if flush != nil {
@@ -157,8 +158,8 @@ func (db *DB) mutate(step func() error) error {
 	return err
 }
 
-// mutateLocked locks the DB, runs step and adds its changes to the journal. It returns a nil
-// flush function if nothing was added.
+// mutateLocked locks the DB, calls the step function and adds its changes to the journal. It
+// returns a nil flush function if nothing was added.
 func (db *DB) mutateLocked(step func() error) (flush func(), err error) {
 	db.mu.Lock()
 	defer db.mu.Unlock()

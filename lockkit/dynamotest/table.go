@@ -166,7 +166,7 @@ func (c *collection) group(key item) []item {
 	return c.partitions[key[c.partition].scalarText()]
 }
 
-// search returns the position or insertion point of key in group, and whether it was found.
+// search returns the position or insertion point of a key in a group, and whether it was found.
 func (c *collection) search(group []item, key item) (int, bool) {
 	return slices.BinarySearchFunc(group, key, c.compare)
 }

@@ -146,8 +146,8 @@ type edit struct {
 	value  value
 }
 
-// applyUpdate returns the result of applying a bound update to old. All operands are evaluated
-// against old, so actions do not see each other's changes.
+// applyUpdate returns the result of applying a bound update to an item. All operands are
+// evaluated against the old item, so actions do not see each other's changes.
 func applyUpdate(u updateExpr, old item) (item, error) {
 	edits := make([]edit, 0, len(u.actions))
 	for _, a := range u.actions {
@@ -182,7 +182,8 @@ func applyUpdate(u updateExpr, old item) (item, error) {
 	return updated, nil
 }
 
-// evaluate converts an action to an edit. If the action changes nothing, needed is false.
+// evaluate converts an action to an edit. If the action changes nothing, the needed result is
+// false.
 func evaluate(a action, old item) (e edit, needed bool, err error) {
 	current, exists := a.target.find(old)
 	switch a.verb {
@@ -284,7 +285,8 @@ func updateValue(e expr, old item) (value, error) {
 	}
 }
 
-// combine evaluates two operands, which must have the wanted type, and passes them to join.
+// combine evaluates two operands, which must have the wanted type, and passes them to the join
+// function.
 func combine(left, right expr, old item, wanted kind, join func(v, w value) (value, error)) (value, error) {
 	v, err := updateValue(left, old)
 	if err != nil {
@@ -321,7 +323,7 @@ func (e edit) apply(it item) error {
 	return err
 }
 
-// applyIn returns a copy of v with the edit applied at the relative path rest.
+// applyIn returns a copy of v with the edit applied at a path relative to v.
 func (e edit) applyIn(v value, rest path) (value, error) {
 	s := rest[0]
 	child, exists := v.child(s)

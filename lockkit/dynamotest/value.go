@@ -44,7 +44,7 @@ func stringValue(s string) value { return value{kind: kindString, text: s} }
 func numberValue(n number) value { return value{kind: kindNumber, number: n} }
 
 // newSet returns a set sorted by value, the order in which DynamoDB returns sets. It takes
-// ownership of elements.
+// ownership of the slice.
 func newSet(k kind, elements []value) value {
 	slices.SortFunc(elements, func(a, b value) int {
 		order, _ := a.compare(b)

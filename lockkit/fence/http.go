@@ -98,9 +98,9 @@ func quoteShort(v string) string {
 // change the limit.
 const DefaultMaxBody = 1 << 20
 
-// Handler passes a request to next if the token in [Header] is at least the highest token that
-// the resource has seen. Every request needs a token. Handler reports failures with these
-// status codes:
+// Handler passes a request to the next handler if the token in [Header] is at least the highest
+// token that the resource has seen. Every request needs a token. Handler reports failures with
+// these status codes:
 //
 //	400  the header is missing, repeated or invalid
 //	412  the token is stale; the body and [Header] contain the highest token
@@ -110,19 +110,20 @@ const DefaultMaxBody = 1 << 20
 // After a 503, the write may have been applied. The client can retry with the same token.
 //
 // Handler reads the whole request body first, so a stalled client does not block others and a
-// truncated request has no effect. It then runs next inside [Store.Do]. Only work that
-// finishes before next returns is protected.
+// truncated request has no effect. It then runs the next handler inside [Store.Do]. Only work
+// that finishes before that handler returns is protected.
 //
-// The response is buffered until the store succeeds, so next cannot stream or hijack the
-// connection. If next responds with status 400 or above, a transactional store rolls back the
-// changes that next made. The mark stays raised. For example, a new holder's GET blocks stale
-// writers even if it returns 404.
+// The response is buffered until the store succeeds, so the next handler cannot stream or hijack
+// the connection. If the next handler responds with status 400 or above, a transactional store
+// rolls back that handler's changes. The mark stays raised. For example, a new holder's GET
+// blocks stale writers even if it returns 404.
 //
 // By default, the resource name is the decoded request path. Paths are not normalized: /x, /x/
-// and //x have separate marks. If next treats them as one resource, use [ResourceBy]. All
-// writers of a resource must get their tokens from the same lock.
+// and //x have separate marks. If the next handler treats them as one resource, use
+// [ResourceBy]. All writers of a resource must get their tokens from the same lock.
 //
-// The store and next must not be nil. The handler is safe for concurrent use if both are.
+// The store and the next handler must not be nil. The returned handler is safe for concurrent
+// use if both are.
 func Handler(store Store, next http.Handler, opts ...HandlerOption) http.Handler {
 	h := &handler{
 		store: store, next: next,

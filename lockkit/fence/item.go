@@ -189,8 +189,8 @@ func freeAlias(alias string, taken func(string) bool) string {
 
 // Refused classifies the error from a guarded UpdateItem or PutItem. It returns a [StaleError]
 // if the item has a higher token, even if the caller's condition also failed. If the stored
-// mark is invalid, Refused wraps err with an explanation. Otherwise it returns err unchanged,
-// and a ConditionalCheckFailedException means that the caller's condition failed.
+// mark is invalid, Refused wraps err with an explanation. In all other cases it returns err
+// unchanged, and a ConditionalCheckFailedException means that the caller's condition failed.
 //
 // Refused relies on the item that DynamoDB returns with a failed condition. If an emulator
 // omits that item, a stale write looks like a failure of the caller's condition.
@@ -202,9 +202,9 @@ func (i Item) Refused(err error) error {
 	return i.explain(err, rejected.Item)
 }
 
-// RefusedAt is like [Item.Refused] for a transaction, where action is the index of the guarded
-// write. In a transaction sent through a lease, the caller's actions start at index 1. If the
-// index is out of range, RefusedAt returns err unchanged.
+// RefusedAt is like [Item.Refused] for a transaction. The action argument is the index of the
+// guarded write. In a transaction sent through a lease, the caller's actions start at index 1.
+// If the index is out of range, RefusedAt returns err unchanged.
 func (i Item) RefusedAt(err error, action int) error {
 	cancelled, ok := errors.AsType[*types.TransactionCanceledException](err)
 	if !ok || action < 0 || action >= len(cancelled.CancellationReasons) {

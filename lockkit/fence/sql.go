@@ -63,10 +63,10 @@ type Rows interface {
 	QueryRowContext(ctx context.Context, query string, args ...any) *sql.Row
 }
 
-// Check returns nil if a guarded statement changed at least one row. Otherwise it runs query
-// to read the row's mark and returns:
+// Check returns nil if a guarded statement changed at least one row. If no row changed, it runs
+// the query to read the row's mark and returns:
 //
-//   - a [StaleError] if the mark is higher than token
+//   - a [StaleError] if the mark is higher than the token
 //   - an error matching [sql.ErrNoRows] if the row does not exist
 //   - an error matching [ErrNotApplied] if the token is not stale
 //
@@ -74,7 +74,8 @@ type Rows interface {
 // mark may change between the statement and the query, but a higher mark still proves that the
 // token is stale. The resource name is used in errors.
 //
-// Inside a transaction, pass the transaction as rows. A second connection could deadlock.
+// Inside a transaction, pass the transaction as the rows argument. A second connection could
+// deadlock.
 func (c Column) Check(ctx context.Context, rows Rows, result sql.Result, resource string, token int64, query string, args ...any) error {
 	if err := checkToken(resource, token); err != nil {
 		return err
@@ -121,7 +122,7 @@ func (m Marks) Schema() string {
 	return "CREATE TABLE IF NOT EXISTS " + m.table() + " (resource TEXT PRIMARY KEY, token BIGINT NOT NULL)"
 }
 
-// Raise sets the resource's mark to token. If the mark is already higher, Raise returns a
+// Raise sets the resource's mark to the token. If the mark is already higher, Raise returns a
 // [StaleError] and the caller must roll back.
 //
 // Call Raise first in the transaction, because data read earlier may be out of date. Raise

@@ -14,17 +14,17 @@ import (
 // [MemoryStore] holds a lock on the resource during the effect. [SQLStore] runs the effect in
 // the transaction that raises the mark.
 type Store interface {
-	// Do raises the resource's mark to token and runs effect once. If the mark is already
-	// higher, Do returns a [StaleError] without running effect. Effects on one resource never
-	// overlap. The mark is raised before the effect becomes visible.
+	// Do raises the resource's mark to the token and runs the effect once. If the mark is
+	// already higher, Do returns a [StaleError] without running the effect. Effects on one
+	// resource never overlap. The mark is raised before the effect becomes visible.
 	//
-	// If effect fails, Do rolls back what it can and returns an error that matches the effect's
-	// error. The mark stays raised. For example, after an effect reports "not found", a stale
-	// holder can no longer create the resource. If the store itself fails, it is unknown whether
-	// the effect was applied or the mark was raised.
+	// If the effect fails, Do rolls back what it can and returns an error that matches the
+	// effect's error. The mark stays raised. For example, after an effect reports "not found", a
+	// stale holder can no longer create the resource. If the store itself fails, it is unknown
+	// whether the effect was applied or the mark was raised.
 	//
 	// Canceling ctx stops the wait for an earlier effect. The effect's context derives from ctx.
-	// If effect panics, Do rolls back what it can and propagates the panic.
+	// If the effect panics, Do rolls back what it can and propagates the panic.
 	Do(ctx context.Context, resource string, token int64, effect func(context.Context) error) error
 }
 

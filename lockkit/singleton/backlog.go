@@ -19,8 +19,8 @@ import (
 // show the delivered tick as completed before it has run.
 
 // reportBacklog reports a completed backlog and resets the result for the delivered tick.
-// For any other interval or outcome it does nothing and returns false. next reports whether
-// the lease was handed over.
+// For any other interval or outcome it does nothing and returns false. The next argument is true
+// if the lease was handed over.
 func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, next bool, err error) bool {
 	if !inv.ext.interval.backlog || outcome != Completed {
 		return false

@@ -51,12 +51,12 @@ func newBudget(ctx context.Context, c clock.Clock, spec job.Spec, takeoverDelay 
 	return b, nil
 }
 
-// before returns the time that is margin before the deadline.
+// before returns the deadline minus the margin.
 func (b budget) before(margin time.Duration) time.Time {
 	return b.deadline.Add(b.clock.Now().Paused - margin)
 }
 
-// limit returns t, but no later than margin before the deadline.
+// limit returns t, but no later than the deadline minus the margin.
 func (b budget) limit(t time.Time, margin time.Duration) time.Time {
 	if b.deadline.IsZero() || t.Before(b.before(margin)) {
 		return t
@@ -64,7 +64,7 @@ func (b budget) limit(t time.Time, margin time.Duration) time.Time {
 	return b.before(margin)
 }
 
-// withMargin returns a context that is canceled margin before the deadline.
+// withMargin returns a context that is canceled at the deadline minus the margin.
 func (b budget) withMargin(ctx context.Context, margin time.Duration) (context.Context, context.CancelFunc) {
 	if b.deadline.IsZero() {
 		return context.WithCancel(ctx)

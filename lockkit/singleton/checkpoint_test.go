@@ -16,7 +16,7 @@ import (
 )
 
 // pages returns a handler that resumes from the cursor and increments one counter per page. If
-// it reaches its page limit, it returns the result of last.
+// it reaches its page limit, it calls the given function and returns the result.
 func pages(total, most int, last func(context.Context, *singleton.Run) error) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
 		page, _ := strconv.Atoi(run.Cursor)

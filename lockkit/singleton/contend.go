@@ -24,7 +24,7 @@ type contender struct {
 	policy  policy
 	stop    context.CancelCauseFunc // cancels the wait
 	timeout clock.Timer             // starts when a holder is observed; nil if policy.patient is true
-	lease   time.Duration           // lease duration of the first observed holder, or 0
+	lease   time.Duration           // lease duration of the first observed holder; 0 until then
 	seen    time.Time               // when the first holder was observed
 	item    lockkit.Item            // as last observed
 
@@ -163,7 +163,7 @@ type contenders struct {
 	stops map[*invocation]context.CancelCauseFunc
 }
 
-// add tracks inv until done is called.
+// add tracks inv until the returned function is called.
 func (c *contenders) add(inv *invocation, stop context.CancelCauseFunc) (done func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

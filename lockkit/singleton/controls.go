@@ -79,7 +79,7 @@ func requireNotPaused(add *lockkit.Addition, now time.Time) {
 	add.Values[":now"] = attribute.Number(now.UnixMilli())
 }
 
-// requireNotStopped makes a write fail if the holder of token was asked to stop.
+// requireNotStopped makes a write fail if the holder of the token was asked to stop.
 func requireNotStopped(add *lockkit.Addition, token int64) {
 	addCondition(add, "attribute_not_exists(#stop.#token) OR #stop.#token <> :token")
 	add.Names["#stop"], add.Names["#token"] = lockkit.AttrStop, wire.KeyToken

@@ -27,7 +27,7 @@ func (w *world) pause(more lockkit.Item) {
 	w.db.ResetRequests()
 }
 
-// requestStop writes a stop request for the holder of token.
+// requestStop writes a stop request for the holder of a token.
 func (w *world) requestStop(token int64) {
 	w.Helper()
 	w.put(lockkit.Item{"stop": m(lockkit.Item{"token": n(token), "by": s("jane")})})

@@ -18,12 +18,13 @@ import (
 const maxEarly = 5 * time.Second
 
 // Due converts the time at which a timer fired into a tick for [Do], so that all replicas use
-// the same tick. It returns the latest multiple of every, in UTC, that is at most 5 seconds
-// ahead. For example, hourly timers that fire at 08:59:57, 09:00:00.1 and 09:00:00.3 all get
-// the 09:00 tick. A timer that fires earlier gets the 08:00 tick.
+// the same tick. The every argument is the timer's interval. Due returns the latest multiple of
+// that interval, in UTC, that is at most 5 seconds ahead. For example, hourly timers that fire
+// at 08:59:57, 09:00:00.1 and 09:00:00.3 all get the 09:00 tick. A timer that fires earlier gets
+// the 08:00 tick.
 //
-// If every is 0 or negative, Due uses one minute, which suits a process started by cron. If
-// your scheduler provides the scheduled time, put it in an [events.Tick] instead.
+// If the interval is 0 or negative, Due uses one minute, which suits a process started by cron.
+// If your scheduler provides the scheduled time, put it in an [events.Tick] instead.
 func Due(fired time.Time, every time.Duration) events.Tick {
 	if every <= 0 {
 		every = time.Minute
@@ -40,7 +41,7 @@ var lastDay = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
 // the lease exists, so the heartbeat can read it without a mutex.
 type serverTime struct {
 	wall     func() time.Time // the local clock
-	date     time.Time        // Date header of DynamoDB's first response, or zero
+	date     time.Time        // Date header of DynamoDB's first response; zero until one is received
 	received time.Time        // when that response arrived
 	offset   time.Duration    // correction to add to wall
 }
@@ -56,7 +57,7 @@ func (c *serverTime) setDate(date time.Time) {
 // now returns the local time, corrected for clock skew.
 func (c *serverTime) now() time.Time { return c.wall().Add(c.offset) }
 
-// until returns the time until tick is due, or a value <= 0 if it is due. The Date header has
+// until returns the time until a tick is due, or a value <= 0 if it is due. The Date header has
 // whole seconds, so a tick within the current second is due.
 func (c *serverTime) until(tick time.Time) time.Duration {
 	if c.date.IsZero() {
@@ -68,7 +69,7 @@ func (c *serverTime) until(tick time.Time) time.Duration {
 // atDynamoDB returns the Date header plus the time elapsed since it arrived.
 func (c *serverTime) atDynamoDB() time.Time { return c.date.Add(time.Since(c.received)) }
 
-// waitUntilDue waits until tick is due or ctx is canceled. It returns false immediately if
+// waitUntilDue waits until a tick is due or ctx is canceled. It returns false immediately if the
 // tick is more than maxEarly ahead.
 func (c *serverTime) waitUntilDue(ctx context.Context, tick time.Time) bool {
 	left := c.until(tick)

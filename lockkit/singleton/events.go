@@ -151,8 +151,8 @@ func newRunID(began time.Time) string {
 }
 
 // flush sends the buffered events and waits for background sends, even if ctx is canceled. It
-// returns the number of events that were not published by end. Call it after releasing the
-// lock and logging the result.
+// returns the number of events that were not published by the given time. Call it after
+// releasing the lock and logging the result.
 func (o *outbox) flush(ctx context.Context, job string, end time.Time) (unpublished int) {
 	ctx = context.WithoutCancel(ctx)
 	bounded, cancel := context.WithDeadlineCause(ctx, end, errPublishing)

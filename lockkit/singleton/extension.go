@@ -279,7 +279,7 @@ func (e *runExtension) completes() bool {
 }
 
 // newestDone returns the value to store as the last completed tick. A forced rerun never moves
-// it backward. Only the holder writes the attribute, so the value in found is current.
+// it backward. Only the holder writes the attribute, so the value in e.found is current.
 func (e *runExtension) newestDone() time.Time {
 	if done, err := doneTick(e.found); err == nil && done.After(e.interval.tick) {
 		return done
@@ -331,7 +331,7 @@ func (e *runExtension) takeover(lease *lockkit.Lease) *Takeover {
 	defer e.mu.Unlock()
 	t := &Takeover{Holder: former.Holder, Token: former.Token}
 	r, ok := wire.ReadRecord(e.found[lockkit.AttrRun])
-	if !ok || r.Owner != former.Owner { // found may show the item after the acquire moved the record
+	if !ok || r.Owner != former.Owner { // e.found may show the item after the acquire moved the record
 		r, ok = wire.ReadRecord(e.found[lockkit.AttrPrev])
 	}
 	if !ok || r.Owner != former.Owner {

@@ -87,7 +87,7 @@ func Do(ctx context.Context, locks *lockkit.LockTable, spec job.Spec, tick event
 	return r.run(ctx, tick)
 }
 
-// runner is a configured job. Only contenders changes after construction.
+// runner is a configured job. Only the contenders field changes after construction.
 type runner struct {
 	locks      *lockkit.LockTable
 	spec       job.Spec // with defaults applied
@@ -201,8 +201,8 @@ func (r *runner) newInvocation(ctx context.Context, tick events.Tick, began time
 	return inv
 }
 
-// runTick calls the handler for one tick, releases the lock and reports the result. If next is
-// true, the lease is still held for another tick.
+// runTick calls the handler for one tick, releases the lock and reports the result. The boolean
+// result is true if the lease is still held for another tick.
 func (inv *invocation) runTick(ctx context.Context, lease *lockkit.Lease) (_ Result, next bool, _ error) {
 	working, stop := inv.workContext(ctx, lease)
 	defer stop()

@@ -107,8 +107,8 @@ func (inv *invocation) reportExpired(ctx context.Context) {
 	inv.expired = nil
 }
 
-// requireNonePending makes the release fail if a queued tick still needs to run. Otherwise the
-// release clears the queue.
+// requireNonePending makes the release fail if a queued tick still needs to run. A release that
+// succeeds clears the queue.
 func (e *runExtension) requireNonePending(add *lockkit.Addition) {
 	remove(add, lockkit.AttrPending)
 	if e.interval.tick.IsZero() && e.expired.IsZero() {
@@ -187,7 +187,7 @@ func (e *runExtension) explainRejectedRenewal(w lockkit.Write, item lockkit.Item
 	return nil
 }
 
-// confirmHandover records item if it shows that the handover was applied. It checks both the
+// confirmHandover records the item if it shows that the handover was applied. It checks both the
 // run and prev records. The run record alone is not enough, because it already names the
 // delivered tick while a backlog is running.
 func (e *runExtension) confirmHandover(w lockkit.Write, item lockkit.Item) {

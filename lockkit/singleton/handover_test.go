@@ -342,7 +342,7 @@ func TestHandoverTimeoutRespectsDeadline(t *testing.T) {
 	})
 }
 
-// atHandover injects a fault into the handover and calls then before the retry.
+// atHandover injects a fault into the handover and calls the given function before the retry.
 func (q *queued) atHandover(kind locktest.FaultKind, then func()) {
 	q.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: kind, Match: func(r locktest.FaultRequest) bool {
 		is := strings.Contains(string(r.Body), "#prev = :prev, #run = :run")

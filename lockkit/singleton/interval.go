@@ -47,8 +47,8 @@ type interval struct {
 	beforeFinal bool
 }
 
-// planInterval derives a run's interval from the item that its acquire found. began is the
-// start of the run by the local clock. The spec must have its defaults applied.
+// planInterval derives a run's interval from the item that its acquire found. The began argument
+// is the start of the run by the local clock. The spec must have its defaults applied.
 func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, server *serverTime, began time.Time) (interval, error) {
 	if tick.Time.IsZero() {
 		return interval{}, nil
@@ -93,7 +93,8 @@ func planInterval(tick events.Tick, item lockkit.Item, spec job.Spec, server *se
 	return c, nil
 }
 
-// newInterval returns the interval from the last completed tick to tick, limited by CatchUp.
+// newInterval returns the interval from the last completed tick to the given tick, limited by
+// CatchUp.
 func newInterval(tick, done time.Time, item lockkit.Item, spec job.Spec) (interval, error) {
 	c := interval{tick: tick, since: done, first: done.IsZero(), ownsCursor: true}
 	if c.first {
@@ -129,13 +130,13 @@ func rerunInterval(tick events.Tick, done time.Time, found wire.Cursor, spec job
 	return c
 }
 
-// firstStart returns where a job's first interval starts if tick is its first tick.
+// firstStart returns where a job's first interval starts, given the job's first tick.
 func firstStart(tick time.Time, spec job.Spec) time.Time {
 	return lookBack(tick, cmp.Or(spec.CatchUp, 3*spec.ExpectedInterval))
 }
 
-// lookBack returns tick minus d, truncated to milliseconds. It returns zero if tick or d is
-// not set.
+// lookBack returns the tick minus d, truncated to milliseconds. It returns zero if the tick or d
+// is not set.
 func lookBack(tick time.Time, d time.Duration) time.Time {
 	if d <= 0 || tick.IsZero() {
 		return time.Time{}
@@ -183,7 +184,7 @@ func newestTick(delivered events.Tick, item lockkit.Item, spec job.Spec, server 
 	return delivered.Time, err
 }
 
-// doneTick returns the last completed tick, or zero.
+// doneTick returns the last completed tick, or zero if there is none.
 func doneTick(item lockkit.Item) (time.Time, error) {
 	done, err := wire.DoneTick(item)
 	if err != nil {

@@ -179,7 +179,7 @@ func records(t *testing.T) map[string]recorded {
 	return all
 }
 
-// inRecord loads a recorded item and runs test one hour later.
+// inRecord loads a recorded item and runs the test one hour later.
 func inRecord(t *testing.T, item json.RawMessage, test func(w *world)) {
 	t.Helper()
 	inWorld(t, func(w *world) {

@@ -23,10 +23,10 @@ var ErrInvalidCursor = errors.New("invalid cursor")
 // Pages processes a tick page by page, resuming from the run's cursor. Return its result from
 // the handler.
 //
-// The first call of page gets the zero cursor. Each call returns up to 99 writes and the next
-// cursor, which Pages stores in one transaction. A zero next cursor, or an empty map or slice,
-// marks the last page and completes the tick. The writes are applied exactly once. Any other
-// effect of page can repeat after a crash.
+// The first call of the page function gets the zero cursor. Each call returns up to 99 writes
+// and the next cursor, which Pages stores in one transaction. A zero next cursor, or an empty
+// map or slice, marks the last page and completes the tick. The writes are applied exactly once.
+// Any other effect of the page function can repeat after a crash.
 //
 // The cursor is stored as JSON and must change with every page. Use a number, a UTF-8 string,
 // a [Key] or a struct with exported fields. A struct can also carry running totals. Pages
@@ -88,8 +88,8 @@ func isLastPage[C any](next C) bool {
 	return v.IsZero() || (v.Kind() == reflect.Map || v.Kind() == reflect.Slice) && v.Len() == 0
 }
 
-// advanceCursor encodes next and decodes it again. Every page therefore gets the same cursor
-// that it would get after a crash, and an unreadable cursor is never stored.
+// advanceCursor encodes the next cursor and decodes it again. Every page therefore gets the same
+// cursor that it would get after a crash, and an unreadable cursor is never stored.
 func advanceCursor[C any](stored string, next C) (text string, decoded C, err error) {
 	raw, err := json.Marshal(jsonTarget(&next))
 	if err != nil {

@@ -176,7 +176,8 @@ func (e *runExtension) openTick(add *lockkit.Addition, token int64) {
 	set(add, lockkit.AttrCursor, c.Value())
 }
 
-// handlerFor returns the handler to call for an interval, or nil.
+// handlerFor returns the handler to call for an interval. It returns nil if the run only opens a
+// tick, or if an operator is skipping the tick.
 func (inv *invocation) handlerFor(c interval) Work {
 	switch {
 	case c.opens, c.open.Skip:

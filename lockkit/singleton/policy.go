@@ -283,8 +283,8 @@ func (inv *invocation) writeIfHeld(ctx context.Context, s lockkit.Sighting, u wi
 	return res.Item, err
 }
 
-// holderRun returns the holder's run record. ok is false if the holder is a different kind of
-// lock client, in which case any record on the item is stale.
+// holderRun returns the holder's run record. It reports false if the holder is a different kind
+// of lock client, in which case any record on the item is stale.
 func holderRun(s lockkit.Sighting) (r wire.Record, ok bool) {
 	r, ok = wire.ReadRecord(s.Item[lockkit.AttrRun])
 	if !ok || r.Owner != s.Owner {
@@ -293,7 +293,7 @@ func holderRun(s lockkit.Sighting) (r wire.Record, ok bool) {
 	return r, true
 }
 
-// runsTick reports whether the holder is running tick.
+// runsTick reports whether the holder is running the given tick.
 func runsTick(s lockkit.Sighting, tick time.Time) bool {
 	run, ok := holderRun(s)
 	return ok && !tick.IsZero() && run.Tick.Equal(tick)

@@ -11,8 +11,8 @@ import (
 )
 
 // release releases the lock and returns the final outcome. After a successful run without a
-// Commit, the same write completes the tick. If next is true, the lease is still held for
-// another tick.
+// Commit, the same write completes the tick. The boolean result is true if the lease is still
+// held for another tick.
 func (inv *invocation) release(ctx context.Context, w workResult) (_ Outcome, next bool, _ error) {
 	end := inv.planEnding(w)
 	inv.ext.setEnding(end)
@@ -45,8 +45,8 @@ func (inv *invocation) planEnding(w workResult) ending {
 
 // outcomeAfterRelease returns the final outcome, given the release's error. It keeps the
 // handler's outcome with two exceptions. A takeover changes Completed to Lost, and a Commit
-// that turns out to be applied changes any outcome to Completed. retried means that an earlier
-// release attempt may have been applied.
+// that turns out to be applied changes any outcome to Completed. The retried argument is true if
+// an earlier release attempt may have been applied.
 func (inv *invocation) outcomeAfterRelease(w workResult, end ending, err error, retried bool) (Outcome, error) {
 	ended, gone := errors.AsType[*lockkit.EndedError](err)
 	committed := inv.completedByCommit(w.run)

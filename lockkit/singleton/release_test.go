@@ -15,7 +15,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// faultDrop lets skip requests pass, then applies one request and drops its response.
+// faultDrop lets the given number of requests pass, then applies one request and drops its
+// response.
 func faultDrop(operation string, skip int) locktest.Fault {
 	return locktest.Fault{Operation: operation, Skip: skip, Kind: locktest.FaultDropAnswer}
 }

@@ -96,7 +96,7 @@ type Result struct {
 	// its completion discards that rerun's cursor.
 	Discards time.Time `json:"discards_rerun,omitzero"`
 	Outcome  Outcome   `json:"outcome,omitempty"`
-	Marked   bool      `json:"marked"` // the tick's completion is confirmed on the lock item; otherwise it may run again
+	Marked   bool      `json:"marked"` // the tick's completion is confirmed on the lock item; if false, the tick may run again
 	// Committed reports whether [Run.Commit] was applied. If so, Error describes a later
 	// failure.
 	Committed bool      `json:"committed,omitempty"`
@@ -161,7 +161,7 @@ func (r *Result) setHolder(label string, since time.Time) { r.Holder, r.HeldSinc
 func (r *Result) setCommitted(run *Run) { r.Committed, r.Marked = true, !run.Tick.IsZero() }
 
 // finish logs the result, buffers its events and returns it. A tick that is not due has no
-// outcome and no events. stack is set if the handler panicked.
+// outcome and no events. The stack trace is empty unless the handler panicked.
 func (inv *invocation) finish(ctx context.Context, outcome Outcome, err error, stack string) (Result, error) {
 	res := &inv.res
 	res.Outcome = outcome
@@ -197,7 +197,7 @@ func (r *runner) reject(ctx context.Context, err error) (Result, error) {
 	return res, err
 }
 
-// log writes the "run ended" record. stack is set if the handler panicked.
+// log writes the "run ended" record. The stack trace is empty unless the handler panicked.
 func (r *Result) log(ctx context.Context, logger *slog.Logger, stack string) {
 	level := slog.LevelInfo
 	switch {

@@ -33,9 +33,10 @@ type Run struct {
 	// A forced rerun uses the Since of its [events.Tick]. The default is Tick minus
 	// ExpectedInterval, or zero if that is not set. Since is also zero for a run without a tick.
 	Since time.Time
-	// Cursor is the position that the last Checkpoint of this interval stored, or "".
-	// A run that resumes a cursor has the same Since and Tick as the run that stored it.
-	// CursorTick equals Tick if there is a cursor, and is zero otherwise.
+	// Cursor is the position that the last Checkpoint of this interval stored. It is empty if
+	// the interval has no checkpoint yet. A run that resumes a cursor has the same Since and
+	// Tick as the run that stored it. CursorTick equals Tick if there is a cursor, and is zero
+	// otherwise.
 	Cursor     string
 	CursorTick time.Time
 	// Attempt is EventBridge Scheduler's attempt number, starting at 1. It is 0 for other

@@ -137,7 +137,7 @@ func (l *checker) leftUndone(s report) bool {
 	return true
 }
 
-// wasRun reports whether a run of tick had started by the given time.
+// wasRun reports whether a run of the tick had started by the given time.
 func (l *checker) wasRun(tick, until time.Time) bool {
 	for _, t := range l.byToken {
 		if t.named[tick] && !t.acquired.After(until) {

@@ -70,7 +70,8 @@ func (w *rowsWorld) deployed() job.Spec {
 	return spec
 }
 
-// startObserver starts the periodic check. stop waits for all events and continuations.
+// startObserver starts the periodic check. The returned function waits for all events and
+// continuations.
 func (w *rowsWorld) startObserver() (stop func()) {
 	c := &w.chain
 	c.partitions, c.opened, c.marks = w.plan.spec.Partitions, map[time.Time]bool{}, map[rune]int64{}
@@ -134,7 +135,7 @@ func (w *rowsWorld) publish(res singleton.Result) {
 	})
 }
 
-// awaitChain waits for the observer to finish tick. It intervenes only in the two cases that
+// awaitChain waits for the observer to finish a tick. It intervenes only in the two cases that
 // need an operator: FinishWithin has passed, or Partitions was removed during an open tick.
 func (w *rowsWorld) awaitChain(tick time.Time) {
 	for w.plan.spec.FinishWithin > 0 && w.Completed(w.plan.spec.Name).Before(tick) && time.Since(tick) < 2*time.Hour {

@@ -22,7 +22,7 @@ func unitKey(n int) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": s("UNIT#" + strconv.Itoa(n))}
 }
 
-// unitsUpTo returns the number of units up to tick.
+// unitsUpTo returns the number of units up to a tick.
 func (w *simWorld) unitsUpTo(tick time.Time) int {
 	if tick.Before(w.base) {
 		return 0
@@ -145,7 +145,7 @@ func (w *simWorld) count(ctx context.Context, run *singleton.Run, d simDelivery)
 	}
 }
 
-// transact sends a transaction and waits for it no longer than the delivery's Patience.
+// transact sends a transaction and waits for it no longer than the delivery's TxTimeout.
 func (d simDelivery) transact(ctx context.Context, run *singleton.Run, upTo int, completes bool, items []types.TransactWriteItem) error {
 	if d.TxTimeout > 0 {
 		var cancel context.CancelFunc

@@ -98,10 +98,10 @@ type transactions struct {
 	mu     sync.Mutex // guards the fields below; lock ext.mu first if both are needed
 	phase  runPhase
 	last   transaction // the most recently admitted call
-	active bool        // last is inside Lease.Transact
+	active bool        // the last call is inside Lease.Transact
 	known  int64       // step of the last call that succeeded
 	shown  int64       // step last seen on the item under this lease
-	cursor string      // the newest applied cursor, not counting the call in last
+	cursor string      // the newest applied cursor, not counting the last call
 
 	// A handler that ignores these errors must not complete its tick.
 	commitErr, checkpointErr error
@@ -330,7 +330,7 @@ func (t *transactions) observeStep(owner string, token int64, item lockkit.Item)
 }
 
 // resolve settles an unresolved transaction or a rejected Commit from the observed step.
-// final means that no request sent so far can still be applied.
+// The final argument is true if no request sent so far can still be applied.
 func (t *transactions) resolve(final bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -380,7 +380,8 @@ func (t *transactions) isCommitted() bool {
 	return t.last.commit && t.last.state == txApplied
 }
 
-// movedFrom reports whether the run's checkpoints have left a cursor other than start.
+// movedFrom reports whether the run's checkpoints have left a cursor other than the one that it
+// started with.
 func (t *transactions) movedFrom(start string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -106,7 +106,7 @@ func (inv *invocation) callWork(ctx, working context.Context, run *Run) (r workR
 	return r
 }
 
-// startWork calls work on a new goroutine, so that the run can abandon it. The channel
+// startWork calls the handler on a new goroutine, so that the run can abandon it. The channel
 // receives exactly one value.
 func startWork(ctx context.Context, work Work, run *Run) <-chan workResult {
 	out := make(chan workResult, 1)
@@ -197,8 +197,8 @@ func (inv *invocation) readStep(ctx context.Context, run *Run) error {
 }
 
 // workOutcome returns the outcome of a handler call. An applied Commit always means Completed.
-// Otherwise cancellation overrides the return value, because a canceled handler may return nil
-// without finishing.
+// Without an applied Commit, cancellation overrides the return value, because a canceled handler
+// may return nil without finishing.
 func (inv *invocation) workOutcome(working context.Context, r workResult) (Outcome, error) {
 	lost, transactions := leaseErr(r.run.lease), r.run.transactions
 	switch {
@@ -237,7 +237,7 @@ func (inv *invocation) workOutcome(working context.Context, r workResult) (Outco
 	return Completed, nil
 }
 
-// withReturned combines cause with the handler's error, unless one already includes the other.
+// withReturned combines a cause with the handler's error, unless one already includes the other.
 func withReturned(cause, returned error) error {
 	switch {
 	case returned == nil || errors.Is(cause, returned):
@@ -249,7 +249,7 @@ func withReturned(cause, returned error) error {
 	}
 }
 
-// leaseErr returns why a lease ended, or nil. It checks the clocks directly, whereas the
-// lease's context can be canceled late. The interface parameter stops contextcheck from
-// requiring a context for the lease's logging.
+// leaseErr returns why a lease ended, or nil while it is held. It checks the clocks directly,
+// whereas the lease's context can be canceled late. The interface parameter stops contextcheck
+// from requiring a context for the lease's logging.
 func leaseErr(lease interface{ Err() error }) error { return lease.Err() }

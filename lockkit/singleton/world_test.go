@@ -217,7 +217,7 @@ func n(v int64) types.AttributeValue {
 	return &types.AttributeValueMemberN{Value: string(b)}
 }
 
-// doneTick returns the last completed tick, or zero.
+// doneTick returns the last completed tick, or zero if there is none.
 func (w *world) doneTick() time.Time {
 	v, ok := w.item()["tick"].(*types.AttributeValueMemberN)
 	if !ok {

@@ -78,7 +78,7 @@ func (r Record) Next(o Observation, now time.Time) Record {
 	return next
 }
 
-// failure describes why the latest run of a lock failed, or returns "".
+// failure describes why the latest run of a lock failed. It returns "" if that run did not fail.
 func failure(s control.State, now time.Time) string {
 	for _, p := range s.Partitions {
 		if reason := failure(p.State, now); reason != "" && p.Status == control.PartitionFailed {

@@ -14,7 +14,7 @@ const PauseFile = "SOLOTICK_STANDSTILL"
 // before the emulator updates the file.
 type Pauses struct {
 	Past  time.Duration // total of the finished pauses
-	Since time.Time     // start of the current pause, or zero
+	Since time.Time     // start of the current pause; zero while the job is running
 }
 
 // Total returns the paused time up to now.

@@ -11,12 +11,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// Fit returns the settings for the first invocation of a process. left is the time until the
-// deadline, and initTime is the duration of the initialization.
+// Fit returns the settings for the first invocation of a process. The left argument is the time
+// until the deadline, and initTime is the duration of the initialization.
 //
 // An invocation needs time to wait for a crashed holder's lease and then run the handler. If
-// left is too short only because of initTime, Fit shortens ContendMargin and then Lease. The
-// shorter lease lets a retry take over even if it initializes just as slowly.
+// the remaining time is too short only because of initTime, Fit shortens ContendMargin and then
+// Lease. The shorter lease lets a retry take over even if it initializes just as slowly.
 //
 // In all other cases, or if the lease would fall below [job.MinLease], Fit returns spec and
 // false.

@@ -167,8 +167,8 @@ func (f *Function) warn(code, text string) {
 	f.problems = append(f.problems, Problem{Code: code, Text: text, Warning: true})
 }
 
-// Problems returns the obstacles in the function's configuration and triggers. A text can quote
-// an invalid solotick setting, so the observer must not log it.
+// Problems returns the obstacles in the function's configuration and triggers. A problem's text
+// can quote an invalid solotick setting, so the observer must not log it.
 func (f *Function) Problems() []Problem {
 	if f.Managed {
 		return nil

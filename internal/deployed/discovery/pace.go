@@ -25,8 +25,8 @@ const (
 	maxBackoff  = 2 * time.Second
 )
 
-// paced returns a configuration whose clients start at most rate operations per second and
-// keep retrying while they are throttled.
+// paced returns a configuration whose clients start at most the given number of operations per
+// second and keep retrying while they are throttled.
 func paced(cfg aws.Config, rate int) aws.Config {
 	var mu sync.Mutex
 	var next time.Time

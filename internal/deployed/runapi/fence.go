@@ -26,7 +26,7 @@ const unfenceable = `ReturnValues Expected AttributeUpdates ConditionalOperator 
 	UpdateGlobalTableSettings UpdateKinesisStreamingDestination UpdateTable
 	UpdateTableReplicaAutoScaling UpdateTimeToLive`
 
-// notFenced returns the error for a write that cannot be fenced. name must be in
+// notFenced returns the error for a write that cannot be fenced. The name must be listed in
 // [unfenceable].
 func notFenced(name, why string) *apiError {
 	f := reject("NotFenced", fmt.Sprintf("solotick: %s; to allow the write without fencing, set %s=dynamodb,%s", why, FenceVariable, name))
@@ -37,8 +37,9 @@ func notFenced(name, why string) *apiError {
 // UnusedFenceWarning is logged after each run while [Server.FenceUnused] is true.
 const UnusedFenceWarning = "the fence has seen no DynamoDB request: writes are not fenced if the client sets an endpoint or its SDK ignores AWS_ENDPOINT_URL_DYNAMODB"
 
-// Bypass disables the fence while on is true. Use it for code that intentionally runs without
-// the lock. Commits and checkpoints still require a run.
+// Bypass disables the fence if its argument is true, and restores the fence if it is false. Use
+// it for code that intentionally runs without the lock. Commits and checkpoints still require a
+// run.
 func (s *Server) Bypass(on bool) { s.bypass.Store(on && s.cfg.Fence) }
 
 // FenceUnused reports whether the fence is on but has never received a request.

@@ -65,7 +65,7 @@ func (w *fixture) sdk(path string, change ...func(*dynamodb.Options)) *dynamodb.
 	}}, change...)...)
 }
 
-// run calls program during a run for tick.
+// run calls the handler during a run of the given tick.
 func (w *fixture) run(tick time.Time, handler func(run *singleton.Run) error) (singleton.Result, error) {
 	w.Helper()
 	return singleton.Do(w.Context(), w.locks, spec, events.Tick{Time: tick}, func(_ context.Context, run *singleton.Run) error {

@@ -177,7 +177,8 @@ type call struct {
 	at     time.Time         // when it succeeded
 }
 
-// once calls do, unless a call with the same token is in flight or has succeeded.
+// once calls the given function, unless a call with the same token is in flight or has
+// succeeded.
 func (t *tokens) once(token string, request any, do func() error) error {
 	if token == "" {
 		return do()

@@ -111,10 +111,11 @@ type activeRun struct {
 	fenced atomic.Int64 // DynamoDB requests that reached the fence
 }
 
-// Serve accepts requests for run until end is called. The server handles one run at a time.
+// Serve accepts requests for a run until the returned end function is called. The server handles
+// one run at a time.
 //
 // The end function waits up to half a second for requests in flight and then cancels them. No
-// request uses the run after end returns. Calling end again is safe.
+// request uses the run after the function returns. Calling it again is safe.
 func (s *Server) Serve(run *singleton.Run) (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	current := &activeRun{run: run, ctx: ctx}
@@ -134,7 +135,8 @@ func (s *Server) Serve(run *singleton.Run) (end func()) {
 	})
 }
 
-// acquireRun returns the current run, or nil. Call leave after sending the response.
+// acquireRun returns the current run, or nil between runs. Call the returned function after
+// sending the response.
 func (s *Server) acquireRun() (run *activeRun, leave func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

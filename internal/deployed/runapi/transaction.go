@@ -91,7 +91,7 @@ func held(run *singleton.Run) transactItem {
 // the run adds that check itself.
 type transaction struct {
 	items   []types.TransactWriteItem
-	checked int // index of the client's lease check, or -1
+	checked int // index of the client's lease check, or -1 if it sent none
 }
 
 func newTransaction(run *singleton.Run, sent []transactItem) (*transaction, error) {

@@ -168,7 +168,7 @@ func sameIdentity(key string, own aws.Credentials) bool {
 	return own.CanExpire && account(key) == account(own.AccessKeyID)
 }
 
-// account returns the account number encoded in an access key ID, or 0.
+// account returns the account number encoded in an access key ID, or 0 if the ID encodes none.
 func account(key string) uint64 {
 	if len(key) != 20 || !strings.HasPrefix(key, "AKIA") && !strings.HasPrefix(key, "ASIA") {
 		return 0

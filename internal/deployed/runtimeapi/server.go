@@ -50,8 +50,8 @@ type task struct {
 	direct bool // the response goes straight to Lambda
 }
 
-// NewServer returns a Server that forwards unrelated requests to lambda. Invoke keeps
-// responses of up to limit bytes.
+// NewServer returns a Server that forwards unrelated requests to Lambda. The limit is the size
+// in bytes of the largest response that Invoke keeps.
 func NewServer(lambda *Client, limit int64) *Server {
 	return &Server{lambda: lambda, limit: limit, passthrough: lambda.passthrough(), tasks: make(chan *task)}
 }
@@ -224,7 +224,8 @@ func NewRejection(status int, kind, message string) *Rejection {
 	return &Rejection{status, Report{message, kind}}
 }
 
-// Reply sends refusal, or a success response if refusal is nil. It ignores write errors.
+// Reply sends the rejection, or a success response if the rejection is nil. It ignores write
+// errors.
 func Reply(w http.ResponseWriter, rejection *Rejection) {
 	status, body := http.StatusAccepted, any(map[string]string{"status": "OK"})
 	if rejection != nil {

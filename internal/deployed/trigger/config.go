@@ -97,7 +97,7 @@ func (c Config) validateSettings() error {
 		return ErrNoContinuations
 	}
 	if c.Adopted() {
-		s.Name, s.Timeout = "function", 0 // each invocation supplies both
+		s.Name, s.Timeout = "function", 0 // each invocation supplies the real name and timeout
 	}
 	return s.Validate()
 }
@@ -156,8 +156,8 @@ func (c Config) Spec(lock string, timeout time.Duration) (job.Spec, error) {
 }
 
 // SpecWithin is like [Config.Spec], but takes the invocation's remaining time, because Lambda
-// does not give a function its configured timeout. That timeout may exceed the remaining time
-// by up to initTime; see package coldstart.
+// does not report the configured timeout to a function. That timeout may exceed the remaining
+// time by up to initTime; see package coldstart.
 func (c Config) SpecWithin(lock string, left, initTime time.Duration) (job.Spec, error) {
 	s := c.derive(min(left.Round(time.Second), job.MaxTimeout))
 	if c.Settings.WorkTime == 0 { // wait long enough for a holder that had the whole timeout

@@ -83,8 +83,8 @@ func (c Config) Payload(s Source, tick events.Tick) ([]byte, error) {
 }
 
 // Predict returns the guarantee and the trigger name that all deliveries of a source share.
-// stuck is true if every delivery contains the same tick. In that case, the wrapper would drop
-// all deliveries after the first as duplicates.
+// The stuck result is true if every delivery contains the same tick. In that case, the wrapper
+// would drop all deliveries after the first as duplicates.
 func (c Config) Predict(s Source) (e Event, stuck bool) {
 	var deliveries [2]Event
 	for i := range deliveries {

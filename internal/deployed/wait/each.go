@@ -2,8 +2,8 @@ package wait
 
 import "sync"
 
-// Each calls f for every item, at most limit at a time. It returns the results in the order of
-// the items after all calls have ended.
+// Each calls f for every item. The limit is the maximum number of concurrent calls. It returns
+// the results in the order of the items after all calls have ended.
 func Each[T, R any](items []T, limit int, f func(int, T) R) []R {
 	results, slots := make([]R, len(items)), make(chan struct{}, limit)
 	var calls sync.WaitGroup

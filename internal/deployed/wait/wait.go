@@ -18,8 +18,8 @@ func For(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// Retry calls try until it returns true or ctx is canceled. The delay between attempts
-// doubles each time.
+// Retry calls the given function until it returns true or ctx is canceled. The delay between
+// attempts doubles each time.
 func Retry(ctx context.Context, delay time.Duration, try func() (done bool)) {
 	for !try() && For(ctx, delay) {
 		delay *= 2

@@ -71,7 +71,7 @@ func TestLoggerFollowsConfiguration(t *testing.T) {
 	}
 }
 
-// logged returns the record that the run logger writes, or nil.
+// logged returns the record that the run logger writes, or nil if it writes nothing.
 func logged(ctx context.Context, t *testing.T, function string, level slog.Level) (line map[string]any) {
 	t.Helper()
 	var out bytes.Buffer

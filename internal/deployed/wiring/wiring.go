@@ -34,7 +34,7 @@ type App struct {
 }
 
 // Load builds an App from the environment without sending a request. Pass the client from
-// [Client]. Load also reads the caller's variables in own, so that one error lists every
+// [Client]. Load also reads the variables that the caller passes, so that one error lists every
 // invalid value.
 func Load(client *dynamodb.Client, own []Variable, locks ...lockkit.Option) (*App, error) {
 	return load(os.LookupEnv, client, own, locks...)

@@ -61,7 +61,7 @@ func loggedRun(f *wrappertest.Function, requestID string) (res singleton.Result)
 	return res
 }
 
-// invokeAsync invokes the function and returns when the handler has started the action do.
+// invokeAsync invokes the function and returns when the handler has started the given action.
 func invokeAsync(f *wrappertest.Function, event, do string) <-chan lambda.Result {
 	f.Helper()
 	done := make(chan lambda.Result, 1)

@@ -90,9 +90,9 @@ func (w *wrapper) awaitRuntime() error {
 	return err
 }
 
-// run calls do with the invocation's context and converts a panic to an error. Package
-// singleton panics if a canceled handler does not return. In the wrapper, that happens only if
-// the kernel cannot kill the runtime.
+// run calls the given function with the invocation's context and converts a panic to an error.
+// Package singleton panics if a canceled handler does not return. In the wrapper, that happens
+// only if the kernel cannot kill the runtime.
 func (i *invocation) run(do func(context.Context) (singleton.Result, error)) (res singleton.Result, err error) {
 	defer func() {
 		if v := recover(); v != nil {

@@ -20,7 +20,7 @@ type process struct {
 }
 
 // start starts the runtime. It stays in the wrapper's process group, which Lambda freezes and
-// kills. marker is an entry of environ that no unrelated process has.
+// kills. The marker is an environment entry that no unrelated process has.
 func start(command, environ []string, marker string) (*process, error) {
 	ended, end := context.WithCancelCause(context.Background())
 	p := &process{ended: ended}

@@ -52,7 +52,8 @@ func (t tree) kill() {
 	}
 }
 
-// stopMore stops processes of the tree, adds them to stopped, and reports whether it found any.
+// stopMore stops processes of the tree, adds them to the stopped map, and reports whether it
+// found any.
 func (t tree) stopMore(stopped map[int]processInfo) (found bool) {
 	entries, _ := os.ReadDir("/proc")
 	for _, entry := range entries {

@@ -35,8 +35,8 @@ const (
 	maxConnections = 400
 )
 
-// Main runs the wrapper and returns its exit code. command is the runtime's command line and
-// must be a suffix of os.Args.
+// Main runs the wrapper and returns its exit code. The command argument is the runtime's command
+// line and must be a suffix of os.Args.
 func Main(command []string) int {
 	code, err := run(command)
 	if err != nil {

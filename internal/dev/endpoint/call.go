@@ -120,7 +120,7 @@ func readCall(r *http.Request, body []byte, locks []string) Call {
 	return c
 }
 
-// addWrite records the item or lock that a writes. a may be nil.
+// addWrite records the item or lock that an action writes. The action may be nil.
 func (c *Call) addWrite(a *action, locks []string) {
 	if a == nil {
 		return

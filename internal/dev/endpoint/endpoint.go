@@ -41,7 +41,8 @@ type Endpoint struct {
 }
 
 // Open returns an endpoint for the DynamoDB at a URL, after checking that it responds. An
-// empty URL selects the emulator. See [New] for observe and [Find] for onLost.
+// empty URL selects the emulator. [New] describes the observe callback, and [Find] describes
+// onLost.
 func Open(ctx context.Context, at, lockTable string, observe func(Call), onLost func(error)) (*Endpoint, error) {
 	if at == "" {
 		return New(nil, lockTable, observe), nil

@@ -74,7 +74,7 @@ type trial struct {
 }
 
 // crashAfter runs a tick and kills the process after the given number of writes to the user's tables.
-// If kill is 0, nothing is killed.
+// If that number is 0, nothing is killed.
 func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w trial, err error) {
 	var mu sync.Mutex
 	var opened *playground.Playground

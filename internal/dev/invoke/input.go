@@ -20,11 +20,11 @@ import (
 // samples is the directory of named sample events, relative to the project.
 const samples = "events/testdata"
 
-// Input returns the payload for event, which is JSON, a file path, or the name of a sample. A
-// sample's tick is replaced with due.
+// Input returns the payload for the event argument, which is JSON, a file path, or the name of a
+// sample. A sample's tick is replaced with the due time.
 //
-// An empty event yields the scheduled tick for due, or a manual tick if due is older than
-// maxAge. Input rejects payloads that Lambda would reject.
+// An empty event yields a scheduled tick at the due time, or a manual tick if that time is older
+// than maxAge. Input rejects payloads that Lambda would reject.
 func Input(event string, due time.Time, maxAge time.Duration) ([]byte, error) {
 	input, err := read(event, due, maxAge)
 	if err == nil && len(input) > lambda.MaxPayload {
@@ -100,9 +100,9 @@ func sampleNames() string {
 	return ": " + strings.Join(files, ", ")
 }
 
-// LastDue returns the job's most recent tick. It returns now, in whole seconds, if the job has
-// no schedule or has never been due. It also returns now for a rate schedule, because only
-// EventBridge knows when such a schedule started.
+// LastDue returns the job's most recent tick. It returns the current time, in whole seconds, if
+// the job has no schedule or has never been due. It does the same for a rate schedule, because
+// only EventBridge knows when such a schedule started.
 func LastDue(spec job.Spec, now time.Time) (time.Time, error) {
 	now = now.UTC().Truncate(time.Second)
 	if spec.Schedule == "" {

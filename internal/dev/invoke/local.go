@@ -105,7 +105,7 @@ func Dates(ctx context.Context, o Options, d playground.Dates) (ok bool, err err
 	})
 }
 
-// withPlayground opens a playground, calls do, and closes the playground.
+// withPlayground opens a playground, calls the given function, and closes the playground.
 func (o Options) withPlayground(ctx context.Context, do func(context.Context, *playground.Playground) (ok bool, err error)) (ok bool, err error) {
 	for _, note := range slices.Concat(o.Notes, o.Problems) {
 		fmt.Fprintln(o.Log, note)

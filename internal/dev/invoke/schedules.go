@@ -11,8 +11,9 @@ import (
 	"github.com/solotick/solotick/internal/dev/project/schema"
 )
 
-// EachSchedule calls run for each job in o.Functions, which are the schedules of one function.
-// With an explicit event, it calls run once. It reports whether all calls succeeded.
+// EachSchedule calls the run callback for each job in o.Functions. These jobs are the schedules
+// of one function. With an explicit event, it makes only one call. It reports whether all calls
+// succeeded.
 func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 	all := o.Functions
 	if o.Event != "" && all[0].Adopted() != nil {

@@ -41,8 +41,8 @@ type asyncEvent struct {
 // InvokeAsync queues copies of an event and returns their request IDs immediately. Several
 // copies simulate duplicate delivery.
 //
-// It returns ErrInvalid if copies is less than 1, or if the payload is not JSON or exceeds 1
-// MB. Other errors are ErrUnknownFunction and ErrClosed.
+// It returns ErrInvalid if the number of copies is less than 1, or if the payload is not JSON or
+// exceeds 1 MB. Other errors are ErrUnknownFunction and ErrClosed.
 func (s *Service) InvokeAsync(function string, payload []byte, copies int) ([]string, error) {
 	if copies < 1 {
 		return nil, fmt.Errorf("lambda: invoke %q: %w copies %d: must be at least 1", function, ErrInvalid, copies)

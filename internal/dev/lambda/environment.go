@@ -267,7 +267,8 @@ func (s *Service) suspend(e *environment) {
 	}
 }
 
-// resume undoes a manual freeze or a freeze between invocations, as selected by reason.
+// resume undoes a manual freeze or a freeze between invocations, depending on the reason
+// argument.
 func (s *Service) resume(e *environment, reason string) {
 	if reason == ReasonManual {
 		e.frozen = false

@@ -111,7 +111,7 @@ func (q *eventQueue) put(event Event) {
 	}
 }
 
-// then calls next after the observer has seen all queued events.
+// then calls the given function after the observer has seen all queued events.
 func (q *eventQueue) then(next func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -74,7 +74,7 @@ func (p *logPipe) Read(buffer []byte) (int, error) {
 	return 0, waitErr
 }
 
-// drain waits up to limit until all output written so far has been handled.
+// drain waits until all output written so far has been handled, or the time limit passes.
 func (p *logPipe) drain(limit time.Duration) {
 	late := false
 	timer := time.AfterFunc(limit, func() {

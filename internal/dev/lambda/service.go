@@ -329,7 +329,7 @@ func (f forker) run() {
 	}
 }
 
-// do calls fork on the forker's thread and waits for it.
+// do calls the given function on the forker's thread and waits for it.
 func (f forker) do(fork func()) {
 	done := make(chan struct{})
 	f <- func() { fork(); close(done) }

@@ -94,7 +94,7 @@ func (l *dateLocks) open(client *dynamodb.Client, locks string) (err error) {
 	return err
 }
 
-// now returns the date for DynamoDB responses to caller. Zero means real time.
+// now returns the date for DynamoDB responses to the given caller. Zero means real time.
 func (l *dateLocks) now(caller string) time.Time {
 	found, _ := l.runners.Load(caller)
 	if r, is := found.(*dateRunner); is {
@@ -181,7 +181,7 @@ func (p *Playground) adoptSimulatedToken(ctx context.Context, name string) error
 	return p.raiseToken(ctx, name, s.Token)
 }
 
-// resolveHolder replaces datesHolder in state with the holder of the simulation lock.
+// resolveHolder replaces datesHolder in a lock state with the holder of the simulation lock.
 func (l *dateLocks) resolveHolder(ctx context.Context, state control.State) (control.State, error) {
 	if state.Holder != datesHolder {
 		return state, nil

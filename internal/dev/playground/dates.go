@@ -182,8 +182,8 @@ func (p *Playground) simulateTicks(ctx context.Context, job string, ticks []time
 	return nil
 }
 
-// simulateTick runs a tick to completion. If a run is out of time, playTick retries it as Lambda
-// would, but without a delay.
+// simulateTick runs a tick to completion. If a run is out of time, simulateTick retries it as
+// Lambda would, but without a delay.
 func (p *Playground) simulateTick(ctx, stoppable context.Context, job string, before, tick time.Time, ended func(lambda.Result)) error {
 	for retries := 0; ; retries++ {
 		run, err := p.simulateOnce(ctx, stoppable, job, before, tick, ended)
@@ -203,8 +203,8 @@ func (p *Playground) simulateTick(ctx, stoppable context.Context, job string, be
 }
 
 // simulateOnce delivers a tick and waits for its run and any continuations to end. It holds the
-// job's regular lock so that no other run uses the same tables. Canceling stoppable does not
-// interrupt a run in progress.
+// job's regular lock so that no other run uses the same tables. Canceling the stoppable context
+// does not interrupt a run in progress.
 func (p *Playground) simulateOnce(ctx, stoppable context.Context, job string, before, tick time.Time, ended func(lambda.Result)) (run board.Run, err error) {
 	spec, runner := p.job(job).Spec, p.job(job).dates
 	state, err := p.LockState(stoppable, job)

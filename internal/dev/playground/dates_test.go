@@ -82,7 +82,7 @@ func written(ctx context.Context, t *testing.T, p *Playground) []string {
 	return all
 }
 
-// holdNextWrite calls begin and waits until the next invoice write is intercepted.
+// holdNextWrite calls the begin function and waits until the next invoice write is intercepted.
 func holdNextWrite(ctx context.Context, t *testing.T, p *Playground, begin func() error) (release func()) {
 	t.Helper()
 	hold := p.Endpoint.Hold(func(c endpoint.Call) bool { return c.Operation == "PutItem" && c.Caller != endpoint.Runner })

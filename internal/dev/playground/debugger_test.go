@@ -146,7 +146,7 @@ func (d *delve) send(command string) {
 	}
 }
 
-// expect waits until Delve's unread output contains what.
+// expect waits until Delve's unread output contains the given text.
 func (d *delve) expect(what string) {
 	d.t.Helper()
 	for end := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
@@ -163,7 +163,7 @@ func (d *delve) expect(what string) {
 	}
 }
 
-// stopAt continues the process to a breakpoint in function.
+// stopAt continues the process to a breakpoint in the named function.
 func (d *delve) stopAt(function string) {
 	d.t.Helper()
 	d.send("break " + function)

@@ -57,7 +57,8 @@ func (p *Playground) freeze(ctx context.Context, id string) error {
 	return p.freezeWith(id, write, sent)
 }
 
-// freezeWith suspends a process. sent reports whether write has already intercepted a request.
+// freezeWith suspends a process. The sent argument is true if the hold has already intercepted a
+// request.
 func (p *Playground) freezeWith(id string, write *endpoint.Hold, sent bool) error {
 	if err := p.Lambda.Freeze(id); err != nil {
 		write.Release()
@@ -104,7 +105,7 @@ func (p *Playground) reconnect(id string) error {
 	return nil
 }
 
-// occursWithin reports whether event occurs before the timeout.
+// occursWithin reports whether the event occurs before the timeout.
 func occursWithin(ctx context.Context, event <-chan struct{}, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -104,8 +104,8 @@ func (c *chain) takeDue() []events.Tick {
 	return ticks
 }
 
-// run delivers input and follows the continuations. After an error, or after stoppable is
-// canceled, it only waits for the runs in progress.
+// run delivers the input and follows the continuations. After an error, or after the stoppable
+// context is canceled, it only waits for the runs in progress.
 func (c *chain) run(ctx, stoppable context.Context, input []byte) (Invocation, error) {
 	type response struct {
 		Invocation

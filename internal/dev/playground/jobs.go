@@ -55,10 +55,11 @@ func newJobs(functions []project.Function) *jobs { return new(jobs).withFunction
 
 func (p *Playground) jobs() *jobs { return p.current.Load() }
 
-// job returns the named job, even if it was removed, or nil.
+// job returns the named job, even if it was removed. It returns nil for an unknown name.
 func (p *Playground) job(name string) *deployedJob { return p.jobs().byName[name] }
 
-// withFunctions returns a new snapshot for functions. Existing jobs keep their function names.
+// withFunctions returns a new snapshot with the given functions. Existing jobs keep their
+// function names.
 func (js *jobs) withFunctions(functions []project.Function) *jobs {
 	next := &jobs{byName: map[string]*deployedJob{}, jobOf: map[string]string{}}
 	maps.Copy(next.jobOf, js.jobOf)
@@ -85,8 +86,8 @@ func (js *jobs) withFunctions(functions []project.Function) *jobs {
 	return next
 }
 
-// addFunction registers a function and returns its name. It appends a number if wanted is
-// taken.
+// addFunction registers a function and returns its name. It appends a number if the wanted name
+// is taken.
 func (js *jobs) addFunction(job, wanted string) string {
 	name := wanted
 	for i := 2; js.jobOf[name] != ""; i++ {
@@ -107,7 +108,7 @@ func functionName(job string) string {
 	return name[:min(len(name), 64)]
 }
 
-// deploy passes a job's two functions to apply, which creates or updates them.
+// deploy passes a job's two functions to the apply callback, which creates or updates them.
 func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) error {
 	own := p.lambdaFunction(j)
 	dates, err := p.dateFunction(own, j)
@@ -190,13 +191,13 @@ func (p *Playground) region() string {
 	return endpoint.Region
 }
 
-// logStream returns a process's log stream name, or "".
+// logStream returns a process's log stream name, or "" if the process is unknown.
 func (p *Playground) logStream(id string) string {
 	env, _ := p.environment(id)
 	return env.LogStream
 }
 
-// Sender returns the ID of the live job process that sent c, or "".
+// Sender returns the ID of the live job process that sent c, or "" if no such process exists.
 func (p *Playground) Sender(c endpoint.Call) string {
 	env, _ := p.findProcess(func(env lambda.Environment) bool { return endpoint.CallerOf(env.LogStream) == c.Caller })
 	return env.ID
@@ -269,7 +270,7 @@ func (p *Playground) deliver(job string, tick events.Tick, copies int) ([]string
 	return p.Lambda.InvokeAsync(j.function, payload, copies)
 }
 
-// withSidecar calls do while the Options.With command runs.
+// withSidecar calls the given function while the Options.With command runs.
 func (p *Playground) withSidecar(ctx context.Context, do func()) {
 	working, stop := context.WithCancel(ctx)
 	var with sync.WaitGroup

@@ -25,7 +25,7 @@ import (
 
 const maxSpeed = 600
 
-// CheckSpeed returns an error if [Run] does not support speed.
+// CheckSpeed returns an error if [Run] does not support the given speed.
 func CheckSpeed(speed float64) error {
 	if valid := speed >= 1 && speed <= maxSpeed; !valid { // also rejects NaN
 		return fmt.Errorf("invalid --speed %g: must be between 1 and %d", speed, maxSpeed)
@@ -164,7 +164,7 @@ func (p *Playground) warn(text string) {
 	}
 }
 
-// Shared makes a writer safe for concurrent use. If to is nil, output is discarded.
+// Shared makes a writer safe for concurrent use. If the writer is nil, output is discarded.
 func Shared(to io.Writer) io.Writer {
 	if to == nil {
 		return io.Discard

@@ -160,9 +160,9 @@ type ticker struct {
 // wallClock strips the monotonic reading, which does not advance during system sleep.
 func wallClock() time.Time { return time.Now().Round(0) }
 
-// run calls fire for each due tick until ctx is canceled or the schedule ends. After system
-// sleep it fires only the latest tick, whose run covers the missed ticks. It calls next with
-// each upcoming tick's time, and with the zero time at the end.
+// run calls the fire callback for each due tick until ctx is canceled or the schedule ends.
+// After system sleep it fires only the latest tick, whose run covers the missed ticks. The
+// callback named next receives each upcoming tick's time, and the zero time at the end.
 func (t ticker) run(ctx context.Context, next, fire func(time.Time)) {
 	for due := nextTick(t.times, t.begin); !due.IsZero(); due = nextTick(t.times, due) {
 		fires := t.begin.Add(time.Duration(float64(due.Sub(t.begin)) / t.speed))
@@ -179,8 +179,8 @@ func (t ticker) run(ctx context.Context, next, fire func(time.Time)) {
 	next(time.Time{})
 }
 
-// waitUntil sleeps until at and reports false if ctx is canceled first. It checks the clock
-// every second to detect system sleep.
+// waitUntil sleeps until the given time and reports false if ctx is canceled first. It checks
+// the clock every second to detect system sleep.
 func (t ticker) waitUntil(ctx context.Context, at time.Time) bool {
 	for {
 		left := at.Round(0).Sub(t.now())

@@ -27,8 +27,8 @@ import (
 // Default ports are below the ephemeral range and are not blocked by browsers.
 const firstPort, ports = 20_000, 10_000
 
-// defaultAddress derives a stable default address from the project path. Increment number to get a
-// fallback address.
+// defaultAddress derives a stable default address from the project path. Increment the number
+// argument to get a fallback address.
 func defaultAddress(root string, number byte) string {
 	sum := sha256.Sum256(append([]byte(root), number))
 	return net.JoinHostPort("127.0.0.1", strconv.Itoa(firstPort+int(binary.BigEndian.Uint32(sum[:])%ports)))

@@ -36,7 +36,7 @@ var lockOptions = []lockkit.Option{lockkit.WithKeys(partitionKey, sortKey), lock
 // tables lists the tables that the functions use.
 type tables struct {
 	all      []dynamodb.CreateTableInput
-	endpoint string   // the URL of the user's DynamoDB, or ""
+	endpoint string   // the URL of the user's DynamoDB; empty for in-memory tables
 	created  []string // tables to delete from the endpoint on shutdown
 }
 

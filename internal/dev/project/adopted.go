@@ -44,7 +44,7 @@ func (f Function) Name() string {
 	return f.Spec.Name
 }
 
-// Off returns the reason why the schedule does not fire locally, or nil.
+// Off returns the reason why the schedule does not fire locally, or nil if it fires.
 func (a *Adopted) Off() error {
 	if err := a.Trigger.InputErr; err != nil {
 		return errors.Join(a.Trigger.Off, a.inputError(err))
@@ -171,7 +171,7 @@ func guarantee(config trigger.Config, t schema.Trigger) (g trigger.Guarantee, st
 }
 
 // sharesLock returns the name of an earlier trigger that the deployed wrapper cannot distinguish
-// from this one, or "".
+// from this trigger. It returns "" if there is none.
 func sharesLock(a *Adopted, all []schema.Trigger) string {
 	own, _ := a.Config.Predict(a.Trigger.Source())
 	for _, t := range all {
@@ -185,7 +185,8 @@ func sharesLock(a *Adopted, all []schema.Trigger) string {
 	return ""
 }
 
-// declaration returns the SOLOTICK_INPUTS value that locks the triggers' constant inputs, or "".
+// declaration returns the SOLOTICK_INPUTS value that locks the triggers' constant inputs. It
+// returns "" if no input needs to be declared.
 func declaration(triggers ...schema.Trigger) string {
 	var sources []trigger.Source
 	for _, t := range triggers {
@@ -197,8 +198,8 @@ func declaration(triggers ...schema.Trigger) string {
 }
 
 // guaranteeNotes explains a guarantee that is weaker than once per tick, and how to improve it.
-// preview means that the local run adds the input to SOLOTICK_INPUTS although the template
-// does not.
+// If the preview argument is true, the local run adds the input to SOLOTICK_INPUTS although the
+// template does not.
 func guaranteeNotes(a *Adopted, all []schema.Trigger, preview bool) []string {
 	g, stuck := guarantee(a.Config, a.Trigger)
 	if g == trigger.OncePerTick || a.Trigger.InputErr != nil {

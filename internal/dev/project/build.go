@@ -279,7 +279,7 @@ func newerRelease(functions []Function, own string) string {
 	return ""
 }
 
-// logSlow logs a progress message unless done is called within one second.
+// logSlow logs a progress message unless the returned function is called within one second.
 func (l *loader) logSlow(what string) (done func()) {
 	if l.Log == nil {
 		return func() {}

@@ -101,7 +101,8 @@ func (l *loader) specVariable() map[string]string {
 }
 
 // describe runs a program and then kills its process group. It returns the job description, or
-// a note that explains the failure. scratch is the path prefix for two temporary files.
+// a note that explains the failure. The scratch argument is the path prefix for two temporary
+// files.
 func (l *loader) describe(ctx context.Context, p *program, scratch string, env map[string]string) (description *describe.Program, note string) {
 	descriptionFile := scratch + ".json"
 	output, err := os.Create(scratch + ".log") // a child process could keep a pipe open

@@ -32,7 +32,8 @@ func findTemplates() (found []string) {
 	return found
 }
 
-// soleTemplate returns the project's only template if nothing else defines jobs, or "".
+// soleTemplate returns the project's only template. It returns "" if something else defines
+// jobs, or if there is not exactly one template.
 func (o Options) soleTemplate() string {
 	if o.PrebuiltDir != "" || len(o.Packages)+len(o.Schemas)+len(o.Commands) > 0 || checkInModule() == nil || projectHint() != "" {
 		return ""
@@ -43,7 +44,8 @@ func (o Options) soleTemplate() string {
 	return ""
 }
 
-// projectHint returns the hint for the deployment tool of the current directory, or "".
+// projectHint returns the hint for the deployment tool of the current directory, or "" if it
+// recognizes no tool.
 func projectHint() string {
 	for _, file := range filesIn(".", "") {
 		if hint := otherToolHint(file); hint != "" {

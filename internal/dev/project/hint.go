@@ -60,7 +60,8 @@ func startCommand(runtime, handler string) (start, requires string) {
 	return "CLIENT " + handler, ", with the command that starts its runtime client (Python: python3 -m awslambdaric; Node.js: aws-lambda-ric)"
 }
 
-// otherToolHint explains how to run a project whose deployment tool owns the file, or returns "".
+// otherToolHint explains how to run a project whose deployment tool owns the file. It returns ""
+// if it does not recognize the file.
 func otherToolHint(file string) string {
 	var functions []othertool.Function
 	tool, dir := "Terraform", filepath.Dir(file)

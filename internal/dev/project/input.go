@@ -78,7 +78,7 @@ func (o Options) readInput() (*input, error) {
 	return in, errors.Join(errs...)
 }
 
-// readFile passes a text file's contents to use, and adds the path to any error.
+// readFile passes a text file's contents to the given function, and adds the path to any error.
 func readFile(path string, use func(text []byte) error) error {
 	text, err := textfile.Read(path)
 	if err != nil {

@@ -73,7 +73,7 @@ func brokenProgram(importPath string, err error) program {
 
 // findPackages lists candidate jobs: programs that import the start package directly, and
 // programs that the user named. [loader.canStart] confirms them after the build. Unreadable
-// packages are returned in unread even if err is not nil.
+// packages are returned in the unread result even if err is not nil.
 func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []program, err error) {
 	patterns := l.patterns()
 	for _, p := range patterns {

@@ -138,7 +138,7 @@ type program struct {
 	dir         string // directory of the source or prebuilt binary
 	about       string
 	built       string            // the file that Go writes
-	installed   string            // the copy that runs; empty if built runs directly
+	installed   string            // the copy that runs; empty if the built file runs directly
 	runtime     *Runtime          // nil for a Go job
 	files       snapshot          // source files of a non-Go job
 	started     bool              // the discovery process started
@@ -216,7 +216,7 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 }
 
 // programs finds and builds the programs, and reports the unusable ones as problems. If the
-// project has commands, only an explicitly named package can cause an error.
+// project has commands, only an explicitly named Go package can cause an error.
 func (l *loader) programs(ctx context.Context, commands []program) (programs []program, problems []string, err error) {
 	l.hasCommands, l.goPackages = len(commands) > 0, l.Packages
 	switch {

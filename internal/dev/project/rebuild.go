@@ -149,7 +149,7 @@ func (l *loader) replace(p program, others map[string]program) (now program, cha
 	return complete[0], changed || !maps.Equal(p.files, l.current[p.name].files), err
 }
 
-// programOf returns the name of the program that defines job, or "".
+// programOf returns the name of the program that defines a job, or "" if there is none.
 func programOf(all map[string]program, job string) string {
 	for name, p := range all {
 		if p.function.Spec.Name == job {

@@ -131,7 +131,7 @@ type put struct {
 }
 
 // serveDocuments starts both services. The target checks the tokens, unless ignoreTokens is
-// set, and reports each put to observe.
+// set, and reports each put to the observe callback.
 func serveDocuments(ctx context.Context, ignoreTokens bool, observe func(put)) (*documentServer, error) {
 	s := &documentServer{held: map[string]func() func(){}, observe: observe}
 	var target http.Handler = http.HandlerFunc(s.serveTarget)

@@ -188,7 +188,7 @@ func (e *environment) putOrder(ctx context.Context, table, id string, at time.Ti
 	return nil
 }
 
-// scan passes each item of a table to read.
+// scan passes each item of a table to the given function.
 func (e *environment) scan(ctx context.Context, table string, read func(map[string]types.AttributeValue) error) error {
 	pages := dynamodb.NewScanPaginator(e.Client, &dynamodb.ScanInput{TableName: aws.String(table), ConsistentRead: aws.Bool(true)})
 	for pages.HasMorePages() {

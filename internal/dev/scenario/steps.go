@@ -307,7 +307,7 @@ func (s *scenario) awaitRun(ctx context.Context, of delivery, what string, match
 }
 
 // queryAfter returns a matcher for a Query request. The Query matches only if the same process
-// has already sent a request for which earlier returned true.
+// has already sent a request for which the given function returned true.
 func queryAfter(earlier func(endpoint.Call) bool) func(endpoint.Call) bool {
 	sender := ""
 	return func(c endpoint.Call) bool {

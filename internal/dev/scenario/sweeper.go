@@ -67,8 +67,9 @@ func setUpSweeper(of *scenario, now time.Time) {
 	s.collect = s.collectOrders
 }
 
-// place inserts n orders. If due is set, they are old enough for any tick to close; otherwise
-// no tick may close them. Their timestamps differ, so the sweep order is deterministic.
+// place inserts n orders. If the due argument is true, they are old enough for any tick to
+// close; otherwise no tick may close them. Their timestamps differ, so the sweep order is
+// deterministic.
 func (s *sweeperScenario) place(prefix string, n int, due bool) action {
 	return func(ctx context.Context) error {
 		age, kind := 2*time.Hour, "due"

@@ -24,7 +24,7 @@ type result interface {
 	summary(t *timeline)
 }
 
-// check calls fail for each violation.
+// check calls the fail function for each violation.
 type (
 	check    = func(fail failFunc)
 	failFunc func(format string, args ...any)
@@ -117,7 +117,7 @@ func (r jobResult) tokenName(token int64) string {
 	return fmt.Sprintf("token %d (%s)", token, cmp.Or(r.runOf(token), "no known run"))
 }
 
-// runOf returns the name of the run that held token, or "".
+// runOf returns the name of the run that held a token, or "" if no run did.
 func (r jobResult) runOf(token int64) string {
 	for _, of := range r.runs {
 		if of.Token == token && token != 0 {

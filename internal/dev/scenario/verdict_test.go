@@ -33,7 +33,7 @@ func ran(n int, outcome singleton.Outcome) run {
 	}}
 }
 
-// from marks r as a takeover from victim.
+// from marks r as a takeover from the given run.
 func (r run) from(victim run) run {
 	r.Result.Takeover = &singleton.Takeover{Token: victim.Token, Tick: time.UnixMilli(victim.Tick)}
 	return r

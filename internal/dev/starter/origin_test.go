@@ -39,8 +39,8 @@ func published(t *testing.T) (clone, tree string) {
 	return clone, git("rev-parse", "--short=12", "HEAD^{tree}")
 }
 
-// fromGit tags a release in clone. It returns variables that make Go fetch the module from
-// clone instead of GitHub.
+// fromGit tags a release in a clone. It returns variables that make Go fetch the module from
+// that clone instead of GitHub.
 func fromGit(t *testing.T, clone, release string) []string {
 	t.Helper()
 	output(t, clone, nil, "git", "tag", release)
@@ -51,7 +51,7 @@ func fromGit(t *testing.T, clone, release string) []string {
 	}
 }
 
-// fromProxy publishes clone's last commit to a file proxy and returns variables that select
+// fromProxy publishes a clone's last commit to a file proxy and returns variables that select
 // the proxy.
 func fromProxy(t *testing.T, clone, release string) []string {
 	t.Helper()

@@ -135,7 +135,8 @@ func addJob(dir string, mod []byte, d data) (*Result, error) {
 	return result, nil
 }
 
-// missingParts splits text at separator and returns the parts that file does not contain.
+// missingParts splits the text at the separator and returns the parts that the file does not
+// contain.
 func missingParts(file, text, separator string) (string, error) {
 	has, err := os.ReadFile(file)
 	if err != nil {
@@ -279,8 +280,8 @@ func variableOf(name string) string {
 	return b.String()
 }
 
-// checkJobsPackage verifies that variable can be added to the package in dir, and reports
-// whether the package exists.
+// checkJobsPackage verifies that the named variable can be added to the package in dir, and
+// reports whether the package exists.
 func checkJobsPackage(dir, variable string) (exists bool, err error) {
 	paths, err := filepath.Glob(filepath.Join(dir, "*.go"))
 	if err != nil {

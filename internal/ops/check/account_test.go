@@ -193,8 +193,8 @@ func (a *account) checkWith(services Services, names ...string) []Finding {
 // untestable lists the checks that need key-limited credentials or a release version.
 var untestable = map[string]bool{"two-tables": true, "versions": true}
 
-// want requires the given check to be broken with a message that contains words. No other
-// check may be broken.
+// want requires the given check to be broken with a message that contains the given words. No
+// other check may be broken.
 func (a *account) want(check, job string, words ...string) {
 	a.Helper()
 	found := 0

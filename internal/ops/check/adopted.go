@@ -72,7 +72,8 @@ func verifyAdopted(j *discovery.Job) Finding {
 	return held("the configuration is valid")
 }
 
-// installationNeeds returns the permissions for an installation. p has no jobs yet.
+// installationNeeds returns the permissions for an installation. The caller has not added any
+// jobs to p.
 func (s *Stack) installationNeeds(p permission.Parts) permission.Policy {
 	p.Schedules = ""
 	for _, j := range s.Jobs {

@@ -181,7 +181,7 @@ func orNone(value string) string {
 	return value
 }
 
-// or returns a broken finding if there are mismatches, and other if there are none.
+// or returns a broken finding if there are mismatches, and its argument if there are none.
 func (d *differences) or(other Finding) Finding {
 	if len(d.expected) == 0 {
 		return other

@@ -126,7 +126,7 @@ func (s *Stack) recentLines(ctx context.Context, j *Job) (lines []logLine, faile
 	return lines[max(0, len(lines)-maxLines):], nil
 }
 
-// patternOf returns the pattern of the filter that publishes metric.
+// patternOf returns the pattern of the filter that publishes the named metric.
 func (s *Stack) patternOf(all []logtypes.MetricFilter, metric string) (pattern string, exists bool) {
 	for _, f := range all {
 		for _, m := range f.MetricTransformations {

@@ -98,7 +98,7 @@ func (s *Stack) invoke(ctx context.Context, j *Job) testRun {
 	return r
 }
 
-// inputFor returns the event that redelivers tick.
+// inputFor returns the event that redelivers a tick.
 func (j *Job) inputFor(tick time.Time) ([]byte, error) {
 	if j.adopted != nil {
 		return j.adopted.Payload(events.Tick{Time: tick})

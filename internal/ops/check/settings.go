@@ -158,7 +158,8 @@ func (s *Stack) simulationContext(j *Job, a access) (entries []iamtypes.ContextE
 	return entries
 }
 
-// simulate verifies that IAM allows all requests, or denies all of them if allowed is false.
+// simulate verifies that IAM allows all requests, or, if the allowed argument is false, that IAM
+// denies all of them.
 func (s *Stack) simulate(ctx context.Context, j *Job, all []access, allowed bool) Finding {
 	if j.functionErr != nil {
 		return readFailed("the function "+j.Function, j.functionErr, "lambda:GetFunctionConfiguration")

@@ -61,7 +61,7 @@ type Services struct {
 	}
 }
 
-// Clients returns SDK clients for cfg. db is the client for the lock table.
+// Clients returns SDK clients for cfg. The db argument is the client for the lock table.
 func Clients(cfg aws.Config, db *dynamodb.Client) Services {
 	functions := lambda.NewFromConfig(cfg, func(o *lambda.Options) {
 		if client, ok := o.HTTPClient.(*awshttp.BuildableClient); ok {

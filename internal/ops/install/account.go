@@ -40,7 +40,7 @@ type Account struct {
 	policies  *iam.Client
 }
 
-// Open identifies the account of cfg. Operations write their progress to log.
+// Open identifies the account of cfg. Operations write their progress to the given writer.
 func Open(ctx context.Context, cfg aws.Config, log io.Writer) (*Account, error) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()

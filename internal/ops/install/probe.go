@@ -66,7 +66,7 @@ func (a *Account) probe(ctx context.Context, function string) error {
 }
 
 // expect invokes the probe function and returns [ErrPolicy] if IAM's decision for any action
-// on the keys differs from allowed.
+// on the keys differs from the allowed argument.
 func (a *Account) expect(ctx context.Context, function string, allowed bool, keys ...string) error {
 	payload, err := json.Marshal(keys)
 	if err != nil {

@@ -93,7 +93,8 @@ func (a *Account) awaitIdle(ctx context.Context, name string) (stack, error) {
 	return a.follow(ctx, s, func() error { return nil })
 }
 
-// follow calls start and then prints the stack's new events until the operation ends.
+// follow calls the start function and then prints the stack's new events until the operation
+// ends.
 func (a *Account) follow(ctx context.Context, before stack, start func() error) (stack, error) {
 	seen := map[string]bool{}
 	a.newEvents(ctx, before, seen)
@@ -123,8 +124,8 @@ func (a *Account) follow(ctx context.Context, before stack, start func() error) 
 	return before, ctx.Err()
 }
 
-// newEvents returns the recent events that are not in seen, oldest first, and adds them to
-// seen. It ignores errors, because the stack's status alone decides the result.
+// newEvents returns the recent events that are not in the seen map, oldest first, and adds them
+// to the map. It ignores errors, because the stack's status alone decides the result.
 func (a *Account) newEvents(ctx context.Context, s stack, seen map[string]bool) (events []types.StackEvent) {
 	if s.id == "" {
 		return nil

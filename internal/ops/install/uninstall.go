@@ -33,8 +33,8 @@ func abbreviate(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// Uninstall deletes everything except the lock table. It first passes a summary to confirm,
-// and stops if confirm returns an error. It fails if the installation is in use.
+// Uninstall deletes everything except the lock table. It first passes a summary to the confirm
+// function, and stops if that function returns an error. It fails if the installation is in use.
 //
 // If the stack does not exist, Uninstall deletes any leftover resources and returns
 // [ErrNotInstalled].

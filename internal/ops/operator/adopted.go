@@ -93,9 +93,9 @@ func adoptedResult(lock string, tick time.Time, out Invocation, after control.St
 	return ran
 }
 
-// deliveredTick returns the first recorded tick in the same minute as due, or due if there is
-// none. An EventBridge rule fires at an arbitrary second of the minute, and that second is
-// part of the tick.
+// deliveredTick returns the first recorded tick in the same minute as the due time. If there is
+// none, it returns the due time. An EventBridge rule fires at an arbitrary second of the minute,
+// and that second is part of the tick.
 func (c *Client) deliveredTick(ctx context.Context, a discovery.Job, s control.State, due time.Time) time.Time {
 	if due.IsZero() || a.Trigger.Scheduler() {
 		return due

@@ -62,8 +62,9 @@ func (r Ran) continues() bool {
 }
 
 // Follow waits for the continuations of a manual run and returns the tick's outcome. It returns
-// early if a run fails, or if the tick is paused, stopped or overdue. before is the job's state
-// before the manual run. Follow calls report whenever the tick makes progress.
+// early if a run fails, or if the tick is paused, stopped or overdue. The before argument is the
+// job's state before the manual run. Follow calls the report function whenever the tick makes
+// progress.
 func (c *Client) Follow(ctx context.Context, j manifest.Job, before control.State, ran Ran, formatCommand func(args ...string) string, report func(string)) (Ran, error) {
 	if !ran.Tick.After(before.Tick) || !ran.continues() {
 		return ran, nil

@@ -161,7 +161,7 @@ func (c *Client) Deployed() (manifest.Manifest, aws.Config, *dynamodb.Client) {
 	return c.manifest, c.aws.Config, c.aws.dynamoDB()
 }
 
-// Jobs returns the named jobs, or all jobs of the stack if names is empty. The error for an
+// Jobs returns the named jobs, or all jobs of the stack if no names are given. The error for an
 // unknown name lists the valid names.
 func (c *Client) Jobs(names ...string) ([]manifest.Job, error) {
 	if len(names) == 0 {

@@ -25,7 +25,8 @@ type Changed struct {
 	Near    []string       `json:"near,omitzero" doc:"similar job names, if the job was not found with --table"`
 }
 
-// Pause pauses a job. If the job is already paused, Pause fails unless replace is true.
+// Pause pauses a job. If the job is already paused, Pause fails unless the replace argument is
+// true.
 func (c *Client) Pause(ctx context.Context, j manifest.Job, pause control.Pause, replace bool) (Changed, error) {
 	if err := c.checkPausable(j); err != nil {
 		return Changed{}, err
@@ -58,7 +59,7 @@ func (c *Client) Pause(ctx context.Context, j manifest.Job, pause control.Pause,
 	}), nil
 }
 
-// Resume removes a job's pause, regardless of who created it. If reason is not empty, it must
+// Resume removes a job's pause, regardless of who created it. If a reason is given, it must
 // match the reason for the pause. Resume also restarts the continuations of an unfinished tick.
 func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) (Changed, error) {
 	name := j.Spec.Name
@@ -96,8 +97,8 @@ func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) 
 	}), nil
 }
 
-// matchesDisplayed reports whether text matches original as a terminal displays it. It ignores
-// differences in whitespace and escaping, so that an operator can paste the text.
+// matchesDisplayed reports whether the text matches the original string as a terminal displays
+// it. It ignores differences in whitespace and escaping, so that an operator can paste the text.
 func matchesDisplayed(text, original string) bool {
 	words := func(s string) string { return strings.Join(strings.Fields(s), " ") }
 	return words(text) == words(original) || words(text) == words(show.Clean(original))

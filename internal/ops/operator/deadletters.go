@@ -79,8 +79,8 @@ func (q deadLetters) addTo(f *why.Facts) {
 	f.Queues = append(f.Queues, why.Queue{Ticks: len(q.letters), More: q.more, Newest: newest.Tick, Error: newest.Error, PurgeCommand: q.purgeCommand})
 }
 
-// readQueue calls visit for one message at a time, then makes the messages visible again. It
-// reports whether unread messages may remain.
+// readQueue calls the visit function for one message at a time, then makes the messages visible
+// again. It reports whether unread messages may remain.
 func (c *Client) readQueue(ctx context.Context, url string, visit func(types.Message)) (more bool, err error) {
 	client := sqs.NewFromConfig(c.aws.Config)
 	reading, cancel := context.WithTimeout(ctx, readTimeout)
@@ -201,8 +201,9 @@ func undeliveredLetter(m types.Message) why.Letter {
 	}
 }
 
-// tickOf returns the tick in a function's input, or the zero value. events.Decode rejects an
-// input with custom fields, so tickOf falls back to the wrapper's classifier.
+// tickOf returns the tick in a function's input, or the zero value if the input has none.
+// events.Decode rejects an input with custom fields, so tickOf falls back to the wrapper's
+// classifier.
 func tickOf(input []byte) events.Tick {
 	if tick, err := events.Decode(input, time.Now()); err == nil {
 		return tick

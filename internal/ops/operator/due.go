@@ -18,10 +18,11 @@ import (
 // dueTimes describes when a job is due. The zero value is never due.
 type dueTimes struct {
 	schedule schedule.Schedule
-	// delivered is a tick that a rate schedule delivered, or zero. Other ticks are calculated
-	// from it, because Scheduler's start time is unknown and manual ticks are arbitrary.
+	// delivered is a tick that a rate schedule delivered, or zero if none is known. Other ticks
+	// are calculated from it, because Scheduler's start time is unknown and manual ticks are
+	// arbitrary.
 	delivered time.Time
-	unknown   error // the error from looking up delivered
+	unknown   error // the error from looking up the delivered tick
 	disabled  bool  // the schedule does not fire
 }
 
@@ -92,7 +93,8 @@ func (c *Client) overdue(ctx context.Context, j manifest.Job, s control.State, d
 	return !c.missedTick(ctx, j, s, d, now).IsZero()
 }
 
-// missedTick returns the scheduled tick that makes a job overdue, or zero.
+// missedTick returns the scheduled tick that makes a job overdue, or zero if the job is not
+// overdue.
 func (c *Client) missedTick(ctx context.Context, j manifest.Job, s control.State, d dueTimes, now time.Time) time.Time {
 	w := overdue.Watch{Schedule: d.schedule, Takes: overdue.Takes(j.Spec, j.Window), Done: s.Tick, Delivered: d.delivered}
 	w.FinishWithin, w.Window = j.Spec.FinishWithin, j.Window
@@ -163,7 +165,8 @@ type dueTime struct {
 	before, next time.Time // the due times around a tick that is not due
 }
 
-// at returns the due time that matches requested, or the latest due time if requested is zero.
+// at returns the due time that matches the requested time. A zero requested time selects the
+// latest due time.
 func (d dueTimes) at(requested, now time.Time) dueTime {
 	if requested.After(now) {
 		return dueTime{tick: requested} // Future times are not checked against the schedule.
@@ -207,8 +210,8 @@ func (d dueTimes) atRate(every time.Duration, requested, now time.Time) dueTime 
 	return dueTime{tick: tick, due: true}
 }
 
-// endOfPrecision returns the end of the period that a user means by at: the whole minute if
-// the seconds are zero, and otherwise the second.
+// endOfPrecision returns the end of the period that a user means by the given time: the whole
+// minute if the seconds are zero, and otherwise the second.
 func endOfPrecision(at time.Time) time.Time {
 	if at.Truncate(time.Minute).Equal(at) {
 		return at.Add(time.Minute - time.Millisecond)
@@ -271,8 +274,8 @@ func (c *Client) Tick(ctx context.Context, j manifest.Job, text string) (time.Ti
 	return time.Time{}, fmt.Errorf("%s was not due on %s: its schedule is %s, and %s", j.Spec.Name, t, j.Spec.Schedule, before)
 }
 
-// dueSince returns the latest tick of a rate schedule if it is after minute. Otherwise it
-// returns minute.
+// dueSince returns the latest tick of a rate schedule if that tick is after the start of the
+// given minute. In all other cases it returns the start of the minute.
 func (c *Client) dueSince(ctx context.Context, j manifest.Job, minute, now time.Time) time.Time {
 	s, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)
 	if _, rate := s.Every(); err != nil || !rate {

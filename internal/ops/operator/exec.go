@@ -108,7 +108,8 @@ func (c *Client) warnOfSimilar(ctx context.Context, name string, to io.Writer) {
 	}
 }
 
-// callAfter calls f after d unless canceled. If f is running, cancel waits for it.
+// callAfter calls f after d unless canceled. If f is running, the returned cancel function waits
+// for it.
 func callAfter(d time.Duration, f func()) (cancel func()) {
 	done := make(chan struct{})
 	timer := time.AfterFunc(d, func() {

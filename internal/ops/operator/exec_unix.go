@@ -22,7 +22,8 @@ func InForeground() bool {
 	return err == nil && group == unix.Getpgrp()
 }
 
-// endCommand signals the command or its group: SIGKILL if now is true, otherwise SIGTERM.
+// endCommand signals the command or its group: SIGKILL if the now argument is true, and SIGTERM
+// if it is false.
 func endCommand(cmd *exec.Cmd, group, now bool) error {
 	signal, pid := syscall.SIGTERM, cmd.Process.Pid
 	if now {

@@ -14,9 +14,9 @@ import (
 // merged counts the runs that one entry represents.
 type merged struct{ invocations, partitionsDone int }
 
-// MergeContinuations combines the continued and completed runs of each tick into one entry, and
-// stops after limit entries unless limit is 0. Failures and other events remain separate.
-// The entries must be ordered by tick, as [Client.History] returns them.
+// MergeContinuations combines the continued and completed runs of each tick into one entry. The
+// limit is the maximum number of resulting entries, and 0 means no limit. Failures and other
+// events remain separate. The entries must be ordered by tick, as [Client.History] returns them.
 func MergeContinuations(entries iter.Seq2[Entry, error], limit int) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		var tick []Entry
@@ -90,7 +90,7 @@ func describeMerged(e Entry, last events.RunEnded) string {
 	return text
 }
 
-// describeStep names a run's part in a tick with partitions, or returns "".
+// describeStep names a run's part in a tick with partitions. It returns "" for any other run.
 func describeStep(partition *int, partitions int, final bool) string {
 	switch {
 	case partition != nil:

@@ -25,8 +25,9 @@ func (c *Client) IsInstallation() bool {
 	return c.adopted != nil || c.stack == installation.Name && c.manifest.Table.Name == installation.Name && len(c.manifest.Jobs) == 0
 }
 
-// Discover finds the installation's jobs, and returns those that the names select, or all. A
-// function name selects the jobs of all its triggers. Call Discover once, before other methods.
+// Discover finds the installation's jobs, and returns the named jobs, or all jobs if no names
+// are given. A function name selects the jobs of all its triggers. Call Discover once, before
+// other methods.
 func (c *Client) Discover(ctx context.Context, names ...string) ([]manifest.Job, error) {
 	var q discovery.Query
 	for _, name := range names {

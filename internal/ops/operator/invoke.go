@@ -176,7 +176,7 @@ func (c *Client) sendTick(ctx context.Context, j manifest.Job, tick events.Tick,
 }
 
 // forcedSince returns the start of a forced run's interval, normally the previous due time. If
-// tick ends the recorded gap, it returns the start of the gap. Zero leaves the choice to the
+// the tick ends the recorded gap, it returns the start of the gap. Zero leaves the choice to the
 // function's settings.
 func (c *Client) forcedSince(ctx context.Context, j manifest.Job, tick time.Time) (time.Time, error) {
 	state, err := c.Look(ctx, j.Spec.Name)

@@ -15,9 +15,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// runManually calls run and records who requested it, why, and the outcome. It publishes one
-// event at the start, so a record exists even if the CLI is killed, and one at the end. A
-// failure to publish does not prevent the run.
+// runManually calls the run function and records who requested the run, why, and the outcome. It
+// publishes one event at the start, so a record exists even if the CLI is killed, and one at the
+// end. A failure to publish does not prevent the run.
 func (c *Client) runManually(ctx context.Context, j manifest.Job, tick events.Tick, by, reason string, run func() (Invocation, error)) (Invocation, error) {
 	request := events.ControlChanged{
 		Header: events.Header{Job: j.Spec.Name, Tick: tick.Time, At: c.Now()}, Control: events.ControlRun, ControlID: rand.Text(), By: by, Why: reason, Forced: tick.Force,
@@ -134,7 +134,8 @@ func (o requestCache) requestFor(ctx context.Context, run events.Detail) (found 
 	return found, err
 }
 
-// manualRequest returns the request for the newest manual run that acquired the lock, or nil.
+// manualRequest returns the request for the newest manual run that acquired the lock. It returns
+// nil if no such request is recorded.
 func (c *Client) manualRequest(ctx context.Context, runs ...events.Detail) (*events.ControlChanged, error) {
 	for _, run := range runs {
 		if run.About().Token == 0 {

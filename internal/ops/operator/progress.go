@@ -75,7 +75,7 @@ func (c *Client) Skip(ctx context.Context, e Edit, tick time.Time) (Changed, err
 }
 
 // StartFrom makes a renamed job continue where the old job stopped. The old job need not be in
-// a stack, but its lock must be in the table of source.
+// a stack, but its lock must be in the source client's table.
 func (c *Client) StartFrom(ctx context.Context, e Edit, source *Client, oldName string) (Changed, error) {
 	old, err := source.Look(ctx, oldName)
 	if err != nil {

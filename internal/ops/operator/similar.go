@@ -109,7 +109,7 @@ func similarTo(name string, names []string) []string {
 }
 
 // distance returns the optimal string alignment distance: the number of substitutions,
-// insertions, deletions and adjacent swaps. Results above limit are not exact.
+// insertions, deletions and adjacent swaps. Results above the limit are not exact.
 func distance(a, b []rune, limit int) int {
 	d := make([][]int, len(a)+1) // d[i][j] is the distance between a[:i] and b[:j].
 	for i := range d {

@@ -21,9 +21,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Why explains what happened to a job's tick. An empty at selects the latest due time.
-// formatCommand formats the suggested commands. Failures to read optional data become notes in
-// the result.
+// Why explains what happened to a job's tick. If the at argument is empty, it explains the
+// latest due time. The formatCommand function formats the suggested commands. Failures to read
+// optional data become notes in the result.
 func (c *Client) Why(ctx context.Context, name, at string, formatCommand func(args ...string) string) (why.Diagnosis, error) {
 	j, err := c.Job(name)
 	if err != nil {
@@ -190,8 +190,8 @@ func (c *Client) lastTick(ctx context.Context, s control.State, queues ...deadLe
 	return tick
 }
 
-// recordedTick returns the recorded tick equal to requested, or else the newest tick in the same
-// minute or second.
+// recordedTick returns the recorded tick at the requested time, or else the newest tick in the
+// same minute or second.
 func (c *Client) recordedTick(ctx context.Context, s control.State, requested time.Time) (tick time.Time) {
 	end := endOfPrecision(requested)
 	for _, t := range c.recordedTicks(ctx, s, history.Query{From: requested, To: end}) {
@@ -205,8 +205,8 @@ func (c *Client) recordedTick(ctx context.Context, s control.State, requested ti
 	return tick
 }
 
-// tickOfEvent returns the tick of an event that happened in the given second, or zero. It lets
-// an operator pass a time from the TIME column of history.
+// tickOfEvent returns the tick of an event that happened in the given second, or zero if there
+// is none. It lets an operator pass a time from the TIME column of history.
 func (c *Client) tickOfEvent(ctx context.Context, name string, at time.Time) time.Time {
 	if c.history == nil {
 		return time.Time{}

@@ -62,7 +62,8 @@ func (f *Facts) explainChain() *Diagnosis {
 	return a
 }
 
-// explainFailure updates a if the job or a partition is failing, and reports whether it did.
+// explainFailure updates the diagnosis if the job or a partition is failing, and reports whether
+// it did.
 func (f *Facts) explainFailure(a *Diagnosis) bool {
 	lock, subject, attempts := f.State, f.name(), f.State.Chain.Attempts
 	if len(lock.Partitions) > 0 {

@@ -106,7 +106,7 @@ func (f *Facts) considerDeadHolder(a *Diagnosis) {
 func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.After(f.Tick) }
 
 // coverage names the run that covered the tick, or returns the gap that contains it. If
-// neither is known, first is the start of the next recorded interval.
+// neither is known, the third result is the start of the next recorded interval.
 func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 	for _, d := range f.Since {
 		switch d := d.(type) {

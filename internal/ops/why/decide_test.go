@@ -48,7 +48,7 @@ func later(outcome string, after time.Duration) events.RunEnded {
 	return events.RunEnded{Header: events.Header{Job: "report", Tick: tick2AM.Add(after), At: tick2AM.Add(after)}, Outcome: outcome, Since: tick2AM.Add(-24 * time.Hour)}
 }
 
-// since is a completed run of a later tick, for the time since from.
+// since is a completed run of a later tick, whose interval starts at the given time.
 func since(from time.Time, after time.Duration) events.RunEnded {
 	r := later("completed", after)
 	r.Since = from

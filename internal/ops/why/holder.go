@@ -141,7 +141,8 @@ func (f *Facts) endOfPause() (next string, command Command) {
 	return next, f.command("resume")
 }
 
-// NextCovers describes the first interval after a pause. For since, see [Facts.NextSince].
+// NextCovers describes the first interval after a pause. For the since argument, see
+// [Facts.NextSince].
 func NextCovers(s control.State, since time.Time, zone *time.Location) string {
 	if s.Chain != nil {
 		return "its unfinished tick will continue"

@@ -7,7 +7,7 @@ import (
 )
 
 // addPrerequisites handles obstacles, such as a pause, that would block a suggested run. It
-// makes the first prerequisite the next step in a, and returns the remaining steps.
+// makes the first prerequisite the next step of the diagnosis, and returns the remaining steps.
 func (f *Facts) addPrerequisites(a *Diagnosis) (then []Step) {
 	if !a.Command.runs {
 		return nil

@@ -151,8 +151,8 @@ func (f *Facts) requestFailure() string {
 	return fmt.Sprintf("%s failed when %s ran it manually at %s: %s.", name, r.By, f.words.Time(r.At), cmp.Or(r.Error, r.Outcome))
 }
 
-// mostRelevantRun returns the tick's newest run, or nil. It returns a duplicate or superseded
-// delivery only if there is no other run.
+// mostRelevantRun returns the tick's newest run, or nil if it has no runs. It returns a
+// duplicate or superseded delivery only if there is no other run.
 func (f *Facts) mostRelevantRun() (found events.Detail) {
 	for _, d := range f.Runs {
 		r, ended := d.(events.RunEnded)

@@ -82,10 +82,10 @@ func exactly(only string) func(string) bool {
 	return func(path string) bool { return path == only }
 }
 
-// A rule restricts the transitive dependencies of the packages in from. Each field is a
-// space-separated list of patterns: a path, a path ending in "/...", "..." for all packages,
-// or "std". Paths in this module start with ".". A leading "-" excludes, and the last
-// matching pattern wins.
+// A rule restricts the transitive dependencies of the packages in its from field. Each field is
+// a space-separated list of patterns: a path, a path ending in "/...", "..." for all packages,
+// or "std". Paths in this module start with ".". A leading "-" excludes, and the last matching
+// pattern wins.
 type rule struct {
 	from, deny string
 	direct     bool // check only direct imports

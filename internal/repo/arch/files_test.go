@@ -58,7 +58,7 @@ var banned = []struct {
 	{in: "lockkit", except: "lockkit/singleton", imports: below(ours("events"), "github.com/aws/aws-lambda-go"), why: "a lock works outside of Lambda"},
 }
 
-// bannedIn returns the reason that file may not import path, or "" if it may.
+// bannedIn returns the reason that a file may not import a path, or "" if it may.
 func bannedIn(file, path string) string {
 	for _, b := range banned {
 		if (b.in == "" || under(file, b.in)) && (b.except == "" || !under(file, b.except)) && b.imports(path) {

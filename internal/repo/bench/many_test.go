@@ -64,8 +64,8 @@ func TestManyLeases(t *testing.T) {
 	})
 }
 
-// timerDelay runs a 10 ms timer in a loop. worst returns the timer's longest delay, which
-// shows how much machine load delays renewals.
+// timerDelay runs a 10 ms timer in a loop. The returned function reports the timer's longest
+// delay, which shows how much machine load delays renewals.
 func timerDelay() (worst func() time.Duration) {
 	const every = 10 * time.Millisecond
 	var latest atomic.Int64
@@ -119,7 +119,7 @@ func (w *writeGaps) worstGap() time.Duration {
 	return worst
 }
 
-// inParallel calls f for 0 to n-1, with at most limit concurrent calls.
+// inParallel calls f for 0 to n-1, with a limit on concurrent calls.
 func inParallel(limit, n int, f func(int)) {
 	var wg sync.WaitGroup
 	for first := range limit {

@@ -27,7 +27,7 @@ const (
 	usage          = "usage"
 )
 
-// scaled returns full, or short if the -short flag is set.
+// scaled returns the full value, or the short value if the -short flag is set.
 func scaled[T any](full, short T) T {
 	if testing.Short() {
 		return short

@@ -179,7 +179,7 @@ type counts struct{ reads, writes, rejected, failed int }
 
 func (c counts) all() int { return c.reads + c.writes + c.rejected + c.failed }
 
-// since counts the requests sent at or after from.
+// since counts the requests sent at or after the given time.
 func (p *process) since(from time.Time) counts {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -157,7 +157,8 @@ func signature(f types.Object, receiver types.Type) types.Type {
 
 var hidden = regexp.MustCompile(`\w\.[a-z_]`)
 
-// typeSource returns the Go source for a type. ok is false if the type uses unexported names.
+// typeSource returns the Go source for a type. It reports false if the type uses unexported
+// names.
 func (p *program) typeSource(t types.Type) (text string, ok bool) {
 	var needs []*types.Package
 	text = types.TypeString(t, func(pkg *types.Package) string {

@@ -51,7 +51,7 @@ func readVariables(t *testing.T, recorded variables) {
 	}
 }
 
-// named returns the variable names in the source of programs and their dependencies.
+// named returns the variable names in the source of the given programs and their dependencies.
 func named(t *testing.T, programs ...string) []string {
 	t.Helper()
 	found := map[string]bool{}

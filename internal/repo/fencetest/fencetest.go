@@ -62,8 +62,8 @@ func (l *Ledger) Errorf(format string, args ...any) {
 	l.Violations = append(l.Violations, fmt.Sprintf(format, args...))
 }
 
-// Check compares the recorded writes with the tokens that were sent. final is the resource's
-// last stored token.
+// Check compares the recorded writes with the tokens that were sent. The final argument is the
+// resource's last stored token.
 func (l *Ledger) Check(sent []int64, final int64) []string {
 	violations := l.Violations
 	highest := int64(0)

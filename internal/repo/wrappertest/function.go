@@ -154,7 +154,8 @@ func (f *Function) MustSucceed(event string, want singleton.Outcome) Reply {
 	return a
 }
 
-// MustFail invokes the function and checks that the error has type kind and contains message.
+// MustFail invokes the function and checks that the error has the given type and contains the
+// message.
 func (f *Function) MustFail(event, kind, message string) lambda.Result {
 	f.Helper()
 	result := f.Invoke(event)
@@ -164,8 +165,8 @@ func (f *Function) MustFail(event, kind, message string) lambda.Result {
 	return result
 }
 
-// Tick returns a Scheduler event for the given minute. It adds the field "do" and the JSON
-// fields in extra.
+// Tick returns a Scheduler event for the given minute. It adds the field "do" and any extra JSON
+// fields.
 func Tick(minute int, do, extra string) string {
 	if extra != "" {
 		extra = ", " + extra

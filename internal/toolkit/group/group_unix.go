@@ -16,8 +16,8 @@ import (
 )
 
 // Own runs cmd in a new process group. When the command's context is canceled, the group gets
-// SIGKILL, or SIGTERM if cmd.WaitDelay is set. Always call end, which kills any remaining
-// processes.
+// SIGKILL, or SIGTERM if cmd.WaitDelay is set. Always call the returned function, which kills
+// any remaining processes.
 func Own(cmd *exec.Cmd) (end func()) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	signal := func(s syscall.Signal) {
@@ -62,8 +62,8 @@ func onlyZombies(group int) bool {
 }
 
 // Guard starts a shell that kills the group if this process dies. The shell blocks on a pipe
-// that only this process holds open. Call dismiss to stop the guard. Guard does nothing if
-// there is no shell.
+// that only this process holds open. Call the returned function to stop the guard. Guard does
+// nothing if there is no shell.
 func Guard(group int) (dismiss func()) {
 	in, out, err := os.Pipe()
 	if err != nil {

@@ -58,7 +58,8 @@ func Continues(s control.State, now time.Time) bool {
 }
 
 // NextAttempt returns the earliest time at which the observer will retry the job or one of its
-// partitions. It returns zero if no retry is pending, and now if a retry is not delayed.
+// partitions. It returns zero if no retry is pending, and the current time if a retry is not
+// delayed.
 func NextAttempt(s control.State, now time.Time) (next time.Time) {
 	if !Continues(s, now) {
 		return next

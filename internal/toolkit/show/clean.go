@@ -40,8 +40,8 @@ func JSON(w io.Writer, v any) error {
 	return err
 }
 
-// JSONList is like [JSON] but streams list as the first member of an object. The rest function
-// receives the element count and returns the other members. An error from list truncates the
+// JSONList is like [JSON] but streams a list as the first member of an object. The rest function
+// receives the element count and returns the other members. An error from the list truncates the
 // output. If the error occurs within the first 64 KiB, nothing is written.
 func JSONList[T any](w io.Writer, name string, list iter.Seq2[T, error], rest func(n int) map[string]any) error {
 	out := bufio.NewWriterSize(w, 1<<16) // Flush reports any write error.

@@ -19,7 +19,7 @@ type entry struct {
 	Text string `json:"text,omitempty"`
 }
 
-// counted lazily yields n elements, followed by last if it is not nil.
+// counted lazily yields n elements, followed by the given error if it is not nil.
 func counted[T any](n int, last error, element func(i int) T) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for i := range n {

@@ -99,7 +99,7 @@ func (s Screen) print(head []string, rows [][]Cell) *table {
 	return t
 }
 
-// Row prints a single row. widths has the width of every column except the last.
+// Row prints a single row. The widths argument has the width of every column except the last.
 func (s Screen) Row(widths []int, row []Cell) {
 	t := &table{Screen: s, widths: widths}
 	for _, w := range widths {

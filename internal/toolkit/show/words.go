@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Moment formats t in zone and in UTC: 2026-12-17 02:00 CET (01:00 UTC). If zone is UTC, the
-// second time is local. Seconds are shown unless they are zero.
+// Moment formats t in the given zone and in UTC: 2026-12-17 02:00 CET (01:00 UTC). If that zone
+// is UTC, the second time is local. Seconds are shown unless they are zero.
 func Moment(t time.Time, zone *time.Location) string {
 	if t.IsZero() {
 		return "an unknown time"
@@ -58,8 +58,8 @@ func Ago(now, t time.Time) string {
 	}
 }
 
-// Between formats the [Span] between two times, truncated to unit if unit is not zero. It uses
-// years for spans that overflow a Duration, which a mistyped year can cause.
+// Between formats the [Span] between two times, truncated to the given unit if that unit is not
+// zero. It uses years for spans that overflow a Duration, which a mistyped year can cause.
 func Between(from, to time.Time, unit time.Duration) string {
 	d := to.Sub(from)
 	if d.Abs() == math.MaxInt64 {

@@ -145,8 +145,8 @@ func (o Options) nearest(z zone, clock time.Duration) ([]Time, error) {
 	return found, nil
 }
 
-// search returns the nearest occurrences of a time of day that satisfy fits. It tries up to
-// three days, because a clock change can skip the time on one day.
+// search returns the nearest occurrences of a time of day for which the fits function returns
+// true. It tries up to three days, because a clock change can skip the time on one day.
 func (z zone) search(clock time.Duration, from time.Time, step int, fits func(time.Time) bool) (found []Time) {
 	for n := 0; n < 3 && found == nil; n++ {
 		for _, t := range z.instants(dateOf(from.In(z.Location)).AddDate(0, 0, n*step), clock) {
@@ -158,8 +158,8 @@ func (z zone) search(clock time.Duration, from time.Time, step int, fits func(ti
 	return found
 }
 
-// reversed reports whether the ends of a range were probably swapped. before and after are the
-// occurrences of the end time on either side of the range's start.
+// reversed reports whether the ends of a range were probably swapped. The before and after
+// arguments are the occurrences of the end time on either side of the range's start.
 //
 // For example, 21:48 to 21:44 is reversed. 18:00 to 08:00 is an overnight range, unless the
 // following 08:00 is still in the future. Midnight always means the end of the day.
@@ -195,7 +195,7 @@ type zone struct {
 	name string // the required abbreviation, if any
 }
 
-// zones returns the zones that name can mean around the given time. An empty name selects the
+// zones returns the zones that a name can mean around the given time. An empty name selects the
 // default zone.
 func (o Options) zones(name string, about time.Time) ([]zone, error) {
 	switch strings.ToLower(name) {

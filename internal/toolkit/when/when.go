@@ -56,7 +56,7 @@ type Options struct {
 // Time is a parsed instant or day.
 type Time struct {
 	First time.Time
-	Last  time.Time // the end of a day, or First
+	Last  time.Time // the end of a day; equal to First for an instant
 	Day   bool      // the whole day from First to Last
 	// Within is the precision of a relative time: the intended instant may be this much later.
 	// It is zero for absolute times.

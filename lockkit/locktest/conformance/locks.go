@@ -112,7 +112,7 @@ func (c noItems) UpdateItem(ctx context.Context, in *dynamodb.UpdateItemInput, o
 func heldWithoutItem(ctx context.Context, b *checker) { b.contend(ctx, noItems{b.client}) }
 
 // contend acquires the lock and checks that a second process finds it held. The second process
-// uses the client contender.
+// uses the given client.
 func (b *checker) contend(ctx context.Context, contender lockkit.Client) {
 	l, ok := b.acquire(ctx, b.process(b.client, "pod-1"))
 	if !ok {

@@ -24,8 +24,8 @@ const (
 // Controls operates on the jobs in one lock table. It is safe for concurrent use.
 type Controls struct{ locks *lockkit.LockTable }
 
-// New returns the controls for a lock table, without sending a request. locks must not be nil,
-// and must use the same options as the jobs, including the TTL attribute.
+// New returns the controls for a lock table, without sending a request. The lock table must not
+// be nil, and must use the same options as the jobs, including the TTL attribute.
 func New(locks *lockkit.LockTable) *Controls { return &Controls{locks: locks} }
 
 // response is the result of a conditional write.

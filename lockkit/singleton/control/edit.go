@@ -64,9 +64,10 @@ func (s State) start() time.Time {
 	return cmp.Or(s.Tick, first, time.Unix(1, 0).UTC())
 }
 
-// SetCursor makes the run for tick resume from cursor. If a cursor is stored, tick must be its
-// tick, and the interval stays the same. Otherwise tick must be due and not yet completed.
-// Moving a cursor forward skips items without recording a gap. Moving it back repeats them.
+// SetCursor makes the run of a tick resume from the given cursor. If a cursor is already stored,
+// the tick must be that cursor's tick, and the interval stays the same. If none is stored, the
+// tick must be due and not yet completed. Moving a cursor forward skips items without recording
+// a gap. Moving it back repeats them.
 func (c *Controls) SetCursor(ctx context.Context, seen State, tick time.Time, cursor string) error {
 	const op = "cursor change"
 	tick = tick.UTC().Truncate(time.Millisecond)
@@ -102,7 +103,7 @@ func (c *Controls) ClearCursor(ctx context.Context, seen State) error {
 	return c.apply(ctx, seen, edit{op: op, remove: []string{lockkit.AttrCursor}, applied: func(s State) bool { return !s.hasCursor() }})
 }
 
-// Skip marks tick and all earlier ticks as completed without running them, and removes their
+// Skip marks a tick and all earlier ticks as completed without running them, and removes their
 // cursor. The tick must be due, not yet completed, and not older than the cursor's tick.
 //
 // Skip stores and returns the gap, which includes any pages that were already written. If the
@@ -183,7 +184,7 @@ func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 	return c.apply(ctx, seen, e)
 }
 
-// checkOutstanding returns an error unless tick is due and not yet completed.
+// checkOutstanding returns an error unless the tick is due and not yet completed.
 func (c *Controls) checkOutstanding(seen State, op string, tick time.Time) error {
 	after, now := seen.start(), time.Now()
 	// A tick that a run has started is due, even if the local clock is behind.
@@ -209,8 +210,8 @@ type edit struct {
 }
 
 // apply edits the item of a free lock and raises its fencing token in a single write. The
-// write requires the token in seen. Every acquire and edit raises the token, so an unchanged
-// token proves that the job's progress is also unchanged.
+// write requires the token that the caller observed. Every acquire and edit raises the token, so
+// an unchanged token proves that the job's progress is also unchanged.
 func (c *Controls) apply(ctx context.Context, seen State, e edit) error {
 	token := max(seen.Token, e.minToken)
 	switch {

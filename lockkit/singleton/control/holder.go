@@ -12,10 +12,10 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// Stop asks the run with this fencing token to stop. by names the operator. Within a third of
-// the lease, the handler's context is canceled. The run ends as stopped, without an error and
-// without completing its tick. Stop has no effect after the run has sent its Commit, and
-// cannot interrupt a handler that ignores its context.
+// Stop asks the run with this fencing token to stop. The by argument names the operator. Within
+// a third of the lease, the handler's context is canceled. The run ends as stopped, without an
+// error and without completing its tick. Stop has no effect after the run has sent its Commit,
+// and cannot interrupt a handler that ignores its context.
 //
 // Stop returns a [ChangedError] if the lock is free or has another holder. It returns a
 // different error if the holder does not use package singleton. A repeated call updates only
@@ -53,8 +53,9 @@ func showsStop(s State, token int64) bool {
 }
 
 // Release frees the lock of a dead holder that [Controls.Look] returned. It is useful for long
-// leases: otherwise the next run takes over after waiting for one lease. by and why are
-// required and are stored in the run's record. Their limits are [MaxBy] and [MaxReason].
+// leases, because the next run would have to wait a whole lease to take over. The by and why
+// arguments give the operator and the reason. Both are required and are stored in the run's
+// record. Their limits are [MaxBy] and [MaxReason].
 //
 // Release raises the fencing token. If the holder is alive, its lease condition checks fail
 // immediately. Stores that track the highest token reject it after the next holder's first

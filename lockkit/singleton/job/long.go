@@ -19,7 +19,7 @@ func PartitionLock(name string, partition int) string {
 	return fmt.Sprintf("%s#p%02d", name, partition)
 }
 
-// SplitPartitionLock reverses [PartitionLock]. ok is false for any other lock name.
+// SplitPartitionLock reverses [PartitionLock]. It reports false for any other lock name.
 func SplitPartitionLock(lock string) (name string, partition int, ok bool) {
 	at := len(lock) - len("#p00")
 	if at < 1 {

@@ -64,7 +64,7 @@ type Job struct {
 	NoMetrics bool `json:"no_metrics,omitempty"`
 }
 
-// Input merges the fields of j.Event into the JSON event tick.
+// Input merges the fields of j.Event into a JSON tick event.
 func (j Job) Input(tick []byte) ([]byte, error) {
 	own, _ := j.Event.(map[string]any)
 	if len(own) == 0 {

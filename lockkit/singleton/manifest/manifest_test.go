@@ -58,7 +58,7 @@ func TestManifestCompatibility(t *testing.T) {
 	}
 }
 
-// within reports whether older is a subset of newer.
+// within reports whether the older value is a subset of the newer value.
 func within(older, newer any) bool {
 	switch older := older.(type) {
 	case map[string]any:

@@ -11,8 +11,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// continuePartitions continues all partitions of an open tick, or just *only if that is set.
-// It records completed partitions on the job's item and returns the resulting progress.
+// continuePartitions continues all partitions of an open tick. If the only argument is not nil,
+// it selects a single partition. It records completed partitions on the job's item and returns
+// the resulting progress.
 func (r *Reconciler) continuePartitions(ctx context.Context, j Job, p wire.Progress, only *int) (wire.Progress, error) {
 	var noted atomic.Bool
 	err := wire.EachPartition(p.Cursor.Open.Count, func(partition int) error {

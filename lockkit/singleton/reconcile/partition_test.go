@@ -252,8 +252,8 @@ func TestPauseReachesRunThatIsAboutToAcquire(t *testing.T) {
 	}
 }
 
-// beforeNextAcquire calls apply after the next continuation has read the job's item and before
-// it acquires its lock. It then waits for the continuation to end.
+// beforeNextAcquire calls the given function after the next continuation has read the job's item
+// and before it acquires its lock. It then waits for the continuation to end.
 func (s *stack) beforeNextAcquire(apply func() error) {
 	time.Sleep(1500 * time.Millisecond)
 	heal := s.DB.Inject(locktest.Fault{Kind: locktest.FaultFailBefore, Count: -1, Match: func(r locktest.FaultRequest) bool {

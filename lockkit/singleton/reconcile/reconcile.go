@@ -58,8 +58,8 @@ type Reconciler struct {
 	period  time.Duration
 }
 
-// New returns a Reconciler. period is the time between calls of [Reconciler.Check], and scales
-// the retry delay. A period that is not positive counts as ten minutes.
+// New returns a Reconciler. The period is the time between calls of [Reconciler.Check], and
+// scales the retry delay. A period that is not positive counts as ten minutes.
 func New(locks *lockkit.LockTable, invoker Invoker, period time.Duration) *Reconciler {
 	return &Reconciler{store: wire.Store{Locks: locks}, invoker: invoker, period: cmp.Or(max(period, 0), 10*time.Minute)}
 }
@@ -90,9 +90,9 @@ func (r *Reconciler) OnEvent(ctx context.Context, j Job, d events.Detail) error 
 
 // Check continues any unfinished work of j whose retry delay has passed.
 //
-// missed is the newest tick that the schedule should have delivered, or zero. If the item has
-// no record of that tick, Check invokes the job for it. It ignores a missed tick that is older
-// than FinishWithin or MaxAge.
+// The missed argument is the newest tick that the schedule should have delivered. Pass zero if
+// no tick is missing. If the item has no record of that tick, Check invokes the job for it. It
+// ignores a missed tick that is older than FinishWithin or MaxAge.
 func (r *Reconciler) Check(ctx context.Context, j Job, missed time.Time) error {
 	if age := time.Since(missed); age < 0 || age > j.FinishWithin || j.MaxAge > 0 && age > j.MaxAge {
 		missed = time.Time{}
@@ -128,8 +128,8 @@ func (r *Reconciler) load(ctx context.Context, j Job, missed time.Time) (wire.Pr
 	})
 }
 
-// attempt invokes the job if the named lock is due for another attempt. tick selects the
-// partition.
+// attempt invokes the job if the named lock is due for another attempt. The tick argument only
+// selects the partition; attempt sets its time and source.
 func (r *Reconciler) attempt(ctx context.Context, j Job, p wire.Progress, name string, item lockkit.Item, tick events.Tick) error {
 	lock, err := r.store.Locks.Read(name, item)
 	if err != nil {

@@ -177,7 +177,7 @@ func (s *stack) want(tick events.Tick, outcome singleton.Outcome) {
 	}
 }
 
-// wantCompleted waits for tick, which must be completed within the given time from now.
+// wantCompleted waits for a tick, which must be completed within the given time from now.
 func (s *stack) wantCompleted(tick time.Time, within time.Duration) {
 	s.T.Helper()
 	for end := time.Now().Add(within); s.Completed(name).Before(tick); time.Sleep(time.Second) {

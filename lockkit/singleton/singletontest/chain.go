@@ -112,7 +112,7 @@ func (o *observer) check(delivered events.Tick) []events.Tick {
 // take returns the requested continuations in a repeatable order.
 func (o *observer) take(err error) []events.Tick {
 	if err != nil {
-		o.w.T.Logf("observer: %v", err) // the test may have injected it; the next check retries
+		o.w.T.Logf("observer: %v", err) // the test may have injected the error; the next check retries
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -170,7 +170,8 @@ func (s *scenario) followChain(target time.Time) (deliveries int) {
 				s.note(i, "dies")
 			}
 			if s.d.next {
-				// A manual tick renews FinishWithin, which may have passed by then.
+				// A manual tick renews FinishWithin, which may have passed when the next tick is
+				// due.
 				target, queue = s.next, append(queue, events.Tick{Time: s.next})
 			}
 		}

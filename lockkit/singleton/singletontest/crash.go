@@ -21,13 +21,13 @@ import (
 //   - An empty handler completes the preceding tick, and then [Setup] runs.
 //   - The first tick is delivered, with the fault.
 //   - The same tick is retried, or the next tick is delivered.
-//   - The first tick is delivered once more, and check is called.
+//   - The first tick is delivered once more, and the check function is called.
 //
 // With FinishWithin, the observer continues and retries the tick, one invocation at a time.
 //
-// check must return an error unless every effect happened exactly once. No requests run
-// concurrently with check, so it can also read the state of a [Server]. Either one tick or
-// both may be completed; see [World.Completed]. Use [BetweenTicks] to add rows for the second
+// The check function must return an error unless every effect happened exactly once. No requests
+// run concurrently with the check, so it can also read the state of a [Server]. Either one tick
+// or both may be completed; see [World.Completed]. Use [BetweenTicks] to add rows for the second
 // tick.
 //
 // A case also fails if the job does not recover, a completed tick runs again, or a run wrongly
@@ -48,16 +48,17 @@ func CrashEverywhere(t *testing.T, spec job.Spec, program Program, check func(w 
 	return r
 }
 
-// Ticks sets the two ticks of CrashEverywhere. By default, first is midnight UTC on
-// 2000-01-02, and next is ExpectedInterval later, or one day if that is not set. Ticks before
-// 2000 are due immediately.
+// Ticks sets the two ticks of CrashEverywhere. By default, the first tick is at midnight UTC on
+// 2000-01-02. The next tick is ExpectedInterval later, or one day if that is not set. Ticks
+// before 2000 are due immediately.
 func Ticks(first, next time.Time) Option {
 	return func(s *settings) { s.first, s.next = first, next }
 }
 
-// BetweenTicks makes CrashEverywhere call add once in each world, after the first tick has
-// completed or crashed and before the next tick is delivered. Use it to add rows that arrive
-// in the meantime. due is halfway between the ticks, so it is in the next tick's interval.
+// BetweenTicks makes CrashEverywhere call the add function once in each world, after the first
+// tick has completed or crashed and before the next tick is delivered. Use it to add rows that
+// arrive in the meantime. The function's due argument is halfway between the ticks, so it is in
+// the next tick's interval.
 //
 // With this option every world completes both ticks before the check, which can therefore
 // expect all rows. To test paging, add keys that sort before and after the existing keys.

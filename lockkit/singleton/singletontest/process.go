@@ -115,7 +115,7 @@ func (p *Process) halt() {
 	}
 }
 
-// waitThawed blocks while the process is frozen or dead. stale reports whether it was ever
+// waitThawed blocks while the process is frozen or dead. It reports whether the process was ever
 // frozen, in which case it may have missed a deadline.
 func (p *Process) waitThawed() (stale bool, err error) {
 	for {
@@ -141,8 +141,8 @@ func (p *Process) waitThawed() (stale bool, err error) {
 type Ended struct {
 	Result singleton.Result // the zero Result when the run panicked
 	Err    error
-	// Panic is the run's panic value, or nil. A run panics if its handler panics or ignores
-	// cancellation. A panic kills the process.
+	// Panic is the run's panic value, or nil if the run did not panic. A run panics if its
+	// handler panics or ignores cancellation. A panic kills the process.
 	Panic any
 	// World is the World in which the run took place.
 	World *World
@@ -208,7 +208,7 @@ func (p *Process) run(ctx context.Context, spec job.Spec, program Program, tick 
 	return e
 }
 
-// panicked returns the run's panic value, or nil.
+// panicked returns the run's panic value, or nil if the run did not panic.
 func (p *Process) panicked() any {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()

@@ -114,15 +114,15 @@ func (x connection) receive(req *http.Request, resp *http.Response, err error) (
 	return nil, gone
 }
 
-// Transport wraps base for use in the process's http.Client. Its requests are counted and
-// subject to faults, like DynamoDB requests. Real sockets do not work on virtual time, so base
-// is usually a [Server].
+// Transport wraps a base transport for use in the process's http.Client. Its requests are
+// counted and subject to faults, like DynamoDB requests. Real sockets do not work on virtual
+// time, so the base transport is usually a [Server].
 func (p *Process) Transport(base http.RoundTripper) http.RoundTripper {
 	return connection{process: p, read: httpRequest, send: base.RoundTrip}
 }
 
-// Server returns an in-memory transport that sends requests for any host to handler. A panic
-// in handler breaks the connection.
+// Server returns an in-memory transport that sends requests for any host to the handler. A panic
+// in the handler breaks the connection.
 func Server(handler http.Handler) http.RoundTripper { return server{handler} }
 
 type server struct{ handler http.Handler }

@@ -78,13 +78,13 @@ func LockOptions(opts ...lockkit.Option) Option {
 	return func(s *settings) { s.locks = append(s.locks, opts...) }
 }
 
-// At returns the first EventBridge Scheduler delivery of the tick at due, truncated to
-// milliseconds.
+// At returns the first EventBridge Scheduler delivery of the tick at the given time, truncated
+// to milliseconds.
 func At(due time.Time) events.Tick {
 	return events.Tick{Time: due.UTC().Truncate(time.Millisecond), Source: events.KindSchedule, ID: "execution-1", Attempt: 1}
 }
 
-// Test runs scenario in a new World. Afterward it unblocks killed processes and waits for all
+// Test runs a scenario in a new World. Afterward it unblocks killed processes and waits for all
 // runs and handlers. It panics if a handler never returns.
 func Test(t *testing.T, scenario func(w *World), opts ...Option) {
 	t.Helper()
@@ -162,10 +162,11 @@ func (w *World) end() {
 	}
 }
 
-// maxHandlerWait is how long end waits for a handler that ignores cancellation, in virtual time.
+// maxHandlerWait is how long World.end waits for a handler that ignores cancellation, in virtual
+// time.
 const maxHandlerWait = 7 * 24 * time.Hour
 
-// tracked wraps work so that end waits for it. Panics propagate unchanged.
+// tracked wraps a handler so that World.end waits for it. Panics propagate unchanged.
 func (w *World) tracked(work singleton.Work) singleton.Work {
 	if work == nil { // let singleton.Do reject it
 		return nil
@@ -210,7 +211,7 @@ func (w *World) Lock(job string) lockkit.Item {
 	return w.DB.Item(w.settings.name, key)
 }
 
-// Completed returns a job's last completed tick, or zero.
+// Completed returns a job's last completed tick, or zero if there is none.
 func (w *World) Completed(job string) time.Time {
 	v, ok := w.Lock(job)[lockkit.AttrTick].(*types.AttributeValueMemberN)
 	if !ok {
@@ -248,8 +249,8 @@ func bubble(t *testing.T, scenario func(t *testing.T)) {
 // slowAfter is how long a test may take in real time before a warning.
 const slowAfter = 30 * time.Second
 
-// warnIfSlow prints a hint unless end is called in time. Without the hint, a blocked test
-// would end with only the stack traces of Go's test timeout.
+// warnIfSlow prints a hint unless the returned function is called in time. Without the hint, a
+// blocked test would end with only the stack traces of Go's test timeout.
 func warnIfSlow(to io.Writer, name string, after time.Duration) (end func() bool) {
 	return time.AfterFunc(after, func() {
 		fmt.Fprintf(to, "singletontest: test %s has taken %s of real time. A handler may be blocking virtual time by waiting on something outside the synctest bubble, such as the outer t.Context(). Use the context passed to the handler.\n", name, after)

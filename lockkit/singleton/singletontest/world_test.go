@@ -45,7 +45,7 @@ func TestRunSetsUpWhenItsTickIsDue(t *testing.T) {
 	}))
 }
 
-// untilCanceled signals working and then blocks until its context is canceled.
+// untilCanceled signals the working channel and then blocks until its context is canceled.
 func untilCanceled(working chan<- struct{}) singletontest.Program {
 	return func(*singletontest.Process) singleton.Work {
 		return func(ctx context.Context, _ *singleton.Run) error {

@@ -52,7 +52,7 @@ type process struct {
 	written   string // request token of the last committed transaction
 }
 
-// New returns a board for jobs. speed is the schedule speed multiplier.
+// New returns a board for the given jobs. The speed argument is the schedule speed multiplier.
 func New(jobs []project.Function, speed float64) *Board {
 	b := &Board{view: View{Speed: speed}, changed: make(chan struct{}), ended: make(chan struct{})}
 	b.SetJobs(jobs)
@@ -89,7 +89,7 @@ func (b *Board) await(ctx context.Context, holds func() bool) error {
 	}
 }
 
-// Since returns the changes after revision. Revision 0 returns the full state.
+// Since returns the changes after the given revision. Revision 0 returns the full state.
 func (b *Board) Since(revision int64) View {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -118,8 +118,8 @@ func (b *Board) Since(revision int64) View {
 	return v
 }
 
-// Await blocks until a run matches and returns the first match. It calls matches with the
-// board locked, so matches must not use the board.
+// Await blocks until a run matches and returns the first match. The callback runs with the board
+// locked, so it must not use the board.
 func (b *Board) Await(ctx context.Context, matches func(Run) bool) (found Run, err error) {
 	err = b.await(ctx, func() bool {
 		i := slices.IndexFunc(b.runs, func(r *Run) bool { return matches(*r) })
@@ -224,12 +224,12 @@ func (b *Board) IsOnTour(job string) bool {
 // CountHistory increments the count of history events.
 func (b *Board) CountHistory() { b.change(func() { b.view.Counts.Events++ }) }
 
-// AddLine adds a line to the activity feed. job may be empty. See [Line] for the kinds.
+// AddLine adds a line to the activity feed. The job name may be empty. See [Line] for the kinds.
 func (b *Board) AddLine(job, kind, text string) {
 	b.change(func() { b.addLine(time.Now(), job, "", kind, text) })
 }
 
-// change runs apply under the mutex and publishes a new revision.
+// change calls the given function under the mutex and publishes a new revision.
 func (b *Board) change(apply func()) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

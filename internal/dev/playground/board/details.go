@@ -47,8 +47,8 @@ type LogLine struct {
 	Truncated bool   `json:"cut"`
 }
 
-// Details returns a run's details. It omits log lines up to and including line number after,
-// and reports false if the run is unknown.
+// Details returns a run's details, with the log lines that follow the given line number. It
+// reports false if the run is unknown.
 func (b *Board) Details(id int64, after int) (Details, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -14,10 +14,11 @@ import (
 )
 
 // ObserveLambda records a Lambda emulator event. e.Function must be the job name. The other
-// arguments apply to EventStarting: logStream is the new environment's log stream, and dates
-// is true if the environment runs simulated dates.
+// arguments apply to EventStarting: logStream is the new environment's log stream, and the dates
+// argument is true if the environment runs simulated dates.
 //
-// ObserveLambda returns the event's run without spans and marks, or the zero Run.
+// ObserveLambda returns the event's run without spans and marks, or the zero Run if the event
+// belongs to no run.
 func (b *Board) ObserveLambda(e lambda.Event, logStream string, dates bool) (of Run) {
 	b.change(func() {
 		p := b.process(e.Environment)
@@ -238,7 +239,7 @@ func (b *Board) beginSpan(p *process, kind string, at time.Time) {
 	}
 }
 
-// endSpan closes r's open spans of the given kind. r may be nil.
+// endSpan closes r's open spans of the given kind. The run may be nil.
 func (b *Board) endSpan(r *Run, kind string, at time.Time) {
 	if r == nil {
 		return

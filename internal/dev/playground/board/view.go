@@ -32,7 +32,7 @@ type Job struct {
 	Language       string  `json:"language"` // empty for Go
 	Schedule       string  `json:"schedule"` // EventBridge schedule expression
 	TimeZone       string  `json:"timeZone"` // empty means UTC
-	Next           int64   `json:"next"`     // time of the next tick, or 0
+	Next           int64   `json:"next"`     // time of the next tick, or 0 if none is scheduled
 	InactiveReason string  `json:"trouble"`  // why the schedule is inactive
 	Log            string  `json:"log"`      // log file path, if any
 	Lease          int64   `json:"lease"`    // in milliseconds
@@ -122,7 +122,7 @@ type Run struct {
 	Caller    string          `json:"-"` // identifies the process to the DynamoDB endpoint
 	Delivered time.Time       `json:"-"` // when the process received the tick
 	Yielded   bool            `json:"-"` // the run checkpointed and ran out of time, and the job has no FinishWithin
-	Result    *logline.Result `json:"-"` // the logged result, or nil
+	Result    *logline.Result `json:"-"` // nil until the run logs its result
 
 	revision int64
 	commits  int // committed transactions

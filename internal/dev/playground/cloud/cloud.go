@@ -126,7 +126,7 @@ func respond(w http.ResponseWriter, status int, body any) {
 	_ = json.NewEncoder(w).Encode(body) // fails if the client is gone
 }
 
-// operation adapts run to take a JSON request body.
+// operation adapts a function to take a JSON request body.
 func operation[In any](run func(In) (any, error)) func([]byte) (any, error) {
 	return func(body []byte) (any, error) {
 		var in In

@@ -37,7 +37,8 @@ type Action struct {
 // displayed text from running as a script.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
-// Handler serves the web UI and calls do for each action. Streams close when the board ends.
+// Handler serves the web UI and passes each action to the given function. Streams close when the
+// board ends.
 func Handler(b *board.Board, do func(context.Context, Action) error) http.Handler {
 	static, err := fs.Sub(files, "static")
 	if err != nil {

@@ -100,9 +100,9 @@ func DirOf(root string) (string, error) {
 	return filepath.Join(cache, "solotick", "tables", fmt.Sprintf("%s-%.4x", filepath.Base(root), sha256.Sum256([]byte(root)))), nil
 }
 
-// Open creates and locks the directory. Unless fresh is set, it loads the saved tables into
-// db, which must be empty. The saved tables are not modified until [Store.Save]. Errors
-// include [InUseError] and [ErrDamaged].
+// Open creates and locks the directory. Unless the fresh argument is true, it loads the saved
+// tables into db, which must be empty. The saved tables are not modified until [Store.Save].
+// Errors include [InUseError] and [ErrDamaged].
 func Open(dir string, db *locktest.DB, fresh bool) (_ *Store, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err

@@ -17,8 +17,8 @@ import (
 	"strings"
 )
 
-// Parse parses text, which must have LF line endings. lookup behaves like [os.LookupEnv].
-// Errors include the line number but never a value, which may be a secret.
+// Parse parses text, which must have LF line endings. The lookup function behaves like
+// [os.LookupEnv]. Errors include the line number but never a value, which may be a secret.
 func Parse(text string, lookup func(string) (string, bool)) (map[string]string, error) {
 	p := parser{set: map[string]string{}, lookup: lookup}
 	for line := 1; text != ""; {
@@ -110,7 +110,7 @@ var escaped = map[string]string{`\n`: "\n", `\r`: "\r", `\t`: "\t", `\"`: `"`, `
 
 const quoteHint = "use single quotes to disable expansion"
 
-// expand expands variable references and, if quoted is set, escapes.
+// expand expands variable references. In a quoted value, it also expands escape sequences.
 func (p *parser) expand(value string, quoted bool) (expanded string, err error) {
 	expanded = special.ReplaceAllStringFunc(value, func(text string) string {
 		character, isEscape := escaped[text]

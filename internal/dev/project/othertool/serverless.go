@@ -50,7 +50,7 @@ func Serverless(text string) (all []Function) {
 	return all
 }
 
-// inputJSON returns an input as JSON, or "".
+// inputJSON returns an input as JSON, or "" if the input is not plain data.
 func inputJSON(n *yaml.Node) string {
 	var value any
 	if !isData(n) || n.Decode(&value) != nil {

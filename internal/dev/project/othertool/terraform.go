@@ -66,7 +66,8 @@ func splitBlocks(text string) (blocks []block) {
 	return blocks
 }
 
-// attribute returns the value of a literal string or integer attribute, or "".
+// attribute returns the value of a literal string or integer attribute, or "" if the attribute
+// is missing or is not a literal.
 func (b block) attribute(name string) string {
 	match := regexp.MustCompile(`(?m)^\s*` + name + `\s*=\s*(?:(\d+)|(` + quoted + `))\s*$`).FindStringSubmatch(b.body)
 	if match == nil {

@@ -67,7 +67,7 @@ func create(db *dynamotest.DB, t dynamodb.CreateTableInput) error {
 	return nil
 }
 
-// values calls read for each concatenated JSON value in text.
+// values calls the read function for each concatenated JSON value in text.
 func values(text []byte, read func(json.RawMessage) error, expected string) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	for {

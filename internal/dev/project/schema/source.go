@@ -82,7 +82,7 @@ func localPath(value any) string {
 
 var assetKey = regexp.MustCompile(`(?:^|/|-)([0-9a-f]{4,})\.zip$`)
 
-// asset returns the directory of a CDK asset, or "".
+// asset returns the directory of a CDK asset, or "" if there is no asset.
 func asset(r resource, location any) string {
 	if dir := localPath(r.Metadata["aws:asset:path"]); dir != "" {
 		return dir

@@ -245,7 +245,8 @@ func (t template) properties(text json.RawMessage) map[string]any {
 // settings matches booleans and numbers. The digit limit excludes account IDs.
 var settings = regexp.MustCompile(`^(-?[0-9]{1,9}(\.[0-9]+)?|(?i:true|false))$`)
 
-// jobName returns the rest of a description that starts with prefix, or "".
+// jobName returns the rest of a description that starts with the prefix, or "" for any other
+// description.
 func jobName(description any, prefix string) string {
 	if name, is := strings.CutPrefix(literal[string](description), prefix); is {
 		return name
@@ -335,8 +336,8 @@ func tableNames(tables map[string]table) map[string]string {
 	return names
 }
 
-// tableOf returns the table that value refers to, or "". The value can be a reference or a
-// copy of the table's TableName expression.
+// tableOf returns the table that a value refers to, or "" if there is none. The value can be a
+// reference or a copy of the table's TableName expression.
 func tableOf(value any, tables map[string]table, names map[string]string) string {
 	if name := names[resourceID(value)]; name != "" {
 		return name
@@ -355,7 +356,8 @@ func literal[T any](value any) T {
 	return v
 }
 
-// resourceID returns the logical ID in a reference to a resource's name or ARN, or "".
+// resourceID returns the logical ID in a reference to a resource's name or ARN, or "" for any
+// other value.
 func resourceID(value any) string {
 	expression := literal[map[string]any](value)
 	if at := literal[[]any](expression["Fn::GetAtt"]); len(at) == 2 && at[1] == "Arn" {

@@ -20,11 +20,11 @@ type Trigger struct {
 	Scheduler bool   // false for a rule
 	Schedule  string // empty if it cannot be resolved
 	TimeZone  string
-	Off       error // why the schedule does not fire locally, or nil
+	Off       error // why the schedule does not fire locally, or nil if it fires
 
 	Input    string            // empty for the default event
 	Paths    map[string]string // if not nil, Input is the template of an input transformer
-	InputErr error             // why the input is unknown, or nil
+	InputErr error             // why the input is unknown, or nil if it is known
 }
 
 // ErrDisabled is the [Trigger.Off] of a schedule that the template disables.

@@ -22,7 +22,7 @@ const KeyStopped = "stop"
 // [Store.Change], without holding the lock.
 type Chain struct {
 	Within    time.Duration // the job's FinishWithin
-	StoppedBy string        // the operator who stopped the chain, or ""
+	StoppedBy string        // the operator who stopped the chain; empty unless it is stopped
 
 	// The other fields apply only while After is the last completed tick.
 	After      time.Time
@@ -104,8 +104,8 @@ func ReadProgress(item lockkit.Item, now time.Time) (Progress, error) {
 	return p, errors.Join(errs[:]...)
 }
 
-// Unfinished returns the tick to continue, or zero. A cursor alone does not start a chain,
-// because `exec` also leaves cursors.
+// Unfinished returns the tick to continue, or zero if no tick is queued or open. A cursor alone
+// does not start a chain, because `exec` also leaves cursors.
 func (p Progress) Unfinished() time.Time {
 	if !p.Pending.After(p.Done) && !p.Cursor.IsOpen() {
 		return time.Time{}
@@ -141,7 +141,7 @@ func (p Progress) deadlineFrom(start time.Time) time.Time {
 	return start.Add(p.Chain.Within)
 }
 
-// Record queues tick if it is the newest so far. If any tick is unfinished, it also starts the
+// Record queues a tick if it is the newest so far. If any tick is unfinished, it also starts the
 // FinishWithin period unless that period has already started.
 func (p *Progress) Record(tick time.Time, within time.Duration, now time.Time) {
 	now = now.UTC().Truncate(time.Millisecond)

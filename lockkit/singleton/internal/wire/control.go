@@ -52,7 +52,7 @@ func (p Pause) Value() types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: m}
 }
 
-// Paused decodes the paused attribute and reports whether it blocks runs at time now. It
+// Paused decodes the paused attribute and reports whether it blocks runs at the given time. It
 // matches the acquire's condition: only an absent or expired pause allows runs. A malformed
 // pause blocks runs, and Paused returns its readable fields with an error.
 func Paused(v types.AttributeValue, now time.Time) (p Pause, on bool, err error) {

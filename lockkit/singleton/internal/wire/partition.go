@@ -89,13 +89,13 @@ func (c *Cursor) decodeOpen(m lockkit.Item) (err error) {
 	return nil
 }
 
-// Completed reports whether a partition's item shows that it has completed tick.
+// Completed reports whether a partition's item shows that it has completed the tick.
 func Completed(item lockkit.Item, tick time.Time) bool {
 	done, err := DoneTick(item)
 	return err == nil && !done.Before(tick)
 }
 
-// NoteDone adds a partition to [Open.Done], unless tick is no longer open.
+// NoteDone adds a partition to [Open.Done], unless the tick is no longer open.
 func (s Store) NoteDone(ctx context.Context, name string, tick time.Time, partition int) error {
 	key, err := s.Locks.Key(name)
 	if err != nil {
@@ -110,8 +110,8 @@ func (s Store) NoteDone(ctx context.Context, name string, tick time.Time, partit
 	return err
 }
 
-// EachPartition calls do for partitions 0 to n-1, several at a time. It waits for all calls and
-// returns the error of the lowest partition that failed.
+// EachPartition calls the given function for partitions 0 to n-1, several at a time. It waits
+// for all calls and returns the error of the lowest partition that failed.
 func EachPartition(n int, do func(partition int) error) error {
 	const workers = 16
 	errs := make([]error, n)

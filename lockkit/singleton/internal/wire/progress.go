@@ -12,7 +12,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// DoneTick returns the last completed tick, or zero.
+// DoneTick returns the last completed tick, or zero if there is none.
 func DoneTick(item lockkit.Item) (time.Time, error) {
 	return tick(item, lockkit.AttrTick, "to reset the job's progress")
 }
@@ -23,8 +23,8 @@ func Start(item lockkit.Item) (time.Time, error) {
 	return tick(item, lockkit.AttrStart, "to derive the first interval from the next tick")
 }
 
-// PendingTick returns the queued tick, or zero. The tick may already be completed, so callers
-// must compare it with the last completed tick.
+// PendingTick returns the queued tick, or zero if the queue is empty. The tick may already be
+// completed, so callers must compare it with the last completed tick.
 func PendingTick(item lockkit.Item) (time.Time, error) {
 	return tick(item, lockkit.AttrPending, "to drop the queued tick")
 }

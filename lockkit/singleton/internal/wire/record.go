@@ -118,7 +118,7 @@ func (r Record) value(queues bool) types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: m}
 }
 
-// ReadRecord decodes a record. ok is false if the attribute is absent or is not a record.
+// ReadRecord decodes a record. It reports false if the attribute is absent or is not a record.
 func ReadRecord(v types.AttributeValue) (r Record, ok bool) {
 	m, ok := v.(*types.AttributeValueMemberM)
 	if !ok {

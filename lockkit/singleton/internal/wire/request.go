@@ -94,8 +94,8 @@ func (s Store) read(ctx context.Context, key lockkit.Item) (item lockkit.Item, e
 	return item, err
 }
 
-// send calls request and retries transient errors. unanswered reports whether a failed attempt
-// may have been applied.
+// send calls the request function and retries transient errors. The uncertain result reports
+// whether a failed attempt may have been applied.
 func send(ctx context.Context, timeout time.Duration, request func(ctx context.Context) error) (uncertain bool, err error) {
 	attempts := 0
 	wait.Retry(ctx, 100*time.Millisecond, func() (done bool) {

@@ -36,9 +36,9 @@ func (s Store) Get(ctx context.Context, name string) (lockkit.Item, error) {
 	return item, err
 }
 
-// Swap writes the attributes in set, provided that those attributes and the last completed
-// tick are the same as in seen. Otherwise it returns [ErrConflict]. It creates the item if
-// necessary.
+// Swap writes the attributes in the set argument. It returns [ErrConflict] if one of those
+// attributes or the last completed tick has changed since the caller read the seen item. It
+// creates the item if necessary.
 func (s Store) Swap(ctx context.Context, name string, seen, set lockkit.Item) error {
 	key, err := s.Locks.Key(name)
 	if err != nil {
@@ -76,9 +76,9 @@ func (s Store) Swap(ctx context.Context, name string, seen, set lockkit.Item) er
 	return nil
 }
 
-// Change reads a job's progress and passes it to change, along with any error from
-// [ReadProgress]. If change modifies the chain or the pending tick, Change stores both. After
-// a conflict it starts again.
+// Change reads a job's progress and passes it to the callback, along with any error from
+// [ReadProgress]. If the callback modifies the chain or the pending tick, Change stores both.
+// After a conflict it starts again.
 func (s Store) Change(ctx context.Context, name string, change func(p *Progress, invalid error) error) (Progress, error) {
 	const attempts = 10
 	for range attempts {

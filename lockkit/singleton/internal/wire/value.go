@@ -54,7 +54,7 @@ func readTime(v types.AttributeValue) time.Time {
 }
 
 // readExpiry decodes the expiry time of a pause. It rounds fractions up to the next millisecond
-// to match DynamoDB's numeric comparison. ok is false if v is not a number.
+// to match DynamoDB's numeric comparison. It reports false if v is not a number.
 func readExpiry(v types.AttributeValue) (at time.Time, ok bool) {
 	n, ok := v.(*types.AttributeValueMemberN)
 	if !ok {
