@@ -24,7 +24,7 @@ func newCheck(t *target) *cobra.Command {
 		Short: "verify a deployment in your AWS account",
 		Long: `Verifies a deployed stack with real AWS requests. It takes a few minutes, costs
 less than a cent and does not change job state. It deletes its temporary
-resources when it finishes, or on the next run after a crash.
+resources when it finishes. If it crashes, the next check deletes them.
 
 Each result is "held" (passed), "broken" (failed) or "not tried" (skipped). The
 exit code is 1 if a check fails. It is 2 if no check could run, or if throttling

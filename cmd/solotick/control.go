@@ -80,7 +80,7 @@ func newResume(t *target) *cobra.Command {
 		Short: "resume a paused job",
 		Long: `Resumes a job, regardless of who paused it, and shows the interval that its next
 run will process. To undo "pause --all" without resuming jobs that were paused
-earlier, pass the same --reason.
+earlier, pass --all and the --reason that you gave to that pause command.
 
 If the job sets FinishWithin, this command also continues an unfinished tick
 from its last checkpoint, even if the job is not paused.`,
@@ -172,10 +172,10 @@ func newRelease(t *target) *cobra.Command {
 		Long: `Releases the lock of a crashed run, so that the next run does not have to wait
 for the lease to expire.
 
-If the last heartbeat is more recent than half the lease duration, the run may
-still be alive, and --force is required. A live run continues until its next
-heartbeat. Its writes are rejected only by resources that check the fencing
-token.`,
+If the last heartbeat is less than half a lease duration old, the run may still
+be alive, and --force is required. After a forced release, a live run continues
+until its next heartbeat. Its writes are rejected only by resources that check
+the fencing token.`,
 		Args: oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if reason == "" {

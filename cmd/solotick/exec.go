@@ -39,15 +39,20 @@ The command receives these environment variables:
 The fenced endpoint accepts writes only while the run holds the lock. A
 transaction sent to $SOLOTICK_RUN/commit also completes the tick, so the
 transaction is applied exactly once. "--fence dynamodb" points all of the
-command's DynamoDB clients at this endpoint. Writes that cannot be fenced fail
-unless you allow them, as in "--fence dynamodb,ReturnValues".
+command's DynamoDB clients at this endpoint.
+
+Some writes cannot be fenced, such as writes that set ReturnValues. They fail
+with an error that names an exemption. To allow them without fencing, append the
+exemption after a comma: "--fence dynamodb,ReturnValues".
 
 Ctrl-C and SIGTERM stop the run. If the run loses its lease, the command is
-killed immediately (exit code 137). Outside a terminal, its child processes are
-killed when the command exits or solotick is killed, unless they call setsid.
+killed immediately (exit code 137). If solotick is not running in a terminal,
+the command's child processes are killed when the command exits or solotick is
+killed. A child that calls setsid is not killed.
 
-After a crash, the next run waits for one lease duration and takes over. Runs
-for other ticks are skipped until half the lease has passed without a heartbeat.`,
+After a crash, the next run waits for one lease duration and takes over.
+However, a run for a different tick is skipped if the crashed run's last
+heartbeat is less than half a lease duration old.`,
 		Example: `  solotick --table locks exec backup -- ./backup.sh /srv
   # In a crontab shared by several machines:
   */30 * * * * solotick --table locks exec backup --tick now -- /srv/backup.sh

@@ -62,8 +62,8 @@ func newStatus(t *target) *cobra.Command {
 number of dead letters. Specify a single job to see full details.
 
 The state "silent" means that the holder has missed a heartbeat. The state
-"dead" means that its lease has expired or it is known to have crashed. The next
-run then waits for one lease duration and takes over.
+"dead" means that the holder's lease has expired or the holder is known to have
+crashed. The next run then waits for one lease duration and takes over.
 
 With --table, solotick scans the table for similar names if a job is not found.
 The scan costs at most 128 read units.`,
@@ -139,8 +139,8 @@ func newHistory(t *target) *cobra.Command {
 TIME column shows when the run ended.
 
 --from, --to and --limit select runs by tick rather than by end time, and --json
-sorts by tick. A rerun may appear out of order if its tick is more than %d
-entries back.
+sorts by tick. A rerun may appear out of order if more than %d entries have a
+newer tick.
 
 The history is built from the events that runs publish. If an event is lost, its
 run is not listed. "solotick status" always shows the last run.`, operator.SortWindow),

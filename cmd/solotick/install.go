@@ -31,8 +31,11 @@ func newInstall(t *target) *cobra.Command {
 		Use:   "install",
 		Short: "deploy or upgrade the shared stack in an account and Region",
 		Long: `Deploys a shared stack that turns existing scheduled functions into jobs, and
-prints the settings to add to each function. It first uses a temporary function
-to test the lock policy, the IAM policy that grants access to the lock table.
+prints the settings to add to each function.
+
+The stack includes an IAM policy that gives your functions access to the lock
+table. Before deploying, the command tests this "lock policy" from a temporary
+Lambda function.
 
 Run the command again to upgrade, or to resume after an interruption. If you
 omit a flag, the installed setting is kept.`,
@@ -136,8 +139,9 @@ func newUninstall(t *target) *cobra.Command {
 		Use:   "uninstall",
 		Short: "delete the shared stack, but keep the lock table",
 		Long: `Deletes the shared stack, its layer versions and its code bucket. It fails if a
-function or alias still uses the solotick layer, or if the lock policy is still
-attached to a role. The lock table is kept, and a later installation reuses it.`,
+function or alias still uses the solotick layer, or if solotick's IAM policy is
+still attached to a role. The lock table is kept, and a later installation
+reuses it.`,
 		Example: "  solotick uninstall --region eu-west-1",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -30,9 +30,9 @@ response.
 Specify the job by name, or by package, such as ./x or example.com/x.
 ` + aboutRepository + `
 
-EVENT is JSON, a file path, or the name of a sample in events/testdata. The
-default is the event for the job's most recent tick. A sample's time is replaced
-with that tick.
+EVENT is JSON, a file path, or the name of a sample event in ./events/testdata.
+The default is the event for the job's most recent tick. A sample's time is
+replaced with that tick.
 
 --from and --to run every tick in a past or future date range, in order, and
 stop at the first tick that does not complete.

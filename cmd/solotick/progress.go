@@ -25,9 +25,9 @@ func newProgress(t *target) *cobra.Command {
 		Use:   "progress JOB --reason TEXT",
 		Short: "edit a job's cursor, skip a tick, or copy another job's progress",
 		Long: `Edits a job's saved progress: its last completed tick and its cursor, the
-position from which an unfinished tick resumes. Use it if a bad item or an
-outdated cursor makes every run fail, or if you rename a job.
-"solotick status JOB" shows the current values.
+position from which an unfinished tick resumes. Use this command if a bad item
+or an outdated cursor makes every run fail, or if you rename a job. To see the
+current values, run "solotick status JOB".
 
 The command fails if a run holds the job's lock. It works even if the job is
 paused. The history records your name and the reason.`,

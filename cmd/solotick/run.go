@@ -35,8 +35,10 @@ tick that does not complete.
 
 Without --tick or --from, the run has no interval to process and completes no
 tick. The handler's tick is then the zero time in Go and null in other
-languages. An adopted function instead receives its usual schedule event, with
-the current time unless you select a tick.`,
+languages.
+
+An adopted function always receives its usual schedule event. The event's time
+is the tick that you select, or the current time by default.`,
 		Example: "  solotick run nightly-report --tick 02:00\n  solotick run nightly-report --from '2026-12-01 02:00' --to '2026-12-07 02:00' --force",
 		Args:    oneJob, ValidArgsFunction: t.jobNames,
 		RunE: func(cmd *cobra.Command, args []string) error {

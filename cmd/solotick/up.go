@@ -20,8 +20,10 @@ import (
 )
 
 const aboutUp = `solotick up runs jobs locally until Ctrl-C. It emulates Lambda, Scheduler and
-DynamoDB, and serves a web UI for watching runs and injecting faults. To use
-other commands with it, set AWS_ENDPOINT_URL to its URL and pass --stack local.
+DynamoDB, and serves a web UI for watching runs and injecting faults.
+
+To use commands such as "solotick status" on these local jobs, set
+AWS_ENDPOINT_URL to the web UI's URL and pass --stack local.
 
 PACKAGE defaults to ./... in the current directory. Saved code changes apply to
 the next run, and tables persist between sessions. If the output is not a

@@ -22,7 +22,7 @@ type Scanned struct {
 	Problems []discovery.Problem `json:"problems,omitempty" doc:"problems found, each with the fields code, text and warning"`
 	// Inputs is separate from Problems because inputs may be sensitive, and problems also appear
 	// in the check reports that users share.
-	Inputs string `json:"suggested_inputs,omitempty" doc:"SOLOTICK_INPUTS value that also locks the undeclared constant inputs"`
+	Inputs string `json:"suggested_inputs,omitempty" doc:"SOLOTICK_INPUTS value to set so that the function's constant inputs run under the lock"`
 }
 
 // ScannedTrigger is a trigger and the guarantee that the wrapper gives its events.

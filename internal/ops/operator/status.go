@@ -33,7 +33,7 @@ type Status struct {
 	LeaseMS     int64          `json:"lease_ms,omitempty" doc:"lease duration in milliseconds"`
 	RunningTick time.Time      `json:"runs_tick,omitzero" doc:"the tick that the holder is running"`
 	Done        time.Time      `json:"done_tick,omitzero" doc:"the last completed tick"`
-	Gap         *control.Gap   `json:"gap,omitempty" doc:"most recent interval that no run processed; its from field is omitted if the gap precedes the first run"`
+	Gap         *control.Gap   `json:"gap,omitempty" doc:"most recent interval that no run processed; the start time is omitted if the gap precedes the first run"`
 	QueuedTick  time.Time      `json:"queued_tick,omitzero" doc:"the tick waiting for the lock"`
 	Last        string         `json:"last_outcome,omitempty" doc:"previous run's outcome"`
 	Error       string         `json:"last_error,omitempty" doc:"previous run's error"`

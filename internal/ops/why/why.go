@@ -100,7 +100,7 @@ type Diagnosis struct {
 	Next    string    `json:"next" doc:"suggested next step"`
 	Command Command   `json:"command,omitzero" doc:"the command for the next step"`
 	Notes   []string  `json:"notes,omitempty" doc:"additional information, such as manual runs or data that could not be read"`
-	Also    []Step    `json:"also,omitempty" doc:"additional steps, each with the fields text and command"`
+	Also    []Step    `json:"also,omitempty" doc:"additional steps, each with a description (text) and a command"`
 	Near    []string  `json:"near,omitzero" doc:"similar job names, if the job was not found with --table"`
 
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`

@@ -80,7 +80,7 @@ func TestPolicyCostTable(t *testing.T) {
 		rows = append(rows, fmt.Sprintf("| `%s` | %s | `%s` | %g | %.1f s | $%.2f | $%.2f |",
 			o.Policy, o.Holder, o.Outcome, o.Requests.Median, wait, units, wait*job.DefaultMemoryMB/1024*gbSecond))
 	}
-	checkTable(t, "policies", "| Policy | Holder | Outcome | Requests | Wait | DynamoDB cost per million | Wait cost per million |", rows...)
+	checkTable(t, "policies", "| Policy | Holder | Outcome | Requests | Wait | DynamoDB cost per million runs | Lambda cost of waiting, per million runs |", rows...)
 }
 
 func TestMonthlyCostTable(t *testing.T) {
@@ -101,7 +101,7 @@ func TestMonthlyCostTable(t *testing.T) {
 		history := millions * 2 * storedEvent
 		rows = append(rows, fmt.Sprintf("| %s | %d | %g s | %d MB | $%.3f | $%.3f | $%.3f | $%.3f |", j.Name, n, j.duration.Seconds(), j.MemoryMB, lock, function, history, lock+function+history))
 	}
-	checkTable(t, "month", "| Sample job | Ticks | Duration | Memory | Lock | Function | Events and history | Total |", rows...)
+	checkTable(t, "month", "| Sample job | Ticks per month | Assumed run time | Memory | Lock cost | Lambda cost | Event and history cost | Monthly total |", rows...)
 }
 
 // ticks returns the number of ticks in 30 days.

@@ -25,5 +25,5 @@ func TestLargeScanTable(t *testing.T) {
 			partitions, (seconds+runs)/3600, runs*partitions, partitions*2*pageSize/pageSeconds,
 			items, pages*4*writeUnit, pages*pageSeconds*memoryGB*gbSecond, runs*partitions*continuation/1e6))
 	}
-	checkTableIn(t, "docs/long-jobs.md", "scan", "| Partitions | Time | Invocations | Write units per second | Your items | Checkpoints | Lambda | Continuations |", rows...)
+	checkTableIn(t, "docs/long-jobs.md", "scan", "| Partitions | Total time | Invocations | Write units per second | Item read and write cost | Checkpoint cost | Lambda cost | Continuation cost |", rows...)
 }

@@ -40,7 +40,7 @@ func TestObserverCostTable(t *testing.T) {
 		rate := w.lock.reads + w.observer.reads
 
 		checks := float64(30*24*time.Hour/overdue.Every) / 1e6
-		checkTable(t, "observer", "| Every ten minutes | Cost per month |",
+		checkTable(t, "observer", "| Usage per check | Cost per month |",
 			fmt.Sprintf("| one 0.1-second invocation for all jobs | $%.3f |", checks*(invocation+0.1*job.DefaultMemoryMB/1024*gbSecond)),
 			fmt.Sprintf("| %g read units per `cron` job | $%.3f |", cron, checks*cron*readUnit),
 			fmt.Sprintf("| %g read units per `rate` job | $%.3f |", rate, checks*rate*readUnit),

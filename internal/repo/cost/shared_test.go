@@ -31,7 +31,7 @@ func TestSharedMonitoringTable(t *testing.T) {
 		discoveryTime = 4 * observerTime // one request per trigger, at 25 per second
 		arn           = "arn:aws:lambda:eu-central-1:111122223333:function:"
 	)
-	rows := []string{"| lock writes |", "| events, observer time and history writes |", "| history storage and backups |", "| checks and discovery |", "| the `run ended` log line |", "| total |"}
+	rows := []string{"| lock writes |", "| events, observer time and history writes |", "| history storage and backups |", "| the observer's missed-tick checks and job discovery |", "| the `run ended` log line |", "| total |"}
 	for _, c := range []struct {
 		label, name string
 		discovery   float64
@@ -73,7 +73,7 @@ func TestSharedMonitoringTable(t *testing.T) {
 			}
 		})
 	}
-	checkTable(t, "shared", "| Every five minutes | Go job | Adopted function |", rows...)
+	checkTable(t, "shared", "| Item | Monthly cost of a Go job | Monthly cost of an adopted function |", rows...)
 }
 
 // readsPerCheck returns the read units that the observer needs to check a job with a rate.

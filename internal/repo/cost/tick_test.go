@@ -125,7 +125,7 @@ func TestTickCostTable(t *testing.T) {
 		}
 		row("paused", w.tick(next(), singleton.Paused, nothing))
 		row("expired", w.tick(due.Add(-2*time.Hour), singleton.Expired, nothing))
-		checkTable(t, "tick", "| Outcome | Lock requests | Write units | Events | Lock cost per million | Event cost per million |", rows...)
+		checkTable(t, "tick", "| Outcome | Lock requests | Write units | Events | Lock cost per million ticks | Event cost per million ticks |", rows...)
 	})
 }
 
