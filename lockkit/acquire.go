@@ -241,8 +241,7 @@ func (a *acquisition) read(ctx context.Context) error {
 const maxRejections = 5
 
 // write sends the conditional write that acquires the lock. The write succeeds if the lock is
-// free. If the takeover argument is true, it also succeeds if the observed holder has not
-// renewed.
+// free. With takeover set, the write can also replace an observed holder that has not renewed.
 func (a *acquisition) write(ctx context.Context, takeover bool) error {
 	if a.rejections > maxRejections {
 		return errors.New("the lock is available, but DynamoDB rejects every acquire: the Extension's Refuse method must return an error when its condition fails")

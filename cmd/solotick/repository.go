@@ -55,7 +55,7 @@ func (r *repository) bind(cmd *cobra.Command) {
 	flags.BoolVar(&r.project.Debug, "debug", false, "build for debugging; the lease and timeout do not expire at a breakpoint")
 	flags.StringArrayVar(&r.project.Commands, "command", nil, "start a non-Go job's Lambda runtime client, as `JOB=COMMAND`; JOB is a job name or a settings file; repeatable")
 	flags.BoolVar(&r.project.KeepEvent, "keep-event", false, "with --command, pass the schedule's event and the handler's response through unchanged")
-	flags.StringArrayVar(&r.project.Parameters, "parameter", nil, "set a template parameter, resource reference or attribute, as `NAME=VALUE`; repeatable")
+	flags.StringArrayVar(&r.project.Parameters, "parameter", nil, "value of a Ref or GetAtt in the template, as `NAME=VALUE`, such as Stage=dev or Queue.Arn=ARN; repeatable")
 	flags.StringVar(&r.project.PrebuiltDir, "functions", "", "`directory` of prebuilt <job>/bootstrap executables")
 }
 

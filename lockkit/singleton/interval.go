@@ -227,6 +227,6 @@ func checkAhead(attr string, tick, now time.Time, fix string) error {
 	if tick.Sub(now) <= events.MaxAhead {
 		return nil
 	}
-	return fmt.Errorf("singleton: lock attribute %s has tick %s, expected at most %s in the future: %s",
+	return fmt.Errorf("singleton: invalid lock attribute %s: tick %s is more than %s in the future: %s",
 		attr, tick.Format(time.RFC3339Nano), events.MaxAhead, fix)
 }

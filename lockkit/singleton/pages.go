@@ -191,8 +191,8 @@ func unexportedField(t reflect.Type, seen map[reflect.Type]bool) string {
 	return ""
 }
 
-// Key is a DynamoDB key for use as a cursor of [Pages], or as a field of one. It is assignable
-// to ExclusiveStartKey and from LastEvaluatedKey.
+// Key is a DynamoDB key. Use it as the cursor for [Pages], or as a field in a cursor struct.
+// It is assignable to ExclusiveStartKey and from LastEvaluatedKey.
 type Key map[string]types.AttributeValue
 
 // MarshalJSON encodes the key in DynamoDB's JSON format.

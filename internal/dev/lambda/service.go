@@ -265,7 +265,7 @@ func (s *Service) Idle(ctx context.Context) error {
 	case <-seen:
 		return nil
 	case <-ctx.Done():
-		return fmt.Errorf("lambda: wait until idle: the observer has unprocessed events: %w", context.Cause(ctx))
+		return fmt.Errorf("lambda: wait until idle: the event callback has unprocessed events: %w", context.Cause(ctx))
 	case <-s.closing:
 		return fmt.Errorf("lambda: wait until idle: %w", ErrClosed)
 	}

@@ -193,7 +193,7 @@ func (p *Playground) simulateTick(ctx, stoppable context.Context, job string, be
 		case run.Outcome == string(singleton.Completed):
 			return nil
 		case run.Outcome == string(singleton.Continued):
-			return fmt.Errorf("%w before FinishWithin ended (%s)", ErrIncomplete, p.job(job).Spec.FinishWithin)
+			return fmt.Errorf("%w within the FinishWithin limit of %s", ErrIncomplete, p.job(job).Spec.FinishWithin)
 		case run.Outcome != string(singleton.OutOfTime) || p.job(job).Spec.FinishWithin > 0:
 			return fmt.Errorf("%w (%s): %s", ErrIncomplete, run.Badge.Text, run.Why)
 		case retries == p.job(job).Spec.Retries:
