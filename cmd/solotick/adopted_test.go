@@ -123,7 +123,8 @@ func TestAdoptedFunctionByName(t *testing.T) {
 	w.wantCalls(1)
 	w.want(exitOK, "run report --force --yes --json --tick "+due, `"outcome":"completed"`, `"response":{"outcome":"mine"}`, `"token":`)
 	w.want(exitOK, "run report", "report tick ")
-	w.wantCalls(2)
+	w.want(exitOK, "run report", "report tick ") // starts in the second of the previous tick
+	w.wantCalls(3)
 	if strings.Contains(w.out, "arn:") {
 		t.Errorf("the output has a lock name: %s", w.out)
 	}

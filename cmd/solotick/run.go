@@ -171,7 +171,7 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 			return err
 		}
 	} else {
-		if tick.IsZero() && !client.IsInstallation() && (ran.Done() || ran.Error != "") {
+		if tick.IsZero() && !client.IsAdopted(j) && (ran.Done() || ran.Error != "") {
 			t.screen().Println("This run had no interval, so it completed no tick. To process the work that is due, add --tick now.")
 		}
 		zone := operator.Zone(j)

@@ -41,7 +41,7 @@ func (s Source) event(due time.Time, idPrefix string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("invalid trigger %q: %w", s.ARN, err)
 	}
-	at := due.UTC().Format(time.RFC3339Nano) // has a fraction only in accelerated or manual runs
+	at := due.UTC().Format(time.RFC3339) // AWS sends whole seconds, and handlers rely on that format
 	sum := sha256.Sum256([]byte(s.ARN + at))
 	id := idPrefix + fmt.Sprintf("%x-%x-%x-%x-%x", sum[:4], sum[4:6], sum[6:8], sum[8:10], sum[10:16])[len(idPrefix):]
 	event := map[string]any{

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"strings"
 	"time"
 
 	"github.com/solotick/solotick/events"
@@ -16,17 +15,22 @@ import (
 
 // commandTarget returns the function name that the manifest lists for the job.
 func (j *deployedJob) commandTarget() string {
-	if j.Adopted() != nil {
-		return j.function + trigger.LocalAlias
+	a := j.Adopted()
+	if a == nil {
+		return j.function
 	}
-	return j.function
+	if event, _ := a.Config.Predict(a.Trigger.Source()); event.Guarantee == trigger.OneAtATime {
+		return j.function + trigger.LocalTicklessAlias
+	}
+	return j.function + trigger.LocalAlias
 }
 
 // functions serves the Lambda API of the local account.
 type functions struct{ *Playground }
 
 func (f functions) DeadLetters(function string) []lambda.DeadLetter {
-	return f.Lambda.DeadLetters(strings.TrimSuffix(function, trigger.LocalAlias))
+	function, _ = trigger.CutLocalAlias(function)
+	return f.Lambda.DeadLetters(function)
 }
 
 // receiver maps the name of a function with several schedules to the local function of the
@@ -45,7 +49,7 @@ func (f functions) receiver(function string, payload []byte) string {
 }
 
 func (f functions) Invoke(ctx context.Context, function string, payload []byte) (lambda.Result, error) {
-	function, aliased := strings.CutSuffix(function, trigger.LocalAlias)
+	function, aliased := trigger.CutLocalAlias(function)
 	j := f.job(f.jobs().jobOf[function])
 	if !aliased || j == nil {
 		return f.Lambda.Invoke(ctx, f.receiver(function, payload), payload)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/solotick/solotick/events"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/describe"
 	"github.com/solotick/solotick/internal/dev/endpoint"
 	"github.com/solotick/solotick/internal/dev/lambda"
@@ -255,8 +256,14 @@ func (p *Playground) Deliver(job string, due time.Time, copies int) ([]string, e
 
 // deliverNow sends a tick that is due now. The tick is marked as manual, so that it is not
 // used to infer the schedule's due times.
-func (p *Playground) deliverNow(job string, copies int) error {
-	_, err := p.deliver(job, events.Tick{Time: time.Now(), Source: events.KindManual}, copies)
+func (p *Playground) deliverNow(ctx context.Context, job string, copies int) (err error) {
+	now := time.Now()
+	if p.job(job).Adopted() != nil {
+		if now, err = trigger.AwaitTick(ctx, now); err != nil {
+			return err
+		}
+	}
+	_, err = p.deliver(job, events.Tick{Time: now, Source: events.KindManual}, copies)
 	return err
 }
 

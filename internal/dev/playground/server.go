@@ -102,11 +102,11 @@ func (p *Playground) do(ctx context.Context, a page.Action) error {
 	onJob := map[string]func() error{
 		"deliver": func() error {
 			p.Board.AddLine(a.Job, "you", "delivering a tick")
-			return p.deliverNow(a.Job, 1)
+			return p.deliverNow(ctx, a.Job, 1)
 		},
 		"twice": func() error {
 			p.Board.AddLine(a.Job, "you", "delivering the same tick twice concurrently")
-			return p.deliverNow(a.Job, 2)
+			return p.deliverNow(ctx, a.Job, 2)
 		},
 		"pause":  func() error { return p.pause(ctx, a.Job) },
 		"resume": func() error { return p.resume(ctx, a.Job) },

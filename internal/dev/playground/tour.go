@@ -78,7 +78,7 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 	}
 	wait.For(ctx, time.Second) // give the user time to read
 	step(2)
-	if err := p.deliverNow(job, 1); err != nil {
+	if err := p.deliverNow(ctx, job, 1); err != nil {
 		return err
 	}
 	next, err := p.Board.Await(ctx, func(r board.Run) bool {
@@ -105,7 +105,7 @@ func (p *Playground) runTour(ctx context.Context, job string, step func(int)) er
 // runUntilWrite delivers a tick and returns its run once a write has been intercepted.
 func (p *Playground) runUntilWrite(ctx context.Context, job string, write *endpoint.Hold) (board.Run, error) {
 	delivered := time.Now().UnixMilli()
-	if err := p.deliverNow(job, 1); err != nil {
+	if err := p.deliverNow(ctx, job, 1); err != nil {
 		return board.Run{}, err
 	}
 	run, err := p.Board.Await(ctx, func(r board.Run) bool { return r.Job == job && r.Began >= delivered && r.Acquired != 0 })

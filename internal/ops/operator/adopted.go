@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/solotick/solotick/events"
 	"github.com/solotick/solotick/events/history"
 	"github.com/solotick/solotick/internal/deployed/discovery"
+	"github.com/solotick/solotick/internal/deployed/trigger"
 	"github.com/solotick/solotick/internal/ops/why"
 	"github.com/solotick/solotick/lockkit/singleton"
 	"github.com/solotick/solotick/lockkit/singleton/control"
@@ -27,7 +29,7 @@ func (c *Client) invokeAdopted(ctx context.Context, j manifest.Job, a discovery.
 	if err != nil {
 		return Ran{}, err
 	}
-	tick.Time = cmp.Or(c.deliveredTick(ctx, a, before, tick.Time), c.Now().Truncate(time.Second))
+	tick.Time = cmp.Or(c.deliveredTick(ctx, a, before, tick.Time), c.Now())
 	input, err := a.Payload(tick)
 	if err != nil {
 		return Ran{}, err
@@ -49,6 +51,28 @@ func (c *Client) invokeAdopted(ctx context.Context, j manifest.Job, a discovery.
 	ran := out.result()
 	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick.Time, out.Warning, out.RequestID
 	return ran, err
+}
+
+// IsAdopted reports whether the job keeps its own trigger, on AWS or under `solotick up`.
+func (c *Client) IsAdopted(j manifest.Job) bool {
+	_, ok := c.adopted[j.Spec.Name]
+	return ok || adoptedLocally(j)
+}
+
+// tickless reports whether the job's trigger sends an input without a tick.
+func (c *Client) tickless(j manifest.Job) bool {
+	return c.adopted[j.Spec.Name].Tickless() || strings.HasSuffix(j.Function, trigger.LocalTicklessAlias)
+}
+
+// manualTick returns the tick of a manual run. A scheduled event always has a time in whole seconds.
+func (c *Client) manualTick(ctx context.Context, j manifest.Job, requested time.Time) (time.Time, error) {
+	switch {
+	case !c.IsAdopted(j) || c.tickless(j):
+		return requested, nil
+	case requested.IsZero():
+		return trigger.AwaitTick(ctx, c.Now())
+	}
+	return requested.Truncate(time.Second), nil
 }
 
 // CheckTicks returns an error if a manual run of the job cannot select a tick.

@@ -189,7 +189,10 @@ func (c *Client) Jobs(names ...string) ([]manifest.Job, error) {
 }
 
 // adoptedLocally reports whether the job is a trigger of a function that `solotick up` runs.
-func adoptedLocally(j manifest.Job) bool { return strings.HasSuffix(j.Function, trigger.LocalAlias) }
+func adoptedLocally(j manifest.Job) bool {
+	_, found := trigger.CutLocalAlias(j.Function)
+	return found
+}
 
 // Job returns the job with this name.
 func (c *Client) Job(name string) (manifest.Job, error) {

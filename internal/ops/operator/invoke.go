@@ -101,6 +101,10 @@ func (c *Client) send(ctx context.Context, j manifest.Job, input []byte) (Invoca
 // Invoke runs a job's deployed function synchronously and records who requested the run. The
 // tick may be zero. A failed run is reported in Ran. After an error, the outcome is unknown.
 func (c *Client) Invoke(ctx context.Context, j manifest.Job, tick time.Time, force bool, by, reason string) (Ran, error) {
+	tick, err := c.manualTick(ctx, j, tick)
+	if err != nil {
+		return Ran{}, err
+	}
 	requested := events.Tick{Time: tick, Source: events.KindManual, Force: force}
 	if a, ok := c.adopted[j.Spec.Name]; ok {
 		return c.invokeAdopted(ctx, j, a, requested, by, reason)
