@@ -60,12 +60,15 @@ func newInvoke(t *target) *cobra.Command {
 		Long:    aboutInvoke,
 		Example: "  solotick invoke invoice-reminder\n  solotick invoke ./functions/report '{\"tick\": \"2026-12-01T01:00:00Z\"}'\n  solotick invoke invoice-reminder --from 2026-01-01 --to 2026-12-31\n  solotick invoke invoice-reminder --crash",
 		Args: func(_ *cobra.Command, args []string) error {
-			if len(args) < 1 || len(args) > 2 {
+			if len(args) > 2 {
 				return fmt.Errorf("expected a job and an optional event, got %d arguments: put JSON in single quotes", len(args))
 			}
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return r.missingJob(cmd)
+			}
 			event := ""
 			if len(args) > 1 {
 				event = args[1]
@@ -128,6 +131,27 @@ func newInvoke(t *target) *cobra.Command {
 	timeFlag(cmd.Flags(), &dates.To, "to", "with --from, run ticks up to and including this `time` (default: today)")
 	cmd.Flags().BoolVar(&crash, "crash", false, "test crash recovery")
 	return cmd
+}
+
+// missingJob returns the error for a command line without a job. It lists the local jobs.
+func (r *repository) missingJob(cmd *cobra.Command) error {
+	missing := errors.New("expected a job, got 0 arguments")
+	if cmd.Flags().Changed("stack") {
+		return missing
+	}
+	if err := r.check(cmd); err != nil {
+		return errors.Join(missing, err)
+	}
+	r.profile = "" // listing jobs needs no credentials
+	o, err := r.load(cmd.Context())
+	if err != nil {
+		return errors.Join(missing, err)
+	}
+	names := make([]string, len(o.Functions))
+	for i, f := range o.Functions {
+		names[i] = f.Spec.Name
+	}
+	return errors.Join(fmt.Errorf("%w; available: %s", missing, strings.Join(names, ", ")), o.Close())
 }
 
 // checkCrash rejects options that conflict with --crash. It also shortens the default lease,

@@ -44,10 +44,11 @@ local schedules. DynamoDB, EventBridge and Lambda are always emulated.`
 func (r *repository) bind(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringArrayVar(&r.project.Schemas, "schema", nil, "`file` that defines tables: create-table JSON, or a SAM or CloudFormation template; repeatable")
+	flags.StringArrayVar(&r.project.Schemas, "schema", nil, "SAM or CloudFormation template `file` with functions and tables, or create-table JSON; repeatable")
 	flags.StringArrayVar(&r.project.Items, "items", nil, "seed data `file`: batch-write-item input, scan output or plain JSON; repeatable")
 	flags.StringArrayVar(&r.project.Env, "env", nil, "environment variable, as `NAME=VALUE`; repeatable")
 	flags.StringArrayVar(&r.project.EnvFiles, "env-file", nil, "`file` of environment variables; repeatable")
+	flags.BoolVar(&r.project.TemplateEnv, "template-env", false, "use the template's environment variables, even if they may refer to production")
 	flags.StringVar(&r.with, "with", "", "run this `command` in the background, such as a mock service")
 	durationFlag(flags, &r.project.Lease, "lease", 0, "override each job's lease with this `duration`")
 	durationFlag(flags, &r.network.Slow, "slow", 0, "delay each table request by this `duration`")

@@ -58,6 +58,7 @@ func TestTemplateEvents(t *testing.T) {
 	shop := input(`!Sub '{"shop": "${Shop}"}'`)
 	runTemplateCases(t, map[string]templateCase{
 		"event source":        {returns: `[event["source"], "tick" in event]`, stdout: `["aws.events",false]`, stderr: []string{"completed"}},
+		"no job":              {command: "invoke", fails: true, stderr: []string{"available: Job"}},
 		"event time":          {returns: `event["time"]`, command: invokeAtTwo, stdout: `"2030-01-01T02:00:00Z"`},
 		"second trigger":      {template: withAPI, returns: `{"body": event["path"]}`, command: `invoke Job '{"httpMethod": "GET", "path": "/state"}'`, stdout: `{"body":"/state"}`},
 		"second trigger note": {template: withAPI, command: upOnce, stderr: []string{"note: Job: .*Web"}},
@@ -98,7 +99,7 @@ func TestTemplateProperties(t *testing.T) {
 		"imported schedule": {template: samFunction("") + schedulerResource("A", "!ImportValue x", "Arn: !GetAtt Job.Arn"), command: upOnce, stderr: []string{"schedule: Job .*Fn::ImportValue"}},
 		"disabled schedule": {template: samFunction(hourly("Enabled: false")), command: upOnce, stderr: []string{"schedule: Job .*disabled"}},
 		"alias target":      {template: samFunction("AutoPublishAlias: live") + schedulerResource("A", "rate(1 day)", "Arn: !Ref Job.Alias"), returns: `event["source"]`, stdout: `"aws.scheduler"`},
-		"TypeScript":        {template: typescript, files: map[string]string{"app.ts": ""}, fails: true, stderr: []string{"sam build.*--schema .aws-sam/build/template.yaml"}},
+		"TypeScript":        {template: typescript, files: map[string]string{"app.ts": ""}, fails: true, stderr: []string{"sam build"}},
 		"built TypeScript": {
 			files:   map[string]string{".aws-sam/build/template.yaml": typescript, ".aws-sam/build/app.js": "exports.handler = async () => 1"},
 			command: "invoke Job --schema .aws-sam/build/template.yaml", stdout: "1",
@@ -253,6 +254,23 @@ solotick pause Job --reason test
 	const run = "aws.events 2025-01-01T02:00:00Z"
 	if got, _ := p.shell("cat runs", true); got != run+"\n"+run {
 		t.Errorf("runs = %q, want the first run and the forced run", got)
+	}
+}
+
+func TestTemplateManualRunsCompleteDistinctTicks(t *testing.T) {
+	t.Parallel()
+	p := newSAMProject(t, map[string]string{"template.yaml": samFunction(hourly("")), "app.py": pythonReturning(`event["time"]`)})
+	got, _ := p.shell("solotick up --listen 127.0.0.1:0 --off Job -- sh -c 'solotick run Job && solotick run Job'", true)
+	if times := regexp.MustCompile(`T\d\d:\d\d:\d\dZ`).FindAllString(got, -1); len(times) != 2 || times[0] == times[1] || strings.Contains(got, "--tick") {
+		t.Errorf("want two ticks in whole seconds and no advice: %s", got)
+	}
+}
+
+func TestTemplateManualRunOfConstantInputHasNoTick(t *testing.T) {
+	t.Parallel()
+	p := newSAMProject(t, map[string]string{"template.yaml": samFunction(twoRules), "app.py": pythonReturning("1")})
+	if got, _ := p.shell("solotick up --listen 127.0.0.1:0 --off Job -- solotick run Job/Purge --json", true); strings.Contains(got, `"tick":`) || !strings.Contains(got, `"completed"`) {
+		t.Errorf("want a completed run without a tick: %s", got)
 	}
 }
 

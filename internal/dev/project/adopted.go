@@ -25,7 +25,8 @@ type Adopted struct {
 	Env      map[string]string // the wrapper's variables
 	Config   trigger.Config    // parsed from Env
 
-	flags []string // for suggested commands
+	flags   []string // for suggested commands
+	missing []string // notes about the values that the function lacks
 }
 
 // Adopted returns the function's own trigger, or nil if it receives solotick's tick events.
@@ -67,7 +68,7 @@ func (a *Adopted) input(encoded []byte) ([]byte, error) {
 	}
 	event, err := a.Config.Payload(a.Trigger.Source(), tick)
 	if err := cmp.Or(a.Trigger.InputErr, err); err != nil {
-		return nil, a.inputError(err)
+		return nil, withNotes(a.inputError(err), a.missing)
 	}
 	return event, nil
 }
@@ -105,7 +106,7 @@ func (in *input) applyTriggers(c command, o Options) (all []command) {
 			c.spec.Name += "/" + t.Name
 			in.schema.Jobs[c.spec.Name] = j
 		}
-		c.adopted, c.notes = &Adopted{Function: name, Trigger: t, flags: flags}, slices.Clone(c.notes)
+		c.adopted, c.notes = &Adopted{Function: name, Trigger: t, flags: flags, missing: in.missingNotes(o, name)}, slices.Clone(c.notes)
 		c.err = errors.Join(c.err, a.Err, c.adopt(a, cmp.Or(in.env[trigger.InputsVariable], a.Variables[trigger.InputsVariable]), o))
 		all = append(all, c)
 	}
@@ -130,9 +131,7 @@ func (c *command) adopt(function *schema.Adoption, inputs string, o Options) (er
 		return err
 	}
 	preview := !function.Installed && inputs == ""
-	for _, note := range guaranteeNotes(a, function.Triggers, preview) {
-		c.notes = append(c.notes, c.spec.Name+": "+note)
-	}
+	c.notes = append(c.notes, guaranteeNotes(c.spec.Name, a, function.Triggers, preview)...)
 	if other := sharesLock(a, function.Triggers); other != "" {
 		c.notes = append(c.notes, fmt.Sprintf("%s: warning: on AWS, this schedule shares a lock with %s. If both are due at the same time, only one runs. To run both, add a field that distinguishes their inputs.", c.spec.Name, other))
 	}
@@ -200,38 +199,38 @@ func declaration(triggers ...schema.Trigger) string {
 // guaranteeNotes explains a guarantee that is weaker than once per tick, and how to improve it.
 // If the preview argument is true, the local run adds the input to SOLOTICK_INPUTS although the
 // template does not.
-func guaranteeNotes(a *Adopted, all []schema.Trigger, preview bool) []string {
+func guaranteeNotes(name string, a *Adopted, all []schema.Trigger, preview bool) []string {
 	g, stuck := guarantee(a.Config, a.Trigger)
 	if g == trigger.OncePerTick || a.Trigger.InputErr != nil {
 		return nil
 	}
-	const weak = "runs do not overlap, but a duplicate delivery runs again, because the input has no tick."
-	risk := "this schedule runs without the lock"
+	weak := name + ": runs do not overlap, but a duplicate delivery runs again, because the input has no tick."
+	risk := "a schedule with a constant input runs without the lock"
 	if stuck {
-		risk = "this schedule runs only once, because its input has a constant time,"
+		risk = "a schedule with a constant time in its input runs only once"
 	}
 	declare := fmt.Sprintf("%s unless you set %s: %s (use the deployed values of any references)", risk, trigger.InputsVariable, yamlString(declaration(all...)))
-	lines := []string{"warning: " + declare}
+	lines := []string{name + ": warning: " + declare}
 	switch {
 	case g == trigger.OneAtATime:
 		lines = []string{weak}
 	case declaration(a.Trigger) == "":
-		lines = []string{"warning: runs can overlap on AWS, because the input changes with each delivery. Only the scheduled time may vary."}
+		lines = []string{name + ": warning: runs can overlap on AWS, because the input changes with each delivery. Only the scheduled time may vary."}
 	case preview:
-		lines = []string{weak, "warning: on AWS, " + declare}
+		lines = []string{weak, a.Function + ": warning: on AWS, " + declare}
 	}
-	return append(lines, tickChange(a.Trigger)...)
+	return append(lines, a.Function+": "+tickChange(a.Trigger))
 }
 
 // tickChange describes the template change that adds the scheduled time to an input.
-func tickChange(t schema.Trigger) []string {
-	if t.Scheduler {
-		return []string{`to run once per tick, make the input a JSON object with "tick": "<aws.scheduler.scheduled-time>".`}
+func tickChange(t schema.Trigger) string {
+	switch {
+	case t.Scheduler:
+		return `to run once per tick, make the input a JSON object with "tick": "<aws.scheduler.scheduled-time>".`
+	case t.SAM:
+		return `to run once per tick, use Type: ScheduleV2 and an input object with "tick": "<aws.scheduler.scheduled-time>".`
 	}
-	return []string{
-		`to run a SAM event once per tick, use Type: ScheduleV2 and an input object with "tick": "<aws.scheduler.scheduled-time>".`,
-		`to run an AWS::Events::Rule target once per tick, use InputTransformer: {InputPathsMap: {time: $.time}, InputTemplate: '{"tick": <time>, ...}'}.`,
-	}
+	return `to run once per tick, use InputTransformer: {InputPathsMap: {time: $.time}, InputTemplate: '{"tick": <time>, ...}'}.`
 }
 
 func yamlString(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }

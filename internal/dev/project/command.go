@@ -174,7 +174,7 @@ func (in *input) readCommands(o Options) error {
 			continue
 		case inGo && a != nil && !a.Source && !a.Installed: // may be one of the Go programs
 			if !strings.HasPrefix(j.Wrapped.Runtime, "provided") {
-				in.schema.Skipped = append(in.schema.Skipped, name+" has no source directory: "+o.commandHint(name, *j.Wrapped, true))
+				in.schema.Skipped = append(in.schema.Skipped, name+" has no source directory: "+in.commandHint(o, name, *j.Wrapped, true))
 			}
 			delete(in.schema.Jobs, name)
 			continue
@@ -201,6 +201,9 @@ func (in *input) readCommands(o Options) error {
 func deployedCommand(name string, j schema.Job) command {
 	c := command{spec: j.Spec, dir: j.Wrapped.Code, err: j.Wrapped.Err}
 	c.spec.Name = name
+	if j.Wrapped.Built {
+		c.notes = []string{name + ": using the output of `sam build`: rebuild after you change the source"}
+	}
 	if _, client := languageOf(j.Wrapped.Runtime); client != nil && j.Wrapped.Handler != "" {
 		c.words = append(slices.Clone(client), j.Wrapped.Handler)
 	}
@@ -259,9 +262,13 @@ func (l *loader) wantsPackages(commands []program) bool {
 
 // findRuntime locates a command's runtime. The error says what to install.
 func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
-	if err := errors.Join(c.err, l.findCode(&c)); err != nil {
+	codeErr := l.findCode(&c)
+	if err := errors.Join(c.err, codeErr); err != nil {
 		if c.adopted != nil { // report everything in one pass
 			err = errors.Join(err, c.adopted.Trigger.InputErr)
+			if codeErr == nil || c.needsBuild() { // other code errors already include the command
+				err = withNotes(err, c.adopted.missing)
+			}
 		}
 		return nil, err
 	}

@@ -19,17 +19,25 @@ import (
 )
 
 // commandHint returns instructions for starting a template's function with --command.
-func (o Options) commandHint(name string, code schema.Wrapped, keepEvent bool) string {
+func (in *input) commandHint(o Options, name string, code schema.Wrapped, keepEvent bool) string {
 	start, requires := startCommand(code.Runtime, code.Handler)
-	words := []string{"solotick", "up"}
-	if o.Only != "" {
-		words = []string{"solotick", "invoke", name}
+	missing := in.missingValues(name)
+	if missing.withheld != nil {
+		requires += ", after checking that the template's values of " + strings.Join(missing.withheld, ", ") + " are safe to use locally"
 	}
-	words = append(words, o.templateFlags()...)
+	words := append(o.baseCommand(name), missing.flags...)
 	if keepEvent {
 		words = append(words, "--keep-event")
 	}
 	return fmt.Sprintf("in the directory with its code%s, run: %s", requires, shell.Line(append(words, "--command", name+"="+start)...))
+}
+
+// baseCommand returns the current subcommand with its template flags.
+func (o Options) baseCommand(name string) []string {
+	if o.Only != "" {
+		return append([]string{"solotick", "invoke", name}, o.templateFlags()...)
+	}
+	return append([]string{"solotick", "up"}, o.templateFlags()...)
 }
 
 // templateFlags returns the flags that select the same templates in any directory.
@@ -40,6 +48,9 @@ func (o Options) templateFlags() (words []string) {
 	}
 	for _, pair := range o.Parameters {
 		words = append(words, "--parameter", pair)
+	}
+	if o.TemplateEnv {
+		words = append(words, "--template-env")
 	}
 	return words
 }

@@ -84,6 +84,8 @@ type Options struct {
 	KeepEvent bool
 	// Parameters are NAME=VALUE pairs for the references in templates.
 	Parameters []string
+	// TemplateEnv also uses the template variables that may refer to production.
+	TemplateEnv bool
 	// Timeout, if not zero, overrides the timeout of non-Go functions.
 	Timeout time.Duration
 	// Wrapper is the path of the binary that wraps non-Go jobs.

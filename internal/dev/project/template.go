@@ -24,7 +24,7 @@ func (in *input) readSchemas(o Options) error {
 		parameters[name] = value
 	}
 	for _, path := range o.Schemas {
-		if err := readFile(path, func(text []byte) error { return in.addSchema(text, path, parameters) }); err != nil {
+		if err := readFile(path, func(text []byte) error { return in.addSchema(text, path, parameters, o.TemplateEnv) }); err != nil {
 			if hint := otherToolHint(path); hint != "" && exists(path) {
 				err = errors.New(hint)
 			}
@@ -42,15 +42,53 @@ func (in *input) readSchemas(o Options) error {
 	return errors.Join(errs...)
 }
 
-// addSchema adds the tables and jobs of a file, and makes their paths absolute.
-func (in *input) addSchema(text []byte, file string, parameters map[string]string) error {
-	s, err := schema.ReadWith(text, parameters)
+// addSchema adds the tables and jobs of a file.
+func (in *input) addSchema(text []byte, file string, parameters map[string]string, templateEnv bool) error {
+	s, err := parseSchema(text, file, parameters)
 	if err != nil {
 		return err
 	}
+	for _, note := range s.Notes {
+		in.notes = append(in.notes, file+": "+note)
+	}
+	for name, j := range s.Jobs {
+		if templateEnv {
+			j.AcceptWithheld()
+		}
+		for _, variables := range []map[string]string{j.Settings, j.Others} { // a template must not redirect the SDK
+			maps.DeleteFunc(variables, func(name, _ string) bool { return reservedNames.MatchString(name) || NoAccount()[name] != "" })
+		}
+		if w := j.Wrapped; w != nil && w.Code != "" && !hasModule(w.Code, w.Runtime, w.Handler) {
+			useBuildOutput(w, name, file, parameters)
+		}
+		s.Jobs[name] = j
+	}
+	return in.schema.Merge(s)
+}
+
+// builtTemplate is the default output of `sam build`.
+const builtTemplate = ".aws-sam/build/template.yaml"
+
+// useBuildOutput switches to the code that `sam build` generated for a job, if it exists.
+func useBuildOutput(w *schema.Wrapped, job, template string, parameters map[string]string) {
+	for _, file := range []string{filepath.Join(filepath.Dir(template), builtTemplate), builtTemplate} {
+		s, _ := parseSchema([]byte(readAll(file)), file, parameters) // findCode reports a missing build
+		if built := s.Jobs[job].Wrapped; built != nil && built.Code != "" && hasModule(built.Code, w.Runtime, built.Handler) {
+			w.Code, w.Handler, w.Layers, w.Built = built.Code, built.Handler, built.Layers, true
+			return
+		}
+	}
+}
+
+// parseSchema parses a file and makes the paths of its jobs absolute.
+func parseSchema(text []byte, file string, parameters map[string]string) (schema.Schema, error) {
+	s, err := schema.ReadWith(text, parameters)
+	if err != nil {
+		return s, err
+	}
 	base, err := filepath.Abs(filepath.Dir(file))
 	if err != nil {
-		return err
+		return s, err
 	}
 	anchor := func(path *string) {
 		if *path != "" && !filepath.IsAbs(*path) {
@@ -65,7 +103,7 @@ func (in *input) addSchema(text []byte, file string, parameters map[string]strin
 			}
 		}
 	}
-	return in.schema.Merge(s)
+	return s, nil
 }
 
 // findCode checks that a function's code can run. It writes inline code to the cache.
@@ -91,7 +129,7 @@ func (l *loader) findCode(c *command) error {
 	case !exists(c.dir):
 		cause = "directory " + c.dir + " does not exist"
 	case c.needsBuild():
-		return errors.New("its handler is not built: run `sam build`, then add --schema .aws-sam/build/template.yaml")
+		return errors.New("its handler is not built: run `sam build`, then repeat this command")
 	default:
 		return nil
 	}
@@ -99,7 +137,7 @@ func (l *loader) findCode(c *command) error {
 	if c.adopted != nil {
 		name = c.adopted.Function
 	}
-	return errors.New(cause + ": " + l.commandHint(name, c.code, c.adopted != nil))
+	return errors.New(cause + ": " + l.input.commandHint(l.Options, name, c.code, c.adopted != nil))
 }
 
 // needsBuild reports whether the handler's module is missing and SAM would generate it.
@@ -156,17 +194,23 @@ func (l *loader) functionNotes() (notes []string) {
 		if f.Runtime == nil {
 			continue
 		}
-		all := slices.Concat(f.Runtime.Notes, l.input.unsetVariableNotes([]Function{f}))
+		all := slices.Concat(f.Runtime.Notes, l.input.missingNotes(l.Options, f.Name()))
 		if f.Adopted() != nil && l.Only == "" {
 			all = append(all, l.input.schema.Skipped...)
 		}
-		for _, note := range all {
-			if !slices.Contains(notes, note) {
-				notes = append(notes, note)
-			}
-		}
+		notes = appendNew(notes, all)
 	}
 	return notes
+}
+
+// appendNew appends the notes that are not in the list yet.
+func appendNew(list, notes []string) []string {
+	for _, note := range notes {
+		if !slices.Contains(list, note) {
+			list = append(list, note)
+		}
+	}
+	return list
 }
 
 // explain adds the likely causes to an error about missing jobs.

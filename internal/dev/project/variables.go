@@ -14,9 +14,13 @@ import (
 // required variables. The error lists every missing variable.
 func (l *loader) assignVariables(programs []program) (complete []program, err error) {
 	var missing missingVariables
+	var notes []string
 	for _, p := range programs {
 		env, all := l.input.variables(p.description, &missing)
 		if !all {
+			if p.runtime != nil && p.runtime.Adopted != nil {
+				notes = appendNew(notes, p.runtime.Adopted.missing)
+			}
 			continue
 		}
 		if p.runtime == nil { // the wrapper gets the whole spec
@@ -25,7 +29,7 @@ func (l *loader) assignVariables(programs []program) (complete []program, err er
 		p.function = Function{Spec: p.description.Job, About: p.about, Bootstrap: cmp.Or(p.installed, p.built), Env: env, Runtime: p.runtime}
 		complete = append(complete, p)
 	}
-	return complete, missing.err(l.DotEnv, l.input.schema.Names())
+	return complete, withNotes(missing.err(l.DotEnv, l.input.schema.Names()), notes)
 }
 
 // variables builds a job's environment from the template, from table names that match variable
@@ -46,7 +50,8 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 	}
 	all := slices.Clone(p.Variables)
 	for _, name := range slices.Sorted(maps.Keys(j.Others)) {
-		if j.Others[name] != "" && !wanted[name] {
+		_, set := in.env[name] // an empty value in .env is only a placeholder
+		if j.Others[name] != "" && !wanted[name] && (!set || in.fromDotEnv[name]) {
 			all = append(all, describe.Variable{Name: name, Kind: describe.Text})
 		}
 		wanted[name] = true
@@ -57,8 +62,7 @@ func (in *input) variables(p *describe.Program, missing *missingVariables) (env 
 		}
 		if env[v.Name] == "" {
 			delete(env, v.Name)
-			source, inTemplate := j.Others[v.Name]
-			missing.add(missingVariable{Variable: v, source: source, literal: inTemplate && source == ""}, p.Job.Name)
+			missing.add(missingVariable{Variable: v, source: j.Others[v.Name], literal: j.Withheld[v.Name] != ""}, p.Job.Name)
 			complete = false
 		}
 	}
@@ -77,23 +81,6 @@ func sizeOf(env map[string]string) (size int) {
 		size += len(name) + len(value)
 	}
 	return size
-}
-
-// unsetVariableNotes warns about template variables that a non-Go function does not get locally. Such a
-// function does not declare which variables it requires.
-func (in *input) unsetVariableNotes(functions []Function) (notes []string) {
-	for _, f := range functions {
-		var names []string
-		for _, name := range slices.Sorted(maps.Keys(in.schema.Jobs[f.Spec.Name].Others)) {
-			if f.Runtime != nil && f.Env[name] == "" {
-				names = append(names, name)
-			}
-		}
-		if names != nil {
-			notes = append(notes, fmt.Sprintf("%s: variables not set locally, because their template values may refer to production: %s; set them with --env NAME=VALUE", f.Name(), strings.Join(names, ", ")))
-		}
-	}
-	return notes
 }
 
 // tableFor infers the table for a variable. If the job has one table variable and the schema
@@ -176,7 +163,7 @@ func (all *missingVariables) err(file string, tables []string) error {
 		case v.source != "":
 			about += "; on AWS it comes from " + v.source
 		case v.literal:
-			about += "; the template's value is ignored because it may refer to production"
+			about += "; the template's value may refer to production, so it requires --template-env"
 		}
 		switch {
 		case v.Kind == describe.Table && len(tables) == 0:

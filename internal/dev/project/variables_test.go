@@ -84,7 +84,7 @@ func TestMissingVariablesNameTemplateSource(t *testing.T) {
 	l := loader{input: inputOf(t, nil, template)}
 	_, err := l.assignVariables(programs)
 	golden.Error(t, err)
-	env := map[string]string{"DB_PASSWORD": "x", "SHOP_URL": "http://127.0.0.1:1", "SENDER": "me"}
+	env := map[string]string{"DB_PASSWORD": "x", "SHOP_URL": "http://127.0.0.1:1", "SENDER": "me", "LEVEL": "info"}
 	l.input = inputOf(t, []string{"DB_PASSWORD=x", "SHOP_URL=http://127.0.0.1:1", "SENDER=me"}, template)
 	complete, err := l.assignVariables(programs)
 	if err != nil || !maps.Equal(complete[0].function.Env, env) {

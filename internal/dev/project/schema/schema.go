@@ -27,6 +27,8 @@ type Schema struct {
 	Skipped []string
 	// References are the IDs of the templates' parameters and resources.
 	References []string
+	// Notes are warnings about the file that [Read] parsed.
+	Notes []string
 }
 
 const expected = "expected `aws dynamodb create-table --cli-input-json` input, describe-table output, or a template such as template.yaml or cdk.out/STACK.template.json"
@@ -40,7 +42,7 @@ func ReadWith(text []byte, parameters map[string]string) (Schema, error) {
 	var s Schema
 	if !isJSON(text) {
 		var err error
-		if text, err = fromYAML(text); err != nil {
+		if text, s.Notes, err = fromYAML(text); err != nil {
 			return Schema{}, err
 		}
 	}
@@ -107,6 +109,10 @@ func (s *Schema) read(value json.RawMessage, parameters map[string]string) error
 	}
 	switch {
 	case file.Resources != nil:
+		if unique, notes := dropJSONDuplicates(value); notes != nil {
+			s.Notes = append(s.Notes, notes...)
+			return s.read(unique, parameters)
+		}
 		file.overrides = parameters
 		t, err := file.schema()
 		if err != nil {

@@ -95,7 +95,7 @@ func TestReadJobFromTemplate(t *testing.T) {
 		t.Errorf("got the tables %s", got)
 	}
 	jobs := map[string]Job{
-		"stock-count": {Tables: map[string]string{"STOCK_TABLE": "StockTable", "ORDERS": "OrdersAAAAAAAA"}, Others: map[string]string{"STREAM": "", "SHOP_URL": "", "QUEUE": "", "JOINED": ""}, Timeout: 5 * time.Minute, Schedule: "rate(1 minute)", TimeZone: "UTC"},
+		"stock-count": {Tables: map[string]string{"STOCK_TABLE": "StockTable", "ORDERS": "OrdersAAAAAAAA"}, Others: map[string]string{"STREAM": "", "SHOP_URL": "", "QUEUE": "", "JOINED": ""}, Withheld: map[string]string{"SHOP_URL": "https://shop.example.com"}, Timeout: 5 * time.Minute, Schedule: "rate(1 minute)", TimeZone: "UTC"},
 		"news":        {Tables: map[string]string{}, Others: map[string]string{}, Schedule: "rate(1 hour)"},
 	}
 	if !reflect.DeepEqual(s.Jobs, jobs) {
@@ -118,10 +118,10 @@ func TestReadWrappedFunction(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	others := map[string]string{"SENDER": ""}
+	others, withheld := map[string]string{"SENDER": ""}, map[string]string{"SENDER": "shop@example.com"}
 	want := map[string]Job{
-		"digest": {Tables: map[string]string{}, Others: others, Timeout: time.Minute, Spec: job.Spec{Name: "digest", Lease: 30 * time.Second}, Wrapped: &Wrapped{Runtime: "python3.12", Handler: "app.handler", Code: "asset.0ab1", Fence: "dynamodb"}},
-		"export": {Tables: map[string]string{}, Others: others, Timeout: time.Minute, Spec: job.Spec{Name: "export"}, Wrapped: &Wrapped{Runtime: "python3.12", Handler: "app.handler", Code: "/src/export"}},
+		"digest": {Tables: map[string]string{}, Others: others, Withheld: withheld, Timeout: time.Minute, Spec: job.Spec{Name: "digest", Lease: 30 * time.Second}, Wrapped: &Wrapped{Runtime: "python3.12", Handler: "app.handler", Code: "asset.0ab1", Fence: "dynamodb"}},
+		"export": {Tables: map[string]string{}, Others: others, Withheld: withheld, Timeout: time.Minute, Spec: job.Spec{Name: "export"}, Wrapped: &Wrapped{Runtime: "python3.12", Handler: "app.handler", Code: "/src/export"}},
 	}
 	if !reflect.DeepEqual(s.Jobs, want) {
 		t.Errorf("got %+v\nwant %+v", s.Jobs, want)

@@ -27,6 +27,7 @@ type Wrapped struct {
 	Code    string  // directory; empty if the code is inline or not local
 	Inline  string  // source of the module "index"
 	Build   string  // SAM's BuildMethod
+	Built   bool    // Code is the output of `sam build` instead of the template's directory
 	Layers  []Layer // in the template's order
 	Fence   string  // value of SOLOTICK_FENCE
 	Err     error   // properties that cannot be resolved

@@ -72,11 +72,12 @@ Resources:
 		"nightly-report": {
 			Timeout: time.Minute, MemoryMB: 256,
 			Tables: map[string]string{"ORDERS": "Orders", "STOCK": "stock"}, Settings: map[string]string{"BATCH": "1000000", "RATE": "0.5", "DRY": "false"},
-			Others:  map[string]string{"ACCOUNT": "", "STAGE": "", "API_KEY": "Parameter Store /shop/key"},
-			Wrapped: &Wrapped{Runtime: "python3.13", Handler: "app.handler", Code: "reports/"},
+			Others:   map[string]string{"ACCOUNT": "", "STAGE": "", "API_KEY": "Parameter Store /shop/key"},
+			Withheld: map[string]string{"ACCOUNT": "123456789012", "STAGE": "local-x"},
+			Wrapped:  &Wrapped{Runtime: "python3.13", Handler: "app.handler", Code: "reports/"},
 		},
 		"Cleanup": {
-			Timeout: time.Minute, Tables: map[string]string{}, Others: stage,
+			Timeout: time.Minute, Tables: map[string]string{}, Others: stage, Withheld: map[string]string{"STAGE": "local-x"},
 			Wrapped: &Wrapped{Runtime: "nodejs22.x", Handler: "index.handler", Code: "."},
 		},
 		"Plain": { // Globals do not apply, so it has Lambda's default timeout
@@ -84,15 +85,15 @@ Resources:
 			Wrapped: &Wrapped{Runtime: "python3.13", Handler: "a.b", Code: "plain"},
 		},
 		"Twice": {
-			Timeout: time.Minute, Tables: map[string]string{}, Others: stage,
+			Timeout: time.Minute, Tables: map[string]string{}, Others: stage, Withheld: map[string]string{"STAGE": "local-x"},
 			Wrapped: &Wrapped{Runtime: "python3.13", Code: "."},
 		},
 	}
 	triggers := map[string][]Trigger{
-		"nightly-report": {{Name: "Night", Resource: "ReportNight", Schedule: "cron(0 2 * * ? *)"}},
-		"Cleanup":        {{Name: "Noon", Resource: "CleanupNoon", Scheduler: true, Schedule: "cron(0 12 * * ? *)", TimeZone: "Europe/Berlin", Input: `{"keep": 30}`}},
+		"nightly-report": {{Name: "Night", SAM: true, Resource: "ReportNight", Schedule: "cron(0 2 * * ? *)"}},
+		"Cleanup":        {{Name: "Noon", SAM: true, Resource: "CleanupNoon", Scheduler: true, Schedule: "cron(0 12 * * ? *)", TimeZone: "Europe/Berlin", Input: `{"keep": 30}`}},
 		"Plain":          {{Name: "PlainRule", Resource: "PlainRule", Schedule: "rate(1 hour)", Input: `{"of": "all"}`}},
-		"Twice":          {{Name: "A", Resource: "TwiceA", Schedule: "rate(1 hour)"}, {Name: "B", Resource: "TwiceB", Schedule: "rate(1 day)"}},
+		"Twice":          {{Name: "A", SAM: true, Resource: "TwiceA", Schedule: "rate(1 hour)"}, {Name: "B", SAM: true, Resource: "TwiceB", Schedule: "rate(1 day)"}},
 	}
 	for name, want := range want {
 		got := s.Jobs[name]
@@ -187,7 +188,7 @@ func TestYAMLAsJSON(t *testing.T) {
 		"a: &x {b: 1}\nc: {<<: *x, d: 2}":       `{"a":{"b":1},"c":{"b":1,"d":2}}`,
 		"a: &x !Ref Stock\nb: *x\nc: [true, ~]": `{"a":{"Ref":"Stock"},"b":{"Ref":"Stock"},"c":[true,null]}`,
 	} {
-		if got, err := fromYAML([]byte(text)); err != nil || string(got) != want {
+		if got, _, err := fromYAML([]byte(text)); err != nil || string(got) != want {
 			t.Errorf("%s\ngot %s, %v\nwant %s", text, got, err, want)
 		}
 	}
@@ -197,7 +198,7 @@ func TestYAMLAsJSON(t *testing.T) {
 		"a: .nan":      "non-finite number",
 		"{a: 1}: text": "invalid map key",
 	} {
-		if got, err := fromYAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if got, _, err := fromYAML([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s\ngot %s, %v\nwant %s", text, got, err, want)
 		}
 	}

@@ -17,18 +17,21 @@ import (
 
 // Job holds a template's settings for one job. Unspecified fields are zero.
 type Job struct {
-	// Tables maps variables to the template's tables. Settings holds numbers, booleans, log
-	// settings and values of --parameter. No other values are used locally, because they may
-	// refer to production.
+	// Tables maps variables to the template's tables. Settings holds values of --parameter and
+	// values that cannot name a production resource.
 	Tables, Settings map[string]string
 	// Others maps each remaining variable to its external source, if any: a parameter, a secret
 	// or another stack.
-	Others   map[string]string
-	Timeout  time.Duration
-	MemoryMB int
-	Schedule string
-	TimeZone string
-	Event    map[string]any // fields to add to each tick event
+	Others map[string]string
+	// Withheld holds the values of the Others that the template resolves.
+	Withheld map[string]string
+	// Parameters maps the Others that refer to a parameter without a value to that parameter.
+	Parameters map[string]string
+	Timeout    time.Duration
+	MemoryMB   int
+	Schedule   string
+	TimeZone   string
+	Event      map[string]any // fields to add to each tick event
 	// Spec holds a non-Go function's settings from SOLOTICK_SPEC.
 	Spec    job.Spec
 	Wrapped *Wrapped // nil for a Go job
@@ -172,6 +175,9 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 			name = literal[string](f.FunctionName)
 			if _, taken := jobs[name]; taken || name == "" {
 				name = id
+				if f.FunctionName != nil {
+					j.Notes = append(j.Notes, "the local job and function are named after the logical ID, because FunctionName is not a unique literal")
+				}
 			}
 		}
 		t.classifyVariables(&j, f, tableName)
@@ -181,35 +187,6 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 		skipped = append(skipped, "functions without a schedule: "+strings.Join(slices.Sorted(maps.Keys(functions)), ", "))
 	}
 	return jobs, append(skipped, t.unexpanded()...), nil
-}
-
-func (t template) classifyVariables(j *Job, f function, tableName func(any) string) {
-	j.Tables, j.Others = map[string]string{}, map[string]string{}
-	set := func(variable, value string) {
-		if j.Settings == nil {
-			j.Settings = map[string]string{}
-		}
-		j.Settings[variable] = value
-	}
-	for property, variable := range map[string]string{"LogFormat": "AWS_LAMBDA_LOG_FORMAT", "ApplicationLogLevel": "AWS_LAMBDA_LOG_LEVEL"} {
-		if value, err := t.property(property, f.LoggingConfig[property]); j.Adoption != nil && value != "" {
-			set(variable, value)
-		} else if j.Adoption != nil && err != nil {
-			j.Others[variable] = ""
-		}
-	}
-	explicit := slices.Collect(maps.Values(t.overrides)) // the user chose these values
-	for variable, value := range f.Environment.Variables {
-		switch table, text := tableName(value), fmt.Sprint(value); {
-		case table != "":
-			j.Tables[variable] = table
-		case strings.HasPrefix(variable, "SOLOTICK_"), strings.HasPrefix(variable, "Fn::"), variable == wrapperVariable:
-		case settings.MatchString(text), slices.Contains(explicit, text):
-			set(variable, text)
-		default:
-			j.Others[variable] = t.source(value)
-		}
-	}
 }
 
 // unexpanded describes the loops, includes and nested stacks that may contain schedules.
@@ -241,9 +218,6 @@ func (t template) properties(text json.RawMessage) map[string]any {
 	}
 	return simplified
 }
-
-// settings matches booleans and numbers. The digit limit excludes account IDs.
-var settings = regexp.MustCompile(`^(-?[0-9]{1,9}(\.[0-9]+)?|(?i:true|false))$`)
 
 // jobName returns the rest of a description that starts with the prefix, or "" for any other
 // description.

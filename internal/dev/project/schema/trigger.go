@@ -18,6 +18,7 @@ type Trigger struct {
 	Name      string // logical ID or SAM event name, unique for the function
 	Resource  string // name in the trigger's ARN
 	Scheduler bool   // false for a rule
+	SAM       bool   // an entry in a SAM function's Events
 	Schedule  string // empty if it cannot be resolved
 	TimeZone  string
 	Off       error // why the schedule does not fire locally, or nil if it fires
@@ -130,7 +131,7 @@ func (t template) samEvents(id string, f function) *callers {
 		p := literal[map[string]any](event["Properties"])
 		switch kind := literal[string](event["Type"]); kind {
 		case "Schedule", "ScheduleV2":
-			c.add(t.trigger(Trigger{Name: name, Resource: id + name, Scheduler: kind == "ScheduleV2"}, p, p))
+			c.add(t.trigger(Trigger{Name: name, Resource: id + name, SAM: true, Scheduler: kind == "ScheduleV2"}, p, p))
 		case "":
 			err := fmt.Errorf("event %s: %w", name, &UnresolvedError{Expression: "its Type"})
 			c.add(Trigger{Name: name, InputErr: err})

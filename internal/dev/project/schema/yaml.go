@@ -21,25 +21,28 @@ func isJSON(text []byte) bool {
 }
 
 // fromYAML converts a YAML template to JSON.
-func fromYAML(text []byte) ([]byte, error) {
+func fromYAML(text []byte) (_ []byte, notes []string, _ error) {
 	var document yaml.Node
 	var value any
 	err := yaml.Unmarshal(text, &document)
 	if err == nil {
 		if err := checkSpaces(&document, strings.Split(string(text), "\n")); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		normalize(&document)
+		if isTemplate(&document) {
+			notes = dropDuplicates(&document)
+		}
 		err = document.Decode(&value)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w; %s", textfile.ExplainYAMLError(string(text), err), expected)
+		return nil, nil, fmt.Errorf("%w; %s", textfile.ExplainYAMLError(string(text), err), expected)
 	}
 	converted, err := json.Marshal(value)
 	if err != nil {
-		return nil, errors.New("found a non-string key or a non-finite number; " + expected)
+		return nil, nil, errors.New("found a non-string key or a non-finite number; " + expected)
 	}
-	return converted, nil
+	return converted, notes, nil
 }
 
 // checkSpaces rejects a character such as a non-breaking space where YAML needs a space. The

@@ -1,0 +1,73 @@
+package schema
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// isTemplate reports whether a YAML document has a Resources section.
+func isTemplate(document *yaml.Node) bool {
+	return len(document.Content) > 0 && slices.ContainsFunc(document.Content[0].Content, func(n *yaml.Node) bool { return n.Value == "Resources" })
+}
+
+// dropDuplicates keeps the last value of each repeated key, as SAM does. It returns a note for
+// each value that it removes.
+func dropDuplicates(n *yaml.Node) (notes []string) {
+	for _, child := range n.Content {
+		notes = append(notes, dropDuplicates(child)...)
+	}
+	if n.Kind != yaml.MappingNode {
+		return notes
+	}
+	last := map[string]*yaml.Node{}
+	for pair := range slices.Chunk(n.Content, 2) {
+		last[pair[0].Value] = pair[0]
+	}
+	var kept []*yaml.Node
+	for pair := range slices.Chunk(n.Content, 2) {
+		if key := pair[0]; key.Tag == "!!str" && last[key.Value] != key {
+			notes = append(notes, fmt.Sprintf("duplicate key %q: line %d replaces line %d", key.Value, last[key.Value].Line, key.Line))
+		} else {
+			kept = append(kept, pair...)
+		}
+	}
+	n.Content = kept
+	return notes
+}
+
+// dropJSONDuplicates is like dropDuplicates for valid JSON. Decoding into a struct would merge
+// the values instead.
+func dropJSONDuplicates(text []byte) (_ []byte, notes []string) {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.UseNumber()
+	var value any
+	if notes = jsonDuplicates(d); notes == nil || decode(text, &value) != nil {
+		return text, nil
+	}
+	return encode(value), notes
+}
+
+// jsonDuplicates consumes one valid value and returns a note for each repeated key.
+func jsonDuplicates(d *json.Decoder) (notes []string) {
+	open, _ := d.Token()
+	if _, nested := open.(json.Delim); !nested {
+		return nil
+	}
+	seen := map[json.Token]bool{}
+	for d.More() {
+		if open == json.Delim('{') {
+			key, _ := d.Token()
+			if seen[key] {
+				notes = append(notes, fmt.Sprintf("duplicate key %q: the last value is used", key))
+			}
+			seen[key] = true
+		}
+		notes = append(notes, jsonDuplicates(d)...)
+	}
+	_, _ = d.Token() // the closing delimiter
+	return notes
+}

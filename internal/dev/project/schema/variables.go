@@ -1,0 +1,61 @@
+package schema
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// harmless matches values that cannot name a resource: the empty string, numbers, booleans,
+// durations and log levels. The digit limit excludes account IDs.
+var harmless = regexp.MustCompile(`^(|-?\d{1,9}(\.\d+)?|(\d{1,5}(\.\d+)?(ms|[smhdw])){1,3}|` +
+	`(?i:true|false|\d{1,5} ?(second|minute|hour|day|week)s?|trace|debug|info|notice|warn|warning|error|critical|fatal))$`)
+
+// classifyVariables decides which of a function's variables are set locally.
+func (t template) classifyVariables(j *Job, f function, tableName func(any) string) {
+	j.Tables, j.Others = map[string]string{}, map[string]string{}
+	for property, variable := range map[string]string{"LogFormat": "AWS_LAMBDA_LOG_FORMAT", "ApplicationLogLevel": "AWS_LAMBDA_LOG_LEVEL"} {
+		if value, err := t.property(property, f.LoggingConfig[property]); j.Adoption != nil && value != "" {
+			put(&j.Settings, variable, value)
+		} else if j.Adoption != nil && err != nil {
+			j.Others[variable] = ""
+		}
+	}
+	explicit := slices.Collect(maps.Values(t.overrides)) // the user chose these values
+	for variable, value := range f.Environment.Variables {
+		text, err := t.text(value)
+		switch table := tableName(value); {
+		case table != "":
+			j.Tables[variable] = table
+		case strings.HasPrefix(variable, "SOLOTICK_"), strings.HasPrefix(variable, "Fn::"), variable == wrapperVariable:
+		case err != nil:
+			j.Others[variable] = t.source(value)
+			if _, ok := t.Parameters[resourceID(value)]; ok && j.Others[variable] == "" {
+				put(&j.Parameters, variable, resourceID(value))
+			}
+		case variable == "TZ", harmless.MatchString(text), slices.Contains(explicit, text):
+			put(&j.Settings, variable, text)
+		default:
+			j.Others[variable] = ""
+			put(&j.Withheld, variable, text)
+		}
+	}
+}
+
+// AcceptWithheld moves the withheld values to Settings.
+func (j *Job) AcceptWithheld() {
+	for variable, value := range j.Withheld {
+		put(&j.Settings, variable, value)
+		delete(j.Others, variable)
+	}
+	j.Withheld = nil
+}
+
+// put sets a key in a map that may be nil.
+func put(m *map[string]string, key, value string) {
+	if *m == nil {
+		*m = map[string]string{}
+	}
+	(*m)[key] = value
+}
