@@ -140,12 +140,12 @@ func (r *repository) missingJob(cmd *cobra.Command) error {
 		return missing
 	}
 	if err := r.check(cmd); err != nil {
-		return errors.Join(missing, err)
+		return fmt.Errorf("%w; %w", missing, err)
 	}
 	r.profile = "" // listing jobs needs no credentials
 	o, err := r.load(cmd.Context())
 	if err != nil {
-		return errors.Join(missing, err)
+		return fmt.Errorf("%w; %w", missing, err)
 	}
 	names := make([]string, len(o.Functions))
 	for i, f := range o.Functions {
