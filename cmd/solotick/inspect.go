@@ -139,7 +139,7 @@ func newHistory(t *target) *cobra.Command {
 TIME column shows when the run ended.
 
 --from, --to and --limit select runs by tick rather than by end time, and --json
-sorts by tick. The text output is sorted by TIME within a window of %d entries.
+sorts by tick. Text output is sorted by TIME within a window of %d entries.
 A rerun of a much older tick may therefore appear too far down the list.
 
 The history is built from the events that runs publish. If an event is lost, its
