@@ -33,7 +33,8 @@ demo: functions-local ## inject failures into three real jobs and check their da
 	@go build -o dist/solotick ./cmd/solotick
 	@dist/solotick up --scenario --functions dist/local $(ARGS)
 
-# `solotick new` finds this clone through the source paths in the binary.
+# Build without -trimpath: `solotick new` locates this clone through the source paths that the
+# compiler embeds in the binary.
 .PHONY: install
 install: ## install the solotick CLI into Go's bin directory
 	go install -trimpath=false ./cmd/solotick
@@ -53,7 +54,8 @@ functions-local: ## build the sample and demo functions for local use
 	@for job in $(JOBS); do echo "Building $$job"; go build -o dist/local/$$job/bootstrap ./functions/$$job || exit 1; done
 	@go build -tags demo -o dist/local/unfenced/bootstrap ./internal/dev/scenario/unfenced
 
-# Many tests mostly wait, so run two packages per CPU. `make lint` runs vet.
+# Test two packages per CPU, because many tests spend most of their time waiting. Vet is off here
+# because `make lint` runs it.
 .PHONY: test
 test: ## run all tests that need only Go
 	go test -vet=off -p $$((2 * $$(getconf _NPROCESSORS_ONLN))) $(ARGS) ./...
@@ -65,9 +67,9 @@ ROUNDS ?= 5
 test-random: ## run the simulations and property tests with more cases (ROUNDS=5)
 	TEST_ROUNDS=$(ROUNDS) go test -vet=off -count=1 -run '^TestSimulation$$|^TestGuarantee' $(ARGS) ./lockkit ./lockkit/singleton
 
-# Packages with concurrent code. Simulations run one goroutine at a time, and binaries built
-# by tests are not instrumented. Both take minutes under the race detector, so they are
-# omitted.
+# WATCHED lists the packages with concurrent code. test-race skips two kinds of tests that take
+# minutes under the race detector and gain nothing from it: simulations, which run one goroutine at
+# a time, and tests of separately built binaries, which are not instrumented.
 WATCHED := . ./events/bus ./lockkit ./lockkit/dynamotest ./lockkit/fence ./lockkit/locktest ./lockkit/singleton \
 	$(addprefix ./internal/,ops/check ops/operator dev/endpoint dev/lambda dev/playground dev/playground/board dev/playground/cloud dev/playground/state deployed/discovery deployed/runapi deployed/runtimeapi deployed/wrapper)
 .PHONY: test-race
@@ -76,7 +78,8 @@ test-race: ## run the concurrent tests with the race detector (needs a C compile
 	go test -race -skip 'TestKit|SixHours|Cost|Pause|MissedTick|Tick.*Chain|Attempts|TestStop' $(ARGS) ./cmd/observer ./lockkit/singleton/reconcile
 	go -C integration test -race $(ARGS) ./sqlfence
 
-# go.mod has the minimum versions, which `make test` uses. This target upgrades a copy.
+# `make test` uses the minimum AWS SDK versions from go.mod. This target tests the latest versions
+# by upgrading a copy of go.mod.
 SDK := github.com/aws/aws-lambda-go github.com/aws/smithy-go github.com/aws/aws-sdk-go-v2 \
 	$(addprefix github.com/aws/aws-sdk-go-v2/,config credentials service/dynamodb service/eventbridge)
 .PHONY: test-latest-sdk
@@ -132,7 +135,7 @@ test-postgres: ## test SQL fencing on PostgreSQL
 .PHONY: invoke
 invoke: export EVENT := $(EVENT)
 invoke: ## run a job once (JOB=order-sweeper EVENT=rule|JSON|file; STAGE=dev if deployed)
-	@test -f 'functions/$(JOB)/main.go' || { echo "JOB is '$(JOB)': expected one of $(JOBS), such as: make invoke JOB=$(firstword $(JOBS))"; exit 2; }
+	@test -f 'functions/$(JOB)/main.go' || { echo "invalid JOB '$(JOB)': must be one of $(JOBS). Example: make invoke JOB=$(firstword $(JOBS))"; exit 2; }
 	@go build -o dist/solotick ./cmd/solotick
 ifeq ($(filter-out file undefined,$(origin STAGE)),)
 	@dist/solotick invoke $(JOB) $(ARGS) "$$EVENT"
@@ -223,7 +226,8 @@ e2e-cdk: node_modules ## bootstrap, deploy, update and destroy with the CDK CLI 
 
 adoption = AUTH=true SOLOTICK_BINARY="$(CURDIR)/$(1)" ADOPTION_TOOLS='$(2)' .ci/with-deploy-tools '$(2)' .ci/with-runtimes .ci/with-ministack \
 	go -C integration test -tags adoption -count=1 -timeout 30m -parallel 4 -v $(3) $(ARGS) ./adoption
-# These tests are slow, and each needs an empty account.
+# TestUpgrade and TestMigration run separately, because they are slow and each needs an empty
+# emulated account.
 SKIP_LIFECYCLE := -skip 'TestUpgrade|TestMigration'
 
 .PHONY: e2e-adoption
@@ -245,8 +249,9 @@ test-quickstart: ## run the README's commands in a fresh clone, including make d
 test-starter: ## install a simulated release, create a project and deploy it to the AWS emulator; needs Node
 	AUTH=true JSII_SILENCE_WARNING_END_OF_LIFE_NODE_VERSION=$$(node -p 'process.versions.node.split(".")[0]') .ci/with-ministack go test -tags starter -count=1 -timeout 15m -v -run '^TestPublishedRelease$$' $(ARGS) ./internal/dev/starter
 
-# These tests mostly wait, so they run in parallel. Tests that do not depend on the endpoint
-# run only once. If a lock violates a guarantee, its history is saved in build/.
+# The integration tests spend most of their time waiting, so they run in parallel. Tests that do
+# not depend on the choice of DynamoDB emulator run only once. If a lock violates a guarantee, the
+# test saves the recorded lock operations in build/.
 KEEP := -artifacts -outputdir '$(CURDIR)/build'
 INTEGRATION := go -C integration test -tags integration -count=1 -timeout 5m -parallel 8 $(KEEP) $(ARGS) .
 .PHONY: integration
@@ -266,7 +271,7 @@ integration-dynamodb-local: ## run the integration tests on DynamoDB Local in Do
 	DYNAMODB_ENDPOINT=http://127.0.0.1:8000 DYNAMODB_IMPLEMENTATION=dynamodb-local $(INTEGRATION) -skip '^TestInit|^TestModule'; \
 	code=$$?; docker compose down; exit $$code
 
-# SEED repeats the random choices of a failed soak test, but not its timing.
+# Set SEED to the seed of a failed soak test to repeat its random choices. Timing still varies.
 MINUTES ?= 5
 .PHONY: soak
 soak: ## kill, freeze and disconnect contenders at random (MINUTES=5, SEED=n)
@@ -333,8 +338,8 @@ lint-languages: node_modules .cache/python-lint/installed ## lint and type-check
 	$(PYTHON_LINT) mypy --strict functions/mail-digest
 	MYPYPATH=.ci/ministack $(PYTHON_LINT) mypy -p corrected
 
-# Check that the database is reachable first, so that a missing database cannot look like a
-# clean scan.
+# Check first that the vulnerability database is reachable, so that a failed download cannot be
+# mistaken for a scan without findings.
 VULNDB ?= https://vuln.go.dev
 VULNCHECK := go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -db $(VULNDB)
 .PHONY: vulnerabilities

@@ -111,8 +111,8 @@ func differences(a, b map[string]string) (names []string) {
 	return names
 }
 
-// The assembly does not depend on the source location. A library change updates every
-// function.
+// The cloud assembly must be identical wherever the repository is checked out. A change to the
+// library must change the code of every function.
 func TestAssemblyDependsOnlyOnSource(t *testing.T) {
 	here, there := checkout(t), checkout(t)
 	for _, dir := range []string{here, there} {

@@ -93,7 +93,8 @@ func (c *contender) term(ctx context.Context, lock string) error {
 			c.log.Append(history.Record{Kind: history.Lost, Lock: lock, Token: l.Token(), To: history.Now()})
 		}
 	}()
-	// Renew to get an exact send time. The acquire may have waited before it sent its request.
+	// Renew immediately, so that the log has an exact time from which the lease counts. The start
+	// of the Acquire call is not exact, because Acquire may have waited before it took the lock.
 	from := history.Now()
 	if l.Renew(ctx) == nil {
 		c.log.Append(history.Record{Kind: history.Renewed, Lock: lock, Token: l.Token(), From: from, To: history.Now()})
@@ -116,7 +117,7 @@ func (c *contender) term(ctx context.Context, lock string) error {
 	return nil
 }
 
-// holds reports whether the lease considers itself held, and logs it if so.
+// holds reports whether l.Err is still nil. If so, it logs a history.Holds record.
 func (c *contender) holds(l *lockkit.Lease) bool {
 	from := history.Now()
 	if l.Err() != nil {
@@ -139,7 +140,9 @@ func (c *contender) work(ctx context.Context, l *lockkit.Lease) {
 	defer pause.Stop()
 	for number, by := 0, byWrite; ; by = (by + 1) % writeMethods {
 		held := c.holds(l)
-		if number == 0 || !held { // use a fresh number, so that only the lease check can reject a late write
+		// A write with an entry number that is already taken is rejected. After losing the lease,
+		// query the next free number, so that only fencing can reject the write.
+		if number == 0 || !held {
 			number = c.nextNumber(ctx, l.Name())
 		}
 		if number != 0 {
@@ -161,7 +164,8 @@ func (c *contender) work(ctx context.Context, l *lockkit.Lease) {
 	}
 }
 
-// nextNumber returns the number of the lock's next entry, or 0 if the query fails.
+// nextNumber returns the sequence number for the next history.Entry written under the lock, or 0 if
+// the query fails.
 func (c *contender) nextNumber(ctx context.Context, lock string) int {
 	ctx, cancel := context.WithTimeout(ctx, c.Lease)
 	defer cancel()
@@ -213,7 +217,7 @@ func (c *contender) write(ctx context.Context, l *lockkit.Lease, number int, by 
 		defer cancel()
 		_, err = c.client.TransactWriteItems(ctx, &dynamodb.TransactWriteItemsInput{
 			TransactItems: []types.TransactWriteItem{l.ConditionCheck(), put},
-		}, func(o *dynamodb.Options) { o.RetryMaxAttempts = 1 }) // a rejected retry could hide an applied first attempt
+		}, func(o *dynamodb.Options) { o.RetryMaxAttempts = 1 }) // if the first attempt succeeded, a retry could still report a rejection
 	}
 	r.Kind, r.To, r.Outcome = history.Wrote, history.Now(), outcome(err, by)
 	c.log.Append(r)
@@ -256,7 +260,8 @@ func entry(lock string, item map[string]types.AttributeValue) history.Entry {
 	return e
 }
 
-// entries reads all entries of the locks, without a proxy.
+// entries returns the items that the contenders wrote under the given locks. It queries DynamoDB
+// directly, bypassing the fault-injecting proxies.
 func entries(t *testing.T, url, table string, locks []string) (all []history.Entry) {
 	t.Helper()
 	for _, lock := range locks {
@@ -290,9 +295,9 @@ type tracedCall struct {
 	from  time.Duration
 	lease *tracedCall  // for a renewal, the acquire that started the lease
 	token atomic.Int64 // for an acquire, the token that it obtained
-	// Send times of the last two requests that returned the lock's state. In a successful
-	// acquire, the last request took the lock. The request before it gives a lower bound for the
-	// start of the lease.
+	// seen is the send time of the latest request that returned the lock's state, and before is the
+	// send time of the previous such request. In a successful acquire, the latest request took the
+	// lock, so the lease cannot have started earlier than the previous request.
 	seen, before time.Duration
 }
 

@@ -230,7 +230,8 @@ func TestTakeoverAfterProcessDies(t *testing.T) {
 			if res.Takeover == nil || res.Takeover.RequestID != first.RequestID || res.Takeover.Token >= res.Token || second.Environment == first.Environment {
 				t.Errorf("%+v, takeover %+v; the dead run was request %s", res, res.Takeover, first.RequestID)
 			}
-			// The last renewal was at most a third of a lease before the process died.
+			// The takeover must wait until the lease expires. Holders renew three times per lease,
+			// so at least two thirds of the lease remained when the process died.
 			if took := time.Since(ended); took < stableLease*2/3 {
 				t.Errorf("takeover %s after the process died, too early for a lease of %s", took, stableLease)
 			}

@@ -83,7 +83,7 @@ func newLocks(t *testing.T, client lockkit.Client, table string, opts ...lockkit
 	return locks
 }
 
-// state reads a lock without a proxy.
+// state reads the named lock's state directly from DynamoDB, bypassing the fault-injecting proxy.
 func state(t *testing.T, url, table, name string) lockkit.State {
 	t.Helper()
 	st, err := newLocks(t, plainClient(url, nil), table).State(t.Context(), name)
@@ -93,7 +93,8 @@ func state(t *testing.T, url, table, name string) lockkit.State {
 	return st
 }
 
-// acquire takes a lock, and returns how many requests and how long that took.
+// acquire takes the named lock. It returns the lease, the number of DynamoDB requests and the
+// elapsed time.
 func acquire(t *testing.T, locks *lockkit.LockTable, name string, lease time.Duration) (l *lockkit.Lease, requests int64, took time.Duration) {
 	t.Helper()
 	var n atomic.Int64

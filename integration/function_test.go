@@ -24,7 +24,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// These variables make the test binary a Lambda function.
+// Environment variables that configure the test binary when it runs as a Lambda function.
 const (
 	handlerEnv  = "INTEGRATION_DOES"  // key in handlers; selects the handler for the process's first run
 	tableEnv    = "INTEGRATION_TABLE" // lock table
@@ -44,7 +44,7 @@ func commits(ctx context.Context, run *singleton.Run) error {
 	return run.Commit(ctx, count(os.Getenv(tableEnv), "runs"))
 }
 
-// handlers lists the handlers available for a process's first run.
+// handlers holds the job handlers that a test can select, by name, for a process's first run.
 var handlers = map[string]singleton.Work{
 	"commits": commits,
 	"fails":   func(context.Context, *singleton.Run) error { return errors.New("out of order") },
@@ -107,8 +107,9 @@ func runFunction() error {
 	return nil
 }
 
-// runTests runs the tests. If they fail and the wall clock jumped, it runs them once more. A
-// suspend or clock change correctly ends leases, so such a failure does not indicate a bug.
+// runTests runs the tests, and runs them once more if they failed while the wall clock jumped.
+// Leases are designed to end after a system suspend or clock change, so such a failure does not
+// indicate a bug.
 func runTests(m *testing.M) int {
 	began := time.Now()
 	code := m.Run()
@@ -123,8 +124,8 @@ func runTests(m *testing.M) int {
 // firstEnvironment is the Lambda emulator's name for the function's first process.
 const firstEnvironment = "cut-off-1"
 
-// service runs the function in real processes under the Lambda emulator. Each test chooses the
-// handler for the first run.
+// service runs testJob in real processes under the Lambda emulator. Each test chooses the handler
+// for the first run.
 type service struct {
 	*local.Service
 	t          *testing.T
@@ -172,7 +173,7 @@ func newService(t *testing.T, first string, onStart func(*service, string), chan
 	return s
 }
 
-// due sets the tick that is delivered from now on.
+// due sets the tick time that later calls to deliver send to the function.
 func (s *service) due(at time.Time) {
 	s.tick = []byte(`{"tick":"` + at.UTC().Truncate(time.Millisecond).Format(time.RFC3339Nano) + `","execution_id":"e1","attempt":"1"}`)
 }

@@ -81,8 +81,8 @@ func (c *group) start(w *proxy) *member {
 	m := &member{name: own.Name, proxy: w, log: own.Log, ended: make(chan struct{})}
 	m.Cmd = exec.Command(self) //nolint:noctx // stopped by closing its standard input or by a signal
 	m.Env = append(os.Environ(), contenderEnv+"="+string(config))
-	// With a separate process group, the kernel terminates even a frozen process if the test
-	// dies.
+	// Use a separate process group. If the test dies while this process is stopped, the group
+	// becomes orphaned and the kernel terminates the process with SIGHUP.
 	m.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	var logged strings.Builder
 	m.Stderr = &logged
@@ -214,7 +214,8 @@ func (c *group) cut(m *member, h fault, d time.Duration) {
 	})
 }
 
-// fault applies h to two out of every three requests from m, for d.
+// fault injects the network fault h into two of every three requests from process m, for the
+// duration d.
 func (c *group) fault(m *member, h fault, d time.Duration) {
 	c.disturb(history.BadNetwork, m, func() { m.proxy.faultMost(h) }, d, func() { m.proxy.setFault(nil) })
 }

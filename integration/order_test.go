@@ -18,7 +18,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/singletontest"
 )
 
-// Tick order depends on list expressions that no other lock request uses.
+// Waiting ticks are ordered with DynamoDB list expressions, which no other lock request uses. This
+// test checks those expressions against the emulator.
 func TestWaitingTicksRunOldestFirst(t *testing.T) {
 	t.Parallel()
 	url := endpoint(t)

@@ -86,8 +86,8 @@ const candidateLease = 2 * lease
 // candidate records the activity of one participant in an election.
 type candidate struct {
 	requests atomic.Int64
-	leading  atomic.Int64 // terms in progress
-	lost     chan error   // why a term ended
+	leading  atomic.Int64 // nonzero while the candidate is the leader
+	lost     chan error   // receives the cause each time the candidate stops leading
 }
 
 // run contends for the lock until ctx is canceled.
@@ -95,14 +95,14 @@ func (c *candidate) run(ctx context.Context, locks *lockkit.LockTable, name stri
 	return locks.RunAsLeader(ctx, name, candidateLease, func(work context.Context) error {
 		c.leading.Add(1)
 		<-work.Done()
-		c.leading.Add(-1) // before notifying the test
+		c.leading.Add(-1) // must precede the send, which wakes the test
 		c.lost <- context.Cause(work)
 		return nil
 	}, lockkit.AcquireWith(lockkit.CountRequests(&c.requests)))
 }
 
-// During a DNS outage, the lease expires on time, no new term starts, and retries stay
-// bounded. After the outage, exactly one process leads.
+// During a DNS outage, the leader's lease must expire on time, no other process may become leader,
+// and the number of retries must stay small. After the outage, exactly one process must lead.
 func TestElectionSurvivesDNSOutage(t *testing.T) {
 	t.Parallel()
 	address := endpoint(t)
@@ -130,7 +130,9 @@ func TestElectionSurvivesDNSOutage(t *testing.T) {
 		}
 		return leader, n
 	}
-	elected := func() *candidate { // also gives a second leader time to appear
+	// elected waits a full lease before it counts the leaders, so that it would notice a second
+	// leader.
+	elected := func() *candidate {
 		t.Helper()
 		time.Sleep(candidateLease)
 		for end := time.Now().Add(waitLimit); time.Now().Before(end); time.Sleep(5 * time.Millisecond) {
@@ -166,8 +168,9 @@ func TestElectionSurvivesDNSOutage(t *testing.T) {
 		time.Sleep(5 * time.Millisecond)
 	}
 	for i, c := range candidates {
-		// A heartbeat retries after 100 ms and then every sixth of the lease. An election retries
-		// for about a second, then waits a third of the lease.
+		// The bounds follow from the retry intervals. The leader retries a heartbeat after 100 ms
+		// and then six times per lease. A candidate retries for about a second, then waits a third
+		// of the lease.
 		if n := c.requests.Load() - before[i]; n < 3 || n > 30 {
 			t.Errorf("process %d sent %d requests in two leases without an endpoint, want a few", i, n)
 		}

@@ -118,7 +118,7 @@ func TestOneOfTwentyContendersTakesOver(t *testing.T) {
 // test allows a few attempts.
 func TestPartitionOrder(t *testing.T) {
 	t.Parallel()
-	const lease = 3 * time.Second // leaves 300 ms between signal and takeover
+	const lease = 3 * time.Second // the holder learns of its loss 300 ms before expiry
 	for name, delay := range map[string]time.Duration{"without a takeover delay": 0, "with a takeover delay": lease / 3} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -142,8 +142,9 @@ func TestPartitionOrder(t *testing.T) {
 	}
 }
 
-// partition disconnects a holder and returns the times of the loss signal and the takeover.
-// Both are measured from when the last successful renewal was sent.
+// partition disconnects a holder from DynamoDB. It returns how long the holder took to learn that
+// it had lost the lease, and how long another process took to acquire the lock. Both durations
+// start when the holder sent its last successful renewal.
 func partition(t *testing.T, lease, delay time.Duration) (signal, takeover time.Duration) {
 	t.Helper()
 	group := newGroup(t, contender{Locks: []string{"l"}, Lease: lease, Delay: delay}, 2)
@@ -178,11 +179,12 @@ func chooseSeed(t *testing.T) uint64 {
 	return seed
 }
 
-// soak is a group under random faults.
+// soak is a group of contending processes into which TestSoak injects random faults.
 type soak struct {
 	*group
 	until time.Time
-	// Faults on one process take the read lock. Network-wide faults take the write lock.
+	// network keeps an outage of the whole network (write lock) from overlapping with a fault in a
+	// single process (read lock).
 	network sync.RWMutex
 }
 
@@ -220,7 +222,8 @@ func (s *soak) pause(draw *rand.Rand, most time.Duration) bool {
 	return time.Now().Before(s.until)
 }
 
-// disturbOne applies faults to one process, and starts a new one after a kill.
+// disturbOne injects random faults into process m until the soak test ends. If a fault kills the
+// process, disturbOne continues with a replacement.
 func (s *soak) disturbOne(draw *rand.Rand, m *member) {
 	for s.pause(draw, 2*lease) {
 		m = s.injectFault(draw, m)

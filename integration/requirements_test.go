@@ -25,8 +25,9 @@ const modulePath = "github.com/solotick/solotick"
 // highest required version, so all other requirements in go.mod must be at least a year old.
 var upgradable = []string{modulePath, "github.com/aws/aws-sdk-go-v2", "github.com/aws/smithy-go"}
 
-// versionCutoff is the cutoff date for required versions. Advance it only when needed, and keep it
-// at least a year in the past.
+// versionCutoff is the latest release date allowed for the dependency versions in go.mod, except
+// for the modules in upgradable. Advance it only when needed, and keep it at least a year in the
+// past.
 var versionCutoff = time.Date(2025, time.December, 20, 0, 0, 0, 0, time.UTC)
 
 func mayUpgrade(path string) bool {

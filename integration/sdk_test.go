@@ -78,8 +78,9 @@ func (c *lateWriteConn) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// responseGap is the delay before the response headers and again before the body. It ensures
-// that only delayed writes can lose a response.
+// responseGap is the delay before the response headers and again before the body. It gives a normal
+// request time to finish writing, so that only the requests that lateWriter delays trigger the
+// SDK's race.
 const responseGap = 10 * time.Millisecond
 
 // The SDK closes the request body as soon as the response headers arrive. If net/http is still

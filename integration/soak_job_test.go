@@ -36,7 +36,8 @@ func sortableTime(at time.Time) *types.AttributeValueMemberS {
 	return &types.AttributeValueMemberS{Value: at.Format("2006-01-02T15:04:05.000Z")}
 }
 
-// soakedJob is a service under random faults, with counts of those faults.
+// soakedJob is the Lambda function into which TestSoakJob injects random faults. It counts the
+// deliveries and each kind of fault.
 type soakedJob struct {
 	*service
 	proxy                                     *proxy

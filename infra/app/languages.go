@@ -51,7 +51,7 @@ func (s *stack) deployLanguages() error {
 	return nil
 }
 
-// deployFunction creates a function with read access to the orders and deploys it as a job.
+// deployFunction creates a function that can read the orders table, and deploys it as a job.
 func (s *stack) deployFunction(spec job.Spec, runtime awslambda.Runtime, handler string, environment map[string]*string, disabled bool) (awslambda.Function, error) {
 	environment["SOLOTICK_ORDERS_TABLE"] = s.orders.TableName()
 	logs := awslogs.NewLogGroup(s.scope, jsii.String(spec.Name+"-logs"), &awslogs.LogGroupProps{Retention: awslogs.RetentionDays_ONE_MONTH, RemovalPolicy: s.removal()})

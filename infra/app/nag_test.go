@@ -26,7 +26,8 @@ var accepted = []struct{ rule, on, reason string }{
 
 const deadLetters = "the queue is itself a dead-letter queue; the rule does not recognize queues of schedules or Lambda destinations"
 
-// Every finding needs a suppression, and every suppression needs a finding.
+// Every cdk-nag finding must be listed in accepted, and every entry in accepted must still match a
+// finding.
 func TestCdkNagFindsNothingUnexplained(t *testing.T) {
 	context := *context(t)
 	context["@aws-cdk/core:annotationsInValidationReport"] = false // keeps annotations visible to assertions

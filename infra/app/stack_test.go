@@ -71,7 +71,8 @@ func TestTablesKeepLogicalIDsAndRetention(t *testing.T) {
 			}
 		}
 		slices.Sort(ids)
-		// A table whose logical id changes is replaced by an empty one.
+		// The logical IDs must not change, or CloudFormation would replace the tables with empty
+		// ones.
 		if want := []string{"LocksTable84FB9352", "OrdersA9B65338", "Reports65402A0A"}; !slices.Equal(ids, want) {
 			t.Errorf("%s: tables %v, want %v", stage, ids, want)
 		}
@@ -81,7 +82,8 @@ func TestTablesKeepLogicalIDsAndRetention(t *testing.T) {
 	}
 }
 
-// A job triggered by job events would trigger itself.
+// No EventBridge rule may route the jobs' events to a job. Every run publishes events, so that job
+// would trigger itself in a loop.
 func TestJobEventsDoNotTriggerJobs(t *testing.T) {
 	samples, err := filepath.Glob("../../events/testdata/outbound/*.json")
 	if err != nil || len(samples) == 0 {
@@ -120,7 +122,8 @@ func TestJobEventsDoNotTriggerJobs(t *testing.T) {
 	}
 }
 
-// mayMatch reports whether a pattern could match an event. Content filters count as matches.
+// mayMatch reports whether an EventBridge pattern could match an event. It assumes that content
+// filters, such as prefix, always match.
 func mayMatch(pattern, event map[string]any) bool {
 	for field, want := range pattern {
 		switch want := want.(type) {
@@ -196,7 +199,7 @@ func TestStackFitsTwentyJobs(t *testing.T) {
 	t.Logf("%d resources", len(all))
 }
 
-// Two stages can be deployed to one account with the same job names.
+// Two stages in one account use the same job names, so their metrics must be kept apart.
 func TestStagesShareNoMetric(t *testing.T) {
 	jobs := append(functions.Jobs(), manyJobs(1)...)
 	for _, id := range []string{"solotick-dev", "solotick-prod"} {

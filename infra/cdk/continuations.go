@@ -47,7 +47,7 @@ func (p *SingletonJobProps) checkContinuations() error {
 		}
 	}
 	if w := p.Wrapper; w != nil && s.Partitions > 0 && !w.Partitioned {
-		reject("Partitions is %d, but Wrapper.Partitioned is not set: set it after you change the handler to process only the partition that the run API (SOLOTICK_RUN) reports; otherwise every partition would do all the work", s.Partitions)
+		reject("Partitions is %d, but Wrapper.Partitioned is not set, so every partition might repeat all the work: change the handler to process only the partition that the run API (SOLOTICK_RUN) reports, then set Wrapper.Partitioned", s.Partitions)
 	}
 	if w := p.Wrapper; w != nil && s.Partitions == 0 && w.Final {
 		reject("Wrapper.Final requires Partitions: set Spec.Partitions to a value between 1 and %d", job.MaxPartitions)
@@ -55,11 +55,13 @@ func (p *SingletonJobProps) checkContinuations() error {
 	return errors.Join(problems...)
 }
 
-// partitionedMetadata prefixes the metadata key that reserves a job's partition locks.
+// partitionedMetadata is like jobMetadata, but is added only by jobs with partitions. It prevents
+// another job from using the name of one of their partition locks.
 const partitionedMetadata = "solotick:partitions:"
 
-// checkPartitionNames compares this job with the job that a metadata key names. It returns an
-// error if either job's name could be the name of a partition lock of the other job.
+// checkPartitionNames returns an error if this job could share a lock with the job that registered
+// the given metadata key. For example, a job named "report#p01" would collide with a partition lock
+// of the job "report".
 func (p *SingletonJobProps) checkPartitionNames(key string) error {
 	collision := func(name, partitioned string) error {
 		if suffix, ok := strings.CutPrefix(name, partitioned+"#p"); ok && len(suffix) == len("??") {
@@ -76,7 +78,9 @@ func (p *SingletonJobProps) checkPartitionNames(key string) error {
 	return nil
 }
 
-// addContinuations prepares a job with FinishWithin for its observer.
+// addContinuations configures a job with FinishWithin, which the observer invokes repeatedly until
+// a tick is finished. It allows recursive invocations, grants access to any partition locks, and
+// makes synthesis fail if the observer cannot find the job in a manifest.
 func (j *SingletonJob) addContinuations(p *SingletonJobProps) {
 	c := &continuations{table: comparableName(j.Construct, p.Locks.Table.TableName()), bus: comparableName(j.Construct, p.Bus.EventBusName())}
 	j.continuations = c
@@ -104,24 +108,25 @@ func allowRecursion(f awslambda.Function) {
 	}
 }
 
-// continuedJobs returns the jobs with FinishWithin, or an error if the observer could not
-// continue one of them.
+// continuedJobs returns the jobs that set FinishWithin. It returns an error if such a job uses a
+// different bus or lock table than this observer, or already has another observer.
 func (p *ObserverProps) continuedJobs() ([]*SingletonJob, error) {
 	jobs := slices.DeleteFunc(slices.Clone(p.Jobs), func(j *SingletonJob) bool { return j.continuations == nil })
 	for _, j := range jobs {
 		switch c := j.continuations; {
 		case p.Bus == nil || comparableName(j.Construct, p.Bus.EventBusName()) != c.bus:
-			return nil, fmt.Errorf("job %q sets FinishWithin, so Bus must be the job's event bus", j.Spec.Name)
+			return nil, fmt.Errorf("job %q sets FinishWithin, so the observer must use the job's event bus: pass the same Bus to NewSingletonJob and NewObserver", j.Spec.Name)
 		case comparableName(j.Construct, p.Locks.Table.TableName()) != c.table:
-			return nil, fmt.Errorf("job %q sets FinishWithin, so Locks must be the job's lock table", j.Spec.Name)
+			return nil, fmt.Errorf("job %q sets FinishWithin, so the observer must use the job's lock table: pass the same Locks to NewSingletonJob and NewObserver", j.Spec.Name)
 		case c.observer != nil:
-			return nil, fmt.Errorf("job %q sets FinishWithin and already has an observer: remove the job from Jobs", j.Spec.Name)
+			return nil, fmt.Errorf("job %q already has an observer, and a job with FinishWithin can have only one: remove the job from this observer's Jobs", j.Spec.Name)
 		}
 	}
 	return jobs, nil
 }
 
-// continueJobs lets the observer invoke the jobs and record its attempts on their locks.
+// continueJobs grants the observer permission to invoke the jobs' functions, and to record these
+// invocations in the jobs' lock items.
 func continueJobs(observer *Observer, locks *LockTable, jobs []*SingletonJob) {
 	if len(jobs) == 0 {
 		return

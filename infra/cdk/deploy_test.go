@@ -22,7 +22,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Daylight saving time makes the longest interval of this schedule 47 hours.
+// A CatchUp of 24 hours must still be valid in the deployed settings, even though daylight saving
+// time can put two ticks of this daily schedule 47 hours apart.
 func TestWrappedSpecWithShortCatchUpIsValid(t *testing.T) {
 	w := newWorld(t)
 	s := spec

@@ -11,8 +11,9 @@ import (
 	"github.com/aws/jsii-runtime-go"
 )
 
-// recoverError converts a CDK panic, such as for a duplicate ID, into an error. Each
-// constructor defers it. The discard function resets the constructor's other result.
+// recoverError converts a CDK panic, such as for a duplicate ID, into an error. Each constructor
+// defers it. After a panic it calls discard, so that the constructor does not return a partly built
+// construct along with the error.
 func recoverError(constructor, id string, err *error, discard func()) {
 	recovered := recover()
 	if recovered == nil {

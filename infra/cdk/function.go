@@ -24,7 +24,7 @@ import (
 type FunctionProps struct {
 	Description string
 	Code        string        // directory that contains the bootstrap executable
-	Timeout     time.Duration // whole seconds
+	Timeout     time.Duration // must be a whole number of seconds
 	MemoryMB    int           // defaults to job.DefaultMemoryMB
 	Environment map[string]string
 	// Retries is the number of times Lambda retries a failed event, from 0 to job.MaxRetries.

@@ -86,7 +86,8 @@ func TestHostingAppliesToAllResources(t *testing.T) {
 	}
 }
 
-// A missing key grant fails the deployment or loses dead letters.
+// The constructs must grant AWS services access to a customer managed KMS key. Without these
+// grants, the deployment fails or events cannot reach the dead-letter queue.
 func TestEncryptionKeyGrants(t *testing.T) {
 	w, hosting := newHostedWorld(t)
 	w.job(cdk.SingletonJobProps{Hosting: hosting})

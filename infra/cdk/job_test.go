@@ -199,7 +199,8 @@ func TestRuntimePanicIncludesStackTrace(t *testing.T) {
 	}
 }
 
-// An expired schedule must not block updates to its stack.
+// Suspicious settings produce warnings instead of errors. Otherwise a schedule that has expired
+// would block every update of its stack.
 func TestSuspiciousSettingsWarn(t *testing.T) {
 	w := newWorld(t)
 	for name, test := range map[string]struct {

@@ -102,7 +102,7 @@ func validateReplicas(table awsdynamodb.TableV2) []string {
 // ExistingTable describes a table to import.
 type ExistingTable struct {
 	Name         string
-	PartitionKey string // string attribute; defaults to PartitionKey
+	PartitionKey string // string attribute; defaults to "pk"
 	SortKey      string // string attribute; empty if the table has no sort key
 	TTLAttribute string // empty if TTL is disabled
 	// EncryptionKey is the table's customer managed key, if any.
@@ -177,8 +177,9 @@ func grantPublish(to awsiam.IGrantable, bus awsevents.IEventBus) {
 	grantListed(to, bus.EventBusArn(), "ForAllValues:StringEquals", "events:source", []string{events.Source}, "events:PutEvents")
 }
 
-// grantListed allows a request if every value of the condition key is one of the given values.
-// ForAllValues also matches requests without the key, so a Null condition excludes them.
+// grantListed allows the actions on resource, but only for requests in which every value of the IAM
+// condition key matches one of the given values. A ForAllValues operator alone would also allow
+// requests that lack the key, so the statement adds a Null condition to exclude them.
 func grantListed(to awsiam.IGrantable, resource *string, operator, key string, values []string, actions ...string) {
 	to.GrantPrincipal().AddToPrincipalPolicy(awsiam.NewPolicyStatement(&awsiam.PolicyStatementProps{
 		Actions: jsii.Strings(actions...), Resources: &[]*string{resource},

@@ -50,7 +50,8 @@ func NewManifest(scope constructs.Construct, id string, props *ManifestProps) (e
 		m.Jobs = append(m.Jobs, j.manifest())
 		j.inManifest = true
 	}
-	// Resource names are tokens here. CloudFormation resolves them.
+	// The resource names in m are still CDK tokens. CloudFormation fills in the real names during
+	// deployment.
 	parameters, err := m.Parameters(*awscdk.Stack_Of(scope).StackName())
 	if err != nil {
 		return err

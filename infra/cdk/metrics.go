@@ -25,7 +25,7 @@ const (
 	MetricWaited      = "WaitedMs"    // milliseconds spent waiting for the lock
 	MetricUnpublished = "Unpublished" // events that did not reach the bus or the history
 	MetricOverdue     = "Overdue"     // observer polls that found the job overdue
-	MetricLooks       = "Looks"       // observer polls; no dimensions
+	MetricLooks       = "Looks"       // the observer's checks for missed ticks; no dimensions
 )
 
 // metricFilter derives a metric from matching log lines. Tests in package singleton ensure
@@ -33,7 +33,7 @@ const (
 type metricFilter struct {
 	name, pattern, value string
 	unit                 awscloudwatch.Unit
-	dimensions           []string // each maps to the lowercase log field of the same name
+	dimensions           []string // read from log fields: dimension Job comes from field job
 }
 
 // matchMessage matches a log message in either "message" (Lambda libraries) or "msg" (slog).

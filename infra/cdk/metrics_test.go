@@ -120,7 +120,8 @@ func TestMetricsIgnoreOtherLines(t *testing.T) {
 	for _, raw := range []string{
 		`{"time":"2026-12-01T02:00:00Z","type":"platform.start","record":{"requestId":"1","version":"$LATEST"}}`,
 		`{"timestamp":"2026-12-01T02:00:00Z","level":"INFO","message":"run started","job":"report","outcome":"failed","waited_ms":1}`,
-		// A run that is rejected before it starts has no outcome. It appears as a dead letter.
+		// A run that is rejected before it starts logs no outcome, so no metric counts it. The
+		// failure shows up in the dead-letter queue instead.
 		`{"timestamp":"2026-12-01T02:00:00Z","level":"ERROR","message":"something else","job":"report"}`,
 		`{"time":"2026-12-01T02:00:00Z","level":"INFO","msg":"run started","job":"report","outcome":"failed","waited_ms":1}`,
 	} {

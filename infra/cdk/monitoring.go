@@ -224,7 +224,9 @@ func (j *SingletonJob) overdueAlarm(o *Observer) (Alarm, bool) {
 	a := Alarm{What: "A tick was not completed in time.", Heading: "Alarm: overdue"}
 	if o.watches(j) {
 		const period = 5 * time.Minute
-		a.Metric, a.Periods = fillZeros(j.metric(MetricOverdue, "Maximum", seconds(period), nil), period), 3 // covers at least one observer poll
+		// The observer checks the jobs every ten minutes, so three periods include at least one
+		// check.
+		a.Metric, a.Periods = fillZeros(j.metric(MetricOverdue, "Maximum", seconds(period), nil), period), 3
 		return a, true
 	}
 	due, err := schedule.Parse(j.Spec.Schedule, j.Spec.TimeZone)

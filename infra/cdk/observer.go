@@ -26,9 +26,9 @@ type ObserverProps struct {
 	// Locks is the jobs' lock table. It also stores the history, which requires a sort key.
 	Locks *LockTable
 	Jobs  []*SingletonJob
-	// Bus is the event bus that the jobs publish to. If it is nil, no history is recorded.
-	// Missed ticks of a rate schedule are then detected later, because the due times are
-	// unknown.
+	// Bus is the event bus that the jobs publish to. If it is nil, no history is recorded. The
+	// observer then takes longer to detect a missed tick of a rate(...) schedule, because it relies
+	// on the history to learn when such a schedule fires.
 	Bus awsevents.IEventBus
 	// DiscoverLayer is a layer ARN without a version. If it is set, the observer monitors the
 	// scheduled functions that use the layer, and Jobs can be empty. `solotick install` uses it.
@@ -59,7 +59,7 @@ func NewObserver(scope constructs.Construct, id string, props *ObserverProps) (o
 	}
 	p := *props
 	if p.Locks.SortKey == "" {
-		return nil, fmt.Errorf("cdk: NewObserver %q: the lock table has no sort key: the history requires one", id)
+		return nil, fmt.Errorf("cdk: NewObserver %q: the lock table must have a sort key, because the observer stores the run history in it", id)
 	}
 	continued, err := p.continuedJobs()
 	if err != nil {

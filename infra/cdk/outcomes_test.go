@@ -9,7 +9,8 @@ import (
 	"testing"
 )
 
-// The constructs keep a copy of the outcomes to avoid importing the AWS SDK.
+// Package cdk copies the list of outcomes from package singleton to avoid importing the AWS SDK.
+// This test checks that the two lists match.
 func TestDashboardShowsEveryOutcome(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "../../lockkit/singleton/result.go", nil, 0)
 	if err != nil {

@@ -72,7 +72,7 @@ func buildProgram(p program, architecture awslambda.Architecture) (dir string, e
 	module := synthModule()
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return "", fmt.Errorf("find a build directory for %s: %w", p.pkg, err)
+		return "", fmt.Errorf("cannot find a cache directory in which to build %s: %w", p.pkg, err)
 	}
 	cache = filepath.Join(cache, "solotick", "lambda")
 	if err := os.MkdirAll(cache, 0o755); err != nil {

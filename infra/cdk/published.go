@@ -38,7 +38,8 @@ func (p *publishedVersion) Visit(constructs.IConstruct) {
 	})
 }
 
-// configured reports whether the user or an earlier synthesis has configured the version.
+// configured reports whether the stack already has an EventInvokeConfig for the function's
+// $LATEST.PUBLISHED version, added by the user or by an earlier synthesis.
 func (p *publishedVersion) configured() bool {
 	stack := awscdk.Stack_Of(p.job.Function)
 	name := stack.Resolve(p.job.Function.FunctionName())

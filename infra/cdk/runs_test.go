@@ -68,7 +68,7 @@ func (r *runs) run(s job.Spec, due time.Duration, work singleton.Work, opts ...s
 	ctx, cancel := context.WithTimeout(r.Context(), s.Timeout)
 	defer cancel()
 	tick := events.Tick{Time: r.now.Add(due), Source: events.KindSchedule}
-	// The tests check the log line, which includes the error.
+	// Ignore the result. The tests check the run's log line, which includes any error.
 	_, _ = singleton.Do(ctx, r.locks, s, tick, work, append(opts, singleton.WithLogger(logger))...)
 }
 

@@ -103,8 +103,9 @@ func checkSchedule(s job.Spec) error {
 		return nil
 	}
 	d := s.WithDefaults()
-	// A run sees a stop request at its next renewal, within a third of the lease. It then needs
-	// Reserve to release the lock, and the next run needs WorkTime.
+	// Under Supersede, each tick asks the running holder to stop. The holder sees the request at
+	// its next renewal, within a third of the lease. It then needs Reserve to release the lock, and
+	// the next run needs WorkTime.
 	least := d.Lease/3 + d.Reserve + d.WorkTime
 	if every := shortestInterval(due); every < least {
 		return fmt.Errorf("invalid Schedule %s: it fires every %s, but policy %s needs at least Lease %s / 3 + Reserve %s + WorkTime %s = %s; shorten the lease or run less often", s.Schedule, every, s.Policy, d.Lease, d.Reserve, d.WorkTime, least)

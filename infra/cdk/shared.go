@@ -47,7 +47,7 @@ func (p *MonitoringProps) checkShared() error {
 			return fmt.Errorf("cdk: NewMonitoring: the observer does not monitor job %q: add it to ObserverProps.Jobs", j.Spec.Name)
 		}
 		if j.inManifest {
-			return errors.New("cdk: NewMonitoring: Shared changes the manifest: call NewMonitoring before NewManifest")
+			return errors.New("cdk: NewMonitoring: Shared must be recorded in the manifest, which was already created: call NewMonitoring before NewManifest")
 		}
 	}
 	return nil
@@ -61,7 +61,8 @@ func (m *Monitoring) share(o *Observer, jobs []*SingletonJob) {
 	o.locks.grant(o.Lambda, "ForAllValues:StringLike", []string{"ALERT#*"}, "dynamodb:PutItem", "dynamodb:DeleteItem", "dynamodb:Query")
 	o.Construct.Node().TryRemoveChild(jsii.String(MetricOverdue))
 	if f, ok := o.Lambda.Node().DefaultChild().(awslambda.CfnFunction); ok {
-		// Lambda's start and report lines would cost more than the invocations themselves.
+		// Suppress the START and REPORT lines that Lambda logs for each invocation. Ingesting them
+		// would cost more than running the observer.
 		f.AddPropertyOverride(jsii.String("LoggingConfig.SystemLogLevel"), "WARN")
 	}
 	for _, j := range jobs {

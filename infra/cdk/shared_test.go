@@ -16,7 +16,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/installation"
 )
 
-// shared creates n long jobs and an observer, and returns the props that monitor them.
+// shared creates an observer and n partitioned jobs, and returns MonitoringProps for them with
+// Shared set.
 func (w *world) shared(n int) cdk.MonitoringProps {
 	w.Helper()
 	bus := awsevents.NewEventBus(w.stack, jsii.String("Bus"), nil)
@@ -48,7 +49,8 @@ func TestSharedMonitoringFits38LongJobs(t *testing.T) {
 	if err != nil || len(text) > 1_000_000 {
 		t.Fatalf("template has %d bytes, want at most 1 MB (%v)", len(text), err)
 	}
-	// The observer's policy grows with every long job. Assume the longest function ARN.
+	// The observer's IAM policies list every job that sets FinishWithin. Check that they fit IAM's
+	// size limits even if every function ARN has the maximum length.
 	reference, arn := regexp.MustCompile(`\{"Fn::GetAtt":[^}]*\}`), strings.Repeat("x", len(`"arn:aws:lambda:ap-southeast-1:111122223333:function:"`)+64)
 	for kind, limit := range map[string]int{"AWS::IAM::Policy": 10240, "AWS::IAM::ManagedPolicy": 6144} {
 		for id, r := range *template.FindResources(&kind, nil) {

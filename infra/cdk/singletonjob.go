@@ -71,7 +71,7 @@ type SingletonJob struct {
 	// holds ticks that failed on every attempt.
 	Undelivered, Failed awssqs.Queue
 	Logs                awslogs.ILogGroup // nil for a Function without FunctionLogs
-	overdue             overdue.Job       // input for the observer
+	overdue             overdue.Job       // what the observer needs to detect missed ticks
 	window              time.Duration     // the schedule's flexible window
 	wrapper             *Wrapper          // nil for a Go function
 	continuations       *continuations    // nil without FinishWithin
@@ -260,8 +260,8 @@ func timeout(f awslambda.Function) time.Duration {
 	return time.Duration(*f.Timeout().ToMilliseconds(nil)) * time.Millisecond
 }
 
-// jobMetadata prefixes the metadata key that reserves a job name on a stack and a lock table.
-// The value is the job's construct path.
+// jobMetadata is the prefix of a CDK metadata key that detects duplicate job names. Each job adds
+// the key to its stack and its lock table, with the job's construct path as the value.
 const jobMetadata = "solotick:job:"
 
 func (p *SingletonJobProps) claimScopes(scope constructs.Construct) []constructs.Construct {

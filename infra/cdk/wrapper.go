@@ -126,7 +126,7 @@ func unsupportedSettings(f awslambda.Function) []string {
 	jsiiruntime.Get(settings, "environment", &environment)
 	variables, _ := resolved(environment)["variables"].(map[string]any)
 	if other := variables[execWrapper]; other != nil && other != wrapperPath {
-		reject("%s is %v, but Lambda supports only one wrapper: move that path to SOLOTICK_WRAPPER to chain both", execWrapper, other)
+		reject("%s is already set to %v, and Lambda supports only one wrapper: set SOLOTICK_WRAPPER to that path instead, so that solotick starts your wrapper", execWrapper, other)
 	}
 	return problems
 }

@@ -162,7 +162,7 @@ func TestWrapperRejectsUnsupportedFunctions(t *testing.T) {
 		{change: func(p *awslambda.FunctionProps) { p.SnapStart = awslambda.SnapStartConf_ON_PUBLISHED_VERSIONS() }, want: "SnapStart"},
 		{change: func(p *awslambda.FunctionProps) {
 			p.Environment = &map[string]*string{"AWS_LAMBDA_EXEC_WRAPPER": jsii.String("/opt/otel-handler")}
-		}, want: "AWS_LAMBDA_EXEC_WRAPPER is /opt/otel-handler"},
+		}, want: "AWS_LAMBDA_EXEC_WRAPPER is already set to /opt/otel-handler"},
 		{with: func(p *cdk.SingletonJobProps) {
 			settings(p.Function).SetDurableConfig(&awslambda.CfnFunction_DurableConfigProperty{ExecutionTimeout: jsii.Number(600)})
 		}, want: "DurableConfig"},
@@ -198,7 +198,7 @@ func TestReplacingWrapperFailsSynthesis(t *testing.T) {
 	w.job(cdk.SingletonJobProps{Function: mine, Wrapper: &wrapper})
 	mine.AddEnvironment(jsii.String("AWS_LAMBDA_EXEC_WRAPPER"), jsii.String("/opt/datadog_wrapper"), nil)
 	defer func() {
-		if recovered, _ := recover().(error); recovered == nil || !strings.Contains(recovered.Error(), "AWS_LAMBDA_EXEC_WRAPPER is /opt/datadog_wrapper") {
+		if recovered, _ := recover().(error); recovered == nil || !strings.Contains(recovered.Error(), "AWS_LAMBDA_EXEC_WRAPPER is already set to /opt/datadog_wrapper") {
 			t.Errorf("the synthesis ended with %v", recovered)
 		}
 	}()

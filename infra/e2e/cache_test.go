@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// cache is the source and the target of the job cache-refresh.
+// cache is an HTTP server that the cache-refresh job both downloads from and uploads to.
 type cache struct {
 	server *httptest.Server
 
@@ -42,7 +42,7 @@ func newCache() *cache {
 	return c
 }
 
-// serve replaces the source's handler.
+// serve sets the HTTP handler that responds to the job's downloads.
 func (c *cache) serve(source http.HandlerFunc) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -94,7 +94,8 @@ func (c *checker) check() (r check.Report, code int) {
 	return r, cmd.ProcessState.ExitCode()
 }
 
-// items returns the jobs' lock items and the check's leftover resources.
+// items returns the jobs' items in the lock table, by partition key. It also lists any temporary
+// resources that `solotick check` failed to delete.
 func (d *deployment) items(t *testing.T) (byKey map[string]any, left []string) {
 	t.Helper()
 	out, err := d.db.Scan(t.Context(), &dynamodb.ScanInput{TableName: &d.manifest.Table.Name})
@@ -131,8 +132,8 @@ func (d *deployment) items(t *testing.T) (byKey map[string]any, left []string) {
 	return byKey, left
 }
 
-// completeTicks completes a tick of each job. `solotick check` invokes only functions that
-// have completed a tick.
+// completeTicks runs one tick of each job to completion, because `solotick check` invokes only
+// functions that have already completed a tick.
 func (d *deployment) completeTicks(t *testing.T) {
 	t.Helper()
 	documents.serve(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte("a document")) })
@@ -144,7 +145,8 @@ func (d *deployment) completeTicks(t *testing.T) {
 	}
 }
 
-// Only the checks that the emulator cannot support are skipped. See the package comment.
+// `solotick check` must pass. It may skip only the checks that cannot run on the emulator (see the
+// package comment) and the version check.
 func TestCheckPassesOnDeployedStack(t *testing.T) {
 	d := deployed
 	d.completeTicks(t)

@@ -111,8 +111,8 @@ func TestTemplateConvertsExistingFunction(t *testing.T) {
 		})
 	}
 
-	// The check confirms that the pasted variables match the manifest. It does not invoke the
-	// function, because the function uses a custom runtime.
+	// `solotick check` confirms that the variables copied from the stack outputs match the
+	// manifest. It does not invoke the function, because the function uses a custom runtime.
 	if out, code := solotick(t, "--stack "+stack+" check"); code != 0 || !regexp.MustCompile(`not tried +function .*provided`).MatchString(out) {
 		t.Errorf("check exited with %d:\n%s", code, out)
 	}

@@ -18,7 +18,8 @@ import (
 // stepTimeout is a generous timeout for any single step.
 const stepTimeout = 30 * time.Second
 
-// eventually polls until the callback returns "". On timeout, it fails with the last message.
+// eventually calls missing until it returns "". Any other result describes what the test is still
+// waiting for, and becomes the failure message after stepTimeout.
 func eventually(t *testing.T, missing func() string) {
 	t.Helper()
 	for end := time.Now().Add(stepTimeout); ; time.Sleep(50 * time.Millisecond) {
@@ -59,7 +60,8 @@ func (d *deployment) completed(t *testing.T, job string, tick time.Time) control
 // lastTick is the latest tick that any test used. Jobs skip older ticks.
 var lastTick time.Time
 
-// newTick waits for an unused second and returns it.
+// newTick returns the current time in whole seconds. It first waits until that time is later than
+// lastTick, so that no job skips the new tick as a duplicate.
 func newTick() time.Time {
 	for !time.Now().Truncate(time.Second).After(lastTick) {
 		time.Sleep(20 * time.Millisecond)

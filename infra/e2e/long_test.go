@@ -85,7 +85,8 @@ func uploadLongStack(t *testing.T, code string, partitions int) *string {
 	return &url
 }
 
-// startTick delivers a new tick, whose first invocation must leave work for the observer.
+// startTick invokes the named job with a new tick and returns the tick. The run must end with the
+// outcome "continued", which makes the observer invoke the job again.
 func (d *deployment) startTick(t *testing.T, name string) time.Time {
 	t.Helper()
 	tick := newTick()
@@ -116,7 +117,8 @@ func (d *deployment) wantRows(t *testing.T, tick time.Time, rows, partitions int
 	}
 }
 
-// wantAlert runs the observer's scheduled check twice, and expects one message with all the words.
+// wantAlert runs the observer's scheduled check twice. It expects exactly one alert, which must
+// contain all the given words.
 func (d *deployment) wantAlert(t *testing.T, words ...string) {
 	t.Helper()
 	s, err := d.schedules.GetSchedule(t.Context(), &scheduler.GetScheduleInput{Name: new(d.job(t, "split").ObserverSchedule)})
@@ -186,7 +188,8 @@ func TestLongJobs(t *testing.T) {
 			d.completed(t, "split", tick)
 			d.wantRows(t, tick, 60+1, partitions) // the final step adds a row
 		}
-		// An outage holds the tick open during the deployment, with half of its rows done.
+		// The "outage" item makes the handler fail after half of its rows, so that the tick is
+		// still unfinished while the stack is updated.
 		outage := lockkit.Item{"id": &types.AttributeValueMemberS{Value: "outage"}}
 		_, err := d.db.PutItem(t.Context(), &dynamodb.PutItemInput{TableName: new("rows"), Item: outage})
 		noError(t, err)

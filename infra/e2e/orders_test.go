@@ -21,7 +21,8 @@ import (
 // orderCount is the number of orders that each test creates.
 const orderCount = 25
 
-// table reads a generated table name from the function's environment.
+// table returns the name that CloudFormation generated for a table. It reads the name from the
+// given environment variable of a deployed function.
 func (d *deployment) table(t *testing.T, variable string) *string {
 	t.Helper()
 	return aws.String(d.configuration(t, functions.NightlyReport.Name).Environment.Variables[variable])
@@ -97,7 +98,8 @@ func (d *deployment) fire(t *testing.T, job string) time.Time {
 func TestDuplicateDeliveriesCloseOrdersOnce(t *testing.T) {
 	d := deployed
 	job := d.job(t, functions.OrderSweeper.Name)
-	ids := d.place(t, "old", 2*functions.NightlyReport.CatchUp) // too old to affect the report test
+	// Backdate the orders, so that the nightly report's test does not count them.
+	ids := d.place(t, "old", 2*functions.NightlyReport.CatchUp)
 	tick := newTick()
 	var all sync.WaitGroup
 	var mu sync.Mutex

@@ -160,7 +160,8 @@ func allow(arn *string, key string, patterns any, actions ...string) awsiam.Poli
 	})
 }
 
-// optional declares a parameter. The condition is true if the parameter is not empty.
+// optional declares an optional template parameter. It returns the parameter's value and a
+// condition that is true if the value is not empty.
 func (s stack) optional(name, description string) (*string, awscdk.CfnCondition) {
 	value := awscdk.NewCfnParameter(s.scope, &name, &awscdk.CfnParameterProps{Description: &description, Default: ""}).ValueAsString()
 	return value, awscdk.NewCfnCondition(s.scope, jsii.String("With"+name), &awscdk.CfnConditionProps{
@@ -168,7 +169,8 @@ func (s stack) optional(name, description string) (*string, awscdk.CfnCondition)
 	})
 }
 
-// choice declares a parameter. The condition is true for the first value, which is the default.
+// choice declares a template parameter that accepts one of values and defaults to the first. It
+// returns a condition that is true if the parameter has its default value.
 func (s stack) choice(name, description string, values ...string) awscdk.CfnCondition {
 	p := awscdk.NewCfnParameter(s.scope, &name, &awscdk.CfnParameterProps{Description: &description, AllowedValues: jsii.Strings(values...), Default: values[0]})
 	return awscdk.NewCfnCondition(s.scope, jsii.String(name+"IsDefault"), &awscdk.CfnConditionProps{Expression: awscdk.Fn_ConditionEquals(p.ValueAsString(), values[0])})

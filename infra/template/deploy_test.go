@@ -35,8 +35,10 @@ func TestTemplateMeetsDeploymentRules(t *testing.T) {
 	}
 	rolePolicy, invokeConfig := id("FunctionRoleDefaultPolicy"), id("FunctionEventInvokeConfig")
 
-	// Creation order matters. Lambda checks the role when the failure destination is set, a
-	// schedule can fire immediately, and a rollback does not delete the table.
+	// Creation order matters in three places. The role's policy precedes the failure destination,
+	// because Lambda checks that the role can write there. The schedule follows both, because it
+	// can fire immediately. The table follows a metric filter whose creation can fail, because a
+	// rollback would not delete the table.
 	for resource, dependency := range map[string]string{invokeConfig: rolePolicy, id("JobSchedule"): invokeConfig, id("LocksTable"): id("JobRuns")} {
 		if !slices.Contains(template.Resources[resource].DependsOn, dependency) {
 			t.Errorf("%s does not depend on %s", resource, dependency)

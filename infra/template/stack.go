@@ -22,8 +22,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// placeholder has values that appear nowhere else in the template, so that they can be
-// replaced with parameters.
+// placeholder is the job spec from which the template is synthesized. Its values are deliberately
+// unusual, so that render can find them in the output and replace them with parameters.
 var placeholder = job.Spec{
 	Name: jobName, Schedule: "rate(6211 minutes)", TimeZone: "Pacific/Kiritimati", Policy: job.Wait,
 	Lease: 433 * time.Second, Timeout: 797 * time.Second, Retries: 2, MaxAge: 20011 * time.Second,
@@ -44,7 +44,8 @@ func synth(spec job.Spec) ([]byte, error) {
 		return nil, err
 	}
 	defer os.RemoveAll(dir)
-	// Stub executables. The real code comes from the user's bucket.
+	// The constructs require executables at synthesis, so give them stubs. The finished template
+	// loads the real code from the user's S3 bucket.
 	stubs, out := filepath.Join(dir, "stubs"), filepath.Join(dir, "out")
 	err = os.Mkdir(stubs, 0o755) //nolint:gosec // the constructs require this mode
 	for _, name := range []string{"bootstrap", "solotick"} {
@@ -77,8 +78,10 @@ func addConstructs(stack awscdk.Stack, spec job.Spec, stubs string) error {
 	f, logs := placeholderFunction(stack, spec)
 	j, err := cdk.NewSingletonJob(stack, "Job", &cdk.SingletonJobProps{
 		Spec: spec, Locks: locks, Bus: bus, Function: f, FunctionLogs: logs,
-		Wrapper:     &cdk.Wrapper{Code: stubs, Event: map[string]any{event: ""}},
-		Environment: map[string]string{describe.Spec: describe.WriteSpec(spec)}, // omit derived values
+		Wrapper: &cdk.Wrapper{Code: stubs, Event: map[string]any{event: ""}},
+		// Write the spec as given. The construct would add values that it derives from the
+		// placeholders, which would be wrong for the user's parameters.
+		Environment: map[string]string{describe.Spec: describe.WriteSpec(spec)},
 	})
 	if err != nil {
 		return err
@@ -90,14 +93,16 @@ func addConstructs(stack awscdk.Stack, spec job.Spec, stubs string) error {
 	j.Schedule.AddPropertyOverride(jsii.String("Target.Input"), choose(withEvent, customInput, events.ScheduleInput))
 	invokeConfig := cfnResource(f.Node().FindChild(jsii.String("EventInvokeConfig")))
 	permissions := cfnResource(f.Role().Node().FindChild(jsii.String("DefaultPolicy")))
-	// Stacks in any Region can share the role, and its inline policies need distinct names.
+	// Include the Region in the policy name. IAM roles are global, so stacks in different Regions
+	// can share a role, and the role's inline policies need distinct names.
 	permissions.AddPropertyOverride(jsii.String("PolicyName"), map[string]any{"Fn::Sub": "${AWS::StackName}-${AWS::Region}"})
-	// Lambda rejects a failure destination that the role cannot write to yet. The CDK normally
-	// orders these resources through the function, but render removes the function.
+	// Create the role's policy first, because Lambda rejects a failure destination that the role
+	// cannot write to. Normally the destination depends on the function, which depends on the
+	// policy, but render removes the function from the template.
 	invokeConfig.Node().AddDependency(permissions)
 	j.Schedule.Node().AddDependency(permissions, invokeConfig)
-	// Create the table after a metric filter, which fails if the log group is missing. Otherwise
-	// the rollback of that failure would leave the table behind.
+	// Create the table after a metric filter. If the user's log group does not exist, creating the
+	// filter fails and the stack rolls back. A table created earlier would be left behind.
 	locks.Table.Node().AddDependency(j.Construct.Node().FindChild(jsii.String(cdk.MetricRuns)))
 	invokeConfig.AddPropertyOverride(jsii.String("MaximumEventAgeInSeconds"), ref(maxAge))
 	invokeConfig.AddPropertyOverride(jsii.String("MaximumRetryAttempts"), ref(retries))

@@ -114,7 +114,7 @@ func newSubstitution(spec job.Spec) *substitution {
 	return s
 }
 
-// value replaces the placeholders in a part of the template, recursively.
+// value returns the given part of the template with its placeholders replaced, at any depth.
 func (s *substitution) value(part any) any {
 	switch part := part.(type) {
 	case string:

@@ -21,8 +21,9 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// render replaces placeholders, but not values that the constructs compute from them. Such a
-// value would be wrong for every user. It shows up as a difference between the two templates.
+// Two different placeholder specs must produce the same template. A difference means that a
+// construct computed a value from a placeholder. render cannot replace such a value with a
+// parameter, so it would be wrong for the user's settings.
 func TestTemplateIsIndependentOfPlaceholders(t *testing.T) {
 	template, err := render(placeholder)
 	if err != nil {
@@ -67,7 +68,8 @@ func TestTemplateDeploysFromFile(t *testing.T) {
 	if err := json.Unmarshal(template, &parts); err != nil {
 		t.Fatal(err)
 	}
-	// The observer, its alarms and the layer require a bucket.
+	// The observer, its alarms and the layer must be created only if the CodeBucket parameter is
+	// set.
 	for id, r := range parts.Resources {
 		wantsCode := strings.HasPrefix(id, "Observer") || r.Type == "AWS::Lambda::LayerVersion" ||
 			r.Type == "AWS::CloudWatch::Alarm" && (strings.Contains(id, "observer") || strings.Contains(id, "history") || strings.Contains(id, "overdue"))

@@ -160,7 +160,8 @@ func (a account) deploy(tool string, adopt bool, edits ...string) {
 	}
 }
 
-// invoke calls a function and checks whether it fails.
+// invoke calls a Lambda function. It expects a function error if fails is true, and success
+// otherwise.
 func (a account) invoke(function string, event any, fails bool) {
 	a.Helper()
 	payload, err := json.Marshal(event)
@@ -194,7 +195,8 @@ func (a account) wantRuns(function string, want int) string {
 	return runs
 }
 
-// wantAlert fails a run, and checks that the observer's role lets it find and report the job.
+// wantAlert makes a run of the function fail, and expects one alert about it on the SNS topic. This
+// verifies that the observer's role can discover the function and publish alerts.
 func (a account) wantAlert(topic, function string) {
 	a.Helper()
 	queue := a.subscribe(topic, "alerts")

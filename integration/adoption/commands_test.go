@@ -21,8 +21,9 @@ import (
 	schedulertypes "github.com/aws/aws-sdk-go-v2/service/scheduler/types"
 )
 
-// billing is a handler that depends on the original event of each trigger. It fails if the
-// rule's event has a time in 2021.
+// billing is a Python handler that reads fields of its trigger's event, so it works only if it
+// receives that event in the original format. Tests make it fail by sending a rule event dated
+// 2021.
 const billing = `
 def handler(event: dict[str, str], context: object) -> str:
     if "task" in event:
@@ -32,7 +33,8 @@ def handler(event: dict[str, str], context: object) -> str:
     return event["source"]
 `
 
-// TestCommands operates a function that has a rule and a schedule with a constant input.
+// TestCommands runs the CLI's operator commands on a function with two triggers: an EventBridge
+// rule, and a schedule with a constant input.
 func TestCommands(t *testing.T) {
 	a := newAccount(t)
 	stack := a.install()
@@ -72,7 +74,8 @@ func TestCommands(t *testing.T) {
 	a.wantMessage(alerts, rule+" disappeared")
 }
 
-// want runs a command line and checks its exit code and output.
+// want runs solotick with the arguments in line. It checks that the command exits with code and
+// that its output contains every string in parts.
 func (a account) want(code int, line string, parts ...string) {
 	a.Helper()
 	out := a.solotick(code, strings.Fields(line)...)
@@ -83,7 +86,7 @@ func (a account) want(code int, line string, parts ...string) {
 	}
 }
 
-// wantMessage runs the observer and checks its alerts.
+// wantMessage invokes the observer and checks that the new alerts contain every string in parts.
 func (a account) wantMessage(queue *string, parts ...string) {
 	a.Helper()
 	alerts := strings.Join(a.poll(queue), "\n")

@@ -11,7 +11,8 @@ import (
 // projects maps each tool to its file in testdata.
 var projects = map[string]string{"sam": "template.yaml", "serverless": "serverless.yml", "terraform": "main.tf", "cdk": "app.ts"}
 
-// added matches the lines that adopt a function.
+// added matches the lines that a user adds to a project to enable solotick. In testdata, these
+// lines end with the comment "solotick".
 var added = regexp.MustCompile(`(?m)^(.*) (?:#|//) solotick\n`)
 
 func read(t *testing.T, path ...string) string {

@@ -63,7 +63,7 @@ func (a account) deployStack(name, template string, values map[string]string) ma
 	return outputs
 }
 
-// deleteStack deletes a stack that has been updated.
+// deleteStack waits until the named stack is in the state UPDATE_COMPLETE, then deletes it.
 func (a account) deleteStack(name string) {
 	a.Helper()
 	id := a.awaitStack(name, types.StackStatusUpdateComplete).StackId

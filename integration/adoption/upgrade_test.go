@@ -96,7 +96,8 @@ func (a account) markLayer(from, to string) {
 	a.check(errors.Join(out.Close(), file.Close()))
 }
 
-// wantLayer checks that a new tick runs once, with the old or the current layer.
+// wantLayer sends a new tick and checks that the handler runs once, with the layer version that
+// want names.
 func (a account) wantLayer(function, want string) {
 	a.Helper()
 	time.Sleep(time.Second) // a tick in the same second would be a duplicate

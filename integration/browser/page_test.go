@@ -26,7 +26,7 @@ const hiddenLabels = `(() => {
 	return labels.filter((label) => heads.some(({ top, bottom }) => top < box(label).bottom && box(label).top < bottom)).map((label) => label.textContent).join(", ");
 })()`
 
-// The steps run in order and share one playground and one tab.
+// The subtests run in order and share one local server and one browser tab.
 func TestUIActions(t *testing.T) {
 	url := startSamples(t, 1)
 	p := open(t)

@@ -80,7 +80,7 @@ type (
 	part    = map[string]any
 )
 
-// script serves the web UI with a stream that the test controls.
+// script serves the web UI with an event stream whose messages the test supplies.
 type script struct {
 	*httptest.Server
 	messages chan message
@@ -189,7 +189,8 @@ func TestUIRendersServerState(t *testing.T) {
 		}
 	}
 	jobs := idleJobs(3)
-	// An older server omits newer fields.
+	// The UI must accept a message without the optional fields, which an older server does not
+	// send.
 	sendAndExpect(message{"jobs": jobs}, map[string]string{"#notes": "", "#broken": "", "#tour": "", "#writes": "0", "#job-1 .inactive": "", "#job-1 .headline": "The lock is free", "#job-1 .last": "No run has ended yet"})
 	const trouble = "its schedule is off"
 	jobs[0]["next"], jobs[0]["timeZone"] = time.Date(2027, 1, 1, 1, 0, 7, 0, time.UTC).UnixMilli(), "Europe/Berlin"
@@ -215,7 +216,8 @@ func TestUIRendersServerState(t *testing.T) {
 	p.checkNoErrors()
 }
 
-// If the next run leaves too little room, an outcome label drops its text and then its symbol.
+// An outcome label on the timeline must fit in the gap before the next run. In a narrow gap it
+// shows only its symbol, and in a still narrower gap it shows nothing.
 func TestOutcomeLabelsAreNotClipped(t *testing.T) {
 	s, p := newScript(t), open(t)
 	p.do(chromedp.Navigate(s.URL))

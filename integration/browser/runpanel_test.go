@@ -21,7 +21,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// scriptedUI is a web UI whose board the test drives directly.
+// scriptedUI serves the web UI without running any jobs. The test supplies the displayed state by
+// sending events to the embedded Board.
 type scriptedUI struct {
 	*board.Board
 	url     string
@@ -55,7 +56,8 @@ func newScriptedUI(t *testing.T, jobs ...string) scriptedUI {
 	return b
 }
 
-// run returns a function that reports events for process n of the job.
+// run returns a function that sends Lambda events to the UI as if they came from the job's nth
+// process.
 func (b scriptedUI) run(job string, n int) (emit func(lambda.EventKind, lambda.Event)) {
 	return func(kind lambda.EventKind, e lambda.Event) {
 		e.Kind, e.Time, e.Function, e.Environment = kind, time.Now(), job, fmt.Sprint(job, "-", n)

@@ -46,13 +46,13 @@ func tokensIncrease(leases []*heldLease) (violations []string) {
 // overlaps checks that no two leases were reported as held at the same time. This includes
 // frozen processes, which must detect expiry as soon as they resume.
 func overlaps(leases []*heldLease) (violations []string) {
-	var latest *heldLease // the earlier lease that ended last
+	var latest *heldLease // of the leases visited so far, the one that ended last
 	for _, l := range leases {
 		if !l.ok {
 			continue
 		}
 		if latest != nil && latest.last >= l.first {
-			violations = append(violations, fmt.Sprintf("%s still held token %d %s after %s held token %d", latest.process, latest.token, latest.last-l.first, l.process, l.token))
+			violations = append(violations, fmt.Sprintf("leases overlap: %s kept token %d for %s after %s got token %d", latest.process, latest.token, latest.last-l.first, l.process, l.token))
 		}
 		if latest == nil || l.last > latest.last {
 			latest = l
@@ -126,7 +126,8 @@ const (
 	stale    = "is rejected as stale"
 )
 
-// model is the lock as a sequential object.
+// model is the lock's sequential specification for the linearizability checker. It defines which
+// operations are legal in each state of the lock item.
 var model = porcupine.Model{
 	Init: func() any { return item{released: true} },
 	Step: func(state, input, _ any) (bool, any) {
@@ -142,7 +143,9 @@ var model = porcupine.Model{
 			return current, item{token: s.token, released: s.released, expired: true}
 		case writes:
 			return current && !s.released, s
-		case stale: // the successor may have been killed before it logged its acquire
+		// A rejection is legal after expiry even if no takeover was logged, because the new holder
+		// may have been killed before it could log its acquire.
+		case stale:
 			return !current || s.released || s.expired, s
 		default:
 			return false, s
@@ -154,8 +157,8 @@ var model = porcupine.Model{
 	},
 }
 
-// searchLimit is the timeout for the linearizability check. A correct history almost always
-// passes on the first ordering.
+// searchLimit is the timeout for the linearizability check, which searches for a legal order of the
+// operations. For a correct history, the first order that it tries almost always passes.
 const searchLimit = 30 * time.Second
 
 // linearizable checks that the lock's operations have a valid sequential order. Each operation

@@ -77,7 +77,8 @@ func TestViolationsAcceptsValidHistory(t *testing.T) {
 	}
 }
 
-// Each violation must be reported by the check designed for it.
+// Each kind of invalid history must be reported as the matching violation, not just as any
+// violation.
 func TestViolationsDetectsEachKind(t *testing.T) {
 	const notLinearizable = "not linearizable"
 	for name, c := range map[string]struct {
@@ -93,7 +94,7 @@ func TestViolationsDetectsEachKind(t *testing.T) {
 		}, "before f started"},
 		"two holders at one time": {func(s *script) {
 			s.record("a", Record{Kind: Holds, Token: 1, From: 16})
-		}, "a still held token 1"},
+		}, "a kept token 1"},
 		"a takeover before the lease is over": {func(s *script) {
 			s.record("d", Record{Kind: Renewed, Token: 4, From: 40, To: 41})
 			s.holds("e", 5, 35, 49, 52)
@@ -178,7 +179,7 @@ func TestStats(t *testing.T) {
 	s.releases("d", 4, 34, 35, Done)
 	s.record("e", Record{Kind: Acquired, Token: 5, From: 10, To: 60})
 	s.record("e", Record{Kind: Lost, Token: 5, To: 70})
-	s.record("f", Record{Kind: Acquired, Token: 6, From: 10, To: 80}) // from a holder that never renewed
+	s.record("f", Record{Kind: Acquired, Token: 6, From: 10, To: 80}) // takes over from e, which never renewed
 	if got := s.h.Stats(); got.Warned != 0 || got.Takeover != 0 || got.Freezes != 2 {
 		t.Errorf("figures include a process under an injected fault: %+v", got)
 	}

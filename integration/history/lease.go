@@ -13,7 +13,7 @@ type heldLease struct {
 	token    int64
 	acquired Record
 	begun    time.Duration // earliest possible start of the lease, excluding time spent waiting
-	renewed  time.Duration // send time of the last successful renewal; initially begun
+	renewed  time.Duration // send time of the last successful renewal, or begun if there was none
 	// The first and last times the lease was reported as held. They are valid only if ok is
 	// true.
 	first, last time.Duration
@@ -56,8 +56,8 @@ func (h History) leases(lock string) []*heldLease {
 	return slices.SortedFunc(maps.Values(all), func(a, b *heldLease) int { return cmp.Compare(a.token, b.token) })
 }
 
-// hasRenewed reports whether the lease was renewed. Only a renewal gives an exact start time,
-// because the acquire's send time is not logged.
+// hasRenewed reports whether the lease was renewed at least once. Only then is its exact expiry
+// known, because the log has the send time of renewals but not of the request that took the lock.
 func (l *heldLease) hasRenewed() bool { return l.renewed > l.begun }
 
 func (l *heldLease) add(r Record) {

@@ -18,13 +18,13 @@ type Kind string
 
 // Events logged by contenders, and faults injected by the test.
 const (
-	Acquired  Kind = "acquired"  // spans the whole acquire call
-	Holds     Kind = "holds"     // the lease was reported as held at From
-	Renewed   Kind = "renewed"   // spans the request and its response
-	Lost      Kind = "lost"      // the loss was signaled at To
-	Releasing Kind = "releasing" // a release starts after From
+	Acquired  Kind = "acquired"  // an Acquire call started at From and succeeded at To
+	Holds     Kind = "holds"     // Lease.Err was still nil at From
+	Renewed   Kind = "renewed"   // a renewal was sent at From and acknowledged at To
+	Lost      Kind = "lost"      // the holder learned at To that it had lost the lease
+	Releasing Kind = "releasing" // the holder was about to release the lock at From
 	Released  Kind = "released"  // the release has ended; see Outcome
-	Writing   Kind = "writing"   // a fenced write is sent after From
+	Writing   Kind = "writing"   // the holder was about to send a fenced write at From
 	Wrote     Kind = "wrote"     // the same write has ended; see Outcome
 
 	Killed     Kind = "killed"      // the process was killed at From
@@ -40,7 +40,7 @@ type Outcome string
 const (
 	Done       Outcome = "done"
 	Stale      Outcome = "stale"   // rejected because the lease no longer holds the lock
-	NotApplied Outcome = "nothing" // not applied for another reason
+	NotApplied Outcome = "nothing" // not applied, for a reason other than a stale lease
 	Unknown    Outcome = "unknown" // no response arrived
 )
 
@@ -52,7 +52,7 @@ type Record struct {
 	Token    int64         `json:"token,omitempty"`
 	From     time.Duration `json:"from"`
 	To       time.Duration `json:"to"`
-	LastPoll time.Duration `json:"last_poll,omitempty"` // for an acquire, the last poll before it took the lock
+	LastPoll time.Duration `json:"last_poll,omitempty"` // when Acquire last polled before it took the lock
 	ID       string        `json:"id,omitempty"`        // unique ID of a write
 	Outcome  Outcome       `json:"outcome,omitempty"`
 }

@@ -22,10 +22,11 @@ type Stats struct {
 	// acquire. It counts only contenders that were already waiting and had no injected fault.
 	// The value is too high if a later renewal succeeded but its response was lost.
 	Takeover time.Duration
-	// Warning is the shortest time between a loss signal and the lease's expiry, excluding
-	// frozen processes. It is valid only if Warned is positive.
+	// Warning is the shortest notice that any holder had: the time from learning that it had lost
+	// its lease to the lease's expiry. It excludes frozen processes, and is valid only if Warned is
+	// positive.
 	Warning time.Duration
-	Warned  int // number of losses measured for Warning
+	Warned  int // number of lost leases from which Warning was calculated
 	Lease   time.Duration
 }
 
@@ -104,10 +105,10 @@ func (h History) hadFault(process string, from, to time.Duration, kinds ...Kind)
 func (f Stats) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "survived: %d kills, %d freezes, %d cuts, %d network faults\n", f.Kills, f.Freezes, f.Cuts, f.NetworkFaults)
-	fmt.Fprintf(&b, "leases held: %d, takeovers: %d, at most %.2f leases after the last acknowledged renewal\n", f.Leases, f.Takeovers, float64(f.Takeover)/float64(f.Lease))
+	fmt.Fprintf(&b, "leases held: %d, takeovers: %d, each at most %.2f lease durations after the last acknowledged renewal\n", f.Leases, f.Takeovers, float64(f.Takeover)/float64(f.Lease))
 	fmt.Fprintf(&b, "writes: %d acknowledged, %d rejected as stale, %d without a response; lost: %d, duplicated: %d\n", f.Writes, f.Stale, f.Unknown, f.Lost, f.Duplicated)
 	if f.Warned > 0 {
-		fmt.Fprintf(&b, "leases lost: %d, signaled at least %.2f leases before expiry\n", f.Warned, float64(f.Warning)/float64(f.Lease))
+		fmt.Fprintf(&b, "leases lost: %d, each holder notified at least %.2f lease durations before expiry\n", f.Warned, float64(f.Warning)/float64(f.Lease))
 	}
 	return b.String()
 }

@@ -68,7 +68,8 @@ type killer struct {
 	transactions int
 }
 
-// counts reports whether a request is one of [writesPerRun].
+// counts reports whether a DynamoDB request is an acquire, checkpoint, commit or release, as
+// opposed to a read or a heartbeat. See [writesPerRun].
 func (k *killer) counts(operation string) bool {
 	switch operation {
 	case "TransactWriteItems":

@@ -37,7 +37,9 @@ func TestTickRunsOnce(t *testing.T) {
 		f := function(t, l, time.Minute)
 		began := time.Now()
 		first := response(t, f.MustSucceed(wrappertest.Tick(1, "work", `"report": "täglich <b>"`), singleton.Completed))
-		// The handler's deadline is the timeout minus the reserve, however long the call took.
+		// The handler's deadline must be the function's timeout minus DefaultReserve. If it is,
+		// used is the time that passed before the handler ran, which cannot exceed the duration of
+		// the call.
 		used := time.Minute - job.DefaultReserve - time.Duration(first.Left)*time.Millisecond
 		if first.Event["report"] != "täglich <b>" || used < 0 || used > time.Since(began) {
 			t.Errorf("the handler got %+v", first)

@@ -27,8 +27,8 @@ func mark(name string) {
 	os.Exit(1)
 }
 
-// timestampWriter is a function whose first run writes timestamps from both the handler and a child
-// process.
+// timestampWriter is a Lambda function whose first run keeps writing timestamps to files, from both
+// the handler and a child process. The last timestamps show when those processes were killed.
 type timestampWriter struct {
 	*wrappertest.Function
 	dir   string

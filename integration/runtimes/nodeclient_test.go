@@ -13,7 +13,7 @@ import (
 func TestBuiltInNodeClientMatchesAWS(t *testing.T) {
 	const result = `"result"`
 	for runtime, c := range map[string]struct {
-		aws  string            // variable with the command of AWS's client
+		aws  string            // environment variable that holds the command of AWS's runtime client
 		want map[string]string // response or error type of each handler
 	}{
 		"nodejs22.x": {"RUNTIME_NODEJS22", map[string]string{

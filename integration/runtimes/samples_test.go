@@ -64,7 +64,8 @@ func (o *fakeServices) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// A project without Go code needs one flag per function. The CLI also acts as the wrapper.
+// The Python and Node.js samples must run locally in a directory without Go code, with one CLI flag
+// per function. They need no wrapper binary, because the CLI acts as the wrapper.
 func TestSamplesRunLocally(t *testing.T) {
 	schema, err := filepath.Abs("../../functions/orders/tables.json")
 	if err != nil {

@@ -37,7 +37,8 @@ func newSAMProject(t *testing.T, files map[string]string) samProject {
 	return p
 }
 
-// shell runs a command line and checks whether it succeeds.
+// shell runs a command line in the project's directory. It expects exit code 0 if succeeds is true,
+// and a failure otherwise.
 func (p samProject) shell(line string, succeeds bool) (stdout, stderr string) {
 	p.t.Helper()
 	ctx, cancel := context.WithTimeout(p.t.Context(), 2*time.Minute)
@@ -63,7 +64,8 @@ Resources:
     Properties: {` + properties + "}\n"
 }
 
-// hourly returns the Events property for one rule with additional properties.
+// hourly returns a SAM Events property with one hourly schedule, which also has the given
+// properties.
 func hourly(properties string) string {
 	return `Events: {Hourly: {Type: Schedule, Properties: {Schedule: "cron(0 * * * ? *)", ` + properties + `}}}`
 }

@@ -147,7 +147,8 @@ func TestTemplateHandlers(t *testing.T) {
 		"returned callback": node(`(event, context, callback) => callback(null, "worked")`, `"worked"`),
 		"context.succeed":   node(`(event, context) => { context.succeed("worked") }`, `"worked"`),
 		"unfinished line":   {returns: `print("working...", end="")`, stdout: "null", stderr: []string{`(?m)^working\.\.\.$`, "completed"}},
-		// Only the first import is slow, so the test waits for Lambda's init limit once.
+		// The module's first import exceeds Lambda's init time limit. Later imports are fast, to
+		// keep the test short.
 		"slow import": {
 			files:  map[string]string{"app.py": pythonReturning(`"worked"`) + "if not os.path.exists('imported'):\n    os.mkdir('imported')\n    __import__('time').sleep(11)\n"},
 			stdout: `"worked"`,

@@ -51,8 +51,9 @@ func TestPostgresFailedEffectKeepsMark(t *testing.T) { testFailedEffectKeepsMark
 func TestPostgresKeepsHighestToken(t *testing.T)     { testKeepsHighestToken(t, newPostgres(t)) }
 func TestPostgresRejectsInvalidToken(t *testing.T)   { testRejectsInvalidToken(t, newPostgres(t)) }
 
-// A write waits for another writer's open transaction, then compares its token with the
-// committed mark. A guard that used separate read and write statements would fail this test.
+// A write must wait for another writer's open transaction, and then compare its token with the
+// highest committed token. An implementation that read the token and wrote in separate statements
+// would fail this test.
 func TestPostgresComparesWithCommittedMark(t *testing.T) {
 	db := newPostgres(t)
 	methods := map[string]struct {

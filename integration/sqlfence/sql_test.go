@@ -116,14 +116,15 @@ func (db *database) appliedTokens(ctx context.Context, id string) (tokens []int6
 	return tokens, found.Err()
 }
 
-// testColumn runs an update and an upsert against every row state.
+// testColumn checks updates and upserts guarded by fence.Column. The cases include a missing row,
+// and rows whose stored token is NULL, lower or higher than the writer's token.
 func testColumn(t *testing.T, db *database) {
 	t.Helper()
 	writes := map[string]func(context.Context, session, string, string, int64) error{"update": setStatus, "upsert": putStatus}
 	for method, write := range writes {
 		for _, c := range []struct {
 			name   string
-			row    []any // status and mark, or nil if the row is missing
+			row    []any // status and stored token, or nil if the row is missing
 			update string
 			upsert string
 		}{
@@ -168,7 +169,8 @@ func testColumn(t *testing.T, db *database) {
 	}
 }
 
-// testMarks checks that the mark and the effect are committed atomically.
+// testMarks checks that the token stored by Marks.Raise commits or rolls back together with the
+// transaction's other writes.
 func testMarks(t *testing.T, db *database) {
 	t.Helper()
 	id := row()
@@ -192,7 +194,7 @@ func testMarks(t *testing.T, db *database) {
 		{token: exact},
 		{token: exact},
 		{token: exact - 1, want: fence.ErrStale},
-		{token: exact + 2, fails: broken, want: broken}, // leaves no mark
+		{token: exact + 2, fails: broken, want: broken}, // rolled back, so the token is not stored
 		{token: exact + 1},
 		{token: greatest},
 		{token: greatest - 1, want: fence.ErrStale},
@@ -219,7 +221,8 @@ func testMarks(t *testing.T, db *database) {
 	}
 }
 
-// testSQLStore checks Handler with an SQLStore. An error response must roll back the effect.
+// testSQLStore checks fence.Handler with an SQLStore. An error response must roll back the wrapped
+// handler's writes.
 func testSQLStore(t *testing.T, db *database) {
 	t.Helper()
 	store := &fence.SQLStore{DB: db.DB}
@@ -254,10 +257,10 @@ func testSQLStore(t *testing.T, db *database) {
 		highest      string
 	}{
 		{token: 5, status: 201, want: 201},
-		{token: 9, status: 0}, // a panic rolls back both the effect and the mark
+		{token: 9, status: 0}, // the handler panics: neither its write nor token 9 is stored
 		{token: 6, status: 200, want: 200},
 		{token: 5, status: 200, want: 412, highest: "6"},
-		{token: 9, status: 409, want: 409}, // rolls back the effect but keeps the mark
+		{token: 9, status: 409, want: 409}, // the handler's write is rolled back, but token 9 is stored
 		{token: 8, status: 200, want: 412, highest: "9"},
 		{token: exact, status: 200, want: 200},
 		{token: exact - 1, status: 200, want: 412, highest: strconv.FormatInt(exact, 10)},
@@ -320,9 +323,9 @@ func testFailedEffectKeepsMark(t *testing.T, db *database) {
 			t.Errorf("%s: the failed effect left %v, %v", query, applied, err)
 		}
 	}
-	// If the transaction is aborted during the effect, the mark is not stored. The returned
-	// error must then not match the effect's error. Otherwise the caller would assume that the
-	// effect ran with stale writers fenced out.
+	// If the transaction is aborted while the callback runs, the token is not stored. Do must then
+	// not wrap the callback's error, because callers take that error to mean that the token was
+	// stored and stale writers are fenced out.
 	id, errEffect := row(), errors.New("nothing there")
 	ctx, cancel := context.WithCancel(t.Context())
 	err := store.Do(ctx, id, exact, func(context.Context) error { cancel(); return errEffect })
@@ -411,8 +414,8 @@ func testKeepsHighestToken(t *testing.T, db *database) {
 	})
 }
 
-// testRejectsInvalidToken checks that a token below 1 causes an error and leaves the row
-// unchanged, whatever its mark.
+// testRejectsInvalidToken checks that a token below 1 causes an error and leaves the row unchanged,
+// regardless of the token stored in the row.
 func testRejectsInvalidToken(t *testing.T, db *database) {
 	t.Helper()
 	ctx := t.Context()
@@ -439,7 +442,8 @@ func testRejectsInvalidToken(t *testing.T, db *database) {
 		}
 	}
 
-	// For a new row, the column's CHECK constraint rejects the token.
+	// An insert has no stored token to compare with, so only a CHECK constraint on the column can
+	// reject a token below 1.
 	if _, err := db.ExecContext(ctx, "CREATE TABLE checked (id TEXT PRIMARY KEY, fence BIGINT CHECK (fence > 0))"); err != nil {
 		t.Fatal(err)
 	}

@@ -38,19 +38,19 @@ type Message struct {
 
 // Account is a fake account. Access its fields only while no request is in flight.
 type Account struct {
-	Functions, Rules, Schedules map[string]Object // by name; an alias is "function:alias"
+	Functions, Rules, Schedules map[string]Object // keyed by name; a function alias has the key "function:alias"
 
-	Deny    string         // an operation that is not allowed
+	Deny    string         // an API operation that fails with an access error
 	Quota   map[string]int // requests per second by service; the default is unlimited
 	Latency time.Duration
 	Next    http.Handler // serves other operations
 
 	Messages  []Message
-	Calls     map[string]int // by operation
+	Calls     map[string]int // number of requests for each API operation
 	Throttled int
 
 	mu   sync.Mutex
-	used map[string]int // by service and second
+	used map[string]int // requests counted against Quota, keyed by service and second
 }
 
 // New returns an empty account.

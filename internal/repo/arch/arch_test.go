@@ -100,13 +100,13 @@ const (
 )
 
 var rules = []rule{
-	// The groups in internal; see docs/architecture.md.
+	// Limit the imports between the subdirectories of internal, as docs/architecture.md describes.
 	{from: inLambda, deny: "./internal/toolkit/... ./internal/ops/... ./internal/dev/... github.com/spf13/..."},
 	{from: "./internal/toolkit/... ./internal/ops/...", deny: "./internal/dev/..."},
 	{from: "./internal/toolkit/... ./internal/dev/...", deny: "./internal/ops/..."},
 	{from: "./... -./internal/repo/...", deny: "./internal/repo/..."},
 
-	// The layers of the library.
+	// The lower-level library packages must not depend on the packages that build on them.
 	{from: "./events ./lockkit/singleton/job", deny: "... -std"},
 	{from: "./lockkit ./lockkit/fence", deny: onlySDK},
 	{from: "./events/bus", deny: onlySDK + "-./events"},
@@ -114,7 +114,7 @@ var rules = []rule{
 	{from: "./lockkit/singleton/control", deny: "./lockkit/singleton"},
 	{from: "./lockkit/lockotel", deny: "go.opentelemetry.io/otel/sdk/..."},
 
-	// Test code stays out of production.
+	// Production packages must not import test helpers.
 	{
 		from: inLambda + "-./lockkit/locktest/... -./lockkit/singleton/singletontest -./functions/shop",
 		deny: "./lockkit/locktest/... ./lockkit/dynamotest",
@@ -125,7 +125,8 @@ var rules = []rule{
 	{from: "./functions/...", deny: "./internal/...", direct: true},
 	{from: "./... -./functions/... -./internal/dev/scenario/... -./cmd/solotick", deny: "./functions/..."},
 
-	// Lambda can end a process without a signal.
+	// Lambda can end a process without sending a signal, so cleanup must not rely on signal
+	// handlers.
 	{from: "./lockkit/... ./functions/...", deny: "os/signal", direct: true},
 }
 

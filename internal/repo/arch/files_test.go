@@ -91,8 +91,8 @@ func TestNoFileHasABannedImport(t *testing.T) {
 	}
 }
 
-// guarded is exempt from the test below. It takes its address from a flag and rejects
-// non-loopback addresses at run time.
+// guarded is the only file that TestEveryListenerIsOnLoopback skips. Its server takes an address
+// from a flag and rejects non-loopback addresses at run time.
 const guarded = "internal/dev/endpoint/server.go"
 
 // The local servers have no access control, so every listener must use a literal loopback
@@ -123,8 +123,8 @@ func opensPort(call *ast.CallExpr) bool {
 	if !ok {
 		return false
 	}
-	// chromedp listens for browser events. runapi takes no address, and its own call to net is
-	// checked separately.
+	// Ignore two functions named Listen. chromedp.Listen subscribes to browser events and opens no
+	// port. runapi.Listen takes no address, and the test checks the net call inside it instead.
 	if of, ok := f.X.(*ast.Ident); ok && (of.Name == "chromedp" || of.Name == "runapi") {
 		return false
 	}

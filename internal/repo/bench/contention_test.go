@@ -155,8 +155,8 @@ func (w *world) skipAtOnce(i, runs int, lease time.Duration) (time.Duration, int
 	return d, p.since(time.Time{}).all()
 }
 
-// giveUp tries to acquire a held lock from a new process. It returns the elapsed time and the
-// request count.
+// giveUp measures how quickly Acquire, called by a new process with the given option, gives up on a
+// lock whose holder is alive. It returns the elapsed time and the request count.
 func (w *world) giveUp(i, runs int, lease time.Duration, noHints bool, option lockkit.AcquireOption) (time.Duration, int) {
 	w.t.Helper()
 	name := fmt.Sprint(i)

@@ -23,7 +23,8 @@ import (
 	"github.com/solotick/solotick/lockkit/dynamotest"
 )
 
-// TestFunctionSizeAndInit reports the sample jobs and an empty function for comparison.
+// TestFunctionSizeAndInit reports the binary size and init time of each sample job, and of an empty
+// function for comparison.
 func TestFunctionSizeAndInit(t *testing.T) {
 	s, env := newService(t)
 	binaries := map[string]string{"empty": build(t, "internal/repo/bench/nothing")}
@@ -49,7 +50,7 @@ type service struct {
 	t *testing.T
 
 	mu      sync.Mutex
-	started map[string]time.Time // by environment
+	started map[string]time.Time // start time of each execution environment
 	inits   map[string]time.Duration
 }
 

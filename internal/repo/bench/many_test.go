@@ -132,8 +132,8 @@ func inParallel(limit, n int, f func(int)) {
 	wg.Wait()
 }
 
-// TestIdleLease measures the memory of idle leases whose loss signal is in use. It includes
-// the client's allocations but not the lock names.
+// TestIdleLease measures the memory used by idle leases whose holders watch for lease loss. The
+// result includes the client's allocations but not the lock names.
 func TestIdleLease(t *testing.T) {
 	many := scaled(10_000, 100)
 	locks, err := lockkit.New(clientOf(&stubEndpoint{}), lockTable)

@@ -61,7 +61,8 @@ func TestPartitions(t *testing.T) {
 	report(t, row{goalPartitions, "kill -9 of two: until taken over", "", slices.Max(acquired).String(), control})
 }
 
-// sweep runs one tick on new tables and checks the data. It kills the writers of the given items.
+// sweep runs one tick of the sweep job on new tables and checks the resulting data. For each item
+// ID in kills, it kills the process that writes that item.
 func sweep(t *testing.T, bootstrap string, partitions, pages int, kills ...string) (time.Duration, []board.Run) {
 	t.Helper()
 	spec := job.Spec{Name: "sweep", Lease: sweepLease, Timeout: 5 * time.Minute, FinishWithin: time.Hour, Partitions: partitions}.WithDefaults()

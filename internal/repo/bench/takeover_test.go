@@ -46,7 +46,8 @@ func waiters() []waiter {
 		{what: "clock 100 ms ahead", ahead: fixedSkew(100 * time.Millisecond), limit: withoutHint},
 		{what: "clock 100 ms behind", ahead: fixedSkew(-100 * time.Millisecond), limit: withoutHint},
 		{what: "control: WithPollInterval, three polls per lease", ahead: (*world).skew, control: true, options: func(lease time.Duration) []lockkit.Option {
-			// Jitter makes each wait 50% to 100% of the interval.
+			// Jitter makes each wait 50% to 100% of the interval, so an interval of 4/9 of the
+			// lease averages three polls per lease.
 			return []lockkit.Option{lockkit.WithPollInterval(lease * 4 / 9)}
 		}},
 	}
@@ -54,7 +55,7 @@ func waiters() []waiter {
 
 // takeoverStats summarizes many takeovers.
 type takeoverStats struct {
-	after           []float64 // time since the last renewal was sent, in leases
+	after           []float64 // time from the last renewal's send to each takeover, in lease durations
 	reads, rejected int       // maximum reads per lease, and maximum rejected writes per takeover
 }
 
@@ -102,8 +103,9 @@ func (w *world) takeovers(config waiter, lease time.Duration, runs int) takeover
 	return got
 }
 
-// TestTakeoverByANewcomer measures how long a new process needs to take an abandoned lock. It
-// must wait a full lease, unless the holder recorded a deadline and clocks are trusted.
+// TestTakeoverByANewcomer measures how long a new process needs to take an abandoned lock. The
+// process must wait a full lease, unless the holder recorded its deadline and the process is
+// configured to trust the holder's clock.
 func TestTakeoverByANewcomer(t *testing.T) {
 	runs := scaled(200, 3)
 	for _, bounded := range []bool{false, true} {
@@ -186,9 +188,9 @@ func TestAbandonedLockSingleAttempts(t *testing.T) {
 	}
 }
 
-// singleAttempts returns the time that Acquire needs to take an abandoned lock. It also returns
-// how many TryAcquire calls from new processes identified the holder, and whether TryAcquire
-// took over when it reused a LockTable.
+// singleAttempts tries to take an abandoned lock in three ways. It returns the time that Acquire
+// needs in a new process, the number of TryAcquire calls from new processes that reported the dead
+// holder's token, and whether repeated TryAcquire calls on one LockTable took over.
 func (w *world) singleAttempts(name string, lease time.Duration, attempts int) (acquired time.Duration, named int, known bool) {
 	w.t.Helper()
 	w.abandon(name, lease)
@@ -313,7 +315,8 @@ func (d *deadHolders) GetItem(_ context.Context, in *dynamodb.GetItemInput, _ ..
 	return &dynamodb.GetItemOutput{Item: item}, err
 }
 
-// UpdateItem accepts only writes whose condition names the holder: takeovers and releases.
+// UpdateItem accepts takeovers and releases, which it recognizes by their expression values. Any
+// other write fails its condition, as it would on a held lock.
 func (d *deadHolders) UpdateItem(_ context.Context, in *dynamodb.UpdateItemInput, _ ...func(*dynamodb.Options)) (*dynamodb.UpdateItemOutput, error) {
 	item, err := d.respond(in.Key)
 	if err != nil {

@@ -174,7 +174,7 @@ func (p *process) adjustClock(item attributes) {
 	}
 }
 
-// counts are requests by kind.
+// counts holds the number of DynamoDB requests of each kind.
 type counts struct{ reads, writes, rejected, failed int }
 
 func (c counts) all() int { return c.reads + c.writes + c.rejected + c.failed }
@@ -200,8 +200,9 @@ func (p *process) since(from time.Time) counts {
 	return n
 }
 
-// maxReadsPerLease returns the most reads in any window of 99% of a lease. The shorter window
-// keeps small jitter from counting three polls per lease as four.
+// maxReadsPerLease returns the highest number of reads that the process sent within one lease
+// duration. It shortens that window by 1%, because jitter could otherwise make three polls per
+// lease count as four.
 func (p *process) maxReadsPerLease(lease time.Duration) int {
 	p.mu.Lock()
 	defer p.mu.Unlock()

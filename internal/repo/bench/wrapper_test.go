@@ -18,8 +18,8 @@ import (
 // emptyHandler is an empty Python handler.
 const emptyHandler = "def handler(event, context):\n    return None\n"
 
-// TestWrapper measures a Python function with and without the wrapper. The goal excludes the
-// two lock requests, which this process times separately.
+// TestWrapper measures the time that the wrapper adds to a Python function. The performance goal
+// excludes the requests that acquire and release the lock, so the test times them separately.
 func TestWrapper(t *testing.T) {
 	s, env := newService(t)
 	runtime := strings.Fields(os.Getenv("RUNTIME_PYTHON"))

@@ -17,8 +17,8 @@ type command struct {
 	Fields    []string `json:"fields,omitempty"` // documented fields of the --json output
 }
 
-// samples has one argument suffix for each flag type. For example, only a string flag accepts
-// "=text", and the empty suffix detects a flag that needs no value.
+// samples holds the suffixes that the test appends to a flag to detect the flag's type. For
+// example, only a string flag accepts "=text", and only a flag that needs no value accepts "".
 var samples = []string{"=text", "", "=1", "=2.5", "=10s", "=NAME=value"}
 
 var (

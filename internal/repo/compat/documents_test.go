@@ -87,7 +87,7 @@ func fill(v reflect.Value, n *int) {
 		fill(value, n)
 		v.Set(reflect.MakeMap(v.Type()))
 		v.SetMapIndex(key, value)
-	case reflect.Interface: // any JSON
+	case reflect.Interface: // any JSON value is allowed
 		v.Set(reflect.ValueOf(map[string]any{"text": fmt.Sprint("text ", *n)}))
 	case reflect.String:
 		v.SetString(fmt.Sprint("text ", *n))

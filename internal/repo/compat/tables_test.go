@@ -90,8 +90,8 @@ var scenarios = map[string]func(w *world){
 	},
 }
 
-// crash simulates a crash by taking the snapshot during a long run, after a second tick is
-// delivered.
+// crash records the table as a crashed run would leave it. It takes the snapshot in the middle of a
+// run, after the run has saved a checkpoint and a second tick has arrived.
 func (w *world) crash(policy job.Policy) {
 	w.run(0, "", completes)
 	time.Sleep(2 * time.Minute) // both ticks below are due
@@ -161,7 +161,8 @@ func readTables(t *testing.T, recorded map[string]snapshot) {
 	}
 }
 
-// read returns one reader's result an hour after the snapshot.
+// read restores the snapshot an hour after it was taken, in virtual time. It returns the result of
+// the named function in readers.
 func (l snapshot) read(t *testing.T, reader string) (results any) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -90,7 +90,8 @@ func (a outputs) runCommands(t *testing.T, program string) map[string]any {
 	return results
 }
 
-// kinds replaces each value with its type. It drops the optional human-readable advice.
+// kinds replaces each scalar in the decoded JSON v with its type. It deletes the optional fields
+// that hold advice for the operator, such as "next" and "notes".
 func kinds(v any) any {
 	switch v := v.(type) {
 	case map[string]any:

@@ -60,7 +60,8 @@ func (p *program) use(o types.Object) {
 		if name == "events.SchemaVersion" { // increases with every new field
 			is = ">="
 		}
-		// A false comparison produces a duplicate map key, which does not compile.
+		// Assert the constant's value at compile time. If the comparison is false, the map literal
+		// has the key false twice and does not compile.
 		p.line("var _ = map[bool]int{false: 0, %s %s %s: 1}", name, is, p.value(o))
 	case *types.Var:
 		p.typed("*%s", o.Type(), "&"+name)

@@ -39,7 +39,8 @@ func findVariables(t *testing.T) variables {
 func writeVariables(t *testing.T) variables {
 	t.Helper()
 	v := findVariables(t)
-	// The CLI mentions the functions' variables only to run the functions locally.
+	// The CLI's source also contains the Lambda functions' variables, because it sets them for
+	// local runs. List those variables only under Functions.
 	v.Solotick = slices.DeleteFunc(v.Solotick, func(name string) bool { return slices.Contains(v.Functions, name) })
 	return v
 }
@@ -51,7 +52,8 @@ func readVariables(t *testing.T, recorded variables) {
 	}
 }
 
-// named returns the variable names in the source of the given programs and their dependencies.
+// named returns the environment variable names that appear in the source of the given programs and
+// of the solotick packages that they import.
 func named(t *testing.T, programs ...string) []string {
 	t.Helper()
 	found := map[string]bool{}

@@ -8,7 +8,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// docs/long-jobs.md states the assumptions.
+// TestLargeScanTable calculates the documented cost of processing 100 million items, with the
+// assumptions in docs/long-jobs.md.
 func TestLargeScanTable(t *testing.T) {
 	const (
 		millions, pageSize, pageSeconds, memoryGB = 100.0, 99.0, 0.1, 0.25

@@ -13,7 +13,7 @@ type Overlap struct {
 	Requests Spread
 	Writes   Spread // capacity units
 	Reads    Spread // capacity units
-	Wait     Spread // in leases
+	Wait     Spread // in multiples of the lease duration
 }
 
 // Overlaps returns the expected cost of each policy, for a 30-second lease and a five-minute

@@ -16,7 +16,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// An adopted function's lock name contains its ARN and its trigger, which makes items larger.
+// TestSharedMonitoringTable calculates the monthly cost of a Go job and of an adopted function. The
+// adopted function has larger items, because its lock name includes its ARN and its trigger.
 func TestSharedMonitoringTable(t *testing.T) {
 	const (
 		month       = 30 * 24 * time.Hour
@@ -24,11 +25,11 @@ func TestSharedMonitoringTable(t *testing.T) {
 		runs        = 100
 		gbMonth     = 0.25 + 0.20   // storage and point-in-time recovery
 		logGB       = 0.50 + 3*0.03 // ingestion and three months of storage
-		logOverhead = 26 + 60       // CloudWatch's bytes per line, and the request ID and key names of Lambda's format
+		logOverhead = 26 + 60       // extra bytes per line: 26 billed by CloudWatch, 60 for Lambda's log format
 		budget      = 0.05
-		// The observer takes an assumed 10 ms per event or check, with 256 MB on x86_64.
+		// Assume that the observer runs for 10 ms per event or check, with 256 MB on x86_64.
 		observerTime  = 0.010 * 0.25 * 16.6667
-		discoveryTime = 4 * observerTime // one request per trigger, at 25 per second
+		discoveryTime = 4 * observerTime // 40 ms: one request per trigger, at 25 requests per second
 		arn           = "arn:aws:lambda:eu-central-1:111122223333:function:"
 	)
 	rows := []string{"| lock writes |", "| events, observer time and history writes |", "| history storage and backups |", "| the observer's missed-tick checks and job discovery |", "| the `run ended` log line |", "| total |"}
@@ -61,7 +62,9 @@ func TestSharedMonitoringTable(t *testing.T) {
 			if _, err := w.history.List(t.Context(), c.name, history.Query{}); err != nil {
 				t.Fatal(err)
 			}
-			size := w.observer.reads*8192/runs + 100 // a unit reads 8 KB, and each item has 100 bytes of overhead
+			// Estimate the bytes stored per run. One eventually consistent read unit covers 8 KB,
+			// and DynamoDB bills 100 bytes of overhead per item.
+			size := w.observer.reads*8192/runs + 100
 			storage := size * float64(history.FrequentRetention/interval) / (1 << 30) * gbMonth
 			logs := float64(w.log.Len()/runs+logOverhead) * float64(month/interval) / (1 << 30) * logGB
 			total := lock + published + storage + monitoring + logs
@@ -76,7 +79,8 @@ func TestSharedMonitoringTable(t *testing.T) {
 	checkTable(t, "shared", "| Item | Monthly cost of a Go job | Monthly cost of an adopted function |", rows...)
 }
 
-// readsPerCheck returns the read units that the observer needs to check a job with a rate.
+// readsPerCheck returns the read units that the observer consumes to check one job with a rate(...)
+// schedule for missed ticks.
 func (w *world) readsPerCheck() float64 {
 	w.Helper()
 	ctx, name := w.Context(), w.spec.Name
@@ -91,7 +95,7 @@ func (w *world) readsPerCheck() float64 {
 	}
 	const (
 		alertState = 1.0 / 4 // one query reads the states of all jobs, at under 1 KB each
-		retention  = 0.5 / 6 // the schedule is read again every hour
+		retention  = 0.5 / 6 // half a unit to reread the schedule once an hour, or every sixth check
 	)
 	return w.lock.reads + w.observer.reads + alertState + retention
 }

@@ -115,7 +115,7 @@ func TestTickCostTable(t *testing.T) {
 			}
 			rows = append(rows, fmt.Sprintf("| %s | %d | %g | %d | $%.2f | $%.2f |", name, c.requests, c.units, c.events, c.units*writeUnit, float64(c.events)*storedEvent))
 		}
-		w.tick(next(), singleton.Completed, nothing) // adds a previous run to the item
+		w.tick(next(), singleton.Completed, nothing) // warm up, so that the lock item's size includes a previous run
 		row("completed", w.tick(next(), singleton.Completed, nothing))
 		row("completed with `Commit`", w.tick(next(), singleton.Completed, commit))
 		row("failed", w.tick(next(), singleton.Failed, fail))

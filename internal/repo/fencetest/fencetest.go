@@ -31,7 +31,7 @@ type Ledger struct {
 	Violations []string
 }
 
-// Begin records the start of an effect that needs exclusive access to the resource.
+// Begin records the start of a write. No other write may begin until [Ledger.Apply] is called.
 func (l *Ledger) Begin() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -40,7 +40,7 @@ func (l *Ledger) Begin() {
 	}
 }
 
-// Apply records the end of an effect.
+// Apply records that the write started with [Ledger.Begin] was applied with the given token.
 func (l *Ledger) Apply(token int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -91,7 +91,8 @@ func (l *Ledger) Check(sent []int64, final int64) []string {
 	return violations
 }
 
-// Tokens generates adjacent tokens, which expose a guard that loses numeric precision.
+// Tokens generates small and very large fencing tokens that differ by 1. Code that converts tokens
+// to float64 cannot distinguish the large values.
 func Tokens() *rapid.Generator[int64] {
 	return rapid.SampledFrom([]int64{1, 2, 3, Exact - 1, Exact, Exact + 1, Greatest - 1, Greatest})
 }

@@ -7,7 +7,8 @@ func jobMutants() []mutant {
 	return slices.Concat(tickMutants(), commitMutants(), outcomeMutants(), policyMutants(), rowMutants())
 }
 
-// rowMutants lose the user's data. TestEveryRowIsHandledOnce must find them.
+// rowMutants returns bugs that make a job skip or repeat rows of the user's data.
+// TestEveryRowIsHandledOnce must detect them.
 func rowMutants() []mutant {
 	return []mutant{
 		one("a partition uses the deployed count", "singleton/run.go", "max(c.open.Count, 1)", "max(min(c.open.Count, 1)*inv.spec.Partitions, 1)"),
@@ -21,7 +22,7 @@ func rowMutants() []mutant {
 	}
 }
 
-// policyMutants are bugs in the overlap policies.
+// policyMutants returns bugs in the policies that decide what a run does if the lock is held.
 func policyMutants() []mutant {
 	return []mutant{
 		one("a queue that never takes over", "singleton/policy.go", "	alive := p.skipWhenAlive.onHeld(ctx, s)\n	if p.tick", "	p.skipWhenAlive.onHeld(ctx, s)\n	alive := true\n	p.alive = true\n	if p.tick"),

@@ -48,7 +48,8 @@ func mutants() []mutant {
 	return slices.Concat(holderMutants(), contenderMutants(), jobMutants())
 }
 
-// This test fails if a source change makes a mutant outdated.
+// Each mutant replaces literal source text. This test fails if that text no longer occurs exactly
+// once.
 func TestEveryMutantApplies(t *testing.T) {
 	names := map[string]bool{}
 	for _, m := range mutants() {

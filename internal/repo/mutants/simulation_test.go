@@ -59,7 +59,8 @@ func TestMutants(t *testing.T) {
 	}
 }
 
-// tests returns the mutated package, whose simulation must find the bug.
+// tests returns the path of the package that m modifies. That package's simulation must detect the
+// bug.
 func (m mutant) tests() string {
 	return "./" + path.Dir("lockkit/"+m.edits[0].file)
 }
@@ -80,15 +81,15 @@ func (m mutant) pattern() string {
 // simulation runs a package's simulation tests against mutated code.
 type simulation struct {
 	root    string            // module root
-	tests   string            // the package
-	pattern string            // selects its tests
+	tests   string            // path of the package to test
+	pattern string            // -run pattern that selects the tests
 	changed map[string]string // mutated source, keyed by path relative to root
 }
 
 // result is how a run of the simulation ended.
 type result struct {
 	invariant  string // the invariant that failed, "" for none
-	passed     string // number of simulations that passed first; "" if unknown
+	passed     string // number of simulations that passed before the failure; "" if unknown
 	err        error  // build error or unrelated failure
 	text       []byte
 	built, ran time.Duration
@@ -102,9 +103,9 @@ var (
 	passedWorlds    = regexp.MustCompile(`(?:after|OK, passed) (\d+) tests`)
 )
 
-// run builds the test binary and runs simulations until one breaks an invariant, up to the
-// given number. Most mutants are caught within seconds, so the flags favor build speed. One
-// CPU is enough, because a simulation's goroutines rarely run in parallel.
+// run builds the test binary and runs at most worlds simulations, stopping at the first broken
+// invariant. Most mutants are caught within seconds, so the compiler flags favor a fast build over
+// fast code. One CPU is enough, because a simulation's goroutines rarely run in parallel.
 func (s simulation) run(t *testing.T, worlds int) (r result) {
 	t.Helper()
 	ctx, dir := t.Context(), t.TempDir()

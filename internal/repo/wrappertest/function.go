@@ -118,7 +118,7 @@ func (f *Function) Await(what string, match func(lambda.Event) bool) lambda.Even
 	return lambda.Event{}
 }
 
-// Printed returns the function's output so far.
+// Printed returns everything that the function has logged so far.
 func (f *Function) Printed() string {
 	var text strings.Builder
 	for _, e := range f.Seen(lambda.EventLog) {

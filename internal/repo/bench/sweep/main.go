@@ -21,7 +21,7 @@ func main() {
 	var pages, items int
 	var latency time.Duration
 	if _, err := fmt.Sscan(os.Getenv("SWEEP"), &pages, &items, &latency); err != nil {
-		fmt.Fprintln(os.Stderr, "invalid SWEEP: expected pages, items per page and latency in nanoseconds:", err)
+		fmt.Fprintln(os.Stderr, "invalid SWEEP: must be three integers (pages, items per page, latency in nanoseconds):", err)
 		os.Exit(1)
 	}
 	solotick.Start(job.Spec{Name: "sweep"}, func(ctx context.Context, run *solotick.Run) error {
