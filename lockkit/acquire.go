@@ -56,18 +56,18 @@ type acquisition struct {
 	t           *LockTable
 	name, owner string
 	lease       time.Duration
-	began       time.Duration // monotonic
+	began       time.Duration // when the call started, on the monotonic clock
 
 	acquired *Lease      // set on success
 	item     Item        // latest item from DynamoDB
-	seen     observation // decoded item; zero before the first observation
+	seen     observation // the lock's last observed state; zero until one is observed
 	former   *Former     // the holder that the latest write tried to replace, if any
 
-	versions   versions // all record versions sent
+	versions   versions // record versions that this call has tried to store
 	unresolved bool     // a write's outcome is still unknown
 	sawAlive   bool     // a holder wrote while this acquire waited
 	rejections int      // rejected writes since a holder was last seen alive
-	failure    error    // latest request error; cleared by a response
+	failure    error    // latest request error; cleared when the lock item is read
 }
 
 func (t *LockTable) acquire(ctx context.Context, op Operation, name string, lease time.Duration, opts []AcquireOption) (*Lease, error) {
@@ -105,11 +105,11 @@ func (a *acquisition) check() error {
 	}
 	err := checkLabel(a.label)
 	if a.floor < 0 || a.floor == math.MaxInt64 {
-		err = fmt.Errorf("invalid token floor %d: must be between 0 and %d", a.floor, int64(math.MaxInt64-1))
+		err = fmt.Errorf("invalid TokenAbove floor %d: must be between 0 and %d", a.floor, int64(math.MaxInt64-1))
 	}
 	if err == nil && !a.until.IsZero() {
 		if left := a.until.Sub(wallTime(a.t.clock.Now().Wall)); left < a.lease {
-			err = fmt.Errorf("invalid Until time %s (in %s): must be at least one lease (%s) away", a.until.Format(time.RFC3339Nano), left.Round(time.Millisecond), a.lease)
+			err = fmt.Errorf("invalid Until time %s (%s from now): must be at least the lease duration (%s) in the future", a.until.Format(time.RFC3339Nano), left.Round(time.Millisecond), a.lease)
 		}
 	}
 	if err != nil {
@@ -130,7 +130,8 @@ func (a *acquisition) try(ctx context.Context) error {
 	return err
 }
 
-// wait polls until it acquires the lock, an option gives up, or ctx is canceled.
+// wait polls until it acquires the lock or ctx is canceled. An option such as GiveUpWhenAlive can
+// end the wait earlier.
 func (a *acquisition) wait(ctx context.Context) error {
 	err := a.start(ctx)
 	var p *polling // created when the lock is first seen held
@@ -165,8 +166,9 @@ func (a *acquisition) start(ctx context.Context) error {
 	return a.write(ctx, known)
 }
 
-// awaitHolder handles a held lock. It either gives up or waits for the next poll or the
-// takeover, whichever comes first.
+// awaitHolder performs one step of waiting for a held lock. It returns a HeldError if an option
+// such as GiveUpWhenAlive ends the wait. Otherwise it sleeps until the next poll or the takeover
+// is due, and then sends that request.
 func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	now := a.t.clock.Now()
 	own := leaseOf(ctx, a.seen.owner)
@@ -182,7 +184,7 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 	giveUp := a.giveUpWhenAlive && alive || a.giveUpOnSchedule && onSchedule
 	if !giveUp && a.onHeld != nil {
 		giveUp = a.onHeld(ctx, sighting)
-		now = a.t.clock.Now() // the callback may be slow
+		now = a.t.clock.Now() // read the clock again, because the callback may have blocked
 	}
 	if giveUp {
 		return a.heldError(alive || onSchedule)
@@ -195,9 +197,9 @@ func (a *acquisition) awaitHolder(ctx context.Context, p *polling) error {
 		next = p.advance(now.Mono, a.lookEarly(sighting))
 		a.lookEarly = nil
 	}
-	// Skip the next poll if the takeover is due soon after it. The takeover's write also returns
-	// the item. The extra wait is capped so that Acquire still notices promptly if a long lease
-	// is released.
+	// Skip the next poll if the takeover is due soon after it. The poll is redundant, because
+	// DynamoDB returns the lock item even if it rejects the takeover. Skipping adds at most half
+	// of maxPollInterval to the wait, so Acquire still notices a release promptly.
 	takeover := next >= due-min(a.seen.lease/6, maxPollInterval/2)
 	if takeover {
 		next = due
@@ -236,7 +238,7 @@ func (a *acquisition) read(ctx context.Context) error {
 }
 
 // maxRejections limits consecutive rejected writes on a lock that appears available. A few
-// rejections are normal if other contenders get the lock first. Any more mean that an
+// rejections are normal if other contenders get the lock first. Further rejections mean that an
 // extension's condition is failing and its Refuse method does not report the failure.
 const maxRejections = 5
 
@@ -267,8 +269,8 @@ func (a *acquisition) write(ctx context.Context, takeover bool) error {
 	}
 }
 
-// resolveFailedWrite handles a failed write. If the write's condition failed, it evaluates the current
-// item. It returns other errors unchanged.
+// resolveFailedWrite handles an error from the acquire write. If the write's condition failed, it
+// examines the current lock item to find out why. It returns other errors unchanged.
 func (a *acquisition) resolveFailedWrite(ctx context.Context, err error) error {
 	item, rejected := failedCondition(err)
 	if !rejected {
@@ -281,7 +283,7 @@ func (a *acquisition) resolveFailedWrite(ctx context.Context, err error) error {
 	return a.evaluate(ctx, item)
 }
 
-// buildRequest builds the acquire request.
+// buildRequest builds the conditional UpdateItem request that acquires the lock.
 func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover bool) (*dynamodb.UpdateItemInput, error) {
 	k := writeKind{verb: VerbAcquire, noTTL: a.noTTL, until: !a.until.IsZero(), labeled: a.label != ""}
 	owner, ms := attribute.String(a.owner), attribute.Number(firstToken(sent)-1)
@@ -314,7 +316,8 @@ func (a *acquisition) buildRequest(version string, sent clock.Instant, takeover 
 		a.former = a.seen.former()
 		values[":lkso"], values[":lksv"] = attribute.String(a.seen.owner), attribute.String(a.seen.version)
 		if k.takeover = takeoverSeen; sent.Mono < a.seen.expires(&a.t.cfg) {
-			k.takeover = takeoverUntil // due only because the holder's Until time has passed
+			// The lease has not expired yet, but the holder's Until time has passed.
+			k.takeover = takeoverUntil
 		}
 	}
 	w := a.newWrite(sent)
@@ -339,7 +342,9 @@ func (a *acquisition) evaluate(ctx context.Context, item Item) error {
 	}
 	if sent, own := a.versions.sent(r.version); own && r.owner == a.owner {
 		if a.former != nil && max(a.former.Token, a.floor)+1 != r.token {
-			a.former = nil // another process held the lock after the observed holder
+			// The token skipped a value, so another process held the lock after the holder that
+			// this call observed. This call therefore did not replace that holder.
+			a.former = nil
 		}
 		a.startLease(ctx, r.token, r.version, sent)
 		return nil
@@ -372,14 +377,15 @@ func (a *acquisition) handleSuccess(ctx context.Context, old Item, version strin
 	if v, exists := old[AttrFence]; exists {
 		last, err := attribute.Integer(v)
 		if err != nil || last < 0 {
-			a.unresolved = true // makes acquire release the lock
+			// The write succeeded, so make LockTable.acquire release the lock before it returns.
+			a.unresolved = true
 			return &NotALockError{Lock: a.name, Table: a.t.table, Why: "attribute " + AttrFence + " is " + attribute.Describe(v)}
 		}
 		token = last + 1
 	}
 	token = max(token, a.floor+1)
 	a.item = old
-	last, _ := decode(old) // an invalid item has no holder
+	last, _ := decode(old) // if the old item is invalid, report no previous holder
 	a.former = last.former()
 	a.startLease(ctx, token, version, sent)
 	return nil
@@ -401,7 +407,8 @@ func (a *acquisition) newWrite(sent clock.Instant) Write {
 	return Write{Verb: VerbAcquire, Lock: a.name, Owner: a.owner, Sent: wallTime(sent.Wall), Seen: a.item}
 }
 
-// timeout limits one request, so that a dead connection costs only one quick retry.
+// timeout returns the time limit for one request. The limit is short, so that a request on a dead
+// connection is retried quickly.
 func (a *acquisition) timeout() time.Duration { return min(a.lease/3, 3*time.Second) }
 
 // recordResponse records the result of a request. It passes the first Date header to the OnDate
@@ -418,7 +425,7 @@ func (a *acquisition) recordResponse(ctx context.Context, metadata middleware.Me
 	a.failure = err
 }
 
-// cleanupTimeout limits releaseUnconfirmed.
+// cleanupTimeout is the time limit for the release request that releaseUnconfirmed sends.
 const cleanupTimeout = 75 * time.Millisecond
 
 // releaseUnconfirmed makes one attempt to release the lock after an acquire write with an

@@ -22,7 +22,9 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 		err = own.err
 	} else if ctx.Err() != nil {
 		err = ctxError(ctx)
-		if a.item != nil && a.seen.held() { // without an item, a.seen comes from the cache
+		// Describe the holder only if this call saw it. If a.item is nil, a.seen was cached by an
+		// earlier call.
+		if a.item != nil && a.seen.held() {
 			err = a.describeHolder(err)
 		} else if a.unresolved && a.failure == nil {
 			err = fmt.Errorf("%w before DynamoDB responded", err)
@@ -32,16 +34,16 @@ func (a *acquisition) wrap(ctx context.Context, err error) error {
 	return a.t.wrap("acquire", a.name, err)
 }
 
-// describeHolder adds the last observed holder to the context's error. If the deadline was too
-// short for a takeover, the error says so. No process with that deadline could ever replace a
-// dead holder.
+// describeHolder adds the last observed holder to the context's error. It also adds a hint if the
+// deadline was shorter than the wait for a takeover, because a caller with such a deadline can
+// never replace a dead holder.
 func (a *acquisition) describeHolder(err error) error {
 	now := a.t.clock.Now().Mono
 	err = fmt.Errorf("%w; last seen held by %s with token %d, no renewal seen for %s (lease %s)", err,
 		formatHolder(a.seen.holder), a.seen.token, (now - a.seen.since).Round(time.Millisecond), a.seen.lease)
 	waited, needed := now-a.began, add(a.seen.lease, a.t.cfg.takeoverDelay)
-	// A deadline equal to the lease is also too short. Its timer fires slightly late, so allow
-	// one second of slack.
+	// The hint must also appear if the deadline equals the time needed for a takeover. The
+	// context's timer fires slightly late, so subtract one second from the measured wait.
 	if a.sawAlive || waited-time.Second > needed || !errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}

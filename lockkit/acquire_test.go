@@ -78,7 +78,7 @@ func TestTryAcquire(t *testing.T) {
 			t.Fatalf("got %v, want held", err)
 		}
 		time.Sleep(lease / 2)
-		// A new process has no cached observation, so it cannot take over.
+		// A new process has not yet watched the holder for a whole lease, so it cannot take over.
 		if _, err := w.process().TryAcquire(t.Context(), name, lease); !errors.Is(err, lockkit.ErrHeld) {
 			t.Fatalf("newcomer got %v, want held", err)
 		}

@@ -102,7 +102,8 @@ func TestAcquireReleasesLockAfterCustomClientError(t *testing.T) {
 	})
 }
 
-// If a retry shows another holder, the acquire does not need to send a release.
+// If a retry shows that another process holds the lock, the earlier attempt left nothing to clean
+// up. The acquire must not send a release.
 func TestAcquireSkipsCleanupOfHeldLock(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t

@@ -21,7 +21,7 @@ func (e *ElectionError) Error() string {
 	return fmt.Sprintf("lockkit: election on %q in table %q: %v", e.Lock, e.Table, e.Err)
 }
 
-// Unwrap returns the failure.
+// Unwrap returns the error that ended the election.
 func (e *ElectionError) Unwrap() error { return e.Err }
 
 // TermEnd is the reason that a leader's term ended.
@@ -38,7 +38,7 @@ const (
 // LeaderOption configures [LockTable.RunAsLeader].
 type LeaderOption func(*election)
 
-// OnLeading calls f at the start of each term, before the handler.
+// OnLeading calls f each time this process becomes the leader, before the handler starts.
 func OnLeading(f func(*Lease)) LeaderOption { return func(e *election) { e.onLeading = f } }
 
 // OnNotLeading calls f at the end of each term, after the handler returns and before the lock
@@ -69,9 +69,10 @@ func AcquireWith(opts ...AcquireOption) LeaderOption {
 //
 // RunAsLeader never releases the lock while the handler runs.
 //
-// Transient acquire errors (see [IsTransient]) are retried after a third of the lease, up to
-// ten seconds. They are logged at the first failure and then every ten minutes. The tracer
-// sees every retry. Other acquire errors are returned as an [ElectionError].
+// Transient acquire errors (see [IsTransient]) are retried after a third of the lease, up to ten
+// seconds. They are logged at the first failure and then every ten minutes. Every retry is
+// reported to the [Tracer], if one is set. Other acquire errors are returned as an
+// [ElectionError].
 func (t *LockTable) RunAsLeader(ctx context.Context, name string, lease time.Duration, work func(context.Context) error, opts ...LeaderOption) error {
 	err := errors.Join(checkName(name), checkLease(name, lease))
 	if work == nil {
@@ -117,7 +118,8 @@ const outageLogInterval = 10 * time.Minute
 
 // contend acquires the lock, retrying transient errors.
 func (e *election) contend(ctx context.Context) (*Lease, error) {
-	// Cap the pause so that a lock with a long lease does not stay free for long.
+	// Cap the pause between attempts. Otherwise, with a long lease, the lock could stay free for a
+	// long time before this process tries again.
 	pause := min(e.lease/3, maxPollInterval)
 	var firstFailure, lastLogged time.Duration
 	retries := 0
@@ -144,7 +146,7 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 			return nil, ctx.Err()
 		}
 		switch {
-		case errors.Is(err, ErrHeld): // an option gave up on a live holder
+		case errors.Is(err, ErrHeld): // an option such as GiveUpWhenAlive ended the wait; retry
 		case !IsTransient(err):
 			return nil, &ElectionError{Lock: e.name, Table: e.t.table, Err: err}
 		default:
@@ -173,8 +175,9 @@ func (e *election) contend(ctx context.Context) (*Lease, error) {
 // term runs the handler under a lease and reports whether the election is over.
 func (e *election) term(ctx context.Context, l *Lease) (done bool, err error) {
 	t := e.t
-	defer e.release(ctx, l) // also on panic, or the lease would renew forever
-	end := TermWorkFailed   // reported on panic
+	// Release the lock even if the handler panics. Otherwise the heartbeat would renew it forever.
+	defer e.release(ctx, l)
+	end := TermWorkFailed // keeps this value if the handler panics
 	defer func() {
 		t.log(ctx, e.name, eventNotLeading, "reason", string(end), "token", l.token, "holder", l.label)
 		if e.onNotLeading != nil {
@@ -209,6 +212,6 @@ func (e *election) term(ctx context.Context, l *Lease) (done bool, err error) {
 	}
 }
 
-// release releases a term's lock. Release logs its own failures. The deadline of ctx is
-// dropped because it might leave too little time.
+// release frees the lock at the end of a term. It ignores the deadline of ctx, which might leave
+// too little time for the request. It also ignores the error, which Lease.Release logs.
 func (*election) release(ctx context.Context, l *Lease) { _ = l.Release(context.WithoutCancel(ctx)) }

@@ -18,7 +18,8 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// Retrying with a misconfigured client would leave the process on standby forever.
+// RunAsLeader must return an error if the client is misconfigured. If it retried instead, the
+// process would stay on standby forever.
 func TestElectionFailsOnInvalidClientConfig(t *testing.T) {
 	known := credentials.NewStaticCredentialsProvider("key", "secret", "")
 	for name, o := range map[string]dynamodb.Options{
@@ -54,7 +55,7 @@ func TestElectionFailsOnInvalidClientConfig(t *testing.T) {
 	}
 }
 
-// lateCredentials succeeds on the third call.
+// lateCredentials is a credentials provider that fails twice and then succeeds.
 type lateCredentials struct{ calls int }
 
 func (c *lateCredentials) Retrieve(context.Context) (aws.Credentials, error) {

@@ -163,7 +163,7 @@ func TestCallbackPanicReleasesLock(t *testing.T) {
 	}
 }
 
-// An imminent deadline must not interrupt the release.
+// RunAsLeader releases the lock even if the handler returns just before the context's deadline.
 func TestElectionReleasesLockNearDeadline(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -287,7 +287,7 @@ func TestElectionRetriesPromptlyWithLongLease(t *testing.T) {
 	})
 }
 
-// A long wait does not make a standby slower to notice a release.
+// A standby process notices a release promptly, no matter how long it has been waiting.
 func TestStandbyAcquiresReleasedLock(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t

@@ -26,15 +26,15 @@ var (
 	ErrNotALock = errors.New("lockkit: not a lock")
 	// ErrLeaseLost means that a lease ended before it was released; see [EndedError].
 	ErrLeaseLost = errors.New("lockkit: lease lost")
-	// ErrDeadlock means that Acquire would wait for its own caller, because its context carries
-	// a live lease on the same lock.
+	// ErrDeadlock means that the caller of Acquire already holds the lock and would wait forever.
+	// Acquire detects this if its context carries a live lease on the same lock.
 	ErrDeadlock = errors.New("lockkit: deadlock")
 	// ErrReleased means that a lease ended because its holder released it.
 	ErrReleased = errors.New("lockkit: lease released")
 )
 
-// HeldError reports that the lock is held. TryAcquire returns it, and so does Acquire if an
-// option gives up on the holder. It matches [ErrHeld].
+// HeldError reports that the lock is held. TryAcquire returns it, and so does Acquire if an option
+// such as [GiveUpWhenAlive] ends the wait. It matches [ErrHeld].
 type HeldError struct {
 	Lock   string        // name of the lock
 	Table  string        // name of the table
@@ -71,7 +71,7 @@ func (e *HeldError) Is(target error) bool { return target == ErrHeld }
 type NotALockError struct {
 	Lock  string // name of the lock
 	Table string // name of the table
-	Why   string // what was found and what was expected
+	Why   string // which attribute is invalid, and why
 }
 
 // Error names the lock, the table and what is wrong with the item.
@@ -87,7 +87,7 @@ type Reason string
 
 // Reasons for the end of a lease.
 const (
-	ReasonTakenOver     Reason = "taken_over"      // a renewal found another owner, or none
+	ReasonTakenOver     Reason = "taken_over"      // the lock has another owner, or another process freed it
 	ReasonDeleted       Reason = "deleted"         // a renewal found no item
 	ReasonExpired       Reason = "expired"         // no renewal succeeded in time
 	ReasonTableNotFound Reason = "table_not_found" // the table is gone
@@ -142,7 +142,7 @@ func IsTransient(err error) bool {
 		return false
 	}
 	if api := apiError(err); api != nil {
-		// Credential services such as STS omit the Exception suffix.
+		// DynamoDB reports expired credentials as ExpiredTokenException, and STS as ExpiredToken.
 		return api.ErrorCode() == "ExpiredTokenException" || api.ErrorCode() == "ExpiredToken"
 	}
 	// Other SDK errors without a DynamoDB response may also be transient.
@@ -202,11 +202,13 @@ func mayBeApplied(err error) bool {
 	}
 	response, hasResponse := errors.AsType[*http.ResponseError](err)
 	if api := apiError(err); api != nil {
-		// Errors from fake clients have no HTTP status.
+		// Also check the API error itself, because errors from fake clients have no HTTP status.
 		return hasResponse && response.HTTPStatusCode() >= 500 || api.ErrorFault() == smithy.FaultServer
 	}
 	if _, sdk := errors.AsType[*smithy.OperationError](err); !sdk || hasResponse {
-		return true // a client wrapper's error, our timeout, or an unreadable response
+		// The outcome is unknown after a timeout, an unreadable response or a client wrapper's
+		// error.
+		return true
 	}
 	_, sent := errors.AsType[*http.RequestSendError](err)
 	_, canceled := errors.AsType[*smithy.CanceledError](err)

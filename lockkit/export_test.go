@@ -45,8 +45,8 @@ func (c simulatedClock) AfterFunc(d time.Duration, f func()) Timer { return c.si
 
 func (c simulatedClock) Sleep(ctx context.Context, d time.Duration) bool { return c.sim.Sleep(ctx, d) }
 
-// AppearsHeld reports whether Err would return nil. Unlike Err, it never expires the lease, so it
-// cannot affect the simulation.
+// AppearsHeld reports whether Err would return nil. Err ends an overdue lease as a side effect.
+// AppearsHeld does not, so the simulation can call it without changing the outcome.
 func AppearsHeld(l *Lease) bool {
 	now := l.t.clock.Now()
 	l.mu.Lock()
@@ -54,7 +54,8 @@ func AppearsHeld(l *Lease) bool {
 	return l.ended == nil && l.remainingLocked(now) > 0
 }
 
-// CacheObservation caches an observation of a held lock at the time now+after.
+// CacheObservation adds a held lock to t's cache, as if an acquire had observed it. The after
+// argument moves the time of the observation into the future.
 func CacheObservation(t *LockTable, name, holder string, lease, after time.Duration) {
 	now := t.clock.Now().Mono + after
 	r := record{owner: rand.Text(), version: rand.Text(), holder: holder, token: now.Milliseconds(), lease: lease}

@@ -19,13 +19,15 @@ const (
 
 	removeHolder = "#lko, #lkl, #lkh, #lka, #lku"
 
-	// An existing item must be a lock whose token can still be incremented.
+	// Conditions for an acquire. ifLock requires that the item is missing, or is a lock whose
+	// token can be incremented without overflow.
 	ifLock          = "attribute_not_exists(#lkp) OR #lkt = :lkt AND (attribute_not_exists(#lkf) OR #lkf < :lkm) AND "
 	ifFree          = "attribute_not_exists(#lko)"
 	ifSeen          = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv)"
 	ifSeenWithUntil = "(" + ifFree + " OR #lko = :lkso AND #lkv = :lksv AND #lku.#lko = :lkso)"
 
-	// A lease's writes require its owner and token. ifVersions also checks the record version.
+	// Conditions for writes by the holder. They check that the item still has the lease's owner ID
+	// and, for ifHolder, its token.
 	ifOwner  = "#lko = :lko"
 	ifHolder = ifOwner + " AND #lkf = :lkf"
 )
@@ -38,8 +40,8 @@ type expression struct {
 
 // writeKind holds the properties of a write that determine its expression.
 type writeKind struct {
-	verb     Verb // 0 for releaseUnconfirmed
-	extended bool // an extension manages the run record
+	verb     Verb // 0 for the cleanup write that releaseUnconfirmed sends
+	extended bool // the lease has an Extension, which manages AttrRun
 	noTTL    bool // the item must not expire
 	until    bool // the acquire sets AttrUntil
 	labeled  bool // the acquire sets AttrHolder
@@ -54,7 +56,7 @@ type takeover int
 const (
 	takeoverNone  takeover = iota // the lock must be free
 	takeoverSeen                  // the observed owner and version must be unchanged
-	takeoverUntil                 // like takeoverSeen, and that owner must have written AttrUntil
+	takeoverUntil                 // like takeoverSeen, and AttrUntil must belong to the observed owner
 )
 
 // floor says whether an acquire expects the stored token to have reached the value passed to
@@ -63,8 +65,8 @@ type floor int
 
 const (
 	floorNone    floor = iota
-	floorReached       // the token is at least the floor, or the lock is new
-	floorAbove         // the floor is above the token
+	floorReached       // the lock is new, or its token is at least the TokenAbove value
+	floorAbove         // the stored token is below the TokenAbove value
 )
 
 func (t *LockTable) expression(k writeKind) *expression {
@@ -96,7 +98,8 @@ func (t *LockTable) expression(k writeKind) *expression {
 		{"#lkh", k.verb == VerbAcquire, k.labeled},
 		{"#lku", k.verb == VerbAcquire, k.until},
 		{"#lke", t.cfg.ttl != "", !k.noTTL},
-		{"#lkr", k.verb != VerbRenew && !k.extended, false}, // the run record belongs to an earlier holder
+		// Without an extension, remove any AttrRun that an earlier holder left.
+		{"#lkr", k.verb != VerbRenew && !k.extended, false},
 	} {
 		switch {
 		case !a.used:
@@ -127,8 +130,8 @@ func (t *LockTable) expression(k writeKind) *expression {
 	return e
 }
 
-// ifVersions returns a condition that requires the lease's owner, its token, and one of n
-// record versions.
+// ifVersions returns a condition that is true if the item has the lease's owner and token, and its
+// record version equals one of n placeholders.
 func ifVersions(n int) string {
 	placeholders := ""
 	for i := range n {

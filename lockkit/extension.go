@@ -13,7 +13,7 @@ import (
 // Verb identifies a kind of lease write.
 type Verb int
 
-// The writes of a lease.
+// The kinds of write that a lease sends to the lock item.
 const (
 	// VerbAcquire acquires the lock.
 	VerbAcquire Verb = iota + 1
@@ -41,7 +41,7 @@ func (v Verb) String() string {
 	}
 }
 
-// Write describes one write of a lease to an extension.
+// Write describes an update of the lock item. It is passed to the methods of an [Extension].
 type Write struct {
 	Verb  Verb
 	Lock  string    // name of the lock
@@ -134,7 +134,8 @@ func (e *expression) extend(add Addition, values Item) error {
 	return nil
 }
 
-// extensionError marks an error from Extension.Refuse. It is traced as an expected outcome.
+// extensionError wraps an error from Extension.Refuse, so that the tracer receives the error with
+// TraceEnd.Benign set.
 type extensionError struct{ err error }
 
 func (e *extensionError) Error() string { return e.err.Error() }

@@ -15,8 +15,9 @@ import (
 
 var errDone, errPending = errors.New("tick is done"), errors.New("a tick is pending")
 
-// ticker is a minimal job extension. It rejects an acquire for a completed tick, records the
-// tick on release, and rejects a release while another tick is pending.
+// ticker is a minimal Extension for a scheduled job. It rejects an acquire if its tick is already
+// completed, and marks the tick as completed on release. It rejects the release if another tick is
+// pending.
 type ticker struct {
 	lockkit.NoExtension
 	tick     string

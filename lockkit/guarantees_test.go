@@ -214,7 +214,7 @@ func TestGuaranteeDeadHolderIsReplaced(t *testing.T) {
 		var next *lockkit.Lease
 		wait := background(func() { next = w.acquire(w.process()) })
 		time.Sleep(10 * lease)
-		last := time.Now() // a renewal is sent now
+		last := time.Now() // the holder sends its last renewal at this instant
 		time.Sleep(time.Millisecond)
 		w.crash(l)
 		w.db.ResetRequests()
@@ -290,7 +290,7 @@ func TestGuaranteeLateRenewalDoesNotRestoreOldVersion(t *testing.T) {
 		t := w.t
 		l := w.acquire(w.process())
 		version := func() string { return w.item()["rvn"].(*types.AttributeValueMemberS).Value }
-		// The first renewal is delayed until after the third.
+		// Delay the first renewal so that it reaches DynamoDB after the third renewal.
 		w.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: locktest.FaultLate, Wait: 2 * lease / 3})
 		time.Sleep(lease + time.Second)
 		seen := map[string]bool{}

@@ -72,7 +72,8 @@ func (w pollModel) takeover(n int, from time.Duration) (time.Duration, int) {
 	}
 }
 
-// alive returns the time and the number of reads needed to observe a renewal.
+// alive returns how much time and how many reads a contender needs to see a renewal, which shows
+// that the holder is alive.
 func (w pollModel) alive(from time.Duration) (time.Duration, int) {
 	sent, arrived := w.renewals(60)
 	p := newPolling(0, w.rng.Float64)
@@ -103,7 +104,7 @@ func TestPollingLatencyAndReads(t *testing.T) {
 		name                         string
 		timestamps                   bool
 		skew                         time.Duration
-		takeover, alive              stats // multiples of the lease
+		takeover, alive              stats // time to take over or to see a renewal, in lease durations
 		takeoverReads, livenessReads int
 	}{
 		{"timestamp", true, 0, stats{1.03, 1.08}, stats{0.20, 0.40}, 4, 1},
@@ -164,8 +165,8 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-// Suspension stops the monotonic clock, and the wall clock can jump. The lease uses whichever
-// clock has advanced more.
+// The monotonic clock stops while a machine is suspended, and the wall clock can jump. A lease
+// must therefore end as soon as either clock shows that it has expired.
 func TestEitherClockEndsALease(t *testing.T) {
 	const lease = 10 * time.Second
 	for _, c := range []struct {

@@ -16,8 +16,9 @@ import (
 type Item = map[string]types.AttributeValue
 
 // Attribute names of a lock item, with their DynamoDB types. The names are part of the stored
-// format and never change. Lock clients in other languages use AttrType through AttrHolder and
-// leave the rest untouched. Package singleton uses AttrRun and the attributes after it.
+// format and never change. Lock clients in other languages use only the first six attributes
+// (AttrType to AttrHolder) and leave the rest untouched. Package singleton uses AttrRun and the
+// attributes after it.
 const (
 	AttrType    = "_type"   // S, always "LOCK"
 	AttrOwner   = "owner"   // S, a new id for every acquire; absent while free
@@ -60,7 +61,7 @@ func reserved() []string {
 	}
 }
 
-// record is a lock item, decoded. The zero value is a lock without an item.
+// record is a decoded lock item. The zero value means that the item does not exist.
 type record struct {
 	exists  bool
 	owner   string // "" while the lock is free
@@ -74,7 +75,8 @@ type record struct {
 
 func (r *record) held() bool { return r.owner != "" }
 
-// former describes the holder for a takeover. It returns nil if the lock is free.
+// former returns the record's holder in the form that Lease.Takeover reports. It returns nil if
+// the lock is free.
 func (r *record) former() *Former {
 	if !r.held() {
 		return nil
@@ -90,7 +92,7 @@ func decode(item Item) (r record, err error) {
 		return r, nil
 	}
 	if name, expected := r.read(item); expected != "" {
-		return record{}, fmt.Errorf("attribute %s is %s, expected %s", name, attribute.Describe(item[name]), expected)
+		return record{}, fmt.Errorf("attribute %s is %s, but must be %s", name, attribute.Describe(item[name]), expected)
 	}
 	return r, nil
 }
@@ -113,7 +115,7 @@ func (r *record) read(item Item) (name, expected string) {
 	if !owned {
 		return "", ""
 	}
-	const text = "a non-empty string, since the lock has an owner"
+	const text = "a non-empty string while the lock is held"
 	if r.owner, _ = attribute.Text(item[AttrOwner]); r.owner == "" {
 		return AttrOwner, text
 	}
@@ -123,7 +125,7 @@ func (r *record) read(item Item) (name, expected string) {
 	// Accept leases above MaxLease, which other clients may write.
 	ms, _ := attribute.Integer(item[AttrLease])
 	if r.lease = milliseconds(ms); r.lease == 0 {
-		return AttrLease, "a positive whole number of milliseconds, since the lock has an owner"
+		return AttrLease, "a positive whole number of milliseconds while the lock is held"
 	}
 	r.holder = label(item[AttrHolder])
 	r.sent = stamp(item[AttrAt], r.owner)
@@ -179,7 +181,8 @@ func stampValue(owner, ms types.AttributeValue) types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: Item{"owner": owner, "ms": ms}}
 }
 
-// decode reads the item at the key of a lock. The error is a [NotALockError].
+// decode parses the item stored for the named lock. It returns a [NotALockError] if the item is
+// invalid.
 func (t *LockTable) decode(name string, item Item) (record, error) {
 	r, err := decode(item)
 	if err != nil {
@@ -199,8 +202,8 @@ type Reading struct {
 	Version string
 }
 
-// Read decodes a lock item without sending a request. An empty item is a free lock. Acquire
-// uses the same decoder, so a [NotALockError] here means that contenders fail too.
+// Read decodes a lock item without sending a request. An empty item is treated as a free lock. If
+// Read returns a [NotALockError], Acquire fails on that item with the same error.
 func (t *LockTable) Read(name string, item Item) (Reading, error) {
 	r, err := t.decode(name, item)
 	if err != nil {
@@ -209,8 +212,8 @@ func (t *LockTable) Read(name string, item Item) (Reading, error) {
 	return Reading{Owner: r.owner, Holder: r.holder, Token: r.token, Lease: r.lease, Sent: wallTime(r.sent), Version: r.version}, nil
 }
 
-// State is a snapshot of a lock. The zero value is a lock without an item. States are
-// comparable with ==.
+// State is a snapshot of a lock. The zero value means that the lock item does not exist. States
+// are comparable with ==.
 type State struct {
 	Exists  bool          // the lock item exists
 	Held    bool          // the item has an owner, which may be dead

@@ -283,7 +283,8 @@ func TestItemDeletedBetweenWriteAndRead(t *testing.T) {
 	})
 }
 
-// Only the token carries over from the previous holder.
+// An acquire leaves none of the previous holder's attributes on the item, except for the fencing
+// token, which it increments.
 func TestAcquireClearsPreviousHolder(t *testing.T) {
 	take := func(w *world) map[string]types.AttributeValue {
 		l := w.acquire(w.process())

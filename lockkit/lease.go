@@ -45,7 +45,7 @@ type Lease struct {
 	duration    time.Duration
 	former      *Former         // nil unless acquired by takeover
 	ext         Extension       // may be nil
-	until       time.Duration   // Until time since the Unix epoch; 0 if not set
+	until       time.Duration   // time passed to Until, as an offset from the Unix epoch; 0 if unset
 	noTTL       bool            // the item must not expire
 	acquired    context.Context // the acquire's context without cancellation, for logs and trace links
 	requests    *atomic.Int64   // from CountRequests; may be nil
@@ -55,20 +55,20 @@ type Lease struct {
 	done      chan struct{} // closed when the lease ends
 
 	mu       sync.Mutex    // never held across I/O
-	sent     clock.Instant // when the latest confirmed version was first sent
+	sent     clock.Instant // when the latest successful acquire or renewal was first sent
 	failure  error         // error of the latest renewal
 	ended    *EndedError
 	contexts map[*leaseContext]struct{} // contexts to cancel when the lease ends
 	failures int                        // consecutive failed renewals
 
-	releasing     bool        // the heartbeat is suspended
+	releasing     bool        // Release has suspended the heartbeat
 	timer         clock.Timer // fires at the next renewal or when the lease must end
 	cancelRenewal func()      // cancels the heartbeat's request
 
 	// Guarded by writeSlot.
 	versions            versions
 	seen                Item // latest item from DynamoDB; set only if ext is not nil
-	released            bool // a release got a definite result, which is in releaseErr
+	released            bool // Release has finished, and repeated calls return releaseErr
 	releaseResponseLost bool // a release got no response and may have been applied
 	releaseErr          error
 }
@@ -76,9 +76,9 @@ type Lease struct {
 // Former describes the previous holder after a takeover. That holder stopped renewing without
 // releasing the lock.
 type Former struct {
-	Owner  string // its owner id
-	Holder string // its label, if any
-	Token  int64  // its fencing token
+	Owner  string // owner ID of the previous lease
+	Holder string // the previous holder's label, if any
+	Token  int64  // fencing token of the previous lease
 	Lease  time.Duration
 }
 
@@ -93,7 +93,7 @@ func newLease(a *acquisition, token int64, version string, sent clock.Instant) *
 	return l
 }
 
-// start sets the timer of a new lease.
+// start schedules the first heartbeat of a new lease.
 func (l *Lease) start(ctx context.Context) {
 	l.acquired = context.WithoutCancel(ctx)
 	now := l.t.clock.Now()
@@ -156,8 +156,8 @@ func (l *Lease) Err() error {
 	return nil
 }
 
-// check ends the lease if it has expired on either clock. It returns nil while the lease is
-// held.
+// check ends the lease if it has expired according to the monotonic clock or the wall clock. It
+// returns the reason that the lease ended, or nil while the lease is held.
 func (l *Lease) check(now clock.Instant) *EndedError {
 	ended, first := l.expire(now)
 	if first {
@@ -182,9 +182,9 @@ func (l *Lease) remainingLocked(now clock.Instant) time.Duration {
 	return left
 }
 
-// timeLeft returns the remainder of a period that began when a write was sent. It uses the clock
-// that has advanced more, because the monotonic clock stops during suspension and the wall clock
-// can be set back.
+// timeLeft returns the remainder of a period that began when a write was sent. It measures the
+// elapsed time on the monotonic and wall clocks and uses the larger value, because the monotonic
+// clock stops during suspension and the wall clock can be set back.
 func timeLeft(period time.Duration, now, sent clock.Instant) time.Duration {
 	monotonic, wall := now.Since(sent)
 	return period - max(monotonic, wall)
@@ -194,7 +194,8 @@ func (l *Lease) margin() time.Duration {
 	return time.Duration(l.t.cfg.margin * float64(l.duration))
 }
 
-// expire is the part of check that holds mu.
+// expire ends the lease if its time has run out. The result named first is true if this call ended
+// the lease, in which case the caller must report the loss.
 func (l *Lease) expire(now clock.Instant) (ended *EndedError, first bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -204,14 +205,15 @@ func (l *Lease) expire(now clock.Instant) (ended *EndedError, first bool) {
 	mono, wall := now.Since(l.sent)
 	detail := "the last successful renewal was sent " + mono.Round(time.Millisecond).String() + " ago"
 	if l.until != 0 && now.Wall >= l.until-l.margin() {
-		detail = "the time passed to Until is less than the safety margin away"
+		detail = "the deadline set with the Until option, minus the safety margin, has passed"
 	} else if wall > mono+l.margin() {
 		detail = "the wall clock jumped ahead: the machine was suspended or its clock was changed"
 	}
 	return l.endLocked(ReasonExpired, detail, l.failure)
 }
 
-// end ends the lease once; later calls return the first reason.
+// end ends the lease with the given reason. If the lease has already ended, end returns the
+// original EndedError.
 func (l *Lease) end(reason Reason, detail string, err error) *EndedError {
 	l.mu.Lock()
 	ended, first := l.endLocked(reason, detail, err)
@@ -262,10 +264,12 @@ func (l *Lease) Context(parent context.Context) (ctx context.Context, cancel con
 	defer l.mu.Unlock()
 	if l.ended != nil {
 		c.cancel(l.ended)
-		return ctx, c.forget // there is nothing to free
+		return ctx, c.forget // c was never registered, so this cancel function has no effect
 	}
 	l.contexts[c] = struct{}{}
-	stopWatching := context.AfterFunc(parent, c.forget) // watching ctx instead would start a goroutine when the lease ends
+	// Watch parent and not ctx. The end of the lease cancels ctx, which would make AfterFunc start
+	// an unnecessary goroutine.
+	stopWatching := context.AfterFunc(parent, c.forget)
 	return ctx, func() {
 		stopWatching()
 		c.forget()
@@ -290,7 +294,8 @@ func (l *Lease) ConditionCheck() types.TransactWriteItem {
 	}}
 }
 
-// slot is a semaphore of size one. It is held across requests, so waiting must be cancelable.
+// slot is a semaphore of size one. Unlike a mutex, it lets a waiter give up when its context is
+// canceled, which matters because a slot is held during network requests.
 type slot chan struct{}
 
 // take acquires the slot, or returns an error if ctx is canceled first.
@@ -313,7 +318,8 @@ func (s slot) free() { <-s }
 // leaseKey is the context key of the current lease, a *leaseContext.
 type leaseKey struct{}
 
-// leaseContext is a node in a context's list of nested leases.
+// leaseContext is the value that Lease.Context stores in a context. If the parent context also
+// carries a lease, outer points to the parent's value.
 type leaseContext struct {
 	lease  *Lease
 	outer  *leaseContext

@@ -39,7 +39,7 @@ const (
 	eventContendRecovered
 )
 
-// events are in the order of their ids.
+// events holds the name, level and message of each log event, ordered by event ID.
 var events = [...]struct {
 	name    string
 	level   slog.Level

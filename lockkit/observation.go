@@ -19,8 +19,8 @@ type observation struct {
 // matches reports whether r has the observed owner and version.
 func (o *observation) matches(r *record) bool { return o.owner == r.owner && o.version == r.version }
 
-// expires returns when the record will have been unchanged for a whole lease plus the takeover
-// delay.
+// expires returns the time at which a contender may treat the observed lease as expired: one lease
+// duration plus the takeover delay after it first saw the current record version.
 func (o *observation) expires(c *config) time.Duration {
 	return add(add(o.since, o.lease), c.takeoverDelay)
 }
@@ -55,7 +55,8 @@ const (
 	// maxCacheBytes is the size above which the cache evicts idle locks: about 30,000 entries.
 	// An eviction can delay a takeover by one lease, but never affects safety.
 	maxCacheBytes = 8 << 20
-	// evictionInterval is the minimum time between two scans of a full cache.
+	// evictionInterval is the minimum time between two attempts to evict entries from a full
+	// cache.
 	evictionInterval = 10 * time.Second
 )
 
@@ -73,7 +74,7 @@ type observationCache struct {
 type cacheEntry struct {
 	observation
 	keepUntil time.Duration
-	bytes     int // approximate
+	bytes     int // approximate memory use of the entry
 }
 
 // get returns the cached observation of a lock and postpones its eviction.
@@ -87,8 +88,8 @@ func (c *observationCache) get(name string, lease, now time.Duration) (observati
 	return entry.observation, ok
 }
 
-// observe stores the new record r in the cache and in o, the caller's previous observation. It
-// keeps the earliest time at which r's version was seen.
+// observe updates the cache and the caller's observation o with the lock record r. If r's version
+// was seen before, observe keeps the earlier time, so the wait for a takeover does not restart.
 func (c *observationCache) observe(name string, lease time.Duration, r *record, o *observation, now time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,9 +113,9 @@ func (c *observationCache) forget(name string) {
 	delete(c.entries, name)
 }
 
-// put stores an observation and protects it from eviction for 1.25 leases. The extra quarter
-// allows for callers that retry late. It uses the caller's or the holder's lease, whichever is
-// longer. Callers hold mu.
+// put stores an observation and protects it from eviction for 1.25 times the lease duration. The
+// margin allows for callers that retry slightly less often than once per lease. The duration is
+// the longer of the caller's lease and the holder's lease. Callers hold mu.
 func (c *observationCache) put(name string, o observation, lease, now time.Duration) {
 	const overhead = 200                       // bytes of the struct and its map slot
 	lease = min(max(lease, o.lease), MaxLease) // other clients may store any duration
@@ -123,8 +124,9 @@ func (c *observationCache) put(name string, o observation, lease, now time.Durat
 	c.entries[name] = cacheEntry{observation: o, keepUntil: now + lease + lease/4, bytes: bytes}
 }
 
-// evict drops entries whose keepUntil has passed, until such entries use at most half of
-// maxCacheBytes. It builds a new map because maps do not shrink. Callers hold mu.
+// evict drops idle entries, meaning those whose keepUntil has passed. It keeps as many idle
+// entries as fit in half of maxCacheBytes. It builds a new map because Go maps do not shrink.
+// Callers hold mu.
 func (c *observationCache) evict(now time.Duration) {
 	all, spare := c.entries, maxCacheBytes/2
 	c.entries, c.bytes, c.lastEviction = map[string]cacheEntry{}, 0, now

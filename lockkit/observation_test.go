@@ -48,7 +48,8 @@ func (g *deadHoldersClient) GetItem(_ context.Context, in *dynamodb.GetItemInput
 	return &dynamodb.GetItemOutput{Item: item}, nil
 }
 
-// The cache must keep every lock that is tried once per lease, however many there are.
+// A process that calls TryAcquire on each lock once per lease duration must take over all of the
+// locks, even if their observations exceed the cache's size limit.
 func TestTryAcquireTakesOverManyDeadLocks(t *testing.T) {
 	const many = 20_000
 	synctest.Test(t, func(t *testing.T) {

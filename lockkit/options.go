@@ -27,8 +27,8 @@ type acquireOptions struct {
 	giveUpWhenAlive  bool
 	giveUpOnSchedule bool
 	onHeld           func(context.Context, Sighting) bool
-	lookEarly        func(Sighting) time.Duration // nil after its only call
-	onDate           func(time.Time)              // nil after its only call
+	lookEarly        func(Sighting) time.Duration // set by LookEarly; cleared after the first call
+	onDate           func(time.Time)              // set by OnDate; cleared after the first call
 	onResponse       func()                       // notifies an election of each DynamoDB response
 }
 
@@ -71,26 +71,26 @@ func KeepTrying() AcquireOption { return func(o *acquireOptions) { o.keepTrying 
 // including retries. Transactions sent by [Lease.Write] are not counted.
 func CountRequests(n *atomic.Int64) AcquireOption { return func(o *acquireOptions) { o.requests = n } }
 
-// Until declares a time by which this process will have been terminated, such as a Lambda
-// timeout. The time must be at least one lease away. The lease ends no later than t, according
-// to the local wall clock. After t, contenders that use [WithMaxClockSkew] can take over
+// Until declares a time by which this process will have been terminated, such as a Lambda timeout.
+// The time must be at least one lease duration in the future. The lease ends no later than t,
+// according to the local wall clock. After t, contenders that use [WithMaxClockSkew] can take over
 // without waiting for a whole lease.
 //
 // The time is never inferred from a context's deadline, because a process can outlive that
 // deadline.
 func Until(t time.Time) AcquireOption { return func(o *acquireOptions) { o.until = t.Round(0) } }
 
-// Labelled overrides [WithHolderLabel] for one lease, to distinguish holders within a process.
-// The same limits apply.
+// Labelled overrides [WithHolderLabel] for one lease, to distinguish holders within a process. The
+// label can have up to 256 characters.
 func Labelled(label string) AcquireOption { return func(o *acquireOptions) { o.label = label } }
 
 // Sighting is the state of a held lock, as Acquire observed it in a poll or a rejected write.
 type Sighting struct {
-	Item   Item          // as DynamoDB returned it
+	Item   Item          // the lock item, as DynamoDB returned it
 	Owner  string        // the holder's owner id
-	Holder string        // its label, if any
-	Token  int64         // its fencing token
-	Lease  time.Duration // its lease duration
+	Holder string        // the holder's label, if any
+	Token  int64         // the holder's fencing token
+	Lease  time.Duration // the holder's lease duration
 	// Alive is true if the lock was renewed or got a new holder since this call last saw it.
 	Alive bool
 	// OnSchedule is true if the holder is on schedule as defined by [GiveUpOnSchedule]. It
@@ -109,10 +109,10 @@ func OnHeld(giveUp func(ctx context.Context, s Sighting) bool) AcquireOption {
 	return func(o *acquireOptions) { o.onHeld = giveUp }
 }
 
-// LookEarly adds one early poll. Use it if the item can show that the holder is about to
-// finish. Acquire calls the delay function the first time it finds the lock held, and polls
-// again after the returned duration. Zero keeps the normal schedule. The poll costs one read and
-// never makes a takeover earlier.
+// LookEarly makes Acquire poll once ahead of its normal schedule. Use it if the lock item can show
+// that the holder is about to finish. Acquire calls the delay function the first time it finds the
+// lock held, and polls again after the returned duration. Zero keeps the normal schedule. The poll
+// costs one read and never makes a takeover earlier.
 func LookEarly(delay func(s Sighting) time.Duration) AcquireOption {
 	return func(o *acquireOptions) { o.lookEarly = delay }
 }

@@ -22,7 +22,7 @@ func TestGiveUpWhenAlive(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			for phase := range 20 {
 				if !c.timestamps && phase%4 != 0 {
-					continue // removing the timestamps is slow
+					continue // test fewer phases, because the case without timestamps is slow
 				}
 				inWorld(t, func(w *world) {
 					t := w.t
@@ -92,8 +92,8 @@ func TestGiveUpOnSchedule(t *testing.T) {
 		}
 		w.release(l)
 
-		// A dead holder with a recent timestamp still counts as on schedule. After the timestamp
-		// ages, the contender waits and takes over.
+		// GiveUpOnSchedule treats a dead holder as alive while its last write is less than half a
+		// lease old. Once the write is older, the contender waits and takes over.
 		dead := w.acquire(w.process())
 		w.crash(dead)
 		time.Sleep(lease / 4)
@@ -221,7 +221,8 @@ func TestMaxClockSkewAllowsImmediateTakeover(t *testing.T) {
 		}
 		w.release(l)
 
-		// The contender waits only for the Until time plus the skew.
+		// The contender takes over at the holder's Until time plus the maximum clock skew, without
+		// waiting for a whole lease.
 		dead = w.acquire(w.process(), lockkit.Until(time.Now().Add(lease)))
 		w.crash(dead)
 		time.Sleep(lease - 3*time.Second)
@@ -233,7 +234,8 @@ func TestMaxClockSkewAllowsImmediateTakeover(t *testing.T) {
 	})
 }
 
-// An Until time applies only to the owner that wrote it, and only with WithMaxClockSkew.
+// A contender ignores an Until time that an earlier holder left on the item. Without
+// WithMaxClockSkew, it ignores every Until time.
 func TestUntilOfAnotherOwnerDoesNotCount(t *testing.T) {
 	past := func(owner string) types.AttributeValue {
 		return &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{"owner": s(owner), "ms": n("1000")}}

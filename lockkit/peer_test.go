@@ -15,7 +15,8 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// peer imitates a client in another language. It uses only the common lock attributes.
+// peer imitates a lock client written in another language. It uses only the attributes that all
+// such clients share, and writes no timestamps.
 type peer struct {
 	w              *world
 	owner, version string

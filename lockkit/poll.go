@@ -6,8 +6,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/clock"
 )
 
-// maxPollInterval is the maximum interval between polls. The last wait before a takeover can be up to
-// 50% longer; see awaitHolder.
+// maxPollInterval is the maximum interval between polls. The last wait before a takeover can be up
+// to 50% longer, because awaitHolder skips a poll that would come just before the takeover.
 const maxPollInterval = 10 * time.Second
 
 // polling schedules the polls of one Acquire call. It is not safe for concurrent use.
@@ -18,44 +18,45 @@ const maxPollInterval = 10 * time.Second
 // a lease has expired. If the predictions are wrong, polling instead estimates the renewal
 // times from the polls that saw a new record version.
 //
-// All times except stamp are monotonic.
+// The stamp field is a wall clock time. All other times are from the local monotonic clock.
 type polling struct {
 	interval time.Duration // set by WithPollInterval; 0 by default
 	random   func() float64
-	jitter   float64 // this waiter's fixed jitter, in [0, 1)
+	jitter   float64 // random value in [0, 1) that staggers the polls of different waiters
 
 	owner        string // latest owner seen
 	ownerChanged bool   // the last poll saw a new owner
 	version      string // latest record version seen; empty before the first poll
 	lease        time.Duration
-	stamp        time.Duration // the holder's timestamp for that version; 0 if unknown
+	stamp        time.Duration // when the holder wrote that version, by its clock; 0 if unknown
 	planned      time.Duration // scheduled time of the next poll
 	lastPoll     time.Duration // scheduled time of the previous poll
 
-	// The latest change happened in (low, high]. Both are 0 until a change is seen.
+	// The holder's latest renewal is estimated to be after low and no later than high. Both are 0
+	// until a poll sees the record version change.
 	low, high time.Duration
 
-	strategy   strategy      // strategy of the next poll
+	strategy   strategy      // how the time of the next poll was chosen
 	missed     bool          // the last poll expected a renewal and saw none
 	clockWrong bool          // the holder's timestamps failed to predict its renewals
-	lastExtra  time.Duration // time of the last extra poll; one is allowed per lease
+	lastExtra  time.Duration // when claimExtraPoll last allowed an extra poll
 }
 
-// strategy is the strategy that scheduled a poll.
+// strategy is the method used to predict the holder's next renewal when scheduling a poll.
 type strategy int
 
 const (
 	strategyNone      strategy = iota // no renewal is predicted
 	strategyTimestamp                 // predicted from the holder's timestamp
-	strategyEstimate                  // predicted from observed changes
+	strategyEstimate                  // predicted from the times when polls saw earlier renewals
 )
 
 func newPolling(interval time.Duration, random func() float64) *polling {
 	return &polling{interval: interval, random: random, jitter: random()}
 }
 
-// offset returns how long after an expected renewal to poll. It allows for latency and differs
-// between waiters.
+// offset returns how long after an expected renewal to poll. The delay gives the renewal time to
+// reach DynamoDB, and includes jitter so that waiters do not all poll at the same moment.
 func (p *polling) offset() time.Duration {
 	least, most := max(p.lease/200, 20*time.Millisecond), max(p.lease/50, 40*time.Millisecond)
 	return least + time.Duration(p.jitter*float64(most-least))
@@ -72,7 +73,8 @@ func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	case !changed:
 		p.missed = p.strategy != strategyNone
 	case r.lease != p.lease:
-		p.low, p.high, p.missed = 0, 0, false // the renewal interval changed
+		// The lease duration changed, and the renewal interval with it. Discard the estimate.
+		p.low, p.high, p.missed = 0, 0, false
 	default:
 		p.clockWrong = p.clockWrong || p.stamp != 0 && (p.missed || p.strategy == strategyTimestamp && age >= p.lease/3)
 		p.updateEstimate(now.Mono)
@@ -90,8 +92,9 @@ func (p *polling) observe(r *record, now clock.Instant) (changed bool) {
 	return changed
 }
 
-// updateEstimate narrows the estimated time of the latest renewal. The renewal happened since the
-// previous poll, and a whole number of renewal intervals after the previous change.
+// updateEstimate narrows the window [p.low, p.high] that contains the holder's latest renewal. It
+// combines two facts: the renewal happened after the previous poll, and renewals are a third of a
+// lease apart.
 func (p *polling) updateEstimate(now time.Duration) {
 	low, high := p.lastPoll, now
 	if p.high != 0 {
@@ -139,8 +142,8 @@ func (p *polling) next(now clock.Instant) time.Duration {
 	return p.planned
 }
 
-// advance moves the next poll to now+d if that is earlier. If the moved poll sees no renewal,
-// that does not count as a wrong prediction.
+// advance moves the next poll to now+d, unless it is already scheduled earlier. The moved poll is
+// not expected to see a renewal, so it never sets p.missed.
 func (p *polling) advance(now, d time.Duration) time.Duration {
 	if d > 0 && d < p.planned-now {
 		p.strategy, p.planned = strategyNone, now+d
@@ -158,9 +161,9 @@ func (p *polling) afterStamp(now clock.Instant) time.Duration {
 	return nextOccurrence(now.Mono, now.Mono+p.stamp-now.Wall+p.offset(), p.lease/3)
 }
 
-// afterEstimate returns a time just after the window in which the next renewal is expected. If
-// the window is wide, it returns the midpoint instead. That poll shows which half contains the
-// renewal.
+// afterEstimate returns the time of the next poll, normally just after the window in which the
+// next renewal is expected. If the window is wide, it returns the window's midpoint instead. As in
+// a binary search, a poll at the midpoint shows which half contains the renewal.
 func (p *polling) afterEstimate(now time.Duration) time.Duration {
 	third := p.lease / 3
 	if width := p.high - p.low; !p.missed && width > max(p.lease/32, 2*p.offset()) && p.claimExtraPoll(now) {
@@ -169,8 +172,8 @@ func (p *polling) afterEstimate(now time.Duration) time.Duration {
 	return nextOccurrence(now, p.high+p.offset(), third)
 }
 
-// claimExtraPoll claims the one extra poll allowed per lease, and reports whether it was
-// available.
+// claimExtraPoll reports whether the waiter may add a poll to its regular schedule. It returns
+// true at most once per lease duration.
 func (p *polling) claimExtraPoll(now time.Duration) bool {
 	if p.lastExtra != 0 && now-p.lastExtra < p.lease {
 		return false

@@ -27,13 +27,16 @@ func (l *Lease) Release(ctx context.Context) error {
 	bounded, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 	defer cancel()
 
-	l.stopHeartbeat() // cancels any renewal in flight, which frees the write slot
+	l.stopHeartbeat() // cancel any renewal in flight, so that it frees l.writeSlot
 	if err := l.writeSlot.take(bounded); err != nil {
-		// A stalled transaction holds the slot. End the lease anyway.
+		// The release timed out while waiting for a stalled transaction to finish. End the lease
+		// locally, although the lock has not been freed.
 		return l.abandonRelease(ctx, err)
 	}
 	defer l.writeSlot.free()
-	l.stopHeartbeat() // a concurrent, rejected release may have resumed the heartbeat
+	// Stop the heartbeat again. A concurrent Release restarts it if the extension rejects that
+	// release.
+	l.stopHeartbeat()
 	switch ended := l.endedError(); {
 	case l.released:
 		return l.releaseErr
@@ -55,7 +58,8 @@ func (l *Lease) Release(ctx context.Context) error {
 	return l.wrap("release", err)
 }
 
-// abandonRelease ends the lease after a release without a definite result.
+// abandonRelease ends the lease locally and logs a warning. Release calls it if it cannot confirm
+// that the lock was freed.
 func (l *Lease) abandonRelease(ctx context.Context, err error) error {
 	_ = l.end(ReasonReleased, "", nil)
 	l.t.log(ctx, l.name, eventReleaseFailed, "error", err, "token", l.token)
@@ -84,8 +88,8 @@ func (l *Lease) isReleasing() bool {
 	return l.releasing
 }
 
-// endedError returns why the lease ended, or nil if it has not ended. Unlike Err, it never
-// expires the lease.
+// endedError returns why the lease ended, or nil if it has not ended. Unlike Err, it does not
+// check the clocks, so calling it cannot end an overdue lease.
 func (l *Lease) endedError() *EndedError {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -269,7 +269,8 @@ func TestLeaseConcurrentUse(t *testing.T) {
 					}
 				})
 			}
-			for range 2 { // infrequent enough that the heartbeat also runs
+			// Two goroutines call Renew, with pauses long enough that the heartbeat also renews.
+			for range 2 {
 				pause := time.Duration(300+rng.IntN(500)) * time.Millisecond
 				all.Go(func() {
 					for l.Err() == nil {

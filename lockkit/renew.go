@@ -57,8 +57,9 @@ func (l *Lease) schedule(now clock.Instant, d time.Duration) {
 	}
 }
 
-// heartbeat is the timer's callback. It ends an expired lease, or renews it and schedules the
-// next renewal. It holds the write slot during the request.
+// heartbeat runs when the lease's timer fires. If the lease has expired, heartbeat ends it.
+// Otherwise it renews the lease and schedules the next renewal. It holds l.writeSlot during the
+// request, so the lease's other writes must wait.
 func (l *Lease) heartbeat() {
 	now := l.t.clock.Now()
 	if l.check(now) != nil {
@@ -125,7 +126,7 @@ func (l *Lease) scheduleRetry(now clock.Instant, err error) time.Duration {
 	return pause
 }
 
-// renew sends one renewal and handles the response. Callers hold the write slot.
+// renew sends one renewal and handles the response. Callers hold l.writeSlot.
 func (l *Lease) renew(ctx context.Context) error {
 	version, sent := rand.Text(), l.t.clock.Now()
 	w := l.newWrite(VerbRenew, sent)
@@ -167,7 +168,7 @@ func (l *Lease) buildRequest(w *Write, version string) (*dynamodb.UpdateItemInpu
 	values := Item{":lko": owner, ":lkf": attribute.Number(l.token)}
 	k := writeKind{verb: VerbRelease, noTTL: l.noTTL}
 	if w.Verb != VerbRelease {
-		k.verb = VerbRenew // also for VerbTransact
+		k.verb = VerbRenew // VerbTransact uses the same expression as a renewal
 		values[":lkv"], values[":lka"] = attribute.String(version), stampValue(owner, attribute.Number(w.Sent.UnixMilli()))
 	}
 	k.versions = len(l.versions)
@@ -199,8 +200,9 @@ func (l *Lease) resolveRenewal(w *Write, version string, item Item, responseLost
 	return l.rejectionError(w, item)
 }
 
-// rejectionError explains a rejected write while the lease still owns the lock. It returns the
-// extension's error or errStillHeld.
+// rejectionError returns the error for a write that DynamoDB rejected although the lease still
+// owns the lock. The result is the error from Extension.Refuse if there is one, and errStillHeld
+// otherwise.
 func (l *Lease) rejectionError(w *Write, item Item) error {
 	if l.ext != nil {
 		if err := l.ext.Refuse(*w, item); err != nil {
@@ -210,8 +212,8 @@ func (l *Lease) rejectionError(w *Write, item Item) error {
 	return errStillHeld
 }
 
-// stillHeld returns the item's record version if this lease still owns it. Otherwise it ends
-// the lease.
+// stillHeld returns the item's record version if the item shows that this lease holds the lock.
+// Otherwise it ends the lease and returns the reason.
 func (l *Lease) stillHeld(item Item) (version string, ended *EndedError) {
 	r, err := decode(item)
 	_, known := l.versions.sent(r.version)
@@ -275,21 +277,24 @@ func (l *Lease) newWrite(verb Verb, sent clock.Instant) Write {
 // make a live holder appear dead.
 type versions []version
 
-// version is a record version and when the write that carries it was first sent.
+// version pairs a record version with the time when its write was first sent. A record version is
+// the random ID that each acquire and renewal stores on the lock item.
 type version struct {
 	id   string
 	sent clock.Instant
 }
 
-// Limits on the length of a versions list. DynamoDB allows 100 operands for IN. Renew and
-// Transact stop at maxCallVersions, which leaves room for the heartbeat to keep retrying.
+// Limits on the number of record versions that a lease tracks. A write's condition lists them all
+// in an IN clause, for which DynamoDB allows 100 operands. Renew and Transact fail at the lower
+// limit, maxCallVersions, so that the heartbeat can keep retrying.
 const (
 	maxVersions     = 95
 	maxCallVersions = 64
 )
 
-// errTooManyUnconfirmed means that the lease has reached maxCallVersions.
-var errTooManyUnconfirmed = errors.New("64 consecutive writes are unconfirmed: wait for the heartbeat to renew, or release the lease")
+// errTooManyUnconfirmed is returned by Renew and Transact after so many consecutive writes have
+// failed that the lease tracks maxCallVersions record versions.
+var errTooManyUnconfirmed = errors.New("DynamoDB has not confirmed any of the last 64 writes of this lease: wait for an automatic renewal to succeed, or release the lease")
 
 // add records a version that is about to be sent.
 func (v *versions) add(id string, sent clock.Instant) { *v = append(*v, version{id: id, sent: sent}) }
@@ -304,7 +309,8 @@ func (v *versions) sent(id string) (sent clock.Instant, ok bool) {
 	return clock.Instant{}, false
 }
 
-// confirm drops the versions before id, which can no longer be applied.
+// confirm drops the versions that were sent before id. Once the item has version id, the
+// conditions of those earlier writes can no longer succeed.
 func (v *versions) confirm(id string) {
 	for i, known := range *v {
 		if known.id == id {

@@ -107,8 +107,8 @@ func TestRenewalRejectedByExtension(t *testing.T) {
 	}
 }
 
-// An unknown version means that another writer changed the item, even if the owner and token
-// match.
+// If the item has a record version that the lease never sent, another writer changed the item. The
+// lease must end even if the owner and token still match.
 func TestUnknownVersionEndsLease(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -133,7 +133,8 @@ func TestUnknownVersionEndsLease(t *testing.T) {
 	})
 }
 
-// A rejected renewal is inconclusive if the item cannot be read, so the heartbeat continues.
+// If DynamoDB rejects a renewal and the lock item cannot be read, the holder cannot tell whether
+// it lost the lock. The heartbeat must keep retrying.
 func TestLeaseSurvivesRejectionWithUnreadableItem(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -147,7 +148,8 @@ func TestLeaseSurvivesRejectionWithUnreadableItem(t *testing.T) {
 	})
 }
 
-// Renew and Transact cannot use up the record versions that the heartbeat needs.
+// A lease can track only a limited number of unconfirmed writes. Renew and Transact must fail
+// before they reach that limit, so that the heartbeat can still send renewals.
 func TestVersionsAreReservedForHeartbeat(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -238,8 +240,8 @@ func TestElectionRecoversFromWriteFailures(t *testing.T) {
 	})
 }
 
-// Losing write permission ends the term and then the election. A new election succeeds after
-// the permission is restored.
+// If the leader loses write permission, its handler is canceled and RunAsLeader returns an error.
+// A new election succeeds after the permission is restored.
 func TestElectionFailsOnAccessDenied(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t

@@ -77,9 +77,9 @@ type retrier struct {
 	delay    backoff
 }
 
-// retry reports whether to resend a request that failed with err, and waits for the backoff if
-// so. A transient error gets four attempts. A conflict gets eight, because it only means that
-// another transaction touched the item.
+// retry reports whether to resend a request that failed with err. Before it returns true, it
+// sleeps for the backoff delay. It allows four attempts for most transient errors. It allows eight
+// for transaction conflicts, which indicate only a concurrent write and not an outage.
 func (r *retrier) retry(ctx context.Context, c clock.Clock, err error) bool {
 	r.attempts++
 	return ctx.Err() == nil && transient(err) && (r.attempts < 4 || r.attempts < 8 && conflict(err)) &&
@@ -96,16 +96,15 @@ func (b *backoff) wait(ctx context.Context, c clock.Clock, limit time.Duration) 
 	return c.Sleep(ctx, time.Duration(*b))
 }
 
-// connecting tracks whether a request is waiting for a pooled connection. It is nil for
-// untraced requests.
+// connecting tracks whether a request is waiting for a connection from the HTTP client's pool. The
+// pointer is nil if withTimeout did not enable httptrace for the request.
 type connecting struct{ waits atomic.Bool }
 
 func (c *connecting) stuck() bool { return c != nil && c.waits.Load() }
 
-// withTimeout applies a timeout to one request. After any request of this LockTable has timed out or
-// been canceled, it also traces whether the request is waiting for a connection. Healthy
-// clients thus avoid the cost of tracing, and an exhausted pool is still detected on the first
-// retry.
+// withTimeout applies a timeout to one request. It can also use httptrace to detect that the
+// request is waiting for a free connection. To avoid that overhead on healthy clients, tracing
+// starts only after a request of this LockTable has timed out or been canceled.
 func (t *LockTable) withTimeout(ctx context.Context, timeout time.Duration) (context.Context, *connecting, context.CancelFunc) {
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, errTimeout)
 	if !t.traceConnections.Load() {
@@ -136,15 +135,15 @@ func (t *LockTable) wrapCancellation(ctx context.Context, c *connecting, err err
 	return err
 }
 
-// addRemedy adds a remedy to errors about a missing table or mismatched keys.
+// addRemedy adds advice on how to fix err if the table is missing or has a different key schema.
 func (t *LockTable) addRemedy(err error) error {
 	if isTableNotFound(err) {
 		return fmt.Errorf("table %q does not exist in this account and Region: create it, or correct its name: %w", t.table, err)
 	}
 	if api := apiError(err); api != nil && api.ErrorCode() == "ValidationException" && strings.Contains(api.ErrorMessage(), "key") {
-		keys := fmt.Sprintf("the string keys %q and %q", t.cfg.partitionKey, t.cfg.sortKey)
+		keys := fmt.Sprintf("partition key %q and sort key %q, both of type String", t.cfg.partitionKey, t.cfg.sortKey)
 		if t.cfg.sortKey == "" {
-			keys = fmt.Sprintf("the string key %q and no sort key", t.cfg.partitionKey)
+			keys = fmt.Sprintf("partition key %q of type String and no sort key", t.cfg.partitionKey)
 		}
 		return fmt.Errorf("lockkit expects table %q to have %s: use WithKeys if the table has different keys: %w", t.table, keys, err)
 	}
@@ -165,7 +164,8 @@ type unsentError struct{ err error }
 func (e *unsentError) Error() string   { return errNoConnection.Error() }
 func (e *unsentError) Unwrap() []error { return []error{errNoConnection, e.err} }
 
-// ctxError returns ctx.Err(), with the cancellation cause if that differs.
+// ctxError returns ctx.Err(). If ctx was canceled with a custom cause, the result also wraps that
+// cause.
 func ctxError(ctx context.Context) error {
 	err, cause := ctx.Err(), context.Cause(ctx)
 	if err == nil || errors.Is(cause, err) {

@@ -81,7 +81,8 @@ func (w *world) withConnectionLimit(connections int, f func(net *pipeNetwork, cl
 	})
 }
 
-// If the application uses all connections, the error must not blame DynamoDB.
+// If the application uses all HTTP connections, the error must report the exhausted connection
+// pool instead of suggesting that DynamoDB is unresponsive.
 func TestErrorsReportExhaustedConnectionPool(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.withConnectionLimit(1, func(_ *pipeNetwork, client *dynamodb.Client, occupy func() func()) {
@@ -249,7 +250,7 @@ type dateCheckingClient struct {
 	db *locktest.DB
 
 	mu       sync.Mutex
-	late     time.Duration // age of responses on arrival
+	late     time.Duration // how far in the past each response's Date header is
 	rejected int
 }
 
@@ -273,7 +274,7 @@ func (x *dateCheckingClient) Do(r *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// setResponseAge sets the age of subsequent responses.
+// setResponseAge backdates the Date header of subsequent responses by the given duration.
 func (x *dateCheckingClient) setResponseAge(late time.Duration) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

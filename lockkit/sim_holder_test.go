@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// tolerance allows for rounding in scaled clocks.
+// tolerance allows for rounding errors in simulated clocks that run fast or slow.
 const tolerance = 100 * time.Microsecond
 
 // simHold tracks a lease returned to a simulated process.
@@ -27,7 +27,7 @@ type simHold struct {
 	ctx     context.Context // from Lease.Context
 	release context.CancelFunc
 
-	// Guarded by the world's mu.
+	// The following fields are guarded by simWorld.mu.
 	releasing bool // the holder has called Release
 	lapsed    bool // an earlier check found the lease invalid
 	err       error
@@ -48,8 +48,8 @@ func (w *simWorld) watch(p *simProcess, l *lockkit.Lease) *simHold {
 	return h
 }
 
-// step checks all leases. It runs periodically and after every change to the table or a
-// process. Callers hold mu.
+// step checks the invariants for the leases of all running processes. It runs periodically and
+// after every change to the table or a process. Callers hold mu.
 func (w *simWorld) step() {
 	var all []claimant
 	for _, h := range w.holds {
@@ -68,7 +68,8 @@ func (w *simWorld) step() {
 	w.ledger.checkSingleHolder(w.now(), all)
 }
 
-// check verifies one lease and reports whether its holder considers it valid.
+// check checks the expiry invariants for one lease. It reports whether the holder still considers
+// the lease valid.
 func (h *simHold) check(w *simWorld) bool {
 	now, confirmed := h.p.read(), h.p.confirmed[h.lease.Owner()]
 	third := h.lease.Duration() / 3
@@ -95,13 +96,14 @@ func (h *simHold) settled(d time.Duration) bool {
 	return time.Since(since) > d+tolerance && time.Since(h.acquiredAt) > d+tolerance
 }
 
-// clocksMayJump reports whether wall clocks can jump in this simulation. If so, there is no deadline
-// for detecting a suspension.
+// clocksMayJump reports whether wall clocks can jump in this simulation. A holder relies on its
+// wall clock to detect that its machine was suspended, so prompt detection is not required in that
+// case.
 func (h *simHold) clocksMayJump() bool {
 	return h.p.w.plan.Variant == forward || h.p.w.plan.Variant == backward
 }
 
-// checkEnd verifies a lease whose Done is closed.
+// checkEnd checks that a lease whose Done channel is closed reports a correct, unchanging error.
 func (h *simHold) checkEnd(w *simWorld, confirmed reading) {
 	if h.err == nil {
 		h.err, h.endedAt = h.lease.Err(), w.now()
@@ -137,8 +139,8 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// runSteps runs the round's operations. Like a handler that ignores its context, it continues after
-// the lease ends.
+// runSteps performs the writes and renewals that r plans for the lease. Like a handler that
+// ignores its context, it continues after the lease ends.
 func (p *simProcess) runSteps(ctx context.Context, h *simHold, r simRound) {
 	for _, s := range r.Steps {
 		if !p.sleep(ctx, p.w.plan.units(s.After)) {
@@ -188,7 +190,9 @@ func (p *simProcess) do(ctx context.Context, l *lockkit.Lease, d simOperation) {
 			p.w.report(accurateResults, "a renewal of process %d reports success on a lease that has ended", p.id)
 		}
 	case doCheckLease:
-		_ = l.Err() // Err expires an overdue lease; step then checks for concurrent holders
+		// Calling Err ends the lease if it is overdue. Then check that there is at most one
+		// holder.
+		_ = l.Err()
 		p.w.mu.Lock()
 		p.w.step()
 		p.w.mu.Unlock()
@@ -199,7 +203,8 @@ func (p *simProcess) do(ctx context.Context, l *lockkit.Lease, d simOperation) {
 // rawWrite is a context key that marks requests sent without lockkit.
 type rawWrite struct{}
 
-// writeRaw sends a raw transaction with the lease condition check, retrying conflicts.
+// writeRaw calls TransactWriteItems directly, with Lease.ConditionCheck as the first action. It
+// retries conflicts.
 func (p *simProcess) writeRaw(ctx context.Context, l *lockkit.Lease) {
 	id := p.w.newWrite()
 	ctx = context.WithValue(ctx, rawWrite{}, true)
@@ -248,7 +253,8 @@ func (w *simWorld) newWrite() int {
 	return w.fencedWrites
 }
 
-// logWrite returns an update that records its owner, token and id.
+// logWrite returns a transaction action that stores the lease's owner and token and the write's ID
+// in the item at logKey. The action also increments that item's write count.
 func logWrite(l *lockkit.Lease, id int) types.TransactWriteItem {
 	return types.TransactWriteItem{Update: &types.Update{
 		TableName:                aws.String(table),
@@ -261,7 +267,8 @@ func logWrite(l *lockkit.Lease, id int) types.TransactWriteItem {
 	}}
 }
 
-// logState holds the latest fenced write and the total count.
+// logState is the content of the item at logKey: the owner, token and ID of the latest fenced
+// write, and the number of writes applied.
 type logState struct {
 	owner        string
 	token, count int64

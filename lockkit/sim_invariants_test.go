@@ -7,7 +7,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// historyLease is the lease duration in these fixed histories.
+// historyLease is the lease duration in the scripted event sequences that test the ledger.
 const historyLease = 10 * time.Second
 
 func heldBy(owner, version string, token int64) lockState {
@@ -18,7 +18,7 @@ func freeWith(token int64) lockState {
 	return lockState{exists: true, lock: true, version: "v", token: token, kept: "keep"}
 }
 
-// acquired returns a history in which process 1 has just acquired a free lock.
+// acquired returns a ledger in which process 1 has just acquired a free lock.
 func acquired() *ledger {
 	l := newLedger()
 	l.recordState(0, freeWith(6))
@@ -27,7 +27,8 @@ func acquired() *ledger {
 	return l
 }
 
-// Each case appends a violation to a valid history, to prove that the invariant can fail.
+// Each case gives the ledger a sequence of events that violates an invariant, and checks that the
+// ledger reports the violation.
 func TestInvariantsCatchBadHistories(t *testing.T) {
 	now := heldBy("a", "a1", 7)
 	later := 20 * time.Second

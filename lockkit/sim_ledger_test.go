@@ -8,7 +8,7 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// invariant names a property that every history must satisfy.
+// invariant names a property of the lock that must hold throughout every simulation.
 type invariant string
 
 const (
@@ -37,40 +37,41 @@ type violation struct {
 	text      string
 }
 
-// noProcess is the process id for an operator's changes.
+// noProcess replaces the process ID if no simulated process is involved, as for the dead holder of
+// the initial lock item.
 const noProcess = -1
 
 // ledger records the history of one lock and checks the invariants. It uses only observable
 // behavior: items, requests, responses and lease states. Times are relative to the start of
 // the simulation.
 type ledger struct {
-	bounded    bool // Until allows early takeovers
+	bounded    bool // holders use Until, so a takeover may happen before the lease expires
 	violations []violation
 
 	item       lockState
 	changed    time.Duration         // when owner or version last changed
-	changes    int                   // number of such changes
+	changes    int                   // how often the owner or version has changed
 	lease      time.Duration         // the latest holder's lease
 	longest    time.Duration         // the longest lease of any holder
 	versions   map[string]string     // owner of each version sent
 	order      map[string]int        // send order of each version
-	stored     map[string]bool       // versions ever on the item
+	stored     map[string]bool       // record versions that the item has ever had
 	ownerships map[string]*ownership // by owner
 	highest    int64                 // highest token ever stored
-	issued     map[int64]string      // tokens that an acquire returned
+	issued     map[int64]string      // owner ID for each token that an acquire returned
 	fenced     int64                 // token of the newest fenced write
 	outcomes   map[int]bool          // whether each fenced write was applied
 	deletions  int
 }
 
-// ownership records one owner's history on the lock item.
+// ownership records what happened to the lock under one owner ID, that is, for one acquire call.
 type ownership struct {
 	process         int
 	tokens          map[int64]bool
 	reacquired      bool // this owner acquired the lock more than once
 	freed           bool // this owner has released the lock
 	freedByOperator bool // an operator released or deleted this owner's lock
-	priorDeletions  int  // deletions before this owner acquired the lock
+	priorDeletions  int  // how often the item was deleted before this owner acquired it
 }
 
 func newLedger() *ledger {
@@ -81,7 +82,8 @@ func (l *ledger) violate(inv invariant, format string, args ...any) {
 	l.violations = append(l.violations, violation{inv, fmt.Sprintf(format, args...)})
 }
 
-// sent checks a request's operation and key, and records the owner of its version.
+// sent checks that a request is a transaction, or a GetItem or UpdateItem on the lock item. If the
+// request writes a new record version, sent records which owner the version belongs to.
 func (l *ledger) sent(process int, operation, key, version, owner string) {
 	switch operation {
 	case "TransactWriteItems":
@@ -105,7 +107,7 @@ type lockWrite struct {
 	before, after lockState
 }
 
-// wrote checks a contender's change to the item.
+// wrote checks the invariants for a process's write to the lock item, and records the new state.
 func (l *ledger) wrote(w lockWrite) {
 	b, a := w.before, w.after
 	switch {
@@ -155,7 +157,8 @@ func (l *ledger) renewed(w lockWrite) {
 	}
 }
 
-// tookOver checks that the replaced version was stored for a whole lease.
+// tookOver checks that a takeover was not early: the lock item must have been unchanged for the
+// previous holder's whole lease, allowing for clock drift.
 func (l *ledger) tookOver(w lockWrite) {
 	least := time.Duration(float64(w.before.lease) / 1.0201)
 	if age := w.at - l.changed; age < least && !l.bounded && !l.ownerships[w.before.owner].reacquired {
@@ -173,7 +176,8 @@ func (l *ledger) acquired(w lockWrite) {
 		t = &ownership{process: w.process, tokens: map[int64]bool{}, priorDeletions: l.deletions}
 		l.ownerships[a.owner] = t
 	} else {
-		// A delayed acquire can block a free lock for one lease. This is a documented limit.
+		// A delayed copy of an acquire request took the lock again for the same owner. The package
+		// documents this limitation, so it is not a violation.
 		t.reacquired = true
 	}
 	t.tokens[a.token] = true
@@ -193,7 +197,7 @@ func (l *ledger) recordState(at time.Duration, s lockState) {
 	}
 }
 
-// recordManualChange records a manual change to the item.
+// recordManualChange records that a simulated operator released the lock or deleted its item.
 func (l *ledger) recordManualChange(at time.Duration, after lockState) {
 	if t := l.ownerships[l.item.owner]; t != nil && after.owner == "" {
 		t.freedByOperator = true
@@ -204,8 +208,8 @@ func (l *ledger) recordManualChange(at time.Duration, after lockState) {
 	l.recordState(at, after)
 }
 
-// freedByOperator reports whether an operator removed the owner's lock, which voids the
-// owner's guarantees.
+// freedByOperator reports whether an operator released or deleted the lock while the given owner
+// held it. That owner may then overlap with the next holder without violating an invariant.
 func (l *ledger) freedByOperator(owner string) bool {
 	t := l.ownerships[owner]
 	return t != nil && t.freedByOperator
@@ -219,7 +223,8 @@ func (l *ledger) maxWait(delay, extra time.Duration) time.Duration {
 	return time.Duration(float64(look+l.lease+delay)*1.021) + extra + time.Second/2
 }
 
-// checkWait checks how long a healthy contender has waited for an unchanged lock.
+// checkWait records a violation if a contender that had no faults waited longer than bound for a
+// lock that was free or no longer renewed.
 func (l *ledger) checkWait(process int, waited, bound time.Duration) {
 	if waited > bound {
 		l.violate(takenInTime, "process %d waited %s without faults for a lock that stayed %v, want at most %s", process, waited, l.item, bound)
@@ -241,22 +246,22 @@ func (l *ledger) checkSingleHolder(at time.Duration, all []claimant) {
 	}
 }
 
-// leaseSnapshot is a snapshot of a running holder's lease and its time limits.
+// leaseSnapshot holds the state of a lease at one moment, as input for checkExpiry.
 type leaseSnapshot struct {
 	process              int
 	held                 bool          // Err is nil
 	doneClosed           bool          // Done is closed
 	endedBefore          bool          // an earlier check found the lease invalid, or its context is canceled
-	since                time.Duration // age of the latest confirmed write, on the clock that has advanced more
-	running              time.Duration // age of that write on the monotonic clock
-	limit                time.Duration // maximum age for a valid lease
-	settled              bool          // overdue timers have fired
+	since                time.Duration // time since the last successful write (max of wall and monotonic)
+	running              time.Duration // the same interval, by the monotonic clock only
+	limit                time.Duration // how long the lease may stay valid after a write
+	settled              bool          // timers that came due during a stall have had time to fire
 	suspensionDetectable bool          // the holder has had time to detect a suspension
 }
 
-// checkExpiry checks that a lease ends on time. Err must report the end as soon as either
-// clock passes the limit. Done may be closed later, because its timer stops while the machine
-// is suspended.
+// checkExpiry checks that a lease ends on time. Err must report the end as soon as b.limit has
+// elapsed on the monotonic clock or the wall clock. Done may be closed later, because its timer
+// stops while the machine is suspended.
 func (l *ledger) checkExpiry(b leaseSnapshot) {
 	switch {
 	case b.held && b.since > b.limit+tolerance:
@@ -270,7 +275,8 @@ func (l *ledger) checkExpiry(b leaseSnapshot) {
 	}
 }
 
-// checkEndIsFinal checks that an ended lease keeps its first error and uses it as the context's cause.
+// checkEndIsFinal checks that Err keeps returning the same error after a lease ends, and that the
+// lease's context was canceled with that error.
 func (l *ledger) checkEndIsFinal(process int, first, now, cause error) {
 	if !errors.Is(now, first) {
 		l.violate(endIsFinal, "process %d: Err is %v after %v", process, now, first)
@@ -298,7 +304,8 @@ func (l *ledger) exceedsRequestLimit(process, requests int) bool {
 	return requests > maxRequestsPerLease
 }
 
-// commit checks an applied fenced write against the lock's state at commit time.
+// commit records that a fenced write was applied. It checks that the writer held the lock at that
+// moment, and that the write was not applied before or reported as failed.
 func (l *ledger) commit(id int, owner string, token int64, lock lockState) {
 	if lock.owner != owner || lock.token != token {
 		l.violate(staleFenced, "a write of %.4s with token %d committed while the lock was %v", owner, token, lock)
@@ -316,7 +323,8 @@ func (l *ledger) commit(id int, owner string, token int64, lock lockState) {
 	l.outcomes[id] = true
 }
 
-// checkTransaction checks a write's reported result against its actual outcome.
+// checkTransaction checks that a transaction was applied if it reported success, and was not
+// applied if it reported failure. It accepts either if the outcome was reported as unknown.
 func (l *ledger) checkTransaction(id int, success, unknown bool) {
 	applied := l.outcomes[id]
 	switch {
@@ -352,7 +360,8 @@ func (l *ledger) checkWritesInFlight(process, writes int) {
 	}
 }
 
-// checkAcquire checks the lease returned by an acquire.
+// checkAcquire checks that no two acquires return the same token, and that the token of a live
+// lease was really stored on the lock item.
 func (l *ledger) checkAcquire(owner string, token int64, held bool) {
 	t := l.ownerships[owner]
 	if held && (t == nil || !t.tokens[token]) {
@@ -364,15 +373,15 @@ func (l *ledger) checkAcquire(owner string, token int64, held bool) {
 	l.issued[token] = owner
 }
 
-// checkRelease checks a release that reported success.
+// checkRelease checks that the lock was really freed after Release returned nil.
 func (l *ledger) checkRelease(owner string) {
 	if t := l.ownerships[owner]; t == nil || !t.freed && !t.freedByOperator {
 		l.violate(accurateResults, "a release of %.4s reports success, but the lock was never released: %v", owner, l.item)
 	}
 }
 
-// checkLoss checks the reason that a lease ended. The disturbed argument is true if a fault
-// occurred after the last confirmed renewal.
+// checkLoss checks that the reported reason for the end of a lease matches what really happened.
+// The disturbed argument is true if a fault occurred after the last confirmed renewal.
 func (l *ledger) checkLoss(owner string, reason lockkit.Reason, disturbed bool) {
 	t := l.ownerships[owner]
 	switch {
@@ -388,7 +397,8 @@ func (l *ledger) checkLoss(owner string, reason lockkit.Reason, disturbed bool) 
 	}
 }
 
-// checkAlive checks that the lock changed before an acquire reported a live holder.
+// checkAlive checks an acquire that reported a live holder. The lock item must have changed at
+// least once during that call.
 func (l *ledger) checkAlive(process, changes int) {
 	if changes == 0 {
 		l.violate(accurateLiveness, "process %d reported a live holder, but the lock had not changed", process)

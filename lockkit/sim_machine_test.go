@@ -137,8 +137,8 @@ func (m *machine) pending() int {
 	return len(m.timers)
 }
 
-// waitUntilRunning blocks until the process runs. For a dead process, it returns false when the simulation
-// ends.
+// waitUntilRunning blocks while the process is stalled or suspended, and then returns true. If the
+// process is dead, it blocks until the simulation ends and returns false.
 func (m *machine) waitUntilRunning() bool {
 	for {
 		m.mu.Lock()
@@ -211,7 +211,7 @@ func (t *simTimer) Reset(d time.Duration) bool {
 	return active
 }
 
-// stop and arm are called with the machine's mu held.
+// stop cancels the underlying timer. Callers of stop and arm hold the machine's mu.
 func (t *simTimer) stop() {
 	if t.real != nil {
 		t.real.Stop()
@@ -220,7 +220,7 @@ func (t *simTimer) stop() {
 
 func (t *simTimer) arm() {
 	if t.m.state != running {
-		return // thaw will arm it
+		return // thaw starts the timer when the machine resumes
 	}
 	left := float64(t.due.Sub(t.m.mono())) / t.m.rate
 	t.real = time.AfterFunc(time.Duration(max(left, 0))+1, t.fire)
@@ -243,7 +243,8 @@ func (t *simTimer) fire() {
 	}
 }
 
-// simPeer simulates a client in another language. It uses only the common lock attributes.
+// simPeer simulates a lock client written in another language. It uses only the attributes that
+// all such clients share.
 type simPeer struct {
 	*machine
 	w     *simWorld
@@ -251,8 +252,8 @@ type simPeer struct {
 	cfg   peerPlan
 	count int
 
-	// Guarded by the world's mu.
-	owner string // "" while it contends
+	// The following fields are guarded by simWorld.mu.
+	owner string // "" while the peer is waiting for the lock
 	sent  time.Time
 	seen  string // the last observed owner and version
 	since time.Time
@@ -289,7 +290,7 @@ func (p *simPeer) run(ctx context.Context) {
 	p.leave(false)
 }
 
-// contend takes the lock if it is free or was unchanged for a lease.
+// contend acquires the lock if it is free or has not been renewed for a whole lease.
 func (p *simPeer) contend() bool {
 	p.w.mu.Lock()
 	defer p.w.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 // can shrink them. Their unit is one twentieth of Lease.
 type simPlan struct {
 	Lease           time.Duration // base lease duration
-	Span            int           // duration of the fault phase
+	Span            int           // how long faults are injected, in twentieths of Lease
 	Variant         variant
 	TransactionTime time.Duration // time that the endpoint needs for a transaction
 	Item            initialItem
@@ -31,18 +31,24 @@ type variant int
 
 const (
 	ordinary variant = iota // wall clocks differ by minutes
-	deleting                // the item is deleted; tokens restart from the clock, so clock skew is small
-	mixed                   // other clients contend; no deletions, because those clients restart tokens at 1
-	forward                 // wall clocks are set forward
-	backward                // wall clocks are set back; no suspensions, because holders could not detect them
-	bounded                 // holders use Until, and clock skew is bounded
+	// In the deleting variant, an operator deletes the lock item. Tokens then restart from the
+	// wall clock, so this variant keeps clock skew small.
+	deleting
+	// In the mixed variant, clients in other languages also contend. The item is never deleted,
+	// because those clients would restart tokens at 1.
+	mixed
+	forward // wall clocks are set forward
+	// In the backward variant, wall clocks are set back. Machines are never suspended, because a
+	// holder needs its wall clock to detect a suspension.
+	backward
+	bounded // holders use Until, and clock skew is bounded
 )
 
 func (f variant) String() string {
 	return [...]string{"ordinary", "deleting", "mixed", "forward", "backward", "bounded"}[f]
 }
 
-// initialItem is the initial state of the item.
+// initialItem selects whether the lock item is missing, free or held when the simulation starts.
 type initialItem int
 
 const (
@@ -56,8 +62,8 @@ type procPlan struct {
 	Rate      int // clock drift in thousandths
 	Offset    time.Duration
 	Margin    float64
-	Delay     int           // takeover delay in units
-	Interval  int           // fixed poll interval in units, 0 for none
+	Delay     int           // takeover delay, in twentieths of the plan's lease
+	Interval  int           // fixed poll interval, in the same unit; 0 for the default
 	Out, Back time.Duration // network latency of requests and responses
 	Start     int
 	Rounds    []simRound
@@ -65,7 +71,8 @@ type procPlan struct {
 
 func (p procPlan) rate() float64 { return 1 + float64(p.Rate)/1000 }
 
-// simRound is one acquire and the operations under its lease.
+// simRound plans one cycle of a process: it acquires the lock, uses the lease, and then releases
+// the lock or crashes.
 type simRound struct {
 	Method  acquireMethod
 	Timeout int // acquire timeout
@@ -129,7 +136,7 @@ const (
 type faultPlan struct {
 	From, For int
 	Target    int
-	Kinds     []faultKind // used in rotation
+	Kinds     []faultKind // successive affected requests cycle through these kinds
 	Reads     bool        // affects only reads if true, only writes if false
 	All       bool        // affects reads and writes, overriding Reads
 	Every     int         // affects every nth request
@@ -153,7 +160,8 @@ const (
 	omittedItem               // a failed condition omits the item
 )
 
-// faultKinds lists all kinds, with extra weight on faults that reorder writes.
+// faultKinds lists the faults that a plan draws from. Faults that can reorder writes appear
+// several times, so that they are drawn more often.
 var faultKinds = []faultKind{serverError, throttled, conflicts, lostRequest, lostResponse, connectionReset, slowResponse, slowRequest, lateRequest, omittedItem, noFault, noFault, connectionReset, lateRequest, lateRequest}
 
 func (f faultKind) String() string {
@@ -212,7 +220,8 @@ func (p simPlan) drawProc(t *rapid.T) procPlan {
 	c := procPlan{
 		Rate:   rapid.SampledFrom([]int{0, 20, -20, 7, -13}).Draw(t, "rate"),
 		Offset: time.Duration(rapid.IntRange(-maxOffset, maxOffset).Draw(t, "offset")) * time.Millisecond,
-		// The default, the minimum for 2% clock drift, and a larger margin.
+		// The safety margin is the default (0.1), the smallest that tolerates 2% clock drift
+		// (0.04), or a larger value.
 		Margin: rapid.SampledFrom([]float64{0.1, 0.04, 0.2}).Draw(t, "margin"),
 		Out:    ms("out", 20), Back: ms("back", 20),
 		Start:  rapid.IntRange(0, 40).Draw(t, "start"),

@@ -26,11 +26,11 @@ type simProcess struct {
 	client *dynamodb.Client
 	locks  *lockkit.LockTable
 
-	// Guarded by the world's mu.
-	sends           map[string]reading // first send of each record version
+	// The following fields are guarded by simWorld.mu.
+	sends           map[string]reading // when each record version was first sent
 	confirmed       map[string]reading // send time of the latest confirmed version, by owner
 	disturbedAt     time.Duration      // time of the last fault
-	faulty          int                // faulty requests in flight
+	faulty          int                // requests in flight that have an injected fault
 	stallAfterWrite time.Duration      // stall duration after the next write, or 0
 	contends        *contention        // the acquire in progress
 	conflicts       map[string]int     // consecutive conflicts, by operation
@@ -40,7 +40,7 @@ type simProcess struct {
 	done            chan struct{} // closed when its goroutine has returned
 }
 
-// reading is the world's time and the process's clocks at one moment.
+// reading holds the simulation time and a process's monotonic and wall clocks at one moment.
 type reading struct {
 	at         time.Duration
 	mono, wall time.Time
@@ -51,7 +51,8 @@ func (p *simProcess) read() reading {
 	return reading{p.w.now(), mono, wall}
 }
 
-// since returns the time elapsed on whichever clock has advanced more.
+// since returns the time elapsed since the earlier reading on the monotonic clock or the wall
+// clock, whichever is greater.
 func (r reading) since(earlier reading) time.Duration {
 	return max(r.mono.Sub(earlier.mono), r.wall.Sub(earlier.wall))
 }
@@ -119,7 +120,7 @@ func (p *simProcess) Do(req *http.Request) (*http.Response, error) {
 	}
 	if a.err != nil && req.Context().Err() != nil {
 		select {
-		case a = <-responses: // arrived during the stall
+		case a = <-responses: // the response arrived while the process was stalled
 		default:
 		}
 	}
@@ -202,7 +203,7 @@ func conflictOf(r *simRequest) simResponse {
 // contention is an acquire in progress.
 type contention struct {
 	since time.Duration
-	extra time.Duration // additional poll delay allowed
+	extra time.Duration // added to the wait limit, for poll intervals and network latency
 }
 
 // kill terminates a process and schedules its replacement. Callers hold mu.
@@ -231,7 +232,7 @@ func (p *simProcess) run(ctx context.Context) {
 	}
 }
 
-// contend acquires the lock with the round's method and timeout.
+// contend tries to acquire the lock, using r.Method and r.Timeout. It returns nil on failure.
 func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	w := p.w
 	acquireCtx, stop := context.WithTimeout(ctx, w.plan.units(r.Timeout))
@@ -288,8 +289,8 @@ func (p *simProcess) contend(ctx context.Context, r simRound) *lockkit.Lease {
 	return nil
 }
 
-// endRound ends the round with a release or a crash. It reports whether the process is still
-// alive.
+// endRound releases the lease or crashes the process, as r.End specifies. It reports whether the
+// process is still alive.
 func (p *simProcess) endRound(ctx context.Context, h *simHold, r simRound) bool {
 	w := p.w
 	if !p.waitUntilRunning() {

@@ -75,7 +75,8 @@ func readRequest(req *http.Request) (*simRequest, error) {
 
 func (r *simRequest) writes() bool { return r.operation != "GetItem" }
 
-// updates returns the update whose partition key has the prefix, or nil.
+// updates returns the request's first update of an item whose partition key starts with prefix. It
+// returns nil if there is no such update.
 func (r *simRequest) updates(prefix string) *simUpdate {
 	all := []*simUpdate{&r.simUpdate}
 	for _, i := range r.TransactItems {
@@ -89,7 +90,8 @@ func (r *simRequest) updates(prefix string) *simUpdate {
 	return nil
 }
 
-// version is the record version that the request puts on the lock, "" for none.
+// version returns the record version that the request writes to the lock item, or "" if it writes
+// none.
 func (r *simRequest) version() string {
 	if u := r.updates(lockKey); u != nil {
 		v, _ := u.sets("rvn")
@@ -98,7 +100,8 @@ func (r *simRequest) version() string {
 	return ""
 }
 
-// owner returns the owner id of the request's record version.
+// owner returns the owner ID that an acquire or renewal writes to the lock item. It returns "" for
+// other requests.
 func (r *simRequest) owner() string {
 	u := r.updates(lockKey)
 	if u == nil {
@@ -200,7 +203,7 @@ type lockState struct {
 	owner, version string
 	token          int64
 	lease          time.Duration
-	kept           string // an attribute that lockkit must leave alone
+	kept           string // the "note" attribute, which lockkit must not change
 }
 
 func (s lockState) String() string {

@@ -88,7 +88,7 @@ func simulate(ctx context.Context, p simPlan) *simWorld {
 	}
 	w.ledger.lease, w.ledger.longest = p.Lease, p.Lease
 	w.ledger.bounded = p.Variant == bounded
-	w.skew = 2*time.Second + p.units(p.Span)/10 // initial offset plus drift
+	w.skew = 2*time.Second + p.units(p.Span)/10 // the clocks' initial difference plus their drift
 	if err := locktest.CreateTable(ctx, w.db.Client(), table, "pk", "sk"); err != nil {
 		panic(err)
 	}
@@ -138,7 +138,8 @@ func simulate(ctx context.Context, p simPlan) *simWorld {
 // reproducible.
 func stagger(slot int) time.Duration { return time.Duration(slot+1) * 3 * time.Microsecond }
 
-// staggered returns a context that is canceled slightly after ctx, depending on the slot.
+// staggered returns a context that is canceled a few microseconds after ctx. The delay differs for
+// each process, so that processes stop in a reproducible order.
 func staggered(ctx context.Context, slot int) context.Context {
 	own, end := context.WithCancel(context.WithoutCancel(ctx))
 	context.AfterFunc(ctx, func() {
@@ -164,7 +165,8 @@ func (w *simWorld) seedItem() {
 	w.ledger.recordState(0, w.item())
 }
 
-// applyEvent applies an event to its targets. Callers hold mu.
+// applyEvent performs a planned event, such as crashing a process or deleting the lock item.
+// Callers hold mu.
 func (w *simWorld) applyEvent(e simEvent) {
 	switch e.Kind {
 	case deletesItem:
@@ -220,8 +222,9 @@ func (w *simWorld) applyEvent(e simEvent) {
 	}
 }
 
-// mayDelete reports whether tokens are certain to keep increasing after a deletion. The next
-// token comes from a contender's wall clock at the time it sent its request.
+// mayDelete reports whether the lock item can be deleted without making tokens decrease. A new
+// item's token comes from a contender's wall clock, so even the slowest clock must be past the
+// highest token, with a margin for delayed requests.
 func (w *simWorld) mayDelete() bool {
 	slowest := w.began.Add(time.Duration(float64(w.now())*0.98) - time.Second)
 	oldest := w.plan.units(50) + 15*time.Second
@@ -257,7 +260,8 @@ func (w *simWorld) waitForProcesses() {
 	}
 }
 
-// acquireLast checks that a new process can acquire the lock in its final state.
+// acquireLast checks that a new process can acquire the lock after all other processes have
+// stopped.
 func (w *simWorld) acquireLast(ctx context.Context) {
 	p := w.newProcess(len(w.plan.Procs), procPlan{Margin: 0.1})
 	defer close(p.done)
@@ -285,7 +289,7 @@ func (w *simWorld) checkTimers() {
 	}
 }
 
-// monitor periodically checks all waiters and leases.
+// monitor periodically checks that no contender has waited too long and that leases end on time.
 func (w *simWorld) monitor(ctx context.Context) {
 	for elapse(ctx, w.plan.Lease/8+time.Microsecond) {
 		w.mu.Lock()

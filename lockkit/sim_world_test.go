@@ -14,29 +14,30 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// simWorld runs one plan inside a synctest bubble.
+// simWorld holds the table, the processes and the network of one simulation. It runs inside a
+// synctest bubble.
 type simWorld struct {
 	plan  simPlan
 	db    *locktest.DB
 	began time.Time
-	skew  time.Duration // maximum clock skew in the bounded variant
+	skew  time.Duration // value for WithMaxClockSkew, in plans that use it
 
-	finished chan struct{}                          // closed to unblock dead processes
+	finished chan struct{}                          // closed at the end, so that dead processes' goroutines exit
 	network  sync.WaitGroup                         // requests and responses in flight
-	actors   sync.WaitGroup                         // processes
+	actors   sync.WaitGroup                         // goroutines of the simulated processes
 	spawn    func(slot int, cfg procPlan, idle int) // starts a process
 
 	mu              sync.Mutex // lock before any lease or machine mutex; never held while waiting
 	ledger          *ledger
 	processes       []*simProcess // includes dead processes
-	alive           []*simProcess // by slot
+	alive           []*simProcess // current process for each entry of plan.Procs
 	peers           []*simPeer
 	holds           []*simHold
 	activeFaults    []*ongoingFault
 	openTransaction []*openTransaction
 	overlaps        int  // writes that overlapped a transaction
 	fencedWrites    int  // number of fenced writes so far
-	faultsOver      bool // the fault phase is over
+	faultsOver      bool // no more faults will be injected
 	trace           []string
 }
 
@@ -46,7 +47,7 @@ type activeFault struct {
 	wait time.Duration
 }
 
-// ongoingFault is a faultPlan that is in effect, with its resolved targets.
+// ongoingFault is a faultPlan that has started, together with the processes that it affects.
 type ongoingFault struct {
 	faultPlan
 	affects func(*simProcess) bool
@@ -55,7 +56,7 @@ type ongoingFault struct {
 
 func (w *simWorld) now() time.Duration { return time.Since(w.began) }
 
-// logf adds to the trace that a failure prints. Callers hold mu.
+// logf adds a line to the trace that is printed if the test fails. Callers hold mu.
 func (w *simWorld) logf(format string, args ...any) {
 	w.trace = append(w.trace, fmt.Sprintf("%10s  ", w.now().Round(10*time.Microsecond))+fmt.Sprintf(format, args...))
 }
@@ -75,7 +76,8 @@ func (w *simWorld) sent(p *simProcess, r *simRequest) activeFault {
 		p.burst, p.burstAt = 0, w.now()
 	}
 	if p.burst++; w.ledger.exceedsRequestLimit(p.id, p.burst) {
-		p.freeze(dead) // a busy loop would stop virtual time
+		// Kill the process, because virtual time cannot advance while it is in a busy loop.
+		p.freeze(dead)
 	}
 	if p.stallAfterWrite > 0 && r.writes() && p.freeze(stalled) {
 		w.logf("process %d: stalls after sending", p.id)
@@ -102,8 +104,9 @@ func (w *simWorld) sent(p *simProcess, r *simRequest) activeFault {
 	return activeFault{}
 }
 
-// delivered records which of the process's versions a response confirms. The lease is measured
-// from when that version was first sent.
+// delivered records that a process received a response. If the response shows that one of the
+// process's writes succeeded, the expiry checks measure the lease from when that write was first
+// sent.
 func (w *simWorld) delivered(p *simProcess, r *simRequest, a simResponse, fault activeFault) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -132,7 +135,7 @@ func (w *simWorld) delivered(p *simProcess, r *simRequest, a simResponse, fault 
 	w.step()
 }
 
-// apply executes a request at the endpoint.
+// apply executes a request against the in-memory DynamoDB and checks the resulting changes.
 func (w *simWorld) apply(p *simProcess, r *simRequest, req *http.Request) simResponse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -178,7 +181,8 @@ func (w *simWorld) editItem(change func(map[string]types.AttributeValue) map[str
 	}
 }
 
-// affected resolves a target to the processes that currently match it. Callers hold mu.
+// affected returns a function that reports whether a process matches a fault's target, such as
+// targetHolder. The holder is determined when affected is called. Callers hold mu.
 func (w *simWorld) affected(target int) func(*simProcess) bool {
 	holder := noProcess
 	if t := w.ledger.ownerships[w.ledger.item.owner]; t != nil {
@@ -196,7 +200,8 @@ func (w *simWorld) affected(target int) func(*simProcess) bool {
 	}
 }
 
-// injectFaults applies the plan's faults and events until the span is over.
+// injectFaults starts each planned fault and event at its scheduled time. It returns after
+// plan.Span has elapsed.
 func (w *simWorld) injectFaults(ctx context.Context) {
 	type moment struct {
 		at int
@@ -241,9 +246,10 @@ func elapse(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// maxConflicts returns how many consecutive conflicts a process can lose. The process wins the
-// next conflict. Without this limit, raw transactions could block a short lease's renewals
-// until it expires, as Lease.ConditionCheck documents.
+// maxConflicts returns how many times in a row a process's write can be rejected with a
+// transaction conflict. In the next conflict, the other write is rejected instead. Without this
+// limit, transactions that use Lease.ConditionCheck could block renewals until a short lease
+// expires.
 func (p simPlan) maxConflicts() int {
 	if p.Lease < 2*time.Second {
 		return 1
@@ -315,7 +321,7 @@ func (r *simRequest) overlaps(other *simRequest) bool {
 	return slices.ContainsFunc(r.keys(), func(k string) bool { return k != "" && slices.Contains(other.keys(), k) })
 }
 
-// conflict returns the response to r when it overlaps another request.
+// conflict returns the error response for r if it conflicts with the other request.
 func (r *simRequest) conflict(other *simRequest) simResponse {
 	if len(r.TransactItems) == 0 {
 		return failure(http.StatusBadRequest, "TransactionConflictException")

@@ -51,22 +51,22 @@ type LockTable struct {
 	table            string
 	cfg              config
 	cache            observationCache
-	traceConnections atomic.Bool // a request has timed out or been canceled
+	traceConnections atomic.Bool // enables httptrace; set after the first timeout or cancellation
 	clock            clock.Clock
 	random           func() float64 // poll jitter in [0, 1); safe for concurrent use
 }
 
 type config struct {
 	partitionKey  string
-	sortKey       string // "" for a table without one
+	sortKey       string // "" if the table has no sort key
 	label         string
-	ttl           string // "" for no time to live
+	ttl           string // name of the TTL attribute; "" if lock items do not expire
 	retention     time.Duration
 	takeoverDelay time.Duration
 	margin        float64
 	interval      time.Duration // poll interval; 0 polls after each expected renewal
 	skew          time.Duration // set by WithMaxClockSkew
-	hasMaxSkew    bool          // skew is set, so a holder's Until time allows a takeover
+	hasMaxSkew    bool          // whether WithMaxClockSkew was used
 	logger        *slog.Logger  // may be nil
 	tracer        Tracer        // may be nil
 }

@@ -133,8 +133,8 @@ func TestNotALock(t *testing.T) {
 	}
 }
 
-// The write's condition cannot detect these invalid tokens, so the acquire must release the
-// lock afterward.
+// The acquire condition does not reject a negative or fractional stored token, so the acquire
+// write succeeds. Acquire must notice the invalid token in the response and release the lock.
 func TestInvalidTokenLeavesNoHolder(t *testing.T) {
 	for _, fence := range []string{"1.5", "-5"} {
 		inWorld(t, func(w *world) {
@@ -207,7 +207,8 @@ func TestMissingTable(t *testing.T) {
 	})
 }
 
-// Mismatched key names are the most likely setup mistake.
+// The error must explain a mismatch between the configured key names and the table's keys, because
+// that is the most likely setup mistake.
 func TestKeyMismatchError(t *testing.T) {
 	for keys, option := range map[string]lockkit.Option{
 		"other names": lockkit.WithKeys("PK", "SK"),
@@ -255,7 +256,7 @@ func TestOptionsAreChecked(t *testing.T) {
 	if _, err := lockkit.New(client, "arn:aws:dynamodb:eu-west-1:123456789012:table/locks"); err != nil {
 		t.Error(err)
 	}
-	// Empty values are valid, so callers can pass optional settings through.
+	// Options accept empty values, so callers can pass unset settings without checking them.
 	if _, err := lockkit.New(client, table, lockkit.WithTTL("", 48*time.Hour), lockkit.WithHolderLabel("")); err != nil {
 		t.Error(err)
 	}

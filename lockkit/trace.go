@@ -5,10 +5,10 @@ import "context"
 // Operation identifies a traced call.
 type Operation string
 
-// The operations of a lock.
+// The lock operations that are reported to a [Tracer].
 const (
 	OpTryAcquire Operation = "TryAcquire"
-	OpAcquire    Operation = "Acquire" // includes all polls
+	OpAcquire    Operation = "Acquire" // one Acquire call, including all of its polls
 	OpRenew      Operation = "Renew"   // by the heartbeat or by a caller
 	OpRelease    Operation = "Release"
 )

@@ -220,7 +220,7 @@ func TestTracerMarksBenignErrors(t *testing.T) {
 		x := &benignRecorder{}
 		locks := w.process(lockkit.WithTracer(x))
 		l := w.acquire(locks, lockkit.Extend(&ticker{tick: "100"}))
-		_, _ = w.process(lockkit.WithTracer(x)).TryAcquire(t.Context(), name, lease) // held
+		_, _ = w.process(lockkit.WithTracer(x)).TryAcquire(t.Context(), name, lease) // fails with ErrHeld
 		w.putItem(with(w.item(), lockkit.AttrPending, n("101")))
 		_ = l.Release(t.Context()) // rejected by the extension
 		item := w.item()

@@ -132,7 +132,8 @@ func TestTransactEndsWithTheLease(t *testing.T) {
 	})
 }
 
-// A conflict on a retry does not reveal the outcome of the first attempt.
+// The first attempt's response is lost, and the retry hits a conflict. Transact must not conclude
+// from the conflict that the first attempt failed.
 func TestTransactConflictAfterLostResponse(t *testing.T) {
 	for _, first := range []locktest.Fault{
 		{Operation: "TransactWriteItems", Kind: locktest.FaultDropAnswer},
@@ -156,8 +157,9 @@ func TestTransactConflictAfterLostResponse(t *testing.T) {
 	}
 }
 
-// Transact retries conflicts and throttling without limit. Each attempt adds an unconfirmed
-// record version, so Transact must clear the list itself if no heartbeat is due.
+// Transact retries conflicts and throttling without limit. Each failed attempt adds to the lease's
+// limited list of unconfirmed record versions. If no heartbeat is due, Transact must send a
+// renewal itself to clear that list.
 func TestTransactRetriesManyConflicts(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -204,7 +206,8 @@ func TestTransactKeepsLeaseAfterInterveningRenewal(t *testing.T) {
 		l := w.acquire(w.process())
 		time.Sleep(lease/3 - time.Second)
 		w.db.Inject(locktest.Fault{Operation: "TransactWriteItems", Kind: locktest.FaultBlackHole})
-		ctx, cancel := context.WithTimeout(t.Context(), 5100*time.Millisecond) // the first send takes five seconds
+		// The deadline is just after the first attempt's five-second timeout.
+		ctx, cancel := context.WithTimeout(t.Context(), 5100*time.Millisecond)
 		defer cancel()
 		err := l.Transact(ctx, increment())
 		if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
@@ -269,7 +272,8 @@ func TestTransactChecksItems(t *testing.T) {
 	})
 }
 
-// stepper stores a step number on the item, so it can recognize an applied transaction.
+// stepper is an Extension that stores a step number on the lock item. After a lost response, the
+// number shows whether the transaction was applied.
 type stepper struct {
 	lockkit.NoExtension
 	step string

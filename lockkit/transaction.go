@@ -78,14 +78,16 @@ type transaction struct {
 	pending   *pending                  // request to resend; nil if the next attempt builds a new request
 }
 
-// pending is a transaction request. It is resent unchanged until it has a definite result.
+// pending is a transaction request that is resent unchanged until DynamoDB's response shows
+// whether it was applied.
 type pending struct {
 	in           *dynamodb.TransactWriteItemsInput
 	body         []byte        // request body, saved by the first attempt
 	sent         clock.Instant // time of the first attempt
 	responseLost bool          // an attempt may have been applied
 
-	// Set only by Transact.
+	// Transact also renews the lease, and these fields describe that renewal. Write leaves them
+	// unset.
 	version string
 	w       Write
 }
@@ -130,8 +132,8 @@ func (l *Lease) transact(ctx context.Context, tx transaction) error {
 
 // try makes one attempt and classifies the result.
 func (l *Lease) try(ctx context.Context, tx *transaction) error {
-	// Transactions queue before taking the write slot. The heartbeat skips the queue, so it
-	// waits for at most one transaction.
+	// A transaction must take l.queue before l.writeSlot, whereas the heartbeat takes l.writeSlot
+	// directly. A renewal therefore waits for at most one transaction, however many are queued.
 	if err := l.queue.take(ctx); err != nil {
 		return err
 	}
@@ -161,14 +163,16 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 	switch {
 	case err == nil:
 		if tx.renews {
-			_ = l.confirm(p.version) // the transaction succeeded even if the lease has since ended
+			// Ignore the error: the transaction succeeded even if the lease has since ended.
+			_ = l.confirm(p.version)
 			l.wrote(&p.w, nil)
 		}
 		return nil
 	case rejected:
 		return l.resolveCancelled(ctx, tx, cancelled)
 	case isTableNotFound(err):
-		// Do not end the lease here. The heartbeat ends it if the lock table is the missing table.
+		// The missing table may be one of the caller's, so do not end the lease here. If the lock
+		// table is missing, the next heartbeat ends the lease.
 		return fmt.Errorf("a table in the transaction does not exist in this account and Region (lock table: %q; item tables: %s): %w", l.t.table, strings.Join(tables(tx.items), ", "), err)
 	case mayBeApplied(err):
 		p.responseLost = true
@@ -180,7 +184,8 @@ func (l *Lease) try(ctx context.Context, tx *transaction) error {
 	}
 }
 
-// buildTransaction builds the request from the lock's action and the caller's items.
+// buildTransaction builds the request and stores it in tx.pending. The first action checks or
+// renews the lease, and the caller's items follow.
 func (l *Lease) buildTransaction(ctx context.Context, tx *transaction, now clock.Instant) error {
 	p := &pending{sent: now}
 	var lockAction types.TransactWriteItem
@@ -189,7 +194,9 @@ func (l *Lease) buildTransaction(ctx context.Context, tx *transaction, now clock
 		if versions >= maxCallVersions {
 			return errTooManyUnconfirmed
 		}
-		if versions >= maxCallVersions/2 { // each conflict adds an unconfirmed version; a renewal clears the list
+		// Each attempt that hits a conflict adds an entry to l.versions. Before the list is full,
+		// shrink it by sending a separate renewal.
+		if versions >= maxCallVersions/2 {
 			if err := l.renew(ctx); err != nil {
 				return retryableError{err}
 			}
@@ -224,7 +231,7 @@ func (l *Lease) send(ctx context.Context, tx *transaction, now clock.Instant) er
 	timeout := min(max(l.remaining(now)/3, 20*time.Millisecond), readTimeout)
 	ctx, connecting, cancel := l.t.withTimeout(ctx, timeout)
 	defer cancel()
-	if tx.renews { // CountRequests excludes Write
+	if tx.renews { // the CountRequests option counts Transact but not Write
 		count(l.requests)
 	}
 	_, err := l.t.client.TransactWriteItems(ctx, tx.pending.in, tx.pending.options)
@@ -235,8 +242,9 @@ func (l *Lease) send(ctx context.Context, tx *transaction, now clock.Instant) er
 // succeeded, and a retryableError if the caller should retry. Any other error is final.
 //
 // Write always resends the same request, because a new request could write the items twice.
-// Transact normally builds a new request. After a lost response, it resends the same request
-// until the lock's own condition fails. From then on, delayed copies of that request fail too.
+// Transact normally builds a new request. After a lost response, it resends the same request until
+// the lock's own condition fails. A new request is safe after that, because any delayed copy of
+// the old request would fail the same condition.
 func (l *Lease) resolveCancelled(ctx context.Context, tx *transaction, cancelled *types.TransactionCanceledException) error {
 	p := tx.pending
 	if tx.renews && !p.responseLost {

@@ -127,7 +127,7 @@ func (w *world) counts() counts {
 func s(v string) types.AttributeValue { return &types.AttributeValueMemberS{Value: v} }
 func n(v string) types.AttributeValue { return &types.AttributeValueMemberN{Value: v} }
 
-// elapsed is the virtual time f takes.
+// elapsed calls f and returns how much virtual time the call took.
 func elapsed(f func()) time.Duration {
 	start := time.Now()
 	f()

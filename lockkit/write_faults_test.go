@@ -187,7 +187,7 @@ func TestQueuedWriteHonorsContext(t *testing.T) {
 		w.injectFault(locktest.FaultDelayAnswer, 1, 3*time.Second)
 		wait := background(func() { _ = l.Write(t.Context(), increment()) })
 		time.Sleep(time.Millisecond)
-		for range 2 { // writes wait for the queue and then for the write slot
+		for range 2 { // both writes time out while queued behind the slow write
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			if err := l.Write(ctx, increment()); !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, lockkit.ErrUnknownOutcome) {
 				t.Errorf("got %v, want DeadlineExceeded and a known outcome", err)
@@ -289,7 +289,7 @@ func TestWriteWithUnreadableResponse(t *testing.T) {
 	})
 }
 
-// A request that was never sent has a known outcome.
+// If the request was never sent, nothing was written, so Write must not return ErrUnknownOutcome.
 func TestUnsentWriteHasKnownOutcome(t *testing.T) {
 	errNone := errors.New("no credentials")
 	inWorld(t, func(w *world) {

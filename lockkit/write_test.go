@@ -160,7 +160,9 @@ func TestWriteChecksItems(t *testing.T) {
 			t.Error("a request was sent")
 		}
 		var puts []types.TransactWriteItem
-		for i := range 99 { // the maximum count; the lock's key is allowed in another table
+		// Write accepts 99 items. One of them has the lock's key, which is allowed because the
+		// item is in another table.
+		for i := range 99 {
 			puts = append(puts, types.TransactWriteItem{Put: &types.Put{TableName: aws.String("other"), Item: map[string]types.AttributeValue{"pk": s("LOCK#" + name), "sk": s(strings.Repeat("x", i+1))}}})
 		}
 		puts[0].Put.Item["sk"] = s("LOCK")
@@ -219,8 +221,8 @@ func (nilClient) GetItem(context.Context, *dynamodb.GetItemInput, ...func(*dynam
 	return nil, nil
 }
 
-// Writes are serialized, and the heartbeat has priority. Otherwise sixty queued writers would
-// make a one-second lease expire.
+// A renewal goes ahead of the lease's queued writes. Otherwise it would wait behind sixty writers,
+// and the one-second lease would expire.
 func TestManyWritersAndTheHeartbeat(t *testing.T) {
 	inWorld(t, func(w *world) {
 		t := w.t
@@ -343,7 +345,7 @@ func writeUnderFaults(t *testing.T, plan []plannedWrite, injected []locktest.Fau
 	}
 	all.Go(func() {
 		time.Sleep(takeoverAt)
-		// Direct table access bypasses the faults.
+		// Read and write the table directly, so that the injected faults do not apply.
 		item, successor := w.item(), l.Token()+1
 		item["owner"], item["rvn"], item["fence"] = s("successor"), s("v"), n(fmt.Sprint(successor))
 		w.putItem(item)

@@ -261,8 +261,8 @@ func (p *parser) closesAt(i int) int {
 	return i
 }
 
-// holds evaluates a bound condition against an item. A nil condition is always true. A missing
-// item is treated as empty.
+// holds reports whether an item satisfies a condition whose placeholders are resolved. A nil
+// condition is always true. A missing item is treated as empty.
 func holds(e expr, it item) bool {
 	switch e := e.(type) {
 	case nil:
@@ -296,8 +296,8 @@ func holds(e expr, it item) bool {
 	}
 }
 
-// compareHolds evaluates a comparison. As in DynamoDB, only <> is true if the types differ or
-// either operand is missing.
+// compareHolds evaluates a comparison. If the operands have different types or one is missing, <>
+// is true and all other comparisons are false, as in DynamoDB.
 func compareHolds(e compareExpr, it item) bool {
 	v, ok := operand(e.left, it)
 	w, alsoOK := operand(e.right, it)

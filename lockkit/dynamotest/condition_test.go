@@ -42,11 +42,11 @@ func TestConditions(t *testing.T) {
 		{"gone < :ten", false},
 		{"gone = other_one", false},
 		{"gone <> other_one", true},
-		{"n = :tenth", true}, // by value, not by text
+		{"n = :tenth", true}, // numbers are compared by value, not as text
 		{":ten = n", true},
 		{"n > :five AND n >= :ten AND n < :tenth", false},
 		{"n > :five", true},
-		{"big = :near", false}, // equal if rounded to float64
+		{"big = :near", false}, // these numbers would be equal if rounded to float64
 		{"big > :near", true},
 		{"b = :bytes", true},
 		{"yes = :yes", true},
@@ -133,8 +133,8 @@ func TestConditions(t *testing.T) {
 
 var conditionNames = map[string]string{"#o": "owner", "#ab": "a.b", "#e": "é"}
 
-// used returns only the placeholders in the expression, because unused placeholders are an
-// error.
+// used returns the names and values that the expression refers to. DynamoDB rejects a request that
+// defines any others.
 func used(expression string) (names map[string]string, values attrs) {
 	words := map[string]bool{}
 	for i := range len(expression) {

@@ -143,7 +143,7 @@ func CreateTable(ctx context.Context, client *dynamodb.Client, table, partitionK
 		o.MinDelay, o.MaxDelay = tablePoll, 10*tablePoll
 	})
 	if err := waiter.Wait(ctx, &dynamodb.DescribeTableInput{TableName: aws.String(table)}, tableWait); err != nil {
-		return fmt.Errorf("create table %s: wait until it is active: %w", table, err)
+		return fmt.Errorf("wait for new table %s to become active: %w", table, err)
 	}
 	return nil
 }

@@ -11,9 +11,10 @@ import (
 type expr interface{ isExpr() }
 
 type (
-	// pathExpr refers to a top-level or nested attribute.
+	// pathExpr refers to a top-level or nested attribute, such as a or a.b[1].
 	pathExpr struct{ path path }
-	// valueExpr is a placeholder such as :v. Binding fills in its value.
+	// valueExpr is a placeholder such as :v. The binder fills in its value from the request's
+	// ExpressionAttributeValues.
 	valueExpr struct {
 		name  string
 		value value
@@ -84,12 +85,12 @@ func isCondition(e expr) bool {
 	}
 }
 
-// function describes a function of the expression language.
+// function describes the arguments of a function such as size, and where DynamoDB allows it.
 type function struct {
 	args      int
-	condition bool // yields true or false
-	operand   bool // yields a value in conditions
-	update    bool // yields a value in SET
+	condition bool // can be used as a condition, like attribute_exists
+	operand   bool // can be an operand in a condition, like size
+	update    bool // can be used in a SET action, like if_not_exists
 	needsPath bool // its first argument is a document path
 }
 
@@ -108,7 +109,7 @@ var functions = map[string]function{
 // an unlimited number.
 const maxParsed = 1000
 
-// parseCache caches parsed expressions, because clients send the same few repeatedly.
+// parseCache caches parsed expressions, because clients send the same few expressions repeatedly.
 type parseCache struct {
 	mu     sync.Mutex
 	parsed map[parseKey]expr
@@ -151,8 +152,8 @@ func parse(p parameter, source string) (expr, error) {
 	}
 }
 
-// The following checks use a request's values but no item. DynamoDB runs them before it reads
-// the table.
+// The following checks depend only on the request, not on stored items. DynamoDB runs them before
+// it reads the table.
 
 // kindOf returns the type of a placeholder or a call to size. The types of other operands
 // depend on the item.

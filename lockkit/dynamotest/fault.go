@@ -96,7 +96,7 @@ type faultList struct {
 
 type activeFault struct {
 	Fault
-	skip, left int // the left field is negative if there is no limit
+	skip, left int // matching requests still to skip and to affect; left < 0 means no limit
 }
 
 // Inject adds a fault and returns a function that removes it. Calling that function again has no

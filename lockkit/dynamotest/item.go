@@ -41,7 +41,8 @@ type conditional struct {
 
 func (c *conditional) writes() {}
 
-// prepare checks the common parameters, finds the table and binds the condition.
+// prepare validates the parameters that all writes share, looks up the table and parses the
+// ConditionExpression.
 func (c *conditional) prepare(db *DB, otherExpression bool) (change, *binder, error) {
 	if err := c.rejectLegacy(); err != nil {
 		return change{}, nil, err
@@ -61,7 +62,7 @@ func (c *conditional) prepare(db *DB, otherExpression bool) (change, *binder, er
 	return change{table: t, condition: condition, returnOld: c.ReturnValuesOnConditionCheckFailure == "ALL_OLD"}, b, err
 }
 
-// returnRequest is the parameter that asks for the item before or after a write.
+// returnRequest holds the ReturnValues parameter, which asks for the item before or after a write.
 type returnRequest struct {
 	ReturnValues string
 }
@@ -111,7 +112,7 @@ func runReplace(db *DB, r interface{ change(*DB) (change, error) }, capacity cap
 	return out, nil
 }
 
-// putRequest is a put, alone or as an action of a transaction.
+// putRequest holds the parameters shared by PutItem and a transaction's Put action.
 type putRequest struct {
 	conditional
 	Item wireItem
@@ -150,7 +151,7 @@ func (r *putItemRequest) run(db *DB) (any, error) {
 	return runReplace(db, r, r.capacityRequest, r.returnRequest)
 }
 
-// deleteRequest is a delete, alone or as an action of a transaction.
+// deleteRequest holds the parameters shared by DeleteItem and a transaction's Delete action.
 type deleteRequest struct {
 	conditional
 	Key wireItem
@@ -191,14 +192,15 @@ func (r *deleteItemRequest) run(db *DB) (any, error) {
 	return runReplace(db, r, r.capacityRequest, r.returnRequest)
 }
 
-// updateRequest is an update, alone or as an action of a transaction.
+// updateRequest holds the parameters shared by UpdateItem and a transaction's Update action.
 type updateRequest struct {
 	conditional
 	Key              wireItem
 	UpdateExpression *string
 }
 
-// change returns the change and its bound update expression.
+// change validates the request and returns the write to apply. It also returns the parsed update
+// expression, with its placeholders resolved.
 func (r *updateRequest) change(db *DB) (change, updateExpr, error) {
 	c, b, err := r.prepare(db, r.UpdateExpression != nil)
 	if err != nil {
@@ -286,7 +288,7 @@ func (u updateExpr) targets() []path {
 	return paths
 }
 
-// getRequest is a get, alone or as an action of a transaction.
+// getRequest holds the parameters shared by GetItem and a transaction's Get action.
 type getRequest struct {
 	onTable
 	Key                  wireItem
@@ -294,7 +296,8 @@ type getRequest struct {
 	placeholders
 }
 
-// lookup returns the table, the key, the whole item and the projected item.
+// lookup validates the request and reads the item. It returns both the whole item and the part
+// that the ProjectionExpression selects.
 func (r *getRequest) lookup(db *DB) (t *table, key, whole, part item, err error) {
 	b, err := newBinder(&db.parsed, r.placeholders, r.ProjectionExpression != nil)
 	if err != nil {

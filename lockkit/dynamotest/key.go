@@ -184,8 +184,8 @@ func (r keyRange) bounds(group []item, sort string) (from, to int) {
 // mirrored maps each comparison operator to its equivalent with the operands swapped.
 var mirrored = map[string]string{"=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
 
-// checkCondition validates a bound key condition and returns the selected partition and range.
-// The condition must test the partition key for equality. It may also have one test on the
+// checkCondition validates a parsed KeyConditionExpression and returns the selected partition and
+// range. The condition must test the partition key for equality. It may also have one test on the
 // sort key.
 func (k keySchema) checkCondition(e expr) (partition value, within keyRange, err error) {
 	parts, err := conjuncts(e)

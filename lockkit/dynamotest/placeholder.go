@@ -31,8 +31,8 @@ func (p *placeholders) dropUnused(expression *string) {
 	}
 }
 
-// newBinder validates a request's placeholders. They are allowed only if hasExpression is
-// true.
+// newBinder validates a request's ExpressionAttributeNames and ExpressionAttributeValues, and
+// returns a binder for them. It rejects both parameters if the request has no expression.
 func newBinder(parsed *parseCache, p placeholders, hasExpression bool) (*binder, error) {
 	b := &binder{parsed: parsed}
 	if p.ExpressionAttributeNames != nil {
@@ -96,7 +96,8 @@ func missing[V any](all map[string]V, used map[string]bool) string {
 	return strings.Join(keys, ", ")
 }
 
-// parameter is the request parameter that holds an expression.
+// parameter is the name of a request parameter that holds an expression, such as
+// ConditionExpression.
 type parameter string
 
 const (
@@ -107,7 +108,7 @@ const (
 	projectionParameter parameter = "ProjectionExpression"
 )
 
-// update binds an optional update expression.
+// update parses an UpdateExpression, which may be nil, and resolves its placeholders.
 func (b *binder) update(source *string) (updateExpr, error) {
 	e, err := b.expression(updateParameter, source)
 	if err != nil || e == nil {
@@ -117,7 +118,8 @@ func (b *binder) update(source *string) (updateExpr, error) {
 	return u, nil
 }
 
-// projection binds an optional projection. A nil result selects the whole item.
+// projection parses a ProjectionExpression and resolves its aliases. If source is nil, it returns
+// nil, which selects the whole item.
 func (b *binder) projection(source *string) ([]path, error) {
 	e, err := b.expression(projectionParameter, source)
 	if err != nil || e == nil {
@@ -127,8 +129,8 @@ func (b *binder) projection(source *string) ([]path, error) {
 	return p.paths, nil
 }
 
-// expression parses, binds and validates an expression. It returns nil if source is nil.
-// Errors include the parameter name.
+// expression parses an expression, resolves its placeholders and validates it. It returns nil if
+// source is nil. Errors include the parameter name.
 func (b *binder) expression(p parameter, source *string) (expr, error) {
 	if source == nil {
 		return nil, nil //nolint:nilnil // the expression is optional, and callers check for nil
@@ -176,7 +178,8 @@ func (b *binder) bind(e expr) (expr, error) {
 	}
 }
 
-// bindNode binds the children of an operator or function node and validates the result.
+// bindNode resolves the placeholders in the operands of an operator or function, and validates the
+// result.
 func (b *binder) bindNode(e expr) (expr, error) {
 	switch e := e.(type) {
 	case callExpr:
@@ -257,7 +260,7 @@ func (b *binder) bindUpdate(u updateExpr) (expr, error) {
 	return updateExpr{actions: actions}, checkOverlaps(targets)
 }
 
-// path replaces the aliases in a path.
+// path replaces each alias in p, such as #n, with its attribute name.
 func (b *binder) path(p path) (path, error) {
 	bound := slices.Clone(p)
 	for i, s := range p {

@@ -81,7 +81,9 @@ func checkOverlaps(paths []path) error {
 	return nil
 }
 
-// pathConflict returns "overlap" or "conflict" for incompatible paths, and "" otherwise.
+// pathConflict returns "overlap" if one path equals or contains the other, as with a and a.b. It
+// returns "conflict" if they use one attribute as both a map and a list, as with a.b and a[0].
+// Otherwise it returns "".
 func pathConflict(p, q path) string {
 	for i := range min(len(p), len(q)) {
 		if p[i].isIndex != q[i].isIndex {
@@ -113,7 +115,8 @@ func project(it item, paths []path) item {
 	return projected
 }
 
-// groupByFirstStep maps each first step to the remainders of the paths that start with it.
+// groupByFirstStep groups paths by their first element, which it removes. For example, a.b and a.c
+// become {a: [b, c]}.
 func groupByFirstStep(paths []path) map[step][]path {
 	groups := make(map[step][]path, len(paths))
 	for _, p := range paths {
@@ -124,7 +127,8 @@ func groupByFirstStep(paths []path) map[step][]path {
 
 // projectValue returns the parts of v that the paths select. It returns false if none exist.
 func projectValue(v value, paths []path) (value, bool) {
-	if len(paths[0]) == 0 { // paths do not overlap, so this is the only one
+	// An empty path selects all of v. No other path can remain, because paths never overlap.
+	if len(paths[0]) == 0 {
 		return v, true
 	}
 	groups := groupByFirstStep(paths)

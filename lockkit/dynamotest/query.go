@@ -183,8 +183,8 @@ func (r *readRequest) bind(db *DB, otherExpression bool) (*binder, error) {
 	return newBinder(&db.parsed, r.placeholders, otherExpression || r.FilterExpression != nil || r.ProjectionExpression != nil)
 }
 
-// prepare binds the filter and the projection. It also resolves the table, index and start
-// key.
+// prepare parses the filter and projection expressions, looks up the table and index, and decodes
+// ExclusiveStartKey.
 func (r *readRequest) prepare(db *DB, b *binder) (*readPlan, error) {
 	filter, err := b.expression(filterParameter, r.FilterExpression)
 	if err != nil {
@@ -236,7 +236,8 @@ func (r *readRequest) useIndex(plan *readPlan) error {
 		return validation("Consistent reads are not supported on global secondary indexes")
 	}
 	plan.key, plan.items = x.key, x.items
-	// A local index fetches unprojected attributes from the table.
+	// Unlike a global index, a local index can return attributes that it does not project, because
+	// DynamoDB fetches them from the table.
 	if x.local && (r.Select == "ALL_ATTRIBUTES" || plan.paths != nil) || x.project == nil {
 		return nil
 	}
@@ -341,7 +342,8 @@ func (plan *readPlan) page(r readRequest, items iter.Seq[item]) *pageResponse {
 	return out
 }
 
-// topAttributes returns the top-level attributes that the bound conditions refer to.
+// topAttributes returns the top-level attribute names that the conditions refer to, such as a for
+// the path a.b. Aliases must already be resolved.
 func topAttributes(conditions ...expr) (names []string) {
 	for _, e := range conditions {
 		switch e := e.(type) {

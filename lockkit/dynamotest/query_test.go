@@ -199,8 +199,8 @@ func TestQueryErrors(t *testing.T) {
 	}
 }
 
-// This case occurs when a job resumes from an earlier run's cursor but queries a different
-// range.
+// A query fails if ExclusiveStartKey is outside the range of its key condition. That can happen if
+// a job resumes from an earlier run's cursor but queries a different range.
 func TestQueryRejectsStartKeyOutsideRange(t *testing.T) {
 	_, client := newIndexed(t)
 	after := func(partition, sort string) (string, error) {

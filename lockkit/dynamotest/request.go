@@ -89,7 +89,7 @@ func (db *DB) ResetRequests() {
 	l.seq, l.entries, l.oldest = 0, nil, 0
 }
 
-// call is a decoded request.
+// call is a decoded request for one DynamoDB operation.
 type call interface {
 	// tableName returns the first table in the request.
 	tableName() string
@@ -98,13 +98,13 @@ type call interface {
 	run(db *DB) (any, error)
 }
 
-// writeCall marks the calls that can change items.
+// writeCall is implemented by requests that can change items.
 type writeCall interface {
 	call
 	writes()
 }
 
-// actionCall is implemented by transactions.
+// actionCall is implemented by transaction requests, and reports their number of actions.
 type actionCall interface {
 	call
 	actions() int
@@ -117,7 +117,8 @@ type batchCall interface {
 	throttle()
 }
 
-// throttling leaves everything but the first action of a batch unprocessed.
+// throttling is embedded in batch requests. If throttled is set, only the first action runs, and
+// the rest are returned as unprocessed.
 type throttling struct{ throttled bool }
 
 func (t *throttling) throttle() { t.throttled = true }
@@ -206,8 +207,8 @@ type serviceError struct {
 	status  int
 	code    string
 	message string
-	item    item                 // ConditionalCheckFailedException with ALL_OLD
-	reasons []cancellationReason // TransactionCanceledException
+	item    item                 // set for a failed condition if the request asked for ALL_OLD
+	reasons []cancellationReason // set for a TransactionCanceledException
 }
 
 // Error returns the code and the message. Users see this text in errors from methods such as

@@ -22,7 +22,7 @@ type table struct {
 	key     keySchema
 	items   *collection
 	indexes []*index
-	request *createTableRequest // for DescribeTable
+	request *createTableRequest // the CreateTable request, kept for DescribeTable
 	ttl     string              // TTL attribute, or "" if TTL is disabled
 	count   int
 	bytes   int
@@ -68,7 +68,7 @@ const (
 	updateTooLarge = "Item size to update has exceeded the maximum allowed size"
 )
 
-// put stores a checked item in the table and its indexes.
+// put stores an item in the table and its indexes. The caller must have validated the item.
 func (t *table) put(it item) {
 	t.remove(it)
 	t.count++
@@ -130,7 +130,8 @@ func (db *DB) find(name, missing string) (*table, error) {
 	return nil, newError(codeNotFound, "%s", missing)
 }
 
-// index returns an index of the table.
+// index returns the secondary index with the given name, or an error if the table has no such
+// index.
 func (t *table) index(name string) (*index, error) {
 	i := slices.IndexFunc(t.indexes, func(x *index) bool { return x.name == name })
 	if i < 0 {
@@ -166,7 +167,8 @@ func (c *collection) group(key item) []item {
 	return c.partitions[key[c.partition].scalarText()]
 }
 
-// search returns the position or insertion point of a key in a group, and whether it was found.
+// search returns the position of key among the sorted items of one partition, and whether the key
+// was found. For a missing key, the position is where it would be inserted.
 func (c *collection) search(group []item, key item) (int, bool) {
 	return slices.BinarySearchFunc(group, key, c.compare)
 }

@@ -215,7 +215,8 @@ func checkActions(n int) error {
 	}
 }
 
-// changes binds all actions. It rejects multiple actions on the same item.
+// changes validates the transaction's actions and returns one change for each. It rejects multiple
+// actions on the same item.
 func (r *transactWriteRequest) changes(db *DB) ([]change, error) {
 	changes := make([]change, len(r.TransactItems))
 	seen := make(map[string]bool, len(changes))
@@ -316,7 +317,7 @@ func (r *transactWriteRequest) cost(changes []change, repeated bool) []consumedC
 	return r.reports(tables, read, write)
 }
 
-// tokenLife is how long the token of an executed transaction is remembered.
+// tokenLife is how long the ClientRequestToken of a committed transaction is remembered.
 const tokenLife = 10 * time.Minute
 
 // maxToken is the maximum length of a ClientRequestToken.

@@ -46,7 +46,8 @@ func parseUpdate(source string) (expr, error) {
 	return update, nil
 }
 
-// actionParser returns the parser for one action of a section, or nil if verb is unknown.
+// actionParser returns the function that parses one action of a SET, REMOVE, ADD or DELETE clause.
+// It returns nil for any other verb.
 func (p *parser) actionParser(verb string) func() (action, error) {
 	switch verb {
 	case "SET":
@@ -146,8 +147,9 @@ type edit struct {
 	value  value
 }
 
-// applyUpdate returns the result of applying a bound update to an item. All operands are
-// evaluated against the old item, so actions do not see each other's changes.
+// applyUpdate returns the result of applying an update expression, with its placeholders resolved,
+// to an item. All operands are evaluated against the old item, so actions do not see each other's
+// changes.
 func applyUpdate(u updateExpr, old item) (item, error) {
 	edits := make([]edit, 0, len(u.actions))
 	for _, a := range u.actions {
@@ -182,8 +184,8 @@ func applyUpdate(u updateExpr, old item) (item, error) {
 	return updated, nil
 }
 
-// evaluate converts an action to an edit. If the action changes nothing, the needed result is
-// false.
+// evaluate computes the edit that one action of an update expression makes to the old item. It
+// sets needed to false if there is nothing to do, as for REMOVE of a missing attribute.
 func evaluate(a action, old item) (e edit, needed bool, err error) {
 	current, exists := a.target.find(old)
 	switch a.verb {
@@ -346,7 +348,8 @@ func (e edit) applyIn(v value, rest path) (value, error) {
 	return v.withChild(s, e.value), nil
 }
 
-// withChild returns v with one child set; an index past the end appends.
+// withChild returns a copy of v in which the map entry or list element s is set to child. If a
+// list index is past the end, child is appended.
 func (v value) withChild(s step, child value) value {
 	if s.isIndex {
 		list := slices.Clone(v.list)

@@ -260,7 +260,8 @@ func (n number) minus(m number) (number, error) {
 	return asResult(newNumber(diff))
 }
 
-// asResult reports too many digits as an overflow, as DynamoDB does for arithmetic results.
+// asResult converts the error for a number with too many digits into the overflow error that
+// DynamoDB returns for a sum or difference.
 func asResult(n number, err error) (number, error) {
 	if errors.Is(err, errNumberDigits) {
 		err = errNumberOverflow

@@ -62,7 +62,7 @@ func TestNumberSize(t *testing.T) {
 	}
 }
 
-// rat parses a number as an exact fraction, the reference model for these tests.
+// rat parses a number as a big.Rat, which the tests use to compute the exact expected results.
 func rat(t *rapid.T, text string) *big.Rat {
 	r, ok := new(big.Rat).SetString(text)
 	if !ok {

@@ -17,7 +17,7 @@ type wireValue dynamojson.Value
 // wireItem is an item or a key in a request's JSON.
 type wireItem dynamojson.Item
 
-// decode checks the item and turns it into stored form.
+// decode validates an item from a request and converts it to the type that tables store.
 func (w wireItem) decode() (item, error) {
 	it := make(item, len(w))
 	for name, wv := range w {

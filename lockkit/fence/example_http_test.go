@@ -50,8 +50,8 @@ func send(ctx context.Context, client *http.Client, method, url string, token in
 	return string(text), err
 }
 
-// A new holder sends its token with its first read, which raises the mark. The old holder can
-// then no longer change the page between the new holder's read and write.
+// A new holder sends its token with its first read, and the server records the token. The old
+// holder can then no longer change the page between the new holder's read and write.
 func ExampleHandler() {
 	ctx := context.Background()
 	server := httptest.NewServer(fence.Handler(&fence.MemoryStore{}, &cache{page: "page 1"}))

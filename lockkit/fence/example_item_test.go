@@ -13,8 +13,8 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// A new holder starts with an update that has no expression. The update raises the mark and
-// returns the item. After that, DynamoDB rejects the old holder's writes, including those
+// A new holder starts with an update that has no expression. The update stores the holder's token
+// and returns the item. After that, DynamoDB rejects the old holder's writes, including those
 // already in flight.
 func ExampleItem_Update() {
 	ctx := context.Background()

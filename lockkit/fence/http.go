@@ -40,7 +40,7 @@ func CheckResponse(resp *http.Response, resource string) error {
 	}
 	highest, err := parseToken(resp.Header.Values(Header))
 	if err != nil && hasPrecondition(resp.Request) {
-		return nil // the caller's precondition failed
+		return nil // the 412 may be for another precondition, such as If-Match
 	}
 	stale := &StaleError{Resource: resource, Highest: highest}
 	if resp.Request != nil {
@@ -52,7 +52,7 @@ func CheckResponse(resp *http.Response, resource string) error {
 // hasPrecondition reports whether a request has a precondition besides the token.
 func hasPrecondition(r *http.Request) bool {
 	if r == nil {
-		return true // the request is unknown, so assume that it had one
+		return true // the request is unknown, so assume that it had a precondition
 	}
 	for _, name := range []string{"If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since", "If-Range", "If"} {
 		if r.Header.Get(name) != "" {
@@ -115,8 +115,8 @@ const DefaultMaxBody = 1 << 20
 //
 // The response is buffered until the store succeeds, so the next handler cannot stream or hijack
 // the connection. If the next handler responds with status 400 or above, a transactional store
-// rolls back that handler's changes. The mark stays raised. For example, a new holder's GET
-// blocks stale writers even if it returns 404.
+// rolls back that handler's changes. The store still records the request's token. For example, a
+// new holder's GET blocks stale writers even if it returns 404.
 //
 // By default, the resource name is the decoded request path. Paths are not normalized: /x, /x/
 // and //x have separate marks. If the next handler treats them as one resource, use
@@ -249,5 +249,6 @@ func (a *bufferedResponse) send(w http.ResponseWriter) {
 	a.WriteHeader(http.StatusOK) // in case the handler wrote nothing
 	maps.Copy(w.Header(), a.sent)
 	w.WriteHeader(a.status)
-	_, _ = a.body.WriteTo(w) // the effect is committed even if the client disconnected
+	// Ignore write errors. The store has already committed, even if the client has disconnected.
+	_, _ = a.body.WriteTo(w)
 }

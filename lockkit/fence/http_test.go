@@ -20,7 +20,7 @@ import (
 	"github.com/solotick/solotick/lockkit/fence"
 )
 
-// durationOf parses the request body as the duration of the effect.
+// durationOf parses the request body, which specifies how long the test handler should run.
 func durationOf(r *http.Request) time.Duration {
 	text, err := io.ReadAll(r.Body)
 	if err != nil {
@@ -225,8 +225,8 @@ func (u *recordingStore) Do(ctx context.Context, resource string, token int64, e
 	})
 }
 
-// If the handler writes an error response, the store sees a failed effect and the client still
-// receives the response.
+// If the handler writes an error response, the callback passed to Store.Do returns an error so
+// that the store can roll back. The client still receives the handler's response.
 func TestErrorResponseFailsEffect(t *testing.T) {
 	for status, fails := range map[int]bool{200: false, 204: false, 304: false, 400: true, 412: true, 500: true} {
 		store := &recordingStore{}
@@ -255,8 +255,8 @@ func TestPanicReleasesResource(t *testing.T) {
 	}
 }
 
-// A waiting write returns when its context is canceled. A stale write returns immediately.
-// Neither write runs its effect.
+// While one write is running, a second write waits until its context is canceled, and a write with
+// a stale token fails immediately. Do calls neither write's callback.
 func TestMemoryStoreWaitsForPreviousWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		store := &fence.MemoryStore{}

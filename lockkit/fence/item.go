@@ -15,7 +15,8 @@ import (
 	"github.com/solotick/solotick/internal/deployed/attribute"
 )
 
-// DefaultAttribute is the default name of the attribute in which [Item] stores the mark.
+// DefaultAttribute is the default name of the attribute in which [Item] stores the highest fencing
+// token that has written to the item.
 const DefaultAttribute = "fence"
 
 // Item guards a DynamoDB item in any table, account or Region. The mark is a number attribute
@@ -33,15 +34,16 @@ const DefaultAttribute = "fence"
 // An Item is safe for concurrent use.
 type Item struct {
 	Resource  string // name of the item in errors
-	Attribute string // attribute that stores the mark; defaults to DefaultAttribute
+	Attribute string // attribute that stores the highest token; defaults to DefaultAttribute
 	Token     int64  // token of the writer's lease
 }
 
 // Update adds the guard to an UpdateItem input. Pass the error from UpdateItem to
 // [Item.Refused].
 //
-// An input without an UpdateExpression only raises the mark. A new holder should start with
-// such an update, and can set ReturnValues to ALL_NEW to read the item atomically.
+// An input without an UpdateExpression only stores the token, which blocks writers with lower
+// tokens. A new holder should start with such an update, and can set ReturnValues to ALL_NEW to
+// read the item atomically.
 func (i Item) Update(in *dynamodb.UpdateItemInput) (*dynamodb.UpdateItemInput, error) {
 	w, err := i.update(in.UpdateExpression, in.ConditionExpression, in.ExpressionAttributeNames, in.ExpressionAttributeValues, in.Key)
 	if err != nil {
@@ -54,8 +56,9 @@ func (i Item) Update(in *dynamodb.UpdateItemInput) (*dynamodb.UpdateItemInput, e
 	return &out, nil
 }
 
-// Put adds the guard to a PutItem input. Token replaces any mark in the input item. Pass the
-// error from PutItem to [Item.Refused].
+// Put returns a copy of a PutItem input that fails if the stored item has a higher token. If the
+// input item already has the token attribute, Put overwrites it with i.Token. Pass the error from
+// PutItem to [Item.Refused].
 func (i Item) Put(in *dynamodb.PutItemInput) (*dynamodb.PutItemInput, error) {
 	w, item, err := i.put(in.ConditionExpression, in.ExpressionAttributeNames, in.ExpressionAttributeValues, in.Item)
 	if err != nil {
@@ -169,8 +172,8 @@ func (i Item) guard(update, condition string, names map[string]string, values at
 		w.values = attributes{}
 	}
 	w.names[name], w.values[value] = i.attribute(), i.mark()
-	// If the stored mark is not a number, the comparison fails and Refused reports the invalid
-	// mark.
+	// If the stored token is not a number, this comparison is false and DynamoDB rejects the
+	// write. Item.Refused then reports the invalid attribute.
 	w.condition = "(attribute_not_exists(" + name + ") OR " + name + " <= " + value + ")"
 	if strings.TrimSpace(condition) != "" {
 		w.condition += " AND " + inParentheses(condition)
@@ -217,11 +220,12 @@ func (i Item) RefusedAt(err error, action int) error {
 	return i.explain(err, reason.Item)
 }
 
-// explain classifies err by comparing the token with the stored mark.
+// explain returns a StaleError if the item that DynamoDB returned has a higher token than i.Token.
+// Otherwise it returns err, with an explanation if the stored token is invalid.
 func (i Item) explain(err error, found attributes) error {
 	v, ok := found[i.attribute()]
 	if !ok {
-		return err // the guard always passes if there is no mark
+		return err // the item has no token, so it was the caller's condition that failed
 	}
 	n, ok := v.(*types.AttributeValueMemberN)
 	if !ok {
@@ -237,7 +241,7 @@ func (i Item) explain(err error, found attributes) error {
 	return &StaleError{Resource: i.Resource, Token: i.Token, Highest: highest}
 }
 
-// invalidMark wraps err for a stored mark that is not a valid token.
+// invalidMark wraps err to explain that the item's token attribute has an invalid value.
 func (i Item) invalidMark(err error, what string) error {
 	return fmt.Errorf("fence: attribute %q of %q is %s, but must be a fencing token from 1 to %d: fix or remove the attribute to allow writes: %w", i.attribute(), i.Resource, what, int64(math.MaxInt64), err)
 }

@@ -64,8 +64,8 @@ func (w itemWrite) send(ctx context.Context, client *dynamodb.Client) error {
 	}
 }
 
-// storedMark returns the item's mark, or 0 before the first write. It checks that the same
-// holder wrote the mark and the content.
+// storedMark returns the token stored on the item, or 0 before the first write. It reports a
+// violation if the token and the item's content come from different writers.
 func storedMark(db *dynamotest.DB) (mark int64, violation string) {
 	item := db.Item(shop, reportKey())
 	if item == nil {
@@ -81,9 +81,9 @@ func storedMark(db *dynamotest.DB) (mark int64, violation string) {
 	return mark, ""
 }
 
-// Several holders write in random order over a network that drops responses and delays
-// requests. The mark must never decrease. The content and every response must be consistent
-// with the mark.
+// Several holders write in random order over a network that drops responses and delays requests.
+// The item's stored token must never decrease. The item's content and every response must be
+// consistent with that token.
 func TestGuaranteeItemKeepsHighestToken(t *testing.T) {
 	ms := func(t *rapid.T, name string) time.Duration {
 		return time.Duration(rapid.IntRange(0, 40).Draw(t, name)) * time.Millisecond

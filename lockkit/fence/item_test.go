@@ -56,7 +56,7 @@ func TestItemGuardsAnyUpdate(t *testing.T) {
 		expression, condition string
 		names                 map[string]string
 		values                attributes
-		want                  attributes // excluding the key and the mark
+		want                  attributes // expected item, without the key and the token attribute
 		rejected              bool       // whether the caller's condition fails
 	}{
 		{want: attributes{"a": num(1), "n": num(1)}},
@@ -84,7 +84,7 @@ func TestItemGuardsAnyUpdate(t *testing.T) {
 		{condition: "NOT attribute_exists(a)", rejected: true},
 	} {
 		label := c.expression + " / " + c.condition
-		for _, mark := range []int64{0, 4, 5, 6} { // 0 means no mark
+		for _, mark := range []int64{0, 4, 5, 6} { // the item's stored token, or 0 for none
 			db, client := newTable(t)
 			before := attributes{"a": num(1), "n": num(1)}
 			maps.Copy(before, reportKey())
@@ -136,7 +136,7 @@ func TestGuaranteeStaleWritesReturnStaleError(t *testing.T) {
 	guard := fence.Item{Resource: "report", Attribute: "token", Token: exact}
 	stale := fence.StaleError{Resource: "report", Token: exact, Highest: exact + 1}
 	own := aws.String("attribute_exists(amount)")
-	item := attributes{"amount": num(3), "token": num(1)} // Put must replace the old mark in this item
+	item := attributes{"amount": num(3), "token": num(1)} // Put must overwrite this outdated token
 	maps.Copy(item, reportKey())
 	sends := map[string]func(*testing.T, *dynamodb.Client) error{
 		"put": func(t *testing.T, client *dynamodb.Client) error {
@@ -230,7 +230,7 @@ func transact(t *testing.T, client *dynamodb.Client, guard fence.Item, action ty
 	return guard.RefusedAt(err, 1)
 }
 
-// Two locks can guard one item if they use different mark attributes.
+// Two locks can guard one item if they store their tokens in different attributes.
 func TestTwoMarksOnOneItem(t *testing.T) {
 	db, client := newTable(t)
 	a, b := fence.Item{Resource: "report", Attribute: "a", Token: 5}, fence.Item{Resource: "report", Attribute: "b", Token: 9}
@@ -290,8 +290,8 @@ func TestItemRejectsInvalidSettings(t *testing.T) {
 	}
 }
 
-// Item rejects an update expression that modifies the mark. DynamoDB would report only that
-// two document paths overlap.
+// Item rejects an update expression that modifies the token attribute. DynamoDB would also reject
+// it, but with an unclear error about overlapping document paths.
 func TestItemRejectsUpdateOfMark(t *testing.T) {
 	names := map[string]string{"#f": "fence", "#other": "x", "#fence": "y"}
 	guard := fence.Item{Resource: "report", Token: 1}
@@ -323,7 +323,8 @@ func TestItemRejectsUpdateOfMark(t *testing.T) {
 	}
 }
 
-// The error describes the type of an invalid mark without revealing string contents.
+// If the token attribute is invalid, the error names its type. The error never includes a string
+// value, which could be sensitive.
 func TestItemDescribesInvalidMark(t *testing.T) {
 	guard := fence.Item{Resource: "report", Token: 1}
 	for want, v := range map[string]types.AttributeValue{
@@ -342,7 +343,7 @@ func TestItemDescribesInvalidMark(t *testing.T) {
 		_, put := guard.Put(&dynamodb.PutItemInput{Item: attributes{"fence": v}})
 		switch v.(type) {
 		case *types.AttributeValueMemberN, *types.AttributeValueMemberNULL:
-			put = rejected // Put accepts and overwrites this type
+			put = rejected // Put overwrites numbers and nulls, so only Refused reports an error
 		}
 		for _, err := range []error{rejected, put} {
 			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {

@@ -18,7 +18,7 @@ import (
 type object struct {
 	mu      sync.Mutex
 	content string // "" before the first write
-	token   int64  // metadata
+	token   int64  // fencing token, stored in the object's metadata
 	landed  []int64
 }
 
@@ -85,7 +85,8 @@ func writeConcurrently(t *testing.T, plan []request, content func(int64) string)
 	return l.Check(sent, o.token)
 }
 
-// The recipe is safe if the content includes the token.
+// putFenced blocks stale writes if the object's content includes the token, because each new token
+// then changes the ETag.
 func TestRecipeForObjects(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		plan := requests().Draw(rt, "plan")

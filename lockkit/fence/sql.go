@@ -37,9 +37,9 @@ type Column struct {
 	Name  string // name of the column
 }
 
-// Set returns the assignment of the mark for a SET clause. The token argument is a placeholder
-// such as "$2". In an ON CONFLICT clause it can be "excluded.fence", if the inserted values
-// include the token.
+// Set returns a fragment for a SET clause that stores the writer's token, such as "fence = $2".
+// The token argument is a placeholder such as "$2". In an ON CONFLICT clause it can be
+// "excluded.fence", if the inserted values include the token.
 func (c Column) Set(token string) string { return c.Name + " = " + token }
 
 // Admits returns the parenthesized guard condition for a WHERE clause. See [Column.Set] for
@@ -122,8 +122,8 @@ func (m Marks) Schema() string {
 	return "CREATE TABLE IF NOT EXISTS " + m.table() + " (resource TEXT PRIMARY KEY, token BIGINT NOT NULL)"
 }
 
-// Raise sets the resource's mark to the token. If the mark is already higher, Raise returns a
-// [StaleError] and the caller must roll back.
+// Raise stores the token as the resource's mark, the highest token seen. If the mark is already
+// higher, Raise returns a [StaleError] and the caller must roll back.
 //
 // Call Raise first in the transaction, because data read earlier may be out of date. Raise
 // locks the mark's row until the transaction ends, which serializes transactions on the
@@ -143,14 +143,14 @@ func (m Marks) Raise(ctx context.Context, tx *sql.Tx, resource string, token int
 	result, err := tx.ExecContext(ctx, "INSERT INTO "+m.table()+" (resource, token) VALUES ($1, $2)"+
 		" ON CONFLICT (resource) DO UPDATE SET "+mark.Set("excluded.token")+" WHERE "+mark.Admits("excluded.token"), resource, token)
 	if err != nil {
-		return fmt.Errorf("fence: raise the mark of %q to %d in table %s: %w", resource, token, m.table(), err)
+		return fmt.Errorf("fence: update the highest token of %q to %d in table %s: %w", resource, token, m.table(), err)
 	}
 	return mark.Check(ctx, tx, result, resource, token, "SELECT token FROM "+m.table()+" WHERE resource = $1", resource)
 }
 
-// SQLStore is a [Store] that works across processes. For each effect, it begins an SQL
-// transaction and raises the mark. The effect calls [Tx] to use that transaction. If the
-// effect fails, only the mark is committed.
+// SQLStore is a [Store] that works across processes. For each guarded operation (an effect), it
+// begins an SQL transaction and stores the writer's token. The effect calls [Tx] to use that
+// transaction. If the effect fails, its changes are rolled back and only the token is committed.
 //
 // Work outside the transaction is protected only while the database connection stays open. If
 // the connection is lost, another effect can start on the same resource.
@@ -186,11 +186,13 @@ func (s *SQLStore) Do(ctx context.Context, resource string, token int64, effect 
 	}
 	failed := effect(context.WithValue(ctx, txKey{}, tx))
 	if failed != nil {
-		// Undo the effect but keep the mark. The caller may act on an error such as "not found",
-		// so a stale holder must not be able to change the resource afterward.
+		// Roll back the effect's changes but keep the new token. The caller may act on an error
+		// such as "not found", so a stale holder must not be able to change the resource
+		// afterward.
 		if _, err := tx.ExecContext(ctx, "ROLLBACK TO SAVEPOINT effect"); err != nil {
-			// The mark will not be committed, so callers must not act on the effect's error. Include
-			// its text without wrapping it.
+			// The new token will not be committed, so a stale holder could still invalidate a
+			// result such as "not found". Do not wrap the effect's error, so that callers cannot
+			// match it.
 			return fmt.Errorf("fence: roll back the failed write to %q (%s): %w", resource, failed.Error(), err)
 		}
 	}

@@ -14,9 +14,10 @@ import (
 // [MemoryStore] holds a lock on the resource during the effect. [SQLStore] runs the effect in
 // the transaction that raises the mark.
 type Store interface {
-	// Do raises the resource's mark to the token and runs the effect once. If the mark is
-	// already higher, Do returns a [StaleError] without running the effect. Effects on one
-	// resource never overlap. The mark is raised before the effect becomes visible.
+	// Do stores the token as the resource's mark (the highest token seen) and calls the effect
+	// function once. If the mark is already higher, Do returns a [StaleError] without running the
+	// effect. Effects on one resource never overlap. The mark is raised before the effect becomes
+	// visible.
 	//
 	// If the effect fails, Do rolls back what it can and returns an error that matches the
 	// effect's error. The mark stays raised. For example, after an effect reports "not found", a
@@ -28,9 +29,9 @@ type Store interface {
 	Do(ctx context.Context, resource string, token int64, effect func(context.Context) error) error
 }
 
-// MemoryStore is an in-memory [Store] for tests and demos. Its marks are not shared between
-// processes, and it accepts stale writes after a restart. It never evicts marks, so memory use
-// grows with the number of resources.
+// MemoryStore is an in-memory [Store] for tests and demos. The tokens that it records are not
+// shared between processes, and it accepts stale writes after a restart. It never forgets a
+// resource, so memory use grows with the number of resources.
 //
 // The zero value is ready to use. A MemoryStore is safe for concurrent use and must not be
 // copied after first use.
@@ -44,8 +45,8 @@ type memoryMark struct {
 	highest int64         // guarded by the store's mu
 }
 
-// Do implements [Store]. Waiting effects run in unspecified order. A stale token is rejected
-// without waiting.
+// Do implements [Store]. Concurrent calls for one resource run one at a time, in unspecified
+// order. A stale token is rejected without waiting.
 func (s *MemoryStore) Do(ctx context.Context, resource string, token int64, effect func(context.Context) error) error {
 	if err := checkToken(resource, token); err != nil {
 		return err
@@ -62,7 +63,8 @@ func (s *MemoryStore) Do(ctx context.Context, resource string, token int64, effe
 	if ctx.Err() != nil { // select may pick either case if both are ready
 		return fmt.Errorf("fence: wait for the previous write to %q: %w", resource, context.Cause(ctx))
 	}
-	if err := s.compare(m, resource, token, true); err != nil { // the mark may have risen during the wait
+	// Compare again, because a writer with a higher token may have run while this call waited.
+	if err := s.compare(m, resource, token, true); err != nil {
 		return err
 	}
 	return effect(ctx)

@@ -104,7 +104,8 @@ func (w *fixture) wantSpans(want ...string) {
 	compare(w.t, "spans", got, want)
 }
 
-// wantMetrics compares all counters, one line for each set of attributes.
+// wantMetrics checks the values of all counters. Each wanted line describes one counter with one
+// set of attributes.
 func (w *fixture) wantMetrics(want ...string) {
 	w.t.Helper()
 	compare(w.t, "metrics", w.metrics(), want)

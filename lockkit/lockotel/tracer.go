@@ -20,9 +20,9 @@ const scope = "github.com/solotick/solotick/lockkit/lockotel"
 const (
 	keyTable      = attribute.Key("db.collection.name")
 	keyErrorType  = attribute.Key("error.type")
-	keyName       = attribute.Key("solotick.lock.name")          // spans only
-	keyAcquired   = attribute.Key("solotick.lock.acquired")      // spans only
-	keyToken      = attribute.Key("solotick.lock.fencing_token") // spans only
+	keyName       = attribute.Key("solotick.lock.name")          // used on spans, not on metrics
+	keyAcquired   = attribute.Key("solotick.lock.acquired")      // used on spans, not on metrics
+	keyToken      = attribute.Key("solotick.lock.fencing_token") // used on spans, not on metrics
 	keyTakeover   = attribute.Key("solotick.lock.takeover")
 	keyLossReason = attribute.Key("solotick.lock.loss_reason")
 )

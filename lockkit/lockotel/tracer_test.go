@@ -114,7 +114,8 @@ func TestFailures(t *testing.T) {
 	withFixture(t, func(w *fixture) {
 		t := w.t
 		locks := w.process(w.client)
-		// An election retries through an outage. Each Acquire makes four attempts.
+		// Throttle eight requests. Each Acquire makes four attempts, so the election retries
+		// twice.
 		remove := w.db.Inject(locktest.Fault{Kind: locktest.FaultThrottle, Count: 8})
 		if err := locks.RunAsLeader(t.Context(), name, lease, func(context.Context) error { return nil }); err != nil {
 			t.Fatal(err)

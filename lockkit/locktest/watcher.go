@@ -26,8 +26,8 @@ type Watcher struct {
 
 	mu      sync.Mutex
 	waiting map[string][]chan struct{} // by lock name
-	// sent holds the owner IDs of unconfirmed acquisitions. If an item has one of these IDs, the
-	// acquisition succeeded but its response was lost.
+	// sent holds the owner IDs of acquire requests that are not yet known to have succeeded. If a
+	// lock item has one of these IDs, the request succeeded but its response was lost.
 	sent map[string]struct{}
 }
 
@@ -90,8 +90,8 @@ func (w *Watcher) TransactWriteItems(ctx context.Context, in *dynamodb.TransactW
 	return w.client.TransactWriteItems(ctx, in, opts...)
 }
 
-// succeeded marks the owner's acquisition as confirmed. It reports whether the acquisition was
-// still unconfirmed.
+// succeeded removes an owner ID from w.sent, because its acquire has succeeded. It reports whether
+// the ID was in w.sent.
 func (w *Watcher) succeeded(owner string) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -100,7 +100,8 @@ func (w *Watcher) succeeded(owner string) bool {
 	return own
 }
 
-// sawItem notifies the lock's waiters if the item has another holder.
+// sawItem closes the lock's WaitForRefusal channels if the item shows that another owner holds the
+// lock.
 func (w *Watcher) sawItem(key, item lockkit.Item) {
 	owner, _ := attribute.Text(item[lockkit.AttrOwner])
 	if owner == "" || w.succeeded(owner) {
@@ -121,8 +122,9 @@ func (w *Watcher) sawItem(key, item lockkit.Item) {
 	}
 }
 
-// acquirer returns the owner ID if the write is an acquisition. Only acquisitions set the type
-// attribute, and they always include an {owner, ms} map.
+// acquirer returns the owner ID if the write is an acquisition. Only acquisitions set
+// lockkit.AttrType. The owner ID comes from the {owner, ms} timestamp that every acquisition
+// writes.
 func acquirer(in *dynamodb.UpdateItemInput) (owner string, ok bool) {
 	if !slices.Contains(slices.Collect(maps.Values(in.ExpressionAttributeNames)), lockkit.AttrType) {
 		return "", false

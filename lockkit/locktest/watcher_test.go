@@ -22,8 +22,8 @@ func closed(c <-chan struct{}) bool {
 	}
 }
 
-// Every kind of rejected attempt closes the channel. A new channel stays open until the next
-// rejection.
+// The channel from WaitForRefusal is closed whether a write or a read finds the lock held. A later
+// call returns a new channel, which stays open until the lock is found held again.
 func TestWaitForRefusal(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		w.holder("another-pod")
@@ -31,7 +31,8 @@ func TestWaitForRefusal(t *testing.T) {
 		locks := w.process(watcher)
 		other := watcher.WaitForRefusal("another-lock")
 
-		// The first attempt is a write. The second is a read, because the holder is known.
+		// The first attempt is a write. The second is a read, because the LockTable remembers that
+		// the lock is held.
 		for range 2 {
 			rejected := watcher.WaitForRefusal(lockName)
 			if closed(rejected) {
@@ -44,7 +45,8 @@ func TestWaitForRefusal(t *testing.T) {
 				w.t.Error("channel still open after a rejected TryAcquire")
 			}
 		}
-		// Each poll of a waiting election closes both channels.
+		// While RunAsLeader waits for the lock, each of its polls closes all open WaitForRefusal
+		// channels.
 		ctx, cancel := context.WithCancel(w.t.Context())
 		defer cancel()
 		done := make(chan error, 1)
@@ -66,7 +68,8 @@ func TestWaitForRefusal(t *testing.T) {
 	})
 }
 
-// If a failed condition returns no item, the follow-up read closes the channel.
+// If DynamoDB rejects an acquire without returning the item, lockkit reads the item. That read
+// must close the WaitForRefusal channel.
 func TestWaitForRefusalWithoutReturnedItem(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		w.holder("")
@@ -80,8 +83,8 @@ func TestWaitForRefusalWithoutReturnedItem(t *testing.T) {
 	})
 }
 
-// Successful acquisitions leave the channel open, even if they needed a retry. Renewals and
-// releases also leave it open, even if they fail.
+// Successful acquisitions leave the WaitForRefusal channel open, even if they needed a retry.
+// Renewals and releases also leave it open, even if they fail.
 func TestWaitForRefusalIgnoresOtherRequests(t *testing.T) {
 	onLocks(t, func(w *locksWorld) {
 		watcher := locktest.NewWatcher(w.client)

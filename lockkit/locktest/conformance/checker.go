@@ -80,7 +80,7 @@ func (b *checker) wantEqual(what string, got, want item) {
 	}
 }
 
-// item is an item, a key or a set of values.
+// item is a map of DynamoDB attributes, used for items, keys and expression values.
 type item = map[string]types.AttributeValue
 
 func s(v string) types.AttributeValue { return &types.AttributeValueMemberS{Value: v} }

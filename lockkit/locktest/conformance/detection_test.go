@@ -16,7 +16,8 @@ import (
 	"github.com/solotick/solotick/lockkit/locktest"
 )
 
-// endpoint is an aws.HTTPClient that serves a DB with one defect.
+// endpoint is an aws.HTTPClient that serves an in-memory DynamoDB with one deliberate bug, which
+// the conformance checks should detect.
 type endpoint struct {
 	db     *locktest.DB
 	defect func(call) response

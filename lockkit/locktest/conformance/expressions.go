@@ -38,7 +38,8 @@ func arithmetic(ctx context.Context, b *checker) {
 			b.wantStored(ctx, "the item", key, with(key, item{"fence": n(want)}))
 		}
 	}
-	// Package singleton nests if_not_exists to select the first run record that exists.
+	// Package singleton uses nested if_not_exists calls to copy the run attribute to prev, and to
+	// leave prev unchanged if run is missing.
 	nested := expression{
 		update: "SET #prev = if_not_exists(#run, if_not_exists(#prev, :none)), #run = :run", names: map[string]string{"#run": "run", "#prev": "prev"},
 		values: item{":none": s("none"), ":run": s("one")},

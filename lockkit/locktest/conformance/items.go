@@ -88,7 +88,7 @@ func concurrentCreates(ctx context.Context, b *checker) {
 	}
 }
 
-// write sets one attribute and returns the requested item image.
+// write sets one attribute and returns the old or new item, as the image argument specifies.
 func (b *checker) write(ctx context.Context, v string, image types.ReturnValue) item {
 	in := b.input(b.key(""), expression{update: "SET #v = :v", names: map[string]string{"#v": "v"}, values: item{":v": s(v)}})
 	in.ReturnValues = image

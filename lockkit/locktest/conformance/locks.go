@@ -218,7 +218,7 @@ func notALock(ctx context.Context, b *checker) {
 	b.wantEqual("the item that is not a lock", b.get(ctx, item{"pk": foreign["pk"], "sk": foreign["sk"]}), foreign)
 }
 
-// heartbeat holds a lock for longer than its lease.
+// heartbeat checks that automatic renewals keep a lock held for longer than its lease duration.
 func heartbeat(ctx context.Context, b *checker) {
 	l, ok := b.acquire(ctx, b.process(b.client, "pod-1"))
 	if !ok {
@@ -230,7 +230,7 @@ func heartbeat(ctx context.Context, b *checker) {
 	b.release(ctx, l)
 }
 
-// takeover waits for a holder that never renews.
+// takeover checks that a contender takes over from a holder that never renews.
 func takeover(ctx context.Context, b *checker) {
 	token, err := locktest.SimulateHolder(ctx, b.client, b.table, b.id, lease, "crashed")
 	b.ok("SimulateHolder", err)
@@ -239,7 +239,7 @@ func takeover(ctx context.Context, b *checker) {
 	if !ok {
 		return
 	}
-	// Check only the lower bound. The upper bound depends on machine load.
+	// Check only that the takeover was not early. A busy machine can delay it by any amount.
 	if waited := time.Since(start); waited < lease {
 		b.errorf("took over after %s, want at least the lease duration %s", waited, lease)
 	}

@@ -98,7 +98,8 @@ func (c config) unknown(checks []check) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// report fails the test if a check fails or passes unexpectedly.
+// report fails the test if a check failed and is not listed as a known failure, or if it passed
+// and is listed. A known failure is only logged.
 func report(tb testing.TB, found error, known string) {
 	tb.Helper()
 	switch {
@@ -153,7 +154,7 @@ func createTable(ctx context.Context, client *dynamodb.Client, name string) erro
 	}
 	waiter := dynamodb.NewTableExistsWaiter(client, func(o *dynamodb.TableExistsWaiterOptions) { o.MinDelay, o.MaxDelay = pollInterval, 10*pollInterval })
 	if err := waiter.Wait(ctx, &dynamodb.DescribeTableInput{TableName: &name}, tableTimeout); err != nil {
-		return fmt.Errorf("create table %s: wait until it is active: %w", name, err)
+		return fmt.Errorf("wait for new table %s to become active: %w", name, err)
 	}
 	return nil
 }
