@@ -62,7 +62,7 @@ func TestTemplateEvents(t *testing.T) {
 		"event time":          {returns: `event["time"]`, command: invokeAtTwo, stdout: `"2030-01-01T02:00:00Z"`},
 		"second trigger":      {template: withAPI, returns: `{"body": event["path"]}`, command: `invoke Job '{"httpMethod": "GET", "path": "/state"}'`, stdout: `{"body":"/state"}`},
 		"second trigger note": {template: withAPI, command: upOnce, stderr: []string{"note: Job: .*Web"}},
-		"own payload":         {template: input(`'{"shelf": 1}'`), command: `invoke Job '{"shelf": 2}'`, stdout: `{"shelf":2}`, stderr: []string{"unlocked"}},
+		"own payload":         {template: input(`'{"shelf": 1}'`), command: `invoke Job '{"shelf": 2}'`, stdout: `{"shelf":2}`, stderr: []string{"runs without the lock, because"}},
 		"two rules":           {template: samFunction(twoRules), returns: `event["step"]`, stdout: `"purge""remind"`},
 		"one of two rules":    {template: samFunction(twoRules), returns: `event["step"]`, command: "invoke Job/Remind", stdout: `"remind"`},
 		"event for two rules": {template: samFunction(twoRules), returns: `event["step"]`, command: `invoke Job '{"step": "remind"}'`, stdout: `"remind"`, stderr: []string{"completed"}},

@@ -62,8 +62,8 @@ func CallerOf(logStream string) string {
 	return "solotick-" + instance
 }
 
-// fromFunction reports whether a function sent the request, as opposed to the runner or
-// another client.
+// fromFunction reports whether a job's function sent the request, as opposed to the solotick
+// CLI or another client.
 func (c *Call) fromFunction() bool {
 	return c.Caller != Runner && strings.HasPrefix(c.Caller, CallerOf(""))
 }
@@ -157,6 +157,7 @@ func (c *Call) readError(status int, body []byte) {
 	if i := strings.LastIndex(response.Type, "#"); response.Type != "" {
 		c.ErrorCode = response.Type[i+1:]
 	}
-	// A run's transactions start with the lease check or renewal.
+	// The first action in a run's transaction checks or renews the lease, so only the first
+	// cancellation reason can indicate a stale write.
 	c.Stale = (len(c.Writes) > 0 || c.OnLock) && len(response.CancellationReasons) > 0 && response.CancellationReasons[0].Code == "ConditionalCheckFailed"
 }

@@ -17,7 +17,7 @@ import (
 const (
 	// Region is the Region that local functions and clients use.
 	Region = "us-east-1"
-	// Runner is the caller name of the process that runs the functions.
+	// Runner is the [Call.Caller] of requests that the solotick CLI itself sends.
 	Runner = "solotick-runner"
 )
 

@@ -36,7 +36,7 @@ func (l *callLog) of(caller string) []Call {
 	return slices.DeleteFunc(slices.Clone(l.calls), func(c Call) bool { return c.Caller != caller })
 }
 
-// text is an item with one attribute.
+// text returns an item with one string attribute.
 func text(name, value string) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{name: &types.AttributeValueMemberS{Value: value}}
 }

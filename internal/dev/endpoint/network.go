@@ -74,8 +74,9 @@ func (e *Endpoint) Hold(matches func(Call) bool) *Hold {
 	return h
 }
 
-// waitForHold blocks while a request is held, even if its sender disconnects. If the result is
-// not nil, call it after the response.
+// waitForHold blocks a request that matches a [Hold] until the hold is released, even if the
+// sender disconnects. If the returned function is not nil, call it after DynamoDB has
+// responded.
 func (e *Endpoint) waitForHold(c Call) (responded func()) {
 	e.mu.Lock()
 	i := slices.IndexFunc(e.holds, func(h *Hold) bool { return (h.sender == "" || h.sender == c.Caller) && h.matches(c) })

@@ -61,7 +61,7 @@ func Find(ctx context.Context, value, table string, onLost func(error)) (*Upstre
 	return nil, fmt.Errorf("no valid response from DYNAMODB_ENDPOINT %s (%s): %s", value, ReasonOf(err), urlHint)
 }
 
-// NewClient returns the runner's DynamoDB client.
+// NewClient returns a DynamoDB client for the solotick CLI's own requests.
 func NewClient(endpoint string) *dynamodb.Client {
 	return dynamodb.New(dynamodb.Options{
 		Region: Region, BaseEndpoint: aws.String(endpoint), AppID: Runner,

@@ -18,7 +18,8 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// longWork yields once and then increments a counter. The mode selects a bug.
+// longWork is a handler that stops early once, and increments a counter when it is resumed.
+// The mode argument selects a deliberate bug.
 func longWork(ctx context.Context, run *solotick.Run, mode string) error {
 	increment := types.TransactWriteItem{Update: &types.Update{
 		TableName: aws.String("stock"), Key: lockkit.Item{"sku": &types.AttributeValueMemberS{Value: fmt.Sprint("part-", run.Partition)}},

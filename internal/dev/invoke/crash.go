@@ -108,15 +108,17 @@ func (o Options) crashAfter(ctx context.Context, kill int, input []byte) (w tria
 }
 
 // finishTick invokes the function until the tick completes or cannot continue, and returns the
-// last result. Without FinishWithin, it follows a yield at most Retries times, like Lambda.
+// last result. If a job without FinishWithin runs out of time, finishTick retries it at most
+// Retries times, as Lambda would.
 func (o Options) finishTick(ctx context.Context, p *playground.Playground, input []byte, crashes bool) (lambda.Result, error) {
 	spec := o.Functions[0].Spec
 	retries, follow := spec.Retries, playground.Follow{Serial: true} // each trial must write in the same order
 	if crashes {
 		follow.Crashes = 1
-		retries++ // the next run may yield because it waited for the takeover
+		retries++ // waiting for the killed run's lease can use up the next invocation
 	}
-	// A run may skip the tick for as long as the killed holder could still be alive.
+	// Later runs may skip the tick until they can tell that the killed holder is dead, so keep
+	// invoking the function for this long.
 	takeoverLimit := spec.Timeout + 3*spec.Lease
 	for deadline := time.Now().Add(takeoverLimit); ; {
 		result, err := p.Finish(ctx, spec.Name, input, follow)
@@ -135,7 +137,7 @@ func (o Options) finishTick(ctx context.Context, p *playground.Playground, input
 // completed reports whether an invocation left its tick complete. A response without an
 // outcome counts as complete.
 func (o Options) completed(r lambda.Result) bool {
-	if o.Functions[0].Adopted() != nil { // the response is the handler's own
+	if o.Functions[0].Adopted() != nil { // the wrapper returns the handler's response, which has no outcome
 		return r.FunctionError == ""
 	}
 	return r.FunctionError == "" && slices.Contains([]singleton.Outcome{"", singleton.Completed, singleton.Duplicate}, outcomeOf(r))
@@ -144,6 +146,6 @@ func (o Options) completed(r lambda.Result) bool {
 // outcomeOf returns the outcome in a response, or "" if the response has none.
 func outcomeOf(r lambda.Result) singleton.Outcome {
 	var response struct{ Outcome singleton.Outcome }
-	_ = json.Unmarshal(r.Payload, &response) // any payload is valid
+	_ = json.Unmarshal(r.Payload, &response) // a response in another format leaves Outcome empty
 	return response.Outcome
 }

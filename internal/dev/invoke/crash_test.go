@@ -60,7 +60,8 @@ func TestCrashesRejectsUntestableJob(t *testing.T) {
 	}
 }
 
-// Duplicates count, because items may differ only in ignored attributes.
+// difference must compare the numbers of equal items, because distinct items can become equal
+// after the ignored attributes are removed.
 func TestDifference(t *testing.T) {
 	item := func(id, at string) dynamojson.Item {
 		return dynamojson.Item{"id": {S: aws.String(id)}, "at": {S: aws.String(at)}}

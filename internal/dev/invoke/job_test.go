@@ -124,7 +124,8 @@ func TestLocalUsesOwnLockTable(t *testing.T) {
 	}
 }
 
-// Runs alternate between invoke and a playground that saves its tables, as up does.
+// Fencing tokens must keep rising when runs alternate between `solotick invoke` and `solotick
+// up`, although each command has its own lock table.
 func TestTokensRiseAcrossLocalCommands(t *testing.T) {
 	o, _, _ := jobOptions(t, "succeed")
 	o.Tokens = t.TempDir()

@@ -19,7 +19,7 @@ import (
 
 // Options specify the function to run and where its output goes.
 type Options struct {
-	playground.Options           // with one function
+	playground.Options           // Functions must have exactly one entry
 	Event              string    // see Input
 	Log                io.Writer // receives the function's log
 	Response           io.Writer // receives the response or error payload

@@ -20,7 +20,7 @@ const panicNotice = "resulted in a panic"
 // repeat the response: solotick logs each result, and the Lambda runtime logs each error again.
 type logPrinter struct {
 	out     io.Writer
-	pending map[string][]string // by process: lines that may turn out to repeat the response
+	pending map[string][]string // lines held back until they can be compared with the response, by process
 }
 
 func (p *logPrinter) observe(e lambda.Event) {

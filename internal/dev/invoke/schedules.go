@@ -11,9 +11,9 @@ import (
 	"github.com/solotick/solotick/internal/dev/project/schema"
 )
 
-// EachSchedule calls the run callback for each job in o.Functions. These jobs are the schedules
-// of one function. With an explicit event, it makes only one call. It reports whether all calls
-// succeeded.
+// EachSchedule calls the run callback once for each schedule of a function. Each entry of
+// o.Functions is one schedule. If o.Event is set, the callback is called only once.
+// EachSchedule reports whether all calls succeeded.
 func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 	all := o.Functions
 	if o.Event != "" && all[0].Adopted() != nil {
@@ -31,7 +31,7 @@ func EachSchedule(o Options, run func(Options) (bool, error)) (bool, error) {
 		locks := func(f project.Function) bool { return f.Adopted().Config.Classify(event).Guarantee != trigger.Unlocked }
 		i := slices.IndexFunc(all, locks)
 		if i < 0 {
-			i, o.Notes = 0, append(slices.Clip(o.Notes), "This event is not a scheduled event or a declared input, so it runs unlocked.")
+			i, o.Notes = 0, append(slices.Clip(o.Notes), "This event runs without the lock, because it is not a scheduled event and is not listed in SOLOTICK_INPUTS.")
 		}
 		all = all[i : i+1]
 	}

@@ -29,7 +29,7 @@ type DeadLetter struct {
 
 // asyncEvent tracks an event across its attempts. Service.mu guards it.
 type asyncEvent struct {
-	DeadLetter // discard fills in the remaining fields
+	DeadLetter // becomes the dead letter if the event is discarded
 
 	fn        *function
 	expires   time.Time
@@ -167,7 +167,8 @@ func (s *Service) startDue() time.Duration {
 	return wait
 }
 
-// attempt delivers the event if an environment is free.
+// attempt invokes the function with a queued event. It reports false if all environments are
+// busy.
 func (s *Service) attempt(event *asyncEvent) bool {
 	inv := newInvocation(event.RequestID, event.Payload)
 	inv.event = event

@@ -91,8 +91,8 @@ func TestTimeoutSparesConcurrentInvocations(t *testing.T) {
 			t.Errorf("the retry shares a process with its first attempt: %+v", event)
 		}
 	}
-	// When its late response is rejected, aws-lambda-go finishes the other invocations and
-	// exits.
+	// After the Runtime API rejects the timed-out handler's response, aws-lambda-go finishes the
+	// other invocations and exits.
 	eventually(t, "the end of its process", func() bool { return len(r.of(lambda.EventExited)) > 0 })
 }
 

@@ -45,7 +45,8 @@ func (s *Service) checkDebugger(e *environment, process *process) time.Duration 
 	return pollInterval
 }
 
-// beginPause pauses the function's clock. s.mu must be held.
+// beginPause records the start of a debugger pause. Paused time does not count toward the
+// function's timeouts. s.mu must be held.
 func (s *Service) beginPause(e *environment, now time.Time) {
 	if e.paused {
 		return
@@ -70,7 +71,8 @@ func (s *Service) endPause(e *environment) {
 	s.writePauses(e, EventDebuggerResumed)
 }
 
-// writePauses updates the pause file, which a process reads when it resumes.
+// writePauses saves the debugger pauses to Function.PauseFile and emits an event. The function
+// reads that file to exclude the paused time from its lease.
 func (s *Service) writePauses(e *environment, kind EventKind) {
 	reason := ""
 	if err := e.fn.pauses.Write(e.fn.PauseFile); err != nil {

@@ -43,7 +43,7 @@ func attach(t *testing.T, pid int) debugger {
 	return debugger{in}
 }
 
-// debug is the helper's main function.
+// debug is the main function of the helper process that acts as a debugger.
 func debug() {
 	runtime.LockOSThread() // ptrace calls must come from one thread
 	check := func(err error) {

@@ -40,7 +40,7 @@ type environment struct {
 	logStream  string
 	started    time.Time
 	initLimit  time.Duration
-	secondInit bool          // the init runs within the first invocation's timeout
+	secondInit bool          // init is being retried, and counts toward the invocation's timeout
 	gone       chan struct{} // closed when the process has ended
 	changed    chan struct{} // wakes the supervisor: there is a new deadline
 
@@ -173,7 +173,8 @@ func (s *Service) startEnvironment(fn *function, inv *invocation) {
 	s.environments.Go(func() { s.supervise(e) })
 }
 
-// dispatch matches waiting invocations with the process's pending requests.
+// dispatch delivers waiting invocations to the process, one for each of its pending Runtime
+// API "next" requests.
 func (s *Service) dispatch(e *environment) {
 	if e.awaitsDebugger() {
 		return
@@ -190,7 +191,8 @@ func (s *Service) dispatch(e *environment) {
 	}
 }
 
-// deliver sends inv in response to the oldest pending request.
+// deliver sends inv to the process as the response to its oldest pending Runtime API "next"
+// request.
 func (s *Service) deliver(e *environment, inv *invocation) {
 	inv.started = time.Now()
 	left := e.config.Timeout - inv.initTime
@@ -246,7 +248,8 @@ func (s *Service) release(e *environment, inv *invocation) {
 	}
 }
 
-// conclude wakes the caller, or schedules a retry for a failed asynchronous event.
+// conclude passes a finished invocation's result to the waiting Invoke call. For an
+// asynchronous event, it passes the result to finishAttempt, which may schedule a retry.
 func (s *Service) conclude(inv *invocation) {
 	if inv.event != nil {
 		s.finishAttempt(inv.event, inv.result)
@@ -267,8 +270,9 @@ func (s *Service) suspend(e *environment) {
 	}
 }
 
-// resume undoes a manual freeze or a freeze between invocations, depending on the reason
-// argument.
+// resume ends one of the two kinds of freeze. ReasonManual undoes Freeze, and any other reason
+// ends the automatic freeze between invocations. The process continues once neither kind
+// applies.
 func (s *Service) resume(e *environment, reason string) {
 	if reason == ReasonManual {
 		e.frozen = false
@@ -280,7 +284,8 @@ func (s *Service) resume(e *environment, reason string) {
 	}
 }
 
-// kill sends SIGKILL. The supervisor cleans up.
+// kill sends SIGKILL to the environment's process. [Service.supervise] cleans up after the
+// exit.
 func (s *Service) kill(e *environment, reason string) {
 	if e.killed != "" {
 		return

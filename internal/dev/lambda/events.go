@@ -16,7 +16,7 @@ const (
 	EventInvocation       EventKind = "invocation_started"
 	EventEnded            EventKind = "invocation_ended" // Result
 	EventFrozen           EventKind = "frozen"           // Reason: why it was frozen
-	EventThawed           EventKind = "thawed"           // Reason: why it was frozen
+	EventThawed           EventKind = "thawed"           // Reason: the reason for the freeze that ended
 	EventKilled           EventKind = "killed"           // Reason: why it was killed
 	EventLeftRunning      EventKind = "left_running"     // the handler continues after its timeout
 	EventExited           EventKind = "exited"           // Reason: the exit status
@@ -79,7 +79,7 @@ type eventQueue struct {
 
 	mu      sync.Mutex
 	changed sync.Cond
-	queue   []func() // pending observer calls; nil stops run
+	queue   []func() // pending calls of Options.Observer; a nil entry ends delivery
 	seq     int64    // sequence number of the last event
 }
 

@@ -96,7 +96,7 @@ type function struct {
 	environments []*environment
 	lastNumber   int
 	deadLetters  []DeadLetter
-	updated      time.Time // older environments have outdated code or settings
+	updated      time.Time // time of the last Update; environments that started earlier are outdated
 	deleted      bool
 	pauses       clock.Pauses
 }
@@ -207,7 +207,8 @@ func validateEnv(env map[string]string) error {
 	return nil
 }
 
-// environ returns a process's environment variables. Nothing is inherited from the runner.
+// environ returns the environment variables of a function's process. The process inherits no
+// variables from its parent.
 func (f Function) environ(id, region, logStream, runtimeAPI string) ([]string, error) {
 	custom := f.Env
 	if f.EnvFor != nil {

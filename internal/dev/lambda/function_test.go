@@ -24,7 +24,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// role names the variable that makes the test binary act as a function or a runner.
+// role names the environment variable that makes the test binary act as a Lambda function, or
+// as the process that hosts the emulator.
 const role = "TEST_ROLE"
 
 func TestMain(m *testing.M) {
@@ -163,7 +164,7 @@ func request(method, address, path, body string) *http.Response {
 	return response
 }
 
-// post returns the status, or 0 if there is no response.
+// post sends a Runtime API request and returns the HTTP status, or 0 if there is no response.
 func post(address, path, body string) int {
 	if response := request(http.MethodPost, address, path, body); response != nil {
 		return response.StatusCode

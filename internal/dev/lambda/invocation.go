@@ -51,7 +51,7 @@ type invocation struct {
 
 	started     time.Time     // zero until the process receives it
 	deadline    time.Time     // deadline reported to the function
-	ends        time.Time     // timeout on the function.now clock; zero for none
+	ends        time.Time     // when the invocation times out, excluding debugger pauses; zero if never
 	log         []byte        // tail of the output
 	retriesInit bool          // the first init timed out
 	initTime    time.Duration // duration of the second init, which counts toward the timeout

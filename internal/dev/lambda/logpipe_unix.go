@@ -105,8 +105,8 @@ func (p *logPipe) unread() int64 {
 	return int64(count)
 }
 
-// closeWriter closes the runner's write end, so that the reader gets EOF when the process
-// exits.
+// closeWriter closes the parent's copy of the pipe's write end, so that the reader gets EOF
+// when the function's process exits.
 func (p *logPipe) closeWriter() { _ = p.writer.Close() }
 
 // end sets a deadline for reading the remaining output. A descendant outside the process group

@@ -13,8 +13,8 @@ import (
 // unreadRequest is the FIONREAD ioctl.
 const unreadRequest = syscall.TIOCINQ
 
-// processAttributes makes the kernel kill the process when the thread that started it exits. A
-// function therefore cannot outlive a killed runner.
+// processAttributes makes the kernel kill a function's process when the thread that started it
+// exits. Functions therefore stop even if solotick itself is killed.
 func processAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

@@ -15,7 +15,7 @@ type process struct {
 	handle *os.Process
 
 	mu     sync.Mutex
-	reaped bool // the PID may have been reused
+	reaped bool // the process has exited, so its PID may now belong to another process
 }
 
 func supported() error { return nil }

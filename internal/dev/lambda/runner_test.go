@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/internal/dev/lambda"
 )
 
-// orphans holds the PIDs of the killed runner's functions.
+// orphans holds the PIDs of function processes whose parent the test kills.
 type orphans struct{ Running, Frozen, Idle int }
 
 // runRunner starts three environments, prints their PIDs and waits to be killed.

@@ -64,7 +64,8 @@ func (a *runtimeAPI) close() {
 	a.calls.Wait()
 }
 
-// ServeHTTP serves a call unless the environment is gone.
+// ServeHTTP handles a Runtime API request. It rejects requests after the environment has shut
+// down.
 func (a *runtimeAPI) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.service.mu.Lock()
 	select {
@@ -108,7 +109,7 @@ func (a *runtimeAPI) next(w http.ResponseWriter, r *http.Request) {
 		header.Set("Lambda-Runtime-Deadline-Ms", strconv.FormatInt(inv.deadline.UnixMilli(), 10))
 		header.Set("Lambda-Runtime-Invoked-Function-Arn", a.e.fn.arn)
 		header.Set("Lambda-Runtime-Trace-Id", inv.traceID)
-		_, _ = w.Write(inv.payload) // an exit or timeout is detected separately
+		_, _ = w.Write(inv.payload) // a failed write shows up later as a process exit or a timeout
 	case <-r.Context().Done():
 		a.service.withdraw(a.e, request)
 	case <-a.e.gone:
@@ -198,8 +199,9 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rej
 			inv.initTime = e.initLimit - e.initEnds.Sub(e.fn.now())
 		}
 	}
-	// A new request means that a handler has returned. Release the finished invocations that no
-	// handler can still be running.
+	// Each handler either runs an invocation or waits for the next one. If invocations and
+	// waiting requests together exceed the concurrency limit, the handlers of that many finished
+	// invocations must have returned. Release those invocations.
 	for _, inv := range returned[:max(0, len(running)+len(returned)+len(e.requests)-limit)] {
 		s.release(e, inv)
 	}
@@ -214,7 +216,8 @@ func (s *Service) requestNext(e *environment) (chan *invocation, *runtimeapi.Rej
 	return request, nil
 }
 
-// withdraw removes a request whose client disconnected.
+// withdraw removes a pending request for the next invocation after the process has closed the
+// connection.
 func (s *Service) withdraw(e *environment, request chan *invocation) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -251,7 +254,7 @@ func (s *Service) acceptResult(e *environment, id string, result Result, tooLarg
 		err = runtimeapi.NewRejection(http.StatusRequestEntityTooLarge, "RequestEntityTooLarge", message)
 	}
 	s.finish(e, inv, result)
-	if e.config.MaxConcurrency > 1 { // otherwise the caller waits until the environment is idle
+	if e.config.MaxConcurrency > 1 { // with one handler, the release waits until the process requests its next invocation
 		s.release(e, inv)
 	}
 	return err

@@ -65,7 +65,7 @@ type Service struct {
 	closing      chan struct{}
 	closeOnce    sync.Once
 	queueWake    chan struct{}
-	environments sync.WaitGroup // supervisors
+	environments sync.WaitGroup // one supervise goroutine per environment
 	background   sync.WaitGroup // the forker and runQueue
 
 	observing sync.WaitGroup
@@ -243,8 +243,9 @@ func checkPayload(payload []byte, limit int) ([]byte, error) {
 	return slices.Clone(payload), nil
 }
 
-// Idle waits until no invocation is running, queued or awaiting a retry, and the observer has
-// caught up. It fails with the cause of ctx or with ErrClosed.
+// Idle waits until no invocation is running, queued or awaiting a retry, and Options.Observer
+// has received all events. It returns the cause of ctx if ctx is canceled, or ErrClosed after
+// Close.
 func (s *Service) Idle(ctx context.Context) error {
 	s.mu.Lock()
 	idle := s.idle
@@ -320,7 +321,7 @@ func (s *Service) Close() error {
 // process has exited.
 type forker chan func()
 
-// run serves on a locked thread until the forker is closed.
+// run calls each function that is sent to f, always on the same OS thread, until f is closed.
 func (f forker) run() {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

@@ -75,7 +75,8 @@ func (s *Service) supervise(e *environment) {
 	s.handleExit(e, status)
 }
 
-// setProcess records the started process and applies any pending kill.
+// setProcess records an environment's new process. If the environment was killed while the
+// process was starting, setProcess kills the process.
 func (s *Service) setProcess(e *environment, process *process) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -39,7 +39,8 @@ func TestUpdateStartsNewProcess(t *testing.T) {
 	}
 }
 
-// A running invocation finishes without retries, and the function's name can be reused.
+// After Delete, a running invocation finishes but is not retried, and the function's name can
+// be reused.
 func TestDelete(t *testing.T) {
 	r := newRig(t, lambda.Options{})
 	r.create(func(f *lambda.Function) { f.Retries, f.MaxEnvironments = 2, 2 })

@@ -48,7 +48,7 @@ func Read(raw string) (Line, bool) {
 	l.Details, l.Blocks = all.rest()
 	if l.Message == ended {
 		l.Result = &Result{}
-		_ = json.Unmarshal([]byte(raw), l.Result) // best effort: a handler could log the same message
+		_ = json.Unmarshal([]byte(raw), l.Result) // may fail if a handler logs "run ended" with other fields
 	}
 	return l, true
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// commandTarget returns the function name that the manifest lists for the job.
+// commandTarget returns the function name, including any alias, that commands such as
+// `solotick run` invoke for this job.
 func (j *deployedJob) commandTarget() string {
 	a := j.Adopted()
 	if a == nil {
@@ -33,8 +34,10 @@ func (f functions) DeadLetters(function string) []lambda.DeadLetter {
 	return f.Lambda.DeadLetters(function)
 }
 
-// receiver maps the name of a function with several schedules to the local function of the
-// schedule that sends the payload, or else of its first schedule. Other names are unchanged.
+// receiver returns the name of the emulated function that should receive a payload. A template
+// function with several schedules is emulated as one function per schedule. receiver selects
+// the schedule whose input matches the payload, and defaults to the first schedule. It returns
+// any other function name unchanged.
 func (f functions) receiver(function string, payload []byte) string {
 	var first string
 	for _, j := range f.jobs().current {

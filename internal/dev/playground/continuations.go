@@ -21,8 +21,8 @@ func (p *Playground) StartObserver() {
 	p.start(func(ctx context.Context) {
 		for wait.For(ctx, p.options.ObserverPeriod) {
 			for _, j := range p.jobs().current {
-				// The observer would mistake a debugger pause for a crash. It would also interfere
-				// with the takeover that the guided tour demonstrates.
+				// Skip a job that is paused in a debugger, because the pause looks like a crash.
+				// Also skip a job during the web UI's guided tour, which triggers its own takeover.
 				if name := j.Spec.Name; !p.Lambda.PausedInDebugger(j.function) && !p.Board.IsOnTour(name) {
 					_, err := p.Reconcile(ctx, name)
 					p.reportObserver(ctx, name, err)
@@ -32,15 +32,17 @@ func (p *Playground) StartObserver() {
 	})
 }
 
-// Reconcile performs the observer's periodic check of a job once. It returns the Lambda request
-// IDs of the continuations that it started.
+// Reconcile checks a job for an unfinished tick and invokes the job to continue it, as the
+// observer function does periodically on AWS. It returns the request IDs of those invocations.
 func (p *Playground) Reconcile(ctx context.Context, job string) ([]string, error) {
 	invoker := &asyncInvoker{p: p}
 	err := reconcile.New(p.lockTable, invoker, p.options.ObserverPeriod).Check(ctx, reconcile.JobOf(p.job(job).Spec), time.Time{})
 	return invoker.requests, err
 }
 
-// wakeObserver handles an event in the background, so that its publisher does not wait.
+// wakeObserver passes a job's event to the local observer, which continues unfinished ticks.
+// The observer runs in the background, so that the function that published the event does not
+// wait.
 func (p *Playground) wakeObserver(d events.Detail) {
 	j := p.job(d.About().Job)
 	if j == nil || j.removed || !p.observing.Load() {

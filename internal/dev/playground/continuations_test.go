@@ -123,7 +123,8 @@ func openWithKills(t *testing.T, o Options, rows ...string) (*Playground, contex
 	return p, ctx
 }
 
-// finishWithKills runs one tick under the observer and checks its data.
+// finishWithKills runs one tick to completion while killing the processes that write the given
+// rows. It then checks the job's data.
 func finishWithKills(t *testing.T, o Options, rows ...string) (*Playground, []board.Run) {
 	t.Helper()
 	p, ctx := openWithKills(t, o, rows...)
@@ -207,8 +208,9 @@ func TestFirstCheckAfterLeaseInvokesKilledPartitions(t *testing.T) {
 	}
 }
 
-// The second range reuses the partition locks for earlier dates. Each row's write condition
-// verifies that tokens keep increasing, including for the real tick at the end.
+// The test simulates two date ranges. The second range is earlier than the first and reuses
+// its partition locks. Each row's write condition verifies that tokens keep increasing,
+// including for the real tick at the end.
 func TestDatesFollowContinuations(t *testing.T) {
 	t.Parallel()
 	for _, partitions := range []int{0, 3} {

@@ -33,7 +33,8 @@ type dateRunner struct {
 	active   atomic.Pointer[dateSimulation] // nil while idle
 }
 
-// dateSimulation is a date simulation in progress.
+// dateSimulation controls a simulation in progress, which runs a job once for each tick in a
+// date range.
 type dateSimulation struct {
 	stop  context.CancelCauseFunc // stops after the current run
 	ended chan struct{}
@@ -70,8 +71,8 @@ type dateLocks struct {
 	client   *dynamodb.Client
 	table    *lockkit.LockTable // locks of simulated runs
 	controls *control.Controls  // operates on table
-	// schedules is the regular lock table. A job's regular lock is held during each simulated
-	// run.
+	// schedules is the lock table of real ticks. A job's lock in this table is also held during
+	// each simulated run, so that real and simulated runs cannot overlap.
 	schedules *lockkit.LockTable
 
 	runners sync.Map // DynamoDB caller name to *dateRunner
@@ -130,7 +131,7 @@ func (l *dateLocks) prepareLock(ctx context.Context, spec job.Spec, done time.Ti
 	}
 	item := maps.Clone(key)
 	item[lockkit.AttrType], item[lockkit.AttrFence] = attribute.String("LOCK"), attribute.Number(token)
-	if !done.IsZero() { // otherwise the job starts as if it were new
+	if !done.IsZero() { // a lock without a completed tick makes this the job's first run
 		item[lockkit.AttrTick] = attribute.Number(done.UnixMilli())
 	}
 	_, err = l.client.PutItem(ctx, &dynamodb.PutItemInput{TableName: in.TableName, Item: item})
@@ -181,7 +182,9 @@ func (p *Playground) adoptSimulatedToken(ctx context.Context, name string) error
 	return p.raiseToken(ctx, name, s.Token)
 }
 
-// resolveHolder replaces datesHolder in a lock state with the holder of the simulation lock.
+// resolveHolder shows which process is running a simulated date. During such a run, the job's
+// regular lock has the placeholder holder datesHolder. resolveHolder replaces the placeholder
+// with the holder from the simulation's lock table.
 func (l *dateLocks) resolveHolder(ctx context.Context, state control.State) (control.State, error) {
 	if state.Holder != datesHolder {
 		return state, nil

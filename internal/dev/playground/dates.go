@@ -197,7 +197,7 @@ func (p *Playground) simulateTick(ctx, stoppable context.Context, job string, be
 		case run.Outcome != string(singleton.OutOfTime) || p.job(job).Spec.FinishWithin > 0:
 			return fmt.Errorf("%w (%s): %s", ErrIncomplete, run.Badge.Text, run.Why)
 		case retries == p.job(job).Spec.Retries:
-			return fmt.Errorf("its run did not complete (%s) and has no retries left: Retries is %d. A long job needs FinishWithin", run.Badge.Text, retries)
+			return fmt.Errorf("its run did not complete (%s) and has no retries left (Retries is %d). If the job needs more invocations, set FinishWithin", run.Badge.Text, retries)
 		}
 	}
 }
@@ -214,7 +214,7 @@ func (p *Playground) simulateOnce(ctx, stoppable context.Context, job string, be
 	if state.Rests {
 		return run, errors.New("the job is paused: resume it first")
 	}
-	if len(state.Partitions) > 0 { // partitions do not hold the job's lock
+	if len(state.Partitions) > 0 { // each partition has its own lock, so acquiring the job's lock would not exclude them
 		return run, errors.New("the partitions of another tick are unfinished: wait for that tick, or skip it")
 	}
 	lease, err := p.dates.schedules.Acquire(stoppable, job, spec.Lease, lockkit.KeepTrying(), lockkit.WithoutTTL())

@@ -264,7 +264,8 @@ func TestDatesStopsWhenJobIsRemoved(t *testing.T) {
 	}
 }
 
-// With a profile, a simulation could send a year of real emails within a minute.
+// Dates cannot be simulated with --profile, because a job with access to a real AWS account
+// could send a year of emails within a minute.
 func TestDatesRejectsProfile(t *testing.T) {
 	o := monthly(t, "never")
 	account := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("the account got %s", r.URL) }))

@@ -91,7 +91,7 @@ func (p *Playground) observeEnd(run board.Run, failed bool) {
 		m.Event = "failed"
 		m.Text = fmt.Sprintf("failed%s: %s (more: %s/#run/%s/%s)", p.atTick(run), summarizeFailure(run.Job, message), p.URL, url.PathEscape(run.Job), run.Name)
 	case run.Outcome == board.Returned && p.job(run.Job).Adopted() != nil:
-		return // an unlocked event says nothing about the schedule's runs
+		return // this event bypassed the lock, so its success does not show that scheduled runs recovered
 	case run.Done() && p.failures.end(run.Job):
 		m.Event, m.Text = "recovered", "is succeeding again"
 	default:

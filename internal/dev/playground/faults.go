@@ -22,14 +22,16 @@ const (
 	disconnected = "cut off" // delays all requests
 )
 
-// take removes and returns the fault's hold, or nil.
+// take removes and returns the [endpoint.Hold] that delays requests for f, or nil if there is
+// none.
 func (h *heldRequests) take(f fault) *endpoint.Hold {
 	found, _ := h.LoadAndDelete(f)
 	hold, _ := found.(*endpoint.Hold)
 	return hold
 }
 
-// add stores a hold and releases any previous hold for f.
+// add records the [endpoint.Hold] that delays requests for f. It releases any previous Hold
+// for f.
 func (h *heldRequests) add(f fault, hold *endpoint.Hold) {
 	h.release(f)
 	h.Store(f, hold)
@@ -57,8 +59,8 @@ func (p *Playground) freeze(ctx context.Context, id string) error {
 	return p.freezeWith(id, write, sent)
 }
 
-// freezeWith suspends a process. The sent argument is true if the hold has already intercepted a
-// request.
+// freezeWith freezes a process, and keeps its write delayed until the process is thawed. The
+// sent argument is true if the process has already sent that write.
 func (p *Playground) freezeWith(id string, write *endpoint.Hold, sent bool) error {
 	if err := p.Lambda.Freeze(id); err != nil {
 		write.Release()

@@ -64,9 +64,9 @@ func (p *Playground) lockTableOf(j *deployedJob) (*lockkit.LockTable, error) {
 		lockkit.WithTTL(cmp.Or(j.Env["SOLOTICK_LOCK_TTL_ATTRIBUTE"], ttlAttribute), 0))
 }
 
-// chain acts as the observer for a single delivery. It invokes the function synchronously and
-// treats each response as a "run ended" event. Unlike an asynchronous observer, it can
-// therefore detect that the last continuation has finished.
+// chain runs all the invocations that one tick needs. On AWS, the observer function starts
+// each follow-up invocation asynchronously when it receives a "run ended" event. chain invokes
+// the job synchronously instead, so it can tell when the last invocation has finished.
 type chain struct {
 	Follow
 	p        *Playground
@@ -79,7 +79,7 @@ type chain struct {
 
 	result            Invocation
 	failed, completed bool
-	recovering        bool // a run crashed, so only a periodic check can resume its work
+	recovering        bool // a run crashed without reporting its end, so the lock must be polled
 }
 
 // Invoke implements [reconcile.Invoker].
@@ -104,8 +104,9 @@ func (c *chain) takeDue() []events.Tick {
 	return ticks
 }
 
-// run delivers the input and follows the continuations. After an error, or after the stoppable
-// context is canceled, it only waits for the runs in progress.
+// run invokes the function with input, and then starts the follow-up invocations that the tick
+// needs. After an error, or after the stoppable context is canceled, it starts no more
+// invocations and waits for those in progress.
 func (c *chain) run(ctx, stoppable context.Context, input []byte) (Invocation, error) {
 	type response struct {
 		Invocation
@@ -174,7 +175,8 @@ func (c *chain) record(result Invocation) events.RunEnded {
 	}
 }
 
-// awaitRecovery waits briefly and then performs the observer's periodic check.
+// awaitRecovery waits briefly and then checks the lock for a crashed run to resume, as the
+// observer function does periodically on AWS.
 func (c *chain) awaitRecovery(ctx context.Context, observer *reconcile.Reconciler) error {
 	s, err := control.New(c.locks).Look(ctx, c.job.Spec.Name)
 	c.recovering = show.Continues(s, time.Now())

@@ -79,7 +79,7 @@ func (js *jobs) withFunctions(functions []project.Function) *jobs {
 		next.byName[f.Spec.Name] = j
 		next.current = append(next.current, j)
 	}
-	for _, j := range next.current { // a second pass, so that regular functions get their names first
+	for _, j := range next.current { // name the simulation functions last, so that they cannot take a job's name
 		if j.dates == nil {
 			j.dates = &dateRunner{function: next.addFunction(j.Spec.Name, forDates(j.function[:min(len(j.function), 58)]))}
 		}
@@ -109,7 +109,8 @@ func functionName(job string) string {
 	return name[:min(len(name), 64)]
 }
 
-// deploy passes a job's two functions to the apply callback, which creates or updates them.
+// deploy creates or updates a job's two Lambda functions by passing each to the apply
+// callback. One function handles real ticks, and the other handles simulated dates.
 func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) error {
 	own := p.lambdaFunction(j)
 	dates, err := p.dateFunction(own, j)
@@ -128,13 +129,14 @@ func (p *Playground) deploy(j *deployedJob, apply func(lambda.Function) error) e
 // lambdaFunction is the function that a job's schedule invokes.
 func (p *Playground) lambdaFunction(j *deployedJob) lambda.Function {
 	env := p.functionEnvironment()
-	delete(env, "AWS_REGION") // Lambda sets both
+	delete(env, "AWS_REGION") // the Lambda emulator sets both Region variables itself
 	delete(env, "AWS_DEFAULT_REGION")
 	maps.Copy(env, j.Env)
 	f := lambda.Function{
 		Name: j.function, Bootstrap: j.Bootstrap, Env: env, MemoryMB: j.Spec.MemoryMB, Timeout: j.Spec.Timeout,
 		MaxEnvironments: 4 + j.Spec.Partitions, Retries: j.Spec.Retries, RetryDelays: p.options.RetryDelays, MaxEventAge: j.Spec.MaxAge, AwaitDebugger: p.options.AwaitDebugger,
-		// Every AWS SDK sends this value, which lets the endpoint attribute requests to a process.
+		// AWS SDKs add AWS_SDK_UA_APP_ID to the User-Agent header, which tells the DynamoDB proxy
+		// which process sent a request.
 		EnvFor: func(id string) map[string]string {
 			return map[string]string{"AWS_SDK_UA_APP_ID": endpoint.CallerOf(p.logStream(id))}
 		},

@@ -122,7 +122,8 @@ func (p *Playground) showLock(ctx context.Context, job string) {
 	}
 }
 
-// showPartitionLock reads only the partition's item. watchLocks updates the progress of the tick.
+// showPartitionLock reads one partition's lock item and shows it in the web UI. The progress
+// of the whole tick is updated separately, by watchLocks.
 func (p *Playground) showPartitionLock(ctx context.Context, lock string, partition int) {
 	if state, err := p.controls.Look(ctx, lock); err == nil { // an error is harmless: the run also logs its token
 		p.Board.SetPartitionLock(partition, state)

@@ -122,7 +122,7 @@ type Playground struct {
 	logs       *runlog.Files // nil if file logging is off
 	logsFailed bool
 	debugDir   string                        // temporary directory for debugger pause files, if any
-	schedules  map[string]context.CancelFunc // active schedules by job; owned by Run, then by followChanges
+	schedules  map[string]context.CancelFunc // stops each job's schedule; used by one goroutine at a time
 }
 
 // Open starts everything except the schedules. The returned context derives from ctx and is
@@ -232,7 +232,7 @@ func (p *Playground) Close(ctx context.Context) error {
 	}
 	var err error
 	if p.Lambda != nil {
-		err = p.Lambda.Close() // no observer calls follow
+		err = p.Lambda.Close() // waits for the last log event, so the log files can be closed next
 	}
 	if p.logs != nil {
 		err = errors.Join(err, p.logs.Close())

@@ -146,7 +146,8 @@ func TestWithCommandLifecycle(t *testing.T) {
 	}
 }
 
-// The command gets the jobs' environment, and Run returns its exit code.
+// Options.Command runs with the jobs' environment variables, and Run returns the command's
+// exit code.
 func TestCommandExitStopsPlayground(t *testing.T) {
 	o := stockOptions(t)
 	o.Off = []string{"all"}

@@ -48,8 +48,8 @@ func TestRepeatForcesCompletedTick(t *testing.T) {
 	}
 }
 
-// A repeated run covers its original interval. A duplicate run has no interval, so its repeat
-// starts at the previous due time.
+// "Run again" must use the same Since and Tick as the original run. A run that was skipped as
+// a duplicate has no Since, so repeating it uses the schedule's previous due time.
 func TestRepeatUsesOriginalInterval(t *testing.T) {
 	o := stockOptions(t)
 	o.Functions[0].Spec.Schedule, o.Off = "rate(5 minutes)", []string{"all"}
@@ -125,7 +125,7 @@ func TestRepeatSimulatedDate(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for { // the simulation ends shortly after its last run
+	for { // retry while the previous date simulation is still shutting down
 		if err = p.do(ctx, page.Action{Do: "again", Run: first.ID}); err == nil || !strings.Contains(err.Error(), errBusy(invoices.Name).Error()) {
 			break
 		}

@@ -54,7 +54,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	var changes sync.WaitGroup
 	defer func() {
 		p.fail(nil)
-		changes.Wait() // a change may create a table that Close must delete
+		changes.Wait() // a reload in progress may create a table that Close must delete
 		err = errors.Join(err, p.Close(context.WithoutCancel(ctx)))
 	}()
 	p.start(p.expireItems)
@@ -117,7 +117,7 @@ func (o Options) debugHint() string {
 	return "Debug a job with `dlv attach PID`, or attach your editor. The web UI shows each PID. " + time
 }
 
-// Message is a line of output about the playground.
+// Message is a status message that `solotick up` prints.
 type Message struct {
 	At    time.Time `json:"at" doc:"time of the event"`
 	Event string    `json:"event" doc:"ready, schedule (when a job will run), changed (a job was updated), broken (a rebuild failed), failed (a run failed with a new error), yielded (a run ended early and needs FinishWithin to continue), recovered (a failing job succeeded), note, or stopping"`
@@ -228,12 +228,12 @@ func (p *Playground) commandEnvironment() []string {
 	return append(env, "SOLOTICK_STACK="+stack)
 }
 
-// withStartTimeout is how long the With command has to start listening, including any compile
-// time.
+// withStartTimeout is how long the --with command has to start listening, including any
+// compile time.
 const withStartTimeout = 20 * time.Second
 
-// startWith starts the With command, which runs until ctx is canceled. It waits until every
-// local address in the jobs' variables accepts connections.
+// startWith starts the --with command, which runs until ctx is canceled. It waits until every
+// local address in the jobs' environment variables accepts connections.
 func (p *Playground) startWith(ctx context.Context, running *sync.WaitGroup) {
 	if p.options.With == "" {
 		return
@@ -271,7 +271,7 @@ func (p *Playground) runWith(ctx context.Context) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	defer group.Guard(cmd.Process.Pid)() // guard until the whole group has exited
+	defer group.Guard(cmd.Process.Pid)() // stops the command's process group if solotick is killed
 	defer end()
 	return cmd.Wait()
 }

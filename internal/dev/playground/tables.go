@@ -158,7 +158,7 @@ func (p *Playground) loadTables(db *locktest.DB) (err error) {
 		return err
 	}
 	if used, is := errors.AsType[*state.InUseError](err); is {
-		p.warn(fmt.Sprintf("Using temporary tables: %v.", used))
+		p.warn(fmt.Sprintf("Using temporary tables, because %v.", used))
 		return nil
 	}
 	if err != nil { // for example, a read-only home directory
@@ -184,13 +184,14 @@ func (p *Playground) addTables(ctx context.Context, tables []dynamodb.CreateTabl
 	return p.saved.Define(m.defined)
 }
 
-// releaseDeadLocks releases locks held by the previous playground's dead processes, so that
-// new runs need not wait for lease expiry. Other holders may be alive and keep their locks.
+// releaseDeadLocks releases locks that are still held by dead processes of the previous
+// `solotick up`, so that new runs need not wait for the leases to expire. Other holders may be
+// alive and keep their locks.
 func (p *Playground) releaseDeadLocks(ctx context.Context) error {
 	if p.saved == nil || !p.saved.Loaded {
 		return nil
 	}
-	const why = "its holder exited with the previous playground"
+	const why = "its holder exited when the previous solotick up stopped"
 	until := time.Now().Add(time.Second) // recently killed processes need time to exit
 	for _, j := range p.jobs().current {
 		lock, err := p.controls.Look(ctx, j.Spec.Name)
@@ -202,8 +203,8 @@ func (p *Playground) releaseDeadLocks(ctx context.Context) error {
 			locks = append(locks, partition.State)
 		}
 		for _, lock := range locks {
-			// A lock labeled datesHolder belonged to the previous playground itself. That playground
-			// has exited, because this playground was able to lock the state directory.
+			// A lock labeled datesHolder was held by the previous `solotick up` process itself. That
+			// process must have exited, because this process was able to lock the state directory.
 			if !lock.Held() || lock.Holder != datesHolder && !p.saved.IsDead(lock.Holder, until) {
 				continue
 			}

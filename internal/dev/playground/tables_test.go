@@ -45,7 +45,8 @@ func items(skus ...string) (all []json.RawMessage) {
 	return all
 }
 
-// Saved tables follow the current definitions and keep their items where possible.
+// After a restart, saved tables are migrated to the current definitions and keep their items
+// where possible.
 func TestSavedTablesMigrate(t *testing.T) {
 	dir := t.TempDir()
 	// restart opens a playground, checks the stock table and the startup notes, and writes an item.

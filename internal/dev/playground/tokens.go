@@ -21,7 +21,8 @@ import (
 // started earlier. A fenced resource outside DynamoDB would then reject every write from
 // `solotick up`. To prevent this, the commands of a project share their highest tokens.
 
-// recordToken publishes the current token of a job's lock to the project's other commands.
+// recordToken saves a job's current fencing token to a file, so that other solotick commands
+// in the same project continue from that token.
 func (p *Playground) recordToken(job string, token int64) {
 	if p.options.Tokens == "" {
 		return
@@ -32,8 +33,9 @@ func (p *Playground) recordToken(job string, token int64) {
 	_ = state.Tokens(p.options.Tokens).Record(job, token) // best effort: the cache directory may be read-only
 }
 
-// adoptTokens raises each lock's token to the highest token that any command has recorded. It
-// does nothing unless r could be a request to acquire a lock.
+// adoptTokens raises each lock's fencing token to the highest token that any solotick command
+// in this project has used for that job. It acts only if r is an UpdateItem request, because
+// that operation acquires locks.
 func (p *Playground) adoptTokens(r *http.Request) {
 	if p.options.Tokens == "" || !strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".UpdateItem") {
 		return

@@ -17,19 +17,20 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Adopted is one schedule of a function that keeps its own triggers. Each schedule is a
-// separate local job, because it has its own lock.
+// Adopted is one schedule of an existing function that runs under solotick's wrapper and still
+// receives its original events. Each schedule has its own lock, so it is a separate local job.
 type Adopted struct {
 	Function string
 	Trigger  schema.Trigger
 	Env      map[string]string // the wrapper's variables
 	Config   trigger.Config    // parsed from Env
 
-	flags   []string // for suggested commands
+	flags   []string // flags to include when a message suggests a solotick command
 	missing []string // notes about the values that the function lacks
 }
 
-// Adopted returns the function's own trigger, or nil if it receives solotick's tick events.
+// Adopted returns the existing schedule whose original events the function receives. It
+// returns nil if the function receives solotick's tick events.
 func (f Function) Adopted() *Adopted {
 	if f.Runtime == nil {
 		return nil
@@ -37,7 +38,8 @@ func (f Function) Adopted() *Adopted {
 	return f.Runtime.Adopted
 }
 
-// Name returns the name that all jobs of the function share.
+// Name returns the function's name. A function with several schedules is loaded as several
+// jobs, which all return the same name.
 func (f Function) Name() string {
 	if a := f.Adopted(); a != nil {
 		return a.Function
@@ -73,13 +75,14 @@ func (a *Adopted) input(encoded []byte) ([]byte, error) {
 	return event, nil
 }
 
-// applyTriggers returns the jobs of a function: one for each trigger that it keeps.
+// applyTriggers expands a command into local jobs. A function that receives its original
+// events becomes one job per schedule. Any other function remains a single job.
 func (in *input) applyTriggers(c command, o Options) (all []command) {
 	name := c.spec.Name
 	j := in.schema.Jobs[name]
 	a := j.Adoption
 	if keeps := c.fromFlag && o.KeepEvent || !c.fromFlag && a != nil; !keeps {
-		if c.spec.Timeout != 0 { // a shorter timeout applies after validation
+		if c.spec.Timeout != 0 { // only raise the timeout here; a lower --timeout is applied after validation
 			c.spec.Timeout = max(c.spec.Timeout, o.Timeout)
 		}
 		if a != nil {
@@ -113,7 +116,8 @@ func (in *input) applyTriggers(c command, o Options) (all []command) {
 	return all
 }
 
-// adopt configures the wrapper and derives the job's settings with the wrapper's own rules.
+// adopt sets the wrapper's environment variables, and derives the job's settings from them in
+// the same way as the deployed wrapper.
 func (c *command) adopt(function *schema.Adoption, inputs string, o Options) (err error) {
 	a, settings := c.adopted, c.spec
 	if text := function.Variables[describe.Spec]; text != "" {
@@ -160,7 +164,8 @@ func (c *command) adopt(function *schema.Adoption, inputs string, o Options) (er
 	return nil
 }
 
-// guarantee is like [trigger.Config.Predict], but treats an unknown input as unlocked.
+// guarantee predicts how the wrapper will lock the trigger's events; see
+// [trigger.Config.Predict]. It returns Unlocked if the trigger's input could not be resolved.
 func guarantee(config trigger.Config, t schema.Trigger) (g trigger.Guarantee, stuck bool) {
 	if t.InputErr != nil {
 		return trigger.Unlocked, false
@@ -184,8 +189,9 @@ func sharesLock(a *Adopted, all []schema.Trigger) string {
 	return ""
 }
 
-// declaration returns the SOLOTICK_INPUTS value that locks the triggers' constant inputs. It
-// returns "" if no input needs to be declared.
+// declaration returns the value that SOLOTICK_INPUTS needs so that the wrapper recognizes the
+// triggers' constant inputs and runs them under the lock. It returns "" if the variable is not
+// needed.
 func declaration(triggers ...schema.Trigger) string {
 	var sources []trigger.Source
 	for _, t := range triggers {
@@ -196,9 +202,9 @@ func declaration(triggers ...schema.Trigger) string {
 	return trigger.Config{}.SuggestInputs(sources...)
 }
 
-// guaranteeNotes explains a guarantee that is weaker than once per tick, and how to improve it.
-// If the preview argument is true, the local run adds the input to SOLOTICK_INPUTS although the
-// template does not.
+// guaranteeNotes returns warnings and remedies for a schedule that the wrapper cannot limit to
+// one run per tick. The preview argument is true if the schedule's input is listed in
+// SOLOTICK_INPUTS only locally, and not in the template.
 func guaranteeNotes(name string, a *Adopted, all []schema.Trigger, preview bool) []string {
 	g, stuck := guarantee(a.Config, a.Trigger)
 	if g == trigger.OncePerTick || a.Trigger.InputErr != nil {
@@ -235,8 +241,9 @@ func tickChange(t schema.Trigger) string {
 
 func yamlString(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
-// mergeTrigger applies a template's schedule to a --command job, whose event is a tick with
-// the input's fields added.
+// mergeTrigger copies the template's schedule to a job that uses --command without
+// --keep-event. Such a job receives solotick's tick event, merged with the fields of the
+// schedule's input.
 func (c *command) mergeTrigger(triggers []schema.Trigger) {
 	if c.spec.Lease == 0 && c.spec.Validate() != nil { // the default lease may not fit the timeout
 		if derived, err := (trigger.Config{}).Spec(c.spec.Name, c.spec.Timeout); err == nil {

@@ -177,7 +177,7 @@ func (l *loader) build(ctx context.Context, packages []goPackage) (built, broken
 		dir := filepath.Join(l.dir, strconv.Itoa(i+1))
 		roundErr := l.compile(ctx, dir, round...)
 		for _, p := range round {
-			if roundErr != nil { // another package may have caused the failure
+			if roundErr != nil { // compile each package alone to find out which ones are broken
 				if err := l.compile(ctx, dir, p); err != nil {
 					broken, errs = append(broken, brokenProgram(p.ImportPath, err)), append(errs, err)
 					continue

@@ -52,7 +52,8 @@ func (f Function) Input(tick []byte) ([]byte, error) {
 	return manifest.Job{Event: f.Runtime.Event}.Input(tick)
 }
 
-// WrapperCommand is the subcommand of [Options.Wrapper]. A Runtime's command follows it.
+// WrapperCommand is the subcommand that makes the [Options.Wrapper] binary act as the wrapper
+// of a non-Go function. Its arguments are the words of [Runtime.Command].
 const WrapperCommand = "wrapper"
 
 // AWS's runtime interface clients.
@@ -109,7 +110,8 @@ type command struct {
 	err      error // why the function cannot run
 }
 
-// named reports whether a name selects the job. A function's name selects all its schedules.
+// named reports whether name is the name of this job or of its function. A function with
+// several schedules has one job per schedule, and the function's name matches them all.
 func (c *command) named(name string) bool {
 	return c.spec.Name == name || c.adopted != nil && c.adopted.Function == name
 }
@@ -172,7 +174,7 @@ func (in *input) readCommands(o Options) error {
 		case fromFlag:
 		case j.Wrapped == nil:
 			continue
-		case inGo && a != nil && !a.Source && !a.Installed: // may be one of the Go programs
+		case inGo && a != nil && !a.Source && !a.Installed: // the function may be built from this Go module
 			if !strings.HasPrefix(j.Wrapped.Runtime, "provided") {
 				in.schema.Skipped = append(in.schema.Skipped, name+" has no source directory: "+in.commandHint(o, name, *j.Wrapped, true))
 			}
@@ -264,9 +266,9 @@ func (l *loader) wantsPackages(commands []program) bool {
 func (l *loader) findRuntime(ctx context.Context, c command) (*Runtime, error) {
 	codeErr := l.findCode(&c)
 	if err := errors.Join(c.err, codeErr); err != nil {
-		if c.adopted != nil { // report everything in one pass
+		if c.adopted != nil { // also report input errors and missing values, to save the user a second attempt
 			err = errors.Join(err, c.adopted.Trigger.InputErr)
-			if codeErr == nil || c.needsBuild() { // other code errors already include the command
+			if codeErr == nil || c.needsBuild() { // other errors from findCode already suggest the missing flags
 				err = withNotes(err, c.adopted.missing)
 			}
 		}
@@ -347,8 +349,9 @@ func findProgram(name, dir string) (string, error) {
 	return filepath.Abs(path)
 }
 
-// withInterpreter prepends a script's interpreter if the shebang would search the PATH. The
-// function's PATH contains only system directories.
+// withInterpreter returns the command line that runs program. For a script that starts with
+// "#!/usr/bin/env NAME", it prepends the path of NAME. The function might not find that
+// interpreter itself, because its PATH differs from the user's.
 func withInterpreter(program, dir string) []string {
 	file, err := os.Open(program)
 	if err != nil {

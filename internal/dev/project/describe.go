@@ -69,7 +69,8 @@ func (l *loader) isolatedEnv(endpoint string) map[string]string {
 		}
 	}
 	maps.Copy(env, l.input.env)
-	// Service-specific endpoints are meant only for real runs.
+	// Remove per-service endpoints, so that a program cannot reach any service while it is run
+	// only to describe its job.
 	maps.DeleteFunc(env, func(name, _ string) bool { return strings.HasPrefix(name, "AWS_ENDPOINT_URL_") })
 	maps.Copy(env, NoAccount())
 	env["AWS_ENDPOINT_URL"] = endpoint
@@ -105,7 +106,7 @@ func (l *loader) specVariable() map[string]string {
 // files.
 func (l *loader) describe(ctx context.Context, p *program, scratch string, env map[string]string) (description *describe.Program, note string) {
 	descriptionFile := scratch + ".json"
-	output, err := os.Create(scratch + ".log") // a child process could keep a pipe open
+	output, err := os.Create(scratch + ".log") // not a pipe, which a leftover child process could keep open
 	if err != nil {
 		return nil, fmt.Sprintf("%s is skipped: %v", p.name, err)
 	}

@@ -30,7 +30,8 @@ func prebuiltScripts(t *testing.T, texts map[string]string) (dir string) {
 
 func describeScript(text string) string { return "cat >$SOLOTICK_DESCRIBE <<'END'\n" + text + "\nEND" }
 
-// Discovery must not reach a real account, regardless of the user's variables.
+// A binary that is run to read its job description must not reach a real AWS account,
+// regardless of the user's environment variables.
 func TestDescribeIsolatesEnvironment(t *testing.T) {
 	for _, name := range []string{"AWS_PROFILE", "AWS_SESSION_TOKEN", "AWS_ENDPOINT_URL_DYNAMODB", "TOKEN_OF_THE_SHELL"} {
 		t.Setenv(name, "of the shell")

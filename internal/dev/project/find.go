@@ -32,8 +32,9 @@ func findTemplates() (found []string) {
 	return found
 }
 
-// soleTemplate returns the project's only template. It returns "" if something else defines
-// jobs, or if there is not exactly one template.
+// soleTemplate returns the template to use by default, if the project has exactly one. It
+// returns "" if the jobs are defined in another way: by arguments, a Go module or another
+// deployment tool.
 func (o Options) soleTemplate() string {
 	if o.PrebuiltDir != "" || len(o.Packages)+len(o.Schemas)+len(o.Commands) > 0 || checkInModule() == nil || projectHint() != "" {
 		return ""
@@ -44,8 +45,8 @@ func (o Options) soleTemplate() string {
 	return ""
 }
 
-// projectHint returns the hint for the deployment tool of the current directory, or "" if it
-// recognizes no tool.
+// projectHint explains how to run the CDK, Serverless Framework or Terraform project in the
+// current directory. It returns "" for any other project.
 func projectHint() string {
 	for _, file := range filesIn(".", "") {
 		if hint := otherToolHint(file); hint != "" {

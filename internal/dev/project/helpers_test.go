@@ -11,7 +11,8 @@ import (
 	"github.com/solotick/solotick/internal/describe"
 )
 
-// start is a minimal start package that takes the job description as a string.
+// start is the source of a fake solotick package. Its Start function takes the job description
+// as a string.
 const start = `package start
 
 import "os"
@@ -67,7 +68,7 @@ func write(t *testing.T, root string, files map[string]string) {
 	}
 }
 
-// load is like Load but uses the minimal start package.
+// load is like Load, but looks for jobs that import the fake solotick package.
 func load(t *testing.T, o Options) (*Project, error) {
 	t.Helper()
 	if o.Cache == "" {

@@ -32,7 +32,8 @@ func (in *input) commandHint(o Options, name string, code schema.Wrapped, keepEv
 	return fmt.Sprintf("in the directory with its code%s, run: %s", requires, shell.Line(append(words, "--command", name+"="+start)...))
 }
 
-// baseCommand returns the current subcommand with its template flags.
+// baseCommand returns the start of a suggested command line: the current solotick subcommand
+// and the flags that select the user's templates.
 func (o Options) baseCommand(name string) []string {
 	if o.Only != "" {
 		return append([]string{"solotick", "invoke", name}, o.templateFlags()...)
@@ -55,7 +56,9 @@ func (o Options) templateFlags() (words []string) {
 	return words
 }
 
-// startCommand returns the command that starts a runtime client, and a clause with its prerequisites.
+// startCommand returns the command that starts the Lambda runtime client for a handler. The
+// second result is a phrase for the user that says what to install or build first, if
+// anything.
 func startCommand(runtime, handler string) (start, requires string) {
 	handler = cmp.Or(handler, "HANDLER")
 	switch language, client := languageOf(runtime); {
@@ -71,8 +74,8 @@ func startCommand(runtime, handler string) (start, requires string) {
 	return "CLIENT " + handler, ", with the command that starts its runtime client (Python: python3 -m awslambdaric; Node.js: aws-lambda-ric)"
 }
 
-// otherToolHint explains how to run a project whose deployment tool owns the file. It returns ""
-// if it does not recognize the file.
+// otherToolHint explains how to run the functions of a CDK, Serverless Framework or Terraform
+// project, given a file such as cdk.json. It returns "" if it does not recognize the file.
 func otherToolHint(file string) string {
 	var functions []othertool.Function
 	tool, dir := "Terraform", filepath.Dir(file)

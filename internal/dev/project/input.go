@@ -62,7 +62,7 @@ func (o Options) readInput() (*input, error) {
 	})
 	errs = append(errs, in.readSchemas(o))
 	if err := errors.Join(errs...); err != nil {
-		return nil, err // avoid follow-on errors about seed data
+		return nil, err // without valid schemas, the seed data would cause misleading errors
 	}
 	errs = append(errs, in.readCommands(o))
 	for _, path := range o.Items {

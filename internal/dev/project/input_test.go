@@ -27,7 +27,8 @@ func TestLoadReportsAllInputErrors(t *testing.T) {
 	golden.Error(t, err)
 }
 
-// Environment files are often shared with other tools.
+// Environment files are often shared with other tools, so a variable name that Lambda rejects
+// is skipped instead of causing an error.
 func TestEnvFileIgnoresUnsupportedNames(t *testing.T) {
 	path := filepath.Join(t.TempDir(), ".env")
 	if err := os.WriteFile(path, []byte("AWS_PROFILE=production\n_PRIVATE=1\nmy-name=x\nSHOP_URL='http://shop.test'\nSENDER=file\n"), 0o600); err != nil {

@@ -16,7 +16,7 @@ type missingValues struct {
 	withheld   []string // variables that --template-env sets
 	unresolved []string // variables without a value in the template
 	references []string // names for --parameter
-	flags      []string // arguments that supply all of the above
+	flags      []string // command-line flags that would supply all the missing values
 }
 
 func (in *input) missingValues(function string) (m missingValues) {
@@ -51,7 +51,8 @@ func (in *input) missingValues(function string) (m missingValues) {
 	return m
 }
 
-// references returns the unresolved references of every error in a tree.
+// references returns the unresolved template references in err and in all the errors that it
+// wraps.
 func references(err error) (names []string) {
 	switch err := err.(type) { //nolint:errorlint // errors.As would stop at the first match
 	case *schema.UnresolvedError:
@@ -75,7 +76,7 @@ func (in *input) missingNotes(o Options, function string) (notes []string) {
 	}
 	if m.unresolved != nil {
 		notes = append(notes, fmt.Sprintf("%s: variables not set locally, because the template has no value for them: %s", function, strings.Join(m.unresolved, ", ")))
-	} else if len(notes)+len(m.references) < 2 { // another message names the only flag
+	} else if len(notes)+len(m.references) < 2 { // at most one flag is needed, and another message already suggests it
 		return notes
 	}
 	remedy := "run: " + shell.Line(append(o.baseCommand(function), m.flags...)...)

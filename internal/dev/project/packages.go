@@ -71,14 +71,14 @@ func brokenProgram(importPath string, err error) program {
 	return program{name: importPath, note: fmt.Sprintf("%s does not compile: %v", importPath, err)}
 }
 
-// findPackages lists candidate jobs: programs that import the start package directly, and
-// programs that the user named. [loader.canStart] confirms them after the build. Unreadable
-// packages are returned in the unread result even if err is not nil.
+// findPackages lists the main packages that may be jobs, because they import solotick directly
+// or the user named them. [loader.canStart] confirms each one after the build. Packages that
+// go list cannot load are returned in the unread result, even if err is not nil.
 func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []program, err error) {
 	patterns := l.patterns()
 	for _, p := range patterns {
 		if strings.HasPrefix(p, "-") || strings.HasSuffix(p, ".go") || strings.TrimSpace(p) == "" {
-			return nil, nil, fmt.Errorf("%q is not a package: expected a directory such as ./functions/report, or a pattern such as ./... for all", p)
+			return nil, nil, fmt.Errorf("invalid package %q: must be a directory such as ./functions/report, or a pattern such as ./...", p)
 		}
 	}
 	if _, err := exec.LookPath("go"); err != nil {
@@ -110,7 +110,7 @@ func (l *loader) findPackages(ctx context.Context) (found []goPackage, unread []
 			found = append(found, p) // the compiler gives a better error
 		case p.Error != nil && (p.named() || slices.Contains(p.Match, p.ImportPath)):
 			return nil, nil, p.err()
-		case p.Error != nil && (p.Name == "main" || known): // its imports are unknown
+		case p.Error != nil && (p.Name == "main" || known): // may be a job, but go list could not read its imports
 			unread = append(unread, brokenProgram(p.ImportPath, p.err()))
 		case p.Error != nil && p.Name == "" && l.isMisnamedJob(p, all): // go list gives no package details
 			unread = append(unread, brokenProgram(p.ImportPath, fmt.Errorf("%s: rename its directory", strings.TrimSpace(p.Error.Err))))

@@ -41,7 +41,8 @@ type Project struct {
 	Items     schema.Items // seed data
 	// Notes are warnings for the user. A note may span several lines.
 	Notes []string
-	// Problems explains why programs were skipped at startup. [Change] has later problems.
+	// Problems explains why Load skipped programs. Problems during a rebuild are reported in
+	// [Change].
 	Problems []string
 	// DotEnvNote summarizes the variables loaded from Options.DotEnv, if any.
 	DotEnvNote string
@@ -84,7 +85,8 @@ type Options struct {
 	KeepEvent bool
 	// Parameters are NAME=VALUE pairs for the references in templates.
 	Parameters []string
-	// TemplateEnv also uses the template variables that may refer to production.
+	// TemplateEnv passes the template's environment variables to jobs even if the values may
+	// name production resources.
 	TemplateEnv bool
 	// Timeout, if not zero, overrides the timeout of non-Go functions.
 	Timeout time.Duration
@@ -121,10 +123,10 @@ type loader struct {
 
 	input       *input
 	hasCommands bool            // the project has non-Go jobs
-	goPackages  []string        // Packages, minus directories with only a command
+	goPackages  []string        // Options.Packages without the directories that contain only a non-Go job
 	module      goModule        // zero if there are no Go jobs
 	dir         string          // holds binaries and logs
-	lock        *os.File        // on dir
+	lock        *os.File        // keeps other solotick processes from using dir
 	pythons     map[string]bool // interpreters known to have the runtime client
 
 	current      map[string]program // loaded functions, by program name
@@ -132,18 +134,18 @@ type loader struct {
 	dependencies map[string]bool    // watched files found through `go list`
 }
 
-// program is a candidate job function.
+// program is a Go binary or a non-Go command that may define a job.
 type program struct {
 	name        string // for messages: the import path, or the path of the file
-	selected    bool   // a command that Only names
+	selected    bool   // this is a non-Go job that matches Options.Only
 	named       bool   // named explicitly, without a wildcard
 	dir         string // directory of the source or prebuilt binary
 	about       string
-	built       string            // the file that Go writes
-	installed   string            // the copy that runs; empty if the built file runs directly
+	built       string            // path of the go build output
+	installed   string            // path of the copy of the binary that jobs run; empty if there is no copy
 	runtime     *Runtime          // nil for a Go job
 	files       snapshot          // source files of a non-Go job
-	started     bool              // the discovery process started
+	started     bool              // the binary could be started to read its job description
 	description *describe.Program // nil if the program did not call Start
 	note        string            // message for the user
 	function    Function          // set by assignVariables
@@ -217,8 +219,9 @@ func (l *loader) load(ctx context.Context) (_ *Project, err error) {
 	return p, nil
 }
 
-// programs finds and builds the programs, and reports the unusable ones as problems. If the
-// project has commands, only an explicitly named Go package can cause an error.
+// programs finds and builds the Go programs, and returns a problem message for each unusable
+// one. In a project that also has non-Go jobs, a failure is an error only if the user named
+// the Go package explicitly.
 func (l *loader) programs(ctx context.Context, commands []program) (programs []program, problems []string, err error) {
 	l.hasCommands, l.goPackages = len(commands) > 0, l.Packages
 	switch {
@@ -259,7 +262,7 @@ func (l *loader) programs(ctx context.Context, commands []program) (programs []p
 func prebuilt(parent string) ([]program, error) {
 	entries, err := os.ReadDir(parent)
 	if err != nil {
-		return nil, fmt.Errorf("invalid --functions %q: %w; expected a directory with NAME/bootstrap for each function, built for the local platform", parent, errors.Unwrap(err))
+		return nil, fmt.Errorf("invalid --functions %q: %w; the path must be a directory with NAME/bootstrap for each function, built for the local platform", parent, errors.Unwrap(err))
 	}
 	root, err := filepath.Abs(parent) // each program runs in its own directory
 	if err != nil {
@@ -279,8 +282,8 @@ func prebuilt(parent string) ([]program, error) {
 	return all, nil
 }
 
-// assumeJob names a job after its directory if the binary started but gave no description.
-// Such a binary may not use solotick.Start.
+// assumeJob handles a prebuilt binary that started but did not describe a job, for example
+// because it does not call solotick.Start. It names the job after the binary's directory.
 func (p *program) assumeJob(jobs map[string]schema.Job) {
 	if p.description != nil || !p.started {
 		return
@@ -323,8 +326,8 @@ func (l *loader) choose(programs []program, notes []string) (chosen []program, _
 	return nil, nil, noJobError(strings.Join(notes, "\n"))
 }
 
-// validate separates the jobs with invalid settings. A duplicate job name fails the whole
-// load, because the name is ambiguous.
+// validate returns the programs whose job settings are valid, and an error for each of the
+// others. It fails if two programs define the same job name.
 func (l *loader) validate(programs []program) (valid []program, invalid []error, err error) {
 	byJob := map[string]string{}
 	for _, p := range programs {
@@ -334,7 +337,7 @@ func (l *loader) validate(programs []program) (valid []program, invalid []error,
 		}
 		name := p.description.Job.Name
 		if other := byJob[name]; other != "" {
-			return nil, nil, fmt.Errorf("%s and %s both define job %q and would skip each other's ticks: rename one, or name the packages to run", other, p.name, name)
+			return nil, nil, fmt.Errorf("%s and %s both define job %q and would skip each other's ticks: rename one of the jobs, or pass only one of the packages as an argument", other, p.name, name)
 		}
 		byJob[name] = p.name
 		valid = append(valid, p)

@@ -102,7 +102,7 @@ func (l *loader) rebuild(ctx context.Context, c *Change, inputValid bool) {
 			c.Problems = append(c.Problems, err.Error())
 		}
 	}
-	if keep { // keep all previous versions
+	if keep { // every Go job keeps its previous binary
 		for name, p := range l.current {
 			if p.runtime == nil {
 				next[name] = p
@@ -129,7 +129,8 @@ func (l *loader) rebuild(ctx context.Context, c *Change, inputValid bool) {
 	l.current = next
 }
 
-// replace validates and installs a program for its next run, and reports whether it changed.
+// replace validates a rebuilt program and installs it, so that the job's next run uses it. It
+// reports whether the program differs from the previous version.
 func (l *loader) replace(p program, others map[string]program) (now program, changed bool, err error) {
 	if p.description == nil {
 		return now, false, errors.New(p.note)

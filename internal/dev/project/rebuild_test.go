@@ -101,7 +101,8 @@ func TestRebuildAddsRenamesAndRemovesJobs(t *testing.T) {
 	}
 }
 
-// Input changes apply to the next run, except for flags and existing table definitions.
+// Edits to input files, such as environment files, apply to the next run. Changes to flags or
+// to the definition of an existing table require a restart.
 func TestRebuildRereadsInput(t *testing.T) {
 	root := module(t, map[string]string{
 		"a/main.go": mainSource("", jobJSON("a", variable("SENDER", "text", "who sends"))), "local.env": "SENDER=me\n", "tables.json": stock, "items.json": `{"stock": [{"sku": "A1"}]}`, "flags": "--x\n",

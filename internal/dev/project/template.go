@@ -55,7 +55,7 @@ func (in *input) addSchema(text []byte, file string, parameters map[string]strin
 		if templateEnv {
 			j.AcceptWithheld()
 		}
-		for _, variables := range []map[string]string{j.Settings, j.Others} { // a template must not redirect the SDK
+		for _, variables := range []map[string]string{j.Settings, j.Others} { // drop variables that could point the SDK at a real account
 			maps.DeleteFunc(variables, func(name, _ string) bool { return reservedNames.MatchString(name) || NoAccount()[name] != "" })
 		}
 		if w := j.Wrapped; w != nil && w.Code != "" && !hasModule(w.Code, w.Runtime, w.Handler) {

@@ -23,7 +23,7 @@ func (l *loader) assignVariables(programs []program) (complete []program, err er
 			}
 			continue
 		}
-		if p.runtime == nil { // the wrapper gets the whole spec
+		if p.runtime == nil { // a non-Go job gets its lease later, with its other settings
 			maps.Copy(env, l.specVariable())
 		}
 		p.function = Function{Spec: p.description.Job, About: p.about, Bootstrap: cmp.Or(p.installed, p.built), Env: env, Runtime: p.runtime}
@@ -32,9 +32,9 @@ func (l *loader) assignVariables(programs []program) (complete []program, err er
 	return complete, withNotes(missing.err(l.DotEnv, l.input.schema.Names()), notes)
 }
 
-// variables builds a job's environment from the template, from table names that match variable
-// names, and from the user's values, which take precedence. The user must also supply any
-// value that the template gets from an external source.
+// variables builds a job's environment. The user's values override the template's. An unset
+// table variable gets the table with a matching name; see [tableFor]. The user must supply any
+// value that the template reads from an external source, such as a secret.
 func (in *input) variables(p *describe.Program, missing *missingVariables) (env map[string]string, complete bool) {
 	j := in.schema.Jobs[p.Job.Name]
 	env, complete = map[string]string{}, true
@@ -122,7 +122,7 @@ func tableStem(name string) string {
 	return name
 }
 
-// missingVariables lists unset variables in job order.
+// missingVariables lists the required environment variables that have no value.
 type missingVariables []missingVariable
 
 type missingVariable struct {
@@ -163,7 +163,7 @@ func (all *missingVariables) err(file string, tables []string) error {
 		case v.source != "":
 			about += "; on AWS it comes from " + v.source
 		case v.literal:
-			about += "; the template's value may refer to production, so it requires --template-env"
+			about += "; the template's value may refer to production, so it is used only with --template-env"
 		}
 		switch {
 		case v.Kind == describe.Table && len(tables) == 0:

@@ -47,7 +47,7 @@ func (l *loader) awaitChange(ctx context.Context) error {
 // snapshot maps each existing file's path to its state.
 type snapshot map[string]fileState
 
-// fileState changes when the file is saved.
+// fileState holds a file's size and modification time, which are compared to detect edits.
 type fileState struct{ size, modified int64 }
 
 func (s snapshot) add(path string) {
@@ -127,7 +127,7 @@ func (l *loader) watchDependencies(ctx context.Context) {
 		return // the build reports the error
 	}
 	watch := func(path string) {
-		if _, known := l.seen[path]; !known && !l.dependencies[path] { // keep existing state, to detect a save during the last build
+		if _, known := l.seen[path]; !known && !l.dependencies[path] { // refreshing a known file's state would hide an edit made during the build
 			l.seen.add(path)
 		}
 		l.dependencies[path] = true

@@ -93,7 +93,8 @@ func (r cacheResult) checkCurrent(fail failFunc) {
 	}
 }
 
-// filterPuts returns either the rejected or the accepted puts.
+// filterPuts returns the rejected uploads if the argument is true, and the accepted uploads
+// otherwise.
 func (r cacheResult) filterPuts(rejected bool) []put {
 	return slices.DeleteFunc(slices.Clone(r.puts), func(p put) bool { return p.Rejected != rejected })
 }
@@ -109,8 +110,9 @@ func (r cacheResult) summary(t *timeline) {
 	t.printf("  => the target accepted %s; the source has %s\n", strings.Join(names, ", "), r.published)
 }
 
-// documentServer serves the source and the fenced target for cache-refresh. It is safe for
-// concurrent use.
+// documentServer serves the two HTTP services of the cache-refresh job. The job downloads a
+// document from the source and uploads it to the target, which checks fencing tokens.
+// documentServer is safe for concurrent use.
 type documentServer struct {
 	*endpoint.Server
 	source, target string // URLs
@@ -122,7 +124,7 @@ type documentServer struct {
 	held    map[string]func() (responded func()) // each function blocks until its document is released
 }
 
-// put is a document that was sent to the target.
+// put records one upload of a document to the target service.
 type put struct {
 	At       time.Time `json:"at"`
 	Token    int64     `json:"token"`
@@ -152,7 +154,7 @@ func serveDocuments(ctx context.Context, ignoreTokens bool, observe func(put)) (
 // document returns a version's content, which is also its ETag.
 func document(version int) string { return fmt.Sprintf(`"v%d"`, version) }
 
-// publish makes a version the source's document.
+// publish makes the source service return the given version of the document.
 func (s *documentServer) publish(version int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -185,14 +187,14 @@ func (s *documentServer) hold(document string) *endpoint.Hold {
 	return hold
 }
 
-// holdPuts reads the whole body before holding or forwarding a put, because the sender may be
-// frozen at any time.
+// holdPuts wraps target so that [documentServer.hold] can delay an upload. It reads the whole
+// request body first, because the sender may be frozen while the upload is delayed.
 func (s *documentServer) holdPuts(target http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
 			return // the client disconnected
 		}
-		document := r.Header.Get("ETag") // only a put has it
+		document := r.Header.Get("ETag") // only uploads have this header
 		s.mu.Lock()
 		wait := s.held[document]
 		delete(s.held, document)
@@ -208,7 +210,7 @@ func (s *documentServer) holdPuts(target http.Handler) http.Handler {
 	})
 }
 
-// serveTarget stores the last document that was put.
+// serveTarget implements the target service, which stores the most recently uploaded document.
 func (s *documentServer) serveTarget(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

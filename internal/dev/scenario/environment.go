@@ -34,7 +34,8 @@ const (
 	lease = 4 * time.Second
 	// margin is the extra time allowed for a takeover.
 	margin = time.Minute
-	// timeout also has to cover the time that a run is frozen.
+	// timeout is the function timeout. It must be long enough for a frozen run to be thawed and
+	// finish.
 	timeout = 5 * time.Minute
 	// retryDelay is long enough that retries happen only when a step triggers them.
 	retryDelay = 5 * time.Minute

@@ -48,7 +48,8 @@ func setUpReport(of *scenario) {
 	s.collect = s.collectReports
 }
 
-// killBetweenPages kills a run that has stored a page and requests the next one.
+// killBetweenPages returns an action that kills a run after it has checkpointed the first page
+// of orders, while it is querying the second page.
 func (s *reportScenario) killBetweenPages(tick int) action {
 	stores := func(c endpoint.Call) bool { return c.Operation == "TransactWriteItems" && c.Lock == s.spec.Name }
 	return s.kill(tick, "the request for the second page", s.holdRequest(queryAfter(stores)))
@@ -82,7 +83,7 @@ type reportResult struct {
 // counted holds the order counts that a run logged at its start and at its last checkpoint.
 type counted struct{ before, stored int64 }
 
-// readCounted extracts the counts from the log, by token.
+// readCounted returns the order counts that each run logged, keyed by the run's fencing token.
 func readCounted(events []lambda.Event) map[int64]counted {
 	all := map[int64]counted{}
 	for _, e := range events {
@@ -95,7 +96,7 @@ func readCounted(events []lambda.Event) map[int64]counted {
 		}
 		switch c, started := all[l.Token]; l.Message {
 		case "report started":
-			if !started { // after resuming a tick, a run can start a newer one with the same token
+			if !started { // keep the first report: a run can finish an old tick and then start a new one
 				all[l.Token] = counted{before: l.Orders, stored: l.Orders}
 			}
 		case "page counted":
@@ -132,7 +133,7 @@ func (r reportResult) checkReports(fail failFunc) {
 			}
 		}
 		if report.Orders != n || report.Total != total {
-			fail("the report for %s has %d orders totaling %d cents, expected %d totaling %d", clock(report.Tick), report.Orders, report.Total, n, total)
+			fail("the report for %s has %d orders totaling %d cents, but should have %d orders totaling %d cents", clock(report.Tick), report.Orders, report.Total, n, total)
 		}
 		if r.runOf(report.Token) == "" {
 			fail("the report for %s was written with unknown token %d", clock(report.Tick), report.Token)
@@ -155,7 +156,7 @@ func (r reportResult) checkAllReported(fail failFunc) {
 	}
 	for _, s := range r.sales {
 		if n := r.reportsOf(s); n != 1 {
-			fail("%s is in %d reports, expected 1", s.id, n)
+			fail("%s is in %d reports, but should be in exactly one", s.id, n)
 		}
 	}
 }

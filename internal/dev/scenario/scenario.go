@@ -100,8 +100,8 @@ func (e *environment) runScenarios(ctx context.Context, o Options) (bool, error)
 	return line.printVerdict(results), nil
 }
 
-// runSteps runs the scenarios concurrently. A failed step affects only the verdict, but a
-// function that cannot start cancels all scenarios.
+// runSteps runs the scenarios concurrently. If a step fails, the other scenarios continue and
+// the verdict reports the failure. If a function cannot start, all scenarios are canceled.
 func (e *environment) runSteps(ctx context.Context) error {
 	running, stop := context.WithCancelCause(ctx)
 	defer stop(nil)

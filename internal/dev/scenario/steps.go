@@ -23,7 +23,8 @@ type scenario struct {
 
 	variables map[string]string // the function's environment
 	steps     []step
-	// collect adds the data for the job's specific checks to the common result.
+	// collect reads the data that the job wrote, and combines it with the job's runs for the
+	// final checks.
 	collect func(context.Context, jobResult) (result, error)
 
 	interrupted map[int]*interruptedRun // by tick
@@ -87,8 +88,8 @@ type delivery struct {
 	attempt int // starts at 1
 }
 
-// expectation lists the required outcomes of some deliveries. Order is ignored, because either
-// of two concurrent deliveries may win.
+// expectation lists the outcomes that the runs of one tick must have. Order is ignored,
+// because either of two concurrent runs may acquire the lock first.
 type expectation struct {
 	what       string
 	outcomes   []string // sorted
@@ -101,7 +102,8 @@ func expect(what string, outcome singleton.Outcome) expectation {
 	return expectation{what: what, outcomes: []string{string(outcome)}}
 }
 
-// run delivers a tick once for each expected outcome and waits for the runs to end.
+// run returns an action that delivers a tick and waits for the resulting runs to end. The
+// action sends one copy of the tick for each outcome in e.
 func (s *scenario) run(tick int, e expectation) action {
 	return func(ctx context.Context) error {
 		if err := s.deliver(tick, &e); err != nil {
@@ -145,10 +147,11 @@ type interruptedRun struct {
 	frozen      bool
 }
 
-// holdFunc starts holding a request when it is called.
+// holdFunc arranges for one of a run's requests to be delayed until the returned Hold is
+// released.
 type holdFunc func() *endpoint.Hold
 
-// holdRequest holds the first request to DynamoDB that matches.
+// holdRequest returns a holdFunc that delays the first matching DynamoDB request.
 func (s *scenario) holdRequest(matches func(endpoint.Call) bool) holdFunc {
 	return func() *endpoint.Hold { return s.Endpoint.Hold(matches) }
 }
@@ -172,7 +175,8 @@ func (s *scenario) interrupt(tick int, e expectation, request string, hold holdF
 	}
 }
 
-// kill kills a run while a request is in flight. The request still arrives.
+// kill returns an action that kills a run while one of its requests is delayed. The request is
+// delivered after the process has been killed.
 func (s *scenario) kill(tick int, request string, hold holdFunc) action {
 	interrupt := s.interrupt(tick, expect("the run that is killed", board.Killed), request, hold)
 	return func(ctx context.Context) error {
@@ -241,7 +245,9 @@ func (s *scenario) retry(tick int, outcome singleton.Outcome, takeover bool) act
 	}
 }
 
-// continuation repeats the observer's check until it invokes the job, and waits for that run.
+// continuation returns an action that resumes an unfinished tick, as the observer function
+// does on AWS. The action calls Reconcile until Reconcile invokes the job, and then waits for
+// that run.
 func (s *scenario) continuation(takeover bool) action {
 	return func(ctx context.Context) error {
 		ctx, cancel := withTimeout(ctx, "the observer to continue the tick")

@@ -14,7 +14,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// result is the evidence for one job's verdict.
+// result holds the runs and data of one job, which the demo checks after the last step.
 type result interface {
 	common() jobResult
 	// checks returns the checks that always apply, and the checks that apply only if all steps
@@ -30,7 +30,7 @@ type (
 	failFunc func(format string, args ...any)
 )
 
-// jobResult is the part of a result that all jobs have.
+// jobResult holds what the demo records for every job, such as its runs and DynamoDB requests.
 type jobResult struct {
 	job      string
 	lock     control.State
@@ -43,7 +43,7 @@ type jobResult struct {
 
 func (r jobResult) common() jobResult { return r }
 
-// run is a delivery with its name; see [runName].
+// run is one invocation of a job, with a display name such as T1; see [runName].
 type run struct {
 	board.Run
 	name string
@@ -138,19 +138,19 @@ func (r jobResult) checkOutcomes(fail failFunc) {
 				fail("%s (%s): the result reports no takeover", e.what, of.name)
 			}
 			if lock := r.costOf(of).lock; e.requests != 0 && lock != e.requests {
-				fail("%s (%s): %d requests for the lock, expected %d", e.what, of.name, lock, e.requests)
+				fail("%s (%s): the run made %d lock requests, but should have made %d", e.what, of.name, lock, e.requests)
 			}
 		}
 		slices.Sort(outcomes)
 		if !slices.Equal(outcomes, e.outcomes) {
-			fail("%s (%s): outcome is %s, expected %s", e.what, strings.Join(slices.Compact(names), ", "), strings.Join(outcomes, " and "), strings.Join(e.outcomes, " and "))
+			fail("%s (%s): the outcome was %s, but should have been %s", e.what, strings.Join(slices.Compact(names), ", "), strings.Join(outcomes, " and "), strings.Join(e.outcomes, " and "))
 		}
 	}
 }
 
 func (r run) delivery() delivery { return delivery{r.Request, r.Attempt} }
 
-// checkUnexpected verifies that there were no other deliveries.
+// checkUnexpected verifies that every run was started by one of the scenario's steps.
 func (r jobResult) checkUnexpected(fail failFunc) {
 	for _, of := range r.runs {
 		if !slices.ContainsFunc(r.expected, func(e expectation) bool { return slices.Contains(e.deliveries, of.delivery()) }) {

@@ -172,7 +172,8 @@ func TestCheckOutcomesIgnoresOrder(t *testing.T) {
 	}
 }
 
-// One process runs T1 and then its retry.
+// If one process runs a tick and then its retry, each run must be charged only for its own
+// requests.
 func TestCostOfSeparatesRunsOfOneProcess(t *testing.T) {
 	e := goodOrders()
 	for i, want := range []cost{{lock: 1, other: 1}, {}, {lock: 1}} {

@@ -219,7 +219,8 @@ func (u *user) deploy() {
 			u.env = append(u.env, v)
 		}
 	}
-	// The emulator runs functions locally, and the test cannot answer approval prompts.
+	// Build for the host's architecture, because the AWS emulator runs functions locally.
+	// Disable the CDK's approval prompts, which the test cannot answer.
 	u.env = append(u.env, "MAKEFLAGS=ARCH="+runtime.GOARCH, "CDK_REQUIRE_APPROVAL=never", "SOLOTICK_STACK=letters")
 	u.runReadme("deploy")
 	u.checkTemplate()

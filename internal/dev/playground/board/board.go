@@ -26,7 +26,8 @@ const (
 	exitedRetention = 2 * time.Minute
 )
 
-// Board is safe for concurrent use.
+// Board holds the jobs, locks, recent runs and activity feed that the web UI displays. It is
+// safe for concurrent use.
 type Board struct {
 	// Name is the project name. Set it before the first read.
 	Name string
@@ -60,12 +61,13 @@ func New(jobs []project.Function, speed float64) *Board {
 }
 
 // ErrEnded is returned to waiters after [Board.End].
-var ErrEnded = errors.New("the playground has ended")
+var ErrEnded = errors.New("the local environment has shut down")
 
 // End unblocks all waiters with ErrEnded. Call it once.
 func (b *Board) End() { close(b.ended) }
 
-// Wait blocks until there is a newer revision. It fails with ErrEnded or the cause of ctx.
+// Wait blocks until the board has changed since the given revision. It returns ErrEnded after
+// [Board.End], or the cause of ctx if ctx is canceled.
 func (b *Board) Wait(ctx context.Context, revision int64) error {
 	return b.await(ctx, func() bool { return b.view.Revision > revision })
 }
@@ -200,7 +202,7 @@ func (b *Board) SetLogFile(job, path string) {
 	b.changeJob(job, func(j *Job) { j.Log = path })
 }
 
-// AddNote adds a permanent warning.
+// AddNote adds a warning that the web UI shows until shutdown.
 func (b *Board) AddNote(text string) {
 	b.change(func() { b.view.Notes = append(slices.Clip(b.view.Notes), text) })
 }

@@ -90,8 +90,8 @@ func TestBoardTracksRunLifecycle(t *testing.T) {
 	}
 }
 
-// A rejected write is stale only if a newer token exists. A race with the holder's own renewal
-// does not count.
+// A rejected write counts as stale only if a newer token exists. A write can also be rejected
+// because it raced with its own run's lease renewal.
 func TestOnlyStaleWritesCountAsRejected(t *testing.T) {
 	s := newFixture()
 	s.begin(1)
@@ -103,7 +103,7 @@ func TestOnlyStaleWritesCountAsRejected(t *testing.T) {
 	}
 	s.begin(2)
 	s.emit(1, lambda.EventEnded, func(e *lambda.Event) { e.Result = &lambda.Result{} })
-	s.emit(1, lambda.EventInvocation, nil) // the write still belongs to the previous run
+	s.emit(1, lambda.EventInvocation, nil) // a new run starts before the previous run's write is rejected
 	s.ObserveRequest(rejected)
 	view := s.Since(0)
 	if !s.run(t, 1).HasMark("refused") || s.run(t, 2).HasMark("refused") || view.Counts.Rejected != 1 || view.Counts.Writes != 0 {

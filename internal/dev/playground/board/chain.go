@@ -20,7 +20,7 @@ type Chain struct {
 	Partitions   []Partition `json:"partitions,omitempty"`
 }
 
-// Partition is the state of one partition of an open tick.
+// Partition is the state of one partition of an unfinished tick.
 type Partition struct {
 	Status control.PartitionStatus `json:"status"`
 	Text   string                  `json:"text"`
@@ -70,13 +70,14 @@ func (b *Board) hasNewerToken(r *Run, j *Job) bool {
 	}) != nil
 }
 
-// markYield labels a run that yielded although its job has no FinishWithin, and suggests that
-// setting. The mutex must be held.
+// markYield labels a run that stopped early to resume later, if its job has no FinishWithin to
+// resume it immediately. The label's explanation suggests that setting. The mutex must be
+// held.
 func (b *Board) markYield(r *Run) {
 	j, result := b.job(r.Job), r.Result
 	if j == nil || j.continues || j.Cursor == "" || result.Outcome != singleton.OutOfTime || result.Forced || result.Tick.IsZero() {
 		return
 	}
 	r.Yielded, r.Badge = true, Badge{"other", "»", "yielded"}
-	r.Why = "Set FinishWithin to continue immediately. Without it, Lambda counts a yield as an error, and only a retry or the next tick resumes."
+	r.Why = "Set FinishWithin to resume the work immediately. Without that setting, Lambda counts the unfinished run as an error, and the work waits for a retry or the next tick."
 }

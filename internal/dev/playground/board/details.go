@@ -17,7 +17,7 @@ const (
 	maxEvent = 64 << 10
 )
 
-// details holds the large parts of a run, which are subject to maxDetails.
+// details holds a run's input event and log. They are evicted when the job exceeds maxDetails.
 type details struct {
 	event   []byte
 	log     runlog.Log

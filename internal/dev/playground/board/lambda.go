@@ -123,7 +123,7 @@ func (b *Board) observeInvocation(p *process, e lambda.Event) {
 	b.touch(p.run)
 	p.run.Invoked, p.run.Delivered, p.run.details.event = ms(e.Time), e.Time, e.Payload
 	if j := b.job(p.Job); j != nil && j.Holder != nil && j.Holder.Label == p.logStream && j.Holder.Since >= p.run.Invoked {
-		holder := *j.Holder // the lock was read before this event arrived
+		holder := *j.Holder // the process was seen holding the lock before its invocation was reported
 		holder.Environment = p.ID
 		j.Holder = &holder
 		b.setAcquired(p.run, j.Token, time.UnixMilli(holder.Since))
@@ -180,7 +180,7 @@ func (b *Board) observeLog(p *process, e lambda.Event) {
 func (b *Board) setResult(r *Run, result *logline.Result, at time.Time) {
 	b.touch(r)
 	r.Result, r.Since = result, ms(result.Since)
-	if r.Tick == 0 { // for an adopted function, only the wrapper can derive the tick from the event
+	if r.Tick == 0 { // the input was not a solotick tick event, so use the tick that the run logged
 		r.Tick = ms(result.Tick)
 	}
 	setOutcome(r, string(result.Outcome), b.explain(result))

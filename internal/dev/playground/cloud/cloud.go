@@ -165,7 +165,7 @@ type putEventsInput struct {
 	}
 }
 
-// putEvents delivers the bus's events to a.Rule.
+// putEvents implements EventBridge PutEvents by passing the events to the a.Rule callback.
 func (a *Account) putEvents(in putEventsInput) (any, error) {
 	failed, entries := 0, []map[string]string{}
 	for _, e := range in.Entries {
@@ -197,7 +197,7 @@ func (a *Account) invoke(w http.ResponseWriter, r *http.Request, payload []byte)
 	var result lambda.Result
 	var err error
 	if kind := r.Header.Get("X-Amz-Invocation-Type"); kind != "" && kind != "RequestResponse" {
-		err = fmt.Errorf("%w invocation type %s: the playground supports only RequestResponse", lambda.ErrInvalid, kind)
+		err = fmt.Errorf("%w invocation type %s: solotick's Lambda emulator supports only RequestResponse", lambda.ErrInvalid, kind)
 	} else {
 		result, err = a.Lambda.Invoke(r.Context(), function, payload)
 	}

@@ -45,7 +45,7 @@ type Profile struct {
 
 // NewProfile returns a Profile with a new random Key.
 func NewProfile(name string, config aws.Config) *Profile {
-	return &Profile{Name: name, Config: config, Key: "LOCAL" + rand.Text(), Used: func(string) {}, http: http.Client{ // passes responses through unchanged
+	return &Profile{Name: name, Config: config, Key: "LOCAL" + rand.Text(), Used: func(string) {}, http: http.Client{ // does not decompress responses or follow redirects
 		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, DisableCompression: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}

@@ -26,7 +26,7 @@ func (a *Account) deadLetters(url string) ([]lambda.DeadLetter, error) {
 			return nil, nil
 		}
 	}
-	return nil, newError("QueueDoesNotExist", "the playground has no queue %q: see the stack's manifest parameter for queue URLs", url)
+	return nil, newError("QueueDoesNotExist", "the local stack has no queue %q: see the stack's manifest parameter for queue URLs", url)
 }
 
 type receiveMessageInput struct {
@@ -59,7 +59,7 @@ func (a *Account) receiveMessage(in receiveMessageInput) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		sum := md5.Sum(text) //nolint:gosec // as above
+		sum := md5.Sum(text) //nolint:gosec // SQS uses MD5 for message checksums
 		messages = append(messages, map[string]string{"MessageId": letter.RequestID, "ReceiptHandle": letter.RequestID, "Body": string(text), "MD5OfBody": hex.EncodeToString(sum[:])})
 	}
 	return map[string]any{"Messages": messages}, nil

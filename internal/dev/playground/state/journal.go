@@ -79,7 +79,7 @@ func (j *journal) begin(header []byte, entries iter.Seq[[]byte], onError func(er
 		return err
 	}
 	j.writing.Lock()
-	j.size, j.firstSize, j.onError = info.Size(), info.Size(), func(error) {} // begin returns this flush's error instead
+	j.size, j.firstSize, j.onError = info.Size(), info.Size(), func(error) {} // an error from the flush below is returned, not passed to onError
 	j.flush()
 	err = j.err
 	j.onError = onError
@@ -87,7 +87,7 @@ func (j *journal) begin(header []byte, entries iter.Seq[[]byte], onError func(er
 	return errors.Join(err, j.file.Sync())
 }
 
-// close flushes and closes the file. Later changes go only to its replacement.
+// close flushes and closes the file. The journal writes no further changes.
 func (j *journal) close() error {
 	j.writing.Lock()
 	defer j.writing.Unlock()

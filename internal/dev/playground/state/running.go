@@ -8,7 +8,8 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/local"
 )
 
-// Running returns the address of the playground that has the directory open, or "" if none does.
+// Running returns the address of the `solotick up` that is using the state directory, or "" if
+// the directory is not in use.
 func Running(dir string) string {
 	lock, err := os.Open(filepath.Join(dir, "lock"))
 	if err != nil {

@@ -49,7 +49,7 @@ type Store struct {
 	lock      *os.File
 	db        *locktest.DB
 	processes *os.File       // one line per process: PID and holder label
-	earlier   map[string]int // the previous playground's process groups, by holder
+	earlier   map[string]int // process group IDs from the previous solotick up, by lock holder label
 
 	rewriting sync.Mutex
 	current   journals // empty before Save
@@ -75,9 +75,9 @@ type Table struct {
 // format is the file format version. Increment it only for incompatible changes.
 const format = 1
 
-// InUseError reports that another playground has locked the directory.
+// InUseError reports that another `solotick up` has locked the state directory.
 type InUseError struct {
-	At string // that playground's address; empty while it starts
+	At string // address of the other solotick up; empty while it starts
 }
 
 func (e *InUseError) Error() string {
@@ -176,7 +176,7 @@ func (s *Store) readHeader(line []byte) error {
 		return err
 	}
 	if h.Format != format {
-		return fmt.Errorf("written by another version of solotick in format %d, expected format %d", h.Format, format)
+		return fmt.Errorf("another version of solotick wrote the file in format %d, but this version reads only format %d", h.Format, format)
 	}
 	if h.Tables == nil {
 		h.Tables = map[string]Table{}
@@ -203,7 +203,7 @@ func (s *Store) Compact() error {
 	return s.rewrite()
 }
 
-// Define adds table definitions to the header. After Close it does nothing.
+// Define records table definitions in the file's [Header]. After Close it does nothing.
 func (s *Store) Define(tables map[string]Table) error {
 	s.rewriting.Lock()
 	defer s.rewriting.Unlock()
@@ -257,7 +257,8 @@ func (s *Store) Close() error {
 	return errors.Join(s.current.close(), s.processes.Close(), s.lock.Close())
 }
 
-// openProcesses reads the previous playground's process list and starts a new list.
+// openProcesses reads the list of function processes that the previous `solotick up` started,
+// and begins a new list.
 func (s *Store) openProcesses() error {
 	path := filepath.Join(s.dir, "processes")
 	text, err := os.ReadFile(path)
@@ -282,8 +283,8 @@ func (s *Store) AddProcess(pid int, holder string) error {
 	return err
 }
 
-// IsDead reports whether holder belonged to the previous playground and its whole process
-// group has exited. It waits for the exit until the given time.
+// IsDead reports whether a lock holder was started by the previous `solotick up` and its whole
+// process group has exited. It waits for the exit until the given time.
 func (s *Store) IsDead(holder string, until time.Time) bool {
 	pid, known := s.earlier[holder]
 	for known && !group.Gone(pid) {

@@ -267,7 +267,7 @@ func TestCompactRecoversFromWriteError(t *testing.T) {
 func TestOpenRejectsDamagedFile(t *testing.T) {
 	for text, want := range map[string]string{
 		"dog\n":                     "line 1: invalid character",
-		"{\"solotick_tables\":9}\n": "format 9, expected format 1",
+		"{\"solotick_tables\":9}\n": "format 9, but this version reads only format 1",
 		"{\"solotick_tables\":1}\n{\"BatchWriteItem\":{\"stock\":[]}}\nx\n{}\n": "line 3: ",
 	} {
 		dir := t.TempDir()
@@ -292,7 +292,7 @@ func TestOpenRejectsDamagedFile(t *testing.T) {
 	}
 }
 
-// Every file is either rejected or survives a round trip.
+// FuzzLoad checks that any file that loads successfully can be saved and loaded again.
 func FuzzLoad(f *testing.F) {
 	f.Add([]byte("{\"solotick_tables\":1}\n{\"CreateTable\":{\"TableName\":\"stock\",\"AttributeDefinitions\":[{\"AttributeName\":\"sku\",\"AttributeType\":\"S\"}],\"KeySchema\":[{\"AttributeName\":\"sku\",\"KeyType\":\"HASH\"}],\"BillingMode\":\"PAY_PER_REQUEST\"}}\n{\"BatchWriteItem\":{\"stock\":[{\"PutRequest\":{\"Item\":{\"sku\":{\"S\":\"a\"},\"n\":{\"N\":\"1e3\"}}}}]}}\n{\"BatchWriteItem\":{\"stock\":[{\"DeleteRequest\":{\"Key\":{\"sku\":{\"S\":\"a\"}}}}]}}\n{\"DeleteTable\":{\"TableName\":\"stock\"}}\n"))
 	f.Add([]byte("{\"solotick_tables\":1}\n{\"CreateTable\":null}\n{\"BatchWriteItem\":{\"a\":[{}]}}\n"))

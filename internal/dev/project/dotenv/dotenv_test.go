@@ -51,7 +51,8 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// An error reports the variable's first line and never its value.
+// An error gives the line number at which the variable starts. It omits the value, which may
+// be a secret.
 func TestParseRejectsInvalidInput(t *testing.T) {
 	for _, text := range []string{
 		"A=1\n\nB",

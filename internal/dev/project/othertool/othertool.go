@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// Function is one schedule of a function. Unknown fields are zero.
+// Function describes a function and one of its schedules. Fields that could not be read are
+// zero.
 type Function struct {
 	Name, Runtime, Handler string
 	Dir                    string // likely code directory, relative to the file
@@ -39,6 +40,6 @@ func literal(text string) string {
 }
 
 func seconds(text string) time.Duration {
-	n, _ := strconv.Atoi(text) // an expression is unknown
+	n, _ := strconv.Atoi(text) // an expression yields 0, which means unknown
 	return time.Duration(n) * time.Second
 }

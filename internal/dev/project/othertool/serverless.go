@@ -30,7 +30,7 @@ func Serverless(text string) (all []Function) {
 				source = event["eventBridge"]
 			}
 			var fields map[string]yaml.Node
-			_ = source.Decode(&fields) // the short form is only an expression
+			_ = source.Decode(&fields) // the short form, such as "schedule: rate(1 hour)", has no fields
 			if !scheduled && fields["schedule"].Kind == 0 {
 				continue
 			}
@@ -38,7 +38,7 @@ func Serverless(text string) (all []Function) {
 				Name: name, Handler: literal(own.Handler), Dir: literal(own.Module),
 				Runtime: literal(cmp.Or(own.Runtime, service.Provider.Runtime, "nodejs")),
 				Timeout: seconds(cmp.Or(own.Timeout, service.Provider.Timeout)),
-				// A variable can stand for the whole event.
+				// If the whole event is a ${...} variable, its value may include an input.
 				UnknownInput: strings.HasPrefix(source.Value, "${") || fields["inputPath"].Kind != 0 || fields["inputTransformer"].Kind != 0,
 			}
 			if input, ok := fields["input"]; ok {

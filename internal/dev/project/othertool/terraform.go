@@ -51,7 +51,8 @@ func Terraform(text string) []Function {
 	return scheduled
 }
 
-// splitBlocks relies on the usual formatting, in which only top-level blocks are not indented.
+// splitBlocks splits Terraform source into top-level blocks. It assumes that nested blocks are
+// indented and top-level blocks are not.
 func splitBlocks(text string) (blocks []block) {
 	text = comment.ReplaceAllStringFunc(text, func(match string) string {
 		if match[0] == '"' {
@@ -97,7 +98,8 @@ func (b block) codeDir(blocks []block) string {
 	return b.attribute("source_path")
 }
 
-// input returns the input attribute. The result is valid JSON only if the attribute is a literal.
+// input returns the payload that a schedule or rule target sets in its input attribute. The
+// result is valid JSON only if the attribute is a literal.
 func (b block) input() string {
 	if match := longInput.FindStringSubmatch(b.body); match != nil {
 		return match[1] + hclToJSON(match[2])

@@ -39,8 +39,8 @@ func dropDuplicates(n *yaml.Node) (notes []string) {
 	return notes
 }
 
-// dropJSONDuplicates is like dropDuplicates for valid JSON. Decoding into a struct would merge
-// the values instead.
+// dropJSONDuplicates keeps only the last value of each repeated key in valid JSON text.
+// Without this step, decoding into a struct would merge the objects of a repeated key.
 func dropJSONDuplicates(text []byte) (_ []byte, notes []string) {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.UseNumber()

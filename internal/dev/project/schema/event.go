@@ -20,7 +20,7 @@ func (t Trigger) Event(due time.Time) ([]byte, error) {
 	return t.Source().Event(due)
 }
 
-// Source returns the trigger as a resource of the local account.
+// Source returns the trigger's input and its ARN in the emulated AWS account.
 func (t Trigger) Source() trigger.Source {
 	return trigger.Source{ARN: t.arn(), Input: t.Input, Paths: t.Paths}
 }
@@ -32,8 +32,8 @@ func (t Trigger) arn() string {
 	return "arn:aws:events:" + region + ":" + account + ":rule/" + t.Resource
 }
 
-// Fields returns the fields that the input adds to a tick event. It reports false if the input
-// is neither absent nor a constant object.
+// Fields returns the fields of the trigger's input, which can be merged into a tick event. It
+// reports true only if the trigger has no input or the input is a constant JSON object.
 func (t Trigger) Fields() (fields map[string]any, ok bool) {
 	isObject := t.Input == "" || strings.HasPrefix(strings.TrimSpace(t.Input), "{")
 	return ownFields(t.Input), isObject && t.Paths == nil && t.InputErr == nil

@@ -82,7 +82,7 @@ func (r *itemReader) read(value json.RawMessage) error {
 	for _, v := range o {
 		lists = lists && isList(v)
 	}
-	if !lists { // an item always has a non-list attribute: its key
+	if !lists { // a single item, because a map of tables would contain only lists
 		return r.add(r.table, o)
 	}
 	for name, v := range o {
@@ -167,7 +167,7 @@ func fields(value json.RawMessage) (o object) {
 func invalidAttribute(item object) string {
 	for _, name := range slices.Sorted(maps.Keys(item)) {
 		if json.Unmarshal(item[name], new(dynamojson.Value)) != nil {
-			return fmt.Sprintf(`%s is %.80s: expected DynamoDB JSON such as {"N": "3"}, because the item's key uses that format`, name, string(item[name]))
+			return fmt.Sprintf(`attribute %s is %.80s, but must be DynamoDB JSON such as {"N": "3"}, because the item's key uses that format`, name, string(item[name]))
 		}
 	}
 	return ""

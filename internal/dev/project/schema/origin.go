@@ -10,7 +10,8 @@ import (
 // parameter is an entry in a template's Parameters section.
 type parameter struct{ Type, Default any }
 
-// isLookedUp reports whether the default is a Parameter Store name instead of a value.
+// isLookedUp reports whether CloudFormation reads the parameter's value from Parameter Store.
+// The Default of such a parameter is the name to look up, not the value.
 func (p parameter) isLookedUp() bool {
 	return strings.HasPrefix(literal[string](p.Type), "AWS::SSM::Parameter::Value<")
 }
@@ -26,7 +27,8 @@ func dynamicSource(text string) string {
 	return ""
 }
 
-// source describes the external source of any part of value. It returns "" if there is none.
+// source describes the first external reference in value, such as an SSM parameter, a secret
+// or another stack's export. It returns "" if value has no such reference.
 func (t template) source(value any) string {
 	switch value := value.(type) {
 	case string:
@@ -53,7 +55,7 @@ func (t template) sourceOfExpression(fields map[string]any) string {
 	if at := literal[[]any](fields["Fn::GetAtt"]); len(at) == 2 && t.Resources[literal[string](at[0])].Type == "Custom::CrossRegionExportReader" {
 		return "another stack " + literal[string](at[1])
 	}
-	if joined := literal[[]any](fields["Fn::Join"]); len(joined) == 2 { // a reference may be split across the parts
+	if joined := literal[[]any](fields["Fn::Join"]); len(joined) == 2 { // a {{resolve:...}} reference can span several joined strings
 		var text strings.Builder
 		for _, part := range literal[[]any](joined[1]) {
 			if _, is := part.(string); !is {

@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// pseudoParameters describe the local account.
+// pseudoParameters holds the local values of CloudFormation's pseudo parameters, such as
+// AWS::Region.
 var pseudoParameters = map[string]any{
 	"AWS::AccountId": account, "AWS::Region": region, "AWS::Partition": "aws",
 	"AWS::StackName": "local", "AWS::URLSuffix": "amazonaws.com", "AWS::NoValue": nil,
@@ -40,7 +41,8 @@ func decode(text []byte, into any) error {
 	return d.Decode(into)
 }
 
-// intrinsic splits a call of an intrinsic function. The name is empty for any other value.
+// intrinsic returns the name and argument of a CloudFormation intrinsic function, such as
+// {"Ref": "Stock"}. The name is empty for any other value.
 func intrinsic(value any) (name string, argument any) {
 	if fields := literal[map[string]any](value); len(fields) == 1 {
 		for name, argument := range fields {
@@ -99,7 +101,7 @@ func (t template) resolve(value any) (any, error) {
 	return value, e.err()
 }
 
-// text resolves a scalar. An absent value is the empty string.
+// text evaluates a template value as a string. It returns "" for a nil value.
 func (t template) text(value any) (string, error) {
 	e := evaluation{template: t}
 	text := e.text(value)
@@ -119,7 +121,8 @@ func (t template) condition(name any) (bool, error) {
 	return holds, e.err()
 }
 
-// evaluation continues after a missing reference, so that one error can name all of them.
+// evaluation holds the state for evaluating one expression. It collects unresolved references
+// instead of stopping at the first, so that one error can list them all.
 type evaluation struct {
 	template
 	unresolved UnresolvedError
@@ -280,7 +283,8 @@ func (e *evaluation) holds(condition any) bool {
 	return false
 }
 
-// property resolves a scalar and names the property in the error.
+// property evaluates a property's value as a string. It prefixes any error with the property
+// name.
 func (t template) property(name string, value any) (string, error) {
 	text, err := t.text(value)
 	if err != nil {

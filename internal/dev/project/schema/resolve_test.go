@@ -99,7 +99,8 @@ func TestTriggerFollowsConditions(t *testing.T) {
 	}
 }
 
-// Any nesting of expressions that splits a string must resolve to that string.
+// The test splits a string into randomly nested CloudFormation expressions. Evaluating them
+// must produce the original string.
 func TestResolveReassemblesRandomExpressions(t *testing.T) {
 	seed := rand.Uint64()
 	random := rand.New(rand.NewPCG(seed, 0))

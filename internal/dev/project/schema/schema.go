@@ -21,9 +21,11 @@ import (
 type Schema struct {
 	Tables []dynamodb.CreateTableInput
 	Jobs   map[string]Job // template jobs, by name
-	// Variables maps variable names to tables, where all of a template's functions agree.
+	// Variables maps environment variable names to table names. It omits a variable that refers
+	// to different tables in different functions.
 	Variables map[string]string
-	// Skipped describes the parts of a template that may have schedules but yield no job.
+	// Skipped holds a message for each part of a template that was not loaded as a job, such as
+	// a nested stack or a schedule with an unknown target.
 	Skipped []string
 	// References are the IDs of the templates' parameters and resources.
 	References []string
@@ -137,7 +139,7 @@ func (s *Schema) read(value json.RawMessage, parameters map[string]string) error
 	return s.Add(Schema{Tables: []dynamodb.CreateTableInput{t.input(file.TableName)}})
 }
 
-// Add adds another schema. A duplicate table name is an error.
+// Add adds the definitions in other to s. It fails if both define a table with the same name.
 func (s *Schema) Add(other Schema) error {
 	for _, t := range other.Tables {
 		if slices.Contains(s.Names(), *t.TableName) {
@@ -180,7 +182,7 @@ type table struct {
 	TableName              any // may be an expression in a template
 	AttributeDefinitions   []types.AttributeDefinition
 	KeySchema              []types.KeySchemaElement
-	GlobalSecondaryIndexes []types.LocalSecondaryIndex // this type omits throughput
+	GlobalSecondaryIndexes []types.LocalSecondaryIndex // decoded as local indexes, so that throughput settings are ignored
 	LocalSecondaryIndexes  []types.LocalSecondaryIndex
 	PrimaryKey             struct{ Name, Type string } // a SimpleTable's key definition
 }

@@ -64,8 +64,8 @@ func TestReadTableFormats(t *testing.T) {
 	}
 }
 
-// A job gets its table variables but not values that may refer to production. The lock table
-// is excluded.
+// A job gets the environment variables that name its tables, but not variables whose values
+// may refer to production. The template's lock table is left out of the schema.
 func TestReadJobFromTemplate(t *testing.T) {
 	table := func(kind string) string {
 		return `{"Type":"AWS::DynamoDB::` + kind + `","Properties":{` + properties + `}}`
@@ -131,7 +131,8 @@ func TestReadWrappedFunction(t *testing.T) {
 	}
 }
 
-// External sources are reported so that the user can look up the values.
+// If a variable's value comes from outside the template, such as from a secret, Read reports
+// the source so that the user can look up the value.
 func TestReadReportsVariableSources(t *testing.T) {
 	for value, want := range map[string]string{
 		`"https://shop.example.com"`:          "",

@@ -39,7 +39,8 @@ type Layer struct {
 	Built bool // `sam build` moves the content into python/ or nodejs/
 }
 
-// Adoption describes a scheduled function that keeps its own triggers.
+// Adoption describes an existing scheduled function that runs under solotick's wrapper. The
+// function keeps its EventBridge rules and schedules, and receives their original events.
 type Adoption struct {
 	Triggers  []Trigger
 	Installed bool // the template already adds the wrapper
@@ -72,7 +73,8 @@ func (f function) source() string {
 	return cmp.Or(localPath(f.CodeURI), localPath(f.Code))
 }
 
-// localPath returns a value unless it is a URL, an archive or an expression.
+// localPath returns a code location, such as a CodeUri, if it is a local path. It returns ""
+// for a URL, a .zip file or an unresolved expression.
 func localPath(value any) string {
 	name := literal[string](value)
 	if strings.Contains(name, "://") || path.Ext(name) == ".zip" {
@@ -94,7 +96,8 @@ func asset(r resource, location any) string {
 	return ""
 }
 
-// job reads a function's limits and, if SOLOTICK_SPEC names a job, its settings and code.
+// job reads a function's timeout and memory size. If the function's SOLOTICK_SPEC variable
+// contains a job name, the result also has the job's settings and code location.
 func (t template) job(id string, f function) (j Job, err error) {
 	if variables := f.Environment.Variables; variables[wrapperVariable] == wrapper && variables[describe.Spec] != nil {
 		text, err := t.property(describe.Spec, variables[describe.Spec])
@@ -117,7 +120,8 @@ func (t template) job(id string, f function) (j Job, err error) {
 	return j, errors.Join(timeoutErr, memoryErr)
 }
 
-// wrap sets j.Wrapped, and adds notes about the properties that it cannot use.
+// wrap stores a non-Go function's runtime, handler, code and layers in j.Wrapped. It adds a
+// note to j.Notes for each property that cannot be applied locally.
 func (t template) wrap(j *Job, id string, f function) {
 	inline := f.InlineCode
 	if inline == nil {
@@ -135,7 +139,7 @@ func (t template) wrap(j *Job, id string, f function) {
 		j.Notes = append(j.Notes, fmt.Sprintf("the local timeout defaults to %s: %v", describe.FormatDuration(job.DefaultTimeout), err))
 	}
 	if name, _ := intrinsic(f.Environment.Variables); name != "" || f.Environment.If != nil {
-		j.Notes = append(j.Notes, "cannot resolve its Environment: set variables with --env NAME=VALUE")
+		j.Notes = append(j.Notes, "cannot resolve the function's Environment property: set its variables with --env NAME=VALUE")
 	}
 	for _, reference := range t.layers(r) {
 		layer := t.Resources[resourceID(reference)]
@@ -166,7 +170,8 @@ func (t template) layers(r resource) (all []any) {
 	return all
 }
 
-// adopt completes the job of a scheduled function that keeps its own triggers.
+// adopt fills in j.Wrapped and j.Adoption for a function that is invoked by its existing rules
+// or schedules.
 func (t template) adopt(j *Job, id string, f function, c *callers) {
 	t.wrap(j, id, f)
 	variables := f.Environment.Variables
@@ -209,7 +214,8 @@ func (f function) deployWarnings() (warnings []string) {
 	return warnings
 }
 
-// ownFields returns the fields of a schedule's input, excluding the tick fields.
+// ownFields returns the user's fields in a schedule's input, without the fields that solotick
+// defines for a tick event.
 func ownFields(input any) (own map[string]any) {
 	if decode([]byte(literal[string](input)), &own) != nil {
 		return nil

@@ -151,7 +151,8 @@ Resources:
 	}
 }
 
-// A SAM function with a named SOLOTICK_SPEC is a job even without a schedule event.
+// A SAM function whose SOLOTICK_SPEC contains a job name is a job, even without a schedule
+// event.
 func TestReadSAMFunctionWithSpec(t *testing.T) {
 	s, err := Read([]byte(`
 Resources:

@@ -17,15 +17,18 @@ import (
 
 // Job holds a template's settings for one job. Unspecified fields are zero.
 type Job struct {
-	// Tables maps variables to the template's tables. Settings holds values of --parameter and
-	// values that cannot name a production resource.
+	// Tables maps each environment variable that refers to a table to the table's local name.
+	// Settings holds the variables that are safe to set locally, because their values come from
+	// --parameter or cannot name a production resource.
 	Tables, Settings map[string]string
-	// Others maps each remaining variable to its external source, if any: a parameter, a secret
-	// or another stack.
+	// Others holds the environment variables that are in neither Tables nor Settings. Each entry
+	// describes the parameter, secret or other stack that supplies the value, if there is one.
 	Others map[string]string
-	// Withheld holds the values of the Others that the template resolves.
+	// Withheld holds the template's values for the variables in Others, where known. These
+	// values may name production resources, so they are used only with --template-env.
 	Withheld map[string]string
-	// Parameters maps the Others that refer to a parameter without a value to that parameter.
+	// Parameters has an entry for each variable in Others that refers to an unset template
+	// parameter. The entry is the parameter's name.
 	Parameters map[string]string
 	Timeout    time.Duration
 	MemoryMB   int
@@ -35,7 +38,8 @@ type Job struct {
 	// Spec holds a non-Go function's settings from SOLOTICK_SPEC.
 	Spec    job.Spec
 	Wrapped *Wrapped // nil for a Go job
-	// Adoption is set if the function keeps its own triggers. Schedule, TimeZone and Event are then unused.
+	// Adoption is set for an existing function that AWS invokes with the function's original
+	// events instead of solotick's tick events. Schedule, TimeZone and Event are then unused.
 	Adoption *Adoption
 	Notes    []string // differences between a local run and the deployed function
 }
@@ -73,7 +77,7 @@ type function struct {
 
 type environment struct {
 	Variables map[string]any
-	If        any `json:"Fn::If"` // set if its condition cannot be resolved
+	If        any `json:"Fn::If"` // set if Environment is an Fn::If with an unresolved condition
 }
 
 type schedule struct {
@@ -117,7 +121,9 @@ func (t template) schema() (Schema, error) {
 		delete(tables, resourceID(f.Environment.Variables["SOLOTICK_LOCK_TABLE"]))
 	}
 	names := tableNames(tables)
-	for id, table := range tables { // resolve last: local names identify saved data, so they must not depend on parameters
+	// Saved data is stored under the local table names, so those names must not change with
+	// --parameter. Resolve TableName only after the local names have been chosen.
+	for id, table := range tables {
 		table.TableName = t.simplify(table.TableName)
 		tables[id] = table
 	}
@@ -189,7 +195,8 @@ func (t template) jobs(functions map[string]function, schedules map[string]sched
 	return jobs, append(skipped, t.unexpanded()...), nil
 }
 
-// unexpanded describes the loops, includes and nested stacks that may contain schedules.
+// unexpanded returns a warning for each Fn::ForEach loop, include and nested stack. solotick
+// does not expand these constructs, so it misses any schedules that they contain.
 func (t template) unexpanded() (messages []string) {
 	for _, id := range slices.Sorted(maps.Keys(t.Resources)) {
 		switch r := t.Resources[id]; {
@@ -203,8 +210,9 @@ func (t template) unexpanded() (messages []string) {
 	return messages
 }
 
-// properties decodes and simplifies a resource's properties. Names stay unresolved, because
-// local tables and jobs use the logical ID unless their name is a literal.
+// properties decodes a resource's properties and evaluates their expressions where possible.
+// It does not evaluate TableName or FunctionName, because a resource whose name is an
+// expression is named after its logical ID locally.
 func (t template) properties(text json.RawMessage) map[string]any {
 	var written map[string]any
 	if decode(text, &written) != nil {
@@ -219,8 +227,8 @@ func (t template) properties(text json.RawMessage) map[string]any {
 	return simplified
 }
 
-// jobName returns the rest of a description that starts with the prefix, or "" for any other
-// description.
+// jobName extracts the job name that follows prefix in a resource's Description. It returns ""
+// if the description does not start with prefix.
 func jobName(description any, prefix string) string {
 	if name, is := strings.CutPrefix(literal[string](description), prefix); is {
 		return name
@@ -279,7 +287,7 @@ func describeTypeError(err error) string {
 	if !is {
 		return err.Error()
 	}
-	wants := "a plain value"
+	wants := "a string, number or boolean"
 	switch typeErr.Type.Kind() {
 	case reflect.Map, reflect.Struct:
 		wants = "an object"
@@ -287,14 +295,15 @@ func describeTypeError(err error) string {
 		wants = "a list"
 	default:
 	}
-	return fmt.Sprintf("%s has type %s: expected %s", cmp.Or(typeErr.Field, "the value"), typeErr.Value, wants)
+	return fmt.Sprintf("%s has type %s, but must be %s", cmp.Or(typeErr.Field, "the value"), typeErr.Value, wants)
 }
 
 // hash matches the suffix that the CDK adds to a logical ID.
 var hash = regexp.MustCompile(`[0-9A-F]{8}$`)
 
-// tableNames assigns local table names. It uses the literal TableName or else the logical ID,
-// dropping the hash if the result is valid and unique.
+// tableNames returns each table's local name, by logical ID. A table without a literal
+// TableName is named after its logical ID. The CDK's hash suffix is removed from the ID unless
+// that would make the name too short or ambiguous.
 func tableNames(tables map[string]table) map[string]string {
 	const shortest = 3 // DynamoDB's minimum name length
 	names, uses := map[string]string{}, map[string]int{}
@@ -337,7 +346,7 @@ func resourceID(value any) string {
 	if at := literal[[]any](expression["Fn::GetAtt"]); len(at) == 2 && at[1] == "Arn" {
 		return literal[string](at[0])
 	}
-	if id, is := strings.CutSuffix(literal[string](expression["Fn::GetAtt"]), ".Arn"); is { // in YAML
+	if id, is := strings.CutSuffix(literal[string](expression["Fn::GetAtt"]), ".Arn"); is { // YAML's short form, as in !GetAtt Table.Arn
 		return id
 	}
 	if only := substituted.FindStringSubmatch(literal[string](expression["Fn::Sub"])); only != nil {

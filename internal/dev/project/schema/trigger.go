@@ -16,8 +16,8 @@ import (
 // Trigger is an EventBridge rule or a Scheduler schedule that invokes a function.
 type Trigger struct {
 	Name      string // logical ID or SAM event name, unique for the function
-	Resource  string // name in the trigger's ARN
-	Scheduler bool   // false for a rule
+	Resource  string // name of the rule or schedule, as it appears in the ARN
+	Scheduler bool   // true for EventBridge Scheduler, false for an EventBridge rule
 	SAM       bool   // an entry in a SAM function's Events
 	Schedule  string // empty if it cannot be resolved
 	TimeZone  string
@@ -43,7 +43,7 @@ type callers struct {
 	retries  int
 }
 
-// setRetries applies an EventInvokeConfig.
+// setRetries reads the retry limit from a function's EventInvokeConfig.
 func (c *callers) setRetries(config any) {
 	if n, err := strconv.Atoi(fmt.Sprint(literal[map[string]any](config)["MaximumRetryAttempts"])); err == nil {
 		c.retries = n
@@ -58,8 +58,8 @@ func (c *callers) add(t Trigger) {
 	c.triggers = append(c.triggers, t)
 }
 
-// callers returns the event sources by function ID, and a message for each schedule that has
-// another target.
+// callers returns each function's event sources, by logical ID. It also returns a message for
+// each schedule whose target is not a function in the template.
 func (t template) callers(functions map[string]function) (all map[string]*callers, skipped []string) {
 	all = map[string]*callers{}
 	for id, f := range functions {
@@ -87,8 +87,9 @@ func (t template) callers(functions map[string]function) (all map[string]*caller
 	return all, skipped
 }
 
-// addTargets adds a rule or a schedule to the callers of its targets. It reports false if a
-// scheduled target is not one of the functions.
+// addTargets records the rule or schedule with the given ID as an event source of each
+// function that it targets. It reports false if a schedule has a target that is not among the
+// functions.
 func (t template) addTargets(id string, functions map[string]function, all map[string]*callers) bool {
 	r := t.Resources[id]
 	p := t.properties(r.Properties)
@@ -151,7 +152,8 @@ func (t template) samEvents(id string, f function) *callers {
 	return c
 }
 
-// trigger completes a trigger from the properties of a schedule and of its target.
+// trigger returns the given Trigger with its schedule expression, time zone, state and input
+// filled in from the template's properties.
 func (t template) trigger(trigger Trigger, schedule, target map[string]any) Trigger {
 	expression, expressionErr := t.property("schedule", first(schedule, "ScheduleExpression", "Schedule"))
 	zone, zoneErr := t.property("time zone", schedule["ScheduleExpressionTimezone"])
@@ -188,7 +190,7 @@ func (t template) target(value any, functions map[string]function) string {
 		id, _, _ := strings.Cut(name, ".")
 		return id
 	}
-	for range 3 { // an alias, its version, and the function
+	for range 3 { // follow at most three references: alias, version, function
 		name, _ := t.text(value)
 		if _, rest, ok := strings.Cut(name, ":function:"); ok {
 			name = rest

@@ -22,7 +22,7 @@ func (t template) classifyVariables(j *Job, f function, tableName func(any) stri
 			j.Others[variable] = ""
 		}
 	}
-	explicit := slices.Collect(maps.Values(t.overrides)) // the user chose these values
+	explicit := slices.Collect(maps.Values(t.overrides)) // values that the user passed with --parameter
 	for variable, value := range f.Environment.Variables {
 		text, err := t.text(value)
 		switch table := tableName(value); {
@@ -43,7 +43,8 @@ func (t template) classifyVariables(j *Job, f function, tableName func(any) stri
 	}
 }
 
-// AcceptWithheld moves the withheld values to Settings.
+// AcceptWithheld implements --template-env. It moves the variables in j.Withheld to
+// j.Settings, so that they are set in local runs.
 func (j *Job) AcceptWithheld() {
 	for variable, value := range j.Withheld {
 		put(&j.Settings, variable, value)

@@ -62,8 +62,8 @@ func checkSpaces(n *yaml.Node, lines []string) error {
 // lossyNumber matches numbers that decoding would change, such as 010 and 3.10.
 var lossyNumber = regexp.MustCompile(`^-?(0\d+|\d+\.\d*0|[\d.]{17,})$`)
 
-// normalize normalizes a node for conversion to JSON. It expands short-form functions, so !Ref
-// Stock becomes {"Ref": "Stock"}. Keys and dates become strings.
+// normalize rewrites a YAML node so that it can be encoded as JSON. It expands short-form
+// functions, so !Ref Stock becomes {"Ref": "Stock"}. Keys and dates become strings.
 func normalize(n *yaml.Node) {
 	for i, child := range n.Content {
 		normalize(child)

@@ -12,7 +12,7 @@ export async function act(action) {
     const response = await fetch("do", { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(action) });
     if (!response.ok) trouble = await response.text();
   } catch {
-    trouble = "The playground is not responding.";
+    trouble = "solotick up is not responding.";
   }
   const place = /** @type {HTMLElement} */ (document.getElementById("trouble"));
   place.hidden = !trouble;

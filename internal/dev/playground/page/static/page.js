@@ -44,13 +44,14 @@ function connect() {
 /** @param {boolean} yes */
 function setConnected(yes) {
   document.body.classList.toggle("lost", !yes);
-  if (!yes) write(byId("connection"), "The playground has stopped. This page reconnects when you restart solotick up.");
+  if (!yes) write(byId("connection"), "solotick up has stopped. This page reconnects when you run the command again.");
 }
 
 /** @param {View} view */
 function update(view) {
-  // The least delayed message gives the best clock offset. A much smaller offset means that
-  // a clock was adjusted.
+  // Estimate how far the server's clock is ahead of the page's clock. Network delay lowers
+  // each estimate, so keep the highest. If an estimate is over a second lower, assume that a
+  // clock was adjusted and use the new value.
   const seen = view.now - performance.now();
   if (seen > ahead || ahead - seen > 1000) ahead = seen;
 
@@ -101,7 +102,7 @@ function showFailures() {
   all.forEach(({ name, state, runs }, i) => {
     const item = list.children[i] ?? list.appendChild(element("li", {}, element("a")));
     const to = /** @type {HTMLAnchorElement} */ (item.firstElementChild);
-    const last = runs.get(state?.last?.run ?? 0); // may belong to a healthy partition
+    const last = runs.get(state?.last?.run ?? 0); // the last run may have succeeded although another partition failed
     const failed = last?.look.kind === "failed" ? last : [...runs.values()].filter(({ look }) => look.kind === "failed").at(-1);
     const href = link(name, failed?.name);
     write(to, `✕ ${name}`);

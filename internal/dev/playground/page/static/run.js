@@ -80,7 +80,7 @@ export class RunPanel {
     }
   }
 
-  /** clear forces a reload of the run after a playground restart. */
+  /** clear forces a reload of the run after solotick up restarts. */
   clear() { this.shown = 0; }
 
   /** update refreshes the run list and loads the selected run if it changed. */
