@@ -21,10 +21,12 @@ import (
 	"github.com/solotick/solotick/internal/overdue"
 )
 
-// discoveryTimeout leaves two of the function's five minutes to check the known jobs.
+// discoveryTimeout limits the search for jobs. The function times out after five minutes, so two
+// minutes remain to check the jobs that it already knows.
 const discoveryTimeout = 3 * time.Minute
 
-// alerts is the configuration of shared monitoring.
+// alerts configures shared monitoring, in which the observer publishes alerts to SNS instead of
+// each job having CloudWatch alarms.
 type alerts struct {
 	topic alert.Topic
 	store alert.Store
@@ -88,7 +90,8 @@ func (o *observer) report(ctx context.Context, known map[string]alert.Record, po
 		before := known[p.job.Name]
 		r := before
 		r.Job = p.job
-		// An incomplete check can prove a problem, but not a recovery.
+		// If a read failed during the poll, still report any problem found, but do not mark the job
+		// as healthy.
 		if next := r.Next(p.Observation, p.at); p.err == nil || next.State != alert.Healthy {
 			r = next
 		}
@@ -104,7 +107,9 @@ func (o *observer) report(ctx context.Context, known map[string]alert.Record, po
 	for _, name := range slices.Sorted(maps.Keys(missing)) {
 		reason := "its function, wrapper or trigger was removed or replaced, so the lock " + name + " is no longer monitored"
 		r := alert.Record{Job: missing[name].Job, State: alert.Disappeared, Reason: reason}
-		if r.Job.Schedule == "" && functions[r.Name()] { // the function got its first trigger
+		if r.Job.Schedule == "" && functions[r.Name()] {
+			// The function still exists and now has its first trigger. The trigger's job replaces
+			// this record, so no alert is needed.
 			storeOnly = append(storeOnly, r)
 		} else {
 			changed = append(changed, r)
@@ -118,14 +123,17 @@ func (o *observer) report(ctx context.Context, known map[string]alert.Record, po
 	return count, errors.Join(append(failures, saved...)...)
 }
 
-// publish sends one message and then stores the states that it reported.
+// publish sends one SNS message for a batch of jobs. It then saves their states, so that the next
+// poll does not repeat the alert.
 func (o *observer) publish(ctx context.Context, batch []alert.Record) error {
 	if err := o.alerts.topic.Publish(ctx, batch); err != nil {
 		return err
 	}
 	return errors.Join(wait.Each(batch, concurrentChecks, func(_ int, r alert.Record) error {
 		o.logger.LogAttrs(ctx, slog.LevelWarn, "job alert", slog.String("job", r.Name()), slog.String("state", r.State.String()), slog.String("reason", r.Reason))
-		if r.State == alert.Disappeared { // Stop monitoring, so that a job that reappears is not overdue.
+		// Mark the job as disabled. If it reappears, the ticks during its absence then do not count
+		// as missed.
+		if r.State == alert.Disappeared {
 			if err := o.history.Watch(ctx, r.Job.Name, history.Watched{Rhythm: overdue.Disabled}); err != nil {
 				return err
 			}

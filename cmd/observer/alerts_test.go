@@ -24,7 +24,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// monitored is an observer with alerts.
+// monitored is a test observer that publishes alerts to a fake SNS topic.
 type monitored struct {
 	*world
 	account *accounttest.Account
@@ -110,7 +110,7 @@ func TestEachChangeSendsOneAlert(t *testing.T) {
 			w.Fatal(err)
 		}
 		m.poll(overdue.Every)
-		m.poll(overdue.Every) // neither a pause nor its end is a recovery
+		m.poll(overdue.Every) // pausing or resuming a job must not send a recovery alert
 
 		a.Function("report")
 		m.poll(overdue.Every, "report disappeared")

@@ -49,7 +49,7 @@ func (b *eventBridge) PutEvents(_ context.Context, in *eventbridge.PutEventsInpu
 	return out, nil
 }
 
-// chain runs a job once a minute and publishes its events.
+// chain is a test fixture that runs a job once a minute and publishes the job's events.
 type chain struct {
 	*world
 	bus    *bus.Bus

@@ -43,13 +43,14 @@ type continuations struct {
 	cached atomic.Pointer[continuedJobs]
 }
 
-// continuedJobs is a snapshot of the jobs that this observer continues.
+// continuedJobs caches the jobs that set FinishWithin, as read from the stack's manifest.
 type continuedJobs struct {
 	byName map[string]manifest.Job
 	read   time.Time
 }
 
-// newContinuations returns nil if no job of the stack has FinishWithin. It sends no request.
+// newContinuations returns the component that reinvokes unfinished jobs, or nil if no job in the
+// stack sets FinishWithin. It makes no AWS requests.
 func newContinuations(app *wiring.App) *continuations {
 	path := os.Getenv(describe.Manifest)
 	if path == "" {
@@ -58,12 +59,13 @@ func newContinuations(app *wiring.App) *continuations {
 	return &continuations{
 		locks: app.Locks, logger: app.Logger, path: path, observer: os.Getenv("AWS_LAMBDA_FUNCTION_NAME"),
 		functions: lambda.NewFromConfig(app.AWS),
-		// Many partitions can yield together, and Parameter Store has a low rate limit.
+		// Allow more retries, because Parameter Store has a low rate limit and many partitions can
+		// trigger the observer at the same time.
 		parameters: ssm.NewFromConfig(app.AWS, func(o *ssm.Options) { o.RetryMaxAttempts = 5 }),
 	}
 }
 
-// onEvent continues the event's job if the event reports progress.
+// onEvent invokes a job again if the event shows that its unfinished tick can proceed.
 func (c *continuations) onEvent(ctx context.Context, d events.Detail) error {
 	if c == nil || !reconcile.Wakes(d) {
 		return nil
@@ -75,8 +77,9 @@ func (c *continuations) onEvent(ctx context.Context, d events.Detail) error {
 	return c.reconciler(j).OnEvent(ctx, reconcile.JobOf(j.Spec), d)
 }
 
-// check resumes a job after a failure or a lost event. The missed argument is the newest
-// uncompleted tick that should have arrived. It is zero if there is no such tick.
+// check runs at each poll, and invokes a job again if a failed run or a lost event left its tick
+// unfinished. The missed argument is the newest uncompleted tick that Scheduler should have
+// delivered by now, or zero if there is none.
 func (c *continuations) check(ctx context.Context, watched overdue.Job, missed time.Time) error {
 	if c == nil || watched.FinishWithin == 0 {
 		return nil
@@ -103,8 +106,9 @@ func (c *continuations) reconciler(j manifest.Job) *reconcile.Reconciler {
 	}), overdue.Every)
 }
 
-// find returns a job that this observer continues. If the manifest cannot be refreshed, it
-// uses the previous copy, so that a Parameter Store outage does not interrupt running jobs.
+// find looks up a job that sets FinishWithin in the stack's manifest. If the manifest cannot be
+// refreshed, it uses the previous copy, so that a Parameter Store outage does not interrupt running
+// jobs.
 func (c *continuations) find(ctx context.Context, name string) (j manifest.Job, found bool, err error) {
 	jobs := c.cached.Load()
 	now := time.Now().Round(0) // the monotonic clock may stop while Lambda freezes the process

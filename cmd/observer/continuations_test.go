@@ -51,7 +51,7 @@ func (s *longStack) Invoke(_ context.Context, in *lambda.InvokeInput, _ ...func(
 	return &lambda.InvokeOutput{}, nil
 }
 
-// yield runs one page of a tick and returns the run's event.
+// yield runs the job for one page of work, leaves the tick unfinished and returns the run's event.
 func (s *longStack) yield(tick time.Time) events.Envelope {
 	s.Helper()
 	res, err := singleton.Do(s.Context(), s.locks, longJob, events.Tick{Time: tick, Source: events.KindSchedule}, func(ctx context.Context, run *singleton.Run) error {

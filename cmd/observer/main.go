@@ -88,7 +88,8 @@ func (o *observer) handle(ctx context.Context, input json.RawMessage) error {
 	return o.onEvent(ctx, e)
 }
 
-// onEvent continues the event's job and records the event, even if one part fails.
+// onEvent invokes the event's job again if needed, and stores the event in the history. Each step
+// runs even if the other fails.
 func (o *observer) onEvent(ctx context.Context, e events.Envelope) error {
 	return errors.Join(o.continuations.onEvent(ctx, e.Detail), o.record(ctx, e), o.recordResume(ctx, e.Detail))
 }

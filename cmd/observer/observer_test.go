@@ -216,7 +216,7 @@ func TestPausedJobIsNotOverdue(t *testing.T) {
 				w.Fatalf("while it is paused: %s", got)
 			}
 		}
-		// The next tick is expected after the pause expires.
+		// Once the pause expires, the observer expects the job to complete its next tick.
 		if logged, at := w.pollUntil(end.AddDate(0, 0, 3), daily); !strings.Contains(logged, "job overdue") || !at.Equal(time.Date(2000, 1, 6, 2, 10, 0, 0, time.UTC)) {
 			w.Errorf("after the pause: %q at %s", logged, at)
 		}

@@ -32,11 +32,12 @@ func (o *observer) checkJobs(ctx context.Context, input json.RawMessage) error {
 	err := json.Unmarshal(input, &jobs)
 	switch {
 	case len(jobs) > 0 && json.Unmarshal(input, &names) == nil, slices.ContainsFunc(jobs, func(j overdue.Job) bool { return j.Schedule == "" }):
-		// Older stacks send this format until they are redeployed.
+		// Older stacks list their jobs without schedules, so the observer cannot tell when a job is
+		// overdue.
 		o.logger.LogAttrs(ctx, slog.LevelWarn, "jobs not monitored: deploy the stack again to pass their schedules", slog.String("jobs", string(input)))
 		return nil
 	case err != nil:
-		return fmt.Errorf("observer: invalid job list %s (%w): expected a list of objects with job, schedule and takes_s; deploy the stack and its functions together", input, err)
+		return fmt.Errorf("observer: invalid job list %s: each entry must be an object with the fields job, schedule and takes_s (deploy the stack and its functions together): %w", input, err)
 	}
 	summary, err := o.poll(ctx, jobs)
 	if err != nil {
@@ -67,7 +68,9 @@ func (o *observer) poll(ctx context.Context, jobs []overdue.Job) (summary []slog
 	summary = []slog.Attr{slog.Int("jobs", len(jobs))}
 	var alertErr error
 	var alerting sync.WaitGroup
-	if known != nil { // without the reported states, every poll would repeat the alerts
+	// Send alerts only if the previously reported states are known. Otherwise every poll would
+	// repeat the same alerts.
+	if known != nil {
 		alerting.Go(func() {
 			var count map[alert.State]int
 			count, alertErr = o.report(ctx, known, polled)
@@ -137,8 +140,8 @@ func (o *observer) checkJob(ctx context.Context, p *polledJob) error {
 	return err
 }
 
-// nextWatched updates a job's monitoring state after a poll. Monitoring restarts when the
-// schedule changes or a pause ends.
+// nextWatched returns a job's monitoring state after a poll. When the schedule changes or a pause
+// ends, it advances Since, so that earlier ticks do not count as missed.
 func nextWatched(w history.Watched, fingerprint string, s control.State, now time.Time) history.Watched {
 	now = now.UTC().Truncate(time.Millisecond) // the stored precision
 	if w.Rhythm != fingerprint {

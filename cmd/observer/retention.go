@@ -11,10 +11,11 @@ import (
 	"github.com/solotick/solotick/internal/schedule"
 )
 
-// frequentJobs selects the events that expire after [history.FrequentRetention]. A nil value
-// selects none.
+// frequentJobs identifies the run events of jobs that are due more often than every ten minutes.
+// The history keeps these events only for [history.FrequentRetention]. A nil *frequentJobs matches
+// no events.
 type frequentJobs struct {
-	history *history.Store // has the shorter retention
+	history *history.Store // stores events with history.FrequentRetention
 	cache   sync.Map       // frequency by job name, to avoid a read for every event
 }
 

@@ -244,7 +244,7 @@ func (a *testAccount) Publish(ctx context.Context, details ...events.Detail) err
 	return nil
 }
 
-// observe is the event bus target.
+// observe receives the events published to the fake event bus, as the observer function does.
 func (a *testAccount) observe(event []byte) {
 	e, err := events.DecodeOutbound(event)
 	if err == nil {
@@ -287,7 +287,7 @@ func reject(w http.ResponseWriter, code, secret string) {
 	_ = json.NewEncoder(w).Encode(map[string]string{"__type": code, "message": message}) // The client may have disconnected.
 }
 
-// BackdateHeartbeat backdates a holder's last heartbeat.
+// BackdateHeartbeat edits a job's lock so that the last heartbeat has the given age.
 func (a *testAccount) BackdateHeartbeat(name string, ago time.Duration) {
 	a.tb.Helper()
 	key, err := a.Locks.Key(name)

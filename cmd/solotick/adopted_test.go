@@ -111,7 +111,7 @@ func TestAdoptedFunctionByName(t *testing.T) {
 	w := newAdoptedWorld(t)
 	const due = "2025-03-02T02:00:00Z"
 	w.want(exitFailed, "why report --at "+due, "describe-rule --name nightly", "solotick check report\n")
-	// A rule fires at an arbitrary second.
+	// An EventBridge rule can fire at any second of the scheduled minute.
 	if _, err := w.Invoke(t.Context(), "report", []byte(`{"source":"aws.events","detail-type":"Scheduled Event","time":"2025-03-02T02:00:14Z",
 		"resources":["arn:aws:events:us-east-1:000000000000:rule/nightly"],"detail":{}}`)); err != nil {
 		t.Fatal(err)
@@ -123,7 +123,8 @@ func TestAdoptedFunctionByName(t *testing.T) {
 	w.wantCalls(1)
 	w.want(exitOK, "run report --force --yes --json --tick "+due, `"outcome":"completed"`, `"response":{"outcome":"mine"}`, `"token":`)
 	w.want(exitOK, "run report", "report tick ")
-	w.want(exitOK, "run report", "report tick ") // starts in the second of the previous tick
+	// This run may start within the same second as the previous one, and must still get a new tick.
+	w.want(exitOK, "run report", "report tick ")
 	w.wantCalls(3)
 	if strings.Contains(w.out, "arn:") {
 		t.Errorf("the output has a lock name: %s", w.out)
@@ -176,7 +177,7 @@ func TestCommandsCoverEveryTrigger(t *testing.T) {
 
 func TestScan(t *testing.T) {
 	w := newAdoptedWorld(t)
-	w.Deny("GetParametersByPath", "AccessDeniedException") // scan needs no installation
+	w.Deny("GetParametersByPath", "AccessDeniedException") // scan works before `solotick install`
 	w.account.Function("plain")
 	w.account.Function("short")["Timeout"] = 3
 	w.account.Adopted("denied")
@@ -193,7 +194,7 @@ func TestScan(t *testing.T) {
 
 func TestWhyConsidersWhenFunctionWasAdopted(t *testing.T) {
 	w := newAdoptedWorld(t)
-	const warning = "before the function became a job"
+	const warning = "may have run before"
 	rule := w.account.Rule("nightly", "cron(* * * * ? *)", "report", "")
 	w.want(exitFailed, "why report --at 2025-03-02T02:00:00Z", warning)
 	adopted := time.Date(2025, 3, 2, 1, 0, 30, 0, time.UTC)
@@ -201,7 +202,7 @@ func TestWhyConsidersWhenFunctionWasAdopted(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.want(exitFailed, "why report --at 2025-03-02T01:00:00Z", warning)
-	// The latest tick was just due, but the job is overdue.
+	// The latest tick is too recent to have run, so `why` must explain the earlier, missed tick.
 	if w.want(exitFailed, "why report --json", `"tick": "2025-03-02T01:01:00Z"`, `"reason": "no_trace"`); strings.Contains(w.out, warning) {
 		t.Error(w.out)
 	}

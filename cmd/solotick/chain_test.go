@@ -22,14 +22,14 @@ import (
 
 const exportPages = 6
 
-// export is a job with FinishWithin that writes one page per invocation. Its observer reacts to
-// events but makes no periodic checks.
+// export is a test job that sets FinishWithin and writes one page per invocation. Its fake observer
+// invokes it again in response to events, but never polls.
 type export struct {
 	*world
 	tick         time.Time
 	badPage      atomic.Int64 // the page that fails, or -1
 	observerDown atomic.Bool
-	running      sync.WaitGroup // continuations
+	running      sync.WaitGroup // tracks the invocations that the fake observer starts
 	pagesMu      sync.Mutex
 	pages        []int
 }
@@ -78,7 +78,8 @@ func (e *export) work(ctx context.Context, run *singleton.Run) error {
 	return run.Yield()
 }
 
-// want runs a command and then waits for the continuations that it caused.
+// want runs a command and checks its exit code and output. It then waits for any job invocations
+// that the command triggered.
 func (e *export) want(code int, args string, words ...string) {
 	e.Helper()
 	e.world.want(code, args, words...)

@@ -213,8 +213,8 @@ the fencing token.`,
 	return cmd
 }
 
-// changeHolder passes each job's state to the pick function, which selects the lock to change,
-// if any. It then calls the apply function with each selected lock and a description of the
+// changeHolder implements the stop and release commands. For each job, it calls pick to select the
+// lock to change, if any. It then calls apply with each selected lock and a description of the
 // lock's holder. It fails if no lock is selected.
 func (t *target) changeHolder(cmd *cobra.Command, args []string, pick func(control.State) (control.State, bool, error),
 	apply func(client *operator.Client, j manifest.Job, state control.State, holder string) (operator.Changed, error),

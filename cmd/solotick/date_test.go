@@ -7,7 +7,7 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// A bare time of day can resolve to yesterday, which the user may not expect.
+// A time without a date, such as 02:00, can mean yesterday, so the output must show the date.
 func TestOutputIncludesResolvedDate(t *testing.T) {
 	w := newWorld(t)
 	zone, err := time.LoadLocation(report.TimeZone)

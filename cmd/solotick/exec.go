@@ -24,9 +24,9 @@ func newExec(t *target) *cobra.Command {
 		Use:   "exec JOB -- COMMAND [ARGUMENT...]",
 		Short: "run a command under a job's lock",
 		Long: `Runs a command on one machine at a time and returns its exit code. The command
-is skipped if the job is already running or is paused. "--tick now" selects the
-current minute. With --table, no history is recorded. A script without a #! line
-runs in sh.
+is skipped if the job is already running or is paused. "--tick now" uses the
+current minute as the tick. With --table, no history is recorded. A script
+without a #! line runs in sh.
 
 The command receives these environment variables:
 
@@ -41,9 +41,9 @@ transaction sent to $SOLOTICK_RUN/commit also completes the tick, so the
 transaction is applied exactly once. "--fence dynamodb" points all of the
 command's DynamoDB clients at this endpoint.
 
-Some writes cannot be fenced, such as writes that set ReturnValues. They fail
-with an error that names an exemption. To allow them without fencing, append the
-exemption after a comma: "--fence dynamodb,ReturnValues".
+Some writes cannot be fenced, such as writes that set ReturnValues. Such a write
+fails, and the error names the unsupported feature. To allow these writes
+without fencing, add that name to the flag: "--fence dynamodb,ReturnValues".
 
 Ctrl-C and SIGTERM stop the run. If the run loses its lease, the command is
 killed immediately (exit code 137). If solotick is not running in a terminal,
@@ -51,8 +51,8 @@ the command's child processes are killed when the command exits or solotick is
 killed. A child that calls setsid is not killed.
 
 After a crash, the next run waits for one lease duration and takes over.
-However, a run for a different tick is skipped if the crashed run's last
-heartbeat is less than half a lease duration old.`,
+However, the crashed run still appears alive for half a lease duration after its
+last heartbeat. A run for a different tick that starts in that time is skipped.`,
 		Example: `  solotick --table locks exec backup -- ./backup.sh /srv
   # In a crontab shared by several machines:
   */30 * * * * solotick --table locks exec backup --tick now -- /srv/backup.sh
@@ -60,7 +60,7 @@ heartbeat is less than half a lease duration old.`,
   solotick --table locks exec bills --fence dynamodb -- python3 bills.py`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if name, command := splitExecArgs(cmd, args); name == "" || len(command) == 0 {
-				return errors.New("expected a job, two dashes and a command: solotick exec JOB -- COMMAND")
+				return errors.New("invalid arguments: the usage is solotick exec JOB -- COMMAND")
 			}
 			return nil
 		},
@@ -73,7 +73,7 @@ heartbeat is less than half a lease duration old.`,
 				return fmt.Errorf("invalid --skipped %d: must be between 0 and 255", skipped)
 			}
 			if err := c.RunAPI.SetFence(fence); err != nil {
-				return fmt.Errorf("invalid --fence %q: %w: expected %s", fence, err, runapi.FenceWant)
+				return fmt.Errorf("invalid --fence %q: %w; use %s", fence, err, runapi.FenceWant)
 			}
 			client, err := t.connect(cmd.Context())
 			if err != nil {
@@ -101,7 +101,7 @@ heartbeat is less than half a lease duration old.`,
 	flags := cmd.Flags()
 	durationFlag(flags, &spec.Lease, "lease", 30*time.Second, "`duration` without a heartbeat before another run can take the lock")
 	durationFlag(flags, &c.Grace, "grace", 10*time.Second, "`duration` to wait between SIGTERM and SIGKILL when stopping the command")
-	timeFlag(flags, &tick, "tick", "run for the tick at this `time`, unless it is already completed")
+	timeFlag(flags, &tick, "tick", "run the command for the tick at this `time`, unless that tick is already completed")
 	flags.StringVar(&fence, "fence", t.Getenv(runapi.FenceVariable), "fence all writes to this `service`; only dynamodb is supported (default: $SOLOTICK_FENCE)")
 	flags.IntVar(&skipped, "skipped", exitOK, "exit `code` to return if the command is skipped (default 0)")
 	return cmd

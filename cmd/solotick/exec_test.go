@@ -39,7 +39,7 @@ func TestExecRunsCommandUnderLock(t *testing.T) {
 	w.wantGolden("duplicate", exitOK, "--table locks exec backup --tick 2026-12-01T02:00:00Z -- echo again", "2026-12-01")
 	w.wantGolden("duplicate", 75, "--table locks exec backup --tick 2026-12-01T02:00:00Z --skipped 75 -- echo again")
 	w.want(exitCannotRun, "--table locks exec backup -- /nowhere/backup.sh", "/nowhere/backup.sh")
-	w.want(exitCannotRun, "--table locks exec backup true", "two dashes")
+	w.want(exitCannotRun, "--table locks exec backup true", "JOB -- COMMAND")
 	w.want(exitOK, "--table locks pause backup --reason moving")
 	w.wantGolden("paused", exitOK, "--table locks exec backup -- echo no", "moving")
 
@@ -70,7 +70,7 @@ func TestExecSetsRunAPIEndpoint(t *testing.T) {
 			t.Errorf("%q: want a warning only for an unused fence, got %q", flags, w.err)
 		}
 	}
-	w.want(exitCannotRun, "--table locks exec backup --fence s3 -- true", `invalid --fence "s3"`, "expected", "dynamodb")
+	w.want(exitCannotRun, "--table locks exec backup --fence s3 -- true", `invalid --fence "s3"`, `"dynamodb"`, "dynamodb")
 }
 
 func TestExecRunsScriptsAsAShellDoes(t *testing.T) {
@@ -186,7 +186,8 @@ func TestExecTakesOverFromADeadRun(t *testing.T) {
 	w.want(exitOK, "--table locks exec backup -- echo second", "second", "waiting", "`solotick --table locks status backup`")
 }
 
-// Neither the script nor its children may continue without the lock.
+// If solotick is killed, the script and its children must die too, because nothing renews their
+// lock.
 func TestExecCommandDiesWithSolotick(t *testing.T) {
 	newWorld(t)
 	c, pid := startExec(t, "sleep 60 & echo $!; wait")
@@ -217,7 +218,8 @@ func TestExecReleasesLockOnHangup(t *testing.T) {
 	w.want(exitFailed, "--table locks why backup", "was stopped at", "interrupted: hangup signal received")
 }
 
-// A lost lease allows no grace period, because another run may have started.
+// If the lease is lost, exec kills the command without a grace period, because another run may have
+// started.
 func TestExecKillsACommandThatLostItsLease(t *testing.T) {
 	w := newWorld(t)
 	go func() {

@@ -20,7 +20,7 @@ import (
 func timeFlag(flags *pflag.FlagSet, to *string, name, usage string) {
 	flags.Func(name, usage, func(text string) error {
 		if text == "" {
-			return errors.New("expected a time such as 02:00")
+			return errors.New("must be a time, such as 02:00")
 		}
 		*to = text
 		return nil
@@ -98,8 +98,8 @@ func readFlags(cmd *cobra.Command, path string) error {
 	return nil
 }
 
-// setBefore inserts values before the command-line values. A value can be a list, as in --off
-// a,b.
+// setBefore inserts values from the flags file before a repeatable flag's command-line values. Each
+// value can itself be a list, as in "--off a,b".
 func setBefore(flag *pflag.Flag, values []string) error {
 	list, ok := flag.Value.(pflag.SliceValue)
 	if !ok {
@@ -135,7 +135,7 @@ func readFlag(cmd *cobra.Command, line string, lists map[*pflag.Flag][]string) e
 		name, value = text[:end], unquote(strings.TrimSpace(text[end+1:]))
 	}
 	if !ok || name == "" {
-		return fmt.Errorf("%q is not a flag: expected a line such as --schema tables.json", line)
+		return fmt.Errorf("%q is not a flag: each line must contain one flag, such as --schema tables.json", line)
 	}
 	if name == "profile" {
 		return errors.New("--profile is allowed only on the command line, because it gives functions access to a real account")
@@ -151,7 +151,7 @@ func readFlag(cmd *cobra.Command, line string, lists map[*pflag.Flag][]string) e
 	}
 	if end < 0 {
 		if value = flag.NoOptDefVal; value == "" {
-			return fmt.Errorf("--%s has no value: expected a line such as --schema tables.json", name)
+			return fmt.Errorf("--%s has no value: put the value on the same line, as in --schema tables.json", name)
 		}
 	}
 	if _, repeated := flag.Value.(pflag.SliceValue); repeated {

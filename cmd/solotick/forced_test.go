@@ -12,8 +12,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// A forced run's interval starts at the previous tick. If the forced tick is the end of a
-// recorded gap, the interval is the whole gap.
+// A forced run normally processes the time since the previous tick. If an unprocessed interval (a
+// gap) ends at the forced tick, the run processes that whole interval instead.
 func TestForcedRunInterval(t *testing.T) {
 	w := newWorld(t)
 	var since time.Time

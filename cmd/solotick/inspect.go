@@ -139,8 +139,9 @@ func newHistory(t *target) *cobra.Command {
 TIME column shows when the run ended.
 
 --from, --to and --limit select runs by tick rather than by end time, and --json
-sorts by tick. Text output is sorted by TIME within a window of %d entries.
-A rerun of a much older tick may therefore appear too far down the list.
+sorts by tick. Text output is reordered by TIME, but an entry moves up by at
+most %d rows. A recent rerun of a very old tick may therefore be listed below
+runs that ended earlier.
 
 The history is built from the events that runs publish. If an event is lost, its
 run is not listed. "solotick status" always shows the last run.`, operator.SortWindow),
@@ -167,7 +168,7 @@ run is not listed. "solotick status" always shows the last run.`, operator.SortW
 	}
 	cmd.Flags().IntVar(&limit, "limit", 20, "maximum `number` of entries; 0 lists all")
 	cmd.Flags().BoolVar(&invocations, "invocations", false, "list each invocation of a FinishWithin job instead of grouping them by tick; implied by --json")
-	timeFlag(cmd.Flags(), &from, "from", "list entries from this `time`")
+	timeFlag(cmd.Flags(), &from, "from", "list entries starting at this `time`")
 	timeFlag(cmd.Flags(), &to, "to", "list entries up to this `time`; a date includes the whole day")
 	return cmd
 }

@@ -59,8 +59,8 @@ omit a flag, the installed setting is kept.`,
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&output, "output", "", "write the template and code to this `directory` instead of deploying")
-	flags.BoolVar(&o.VerifyOnly, "verify-only", false, "test the lock policy without installing")
-	flags.BoolVar(&o.Downgrade, "downgrade", false, "allow replacing a newer installation")
+	flags.BoolVar(&o.VerifyOnly, "verify-only", false, "test the IAM policy for the lock table, but do not install")
+	flags.BoolVar(&o.Downgrade, "downgrade", false, "install even if a newer version of solotick is already installed")
 	flags.BoolVar(&yes, "yes", false, "skip confirmation")
 	for _, s := range installSettings {
 		flags.String(s.flag, "", s.usage)

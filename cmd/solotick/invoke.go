@@ -31,11 +31,11 @@ Specify the job by name, or by package, such as ./x or example.com/x.
 ` + aboutRepository + `
 
 EVENT is JSON, a file path, or the name of a sample event in ./events/testdata.
-The default is the event for the job's most recent tick. A sample's time is
-replaced with that tick.
+The default is the event for the job's most recent tick. In a sample event,
+solotick replaces the time with the most recent tick.
 
---from and --to run every tick in a past or future date range, in order, and
-stop at the first tick that does not complete.
+With --from and --to, solotick runs every tick in a past or future date range,
+in order. It stops at the first tick that does not complete.
 
 --crash runs the tick repeatedly and kills the process after a different table
 write each time. It then lets the job recover. The exit code is 1 if the
@@ -61,7 +61,7 @@ func newInvoke(t *target) *cobra.Command {
 		Example: "  solotick invoke invoice-reminder\n  solotick invoke ./functions/report '{\"tick\": \"2026-12-01T01:00:00Z\"}'\n  solotick invoke invoice-reminder --from 2026-01-01 --to 2026-12-31\n  solotick invoke invoice-reminder --crash",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 2 {
-				return fmt.Errorf("expected a job and an optional event, got %d arguments: put JSON in single quotes", len(args))
+				return fmt.Errorf("too many arguments (%d): pass a job and an optional event, and enclose a JSON event in single quotes", len(args))
 			}
 			return nil
 		},
@@ -127,7 +127,7 @@ func newInvoke(t *target) *cobra.Command {
 	}
 	r.bind(cmd)
 	durationFlag(cmd.Flags(), &timeout, "timeout", 0, "override the job's timeout with this `duration`")
-	timeFlag(cmd.Flags(), &dates.From, "from", "run every tick from this `time`")
+	timeFlag(cmd.Flags(), &dates.From, "from", "run every tick, starting at this `time`")
 	timeFlag(cmd.Flags(), &dates.To, "to", "with --from, run ticks up to and including this `time` (default: today)")
 	cmd.Flags().BoolVar(&crash, "crash", false, "test crash recovery")
 	return cmd
@@ -135,7 +135,7 @@ func newInvoke(t *target) *cobra.Command {
 
 // missingJob returns the error for a command line without a job. It lists the local jobs.
 func (r *repository) missingJob(cmd *cobra.Command) error {
-	missing := errors.New("expected a job, got 0 arguments")
+	missing := errors.New("missing job name")
 	if cmd.Flags().Changed("stack") {
 		return missing
 	}

@@ -43,7 +43,7 @@ type console struct {
 	Color       bool
 }
 
-// terminal returns the process's console.
+// terminal returns a console for the process's standard input, output and error.
 func terminal() console {
 	c := console{Getenv: os.Getenv, In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Foreground: operator.InForeground()}
 	c.Interactive = term.IsTerminal(int(os.Stdin.Fd())) && term.IsTerminal(int(os.Stderr.Fd()))

@@ -15,7 +15,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// The request appears at the top of the history, and the run itself names the operator.
+// After an operator reruns an old tick, the history lists the operator's request first. The entry
+// for the run also shows the operator's name.
 func TestHistoryShowsWhoReranOldTick(t *testing.T) {
 	w := newWorld(t)
 	old := minute().Add(-100 * time.Minute)
@@ -167,7 +168,7 @@ func TestRunWarnsOnceIfPublishIsDenied(t *testing.T) {
 	w.want(exitOK, "run report --json", `"warning":"`, "events:PutEvents")
 }
 
-// For exec, the holder label names the operator.
+// `solotick exec` puts the operator's name in the lock holder's label, which the history shows.
 func TestHistoryShowsWhoRanExec(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "exec report --by ana -- true")

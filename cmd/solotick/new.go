@@ -35,7 +35,7 @@ func newNew(c console) *cobra.Command {
 		Example: "  solotick new letters && cd letters && solotick up",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return fmt.Errorf("expected the name of a job, such as invoice-reminder, got %d arguments", len(args))
+				return fmt.Errorf("wrong number of arguments (%d): pass one job name, such as invoice-reminder", len(args))
 			}
 			return nil
 		},
@@ -116,17 +116,19 @@ func nextSteps(created *starter.Result, source starter.Source) (lines []string) 
 	if source == (starter.Source{}) && created.Deploy {
 		lines = append(lines, shell.Line("go", "-C", "infra", "mod", "edit", "-replace="+version.Module+"="+from, "-replace="+version.Constructs+"="+path.Join(from, "infra")))
 	}
-	if created.Dir == "" || !created.Requires { // solotick new has already tidied a project that it created with dependencies
+	// Suggest go mod tidy unless `solotick new` has already run it in the new project.
+	if created.Dir == "" || !created.Requires {
 		lines = append(lines, "go mod tidy")
 	}
 	return append(lines, "solotick up")
 }
 
-// unknownCheckout is the placeholder for a clone that cannot be found.
+// unknownCheckout replaces the path of the solotick clone in printed commands if that path is
+// unknown.
 const unknownCheckout = "CHECKOUT"
 
-// checkout returns the clone that this binary was built from or is stored in, or "" if there
-// is none.
+// checkout returns the directory of the solotick clone that this binary was built from or is stored
+// in. It returns "" if there is no such clone.
 func checkout() string {
 	_, source, _, _ := runtime.Caller(0) // relative if built with -trimpath
 	binary, _ := os.Executable()         // empty on error

@@ -164,7 +164,8 @@ func TestDestructiveCommandsRequireConfirmation(t *testing.T) {
 	w.want(exitFailed, "release report --reason gone", "still sending heartbeats", "solotick stop report", "--force")
 	w.want(exitOK, "release report --reason gone --force --yes", "is free", "run --tick now")
 	w.simulateHolder("report", "pod", time.Hour, 0)
-	w.want(exitOK, "--table locks release report --reason gone --force --yes", "unfinished interval.\n") // With --table, run is not suggested.
+	// With --table, the output does not suggest `solotick run`, which needs a stack.
+	w.want(exitOK, "--table locks release report --reason gone --force --yes", "unfinished interval.\n")
 	w.simulateHolder("report", "evil\x1b[2J\nlabel\u009b", time.Hour, 40*time.Minute)
 	w.want(exitCannotRun, "release report --reason gone", `evil\x1b[2J`, "--yes")
 	w.stdin = "n\n"
@@ -180,8 +181,8 @@ func TestDestructiveCommandsRequireConfirmation(t *testing.T) {
 	w.want(exitOK, "history report", "release", "gone")
 }
 
-// If a holder records no heartbeat time, release must watch the lock to see whether the holder
-// is alive. It does so only for a short lease.
+// If the lock item has no heartbeat time, `solotick release` must wait for a renewal to learn
+// whether the holder is alive. It waits only if the lease is short.
 func TestReleaseRejectsHolderOfUnknownHealth(t *testing.T) {
 	w := newWorld(t)
 	for lease, code := range map[time.Duration]int{10 * time.Minute: exitFailed, time.Second: exitOK} {
@@ -342,7 +343,8 @@ func TestWhyShowsInitError(t *testing.T) {
 	w.want(exitFailed, "why sweeper --at "+tick.Format(time.RFC3339), "3 attempts", "SOLOTICK_LOCK_TABLE is not set")
 }
 
-// A pause longer than CatchUp leaves a gap, which the operator must know about.
+// If a pause lasts longer than CatchUp, the next run skips some work. `solotick resume` must say
+// so.
 func TestResumeReportsNextInterval(t *testing.T) {
 	w := newWorld(t)
 	w.Manifest.Jobs[0].Spec.CatchUp = 3 * time.Hour
@@ -373,7 +375,7 @@ func TestCommandsWithTableOnly(t *testing.T) {
 	}
 }
 
-// A table accepts any job name, so commands must point out unknown names.
+// With --table, any job name is valid, so commands must warn about a name that may be a typo.
 func TestUnknownLockSuggestsSimilarNames(t *testing.T) {
 	w := newWorld(t)
 	w.want(exitOK, "--table locks exec backup -- true")

@@ -37,7 +37,7 @@ func TestSuggestedCommandQuotesJobName(t *testing.T) {
 	}
 }
 
-// A reason copied from a terminal may have been wrapped.
+// A pause reason copied from a terminal may contain extra line breaks, and must still match.
 func TestResumeMatchesCopiedReason(t *testing.T) {
 	w := newWorld(t)
 	for _, reason := range []string{"テーブル\u3000移動", "déplacement\u00a0: la  table", "turned\u202eround", "jane's \"move\""} {
@@ -78,7 +78,8 @@ func wantUnchanged(t *testing.T, w *world, command, text string) {
 	}
 }
 
-// A five-minute schedule leaves 288 dead letters per day.
+// A failing job that runs every five minutes leaves 288 dead letters per day, so `why` must read
+// many SQS batches.
 func TestWhyReadsAllDeadLetters(t *testing.T) {
 	w := newWorld(t)
 	last := minute().Add(-10 * time.Minute)

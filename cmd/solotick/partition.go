@@ -45,8 +45,9 @@ func (t *target) lockToEdit(cmd *cobra.Command, job control.State, f progressFla
 	return lock, err
 }
 
-// heldLock finds a held lock among the selected lock and its unfinished partitions. It also
-// returns the flags that select that lock. If all are free, it returns the selected lock.
+// heldLock returns the selected lock if it is held, or else the first held lock of an unfinished
+// partition. If no lock is held, it returns the selected lock. For a partition, it also returns the
+// --partition flag to use in a suggested command.
 func heldLock(cmd *cobra.Command, selected control.State) (lock control.State, flags []string) {
 	if cmd.Flags().Changed("partition") {
 		return selected, []string{"--partition", cmd.Flag("partition").Value.String()}

@@ -51,7 +51,7 @@ paused. The history records your name and the reason.`,
 				return err
 			}
 			if len(jobs) > 1 {
-				return fmt.Errorf("%s has several jobs: name one of %s", args[0], strings.Join(client.Names(jobs...), ", "))
+				return fmt.Errorf("%s has one job for each of its triggers: specify one of %s", args[0], strings.Join(client.Names(jobs...), ", "))
 			}
 			return t.change(jobs, func(j manifest.Job) (operator.Changed, error) { return t.editProgress(cmd, client, j, f) })
 		},
@@ -62,7 +62,7 @@ paused. The history records your name and the reason.`,
 	flags.BoolVar(&f.clearCursor, "clear-cursor", false, "restart the unfinished tick from the beginning, which repeats finished work")
 	flags.BoolVar(&f.skip, "skip", false, "mark the unfinished tick as completed, and record its interval as unprocessed")
 	flags.StringVar(&f.oldJob, "start-from", "", "copy the last completed tick and the cursor from this `job`")
-	flags.StringVar(&f.oldStack, "from-stack", "", "`stack` that contains the --start-from job, if it uses a different lock table")
+	flags.StringVar(&f.oldStack, "from-stack", "", "`stack` that contains the --start-from job; needed only if that job uses a different lock table")
 	timeFlag(flags, &f.tick, "tick", "apply --skip or --set-cursor to the tick at this `time` (default: the unfinished tick)")
 	flags.StringVar(&f.reason, "reason", "", fmt.Sprintf("`text` to record in the history, up to %d bytes; required", events.MaxText))
 	flags.BoolVar(&f.yes, "yes", false, "skip confirmation")
@@ -97,7 +97,8 @@ func (t *target) editProgress(cmd *cobra.Command, client *operator.Client, j man
 		}
 		return operator.Changed{}, fmt.Errorf("the lock of %s is held by %s: %s", held.Job, show.In(operator.Zone(j)).Holder(held), remedy)
 	}
-	if f.oldJob == "" { // A renamed job is expected to have no lock yet.
+	// Warn if the job has no lock item, except with --start-from, where the job is normally new.
+	if f.oldJob == "" {
 		t.warn(client.NoLock(client.Similar(ctx, state)))
 	}
 	edit := operator.Edit{Job: j, Seen: state, By: t.operatorName(), Reason: f.reason, Confirm: func(text string) error { return t.confirm(ctx, text, f.yes) }}

@@ -11,7 +11,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// billing is a job that pages through three rows. It fails at row-b until fixed is set.
+// billing is a test job that processes three rows. It fails at row-b until the test sets the fixed
+// field.
 type billing struct {
 	*world
 	tick    time.Time // the tick that is stuck

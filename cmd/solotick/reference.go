@@ -149,9 +149,9 @@ bash-completion package.`,
 			case shell == "powershell":
 				return root.GenPowerShellCompletionWithDesc(c.Out)
 			case shell == "":
-				return errors.New("missing shell: expected bash, zsh, fish or powershell")
+				return errors.New("missing shell name: pass bash, zsh, fish or powershell")
 			default:
-				return fmt.Errorf("unsupported shell %s: expected bash, zsh, fish or powershell", show.Quote(shell))
+				return fmt.Errorf("unsupported shell %s: must be bash, zsh, fish or powershell", show.Quote(shell))
 			}
 		},
 	}

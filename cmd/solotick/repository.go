@@ -49,12 +49,12 @@ func (r *repository) bind(cmd *cobra.Command) {
 	flags.StringArrayVar(&r.project.Env, "env", nil, "environment variable, as `NAME=VALUE`; repeatable")
 	flags.StringArrayVar(&r.project.EnvFiles, "env-file", nil, "`file` of environment variables; repeatable")
 	flags.BoolVar(&r.project.TemplateEnv, "template-env", false, "use the template's environment variables, even if they may refer to production")
-	flags.StringVar(&r.with, "with", "", "run this `command` in the background, such as a mock service")
+	flags.StringVar(&r.with, "with", "", "`command` to run in the background, for example to start a mock service")
 	durationFlag(flags, &r.project.Lease, "lease", 0, "override each job's lease with this `duration`")
 	durationFlag(flags, &r.network.Slow, "slow", 0, "delay each table request by this `duration`")
 	flags.IntVar(&r.network.Page, "page", 0, "maximum `items` per Query or Scan page")
 	flags.BoolVar(&r.project.Debug, "debug", false, "build for debugging; the lease and timeout do not expire at a breakpoint")
-	flags.StringArrayVar(&r.project.Commands, "command", nil, "start a non-Go job's Lambda runtime client, as `JOB=COMMAND`; JOB is a job name or a settings file; repeatable")
+	flags.StringArrayVar(&r.project.Commands, "command", nil, "command that starts the Lambda runtime client of a non-Go job, as `JOB=COMMAND`; JOB is the job's name or settings file; repeatable")
 	flags.BoolVar(&r.project.KeepEvent, "keep-event", false, "with --command, pass the schedule's event and the handler's response through unchanged")
 	flags.StringArrayVar(&r.project.Parameters, "parameter", nil, "value of a Ref or GetAtt in the template, as `NAME=VALUE`, such as Stage=dev or Queue.Arn=ARN; repeatable")
 	flags.StringVar(&r.project.PrebuiltDir, "functions", "", "`directory` of prebuilt <job>/bootstrap executables")
@@ -97,8 +97,8 @@ const prebuiltDir = "dist/local"
 // templates are SAM's default template file names.
 var templates = []string{"template.yaml", "template.yml", "template.json"}
 
-// detectJobs selects prebuilt functions or the SAM template. It applies only outside a Go
-// module, and only if the user has not specified any jobs.
+// detectJobs looks for prebuilt functions or a SAM template to run by default. It does nothing
+// inside a Go module, or if the user has specified the jobs.
 func (r *repository) detectJobs() {
 	p := &r.project
 	if p.PrebuiltDir != "" || len(p.Packages) > 0 || exists("go.mod") {
@@ -129,7 +129,9 @@ func (r *repository) load(ctx context.Context) (playground.Options, error) {
 	p, err := project.Load(ctx, r.project)
 	if only := r.project.Only; errors.Is(err, project.ErrNoJob) && only != "" {
 		switch dir := asPackage(only); {
-		case exists(path.Join(prebuiltDir, only, "bootstrap")): // Jobs that do not call solotick.Start are not detected, but may be prebuilt.
+		case exists(path.Join(prebuiltDir, only, "bootstrap")):
+			// project.Load finds only Go jobs that call solotick.Start. Use the job's prebuilt
+			// executable instead.
 			r.project.PrebuiltDir = prebuiltDir
 			p, err = project.Load(ctx, r.project)
 		case strings.Contains(only, "/") && dir != only:

@@ -10,7 +10,8 @@ import (
 	"github.com/solotick/solotick/internal/dev/project"
 )
 
-// Shell completion omits the leading ./, and a job name can also look like a path.
+// A package path must work without the leading ./, which shell completion omits. However, a job
+// name can also look like a path.
 func TestRelativePathWithoutDotSlash(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := errors.Join(os.MkdirAll("jobs/digest", 0o755), os.WriteFile("jobs/digest/job.json", []byte(`{"Name": "mail"}`), 0o600)); err != nil {
@@ -40,7 +41,7 @@ func TestRelativePathWithoutDotSlash(t *testing.T) {
 	}
 }
 
-// A SAM repository needs no flags. Explicit flags disable the detection.
+// A SAM template in the current directory is used automatically, unless flags select other jobs.
 func TestSAMTemplateIsDetected(t *testing.T) {
 	t.Chdir(t.TempDir())
 	template := `Resources: {Report: {Type: AWS::Serverless::Function, Properties: {Runtime: python3.13, Handler: app.handler, Timeout: 60, Events: {A: {Type: Schedule, Properties: {Schedule: rate(1 hour)}}}}}}`

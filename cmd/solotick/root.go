@@ -42,7 +42,7 @@ func newRoot(c console) *cobra.Command {
 		SilenceUsage:  true,
 		// Subcommands inherit this hook.
 		PersistentPreRunE: checkExclusiveFlags,
-		// Suggest commands within two typos.
+		// Suggest a command if its name is at most two edits away from what the user typed.
 		SuggestionsMinimumDistance: 2,
 		Args:                       cobra.ArbitraryArgs, // RunE reports unknown commands.
 		RunE: func(cmd *cobra.Command, args []string) error {

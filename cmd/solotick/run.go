@@ -83,7 +83,7 @@ is the tick that you select, or the current time by default.`,
 	}
 	flags := cmd.Flags()
 	timeFlag(flags, &tick, "tick", "run the tick at this `time`")
-	timeFlag(flags, &from, "from", "run every tick from this `time`")
+	timeFlag(flags, &from, "from", "run every tick, starting at this `time`")
 	timeFlag(flags, &to, "to", "with --from, run ticks up to and including this `time` (default: now)")
 	flags.BoolVar(&force, "force", false, "rerun completed ticks")
 	flags.StringVar(&reason, "reason", "", "`text` to record in the history")
@@ -172,7 +172,7 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 		}
 	} else {
 		if tick.IsZero() && !client.IsAdopted(j) && (ran.Done() || ran.Error != "") {
-			t.screen().Println("This run had no interval, so it completed no tick. To process the work that is due, add --tick now.")
+			t.screen().Println("Without --tick, this run had no interval to process and completed no tick. To process the work that is due, add --tick now.")
 		}
 		zone := operator.Zone(j)
 		if !ran.Followed() || ran.Done() {
@@ -188,7 +188,7 @@ func (t *target) invoke(cmd *cobra.Command, client *operator.Client, j manifest.
 	return nil
 }
 
-// runTick invokes a job and follows any continuations.
+// runTick invokes a job for one tick. If the tick needs further invocations, it waits for them.
 func (t *target) runTick(ctx context.Context, client *operator.Client, j manifest.Job, tick time.Time, force bool, reason string) (operator.Ran, error) {
 	if j.Spec.FinishWithin == 0 {
 		return client.Invoke(ctx, j, tick, force, t.operatorName(), reason)
@@ -213,7 +213,7 @@ func rerunHint(ran operator.Ran, zone *time.Location) string {
 	if ran.Result != nil && !ran.Result.DoneTick.IsZero() {
 		text := "Use --force to run it anyway."
 		if next := ran.Result.DoneTick.Truncate(time.Minute).Add(time.Minute); next.After(time.Now()) { // Until the next minute, --tick now would also select a completed tick.
-			text += fmt.Sprintf(" After %s, --tick now runs a new tick.", show.Moment(next, zone))
+			text += fmt.Sprintf(" Or wait until %s, when `--tick now` will select a new tick.", show.Moment(next, zone))
 		}
 		return text
 	}

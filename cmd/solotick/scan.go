@@ -89,7 +89,7 @@ func printScan(s show.Screen, all []check.Scanned) {
 	}
 	for _, f := range all {
 		if f.Inputs != "" {
-			s.Println("To lock the constant inputs of " + f.Function + ", set SOLOTICK_INPUTS to:")
+			s.Println("To make " + f.Function + " acquire the lock when a schedule sends a constant input, set SOLOTICK_INPUTS to:")
 			fmt.Fprintln(s.To, "  "+show.CleanJSON([]byte(f.Inputs))) // not wrapped, so that it can be copied
 		}
 	}

@@ -31,13 +31,14 @@ type target struct {
 	by              string
 	json            bool
 	warned          string            // the last warning
-	names           *strings.Replacer // shortens the installation's lock names; may be nil
+	names           *strings.Replacer // replaces lock ARNs with job names in output; may be nil
 }
 
 func (t *target) bind(flags *pflag.FlagSet) {
 	flags.SortFlags = false
 	flags.StringVar(&t.stack, "stack", t.Getenv("SOLOTICK_STACK"), "`name` of the deployed stack (default: $SOLOTICK_STACK)")
-	flags.Lookup("stack").DefValue = "" // the reference must not depend on the environment
+	// Keep the value of $SOLOTICK_STACK out of the help and the generated docs.
+	flags.Lookup("stack").DefValue = ""
 	flags.StringVar(&t.table, "table", "", "`name` of a lock table to use instead of a stack")
 	flags.StringVar(&t.profile, "profile", "", "AWS `profile`")
 	flags.StringVar(&t.region, "region", "", "AWS `Region`")
@@ -68,8 +69,8 @@ func (t *target) connect(ctx context.Context) (*operator.Client, error) {
 
 var errNoTarget = errors.New("no jobs selected: pass --stack NAME, set SOLOTICK_STACK, or pass --table NAME")
 
-// suggestLocalStack adds the working command line to errNoTarget if solotick up is running in
-// this project. It returns other errors unchanged.
+// suggestLocalStack improves errNoTarget if `solotick up` is running in this project: the new error
+// shows how to run the same command against the local jobs. It returns other errors unchanged.
 func suggestLocalStack(err error, args []string) error {
 	if !errors.Is(err, errNoTarget) {
 		return err
@@ -84,11 +85,12 @@ func suggestLocalStack(err error, args []string) error {
 		return err
 	}
 	line := shell.Line(append([]string{"solotick", "--stack", "local"}, args...)...)
-	return fmt.Errorf("no jobs selected. To use the running solotick up: AWS_ENDPOINT_URL=%s %s", shell.Line(address), line)
+	return fmt.Errorf("no jobs selected. To use the local jobs that `solotick up` is running, run: AWS_ENDPOINT_URL=%s %s", shell.Line(address), line)
 }
 
 // jobs connects and returns the named jobs, or all jobs if args is empty. Without --stack or
-// --table, it uses the installation. A function name then selects one job per trigger.
+// --table, it uses the shared stack from `solotick install`. In that case, each argument is a
+// function name, and the function has one job for each of its triggers.
 func (t *target) jobs(cmd *cobra.Command, args []string) (*operator.Client, []manifest.Job, error) {
 	ctx := cmd.Context()
 	c, err := t.connect(ctx)
@@ -200,8 +202,8 @@ func (t *target) confirm(ctx context.Context, what string, yes bool) error {
 	return nil
 }
 
-// prompt prompts for a line of input. If ctx is canceled, the reading goroutine remains until the
-// process exits.
+// prompt prints a question and reads one line of input. If ctx is canceled, the reading goroutine
+// remains until the process exits.
 func (t *target) prompt(ctx context.Context, question string) (string, error) {
 	fmt.Fprint(t.Err, show.Clean(question))
 	lines := make(chan string, 1)
@@ -233,7 +235,8 @@ func (t *target) promptMFA(ctx context.Context) (string, error) {
 	return t.prompt(ctx, "MFA code: ")
 }
 
-// change applies a change to each job and prints the results. It continues after a failure.
+// change calls apply for each job and prints the results. If one job fails, it continues with the
+// others.
 func (t *target) change(jobs []manifest.Job, apply func(manifest.Job) (operator.Changed, error)) error {
 	var failed error // all errors, joined on one line
 	done := []operator.Changed{}
@@ -258,7 +261,7 @@ func (t *target) change(jobs []manifest.Job, apply func(manifest.Job) (operator.
 	return failed
 }
 
-// jobNames completes the names of the stack's jobs.
+// jobNames returns the stack's job names for shell completion.
 func (t *target) jobNames(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 	if len(args) > 0 || t.table != "" {
 		return nil, cobra.ShellCompDirectiveNoFileComp

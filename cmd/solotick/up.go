@@ -40,7 +40,7 @@ stalls, then verifies their tables.
 Set DYNAMODB_ENDPOINT to use an external DynamoDB. Missing tables are created
 there and deleted on exit.`
 
-// newUp returns the command that runs the playground or the demo scenario.
+// newUp returns the up command, which runs jobs locally or, with --scenario, runs the demo.
 func newUp(c console) *cobra.Command {
 	var runScenario bool
 	var speed float64
@@ -126,7 +126,7 @@ func newUp(c console) *cobra.Command {
 	flags.StringVar(&listen, "listen", "", "loopback `address` to listen on; port 0 picks a free port (default: a fixed port for each project)")
 	flags.StringSliceVar(&off, "off", nil, "disable the schedules of these `jobs`: comma-separated names, or 'all'")
 	r.bind(cmd)
-	flags.BoolVar(&fresh, "fresh", false, "discard the saved tables")
+	flags.BoolVar(&fresh, "fresh", false, "discard the tables saved by the previous session")
 	flags.BoolVar(&runScenario, "scenario", false, "run the demo and exit")
 	flags.BoolVar(&demo.WithoutFencing, "without-fencing", false, "with --scenario, disable fencing to show that verification then fails")
 	flags.BoolVar(&demo.Trace, "trace", false, "with --scenario, print events and request counts")
@@ -153,7 +153,7 @@ func checkCommand(command []string) error {
 		return errors.New(`missing command after --: expected a command such as "go test ./..."`)
 	}
 	if _, err := exec.LookPath(command[0]); err != nil {
-		return fmt.Errorf("cannot start the command after --: %w", err)
+		return fmt.Errorf("cannot start the command that follows \"--\": %w", err)
 	}
 	return nil
 }

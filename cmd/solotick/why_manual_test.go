@@ -21,7 +21,7 @@ func TestWhyReportsManualRunThatNeverAcquiredLock(t *testing.T) {
 	w := newAdoptedWorld(t)
 	w.cloud.Lambda = deniedFunction{w}
 	w.want(exitFailed, "run report --tick "+due, "AccessDenied")
-	w.want(exitFailed, "why report --json --at "+due, `"reason": "blocked"`, "AccessDenied", "jane@", "before adoption")
+	w.want(exitFailed, "why report --json --at "+due, `"reason": "blocked"`, "AccessDenied", "jane@", "no record of runs from before")
 	w.want(exitFailed, "why report", "AccessDenied")
 	if w.want(exitFailed, "why report --at 2025-03-01T02:00:00Z"); strings.Contains(w.out, "AccessDenied") {
 		t.Errorf("got the failure of another tick: %s", w.out)

@@ -70,8 +70,8 @@ func TestWhyFindsManualRunBetweenRateTicks(t *testing.T) {
 	}
 }
 
-// A rate's ticks can fall mid-minute. "now" must select that tick, because the start of the
-// minute may already be covered.
+// A rate schedule can be due in the middle of a minute. "--tick now" must select that exact time,
+// because an earlier run may already have processed the start of the minute.
 func TestTickNowSelectsRateTickInCurrentMinute(t *testing.T) {
 	w := newWorld(t)
 	var due, began time.Time

@@ -17,7 +17,7 @@ var (
 	sweeper = job.Spec{Name: "sweeper", Schedule: "rate(5 minutes)", Lease: 30 * time.Second, Timeout: time.Minute, Retries: 2}
 )
 
-// world is a fake stack and a terminal.
+// world is a test fixture that runs CLI commands against a fake stack and captures their output.
 type world struct {
 	*testing.T
 	*testAccount

@@ -60,7 +60,7 @@ type account struct {
 	publisher singleton.Publisher
 
 	handlers  map[string]singleton.Work // by function; the default returns immediately
-	filters   []logtypes.MetricFilter   // of each log group
+	filters   []logtypes.MetricFilter   // the metric filters that every log group has
 	evaluates bool                      // whether TestMetricFilter is supported
 	alarms    []metrictypes.MetricAlarm
 
@@ -111,7 +111,7 @@ func (a *account) setTTL(on bool) {
 	}
 }
 
-// add deploys a job.
+// add adds a correctly deployed job to the fake account.
 func (a *account) add(s job.Spec) {
 	n := s.Name
 	j := manifest.Job{Spec: s, Language: map[string]string{"report": "Python"}[n], Function: "f-" + n, Schedule: "s-" + n, Logs: "/logs/" + n, Failed: queues + "failed-" + n, Undelivered: queues + "undelivered-" + n}
@@ -190,11 +190,12 @@ func (a *account) checkWith(services Services, names ...string) []Finding {
 	return found
 }
 
-// untestable lists the checks that need key-limited credentials or a release version.
+// untestable lists the checks that are always skipped in these tests. They need either credentials
+// restricted by dynamodb:LeadingKeys or a release build.
 var untestable = map[string]bool{"two-tables": true, "versions": true}
 
-// want requires the given check to be broken with a message that contains the given words. No
-// other check may be broken.
+// want runs all checks. The named check must fail with a message that contains the given words, and
+// no other check may fail.
 func (a *account) want(check, job string, words ...string) {
 	a.Helper()
 	found := 0
@@ -216,7 +217,7 @@ func (a *account) want(check, job string, words ...string) {
 	}
 }
 
-// affectsAllJobs reports whether the injected fault for a check affects all jobs.
+// affectsAllJobs reports whether the named check fails for every job when a test injects its fault.
 func (a *account) affectsAllJobs(check string) bool {
 	return check == "filters" || check == "fires" || check == "metric"
 }

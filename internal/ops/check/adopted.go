@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// concurrentJobs limits the requests for an installation, which can have hundreds of jobs.
+// concurrentJobs is how many jobs are checked at a time. An account can have hundreds of jobs.
 const concurrentJobs = 4
 
 // Adopt adds the installation's jobs, and returns the checks that apply to them. solotick does
@@ -50,8 +50,8 @@ func (j *Job) Name() string {
 	return j.Spec.Name
 }
 
-// verifyAdopted returns a [Held] finding if redelivering a completed tick cannot reach the
-// handler.
+// verifyAdopted returns a passing ([Held]) finding if the function is safe to invoke as a test. It
+// is safe if the solotick wrapper will skip a completed tick without calling the handler.
 func verifyAdopted(j *discovery.Job) Finding {
 	var blocking, warnings []string
 	for _, p := range j.Function.Problems() {
@@ -67,13 +67,13 @@ func verifyAdopted(j *discovery.Job) Finding {
 	case !j.Function.Verified():
 		return notTried("%s", strings.Join(warnings, "; "))
 	case j.Guarantee != trigger.OncePerTick:
-		return notTried("the configuration is valid, but no trigger sends a tick, so a test event would run the handler")
+		return notTried("the configuration is valid, but the function was not invoked: its triggers send no tick, so a test event would run the handler instead of being skipped as a duplicate")
 	}
 	return held("the configuration is valid")
 }
 
-// installationNeeds returns the permissions for an installation. The caller has not added any
-// jobs to p.
+// installationNeeds returns the permissions needed to check the shared stack and its adopted
+// functions. It fills in p.Jobs, which must be empty.
 func (s *Stack) installationNeeds(p permission.Parts) permission.Policy {
 	p.Schedules = ""
 	for _, j := range s.Jobs {

@@ -20,7 +20,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// wantResult checks the result for the stack or for the first job, "report".
+// wantResult asserts the result of the named check. For a per-job check, it uses the job "report".
 func (a *account) wantResult(check, result string) {
 	a.Helper()
 	if f := a.check(check)[0]; f.Check != check || f.Result != result {
@@ -135,7 +135,8 @@ func TestFunctionWithUnreachableBusIsBroken(t *testing.T) {
 	})
 }
 
-// limitedLogs allows five calls per second and operation, and none before busyUntil.
+// limitedLogs is a fake CloudWatch Logs that throttles each operation to five calls per second. It
+// throttles every call until busyUntil.
 type limitedLogs struct {
 	*account
 	busyUntil time.Time

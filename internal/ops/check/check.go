@@ -47,7 +47,7 @@ func All() []Check {
 		{Name: "least-role", Promise: "the job's role has no excess access to locks", Job: checkLeastRole},
 		{Name: "schedule", Promise: "the schedule matches the job's settings", Job: checkSchedule},
 		{Name: "dead-letters", Promise: "failed and undelivered ticks go to dead-letter queues", Job: checkDeadLetters},
-		{Name: "continues", Promise: "the observer can invoke a job with FinishWithin again", Job: checkContinues, Applies: hasFinishWithin},
+		{Name: "continues", Promise: "the observer function can reinvoke a job that sets FinishWithin", Job: checkContinues, Applies: hasFinishWithin},
 		{Name: "function", Promise: "the function matches the stack, starts, and skips a completed tick", Job: checkFunction},
 		{Name: "fires", Promise: "the schedule's role can invoke the function", Job: checkFires},
 		{Name: "thaw", Promise: "the function works after Lambda freezes and thaws it", Job: checkThaw},
@@ -106,7 +106,8 @@ func notTried(format string, args ...any) Finding {
 func requestFailed(err error, action string) Finding {
 	switch {
 	case isDenied(err):
-		return notTried("access denied: %s: %s", action, causeOf(err)) // only the message reveals a KMS denial
+		// Include AWS's message, because the denied action may be on a KMS key instead.
+		return notTried("access denied: %s: %s", action, causeOf(err))
 	case errors.Is(err, errNoSchedule):
 		return notTried("the job has no schedule")
 	case isPlayground(err):
@@ -160,7 +161,8 @@ func causeOf(err error) string {
 	}
 }
 
-// differences collects mismatches for one finding.
+// differences collects the expected and actual values of the settings that a check found to be
+// wrong.
 type differences struct{ expected, got []string }
 
 func (d *differences) add(expected, got string) {
@@ -181,7 +183,8 @@ func orNone(value string) string {
 	return value
 }
 
-// or returns a broken finding if there are mismatches, and its argument if there are none.
+// or returns a failed finding that lists the recorded mismatches. If there are no mismatches, it
+// returns the other finding.
 func (d *differences) or(other Finding) Finding {
 	if len(d.expected) == 0 {
 		return other
@@ -202,7 +205,7 @@ type Report struct {
 	Findings []Finding `json:"findings" doc:"one entry per check and job, see below"`
 }
 
-// Add counts a finding.
+// Add adds a finding to the report and updates the totals.
 func (r *Report) Add(f Finding) {
 	switch f.Result {
 	case Held:

@@ -43,7 +43,8 @@ func TestRunLeavesStateUnchanged(t *testing.T) {
 	})
 }
 
-// The redelivered tick must not stop the running job or queue behind it, under any policy.
+// The checks invoke the job with a completed tick. Under every overlap policy, that invocation must
+// neither stop a run in progress nor queue behind it.
 func TestRunDoesNotDisturbRunningJob(t *testing.T) {
 	for _, policy := range []job.Policy{job.SkipWhenAlive, job.SkipAtOnce, job.Wait, job.Queue, job.Supersede} {
 		synctest.Test(t, func(t *testing.T) {
@@ -217,7 +218,8 @@ func TestFindingsRedactAccountID(t *testing.T) {
 	}
 }
 
-// The reason includes AWS's message, because a KMS denial has the same error code.
+// The reason for skipping a check includes AWS's message, because the error code alone does not
+// show whether DynamoDB or KMS denied access.
 func TestMissingPermissionSkipsOnlyAffectedChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)
@@ -237,7 +239,8 @@ func TestMissingPermissionSkipsOnlyAffectedChecks(t *testing.T) {
 	})
 }
 
-// The account ID comes from the table. Without it, ARNs are compared by their other fields.
+// The account ID comes from the lock table's ARN. If the table cannot be read, the checks ignore
+// the account ID when they compare ARNs.
 func TestUnreadableTableDoesNotBreakOtherChecks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAccount(t)

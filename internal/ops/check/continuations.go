@@ -21,8 +21,9 @@ import (
 
 func hasFinishWithin(j *Job) bool { return j.Spec.FinishWithin > 0 }
 
-// lockAccess returns the actions on the job's lock and on its first and last possible partition
-// lock. An open tick can have more partitions than the deployed spec.
+// lockAccess returns the requests to simulate for the job's lock and, if it has partitions, for the
+// lowest and highest possible partition locks. It uses job.MaxPartitions, because an unfinished
+// tick may have started before a deployment reduced Partitions.
 func (s *Stack) lockAccess(j *Job, actions ...string) (all []access) {
 	names := []string{j.Spec.Name}
 	if j.Spec.Partitions > 0 {
@@ -74,7 +75,7 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 			forbidden = other
 		}
 	}
-	result := held("%s can invoke the function, and both allow recursion", o.Function)
+	result := held("the observer %s can invoke the job's function, and both functions allow recursive invocations", o.Function)
 	for _, f := range []Finding{allowed, s.simulate(ctx, o, []access{invoke(forbidden)}, false), s.observerRule(ctx, j), s.observerSchedule(ctx, j)} {
 		switch f.Result {
 		case Broken:
@@ -86,7 +87,8 @@ func checkContinues(ctx context.Context, s *Stack, j *Job) Finding {
 	return d.or(result)
 }
 
-// observerRule verifies the rule that continues a job immediately after it yields.
+// observerRule verifies the EventBridge rule that triggers the observer as soon as a run ends with
+// work remaining.
 func (s *Stack) observerRule(ctx context.Context, j *Job) Finding {
 	name, bus := lastPart(j.ObserverRule), &s.Manifest.Bus
 	if *bus == "" {
@@ -113,7 +115,8 @@ func (s *Stack) observerRule(ctx context.Context, j *Job) Finding {
 	return d.or(Finding{Result: Held})
 }
 
-// observerSchedule verifies the schedule that continues a job after a failure or a lost event.
+// observerSchedule verifies the observer's periodic schedule, which lets it resume an unfinished
+// tick after a failed run or a lost event.
 func (s *Stack) observerSchedule(ctx context.Context, j *Job) Finding {
 	what := "the schedule " + j.ObserverSchedule
 	out, err := s.AWS.Scheduler.GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &j.ObserverSchedule})

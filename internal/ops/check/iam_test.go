@@ -76,7 +76,7 @@ func (s iamStatement) applies(r iamRequest) (bool, error) {
 	return applies, nil
 }
 
-// holds evaluates one condition key.
+// holds reports whether a request's values for one condition key satisfy an IAM condition operator.
 func holds(operator string, got, want []string) (bool, error) {
 	var match func(pattern, value string) bool
 	switch operator {
@@ -95,7 +95,7 @@ func holds(operator string, got, want []string) (bool, error) {
 	}), nil
 }
 
-// like matches * and ? as IAM does.
+// like reports whether value matches pattern, which can contain the IAM wildcards * and ?.
 func like(pattern, value string) bool {
 	pattern = strings.NewReplacer(`\*`, `.*`, `\?`, `.`).Replace(regexp.QuoteMeta(pattern))
 	return regexp.MustCompile(`(?s)^` + pattern + `$`).MatchString(value)

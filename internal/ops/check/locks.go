@@ -19,13 +19,14 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// These checks send the same requests as jobs, but use scratch items in the lock table.
+// These checks send the same DynamoDB requests as jobs do, but to temporary items in the lock
+// table.
 
 // testLease is the lease duration of the test lock.
 const testLease = 10 * time.Second
 
-// checkAcquire creates a lock item and acquires it again. This exercises the nested
-// if_not_exists expression that issues the fencing token.
+// checkAcquire acquires and releases a new lock twice, and verifies that the fencing token
+// increases. This exercises the nested if_not_exists expression that issues the token.
 func checkAcquire(ctx context.Context, s *Stack) Finding {
 	var tokens []int64
 	for range 2 {
@@ -49,7 +50,8 @@ func checkAcquire(ctx context.Context, s *Stack) Finding {
 	return held("two acquires returned tokens %d and %d, and a second holder was rejected", tokens[0], tokens[1])
 }
 
-// checkLeaseCondition writes with a lease condition check before and after the release.
+// checkLeaseCondition verifies that a transaction with the lease's ConditionCheck commits while the
+// lock is held, and fails after the lock is released.
 func checkLeaseCondition(ctx context.Context, s *Stack) Finding {
 	lease, err := s.locks.TryAcquire(ctx, permission.TestLock, testLease)
 	if err != nil {
@@ -83,8 +85,8 @@ func (c *lostResponse) TransactWriteItems(ctx context.Context, in *dynamodb.Tran
 	return out, err
 }
 
-// checkReplay drops a write's response to force a retry. It then reuses a request token for a
-// different transaction.
+// checkReplay verifies that a write is applied only once if its response is lost and it is retried.
+// It also verifies that DynamoDB rejects a different transaction with the same ClientRequestToken.
 func checkReplay(ctx context.Context, s *Stack) Finding {
 	if err := s.deleteItem(ctx, permission.Data); err != nil {
 		return unexpected(err, "to delete the test item")
@@ -153,8 +155,8 @@ func checkTwoTables(ctx context.Context, s *Stack) Finding {
 	return held("a fenced write to a second table committed, and access to another lock was denied")
 }
 
-// unexpected returns the finding for an unexpected error, or an unexpected success if err is
-// nil.
+// unexpected returns the finding for a request that did not behave as expected. A nil err means
+// that the request succeeded but should have failed.
 func unexpected(err error, expected string) Finding {
 	if err == nil {
 		return broken(expected, "success")

@@ -18,7 +18,8 @@ type LogsClient interface {
 }
 
 const (
-	// logsPerSecond is the lowest quota of these operations. The quotas are not adjustable.
+	// logsPerSecond is the lowest request quota among the LogsClient operations. AWS does not raise
+	// these quotas.
 	logsPerSecond = 5
 	// throttleTimeout is how long to retry a throttled call. Other clients share the quotas.
 	throttleTimeout = time.Minute
@@ -27,7 +28,7 @@ const (
 // pacedLogs applies one rate limit to all calls and retries throttled calls.
 type pacedLogs struct {
 	client LogsClient
-	slots  chan time.Time // earliest time at which each slot can be reused
+	slots  chan time.Time // one entry per call allowed each second: the earliest time for that call
 }
 
 func newPacedLogs(client LogsClient) pacedLogs {

@@ -21,9 +21,11 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// These checks follow a run's log line through the filters, metrics and alarms.
+// These checks verify monitoring: metric filters turn a run's log line into metrics, which alarms
+// evaluate.
 
-// counts reports, for each metric of the constructs, whether it should count a run.
+// counts maps each metric that the CDK constructs define to a function that reports whether the
+// metric's filter should match a run's log line.
 var counts = map[string]func(singleton.Result) bool{
 	"Runs": func(r singleton.Result) bool { return r.Outcome != "" },
 	"Alive": func(r singleton.Result) bool {
@@ -31,7 +33,7 @@ var counts = map[string]func(singleton.Result) bool{
 	},
 	"TakenOver":   func(r singleton.Result) bool { return r.Takeover != nil },
 	"WaitedMs":    func(singleton.Result) bool { return true },
-	"Unpublished": func(singleton.Result) bool { return false }, // logged on a separate line
+	"Unpublished": func(singleton.Result) bool { return false }, // never matches the "run ended" line
 }
 
 const (
@@ -49,7 +51,7 @@ const (
 // filterResult says whether a log group's filters work.
 type filterResult struct {
 	Finding
-	evaluated bool // the service evaluates filters, so it also publishes metrics
+	evaluated bool // the endpoint supports TestMetricFilter, so it is assumed to publish metrics too
 }
 
 // checkFilters tests the metric filters against the job's recent log lines.
@@ -101,7 +103,8 @@ func (s *Stack) tryFilters(ctx context.Context, j *Job) filterResult {
 	return filterResult{d.or(held("all %d filters are correct (log lines tested: %d), as evaluated by %s", len(counts), len(lines), by)), evaluated}
 }
 
-// recentLines returns the job's latest "run ended" lines. It waits for the test run's line.
+// recentLines returns the job's latest "run ended" log lines. If the check has just invoked the job
+// and no line has arrived yet, it waits up to logTimeout.
 func (s *Stack) recentLines(ctx context.Context, j *Job) (lines []logLine, failed *Finding) {
 	fail := func(f Finding) ([]logLine, *Finding) { return nil, &f }
 	if j.Logs == "" {
@@ -138,7 +141,7 @@ func (s *Stack) patternOf(all []logtypes.MetricFilter, metric string) (pattern s
 	return "", false
 }
 
-// namespace must match cdk.Namespace.
+// namespace returns the stack's CloudWatch metric namespace, which must match cdk.Namespace.
 func (s *Stack) namespace() string { return "Solotick/" + s.Name }
 
 // match reports which lines match pattern. It evaluates the pattern locally if the endpoint
@@ -188,13 +191,13 @@ func checkMetric(ctx context.Context, s *Stack, j *Job) Finding {
 	}
 	r := j.scheduled()
 	if r.failed != nil {
-		return notTried("requires the fires check to pass")
+		return notTried(`runs only if the "fires" check passes`)
 	}
 	if f := j.filters(); !f.evaluated {
 		if f.Result == Held {
 			return notTried(noFilters)
 		}
-		return notTried("requires the filters check to pass")
+		return notTried(`runs only if the "filters" check passes`)
 	}
 	began := time.Now()
 	in := &cloudwatch.GetMetricDataInput{
@@ -275,7 +278,7 @@ func checkAlarms(ctx context.Context, s *Stack) Finding {
 	return d.or(held("every alarm on solotick's metrics has an action (%d checked), and none is firing", len(all)))
 }
 
-// hasAlarm reports whether an alarm uses a metric in the stack's namespace.
+// hasAlarm reports whether the alarm uses a metric in the stack's namespace.
 func (s *Stack) hasAlarm(a metrictypes.MetricAlarm) bool {
 	return aws.ToString(a.Namespace) == s.namespace() || slices.ContainsFunc(a.Metrics, func(q metrictypes.MetricDataQuery) bool {
 		return q.MetricStat != nil && q.MetricStat.Metric != nil && aws.ToString(q.MetricStat.Metric.Namespace) == s.namespace()

@@ -98,7 +98,8 @@ func (a *account) Invoke(ctx context.Context, in *lambda.InvokeInput, _ ...func(
 	return out, err
 }
 
-// CreateSchedule fires after one minute, which is Scheduler's maximum delay.
+// CreateSchedule invokes the schedule's target after one minute, which is Scheduler's maximum
+// delay.
 func (a *account) CreateSchedule(ctx context.Context, in *scheduler.CreateScheduleInput, _ ...func(*scheduler.Options)) (*scheduler.CreateScheduleOutput, error) {
 	if err := a.allowed("CreateSchedule"); err != nil {
 		return nil, err

@@ -22,9 +22,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// These checks redeliver the job's last completed tick. The run returns "duplicate" without
-// calling the handler or changing the lock item. The tick is marked as manual, so it does not
-// affect the estimate of when the schedule is due.
+// These checks invoke the job again with its last completed tick. The run returns "duplicate"
+// without calling the handler or changing the lock item. The event is marked as manual, because
+// solotick calculates a rate schedule's due times from scheduled events.
 
 const (
 	// logTimeout is how long to wait for a log line. It includes Scheduler's delivery delay of
@@ -51,7 +51,7 @@ func checkFunction(_ context.Context, _ *Stack, j *Job) Finding {
 	if n := r.result.Unpublished; n > 0 {
 		return broken("the run's events to reach the bus", fmt.Sprintf("%d unpublished; see the function's log, and add an EventBridge endpoint if it runs in a VPC", n))
 	}
-	return held("returned %s for tick %s", r.result.Outcome, r.result.Tick.Format(time.RFC3339))
+	return held("the function returned %s for tick %s", r.result.Outcome, r.result.Tick.Format(time.RFC3339))
 }
 
 // invoke synchronously invokes the function with the last completed tick.
@@ -71,7 +71,7 @@ func (s *Stack) invoke(ctx context.Context, j *Job) testRun {
 	}
 	input, err := j.inputFor(state.Tick)
 	if err != nil {
-		return noRun(notTried("the last completed tick cannot be sent: %v", err))
+		return noRun(notTried("cannot build a test event for the last completed tick: %v", err))
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(j.Spec.Timeout, job.MaxTimeout)+time.Minute)
 	defer cancel()
@@ -116,7 +116,7 @@ func checkFires(_ context.Context, _ *Stack, j *Job) Finding {
 	if r.failed != nil {
 		return *r.failed
 	}
-	return held("the schedule fired, and the run logged %s", r.line.Outcome)
+	return held("the test schedule invoked the function, and the run logged outcome %s", r.line.Outcome)
 }
 
 // fire creates a one-time schedule and waits for the log line of its run.
@@ -127,7 +127,7 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 	invoked := j.invoked()
 	switch {
 	case invoked.failed != nil && invoked.failed.Result == Broken:
-		return noRun(notTried("requires the function check to pass"))
+		return noRun(notTried(`runs only if the "function" check passes`))
 	case invoked.failed != nil:
 		return invoked
 	case j.scheduleErr != nil:
@@ -137,7 +137,7 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 	}
 	input, err := j.inputFor(invoked.result.Tick)
 	if err != nil {
-		return noRun(notTried("the last completed tick cannot be sent: %v", err))
+		return noRun(notTried("cannot build a test event for the last completed tick: %v", err))
 	}
 	began, name := time.Now(), s.scheduleName(j)
 	target := j.target
@@ -157,7 +157,8 @@ func (s *Stack) fire(ctx context.Context, j *Job) testRun {
 		if err != nil {
 			return noRun(requestFailed(err, "logs:FilterLogEvents"))
 		}
-		// A manual run of the same tick may precede the direct invocation.
+		// Accept only lines logged after this check invoked the function directly. An earlier line
+		// could come from an operator's manual run of the same tick.
 		direct := slices.IndexFunc(lines, func(l logLine) bool { return l.RequestID == invoked.result.RequestID })
 		for _, l := range lines {
 			if direct >= 0 && l.at.After(lines[direct].at) && l.Tick.Equal(invoked.result.Tick) && l.Source == events.KindManual {
@@ -197,11 +198,12 @@ func (s *Stack) runLines(ctx context.Context, j *Job, since time.Time) ([]logLin
 	return all, nil
 }
 
-// checkThaw looks for two runs in one process. Lambda freezes the process between them.
+// checkThaw verifies that the function works after Lambda freezes and reuses its process. It looks
+// for an earlier run in the same log stream as the test run.
 func checkThaw(ctx context.Context, s *Stack, j *Job) Finding {
 	second := j.scheduled()
 	if second.failed != nil {
-		return notTried("requires the fires check to pass")
+		return notTried(`runs only if the "fires" check passes`)
 	}
 	lines, err := s.runLines(ctx, j, second.line.at.Add(-time.Hour))
 	if err != nil {
@@ -214,7 +216,7 @@ func checkThaw(ctx context.Context, s *Stack, j *Job) Finding {
 		}
 	}
 	if before.text == "" {
-		return notTried("the two runs used different processes")
+		return notTried("Lambda started a new process for the test run instead of reusing a frozen process")
 	}
-	return held("a process was reused after %s and returned %s", second.line.at.Sub(before.at).Round(time.Second), second.line.Outcome)
+	return held("Lambda reused a process after %s, and the run in that process had outcome %s", second.line.at.Sub(before.at).Round(time.Second), second.line.Outcome)
 }

@@ -13,19 +13,20 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// Scanned is the preflight result for a function. Its JSON field names are stable.
+// Scanned is the result of `solotick scan` for one function. Its JSON field names are stable.
 type Scanned struct {
 	Function string              `json:"function" doc:"function name, including any alias or version"`
 	Runtime  string              `json:"runtime,omitempty" doc:"Lambda runtime; absent for a container image"`
-	State    string              `json:"state" doc:"job, broken, ready, blocked or managed"`
+	State    string              `json:"state" doc:"the function's state, as defined under solotick scan: job, broken, ready, blocked or managed"`
 	Triggers []ScannedTrigger    `json:"triggers,omitempty" doc:"the function's schedules, each with the fields name, schedule, guarantee and disabled"`
 	Problems []discovery.Problem `json:"problems,omitempty" doc:"problems found, each with the fields code, text and warning"`
 	// Inputs is separate from Problems because inputs may be sensitive, and problems also appear
 	// in the check reports that users share.
-	Inputs string `json:"suggested_inputs,omitempty" doc:"SOLOTICK_INPUTS value to set so that the function's constant inputs run under the lock"`
+	Inputs string `json:"suggested_inputs,omitempty" doc:"suggested value for SOLOTICK_INPUTS, which makes the function acquire the lock when a schedule sends it a constant input"`
 }
 
-// ScannedTrigger is a trigger and the guarantee that the wrapper gives its events.
+// ScannedTrigger describes one of a function's schedules and what solotick guarantees for it, such
+// as one run per tick.
 type ScannedTrigger struct {
 	Name      string            `json:"name"`
 	Schedule  string            `json:"schedule"`
@@ -33,8 +34,8 @@ type ScannedTrigger struct {
 	Disabled  bool              `json:"disabled,omitempty"`
 }
 
-// Scan evaluates functions without changing or invoking them. It simulates the role of each
-// adopted function.
+// Scan reports whether each function is a job or can become one, without changing or invoking it.
+// For each adopted function, it tests the role with the IAM policy simulator.
 func Scan(ctx context.Context, services Services, functions []*discovery.Function) []Scanned {
 	// Omit a healthy $LATEST if only the function's aliases are scheduled.
 	listed := slices.DeleteFunc(slices.Clone(functions), func(f *discovery.Function) bool {
@@ -68,7 +69,8 @@ func Scan(ctx context.Context, services Services, functions []*discovery.Functio
 	})
 }
 
-// policyProblems tests access to the function's first lock.
+// policyProblems uses the IAM policy simulator to check that the function's role can access its
+// lock. If the function has several locks, only the first is tested.
 func policyProblems(ctx context.Context, services Services, f *discovery.Function) []discovery.Problem {
 	jobs := discovery.Jobs([]*discovery.Function{f})
 	account, err := arn.Parse(f.ARN)
@@ -78,7 +80,7 @@ func policyProblems(ctx context.Context, services Services, f *discovery.Functio
 	s := &Stack{AWS: services, account: account, Manifest: manifest.Manifest{Table: manifest.Table{Name: installation.Name}}}
 	switch finding := checkLockRole(ctx, s, adoptedJob(jobs[0])); finding.Result {
 	case NotTried:
-		return []discovery.Problem{{Code: "policy", Text: "cannot verify its policy: " + finding.Reason, Warning: true}}
+		return []discovery.Problem{{Code: "policy", Text: "cannot verify the permissions of the function's role: " + finding.Reason, Warning: true}}
 	case Held:
 		return nil
 	case Broken:

@@ -17,26 +17,28 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// scratch holds the lock that gives one check run exclusive use of the temporary resources.
+// scratch holds the lock that keeps two `solotick check` commands from using the same temporary
+// (scratch) resources concurrently.
 type scratch struct {
 	locks   *lockkit.LockTable
 	lease   *lockkit.Lease
 	err     error         // set if the lock was not acquired
-	items   chan struct{} // semaphore for the scratch items
+	items   chan struct{} // lets one check at a time use the temporary items
 	expires int64         // TTL in epoch seconds; fixed so that retried transactions are identical
 	created sync.Map      // names of the created table and schedules
 }
 
 const (
-	// scratchLease is how long the next run waits after a crash.
+	// scratchLease is the lease on the temporary resources. If `solotick check` crashes, the next
+	// check waits this long to take over.
 	scratchLease = 15 * time.Second
-	// scratchTTL is the TTL of scratch items.
+	// scratchTTL is how long the temporary items remain in the lock table if cleanup fails.
 	scratchTTL = 24 * time.Hour
 	// removalTimeout limits cleanup, which continues after Ctrl-C.
 	removalTimeout = time.Minute
 )
 
-// lockScratch acquires the lock and cleans up after earlier runs.
+// lockScratch locks the temporary resources, and deletes any that an earlier check left behind.
 func (s *Stack) lockScratch(ctx context.Context) {
 	if s.locks, s.err = s.openTable(s.AWS.DynamoDB); s.err != nil {
 		return
@@ -58,7 +60,8 @@ func (s *Stack) openTable(client lockkit.Client) (*lockkit.LockTable, error) {
 	return lockkit.New(client, m.Name, options...)
 }
 
-// withScratchItems gives a check exclusive access to the scratch items.
+// withScratchItems wraps a check so that no other check uses the temporary lock table items while
+// it runs.
 func withScratchItems(check func(context.Context, *Stack) Finding) func(context.Context, *Stack) Finding {
 	return func(ctx context.Context, s *Stack) Finding {
 		if s.err != nil {
@@ -70,7 +73,7 @@ func withScratchItems(check func(context.Context, *Stack) Finding) func(context.
 	}
 }
 
-// noScratch returns the finding for a check that lacks the scratch lock.
+// noScratch returns the finding for a check that cannot run because lockScratch failed.
 func (s *Stack) noScratch() Finding {
 	if errors.Is(s.err, lockkit.ErrHeld) {
 		return notTried("another check is running on this stack: retry after it finishes")
@@ -102,8 +105,9 @@ func (s *Stack) releaseScratch(ctx context.Context) (left []string) {
 	return left
 }
 
-// remove deletes the temporary resources. It ignores resources that do not exist or that the
-// caller could not have created.
+// remove deletes the temporary resources, and returns a message for each one that remains. It
+// ignores missing resources. It also ignores access denied errors, assuming that the same
+// credentials could not create the resource either.
 func (s *Stack) remove(ctx context.Context, mayExist func(name string) bool) (left []string) {
 	failed := func(what string, err error) {
 		if err != nil && !isMissing(err) && !isDenied(err) && !isPlayground(err) {
@@ -156,7 +160,8 @@ func (s *Stack) deleteTable(ctx context.Context, name string) error {
 	}).Wait(ctx, &dynamodb.DescribeTableInput{TableName: &name}, removalTimeout)
 }
 
-// deleteItem deletes a scratch item. It keeps the check's lock item if the lock is held.
+// deleteItem deletes a temporary item from the lock table. The item for permission.Lock is deleted
+// only if no process holds that lock.
 func (s *Stack) deleteItem(ctx context.Context, name string) error {
 	in := &dynamodb.DeleteItemInput{TableName: aws.String(s.locks.Table()), Key: s.itemKey(name)}
 	if name == permission.Lock {
@@ -164,12 +169,12 @@ func (s *Stack) deleteItem(ctx context.Context, name string) error {
 	}
 	_, err := s.AWS.DynamoDB.DeleteItem(ctx, in)
 	if _, held := errors.AsType[*types.ConditionalCheckFailedException](err); held {
-		return nil // a waiting check acquired the lock
+		return nil // another `solotick check` has just acquired the lock
 	}
 	return err
 }
 
-// itemKey returns the key of a scratch item.
+// itemKey returns the DynamoDB key of the temporary item with the given name.
 func (s *Stack) itemKey(name string) lockkit.Item {
 	key, err := s.locks.Key(name)
 	if err != nil {

@@ -93,7 +93,7 @@ func checkTable(ctx context.Context, s *Stack) Finding {
 // The role checks use the IAM policy simulator. It evaluates the role's policies, its
 // permissions boundary and the organization's service control policies.
 
-// access is a request that a role could make.
+// access is an AWS request to test with the IAM policy simulator.
 type access struct {
 	actions  []string
 	resource string
@@ -158,8 +158,8 @@ func (s *Stack) simulationContext(j *Job, a access) (entries []iamtypes.ContextE
 	return entries
 }
 
-// simulate verifies that IAM allows all requests, or, if the allowed argument is false, that IAM
-// denies all of them.
+// simulate tests the requests against the job's role in the IAM policy simulator. If allowed is
+// true, IAM must allow every request. Otherwise, IAM must deny every request.
 func (s *Stack) simulate(ctx context.Context, j *Job, all []access, allowed bool) Finding {
 	if j.functionErr != nil {
 		return readFailed("the function "+j.Function, j.functionErr, "lambda:GetFunctionConfiguration")

@@ -91,17 +91,17 @@ type Stack struct {
 	scratch
 }
 
-// Job is a manifest job with its deployed configuration.
+// Job combines a job's entry in the stack's manifest with the configuration read from AWS.
 type Job struct {
 	manifest.Job
-	adopted     *discovery.Job // set for a job of the installation
+	adopted     *discovery.Job // set only for an adopted function
 	function    *lambda.GetFunctionConfigurationOutput
 	role        string // the function's role ARN
 	functionErr error
 	schedule    *scheduler.GetScheduleOutput
 	target      schedulertypes.Target
 	scheduleErr error
-	observer    *Job // has only the function and role; nil without FinishWithin
+	observer    *Job // the observer's function and role; nil unless the job sets FinishWithin
 
 	// These results are computed once and shared between checks.
 	invoked   func() testRun // direct invocation with a completed tick
@@ -236,8 +236,8 @@ func (s *Stack) Needs() permission.Policy {
 	return permission.For(p)
 }
 
-// accountNumber matches any account ID, since errors can contain IDs that the stack does not
-// know.
+// accountNumber matches any AWS account ID for redaction. Errors can mention accounts other than
+// the stack's.
 var accountNumber = regexp.MustCompile(`\b[0-9]{12}\b`)
 
 // Run runs the checks concurrently and reports their findings in order. It returns a message

@@ -23,7 +23,7 @@ import (
 	"github.com/solotick/solotick/internal/version"
 )
 
-// `make install-templates` generates these from the constructs.
+// `make install-templates` generates these CloudFormation templates from the CDK constructs.
 var (
 	//go:embed templates/solotick.template.json
 	sharedTemplate string
@@ -42,7 +42,7 @@ const (
 	devel     = "devel" // the version of a build from a clone
 )
 
-var errStale = errors.New("the clone has changed since this CLI was built")
+var errStale = errors.New("the solotick source code has changed since this CLI was built")
 
 // Code holds the zip files that the stack deploys.
 type Code struct {

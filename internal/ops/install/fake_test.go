@@ -33,7 +33,8 @@ const (
 	probeARN = "arn:aws:lambda:eu-west-1:" + owner + ":function:probe"
 )
 
-// fake responds to SDK calls before they are serialized. Stack operations take virtual time.
+// fake is a fake AWS account that intercepts SDK calls before they are serialized. Its
+// CloudFormation operations take time on the test's virtual clock.
 type fake struct {
 	*testing.T
 	account *Account

@@ -35,7 +35,8 @@ func (f *fake) uninstall() error {
 	return f.account.Uninstall(f.Context(), func(string) error { return nil })
 }
 
-// wantInstalled checks that only the shared stack exists, and that a parameter has a value.
+// wantInstalled checks that the shared stack is the only stack, and that the given stack parameter
+// equals want.
 func (f *fake) wantInstalled(parameter, want string) {
 	f.Helper()
 	s := f.stacks[installation.Name]

@@ -91,7 +91,8 @@ func (a *Account) Plan(ctx context.Context, o Options) (*Plan, error) {
 		p.settings[installation.ExistingTable] = strconv.FormatBool(exists)
 	case s.status == stacktypes.StackStatusUpdateRollbackFailed:
 		return nil, a.withRemedy(s.failure(), "aws cloudformation continue-update-rollback --stack-name "+s.name)
-	case s.status == stacktypes.StackStatusUpdateFailed: // a pipeline disabled the rollback
+	case s.status == stacktypes.StackStatusUpdateFailed:
+		// The failed update was deployed with rollback disabled.
 		return nil, a.withRemedy(s.failure(), "aws cloudformation rollback-stack --stack-name "+s.name)
 	case s.status == stacktypes.StackStatusCreateFailed, s.status == stacktypes.StackStatusDeleteFailed:
 		return nil, a.withRemedy(s.failure(), "solotick uninstall")
@@ -128,7 +129,7 @@ func (a *Account) hasTable(ctx context.Context) (bool, error) {
 	}
 	switch {
 	case !slices.Equal(keys, []string{"pk", "sk"}):
-		return false, fmt.Errorf("%w: its keys must be the strings pk and sk", errTable)
+		return false, fmt.Errorf("%w: it must have a partition key named pk and a sort key named sk, both of type String", errTable)
 	case slices.ContainsFunc(out.Table.Replicas, func(r types.ReplicaDescription) bool { return aws.ToString(r.RegionName) != a.region }):
 		return false, fmt.Errorf("%w: it has replicas, so two Regions could grant the same lock", errTable)
 	case out.Table.TableStatus == types.TableStatusDeleting:

@@ -65,8 +65,9 @@ func (a *Account) probe(ctx context.Context, function string) error {
 	return nil
 }
 
-// expect invokes the probe function and returns [ErrPolicy] if IAM's decision for any action
-// on the keys differs from the allowed argument.
+// expect makes the test function access the given partition keys. If allowed is true, IAM must
+// allow every action, and otherwise IAM must deny every action. On a mismatch, expect returns
+// [ErrPolicy].
 func (a *Account) expect(ctx context.Context, function string, allowed bool, keys ...string) error {
 	payload, err := json.Marshal(keys)
 	if err != nil {

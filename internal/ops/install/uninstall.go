@@ -47,7 +47,8 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 	if err != nil {
 		return fmt.Errorf("find the functions that use the layer: %w", err)
 	}
-	roles, err := a.policyUsers(ctx) // container images have the policy but no layer
+	// Also check roles, because a container image function uses the policy without the layer.
+	roles, err := a.policyUsers(ctx)
 	if err != nil {
 		return fmt.Errorf("find the roles that have the policy: %w", err)
 	}
@@ -58,7 +59,7 @@ func (a *Account) Uninstall(ctx context.Context, confirm func(what string) error
 		a.logf("Stack %s does not exist. Only leftover resources will be deleted.", s.name)
 	}
 	if len(versions) > 0 {
-		a.logf("These old function versions have the layer and will no longer run their ticks: %s", abbreviate(versions))
+		a.logf("These published function versions still use the solotick layer, so their scheduled invocations will fail after the uninstall: %s", abbreviate(versions))
 	}
 	if err := confirm(fmt.Sprintf("This deletes stack %s, its layer versions and bucket %s in %s", s.name, a.defaultBucket(), a)); err != nil {
 		return err

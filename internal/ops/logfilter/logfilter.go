@@ -20,13 +20,13 @@ import (
 	"strings"
 )
 
-// Filter is a parsed pattern.
+// Filter reports whether a log line matches a metric filter pattern.
 type Filter func(Line) bool
 
 // Line is a log line in JSON.
 type Line map[string]any
 
-// Read decodes a line.
+// Read decodes a JSON log line.
 func Read(raw []byte) (Line, error) {
 	var l Line
 	if err := json.Unmarshal(raw, &l); err != nil {
@@ -83,7 +83,8 @@ func Parse(pattern string) (Filter, error) {
 	return func(l Line) bool { is, _ := match(expression, l); return is }, nil // The expression was validated above.
 }
 
-// match evaluates an expression for a line. Errors depend only on the expression.
+// match reports whether a log line satisfies an expression. An invalid expression returns an error
+// for every line.
 func match(e ast.Expr, l Line) (bool, error) {
 	if inner, is := e.(*ast.ParenExpr); is {
 		return match(inner.X, l)

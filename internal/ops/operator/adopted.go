@@ -19,7 +19,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// An adopted function keeps its own events and responses. This file adapts run and why to them.
+// An adopted function is an existing Lambda function that became a job through the solotick layer.
+// It keeps its original event and response formats. This file adapts `solotick run` and `solotick
+// why` to those formats.
 
 // invokeAdopted sends the same event as the job's trigger, because any other event would
 // acquire a different lock. A trigger's event always has a time, so a zero tick defaults to
@@ -40,7 +42,8 @@ func (c *Client) invokeAdopted(ctx context.Context, j manifest.Job, a discovery.
 	out, err := c.runManually(ctx, j, tick, by, reason, func() (Invocation, error) {
 		out, err := c.send(ctx, j, input)
 		if err == nil {
-			after, _ := c.Look(ctx, j.Spec.Name) // After a read error, the result only has less detail.
+			// Ignore a read error, because the lock state only adds detail to the result.
+			after, _ := c.Look(ctx, j.Spec.Name)
 			out.ran = new(adoptedResult(j.Spec.Name, tick.Time, out, after))
 			if after.Job != "" && after.Token == before.Token && out.ran.Done() {
 				out.ran = &Ran{Outcome: noOutcome, Error: "the handler ran without taking the lock: see `solotick scan " + a.Function.Name + "`"}
@@ -53,7 +56,8 @@ func (c *Client) invokeAdopted(ctx context.Context, j manifest.Job, a discovery.
 	return ran, err
 }
 
-// IsAdopted reports whether the job keeps its own trigger, on AWS or under `solotick up`.
+// IsAdopted reports whether the job is an existing function that still receives the events of its
+// original schedule, on AWS or under `solotick up`.
 func (c *Client) IsAdopted(j manifest.Job) bool {
 	_, ok := c.adopted[j.Spec.Name]
 	return ok || adoptedLocally(j)
@@ -64,7 +68,8 @@ func (c *Client) tickless(j manifest.Job) bool {
 	return c.adopted[j.Spec.Name].Tickless() || strings.HasSuffix(j.Function, trigger.LocalTicklessAlias)
 }
 
-// manualTick returns the tick of a manual run. A scheduled event always has a time in whole seconds.
+// manualTick returns the tick to send for a manual run. An adopted function receives the tick in a
+// schedule event, whose time has no fractional seconds, so its tick is always a whole second.
 func (c *Client) manualTick(ctx context.Context, j manifest.Job, requested time.Time) (time.Time, error) {
 	switch {
 	case !c.IsAdopted(j) || c.tickless(j):
@@ -91,8 +96,8 @@ func (c *Client) checkPausable(j manifest.Job) error {
 	return nil
 }
 
-// adoptedResult interprets a response. The wrapper returns the handler's own value only if the
-// run completed.
+// adoptedResult converts an adopted function's response to a run result. If the response is the
+// handler's own return value instead of a solotick result, the run completed.
 func adoptedResult(lock string, tick time.Time, out Invocation, after control.State) Ran {
 	ran := out.result()
 	last := cmp.Or(after.Prev, &control.Record{})
@@ -134,9 +139,11 @@ func (c *Client) deliveredTick(ctx context.Context, a discovery.Job, s control.S
 	return cmp.Or(first, due)
 }
 
-// adoptedFacts adjusts the facts about a tick to the job's trigger.
+// adoptedFacts fills in the facts that depend on an adopted function's trigger, such as the exact
+// tick time and the AWS CLI command that shows the schedule.
 func (c *Client) adoptedFacts(ctx context.Context, a discovery.Job, f *why.Facts, requested time.Time) error {
-	watched, _ := c.history.Watched(ctx, a.Spec.Name) // findRuns reports errors
+	// Ignore the error here, because findRuns also reads the history and reports failures.
+	watched, _ := c.history.Watched(ctx, a.Spec.Name)
 	f.Tickless, f.AdoptedBy = a.Tickless(), cmp.Or(watched.Changed, lastStart(f.State))
 	switch name := a.Trigger.Name(); {
 	case a.Trigger.Scheduler():
@@ -149,13 +156,15 @@ func (c *Client) adoptedFacts(ctx context.Context, a discovery.Job, f *why.Facts
 		f.Tick = c.deliveredTick(ctx, a, f.State, f.Tick)
 	case !requested.IsZero():
 		return fmt.Errorf("--at cannot be used, because the trigger of %s sends a constant input with no tick: see `%s`", a.Name, f.FormatCommand("history", a.Name))
-	case !lastStart(f.State).Before(f.Tick): // explain the last run, unless a due time has passed since
+	case !lastStart(f.State).Before(f.Tick):
+		// A run has started since the job was last due, so explain that run.
 		f.Tick, f.Due = time.Time{}, false
 	}
 	return nil
 }
 
-// lastStart returns when the latest run started. Jobs without ticks use this time instead.
+// lastStart returns when the latest run started. If a job's events contain no tick, callers use
+// this time as its last tick.
 func lastStart(s control.State) time.Time {
 	return cmp.Or(s.Run, s.Prev, &control.Record{}).Started
 }

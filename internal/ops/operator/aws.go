@@ -248,8 +248,9 @@ func (c connection) explainAPIError(api smithy.APIError, action, resource string
 	}
 }
 
-// explainDenial includes AWS's message, because the missing permission is not always the action
-// that was called. DynamoDB reports a denied KMS key with its usual error code.
+// explainDenial formats an access denied error. It includes AWS's message, because the missing
+// permission is not always the action that was called. For example, DynamoDB returns the same error
+// code if the caller cannot use the table's KMS key.
 func explainDenial(message, action, resource string) string {
 	missing := action + " on " + resource
 	if strings.Contains(message, "kms:") || strings.Contains(message, "KMS key") || strings.Contains(message, "AWSKMS") {

@@ -15,18 +15,20 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/manifest"
 )
 
-// StopTick ends the continuations of the observed tick and stops all of its runs.
+// StopTick stops all runs of the job's unfinished tick, and keeps the observer function from
+// invoking the job again for that tick.
 func (c *Client) StopTick(ctx context.Context, j manifest.Job, seen control.State, by string) (Changed, error) {
 	if err := c.controls.StopTick(ctx, seen.Job, by); err != nil {
 		return Changed{}, c.explainUpdate(err)
 	}
-	text := fmt.Sprintf("Tick %s of %s is stopped. Runs in progress end at their next heartbeat. The next tick or `resume` continues it.", show.Moment(seen.Chain.Tick, Zone(j)), seen.Job)
+	text := fmt.Sprintf("Tick %s of %s is stopped. Runs in progress end at their next heartbeat. The work continues at the next tick, or when you run `resume`.", show.Moment(seen.Chain.Tick, Zone(j)), seen.Job)
 	return c.publish(ctx, Changed{Text: text}, events.ControlChanged{
 		Header: events.Header{Job: seen.Job, Tick: seen.Chain.Tick}, Control: events.ControlStop, By: by,
 	}), nil
 }
 
-// renew restarts the continuations of a tick that is stopped, overdue or awaiting a retry.
+// renew gives an unfinished tick a new FinishWithin deadline, so that the observer function invokes
+// the job again. The tick may be stopped, overdue or waiting for a retry.
 func (c *Client) renew(ctx context.Context, j manifest.Job, seen control.State, by string) (Changed, error) {
 	err := c.controls.Renew(ctx, seen.Job)
 	if errors.Is(err, control.ErrNoChain) {
@@ -37,14 +39,14 @@ func (c *Client) renew(ctx context.Context, j manifest.Job, seen control.State, 
 	}
 	text := fmt.Sprintf("%s will continue tick %s with a new FinishWithin deadline.", seen.Job, show.Moment(seen.Chain.Tick, Zone(j)))
 	if c.bus == nil {
-		text += " The observer will invoke it at its next periodic check."
+		text += " The observer function will invoke the job during the next periodic check."
 	}
 	return c.publish(ctx, Changed{Text: text}, events.ControlChanged{
 		Header: events.Header{Job: seen.Job, Tick: seen.Chain.Tick}, Control: events.ControlResume, By: by,
 	}), nil
 }
 
-// PartitionOf returns a partition of a job's open tick.
+// PartitionOf returns the partition with the given index in the job's unfinished tick.
 func PartitionOf(s control.State, index int) (control.Partition, error) {
 	switch n := len(s.Partitions); {
 	case n == 0:
@@ -55,23 +57,25 @@ func PartitionOf(s control.State, index int) (control.Partition, error) {
 	return s.Partitions[index], nil
 }
 
-// continues reports whether this invocation left the requested tick to other invocations.
+// continues reports whether the outcome means that another invocation handles the requested tick,
+// for example because the tick was queued or needs more time.
 func (r Ran) continues() bool {
 	outcomes := []singleton.Outcome{singleton.Continued, singleton.Queued, singleton.Duplicate, singleton.Superseded}
 	return slices.Contains(outcomes, singleton.Outcome(r.Outcome))
 }
 
-// Follow waits for the continuations of a manual run and returns the tick's outcome. It returns
-// early if a run fails, or if the tick is paused, stopped or overdue. The before argument is the
-// job's state before the manual run. Follow calls the report function whenever the tick makes
-// progress.
+// Follow waits while further invocations finish the tick of a manual run, and returns the tick's
+// outcome. It returns early if a run fails, or if the tick is paused, stopped or overdue. The
+// before argument is the job's state before the manual run. Follow calls the report function
+// whenever the tick makes progress.
 func (c *Client) Follow(ctx context.Context, j manifest.Job, before control.State, ran Ran, formatCommand func(args ...string) string, report func(string)) (Ran, error) {
 	if !ran.Tick.After(before.Tick) || !ran.continues() {
 		return ran, nil
 	}
 	known, reported := failedRuns(before), ""
 	isNew := func(owner string) bool { return !slices.Contains(known, owner) }
-	// Each poll reads every partition, so polls slow down as the tick gets longer.
+	// Each poll reads every partition's lock, so increase the delay to limit the cost of a long
+	// wait.
 	for delay := 100 * time.Millisecond; ; delay = min(delay*5/4, 5*time.Second) {
 		s, err := c.Look(ctx, j.Spec.Name)
 		if err != nil {
@@ -81,7 +85,9 @@ func (c *Client) Follow(ctx context.Context, j manifest.Job, before control.Stat
 			f := c.facts(j, formatCommand)
 			f.State, f.Now, f.Tick = s, c.Now(), ran.Tick
 			if s.Tick.Before(ran.Tick) && s.Chain != nil {
-				f.Tick = s.Chain.Tick // an earlier tick may be the obstacle
+				// Explain the unfinished tick, which may be an earlier tick that blocks the
+				// requested one.
+				f.Tick = s.Chain.Tick
 			}
 			diagnosis := c.explainTick(ctx, f, nil)
 			ran.Outcome, ran.Why, ran.followed = string(diagnosis.Reason), &diagnosis, true
@@ -104,8 +110,8 @@ func (c *Client) Follow(ctx context.Context, j manifest.Job, before control.Stat
 	}
 }
 
-// Followed reports whether the tick needed continuations. If so, and if the tick is not
-// completed, Why has the reason.
+// Followed reports whether [Client.Follow] waited for further invocations. If those invocations did
+// not complete the tick, r.Why explains the cause.
 func (r Ran) Followed() bool { return r.followed }
 
 // locksOf returns the lock states of a job and of its unfinished partitions.

@@ -135,7 +135,7 @@ func OpenTable(ctx context.Context, a Access, name, label string) (*Client, erro
 	return c, c.open(label)
 }
 
-// open creates the lock, history and event bus clients.
+// open creates the clients for the lock table, the history and the event bus.
 func (c *Client) open(label string) error {
 	t, client := c.manifest.Table, c.aws.dynamoDB()
 	options := []lockkit.Option{lockkit.WithKeys(t.PartitionKey, t.SortKey), lockkit.WithHolderLabel(label)}
@@ -202,7 +202,8 @@ func (c *Client) Job(name string) (manifest.Job, error) {
 	i := slices.IndexFunc(c.manifest.Jobs, func(j manifest.Job) bool { return j.Spec.Name == name })
 	if i < 0 {
 		suggestion := ""
-		if similar := similarTo(name, c.Names()); len(similar) > 0 { // Names can differ invisibly, as in the kind of space.
+		// Suggest the closest name, because a difference such as a nonbreaking space is invisible.
+		if similar := similarTo(name, c.Names()); len(similar) > 0 {
 			suggestion = fmt.Sprintf(" (did you mean %s?)", show.Quote(similar[0]))
 		}
 		return manifest.Job{}, fmt.Errorf("stack %s has no job %s%s; available jobs: %s", c.stack, show.Quote(name), suggestion, strings.Join(c.Names(), ", "))
@@ -226,7 +227,9 @@ func (c *Client) Look(ctx context.Context, name string) (control.State, error) {
 	s, err := c.controls.Look(ctx, name)
 	if s.Chain != nil && c.stack != "" && len(s.Partitions) == 0 {
 		if j, err := c.Job(name); err == nil && j.Spec.FinishWithin == 0 {
-			s.Chain = nil // The setting was removed, so no observer continues the tick.
+			// The job no longer sets FinishWithin, so the observer will not continue the unfinished
+			// tick.
+			s.Chain = nil
 		}
 	}
 	return s, c.aws.explain(err, "dynamodb:GetItem", c.table())

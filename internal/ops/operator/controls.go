@@ -18,11 +18,11 @@ import (
 // Changed is the result of a command that modifies a job. Its JSON field names are stable.
 type Changed struct {
 	Job     string         `json:"job" doc:"job name"`
-	Control events.Control `json:"control" doc:"pause, resume, stop, release, set_cursor, clear_cursor, skip or start_from"`
+	Control events.Control `json:"control" doc:"the action: pause, resume, stop, release, set_cursor, clear_cursor, skip or start_from"`
 	Changed bool           `json:"changed" doc:"false if nothing needed to change"`
 	Text    string         `json:"text" doc:"description of the result"`
 	Warning string         `json:"warning,omitempty" doc:"nonfatal error"`
-	Near    []string       `json:"near,omitzero" doc:"similar job names, if the job was not found with --table"`
+	Near    []string       `json:"near,omitzero" doc:"similar job names; set only if you pass --table and the table has no such job"`
 }
 
 // Pause pauses a job. If the job is already paused, Pause fails unless the replace argument is
@@ -32,7 +32,8 @@ func (c *Client) Pause(ctx context.Context, j manifest.Job, pause control.Pause,
 		return Changed{}, err
 	}
 	name := j.Spec.Name
-	similar := c.SimilarTo(ctx, name) // Check first, because pausing creates the item.
+	// Look for similar names first. Pausing creates the lock item, even for a mistyped name.
+	similar := c.SimilarTo(ctx, name)
 	stored, err := c.controls.Pause(ctx, name, pause)
 	if existing, paused := errors.AsType[*control.PausedError](err); paused {
 		if !replace {
@@ -49,18 +50,19 @@ func (c *Client) Pause(ctx context.Context, j manifest.Job, pause control.Pause,
 	}
 	text := fmt.Sprintf("%s is paused%s. A run in progress continues; use `stop` to cancel it.", name, until)
 	if j.Spec.FinishWithin > 0 {
-		text += " An unfinished tick gets no further invocations until the pause ends."
+		text += " If a tick is unfinished, the job is not invoked to continue it until the pause ends."
 	}
 	if similar != nil {
-		text = fmt.Sprintf("%s is paused%s, before its first run. %s", name, until, c.NoLock(similar))
+		text = fmt.Sprintf("%s is paused%s. The job has never run. %s", name, until, c.NoLock(similar))
 	}
 	return c.publish(ctx, Changed{Text: text, Near: similar}, events.ControlChanged{
 		Header: events.Header{Job: name}, Control: events.ControlPause, ControlID: stored.ID, By: stored.By, Why: stored.Why, Until: stored.Until,
 	}), nil
 }
 
-// Resume removes a job's pause, regardless of who created it. If a reason is given, it must
-// match the reason for the pause. Resume also restarts the continuations of an unfinished tick.
+// Resume removes a job's pause, regardless of who created it. If a reason is given, it must match
+// the reason for the pause. If the job has an unfinished tick, Resume also lets the observer
+// function continue that tick.
 func (c *Client) Resume(ctx context.Context, j manifest.Job, by, reason string) (Changed, error) {
 	name := j.Spec.Name
 	s, err := c.Look(ctx, name)
@@ -104,7 +106,7 @@ func matchesDisplayed(text, original string) bool {
 	return words(text) == words(original) || words(text) == words(show.Clean(original))
 }
 
-// Stop asks the observed run to stop.
+// Stop asks the run that holds the lock to stop. The seen argument identifies that run.
 func (c *Client) Stop(ctx context.Context, seen control.State, by string) (Changed, error) {
 	if err := c.controls.Stop(ctx, seen.Job, seen.Token, by); err != nil {
 		return Changed{}, c.explainUpdate(err)
@@ -118,8 +120,8 @@ func (c *Client) Stop(ctx context.Context, seen control.State, by string) (Chang
 	}), nil
 }
 
-// Release frees the lock of a job or partition, unless the holder has renewed it since it was
-// observed.
+// Release frees the lock of a job or partition. It fails if the holder has renewed its lease since
+// the caller read the lock.
 func (c *Client) Release(ctx context.Context, j manifest.Job, seen control.State, by, reason string) (Changed, error) {
 	err := c.controls.Release(ctx, seen, by, reason)
 	if changed, is := errors.AsType[*control.ChangedError](err); is && changed.Now.Owner == seen.Owner {

@@ -30,13 +30,14 @@ func (c *Client) WhyHeld(ctx context.Context, j manifest.Job, requestID string, 
 	return &diagnosis
 }
 
-// holderResponded reports whether the history records a response from the holder's invocation. A
-// response proves that the invocation has ended.
+// holderResponded reports whether the lock holder is a manual run for which the CLI has recorded
+// Lambda's response. If so, the invocation has ended without releasing the lock.
 func (c *Client) holderResponded(ctx context.Context, s control.State) bool {
 	if c.history == nil || s.Run == nil || s.Run.RequestID == "" {
 		return false
 	}
-	// The run may have waited for the lock long after the request.
+	// Search back by Lambda's maximum timeout, because the run may have waited that long for the
+	// lock.
 	near, _ := c.history.List(ctx, s.Job, history.Query{From: s.Run.Started.Add(-job.MaxTimeout), To: s.Run.Started.Add(maxStartDelay)})
 	for _, e := range near {
 		if request, is := e.Detail.(events.ControlChanged); is && request.RequestID == s.Run.RequestID && request.Outcome != "" {

@@ -25,7 +25,7 @@ const (
 	// A queue retains messages for 14 days, which is 20,160 ticks at one per minute.
 	maxLetters        = 25_000
 	readTimeout       = 30 * time.Second
-	visibilityTimeout = 45 * time.Second // applies if restoreVisibility fails
+	visibilityTimeout = 45 * time.Second // how long messages stay hidden if restoreVisibility fails
 	batchSize         = 10               // maximum SQS batch size
 	readers           = 10               // concurrent requests per queue
 )

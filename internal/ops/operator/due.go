@@ -18,11 +18,11 @@ import (
 // dueTimes describes when a job is due. The zero value is never due.
 type dueTimes struct {
 	schedule schedule.Schedule
-	// delivered is a tick that a rate schedule delivered, or zero if none is known. Other ticks
-	// are calculated from it, because Scheduler's start time is unknown and manual ticks are
-	// arbitrary.
+	// delivered is a past tick of a rate schedule, or zero if none is known. A rate expression
+	// gives only the period, so other due times are calculated from this tick. Ticks of manual runs
+	// are not used, because an operator can choose any time.
 	delivered time.Time
-	unknown   error // the error from looking up the delivered tick
+	unknown   error // set if the history query for the delivered field failed
 	disabled  bool  // the schedule does not fire
 }
 
@@ -43,7 +43,9 @@ func (c *Client) dueTimes(ctx context.Context, j manifest.Job, s control.State, 
 		due.delivered = lastStart(s)
 		return due, nil
 	}
-	if c.history == nil || c.manifest.Bus == "" { // Without a history, assume that the newest tick was scheduled.
+	// Only the history tells scheduled ticks from manual ticks. Without it, assume that the newest
+	// tick came from the schedule.
+	if c.history == nil || c.manifest.Bus == "" {
 		due.delivered = c.newestTick(ctx, s, queues...)
 		return due, nil
 	}
@@ -67,8 +69,8 @@ func (d dueTimes) next(now time.Time) time.Time {
 	return d.schedule.From(d.delivered).Next(now)
 }
 
-// nextSince returns the start of the next run's interval if the catch-up limit will leave a
-// gap. Otherwise it returns zero.
+// nextSince returns the time from which the next run will process work, if the CatchUp limit makes
+// that run skip older work. Otherwise it returns zero.
 func (d dueTimes) nextSince(j manifest.Job, s control.State, now time.Time) time.Time {
 	due, limit := d.next(now), j.Spec.WithDefaults().CatchUp
 	if due.IsZero() || limit == 0 || !s.Tick.Before(due.Add(-limit)) {
@@ -103,7 +105,9 @@ func (c *Client) missedTick(ctx context.Context, j manifest.Job, s control.State
 	}
 	if c.history != nil {
 		watched, err := c.history.Watched(ctx, j.Spec.Name)
-		if err == nil && (watched.Rests || watched.Rhythm == overdue.Disabled) { // The observer has not run since the job resumed.
+		if err == nil && (watched.Rests || watched.Rhythm == overdue.Disabled) {
+			// The job was paused or disabled at the observer's last poll, so no tick counts as
+			// missed yet.
 			return time.Time{}
 		}
 		w.Since = watched.Since
@@ -140,7 +144,8 @@ func ticksBetween(due schedule.Schedule, from, to time.Time) ([]time.Time, error
 	return ticks, nil
 }
 
-// scheduleOf returns a job's schedule. A rate schedule is anchored at a recorded tick.
+// scheduleOf returns a job's schedule. For a rate schedule, it calculates the due times from a past
+// tick, and fails if no tick is recorded.
 func (c *Client) scheduleOf(ctx context.Context, j manifest.Job) (schedule.Schedule, error) {
 	if j.Spec.Schedule == "" {
 		return schedule.Schedule{}, fmt.Errorf("%s has no known schedule: select individual ticks with --tick", j.Spec.Name)
@@ -158,11 +163,11 @@ func (c *Client) scheduleOf(ctx context.Context, j manifest.Job) (schedule.Sched
 	return d.schedule.From(d.delivered), err
 }
 
-// dueTime is a requested time matched against the schedule.
+// dueTime is the result of looking up a user's requested time in the job's schedule.
 type dueTime struct {
 	tick         time.Time // zero if unknown
 	due          bool      // tick is on the schedule
-	before, next time.Time // the due times around a tick that is not due
+	before, next time.Time // the nearest scheduled ticks, if tick is not on the schedule
 }
 
 // at returns the due time that matches the requested time. A zero requested time selects the
@@ -210,8 +215,8 @@ func (d dueTimes) atRate(every time.Duration, requested, now time.Time) dueTime 
 	return dueTime{tick: tick, due: true}
 }
 
-// endOfPrecision returns the end of the period that a user means by the given time: the whole
-// minute if the seconds are zero, and otherwise the second.
+// endOfPrecision returns the last millisecond that a time typed by a user can refer to. For
+// example, 02:00 extends to 02:00:59.999, and 02:00:15 extends to 02:00:15.999.
 func endOfPrecision(at time.Time) time.Time {
 	if at.Truncate(time.Minute).Equal(at) {
 		return at.Add(time.Minute - time.Millisecond)
@@ -240,7 +245,9 @@ func (c *Client) Tick(ctx context.Context, j manifest.Job, text string) (time.Ti
 		return t.First, err
 	}
 	due, unknown := c.scheduleOf(ctx, j)
-	if unknown != nil { // For example, a rate schedule has no recorded tick.
+	if unknown != nil {
+		// The due times are unknown, as for a rate schedule that has never fired. Use the time as
+		// entered.
 		return t.First, err
 	}
 	if err == nil && !t.Day {

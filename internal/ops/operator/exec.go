@@ -67,7 +67,9 @@ func (c *Client) Exec(ctx context.Context, spec job.Spec, tick time.Time, cmd Co
 	began := time.Now()
 	result, err := singleton.Do(running, c.locks, spec, events.Tick{Time: tick, Source: events.KindManual}, func(runCtx context.Context, run *singleton.Run) error {
 		stopWaiting()
-		status = -1 // The command may already have run for an earlier interval.
+		// Reset the status, because Do may already have called this function to finish an earlier
+		// tick.
+		status = -1
 		// A lock's first token is its creation time in milliseconds. A token later than the start
 		// of this call therefore means that the lock is new.
 		if run.Token() > began.UnixMilli() {
@@ -100,8 +102,8 @@ func (c *Client) Exec(ctx context.Context, spec job.Spec, tick time.Time, cmd Co
 	}
 }
 
-// warnOfSimilar warns if a new lock's name resembles an existing name. After a typo, the
-// command could run concurrently with the job that it should exclude.
+// warnOfSimilar warns if a new lock's name resembles an existing name. A mistyped job name creates
+// a second lock, so the command could run concurrently with the real job.
 func (c *Client) warnOfSimilar(ctx context.Context, name string, to io.Writer) {
 	if similar := c.Similar(ctx, control.State{Job: name}); len(similar) > 0 {
 		fmt.Fprintf(to, "solotick exec: %s\n", show.Clean(name+" is running for the first time. "+c.NoLock(similar)))
@@ -206,8 +208,8 @@ func isText(path string) bool { return bytes.IndexByte(firstLine(path), 0) < 0 }
 // byteOrderMark is a prefix that some editors add. It hides a #! line from the kernel.
 const byteOrderMark = "\ufeff"
 
-// runsInShell reports whether sh should run a file that the kernel cannot execute. A script
-// with a hidden #! line may need another interpreter.
+// runsInShell reports whether sh should run a file that the kernel cannot execute. It excludes
+// scripts with a byte order mark before #!, because they may be written for another interpreter.
 func runsInShell(path string) bool {
 	return isText(path) && !bytes.HasPrefix(firstLine(path), []byte(byteOrderMark+"#!"))
 }

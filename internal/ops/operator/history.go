@@ -30,7 +30,7 @@ type Entry struct {
 func (c *Client) History(ctx context.Context, name string, q history.Query) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
 		if c.history == nil {
-			yield(Entry{}, errors.New("history is unavailable: the table has no sort key"))
+			yield(Entry{}, errors.New("history is unavailable: it requires a lock table with a sort key"))
 			return
 		}
 		requests := requestCache{c, map[string]events.ControlChanged{}}

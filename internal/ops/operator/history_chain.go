@@ -11,7 +11,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// merged counts the runs that one entry represents.
+// merged counts the invocations and finished partitions that were combined into one history entry.
 type merged struct{ invocations, partitionsDone int }
 
 // MergeContinuations combines the continued and completed runs of each tick into one entry. The
@@ -43,13 +43,15 @@ func MergeContinuations(entries iter.Seq2[Entry, error], limit int) iter.Seq2[En
 	}
 }
 
-// progressOf returns an entry's run if that run advanced its tick.
+// progressOf returns the run in e, and reports whether the run continued or completed a tick. A
+// completed forced rerun does not count.
 func progressOf(e Entry) (events.RunEnded, bool) {
 	r, is := e.Detail.(events.RunEnded)
 	return r, is && !r.Tick.IsZero() && (r.Outcome == string(singleton.Continued) || r.Outcome == string(singleton.Completed) && !r.Forced)
 }
 
-// addRun adds e to the entries of its tick.
+// addRun adds e to the history entries of one tick. Runs that continued or completed the tick are
+// merged into a single entry.
 func addRun(tick []Entry, e Entry) []Entry {
 	run, is := progressOf(e)
 	if !is {
@@ -64,7 +66,9 @@ func addRun(tick []Entry, e Entry) []Entry {
 		return is && r.RunsTick.Equal(run.RunsTick)
 	})
 	if i < 0 {
-		return slices.Insert(tick, 0, e) // first, so that many failures cannot push it past the limit
+		// Put the merged entry first, so that --limit cannot cut it off if the tick has many
+		// failures.
+		return slices.Insert(tick, 0, e)
 	}
 	sum, _ := progressOf(tick[i])
 	if run.Outcome == string(singleton.Completed) || sum.Outcome != string(singleton.Completed) && run.At.After(sum.At) {
@@ -90,7 +94,8 @@ func describeMerged(e Entry, last events.RunEnded) string {
 	return text
 }
 
-// describeStep names a run's part in a tick with partitions. It returns "" for any other run.
+// describeStep returns a label such as "partition 2" or "final step" for a run of a partitioned
+// job. It returns "" for any other run.
 func describeStep(partition *int, partitions int, final bool) string {
 	switch {
 	case partition != nil:

@@ -19,8 +19,8 @@ import (
 
 var functionName = regexp.MustCompile(`^[\w.-]{1,64}$`)
 
-// IsInstallation reports whether the client's stack is the account's installation. Call
-// [Client.Discover] to find its jobs.
+// IsInstallation reports whether the client uses the shared stack that `solotick install` deploys.
+// If so, call [Client.Discover] to find the jobs.
 func (c *Client) IsInstallation() bool {
 	return c.adopted != nil || c.stack == installation.Name && c.manifest.Table.Name == installation.Name && len(c.manifest.Jobs) == 0
 }
@@ -32,7 +32,9 @@ func (c *Client) Discover(ctx context.Context, names ...string) ([]manifest.Job,
 	var q discovery.Query
 	for _, name := range names {
 		if q.Names = append(q.Names, discovery.FunctionName(name)); !functionName.MatchString(discovery.FunctionName(name)) {
-			q.Names = nil // only a custom lock name can match
+			// This is not a valid function name, but it may be a custom lock name. Search all
+			// functions.
+			q.Names = nil
 			break
 		}
 	}
@@ -83,7 +85,8 @@ func (c *Client) unknownJob(name string, found []discovery.Job) error {
 	return fmt.Errorf("the installation in Region %s has no job %s%s: `solotick scan` shows what each function needs; if the job is in a stack, pass --stack", c.aws.Region, show.Quote(name), suggestion)
 }
 
-// find runs discovery and explains its errors.
+// find returns the Lambda functions that match q. If an AWS request fails, the error suggests a
+// remedy.
 func (c connection) find(ctx context.Context, q discovery.Query) ([]*discovery.Function, error) {
 	functions, err := discovery.Find(ctx, c.Config, q)
 	if failed, ok := errors.AsType[*discovery.RequestError](err); ok {
@@ -106,7 +109,7 @@ func (c *Client) Adopted() (jobs []discovery.Job) {
 // bypasses the lock and therefore ignores a pause.
 func (c *Client) Warnings() (all []string) {
 	for _, f := range c.incomplete {
-		all = append(all, fmt.Sprintf("%s has the layer but is not a job: see `solotick scan %s`", f.Target(), f.Name))
+		all = append(all, fmt.Sprintf("%s has the solotick layer but is not a job: see `solotick scan %s`", f.Target(), f.Name))
 	}
 	for _, j := range c.Adopted() {
 		for _, p := range j.Function.Problems() {
@@ -124,7 +127,9 @@ func (c *Client) ShortNames() *strings.Replacer {
 	slices.SortFunc(jobs, func(a, b discovery.Job) int { return cmp.Compare(len(b.Spec.Name), len(a.Spec.Name)) })
 	var pairs []string
 	for _, j := range jobs {
-		if j.Function.Config.Name == "" { // A custom lock name could match unrelated text.
+		// Replace only ARNs. A custom lock name may be a common word that also occurs in other
+		// text.
+		if j.Function.Config.Name == "" {
 			pairs = append(pairs, j.Spec.Name, j.Name)
 		}
 	}

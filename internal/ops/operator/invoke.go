@@ -31,7 +31,7 @@ import (
 type Ran struct {
 	Job       string            `json:"job" doc:"job name"`
 	Tick      time.Time         `json:"tick,omitzero" doc:"the due time"`
-	Outcome   string            `json:"outcome" doc:"the run's outcome, such as completed, duplicate or error; if the tick took several invocations, a reason code from solotick why"`
+	Outcome   string            `json:"outcome" doc:"the run's outcome, such as completed, duplicate or error. For a tick that took several invocations, this is a reason code from solotick why"`
 	Error     string            `json:"error,omitempty" doc:"why the run failed"`
 	RequestID string            `json:"request_id,omitempty" doc:"Lambda request ID"`
 	Result    *singleton.Result `json:"result,omitempty" doc:"result of the first invocation (Go type singleton.Result); absent if the run failed"`
@@ -62,7 +62,7 @@ type Invocation struct {
 // Send is like [Client.Invoke] but takes an arbitrary payload.
 func (c *Client) Send(ctx context.Context, j manifest.Job, input []byte, by string) (Invocation, error) {
 	if a, ok := c.adopted[j.Spec.Name]; ok {
-		return Invocation{}, fmt.Errorf("cannot send a custom event to %s, because only its triggers' events take the lock: use `solotick run`", a.Name)
+		return Invocation{}, fmt.Errorf("cannot send a custom event to %s, because the function acquires the lock only for events from its triggers: use `solotick run`", a.Name)
 	}
 	return c.runManually(ctx, j, tickOf(input), by, "", func() (Invocation, error) { return c.send(ctx, j, input) })
 }
@@ -124,7 +124,7 @@ func (c *Client) Invoke(ctx context.Context, j manifest.Job, tick time.Time, for
 	ran := out.result()
 	ran.Job, ran.Tick, ran.Warning, ran.RequestID = j.Spec.Name, tick, out.Warning, out.RequestID
 	if err == nil && ran.Outcome == "" {
-		err = fmt.Errorf("function %s did not return a run result: is it a singleton job?", j.Function)
+		err = fmt.Errorf("function %s did not return a run result: check that the function is a solotick job", j.Function)
 	}
 	return ran, err
 }
@@ -179,9 +179,9 @@ func (c *Client) sendTick(ctx context.Context, j manifest.Job, tick events.Tick,
 	return c.send(ctx, j, input)
 }
 
-// forcedSince returns the start of a forced run's interval, normally the previous due time. If
-// the tick ends the recorded gap, it returns the start of the gap. Zero leaves the choice to the
-// function's settings.
+// forcedSince returns the start of the interval that a forced run processes, normally the previous
+// due time. If the job has an unprocessed interval (a gap) that ends at the tick, it returns the
+// start of that interval. If it returns zero, the function chooses the start from its own settings.
 func (c *Client) forcedSince(ctx context.Context, j manifest.Job, tick time.Time) (time.Time, error) {
 	state, err := c.Look(ctx, j.Spec.Name)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton"
 )
 
-// The cause can itself contain text that looks like an outcome.
+// The handler's error text may itself look like an outcome, which must not confuse the parser.
 func TestOutcomeOfSplitsErrorMessage(t *testing.T) {
 	const cause = "save: failed: disk: lost: full"
 	for _, outcome := range []singleton.Outcome{singleton.Failed, singleton.Lost, singleton.OutOfTime, singleton.Blocked} {

@@ -27,7 +27,9 @@ func (c *Client) runManually(ctx context.Context, j manifest.Job, tick events.Ti
 	first.Go(func() { recordErr = c.record(ctx, request) })
 	out, err := run()
 	first.Wait()
-	if _, rejected := errors.AsType[smithy.APIError](err); err == nil || rejected { // After any other error, the function may still be running.
+	// Record an outcome only if Lambda responded. After a network error, the function may still be
+	// running.
+	if _, rejected := errors.AsType[smithy.APIError](err); err == nil || rejected {
 		recordErr = c.record(ctx, withResponse(request, out, err))
 	}
 	if recordErr != nil {
@@ -36,7 +38,7 @@ func (c *Client) runManually(ctx context.Context, j manifest.Job, tick events.Ti
 	return out, err
 }
 
-// withResponse adds the function's outcome or error to the run request.
+// withResponse adds the function's outcome or error to the history event for a manual run.
 func withResponse(request events.ControlChanged, out Invocation, err error) events.ControlChanged {
 	request.RequestID = out.RequestID
 	ran := out.result()
@@ -54,21 +56,22 @@ func withResponse(request events.ControlChanged, out Invocation, err error) even
 	return request
 }
 
-// requestCache caches manual run requests to look up who started a run.
+// requestCache caches the history events in which the CLI recorded who requested a manual run.
 type requestCache struct {
 	*Client
 	requests map[string]events.ControlChanged // keyed by Lambda request ID
 }
 
-// remember caches d if it is a manual run request.
+// remember caches d if d records an operator's request for a manual run.
 func (o requestCache) remember(d events.Detail) {
 	if request, is := d.(events.ControlChanged); is && request.Control == events.ControlRun && request.RequestID != "" {
 		o.requests[request.RequestID] = request
 	}
 }
 
-// entry converts a stored event for output. A manual run and its request can be far apart in
-// the history, so entry adds the operator to the run and the outcome to the request.
+// entry converts a stored event for output. A manual run has two history entries, which can be far
+// apart: the operator's request and the run itself. To make each readable alone, entry copies the
+// operator's name to the run and the outcome to the request.
 func (o requestCache) entry(ctx context.Context, e history.Entry) (Entry, error) {
 	entry := Entry{Type: e.Detail.DetailType(), ID: e.EventID, Detail: e.Detail}
 	o.remember(e.Detail)
@@ -77,7 +80,8 @@ func (o requestCache) entry(ctx context.Context, e history.Entry) (Entry, error)
 		entry.Detail = completed
 		return entry, err
 	}
-	if !late(e.Detail) { // The run is listed next to its request.
+	if !late(e.Detail) {
+		// The operator's request is listed close to this run and already shows the name.
 		return entry, nil
 	}
 	request, err := o.requestFor(ctx, e.Detail)
@@ -88,7 +92,8 @@ func (o requestCache) entry(ctx context.Context, e history.Entry) (Entry, error)
 // maxStartDelay is the longest expected delay between a request and the start of its run.
 const maxStartDelay = time.Minute
 
-// withOutcome looks up the outcome of a request whose caller did not wait for the response.
+// withOutcome fills in the outcome of a manual run request from the matching run in the history.
+// The request lacks an outcome if the CLI exited before the function responded.
 func (o requestCache) withOutcome(ctx context.Context, request events.ControlChanged) (events.ControlChanged, error) {
 	at := history.Query{From: request.Tick, To: request.Tick}
 	if request.Tick.IsZero() { // A run without a tick is stored under its start time.
@@ -109,12 +114,15 @@ func (o requestCache) withOutcome(ctx context.Context, request events.ControlCha
 	return request, err
 }
 
-// requestFor returns the request that started a manual run. Requests are stored under their own time,
-// not under the tick. The result is zero unless the solotick CLI requested the run.
+// requestFor returns the history event that records who requested a manual run. It searches around
+// the run's start time, because the history sorts these events by request time instead of by tick.
+// The result is zero unless the solotick CLI requested the run.
 func (o requestCache) requestFor(ctx context.Context, run events.Detail) (found events.ControlChanged, err error) {
 	began, source := beginOf(run)
 	h := run.About()
-	if source != events.KindManual || h.RequestID == "" { // For exec, the holder label names the operator.
+	// `solotick exec` records no request, because its lock holder label contains the operator's
+	// name.
+	if source != events.KindManual || h.RequestID == "" {
 		return found, nil
 	}
 	if request, is := o.requests[h.RequestID]; is {

@@ -16,9 +16,10 @@ import (
 // Edit is an operator's change to a job's cursor or last completed tick.
 type Edit struct {
 	Job        manifest.Job
-	Seen       control.State // the lock of the job or a partition; the edit fails if it has been acquired since
+	Seen       control.State // the lock state before the edit; the edit fails if a run has acquired the lock since
 	By, Reason string
-	// Confirm receives the consequences before anything is written. An error cancels the edit.
+	// Confirm is called with a description of the edit's effects before anything is written. If it
+	// returns an error, the edit is canceled.
 	Confirm func(consequences string) error
 }
 
@@ -46,7 +47,7 @@ func (c *Client) ClearCursor(ctx context.Context, e Edit) (Changed, error) {
 	if e.Seen.Cursor == "" && e.Seen.CursorTick.IsZero() && len(e.Seen.Faults) == 0 && len(e.Seen.Partitions) == 0 {
 		return Changed{Job: e.Job.Spec.Name, Control: events.ControlClearCursor, Text: e.Seen.Job + " has no cursor."}, nil
 	}
-	effect := e.Seen.Job + " will restart its interval without a cursor. Pages that were already written will repeat"
+	effect := e.Seen.Job + " will restart its interval without a cursor. Work that is already done will be repeated"
 	if err := e.Confirm(effect); err != nil {
 		return Changed{}, err
 	}
@@ -92,7 +93,7 @@ func (c *Client) StartFrom(ctx context.Context, e Edit, source *Client, oldName 
 		return Changed{}, err
 	}
 	if now, err := source.Look(ctx, oldName); err != nil || now.Token != old.Token {
-		return Changed{}, cmp.Or(err, fmt.Errorf("job %s has run in the meantime: pause it and retry", show.Quote(oldName)))
+		return Changed{}, cmp.Or(err, fmt.Errorf("job %s ran again after this command read its progress: pause that job and retry", show.Quote(oldName)))
 	}
 	if err := c.controls.StartFrom(ctx, e.Seen, old); err != nil {
 		return Changed{}, c.explainUpdate(err)
@@ -122,8 +123,8 @@ func (c *Client) recordEdit(ctx context.Context, e Edit, action events.Control, 
 	return done
 }
 
-// addToHistory publishes events. Without a bus it writes them to the history directly, because
-// the lock item does not store the reason for an edit.
+// addToHistory publishes events to the event bus. If there is no bus, it writes them directly to
+// the history, which is the only place that records the reason for an edit.
 func (c *Client) addToHistory(ctx context.Context, details []events.Detail) error {
 	if c.bus != nil {
 		return c.record(ctx, details...)

@@ -39,7 +39,8 @@ func (c *Client) SimilarTo(ctx context.Context, name string) []string {
 	return c.Similar(ctx, seen)
 }
 
-// NoLock formats the result of Similar. It returns "" if the lock exists.
+// NoLock returns a warning that the lock was not found, with the names that [Client.Similar]
+// suggested. It returns "" if similar is nil.
 func (c *Client) NoLock(similar []string) string {
 	if similar == nil {
 		return ""
@@ -51,7 +52,7 @@ func (c *Client) NoLock(similar []string) string {
 	return text + "."
 }
 
-// Suggestions cost one scan page: at most 1 MB, or 128 read units.
+// To suggest similar names, the client reads one Scan page: at most 1 MB, or 128 read units.
 const (
 	maxNames     = 1000
 	namesTimeout = 3 * time.Second

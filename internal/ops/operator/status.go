@@ -26,7 +26,7 @@ import (
 type Status struct {
 	Job         string         `json:"job" doc:"job name"`
 	State       string         `json:"state" doc:"idle, running, silent (missed a heartbeat), dead, held (heartbeat time unknown), paused, new (never run) or broken (invalid lock item); a job with FinishWithin can also be continuing, stopped or overdue"`
-	Holder      string         `json:"holder,omitempty" doc:"label of the lock holder"`
+	Holder      string         `json:"holder,omitempty" doc:"label that identifies the process holding the lock"`
 	Token       int64          `json:"token,omitempty" doc:"the newest fencing token"`
 	Since       time.Time      `json:"since,omitzero" doc:"when the holder's run began"`
 	Renewed     time.Time      `json:"renewed,omitzero" doc:"time of the last heartbeat"`
@@ -42,7 +42,7 @@ type Status struct {
 	Letters     *int           `json:"dead_letters,omitempty" doc:"number of dead letters; absent if unknown"`
 	Paused      *control.Pause `json:"paused,omitempty" doc:"the current pause, with the fields id, by, why, at and until"`
 	Faults      []string       `json:"faults,omitempty" doc:"invalid attributes of the lock item"`
-	Near        []string       `json:"near,omitzero" doc:"similar job names, if the job was not found with --table"`
+	Near        []string       `json:"near,omitzero" doc:"similar job names; set only if you pass --table and the table has no such job"`
 
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
 	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
@@ -114,7 +114,8 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 			}
 		}
 	}
-	var warnings []string // One warning of each kind is enough, because jobs share the cause.
+	// Report only the first error of each kind, because all jobs usually fail for the same reason.
+	var warnings []string
 	if err := firstError(countErrs); err != nil {
 		warnings = append(warnings, "cannot count dead letters: "+err.Error())
 	}
@@ -126,7 +127,7 @@ func (c *Client) Status(ctx context.Context, jobs []manifest.Job) ([]Status, []s
 
 func firstError(all []error) error { return cmp.Or(all...) }
 
-// statusOf turns an item into a status.
+// statusOf builds a job's status from its lock state and schedule.
 func statusOf(j manifest.Job, s control.State, due dueTimes, now time.Time) Status {
 	st := Status{
 		Job: j.Spec.Name, Language: j.Language, State: "idle", Token: s.Token, Done: s.Tick, Next: due.next(now), Disabled: j.Disabled, Faults: s.Faults, Gap: s.Gap,
@@ -273,14 +274,14 @@ func (j Status) deadLetters(unknown string) show.Cell {
 	return show.Cell{Text: strconv.Itoa(*j.Letters), Highlight: *j.Letters > 0}
 }
 
-// uncovered describes the latest gap. It includes seconds, because a forced run needs the
-// exact end time to cover the gap.
+// uncovered describes the latest interval that no run processed, and the command that processes it.
+// The times include seconds, because the command needs the interval's exact end.
 func (j Status) uncovered() string {
 	if j.Gap == nil || j.Gap.From.IsZero() {
 		return "" // The time before a job's first run is not a gap.
 	}
 	in := func(t time.Time) string { return t.In(j.zone).Format(time.RFC3339) }
-	return fmt.Sprintf("%s to %s; to cover this gap, use `%s`, which repeats any pages already written", in(j.Gap.From), in(j.Gap.To), shell.Line("run", j.Job, "--force", "--tick", in(j.Gap.To)))
+	return fmt.Sprintf("%s to %s; to cover this gap, use `%s`, which repeats any work already done in that interval", in(j.Gap.From), in(j.Gap.To), shell.Line("run", j.Job, "--force", "--tick", in(j.Gap.To)))
 }
 
 // summary returns the current state, plus the last outcome if that run did not complete.

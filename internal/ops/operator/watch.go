@@ -17,7 +17,7 @@ type Change struct {
 	Text string    `json:"text" doc:"what happened"`
 }
 
-// snapshot is an observed lock state.
+// snapshot is the state of a job's lock at one poll.
 type snapshot struct {
 	control.State
 	health show.Health
@@ -62,7 +62,7 @@ func (c *Client) Watch(ctx context.Context, jobs []manifest.Job, every time.Dura
 	}
 }
 
-// changes describes the differences between two snapshots in causal order.
+// changes describes what happened to a job between two polls, in the order in which it happened.
 func changes(before, now snapshot, zone *time.Location) []string {
 	var texts []string
 	add := func(format string, args ...any) { texts = append(texts, fmt.Sprintf(format, args...)) }

@@ -62,7 +62,9 @@ func (c *Client) Why(ctx context.Context, name, at string, formatCommand func(ar
 		f.Tick = tick
 		diagnosis = c.explainTick(ctx, f, queues)
 	}
-	if f.Latest && diagnosis.Reason == why.JustDue && !state.Held() { // A frequent job always has a tick that was just due.
+	// A job that runs very often always has a tick that just became due, which would hide an
+	// outage. If the job is overdue, explain the tick that it missed instead.
+	if f.Latest && diagnosis.Reason == why.JustDue && !state.Held() {
 		due, _ := c.dueTimes(ctx, j, state, queues...) // findTick has validated the schedule.
 		if f.Tick = c.missedTick(ctx, j, state, due, f.Now); !f.Tick.IsZero() {
 			diagnosis = c.explainTick(ctx, f, queues)
@@ -89,13 +91,14 @@ func (c *Client) explainTick(ctx context.Context, f why.Facts, queues []deadLett
 	return why.Decide(f)
 }
 
-// failedRequest returns the newest relevant request for a manual run, if the run failed and the
-// function recorded nothing. It searches only the newest 100 history entries.
+// failedRequest returns the CLI's record of the latest manual run, if that run failed without the
+// function recording anything. It searches only the newest 100 history entries.
 func (c *Client) failedRequest(ctx context.Context, f why.Facts) *events.ControlChanged {
 	if c.history == nil {
 		return nil
 	}
-	entries, _ := c.history.List(ctx, f.Spec.Name, history.Query{Limit: 100}) // findRuns reports errors.
+	// Ignore the error here, because findRuns also reads the history and reports failures.
+	entries, _ := c.history.List(ctx, f.Spec.Name, history.Query{Limit: 100})
 	last := cmp.Or(f.State.Run, f.State.Prev, &control.Record{})
 	for _, e := range entries {
 		r, ok := e.Detail.(events.ControlChanged)
@@ -105,7 +108,7 @@ func (c *Client) failedRequest(ctx context.Context, f why.Facts) *events.Control
 		failed := r.Outcome == noOutcome || singleton.Outcome(r.Outcome).Err()
 		recorded := r.RequestID != "" && (r.RequestID == last.RequestID ||
 			slices.ContainsFunc(f.Runs, func(run events.Detail) bool { return run.About().RequestID == r.RequestID }))
-		// A later run makes the failure obsolete, unless the tick has no other record.
+		// Report the failure only if no run has started since, or if it is the tick's only record.
 		onlyRecord := !f.Tick.IsZero() && r.Tick.Equal(f.Tick) && len(f.Runs) == 0
 		if failed && !recorded && (onlyRecord || r.At.After(last.Started)) {
 			return &r
@@ -211,7 +214,8 @@ func (c *Client) tickOfEvent(ctx context.Context, name string, at time.Time) tim
 	if c.history == nil {
 		return time.Time{}
 	}
-	entries, _ := c.history.List(ctx, name, history.Query{To: endOfPrecision(at), Limit: 100}) // findRuns reports errors.
+	// Ignore the error here, because findRuns also reads the history and reports failures.
+	entries, _ := c.history.List(ctx, name, history.Query{To: endOfPrecision(at), Limit: 100})
 	for _, e := range entries {
 		if h := e.Detail.About(); !h.Tick.IsZero() && h.At.Unix() == at.Unix() {
 			return h.Tick
@@ -226,8 +230,9 @@ func (c *Client) newestTick(ctx context.Context, s control.State, queues ...dead
 	return slices.MaxFunc(append(c.recordedTicks(ctx, s, history.Query{Limit: 20}, queues...), s.Tick), time.Time.Compare)
 }
 
-// recordedTicks returns the ticks of recorded runs. Rejected runs appear only in the history.
-// History errors are ignored here, because findRuns reports them.
+// recordedTicks returns the ticks of the runs in the lock item and the history. Runs that did not
+// acquire the lock appear only in the history. History errors are ignored here, because findRuns
+// reports them.
 func (c *Client) recordedTicks(ctx context.Context, s control.State, q history.Query, queues ...deadLetters) []time.Time {
 	var ticks []time.Time
 	for _, r := range []*control.Record{s.Run, s.Prev} {
@@ -255,7 +260,8 @@ const maxSince = 1000
 // findRuns adds the tick's runs from the history and the lock item to f.
 func (c *Client) findRuns(ctx context.Context, f *why.Facts) (err error) {
 	if f.Tick.IsZero() {
-		if last := cmp.Or(f.State.Run, f.State.Prev); c.history != nil && last != nil && last.Tick.IsZero() { // A run without a tick is manual.
+		// Only a manual run can have no tick, so look up who requested the run.
+		if last := cmp.Or(f.State.Run, f.State.Prev); c.history != nil && last != nil && last.Tick.IsZero() {
 			h := events.Header{Job: f.Spec.Name, Token: f.State.Token, RequestID: last.RequestID}
 			f.ManualRun, err = c.manualRequest(ctx, events.RunStarted{Header: h, Began: last.Started, TickSource: events.KindManual})
 		}

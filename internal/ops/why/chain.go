@@ -10,8 +10,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// unfinished applies if a job with FinishWithin has started the tick, or an earlier tick that
-// delays it.
+// unfinished diagnoses a job with FinishWithin that has started a tick but not finished it. The
+// unfinished tick is either f.Tick or an earlier tick that f.Tick is waiting for.
 func unfinished(f *Facts) *Diagnosis {
 	c := f.State.Chain
 	if c == nil || !f.Tick.After(f.State.Tick) {
@@ -41,7 +41,7 @@ func (f *Facts) explainChain() *Diagnosis {
 	switch c := s.Chain; {
 	case c.Skipping:
 		halted(Stopped, "is being skipped")
-		a.Next, a.Command = "If the skip was interrupted, repeat it:", f.command("progress", "--skip", "--reason", "...")
+		a.Next, a.Command = "If the command that skips the tick was interrupted, run that command again:", f.command("progress", "--skip", "--reason", "...")
 	case f.Deployed && f.Spec.Partitions == 0 && len(s.Partitions) > 0:
 		halted(Blocked, "has unfinished partitions, but the job no longer sets Partitions")
 		a.Next, a.Command = "Deploy the job with Partitions until the tick is completed, or skip the tick:", f.command("progress", "--skip", "--reason", "...")
@@ -54,7 +54,7 @@ func (f *Facts) explainChain() *Diagnosis {
 		a.Next, a.Command = f.endOfPause()
 	case c.StoppedBy != "":
 		halted(Stopped, "was stopped by "+c.StoppedBy)
-		a.Next = "The next tick continues it. To continue now:"
+		a.Next = "The work continues at the next tick. To continue now:"
 	case c.Expired(f.Now):
 		halted(Overdue, "is overdue: its FinishWithin deadline passed at "+f.words.Time(c.Deadline))
 		a.Next = "The observer has stopped invoking the job. To continue with a new deadline:"
@@ -62,8 +62,8 @@ func (f *Facts) explainChain() *Diagnosis {
 	return a
 }
 
-// explainFailure updates the diagnosis if the job or a partition is failing, and reports whether
-// it did.
+// explainFailure reports whether the job or one of its partitions is failing. If so, it describes
+// the failure in the diagnosis.
 func (f *Facts) explainFailure(a *Diagnosis) bool {
 	lock, subject, attempts := f.State, f.name(), f.State.Chain.Attempts
 	if len(lock.Partitions) > 0 {
@@ -110,7 +110,7 @@ func (f *Facts) worstPartition() (worst *control.Partition) {
 	return worst
 }
 
-// addProgress reports the job's unfinished tick.
+// addProgress adds the progress of the job's unfinished tick to the diagnosis.
 func (f *Facts) addProgress(a *Diagnosis) {
 	if s := f.State; s.Chain != nil {
 		a.Chain, a.Partitions = s.Chain, s.Partitions
@@ -118,7 +118,7 @@ func (f *Facts) addProgress(a *Diagnosis) {
 	}
 }
 
-// totalWork describes the running time of a completed run and of the continued runs before it.
+// totalWork formats the total running time of a completed tick, summed over all of its invocations.
 func (f *Facts) totalWork(last events.RunEnded) string {
 	n := 1
 	for _, d := range f.Runs {

@@ -5,13 +5,13 @@ import "time"
 // Command is a suggested command line. The zero value means no command.
 type Command struct {
 	line string
-	runs bool // the command runs the job, so it may have prerequisites
+	runs bool // the command runs the job, so a pause or a held lock can block it
 }
 
-// String returns the line.
+// String returns the command line.
 func (c Command) String() string { return c.line }
 
-// MarshalText returns the line.
+// MarshalText encodes the command line as a string.
 func (c Command) MarshalText() ([]byte, error) { return []byte(c.line), nil }
 
 // command builds a solotick command for this job.
@@ -19,7 +19,8 @@ func (f *Facts) command(command string, flags ...string) Command {
 	return Command{line: f.FormatCommand(append([]string{command, f.Spec.Name}, flags...)...)}
 }
 
-// runCommand builds a command that runs the job. It uses exec if the job has no known function.
+// runCommand builds a `solotick run` command for the job, or a `solotick exec` command if the job
+// has no known Lambda function.
 func (f *Facts) runCommand(flags ...string) Command {
 	if !f.Deployed {
 		return Command{line: f.command("exec", flags...).line + " -- COMMAND", runs: true}
@@ -38,7 +39,7 @@ func (f *Facts) rerun(force bool) Command {
 	if !f.Tick.IsZero() && !f.Tick.After(f.Now) && (f.Deployed || f.State.Tick.Before(f.Tick)) {
 		flags = []string{"--tick", f.Tick.UTC().Format(time.RFC3339Nano)}
 	}
-	if force && f.Deployed { // exec has no such flag
+	if force && f.Deployed { // `solotick exec` has no --force flag
 		flags = append(flags, "--force")
 	}
 	return f.runCommand(flags...)

@@ -42,8 +42,8 @@ func Decide(f Facts) Diagnosis {
 	panic("why: neverRun always applies")
 }
 
-// considerLaterRuns replaces the next step if a later run covered the tick or left it in a
-// gap.
+// considerLaterRuns updates the suggested next step if a later run has already processed the tick's
+// work, or has recorded that work as skipped (a gap).
 func (f *Facts) considerLaterRuns(a *Diagnosis) {
 	if !f.superseded() || a.Reason.Ran() && a.Reason != Covered || a.Reason == NotDue {
 		return
@@ -68,7 +68,8 @@ func (f *Facts) considerLaterRuns(a *Diagnosis) {
 	}
 }
 
-// considerAdoption warns before the operator repeats a tick that may have run without the lock.
+// considerAdoption adds a warning if the tick may predate the function's use of solotick. Such a
+// tick may have run without leaving a record, so running it now could repeat its work.
 func (f *Facts) considerAdoption(a *Diagnosis) {
 	if !f.Adopted || !f.Due || len(f.Runs) > 0 || !a.Command.runs || !f.AdoptedBy.IsZero() && !f.Tick.Before(f.AdoptedBy) {
 		return
@@ -76,11 +77,11 @@ func (f *Facts) considerAdoption(a *Diagnosis) {
 	if a.Text != f.requestFailure() {
 		a.Text = f.name() + " has no recorded run, but it may have run before the function became a job."
 	}
-	a.Next = "solotick cannot detect runs from before adoption. Run the tick only if the log group " + f.Logs + " shows that it did not run:"
+	a.Next = "solotick has no record of runs from before the function became a job. Run the tick only if the log group " + f.Logs + " shows that the tick did not run:"
 }
 
-// nothingToDo returns the advice for a tick that needs no action. If the job has another
-// problem, the advice mentions only the tick.
+// nothingToDo returns the advice for a tick that needs no action. If the job has another problem,
+// it adds "for that tick", so that the advice does not imply that the job is healthy.
 func (f *Facts) nothingToDo() string {
 	if f.Disabled || f.FailedRequest != nil || f.awaitsTakeover() || f.lastFailure(Completed) != "" {
 		return "Nothing to do for that tick"
@@ -91,7 +92,8 @@ func (f *Facts) nothingToDo() string {
 // awaitsTakeover reports whether a dead holder blocks a job that is not paused.
 func (f *Facts) awaitsTakeover() bool { return !f.State.Rests && f.holderDied() }
 
-// considerDeadHolder reports a dead holder of another tick if the diagnosis has no next step.
+// considerDeadHolder adds recovery advice if the run of another tick crashed and still holds the
+// lock. It leaves a diagnosis unchanged if the diagnosis already suggests a command.
 func (f *Facts) considerDeadHolder(a *Diagnosis) {
 	if a.Command != (Command{}) || !f.awaitsTakeover() {
 		return
@@ -105,14 +107,17 @@ func (f *Facts) considerDeadHolder(a *Diagnosis) {
 // superseded reports whether a run of a later tick has completed.
 func (f *Facts) superseded() bool { return !f.Tick.IsZero() && f.State.Tick.After(f.Tick) }
 
-// coverage names the run that covered the tick, or returns the gap that contains it. If
-// neither is known, the third result is the start of the next recorded interval.
+// coverage finds out whether a later run processed the tick's work. If so, the first result
+// describes that run. If the work was skipped, the second result is the skipped interval. If
+// neither is known, the third result is the start of the next interval that a recorded run
+// processed.
 func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 	for _, d := range f.Since {
 		switch d := d.(type) {
 		case events.RunEnded:
 			tick := cmp.Or(d.RunsTick, d.Tick)
-			if d.Outcome != "completed" || tick.Before(f.Tick) || d.Forced && d.Since.IsZero() { // its interval is unknown
+			// A forced run without Since proves nothing, because its interval is unknown.
+			if d.Outcome != "completed" || tick.Before(f.Tick) || d.Forced && d.Since.IsZero() {
 				continue
 			}
 			if d.Since.Before(f.Tick) {
@@ -128,8 +133,8 @@ func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 	if gap == nil && f.InStoredGap() {
 		gap = &events.Gap{From: f.State.Gap.From, To: f.State.Gap.To}
 	}
-	// The history may be incomplete, but every completed run covers the CatchUp period before
-	// its tick.
+	// The run that processed this tick may be missing from the history. However, a completed run
+	// always catches up as far back as CatchUp allows, so a tick within that limit was processed.
 	limit := f.Spec.WithDefaults().CatchUp
 	if gap == nil && (limit == 0 && first.IsZero() || f.Tick.After(f.State.Tick.Add(-limit))) {
 		by = "a later run"
@@ -137,7 +142,8 @@ func (f *Facts) coverage() (by string, gap *events.Gap, first time.Time) {
 	return by, gap, first
 }
 
-// notes lists manual runs, other obstacles and read errors.
+// notes returns remarks to print below the diagnosis: who ran the tick manually, what else blocks
+// the job, and which records could not be read.
 func (f *Facts) notes(reason Reason) []string {
 	var notes []string
 	if by := f.ManualRun; by != nil && reason != Paused { // a paused tick had no run
@@ -192,7 +198,9 @@ func (f *Facts) lastFailure(reason Reason) string {
 		return ""
 	}
 	if reason != Completed && r.RequestID != "" && len(f.Runs) > 0 && f.Runs[0].About().RequestID == r.RequestID {
-		return "" // This tick's own delivery failed while it finished an earlier tick.
+		// The diagnosis already describes this failure: the function was invoked for this tick, and
+		// failed while it was finishing an earlier tick.
+		return ""
 	}
 	run := "The last run, without a tick,"
 	if !r.Tick.IsZero() {
@@ -232,7 +240,8 @@ func (f *Facts) furtherSteps(reason Reason) []Step {
 	return steps
 }
 
-// nextCovers returns the next step for a tick that no run has covered yet.
+// nextCovers returns advice for an unprocessed tick, such as whether the next tick will catch up on
+// the work.
 func (f *Facts) nextCovers() string {
 	switch {
 	case f.Tick.IsZero():
@@ -243,7 +252,7 @@ func (f *Facts) nextCovers() string {
 	return "The next tick will not cover this interval. To run it now:"
 }
 
-// forRun returns a copy of the facts for the tick of another run, which may be nil.
+// forRun returns a copy of f with Tick set to the tick of run r. If r is nil, Tick is zero.
 func (f *Facts) forRun(r *control.Record) *Facts {
 	other := *f
 	other.Tick = time.Time{}
@@ -253,7 +262,7 @@ func (f *Facts) forRun(r *control.Record) *Facts {
 	return &other
 }
 
-// name returns the job's name and the tick.
+// name returns the job's name followed by the tick, for use as the subject of a message.
 func (f *Facts) name() string {
 	if f.Tick.IsZero() {
 		return f.Spec.Name

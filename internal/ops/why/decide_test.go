@@ -31,7 +31,7 @@ func facts() why.Facts {
 	}
 }
 
-// ended is a run of the tick, ten minutes after it was due.
+// ended returns the end event of a run of the tick under test, dated ten minutes after the tick.
 func ended(outcome string, more func(*events.RunEnded)) events.RunEnded {
 	r := events.RunEnded{
 		Header: events.Header{Job: "report", Tick: tick2AM, RequestID: "q", At: tick2AM.Add(10 * time.Minute)},
@@ -43,12 +43,13 @@ func ended(outcome string, more func(*events.RunEnded)) events.RunEnded {
 	return r
 }
 
-// later is a run of a later tick whose interval includes the tick under test.
+// later returns the end event of a later tick's run, whose interval includes the tick under test.
 func later(outcome string, after time.Duration) events.RunEnded {
 	return events.RunEnded{Header: events.Header{Job: "report", Tick: tick2AM.Add(after), At: tick2AM.Add(after)}, Outcome: outcome, Since: tick2AM.Add(-24 * time.Hour)}
 }
 
-// since is a completed run of a later tick, whose interval starts at the given time.
+// since returns the end event of a later tick's completed run, whose interval starts at the given
+// time.
 func since(from time.Time, after time.Duration) events.RunEnded {
 	r := later("completed", after)
 	r.Since = from
@@ -60,7 +61,7 @@ func manualRun(outcome, message string) *control.Record {
 	return &control.Record{Started: tick2AM, Ended: tick2AM.Add(2 * time.Second), Outcome: outcome, Err: message}
 }
 
-// held adds a holder whose last heartbeat has the given age.
+// held marks the lock as held by a run of the tick. The run's last heartbeat has the given age.
 func held(f *why.Facts, tick time.Time, age time.Duration) {
 	s := &f.State
 	s.Owner, s.Holder, s.Lease, s.Renewed = "o", "stream-1", f.Spec.Lease, now.Add(-age)

@@ -8,10 +8,12 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// maxWait is the longest lease for which waiting is better advice than a manual release.
+// maxWait is the longest wait for a takeover that a diagnosis recommends. If a crashed run's lease
+// is longer, the diagnosis suggests releasing the lock manually.
 const maxWait = 2 * time.Minute
 
-// holding applies if the lock is held for this tick, or if it is held and no tick is known.
+// holding diagnoses a tick whose run still holds the lock. If there is no tick to explain, it
+// describes whichever run holds the lock.
 func holding(f *Facts) *Diagnosis {
 	s := f.State
 	if !s.Held() || !f.Tick.IsZero() && (s.Run == nil || !s.Run.Tick.Equal(f.Tick)) {
@@ -27,7 +29,8 @@ func holding(f *Facts) *Diagnosis {
 			Reason: Running, Text: fmt.Sprintf("%s may be running: the lock is held by %s, which records no heartbeat time.", f.name(), holder),
 			Next: "Check whether the holder renews the lease:", Command: f.command("watch"),
 		}
-	case f.Now.Sub(s.Renewed) > maxWait: // with a long lease, a crash is not visible yet
+	case f.Now.Sub(s.Renewed) > maxWait:
+		// The lease is so long that a crashed holder would not have missed a heartbeat yet.
 		return &Diagnosis{
 			Reason: Running, Text: fmt.Sprintf("%s may be running: the lock is held by %s with a lease of %s, last heartbeat %s.", f.name(), holder, show.Span(s.Lease), heartbeat),
 			Next: "If you know that the holder is dead, release the lock:", Command: f.command("release", "--force", "--reason", "..."),
@@ -40,7 +43,8 @@ func holding(f *Facts) *Diagnosis {
 	}
 }
 
-// hasDied distinguishes a confirmed crash from a suspected one.
+// hasDied returns "has died" if the holder's crash is confirmed, and "seems to have died"
+// otherwise.
 func (f *Facts) hasDied() string {
 	if f.Dead {
 		return "has died"
@@ -53,8 +57,8 @@ func (f *Facts) holderDied() bool {
 	return f.State.Held() && (f.Dead || show.HealthOf(f.State, f.Now).SeemsDead())
 }
 
-// canTakeOver reports whether a run can take over soon. The run must observe the dead holder
-// for a full lease, which may exceed the run's timeout.
+// canTakeOver reports whether a new run can take over from a crashed holder within maxWait. A
+// takeover waits for one full lease, so the lease must also fit in the function's timeout.
 func (f *Facts) canTakeOver() bool {
 	spec, lease := f.Spec.WithDefaults(), f.State.Lease
 	return lease <= maxWait && (spec.Timeout <= 0 || lease+spec.ContendMargin+spec.Reserve <= spec.Timeout)
@@ -66,7 +70,8 @@ func (f *Facts) awaitTakeover(reason Reason, text string) *Diagnosis {
 	if !f.canTakeOver() {
 		next := fmt.Sprintf("A takeover must wait for a full lease (%s). If you are sure that the holder is dead, release the lock:", show.Span(lease))
 		flags := []string{"--reason", "..."}
-		if !show.HealthOf(f.State, f.Now).SeemsDead() { // release rejects a holder with a recent heartbeat
+		// Without --force, `solotick release` fails if the last heartbeat is recent.
+		if !show.HealthOf(f.State, f.Now).SeemsDead() {
 			flags = append(flags, "--force")
 		}
 		return &Diagnosis{Reason: reason, Text: text, Next: next, Command: f.command("release", flags...)}
@@ -79,7 +84,7 @@ func (f *Facts) awaitTakeover(reason Reason, text string) *Diagnosis {
 	return &Diagnosis{Reason: reason, Text: text, Next: next + ". To run it now:", Command: f.rerun(again)}
 }
 
-// queued applies if the tick is pending on the lock item.
+// queued diagnoses a tick that is queued in the lock item, waiting for another run to finish.
 func queued(f *Facts) *Diagnosis {
 	s := f.State
 	if s.Pending.IsZero() || !s.Pending.After(s.Tick) || !s.Pending.Equal(f.Tick) || !s.Held() && s.CursorTick.Equal(f.Tick) {
@@ -98,7 +103,7 @@ func queued(f *Facts) *Diagnosis {
 	return &Diagnosis{Reason: Queued, Text: text + ".", Next: "Wait for it, or watch it:", Command: f.command("watch")}
 }
 
-// broken applies if the item at the lock's key is not a lock.
+// broken diagnoses a job that cannot run because its item in the lock table is not a valid lock.
 func broken(f *Facts) *Diagnosis {
 	if f.Broken == nil {
 		return nil
@@ -109,7 +114,8 @@ func broken(f *Facts) *Diagnosis {
 	}
 }
 
-// paused applies if the job was paused at the tick, even if no run recorded that.
+// paused diagnoses a tick that was due while the job was paused, even if no skipped run was
+// recorded.
 func paused(f *Facts) *Diagnosis {
 	s := f.State
 	if !s.Rests || s.Paused != nil && !f.Tick.IsZero() && s.Paused.At.After(f.Tick) {
@@ -127,7 +133,7 @@ func paused(f *Facts) *Diagnosis {
 // endOfPause explains how to end the current pause.
 func (f *Facts) endOfPause() (next string, command Command) {
 	if f.State.Paused == nil {
-		return "Pause the job again to replace the record, then resume it:", f.command("pause", "--reason", "...")
+		return "Pause the job again to overwrite the invalid pause record, then resume the job:", f.command("pause", "--reason", "...")
 	}
 	covers := NextCovers(f.State, f.NextSince, f.Zone)
 	if f.Adopted {
@@ -141,8 +147,8 @@ func (f *Facts) endOfPause() (next string, command Command) {
 	return next, f.command("resume")
 }
 
-// NextCovers describes the first interval after a pause. For the since argument, see
-// [Facts.NextSince].
+// NextCovers describes the work that the job will do when its pause ends, such as "the next tick
+// will cover the missed intervals". The since argument has the same meaning as [Facts.NextSince].
 func NextCovers(s control.State, since time.Time, zone *time.Location) string {
 	if s.Chain != nil {
 		return "its unfinished tick will continue"

@@ -38,7 +38,9 @@ func (f *Facts) holderCovers() bool {
 		!f.Tick.IsZero() && s.Run.Tick.After(f.Tick) && f.Tick.After(f.NextSince)
 }
 
-// stepsToFreeLock returns the steps to free a lock that a new run would not wait for.
+// stepsToFreeLock returns the steps that an operator must take to free the lock before running the
+// job. It returns nil if the lock is free, or if a new run would wait, queue or take over by
+// itself.
 func (f *Facts) stepsToFreeLock() []Step {
 	if !f.State.Held() {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"github.com/solotick/solotick/internal/toolkit/show"
 )
 
-// BetterTick returns a more relevant tick to explain, or the zero time. A tick is more
-// relevant if the job's last run left it unfinished and the diagnosis does not mention that.
+// BetterTick returns the tick that the job's last run left unfinished, if that tick explains the
+// job's state better than diagnosis a does. Otherwise it returns the zero time.
 func (f *Facts) BetterTick(a Diagnosis) time.Time {
 	s := f.State
 	if f.Latest && s.Chain != nil && !s.Chain.Tick.Equal(f.Tick) {
@@ -21,7 +21,8 @@ func (f *Facts) BetterTick(a Diagnosis) time.Time {
 	if !f.Latest || last == nil || !last.Tick.After(s.Tick) || last.Tick.Equal(f.Tick) || s.Held() && !f.holderDied() {
 		return time.Time{}
 	}
-	// A tick that went missing after the failure is the more recent problem.
+	// If f.Tick became due after the last run started and has no record, keep explaining f.Tick,
+	// because it is the more recent problem.
 	missing := slices.Contains([]Reason{NoTrace, Unknown, Disabled}, a.Reason)
 	if last.Tick.After(f.Tick) || a.Reason == JustDue || a.Reason == NotDue || missing && !last.Started.Before(f.Tick) {
 		return last.Tick
@@ -29,8 +30,9 @@ func (f *Facts) BetterTick(a Diagnosis) time.Time {
 	return time.Time{}
 }
 
-// leadWithFailure puts a failed rerun, or a failed run without a tick, before the statement
-// that the tick is done. The reason code still describes the tick.
+// leadWithFailure handles a failure that followed a completed tick, such as a failed forced rerun.
+// It makes the failure the main text of the diagnosis, and moves the text about the completed tick
+// to the notes. The reason code does not change.
 func (f *Facts) leadWithFailure(a *Diagnosis) {
 	if !f.Latest || f.Tick.IsZero() || f.State.Tick.Before(f.Tick) || a.Reason == Gap {
 		return
@@ -50,17 +52,21 @@ func (f *Facts) leadWithFailure(a *Diagnosis) {
 	a.Text, a.Next, a.Command = lead.Text, lead.Next, lead.Command
 }
 
-// InStoredGap reports whether the tick is in the gap that the lock item records.
+// InStoredGap reports whether the tick is in the unprocessed interval (gap) stored in the lock
+// item.
 func (f *Facts) InStoredGap() bool {
 	g := f.State.Gap
 	// The stored bounds are rounded outward to whole seconds.
 	return g != nil && !g.From.IsZero() && f.Tick.Truncate(time.Second).After(g.From) && !f.Tick.After(g.To) && !f.Tick.After(f.State.Tick)
 }
 
-// skippedByOperator applies if an operator marked the tick as done and no run has covered it since.
+// skippedByOperator diagnoses a tick that an operator skipped with `solotick progress --skip`,
+// unless a run has processed the tick's work since.
 func skippedByOperator(f *Facts) *Diagnosis {
 	_, gap, _ := f.coverage()
-	if gap == nil || !gap.Tick.Equal(gap.To) && f.superseded() { // A gap caused by CatchUp ends before the tick that recorded it.
+	// A gap from --skip ends exactly at gap.Tick. A gap that ends earlier was caused by the CatchUp
+	// limit, not by an operator.
+	if gap == nil || !gap.Tick.Equal(gap.To) && f.superseded() {
 		return nil
 	}
 	by := "an operator"
@@ -76,7 +82,8 @@ func (f *Facts) uncovered(gap *events.Gap) string {
 	return fmt.Sprintf("No run covered the time from %s to %s. To run this tick:", f.words.Tick(gap.From), f.words.Tick(gap.To))
 }
 
-// addCursor reports the stored cursor. If the run failed, it adds the ways to get past the cursor.
+// addCursor adds the job's saved cursor to the diagnosis. If the last run failed, it also suggests
+// changing the cursor, in case a bad item at that position makes every run fail.
 func (f *Facts) addCursor(a *Diagnosis) {
 	s := f.State
 	if s.Cursor == "" {
@@ -90,7 +97,7 @@ func (f *Facts) addCursor(a *Diagnosis) {
 	a.Notes = append(a.Notes, fmt.Sprintf("Tick %s is unfinished at cursor %s. Later ticks wait until it is finished.", f.words.Tick(s.CursorTick), show.Quote(s.Cursor)))
 	if f.holderDied() || !s.Held() && s.Prev != nil && slices.Contains([]Reason{Failed, Released}, Reason(s.Prev.Outcome)) {
 		a.Also = append(a.Also, Step{
-			"If every run fails at this cursor, move it, or use --clear-cursor or --skip:",
+			"If every run fails at this cursor, set a new cursor (or use --clear-cursor or --skip instead):",
 			f.command("progress", "--set-cursor", "CURSOR", "--reason", "..."),
 		})
 	}

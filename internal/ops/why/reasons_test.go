@@ -13,7 +13,8 @@ import (
 	"github.com/solotick/solotick/internal/ops/why"
 )
 
-// The command reference takes the codes from a struct tag, which cannot refer to constants.
+// The command reference lists the reason codes from a struct tag. A tag cannot refer to constants,
+// so this test checks that the list is complete.
 func TestReferenceListsEveryReason(t *testing.T) {
 	file, err := parser.ParseFile(token.NewFileSet(), "why.go", nil, 0)
 	if err != nil {

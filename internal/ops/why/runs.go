@@ -12,8 +12,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/control"
 )
 
-// Remember adds a run record from the lock item if it belongs to the tick and is newer than
-// the history. Events can be late or lost.
+// Remember adds r, a run recorded in the lock item, to f.Runs. This fills in for history events
+// that are late or lost. It ignores r if r belongs to another tick, or if f.Runs is already up to
+// date for that run.
 func (f *Facts) Remember(r *control.Record) {
 	if r == nil || !r.Tick.Equal(f.Tick) {
 		return
@@ -49,7 +50,7 @@ func (f *Facts) SortRuns() {
 	slices.SortStableFunc(f.Runs, func(a, b events.Detail) int { return b.About().At.Compare(a.About().At) })
 }
 
-// completed applies if the lock item or a run reports the tick as completed.
+// completed diagnoses a tick that is completed according to the lock item or the history.
 func completed(f *Facts) *Diagnosis {
 	done := f.State.Tick.Equal(f.Tick)
 	for _, d := range f.Runs {
@@ -68,7 +69,7 @@ func completed(f *Facts) *Diagnosis {
 
 func worked(r events.RunEnded) string { return show.Span(time.Duration(r.WorkedMS) * time.Millisecond) }
 
-// lastRun explains the last run if it had no tick.
+// lastRun diagnoses the job's last run if that run was started without a tick.
 func lastRun(f *Facts) *Diagnosis {
 	if !f.Tick.IsZero() {
 		return nil
@@ -77,7 +78,8 @@ func lastRun(f *Facts) *Diagnosis {
 	return cmp.Or(completed(f), ended(f))
 }
 
-// ended applies if a run of the tick is recorded.
+// ended diagnoses a tick from the outcome of its recorded run. It returns nil if no run is
+// recorded.
 func ended(f *Facts) *Diagnosis {
 	var r events.RunEnded
 	switch d := f.mostRelevantRun().(type) {
@@ -92,9 +94,9 @@ func ended(f *Facts) *Diagnosis {
 	verb, because := f.words.Outcome(show.Result(r))
 	a := &Diagnosis{Reason: Reason(r.Outcome), Next: f.nextCovers(), Command: f.rerun(false)}
 	switch outcome {
-	case singleton.Queued: // no longer queued
+	case singleton.Queued: // the tick was queued, but has left the queue without running
 		a.Reason = Skipped
-	case singleton.Continued: // the observer no longer continues the tick
+	case singleton.Continued: // the tick is unfinished, but the observer has stopped invoking the job
 		a.Reason = OutOfTime
 	case singleton.Superseded:
 		a.Reason = Covered
@@ -128,7 +130,8 @@ func ended(f *Facts) *Diagnosis {
 	return a
 }
 
-// requestFailed applies if the tick's only record is a failed request for a manual run.
+// requestFailed diagnoses a tick whose manual run failed before the function could record anything.
+// In that case, only the CLI has recorded the failure.
 func requestFailed(f *Facts) *Diagnosis {
 	r := f.FailedRequest
 	if r == nil || !r.Tick.Equal(f.Tick) {
@@ -201,7 +204,7 @@ func (f *Facts) logHint(stream string) string {
 	return fmt.Sprintf("The run's log is in group %s, stream %s. ", f.Logs, stream)
 }
 
-// died explains a run that has a start but no end.
+// died diagnoses a run that recorded its start but never recorded a result.
 func (f *Facts) died(r events.RunStarted) *Diagnosis {
 	a := &Diagnosis{
 		Reason: Died, Text: fmt.Sprintf("%s started at %s and recorded no result: it was killed, ran out of memory or timed out.", f.name(), f.words.Time(r.Began)),
@@ -213,7 +216,7 @@ func (f *Facts) died(r events.RunStarted) *Diagnosis {
 	return a
 }
 
-// deadLetter applies if the tick is in a dead-letter queue.
+// deadLetter diagnoses a tick whose event is in a dead-letter queue.
 func deadLetter(f *Facts) *Diagnosis {
 	l := f.Letter
 	if l == nil {
@@ -226,7 +229,8 @@ func deadLetter(f *Facts) *Diagnosis {
 		a.Reason, how = Undelivered, "could not be delivered to Lambda"
 	case l.Condition == "EventAgeExceeded":
 		how = "exceeded its maximum event age"
-	case l.Condition == "ZeroReservedConcurrency": // set during a table restore
+	case l.Condition == "ZeroReservedConcurrency":
+		// Operators set reserved concurrency to 0 while they restore the lock table.
 		how = "did not start, because its function has a reserved concurrency of 0,"
 		if f.UnthrottleCommand != "" {
 			a.Next, a.Command = "The next tick will cover this interval. Unless the lock table is being restored, remove the concurrency limit:", Command{line: f.UnthrottleCommand}

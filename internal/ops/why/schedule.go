@@ -11,7 +11,7 @@ import (
 // Scheduler's one-minute precision and a cold start.
 const maxDeliveryDelay = 90 * time.Second
 
-// inFuture applies if the tick is in the future.
+// inFuture diagnoses a tick that is not due yet.
 func inFuture(f *Facts) *Diagnosis {
 	if !f.Tick.After(f.Now) {
 		return nil
@@ -29,7 +29,7 @@ func inFuture(f *Facts) *Diagnosis {
 	return a
 }
 
-// beforeEpoch applies to times before 1970, which are usually typos.
+// beforeEpoch diagnoses a requested time before 1970, which is usually a typo.
 func beforeEpoch(f *Facts) *Diagnosis {
 	if f.Tick.IsZero() || f.Tick.UnixMilli() > 0 {
 		return nil
@@ -40,7 +40,7 @@ func beforeEpoch(f *Facts) *Diagnosis {
 	}
 }
 
-// notDue applies if the schedule does not include the time.
+// notDue diagnoses a requested time at which the job is not scheduled to run.
 func notDue(f *Facts) *Diagnosis {
 	if f.Tick.IsZero() || f.Due || f.Before.IsZero() && f.Next.IsZero() {
 		return nil
@@ -59,7 +59,7 @@ func notDue(f *Facts) *Diagnosis {
 	return a
 }
 
-// disabled applies if the stack disables the schedule.
+// disabled diagnoses a tick that did not run because the job's schedule is disabled.
 func disabled(f *Facts) *Diagnosis {
 	if !f.Disabled || f.superseded() {
 		return nil
@@ -73,10 +73,11 @@ func disabled(f *Facts) *Diagnosis {
 	}
 }
 
-// justDue applies if it is too early to expect an event.
+// justDue diagnoses a tick that became due so recently that its run may not be recorded yet.
 func justDue(f *Facts) *Diagnosis {
 	contends := f.Spec.Contend()
-	if f.State.Held() { // the holder may have a longer lease, or the policy may be Wait
+	if f.State.Held() {
+		// The run may wait for the lock until it times out, for example under the Wait policy.
 		contends = max(contends, f.Spec.Timeout)
 	}
 	if !f.Due || f.superseded() || f.Now.Sub(f.Tick) > maxDeliveryDelay+contends {
@@ -92,7 +93,7 @@ func justDue(f *Facts) *Diagnosis {
 	}
 }
 
-// unreadable applies if the records could not be read.
+// unreadable returns an Unknown diagnosis if the tick's records could not be read.
 func unreadable(f *Facts) *Diagnosis {
 	if len(f.ReadErrors) == 0 || f.superseded() {
 		return nil
@@ -103,7 +104,7 @@ func unreadable(f *Facts) *Diagnosis {
 	}
 }
 
-// covered applies if a later tick is completed.
+// covered diagnoses a tick that has no recorded run although a later tick is completed.
 func covered(f *Facts) *Diagnosis {
 	if !f.superseded() {
 		return nil
@@ -111,7 +112,7 @@ func covered(f *Facts) *Diagnosis {
 	return &Diagnosis{Reason: Covered, Text: fmt.Sprintf("%s has no recorded run.", f.name())}
 }
 
-// noTrace applies if a scheduled tick has no record at all.
+// noTrace diagnoses a scheduled tick that has no record at all.
 func noTrace(f *Facts) *Diagnosis {
 	if !f.Due {
 		return nil

@@ -23,15 +23,15 @@ type Facts struct {
 	FormatCommand func(args ...string) string // builds a solotick command line
 
 	Deployed          bool   // the job has a Lambda function
-	Adopted           bool   // the handler ignores intervals, so no run covers an earlier tick
+	Adopted           bool   // the job is an existing function, which does not catch up on missed ticks
 	Tickless          bool   // the trigger sends a constant input, so a run cannot select a tick
 	Disabled          bool   // the stack disables the schedule
 	Logs              string // log group, if known
 	Schedule          string // command that shows the schedule, if any
 	UnthrottleCommand string // command that removes the function's reserved concurrency
 
-	// AdoptedBy is an upper bound on the time of the function's adoption, or zero if unknown.
-	// Earlier ticks may have run without a record.
+	// AdoptedBy is a time by which the existing function had become a solotick job, or zero if
+	// unknown. Earlier ticks may have run without leaving a record.
 	AdoptedBy time.Time
 
 	// Tick is the tick to explain, or zero if none is known. Due reports whether the job's
@@ -40,25 +40,27 @@ type Facts struct {
 	Due  bool
 	// Latest is set if the operator asked about the job's current state, not a specific time.
 	Latest bool
-	// Before and Next are the scheduled ticks around a Tick that is not Due, if any.
+	// If the schedule does not include Tick, Before and Next are the nearest scheduled ticks on
+	// each side of it. Each is zero if there is no such tick.
 	Before, Next time.Time
 	NextTick     time.Time // the next scheduled tick; zero if there is none or it is unknown
-	// NextSince is the start of the next run's interval if CatchUp shortens it, and otherwise
-	// zero.
+	// NextSince is the time from which the next run will process work, if the CatchUp limit makes
+	// that run skip older work. Otherwise it is zero.
 	NextSince time.Time
 
 	State      control.State
 	Runs       []events.Detail        // RunStarted and RunEnded of the tick, newest first
-	ManualRun  *events.ControlChanged // the request for the newest manual run that acquired the lock, if recorded
-	Since      []events.Detail        // events since the tick, oldest first; set if it is in a gap or a later tick is completed
+	ManualRun  *events.ControlChanged // who requested the latest manual run that acquired the lock, and why; nil if unknown
+	Since      []events.Detail        // events after Tick, oldest first; read only if Tick was skipped or a later tick is completed
 	Letter     *Letter                // the tick's dead letter, if any
 	Dead       bool                   // a response or dead letter proves that the holder's invocation has ended
 	Queues     []Queue                // the job's dead-letter queues that are not empty
 	Broken     *Broken                // set if the item is not a valid lock
 	ReadErrors []string               // errors from sources that could not be read
 
-	// FailedRequest is a failed manual run that only the CLI recorded, for example because the
-	// function has no access to its lock. If Latest is set, it may be for another tick.
+	// FailedRequest is the CLI's record of a failed manual run that the function itself did not
+	// record, for example because it cannot access its lock. If Latest is set, that run may belong
+	// to a tick other than Tick.
 	FailedRequest *events.ControlChanged
 
 	words show.Wording // set by Decide
@@ -68,7 +70,7 @@ type Facts struct {
 type Letter struct {
 	Tick        time.Time `json:"tick,omitzero"`
 	Scheduled   bool      `json:"-"`                   // sent by the schedule, not by an operator
-	Undelivered bool      `json:"undelivered"`         // it never reached the function
+	Undelivered bool      `json:"undelivered"`         // Scheduler could not deliver the event to Lambda
 	Condition   string    `json:"condition,omitempty"` // such as RetriesExhausted
 	Attempts    int       `json:"tries,omitempty"`
 	Error       string    `json:"error,omitempty"` // from the last attempt
@@ -81,13 +83,13 @@ type Queue struct {
 	Ticks        int
 	More         bool      // the queue has more messages than were read
 	Newest       time.Time // zero if no message has a valid tick
-	Error        string    // from the newest message
+	Error        string    // error text of the newest message
 	PurgeCommand string    // command that purges the queue
 }
 
 // Broken describes an item that has the lock's key but is not a lock.
 type Broken struct {
-	Why         string // what was found and what was expected
+	Why         string // why the item is not a valid lock
 	ShowCommand string // command that shows the item
 }
 
@@ -101,13 +103,13 @@ type Diagnosis struct {
 	Command Command   `json:"command,omitzero" doc:"the command for the next step"`
 	Notes   []string  `json:"notes,omitempty" doc:"additional information, such as manual runs or data that could not be read"`
 	Also    []Step    `json:"also,omitempty" doc:"additional steps, each with a description (text) and a command"`
-	Near    []string  `json:"near,omitzero" doc:"similar job names, if the job was not found with --table"`
+	Near    []string  `json:"near,omitzero" doc:"similar job names; set only if you pass --table and the table has no such job"`
 
 	Cursor     string    `json:"cursor,omitempty" doc:"the last checkpoint of an unfinished run"`
 	CursorTick time.Time `json:"cursor_tick,omitzero" doc:"the tick that the cursor belongs to"`
 
-	Chain      *control.Chain      `json:"chain,omitempty" doc:"same as in the status output"`
-	Partitions []control.Partition `json:"partitions,omitempty" doc:"same as in the status output"`
+	Chain      *control.Chain      `json:"chain,omitempty" doc:"progress of the unfinished tick, as in the status output"`
+	Partitions []control.Partition `json:"partitions,omitempty" doc:"state of each partition, as in the status output"`
 }
 
 // Step is a follow-up action.
@@ -119,33 +121,33 @@ type Step struct {
 // Reason is a machine-readable code. Later releases may add codes.
 type Reason string
 
-// The reason codes. Each comment describes the tick.
+// These reason codes say what happened to the tick.
 const (
-	Completed   Reason = "completed"   // it is completed
-	Running     Reason = "running"     // its run is in progress
-	Continued   Reason = "continued"   // it is between two invocations, or its partitions are running
-	Overdue     Reason = "overdue"     // it is unfinished, and FinishWithin has ended
-	DeadHolder  Reason = "dead_holder" // its run died and still holds the lock
-	Died        Reason = "died"        // its run started and recorded no end
-	Queued      Reason = "queued"      // it is queued until the holder finishes
+	Completed   Reason = "completed"   // a run completed the tick
+	Running     Reason = "running"     // the tick's run is in progress
+	Continued   Reason = "continued"   // the tick awaits its next invocation, or its partitions are running
+	Overdue     Reason = "overdue"     // the tick is unfinished after its FinishWithin deadline
+	DeadHolder  Reason = "dead_holder" // the run crashed and still holds the lock
+	Died        Reason = "died"        // the run started but never recorded a result
+	Queued      Reason = "queued"      // the tick is waiting for another run to finish
 	Paused      Reason = "paused"      // an operator paused the job
 	Skipped     Reason = "skipped"     // another run held the lock
 	Duplicate   Reason = "duplicate"   // another delivery of the same tick ran
-	Covered     Reason = "covered"     // a run of a later tick did its work
-	Expired     Reason = "expired"     // it arrived after the job's MaxAge
-	Stopped     Reason = "stopped"     // an operator or a newer run stopped it
+	Covered     Reason = "covered"     // the run of a later tick did this tick's work
+	Expired     Reason = "expired"     // the tick was older than the job's MaxAge when it arrived
+	Stopped     Reason = "stopped"     // an operator or a newer run stopped the run
 	Failed      Reason = "failed"      // the handler returned an error
 	Lost        Reason = "lost"        // the lease ended before the handler returned
 	OutOfTime   Reason = "out_of_time" // the run yielded or reached its deadline
 	Blocked     Reason = "blocked"     // the run could neither acquire the lock nor confirm a live holder
-	Released    Reason = "released"    // an operator freed its lock
-	DeadLetter  Reason = "dead_letter" // Lambda sent it to the dead-letter queue
-	Undelivered Reason = "undelivered" // Scheduler sent it to the dead-letter queue
-	JustDue     Reason = "just_due"    // it was due moments ago
-	NotDue      Reason = "not_due"     // it is not in the schedule, or is in the future
+	Released    Reason = "released"    // an operator released the run's lock
+	DeadLetter  Reason = "dead_letter" // Lambda sent the tick's event to the dead-letter queue
+	Undelivered Reason = "undelivered" // Scheduler sent the tick's event to the dead-letter queue
+	JustDue     Reason = "just_due"    // the tick is too recent to have a recorded run
+	NotDue      Reason = "not_due"     // the requested time is not on the schedule, or is in the future
 	Disabled    Reason = "disabled"    // the stack disables the schedule
-	NoTrace     Reason = "no_trace"    // never delivered, not started, or its event was lost
-	Gap         Reason = "gap"         // CatchUp excluded it, or an operator skipped it
+	NoTrace     Reason = "no_trace"    // the tick was due, but no run or dead letter is recorded
+	Gap         Reason = "gap"         // the work was skipped by the CatchUp limit or by an operator
 	Unknown     Reason = "unknown"     // the records are missing or unreadable
 )
 
