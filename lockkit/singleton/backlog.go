@@ -18,9 +18,10 @@ import (
 // set. A completed backlog is reported under its own tick. Otherwise logs and events would
 // show the delivered tick as completed before it has run.
 
-// reportBacklog reports a completed backlog and resets the result for the delivered tick.
-// For any other interval or outcome it does nothing and returns false. The next argument is true
-// if the lease was handed over.
+// reportBacklog logs and publishes the completion of a backlog, the older unfinished tick that
+// ran first. It then resets inv.res for the delivered tick. It returns false and does nothing
+// if the run did not complete a backlog. The next argument is true if the run kept its lease
+// for another tick.
 func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, next bool, err error) bool {
 	if !inv.ext.interval.backlog || outcome != Completed {
 		return false
@@ -47,7 +48,8 @@ func (inv *invocation) reportBacklog(ctx context.Context, outcome Outcome, next 
 	return true
 }
 
-// notStarted returns the outcome of a delivered tick that could not start after its backlog.
+// notStarted returns the outcome for an invocation that finished an older tick but could not
+// start the delivered tick, for example because time ran out or the job was paused.
 func (inv *invocation) notStarted(w workResult) (Outcome, error) {
 	if inv.ext.role.chained {
 		return inv.leftToChain(), nil
@@ -75,5 +77,5 @@ func (inv *invocation) notStarted(w workResult) (Outcome, error) {
 	case inv.budget.fitsWork(time.Now()):
 		cause = errors.New("DynamoDB did not confirm the lease renewal in time")
 	}
-	return outcome, fmt.Errorf("not started after finishing the older tick %s: %w", w.run.Tick.Format(time.RFC3339Nano), cause)
+	return outcome, fmt.Errorf("the run finished the older tick %s, but could not start the delivered tick: %w", w.run.Tick.Format(time.RFC3339Nano), cause)
 }

@@ -164,7 +164,7 @@ func TestBacklogHandoverSurvivesNetworkFaults(t *testing.T) {
 
 func TestRerunCursorIsResumedOrReportedAsDiscarded(t *testing.T) {
 	for _, c := range []struct {
-		tick, since time.Duration // a zero since is omitted
+		tick, since time.Duration // offsets from w.due; a since of 0 leaves Tick.Since unset
 		calls       string
 		discards    bool
 	}{

@@ -21,9 +21,9 @@ const initialBackoff = 50 * time.Millisecond
 // These are upper limits: the release starts as soon as the handler returns.
 type budget struct {
 	clock    clock.Clock
-	deadline time.Time // excluding the clock's pauses; zero if there is no deadline
+	deadline time.Time // add the clock's debugger pauses to get the real deadline; zero if none
 	reserve  time.Duration
-	workTime time.Duration // minimum time that is worth starting the handler for
+	workTime time.Duration // the handler is not called again with less time than this left
 }
 
 // newBudget rejects a deadline that is too close for a takeover. With such a deadline, every
@@ -40,7 +40,8 @@ func newBudget(ctx context.Context, c clock.Clock, spec job.Spec, takeoverDelay 
 	if !ok {
 		return b, nil
 	}
-	// Subtract MinWork, because an invocation starts slightly after its deadline is set.
+	// Allow MinWork for startup, because Lambda sets the deadline slightly before this code
+	// runs.
 	work := spec.WorkTime - job.MinWork
 	need, left := spec.Overhead()+takeoverDelay+work, deadline.Sub(now)
 	if left <= need {
@@ -76,7 +77,9 @@ func (b budget) workContext(ctx context.Context) (context.Context, context.Cance
 	return b.withMargin(ctx, b.reserve)
 }
 
-// contendContext limits the wait for the lock. A patient policy leaves time for the handler.
+// contendContext returns the context for waiting for the lock. If patient is true, as with the
+// Wait and Supersede policies, the context expires early enough to leave WorkTime for the
+// handler.
 func (b budget) contendContext(ctx context.Context, patient bool) (context.Context, context.CancelFunc) {
 	if patient {
 		return b.withMargin(ctx, b.reserve+b.workTime)
@@ -84,7 +87,8 @@ func (b budget) contendContext(ctx context.Context, patient bool) (context.Conte
 	return b.workContext(ctx)
 }
 
-// workOver reports whether the handler's time has passed. After a freeze, timers fire late.
+// workOver reports whether the handler's deadline has passed. Checking the context is not
+// enough, because its timer can fire late after the process was frozen.
 func (b budget) workOver(now time.Time) bool {
 	return !b.deadline.IsZero() && !now.Before(b.before(b.reserve))
 }
@@ -101,8 +105,8 @@ func (b budget) abandoned(ctx context.Context) (closed <-chan struct{}, stop fun
 	return ctx.Done(), cancel
 }
 
-// releaseEnd returns the deadline of a release. It always leaves time for one attempt, because
-// [lockkit.Lease.Release] ignores a deadline that has passed.
+// releaseEnd returns the deadline for releasing the lock. The deadline is always in the
+// future, because [lockkit.Lease.Release] would ignore an expired deadline.
 func (b budget) releaseEnd(now time.Time) time.Time {
 	end := b.limit(now.Add(b.reserve), b.reserve/8)
 	return now.Add(max(end.Sub(now), b.reserve/16))

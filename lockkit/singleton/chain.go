@@ -16,8 +16,9 @@ import (
 // an invocation contends for the lock, it reads the job's item and records its tick there.
 // Package reconcile sends continuations until every recorded tick is completed.
 
-// role describes an invocation's task in a chain. It is zero for a run outside a chain, and
-// does not change after the acquire starts.
+// role describes how an invocation contributes to a tick of a job with FinishWithin, for
+// example by running one partition. It is zero for other runs, and does not change after the
+// acquire starts.
 type role struct {
 	chained   bool        // the run belongs to a chain
 	partition bool        // the run takes a partition's lock
@@ -25,17 +26,20 @@ type role struct {
 	floor     int64       // the run's fencing token must exceed this value
 }
 
-// errNothingToDo rejects an invocation whose work is finished or belongs to other invocations.
+// errNothingToDo means that an invocation is not needed, because its work is already finished
+// or is left to other invocations, such as the tick's partitions.
 var errNothingToDo = errors.New("singleton: nothing to continue")
 
-// stoppedError rejects an invocation of a chain that an operator has stopped.
+// stoppedError means that the run must not start, because an operator has stopped the
+// unfinished tick of a job with FinishWithin.
 type stoppedError struct{ by string }
 
 func (e *stoppedError) Error() string {
 	return fmt.Sprintf("singleton: the tick was stopped by %q", e.by)
 }
 
-// checkStopped returns a stoppedError if the chain on a job's item is stopped.
+// checkStopped returns a stoppedError if the job's lock item shows that an operator has
+// stopped the unfinished tick.
 func checkStopped(item lockkit.Item) error {
 	if by := wire.ReadChain(item).StoppedBy; by != "" {
 		return &stoppedError{by: by}
@@ -66,8 +70,9 @@ func (inv *invocation) acquire(ctx context.Context) (*lockkit.Lease, Outcome, er
 	return lease, outcome, err
 }
 
-// joinChain records the delivered tick and assigns the role. It retries transient errors for as
-// long as an acquire would.
+// joinChain records the delivered tick on the job's lock item, so that the observer can
+// continue the tick, and sets inv.ext.role. It retries transient errors for up to Lease +
+// ContendMargin.
 func (inv *invocation) joinChain(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, inv.spec.Contend())
 	defer cancel()
@@ -108,7 +113,7 @@ func (inv *invocation) admit(ctx context.Context, p *wire.Progress, invalid erro
 	if by := p.Chain.StoppedBy; by != "" {
 		return &stoppedError{by: by}
 	}
-	// Forcing has no effect on a tick that is not completed.
+	// Force matters only for a completed tick. This tick is not completed, so run it normally.
 	inv.ext.role.chained, inv.tick.Force, inv.ext.tick.Force = true, false, false
 	return nil
 }
@@ -138,8 +143,8 @@ func (inv *invocation) rejection(err error) (Outcome, error) {
 	return Blocked, fmt.Errorf("cannot read or update the job's progress: %w", err)
 }
 
-// leftToChain returns the outcome of an invocation that leaves its tick to other invocations
-// of the chain.
+// leftToChain returns the outcome of an invocation whose tick will be run by another
+// invocation: Skipped if the observer sent this invocation, and Queued otherwise.
 func (inv *invocation) leftToChain() Outcome {
 	if inv.isContinuation() {
 		return Skipped
@@ -147,8 +152,9 @@ func (inv *invocation) leftToChain() Outcome {
 	return Queued
 }
 
-// chainOutcome returns Continued for a run in a chain that moved its cursor before running out
-// of time, or that opened a partitioned tick. Other outcomes are unchanged.
+// chainOutcome changes the outcome to Continued if a run of a job with FinishWithin made
+// partial progress. Such a run either advanced its cursor before running out of time, or split
+// its tick into partitions. Other outcomes are unchanged.
 func (inv *invocation) chainOutcome(r workResult, c interval) (Outcome, error) {
 	moved := r.outcome == OutOfTime && r.run.transactions.movedFrom(r.run.Cursor)
 	if inv.ext.role.chained && (moved || r.outcome == Completed && c.opens) {
@@ -157,8 +163,9 @@ func (inv *invocation) chainOutcome(r workResult, c interval) (Outcome, error) {
 	return r.outcome, r.err
 }
 
-// requireRole makes the acquire fail if the chain was stopped, or another partitioned tick was
-// opened, after joinChain read the job's item.
+// requireRole adds conditions that detect changes made since joinChain read the job's item.
+// The acquire fails if an operator has stopped the tick, or another run has split a different
+// tick into partitions.
 func (e *runExtension) requireRole(add *lockkit.Addition) {
 	if !e.role.chained || e.role.partition {
 		return
@@ -170,7 +177,7 @@ func (e *runExtension) requireRole(add *lockkit.Addition) {
 	}
 }
 
-// checkRole evaluates the condition of requireRole against item.
+// checkRole returns an error if item fails a condition that requireRole added to the acquire.
 func (e *runExtension) checkRole(item lockkit.Item) error {
 	if !e.role.chained || e.role.partition {
 		return nil
@@ -184,8 +191,8 @@ func (e *runExtension) checkRole(item lockkit.Item) error {
 	return nil
 }
 
-// checkpointCursor returns the cursor that a checkpoint stores. In a chain, the cursor
-// includes the time of the checkpoint for status reports.
+// checkpointCursor returns the cursor that a checkpoint stores. With FinishWithin, the cursor
+// includes the current time, so that status reports can show when the job last made progress.
 func (e *runExtension) checkpointCursor(data string) wire.Cursor {
 	c := e.interval.cursorAt(data)
 	if e.role.chained {
@@ -194,8 +201,9 @@ func (e *runExtension) checkpointCursor(data string) wire.Cursor {
 	return c
 }
 
-// leaveToHolder is the policy of a continuation. It waits only for a holder that has missed a
-// heartbeat. If it skips a holder that has just crashed, the observer tries again.
+// leaveToHolder is the policy for invocations that the observer sends to continue a tick. Such
+// an invocation skips immediately unless the holder has missed a heartbeat. If the holder has
+// in fact just crashed, the observer invokes the job again later.
 type leaveToHolder struct{ alive bool }
 
 func (p *leaveToHolder) onHeld(_ context.Context, s lockkit.Sighting) bool {

@@ -100,8 +100,8 @@ func TestNextTickFinishesTheStartedIntervalFirst(t *testing.T) {
 	}
 }
 
-// A late tick must finish a newer tick that has a cursor, because some of that tick's pages
-// are already written.
+// If an older tick is delivered while a newer tick has a cursor, the run must finish the newer
+// tick, because some of that tick's pages are already written.
 func TestLateTickFinishesStartedNewerTick(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")
@@ -160,7 +160,7 @@ func TestGuaranteeLateCheckpointAppliesAtMostOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault  locktest.Fault
 		cursor string // the cursor that the next run receives
-		page   string // the page's counter before the next run
+		page   string // how often the page was written before the next run starts
 	}{
 		"applied":           {locktest.Fault{Operation: transaction, Kind: locktest.FaultDropAnswer, Wait: time.Minute}, "1", "1"},
 		"never applied":     {locktest.Fault{Operation: transaction, Kind: locktest.FaultBlackHole, Count: -1}, "", "0"},

@@ -176,8 +176,9 @@ func TestCommitWithoutResponseIsResolved(t *testing.T) {
 	}
 }
 
-// The lease expires before an applied Commit gets its response, and no run takes over. Either
-// a read or the release then observes the step.
+// DynamoDB applies the Commit, but the lease expires before a response arrives. No other run
+// takes over. The run must learn from the lock item that the Commit was applied, either by
+// reading the item or from the release's response.
 func TestCommitWhoseLeaseExpiredIsResolved(t *testing.T) {
 	for name, c := range map[string]struct {
 		then   locktest.Fault // injected after the lease expires
@@ -259,8 +260,8 @@ func TestCommitLeftInFlightIsResolved(t *testing.T) {
 	}
 }
 
-// A Commit times out on conflicts, and a delayed copy is then applied. The release must detect
-// it.
+// A Commit times out while retrying transaction conflicts, but one of its attempts is applied
+// late. The run must detect the applied Commit when it releases the lock.
 func TestReleaseDetectsLateCommit(t *testing.T) {
 	inWorld(t, func(w *world) {
 		p := w.process("a")

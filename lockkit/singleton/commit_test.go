@@ -28,14 +28,15 @@ func add(name string) types.TransactWriteItem {
 	}}
 }
 
-// putIfAbsent returns an action whose condition fails if it was already applied.
+// putIfAbsent returns a transaction item that creates the named item, and fails if the item
+// exists.
 func putIfAbsent(name string) types.TransactWriteItem {
 	return types.TransactWriteItem{Put: &types.Put{
 		TableName: new(table), Item: map[string]av{"pk": s(name), "sk": s("counter"), "n": n(1)}, ConditionExpression: new("attribute_not_exists(pk)"),
 	}}
 }
 
-// added returns the number of times that add was applied.
+// added returns the value of the named counter, which the add helper increments.
 func (w *world) added(name string) string {
 	v, ok := w.db.Item(table, map[string]av{"pk": s(name), "sk": s("counter")})["n"].(*types.AttributeValueMemberN)
 	if !ok {
@@ -239,7 +240,7 @@ func TestInvalidStepIsRejectedBeforeSending(t *testing.T) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), commits)
 		w.want(res, err, singleton.Failed)
 		w.requests("WW")
-		if !strings.Contains(err.Error(), "attribute step") {
+		if !strings.Contains(err.Error(), `attribute "step"`) {
 			t.Error(err)
 		}
 	})

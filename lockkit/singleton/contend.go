@@ -26,9 +26,9 @@ type contender struct {
 	timeout clock.Timer             // starts when a holder is observed; nil if policy.patient is true
 	lease   time.Duration           // lease duration of the first observed holder; 0 until then
 	seen    time.Time               // when the first holder was observed
-	item    lockkit.Item            // as last observed
+	item    lockkit.Item            // the lock item at the latest poll
 
-	listedUntil time.Time // when the run's entry among the waiters expires
+	listedUntil time.Time // when this run's entry in the item's waiting list expires
 }
 
 // contend acquires the job's lock. On failure it returns the run's outcome, or only an error
@@ -76,8 +76,8 @@ func (inv *invocation) contend(ctx context.Context) (*lockkit.Lease, Outcome, er
 	return nil, Blocked, fmt.Errorf("the lock could not be acquired: %w", err)
 }
 
-// declined returns the outcome if err says that the run is not needed or not allowed. It returns
-// "" for any other error.
+// declined converts an error that is not a failure, such as a completed tick or a paused job,
+// into the run's outcome. It returns "" for any other error.
 func (inv *invocation) declined(err error) Outcome {
 	if done, ok := errors.AsType[*doneError](err); ok {
 		inv.res.DoneTick = done.done
@@ -144,8 +144,9 @@ func (c *contender) pollEarly(s lockkit.Sighting) time.Duration {
 // overflow. Other clients can store any value.
 const maxLease = 100 * 365 * 24 * time.Hour
 
-// blocked returns the error for a holder that is not renewing and whose lease outlasts this
-// run. Reporting a skip would hide a dead holder at every tick.
+// blocked returns the error for a run that timed out before it could take over from a holder
+// that had stopped renewing. If such runs were reported as skipped, a dead holder could block
+// every tick without causing an error.
 func (c *contender) blocked(err error) error {
 	need := c.lease + c.locks.TakeoverDelay() + c.spec.ContendMargin + c.spec.Reserve
 	return fmt.Errorf("the holder did not renew for %s, and a takeover must wait for its whole lease of %s: raise the function's timeout to more than %s or, if the holder is certainly dead, free lock %q in table %q with `solotick release` or package control: %w",

@@ -42,8 +42,8 @@ func (w *world) holdFor(label string, j job.Spec, tick events.Tick, work singlet
 }
 
 func TestGuaranteeSkipRequiresRenewal(t *testing.T) {
-	// Start at 1s. A run that arrives right after a renewal polls just before the next renewal
-	// and needs a second read.
+	// The second run arrives at least 1s after the first. If it arrived right after a renewal,
+	// its first poll would just miss the next renewal, and it would need a second read.
 	for _, after := range []time.Duration{time.Second, 3 * time.Second, 5 * time.Second, 7 * time.Second, 9 * time.Second} {
 		inWorld(t, func(w *world) {
 			holder := w.hold("pod-1", 0, time.Minute)

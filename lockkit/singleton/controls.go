@@ -70,9 +70,9 @@ func (e *pausedError) Error() string {
 	return fmt.Sprintf("singleton: the job is paused by %q (%.64q): %q", e.pause.By, e.pause.ID, e.pause.Why)
 }
 
-// requireNotPaused makes a write fail if the job is paused. Expiry uses the local clock, which
-// is safe because it affects only when runs resume. A malformed pause attribute also fails the
-// condition.
+// requireNotPaused makes a write fail if the job is paused or the pause attribute is
+// malformed. The pause's expiry is compared with the local clock. Clock skew is harmless here,
+// because it only makes the job resume early or late.
 func requireNotPaused(add *lockkit.Addition, now time.Time) {
 	addCondition(add, "attribute_not_exists(#paused) OR #paused.#until <= :now")
 	add.Names["#paused"], add.Names["#until"] = lockkit.AttrPaused, wire.KeyUntil
@@ -86,7 +86,8 @@ func requireNotStopped(add *lockkit.Addition, token int64) {
 	add.Values[":token"] = attribute.Number(token)
 }
 
-// addCondition joins a condition to a write with AND. DynamoDB rejects redundant parentheses.
+// addCondition appends a condition to a write's condition with AND. It does not parenthesize a
+// lone condition, because DynamoDB rejects redundant parentheses.
 func addCondition(add *lockkit.Addition, condition string) {
 	if add.Condition != "" {
 		condition = "(" + add.Condition + ") AND (" + condition + ")"
@@ -94,7 +95,8 @@ func addCondition(add *lockkit.Addition, condition string) {
 	add.Condition = condition
 }
 
-// checkPaused evaluates the condition of requireNotPaused against item.
+// checkPaused returns an error if item has an active or malformed pause. It mirrors the
+// condition that requireNotPaused sends to DynamoDB.
 func checkPaused(item lockkit.Item, now time.Time) error {
 	pause, paused, err := wire.Paused(item[lockkit.AttrPaused], now)
 	if err != nil {

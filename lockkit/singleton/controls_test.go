@@ -89,7 +89,7 @@ func TestMalformedPauseBlocksRuns(t *testing.T) {
 				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), mustNotRun(t))
 				w.want(res, err, singleton.Blocked)
 				w.requests("w")
-				if !strings.Contains(err.Error(), "attribute paused") || !strings.Contains(err.Error(), "remove the attribute") {
+				if !strings.Contains(err.Error(), `attribute "paused"`) || !strings.Contains(err.Error(), "remove the attribute") {
 					t.Error(err)
 				}
 			})

@@ -219,7 +219,9 @@ type sample struct {
 	waited                  float64 // as a multiple of the holder's lease
 }
 
-// measureOverlap measures a run that arrives at the given phase of the holder's renewal period.
+// measureOverlap measures the cost of a run that finds a live holder, a dead holder or a
+// released lock. The phase argument sets when the run arrives between two of the holder's
+// renewals.
 func measureOverlap(w *world, p job.Policy, holder string, phase time.Duration) sample {
 	j := with(p)
 	_, _ = w.invoke(w.process("before"), j, w.scheduled(-time.Minute), sleepsFor(0))

@@ -154,7 +154,7 @@ func TestInvalidCursorFailsBeforeHandler(t *testing.T) {
 			w.put(map[string]av{"cursor": bad})
 			res, err := w.invoke(p, spec, w.scheduled(time.Second), mustNotRun(t))
 			w.want(res, err, singleton.Failed)
-			if !strings.Contains(err.Error(), "attribute cursor") || w.held() {
+			if !strings.Contains(err.Error(), `attribute "cursor"`) || w.held() {
 				t.Error(err)
 			}
 		})

@@ -9,9 +9,10 @@ import (
 	"github.com/solotick/solotick/internal/deployed/wait"
 )
 
-// A tick must not run early. Its scheduled delivery would be a duplicate, and no run would
-// process the data that arrived in between. The local clock may be wrong, so runs use the Date
-// header of DynamoDB's response if there is one.
+// A tick must not run early. If it did, its scheduled delivery would be skipped as a
+// duplicate, and data that arrived between the early run and the tick would never be
+// processed. The local clock may be wrong, so runs use the Date header of DynamoDB's response
+// if there is one.
 
 // maxEarly is the longest that a run waits for its tick to become due. Timers can fire
 // slightly early, but Lambda bills the wait.
@@ -32,9 +33,9 @@ func Due(fired time.Time, every time.Duration) events.Tick {
 	return events.Tick{Time: fired.Add(min(maxEarly, every/2)).UTC().Truncate(every), Source: events.KindSchedule}
 }
 
-// lastDay is the last day that JSON can encode. Input validation uses it as the current time,
-// and therefore accepts future ticks. The run rejects those ticks later, using DynamoDB's
-// time.
+// lastDay is the latest date that JSON can encode. It is passed to input validation as the
+// current time, which disables the check for future ticks. The run makes that check later,
+// using DynamoDB's clock.
 var lastDay = time.Date(9999, 12, 31, 0, 0, 0, 0, time.UTC)
 
 // serverTime estimates DynamoDB's time, which decides whether a tick is due. It is set before
@@ -49,7 +50,7 @@ type serverTime struct {
 // setDate records the Date header of DynamoDB's first response.
 func (c *serverTime) setDate(date time.Time) {
 	c.date, c.received = date, time.Now()
-	if offset := date.Sub(c.wall()); offset.Abs() >= 2*time.Second { // Date has whole seconds
+	if offset := date.Sub(c.wall()); offset.Abs() >= 2*time.Second { // a smaller offset may be rounding, as Date has whole seconds
 		c.offset = offset
 	}
 }
@@ -66,7 +67,8 @@ func (c *serverTime) until(tick time.Time) time.Duration {
 	return tick.Truncate(time.Second).Sub(c.atDynamoDB())
 }
 
-// atDynamoDB returns the Date header plus the time elapsed since it arrived.
+// atDynamoDB estimates DynamoDB's current time: the Date header of its first response, plus
+// the time since that response arrived.
 func (c *serverTime) atDynamoDB() time.Time { return c.date.Add(time.Since(c.received)) }
 
 // waitUntilDue waits until a tick is due or ctx is canceled. It returns false immediately if the
@@ -88,7 +90,7 @@ func (inv *invocation) notDue(tick time.Time) error {
 	if !inv.serverTime.date.IsZero() {
 		now, source = inv.serverTime.atDynamoDB(), "DynamoDB's clock"
 	}
-	fix := "check its year" // probably a typo, and the wait could overflow a Duration
+	fix := "check its year" // a tick that is a year or more ahead is probably a typo
 	if tick.Before(now.AddDate(1, 0, 0)) {
 		fix = fmt.Sprintf("run it in %s, when it is due", max(inv.serverTime.until(tick), time.Second).Round(time.Second))
 	}

@@ -77,7 +77,7 @@ func (o *outbox) publishStarted(ctx context.Context, r *Result) {
 	}
 	details := o.unsent
 	o.unsent = nil
-	if o.started != o.runID { // a run starts once, even if it finishes a backlog first
+	if o.started != o.runID { // publish one start event, even if an older tick runs first
 		o.started = o.runID
 		details = append(details, events.RunStarted{
 			Header: o.header(r, time.Now()), Began: o.began, TickSource: r.Source, Attempt: r.Attempt, Forced: r.Forced,
@@ -132,8 +132,9 @@ func (o *outbox) runEnded(r *Result) {
 	o.runID = newRunID(now) // for the next tick under this lease
 }
 
-// backlogEnded buffers the events of a completed backlog. They get a separate run ID, because
-// the delivered tick's run has not ended.
+// backlogEnded buffers the events of an older tick that the invocation finished before
+// starting the delivered tick. They get a separate run ID, because the delivered tick's run
+// has not ended.
 func (o *outbox) backlogEnded(r *Result) {
 	if o == nil {
 		return

@@ -91,8 +91,9 @@ func TestGuaranteeExactlyOnceWithCommit(t *testing.T) {
 	})
 }
 
-// The network redelivers a canceled attempt while the call is retrying. The step condition
-// lets only one attempt apply, and the call must report success.
+// An attempt that DynamoDB rejected is delivered again while the call is retrying. The
+// condition on the transaction counter lets only one attempt apply, and the call must report
+// success.
 func TestGuaranteeDelayedAttemptAppliesOnce(t *testing.T) {
 	for name, c := range map[string]struct {
 		tick func(w *world) events.Tick
@@ -221,13 +222,13 @@ func order(i int) string { return "order" + strconv.Itoa(i) }
 // orderRun describes one invocation of the order job and its faults.
 type orderRun struct {
 	at, tick      time.Duration
-	pause         time.Duration // before each page
+	pause         time.Duration // delay before each page
 	most          int           // pages to process before yielding
 	killed        time.Duration // delay before the process is killed; 0 for never
 	replays       int           // number of the transaction to redeliver; 0 for none
 	late          time.Duration // delay of the redelivery
 	ignoresErrors bool          // ignores the error of its Commit
-	panics        bool          // after its Commit
+	panics        bool          // the handler panics after its Commit
 }
 
 func (s orderRun) String() string {
@@ -288,7 +289,8 @@ func (s orderRun) deliver(w *world) (res singleton.Result) {
 	calls := 0
 	p.transact = func(ctx context.Context, in *dynamodb.TransactWriteItemsInput, o ...func(*dynamodb.Options)) (*dynamodb.TransactWriteItemsOutput, error) {
 		if calls++; calls == s.replays {
-			// Simulate a copy that arrives after DynamoDB's idempotency window.
+			// Simulate a duplicate request that arrives after DynamoDB has forgotten its idempotency
+			// token.
 			again := *in
 			again.ClientRequestToken = nil
 			time.AfterFunc(s.late, func() {

@@ -25,7 +25,7 @@ type runExtension struct {
 	request    request
 	serverTime *serverTime
 	role       role
-	ordered    bool // see order.go
+	ordered    bool // waiting runs acquire the lock oldest tick first; see WithTickOrder
 
 	mu       sync.Mutex   // guards the fields below
 	tick     events.Tick  // the current tick
@@ -39,12 +39,13 @@ type runExtension struct {
 	stop         *Stop             // the stop request, or nil
 	endWork      func(cause error) // cancels the handler's context
 
-	// doneSince is the last completed tick, as observed by a release that found the lease gone.
+	// doneSince is the last completed tick on the lock item at the time that DynamoDB rejected
+	// this run's release.
 	doneSince time.Time
 
 	expired  time.Time    // the newest queued tick that exceeded MaxAge
 	handover *handover    // the handover in flight, or nil
-	rejected lockkit.Item // the item whose stop or pause rejected a handover
+	rejected lockkit.Item // the lock item, if a stop or pause kept the next tick from starting
 }
 
 // ending describes what the release writes.
@@ -53,7 +54,7 @@ type ending struct {
 	outcome   Outcome
 	err       string
 	committed bool // a Commit has already completed the tick
-	takesNext bool // the release fails if a tick is queued
+	takesNext bool // keep the lock for another tick, if one is waiting to run
 	restores  bool // the release undoes the acquire and records no outcome
 }
 
@@ -63,8 +64,8 @@ func newRunExtension(spec job.Spec, tick events.Tick, req request, server *serve
 	return e
 }
 
-// once reports whether the tick may run only once, so that the acquire must reject a completed
-// tick.
+// once reports whether the run has a tick and is not forced. The acquire of such a run must
+// fail if the tick is already completed.
 func (e *runExtension) once() bool { return !e.tick.Time.IsZero() && !e.tick.Force }
 
 // Add implements [lockkit.Extension].
@@ -122,9 +123,10 @@ func (e *runExtension) Wrote(w lockkit.Write, item lockkit.Item) {
 	e.transactions.observeStep(w.Owner, w.Token, item)
 }
 
-// Landed implements [lockkit.Extension]. It recognizes a transaction by its step, and a
-// release by the record it wrote. If the lock has not been acquired since, the completed tick
-// also identifies a release.
+// Landed implements [lockkit.Extension]. It reports whether item shows that a write with a
+// lost response was applied. For a transaction it checks the step counter, and for a release
+// it checks the run record. If the record belongs to another run and the lock has not been
+// acquired again, it checks the last completed tick instead.
 func (e *runExtension) Landed(w lockkit.Write, item lockkit.Item) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -157,7 +159,7 @@ func (e *runExtension) addToAcquire(w lockkit.Write) lockkit.Addition {
 	add.Set = append(add.Set, "#prev = if_not_exists(#run, if_not_exists(#prev, :none))")
 	add.Names["#prev"] = lockkit.AttrPrev
 	add.Values[":none"] = &types.AttributeValueMemberM{Value: map[string]types.AttributeValue{}}
-	remove(&add, lockkit.AttrStop) // addressed to an earlier holder
+	remove(&add, lockkit.AttrStop) // any existing stop request was meant for an earlier holder
 	e.proposeStart(&add)
 	if e.once() {
 		newest, err := newestTick(e.tick, w.Seen, e.spec, e.serverTime, e.began)
@@ -265,7 +267,9 @@ func (e *runExtension) endedRecord(owner string) wire.Record {
 	return r
 }
 
-// ranTick returns the interval's tick, or the delivered tick if there is no interval.
+// ranTick returns the tick that the run processed, which may be an older unfinished tick or a
+// newer queued one. It falls back to the delivered tick if the run could not determine its
+// interval.
 func (e *runExtension) ranTick() time.Time {
 	if e.interval.tick.IsZero() {
 		return e.tick.Time
@@ -273,7 +277,8 @@ func (e *runExtension) ranTick() time.Time {
 	return e.interval.tick
 }
 
-// completes reports whether the release completes a tick.
+// completes reports whether the release must mark the tick as completed, because the handler
+// succeeded without calling Commit.
 func (e *runExtension) completes() bool {
 	return e.ending.outcome == Completed && !e.ending.committed && !e.interval.tick.IsZero()
 }
@@ -296,7 +301,7 @@ func (e *runExtension) completeTick(add *lockkit.Addition) {
 		remove(add, lockkit.AttrCursor)
 	}
 	remove(add, lockkit.AttrStart)
-	if e.spec.FinishWithin == 0 && e.found[lockkit.AttrChain] != nil && !c.rerun { // the setting was removed
+	if e.spec.FinishWithin == 0 && e.found[lockkit.AttrChain] != nil && !c.rerun { // the job no longer uses FinishWithin
 		remove(add, lockkit.AttrChain)
 		remove(add, lockkit.AttrRetry)
 	}
@@ -310,9 +315,9 @@ func (e *runExtension) completeTick(add *lockkit.Addition) {
 	}
 }
 
-// completedSince reports whether a rejected release found that this tick or a newer one was
-// completed after the acquire. The writer is unknown. It may be a successor, or an earlier
-// release attempt whose response was lost.
+// completedSince reports whether this tick or a newer one was completed between this run's
+// acquire and its rejected release. Either a later run completed it, or an earlier attempt of
+// this release did and its response was lost.
 func (e *runExtension) completedSince() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -122,9 +122,9 @@ type history struct {
 	mu         sync.Mutex
 	working    int
 	token      int64
-	marked     time.Time          // the newest tick reported as marked
+	marked     time.Time          // the newest tick whose Result had Marked set
 	done       map[time.Time]bool // ticks whose handler returned nil before cancellation
-	queues     bool               // a run may have several ticks under one token
+	queues     bool               // the job uses Queue, so one lease may run several ticks
 	violations []string
 }
 

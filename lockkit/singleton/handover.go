@@ -22,15 +22,16 @@ import (
 // Without FinishWithin, all policies also use a handover to move from a backlog to the
 // delivered tick; see backlog.go.
 
-// handover is the renewal from one tick to the next under one lease.
+// handover describes a lease renewal that also completes the current tick and starts the next
+// tick, without releasing the lock.
 type handover struct {
 	next    time.Time
 	started time.Time
 	item    lockkit.Item // the item after the renewal; nil until confirmed
 }
 
-// pendingError rejects a release because a tick is queued, or rejects the handover to that
-// tick.
+// pendingError means that the lock was not released because a tick is queued, or that a pause
+// or stop request kept the queued tick from starting.
 type pendingError struct {
 	tick    time.Time // zero if the tick must be left for the next run
 	expired bool      // the tick exceeds MaxAge
@@ -79,7 +80,7 @@ func (inv *invocation) takeNext(ctx context.Context, lease *lockkit.Lease, next 
 	return taken
 }
 
-// beginNextTick resets the invocation after a handover.
+// beginNextTick resets the invocation so that it can run another tick under the same lease.
 func (inv *invocation) beginNextTick() {
 	inv.tick = inv.ext.beginNextTick()
 	if inv.ext.interval.backlog {
@@ -129,7 +130,8 @@ func (e *runExtension) newestHandled() time.Time {
 	return e.expired
 }
 
-// explainRejectedRelease returns a pendingError if item fails requireNonePending.
+// explainRejectedRelease returns a pendingError if the release failed because item has a
+// queued tick.
 func (e *runExtension) explainRejectedRelease(w lockkit.Write, item lockkit.Item) error {
 	if !e.ending.takesNext {
 		return nil
@@ -150,9 +152,10 @@ func (e *runExtension) explainRejectedRelease(w lockkit.Write, item lockkit.Item
 	}
 }
 
-// addToRenewal adds the pending handover, if any, to a renewal. The renewal fails if the job
-// is paused or the holder was asked to stop. This includes a stop request that the finished
-// tick ignored because of its Commit.
+// addToRenewal makes a renewal complete the current tick and start the next, if takeNext has
+// asked for that. Such a renewal fails if the job is paused or the holder was asked to stop. A
+// stop request that arrived too late to interrupt a Commit therefore still prevents the next
+// tick.
 func (e *runExtension) addToRenewal(w lockkit.Write) lockkit.Addition {
 	if e.handover == nil || e.handover.item != nil {
 		return lockkit.Addition{}
@@ -170,7 +173,8 @@ func (e *runExtension) addToRenewal(w lockkit.Write) lockkit.Addition {
 	return add
 }
 
-// blocksHandover reports whether item fails the condition of addToRenewal.
+// blocksHandover reports whether item has a pause or a stop request that keeps the holder from
+// starting another tick.
 func blocksHandover(w lockkit.Write, item lockkit.Item) bool {
 	stop, err := wire.ReadStop(item[lockkit.AttrStop])
 	return err == nil && stop.Token == w.Token || checkPaused(item, time.Now()) != nil
@@ -187,9 +191,9 @@ func (e *runExtension) explainRejectedRenewal(w lockkit.Write, item lockkit.Item
 	return nil
 }
 
-// confirmHandover records the item if it shows that the handover was applied. It checks both the
-// run and prev records. The run record alone is not enough, because it already names the
-// delivered tick while a backlog is running.
+// confirmHandover saves item in e.handover if the item shows that the holder has moved on to
+// the next tick. It checks both the run and prev records, because the run record already names
+// the delivered tick while an older unfinished tick is still running.
 func (e *runExtension) confirmHandover(w lockkit.Write, item lockkit.Item) {
 	if e.handover == nil {
 		return
@@ -201,7 +205,8 @@ func (e *runExtension) confirmHandover(w lockkit.Write, item lockkit.Item) {
 	}
 }
 
-// beginNextTick resets the extension after a handover and returns the new tick.
+// beginNextTick resets the per-tick state so that another tick can run under the same lease,
+// and returns that tick.
 func (e *runExtension) beginNextTick() events.Tick {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -224,8 +229,8 @@ func (e *runExtension) dropPending(tick time.Time) {
 	e.expired = tick
 }
 
-// leavePending abandons any unconfirmed handover. The release then completes the current tick
-// and leaves the queued tick on the item.
+// leavePending gives up on running another tick under this lease. The release then completes
+// the current tick and leaves any queued tick on the lock item for the next run.
 func (e *runExtension) leavePending() {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -144,7 +144,7 @@ func TestHandoverSurvivesLostResponse(t *testing.T) {
 			inQueue(t, func(q *queued) {
 				_, holder := q.hold(q.work(15*time.Second, 15*time.Second))
 				q.deliver(time.Second, singleton.Queued)
-				// Match only the handover.
+				// Inject the fault only into the renewal that starts the queued tick.
 				fault.Operation, fault.Match = "UpdateItem", func(r locktest.FaultRequest) bool {
 					return strings.Contains(string(r.Body), "#prev = :prev, #run = :run")
 				}
@@ -160,7 +160,8 @@ func TestHandoverSurvivesLostResponse(t *testing.T) {
 	}
 }
 
-// If the handover times out, the release completes the first tick instead.
+// If the renewal that starts the queued tick times out, the release completes the first tick
+// and leaves the other tick queued.
 func TestHandoverTimeoutLeavesTickQueued(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		_, holder := q.hold(q.work(15 * time.Second))
@@ -236,7 +237,8 @@ func TestPanicOfAHolderLeavesTheQueuedTick(t *testing.T) {
 	})
 }
 
-// A handover has no acquire, so it must check for pauses and stop requests itself.
+// The holder starts a queued tick with a renewal instead of an acquire, so that renewal must
+// also check for pauses and stop requests.
 func TestStopOrPausePreventsHandover(t *testing.T) {
 	stop := func(q *queued) { q.requestStop(numberIn(q.item()["fence"])) }
 	pause := func(q *queued) { q.put(lockkit.Item{"paused": m(lockkit.Item{"id": s("p1")})}) }
@@ -245,7 +247,7 @@ func TestStopOrPausePreventsHandover(t *testing.T) {
 	for name, c := range map[string]struct {
 		ends   singleton.Work
 		happen func(q *queued)
-		late   bool // write the control just before the handover
+		late   bool // write the pause or stop just before the queued tick starts
 	}{
 		"stopped after its Commit":                       {commits, stop, false},
 		"stopped at the last moment":                     {returns, stop, true},
@@ -279,15 +281,16 @@ func TestStopOrPausePreventsHandover(t *testing.T) {
 	}
 }
 
-// The previous tick's record has the same owner. It must not count as proof that the queued
-// tick's release was applied.
+// The run loses its lease during a queued tick. The lock item still has the first tick's
+// record, with this run's owner ID. The run must not mistake that record for a successful
+// release.
 func TestLostQueuedTickIgnoresPreviousRecord(t *testing.T) {
 	inQueue(t, func(q *queued) {
 		work := q.work(15 * time.Second)
 		_, holder := q.hold(func(ctx context.Context, run *singleton.Run) error {
 			err := work(ctx, run)
 			if !run.Tick.Equal(q.due) {
-				q.foreign(time.Minute) // before any renewal could notice
+				q.foreign(time.Minute) // take the lock away just before the release
 			}
 			return err
 		})
@@ -342,7 +345,8 @@ func TestHandoverTimeoutRespectsDeadline(t *testing.T) {
 	})
 }
 
-// atHandover injects a fault into the handover and calls the given function before the retry.
+// atHandover injects a fault into the renewal that starts the queued tick, and calls the given
+// function before that renewal is retried.
 func (q *queued) atHandover(kind locktest.FaultKind, then func()) {
 	q.db.Inject(locktest.Fault{Operation: "UpdateItem", Kind: kind, Match: func(r locktest.FaultRequest) bool {
 		is := strings.Contains(string(r.Body), "#prev = :prev, #run = :run")

@@ -26,8 +26,8 @@ func (g *Gap) attr() slog.Attr {
 	return slog.Group("gap", slog.Time("from", g.From), slog.Time("to", g.To))
 }
 
-// interval describes the period (since, tick] that a run processes, and the run's rights to
-// the stored cursor.
+// interval describes the period (since, tick] that a run processes, and whether the run may
+// resume or replace the cursor on the lock item.
 type interval struct {
 	tick, since time.Time // both are zero without a tick; a zero since has no lower bound
 	first       bool      // no tick is completed yet
@@ -35,13 +35,13 @@ type interval struct {
 	cursor      wire.Cursor
 	rerun       bool      // a forced run of a completed tick
 	ownsCursor  bool      // the run may change the item's cursor
-	backlog     bool      // a started interval that ends before the delivered or queued tick
+	backlog     bool      // an earlier run left this interval unfinished, and a newer tick is waiting
 	next        time.Time // the tick that follows the backlog
 	discards    time.Time // the tick of a forced rerun whose cursor this run replaces
 
 	// For a job with Partitions; see partition.go.
 	open  wire.Open
-	opens bool // the run only opens the tick
+	opens bool // the run only splits the tick into partitions
 	final bool // the run calls the final handler
 	// beforeFinal means that the final handler follows in the same run; see runFinalInline.
 	beforeFinal bool
@@ -144,7 +144,8 @@ func lookBack(tick time.Time, d time.Duration) time.Time {
 	return tick.Add(-d).Truncate(time.Millisecond)
 }
 
-// resume adopts a cursor and the bounds stored with it, even if the spec has changed since.
+// resume makes c continue from the cursor. It restores the interval start and gap that were
+// stored with the cursor, even if a setting such as CatchUp has changed since.
 func (c *interval) resume(cursor wire.Cursor) {
 	c.cursor = cursor
 	if !cursor.HasSince {
@@ -175,7 +176,7 @@ func newestTick(delivered events.Tick, item lockkit.Item, spec job.Spec, server 
 		return delivered.Time, nil
 	}
 	if spec.FinishWithin > 0 {
-		spec.MaxAge = 0 // a recorded tick does not expire
+		spec.MaxAge = 0 // with FinishWithin, a queued tick runs however old it is
 	}
 	pending, err := pendingTick(item, server.now())
 	if err == nil && pending.After(delivered.Time) && server.until(pending) <= 0 && !tooOld(pending, spec.MaxAge, began.Add(server.offset)) {
@@ -203,8 +204,8 @@ func (e *doneError) Error() string {
 	return fmt.Sprintf("singleton: tick %s is not newer than the last completed tick, %s", e.tick.Format(time.RFC3339Nano), e.done.Format(time.RFC3339Nano))
 }
 
-// outcome distinguishes Duplicate from Superseded. Calling an older tick a duplicate would
-// suggest that it had run.
+// outcome returns Duplicate if the tick is the last completed tick, and Superseded if it is
+// older. An older tick is not called a duplicate, because it may never have run.
 func (e *doneError) outcome() Outcome {
 	if e.tick.Equal(e.done) {
 		return Duplicate
@@ -221,12 +222,12 @@ func pendingTick(item lockkit.Item, now time.Time) (time.Time, error) {
 	return at, checkAhead(lockkit.AttrPending, at, now, "correct it, or remove it to drop the queued tick")
 }
 
-// checkAhead rejects a stored tick that is too far in the future. Completing it would
-// supersede every tick until then.
+// checkAhead returns an error if a tick stored on the lock item is too far in the future. If a
+// run completed that tick, every scheduled tick before it would be skipped as superseded.
 func checkAhead(attr string, tick, now time.Time, fix string) error {
 	if tick.Sub(now) <= events.MaxAhead {
 		return nil
 	}
-	return fmt.Errorf("singleton: invalid lock attribute %s: tick %s is more than %s in the future: %s",
+	return fmt.Errorf("singleton: invalid lock attribute %q: tick %s is more than %s in the future; %s",
 		attr, tick.Format(time.RFC3339Nano), events.MaxAhead, fix)
 }

@@ -80,7 +80,7 @@ func TestCatchUpReportsGap(t *testing.T) {
 	})
 }
 
-// gap returns the gap that package control reports.
+// gap returns the job's stored gap (a period that no run covered), as read by package control.
 func (w *world) gap() *control.Gap {
 	w.Helper()
 	state, err := control.New(w.process("").locks).Look(w.Context(), spec.Name)

@@ -60,7 +60,8 @@ func TestUnexpectedAttributesAreReadSafely(t *testing.T) {
 	}
 }
 
-// putEach tries each value in each attribute and map entry of the item.
+// putEach replaces one attribute or nested field of base at a time with each of the values,
+// and passes each resulting item to readByAll.
 func (w *world) putEach(state string, base lockkit.Item, values map[string]types.AttributeValue) {
 	w.Helper()
 	for name, there := range base {
@@ -179,7 +180,8 @@ func records(t *testing.T) map[string]recorded {
 	return all
 }
 
-// inRecord loads a recorded item and runs the test one hour later.
+// inRecord stores a lock item from testdata in a new table, and calls test after one hour of
+// virtual time.
 func inRecord(t *testing.T, item json.RawMessage, test func(w *world)) {
 	t.Helper()
 	inWorld(t, func(w *world) {
@@ -231,8 +233,8 @@ func TestOldFormatDeadRunIsTakenOver(t *testing.T) {
 					return run.Checkpoint(ctx, "page 3")
 				})
 				w.want(res, err, singleton.Completed)
-				// The dead run's stop request is ignored. Its queued tick runs after the cursor's
-				// interval.
+				// The new run must ignore the stop request for the crashed run. It finishes the
+				// crashed run's interval first, and then runs the queued tick.
 				if !ran[0].Tick.Equal(died) || !ran[0].Since.Equal(midnight) || ran[0].Cursor != was.cursor {
 					t.Errorf("the first run is %+v, want %+v", ran[0], was)
 				}
@@ -258,7 +260,8 @@ type leftover struct {
 	step    int64
 }
 
-// left decodes an item independently of the decoders under test.
+// left extracts the state that a crashed run left on item, without using the decoders under
+// test.
 func left(item lockkit.Item) leftover {
 	text := func(attribute, key string) string {
 		return item[attribute].(*types.AttributeValueMemberM).Value[key].(*types.AttributeValueMemberS).Value

@@ -24,7 +24,8 @@ func WithTickOrder() Option {
 	return func(r *runner) { r.ordered = r.spec.Policy == job.Wait && r.spec.FinishWithin == 0 }
 }
 
-// maxWaiters limits the size of the item.
+// maxWaiters limits the number of waiting runs listed on the lock item, to keep the item
+// small.
 const maxWaiters = 16
 
 // errOlderWaits rejects an acquire in favor of an older tick.
@@ -38,7 +39,8 @@ func (w waiter) value() types.AttributeValue {
 	return &types.AttributeValueMemberM{Value: lockkit.Item{lockkit.AttrTick: attribute.Number(w.tick), wire.KeyUntil: attribute.Number(w.until)}}
 }
 
-// waiters returns the valid entries of runs that may still be waiting for an unfinished tick.
+// waiters returns the runs that item lists as waiting for the lock. It omits entries that are
+// malformed or expired, or whose tick is already completed.
 func waiters(item lockkit.Item, now time.Time) (live []waiter) {
 	list, ok := item[lockkit.AttrWaiting].(*types.AttributeValueMemberL)
 	if !ok {
@@ -67,8 +69,8 @@ func (e *runExtension) checkOrder(item lockkit.Item) error {
 	return nil
 }
 
-// requireOrder makes the acquire fail unless the waiters are the ones that checkOrder accepted.
-// The acquire keeps only the entries of newer ticks.
+// requireOrder makes the acquire fail if the list of waiting runs has changed since checkOrder
+// examined it. A successful acquire removes all entries except those for newer ticks.
 func (e *runExtension) requireOrder(add *lockkit.Addition, w lockkit.Write) {
 	if !e.ordered {
 		return
@@ -108,7 +110,8 @@ func (c *contender) acquireInOrder(ctx context.Context, opts ...lockkit.AcquireO
 	}
 }
 
-// joinWaiters adds the run to the item's waiters. After a failure, the next poll tries again.
+// joinWaiters adds this run to the lock item's list of waiting runs. If the write fails, it is
+// retried at the next poll.
 func (c *contender) joinWaiters(ctx context.Context) {
 	if !c.ext.ordered || time.Now().Before(c.listedUntil) {
 		return

@@ -16,7 +16,8 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// inOrder runs the tick with the given number.
+// inOrder runs the job with the Wait policy and WithTickOrder. The tick argument is in seconds
+// after the first tick.
 func (w *world) inOrder(p *process, tick int, work singleton.Work) (singleton.Result, error) {
 	waits := spec
 	waits.Policy = job.Wait

@@ -96,7 +96,7 @@ func advanceCursor[C any](stored string, next C) (text string, decoded C, err er
 		return "", decoded, err
 	}
 	if text = string(raw); text == stored {
-		return "", decoded, fmt.Errorf("the page returned its own cursor %s: return the next position, or the zero value after the last page", text)
+		return "", decoded, fmt.Errorf("the page function returned the same cursor that it received (%s): return the next position, or the zero value after the last page", text)
 	}
 	decoded, err = decodeCursor[C](text)
 	if err == nil && !sameValue(reflect.ValueOf(next), reflect.ValueOf(decoded)) {
@@ -105,9 +105,10 @@ func advanceCursor[C any](stored string, next C) (text string, decoded C, err er
 	return text, decoded, err
 }
 
-// sameValue reports whether a value survived a JSON round trip. Unlike reflect.DeepEqual, it treats
-// nil and empty as equal. It also trusts custom encodings, except for a struct's exported fields:
-// a struct that embeds time.Time inherits an encoding that drops them.
+// sameValue reports whether a cursor is the same before (a) and after (b) a JSON round trip.
+// Unlike reflect.DeepEqual, it treats nil and empty as equal, and assumes that custom
+// marshalers lose nothing. It always compares a struct's exported fields, because a struct
+// that embeds time.Time inherits a MarshalJSON method that drops the other fields.
 func sameValue(a, b reflect.Value) bool {
 	if !a.IsValid() || !b.IsValid() {
 		return a.IsValid() == b.IsValid()
@@ -146,7 +147,8 @@ func hasCustomEncoding(t reflect.Type) bool {
 	return methods.Implements(reflect.TypeFor[json.Marshaler]()) || methods.Implements(reflect.TypeFor[encoding.TextMarshaler]())
 }
 
-// decodeCursor rejects unknown fields. Otherwise renaming a field would silently repeat pages.
+// decodeCursor decodes a stored JSON cursor. It rejects unknown fields, because a renamed
+// struct field would otherwise decode as zero and make the job repeat pages.
 func decodeCursor[C any](text string) (cursor C, err error) {
 	if text == "" {
 		return cursor, nil
@@ -160,7 +162,8 @@ func decodeCursor[C any](text string) (cursor C, err error) {
 	return cursor, err
 }
 
-// jsonTarget treats a pointer to the SDK's key type as a *Key.
+// jsonTarget converts a *map[string]types.AttributeValue to a *Key, which supports JSON. It
+// returns any other value unchanged.
 func jsonTarget(cursor any) any {
 	if key, ok := cursor.(*map[string]types.AttributeValue); ok {
 		return (*Key)(key)

@@ -29,7 +29,7 @@ import (
 
 // ErrTickOpen means that a partitioned tick is unfinished. Until that tick is completed or
 // skipped, runs that do not use partitions fail with this error.
-var ErrTickOpen = errors.New("a partitioned tick is open")
+var ErrTickOpen = errors.New("a partitioned tick is unfinished")
 
 // WithFinal sets a handler that runs after all partitions of a tick are done. It can combine
 // their results and [Run.Commit] exactly once, or use checkpoints like any handler. The job must
@@ -58,7 +58,7 @@ func (r *Run) Owns(key string) bool {
 func tickOpenError(open wire.Cursor, spec job.Spec) error {
 	fix := "wait until it is completed"
 	if spec.Partitions == 0 {
-		fix = "let a deployment with Partitions finish it"
+		fix = "redeploy the job with Partitions to finish it"
 	}
 	return fmt.Errorf("%w: %s, or skip it with `solotick progress --skip` (tick %s, %d partitions)", ErrTickOpen, fix, open.Tick.Format(time.RFC3339Nano), open.Open.Count)
 }
@@ -71,7 +71,8 @@ func (inv *invocation) lockName() string {
 	return inv.spec.Name
 }
 
-// joinOpenTick makes the invocation a partition or the closing run if c is an open tick.
+// joinOpenTick sets the invocation's role if c describes an unfinished partitioned tick. The
+// invocation either runs one partition, or completes the tick after all partitions are done.
 func (inv *invocation) joinOpenTick(ctx context.Context, c wire.Cursor) error {
 	if inv.tick.Partitioned {
 		if !c.Tick.Equal(inv.tick.Time) || inv.tick.Partition >= c.Open.Count {
@@ -101,14 +102,16 @@ func (inv *invocation) joinOpenTick(ctx context.Context, c wire.Cursor) error {
 	return err
 }
 
-// requireClosable makes the acquire fail on an open tick that joinOpenTick has not verified.
+// requireClosable makes the acquire fail if the item has an unfinished partitioned tick,
+// unless joinOpenTick has verified that all partitions of that tick are done.
 func (e *runExtension) requireClosable(add *lockkit.Addition) {
 	addCondition(add, "attribute_not_exists(#cursor.#parts) OR #cursor.#open = :open")
 	add.Names["#cursor"], add.Names["#parts"], add.Names["#open"] = lockkit.AttrCursor, wire.KeyPartitions, wire.KeyTick
 	add.Values[":open"] = attribute.Number(e.role.open.Tick.UnixMilli())
 }
 
-// checkClosable evaluates the condition of requireClosable against item.
+// checkClosable returns an error if item fails the condition that requireClosable added to the
+// acquire.
 func (e *runExtension) checkClosable(item lockkit.Item) error {
 	c, err := wire.ReadCursor(item)
 	if c.IsOpen() && !c.Tick.Equal(e.role.open.Tick) {
@@ -131,7 +134,8 @@ func (inv *invocation) recheckControls(ctx context.Context) Outcome {
 	return inv.declined(cmp.Or(checkStopped(item), checkPaused(item, time.Now())))
 }
 
-// planRole adapts the interval of an ordinary run to the run's role. Callers hold mu.
+// planRole adjusts c for partitions. It decides whether the run splits the tick into
+// partitions, processes one partition, or calls the final handler. Callers hold mu.
 func (e *runExtension) planRole(c interval, hasFinal bool) (interval, error) {
 	stored, _ := wire.ReadCursor(e.found) // planInterval reports an invalid cursor
 	switch {
@@ -147,7 +151,7 @@ func (e *runExtension) planRole(c interval, hasFinal bool) (interval, error) {
 	case c.cursor.IsOpen():
 		c.final, c.open = true, c.cursor.Open
 		if c.open.Skip {
-			c.gap, c.first = nil, false // keep the operator's gap
+			c.gap, c.first = nil, false // do not overwrite the gap that the operator's skip recorded
 		}
 	case c.cursor.Data == "":
 		c.opens, c.open = true, wire.Open{Count: e.spec.Partitions}
@@ -159,7 +163,9 @@ func (e *runExtension) planRole(c interval, hasFinal bool) (interval, error) {
 	return c, nil
 }
 
-// partitionInterval returns the interval of the open tick, with the partition's own cursor.
+// partitionInterval returns the interval that a partition processes. The bounds come from the
+// job's cursor (open), and the position to resume from comes from the partition's cursor
+// (own).
 func partitionInterval(open, own wire.Cursor) interval {
 	c := interval{tick: open.Tick, since: open.Since, ownsCursor: true, open: open.Open}
 	c.cursor.Data = open.Open.Inherited
@@ -169,15 +175,16 @@ func partitionInterval(open, own wire.Cursor) interval {
 	return c
 }
 
-// openTick makes the release of an opening run store the open tick.
+// openTick makes the release store the tick's interval and partition count on the job's item,
+// so that the partitions can start.
 func (e *runExtension) openTick(add *lockkit.Addition, token int64) {
 	c := e.interval.cursorAt("")
 	c.Open.Floor = token
 	set(add, lockkit.AttrCursor, c.Value())
 }
 
-// handlerFor returns the handler to call for an interval. It returns nil if the run only opens a
-// tick, or if an operator is skipping the tick.
+// handlerFor returns the main or final handler for an interval. It returns nil if the run only
+// splits a tick into partitions, or if an operator is skipping the tick.
 func (inv *invocation) handlerFor(c interval) Work {
 	switch {
 	case c.opens, c.open.Skip:
@@ -189,7 +196,8 @@ func (inv *invocation) handlerFor(c interval) Work {
 	}
 }
 
-// runFinalInline calls the final handler after a successful rerun or run without a tick.
+// runFinalInline calls the final handler right after the main handler succeeds. It applies to
+// runs that are not split into partitions: forced reruns and runs without a tick.
 func (inv *invocation) runFinalInline(ctx, working context.Context, r workResult) workResult {
 	if !inv.ext.interval.beforeFinal || r.outcome != Completed {
 		return r

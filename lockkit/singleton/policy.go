@@ -39,8 +39,9 @@ func (inv *invocation) newPolicy() policy {
 	}
 	watch := skipWhenAlive{tick: inv.tick}
 	if inv.ext.role.chained && inv.spec.Policy != job.SkipAtOnce {
-		// The chain will run the recorded tick, so there is no need to wait. A waiting run could
-		// get the lock between two continuations, with too little time left to make progress.
+		// With FinishWithin, the observer invokes the job again for this tick, so there is no need
+		// to wait. A waiting run could also get the lock with too little time left to make
+		// progress.
 		return &watch
 	}
 	switch inv.spec.Policy {
@@ -90,7 +91,7 @@ func (p *skipWhenAlive) outcome() (Outcome, error) {
 // as the holder. A Scheduler retry has an attempt number above 1.
 type skipAtOnce struct {
 	skipWhenAlive
-	onSchedule bool // skipped because of a recent timestamp
+	onSchedule bool // the tick was skipped because the holder's last heartbeat is recent
 }
 
 func (p *skipAtOnce) onHeld(ctx context.Context, s lockkit.Sighting) bool {
@@ -124,9 +125,9 @@ func (p *waitForLock) patient() bool { return true }
 type queue struct {
 	skipWhenAlive
 	inv      *invocation
-	notified string    // owner ID of the last holder that was offered the tick
+	notified string    // owner ID of the last holder for which enqueue succeeded
 	queued   bool      // this tick or a newer one is queued
-	done     time.Time // the last completed tick, if it covers this tick
+	done     time.Time // the last completed tick, if it is this tick or a newer one
 }
 
 func (p *queue) onHeld(ctx context.Context, s lockkit.Sighting) bool {
@@ -135,7 +136,7 @@ func (p *queue) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 		return alive // forced runs and runs without a tick cannot be queued
 	}
 	if done, err := doneTick(s.Item); err == nil && !done.Before(p.tick.Time) {
-		p.done = done // this run was contending only to run the queued tick
+		p.done = done // the delivered tick is completed, so there is nothing to queue
 		return alive
 	}
 	if _, ours := holderRun(s); !ours || !wire.IsQueueing(s.Item[lockkit.AttrRun]) {
@@ -216,13 +217,15 @@ func (p *supersede) onHeld(ctx context.Context, s lockkit.Sighting) bool {
 	case p.sameTick, p.newer:
 		return alive
 	default:
-		// After stopping a run, keep waiting so that its interval is still processed.
+		// If this run has already stopped an earlier holder, keep waiting, because this run must
+		// take over that holder's unfinished work.
 		return alive && !p.stopRequested
 	}
 }
 
-// mayStop reports whether the observed holder may be asked to stop. The predecessor's record
-// does not change while the holder runs its tick.
+// mayStop reports whether the holder may be asked to stop: it must be running an older tick,
+// and the run before it must not have been stopped. The second check cannot become stale,
+// because the prev record does not change while the holder runs its tick.
 func (p *supersede) mayStop(s lockkit.Sighting) bool {
 	run, ours := holderRun(s)
 	before, _ := wire.ReadRecord(s.Item[lockkit.AttrPrev])
@@ -248,7 +251,8 @@ func (p *supersede) requestStop(ctx context.Context, s lockkit.Sighting) {
 	case rejected == nil || stop.Token == s.Token: // written by this run or another
 		p.notified, p.stopRequested = s.Owner, true
 	}
-	// An unconfirmed request is reconsidered at the next poll.
+	// If the stop request was not confirmed, onHeld decides at the next poll whether to resend
+	// it.
 }
 
 // patient returns true, because the holder needs time to stop.

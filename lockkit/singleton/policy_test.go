@@ -20,7 +20,8 @@ func with(p job.Policy) job.Spec {
 	return j
 }
 
-// manual returns manual deliveries: without a tick, with a tick, and forced.
+// manual returns three manual tick events: one without a time, one with a time, and one
+// forced.
 func manual(w *world) []events.Tick {
 	return []events.Tick{{}, {Time: w.due}, {Time: w.due, Force: true}}
 }
@@ -87,7 +88,7 @@ func TestSkipAtOnceTakesOverAfterStaleTimestamp(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.crash("pod-1", spec, w.scheduled(0))
 		time.Sleep(spec.Lease/2 - time.Millisecond)
-		// A recent timestamp causes a skip even though the holder is dead.
+		// The holder is dead, but its last heartbeat is recent, so SkipAtOnce skips the tick.
 		res, err := w.invoke(w.process("pod-2"), with(job.SkipAtOnce), w.scheduled(time.Second), mustNotRun(t))
 		w.want(res, err, singleton.Skipped)
 		time.Sleep(2 * time.Millisecond)

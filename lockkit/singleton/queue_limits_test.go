@@ -131,7 +131,7 @@ func TestStoredFutureTickIsNotRun(t *testing.T) {
 				q.put(attrs(q))
 				res, err := q.invoke(q.process("a"), q.job, q.scheduled(0), mustNotRun(t))
 				q.want(res, err, singleton.Failed)
-				if !strings.Contains(err.Error(), "attribute "+name) || !strings.Contains(err.Error(), "remove") || q.held() {
+				if !strings.Contains(err.Error(), `attribute "`+name+`"`) || !strings.Contains(err.Error(), "remove") || q.held() {
 					t.Errorf("%v, item %v", err, q.item())
 				}
 			})

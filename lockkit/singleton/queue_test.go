@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// interval is the interval that a handler received.
+// interval holds the Since and Tick that a handler received, as offsets from the first tick.
 type interval struct{ since, tick time.Duration }
 
 // queued is a fixture for the Queue policy. It records the interval of each handler call.
@@ -147,7 +147,7 @@ func TestNewestOfTheQueuedTicksIsRun(t *testing.T) {
 		}
 		<-holder
 		q.covered(interval{-time.Minute, 0}, interval{0, 5 * time.Second})
-		// The covered ticks do not run again.
+		// Neither the newest queued tick nor an older one runs if it is delivered again.
 		for after, want := range map[time.Duration]singleton.Outcome{5 * time.Second: singleton.Duplicate, 3 * time.Second: singleton.Superseded} {
 			q.deliver(after, want)
 		}
@@ -253,7 +253,7 @@ func TestInvalidPendingTickIsAnErrorUnderQueueOnly(t *testing.T) {
 		q.put(lockkit.Item{"pending": s("soon")})
 		res, err := q.invoke(q.process("a"), q.job, q.scheduled(0), mustNotRun(t))
 		q.want(res, err, singleton.Failed)
-		if !strings.Contains(err.Error(), "attribute pending") {
+		if !strings.Contains(err.Error(), `attribute "pending"`) {
 			t.Error(err)
 		}
 		res, err = q.invoke(q.process("a"), spec, q.scheduled(0), sleepsFor(0))

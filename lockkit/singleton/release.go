@@ -37,8 +37,9 @@ func (inv *invocation) planEnding(w workResult) ending {
 	if w.err != nil {
 		end.err = shortCause(w.err)
 	}
-	// A successful run checks for a queued tick if time allows. Close its transactions first, so
-	// that a late call cannot be attributed to the next tick.
+	// After a successful run, keep the lock for any waiting tick if there is time to run it.
+	// Reject further transactions first, so that a late Commit or Checkpoint cannot apply to the
+	// next tick.
 	end.takesNext = inv.mayRunNext() && w.outcome == Completed && !w.panicked && inv.budget.fitsWork(time.Now()) && w.run.transactions.close()
 	return end
 }
@@ -111,6 +112,6 @@ func (inv *invocation) releaseOrTakeNext(ctx context.Context, lease *lockkit.Lea
 			invalidPending = pending.invalid
 			inv.ext.leavePending()
 		}
-		deadline, delay = inv.budget.releaseEnd(time.Now()), initialBackoff // the release has changed, so restart its retries
+		deadline, delay = inv.budget.releaseEnd(time.Now()), initialBackoff // the next attempt has a different condition, so reset the backoff
 	}
 }

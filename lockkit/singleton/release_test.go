@@ -95,8 +95,8 @@ func TestLostReleaseResponseAfterSuccessorFinished(t *testing.T) {
 	}
 }
 
-// If the first release attempt finds the lock taken over, another run must have completed the
-// tick.
+// Another run takes over and completes the tick before this run first tries to release the
+// lock. This run cannot have completed the tick, so it must report Lost.
 func TestLateReleaseIsLostDespiteCompletedTick(t *testing.T) {
 	inWorld(t, func(w *world) {
 		res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(context.Context, *singleton.Run) error {
@@ -186,7 +186,7 @@ func TestLeaseFoundGoneByTheReleaseIsLost(t *testing.T) {
 			inWorld(t, func(w *world) {
 				res, err := w.invoke(w.process("a"), spec, w.scheduled(0), func(context.Context, *singleton.Run) error {
 					disrupt(w)
-					return nil // before any renewal could notice
+					return nil // return before a heartbeat can detect the lost lease
 				})
 				w.want(res, err, singleton.Lost)
 				if !w.doneTick().IsZero() || !errors.Is(err, lockkit.ErrLeaseLost) {

@@ -30,7 +30,7 @@ const (
 	Completed  Outcome = "completed"   // Commit succeeded, or the handler returned nil in time without calling it
 	Continued  Outcome = "continued"   // the run made progress, and another invocation continues the tick
 	Skipped    Outcome = "skipped"     // a live holder has the lock
-	Queued     Outcome = "queued"      // the tick was queued for a live holder or an unfinished tick
+	Queued     Outcome = "queued"      // the tick will run after the current run or unfinished tick
 	Duplicate  Outcome = "duplicate"   // this tick is completed, or a live holder is running it
 	Superseded Outcome = "superseded"  // a newer tick is completed
 	Paused     Outcome = "paused"      // an operator has paused the job
@@ -92,8 +92,8 @@ type Result struct {
 	Attempt  int         `json:"attempt,omitempty"`     // EventBridge Scheduler's attempt number, if any
 	Forced   bool        `json:"forced,omitempty"`      // the tick was forced
 	Queued   bool        `json:"queued,omitempty"`      // the tick came from the queue
-	// Discards is the tick of an unfinished forced rerun. This run's first checkpoint or
-	// its completion discards that rerun's cursor.
+	// Discards is set if an unfinished forced rerun left a cursor, and holds that rerun's tick.
+	// This run discards the cursor when it first checkpoints or completes.
 	Discards time.Time `json:"discards_rerun,omitzero"`
 	Outcome  Outcome   `json:"outcome,omitempty"`
 	Marked   bool      `json:"marked"` // the tick's completion is confirmed on the lock item; if false, the tick may run again
@@ -123,21 +123,21 @@ type Result struct {
 
 	Partition     *int `json:"partition,omitempty"`      // set if the run is for one partition
 	Partitions    int  `json:"partitions,omitempty"`     // the tick's partition count
-	Final         bool `json:"final,omitempty"`          // the run closes a partitioned tick
+	Final         bool `json:"final,omitempty"`          // the run is the final step, after all partitions are done
 	PartitionDone bool `json:"partition_done,omitempty"` // the run completed its partition
 }
 
 // Takeover describes a previous holder that stopped renewing without releasing the lock. Tick
 // and the fields after it are unset if UnknownClient is true.
 type Takeover struct {
-	Holder        string    `json:"holder,omitempty"`         // its label
-	Token         int64     `json:"token"`                    // its fencing token
-	UnknownClient bool      `json:"unknown_client,omitempty"` // it was another kind of lock client and left no run record
-	Tick          time.Time `json:"tick,omitzero"`            // the tick it ran
-	Cursor        string    `json:"cursor,omitempty"`         // its cursor, truncated to 120 bytes
-	Started       time.Time `json:"started,omitzero"`         // when its run started, by its clock
-	RequestID     string    `json:"request_id,omitempty"`     // its Lambda request
-	LogStream     string    `json:"log_stream,omitempty"`     // its log stream; absent if the name was too long to store
+	Holder        string    `json:"holder,omitempty"`         // the previous holder's label
+	Token         int64     `json:"token"`                    // the previous holder's fencing token
+	UnknownClient bool      `json:"unknown_client,omitempty"` // the holder was not a singleton run, so it left no run record
+	Tick          time.Time `json:"tick,omitzero"`            // the tick that the previous holder was running
+	Cursor        string    `json:"cursor,omitempty"`         // the cursor that the holder left, truncated to 120 bytes
+	Started       time.Time `json:"started,omitzero"`         // when the holder's run started, by the holder's clock
+	RequestID     string    `json:"request_id,omitempty"`     // the previous holder's Lambda request ID
+	LogStream     string    `json:"log_stream,omitempty"`     // the holder's log stream; absent if the name was too long to store
 }
 
 func (r *Result) setInterval(c interval) {
@@ -169,14 +169,14 @@ func (inv *invocation) finish(ctx context.Context, outcome Outcome, err error, s
 		res.setPartitionOutcome()
 	}
 	if outcome == Continued {
-		res.Gap = nil // the run that completes the tick reports it
+		res.Gap = nil // the gap is reported by the run that completes the tick
 	}
 	res.Requests = int(inv.requests.Load() - inv.requestsBefore)
 	if err != nil {
 		res.Error = errorText(err)
 	}
 	if !res.Discards.IsZero() {
-		res.warn(fmt.Sprintf("the forced rerun of tick %s is unfinished, and this run discards its cursor when it checkpoints or completes: forcing that tick again repeats its pages", res.Discards.Format(time.RFC3339Nano)))
+		res.warn(fmt.Sprintf("this run will discard the cursor of an unfinished forced rerun of tick %s when it checkpoints or completes; if you force that tick again, it restarts from its first page", res.Discards.Format(time.RFC3339Nano)))
 	}
 	res.Warning = wire.Truncate(res.Warning, maxError)
 	res.log(ctx, inv.logger, stack)
@@ -341,8 +341,8 @@ func shortCause(err error) string {
 	return text
 }
 
-// onlyNames reports whether an error prefix can be dropped. This applies to SDK prefixes, and
-// to this module's prefixes that end with a quoted name.
+// onlyNames reports whether the prefix of an error message only says where the error occurred.
+// Examples are the SDK's "operation error ..." and `singleton: job "report": `.
 func onlyNames(before string) bool {
 	ours := strings.HasPrefix(before, "singleton: ") || strings.HasPrefix(before, "lockkit: ")
 	return ours && strings.HasSuffix(before, `": `) ||

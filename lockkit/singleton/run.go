@@ -47,7 +47,8 @@ type Run struct {
 	// Partition is this run's share of the tick, from 0 to Partitions-1. Pass both to a Scan as
 	// Segment and TotalSegments, or use [Run.Owns]. A run without partitions is partition 0 of 1.
 	Partition, Partitions int
-	// Final is true in the handler of [WithFinal]. Partitions is then the tick's count.
+	// Final is true in the handler passed to [WithFinal]. In that handler, Partitions is the
+	// number of partitions that the tick was split into.
 	Final bool
 
 	lease        *lockkit.Lease

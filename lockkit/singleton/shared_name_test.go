@@ -13,7 +13,7 @@ import (
 
 func TestDuplicateWarnsIfAnotherFunctionCompletedTheTick(t *testing.T) {
 	inWorld(t, func(w *world) {
-		staging := strings.Repeat("s", 64) // Lambda's longest name
+		staging := strings.Repeat("s", 64) // the longest function name that Lambda allows
 		as := func(ctx context.Context, function string) context.Context {
 			return lambdacontext.NewContext(ctx, &lambdacontext.LambdaContext{
 				AwsRequestID: strings.Repeat("1", 36), InvokedFunctionArn: "arn:aws:lambda:us-east-1:123456789012:function:" + function,
@@ -31,7 +31,8 @@ func TestDuplicateWarnsIfAnotherFunctionCompletedTheTick(t *testing.T) {
 		w.want(res, err, singleton.Completed)
 		duplicates(w.Context(), 0)
 
-		// The other stage usually arrives while the tick is still running.
+		// Also test the usual case, in which the other function is invoked while the tick is
+		// running.
 		res, err = singleton.Do(as(w.Context(), staging), w.process("a").locks, spec, w.scheduled(time.Minute), func(ctx context.Context, _ *singleton.Run) error {
 			duplicates(ctx, time.Minute)
 			return nil

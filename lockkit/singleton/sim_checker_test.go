@@ -37,12 +37,12 @@ const (
 // lockWrite is an applied write to the lock item.
 type lockWrite struct {
 	at            time.Time
-	process       int // 0: an operator
+	process       int // ID of the writing process, or 0 for an operator
 	transaction   bool
 	before, after lockState
 }
 
-// simRun is the observed state of the run with one token.
+// simRun holds what the checker has observed about one run, identified by its fencing token.
 type simRun struct {
 	process  int
 	owner    string
@@ -53,9 +53,9 @@ type simRun struct {
 	released bool               // an operator released its lock
 	begun    bool               // its handler was called
 	tick     time.Time          // the tick currently in its record
-	named    map[time.Time]bool // all ticks that its record has contained
+	named    map[time.Time]bool // every tick that has appeared in the run's record on the lock item
 	how      string             // the outcome that its release wrote
-	backlog  bool               // its release recorded an older tick, which it completed
+	backlog  bool               // the run released after completing an older tick instead of its own
 }
 
 // checker records the lock's history and checks each write against the invariants.
@@ -81,7 +81,7 @@ type violation struct {
 
 type span struct{ from, to time.Time }
 
-// stopRequest is a stop request sent by a run.
+// stopRequest records which process asked an older run to stop, and when.
 type stopRequest struct {
 	process int
 	at      time.Time
@@ -104,7 +104,8 @@ func (l *checker) broken(of invariant, format string, args ...any) {
 	l.found = append(l.found, violation{of, fmt.Sprintf(format, args...)})
 }
 
-// checkWrite checks a write and records it.
+// checkWrite checks a write to the lock item against the invariants, and adds it to the
+// history.
 func (l *checker) checkWrite(w lockWrite) {
 	b, a := w.before, w.after
 	defer l.note(w)
@@ -160,7 +161,8 @@ func (l *checker) checkWrite(w lockWrite) {
 	}
 }
 
-// checkStop checks a stop request sent by a run.
+// checkStop checks that a run's stop request targets the current holder, that the holder is
+// running an older tick, and that the previous run was not also stopped.
 func (l *checker) checkStop(w lockWrite) {
 	a := w.after
 	l.stopRequests[a.stopTick] = stopRequest{w.process, w.at}
@@ -174,7 +176,8 @@ func (l *checker) checkStop(w lockWrite) {
 	}
 }
 
-// checkAcquire checks a write that took the lock.
+// checkAcquire checks that an acquire waited for any previous lease to expire, respected any
+// pause, and removed any stop request.
 func (l *checker) checkAcquire(w lockWrite) {
 	b, a := w.before, w.after
 	t := &simRun{process: w.process, owner: a.owner, acquired: w.at, raised: map[time.Time]bool{}, named: map[time.Time]bool{}}
@@ -193,7 +196,8 @@ func (l *checker) checkAcquire(w lockWrite) {
 	}
 }
 
-// checkHandover checks a write that begins another tick under the same lease.
+// checkHandover checks that the holder did not start another tick despite a pause or stop
+// request.
 func (l *checker) checkHandover(w lockWrite) {
 	if w.before.pausedAt(w.at) {
 		l.broken(pausedNotRun, "process %d begins tick %s of the paused job", w.process, hour(w.after.runTick))
@@ -216,7 +220,8 @@ func (l *checker) checkRelease(w lockWrite, t *simRun) {
 	}
 }
 
-// note records state for later checks.
+// note adds a write's renewal, stop request, pause and ticks to the history that later checks
+// use.
 func (l *checker) note(w lockWrite) {
 	// Keep the first time that a version was written. A delayed copy of an acquire reuses its
 	// version, so it does not restart a contender's wait.
@@ -249,8 +254,8 @@ func (l *checker) note(w lockWrite) {
 	l.state = w.after
 }
 
-// checkCovered checks that every unit up to a completed tick was counted. CatchUp may exclude
-// the units up to lastExcluded.
+// checkCovered checks that the job processed every unit of time up to a completed tick. Units
+// 1 to lastExcluded may be missing, because they are older than CatchUp.
 func (l *checker) checkCovered(tick time.Time, lastExcluded, last int, counts func(n int) (normal, forced int64)) {
 	for n := 1; n <= last; n++ {
 		normal, forced := counts(n)
@@ -261,7 +266,7 @@ func (l *checker) checkCovered(tick time.Time, lastExcluded, last int, counts fu
 	}
 }
 
-// checkCounted checks that no unit was counted twice.
+// checkCounted checks that runs without Force processed the nth unit of time at most once.
 func (l *checker) checkCounted(n int, normal int64) {
 	if normal > 1 {
 		l.broken(effectOnce, "unit %d was counted %d times", n, normal)

@@ -26,7 +26,8 @@ func (s report) ranTick() time.Time {
 	return s.res.Tick
 }
 
-// checkReport checks the result that a live process returned.
+// checkReport checks that the outcome that a run returned agrees with the lock's recorded
+// history.
 func (l *checker) checkReport(s report) {
 	reportViolation := func(why string) {
 		l.broken(reportTrue, "process %d reported tick %s, token %d: %s; %s", s.process, hour(s.res.Tick), s.res.Token, s.res.Outcome, why)
@@ -84,7 +85,8 @@ func (l *checker) checkReport(s report) {
 	}
 }
 
-// checkCompleted verifies a Completed outcome.
+// checkCompleted checks that a run that reported Completed really marked its tick as
+// completed, or else returned a warning.
 func (l *checker) checkCompleted(s report, reportViolation func(string)) {
 	if s.ranTick().Before(s.res.Tick) {
 		reportViolation("it completed only an older tick")
@@ -175,9 +177,9 @@ func (l *checker) pausedIn(from, to time.Time) bool {
 	return false
 }
 
-// undecided reports whether the run may be unaware that it completed its tick. If a handler
-// ignores a Commit with an unknown result, the run may report only a lost lease. A run also
-// misses a delayed copy of a rejected Commit if its release gets no response.
+// undecided reports whether the run could have completed its tick without knowing it. This
+// happens if a Commit got no response before the run lost its lease or timed out. It also
+// happens if a failed Commit was applied late and the release got no response either.
 func (e tokenReport) undecided() bool {
 	lost, late := e.outcome == singleton.Lost, e.outcome == singleton.OutOfTime
 	return lost && e.disturbed || e.unknown && (lost || late) || e.warned && e.disturbed
@@ -201,15 +203,17 @@ func (l *checker) checkRecords(reports map[int64]tokenReport) {
 		if !ok {
 			continue // the run crashed
 		}
-		// A release's response shows whether the run completed its tick. The exception is a
-		// retried release that sees a successor, which could also have completed the tick.
+		// A run normally learns from the release's response whether it completed its tick. It
+		// cannot be sure if it retried the release after another run acquired the lock, because
+		// either run could have completed the tick.
 		knows := t.how != "" && !reports.warned && (!reports.disturbed || !l.hasSuccessor(token, reports.at))
 		if t.raised[t.tick] && reports.outcome != singleton.Completed && (knows || !reports.undecided()) {
 			l.broken(recordReported, "token %d completed tick %s but reported %s", token, hour(t.tick), reports.outcome)
 		}
-		// The record and the report can differ in two cases. The release can discover an applied
-		// Commit after writing the record. A run can also report Lost if its release's response is
-		// lost and a successor overwrites the record.
+		// The outcome stored on the lock item can differ from the outcome that the run returned. A
+		// run may discover that its Commit was applied only after storing a failure. A run also
+		// returns Lost if its release's response is lost and a later run overwrites the stored
+		// record.
 		lost := reports.outcome == singleton.Lost && reports.disturbed
 		if t.how != "" && t.how != string(reports.outcome) && !reports.committed && !lost && !t.backlog {
 			l.broken(recordTrue, "token %d reported %s but recorded %s", token, reports.outcome, t.how)

@@ -22,23 +22,26 @@ const (
 	tokenAccepted invariant = "a resource accepts the token of the rightful holder"
 )
 
-// rowsCustomers lists the keys of a fenced resource. A row's key starts with its customer.
+// rowsCustomers lists the customer IDs, one character each. Every row's key starts with a
+// customer ID, and fencing tokens are checked per customer.
 const rowsCustomers = "0123456789abcdef"
 
-// rowsChain is the observer and deployment of a rowsWorld.
+// rowsChain holds the simulation's state for FinishWithin and Partitions, including the
+// observer.
 type rowsChain struct {
 	reconciler *reconcile.Reconciler
 	background sync.WaitGroup
 
 	// Guarded by the world's mu.
-	partitions int // as deployed
+	partitions int // the currently deployed value of Spec.Partitions
 	downUntil  time.Time
 	over       bool
 	opened     map[time.Time]bool // ticks that ran as partitions
 	marks      map[rune]int64     // the highest token of each customer
 }
 
-// drawChain turns a plan into a long job, and returns the additional actions.
+// drawChain gives the plan's job a random FinishWithin, and sometimes Partitions. It returns
+// the extra actions that apply to such a job, such as stopping a tick or redeploying.
 func (p *rowsPlan) drawChain(rng *rand.Rand) []func(*rowsWorld, rowsStep) {
 	p.spec.FinishWithin = pick(rng, 24*time.Hour, 24*time.Hour, 3*rowsPeriod)
 	if p.spec.Policy == job.Supersede {
@@ -177,8 +180,9 @@ func (w *rowsWorld) forgeContinuation(s rowsStep) {
 	w.deliver(tick, drawRowsFault(s.rng))
 }
 
-// presentToken sends the run's token to the fenced resource, once for each customer that the
-// run owns. It does nothing if the run has lost its lock.
+// presentToken simulates a fenced write for each customer in the run's partition. It reports a
+// violation if a customer has already seen a higher fencing token. It does nothing if the run
+// has lost its lock.
 func (w *rowsWorld) presentToken(ctx context.Context, run *singleton.Run) {
 	lease, _ := lockkit.LeaseFromContext(ctx)
 	if textIn(w.Lock(lease.Name())[lockkit.AttrOwner]) != lease.Owner() {

@@ -8,8 +8,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/internal/wire"
 )
 
-// rowsEdits are the deviations from exactly-once handling that an operator asked for. Each is
-// recorded before its request, because an edit whose response is lost may have been applied.
+// rowsEdits records the ticks and rows that an operator deliberately skipped or repeated, so
+// that they do not count as violations. Each edit is recorded before it is sent, because it
+// may be applied even if its response is lost.
 type rowsEdits struct {
 	skippedTicks []time.Time
 	skippedRows  []dataRow
@@ -28,7 +29,8 @@ func (w *rowsWorld) awaitUnfinished() (_ control.State, ok bool) {
 	return control.State{}, false
 }
 
-// awaitCursor returns the state of the job or of one partition, and the run that would resume it.
+// awaitCursor waits for an unfinished tick, and returns the state of the job or of a random
+// partition. It also returns a Run with the interval and position of the stored cursor.
 func (w *rowsWorld) awaitCursor(s rowsStep) (_ control.State, _ *singleton.Run, ok bool) {
 	state, ok := w.awaitUnfinished()
 	run := &singleton.Run{Partitions: len(state.Partitions)}
@@ -71,7 +73,8 @@ func (w *rowsWorld) skipRow(s rowsStep) {
 	w.tracef("skip row %s: %v", page[0].key, w.operator.SetCursor(w.T.Context(), state, run.Tick, w.position(page[0])))
 }
 
-// clearCursor allows the rows before the cursor to be handled once more.
+// clearCursor clears the cursor as an operator would, and records that each row up to the
+// cursor may now be handled one more time.
 func (w *rowsWorld) clearCursor(s rowsStep) {
 	state, run, ok := w.awaitCursor(s)
 	if !ok {

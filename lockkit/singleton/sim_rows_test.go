@@ -46,7 +46,7 @@ const (
 )
 
 const (
-	rowsPeriod = time.Minute // between ticks
+	rowsPeriod = time.Minute // time between ticks
 	rowsTicks  = 8           // number of ticks during which faults occur
 )
 
@@ -65,7 +65,8 @@ func (r dataRow) in(s span) bool { return r.due.After(s.from) && !r.due.After(s.
 
 func (r dataRow) customer() string { return r.key[:1] }
 
-// rowsPlan is everything that a seed determines.
+// rowsPlan holds the job settings, rows and actions of one simulation, all generated from a
+// seed.
 type rowsPlan struct {
 	seed     uint64
 	spec     job.Spec
@@ -109,7 +110,8 @@ func drawRowsPlan(seed uint64) rowsPlan {
 		p.rows = append(p.rows, dataRow{fmt.Sprintf("%016x", rng.Uint64()), due})
 	}
 	add := func(tick int, after time.Duration, do func(*rowsWorld, rowsStep)) {
-		// The offset orders steps that would otherwise race, so that a seed can be replayed.
+		// Give each step a slightly different time, so that the same seed always produces the same
+		// order.
 		at := rowsTick(tick).Add(after + time.Duration(len(p.steps))*time.Millisecond)
 		p.steps = append(p.steps, rowsStep{at, tick, rand.New(rand.NewPCG(rng.Uint64(), 0)), do})
 	}
@@ -142,7 +144,8 @@ func (w *rowsWorld) deliverLate(s rowsStep) {
 	w.deliver(singletontest.At(rowsTick(s.tick-1-s.rng.IntN(3))), drawRowsFault(s.rng))
 }
 
-// deliverEarly bypasses Process.Start, which waits until the tick is due.
+// deliverEarly delivers a tick before it is due. It cannot use Process.Start, which would
+// wait.
 func (w *rowsWorld) deliverEarly(rowsStep) {
 	p := w.Process()
 	ctx, cancel := context.WithTimeout(w.T.Context(), w.plan.spec.Timeout)

@@ -72,7 +72,8 @@ func (w *rowsWorld) checkRows() {
 	}
 }
 
-// collectGap records the item's gap before a later one replaces it.
+// collectGap saves the gap on the lock item, which stores only the latest gap. It reports a
+// violation unless CatchUp or an operator's skip explains the gap.
 func (w *rowsWorld) collectGap() {
 	stored := wire.ReadGap(w.Lock(w.plan.spec.Name))
 	gap, catchUp := span{stored.From, stored.To}, w.plan.spec.CatchUp
@@ -95,7 +96,7 @@ type rowsFault struct {
 	pageTime time.Duration
 	kind     string
 	forced   bool // set by deliver
-	point    int  // even: before a page is written; odd: after
+	point    int  // when the fault occurs: 2n is before page n is written, and 2n+1 is after
 }
 
 func drawRowsFault(rng *rand.Rand) rowsFault {
@@ -181,7 +182,8 @@ func (w *rowsWorld) program(fault rowsFault) singletontest.Program {
 	}
 }
 
-// begin records the start of a handler call and returns the counter that the call increments.
+// begin records the start of a handler call. It returns the attribute that the handler
+// increments for each row: "rerun" in a forced rerun, and "handled" otherwise.
 func (w *rowsWorld) begin(run *singleton.Run, forced bool) (counter string) {
 	w.tracef("handler: (%s, %s], partition %d of %d, cursor %q", hour(run.Since), hour(run.Tick), run.Partition, run.Partitions, run.Cursor)
 	w.collectGap()
@@ -196,7 +198,7 @@ func (w *rowsWorld) begin(run *singleton.Run, forced bool) (counter string) {
 	return "handled"
 }
 
-// position is a row's place in the job's paging order.
+// position returns the value by which the job sorts a row for paging: its key or its due time.
 func (w *rowsWorld) position(r dataRow) string {
 	if w.plan.keyOrder {
 		return r.key

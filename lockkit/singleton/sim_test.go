@@ -61,10 +61,10 @@ type jobPlan struct {
 type simStyle int
 
 const (
-	paging simStyle = iota // page by page with Checkpoint, the last one with Commit
-	whole                  // everything with Commit
-	stored                 // page by page with Checkpoint, and the release marks the tick
-	marked                 // no writes; the release marks the tick
+	paging simStyle = iota // Checkpoint for each page, and Commit for the last page
+	whole                  // a single Commit for all writes
+	stored                 // Checkpoint for each page; returning nil completes the tick
+	marked                 // no writes; returning nil completes the tick
 )
 
 // simDelivery describes one invocation and its faults.
@@ -75,11 +75,11 @@ type simDelivery struct {
 	Process   int
 	Attempt   int
 	Force     bool
-	Page      int           // units per page
+	Page      int           // number of counters that each page increments
 	PageDelay time.Duration // delay before each page
-	Stamps    bool          // each page begins with a Write
+	Stamps    bool          // write the fencing token with Run.Write before each page
 	After     time.Duration // delay after the Commit
-	Lingers   time.Duration // delay after cancellation
+	Lingers   time.Duration // how long the handler keeps running after cancellation
 	FailAt    int           // the page at which the handler fails; -1 for never
 	YieldAt   int
 	// RejectedAt is the page whose transaction fails its condition.
@@ -104,8 +104,8 @@ type simFault struct {
 const (
 	simTicks = 6
 	lastTick = 15               // due after all faults have ended
-	tickStep = 40 * time.Second // between two ticks
-	unit     = 20 * time.Second // the time that one counter represents
+	tickStep = 40 * time.Second // time between two ticks
+	unit     = 20 * time.Second // the job increments one counter for each period of this length
 )
 
 // Settings of the simulated job.
@@ -136,7 +136,7 @@ func (p jobPlan) String() string {
 	return b.String()
 }
 
-// upTo draws a multiple of grain, biased toward small values.
+// upTo returns a random multiple of grain between 0 and most. Small values are more likely.
 func upTo(t *rapid.T, name string, most, grain time.Duration) time.Duration {
 	return time.Duration(rapid.IntRange(0, int(most/grain)).Draw(t, name)) * grain
 }

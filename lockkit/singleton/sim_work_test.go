@@ -22,7 +22,8 @@ func unitKey(n int) map[string]types.AttributeValue {
 	return map[string]types.AttributeValue{"pk": s("UNIT#" + strconv.Itoa(n))}
 }
 
-// unitsUpTo returns the number of units up to a tick.
+// unitsUpTo returns the number of whole time units between the start of the simulation and
+// tick.
 func (w *simWorld) unitsUpTo(tick time.Time) int {
 	if tick.Before(w.base) {
 		return 0
@@ -33,7 +34,7 @@ func (w *simWorld) unitsUpTo(tick time.Time) int {
 // tickAt is the time of the nth tick.
 func (w *simWorld) tickAt(n int) time.Time { return w.base.Add(time.Duration(n+1) * tickStep) }
 
-// count returns an action that increments a unit's counter.
+// count returns a transaction item that increments the counter for the nth unit of time.
 func count(n int, forced bool) types.TransactWriteItem {
 	attribute := "n"
 	if forced {
@@ -60,7 +61,8 @@ func stamp(token int64) types.TransactWriteItem {
 	}}
 }
 
-// work returns a handler that counts each unit in its interval, with the faults in d.
+// work returns a handler that increments a counter for each unit of time in its interval. The
+// handler is delayed, fails or yields as d specifies.
 func (w *simWorld) work(d simDelivery) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
 		w.runs.Add(1) // the handler can outlive its run
@@ -155,7 +157,8 @@ func (d simDelivery) transact(ctx context.Context, run *singleton.Run, upTo int,
 	return transact(ctx, run, upTo, completes, items)
 }
 
-// transact writes the items with a Commit or with a Checkpoint at unit upTo.
+// transact writes the items with Commit if completes is true. Otherwise it uses Checkpoint,
+// with upTo as the cursor.
 func transact(ctx context.Context, run *singleton.Run, upTo int, completes bool, items []types.TransactWriteItem) error {
 	if completes {
 		return run.Commit(ctx, items...)

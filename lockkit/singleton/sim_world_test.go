@@ -23,7 +23,8 @@ import (
 
 var simPolicies = []job.Policy{job.SkipWhenAlive, job.SkipAtOnce, job.Wait, job.Queue, job.Supersede}
 
-// simWorld executes a plan. It reuses processes until they are killed.
+// simWorld runs the simulation that a jobPlan describes. Like Lambda, it reuses a process for
+// later invocations until the process is killed.
 type simWorld struct {
 	plan     jobPlan
 	base     time.Time // where the first tick's interval begins
@@ -111,7 +112,8 @@ func (w *simWorld) tracef(format string, args ...any) {
 	w.trace = append(w.trace, fmt.Sprintf("%12s ", at)+fmt.Sprintf(format, args...))
 }
 
-// process returns the slot's process, replacing it if it was killed.
+// process returns the process of the given execution environment. It starts a new process if
+// the previous one was killed.
 func (w *simWorld) process(slot int) *simProcess {
 	w.mu.Lock()
 	p := w.processes[slot]
@@ -159,7 +161,7 @@ func (w *simWorld) invoke(ctx context.Context, p *simProcess, d simDelivery, due
 		defer func() {
 			if v := recover(); v != nil {
 				err, _ = v.(error)
-				p.kill() // as Lambda does
+				p.kill() // in Lambda, a panic ends the process
 			}
 		}()
 		res, err = singleton.Do(ctx, p.locks, w.plan.spec(), tick, w.work(d))
@@ -227,7 +229,8 @@ func (w *simWorld) nextFault(p *simProcess, operation string) simFault {
 	return simFault{}
 }
 
-// apply sends a request to the endpoint and checks its effects.
+// apply sends a request to the in-memory DynamoDB, and checks the result against the
+// invariants.
 func (w *simWorld) apply(p *simProcess, req *http.Request, operation string, body []byte) simResponse {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -272,7 +275,7 @@ func (w *simWorld) checkItem(process int, operation string, item lockkit.Item) {
 	}
 }
 
-// counts returns how often a unit was counted.
+// counts returns how many times normal runs and forced runs processed the nth unit of time.
 func (w *simWorld) counts(n int) (normal, forced int64) {
 	item := w.db.Item(effects, unitKey(n))
 	return numberIn(item["n"]), numberIn(item["forced"])

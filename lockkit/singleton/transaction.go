@@ -23,7 +23,7 @@ type txState int
 
 const (
 	txNone      txState = iota // nothing was sent
-	txPreparing                // has a step, but no request yet
+	txPreparing                // has a sequence number, but has not been sent yet
 	txInFlight
 	txUnknown // returned without a response, and may still be applied
 	txApplied
@@ -85,25 +85,26 @@ var (
 	errNotReturned  = errors.New("the call has not returned")
 	// errYielded ends a run that leaves the rest of its tick to the next one.
 	errYielded = errors.New("singleton: the handler yielded; the next run resumes from the last checkpoint")
-	// errApplied means that the item already has the active call's step. A delayed copy of a
-	// canceled attempt was applied.
+	// errApplied means that the current Commit or Checkpoint failed its condition only because
+	// it was already applied. An earlier attempt of the same call reached DynamoDB late.
 	errApplied = errors.New("singleton: transaction already applied")
 )
 
 // transactions sends a run's Commits and Checkpoints one at a time and tracks their results.
 type transactions struct {
-	queue chan struct{} // held by the active call
+	queue chan struct{} // semaphore that allows one Commit or Checkpoint at a time
 	ext   *runExtension
 
 	mu     sync.Mutex // guards the fields below; lock ext.mu first if both are needed
 	phase  runPhase
-	last   transaction // the most recently admitted call
+	last   transaction // the latest Commit or Checkpoint that begin accepted
 	active bool        // the last call is inside Lease.Transact
-	known  int64       // step of the last call that succeeded
-	shown  int64       // step last seen on the item under this lease
-	cursor string      // the newest applied cursor, not counting the last call
+	known  int64       // sequence number of the last transaction that succeeded
+	shown  int64       // sequence number last read from the lock item under this lease
+	cursor string      // cursor of the newest applied Checkpoint before last
 
-	// A handler that ignores these errors must not complete its tick.
+	// The errors from Commit and from the latest Checkpoint. If either call failed, the tick
+	// stays incomplete even if the handler returns nil.
 	commitErr, checkpointErr error
 }
 
@@ -156,12 +157,13 @@ func (t *transactions) recordResult(tx *transaction, err error) {
 	switch {
 	case tx.commit && err != nil:
 		t.commitErr = err
-	case !tx.commit && !errors.Is(err, lockkit.ErrUnknownOutcome): // resolve decides an unknown outcome
+	case !tx.commit && !errors.Is(err, lockkit.ErrUnknownOutcome): // resolve handles ErrUnknownOutcome later
 		t.checkpointErr = err
 	}
 }
 
-// begin admits a call and assigns its step.
+// begin checks that the run may send another Commit or Checkpoint, and assigns the
+// transaction's sequence number.
 func (t *transactions) begin(tx *transaction) error {
 	t.ext.mu.Lock() // so that a stop arrives either before or after a Commit is admitted
 	defer t.ext.mu.Unlock()
@@ -198,7 +200,7 @@ func (t *transactions) begin(tx *transaction) error {
 // closed reports whether the run has used its Commit or is over. Callers hold mu.
 func (t *transactions) closed() bool { return t.phase == phaseClosed || t.last.commit && !t.active }
 
-// end records the result of the active call.
+// end records the result of the Commit or Checkpoint in progress.
 func (t *transactions) end(err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -206,7 +208,7 @@ func (t *transactions) end(err error) {
 	switch {
 	case err == nil:
 		t.last.state, t.known = txApplied, t.last.step
-	case t.last.state == txApplied: // resolve has already seen its step
+	case t.last.state == txApplied: // resolve has already found it applied on the lock item
 	case t.last.state == txPreparing: // never sent, so the handler may correct it and retry
 		t.last = transaction{step: t.last.step, state: txNone}
 	case errors.Is(err, lockkit.ErrUnknownOutcome):
@@ -216,7 +218,8 @@ func (t *transactions) end(err error) {
 	}
 }
 
-// add returns the active call's changes to the lock item. Callers hold ext.mu.
+// add returns the updates and conditions that the current Commit or Checkpoint applies to the
+// lock item. Callers hold ext.mu.
 func (t *transactions) add(token int64) lockkit.Addition {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -233,8 +236,9 @@ func (t *transactions) add(token int64) lockkit.Addition {
 	if tx.state == txPreparing {
 		tx.state = txInFlight
 	}
-	// A delayed copy of a canceled request can still arrive, from this call or an earlier one.
-	// This condition lets at most one of them apply.
+	// A request that the client gave up on can still reach DynamoDB later. Require that no
+	// transaction was applied since the last confirmed one, so that the delayed request and this
+	// request cannot both apply.
 	addCondition(&add, "attribute_not_exists(#step) OR #step <= :known")
 	add.Values[":known"] = attribute.Number(t.known)
 	set(&add, lockkit.AttrStep, attribute.Number(tx.step))
@@ -287,7 +291,7 @@ func (t *transactions) explainRejection(item lockkit.Item) error {
 	case step == tx.step:
 		return errApplied
 	case step > tx.step:
-		return fmt.Errorf("lock attribute %s is %d, but this run is at step %d: another client has changed it", lockkit.AttrStep, step, tx.step)
+		return fmt.Errorf("another client changed the transaction counter: lock attribute %q is %d, but this run has only reached %d", lockkit.AttrStep, step, tx.step)
 	case step > t.known:
 		return errAppliedLate
 	case t.ext.stop != nil:
@@ -305,7 +309,8 @@ func (t *transactions) explainRejection(item lockkit.Item) error {
 	return nil
 }
 
-// wasApplied reports whether the item shows that the active call was applied.
+// wasApplied reports whether the lock item shows that the Commit or Checkpoint in progress was
+// applied.
 func (t *transactions) wasApplied(item lockkit.Item) bool {
 	step, err := wire.ReadStep(item)
 	t.mu.Lock()
@@ -313,7 +318,8 @@ func (t *transactions) wasApplied(item lockkit.Item) bool {
 	return err == nil && t.active && step == t.last.step
 }
 
-// observeStep records the item's step, unless another holder has acquired the lock since.
+// observeStep saves the lock item's transaction counter in t.shown. It ignores the item if
+// another holder has acquired the lock, because that holder may have advanced the counter.
 func (t *transactions) observeStep(owner string, token int64, item lockkit.Item) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -329,8 +335,10 @@ func (t *transactions) observeStep(owner string, token int64, item lockkit.Item)
 	}
 }
 
-// resolve settles an unresolved transaction or a rejected Commit from the observed step.
-// The final argument is true if no request sent so far can still be applied.
+// resolve uses the lock item's transaction counter to decide whether the last transaction was
+// applied. It handles transactions without a response, and a rejected Commit whose earlier
+// attempt arrived late. The final argument is true if no request sent so far can still be
+// applied.
 func (t *transactions) resolve(final bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -351,7 +359,8 @@ func (t *transactions) committing() bool {
 	return t.last.commit
 }
 
-// close rejects further transactions. It reports false if one is still unresolved.
+// close makes all further Commits and Checkpoints fail. If the last transaction's result is
+// still unknown, close does nothing and returns false.
 func (t *transactions) close() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -392,7 +401,8 @@ func (t *transactions) movedFrom(start string) bool {
 	return cursor != "" && cursor != start
 }
 
-// unknown returns an error if a transaction is unresolved.
+// unknown returns an error if it is not yet known whether the last Commit or Checkpoint was
+// applied.
 func (t *transactions) unknown() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -418,7 +428,7 @@ func (t *transactions) incomplete() (Outcome, error) {
 		return OutOfTime, fmt.Errorf("a checkpoint was not applied: %w", t.last.err)
 	case t.commitErr != nil:
 		err := t.commitErr
-		if t.last.commit && t.last.err != nil { // more useful than the rejection of a second Commit
+		if t.last.commit && t.last.err != nil { // report why the first Commit failed, even if the handler retried it
 			err = t.last.err
 		}
 		return Failed, fmt.Errorf("the handler returned nil, but its Commit had failed: %w", err)

@@ -186,7 +186,8 @@ func (inv *invocation) resolveTransaction(ctx context.Context, run *Run) {
 	})
 }
 
-// readStep reads the lock item and records its step.
+// readStep reads the lock item's transaction counter, which shows whether the run's last
+// Commit or Checkpoint was applied.
 func (inv *invocation) readStep(ctx context.Context, run *Run) error {
 	item, err := inv.store().Get(ctx, run.lease.Name())
 	if err != nil {
@@ -237,7 +238,8 @@ func (inv *invocation) workOutcome(working context.Context, r workResult) (Outco
 	return Completed, nil
 }
 
-// withReturned combines a cause with the handler's error, unless one already includes the other.
+// withReturned combines the reason that a run ended with the error that its handler returned.
+// If one error already wraps the other, it returns only the outer error.
 func withReturned(cause, returned error) error {
 	switch {
 	case returned == nil || errors.Is(cause, returned):
@@ -249,7 +251,7 @@ func withReturned(cause, returned error) error {
 	}
 }
 
-// leaseErr returns why a lease ended, or nil while it is held. It checks the clocks directly,
-// whereas the lease's context can be canceled late. The interface parameter stops contextcheck
-// from requiring a context for the lease's logging.
+// leaseErr returns why a lease ended, or nil while it is held. Lease.Err checks the clock, so
+// it detects expiry even if the lease's context is not canceled yet. The parameter is an
+// interface only to avoid a false positive from the contextcheck linter.
 func leaseErr(lease interface{ Err() error }) error { return lease.Err() }

@@ -146,7 +146,8 @@ func (w *world) crash(label string, s job.Spec, tick events.Tick) {
 	w.db.ResetRequests()
 }
 
-// want checks an outcome and whether it is an error.
+// want checks that res has the given outcome, and that err is non-nil exactly if that outcome
+// is a failure.
 func (w *world) want(res singleton.Result, err error, outcome singleton.Outcome) {
 	w.Helper()
 	if res.Outcome != outcome || (err != nil) != outcome.Err() {
@@ -203,7 +204,8 @@ func (w *world) put(attrs lockkit.Item) {
 	}
 }
 
-// foreign makes another client hold the lock.
+// foreign rewrites the lock item so that it is held by a client that does not use this
+// package.
 func (w *world) foreign(lease time.Duration) {
 	w.Helper()
 	w.put(lockkit.Item{
@@ -251,7 +253,7 @@ func (l *lines) option() singleton.Option {
 	return singleton.WithLogger(slog.New(slog.NewJSONHandler(&l.Buffer, nil)))
 }
 
-// one returns the only line.
+// one decodes the logged JSON line. It fails the test unless exactly one line was logged.
 func (l *lines) one(t *testing.T) map[string]any {
 	t.Helper()
 	all := strings.Split(strings.TrimSpace(l.String()), "\n")

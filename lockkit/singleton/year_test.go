@@ -39,7 +39,7 @@ type incident struct {
 	At   time.Duration
 	What incidentKind
 	For  time.Duration // the duration, or the tick's offset from now
-	N    int           // selects a variant
+	N    int           // index of the schedule to deploy, or the number of repeated failures
 }
 
 // incidentKind identifies an incident. The kinds up to clockBehind apply to the next run. The
@@ -225,7 +225,8 @@ func simulateYear(t *testing.T, y year) []string {
 	return l.violations
 }
 
-// apply applies an incident, or saves it for the next run.
+// apply triggers an incident such as a pause or a manual run. An incident that happens during
+// a run, such as a crash, is saved for the next run.
 func (l *yearWorld) apply(i incident) {
 	now := time.Now()
 	start := func(tick events.Tick) { l.runs.Go(func() { _ = l.run(tick) }) }

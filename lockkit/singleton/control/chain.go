@@ -10,21 +10,21 @@ import (
 )
 
 // ErrNoChain means that the job has no unfinished tick, or does not use FinishWithin.
-var ErrNoChain = errors.New("no unfinished tick is being continued")
+var ErrNoChain = errors.New("the job has no unfinished tick, or does not use FinishWithin")
 
 // Chain describes the invocations that finish one tick of a job with FinishWithin.
 type Chain struct {
 	Tick         time.Time `json:"tick"`
-	Started      time.Time `json:"started,omitzero"`      // the first attempt or the latest Renew; zero before the first attempt
-	Deadline     time.Time `json:"deadline,omitzero"`     // when continuations stop; zero before the first attempt
+	Started      time.Time `json:"started,omitzero"`      // when the FinishWithin period began or was renewed; zero before the first attempt
+	Deadline     time.Time `json:"deadline,omitzero"`     // when the FinishWithin period ends; zero before the first attempt
 	Checkpointed time.Time `json:"checkpointed,omitzero"` // the latest checkpoint, in any unfinished partition
-	Invocations  int       `json:"invocations"`           // sent so far, including all partitions
+	Invocations  int       `json:"invocations"`           // number of invocations so far, including all partitions
 	// Attempts counts the observer's invocations since the last progress. NextAttempt is the
 	// earliest time for the next invocation. Each partition has separate values.
 	Attempts    int       `json:"attempts,omitempty"`
 	NextAttempt time.Time `json:"next_attempt,omitzero"`
 	StoppedBy   string    `json:"stopped_by,omitempty"` // the operator who stopped the chain
-	Skipping    bool      `json:"skipping,omitempty"`   // a Skip of the open tick has started
+	Skipping    bool      `json:"skipping,omitempty"`   // Skip has started on this partitioned tick, but has not finished
 
 	overdueAt time.Time
 }
@@ -59,10 +59,10 @@ func readChain(s *State, item lockkit.Item, now time.Time) {
 	}
 }
 
-// StopTick ends the job's chain, even between two invocations, and asks the running invocation and
-// all running partitions to stop. Cursors are kept. A newer tick, a manual tick, [Controls.Renew]
-// or [Controls.Resume] restarts the chain. StopTick is idempotent. It returns [ErrNoChain] if
-// there is no chain.
+// StopTick stops the unfinished tick of a job with FinishWithin. The observer stops invoking
+// the job, and any running invocation or partition is asked to stop. Cursors are kept. The
+// work resumes after a newer tick, a manual tick, [Controls.Renew] or [Controls.Resume].
+// StopTick is idempotent. It returns [ErrNoChain] if there is no such tick.
 func (c *Controls) StopTick(ctx context.Context, job, by string) error {
 	if err := checkText("the operator's name", by, MaxBy); err != nil {
 		return err
@@ -105,8 +105,9 @@ func (c *Controls) changeChain(ctx context.Context, job, op string, change func(
 	return nil
 }
 
-// sendUnlessChained is like send, but the write is rejected if the job has a chain attribute.
-// The caller must then update the chain too. This saves a read for jobs without FinishWithin.
+// sendUnlessChained is like send, but the write is rejected if the lock item has the chain
+// attribute that FinishWithin adds. The caller must then update that attribute too. Using a
+// condition instead of reading the item first saves a request for all other jobs.
 func (c *Controls) sendUnlessChained(ctx context.Context, job, op string, u wire.Update) (response, error) {
 	u.Condition += " AND attribute_not_exists(#chain)"
 	u.Names["#chain"] = lockkit.AttrChain

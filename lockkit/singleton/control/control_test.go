@@ -240,8 +240,8 @@ func TestStopRecognizesLostResponseAfterNextAcquire(t *testing.T) {
 	})
 }
 
-// The control's response is lost, and the next run finishes before the control retries. The
-// item then no longer shows whether the first attempt was applied.
+// The response to an operator's write is lost, and the next run finishes before the write is
+// retried. The lock item then no longer shows whether the first attempt was applied.
 func TestControlReportsUnknownOutcome(t *testing.T) {
 	for name, do := range map[string]func(w *world, was control.State) error{
 		"stop": func(w *world, was control.State) error {

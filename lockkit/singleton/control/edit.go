@@ -38,7 +38,8 @@ func (s State) Unfinished() time.Time {
 	return time.Time{}
 }
 
-// hasCursor checks both fields, because a State that was decoded from JSON has only Cursor.
+// hasCursor reports whether the job has a cursor. It checks both Cursor and cursor, because a
+// State decoded from JSON lacks the unexported field.
 func (s State) hasCursor() bool { return s.Cursor != "" || s.cursor.Exists() }
 
 // resumesCursor reports whether the next scheduled run gets the stored cursor. It does not get
@@ -47,7 +48,8 @@ func (s State) resumesCursor() bool {
 	return s.hasCursor() && s.CursorTick.After(s.Tick)
 }
 
-// cursorAt returns a position in the interval of the stored cursor.
+// cursorAt returns a copy of the stored cursor with its position replaced by data. The
+// interval stays the same.
 func (s State) cursorAt(data string) wire.Cursor {
 	c := s.cursor
 	c.Tick, c.Data = s.CursorTick, data
@@ -78,7 +80,7 @@ func (c *Controls) SetCursor(ctx context.Context, seen State, tick time.Time, cu
 	case seen.Cursor != "" && tick.Equal(seen.CursorTick):
 		e.set = lockkit.Item{lockkit.AttrCursor: seen.cursorAt(cursor).Value()}
 	case seen.cursor.IsOpen():
-		return c.invalid(seen, op, "tick %s is open: set the cursor of a partition", format(seen.CursorTick))
+		return c.invalid(seen, op, "tick %s is split into partitions, which have separate cursors: set the cursor of one partition instead", format(seen.CursorTick))
 	case seen.Cursor != "":
 		return c.invalid(seen, op, "the stored cursor belongs to tick %s, not %s: use that tick, or clear the cursor first", format(seen.CursorTick), format(tick))
 	default:
@@ -120,7 +122,7 @@ func (c *Controls) Skip(ctx context.Context, seen State, tick time.Time) (Gap, e
 		return Gap{}, err
 	}
 	if seen.resumesCursor() && tick.Before(seen.CursorTick) {
-		return Gap{}, c.invalid(seen, op, "tick %s is inside the started interval: must be %s or later", format(tick), format(seen.CursorTick))
+		return Gap{}, c.invalid(seen, op, "cannot skip only up to tick %s, because a run has already saved a checkpoint for tick %s: skip that tick or a later one", format(tick), format(seen.CursorTick))
 	}
 	gap := Gap{From: seen.start(), To: tick}
 	stored := wire.Gap(gap)
@@ -163,7 +165,7 @@ func (c *Controls) StartFrom(ctx context.Context, seen, old State) error {
 	case old.Tick.IsZero():
 		return c.invalid(seen, op, "job %s has no completed tick", quoteJob(old.Job))
 	case old.cursor.IsOpen():
-		return c.invalid(seen, op, "job %s has an open tick: let it finish, or skip it", quoteJob(old.Job))
+		return c.invalid(seen, op, "job %s has an unfinished partitioned tick: let the tick finish, or skip it", quoteJob(old.Job))
 	case old.Held():
 		return c.invalid(seen, op, "job %s is still running: pause it and wait for the run to end", quoteJob(old.Job))
 	}
@@ -200,13 +202,14 @@ func (c *Controls) invalid(seen State, op, reason string, args ...any) error {
 
 func format(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
-// edit is a change to the attributes that only the lock's holder may write.
+// edit describes an operator's change to a job's progress, such as its cursor or last
+// completed tick. Normally only the lock's holder writes these attributes.
 type edit struct {
 	op       string
 	set      lockkit.Item
 	remove   []string
 	minToken int64            // the new fencing token must exceed this value
-	applied  func(State) bool // recognizes the edit after a lost response
+	applied  func(State) bool // reports whether the state shows the edit, after a lost response
 }
 
 // apply edits the item of a free lock and raises its fencing token in a single write. The
@@ -216,9 +219,9 @@ func (c *Controls) apply(ctx context.Context, seen State, e edit) error {
 	token := max(seen.Token, e.minToken)
 	switch {
 	case seen.Table != c.locks.Table():
-		return c.invalid(seen, e.op, "the state was read from table %q", seen.Table)
+		return c.invalid(seen, e.op, "the given State was read from a different table, %q", seen.Table)
 	case token == math.MaxInt64:
-		return c.invalid(seen, e.op, "token %d cannot be raised", token)
+		return c.invalid(seen, e.op, "fencing token %d is too large to increment", token)
 	case seen.Held():
 		return &ChangedError{Op: e.op, Want: "a free lock", Now: seen}
 	case !seen.Exists:

@@ -117,7 +117,8 @@ func TestCanceledContextSendsNothing(t *testing.T) {
 	})
 }
 
-// The package comment documents these limits.
+// Even without a deadline, each operation must return within the time that the package comment
+// states.
 func TestControlsWithoutADeadlineAreBounded(t *testing.T) {
 	inWorld(t, func(w *world) {
 		defer w.db.Inject(locktest.Fault{Kind: locktest.FaultBlackHole, Count: -1})()

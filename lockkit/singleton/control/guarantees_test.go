@@ -89,7 +89,7 @@ func TestGuaranteePauseBeforeFirstRun(t *testing.T) {
 		if err := w.ctl.Resume(w.Context(), report.Name, p.ID); err != nil {
 			t.Fatal(err)
 		}
-		// The first token starts from the wall clock, as for any new item.
+		// Pause created the lock item, so fencing tokens start from the time of the pause.
 		if res := w.run(0, nothing); res.Outcome != singleton.Completed || res.Token != p.At.UnixMilli()+1 {
 			t.Errorf("%+v", res)
 		}
@@ -151,7 +151,7 @@ func TestGuaranteeForeignItemIsLeftAlone(t *testing.T) {
 	}
 }
 
-// Controls must not delay the takeover from a dead holder.
+// An operator's writes to the lock item must not delay the takeover from a dead holder.
 func TestGuaranteeControlsAreNotHeartbeats(t *testing.T) {
 	inWorld(t, func(w *world) {
 		was := w.dead(report.Lease)

@@ -82,7 +82,7 @@ func TestLookAgreesWithRunsOnInvalidItems(t *testing.T) {
 					if c.notALock {
 						golden.Error(t, err)
 					} else {
-						if err != nil || state.Rests != (want == "paused" || strings.Contains(strings.Join(state.Faults, ""), "attribute paused")) {
+						if err != nil || state.Rests != (want == "paused" || strings.Contains(strings.Join(state.Faults, ""), `attribute "paused"`)) {
 							t.Errorf("Look: %s, Rests = %v, %v", state, state.Rests, err)
 						}
 						golden.Text(t, strings.Join(append([]string{state.String()}, state.Faults...), "\n"))

@@ -13,7 +13,7 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// PartitionStatus summarizes a partition of an open tick.
+// PartitionStatus is the status of one partition of an unfinished tick.
 type PartitionStatus string
 
 // The statuses of a partition.
@@ -21,7 +21,7 @@ const (
 	PartitionDone    PartitionStatus = "done"
 	PartitionRunning PartitionStatus = "running"
 	PartitionFailed  PartitionStatus = "failed"  // its last run failed, or its holder is not renewing
-	PartitionWaiting PartitionStatus = "waiting" // for its first or next invocation
+	PartitionWaiting PartitionStatus = "waiting" // the partition is waiting for its first or next invocation
 )
 
 // Partition is one partition of an open tick. A partitioned tick is open from its first run
@@ -54,7 +54,8 @@ func (s State) PartitionSummary() string {
 	return strings.Join(parts, ", ")
 }
 
-// readPartitions adds the partitions of an open tick to the state that was decoded from item.
+// readPartitions reads the lock of each partition of the unfinished tick, and fills in
+// s.Partitions. The item argument is the job's own lock item.
 func (c *Controls) readPartitions(ctx context.Context, s *State, item lockkit.Item) error {
 	progress, _ := wire.ReadProgress(item, time.Now()) // s.Faults already lists invalid attributes
 	s.Partitions = make([]Partition, s.cursor.Open.Count)
@@ -101,11 +102,13 @@ func partitionStatus(s State, tick time.Time) PartitionStatus {
 	}
 }
 
-// skipOpenTick stores the gap, completes each partition, and then applies the closing edit. If it
-// is interrupted, the gap is already recorded, and later runs close the tick without any handler.
+// skipOpenTick skips an unfinished partitioned tick in three steps. It records the skip and
+// its gap, marks each partition as completed, and applies the closing edit to complete the
+// tick. If it fails after the first step, later runs complete the tick without calling any
+// handler.
 func (c *Controls) skipOpenTick(ctx context.Context, seen State, gap wire.Gap, closing edit) error {
 	if len(seen.Partitions) != seen.cursor.Open.Count {
-		return c.invalid(seen, closing.op, "the state has no partitions: get it from Look")
+		return c.invalid(seen, closing.op, "the given State does not list the tick's partitions: pass a State returned by Look")
 	}
 	for _, p := range seen.Partitions {
 		if p.Status != PartitionDone && p.State.Held() {
@@ -136,17 +139,18 @@ func (c *Controls) skipOpenTick(ctx context.Context, seen State, gap wire.Gap, c
 		err = c.apply(ctx, seen, closing)
 	}
 	if err != nil {
-		return fmt.Errorf("tick %s is marked as skipped but may still be open; repeat the skip to close it: %w", format(open.Tick), err)
+		return fmt.Errorf("the skip of tick %s was recorded but may not have finished, so skip the tick again: %w", format(open.Tick), err)
 	}
 	return nil
 }
 
-// clearOpenCursor removes the final handler's cursor and any cursor from before the job had
-// partitions. The tick stays open.
+// clearOpenCursor clears the cursors on the job's own item during a partitioned tick: the
+// final handler's cursor, and any cursor saved before the job had partitions. The tick stays
+// unfinished.
 func (c *Controls) clearOpenCursor(ctx context.Context, seen State, op string) error {
 	open := seen.cursor
 	if open.Data == "" && open.Open.Inherited == "" {
-		return c.invalid(seen, op, "tick %s is open: clear the cursor of a partition, or skip the tick", format(open.Tick))
+		return c.invalid(seen, op, "tick %s is split into partitions, which have separate cursors: clear the cursor of one partition, or skip the tick", format(open.Tick))
 	}
 	open.Data, open.Open.Inherited = "", ""
 	return c.apply(ctx, seen, edit{

@@ -63,8 +63,8 @@ func (c *Controls) pause(ctx context.Context, job string, p Pause, replaces stri
 		return Pause{}, c.fail(job, "pause", err)
 	}
 	op, u := "pause", wire.Update{
-		// A new item's token starts at the wall clock. An existing token must not change, because
-		// the lock may be held.
+		// If the pause creates the item, initialize the fencing token to the current Unix time in
+		// milliseconds. An existing token must not change, because the lock may be held.
 		Expression: "SET #type = :lock, #fence = if_not_exists(#fence, :base), #paused = :pause",
 		Names:      map[string]string{"#type": lockkit.AttrType, "#fence": lockkit.AttrFence, "#paused": lockkit.AttrPaused, "#id": wire.KeyID},
 		Values:     lockkit.Item{":lock": attribute.String("LOCK"), ":base": attribute.Number(now.UnixMilli()), ":pause": wire.Pause(p).Value()},

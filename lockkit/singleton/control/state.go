@@ -46,7 +46,7 @@ type State struct {
 	// Faults describes invalid attributes, each with its effect and remedy.
 	Faults []string `json:"faults,omitempty"`
 
-	cursor     wire.Cursor // with the bounds of its interval, which edits preserve
+	cursor     wire.Cursor // the full cursor, including the interval bounds that edits must keep
 	firstStart time.Time   // the start of the first interval, if no tick is completed
 	chained    bool        // the job has run with FinishWithin
 	partition  bool        // the lock belongs to a partition
@@ -77,7 +77,7 @@ func (s State) String() string {
 		parts = append(parts, "the job is not paused")
 	}
 	if n := len(s.Faults); n > 0 {
-		parts = append(parts, fmt.Sprintf("the item has invalid attributes: %d", n))
+		parts = append(parts, fmt.Sprintf("the lock item has %d invalid attribute(s)", n))
 	}
 	return strings.Join(parts, " and ")
 }
@@ -175,7 +175,7 @@ func readRecords(item lockkit.Item, owner string) (run, prev *Record) {
 	case owner != "" && r.Owner == owner:
 		run = new(Record(r))
 	default:
-		prev = new(Record(r)) // a stale run record is newer than the stored prev record
+		prev = new(Record(r)) // this run never released the lock, and is newer than the one in prev
 	}
 	return run, prev
 }
@@ -184,7 +184,7 @@ func readRecords(item lockkit.Item, owner string) (run, prev *Record) {
 func readProgress(s *State, item lockkit.Item) {
 	var err error
 	if s.Token == math.MaxInt64 {
-		addInvalid(s, "no run can start", fmt.Errorf("lock attribute %s is %d, which cannot be raised: use a new job name, and reset the tokens stored in fenced resources", lockkit.AttrFence, s.Token))
+		addInvalid(s, "no run can start", fmt.Errorf("invalid lock attribute %q: fencing token %d is too large to increment; use a new job name, and reset the tokens stored in fenced resources", lockkit.AttrFence, s.Token))
 	}
 	if s.Tick, err = wire.DoneTick(item); err != nil {
 		addInvalid(s, "every tick fails unless it is forced", err)
@@ -232,7 +232,8 @@ func readControls(s *State, item lockkit.Item, now time.Time) {
 	}
 }
 
-// addInvalid records an invalid attribute and its effect.
+// addInvalid adds an invalid attribute's error to s.Faults, along with its effect on the job,
+// such as "no run can start".
 func addInvalid(s *State, effect string, err error) {
 	s.Faults = append(s.Faults, fmt.Sprintf("%v; until it is fixed, %s", err, effect))
 }

@@ -37,17 +37,17 @@ func (s Spec) checkFinishWithin(report reportFunc) {
 		return
 	}
 	if s.FinishWithin < MinFinishWithin || s.FinishWithin > MaxFinishWithin {
-		report("FinishWithin is %s: choose %s to %s, or 0 to turn continuations off", s.FinishWithin, MinFinishWithin, MaxFinishWithin)
+		report("FinishWithin is %s: must be between %s and %s, or 0 to disable it", s.FinishWithin, MinFinishWithin, MaxFinishWithin)
 		return
 	}
 	if s.Retries > 0 {
 		report("Retries is %d: must be 0 with FinishWithin, which already retries failed runs", s.Retries)
 	}
 	if s.Policy == Supersede {
-		report("Policy %q cannot be used with FinishWithin, which finishes a started tick first: use %q", s.Policy, DefaultPolicy)
+		report("Policy %q cannot be used with FinishWithin, which must finish each tick before a newer one starts: use %q", s.Policy, DefaultPolicy)
 	}
 	if need := s.FinishWithin + s.ExpectedInterval; s.CatchUp > 0 && s.CatchUp < need {
-		report("CatchUp is %s: must be at least %s (FinishWithin plus the interval) so that a long tick leaves no gap, or 0 for no limit", s.CatchUp, need)
+		report("CatchUp is %s: must be at least %s (FinishWithin plus ExpectedInterval) so that a long tick leaves no gap, or 0 for no limit", s.CatchUp, need)
 	}
 }
 
@@ -62,7 +62,7 @@ func (s Spec) checkPartitions(report reportFunc) {
 		report("Partitions requires FinishWithin: set it to the time that a tick may take, such as 6h")
 	}
 	if strings.ContainsAny(s.Name, "*?$") {
-		report("Name must not contain *, ? or $ with Partitions, because IAM policies interpret them")
+		report("Name must not contain *, ? or $ if Partitions is set, because these characters have a special meaning in IAM policies")
 	}
 	if limit := MaxName - len("#p00"); len(s.Name) > limit {
 		report("Name has %d bytes: must be at most %d with Partitions", len(s.Name), limit)

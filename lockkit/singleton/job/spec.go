@@ -36,8 +36,9 @@ type Policy string
 const (
 	// SkipWhenAlive skips the tick after it sees the holder renew. It is the default.
 	SkipWhenAlive Policy = "skip_when_alive"
-	// SkipAtOnce skips the tick immediately if the holder's timestamp is less than half a lease
-	// old. If the delivery may be the retry of a crashed run, it behaves like SkipWhenAlive.
+	// SkipAtOnce skips the tick immediately if the holder's last heartbeat is less than half a
+	// lease old. A delivery that could be the retry of a crashed run is handled as with
+	// SkipWhenAlive.
 	SkipAtOnce Policy = "skip_at_once"
 	// Wait waits for the lock until only WorkTime is left, and then skips the tick.
 	Wait Policy = "wait"
@@ -60,7 +61,7 @@ const (
 const (
 	MinLease    = time.Second
 	MaxLease    = 24 * time.Hour
-	MinMargin   = time.Second // applies only to the default ContendMargin
+	MinMargin   = time.Second // lower bound of the default ContendMargin
 	MinReserve  = 100 * time.Millisecond
 	MinWork     = time.Second // minimum WorkTime
 	MinTimeout  = time.Second
@@ -93,7 +94,7 @@ const (
 	DefaultTimeout  = 5 * time.Minute
 	DefaultReserve  = 2 * time.Second
 	DefaultMemoryMB = 128
-	// DefaultMaxCursor is in bytes.
+	// DefaultMaxCursor is the default size limit of a checkpoint's cursor, in bytes.
 	DefaultMaxCursor = 512
 	DefaultPolicy    = SkipWhenAlive
 )

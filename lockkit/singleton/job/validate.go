@@ -119,8 +119,9 @@ func (s Spec) checkBudget(report reportFunc) {
 
 const wantSchedule = "write rate(5 minutes), cron(0 2 * * ? *) with its six fields (minute, hour, day of month, month, day of week, year), or at(2026-12-01T02:00:00)"
 
-// checkSchedule checks only syntax, which catches most typos. EventBridge validates the
-// values. Lambda's file system has no time zone database to check against.
+// checkSchedule checks the syntax of Schedule and TimeZone, which catches most typos.
+// EventBridge validates the values at deployment. The zone is not looked up, because Lambda's
+// file system has no time zone database.
 func (s Spec) checkSchedule(report reportFunc) {
 	if s.TimeZone != "" && (!isZone(s.TimeZone) || s.TimeZone == "Local") {
 		report("TimeZone is %s: use the IANA name, such as Europe/Berlin, or leave it empty for UTC", quoted(s.TimeZone))
@@ -149,7 +150,7 @@ func (s Spec) checkSchedule(report reportFunc) {
 	}
 	if inner, ok := inside("at", s.Schedule); ok {
 		if !isTime(inner) {
-			invalid("at requires a time without a zone (set the zone in TimeZone)")
+			invalid("an at() expression requires a date and time without a zone (set the zone in TimeZone)")
 		}
 		return
 	}

@@ -101,7 +101,7 @@ func Path(stack string) string { return Root + "/" + stack + "/jobs" }
 
 const (
 	freeSize     = 4096 // bytes in a standard-tier parameter
-	perParameter = 2    // jobs that fit in freeSize with the longest names and no Event
+	perParameter = 2    // number of jobs that always fit in freeSize, if they set no Event
 )
 
 // escapeBraces escapes "{{", which Parameter Store rejects. In JSON, that sequence occurs only

@@ -10,7 +10,8 @@ import (
 // maxDelay limits the time between two attempts.
 const maxDelay = 24 * time.Hour
 
-// backoff computes retry delays from the job's lease and the period of the check.
+// backoff computes retry delays from the job's lease duration and the time between the
+// observer's periodic checks.
 type backoff struct{ lease, period time.Duration }
 
 // after returns the delay after the given number of attempts without progress. The first delay
@@ -35,8 +36,9 @@ type target struct {
 // returned retry state before invoking the job.
 func decide(p wire.Progress, t target, delay backoff, now time.Time) (_ wire.Retry, invoke bool) {
 	retry := p.Retry(t.item)
-	// A new tick bypasses the retry delay and the deadline. The schedule does not invoke
-	// partitions, so the observer invokes each of them once for every new tick.
+	// The schedule never invokes partitions directly. When a new tick arrives, the observer
+	// therefore invokes each unfinished partition once, even during its retry delay or after
+	// FinishWithin has passed.
 	scheduled := t.partition && p.Pending.After(retry.Pending)
 	switch {
 	case p.Unfinished().IsZero(), p.Paused, p.Chain.StoppedBy != "", wire.Renewing(t.lock, now):

@@ -11,9 +11,9 @@ import (
 	"github.com/solotick/solotick/lockkit/singleton/job"
 )
 
-// continuePartitions continues all partitions of an open tick. If the only argument is not nil,
-// it selects a single partition. It records completed partitions on the job's item and returns
-// the resulting progress.
+// continuePartitions invokes each unfinished partition that is due for another attempt. If the
+// parameter named only is not nil, all other partitions are ignored. It records completed
+// partitions on the job's item and returns the updated progress.
 func (r *Reconciler) continuePartitions(ctx context.Context, j Job, p wire.Progress, only *int) (wire.Progress, error) {
 	var noted atomic.Bool
 	err := wire.EachPartition(p.Cursor.Open.Count, func(partition int) error {
@@ -38,7 +38,8 @@ func (r *Reconciler) continuePartitions(ctx context.Context, j Job, p wire.Progr
 	return r.load(ctx, j, time.Time{})
 }
 
-// awaitsPartitions reports whether a tick is open and not yet known to be ready for closing.
+// awaitsPartitions reports whether the job's tick has partitions that are not yet recorded as
+// done.
 func awaitsPartitions(p wire.Progress) bool {
 	return slices.Contains(p.Cursor.Open.Done[:p.Cursor.Open.Count], false)
 }

@@ -52,7 +52,7 @@ func TestCostPerPartitionIsConstant(t *testing.T) {
 
 func TestOpenTickKeepsItsCount(t *testing.T) {
 	inStack(t, function{spec: daily(time.Hour, 0), work: step(10)}, func(_ *testing.T, s *stack) {
-		count := 1 // the cursor from before the first deploy
+		count := 1 // the first tick starts before Partitions is set, so it has one partition
 		for i, next := range []int{3, 5, 1, 2} {
 			tick := scheduled(time.Duration(i) * time.Minute)
 			s.want(tick, singleton.Continued)
@@ -65,7 +65,8 @@ func TestOpenTickKeepsItsCount(t *testing.T) {
 }
 
 func TestDeadPartitionsRecoverWithinOnePeriod(t *testing.T) {
-	// The first check is at 300s, so the last cases still have a recent heartbeat then.
+	// The observer first checks the job at 300s. The later stall times test partitions whose
+	// last heartbeat is still recent at that check.
 	for _, after := range []time.Duration{3 * time.Second, 270 * time.Second, 290 * time.Second} {
 		work := func(ctx context.Context, run *singleton.Run) error {
 			if left := time.Until(night.Add(after)); left > 0 && run.Partition < 2 {
@@ -138,7 +139,7 @@ func TestStopReachesRunThatIsAboutToAcquire(t *testing.T) {
 }
 
 func TestSkipClosesOpenTickWithoutHandlers(t *testing.T) {
-	for applied := 1; applied <= 3; applied++ { // the gap, the failed partition, the close
+	for applied := 1; applied <= 3; applied++ { // Skip makes three writes; let only this many succeed
 		inStack(t, function{daily(time.Hour, 3), uneven, combine}, func(t *testing.T, s *stack) {
 			t.Helper()
 			s.want(scheduled(0), singleton.Continued)
@@ -162,7 +163,8 @@ func TestOpenTickRejectsRunsWithoutPartitions(t *testing.T) {
 		s.want(scheduled(0), singleton.Continued)
 		time.Sleep(time.Minute)
 		s.want(scheduled(time.Minute), singleton.Continued)
-		// Earlier releases reject a cursor without this key.
+		// The cursor must have no "data" key, so that releases without partition support reject
+		// it.
 		if cursor := s.Lock(name)[lockkit.AttrCursor].(*types.AttributeValueMemberM); cursor.Value["data"] != nil {
 			t.Error("an earlier release would run the open tick")
 		}
@@ -236,7 +238,7 @@ func TestPauseReachesRunThatIsAboutToAcquire(t *testing.T) {
 				pause, err = s.ctl.Pause(t.Context(), name, control.Pause{By: "operator", Why: "test"})
 				return err
 			})
-			nextPage := 1 - partitions // the opening run writes no page
+			nextPage := 1 - partitions // with partitions, the first run only splits the tick and writes no page
 			if writes, paused := counter(s.World, night, nextPage), len(s.events(singleton.Paused)); writes != 0 || paused != 1 {
 				t.Errorf("%d partitions: got %d writes and %d paused runs, want 0 and 1", partitions, writes, paused)
 			}

@@ -37,7 +37,7 @@ func JobOf(spec job.Spec) Job {
 	return Job{Name: spec.Name, FinishWithin: spec.FinishWithin, Lease: spec.Lease, MaxAge: spec.MaxAge}
 }
 
-// Invoker delivers continuations.
+// Invoker invokes a job's function to continue an unfinished tick.
 type Invoker interface {
 	// Invoke starts an invocation without waiting for it. It must be safe for concurrent use.
 	Invoke(ctx context.Context, job string, tick events.Tick) error
@@ -78,8 +78,9 @@ func Wakes(d events.Detail) bool {
 	}
 }
 
-// OnEvent continues j after one of its events. It sends no request unless [Wakes] is true. A
-// partition's event wakes only that partition or the closing run.
+// OnEvent handles an event from job j, and invokes the job again if it has unfinished work. It
+// sends no request unless [Wakes] is true. After an event from a partition, it invokes only
+// that partition or, if all partitions are done, the run that completes the tick.
 func (r *Reconciler) OnEvent(ctx context.Context, j Job, d events.Detail) error {
 	if !Wakes(d) {
 		return nil
@@ -117,8 +118,8 @@ func (r *Reconciler) reconcile(ctx context.Context, j Job, missed time.Time, par
 	return nil
 }
 
-// load reads a job's progress. It records a missed tick and the start of the FinishWithin
-// period.
+// load reads a job's progress. Unless the job is paused, it also queues the missed tick, if
+// any, and starts the FinishWithin period of an unfinished tick that has none yet.
 func (r *Reconciler) load(ctx context.Context, j Job, missed time.Time) (wire.Progress, error) {
 	return r.store.Change(ctx, j.Name, func(p *wire.Progress, invalid error) error {
 		if !p.Paused {
@@ -144,7 +145,7 @@ func (r *Reconciler) attempt(ctx context.Context, j Job, p wire.Progress, name s
 	case errors.Is(err, wire.ErrConflict):
 		return nil // another reconciler made this attempt, or the tick is completed
 	case err != nil:
-		return fmt.Errorf("record the attempt: %w", err)
+		return fmt.Errorf("cannot record the invocation attempt on the lock item: %w", err)
 	}
 	tick.Time, tick.Source = p.Unfinished(), events.KindContinuation
 	return r.invoker.Invoke(ctx, j.Name, tick)

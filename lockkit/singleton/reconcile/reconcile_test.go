@@ -198,7 +198,7 @@ func TestStopLastsUntilNewerOrManualTick(t *testing.T) {
 					s.ok(s.ctl.StopTick(t.Context(), name, "operator"))
 				}
 				s.wantInvocations(0, time.Hour)
-				s.want(events.Tick{}, singleton.OutOfTime) // its acquire must not end the stop
+				s.want(events.Tick{}, singleton.OutOfTime) // a run without a tick must not restart the stopped tick
 				s.want(continuation(), singleton.Stopped)
 				s.want(scheduled(0), singleton.Stopped)
 				s.want(restart, singleton.Continued)

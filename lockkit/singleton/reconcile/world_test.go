@@ -45,8 +45,8 @@ type function struct {
 	work, final singleton.Work
 }
 
-// stack is a function with its observer. Each delivery takes one second, and the periodic check
-// runs at 02:05, 02:15 and so on.
+// stack simulates a deployed job and its observer function. Each delivery takes one second,
+// and the observer's periodic check runs at 02:05, 02:15 and so on.
 type stack struct {
 	*singletontest.World
 	*reconcile.Reconciler
@@ -187,7 +187,8 @@ func (s *stack) wantCompleted(tick time.Time, within time.Duration) {
 	}
 }
 
-// wantInvocations checks the number of invocations during the next d.
+// wantInvocations waits for the duration d, and checks how often the job was invoked in that
+// time.
 func (s *stack) wantInvocations(want int, d time.Duration) {
 	s.T.Helper()
 	before := s.seen().invocations
@@ -230,7 +231,8 @@ func checkPages(w *singletontest.World, tick time.Time, total int) error {
 	return nil
 }
 
-// pages returns a handler that writes its partition's share of the pages, and yields in time.
+// pages returns a handler that writes its partition's share of the pages. The handler yields
+// if there is no time left for another page.
 func pages(total int, each time.Duration) singleton.Work {
 	return func(ctx context.Context, run *singleton.Run) error {
 		from, _ := strconv.Atoi(run.Cursor)

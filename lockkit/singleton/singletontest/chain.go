@@ -19,7 +19,8 @@ import (
 func Final(program Program) Option { return func(s *settings) { s.final = program } }
 
 const (
-	// deliveryTime is how long a continuation takes to arrive.
+	// deliveryTime is the simulated delay between the observer's request and the job's
+	// invocation.
 	deliveryTime = time.Second
 	// maxChain limits the invocations of one tick in CrashEverywhere.
 	maxChain = 1000
@@ -69,7 +70,8 @@ func (w *World) Finish(spec job.Spec, program Program, tick events.Tick) []Ended
 	return results
 }
 
-// observer runs the reconciler for one job and returns the continuations that it requests.
+// observer simulates the observer function for one job. It collects the invocations that the
+// reconciler requests instead of sending them.
 type observer struct {
 	w          *World
 	job        reconcile.Job
@@ -100,8 +102,9 @@ func (o *observer) onEnded(e Ended) []events.Tick {
 	return o.take(o.reconciler.OnEvent(o.w.T.Context(), o.job, events.RunEnded{Outcome: string(e.Result.Outcome), Partition: e.Result.Partition}))
 }
 
-// check runs the periodic check. It reports the delivered tick as missed unless the tick is
-// manual, because the real observer knows only the schedule.
+// check runs the observer's periodic check and returns the invocations that it requests. The
+// delivered tick is passed as possibly missed, unless it is manual: the real observer can
+// detect only missed ticks of the schedule.
 func (o *observer) check(delivered events.Tick) []events.Tick {
 	if delivered.Manual() {
 		delivered.Time = time.Time{}
@@ -109,7 +112,8 @@ func (o *observer) check(delivered events.Tick) []events.Tick {
 	return o.take(o.reconciler.Check(o.w.T.Context(), o.job, delivered.Time))
 }
 
-// take returns the requested continuations in a repeatable order.
+// take returns and clears the invocations that the reconciler has requested, sorted by
+// partition so that tests are repeatable. It logs err if it is not nil.
 func (o *observer) take(err error) []events.Tick {
 	if err != nil {
 		o.w.T.Logf("observer: %v", err) // the test may have injected the error; the next check retries
@@ -122,7 +126,7 @@ func (o *observer) take(err error) []events.Tick {
 	return ticks
 }
 
-// active reports whether a later check may still continue the job.
+// active reports whether a later periodic check could still invoke the job.
 func (o *observer) active() bool {
 	if o.job.FinishWithin == 0 {
 		return false
@@ -135,8 +139,9 @@ func (o *observer) active() bool {
 	return !o.checked || s.Chain != nil && !s.Rests && len(s.Faults) == 0 && s.Chain.StoppedBy == "" && !s.Chain.Expired(time.Now())
 }
 
-// followChain is deliverUntilCompleted for a job with FinishWithin. It runs one invocation at a
-// time, so that requests have the same numbers in every case.
+// followChain delivers a tick of a job with FinishWithin, and acts as the observer until the
+// tick is completed. It runs one invocation at a time, so that the order of requests is
+// repeatable.
 func (s *scenario) followChain(target time.Time) (deliveries int) {
 	o, queue := s.w.newObserver(s.spec, retryAfter), []events.Tick{At(target)}
 	var frozen []invocation
@@ -170,8 +175,8 @@ func (s *scenario) followChain(target time.Time) (deliveries int) {
 				s.note(i, "dies")
 			}
 			if s.d.next {
-				// A manual tick renews FinishWithin, which may have passed when the next tick is
-				// due.
+				// FinishWithin may have passed by the time the next tick is due. Deliver that tick as
+				// a manual tick, which restarts the period.
 				target, queue = s.next, append(queue, events.Tick{Time: s.next})
 			}
 		}
@@ -179,7 +184,7 @@ func (s *scenario) followChain(target time.Time) (deliveries int) {
 	for _, i := range frozen {
 		i.process.Thaw()
 		s.ended(i, <-i.ended)
-		synctest.Wait() // wait for an abandoned handler
+		synctest.Wait() // a handler may still be running after its run has ended
 	}
 	return deliveries
 }

@@ -55,13 +55,14 @@ func Ticks(first, next time.Time) Option {
 	return func(s *settings) { s.first, s.next = first, next }
 }
 
-// BetweenTicks makes CrashEverywhere call the add function once in each world, after the first
-// tick has completed or crashed and before the next tick is delivered. Use it to add rows that
-// arrive in the meantime. The function's due argument is halfway between the ticks, so it is in
-// the next tick's interval.
+// BetweenTicks makes CrashEverywhere call the add function once in each test case, after the
+// first tick has completed or crashed and before the next tick is delivered. Use it to insert
+// rows that arrive between the two ticks. The function's due argument is halfway between the
+// ticks, so it is in the next tick's interval.
 //
-// With this option every world completes both ticks before the check, which can therefore
-// expect all rows. To test paging, add keys that sort before and after the existing keys.
+// With this option, every case completes both ticks before it calls the check function, which
+// can therefore expect all rows. To test paging, add keys that sort before and after the
+// existing keys.
 func BetweenTicks(add func(w *World, due time.Time)) Option {
 	return func(s *settings) { s.between = add }
 }
@@ -80,7 +81,7 @@ const (
 	retryAfter = time.Minute
 )
 
-// crash is one call of CrashEverywhere.
+// crash holds the arguments and settings of one call to CrashEverywhere.
 type crash struct {
 	settings
 	spec    job.Spec
@@ -133,7 +134,7 @@ func enumerate(t *testing.T, spec job.Spec, program Program, check func(w *World
 	return r, nil
 }
 
-// worldResult is the result of one case.
+// worldResult is the result of running the job in one World, with at most one injected fault.
 type worldResult struct {
 	point      Point
 	injected   bool
@@ -187,7 +188,8 @@ func (c *crash) completeEarlierTick(w *World) {
 	}
 }
 
-// scenario is the state of one case.
+// scenario holds the state of one CrashEverywhere test case: its World, fault, log and
+// failures.
 type scenario struct {
 	*crash
 	w     *World
@@ -250,7 +252,7 @@ func (s *scenario) deliverUntilCompleted() (deliveries int) {
 	for _, i := range frozen {
 		i.process.Thaw()
 		s.ended(i, <-i.ended)
-		synctest.Wait() // wait for an abandoned handler
+		synctest.Wait() // a handler may still be running after its run has ended
 	}
 	return deliveries
 }
@@ -292,8 +294,9 @@ func (s *scenario) redeliver() (needsCheck bool) {
 	return true
 }
 
-// withoutTick runs the job as the event {} does. The handler may return an error. The check is
-// skipped if the run wrote nothing, because it cannot have repeated an effect.
+// withoutTick starts a manual run without a tick, like invoking the function with the payload
+// {}. The handler may return an error, but must not panic. The user's check is needed only if
+// CheckWithoutTick is set and the run wrote something.
 func (s *scenario) withoutTick() (needsCheck bool) {
 	before := len(s.w.Requests())
 	p := s.w.Process()
@@ -301,7 +304,7 @@ func (s *scenario) withoutTick() (needsCheck bool) {
 	e := <-i.ended
 	s.ended(i, e)
 	if e.Panic != nil {
-		s.fail("the handler panicked when Tick and Since were zero: %v; use the current time in that case, or return an error", e.Panic)
+		s.fail("the handler must handle a run without a tick, in which Tick and Since are zero, by using the current time or returning an error; it panicked instead: %v", e.Panic)
 	}
 	lock := Request{Operation: "UpdateItem", Target: s.name}
 	return s.checkWithoutTick && slices.ContainsFunc(s.w.Requests()[before:], func(r Request) bool { return r != lock && r.writes() })
@@ -350,6 +353,6 @@ func (s *scenario) ended(i invocation, e Ended) {
 	}
 	s.note(i, log)
 	if e.Result.Outcome == singleton.Completed && e.Result.Marked && s.w.Completed(s.spec.Name).Before(i.tick.Time) {
-		s.fail("%s reported tick %s as marked, but the lock item does not show it as completed", i.process.label, i.tick.Time.Format(time.RFC3339))
+		s.fail("%s reported that tick %s was marked as completed, but the lock item does not show it as completed", i.process.label, i.tick.Time.Format(time.RFC3339))
 	}
 }

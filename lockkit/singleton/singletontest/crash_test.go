@@ -132,7 +132,8 @@ func TestPanicIsReported(t *testing.T) {
 	}
 }
 
-// These handlers assume a tick, but the event {} has none.
+// These handlers assume that run.Tick is set, but it is zero if the function is invoked with
+// {}.
 func TestRunWithoutTickExposesBugs(t *testing.T) {
 	for name, test := range map[string]struct {
 		write func(context.Context, *dynamodb.Client, *singleton.Run) error
@@ -149,12 +150,12 @@ func TestRunWithoutTickExposesBugs(t *testing.T) {
 				panic("no price list for the year 1")
 			}
 			return idempotent(ctx, client, run)
-		}, "Since were zero: no price list for the year 1"},
+		}, "panicked instead: no price list for the year 1"},
 		"panics on a zero Since": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 			hours := make([]int, run.Tick.Sub(run.Since)/time.Hour) // length 1 for a normal tick
 			hours[0]++
 			return idempotent(ctx, client, run)
-		}, "were zero: runtime error: index out of range"},
+		}, "panicked instead: runtime error: index out of range"},
 		"bills the last tick again": {func(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 			if run.Tick.IsZero() {
 				run.Tick = time.Now().UTC().Truncate(time.Hour)

@@ -50,7 +50,7 @@ func sendUpdate(run *singleton.Run) *types.Update {
 	}
 }
 
-// plain sends the bill without fencing.
+// plain writes the bill with an ordinary UpdateItem call, without checking the lease.
 func plain(ctx context.Context, client *dynamodb.Client, run *singleton.Run) error {
 	u := sendUpdate(run)
 	_, err := client.UpdateItem(ctx, &dynamodb.UpdateItemInput{

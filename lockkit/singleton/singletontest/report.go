@@ -14,7 +14,7 @@ type Report struct {
 	WithoutTick Point
 }
 
-// withoutTick is the Disturbance of Report.WithoutTick.
+// withoutTick is the description that Report.WithoutTick has in its Disturbance field.
 const withoutTick = "a run without a tick, after one that is done"
 
 // Point is the result of injecting one fault at one request.

@@ -27,7 +27,7 @@ func (r Request) writes() bool {
 	return !slices.Contains([]string{"GetItem", "BatchGetItem", "TransactGetItems", "Query", "Scan", http.MethodGet, http.MethodHead}, r.Operation)
 }
 
-// connection connects one process to one endpoint.
+// connection carries a simulated process's HTTP requests, and injects faults into them.
 type connection struct {
 	process *Process
 	read    func(*http.Request) (Request, error)
@@ -211,7 +211,8 @@ const (
 
 func (s faultKind) freezes() bool { return s == freezesBefore || s == freezesAfter }
 
-// disturbance combines a fault with the delivery that follows it.
+// disturbance describes a fault to inject, and whether the same tick or the next tick is
+// delivered afterward.
 type disturbance struct {
 	name      string
 	faultKind faultKind

@@ -149,7 +149,7 @@ func (w *World) end() {
 	close(w.over)
 	w.runs.Wait()
 	w.mu.Lock()
-	handlers := w.handlers // final, because all runs have ended
+	handlers := w.handlers // no more handlers can be added, because all runs have ended
 	w.mu.Unlock()
 	timeout := time.NewTimer(maxHandlerWait)
 	defer timeout.Stop()

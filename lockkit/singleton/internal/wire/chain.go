@@ -14,7 +14,8 @@ import (
 	"github.com/solotick/solotick/lockkit"
 )
 
-// KeyStopped is present in the chain attribute while the chain is stopped.
+// KeyStopped is the key in the chain attribute that names the operator who stopped the
+// unfinished tick. It is absent unless the tick is stopped.
 const KeyStopped = "stop"
 
 // Chain is the value of the chain attribute. It tracks the FinishWithin period, during which
@@ -24,11 +25,12 @@ type Chain struct {
 	Within    time.Duration // the job's FinishWithin
 	StoppedBy string        // the operator who stopped the chain; empty unless it is stopped
 
-	// The other fields apply only while After is the last completed tick.
+	// After is the job's last completed tick when the fields below were written. ReadProgress
+	// resets those fields once another tick is completed.
 	After      time.Time
 	First      time.Time // first attempt since After was completed or an operator renewed the chain
 	Began      time.Time // first attempt of the current tick
-	Deliveries int       // invocations that the observer did not send
+	Deliveries int       // number of scheduled or manual invocations, excluding the observer's
 }
 
 // Value encodes the chain.
@@ -64,9 +66,9 @@ type Retry struct {
 	Total   int       // attempts since After was completed
 	Pending time.Time // the job's newest tick at the latest attempt
 
-	Position string    // a digest of the progress at the latest attempt
-	Attempts int       // attempts at Position
-	Next     time.Time // the earliest time for another attempt at Position
+	Position string    // hash of the cursor and tick state; it changes when the job makes progress
+	Attempts int       // number of invocations since Position last changed
+	Next     time.Time // the earliest time to invoke the job again, unless Position changes
 }
 
 // Value encodes the retry state.
@@ -81,7 +83,7 @@ func (r Retry) Value() types.AttributeValue {
 type Progress struct { //nolint:recvcheck // only the methods that modify it take a pointer
 	Item          lockkit.Item
 	Done, Pending time.Time
-	Cursor        Cursor // zero unless its tick is unfinished
+	Cursor        Cursor // zero if the stored cursor belongs to a completed tick
 	Chain         Chain
 	Pause         Pause // may have expired
 	Paused        bool
@@ -104,8 +106,9 @@ func ReadProgress(item lockkit.Item, now time.Time) (Progress, error) {
 	return p, errors.Join(errs[:]...)
 }
 
-// Unfinished returns the tick to continue, or zero if no tick is queued or open. A cursor alone
-// does not start a chain, because `exec` also leaves cursors.
+// Unfinished returns the tick that the observer should continue. It returns zero unless a tick
+// is queued or split into partitions. A cursor alone does not count, because `solotick exec`
+// also leaves cursors.
 func (p Progress) Unfinished() time.Time {
 	if !p.Pending.After(p.Done) && !p.Cursor.IsOpen() {
 		return time.Time{}
@@ -113,12 +116,14 @@ func (p Progress) Unfinished() time.Time {
 	return cmp.Or(p.Cursor.Tick, p.Pending)
 }
 
-// Deadline returns when continuations stop, or zero before the first attempt.
+// Deadline returns the end of the FinishWithin period, or zero before the tick's first
+// attempt.
 func (p Progress) Deadline() time.Time { return p.deadlineFrom(p.Chain.Began) }
 
-// OverdueAt returns when the unfinished tick is overdue. If there is no cursor, each new tick
-// replaces the unfinished tick and moves the deadline. OverdueAt then counts from the first of
-// those ticks, so that a job that always fails still becomes overdue.
+// OverdueAt returns when the unfinished tick becomes overdue, which is normally at Deadline.
+// However, if no run has saved a cursor, each new tick postpones Deadline, so a job that
+// always fails might never reach it. In that case, OverdueAt counts from the first attempt of
+// the earliest failed tick.
 func (p Progress) OverdueAt() time.Time {
 	switch {
 	case p.Chain.First.IsZero(): // the tick waits for its first attempt
@@ -135,7 +140,7 @@ func (p Progress) deadlineFrom(start time.Time) time.Time {
 	if start.IsZero() {
 		return time.Time{}
 	}
-	if p.Pause.Until.After(start) { // the end of a timed pause acts like a resume
+	if p.Pause.Until.After(start) { // the FinishWithin period restarts when a pause expires
 		start = p.Pause.Until
 	}
 	return start.Add(p.Chain.Within)
@@ -167,7 +172,7 @@ func (p *Progress) Renew(now time.Time) {
 // Retry returns the retry state of the job's own item or a partition's item. It resets the
 // attempts if that lock has made progress since the latest attempt.
 func (p Progress) Retry(item lockkit.Item) Retry {
-	c, _ := ReadCursor(item) // an invalid cursor makes no progress
+	c, _ := ReadCursor(item) // an invalid cursor counts as an empty one
 	digest := fnv.New64a()
 	_, _ = fmt.Fprintln(digest, p.Chain.First.UnixMilli(), p.Cursor.Tick.UnixMilli(), p.Cursor.Open.Count, p.Cursor.Open.Skip, c.Data)
 	r := Retry{After: p.Done, Position: strconv.FormatUint(digest.Sum64(), 36)}

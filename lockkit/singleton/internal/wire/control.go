@@ -61,7 +61,7 @@ func Paused(v types.AttributeValue, now time.Time) (p Pause, on bool, err error)
 	}
 	m, ok := v.(*types.AttributeValueMemberM)
 	if !ok {
-		return Pause{}, true, fmt.Errorf("lock attribute paused is %s, expected a map with the pause ID: %s", attribute.Describe(v), pauseRemedy)
+		return Pause{}, true, fmt.Errorf("invalid lock attribute \"paused\": the value is %s, but must be a map with the pause ID; %s", attribute.Describe(v), pauseRemedy)
 	}
 	id, _ := attribute.Text(m.Value[KeyID]) // not truncated, because conditions compare it
 	p = Pause{ID: id, By: text(m.Value[KeyBy]), Why: text(m.Value[KeyWhy]), At: readTime(m.Value[KeyAt])}
@@ -73,9 +73,9 @@ func Paused(v types.AttributeValue, now time.Time) (p Pause, on bool, err error)
 	case ends && ok && !now.Before(p.Until):
 		return p, false, nil
 	case p.ID == "":
-		return p, true, fmt.Errorf("%q in lock attribute paused is %s, expected a string that identifies the pause: %s", KeyID, attribute.Describe(m.Value[KeyID]), pauseRemedy)
+		return p, true, fmt.Errorf("invalid lock attribute \"paused\": field %q is %s, but must be a non-empty string; %s", KeyID, attribute.Describe(m.Value[KeyID]), pauseRemedy)
 	case !ok:
-		return p, true, fmt.Errorf("%q in lock attribute paused is %s, expected a number of Unix milliseconds: replace the pause, or remove the attribute", KeyUntil, attribute.Describe(until))
+		return p, true, fmt.Errorf("invalid lock attribute \"paused\": field %q is %s, but must be a number of Unix milliseconds; replace the pause, or remove the attribute", KeyUntil, attribute.Describe(until))
 	default:
 		return p, true, nil
 	}
@@ -111,12 +111,12 @@ func ReadStop(v types.AttributeValue) (Stop, error) {
 	}
 	m, ok := v.(*types.AttributeValueMemberM)
 	if !ok {
-		return Stop{}, fmt.Errorf("lock attribute stop is %s, expected a map with the holder's token: %s", attribute.Describe(v), stopRemedy)
+		return Stop{}, fmt.Errorf("invalid lock attribute \"stop\": the value is %s, but must be a map with the holder's fencing token; %s", attribute.Describe(v), stopRemedy)
 	}
 	s := Stop{By: text(m.Value[KeyBy]), Tick: readTime(m.Value[KeyTick])}
 	token, err := attribute.Integer(m.Value[KeyToken])
 	if err != nil {
-		return Stop{}, fmt.Errorf("%q in lock attribute stop is %s, expected the holder's token: %s", KeyToken, attribute.Describe(m.Value[KeyToken]), stopRemedy)
+		return Stop{}, fmt.Errorf("invalid lock attribute \"stop\": field %q is %s, but must be the holder's fencing token; %s", KeyToken, attribute.Describe(m.Value[KeyToken]), stopRemedy)
 	}
 	s.Token = token
 	return s, nil

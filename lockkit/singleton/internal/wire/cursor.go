@@ -14,7 +14,7 @@ import (
 const (
 	keyCursorTick  = "tick"  // N, Unix ms
 	keyCursorData  = "data"  // S
-	keyCursorSince = "since" // N, Unix ms, which may be the zero time; optional
+	keyCursorSince = "since" // N, Unix ms; optional; may encode Go's zero time
 	keyCursorGap   = "gap"   // N, Unix ms; optional
 	keyCursorSaved = "at"    // N, Unix ms; optional
 )
@@ -91,18 +91,18 @@ func ReadCursor(item lockkit.Item) (Cursor, error) {
 	if v, ok := m.Value[keyCursorSince]; ok {
 		c.HasSince, c.Since = true, readTime(v)
 		if ms, err := attribute.Integer(v); err != nil || ms != c.Since.UnixMilli() || c.Since.After(c.Tick) {
-			return Cursor{}, invalidCursor(keyCursorSince, v, "Unix milliseconds up to the cursor's tick")
+			return Cursor{}, invalidCursor(keyCursorSince, v, "a Unix time in milliseconds that is not after the cursor's tick")
 		}
 	}
 	if v, ok := m.Value[keyCursorGap]; ok {
 		if c.GapFrom = readTime(v); c.GapFrom.IsZero() || c.GapFrom.After(c.Since) {
-			return Cursor{}, invalidCursor(keyCursorGap, v, "Unix milliseconds up to the cursor's since")
+			return Cursor{}, invalidCursor(keyCursorGap, v, "a Unix time in milliseconds that is not after the start of the cursor's interval")
 		}
 	}
 	return c, nil
 }
 
 func invalidCursor(field string, got types.AttributeValue, want string) error {
-	return fmt.Errorf("lock attribute %s is invalid: %s is %s, expected %s: correct it, or remove it to restart the interval and repeat its pages",
+	return fmt.Errorf("invalid lock attribute %q: %s is %s, but must be %s; correct the attribute, or remove it to restart the tick from its first page",
 		lockkit.AttrCursor, field, attribute.Describe(got), want)
 }

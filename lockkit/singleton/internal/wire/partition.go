@@ -30,7 +30,7 @@ const (
 // Open describes a tick that runs as partitions.
 type Open struct {
 	Count int
-	Floor int64 // the opening run's token
+	Floor int64 // partitions must get fencing tokens above this value
 	Skip  bool  // an operator is skipping the tick, so no handler runs
 	// Inherited is a cursor from before the job had partitions. If it is set, the tick has a
 	// single partition, which starts at this cursor.
@@ -40,7 +40,8 @@ type Open struct {
 	Done [job.MaxPartitions]bool
 }
 
-// IsOpen reports whether the cursor describes an open tick.
+// IsOpen reports whether the cursor describes a tick that was split into partitions and is not
+// yet completed.
 func (c Cursor) IsOpen() bool { return c.Open.Count > 0 }
 
 func (c Cursor) encodeOpen(m lockkit.Item) {
@@ -95,7 +96,8 @@ func Completed(item lockkit.Item, tick time.Time) bool {
 	return err == nil && !done.Before(tick)
 }
 
-// NoteDone adds a partition to [Open.Done], unless the tick is no longer open.
+// NoteDone records on the job's item that a partition has completed the tick; see [Open.Done].
+// It does nothing if the whole tick is already completed.
 func (s Store) NoteDone(ctx context.Context, name string, tick time.Time, partition int) error {
 	key, err := s.Locks.Key(name)
 	if err != nil {

@@ -36,7 +36,7 @@ func tick(item lockkit.Item, name, removalEffect string) (time.Time, error) {
 	}
 	at := readTime(v)
 	if at.IsZero() {
-		return at, fmt.Errorf("lock attribute %s is %s, expected %s: correct it, or remove it %s", name, attribute.Describe(v), expectedTime, removalEffect)
+		return at, fmt.Errorf("invalid lock attribute %q: the value is %s, but must be %s; correct the attribute, or remove it %s", name, attribute.Describe(v), expectedTime, removalEffect)
 	}
 	return at, nil
 }
@@ -49,7 +49,7 @@ func ReadStep(item lockkit.Item) (int64, error) {
 	}
 	n, err := attribute.Integer(v)
 	if err != nil || n < 0 {
-		return 0, fmt.Errorf("lock attribute %s is %s, expected a non-negative integer: remove it while the job is idle", lockkit.AttrStep, attribute.Describe(v))
+		return 0, fmt.Errorf("invalid lock attribute %q: the value is %s, but must be a non-negative integer; remove the attribute while the job is idle", lockkit.AttrStep, attribute.Describe(v))
 	}
 	return n, nil
 }
@@ -61,7 +61,7 @@ func NextStep(item lockkit.Item) (int64, error) {
 		return 0, err
 	}
 	if n == math.MaxInt64 {
-		return 0, fmt.Errorf("lock attribute %s is %d and would overflow: remove it while the job is idle", lockkit.AttrStep, n)
+		return 0, fmt.Errorf("invalid lock attribute %q: the value %d is too large to increment; remove the attribute while the job is idle", lockkit.AttrStep, n)
 	}
 	return n + 1, nil
 }

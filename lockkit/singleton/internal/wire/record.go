@@ -39,8 +39,9 @@ const (
 	keyFunction  = "f"     // S; only for a run that completed a tick
 )
 
-// Size limits in bytes, including the attribute name. The two records share 395 bytes. Each
-// has a fixed share, because an acquire moves the old record without knowing its size.
+// Size limits in bytes, including the attribute name. The run and prev records may take 395
+// bytes in total. Each has a fixed limit, because an acquire copies run to prev inside
+// DynamoDB and so cannot fit the new record to the space that is left.
 const (
 	maxRunning = 153 // record of a run in progress
 	maxEnded   = 242 // record of a finished run
@@ -72,7 +73,7 @@ func (r Record) Value() types.AttributeValue { return r.value(false) }
 // Queueing is like Value, but marks the run as accepting queued ticks.
 func (r Record) Queueing() types.AttributeValue { return r.value(true) }
 
-// IsQueueing reports whether a record was encoded by Queueing.
+// IsQueueing reports whether an encoded record says that its run accepts queued ticks.
 func IsQueueing(v types.AttributeValue) bool {
 	m, ok := v.(*types.AttributeValueMemberM)
 	if !ok {

@@ -78,10 +78,12 @@ func readExpiry(v types.AttributeValue) (at time.Time, ok bool) {
 	return time.UnixMilli(whole).UTC(), true
 }
 
-// precision in bits is enough for DynamoDB's 38 digits.
+// precision is the number of mantissa bits for parsing a DynamoDB number, which has up to 38
+// digits.
 const precision = 128
 
-// timeValue encodes Unix milliseconds. readTime decodes the zero time as zero again.
+// timeValue encodes t as Unix milliseconds. The zero time survives a round trip through
+// readTime.
 func timeValue(t time.Time) types.AttributeValue { return attribute.Number(t.UnixMilli()) }
 
 // count decodes a small non-negative integer. It returns 0 for an invalid value.
